@@ -3,6 +3,7 @@ package main
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/onsi/ginkgo/v2/types"
 
@@ -35,7 +36,10 @@ const (
 )
 
 // allChecks returns every check of the suite in the order of the specification.
-func allChecks() []check {
+func allChecks() []check { return slices.Clone(previewed()) }
+
+// previewed builds the tree of the suite once in a process.
+var previewed = sync.OnceValue(func() []check {
 	specs := previewSpecs()
 	all := make([]check, 0, len(specs))
 	for _, r := range specs {
@@ -48,7 +52,7 @@ func allChecks() []check {
 		return strings.Compare(strings.Join(x.Versions, ""), strings.Join(y.Versions, ""))
 	})
 	return all
-}
+})
 
 func checkOf(r types.SpecReport) check {
 	c := check{Name: r.FullText(), Serial: r.IsSerial, Source: reports.SourceOf(r.LeafNodeLocation), Section: -1, preview: r}

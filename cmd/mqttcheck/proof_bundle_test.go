@@ -1,114 +1,168 @@
 package main
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reports"
 )
 
 // The whole suite takes some eight seconds of two processors, and there are some
-// seven hundred defects. So that the proof ends within the hour, those that have
-// nothing to do with each other are tried in one run, and told apart by the
-// statements that they declare. One that does not come out as declared is tried
-// again by itself. What that leaves out is a defect that also moves a statement
-// which another of its bundle declares: one in some two hundred.
+// eight hundred defects. So that the proof ends within the hour, those that have
+// nothing to do with each other meet the whole suite in one run. That run only clears the
+// checks that pass in it. Each defect then meets all the others alone: one defect may hide
+// what another does to a check, so nothing is laid to a defect that a bundle has shown.
+//
+// What that leaves out: a check of an undeclared statement that fails under one defect
+// and passes when another is added.
 
 // bundleSize is how many defects are tried in one run, and widest the most checks
-// that one of them may move: what breaks much would hide the others.
+// that one of them may move: all of its bundle would have to meet them again.
 const (
-	bundleSize = 4
-	widest     = 12
+	bundleSize = 8
+	widest     = 20
 )
 
-// bundles puts defects together that by the kill matrix have no statement and no
-// check in common. What is not in it is alone.
+// bundles puts defects together that have no statement and no decision of the server in
+// common. What is not in the kill matrix is alone.
 func bundles(defects []core.Defect, known []kill) [][]core.Defect {
-	touches := map[string][]string{} // defect → statements and checks
+	width := map[string]int{}
 	for _, k := range known {
-		touches[k.defect] = append(touches[k.defect], k.statement, k.target())
+		width[k.defect]++
 	}
-	var list [][]core.Defect
-	var taken []map[string]bool // by each bundle
+	var alone, list [][]core.Defect
+	var taken [][]string // by each bundle of the list
 	for _, d := range defects {
-		own := append(slices.Clone(d.Breaks), touches[d.Name]...)
-		alone := len(touches[d.Name]) == 0 || len(touches[d.Name]) > 2*widest
-		at := len(list)
-		for i, b := range list {
-			if !alone && len(b) < bundleSize && taken[i] != nil && !slices.ContainsFunc(own, func(name string) bool { return taken[i][name] }) {
-				at = i
-				break
-			}
-		}
-		if at == len(list) {
-			list, taken = append(list, nil), append(taken, map[string]bool{})
-		}
-		list[at] = append(list[at], d)
-		if alone {
-			taken[at] = nil // closed
+		if width[d.Name] == 0 || width[d.Name] > widest {
+			alone = append(alone, []core.Defect{d})
 			continue
 		}
-		for _, name := range own {
-			taken[at][name] = true
+		own := slices.Concat(d.Breaks, d.Replaces())
+		shared := func(name string) bool { return slices.Contains(own, name) }
+		at := 0
+		for at < len(list) && (len(list[at]) == bundleSize || slices.ContainsFunc(taken[at], shared)) {
+			at++
 		}
+		if at == len(list) {
+			list, taken = append(list, nil), append(taken, nil)
+		}
+		list[at], taken[at] = append(list[at], d), append(taken[at], own...)
 	}
-	return list
+	return append(list, alone...)
 }
 
-// tryBundle judges the reference broker with several defects by the whole suite.
-// What none of them declares speaks against all.
-func tryBundle(t *testing.T, bundle []core.Defect) []trial {
-	start := time.Now()
-	list, faults := moved(t, bundle, nil, attempts[0].pace...)
-	trials := make([]trial, len(bundle))
-	declared := func(k kill) bool {
-		return slices.ContainsFunc(bundle, func(d core.Defect) bool { return slices.Contains(d.Breaks, k.statement) })
+// tryAll tries defects on the whole suite.
+func tryAll(t *testing.T, defects []core.Defect) []trial {
+	list, all := bundles(defects, readMatrix(t)), allChecks()
+	tried := make([][]trial, len(list))
+	inParallel(len(list), trialsAtATime, func(i int) { tried[i] = tryBundle(t, all, list[i]) })
+	return slices.Concat(tried...)
+}
+
+// tryBundle runs the whole suite with all defects of a bundle, and with each alone the
+// checks of its statements and those that this run has not cleared.
+func tryBundle(t *testing.T, all []check, bundle []core.Defect) []trial {
+	if len(bundle) == 1 {
+		return []trial{try(t, bundle[0], nil)}
 	}
-	for i, d := range bundle {
-		trials[i] = trial{defect: d, faults: faults}
-		for _, k := range list {
-			if slices.Contains(d.Breaks, k.statement) || !declared(k) {
-				k.defect = d.Name
-				trials[i].kills = append(trials[i].kills, k)
+	open := uncleared(runWith(t, bundle, nil, attempts[0].pace...))
+	again := selecting(all, open)
+	var trials []trial
+	for _, d := range bundle {
+		tr := try(t, d, slices.Concat(d.Breaks, everyday, again))
+		if slices.ContainsFunc(tr.kills, func(k kill) bool { return !open[k.target()] }) {
+			t.Logf("%s: another defect of its bundle undoes it, so it meets the whole suite alone", d.Name)
+			tr = try(t, d, nil)
+		}
+		trials = append(trials, tr)
+	}
+	return trials
+}
+
+// uncleared returns the checks, as targets of kills, on which a defect may have had an
+// effect. For a standing check it has besides the source of the spec in which that was seen.
+func uncleared(result reports.Result) map[string]bool {
+	open := map[string]bool{}
+	for _, st := range result.Statements {
+		for _, c := range st.Checks {
+			if c.Verdict == reports.Pass || c.Verdict == reports.Info || c.Verdict == reports.Skip {
+				continue
+			}
+			open[kill{statement: st.ID, check: c.Name}.target()] = true
+			if c.Name == reports.StandingCheck {
+				open[c.Source] = true
 			}
 		}
-		trials[i].took = time.Since(start)
 	}
-	return trials
+	return open
 }
 
-// tryAll tries defects on the whole suite, in bundles, and by itself what does not
-// come out as declared there.
-func tryAll(t *testing.T, defects []core.Defect) []trial {
-	list := bundles(defects, readMatrix(t))
-	tried := make([][]trial, len(list))
-	inParallel(len(list), cap(wholeSuites), func(i int) { tried[i] = tryBundle(t, list[i]) })
-	trials := slices.Concat(tried...)
-	inParallel(len(trials), cap(wholeSuites), func(i int) {
-		if problems := trials[i].problems(); len(problems) > 0 {
-			t.Logf("%s: in a bundle %q", trials[i].defect.Name, problems)
-			trials[i] = try(t, trials[i].defect, nil)
+// selecting returns statements that select the open checks, and few others.
+func selecting(all []check, open map[string]bool) []string {
+	cited := map[string]int{}
+	for _, c := range all {
+		for _, key := range c.Keys {
+			cited[key]++
 		}
-	})
-	return trials
+	}
+	keys := map[string]bool{}
+	for _, c := range all {
+		if len(c.Keys) == 0 {
+			continue
+		}
+		name := strings.TrimPrefix(c.Name, c.preview.ContainerHierarchyTexts[0]+" ")
+		if open[kill{statement: c.Keys[0], check: name}.target()] || open[c.Source] {
+			keys[slices.MinFunc(c.Keys, func(a, b string) int { return cmp.Compare(cited[a], cited[b]) })] = true
+		}
+	}
+	return sortedKeys(keys)
+}
+
+// TestProofSeesBehindAnotherDefect takes a statement from what a defect declares, and
+// bundles it with one that declares it and fails the same check.
+func TestProofSeesBehindAnotherDefect(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs the suite")
+	}
+	t.Setenv("MQTTCHECK_URL", "")
+	const hidden = "v5/MQTT-4.5.0-1"
+	var bundle []core.Defect
+	for _, name := range []string{"short-payload-cut", "largest-packet-dropped"} {
+		d, err := core.LookupDefect(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		bundle = append(bundle, d)
+	}
+	cut := bundle[0]
+	cut.Breaks = slices.DeleteFunc(slices.Clone(cut.Breaks), func(key string) bool { return key == hidden })
+	pace := attempts[1].pace
+
+	open := uncleared(runWith(t, bundle, []string{"v5/MQTT-3.1.2-24"}, pace...))
+	tr := tryOnce(t, cut, slices.Concat(cut.Breaks, selecting(allChecks(), open)), pace...)
+
+	if !slices.ContainsFunc(tr.problems(), func(p string) bool { return strings.HasPrefix(p, "surplus: "+hidden) }) {
+		t.Errorf("%s is not found to be undeclared: %q", hidden, tr.problems())
+	}
 }
 
 // TestBundlesAreDisjoint holds what bundles promises on the defects there are.
 func TestBundlesAreDisjoint(t *testing.T) {
-	known := readMatrix(t)
 	total := 0
-	for _, b := range bundles(core.Defects(), known) {
+	for _, b := range bundles(core.Defects(), readMatrix(t)) {
 		if total += len(b); len(b) > bundleSize {
 			t.Errorf("%d defects in a bundle", len(b))
 		}
 		owner := map[string]string{}
 		for _, d := range b {
-			for _, key := range d.Breaks {
-				if other, ok := owner[key]; ok {
-					t.Errorf("%s and %s both break %s", d.Name, other, key)
+			for _, name := range slices.Concat(d.Breaks, d.Replaces()) {
+				if other, ok := owner[name]; ok {
+					t.Errorf("%s and %s have %s in common", d.Name, other, name)
 				}
-				owner[key] = d.Name
+				owner[name] = d.Name
 			}
 		}
 	}

@@ -36,6 +36,9 @@ var attempts = []struct {
 	{pace: []string{"--timeout", "1s", "--second", "250ms", "--procs", "1"}, whole: true},
 }
 
+// trialsAtATime is how many runs of the proof there are beside each other.
+const trialsAtATime = 4
+
 // wholeSuites holds a place for each attempt that runs the whole suite: two, of
 // three processes each, keep two CPUs busy.
 var wholeSuites = make(chan bool, 2)
@@ -50,10 +53,10 @@ func try(t *testing.T, d core.Defect, selectors []string) trial {
 		}
 		tr = tryOnce(t, d, selectors, attempt.pace...)
 		problems := tr.problems()
-		t.Logf("%s: attempt %d, %d checks moved, %d not as declared: %q", d.Name, i+1, len(tr.kills), len(problems), problems)
 		if len(problems) == 0 {
 			break
 		}
+		t.Logf("%s: attempt %d, %d checks moved, %d not as declared: %q", d.Name, i+1, len(tr.kills), len(problems), problems)
 	}
 	tr.took = time.Since(start)
 	return tr
@@ -61,16 +64,26 @@ func try(t *testing.T, d core.Defect, selectors []string) trial {
 
 func tryOnce(t *testing.T, d core.Defect, selectors []string, pace ...string) trial {
 	tr := trial{defect: d}
-	tr.kills, tr.faults = moved(t, []core.Defect{d}, selectors, pace...)
-	for i := range tr.kills {
-		tr.kills[i].defect = d.Name
+	result := runWith(t, []core.Defect{d}, selectors, pace...)
+	if len(result.Statements) == 0 {
+		tr.faults = append(tr.faults, "the run has no result")
+	}
+	for _, st := range result.Statements {
+		for _, c := range st.Checks {
+			switch {
+			case c.Elsewhere:
+			case c.Verdict == reports.Error:
+				tr.faults = append(tr.faults, fmt.Sprintf("%s: %s is an error: %s", st.ID, c.Name, c.Reason))
+			case c.Verdict == reports.Fail, c.Verdict == reports.Warn:
+				tr.kills = append(tr.kills, kill{d.Name, st.ID, c.Name, string(c.Verdict)})
+			}
+		}
 	}
 	return tr
 }
 
-// moved judges the reference broker with defects, and returns the checks that no
-// longer pass, not yet laid to any defect, and the faults of the suite itself.
-func moved(t *testing.T, defects []core.Defect, selectors []string, pace ...string) (list kills, faults []string) {
+// runWith judges the reference broker with defects; without selectors by the whole suite.
+func runWith(t *testing.T, defects []core.Defect, selectors []string, pace ...string) reports.Result {
 	if len(selectors) > 0 {
 		// To register all checks costs more than to run a few.
 		pace = append([]string{"--procs", "1"}, pace...)
@@ -83,22 +96,7 @@ func moved(t *testing.T, defects []core.Defect, selectors []string, pace ...stri
 	for _, d := range defects {
 		args = append(args, "--defect", d.Name)
 	}
-	result := proofRun(t, slices.Concat(args, pace, selectors)...)
-	if len(result.Statements) == 0 {
-		faults = append(faults, "the run has no result")
-	}
-	for _, st := range result.Statements {
-		for _, c := range st.Checks {
-			switch {
-			case c.Elsewhere:
-			case c.Verdict == reports.Error:
-				faults = append(faults, fmt.Sprintf("%s: %s is an error: %s", st.ID, c.Name, c.Reason))
-			case c.Verdict == reports.Fail, c.Verdict == reports.Warn:
-				list = append(list, kill{"", st.ID, c.Name, string(c.Verdict)})
-			}
-		}
-	}
-	return list, faults
+	return proofRun(t, slices.Concat(args, pace, selectors)...)
 }
 
 // moves tells whether a statement that the defect declares comes out as it has

@@ -52,7 +52,7 @@ func TestProofDefectsAreCaught(t *testing.T) {
 	if drawn {
 		all := allChecks()
 		trials = make([]trial, len(chosen))
-		inParallel(len(chosen), 4, func(i int) { trials[i] = try(t, chosen[i], sample(all, chosen[i], others)) })
+		inParallel(len(chosen), trialsAtATime, func(i int) { trials[i] = try(t, chosen[i], sample(all, chosen[i], others)) })
 	} else {
 		trials = tryAll(t, chosen)
 	}

@@ -64,7 +64,7 @@ var limitDefects = []Defect{
 				se.conn.aliasesIn = kept[se.id]
 			}
 		}},
-	{"aliases-of-everybody", []string{"v5/MQTT-3.3.2-7", "v5/3.3.2.3.4-alias-unknown"}, "A Topic Alias that a client has not set is taken as another client has set it.", Run,
+	{"aliases-of-everybody", []string{"v5/MQTT-3.3.2-7"}, "Topic Alias 1, where a client has not set it, is taken as another client has set it.", Run,
 		func(r *rules) {
 			all := map[uint16]string{}
 			r.notesAlias = func(_ *conn, p *packet.Publish) bool {
@@ -73,7 +73,7 @@ var limitDefects = []Defect{
 			}
 			r.unknownAlias = func(alias uint16) (string, bool) {
 				name, ok := all[alias]
-				return name, ok
+				return name, ok && alias == 1 // of the others it depends on the order of the checks whether any has set them
 			}
 		}},
 	{"alias-passed-on", []string{"v5/MQTT-3.1.2-27"}, "The Topic Alias of the publisher is passed on to subscribers.", Run,
