@@ -92,8 +92,10 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	return r
 }
 
-// Judge returns the verdict of one spec as soon as it has ended.
+// Judge returns the verdict of one spec as soon as it has ended. It does not read
+// the trace, which is most of a report and decides nothing.
 func Judge(spec types.SpecReport, strict bool) Verdict {
+	spec.ReportEntries = slices.DeleteFunc(slices.Clone(spec.ReportEntries), func(e types.ReportEntry) bool { return e.Name == "trace" })
 	o, _ := read(spec, strict)
 	v, _ := o.verdict()
 	return v

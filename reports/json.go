@@ -8,6 +8,8 @@ import (
 	"io"
 	"strings"
 	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
 )
 
 // JSON writes the result as result.json. Characters that do not print are
@@ -29,20 +31,20 @@ func JSON(w io.Writer, r Result) error {
 // as \uXXXX, and takes "##[" apart, with which the log of a CI system can be
 // commanded. In JSON both can stand in a string only.
 func escapeUnprintable(data []byte) []byte {
-	var b bytes.Buffer
-	b.Grow(len(data))
-	for _, r := range strings.ReplaceAll(string(data), "##[", `#\u0023[`) {
+	data = bytes.ReplaceAll(data, []byte("##["), []byte(`#\u0023[`))
+	out := make([]byte, 0, len(data))
+	for _, r := range string(data) {
 		switch {
-		case r == 0x7f || r > 0x7f && r <= 0xffff && !unicode.IsPrint(r):
-			fmt.Fprintf(&b, `\u%04x`, r)
-		case r > 0xffff && !unicode.IsPrint(r):
-			r -= 0x10000
-			fmt.Fprintf(&b, `\u%04x\u%04x`, 0xd800+r>>10, 0xdc00+r&0x3ff)
+		case r < 0x7f || unicode.IsPrint(r):
+			out = utf8.AppendRune(out, r)
+		case r <= 0xffff:
+			out = fmt.Appendf(out, `\u%04x`, r)
 		default:
-			b.WriteRune(r)
+			high, low := utf16.EncodeRune(r)
+			out = fmt.Appendf(out, `\u%04x\u%04x`, high, low)
 		}
 	}
-	return b.Bytes()
+	return out
 }
 
 // maxResult bounds what Read takes in, in bytes.

@@ -59,6 +59,7 @@ func keeps(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
 // some time after it has passed it on.
 func findable(b *probe.Broker, messages ...wire.Publish) bool {
 	GinkgoHelper()
+	b.KeepsToFilters()
 	last := map[string]string{}
 	for _, p := range messages {
 		if p.Retain {

@@ -65,7 +65,9 @@ func (p path) carry(j journey) *probe.Client {
 	if j.message.QoS > 0 {
 		j.from.Lacking("qos" + digit(j.message.QoS))
 	}
-	return p.bring(j)
+	sub := p.bring(j)
+	j.to.KeepsToFilters()
+	return sub
 }
 
 // along is carry for a publisher and a subscriber of one version, and returns

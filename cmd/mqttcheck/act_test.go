@@ -90,11 +90,7 @@ func act(stdin io.Reader, stdout io.Writer) {
 			case "sees":
 				r = entered(r, "waits", probe.Waits{Seen: map[string]bool{argument: true}})
 			}
-			raw, err := json.Marshal(r)
-			if err != nil {
-				panic(err)
-			}
-			_ = out.Encode(line{Spec: (*json.RawMessage)(&raw)})
+			_ = out.Encode(lineOf(r))
 			if r.State == types.SpecStateInterrupted {
 				return
 			}

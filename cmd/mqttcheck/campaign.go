@@ -202,7 +202,7 @@ func (c *campaign) handle(ev event) {
 	case ev.exited:
 		c.exited(w, ev.err)
 	case ev.line.Spec != nil:
-		c.reported(w, ev.report)
+		c.reported(w, ev.line.Spec.report())
 	case ev.line.Start != "":
 		w.current = ev.line.Start
 	case ev.line.Gave != 0:

@@ -122,14 +122,7 @@ func (c *child) runBatch(b batch) error {
 	}
 	err := runSpecs(target, b, c.enough.Load,
 		func(name string) { _ = c.write(line{Start: name}) },
-		func(r types.SpecReport) {
-			raw, err := json.Marshal(r)
-			if err != nil {
-				_ = c.write(line{Fault: fmt.Sprintf("the report of %q: %v", r.FullText(), err)})
-				return
-			}
-			_ = c.write(line{Spec: (*json.RawMessage)(&raw)})
-		})
+		func(r types.SpecReport) { _ = c.write(lineOf(r)) })
 	if err != nil {
 		return c.write(line{Fault: err.Error(), Done: true})
 	}

@@ -23,7 +23,7 @@ const (
 // their place, up to maxChildren.
 const (
 	usualChildren = 36
-	maxChildren   = 48
+	maxChildren   = 64
 )
 
 // batchAim is how long a batch of ordinary checks should take. Setting Ginkgo

@@ -98,7 +98,7 @@ func configuration() (types.SuiteConfig, types.ReporterConfig) {
 	suite.FocusFiles, suite.SkipFiles = nil, nil
 	suite.FailFast, suite.DryRun = false, false
 	suite.ParallelTotal, suite.ParallelProcess = 1, 1
-	reporter.NoColor = true
+	reporter.NoColor, reporter.SilenceSkips = true, true
 	reporter.Verbose, reporter.VeryVerbose = false, false
 	return suite, reporter
 }

@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/onsi/ginkgo/v2/types"
-
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
@@ -41,7 +39,6 @@ type worker struct {
 type event struct {
 	w      *worker
 	line   line
-	report types.SpecReport // of line.Spec
 	exited bool
 	err    error // with exited: how the process ended
 }
@@ -88,16 +85,7 @@ func (w *worker) read(stdout io.Reader, events chan<- event) {
 			}
 			break
 		}
-		ev := event{w: w, line: l}
-		if l.Spec != nil {
-			var err error
-			if ev.report, err = l.report(); err != nil {
-				broken = fmt.Errorf("what it sent is not a report: %w", err)
-				proc.KillGroup(w.cmd)
-				break
-			}
-		}
-		events <- ev
+		events <- event{w: w, line: l}
 	}
 	err := w.cmd.Wait()
 	if broken != nil {

@@ -80,7 +80,7 @@ func (c *Client) exchange(id uint16) exchange { return exchange{cmp.Or(c.ID(), c
 // (4.5). One that begins with $ is left to the specs whose clients ask for such topics, or
 // for all.
 func (c *Client) unasked(r wire.Received) bool {
-	if r.Type != wire.PUBLISH || r.Topic == "" || strings.Contains(r.Topic, c.b.topics()) {
+	if r.Type != wire.PUBLISH || r.Topic == "" || strings.Contains(r.Topic, c.b.topics) {
 		return false
 	}
 	return !slices.ContainsFunc(c.filters, func(filter string) bool {

@@ -25,13 +25,16 @@ type Broker struct {
 
 	spec    *spec
 	witness *witness
+	topics  string   // how the Topic Names of the batch begin
 	count   *int     // numbers topics and Client Identifiers
 	offer   []string // subprotocols of WebSocket; nil stands for mqtt
 }
 
 // New returns the broker at a target, spoken to in one version.
 func New(t Target, v wire.Version) *Broker {
-	return &Broker{Target: t.withDefaults(), Version: v, witness: witnessAt(t.URL, v), count: new(int)}
+	t = t.withDefaults()
+	topics := fmt.Sprintf("mqttcheck/%s/%d-", t.RunID, t.Shard)
+	return &Broker{Target: t, Version: v, witness: witnessAt(t.URL, v), topics: topics, count: new(int)}
 }
 
 // Key returns the key of a statement in the version of the broker, for specs
@@ -102,12 +105,9 @@ func (b *Broker) Lack(feature, why string) {
 // as further levels; without any it has one level of its own.
 func (b *Broker) Topic(parts ...string) string {
 	*b.count++
-	topic := fmt.Sprintf("%s%d", b.topics(), *b.count)
+	topic := fmt.Sprintf("%s%d", b.topics, *b.count)
 	return strings.Join(append([]string{topic}, parts...), "/")
 }
-
-// topics is how the Topic Names of a batch begin.
-func (b *Broker) topics() string { return fmt.Sprintf("mqttcheck/%s/%d-", b.RunID, b.Shard) }
 
 // DollarTopic returns a Topic Name that starts with a $ and that no other
 // spec uses.

@@ -112,9 +112,12 @@ func (c *Client) honour(p wire.Packet) {
 // fits ends the spec as unsupported where a packet is larger than the broker
 // takes [v5/MQTT-3.2.2-15].
 func (c *Client) fits(p wire.Packet) {
-	ginkgo.GinkgoHelper()
 	most, given := c.Announced(wire.MaximumPacketSize)
-	if size := len(p.Append(nil, c.b.Version)); given && uint64(size) > uint64(most) {
+	if !given {
+		return
+	}
+	if size := len(p.Append(nil, c.b.Version)); uint64(size) > uint64(most) {
+		ginkgo.GinkgoHelper()
 		Unsupported("the check sends %d bytes, and CONNACK says Maximum Packet Size = %d", size, most)
 	}
 }

@@ -78,8 +78,9 @@ func (w *witness) ask() {
 	}
 }
 
-// KeepsToFilters ends a spec that publishes much where the broker is seen to deliver
-// whatever the filter is: it would be busy for long, and nothing shown.
+// KeepsToFilters ends the spec as inconclusive where the broker is seen to deliver
+// whatever the filter is. It is for set-ups that publish much or may wait long: on such a
+// broker their spec cannot pass.
 func (b *Broker) KeepsToFilters() {
 	ginkgo.GinkgoHelper()
 	if topic := b.witness.told(); topic != "" {

@@ -14,7 +14,7 @@ import (
 // read records packets until the connection ends.
 func (c *Conn) read() {
 	defer close(c.done)
-	in := bufio.NewReaderSize(counted{quick{c.nc}, &c.partial}, 16<<10)
+	in := bufio.NewReader(counted{quick{c.nc}, &c.partial})
 	var err error
 	for err == nil {
 		err = c.readPacket(in)

@@ -2,18 +2,18 @@ package wire
 
 import "slices"
 
-// rule is one rule that a broker's packets are judged by: the statement that
-// has it in MQTT 3.1.1 and in 5.0; "" where the version has none. A breach
-// accuses exactly one statement.
+// rule is one rule that a broker's packets are judged by: the key of the
+// statement that has it in MQTT 3.1.1 and in 5.0; "" where the version has none. A
+// breach accuses exactly one statement.
 type rule struct{ v311, v5 string }
 
 // key returns the key of the statement in a version, or "".
 func (r rule) key(v Version) string {
-	switch {
-	case v == V5 && r.v5 != "":
-		return "v5/" + r.v5
-	case v == V311 && r.v311 != "":
-		return "v311/" + r.v311
+	switch v {
+	case V5:
+		return r.v5
+	case V311:
+		return r.v311
 	}
 	return ""
 }
@@ -22,7 +22,13 @@ func (r rule) key(v Version) string {
 var rules []rule
 
 func newRule(v311, v5 string) rule {
-	r := rule{v311, v5}
+	var r rule
+	if v311 != "" {
+		r.v311 = "v311/" + v311
+	}
+	if v5 != "" {
+		r.v5 = "v5/" + v5
+	}
 	rules = append(rules, r)
 	return r
 }
