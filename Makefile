@@ -95,8 +95,8 @@ mochi:
 bench:
 	$(GO) test -p 1 -timeout 30m -run '^$$' -bench . ./reference/store ./fuzz/...
 
-# Each defect against the whole suite; PROOF=i/n runs a share of them. What is
-# caught by what is written to docs/proof.tsv.
+# The defects against the whole suite, some at a time; PROOF=i/n runs a share of them.
+# What is caught by what is written to docs/proof.tsv.
 proof:
 	MQTTCHECK_PROOF=$${PROOF:-all} $(GO) test -timeout 3h -run 'TestProof' ./cmd/mqttcheck -update
 

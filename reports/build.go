@@ -93,7 +93,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 }
 
 // Judge returns the verdict of one spec as soon as it has ended. It does not read
-// the trace, which is most of a report and decides nothing.
+// the trace, which is most of a report: that one is unreadable only [Build] notices.
 func Judge(spec types.SpecReport, strict bool) Verdict {
 	spec.ReportEntries = slices.DeleteFunc(slices.Clone(spec.ReportEntries), func(e types.ReportEntry) bool { return e.Name == "trace" })
 	o, _ := read(spec, strict)

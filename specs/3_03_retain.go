@@ -34,6 +34,13 @@ func retained(c *probe.Client, topic string, qos byte, payload string) {
 // meanwhile gets it, too.
 func settled(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) (stores bool) {
 	GinkgoHelper()
+	publishSeen(b, pub, messages)
+	return findable(b, messages...)
+}
+
+// publishSeen publishes messages and returns when an onlooker has got each.
+func publishSeen(b *probe.Broker, pub *probe.Client, messages []wire.Publish) {
+	GinkgoHelper()
 	var topics, payloads []string
 	for _, p := range messages {
 		topics, payloads = append(topics, p.Topic), append(payloads, p.Payload)
@@ -43,13 +50,20 @@ func settled(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) (stor
 		pub.Publish(p)
 	}
 	sees(b, looks, payloads...)
-	return findable(b, messages...)
 }
 
 // keeps is settled for retained messages without which there is nothing to judge.
 func keeps(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
 	GinkgoHelper()
-	if !settled(b, pub, messages...) {
+	publishSeen(b, pub, messages)
+	stores := inTime(b, func(wait time.Duration) bool {
+		if foundWithin(b, wait, messages) {
+			return true
+		}
+		b.KeepsToFilters()
+		return false
+	})
+	if !stores {
 		probe.Inconclusive("the set-up needs messages that are retained, but a new subscription does not get them")
 	}
 }
@@ -59,7 +73,12 @@ func keeps(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
 // some time after it has passed it on.
 func findable(b *probe.Broker, messages ...wire.Publish) bool {
 	GinkgoHelper()
-	b.KeepsToFilters()
+	return inTime(b, func(wait time.Duration) bool { return foundWithin(b, wait, messages) })
+}
+
+// foundWithin is one try of findable.
+func foundWithin(b *probe.Broker, wait time.Duration, messages []wire.Publish) bool {
+	GinkgoHelper()
 	last := map[string]string{}
 	for _, p := range messages {
 		if p.Retain {
@@ -67,19 +86,20 @@ func findable(b *probe.Broker, messages ...wire.Publish) bool {
 		}
 	}
 	maps.DeleteFunc(last, func(_, payload string) bool { return payload == "" })
-	return len(last) == 0 || inTime(b, func(wait time.Duration) bool {
-		finder := b.Connect("finder")
-		defer finder.Drop()
-		for _, topic := range slices.Sorted(maps.Keys(last)) {
-			finder.Subscribe(topic, 0)
-		}
-		for _, payload := range last {
-			if !finder.WithinWhere(wait, hasPayload(payload), wire.PUBLISH).Came {
-				return false
-			}
-		}
+	if len(last) == 0 {
 		return true
-	})
+	}
+	finder := b.Connect("finder")
+	defer finder.Drop()
+	for _, topic := range slices.Sorted(maps.Keys(last)) {
+		finder.Subscribe(topic, 0)
+	}
+	for _, payload := range last {
+		if !finder.WithinWhere(wait, hasPayload(payload), wire.PUBLISH).Came {
+			return false
+		}
+	}
+	return true
 }
 
 // inTime tries something until it is so. The first try is given an eighth of the

@@ -65,9 +65,7 @@ func (p path) carry(j journey) *probe.Client {
 	if j.message.QoS > 0 {
 		j.from.Lacking("qos" + digit(j.message.QoS))
 	}
-	sub := p.bring(j)
-	j.to.KeepsToFilters()
-	return sub
+	return p.bring(j)
 }
 
 // along is carry for a publisher and a subscriber of one version, and returns
@@ -81,7 +79,12 @@ func (p path) along(b *probe.Broker, message wire.Publish) wire.Publish {
 func (p path) brings(from, to *probe.Broker, message wire.Publish) wire.Publish {
 	GinkgoHelper()
 	sub := p.carry(journey{from: from, to: to, message: message})
-	got := needed(sub.AnswerWhere(onTopic(message.Topic), wire.PUBLISH), message.Topic)
+	a := sub.WithinWhere(to.Timeout/8, onTopic(message.Topic), wire.PUBLISH)
+	if !a.Came {
+		to.KeepsToFilters()
+		a = sub.AnswerWhere(onTopic(message.Topic), wire.PUBLISH)
+	}
+	got := needed(a, message.Topic)
 	sub.Acknowledge(got)
 	return got
 }

@@ -40,6 +40,15 @@ func (list kills) of(statement, verdict string) bool {
 	return slices.ContainsFunc(list, func(k kill) bool { return k.statement == statement && k.verdict == verdict })
 }
 
+// targets returns what was killed.
+func (list kills) targets() map[string]bool {
+	set := map[string]bool{}
+	for _, k := range list {
+		set[k.target()] = true
+	}
+	return set
+}
+
 func readMatrix(t *testing.T) []kill {
 	t.Helper()
 	b, err := os.ReadFile(matrix)

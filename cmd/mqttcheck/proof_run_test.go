@@ -43,28 +43,34 @@ const trialsAtATime = 4
 // three processes each, keep two CPUs busy.
 var wholeSuites = make(chan bool, 2)
 
+// prover tries defects.
+type prover struct {
+	t   *testing.T
+	run func(t *testing.T, defects []core.Defect, selectors []string, pace ...string) reports.Result // as runWith
+}
+
 // try judges the reference broker with one defect.
-func try(t *testing.T, d core.Defect, selectors []string) trial {
+func (p prover) try(d core.Defect, selectors []string) trial {
 	start := time.Now()
 	var tr trial
 	for i, attempt := range attempts {
 		if attempt.whole {
 			selectors = nil
 		}
-		tr = tryOnce(t, d, selectors, attempt.pace...)
+		tr = trialOf(d, p.run(p.t, []core.Defect{d}, selectors, attempt.pace...))
 		problems := tr.problems()
 		if len(problems) == 0 {
 			break
 		}
-		t.Logf("%s: attempt %d, %d checks moved, %d not as declared: %q", d.Name, i+1, len(tr.kills), len(problems), problems)
+		p.t.Logf("%s: attempt %d, %d checks moved, %d not as declared: %q", d.Name, i+1, len(tr.kills), len(problems), problems)
 	}
 	tr.took = time.Since(start)
 	return tr
 }
 
-func tryOnce(t *testing.T, d core.Defect, selectors []string, pace ...string) trial {
+// trialOf lays to a defect what a run has found.
+func trialOf(d core.Defect, result reports.Result) trial {
 	tr := trial{defect: d}
-	result := runWith(t, []core.Defect{d}, selectors, pace...)
 	if len(result.Statements) == 0 {
 		tr.faults = append(tr.faults, "the run has no result")
 	}

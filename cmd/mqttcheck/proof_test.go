@@ -48,13 +48,14 @@ func TestProofDefectsAreCaught(t *testing.T) {
 	if asked == "" {
 		chosen, others, drawn = provenDefects(t, chosen), 5, true
 	}
+	p := prover{t, runWith}
 	var trials []trial
 	if drawn {
 		all := allChecks()
 		trials = make([]trial, len(chosen))
-		inParallel(len(chosen), trialsAtATime, func(i int) { trials[i] = try(t, chosen[i], sample(all, chosen[i], others)) })
+		inParallel(len(chosen), trialsAtATime, func(i int) { trials[i] = p.try(chosen[i], sample(all, chosen[i], others)) })
 	} else {
-		trials = tryAll(t, chosen)
+		trials = p.tryAll(chosen)
 	}
 	for _, tr := range trials {
 		t.Run(tr.defect.Name, tr.report)
@@ -136,6 +137,24 @@ func TestProofIsWhole(t *testing.T) {
 		}
 	}
 	t.Logf("checks that no defect kills: %v", perVersion)
+}
+
+// TestProofIsAsDeclared holds the kill matrix against what the defects declare now.
+func TestProofIsAsDeclared(t *testing.T) {
+	recorded := map[string]kills{}
+	for _, k := range readMatrix(t) {
+		recorded[k.defect] = append(recorded[k.defect], k)
+	}
+	for _, name := range sortedKeys(recorded) {
+		d, err := core.LookupDefect(name)
+		if err != nil {
+			t.Errorf("%s: %v", matrix, err)
+			continue
+		}
+		for _, problem := range (trial{defect: d, kills: recorded[name]}).problems() {
+			t.Errorf("%s has changed since it was proven: %s", name, problem)
+		}
+	}
 }
 
 // numberedObservable lists the numbered statements that a client can see at a broker.

@@ -79,8 +79,9 @@ func (w *witness) ask() {
 }
 
 // KeepsToFilters ends the spec as inconclusive where the broker is seen to deliver
-// whatever the filter is. It is for set-ups that publish much or may wait long: on such a
-// broker their spec cannot pass.
+// whatever the filter is. It is for set-ups that publish much, or have begun to wait for a
+// message that is missing. What has come is still to be judged: on such a broker a spec
+// cannot pass, but it can fail.
 func (b *Broker) KeepsToFilters() {
 	ginkgo.GinkgoHelper()
 	if topic := b.witness.told(); topic != "" {
