@@ -55,7 +55,7 @@ func noCheck(n normative.Statement) string {
 		return "no check of its own: it is covered by those of " + strings.Join(n.DuplicateOf, ", ")
 	}
 	if n.Level() == "MAY" && n.IsReasonCode() {
-		return "no check provokes it, and the broker did not send it in this run"
+		return "no check asks for it, and the broker did not send it in this run"
 	}
 	return "no check"
 }

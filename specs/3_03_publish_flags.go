@@ -48,13 +48,17 @@ func dupFlag(b *probe.Broker, v version) {
 			}
 		}
 
-		for _, qos := range []byte{1, 2} {
-			It("is 0 on what waited for an absent client at QoS "+digit(qos), Timing, v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
-				topic := b.Topic()
+		for _, c := range []struct {
+			qos   byte
+			other bool
+		}{{qos: 1}, {qos: 2}, {qos: 1, other: true}} {
+			from, name := side(b, c.other)
+			It("is 0 on what waited for an absent client at QoS "+digit(c.qos)+name, Timing, v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+				topic, qos := b.Topic(), c.qos
 				sub, resume := away(b, topic, qos)
 				sub.Disconnect()
-				pass(b, 1)                                // until the server has noticed, it may send to the old connection
-				numbered(b.Connect("pub"), topic, qos, 2) // the first may have been sent ahead
+				pass(b, 1)                                     // until the server has noticed, it may send to the old connection
+				numbered(from().Connect("pub"), topic, qos, 2) // the first may have been sent ahead
 				again := resume("again")
 				again.Delivery()
 				Expect(again.Unacknowledged()).To(HaveField("Dup", false), "it is sent for the first time")

@@ -107,19 +107,17 @@ func reached(c, pub *probe.Client, filter, topic string) string {
 // noAnswer is what answered says where nothing came and the connection is open.
 const noAnswer = "no answer"
 
-// answered sends a SUBSCRIBE or UNSUBSCRIBE and tells in words what came of it,
+// answered sends a SUBSCRIBE, UNSUBSCRIBE or PUBLISH and tells in words what came of it,
 // and whether it succeeded.
 func answered(c *probe.Client, p wire.Packet) (said string, success bool) {
 	GinkgoHelper()
 	c.Force(p)
-	a := c.Answer(wire.SUBACK, wire.UNSUBACK)
-	var codes []byte
-	switch ack := a.Packet.(type) {
-	case wire.Suback:
-		codes = ack.Codes
-	case wire.Unsuback:
-		codes = ack.Codes
+	kinds := []wire.Type{wire.SUBACK, wire.UNSUBACK}
+	if _, publishes := p.(wire.Publish); publishes {
+		kinds = []wire.Type{wire.PUBACK, wire.PUBREC}
 	}
+	a := c.Answer(kinds...)
+	codes := wire.Codes(a.Packet)
 	if a.Came {
 		said = fmt.Sprintf("%s 0x%02x", a.Type, codes)
 		success = len(codes) == 0 || codes[0] < 0x80
@@ -217,5 +215,19 @@ func refusalCodes(b *probe.Broker, v version) {
 			said, _ = answered(c, wire.Unsubscribe{ID: 77, Filters: []string{topic}})
 			probe.Observe(inUse[1], "UNSUBSCRIBE under the Packet Identifier of an open publication: %s", said)
 		}
+	})
+
+	const published = "v5/3.4.2.1-puback-pubrec-code-91"
+	It("tells how a PUBLISH at QoS 1 is taken under the Packet Identifier of one at QoS 2", v.Observation(published), func() {
+		c := b.Connect("client")
+		if c.Limit(wire.ReceiveMaximum, 2) < 2 {
+			probe.Unsupported("CONNACK says Receive Maximum = 1")
+		}
+		c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 77, Payload: "open"})
+		if code := c.Awaits(wire.PUBREC).Ack().Code; code >= 0x80 {
+			probe.Inconclusive("the set-up needs an open publication, but PUBREC has code 0x%02x", code)
+		}
+		said, _ := answered(c, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 77, Payload: "another"})
+		probe.Observe(published, "PUBLISH at QoS 1 under the Packet Identifier of an open publication: %s", said)
 	})
 }

@@ -120,7 +120,7 @@ func (p plan) whyNone(all []check, want, skip map[string]bool) string {
 	}
 	switch every := versionsOf(all); {
 	case !left(every, nil, true):
-		return "no check matches: what is selected has none; mqttcheck explain says why"
+		return "no check matches: what is selected has none of its own; mqttcheck explain says why"
 	case left(p.versions, skip, true):
 		return "no check matches without --slow"
 	case left(p.versions, nil, true):

@@ -68,7 +68,7 @@ func explain(w io.Writer, st normative.Statement, checks []check, defects []defe
 		name = ""
 	}
 	for _, check := range everywhere(st, len(checks)) {
-		field(name, check)
+		field(name, check+" [beside the other checks of a run, not by itself]")
 		name = ""
 	}
 	if name != "" {

@@ -16,6 +16,9 @@ type seen struct{ key, value string }
 // both is an observation that both versions report alike, under keys of their own.
 func both(v311, v5, value string) []seen { return []seen{{"v311/" + v311, value}, {"v5/" + v5, value}} }
 
+// alike is both where the keys differ in the version only.
+func alike(key, value string) []seen { return both(key, key, value) }
+
 // observed tells what a run reports of a broker with a policy: of each value but
 // the default, which reports none of it.
 var observed = map[string][]seen{
@@ -28,13 +31,13 @@ var observed = map[string][]seen{
 	"disconnects=never":       {{"v5/3.14-disconnect-before-close", "on a packet of type 0: closed without DISCONNECT"}, {"v5/3.14.2.1-disconnect-code-8d", "when the Keep Alive has run out: closed without DISCONNECT"}},
 	"qos0-offline=keep":       both("3.1.2.4-qos0-offline", "4.1-qos0-offline-optional", "messages at QoS 0 for an absent client are kept"),
 	"qos0-while-blocked=hold": {{"v5/4.9-qos0-while-blocked", "messages at QoS 0 wait while the send quota of the client is used up"}},
-	"qos2-onward=pubrel":      both("4.3.3-onward-moment", "4.3.3-onward-moment", "a message at QoS 2 is passed on at PUBREL"),
+	"qos2-onward=pubrel":      alike("4.3.3-onward-moment", "a message at QoS 2 is passed on at PUBREL"),
 	"unknown-acks=close": slices.Concat(
-		both("3.4-ack-unknown-identifier", "3.4-ack-unknown-identifier", "PUBACK for a Packet Identifier that is not in use closes the connection"),
-		both("4.4-pubrec-for-unknown", "4.4-pubrec-for-unknown", "PUBREC for a Packet Identifier that is not in use closes the connection"),
-		both("4.4-pubcomp-for-unknown", "4.4-pubcomp-for-unknown", "PUBCOMP for a Packet Identifier that is not in use closes the connection")),
+		alike("3.4-ack-unknown-identifier", "PUBACK for a Packet Identifier that is not in use closes the connection"),
+		alike("4.4-pubrec-for-unknown", "PUBREC for a Packet Identifier that is not in use closes the connection"),
+		alike("4.4-pubcomp-for-unknown", "PUBCOMP for a Packet Identifier that is not in use closes the connection")),
 	"retain-qos0=drop":                both("3.3.1.3-qos0-retained-stored", "3.3.1.3-retained-qos0-stored", "a retained message at QoS 0 is dropped"),
-	"overlap=each":                    {{"v311/3.3.5-extra-copies", "a message for three subscriptions of a client comes 3 times"}, {"v5/3.3.4-extra-copies", "a copy for each overlapping subscription, with the identifier of its own"}},
+	"overlap=each":                    {{"v311/3.3.5-extra-copies", "a message for three subscriptions of a client comes 3 times"}, {"v5/3.3.4-extra-copies", "a copy for each overlapping subscription, with the identifier of its own"}, {"v5/MQTT-3.3.1-13", "one of two matching filters has Retain As Published: the copies have RETAIN [false true], and [false true] where it is the earlier filter, without a wildcard"}},
 	"no-matching-subscribers=success": {{"v5/3.4.2.1-puback-pubrec-code-10", "a publication that nobody subscribes to: PUBACK 0x00 at QoS 1, PUBREC 0x00 at QoS 2"}},
 	"payload-format=checked":          {{"v5/3.3.2.3.2-payload-format-check", "a payload that is not of its format is not delivered at QoS 1: PUBACK 0x99"}, {"v5/3.1.3.2.3-will-payload-format-check", "a will whose payload is not of its format is refused: CONNACK 0x99"}},
 	"payload-format=close":            {{"v5/3.3.2.3.2-payload-format-check", "a payload that is not of its format is not delivered at QoS 1: DISCONNECT 0x99"}},
@@ -45,45 +48,51 @@ var observed = map[string][]seen{
 	"share-311=plain":                 {{"v311/4.7.2-share-filter", "a filter $share/g/...: a plain filter for the topic of that name"}},
 	"share-versions=apart":            {{"v5/4.8.2-versions", "shared subscriptions: clients of MQTT 3.1.1 get messages that members of MQTT 5.0 get as well"}},
 	"share-311=refused":               {{"v311/4.7.2-share-filter", "a filter $share/g/...: refused (SUBACK 0x80)"}},
-	"sys=none":                        both("4.7.2-dollar-other-use", "4.7.2-dollar-other-use", "no message comes on $SYS/# at once"),
-	"dollar-topics=reserved":          both("4.7.2-dollar-exchange", "4.7.2-dollar-exchange", "a client's message on a topic that begins with $ is acknowledged, and not passed on"),
-	"dollar-topics=refused":           {{"v5/4.7.2-dollar-exchange", "a client's message on a topic that begins with $ is refused with PUBACK 0x90, and not passed on"}},
-	"dollar-topics=open":              both("4.7.2-sys-pose", "4.7.2-sys-pose", "a client's message on a $SYS topic of the server is acknowledged, and reaches its subscribers"),
-	"response-information=answers":    {{"v5/3.1.2.11.6-request-response-information-one", "CONNACK has Response Information on request"}},
-	"auth-secret=sesame":              {{"v5/4.12-optional", "of the methods SCRAM-SHA-1, SCRAM-SHA-256, GS2-KRB5, mqttcheck-hmac the server knows mqttcheck-hmac"}},
-	"window=1":                        append(both("4.3-window", "3.1.2.11.3-receive-maximum-default", "1 of 100 deliveries are open at once"), seen{"v311/4.7.2-share-busy-member", "shared subscriptions: messages wait for a busy member while another is free"}),
-	"window=20":                       both("4.3-window", "3.1.2.11.3-receive-maximum-default", "20 of 100 deliveries are open at once"),
-	"granted-qos-311=1":               {{"v311/3.8.4-lower-qos", "for QoS 0, 1 and 2 SUBACK says 0x00, 0x01, 0x01"}},
-	"granted-qos-311=0":               {{"v311/3.8.4-lower-qos", "for QoS 0, 1 and 2 SUBACK says 0x00, 0x00, 0x00"}},
-	"granted-qos-5=1":                 {{"v5/3.8.4-lower-qos-granted", "for QoS 0, 1 and 2 SUBACK says 0x00, 0x01, 0x01"}},
-	"granted-qos-5=0":                 {{"v5/3.8.4-lower-qos-granted", "for QoS 0, 1 and 2 SUBACK says 0x00, 0x00, 0x00"}},
-	"welcome=before-suback":           both("3.8.4-publish-before-suback", "3.8.4-publish-before-suback", "retained messages come ahead of SUBACK"),
-	"welcome=later":                   both("3.10.4-in-passing", "3.10.4-in-passing", "who subscribes to a topic with a retained message and leaves in one write does not get it"),
-	"retained-order=newest-first":     nil, // no order binds them, so that none is observed
-	"acknowledges=first":              {{"v5/4.3.2-ownership", "a message at QoS 1 is acknowledged before it is passed on"}},
-	"acknowledges=early":              {{"v5/4.3.2-ownership", "a message at QoS 1 is acknowledged before it is passed on"}},
-	"announce=all":                    {{"v5/3.2.2.3.3-receive-maximum", "Receive Maximum in CONNACK is 65535"}, {"v5/3.2.2.3.5-retain-available", "Retain Available in CONNACK is 1"}},
-	"maximum-qos=1":                   {{"v5/3.2.2.3.4-maximum-qos", "Maximum QoS in CONNACK is 1"}},
-	"maximum-qos=0":                   {{"v5/3.2.2.3.4-maximum-qos", "Maximum QoS in CONNACK is 0"}},
-	"receive-maximum=2":               {{"v5/3.2.2.3.3-receive-maximum", "Receive Maximum in CONNACK is 2"}},
-	"receive-maximum=20":              {{"v5/3.2.2.3.3-receive-maximum", "Receive Maximum in CONNACK is 20"}},
-	"topic-alias-maximum=0":           {{"v5/3.2.2.3.8-topic-alias-maximum", "Topic Alias Maximum is not in CONNACK: 0"}},
-	"topic-alias-maximum=1":           {{"v5/3.2.2.3.8-topic-alias-maximum", "Topic Alias Maximum in CONNACK is 1"}},
-	"maximum-packet-size=512":         {{"v5/3.2.2.3.6-maximum-packet-size", "Maximum Packet Size in CONNACK is 512"}},
-	"maximum-session-expiry=60":       {{"v5/3.2.2.3.2-session-expiry", "Session Expiry Interval in CONNACK is 60"}},
-	"subprotocol=optional":            both("MQTT-6.0.0-4", "MQTT-6.0.0-4", "a WebSocket without the subprotocol mqtt is served"),
-	"maximum-session-expiry=1":        {{"v5/3.2.2.3.2-session-expiry", "Session Expiry Interval in CONNACK is 1"}},
-	"server-keep-alive=60":            {{"v5/3.2.2.3.14-server-keep-alive", "Server Keep Alive in CONNACK is 60"}},
-	"retain=no":                       {{"v5/3.2.2.3.5-retain-available", "Retain Available in CONNACK is 0"}},
-	"wildcards=no":                    {{"v5/3.2.2.3.11-wildcards-available", "Wildcard Subscription Available in CONNACK is 0"}},
-	"shared=no":                       {{"v311/4.7.2-share-filter", "a filter $share/g/...: refused (SUBACK 0x80)"}, {"v5/3.2.2.3.13-shared-available", "Shared Subscription Available in CONNACK is 0"}},
-	"subscription-identifiers=no":     {{"v5/3.2.2.3.12-subscription-ids-available", "Subscription Identifiers Available in CONNACK is 0"}},
-	"resent-identifiers=current":      {{"v5/3.8.4-subscription-id-no-revert", "a message that is sent again has the new identifier of its subscription"}},
-	"downgraded-duplicates=yes": append(both("3.8.4-duplicates-when-downgraded", "3.8.4-duplicates-when-downgraded", "a message at QoS 1 comes twice to a subscription at QoS 0"),
-		both("3.8.4-repeated-when-downgraded", "3.8.4-repeated-when-downgraded", "a message at QoS 1 that its publisher sends again comes 4 times to a subscription at QoS 0")...),
+	"sys=none":                        alike("4.7.2-dollar-other-use", "no message comes on $SYS/# at once"),
+	"dollar-topics=reserved": slices.Concat(
+		alike("4.7.2-dollar-exchange", "a client's message on a topic that begins with $ is acknowledged, and not passed on"),
+		alike("4.7.2-dollar-retained", "a client's retained message on a topic that begins with $ is acknowledged, and not kept"),
+		alike("4.7.2-dollar-will", "a will on a topic that begins with $ is taken and not published"),
+		alike("4.7.2-form-shared", "a filter $shared/...: granted, and no message comes")),
+	"dollar-topics=refused": {{"v5/4.7.2-dollar-exchange", "a client's message on a topic that begins with $ is refused with PUBACK 0x90, and not passed on"}},
+	"dollar-topics=open": slices.Concat(
+		alike("4.7.2-sys-pose", "a client's message on a $SYS topic of the server is acknowledged, and reaches its subscribers"),
+		alike("4.7.2-sys-publish", "a client's message on a $SYS topic of its own is acknowledged, and passed on")),
+	"response-information=answers": {{"v5/3.1.2.11.6-request-response-information-one", "CONNACK has Response Information on request"}},
+	"auth-secret=sesame":           {{"v5/4.12-optional", "of the methods SCRAM-SHA-1, SCRAM-SHA-256, GS2-KRB5, mqttcheck-hmac the server knows mqttcheck-hmac"}},
+	"window=1":                     append(both("4.3-window", "3.1.2.11.3-receive-maximum-default", "1 of 100 deliveries are open at once"), seen{"v311/4.7.2-share-busy-member", "shared subscriptions: messages wait for a busy member while another is free"}, seen{"v311/3.10.4-buffered-messages", "messages that waited still come after UNSUBSCRIBE"}),
+	"window=20":                    both("4.3-window", "3.1.2.11.3-receive-maximum-default", "20 of 100 deliveries are open at once"),
+	"granted-qos-311=1":            {{"v311/3.8.4-lower-qos", "for QoS 0, 1 and 2 SUBACK says 0x00, 0x01, 0x01"}},
+	"granted-qos-311=0":            {{"v311/3.8.4-lower-qos", "for QoS 0, 1 and 2 SUBACK says 0x00, 0x00, 0x00"}},
+	"granted-qos-5=1":              {{"v5/3.8.4-lower-qos-granted", "for QoS 0, 1 and 2 SUBACK says 0x00, 0x01, 0x01"}},
+	"granted-qos-5=0":              {{"v5/3.8.4-lower-qos-granted", "for QoS 0, 1 and 2 SUBACK says 0x00, 0x00, 0x00"}},
+	"welcome=before-suback":        alike("3.8.4-publish-before-suback", "retained messages come ahead of SUBACK"),
+	"welcome=later":                alike("3.10.4-in-passing", "who subscribes to a topic with a retained message and leaves in one write does not get it"),
+	"retained-order=newest-first":  nil, // no order binds them, so that none is observed
+	"acknowledges=first":           {{"v5/4.3.2-ownership", "a message at QoS 1 is acknowledged before it is passed on"}},
+	"acknowledges=early":           {{"v5/4.3.2-ownership", "a message at QoS 1 is acknowledged before it is passed on"}},
+	"announce=all":                 {{"v5/3.2.2.3.3-receive-maximum", "Receive Maximum in CONNACK is 65535"}, {"v5/3.2.2.3.5-retain-available", "Retain Available in CONNACK is 1"}},
+	"maximum-qos=1":                {{"v5/3.2.2.3.4-maximum-qos", "Maximum QoS in CONNACK is 1"}},
+	"maximum-qos=0":                {{"v5/3.2.2.3.4-maximum-qos", "Maximum QoS in CONNACK is 0"}},
+	"receive-maximum=2":            {{"v5/3.2.2.3.3-receive-maximum", "Receive Maximum in CONNACK is 2"}},
+	"receive-maximum=20":           {{"v5/3.2.2.3.3-receive-maximum", "Receive Maximum in CONNACK is 20"}},
+	"topic-alias-maximum=0":        {{"v5/3.2.2.3.8-topic-alias-maximum", "Topic Alias Maximum is not in CONNACK: 0"}},
+	"topic-alias-maximum=1":        {{"v5/3.2.2.3.8-topic-alias-maximum", "Topic Alias Maximum in CONNACK is 1"}},
+	"maximum-packet-size=512":      {{"v5/3.2.2.3.6-maximum-packet-size", "Maximum Packet Size in CONNACK is 512"}},
+	"maximum-session-expiry=60":    {{"v5/3.2.2.3.2-session-expiry", "Session Expiry Interval in CONNACK is 60"}},
+	"subprotocol=optional":         alike("MQTT-6.0.0-4", "a WebSocket without the subprotocol mqtt is served"),
+	"maximum-session-expiry=1":     {{"v5/3.2.2.3.2-session-expiry", "Session Expiry Interval in CONNACK is 1"}},
+	"server-keep-alive=60":         {{"v5/3.2.2.3.14-server-keep-alive", "Server Keep Alive in CONNACK is 60"}},
+	"retain=no":                    {{"v5/3.2.2.3.5-retain-available", "Retain Available in CONNACK is 0"}},
+	"wildcards=no":                 {{"v5/3.2.2.3.11-wildcards-available", "Wildcard Subscription Available in CONNACK is 0"}},
+	"shared=no":                    {{"v311/4.7.2-share-filter", "a filter $share/g/...: refused (SUBACK 0x80)"}, {"v5/3.2.2.3.13-shared-available", "Shared Subscription Available in CONNACK is 0"}},
+	"subscription-identifiers=no":  {{"v5/3.2.2.3.12-subscription-ids-available", "Subscription Identifiers Available in CONNACK is 0"}},
+	"resent-identifiers=current":   {{"v5/3.8.4-subscription-id-no-revert", "a message that is sent again has the new identifier of its subscription"}},
+	"downgraded-duplicates=yes": append(alike("3.8.4-duplicates-when-downgraded", "a message at QoS 1 comes twice to a subscription at QoS 0"),
+		alike("3.8.4-repeated-when-downgraded", "a message at QoS 1 that its publisher sends again comes 4 times to a subscription at QoS 0")...),
 	"no-local-retained=sent":      {{"v5/3.8.3.1-no-local-retained", "the client's own retained message is sent by a SUBSCRIBE with No Local"}},
 	"no-local-overlap=any":        {{"v5/3.8.3.1-no-local-overlap", "the client's own message comes not at all where one of two matching subscriptions has No Local"}},
-	"identifier-in-use=refused":   {{"v5/3.9.3-suback-code-91", "SUBSCRIBE under the Packet Identifier of an open publication: SUBACK 0x91"}, {"v5/3.11.3-unsuback-code-91", "UNSUBSCRIBE under the Packet Identifier of an open publication: UNSUBACK 0x91"}},
+	"identifier-in-use=refused":   {{"v5/3.9.3-suback-code-91", "SUBSCRIBE under the Packet Identifier of an open publication: SUBACK 0x91"}, {"v5/3.11.3-unsuback-code-91", "UNSUBSCRIBE under the Packet Identifier of an open publication: UNSUBACK 0x91"}, {"v5/3.4.2.1-puback-pubrec-code-91", "PUBLISH at QoS 1 under the Packet Identifier of an open publication: PUBACK 0x91"}},
 	"suback-refusal=0x80":         {{"v5/3.9.3-suback-code-8f", "a filter with # out of place: SUBACK 0x80"}},
 	"suback-refusal=0x83":         {{"v5/3.9.3-suback-code-8f", "a filter with # out of place: SUBACK 0x83"}},
 	"unsubscribe-invalid=refused": {{"v5/3.11.3-unsuback-code-8f", "UNSUBSCRIBE for a filter with # out of place: UNSUBACK 0x8f"}},
@@ -101,12 +110,17 @@ var observed = map[string][]seen{
 	"share-311-retained=creator":  {{"v311/4.7.2-share-retained", "shared subscriptions: only the member that creates the group gets retained messages"}},
 	"share-311-retained=each":     {{"v311/4.7.2-share-retained", "shared subscriptions: each member gets retained messages when it joins"}},
 	"share-forms=refused":         {{"v311/4.7.2-form-queue", "a filter $queue/...: refused (SUBACK 0x80)"}, {"v5/4.7.2-form-queue", "a filter $queue/...: refused (SUBACK 0x8f)"}},
-	"share-forms=grouped":         both("4.7.2-form-queue", "4.7.2-form-queue", "a filter $queue/...: a shared subscription to what stands behind"),
-	"notices=each":                {{"v311/4.5-server-made-subscription", "a client without subscriptions gets messages on notices"}},
-	"notices=owed":                {{"v311/4.5-server-made-subscription", "a client without subscriptions gets messages on notices"}},
-	"reminders=3.1.1":             {{"v311/4.4-only-resend-on-reconnect", "what is open is sent again on the same connection within 2.5 seconds"}},
-	"limits=narrow":               both("4.5-waiting", "4.5-waiting", "the first 100 or so of 1200 messages at QoS 1 wait for an absent client"),
-	"diagnostics=always":          nil, // the same where a client asks for it
+	"share-forms=grouped": slices.Concat(
+		alike("4.7.2-form-queue", "a filter $queue/...: a shared subscription to what stands behind"),
+		alike("4.7.2-form-share-colon", "a filter $share:g:...: a shared subscription to what stands behind"),
+		alike("4.7.2-form-dollar-dollar-share", "a filter $$share/g/...: a shared subscription to what stands behind"),
+		alike("4.7.2-form-dollar-dollar-colon", "a filter $$:g:...: a shared subscription to what stands behind"),
+		alike("4.7.2-form-dollar-dollar-name", "a filter $$g:/...: a shared subscription to what stands behind")),
+	"notices=each":       {{"v311/4.5-server-made-subscription", "a client without subscriptions gets messages on notices"}},
+	"notices=owed":       {{"v311/4.5-server-made-subscription", "a client without subscriptions gets messages on notices"}},
+	"reminders=3.1.1":    {{"v311/4.4-only-resend-on-reconnect", "what is open is sent again on the same connection within 2.5 seconds"}},
+	"limits=narrow":      alike("4.5-waiting", "the first 100 or so of 1200 messages at QoS 1 wait for an absent client"),
+	"diagnostics=always": nil, // the same where a client asks for it
 }
 
 // ofGroups is what both versions report of shared subscriptions.
@@ -143,22 +157,26 @@ var unobserved = map[string]string{
 }
 
 // observedEmbedded tells what a run on the embedded broker reports of policies that take
-// users, which an address alone does not give, and of a defect that breaks nothing where
-// it is observed.
+// users, which an address alone does not give, or that show only beside another, and of a
+// defect that breaks nothing where it is observed.
 var observedEmbedded = map[string]struct {
 	seen
 	statement string
 }{
-	"share-strangers=refused":  {seen{"v5/4.8.2-stranger", "shared subscriptions: a user may not join the group of another: SUBACK 0x87"}, "v5/4.8.2-offline-member"},
-	"denied-subscribe=granted": {seen{"v311/4.7.3-selective-authorization", "a filter that the user may not subscribe to: SUBACK 0x01"}, "v311/4.7.3-selective-authorization"},
-	"resume-sends-retained":    {seen{"v311/3.3.1.3-resumed", "a client that resumes its Session gets the retained message"}, "v311/MQTT-3.3.1-6"},
+	"share-strangers=refused":            {seen{"v5/4.8.2-stranger", "shared subscriptions: a user may not join the group of another: SUBACK 0x87"}, "v5/4.8.2-offline-member"},
+	"denied-subscribe=granted":           {seen{"v311/4.7.3-selective-authorization", "a filter that the user may not subscribe to: SUBACK 0x01"}, "v311/4.7.3-selective-authorization"},
+	"window=1 unsubscribe-buffered=drop": {seen{"v311/3.10.4-buffered-messages", "messages that waited are dropped by UNSUBSCRIBE"}, "v311/3.10.4-buffered-messages"},
+	"resume-sends-retained":              {seen{"v311/3.3.1.3-resumed", "a client that resumes its Session gets the retained message"}, "v311/MQTT-3.3.1-6"},
 }
 
 func TestEmbeddedBrokerIsObserved(t *testing.T) {
 	t.Setenv("MQTTCHECK_URL", "")
 	for setting, want := range observedEmbedded {
-		flag := map[bool]string{true: "--policy", false: "--defect"}[strings.Contains(setting, "=")]
-		_, result, talk := judged(t, []string{flag, setting, want.statement})
+		args := []string{want.statement}
+		for word := range strings.FieldsSeq(setting) {
+			args = append(args, map[bool]string{true: "--policy", false: "--defect"}[strings.Contains(word, "=")], word)
+		}
+		_, result, talk := judged(t, args)
 		if !slices.ContainsFunc(result.Observations, func(o reports.Observation) bool { return o.Key == want.key && o.Value == want.value }) {
 			t.Errorf("%s: want %v in %v\n%s", setting, want.seen, result.Observations, talk)
 		}

@@ -34,7 +34,7 @@ var subscriptionPolicies = []PolicyInfo{
 		choice(func(p *Policy) *string { return &p.NoLocalRetained })},
 	{"no-local-overlap", []string{"own", "any"}, "5.0:3.8.3.1", "Whether No Local holds for its own subscription only, or for all of the client that match.",
 		choice(func(p *Policy) *string { return &p.NoLocalOverlap })},
-	{"identifier-in-use", []string{"accepted", "refused"}, "5.0:3.9.3,5.0:3.11.3", "How a SUBSCRIBE or UNSUBSCRIBE is answered whose Packet Identifier an open publication of the client has.",
+	{"identifier-in-use", []string{"accepted", "refused"}, "5.0:3.4.2.1,5.0:3.9.3,5.0:3.11.3", "How a SUBSCRIBE, an UNSUBSCRIBE or a PUBLISH at QoS 1 is answered whose Packet Identifier an open publication of the client has.",
 		choice(func(p *Policy) *string { return &p.IdentifierInUse })},
 	{"suback-refusal", []string{"exact", "0x80", "0x83", "close"}, "5.0:3.9.3,5.0:3.14.2.1", "Whether a refused filter gets a SUBACK that says why, one that does not, or closes the connection.",
 		choice(func(p *Policy) *string { return &p.SubackRefusal })},

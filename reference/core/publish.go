@@ -86,6 +86,10 @@ func (s *Server) publish(c *conn, p *packet.Publish) {
 		s.send(c, refusalOf(p, packet.TopicNameInvalid)) // [v5/3.4.2.1-puback-pubrec-code-90]
 		return
 	}
+	if p.QoS == 1 && s.inUse(c, p.ID) { // at QoS 2 it is the open publication once more
+		s.send(c, refusalOf(p, packet.PacketIdentifierInUse)) // [v5/3.4.2.1-puback-pubrec-code-91]
+		return
+	}
 	switch p.QoS {
 	case 0: // no answer [v311/MQTT-3.3.4-1] [v5/MQTT-3.3.4-1]
 		s.route(m)
