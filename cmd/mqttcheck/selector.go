@@ -16,8 +16,10 @@ func matches(s target.Selector, st normative.Statement) bool {
 		return false
 	case s.Rest == "" || st.ID == s.Rest:
 		return true
-	default:
-		return st.Section == s.Rest || strings.HasPrefix(st.Section, s.Rest+".")
+	default: // some stand in several sections
+		return slices.ContainsFunc(strings.Split(st.Section, ","), func(section string) bool {
+			return section == s.Rest || strings.HasPrefix(section, s.Rest+".")
+		})
 	}
 }
 

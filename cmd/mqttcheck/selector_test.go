@@ -19,6 +19,9 @@ func TestSelectors(t *testing.T) {
 		{"v5/3.1", "v5/MQTT-3.12.4-1", false},
 		{"v5/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1", true},
 		{"v5/MQTT-3.3.1-1", "v5/MQTT-3.3.1-10", false},
+		{"v5/3.4.2.1", "v5/3.4.2.1-puback-pubrec-code-91", true},
+		{"v5/3.5", "v5/3.4.2.1-puback-pubrec-code-91", true},
+		{"v5/3.6", "v5/3.4.2.1-puback-pubrec-code-91", false},
 	} {
 		s, err := target.ParseSelector(tc.text)
 		if err != nil {
