@@ -177,7 +177,8 @@ func (s *Server) flush(se *session) {
 				return
 			}
 			se.resend = se.resend[1:]
-			if !d.finished {
+			// The client may have answered while it waited for the window.
+			if !d.finished && d.released == 0 { // [v5/MQTT-4.3.3-6]
 				s.sendAgain(c, se, d)
 			}
 			continue

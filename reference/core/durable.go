@@ -117,8 +117,8 @@ func (l *ledger) settle(s *Server, n note) {
 	case SubscriptionRecord:
 		if sub := se.subs[n.key.Name]; sub != nil && se.expiry > 0 {
 			l.put(n.key, saveSubscription(sub))
-		} else if sub == nil && se.saved {
-			l.remove(n.key)
+		} else if se.saved {
+			l.remove(n.key) // also of one that is replaced, or a crash would bring the old one back
 		}
 	case DeliveryRecord:
 		l.settleDelivery(n.key, se, n.delivery)
