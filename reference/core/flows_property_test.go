@@ -33,9 +33,16 @@ type outgoing struct {
 	received        bool // PUBREC came
 }
 
-func newFlows(t *testing.T) *flows {
-	f := &flows{world: newWorld(t), pubVersion: "v5", subVersion: "v5", pending: map[uint16]bool{}, came: map[string]int{}}
+func newFlows(t *testing.T) *flows { return flowsIn(newWorld(t)) }
+
+// flowsIn connects the two in a world, where somebody may be listening already.
+func flowsIn(w *world) *flows {
+	f := &flows{world: w, pubVersion: "v5", subVersion: "v5", pending: map[uint16]bool{}, came: map[string]int{}}
+	listener := w.heard
 	f.heard = func(c *scripted, p packet.Packet) {
+		if listener != nil {
+			listener(c, p)
+		}
 		switch c.name {
 		case "p":
 			f.toPub = append(f.toPub, p)

@@ -5,8 +5,10 @@ import (
 	"encoding/hex"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -84,6 +86,8 @@ type script struct {
 	durable bool // what the server stores is kept
 	disk    disk
 	heard   func(c *scripted, p packet.Packet) // what a client got, or nil
+	said    func(c *scripted, p packet.Packet) // what a client is about to send
+	cut     func(cs ...*scripted)              // connections that end at one moment
 }
 
 // scripted is a client of a script.
@@ -96,7 +100,10 @@ type scripted struct {
 }
 
 func newScript(t *testing.T) *script {
-	return &script{t: t, now: start, clients: map[string]*scripted{}, byConn: map[ConnID]*scripted{}, disk: disk{}}
+	return &script{
+		t: t, now: start, clients: map[string]*scripted{}, byConn: map[ConnID]*scripted{}, disk: disk{},
+		said: func(*scripted, packet.Packet) {}, cut: func(...*scripted) {},
+	}
 }
 
 func runScript(t *testing.T, text string) string {
@@ -152,6 +159,7 @@ func (s *script) command(words []string) {
 		if err != nil {
 			s.t.Fatal(err)
 		}
+		s.cut(slices.Collect(maps.Values(s.clients))...)
 		s.server = server
 		s.disk.apply(s.t, server.Changes())
 	default:
@@ -195,6 +203,7 @@ func (s *script) handle(ev Event) {
 		case Close:
 			if c := s.byConn[out.Conn]; c != nil {
 				fmt.Fprintf(&s.out, "\t%s closed\n", c.name)
+				s.cut(c)
 			}
 		}
 	}
@@ -245,6 +254,7 @@ func (s *script) client(name, verb string, words []string) {
 	switch verb {
 	case "open":
 	case "drop":
+		s.cut(c)
 		s.handle(Closed{Conn: c.conn})
 	case "pending":
 		n, _ := strconv.Atoi(words[0])
@@ -257,6 +267,7 @@ func (s *script) client(name, verb string, words []string) {
 		s.handle(Received{Conn: c.conn, Bytes: raw})
 	default:
 		p := c.packet(s.t, verb, parseWords(words))
+		s.said(c, p)
 		s.handle(Received{Conn: c.conn, Bytes: packet.Append(nil, c.version, p)})
 	}
 }
