@@ -66,15 +66,14 @@ var limitDefects = []Defect{
 		}},
 	{"aliases-of-everybody", []string{"v5/MQTT-3.3.2-7"}, "Topic Alias 1, where a client has not set it, is taken as another client has set it.", Run,
 		func(r *rules) {
-			all := map[uint16]string{}
+			first := "" // of other aliases it depends on the order of the checks whether any has set them
 			r.notesAlias = func(_ *conn, p *packet.Publish) bool {
-				all[*p.Properties.TopicAlias] = p.Topic
+				if *p.Properties.TopicAlias == 1 {
+					first = p.Topic
+				}
 				return true
 			}
-			r.unknownAlias = func(alias uint16) (string, bool) {
-				name, ok := all[alias]
-				return name, ok && alias == 1 // of the others it depends on the order of the checks whether any has set them
-			}
+			r.unknownAlias = func(alias uint16) (string, bool) { return first, alias == 1 && first != "" }
 		}},
 	{"alias-passed-on", []string{"v5/MQTT-3.1.2-27"}, "The Topic Alias of the publisher is passed on to subscribers.", Run,
 		func(r *rules) {

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 
@@ -16,11 +15,9 @@ func Omissions() []Defect {
 		if d.Shows != Warn || slices.ContainsFunc(d.Breaks, func(key string) bool { return !strings.HasPrefix(key, "v5/") }) {
 			return true
 		}
-		var changed, unchecked rules
-		changed.tolerated = map[packet.Rule]bool{}
+		changed := standard()
 		d.apply(&changed)
-		unchecked.tolerated = changed.tolerated
 		return len(changed.tolerated) == 0 || changed.tolerated[packet.RuleSurplusAck] || // MQTT 3.1.1 has that rule, too
-			!reflect.DeepEqual(changed, unchecked)
+			len(d.Replaces()) > 0
 	})
 }
