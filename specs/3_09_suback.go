@@ -203,16 +203,13 @@ func refusalCodes(b *probe.Broker, v version) {
 	It("tells how a Packet Identifier is taken that an open publication has", v.Observation(inUse...), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1)
-		c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 77, Payload: "open"})
-		if !c.Answer(wire.PUBREC).Came {
-			probe.Inconclusive("no PUBREC in the set-up")
-		}
+		id := openPublication(b, c)
 		p := asking(b.Topic(), 0)
-		p.ID = 77
+		p.ID = id
 		said, _ := answered(c, p)
 		probe.Observe(inUse[0], "SUBSCRIBE under the Packet Identifier of an open publication: %s", said)
 		if !c.Gone() {
-			said, _ = answered(c, wire.Unsubscribe{ID: 77, Filters: []string{topic}})
+			said, _ = answered(c, wire.Unsubscribe{ID: id, Filters: []string{topic}})
 			probe.Observe(inUse[1], "UNSUBSCRIBE under the Packet Identifier of an open publication: %s", said)
 		}
 	})
@@ -223,11 +220,20 @@ func refusalCodes(b *probe.Broker, v version) {
 		if c.Limit(wire.ReceiveMaximum, 2) < 2 {
 			probe.Unsupported("CONNACK says Receive Maximum = 1")
 		}
-		c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 77, Payload: "open"})
-		if code := c.Awaits(wire.PUBREC).Ack().Code; code >= 0x80 {
-			probe.Inconclusive("the set-up needs an open publication, but PUBREC has code 0x%02x", code)
-		}
-		said, _ := answered(c, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 77, Payload: "another"})
+		id := openPublication(b, c)
+		said, _ := answered(c, wire.Publish{Topic: b.Topic(), QoS: 1, ID: id, Payload: "another"})
 		probe.Observe(published, "PUBLISH at QoS 1 under the Packet Identifier of an open publication: %s", said)
 	})
+}
+
+// openPublication publishes at QoS 2 without PUBREL, and returns the Packet Identifier
+// that is in use from then on.
+func openPublication(b *probe.Broker, c *probe.Client) uint16 {
+	GinkgoHelper()
+	const id = 77
+	c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: id, Payload: "open"})
+	if code := c.Awaits(wire.PUBREC).Ack().Code; code >= 0x80 {
+		probe.Inconclusive("the set-up needs an open publication, but PUBREC has code 0x%02x", code)
+	}
+	return id
 }
