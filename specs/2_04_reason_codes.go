@@ -8,10 +8,12 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // reasonCodes holds the specs of section 2.4 of MQTT 5.0 on codes that a
-// client may not send in a packet. Those of AUTH stand in section 3.15.
+// client may not send in a packet, and on that of quotas. Those of AUTH stand in
+// section 3.15.
 func reasonCodes(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
@@ -33,6 +35,35 @@ func reasonCodes(b *probe.Broker, v version) {
 				illegalCodes(b, v, c, "v5/3.14.2.1-server-codes-from-client", []byte(ofServers)...)
 			}
 		}
+		quotas(b, v)
+	})
+}
+
+// quotas observes whether a server has limits that a modest client meets. It does not
+// look for higher ones: others may be using the broker.
+func quotas(b *probe.Broker, v version) {
+	const ofFilters, ofPayloads = "v5/3.9.3-suback-code-97", "v5/3.4.2.1-puback-pubrec-code-97"
+	It("tell whether a client may have many subscriptions", v.Observation(ofFilters), func() {
+		const many = 20
+		c := b.Connect("client").Subscribe(b.Topic(), 0)
+		for held := 1; held < many; held++ {
+			if said, granted := answered(c, asked(c, b.Topic(), 0)); !granted {
+				probe.Observe(ofFilters, "subscription %d of a client: %s", held+1, said)
+				return
+			}
+		}
+		probe.Observe(ofFilters, "%d subscriptions of a client are all granted", many)
+	})
+
+	It("tell whether a client may publish a long payload", v.Observation(ofPayloads), func() {
+		const long = 20_000
+		c := b.Connect("client")
+		p := wire.Publish{Topic: b.Topic(), QoS: 1, ID: c.NextID(), Payload: longText(long)}
+		if size := uint32(len(wire.Bytes(b.Version, p))); c.MaximumQoS() == 0 || c.Limit(wire.MaximumPacketSize, size) < size {
+			probe.Unsupported("CONNACK rules out a payload of %d bytes at QoS 1", long)
+		}
+		said, _ := answered(c, p)
+		probe.Observe(ofPayloads, "a payload of %d bytes that nobody subscribes to: %s", long, said)
 	})
 }
 

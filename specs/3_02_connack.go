@@ -276,7 +276,7 @@ func observedCodes(b *probe.Broker, v version) {
 		keys, what string
 		change     func(p *wire.Connect)
 	}{
-		{"v5/3.2.2.2-connack-code-81 v5/3.1.4-connack-for-malformed", "Will QoS 3", func(p *wire.Connect) {
+		{"v5/3.2.2.2-connack-code-81 v5/3.1.4-connack-for-malformed v5/3.2.2.2-connack-code-80", "Will QoS 3", func(p *wire.Connect) {
 			p.Will = &wire.Will{Topic: "will", Payload: []byte("will"), QoS: 3}
 		}},
 		{"v5/3.2.2.2-connack-code-82", "the Receive Maximum 0", func(p *wire.Connect) {

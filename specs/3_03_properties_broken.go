@@ -172,7 +172,7 @@ func wrongFormat(b *probe.Broker, v version) {
 	const check, checkWill = "v5/3.3.2.3.2-payload-format-check", "v5/3.1.3.2.3-will-payload-format-check"
 	format := wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}
 	for _, qos := range []byte{0, 1, 2} {
-		It("Payload Format Indicator that is wrong may be found at QoS "+digit(qos), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99"), func() {
+		It("Payload Format Indicator that is wrong may be found at QoS "+digit(qos), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99", "v5/3.14.2.1-disconnect-code-99"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub := b.Connect("pub")

@@ -36,6 +36,13 @@ func removal(b *probe.Broker, v version) {
 			probe.Warns(key).Expect(removed(c, b.Topic())).To(HaveExactElements(byte(0x11)), "there was none")
 		})
 
+		const notAuthorized = "v5/3.11.3-unsuback-code-87"
+		It("tells what a filter brings that the user may not subscribe to", v.Observation(notAuthorized), func() {
+			c, _, denied := permitted(b)
+			said, _ := answered(c, wire.Unsubscribe{ID: c.NextID(), Filters: []string{denied}})
+			probe.Observe(notAuthorized, "UNSUBSCRIBE for a filter that the user may not subscribe to: %s", said)
+		})
+
 		It("comes also for an UNSUBSCRIBE with User Properties that repeat", v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {
 			topic := b.Topic()
 			c := b.Connect("client").Subscribe(topic, 0)

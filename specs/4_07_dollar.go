@@ -299,7 +299,8 @@ func dollarAndPlain(b *probe.Broker, pub, c *probe.Client, topic, plain, filters
 // dollarFreedoms looks at what becomes of clients' messages on topics that begin
 // with $, which a server should prevent and need not.
 func dollarFreedoms(b *probe.Broker, v version) {
-	It("tell whether clients exchange messages on topics that begin with $", v.Observation(dollarExchange...), func() {
+	withCodes := slices.Concat(dollarExchange, []string{"v5/3.4.2.1-puback-pubrec-code-90", "v5/3.4.2.1-puback-pubrec-code-80"})
+	It("tell whether clients exchange messages on topics that begin with $", v.Observation(withCodes...), func() {
 		topic := b.DollarTopic("x")
 		sub := listeners(b, topic)[0]
 		said, _ := publishAs(b, wire.Publish{Topic: topic, QoS: 1, Payload: "dollar"})

@@ -116,11 +116,14 @@ var observed = map[string][]seen{
 		alike("4.7.2-form-dollar-dollar-share", "a filter $$share/g/...: a shared subscription to what stands behind"),
 		alike("4.7.2-form-dollar-dollar-colon", "a filter $$:g:...: a shared subscription to what stands behind"),
 		alike("4.7.2-form-dollar-dollar-name", "a filter $$g:/...: a shared subscription to what stands behind")),
-	"notices=each":       {{"v311/4.5-server-made-subscription", "a client without subscriptions gets messages on notices"}},
-	"notices=owed":       {{"v311/4.5-server-made-subscription", "a client without subscriptions gets messages on notices"}},
-	"reminders=3.1.1":    {{"v311/4.4-only-resend-on-reconnect", "what is open is sent again on the same connection within 2.5 seconds"}},
-	"limits=narrow":      alike("4.5-waiting", "the first 100 or so of 1200 messages at QoS 1 wait for an absent client"),
-	"diagnostics=always": nil, // the same where a client asks for it
+	"notices=each":    {{"v311/4.5-server-made-subscription", "a client without subscriptions gets messages on notices"}},
+	"notices=owed":    {{"v311/4.5-server-made-subscription", "a client without subscriptions gets messages on notices"}},
+	"reminders=3.1.1": {{"v311/4.4-only-resend-on-reconnect", "what is open is sent again on the same connection within 2.5 seconds"}},
+	"limits=narrow": append(alike("4.5-waiting", "the first 100 or so of 1200 messages at QoS 1 wait for an absent client"),
+		seen{"v5/3.9.3-suback-code-97", "subscription 9 of a client: SUBACK 0x97"},
+		seen{"v5/3.4.2.1-puback-pubrec-code-97", "a payload of 20000 bytes that nobody subscribes to: PUBACK 0x97"}),
+	"reason-codes=general": {{"v5/3.2.2.2-connack-code-81", "CONNECT with Will QoS 3: CONNACK 0x80"}},
+	"diagnostics=always":   nil, // the same where a client asks for it
 }
 
 // ofGroups is what both versions report of shared subscriptions.
@@ -143,7 +146,6 @@ var unobserved = map[string]string{
 	"segments":         "how the bytes come is that of the network",
 	"answers":          "it shows at times only, as overtaking does",
 	"answer-forms":     "both forms say the same",
-	"reason-codes":     "each observation of an error has the code that came",
 	"pings":            "it shows only where a client asks as it has something carried out",
 	"departures":       "it is over before another client can ask",
 	"closes":           "how a connection ends is that of the network",
@@ -165,8 +167,12 @@ var observedEmbedded = map[string]struct {
 }{
 	"share-strangers=refused":            {seen{"v5/4.8.2-stranger", "shared subscriptions: a user may not join the group of another: SUBACK 0x87"}, "v5/4.8.2-offline-member"},
 	"denied-subscribe=granted":           {seen{"v311/4.7.3-selective-authorization", "a filter that the user may not subscribe to: SUBACK 0x01"}, "v311/4.7.3-selective-authorization"},
+	"denied-unsubscribe=accepted":        {seen{"v5/3.11.3-unsuback-code-87", "UNSUBSCRIBE for a filter that the user may not subscribe to: UNSUBACK 0x11"}, "v5/3.11.3-unsuback-code-87"},
+	"denied-unsubscribe=refused":         {seen{"v5/3.11.3-unsuback-code-87", "UNSUBSCRIBE for a filter that the user may not subscribe to: UNSUBACK 0x87"}, "v5/3.11.3-unsuback-code-87"},
 	"window=1 unsubscribe-buffered=drop": {seen{"v311/3.10.4-buffered-messages", "messages that waited are dropped by UNSUBSCRIBE"}, "v311/3.10.4-buffered-messages"},
 	"resume-sends-retained":              {seen{"v311/3.3.1.3-resumed", "a client that resumes its Session gets the retained message"}, "v311/MQTT-3.3.1-6"},
+
+	"dollar-topics=refused reason-codes=general": {seen{"v5/4.7.2-dollar-exchange", "a client's message on a topic that begins with $ is refused with PUBACK 0x80, and not passed on"}, "v5/3.4.2.1-puback-pubrec-code-80"},
 }
 
 func TestEmbeddedBrokerIsObserved(t *testing.T) {

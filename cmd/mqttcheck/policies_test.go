@@ -114,7 +114,7 @@ func soundUnder(t *testing.T, name string, policies map[string]string) {
 
 // ofUsers are the policies that show, or show more, where users are known: they are tried
 // on the embedded broker, which has all variants.
-var ofUsers = []string{"denied-publish", "denied-subscribe", "share-strangers", "suback-refusal"}
+var ofUsers = []string{"denied-publish", "denied-subscribe", "denied-unsubscribe", "share-strangers", "suback-refusal"}
 
 // underPolicies returns the arguments of a run on a broker with the policies, and how to
 // stop it.

@@ -9,6 +9,7 @@ type subscriptionPolicy struct {
 	SubackRefusal        string // exact, 0x80, 0x83, close
 	UnsubscribeInvalid   string // absent, refused
 	DeniedSubscribe      string // refused, granted
+	DeniedUnsubscribe    string // accepted, refused
 	IdentifierInUse      string // accepted, refused
 	ShareDispatch        string // turns, random, sticky, publisher
 	ShareAway            string // last, counted
@@ -42,6 +43,8 @@ var subscriptionPolicies = []PolicyInfo{
 		choice(func(p *Policy) *string { return &p.UnsubscribeInvalid })},
 	{"denied-subscribe", []string{"refused", "granted"}, "3.1.1:4.7.3,5.0:4.7.3", "Whether a filter that a user may not subscribe to is refused, or granted and brings nothing.",
 		choice(func(p *Policy) *string { return &p.DeniedSubscribe })},
+	{"denied-unsubscribe", []string{"accepted", "refused"}, "5.0:3.11.3", "Whether UNSUBSCRIBE for a filter that a user may not subscribe to is carried out like any other, or refused.",
+		choice(func(p *Policy) *string { return &p.DeniedUnsubscribe })},
 	{"share-dispatch", []string{"turns", "random", "sticky", "publisher"}, "5.0:4.8.2", "How the member is chosen that gets a message of a Shared Subscription.",
 		choice(func(p *Policy) *string { return &p.ShareDispatch })},
 	{"share-away", []string{"last", "counted"}, "5.0:4.8.2", "Whether members that are away get messages only when none is connected, or as all others.",

@@ -232,6 +232,10 @@ func (s *Server) unsubscribe(c *conn, p *packet.Unsubscribe) {
 	codes := make([]packet.ReasonCode, 0, len(p.Filters)) // [v5/MQTT-3.11.3-1] [v5/MQTT-3.11.3-2]
 	removed := false
 	for _, filter := range s.rules.unsubscribed(p.Filters) {
+		if c.five() && s.policy.DeniedUnsubscribe == "refused" && s.deniedTopic(se.user, filter) {
+			codes = append(codes, packet.NotAuthorized) // [v5/3.11.3-unsuback-code-87]
+			continue
+		}
 		code := packet.NoSubscriptionExisted
 		if s.policy.UnsubscribeInvalid == "refused" && topic.ValidFilter(filter) != nil {
 			code = packet.TopicFilterInvalid // [v5/3.11.3-unsuback-code-8f]
