@@ -3,8 +3,6 @@ package wire
 import (
 	"bytes"
 	"fmt"
-	"maps"
-	"slices"
 )
 
 // Violation is a packet of the broker that breaks a rule which binds its
@@ -26,8 +24,8 @@ const maxViolations = 5
 type checker struct {
 	version    Version
 	violations []Violation
-	count      map[string]int  // violations by key, kept or not
-	seen       map[string]bool // keys that a packet could have broken
+	count      map[string]int // violations by key, kept or not
+	seen       []bool         // for each of rules: a packet could have broken it
 
 	tester // what was sent
 
@@ -44,7 +42,7 @@ type checker struct {
 
 func newChecker(v Version) *checker {
 	return &checker{
-		version: v, count: map[string]int{}, seen: map[string]bool{}, tester: newTester(v),
+		version: v, count: map[string]int{}, seen: make([]bool, len(rules)), tester: newTester(v),
 		open: map[uint16]delivery{}, latest: map[uint16]delivery{}, delivered: map[uint16]bool{}, released: map[uint16]bool{}, aliases: map[uint32]string{},
 	}
 }
@@ -60,11 +58,10 @@ func (c *checker) judge(rule rule, r Received, kept bool, expected string, args 
 
 // holds notes that something could have broken the rule, and returns kept.
 func (c *checker) holds(rule rule, kept bool) bool {
-	key := rule.key(c.version)
-	if key == "" {
+	if rule.key(c.version) == "" {
 		return true
 	}
-	c.seen[key] = true
+	c.seen[rule.index] = true
 	return kept
 }
 
@@ -85,7 +82,9 @@ func (c *checker) dataFrame(op Opcode, seq int) {
 }
 
 // evidence returns the keys of the statements that a packet could have broken.
-func (c *checker) evidence() []string { return slices.Sorted(maps.Keys(c.seen)) }
+func (c *checker) evidence() []string {
+	return keysOf(c.version, func(r rule) bool { return c.seen[r.index] })
+}
 
 // received judges a packet.
 func (c *checker) received(r Received) {

@@ -162,10 +162,7 @@ func (c *Conn) SendSplit(b []byte, n int) error {
 }
 
 func (c *Conn) record(raw []byte) {
-	if c.trace != nil {
-		text, kind, shown := sent(raw, c.version)
-		c.trace.add(Event{Client: c.name, Dir: "send", Type: kind, Text: text, Bytes: shown})
-	}
+	c.trace.packet(c.name, raw, c.version, sent)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.checker.sent(raw)

@@ -43,7 +43,7 @@ func dialTCP(ctx context.Context, _ Address, u *url.URL) (net.Conn, error) {
 }
 
 func dialTCPAt(ctx context.Context, hostPort string) (net.Conn, error) {
-	var d net.Dialer
+	d := net.Dialer{KeepAlive: -1} // each wait has its deadline
 	return d.DialContext(ctx, "tcp", hostPort)
 }
 

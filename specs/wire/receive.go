@@ -11,10 +11,13 @@ import (
 	"time"
 )
 
+// readAhead is the size of the buffer of a connection: most get a few short packets.
+const readAhead = 1 << 10
+
 // read records packets until the connection ends.
 func (c *Conn) read() {
 	defer close(c.done)
-	in := bufio.NewReader(counted{quick{c.nc}, &c.partial})
+	in := bufio.NewReaderSize(counted{quick{c.nc}, &c.partial}, readAhead)
 	var err error
 	for err == nil {
 		err = c.readPacket(in)
@@ -85,13 +88,7 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	}
 	c.partial.Add(-int64(len(raw)))
 	r := receive(raw, c.version)
-	if c.trace != nil {
-		text := brief(r.Packet)
-		if r.Err != nil {
-			text += " (" + r.Err.Error() + ")"
-		}
-		c.trace.add(Event{Client: c.name, Dir: "recv", Type: r.Type.String(), Text: text, Bytes: masked(raw, c.version)})
-	}
+	c.trace.packet(c.name, raw, c.version, came)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -5,7 +5,10 @@ import "slices"
 // rule is one rule that a broker's packets are judged by: the key of the
 // statement that has it in MQTT 3.1.1 and in 5.0; "" where the version has none. A
 // breach accuses exactly one statement.
-type rule struct{ v311, v5 string }
+type rule struct {
+	v311, v5 string
+	index    int // in rules
+}
 
 // key returns the key of the statement in a version, or "".
 func (r rule) key(v Version) string {
@@ -18,11 +21,11 @@ func (r rule) key(v Version) string {
 	return ""
 }
 
-// rules holds every rule once, for StandingKeys.
+// rules holds every rule once.
 var rules []rule
 
 func newRule(v311, v5 string) rule {
-	var r rule
+	r := rule{index: len(rules)}
 	if v311 != "" {
 		r.v311 = "v311/" + v311
 	}
@@ -209,10 +212,13 @@ type placed struct {
 
 // StandingKeys returns the keys of the statements of a version that the
 // standing checks can judge, sorted.
-func StandingKeys(v Version) []string {
+func StandingKeys(v Version) []string { return keysOf(v, func(rule) bool { return true }) }
+
+// keysOf returns the keys that some of the rules have in a version, sorted.
+func keysOf(v Version, some func(rule) bool) []string {
 	var keys []string
 	for _, r := range rules {
-		if key := r.key(v); key != "" {
+		if key := r.key(v); key != "" && some(r) {
 			keys = append(keys, key)
 		}
 	}

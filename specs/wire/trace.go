@@ -26,7 +26,7 @@ type Trace struct {
 	start time.Time
 
 	mu      sync.Mutex
-	events  []Event
+	events  []entry
 	dropped int
 }
 
@@ -44,16 +44,42 @@ type Event struct {
 // NewTrace returns an empty trace that begins now.
 func NewTrace() *Trace { return &Trace{start: time.Now()} }
 
+// entry is an event that is put into words only when it is shown: most traces never are.
+type entry struct {
+	at    time.Duration
+	event func() Event
+}
+
+// bounded returns the event with no more than is shown of it.
+func (e Event) bounded() Event {
+	e.Size = len(e.Bytes)
+	e.Bytes = bytes.Clone(e.Bytes[:min(e.Size, maxEventBytes)])
+	e.Text = short(e.Text, maxEventText)
+	return e
+}
+
 func (t *Trace) add(e Event) {
 	if t == nil {
 		return
 	}
-	e.Size = len(e.Bytes)
-	if len(e.Bytes) > maxEventBytes {
-		e.Bytes = e.Bytes[:maxEventBytes]
+	e = e.bounded()
+	t.enter(func() Event { return e })
+}
+
+// packet adds the bytes of a packet, of which describe makes the event. A long one is
+// described at once, so that it need not be kept.
+func (t *Trace) packet(client string, raw []byte, v Version, describe func(string, []byte, Version) Event) {
+	switch {
+	case t == nil:
+	case len(raw) > maxEventBytes:
+		t.add(describe(client, raw, v))
+	default:
+		kept := bytes.Clone(raw)
+		t.enter(func() Event { return describe(client, kept, v).bounded() })
 	}
-	e.Bytes = bytes.Clone(e.Bytes)
-	e.Text = short(e.Text, maxEventText)
+}
+
+func (t *Trace) enter(event func() Event) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.events) >= maxKept {
@@ -61,8 +87,7 @@ func (t *Trace) add(e Event) {
 		t.dropped += maxKept - maxEvents
 		t.events = slices.Delete(t.events, maxEvents/2, maxKept-maxEvents/2)
 	}
-	e.At = time.Since(t.start)
-	t.events = append(t.events, e)
+	t.events = append(t.events, entry{time.Since(t.start), event})
 }
 
 // Note adds a remark, such as that nothing came for a while.
@@ -77,12 +102,21 @@ func (t *Trace) Events() []Event {
 	defer t.mu.Unlock()
 	n := len(t.events)
 	if n <= maxEvents && t.dropped == 0 {
-		return append([]Event{}, t.events...)
+		return shown(t.events)
 	}
 	half := min(maxEvents/2, n/2)
-	list := append([]Event{}, t.events[:half]...)
-	list = append(list, Event{At: t.events[half].At, Dir: "note", Text: fmt.Sprintf("%d more events", n-2*half+t.dropped)})
-	return append(list, t.events[n-half:]...)
+	list := shown(t.events[:half])
+	list = append(list, Event{At: t.events[half].at, Dir: "note", Text: fmt.Sprintf("%d more events", n-2*half+t.dropped)})
+	return append(list, shown(t.events[n-half:])...)
+}
+
+func shown(entries []entry) []Event {
+	list := make([]Event, len(entries))
+	for i, e := range entries {
+		list[i] = e.event()
+		list[i].At = e.at
+	}
+	return list
 }
 
 // MarshalJSON writes the events as a list.
@@ -116,23 +150,34 @@ func (t *Trace) String() string {
 	return b.String()
 }
 
-// sent describes bytes that the tester sends: packets are named by their
-// types, and their secrets masked in the bytes too.
-func sent(raw []byte, v Version) (text, kind string, shown []byte) {
-	size, ok := FrameSize(raw)
-	if !ok || size != len(raw) {
-		return fmt.Sprintf("%d bytes that are not a whole packet", len(raw)), "", masked(raw, v)
+// came describes a whole packet of the broker, its secrets masked in the bytes too.
+func came(client string, raw []byte, v Version) Event {
+	r := receive(raw, v)
+	return Event{Client: client, Dir: "recv", Type: r.Type.String(), Text: r.words(), Bytes: masked(raw, v)}
+}
+
+// sent is came for whatever bytes the tester sends.
+func sent(client string, raw []byte, v Version) Event {
+	e := Event{Client: client, Dir: "send", Bytes: masked(raw, v)}
+	if size, ok := FrameSize(raw); !ok || size != len(raw) {
+		e.Text = fmt.Sprintf("%d bytes that are not a whole packet", len(raw))
+		return e
 	}
 	r := receive(raw, v)
-	text = brief(r.Packet)
-	if r.Err != nil {
-		text += " (" + r.Err.Error() + ")"
-	}
+	e.Type, e.Text = r.Type.String(), r.words()
 	if r.Type != PUBLISH && r.Flags != fixedFlags(r.Type) {
-		text += fmt.Sprintf(" (flags 0x%x)", r.Flags)
+		e.Text += fmt.Sprintf(" (flags 0x%x)", r.Flags)
 	}
 	if r.padded {
-		text += " (a length with more bytes than it needs)"
+		e.Text += " (a length with more bytes than it needs)"
 	}
-	return text, r.Type.String(), masked(raw, v)
+	return e
+}
+
+// words returns the packet on one line, with what is wrong with it.
+func (r Received) words() string {
+	if r.Err != nil {
+		return brief(r.Packet) + " (" + r.Err.Error() + ")"
+	}
+	return brief(r.Packet)
 }

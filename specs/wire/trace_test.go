@@ -28,7 +28,9 @@ func TestSecretsAreMasked(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := string(tt.raw)
-			text, _, shown := sent(tt.raw, V5)
+			trace := NewTrace()
+			trace.packet("c", tt.raw, V5, sent)
+			text, shown := trace.Events()[0].Text, trace.Events()[0].Bytes
 			for _, secret := range tt.hidden {
 				if strings.Contains(string(shown), secret) {
 					t.Errorf("%q is shown in %q", secret, shown)
@@ -95,4 +97,17 @@ func TestTraceJSON(t *testing.T) {
 func TestNoTrace(t *testing.T) {
 	var trace *Trace
 	trace.Note("c", "nothing keeps this")
+}
+
+func TestTraceShowsAPacketAsItWasWhenItWasSent(t *testing.T) {
+	for _, size := range []int{1, 2 * maxEventBytes} {
+		raw := Publish{Topic: "a", Payload: strings.Repeat("x", size)}.Append(nil, V5)
+		trace := NewTrace()
+		trace.packet("c", raw, V5, sent)
+		clear(raw)
+		e := trace.Events()[0]
+		if e.Type != "PUBLISH" || e.Size != len(raw) || len(e.Bytes) != min(len(raw), maxEventBytes) || e.Bytes[0] != 0x30 {
+			t.Errorf("a payload of %d bytes is shown as %+v", size, e)
+		}
+	}
 }
