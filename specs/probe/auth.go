@@ -4,8 +4,8 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"regexp"
+	"sync"
 
-	"github.com/onsi/ginkgo/v2"
 	"github.com/xdg-go/scram"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -54,7 +54,6 @@ type Exchange struct {
 // EachMethod calls do with the broker that offers enhanced authentication and
 // each method that it was set up with. Without any the spec ends as a skip.
 func (b *Broker) EachMethod(do func(b *Broker, m AuthMethod)) {
-	ginkgo.GinkgoHelper()
 	variant := b.Variant("auth")
 	if len(b.AuthMethods) == 0 {
 		SkipFor("needs to know an Authentication Method of the broker configured as %q", "auth")
@@ -74,14 +73,13 @@ var scrams = map[string]scram.HashGeneratorFcn{"SCRAM-SHA-1": scram.SHA1, "SCRAM
 
 // Exchange returns a new exchange under the method.
 func (m AuthMethod) Exchange() *Exchange {
-	ginkgo.GinkgoHelper()
 	x := &Exchange{Method: m}
 	hash, isScram := scrams[m.Name]
 	switch {
 	case m.Steps != nil:
 		x.next = steps(m.Steps)
 	case isScram:
-		client, err := hash.NewClient(m.Username, m.Password, "")
+		client, err := m.scramClient(hash)
 		if err != nil {
 			SkipFor("needs a user name and password that %s accepts: %v", m.Name, err)
 		}
@@ -102,6 +100,19 @@ func (m AuthMethod) Exchange() *Exchange {
 		SkipFor("the method %q needs its steps in the target", m.Name)
 	}
 	return x
+}
+
+// scramClients holds one for each method, user and password: it remembers the keys that
+// it has derived, at thousands of rounds each.
+var scramClients sync.Map
+
+func (m AuthMethod) scramClient(hash scram.HashGeneratorFcn) (*scram.Client, error) {
+	client, err := hash.NewClient(m.Username, m.Password, "")
+	if err != nil {
+		return nil, err
+	}
+	first, _ := scramClients.LoadOrStore([3]string{m.Name, m.Username, m.Password}, client)
+	return first.(*scram.Client), nil
 }
 
 func steps(list [][]byte) func([]byte) []byte {
@@ -140,7 +151,6 @@ func (x *Exchange) Properties(data []byte) wire.Properties {
 
 // Answer returns the AUTH that answers the server's last.
 func (x *Exchange) Answer() wire.Auth {
-	ginkgo.GinkgoHelper()
 	data, _ := x.Last.Properties.First(wire.AuthenticationData)
 	return wire.Auth{Code: 0x18, Properties: x.Properties(x.next(data.Bin))}
 }
@@ -149,7 +159,6 @@ func (x *Exchange) Answer() wire.Auth {
 // waits until the broker asks for more. A method that asks for nothing makes
 // the spec unsupported.
 func (b *Broker) Authenticating(name string, m AuthMethod, options ...Option) (*Client, *Exchange) {
-	ginkgo.GinkgoHelper()
 	c, x := b.Begun(name, m, options...)
 	a := c.Answer(wire.AUTH, wire.CONNACK)
 	switch p := a.Packet.(type) {
@@ -169,7 +178,6 @@ func (b *Broker) Authenticating(name string, m AuthMethod, options ...Option) (*
 // Begun opens a connection and sends the CONNECT that begins an enhanced
 // authentication.
 func (b *Broker) Begun(name string, m AuthMethod, options ...Option) (*Client, *Exchange) {
-	ginkgo.GinkgoHelper()
 	x := m.Exchange()
 	c := b.Open(name)
 	c.Send(b.ConnectPacket(append(options, Properties(x.Begin()...))...))
@@ -179,7 +187,6 @@ func (b *Broker) Begun(name string, m AuthMethod, options ...Option) (*Client, *
 // Concluded answers what the broker asks for until it says how the exchange
 // ends: with CONNACK, with AUTH 0x00, with DISCONNECT, or the connection ends.
 func (c *Client) Concluded(x *Exchange) Answer {
-	ginkgo.GinkgoHelper()
 	for range 20 {
 		a := c.Answer(wire.AUTH, wire.CONNACK, wire.DISCONNECT)
 		switch p := a.Packet.(type) {
@@ -203,7 +210,6 @@ func (c *Client) Concluded(x *Exchange) Answer {
 // Authenticate opens a connection and makes an enhanced authentication that
 // the set-up needs.
 func (b *Broker) Authenticate(name string, m AuthMethod, options ...Option) *Client {
-	ginkgo.GinkgoHelper()
 	c, x := b.Begun(name, m, options...)
 	a := c.Concluded(x)
 	if ack, ok := a.Packet.(wire.Connack); !ok || ack.Code != 0 {
@@ -215,7 +221,6 @@ func (b *Broker) Authenticate(name string, m AuthMethod, options ...Option) *Cli
 // Reauthenticating begins a re-authentication and waits until the broker asks
 // for more. A broker may turn it down: then the spec is unsupported.
 func (c *Client) Reauthenticating(m AuthMethod) *Exchange {
-	ginkgo.GinkgoHelper()
 	x := m.Exchange()
 	c.Send(wire.Auth{Code: 0x19, Properties: x.Begin()})
 	a := c.Answer(wire.AUTH, wire.DISCONNECT)

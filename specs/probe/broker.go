@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -157,7 +155,6 @@ func Credentials(user, password string) Option {
 // send it themselves: a new clean session, a Keep Alive that no spec outlasts. One
 // that asks for a stored Session first lets the broker pass on what was published.
 func (b *Broker) ConnectPacket(options ...Option) wire.Connect {
-	ginkgo.GinkgoHelper()
 	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: b.ClientID()}
 	if b.Username != "" {
 		p.Username = &b.Username
@@ -176,7 +173,6 @@ func (b *Broker) ConnectPacket(options ...Option) wire.Connect {
 
 // Connect opens a connection, sends CONNECT and waits until it is accepted.
 func (b *Broker) Connect(name string, options ...Option) *Client {
-	ginkgo.GinkgoHelper()
 	c := b.Open(name)
 	c.Send(b.ConnectPacket(options...))
 	answer := c.Answer(wire.CONNACK)
@@ -203,7 +199,6 @@ func (b *Broker) Connect(name string, options ...Option) *Client {
 // takesSize ends the spec where a client is turned away for its Maximum Packet Size: a
 // server may ask for room for more than that. [v5/3.1.4]
 func (b *Broker) takesSize(name string, p wire.Connect) {
-	ginkgo.GinkgoHelper()
 	size, given := p.Properties.First(wire.MaximumPacketSize)
 	if !given {
 		return
@@ -227,7 +222,6 @@ const packetTooLarge = 0x95
 
 // Open opens a network connection and sends nothing on it.
 func (b *Broker) Open(name string) *Client {
-	ginkgo.GinkgoHelper()
 	c, err := b.dial(b.URL, name, b.spec.trace)
 	if err != nil {
 		Inconclusive("the broker is gone: %v", err)

@@ -3,7 +3,6 @@ package probe
 import (
 	"fmt"
 
-	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -19,7 +18,6 @@ type Bystander struct {
 
 // Bystander connects a client that is to notice nothing.
 func (b *Broker) Bystander() *Bystander {
-	ginkgo.GinkgoHelper()
 	topic := b.Topic("bystander")
 	client := b.Connect("bystander")
 	// At QoS 0 a broker under load may shed what it likes.
@@ -40,7 +38,6 @@ func (b *Broker) OthersUnharmed() gomega.Gomega {
 // Unharmed asserts that the bystander is still connected and still gets its
 // messages.
 func (y *Bystander) Unharmed() {
-	ginkgo.GinkgoHelper()
 	judge := y.client.b.OthersUnharmed()
 	judge.Expect(y.client).To(BeAlive(), "a client that did nothing wrong is served as before")
 	y.times++

@@ -169,7 +169,7 @@ func (b *Broker) quiet(url string, v wire.Version, id string) *Client {
 // or the end. The error says that there is no connection to speak on.
 func (b *Broker) greet(url string, v wire.Version, id string) (*Client, error) {
 	view := b.In(v)
-	c, err := view.dial(url, "aside", wire.NewTrace())
+	c, err := view.dial(url, "aside", nil)
 	if err != nil {
 		return nil, err
 	}

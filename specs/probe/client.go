@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -46,7 +44,6 @@ func (c *Client) Granted(filter string) byte { return c.granted[filter] }
 // ends the spec as unsupported; a spec that is about such packets sends them
 // with Force.
 func (c *Client) Send(packets ...wire.Packet) {
-	ginkgo.GinkgoHelper()
 	for _, p := range packets {
 		c.honour(p)
 	}
@@ -105,14 +102,12 @@ func (c *Client) NextID() uint16 {
 
 // Connack waits for the CONNACK that the set-up needs.
 func (c *Client) Connack() wire.Connack {
-	ginkgo.GinkgoHelper()
 	return need[wire.Connack](c, wire.CONNACK)
 }
 
 // Subscribe subscribes and waits until the filter is granted at that QoS. A
 // refusal or a lower grant is a freedom: the spec ends as unsupported.
 func (c *Client) Subscribe(filter string, qos byte) *Client {
-	ginkgo.GinkgoHelper()
 	c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: filter, QoS: qos}}})
 	return c
 }
@@ -120,7 +115,6 @@ func (c *Client) Subscribe(filter string, qos byte) *Client {
 // SubscribeWith sends the SUBSCRIBE, with a Packet Identifier if it has none,
 // and waits until every filter is granted as asked.
 func (c *Client) SubscribeWith(p wire.Subscribe) wire.Suback {
-	ginkgo.GinkgoHelper()
 	return c.subscribe(p, false)
 }
 
@@ -130,7 +124,6 @@ const identifierInUse = 0x91
 
 // subscribe is SubscribeWith; a lower grant will do where that is said.
 func (c *Client) subscribe(p wire.Subscribe, lower bool) wire.Suback {
-	ginkgo.GinkgoHelper()
 	if p.ID == 0 {
 		p.ID = c.NextID()
 	}
@@ -158,7 +151,6 @@ func (c *Client) subscribe(p wire.Subscribe, lower bool) wire.Suback {
 
 // Unsubscribe unsubscribes and waits for the UNSUBACK.
 func (c *Client) Unsubscribe(filters ...string) wire.Unsuback {
-	ginkgo.GinkgoHelper()
 	c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: filters})
 	ack := need[wire.Unsuback](c, wire.UNSUBACK)
 	if slices.ContainsFunc(ack.Codes, func(code byte) bool { return code >= 0x80 }) {
@@ -170,7 +162,6 @@ func (c *Client) Unsubscribe(filters ...string) wire.Unsuback {
 // Publish publishes and completes the exchange that the QoS asks for. A
 // Packet Identifier is chosen if there is none.
 func (c *Client) Publish(p wire.Publish) {
-	ginkgo.GinkgoHelper()
 	if p.QoS > 0 && p.ID == 0 {
 		p.ID = c.NextID()
 	}
@@ -189,7 +180,6 @@ func (c *Client) Publish(p wire.Publish) {
 // acknowledged waits for an acknowledgement of success; another identifier, or
 // a refusal by code, ends the spec.
 func (c *Client) acknowledged(t wire.Type, id uint16) {
-	ginkgo.GinkgoHelper()
 	ack := need[wire.Ack](c, t)
 	if ack.ID != id {
 		Inconclusive("%s: %s has Packet Identifier %d, not %d", c.name, t, ack.ID, id)
@@ -202,7 +192,6 @@ func (c *Client) acknowledged(t wire.Type, id uint16) {
 // Ping makes a round trip that the set-up needs: the broker has handled all
 // that the client sent before.
 func (c *Client) Ping() {
-	ginkgo.GinkgoHelper()
 	c.Send(wire.Pingreq{})
 	need[wire.Pingresp](c, wire.PINGRESP)
 	c.unheard = false
@@ -213,7 +202,6 @@ func (c *Client) Ping() {
 // Session at that very moment may miss the message, or get it twice. What PINGREQ is
 // answered with is the matter of other checks.
 func (s *spec) passedOn() {
-	ginkgo.GinkgoHelper()
 	s.enter()
 	clients := slices.Clone(s.clients)
 	s.mu.Unlock()

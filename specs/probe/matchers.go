@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"text/template"
 	"time"
 
-	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/gomega"
 	"github.com/onsi/gomega/gcustom"
 	"github.com/onsi/gomega/types"
@@ -35,11 +35,17 @@ const (
 // on until all its fields are there, and notice only then that its length is wrong.
 const filler = 1 << 16
 
+// The messages of the matchers; their data is what was expected.
+var (
+	ofClient = template.Must(gcustom.ParseTemplate("Expected\n    the connection {{.Actual.Name}} {{if .Failure}}{{.Actual.State}}{{end}}\n{{.To}} {{.Data}}"))
+	ofAnswer = template.Must(gcustom.ParseTemplate("Expected\n    {{.Actual.GomegaString}}\n{{.To}} {{.Data}}"))
+)
+
 // BeClosed succeeds for a Client whose network connection the broker ends; a
 // reset counts. A broker that still answers a PINGREQ has not closed.
 func BeClosed() types.GomegaMatcher {
 	return gcustom.MakeMatcher(func(c *Client) (bool, error) { return len(StillOpen(c)) == 0, nil }).
-		WithTemplate("Expected\n    the connection {{.Actual.Name}} {{if .Failure}}{{.Actual.State}}{{end}}\n{{.To}} be closed by the broker")
+		WithPrecompiledTemplate(ofClient, "be closed by the broker")
 }
 
 // State tells in words whether the connection is open.
@@ -120,7 +126,6 @@ func (c *Client) served() bool {
 // end: each is judged as BeClosed does, all at the same time. A connection that a client
 // gave up, since it was sent too much, shows nothing.
 func StillOpen(clients ...*Client) []*Client {
-	ginkgo.GinkgoHelper()
 	for _, c := range clients {
 		c.second = c.b.ConnectPacket()
 	}
@@ -159,20 +164,20 @@ func BeAlive() types.GomegaMatcher {
 	return gcustom.MakeMatcher(func(c *Client) (bool, error) {
 		c.Send(wire.Pingreq{})
 		return c.Answer(wire.PINGRESP).Came, nil
-	}).WithTemplate("Expected\n    the connection {{.Actual.Name}} {{if .Failure}}{{.Actual.State}}{{end}}\n{{.To}} answer a PINGREQ")
+	}).WithPrecompiledTemplate(ofClient, "answer a PINGREQ")
 }
 
 // BeA succeeds for an Answer that is a packet of the type.
 func BeA(kind wire.Type) types.GomegaMatcher {
 	return gcustom.MakeMatcher(func(a Answer) (bool, error) { return a.Came && a.Type == kind, nil }).
-		WithTemplate("Expected\n    {{.Actual.GomegaString}}\n{{.To}} be a {{.Data}}", kind)
+		WithPrecompiledTemplate(ofAnswer, "be a "+kind.String())
 }
 
 // BePacket succeeds for an Answer whose packet satisfies the matcher.
 func BePacket(m types.GomegaMatcher) types.GomegaMatcher {
 	return gomega.And(
 		gcustom.MakeMatcher(func(a Answer) (bool, error) { return a.Came, nil }).
-			WithTemplate("Expected\n    {{.Actual.GomegaString}}\n{{.To}} be a packet"),
+			WithPrecompiledTemplate(ofAnswer, "be a packet"),
 		gomega.WithTransform(func(a Answer) wire.Packet { return a.Packet }, m))
 }
 
@@ -182,12 +187,12 @@ func BeSuccess() types.GomegaMatcher {
 	return gcustom.MakeMatcher(func(a Answer) (bool, error) {
 		ack, ok := a.Packet.(wire.Connack)
 		return a.Came && ok && ack.Code == 0, nil
-	}).WithTemplate("Expected\n    {{.Actual.GomegaString}}\n{{.To}} be a CONNACK with the code 0x00")
+	}).WithPrecompiledTemplate(ofAnswer, "be a CONNACK with the code 0x00")
 }
 
 // BeEnded succeeds for a Client whose connection has ended, or ends within the
 // wait, without asking the broker by a PINGREQ.
 func BeEnded(wait time.Duration) types.GomegaMatcher {
 	return gcustom.MakeMatcher(func(c *Client) (bool, error) { return c.awaitEnd(wait) || c.endsLate(), nil }).
-		WithTemplate("Expected\n    the connection {{.Actual.Name}} {{if .Failure}}{{.Actual.State}}{{end}}\n{{.To}} have ended")
+		WithPrecompiledTemplate(ofClient, "have ended")
 }

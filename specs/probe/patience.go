@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -16,7 +14,6 @@ import (
 // inconclusive. How a broker fares that stays so is found out by the run, which
 // asks for a sign of life.
 func (c *Client) lookRound() {
-	ginkgo.GinkgoHelper()
 	if !c.b.answers(c.url) {
 		Inconclusive("%s: the wait ran out, and a new client got no CONNACK within %s either: the broker answers nobody", c.name, c.b.Timeout)
 	}
@@ -52,7 +49,6 @@ func (b *Broker) greeted() wire.Version {
 
 // endsLate is awaitEnd's second look, when its wait has run out.
 func (c *Client) endsLate() bool {
-	ginkgo.GinkgoHelper()
 	c.lookRound()
 	return c.awaitEnd(closeStep)
 }

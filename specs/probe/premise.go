@@ -3,8 +3,6 @@ package probe
 import (
 	"strings"
 
-	"github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -50,7 +48,6 @@ const leastExpiry = 10
 // outlives its connection, and CONNACK leaves it next to no time
 // [v5/3.2.2.3.2-session-expiry-override].
 func (c *Client) Lasts() {
-	ginkgo.GinkgoHelper()
 	asked := c.connect.Properties.Number(wire.SessionExpiryInterval, 0)
 	if left := c.Limit(wire.SessionExpiryInterval, asked); left < min(asked, leastExpiry) {
 		Unsupported("CONNACK says Session Expiry Interval = %d", left)
@@ -60,12 +57,10 @@ func (c *Client) Lasts() {
 // honour ends the spec as unsupported where a packet asks for what the broker
 // said in CONNACK that it does not offer.
 func (c *Client) honour(p wire.Packet) {
-	ginkgo.GinkgoHelper()
 	if !c.b.V5() {
 		return
 	}
 	lacks := func(id wire.PropertyID, name string) {
-		ginkgo.GinkgoHelper()
 		if v, given := c.Announced(id); given && v == 0 {
 			Unsupported("CONNACK says %s = 0", name)
 		}
@@ -117,7 +112,6 @@ func (c *Client) fits(p wire.Packet) {
 		return
 	}
 	if size := len(p.Append(nil, c.b.Version)); uint64(size) > uint64(most) {
-		ginkgo.GinkgoHelper()
 		Unsupported("the check sends %d bytes, and CONNACK says Maximum Packet Size = %d", size, most)
 	}
 }
@@ -126,7 +120,6 @@ func (c *Client) fits(p wire.Packet) {
 // 3.1.1 to what the broker has shown that it does not grant. A spec that is
 // about the answer sends its SUBSCRIBE itself.
 func (c *Client) grantable(p wire.Subscribe, lower bool) {
-	ginkgo.GinkgoHelper()
 	if c.b.V5() {
 		return // CONNACK says it [honour]
 	}

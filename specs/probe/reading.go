@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -35,18 +33,15 @@ func (a Answer) GomegaString() string {
 // Publish returns the message that came. One that cannot be read is judged by the
 // standing checks, and leaves the spec inconclusive.
 func (a Answer) Publish() wire.Publish {
-	ginkgo.GinkgoHelper()
 	return readable[wire.Publish](a)
 }
 
 // Ack is Publish for PUBACK, PUBREC, PUBREL and PUBCOMP.
 func (a Answer) Ack() wire.Ack {
-	ginkgo.GinkgoHelper()
 	return readable[wire.Ack](a)
 }
 
 func readable[P wire.Packet](a Answer) P {
-	ginkgo.GinkgoHelper()
 	p, ok := a.Packet.(P)
 	if !ok {
 		Inconclusive("the check needs a packet that can be read, but %s", a.GomegaString())
@@ -57,13 +52,11 @@ func readable[P wire.Packet](a Answer) P {
 // Answer waits for the next packet of one of the kinds, leaving all others for
 // later reads. It asserts nothing: judge it with BeA, Came or its fields.
 func (c *Client) Answer(kinds ...wire.Type) Answer {
-	ginkgo.GinkgoHelper()
 	return c.AnswerWhere(func(r wire.Received) bool { return true }, kinds...)
 }
 
 // AnswerWhere is Answer for packets that also satisfy a condition.
 func (c *Client) AnswerWhere(match func(wire.Received) bool, kinds ...wire.Type) Answer {
-	ginkgo.GinkgoHelper()
 	c.b.spec.overdue()
 	wait := c.b.Timeout
 	short := !slices.ContainsFunc(kinds, func(k wire.Type) bool { return !c.b.Unseen[k.String()] })
@@ -116,13 +109,11 @@ func (c *Client) leisure(k wire.Type) time.Duration {
 // Within is Answer with a wait of its own, for packets that only time brings
 // or that need not come; when it expires nothing is counted against the broker.
 func (c *Client) Within(wait time.Duration, kinds ...wire.Type) Answer {
-	ginkgo.GinkgoHelper()
 	return c.WithinWhere(wait, func(wire.Received) bool { return true }, kinds...)
 }
 
 // WithinWhere is Within for packets that also satisfy a condition.
 func (c *Client) WithinWhere(wait time.Duration, match func(wire.Received) bool, kinds ...wire.Type) Answer {
-	ginkgo.GinkgoHelper()
 	c.b.spec.overdue()
 	got, status := c.next(time.Now().Add(wait), func(r wire.Received) bool { return slices.Contains(kinds, r.Type) && match(r) })
 	return Answer{Received: got, Came: status == wire.Got, Closed: status == wire.Ended, waited: wait}
@@ -135,13 +126,11 @@ func (c *Client) take(wait time.Duration, kind wire.Type) {
 
 // need waits for a packet that the set-up needs.
 func need[P wire.Packet](c *Client, kind wire.Type) P {
-	ginkgo.GinkgoHelper()
 	return readable[P](c.Awaits(kind))
 }
 
 // Awaits waits for a packet that the set-up needs.
 func (c *Client) Awaits(kind wire.Type) Answer {
-	ginkgo.GinkgoHelper()
 	a := c.Answer(kind)
 	if !a.Came {
 		Inconclusive("%s: the set-up needs %s, but %s", c.name, kind, a.GomegaString())
@@ -151,7 +140,6 @@ func (c *Client) Awaits(kind wire.Type) Answer {
 
 // Delivery waits for the next message and acknowledges it as its QoS asks.
 func (c *Client) Delivery() wire.Publish {
-	ginkgo.GinkgoHelper()
 	p := c.Unacknowledged()
 	c.Acknowledge(p)
 	return p
@@ -159,13 +147,11 @@ func (c *Client) Delivery() wire.Publish {
 
 // Unacknowledged waits for the next message and leaves it open.
 func (c *Client) Unacknowledged() wire.Publish {
-	ginkgo.GinkgoHelper()
 	return need[wire.Publish](c, wire.PUBLISH)
 }
 
 // Arrival is Answer for the next message, which it acknowledges if it came.
 func (c *Client) Arrival() Answer {
-	ginkgo.GinkgoHelper()
 	a := c.Answer(wire.PUBLISH)
 	if p, ok := a.Packet.(wire.Publish); a.Came && ok {
 		c.Acknowledge(p)
@@ -175,7 +161,6 @@ func (c *Client) Arrival() Answer {
 
 // Acknowledge completes the exchange of a message that was delivered.
 func (c *Client) Acknowledge(p wire.Publish) {
-	ginkgo.GinkgoHelper()
 	switch p.QoS {
 	case 1:
 		c.Send(wire.Ack{Type: wire.PUBACK, ID: p.ID})
@@ -198,7 +183,6 @@ func (c *Client) Acknowledge(p wire.Publish) {
 // waiting, and no false pass on a slow broker. A sentinel that does not come
 // leaves the spec inconclusive.
 func (c *Client) DeliveredBefore(s Sentinel) []wire.Publish {
-	ginkgo.GinkgoHelper()
 	s.send()
 	c.settle()
 	before := []wire.Publish{}
@@ -247,7 +231,6 @@ func (c *Client) Pending() []wire.Publish {
 // before the PINGRESP: what the broker had to say to what was sent before. On
 // a connection that ends instead it returns what came before the end.
 func (c *Client) BeforePing() []wire.Received {
-	ginkgo.GinkgoHelper()
 	c.Send(wire.Pingreq{})
 	c.settle()
 	a := c.Answer(wire.PINGRESP)
@@ -296,7 +279,6 @@ func (c *Client) Sentinel(topic string, qos byte) Sentinel {
 	*c.b.count++ // clients of one name have different ones
 	payload := fmt.Sprintf("sentinel-%s-%d", c.name, *c.b.count)
 	return Sentinel{payload: payload, send: func() {
-		ginkgo.GinkgoHelper()
 		c.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: payload})
 	}}
 }
@@ -314,7 +296,6 @@ const sentinelLevel = "sentinel"
 // round trip. That is sound on a broker of one node; Settle gives several nodes
 // time.
 func (c *Client) SentinelAside(receiver *Client) Sentinel {
-	ginkgo.GinkgoHelper()
 	topic := c.b.Topic(sentinelLevel)
 	receiver.asides++
 	id := asideIdentifiers + receiver.asides

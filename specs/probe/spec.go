@@ -229,7 +229,6 @@ func (s *spec) expire(kinds []wire.Type) {
 // overdue ends a spec that has used up its budget.
 func (s *spec) overdue() {
 	if d := time.Since(s.started); d > specBudget {
-		ginkgo.GinkgoHelper() // only here: it walks the stack, and each packet comes by
 		Inconclusive("the check took longer than %s; the broker answers too slowly", specBudget)
 	}
 }

@@ -4,29 +4,24 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // OverWebSocket returns the broker at a WebSocket listener. The spec ends as a
 // skip where none is known.
 func (b *Broker) OverWebSocket() *Broker {
-	ginkgo.GinkgoHelper()
 	return b.over("a WebSocket listener: add --also ws://HOST:PORT/mqtt", "ws", "ws", "wss")
 }
 
 // OverTLS returns the broker at a TLS listener. The spec ends as a skip where
 // none is known.
 func (b *Broker) OverTLS() *Broker {
-	ginkgo.GinkgoHelper()
 	return b.over("a TLS listener: add --also mqtts://HOST:PORT", "tls", "mqtts")
 }
 
 // over returns the broker at the first of its listeners with one of the
 // schemes, or a variant.
 func (b *Broker) over(need, variant string, schemes ...string) *Broker {
-	ginkgo.GinkgoHelper()
 	for _, scheme := range schemes {
 		for _, url := range append([]string{b.URL}, b.Also...) {
 			if strings.HasPrefix(url, scheme+"://") {
@@ -62,7 +57,6 @@ func (b *Broker) WithQuery(query string) *Broker {
 // OpenOrRefused is Open for a handshake of WebSocket that the broker may refuse:
 // the client is nil then, and the text says how.
 func (b *Broker) OpenOrRefused(name string) (c *Client, how string) {
-	ginkgo.GinkgoHelper()
 	c, err := b.dial(b.URL, name, b.spec.trace)
 	if refused := (*wire.HandshakeError)(nil); errors.As(err, &refused) {
 		return nil, refused.Text

@@ -3,7 +3,9 @@ package probe
 import (
 	"encoding/json"
 	"fmt"
+	"path"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -63,16 +65,29 @@ func fail(verdict, statement, message string, callerSkip []int) {
 	if len(callerSkip) > 0 {
 		skip += callerSkip[0]
 	}
+	skip = inSpec(skip + 1)
 	if strings.Contains(message, "atcher expects ") {
 		// The assertion itself is wrong: that accuses nobody.
 		record(Outcome{Verdict: "error", Reason: message})
-		ginkgo.Fail(message, skip+1)
+		ginkgo.Fail(message, skip)
 	}
 	record(outcome(verdict, statement, message))
 	if verdict == "fail" {
-		ginkgo.Fail(message, skip+1)
+		ginkgo.Fail(message, skip)
 	}
-	ginkgo.Skip(message, skip+1)
+	ginkgo.Skip(message, skip)
+}
+
+// inSpec returns how many calls above its caller, and at least skip, the first one stands
+// that is not of this package: the line at which Ginkgo is to say that a spec has ended.
+// GinkgoHelper would do the same, but walks the stack for each packet.
+func inSpec(skip int) int {
+	_, self, _, _ := runtime.Caller(0)
+	for ; ; skip++ {
+		if _, file, _, ok := runtime.Caller(skip + 1); !ok || path.Dir(file) != path.Dir(self) {
+			return skip
+		}
+	}
 }
 
 func record(o Outcome) {
@@ -196,10 +211,9 @@ func Unsupported(format string, args ...any) {
 
 // Inconclusive ends the spec: it did not get as far as its own matter.
 func Inconclusive(format string, args ...any) {
-	ginkgo.GinkgoHelper()
 	message := fmt.Sprintf(format, args...)
 	record(Outcome{Verdict: "inconclusive", Reason: message})
-	ginkgo.Fail("inconclusive: " + message)
+	ginkgo.Fail("inconclusive: "+message, inSpec(0))
 }
 
 // SkipFor ends the spec: a hook, an address or a variant was not given.
@@ -210,7 +224,7 @@ func SkipFor(format string, args ...any) {
 func end(verdict, format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
 	record(Outcome{Verdict: verdict, Reason: message})
-	ginkgo.Skip(verdict+": "+message, 2)
+	ginkgo.Skip(verdict+": "+message, inSpec(0))
 }
 
 // Observe records which value a freedom has at this broker. The key is one of

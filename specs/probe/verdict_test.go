@@ -1,6 +1,8 @@
 package probe
 
 import (
+	"path"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -61,4 +63,12 @@ func TestAReactionIsGradedByWhatBindsTheServer(t *testing.T) {
 			t.Errorf("a breach of %s that is not detected is graded %q, want %q", key, got, want)
 		}
 	}
+}
+
+func TestASpecEndsAtTheFirstCallOutsideThisPackage(t *testing.T) {
+	func() {
+		if _, file, _, _ := runtime.Caller(inSpec(0)); path.Base(file) != "testing.go" {
+			t.Errorf("it ends in %s, want the caller of this test", file)
+		}
+	}()
 }

@@ -5,8 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -83,7 +81,6 @@ func (w *witness) ask() {
 // message that is missing. What has come is still to be judged: on such a broker a spec
 // cannot pass, but it can fail.
 func (b *Broker) KeepsToFilters() {
-	ginkgo.GinkgoHelper()
 	if topic := b.witness.told(); topic != "" {
 		Inconclusive("the broker delivers messages to a client that did not subscribe to them, such as %s", topic)
 	}
@@ -110,10 +107,8 @@ func (w *witness) told() string {
 	if w.client == nil {
 		return ""
 	}
-	for _, r := range w.client.conn.All() {
-		if w.foreign(r) {
-			return r.Packet.(wire.Publish).Topic
-		}
+	if r, ok := w.client.conn.Find(w.foreign); ok {
+		return r.Packet.(wire.Publish).Topic
 	}
 	return ""
 }
