@@ -338,6 +338,9 @@ func (b *Broker) write(l *link) {
 	})
 }
 
+// readBuffers are handed on from connection to connection: most live for a few packets.
+var readBuffers = sync.Pool{New: func() any { return new([readSize]byte) }}
+
 // read hands what comes on a connection to the server.
 func (b *Broker) read(l *link) {
 	defer b.wg.Done()
@@ -346,9 +349,9 @@ func (b *Broker) read(l *link) {
 	if _, err := rand.Read(opened.Entropy[:]); err != nil || !b.tell(l, opened) {
 		return
 	}
-	buf := make([]byte, readSize)
+	buf := readBuffers.Get().(*[readSize]byte)
 	for {
-		n, err := l.nc.Read(buf)
+		n, err := l.nc.Read(buf[:])
 		// The server copies what it keeps, and is done when tell returns.
 		if n > 0 && !l.finished() && !b.tell(l, core.Received{Conn: l.id, Bytes: buf[:n]}) {
 			return
@@ -356,6 +359,7 @@ func (b *Broker) read(l *link) {
 		if err == nil {
 			continue
 		}
+		readBuffers.Put(buf) // only here: a server that is being closed may still read it
 		running := b.tell(l, core.Closed{Conn: l.id})
 		if errors.Is(err, io.EOF) && b.shell.SpinsBehindHalf {
 			b.spinning.Do(func() { go b.spin() })
