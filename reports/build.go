@@ -92,10 +92,10 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	return r
 }
 
-// Judge returns the verdict of one spec as soon as it has ended. It does not read
-// the trace, which is most of a report: that one is unreadable only [Build] notices.
+// Judge returns the verdict of one spec as soon as it has ended. It reads the verdicts
+// alone, a small part of a report: a fault in the other entries is left to [Build].
 func Judge(spec types.SpecReport, strict bool) Verdict {
-	spec.ReportEntries = slices.DeleteFunc(slices.Clone(spec.ReportEntries), func(e types.ReportEntry) bool { return e.Name == "trace" })
+	spec.ReportEntries = slices.DeleteFunc(slices.Clone(spec.ReportEntries), func(e types.ReportEntry) bool { return e.Name != "verdict" })
 	o, _ := read(spec, strict)
 	v, _ := o.verdict()
 	return v

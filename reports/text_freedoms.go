@@ -21,7 +21,8 @@ func freedoms(r Result) []freedom {
 		i, known := at[o.Value]
 		if !known {
 			at[o.Value] = len(list)
-			list = append(list, freedom{section: o.Section, value: o.Value, versions: []string{version}})
+			section, _, _ := strings.Cut(o.Section, ",") // of several the column holds one
+			list = append(list, freedom{section: section, value: o.Value, versions: []string{version}})
 			continue
 		}
 		if f := &list[i]; f.versions[len(f.versions)-1] != version {
