@@ -96,6 +96,7 @@ func copiesRetain(b *probe.Broker, which int) []string {
 	for i, filter := range []string{topic + "/a", topic + "/#"} {
 		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1, RetainAsPublished: i == which}}})
 	}
+	c.Ping() // a server that looks up what is retained behind SUBACK would find the message
 	retained(pub, topic+"/a", 1, "kept")
 	flags := []string{}
 	// The publisher sends the sentinel, too: one of another client may overtake
