@@ -2,6 +2,7 @@ package specs
 
 import (
 	"slices"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -109,9 +110,6 @@ func takesID(b *probe.Broker, id string) {
 }
 
 func longText(n int) string {
-	b := make([]byte, n)
-	for i := range b {
-		b[i] = 'a' + byte(i%26)
-	}
-	return string(b)
+	const letters = "abcdefghijklmnopqrstuvwxyz"
+	return strings.Repeat(letters, n/len(letters)+1)[:n]
 }

@@ -107,7 +107,7 @@ func noLocalBeside(b *probe.Broker, v version) {
 
 // noLocalFreedoms observes what the text leaves open of No Local.
 func noLocalFreedoms(b *probe.Broker, v version) {
-	It("1 may keep the client's own retained messages away", v.Observation("v5/MQTT-3.8.3-3"), func() {
+	It("1 may keep the client's own retained messages away", Patient, v.Observation("v5/MQTT-3.8.3-3"), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other")

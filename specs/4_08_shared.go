@@ -13,29 +13,25 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// shared holds the specs of section 4.8.2. MQTT 3.1.1 does not know shared
-// subscriptions: what a server makes of them there is observed.
-func shared(b *probe.Broker, v version) {
+// shared makes a section function of a part of the specs of section 4.8.2 of MQTT 5.0.
+// They are too many to be registered together for each that waits.
+func shared(part func(*probe.Broker, version)) func(*probe.Broker, version) {
+	return func(b *probe.Broker, v version) {
+		if !v.is5() {
+			return
+		}
+		Describe("4.8.2 Shared Subscriptions", func() {
+			BeforeEach(func() { b.Lacking("shared") })
+			part(b, v)
+		})
+	}
+}
+
+// shareUndefined holds what is observed of $share in MQTT 3.1.1, which does not define it.
+func shareUndefined(b *probe.Broker, v version) {
 	if !v.is5() {
 		Describe("4.7.2 $share", func() { shared311(b, v) })
-		return
 	}
-	Describe("4.8.2 Shared Subscriptions", func() {
-		BeforeEach(func() { b.Lacking("shared") })
-		oneMember(b, v)
-		groups(b, v)
-		besidePlain(b, v)
-		shareMatching(b, v)
-		shareSyntax(b, v)
-		joining(b, v)
-		leaving(b, v)
-		members(b, v)
-		sharedQoS(b, v)
-		begunShared(b, v)
-		refusedByMember(b, v)
-		goneMembers(b, v)
-		sharedFreedoms(b, v)
-	})
 }
 
 // spread is what the members of a group got, each in its order.

@@ -146,7 +146,7 @@ func observedEnds(b *probe.Broker, v version) {
 		probe.Observe("v5/4.13.2-several-errors", "on a PUBLISH with QoS 3, Packet Identifier 0, a wildcard and an unknown property: %s", howEnded(c))
 	})
 
-	It("may answer a PUBLISH at QoS 0 that is not allowed", v.Observation("v5/3.14.2.1-disconnect-code-87"), func() {
+	It("may answer a PUBLISH at QoS 0 that is not allowed", Patient, v.Observation("v5/3.14.2.1-disconnect-code-87"), func() {
 		guarded := b.Variant("users")
 		if b.Users == nil || len(b.Users.DeniedPublish) == 0 {
 			probe.SkipFor("needs a topic that may not be published to, at the broker configured as %q", "users")

@@ -73,7 +73,7 @@ func takesFrame(ws *probe.Broker, pub, sub *probe.Client, packet []byte) {
 
 // sized is a PUBLISH of n bytes, n being more than its topic takes.
 func sized(b *probe.Broker, topic string, n int) []byte {
-	for payload := n; ; payload-- {
+	for payload := n - len(topic); ; payload-- {
 		raw := wire.Bytes(b.Version, wire.Publish{Topic: topic, Payload: longText(payload-3) + "end"})
 		if len(raw) <= n {
 			return raw

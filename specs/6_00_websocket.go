@@ -69,7 +69,7 @@ func textFrames(b *probe.Broker, v version) {
 // frameBorders are about packets that do not end where frames do.
 func frameBorders(b *probe.Broker, v version) {
 	keys := v.Statement("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2")
-	It("takes packets in frames of one byte each", keys, func() {
+	It("takes packets in frames of one byte each", Timing, keys, func() {
 		ws := b.OverWebSocket()
 		topic := b.Topic()
 		c := ws.Connect("client")

@@ -100,13 +100,13 @@ func (c *campaign) run(checks []check, procs int, signals <-chan os.Signal) []ty
 
 // deal gives work to workers, and lets those go for which there is none.
 func (c *campaign) deal() {
-	c.dealer.silent, c.dealer.resting = c.silent(), c.resting()
+	c.dealer.silent, c.dealer.resting = c.silent(time.Now()), c.resting()
 	for c.stop == "" && !c.leaving() {
 		k, checks, ok := c.dealer.next()
 		if !ok {
 			break
 		}
-		w, err := c.idle(k == lone)
+		w, err := c.idle(k)
 		if err != nil {
 			c.dealer.again(k, checks...)
 			c.end(err.Error())
@@ -114,7 +114,8 @@ func (c *campaign) deal() {
 		}
 		c.give(w, k, checks)
 	}
-	if c.stop != "" || c.dealer.left() == 0 && c.dealer.busy() == 0 || c.leaving() {
+	last := c.dealer.running[serial] > 0 || c.dealer.left() == 0 && c.dealer.busy() == 0
+	if c.stop != "" || last || c.leaving() {
 		for w := range c.workers {
 			if !w.busy {
 				w.finish()
@@ -123,15 +124,25 @@ func (c *campaign) deal() {
 	}
 }
 
-// silentAfter is the time for which a check that has something to do is rarely silent.
-const silentAfter = 50 * time.Millisecond
+// A check that has something to do is rarely silent for longer than silentAfter, and
+// rarely for longer than starvedFor where it has to share the CPUs with all others.
+const (
+	silentAfter = 50 * time.Millisecond
+	starvedFor  = 400 * time.Millisecond
+)
 
 // silent counts the children whose ordinary check waits for the broker, as far as can
-// be told from outside: they leave the CPUs to others.
-func (c *campaign) silent() int {
+// be told from outside: they leave the CPUs to others. On a broker that has kept
+// nobody waiting so far, a check that is late more likely waits for a CPU, and each
+// further child would make more of them late.
+func (c *campaign) silent(now time.Time) int {
+	after := starvedFor
+	if c.sightings.inVain >= unseenAfter || c.dealer.mean > starvedFor/2 {
+		after = silentAfter
+	}
 	n := 0
 	for w := range c.workers {
-		if w.busy && w.kind == plain && w.current != "" && time.Since(w.heard) > silentAfter {
+		if w.busy && w.kind == plain && w.current != "" && now.Sub(w.heard) > after {
 			n++
 		}
 	}
@@ -154,16 +165,22 @@ func (c *campaign) resting() int {
 	return n
 }
 
-// idle returns a worker without work: a new one where fresh is set or there is
-// no other.
-func (c *campaign) idle(fresh bool) (*worker, error) {
+// idle returns a worker without work for a kind of batch: a new one for a lone check or
+// where there is no other. Of the others it takes the one that has just had a batch of
+// that kind, so that ordinary checks stay with a few whose memory has grown to fit them.
+func (c *campaign) idle(k kind) (*worker, error) {
+	var best *worker
 	for w := range c.workers {
-		if !w.busy && !w.finished {
-			if !fresh {
-				return w, nil
-			}
+		switch {
+		case w.busy || w.finished:
+		case k == lone:
 			w.finish()
+		case best == nil, w.kind == k && (best.kind != k || w.heard.After(best.heard)):
+			best = w
 		}
+	}
+	if best != nil {
+		return best, nil
 	}
 	c.batches++
 	w, err := startWorker(c.batches, c.events)

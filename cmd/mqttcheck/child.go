@@ -29,7 +29,7 @@ func (a *app) shardCommand() *cobra.Command {
 			// What a library prints must not fall among the lines of the protocol.
 			os.Stdout = os.Stderr
 			// Most of what a short batch costs is Ginkgo building its tree: garbage.
-			debug.SetGCPercent(200)
+			debug.SetGCPercent(300)
 			// When the parent is gone, writing to it must not end the child before
 			// it has cleaned up.
 			signal.Ignore(syscall.SIGPIPE)

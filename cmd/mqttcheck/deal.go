@@ -22,7 +22,7 @@ const (
 // where ordinary checks wait, too, since the broker is silent or far away, others take
 // their place, up to maxChildren.
 const (
-	usualChildren = 36
+	usualChildren = 48
 	maxChildren   = 64
 )
 
@@ -92,16 +92,17 @@ func (d *dealer) thin() bool {
 // guess is the mean by which the first batches are cut.
 const guess = 100 * time.Millisecond
 
-// plainSlots is how many children may be at work on ordinary checks: twice the CPUs.
-// One that waits for the broker is at no work.
-func (d *dealer) plainSlots() int { return min(2*runtime.NumCPU(), d.slots()) }
+// plainSlots is how many children may be at work on ordinary checks: twice the CPUs,
+// and some for the waits that are too short to be noticed. One that is seen to wait for
+// the broker is at no work.
+func (d *dealer) plainSlots() int { return min(2*runtime.NumCPU()+4, d.slots()) }
 
 // timingSlots leaves room for the ordinary checks where there is any.
 func (d *dealer) timingSlots() int {
 	if len(d.queues[plain]) == 0 {
 		return d.slots()
 	}
-	return max(1, d.slots()-min(2*runtime.NumCPU()+d.silent, d.slots()/2))
+	return max(1, d.slots()-min(d.plainSlots()+d.silent, d.slots()/2))
 }
 
 // idle tells whether a child could begin an ordinary check, and there is none.

@@ -158,3 +158,23 @@ func TestShuffleDependsOnTheSeedOnly(t *testing.T) {
 		t.Error("two seeds give the same order")
 	}
 }
+
+func TestALateCheckWaitsOnlyOnABrokerThatKeepsChecksWaiting(t *testing.T) {
+	const fast, slow = time.Millisecond, time.Second
+	for name, tt := range map[string]struct {
+		late, mean   time.Duration
+		inVain, want int
+	}{
+		"a prompt broker":        {2 * silentAfter, fast, 0, 0},
+		"too late for a CPU":     {2 * starvedFor, fast, 0, 1},
+		"a broker far away":      {2 * silentAfter, slow, 0, 1},
+		"waits that ran out":     {2 * silentAfter, fast, unseenAfter, 1},
+		"a check that is timely": {silentAfter / 2, slow, unseenAfter, 0},
+	} {
+		w := &worker{busy: true, kind: plain, current: "a check", heard: time.Now()}
+		c := campaign{workers: map[*worker]bool{w: true}, dealer: &dealer{mean: tt.mean}, sightings: &sightings{inVain: tt.inVain}}
+		if got := c.silent(w.heard.Add(tt.late)); got != tt.want {
+			t.Errorf("%s: %d children wait, want %d", name, got, tt.want)
+		}
+	}
+}

@@ -45,22 +45,14 @@ func runSpecs(target probe.Target, b batch, enough func() bool, start func(name 
 
 	globals.Reset()
 	specs.RegisterSections(target, b.Sections, wireVersions(b.Versions)...)
-	wanted := make(map[string]bool, len(b.Names))
-	for _, name := range b.Names {
-		wanted[name] = true
-	}
 	ginkgo.BeforeEach(func() {
+		start(ginkgo.CurrentSpecReport().FullText())
 		if enough() {
 			ginkgo.Skip(leftOut)
 		}
 	})
-	ginkgo.ReportBeforeEach(func(r types.SpecReport) {
-		if name := r.FullText(); wanted[name] && !filtered(r) {
-			start(name)
-		}
-	})
 	ginkgo.ReportAfterEach(func(r types.SpecReport) {
-		if wanted[r.FullText()] && !filtered(r) && r.FailureMessage() != leftOut {
+		if !filtered(r) && r.FailureMessage() != leftOut {
 			done(r)
 		}
 	})

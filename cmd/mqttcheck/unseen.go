@@ -17,6 +17,7 @@ const unseenAfter = 5
 // sightings counts over the whole run which kinds of packet came and which
 // were waited for in vain.
 type sightings struct {
+	inVain    int // waits of all kinds
 	expired   map[string]int
 	seen      map[string]bool
 	shortened map[string][]string // kind → checks whose wait for it was short
@@ -33,6 +34,7 @@ func newSightings() *sightings {
 func (s *sightings) add(name string, w probe.Waits, told map[string]bool) (again []string) {
 	for kind, n := range w.Expired {
 		s.expired[kind] += n
+		s.inVain += n
 		if told[kind] && !s.seen[kind] {
 			s.shortened[kind] = append(s.shortened[kind], name)
 		}

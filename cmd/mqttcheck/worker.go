@@ -66,7 +66,7 @@ func startWorker(id int, events chan<- event) (*worker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("shard: %w", err)
 	}
-	if err := w.cmd.Start(); err != nil {
+	if err := proc.StartDrowsy(w.cmd); err != nil {
 		return nil, fmt.Errorf("shard: start: %w", err)
 	}
 	go w.read(stdout, events)

@@ -68,7 +68,7 @@ var (
 )
 
 func parse(version, table string) []Statement {
-	var list []Statement
+	list := make([]Statement, 0, strings.Count(table, "\n"))
 	for line := range strings.Lines(table) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		if len(f) != columns {
