@@ -238,10 +238,12 @@ func (l *accounts) over(a *account) bool { return a.conn == nil && l.w.now.Sub(a
 // is to get, and of that a delivery at QoS 2 that has begun (5.0, 4.8.2). Sessions
 // are removed last, because those that end together may do so in any order.
 func (l *accounts) endSessions() {
-	for _, a := range l.sessions {
+	var ended []string
+	for name, a := range l.sessions {
 		if !l.over(a) {
 			continue
 		}
+		ended = append(ended, name)
 		begun := map[string]bool{}
 		for _, x := range a.open {
 			if x.awaits == packet.PUBREC {
@@ -256,7 +258,9 @@ func (l *accounts) endSessions() {
 			}
 		}
 	}
-	maps.DeleteFunc(l.sessions, func(_ string, a *account) bool { return l.over(a) })
+	for _, name := range ended {
+		delete(l.sessions, name)
+	}
 }
 
 // audit closes the books once everybody has acknowledged all that came.

@@ -23,7 +23,6 @@ var blank = map[RecordKind]func() any{
 }
 
 func (d disk) apply(t *testing.T, changes []Record) {
-	t.Helper()
 	for _, r := range changes {
 		if r.Data != nil {
 			text, err := json.Marshal(r.Data)
@@ -34,8 +33,11 @@ func (d disk) apply(t *testing.T, changes []Record) {
 			continue
 		}
 		delete(d, r.Key)
+		if r.Key.Kind != SessionRecord {
+			continue
+		}
 		for key := range d {
-			if r.Key.Kind == SessionRecord && key.Client == r.Key.Client && key.Kind != RetainedRecord && key.Kind != MessageRecord {
+			if key.Client == r.Key.Client && key.Kind != RetainedRecord && key.Kind != MessageRecord {
 				delete(d, key)
 			}
 		}

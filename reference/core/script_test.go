@@ -82,12 +82,36 @@ type script struct {
 	now     time.Time
 	clients map[string]*scripted
 	byConn  map[ConnID]*scripted
-	out     strings.Builder
+	out     transcript
 	durable bool // what the server stores is kept
 	disk    disk
 	heard   func(c *scripted, p packet.Packet) // what a client got, or nil
 	said    func(c *scripted, p packet.Packet) // what a client is about to send
 	cut     func(cs ...*scripted)              // connections that end at one moment
+}
+
+// transcript is a script with what came of it. Packets are put into words only
+// when it is read, which a fuzzer does for hardly any input.
+type transcript []transcribed
+
+// transcribed is a line, or the name of a client and a packet that it got.
+type transcribed struct {
+	text string
+	got  packet.Packet
+}
+
+func (t *transcript) line(text string) { *t = append(*t, transcribed{text: text}) }
+
+func (t *transcript) String() string {
+	var b strings.Builder
+	for _, e := range *t {
+		if e.got != nil {
+			fmt.Fprintf(&b, "\t%s < %s\n", e.text, describe(e.got))
+		} else {
+			fmt.Fprintln(&b, e.text)
+		}
+	}
+	return b.String()
 }
 
 // scripted is a client of a script.
@@ -119,7 +143,7 @@ func (s *script) run(text string) {
 		if strings.HasPrefix(line, "\t") {
 			continue
 		}
-		s.out.WriteString(line + "\n")
+		s.out.line(line)
 		if words := strings.Fields(line); len(words) > 0 && !strings.HasPrefix(line, "#") {
 			s.command(words)
 		}
@@ -202,7 +226,7 @@ func (s *script) handle(ev Event) {
 			}
 		case Close:
 			if c := s.byConn[out.Conn]; c != nil {
-				fmt.Fprintf(&s.out, "\t%s closed\n", c.name)
+				s.out.line("\t" + c.name + " closed")
 				s.cut(c)
 			}
 		}
@@ -214,7 +238,7 @@ func (s *script) show(c *scripted) {
 	for {
 		first, body, size, err := packet.SplitFrame(c.in, c.version, nil)
 		if err != nil {
-			fmt.Fprintf(&s.out, "\t%s < %x: %v\n", c.name, c.in, err)
+			s.out.line(fmt.Sprintf("\t%s < %x: %v", c.name, c.in, err))
 			c.in = nil
 			return
 		}
@@ -226,10 +250,10 @@ func (s *script) show(c *scripted) {
 		d := packet.Decoder{Version: c.version, From: packet.FromServer}
 		p, err := d.Decode(first, body)
 		if err != nil {
-			fmt.Fprintf(&s.out, "\t%s < %x: %v\n", c.name, raw, err)
+			s.out.line(fmt.Sprintf("\t%s < %x: %v", c.name, raw, err))
 			continue
 		}
-		fmt.Fprintf(&s.out, "\t%s < %s\n", c.name, describe(p))
+		s.out = append(s.out, transcribed{c.name, p})
 		if s.heard != nil {
 			s.heard(c, p)
 		}
@@ -279,7 +303,7 @@ type wordlist struct {
 }
 
 func parseWords(words []string) wordlist {
-	w := wordlist{values: map[string]string{}}
+	w := wordlist{plain: make([]string, 0, len(words)), values: map[string]string{}}
 	for _, word := range words {
 		if key, value, ok := strings.Cut(word, "="); ok {
 			w.values[key] = value
@@ -315,6 +339,8 @@ func number16(w wordlist, key string) *uint16 {
 	}
 	return nil
 }
+
+var ackKinds = map[string]packet.Type{"puback": packet.PUBACK, "pubrec": packet.PUBREC, "pubrel": packet.PUBREL, "pubcomp": packet.PUBCOMP}
 
 func (c *scripted) packet(t *testing.T, verb string, w wordlist) packet.Packet {
 	id := func() uint16 {
@@ -367,7 +393,7 @@ func (c *scripted) packet(t *testing.T, verb string, w wordlist) packet.Packet {
 		return &packet.Pingreq{}
 	case "puback", "pubrec", "pubrel", "pubcomp":
 		n, _ := strconv.Atoi(w.plain[0])
-		p := &packet.Ack{Kind: map[string]packet.Type{"puback": packet.PUBACK, "pubrec": packet.PUBREC, "pubrel": packet.PUBREL, "pubcomp": packet.PUBCOMP}[verb], ID: uint16(n)}
+		p := &packet.Ack{Kind: ackKinds[verb], ID: uint16(n)}
 		if code := number16(w, "code"); code != nil {
 			p.Code = packet.ReasonCode(*code)
 		}

@@ -42,7 +42,7 @@ func newWorld(t *testing.T, lines ...string) *world {
 // at any time.
 func (w *world) say(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
-	w.out.WriteString(line + "\n")
+	w.out.line(line)
 	w.command(strings.Fields(line))
 	if w.server != nil {
 		if err := invariants(w.server); err != nil {
