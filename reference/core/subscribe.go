@@ -232,7 +232,7 @@ func (s *Server) unsubscribe(c *conn, p *packet.Unsubscribe) {
 	codes := make([]packet.ReasonCode, 0, len(p.Filters)) // [v5/MQTT-3.11.3-1] [v5/MQTT-3.11.3-2]
 	removed := false
 	for _, filter := range s.rules.unsubscribed(p.Filters) {
-		if c.five() && s.policy.DeniedUnsubscribe == "refused" && s.deniedTopic(se.user, filter) {
+		if c.five() && s.refusesUnsubscribe(se, filter) {
 			codes = append(codes, packet.NotAuthorized) // [v5/3.11.3-unsuback-code-87]
 			continue
 		}
@@ -270,4 +270,16 @@ func (se *session) dropQueued(gone *subscription) {
 			se.remove(i)
 		}
 	}
+}
+
+// refusesUnsubscribe tells whether an access rule stands against ending a subscription.
+// One that was granted all the same can always be ended.
+func (s *Server) refusesUnsubscribe(se *session, filter string) bool {
+	if s.policy.DeniedUnsubscribe != "refused" || se.subs[filter] != nil {
+		return false
+	}
+	if _, inner, shared, err := topic.ParseShared(filter); shared && err == nil {
+		filter = inner
+	}
+	return s.deniedTopic(se.user, filter)
 }
