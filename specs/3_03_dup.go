@@ -94,9 +94,9 @@ func copiesRetain(b *probe.Broker, which int) []string {
 	GinkgoHelper()
 	topic, pub, c := b.Topic(), b.Connect("pub"), b.Connect("client")
 	for i, filter := range []string{topic + "/a", topic + "/#"} {
-		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1, RetainAsPublished: i == which}}})
+		// Retain Handling 2: a server that looks up what is retained behind SUBACK would find the message.
+		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1, RetainHandling: 2, RetainAsPublished: i == which}}})
 	}
-	c.Ping() // a server that looks up what is retained behind SUBACK would find the message
 	retained(pub, topic+"/a", 1, "kept")
 	flags := []string{}
 	// The publisher sends the sentinel, too: one of another client may overtake

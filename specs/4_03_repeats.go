@@ -85,6 +85,7 @@ func manyOpen(b *probe.Broker) {
 		b.Lacking("qos2")
 		pub, topic := b.Connect("pub"), b.Topic()
 		n := min(150, int(pub.Limit(wire.ReceiveMaximum, 65535)))
+		b.KeepsToFilters()
 		for i := range n {
 			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: uint16(1 + i), Payload: "open"})
 		}

@@ -44,11 +44,17 @@ func shareOut(b *probe.Broker, topic string, n int, qos byte, members ...*probe.
 	return handOut(b, topic, n, qos, 1, members...)
 }
 
+// aFew is how many messages a group gets also from a broker that copies each to everybody.
+const aFew = 6
+
 // handOut is shareOut for messages of which several copies come.
 func handOut(b *probe.Broker, topic string, n int, qos byte, copies int, members ...*probe.Client) spread {
 	GinkgoHelper()
 	pub := b.Connect("pub")
 	for i := range n {
+		if i >= aFew {
+			b.KeepsToFilters()
+		}
 		p := wire.Publish{Topic: topic, QoS: qos, Payload: fmt.Sprint(i + 1)}
 		if len(members) == 0 && i == n-1 {
 			settled(b, pub, p) // and those before it: who comes next is not to get them

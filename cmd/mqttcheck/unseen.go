@@ -17,7 +17,7 @@ const unseenAfter = 5
 // sightings counts over the whole run which kinds of packet came and which
 // were waited for in vain.
 type sightings struct {
-	inVain    int // waits of all kinds
+	inVain    int // the sum of expired
 	expired   map[string]int
 	seen      map[string]bool
 	shortened map[string][]string // kind → checks whose wait for it was short
