@@ -44,7 +44,11 @@ func runsOut(b *probe.Broker, key string, sessions [3]brief) {
 			pass(b, more)
 			continue
 		}
-		nothingLeft(b, probe.For(key), again, sessions[i].topic, "nothing is left of a Session whose interval is long over")
+		judge := probe.For(key)
+		if !ack.SessionPresent() { // the interval was kept, whatever is left behind
+			judge = probe.For("v5/MQTT-4.1.0-2")
+		}
+		nothingLeft(b, judge, again, sessions[i].topic, "nothing is left of a Session whose interval is long over")
 		probe.Warns(key).Expect(i).To(BeZero(), "the Session is gone soon after its interval")
 		return
 	}

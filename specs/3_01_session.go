@@ -195,8 +195,12 @@ func connectActions(b *probe.Broker, v version) {
 			c.Send(p)
 
 			a := c.Answer(wire.CONNACK)
+			turnedDown := (a.Came || a.Closed) && !granted(a)
+			if p.Will != nil && turnedDown {
+				continue // a server may have further restrictions; how it says so is judged in 3.1.3
+			}
 			// Only in MQTT 5.0 can a server that limits the Keep Alive set another.
-			if !v.is5() && p.KeepAlive == 65535 && (a.Came || a.Closed) && !granted(a) {
+			if !v.is5() && p.KeepAlive == 65535 && turnedDown {
 				probe.Unsupported("the broker takes no Keep Alive of %d: %s", p.KeepAlive, a.GomegaString())
 			}
 			Expect(a).To(probe.BePacket(HaveField("Code", byte(0))))

@@ -149,6 +149,7 @@ func refusedAbove(b *probe.Broker, key string, within, beyond wire.Publish) *pro
 func unservedWill(b *probe.Broker, keys []string, code byte, within, beyond wire.Will) {
 	GinkgoHelper()
 	within.Topic, beyond.Topic = b.Topic("will"), b.Topic("will")
+	within.Payload, beyond.Payload = []byte("gone"), []byte("gone") // some refuse an empty one
 	b.Connect("valid twin", probe.WithWill(within)).Disconnect()
 	heir := b.Connect("heir")
 	heir.Send(asked(heir, beyond.Topic, 2))

@@ -44,12 +44,17 @@ func returning(b *probe.Broker, v version) {
 	})
 
 	Describe("3.1.2 Will", Patient, func() {
-		It("may have any bytes for its payload", v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+		binary := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
+		It("may have any bytes for its payload", v.Statement(binary), func() {
 			b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte("text")})).Disconnect()
 			for _, payload := range []string{"", "t\x0a\x80\xff", "\x00", "\xed\xa0\x80"} {
 				c := b.Open("client")
 				c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte(payload)})))
-				Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "the payload of a will is binary data")
+				a := c.Answer(wire.CONNACK)
+				if !a.Closed {
+					Expect(a).To(probe.BeA(wire.CONNACK), "the CONNECT is accepted or refused")
+				}
+				notMalformed(v, binary, a, "the payload of a will is binary data")
 				c.Disconnect()
 			}
 		})

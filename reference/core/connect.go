@@ -97,11 +97,14 @@ func (s *Server) identify(c *conn, p *packet.Connect) (refusal, bool) {
 	return refusal{}, true
 }
 
-// servesWill holds the will to what CONNACK would announce.
+// servesWill holds the will to the restrictions of the server, and to what CONNACK would announce.
 // [v5/MQTT-3.2.2-12] [v5/MQTT-3.2.2-13]
 func (s *Server) servesWill(c *conn, p *packet.Connect) (refusal, bool) {
 	switch {
-	case p.Will == nil || !c.five():
+	case p.Will == nil:
+	case len(p.Will.Payload) == 0 && s.policy.EmptyWill == "refused": // [v5/MQTT-3.1.4-2]
+		return refusal{5, packet.ImplementationSpecificError, "a will needs a payload here"}, false
+	case !c.five():
 	case int(p.Will.QoS) > s.policy.MaximumQoS && s.rules.enforcesMaximumQoS:
 		return refusal{5, packet.QoSNotSupported, "the Will QoS is above the Maximum QoS"}, false
 	case p.Will.Retain && !s.policy.Retain && s.rules.enforcesRetainAvailable:

@@ -15,6 +15,7 @@ type statePolicy struct {
 	Everything string // granted, refused
 	Limits     string // wide, narrow
 	Wills      string // at-once, swept
+	EmptyWill  string // accepted, refused
 
 	MinimumSessionExpiry int // seconds
 }
@@ -34,6 +35,8 @@ var statePolicies = []PolicyInfo{
 		choice(func(p *Policy) *string { return &p.Limits })},
 	{"wills", []string{"at-once", "swept"}, "3.1.1:3.1.2.5,5.0:3.1.2.5", "Whether a will is published when it is due, or the server looks once a second for those that are (not on a durable server).",
 		choice(func(p *Policy) *string { return &p.Wills })},
+	{"empty-will", []string{"accepted", "refused"}, "3.1.1:3.1.4,5.0:3.1.4", "Whether a will without a payload is accepted, or refused as a further restriction of the server.",
+		choice(func(p *Policy) *string { return &p.EmptyWill })},
 	{"minimum-session-expiry", []string{"0", "60"}, "5.0:3.2.2.3.2", "The shortest Session Expiry Interval.",
 		number(func(p *Policy) *int { return &p.MinimumSessionExpiry })},
 }

@@ -189,6 +189,9 @@ func (b *Broker) Connect(name string, options ...Option) *Client {
 	if ack.Code == packetTooLarge && b.V5() {
 		Unsupported("%s: the broker takes no CONNECT as long as this one: CONNACK has code 0x%02x", name, ack.Code)
 	}
+	if w := c.connect.Will; ack.Code != 0 && !NoRoom(b.Version, ack.Code) && w != nil && len(w.Payload) == 0 { // [v5/3.1.4]
+		Unsupported("%s: the broker refuses a will without a payload: CONNACK has code 0x%02x", name, ack.Code)
+	}
 	if ack.Code != 0 {
 		Inconclusive("%s: the set-up needs an accepted CONNECT, but CONNACK has code 0x%02x", name, ack.Code)
 	}
