@@ -68,6 +68,7 @@ func (c *checker) identifier(r Received, p Publish) {
 	switch {
 	case again && !p.Dup && before == now:
 		c.judge(ruleDupAgain, r, false, "a message that is sent again has DUP 1")
+		fallthrough // with DUP 1 it would still be a breach
 	case p.Dup:
 		c.judge(ruleNoLiveResend, r, !again, "an open message is not sent again on the same connection")
 	default:

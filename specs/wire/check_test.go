@@ -287,7 +287,11 @@ func TestBreaches(t *testing.T) {
 				t.Errorf("%s: a violation without text or number: %+v", b.key, v)
 			}
 		}
-		if !reflect.DeepEqual(keys, []string{b.key}) {
+		want := []string{b.key}
+		if b.key == "v5/MQTT-3.3.1-1" { // only what comes twice on a connection shows it, a breach by itself
+			want = append(want, "v5/MQTT-4.4.0-1")
+		}
+		if !reflect.DeepEqual(keys, want) {
 			t.Errorf("%s: accused of %+v by %s", b.key, c.violations, b.steps)
 		}
 		if !slices.Contains(c.evidence(), b.key) {
