@@ -137,13 +137,16 @@ func exactSize(b *probe.Broker, v version) {
 		sub := b.Connect("sub", packetLimit(smallLimit), aliasMaximum(10)).Subscribe(topic+"/0", 1)
 		pub := b.Connect("pub")
 		n := payloadFor(smallLimit, pub, sub, topic+"/0", 1)
+		// All subscriptions come first: some hold a SUBACK back behind a message that they discard.
+		end := pub.SentinelAside(sub)
 		for i := range 6 {
-			name := fmt.Sprintf("%s/%d", topic, i)
-			sub.Subscribe(name, 1)
-			pub.Publish(wire.Publish{Topic: name, QoS: 1, Payload: filler(n + i)})
+			sub.Subscribe(fmt.Sprintf("%s/%d", topic, i), 1)
+		}
+		for i := range 6 {
+			pub.Publish(wire.Publish{Topic: fmt.Sprintf("%s/%d", topic, i), QoS: 1, Payload: filler(n + i)})
 		}
 
-		sub.DeliveredBefore(pub.SentinelAside(sub))
+		sub.DeliveredBefore(end)
 
 		keepsTo(sub, smallLimit)
 		if !slices.ContainsFunc(delivered(sub), func(p wire.Publish) bool { return p.Properties.Number(wire.TopicAlias, 0) > 0 }) {
@@ -263,6 +266,7 @@ func discarded(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: large})
 			if away {
 				first = b.Connect("second", probe.ID(id), probe.Persistent, packetLimit(smallLimit))
+				first.Ping() // a server that closes for the message may still pass the sentinel on
 			}
 			first.DeliveredBefore(pub.Sentinel(topic, 1))
 			first.Disconnect()

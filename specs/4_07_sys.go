@@ -31,11 +31,15 @@ func served(b *probe.Broker) []wire.Publish {
 	}
 	first := a.Publish()
 	c.Ping()
-	list, seen := []wire.Publish{}, map[string]bool{}
+	list, at := []wire.Publish{}, map[string]int{}
 	for _, p := range append([]wire.Publish{first}, c.Pending()...) {
-		if strings.HasPrefix(p.Topic, "$SYS/") && !seen[p.Topic] {
-			seen[p.Topic] = true
+		switch i, seen := at[p.Topic]; {
+		case !strings.HasPrefix(p.Topic, "$SYS/"):
+		case !seen:
+			at[p.Topic] = len(list)
 			list = append(list, p)
+		case !list[i].Retain && p.Retain: // a new value has overtaken the retained one
+			list[i] = p
 		}
 	}
 	return list
@@ -131,7 +135,7 @@ func serverTopics(b *probe.Broker, v version) {
 			second := served(b)                // what the server makes up for each SUBSCRIBE may differ
 			list = slices.DeleteFunc(list, func(p wire.Publish) bool {
 				same := func(q wire.Publish) bool { return q.Topic == p.Topic && q.Payload == p.Payload }
-				return slices.Contains(live, p.Topic) || !slices.ContainsFunc(second, same)
+				return !p.Retain && (slices.Contains(live, p.Topic) || !slices.ContainsFunc(second, same))
 			})
 			if len(list) == 0 {
 				probe.Unsupported("all messages on $SYS are new")

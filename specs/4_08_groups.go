@@ -219,5 +219,14 @@ func publishAnywhere(b *probe.Broker, pub *probe.Client, topic string) {
 	message.ID = 1
 	stranger := b.Connect("stranger")
 	stranger.Send(message)
-	stranger.Within(b.Timeout/4, wire.PUBACK, wire.DISCONNECT)
+	if stranger.Within(b.Timeout/4, wire.PUBACK, wire.DISCONNECT).Type == wire.PUBACK {
+		letPassOn(b, stranger)
+	}
+}
+
+// letPassOn gives a server that acknowledges a message first a round trip in which to pass
+// it on: what another client sends would overtake it. It demands no answer.
+func letPassOn(b *probe.Broker, publisher *probe.Client) {
+	publisher.Send(wire.Pingreq{})
+	publisher.Within(b.Timeout/4, wire.PINGRESP)
 }

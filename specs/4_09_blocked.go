@@ -90,7 +90,8 @@ func whileBlocked(b *probe.Broker, v version) {
 		sub, _ := blocked(b, 1)
 		sub.publish(0)
 		value := "wait"
-		if len(afterPing(sub.Client)) > 0 {
+		// PINGRESP may overtake it, and a sentinel would wait with it.
+		if len(afterPing(sub.Client)) > 0 || sub.Within(b.Timeout/4, wire.PUBLISH).Came {
 			value = "are sent"
 		}
 		probe.Observe("v5/4.9-qos0-while-blocked", "messages at QoS 0 %s while the send quota of the client is used up", value)
