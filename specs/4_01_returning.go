@@ -47,7 +47,7 @@ func returning(b *probe.Broker, v version) {
 		binary := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
 		It("may have any bytes for its payload", v.Statement(binary), func() {
 			b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte("text")})).Disconnect()
-			for _, payload := range []string{"", "t\x0a\x80\xff", "\x00", "\xed\xa0\x80"} {
+			for _, payload := range []string{"t\x0a\x80\xff", "\x00", "\xed\xa0\x80", ""} { // the first refusal ends the check
 				c := b.Open("client")
 				c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte(payload)})))
 				a := c.Answer(wire.CONNACK)

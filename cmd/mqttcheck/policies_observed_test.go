@@ -133,6 +133,7 @@ func ofGroups(name, value string) []seen {
 
 // unobserved are the policies that no observation belongs to, and why.
 var unobserved = map[string]string{
+	"empty-will":       "what needs such a will is unsupported, with the code of the refusal",
 	"rigor":            "what a server does not check is a warning, each of a statement of its own",
 	"denied-publish":   "it takes a user that may not publish to a topic, which an address alone does not give",
 	"server-reference": "a broker that sends its clients away is no broker to judge, and when it goes down is seen by who can restart it: the variant redirects shows it",
