@@ -44,7 +44,7 @@ func openComesAgain(b *probe.Broker, replace bool) bool {
 	sub, resume := away(b, topic, 1)
 	pub := b.Connect("pub")
 	burst(pub, topic, 0, 3)
-	letPassOn(b, pub)
+	pub.LetPassOn(b.Timeout / 4)
 	sub.Unacknowledged()
 	if replace {
 		// Some brokers refuse a SUBSCRIBE that has the Packet Identifier of an open delivery.

@@ -204,7 +204,7 @@ func publishAs(b *probe.Broker, p wire.Publish) (said string, taken bool) {
 			stranger.Send(wire.Ack{Type: wire.PUBREL, ID: 1})
 			stranger.Answer(wire.PUBCOMP)
 		}
-		letPassOn(b, stranger)
+		stranger.LetPassOn(b.Timeout / 4)
 		return "acknowledged", true
 	}
 	if a.Closed {

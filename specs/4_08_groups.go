@@ -220,13 +220,6 @@ func publishAnywhere(b *probe.Broker, pub *probe.Client, topic string) {
 	stranger := b.Connect("stranger")
 	stranger.Send(message)
 	if stranger.Within(b.Timeout/4, wire.PUBACK, wire.DISCONNECT).Type == wire.PUBACK {
-		letPassOn(b, stranger)
+		stranger.LetPassOn(b.Timeout / 4)
 	}
-}
-
-// letPassOn gives a server that acknowledges a message first a round trip in which to pass
-// it on: what another client sends would overtake it. It demands no answer.
-func letPassOn(b *probe.Broker, publisher *probe.Client) {
-	publisher.Send(wire.Pingreq{})
-	publisher.Within(b.Timeout/4, wire.PINGRESP)
 }

@@ -137,7 +137,7 @@ const (
 // further child would make more of them late.
 func (c *campaign) silent(now time.Time) int {
 	after := starvedFor
-	if c.sightings.inVain >= unseenAfter || c.dealer.mean > starvedFor/2 {
+	if c.sightings.inVain() >= unseenAfter || c.dealer.mean > starvedFor/2 {
 		after = silentAfter
 	}
 	n := 0

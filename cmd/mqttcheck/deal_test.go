@@ -172,7 +172,7 @@ func TestALateCheckWaitsOnlyOnABrokerThatKeepsChecksWaiting(t *testing.T) {
 		"a check that is timely": {silentAfter / 2, slow, unseenAfter, 0},
 	} {
 		w := &worker{busy: true, kind: plain, current: "a check", heard: time.Now()}
-		c := campaign{workers: map[*worker]bool{w: true}, dealer: &dealer{mean: tt.mean}, sightings: &sightings{inVain: tt.inVain}}
+		c := campaign{workers: map[*worker]bool{w: true}, dealer: &dealer{mean: tt.mean}, sightings: &sightings{expired: map[string]int{"PUBLISH": tt.inVain}}}
 		if got := c.silent(w.heard.Add(tt.late)); got != tt.want {
 			t.Errorf("%s: %d children wait, want %d", name, got, tt.want)
 		}

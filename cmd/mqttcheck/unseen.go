@@ -17,7 +17,6 @@ const unseenAfter = 5
 // sightings counts over the whole run which kinds of packet came and which
 // were waited for in vain.
 type sightings struct {
-	inVain    int // the sum of expired
 	expired   map[string]int
 	seen      map[string]bool
 	shortened map[string][]string // kind → checks whose wait for it was short
@@ -34,7 +33,6 @@ func newSightings() *sightings {
 func (s *sightings) add(name string, w probe.Waits, told map[string]bool) (again []string) {
 	for kind, n := range w.Expired {
 		s.expired[kind] += n
-		s.inVain += n
 		if told[kind] && !s.seen[kind] {
 			s.shortened[kind] = append(s.shortened[kind], name)
 		}
@@ -50,6 +48,15 @@ func (s *sightings) add(name string, w probe.Waits, told map[string]bool) (again
 		}
 	}
 	return again
+}
+
+// inVain is the number of waits that have expired, of any kind.
+func (s *sightings) inVain() int {
+	sum := 0
+	for _, n := range s.expired {
+		sum += n
+	}
+	return sum
 }
 
 // forget drops a check that runs again in any case.

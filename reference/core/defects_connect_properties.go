@@ -49,13 +49,7 @@ var connectPropertyDefects = []Defect{
 			}
 		}},
 	{"password-is-text", []string{"v5/3.1.3.6-password-binary", "v311/3.1.3.5-password-binary"}, "A password that is no UTF-8 string makes the CONNECT malformed.", Run,
-		func(r *rules) {
-			malformed := refusal{v5: packet.MalformedPacket, text: "the password is no string"}
-			r.refuses = func(_ *Server, _ *conn, p *packet.Connect) (refusal, bool) {
-				return malformed, !utf8.Valid(p.Password)
-			}
-			r.answersRefusal = func(c *conn, why refusal) bool { return c.five() || why != malformed }
-		}},
+		malformedIf("the password is no string", func(p *packet.Connect) bool { return !utf8.Valid(p.Password) })},
 	{"keep-alive-zero-counted", []string{"v5/3.1.2.10-keep-alive-zero"}, "A client with Keep Alive 0 is disconnected after one and a half seconds of silence.", Run,
 		func(r *rules) {
 			r.silence = func(keepAlive uint16) float64 { return 1.5 * float64(max(keepAlive, 1)) }
@@ -87,4 +81,14 @@ var connectPropertyDefects = []Defect{
 				return 1.5 * float64(first[now])
 			}
 		}},
+}
+
+// malformedIf is the fault of taking some CONNECT packets for malformed, which MQTT 3.1.1
+// has no CONNACK for.
+func malformedIf(text string, some func(*packet.Connect) bool) func(*rules) {
+	malformed := refusal{v5: packet.MalformedPacket, text: text}
+	return func(r *rules) {
+		r.refuses = func(_ *Server, _ *conn, p *packet.Connect) (refusal, bool) { return malformed, some(p) }
+		r.answersRefusal = func(c *conn, why refusal) bool { return c.five() || why != malformed }
+	}
 }

@@ -197,18 +197,23 @@ func (c *Client) Ping() {
 	c.unheard = false
 }
 
-// passedOn makes a round trip with each client that has published. A server may
-// acknowledge a message before it looks up who gets it: a client that resumes its
-// Session at that very moment may miss the message, or get it twice. What PINGREQ is
-// answered with is the matter of other checks.
+// LetPassOn gives a server that acknowledges a message before it looks up who gets it a
+// round trip, of at most wait, in which to do so: what another client sends would overtake
+// the message. It demands no answer: that is the matter of other checks.
+func (c *Client) LetPassOn(wait time.Duration) {
+	c.Send(wire.Pingreq{})
+	c.Within(wait, wire.PINGRESP)
+}
+
+// passedOn is LetPassOn for each client that has published: one that resumes its
+// Session at that very moment may miss the message, or get it twice.
 func (s *spec) passedOn() {
 	s.enter()
 	clients := slices.Clone(s.clients)
 	s.mu.Unlock()
 	for _, c := range clients {
 		if c.unheard && c.listened() && !c.b.Unseen[wire.PINGRESP.String()] {
-			c.Send(wire.Pingreq{})
-			c.Within(c.b.Timeout, wire.PINGRESP)
+			c.LetPassOn(c.b.Timeout)
 		}
 		c.unheard = false
 	}
