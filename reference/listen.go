@@ -2,6 +2,7 @@ package reference
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -51,7 +52,10 @@ func (b *Broker) listen(address string, o Options) error {
 	if err != nil {
 		return fmt.Errorf("reference: listen address %q: the port is a number from 0 to 65535", address)
 	}
-	l, err := net.Listen("tcp", net.JoinHostPort(u.Hostname(), strconv.FormatUint(port, 10)))
+	// Go would offer Multipath TCP, and the kernel fall back from it for each connection.
+	var tcp net.ListenConfig
+	tcp.SetMultipathTCP(false)
+	l, err := tcp.Listen(context.Background(), "tcp", net.JoinHostPort(u.Hostname(), strconv.FormatUint(port, 10)))
 	if err != nil {
 		return fmt.Errorf("reference: %w", err)
 	}

@@ -3,8 +3,10 @@ package reports
 import (
 	"encoding/json"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/onsi/ginkgo/v2/types"
@@ -46,12 +48,12 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 		l.cited[key] = true
 	}
 	var outcomes []outcome
-	for _, spec := range specs {
-		o, ran := read(spec, info.Strict)
+	all, ran := readAll(specs, info.Strict)
+	for i, o := range all {
 		for _, key := range o.cites {
 			l.cited[key] = true
 		}
-		if ran {
+		if ran[i] {
 			outcomes = append(outcomes, o)
 			l.add(o)
 		}
@@ -99,6 +101,23 @@ func Judge(spec types.SpecReport, strict bool) Verdict {
 	o, _ := read(spec, strict)
 	v, _ := o.verdict()
 	return v
+}
+
+// readAll is read for each of the specs, on all CPUs: their traces are megabytes of JSON,
+// and the user waits for nothing else.
+func readAll(specs []types.SpecReport, strict bool) (all []outcome, ran []bool) {
+	all, ran = make([]outcome, len(specs)), make([]bool, len(specs))
+	var readers sync.WaitGroup
+	n := runtime.GOMAXPROCS(0)
+	for first := range n {
+		readers.Go(func() {
+			for i := first; i < len(specs); i += n {
+				all[i], ran[i] = read(specs[i], strict)
+			}
+		})
+	}
+	readers.Wait()
+	return all, ran
 }
 
 // read translates a report of Ginkgo; false when the spec did not run. The

@@ -168,20 +168,20 @@ func (f comparedFact) settled() comparedFact {
 // from outside and runs no script.
 func CompareHTML(w io.Writer, results []Named) error {
 	var b bytes.Buffer
-	if err := comparePage.Execute(&b, compare(results)); err != nil {
+	if err := comparePage().Execute(&b, compare(results)); err != nil {
 		return fmt.Errorf("reports: render HTML: %w", err)
 	}
 	_, err := w.Write(b.Bytes())
 	return err
 }
 
-var comparePage = template.Must(template.New("compare").Funcs(template.FuncMap{
+var comparePage = parsedOnDemand("compare", compareTemplate, template.FuncMap{
 	"see":   Visible,
 	"clip":  func(n int, s string) string { return clip(s, n) },
 	"one":   oneLine,
 	"glyph": func(v Verdict) string { return v.glyph() },
 	"bar":   bar,
-}).Parse(compareTemplate))
+})
 
 // CompareText writes the statements on which the results differ, and what each
 // broker breaks in numbers.

@@ -93,7 +93,7 @@ func FuzzHTML(w io.Writer, summary []byte) error {
 		p.Answers = append(p.Answers, fuzzCount{name, p.Summary.Answers[name]})
 	}
 	var b bytes.Buffer
-	if err := fuzzHTML.Execute(&b, p); err != nil {
+	if err := fuzzHTML().Execute(&b, p); err != nil {
 		return fmt.Errorf("reports: render HTML: %w", err)
 	}
 	_, err := w.Write(b.Bytes())
@@ -122,7 +122,7 @@ func (p *fuzzPage) table() {
 	}
 }
 
-var fuzzHTML = template.Must(template.New("fuzz").Funcs(template.FuncMap{
+var fuzzHTML = parsedOnDemand("fuzz", fuzzTemplate, template.FuncMap{
 	"see":   Visible,
 	"lines": visibleLines,
 	"clip":  func(n int, s string) string { return clip(s, n) },
@@ -131,4 +131,4 @@ var fuzzHTML = template.Must(template.New("fuzz").Funcs(template.FuncMap{
 		return shellJoin([]string{"mqttcheck", "replay", f.File, broker})
 	},
 	"seen": func(p fuzzPage, f fuzzFinding) int { return p.Summary.Seen[f.Oracle+"-"+f.Key] },
-}).Parse(fuzzTemplate))
+})

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 )
 
 var (
@@ -32,12 +33,12 @@ const maxPage = 1_900_000
 func HTML(w io.Writer, r Result) error {
 	p := newPage(r)
 	var b bytes.Buffer
-	if err := page.Execute(&b, p); err != nil {
+	if err := page().Execute(&b, p); err != nil {
 		return fmt.Errorf("reports: render HTML: %w", err)
 	}
 	if p.addTraces(r, maxPage-b.Len()) {
 		b.Reset()
-		if err := page.Execute(&b, p); err != nil {
+		if err := page().Execute(&b, p); err != nil {
 			return fmt.Errorf("reports: render HTML: %w", err)
 		}
 	}
@@ -203,7 +204,13 @@ func traceRows(events []Event, most, mostBytes, room int) string {
 	return b.String()
 }
 
-var page = template.Must(template.New("report").Funcs(template.FuncMap{
+// parsedOnDemand puts off the parsing of a template: a run has dozens of processes, and
+// at most one of them writes a page.
+func parsedOnDemand(name, text string, funcs template.FuncMap) func() *template.Template {
+	return sync.OnceValue(func() *template.Template { return template.Must(template.New(name).Funcs(funcs).Parse(text)) })
+}
+
+var page = parsedOnDemand("report", pageTemplate, template.FuncMap{
 	"see":      Visible,
 	"lines":    visibleLines,
 	"clip":     func(n int, s string) string { return clip(s, n) },
@@ -223,7 +230,7 @@ var page = template.Must(template.New("report").Funcs(template.FuncMap{
 	"leftOut":  func(p *htmlPage, id string, i int) bool { return p.leftOut[traceKey(id, i)] },
 	"maskURL":  MaskURL,
 	"testable": testable,
-}).Parse(pageTemplate))
+})
 
 // testable puts the words of the catalogue into those of a reader.
 func testable(word string) string {

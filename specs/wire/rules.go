@@ -1,6 +1,10 @@
 package wire
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"sync"
+)
 
 // rule is one rule that a broker's packets are judged by: the key of the
 // statement that has it in MQTT 3.1.1 and in 5.0; "" where the version has none. A
@@ -216,12 +220,23 @@ func StandingKeys(v Version) []string { return keysOf(v, func(rule) bool { retur
 
 // keysOf returns the keys that some of the rules have in a version, sorted.
 func keysOf(v Version, some func(rule) bool) []string {
-	var keys []string
-	for _, r := range rules {
-		if key := r.key(v); key != "" && some(r) {
-			keys = append(keys, key)
+	sorted := rulesByKey()[v]
+	keys := make([]string, 0, len(sorted))
+	for _, r := range sorted {
+		if some(r) {
+			keys = append(keys, r.key(v))
 		}
 	}
-	slices.Sort(keys)
 	return slices.Compact(keys)
 }
+
+// rulesByKey has the rules of each version in the order of their keys, which every
+// connection is asked for.
+var rulesByKey = sync.OnceValue(func() map[Version][]rule {
+	sorted := map[Version][]rule{}
+	for _, v := range []Version{V311, V5} {
+		sorted[v] = slices.DeleteFunc(slices.Clone(rules), func(r rule) bool { return r.key(v) == "" })
+		slices.SortFunc(sorted[v], func(a, b rule) int { return cmp.Compare(a.key(v), b.key(v)) })
+	}
+	return sorted
+})
