@@ -61,6 +61,13 @@ func sameEachTime(t *testing.T, args ...string) {
 			seen[what][came] = append(seen[what][came], run)
 		}
 		t.Logf("run %s: exit %d", run, code)
+		for _, st := range result.Statements {
+			for _, c := range st.Checks {
+				if c.Verdict == reports.Inconclusive && !c.Elsewhere { // it may not be seen again
+					t.Logf("run %s: %s is inconclusive: %s", run, c.Source, c.Reason)
+				}
+			}
+		}
 	}
 	for _, difference := range differences(seen) {
 		t.Error(difference)
