@@ -34,6 +34,11 @@ func remainingLength(b *probe.Broker, v version) {
 		})
 	}
 
+	// Some bound the value, and not the number of bytes.
+	It("closes the connection on a PINGREQ whose Remaining Length is 0 in five bytes", v.Statement(most...), func() {
+		refusedPacket(b, v.key(most...), "a Remaining Length has at most four bytes", []byte{0xc0, 0x80, 0x80, 0x80, 0x80, 0x00})
+	})
+
 	if v.is5() {
 		It("closes the connection on a PUBLISH whose Property Length has five bytes", v.Statement(most...), func() {
 			refusedPublish(b, v.key(most...), "a Variable Byte Integer has at most four bytes", func(topic string) []byte {

@@ -221,14 +221,19 @@ func otherVersions(b *probe.Broker, v version) {
 
 	silent := v.key("v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout")
 	It("has to come in reasonable time", Timing, Slow, v.Observation(silent), func() {
-		c := b.Open("silent")
-		start := time.Now()
-		c.Within(b.Seconds(40), wire.CONNACK)
-		if c.Gone() {
-			probe.Observe(silent, "a connection without CONNECT is closed after %s", time.Since(start).Round(time.Second))
-		} else {
-			probe.Observe(silent, "a connection without CONNECT is open after 40 seconds")
+		mute, begun, start := b.Open("silent"), b.Open("begun"), time.Now()
+		connect := wire.Bytes(b.Version, b.ConnectPacket())
+		begun.SendBytes(connect[:len(connect)/2])
+		observe := func(c *probe.Client, what string) {
+			c.Within(time.Until(start.Add(b.Seconds(40)))) // for no packet, but the end
+			if c.Gone() {
+				probe.Observe(silent, "a connection %s is closed within %.0f seconds", what, float64(time.Since(start))/float64(b.Seconds(1)))
+			} else {
+				probe.Observe(silent, "a connection %s is open after 40 seconds", what)
+			}
 		}
+		observe(mute, "without CONNECT")
+		observe(begun, "with half a CONNECT")
 	})
 }
 

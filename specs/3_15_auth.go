@@ -2,6 +2,7 @@ package specs
 
 import (
 	"fmt"
+	"slices"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -80,14 +81,21 @@ func authPackets(b *probe.Broker, v version) {
 
 	const short = "v5/2.1.4-packet-shorter-than-fields"
 	It("that is cut closes the connection, with the length that fits", v.Statement(short), func() {
-		var faults []authFault
-		for part := range 8 {
-			faults = append(faults, authFault{fmt.Sprintf("cut after %d eighths", part), func(p wire.Auth) []byte {
-				whole := wire.Bytes(wire.V5, p)
-				return wire.Shorten(whole, 2+(len(wire.Body(whole))-2)*part/8) // code and Property Length are there
-			}})
-		}
-		refusedAuths(b, short, faults)
+		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
+			measured, x := b.Authenticating("measured", m)
+			size := len(wire.Body(wire.Bytes(wire.V5, x.Answer())))
+			measured.Drop()
+			var faults []authFault
+			for left := 2; left < size; left++ { // code and Property Length are there
+				faults = append(faults, authFault{fmt.Sprintf("cut to %d bytes", left), func(p wire.Auth) []byte {
+					whole := wire.Bytes(wire.V5, p)
+					return wire.Shorten(whole, min(left, len(wire.Body(whole))-1)) // answers may differ in length
+				}})
+			}
+			for some := range slices.Chunk(faults, atATime) {
+				refusedAuthsOf(b, m, short, some)
+			}
+		})
 	})
 
 	It("of a server is no larger than the client takes", v.Statement("v5/MQTT-3.15.2-2", "v5/MQTT-3.15.2-3"), func() {
@@ -123,19 +131,25 @@ func refusedAuths(b *probe.Broker, key string, faults []authFault) {
 	GinkgoHelper()
 	b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 		GinkgoHelper()
-		b.Authenticate("twin", m).Disconnect()
-		var clients []*probe.Client
-		for _, f := range faults {
-			c, x := b.Authenticating(f.what, m)
-			c.SendBytes(f.in(x.Answer()))
-			clients = append(clients, c)
-		}
-		judge := probe.Reaction(key)
-		judge.Expect(names(probe.StillOpen(clients...))).To(BeEmpty(), m.Name+": a broken AUTH closes the connection; these were accepted")
-		for _, c := range clients {
-			judge.Expect(granted(c.Within(0, wire.CONNACK))).To(BeFalse(), m.Name+": no success CONNACK for "+c.Name())
-		}
+		refusedAuthsOf(b, m, key, faults)
 	})
+}
+
+// refusedAuthsOf is refusedAuths with one Authentication Method.
+func refusedAuthsOf(b *probe.Broker, m probe.AuthMethod, key string, faults []authFault) {
+	GinkgoHelper()
+	b.Authenticate("twin", m).Disconnect()
+	var clients []*probe.Client
+	for _, f := range faults {
+		c, x := b.Authenticating(f.what, m)
+		c.SendBytes(f.in(x.Answer()))
+		clients = append(clients, c)
+	}
+	judge := probe.Reaction(key)
+	judge.Expect(names(probe.StillOpen(clients...))).To(BeEmpty(), m.Name+": a broken AUTH closes the connection; these were accepted")
+	for _, c := range clients {
+		judge.Expect(granted(c.Within(0, wire.CONNACK))).To(BeFalse(), m.Name+": no success CONNACK for "+c.Name())
+	}
 }
 
 // withCode changes the code of a valid answer.

@@ -164,7 +164,7 @@ func fitted(b *probe.Broker, v version) {
 func unfinished(b *probe.Broker, v version) {
 	It("that do not end are nothing to other clients, wherever the connection breaks", v.Statement(othersUnharmed...), func() {
 		watch := b.Bystander()
-		for _, p := range append(samples(b), partingSamples(b)...) {
+		for _, p := range append(append(samples(b), partingSamples(b)...), wire.Pingreq{}) {
 			whole := wire.Bytes(b.Version, p)
 			for n := 1; n < len(whole); n++ {
 				c := unjudged(b)

@@ -31,6 +31,14 @@ func frameSizes(b *probe.Broker, v version) {
 			twin, c := ws.Connect("twin"), ws.Open("client")
 			c.SendFrames(slow(wire.Bytes(b.Version, ws.ConnectPacket())))
 			judge.Expect(granted(c.Answer(wire.CONNACK))).To(BeTrue(), "CONNECT is accepted")
+			ping, pingreq := wire.WSFrame{Op: wire.OpPing, Payload: []byte("ping")}, binary(wire.Bytes(b.Version, wire.Pingreq{}))
+			pinging := ws.Connect("twin with PING")
+			pinging.SendFrames(ping, pingreq)
+			if pinging.Answer(wire.PINGRESP).Came { // else it is the matter of another check
+				ping.Slow = true
+				c.SendFrames(ping, pingreq)
+				judge.Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "what follows a PING frame is read")
+			}
 			for _, n := range []int{100, 200, 65_600} { // headers of 6, 8 and 14 bytes
 				if n > int(twin.Limit(wire.MaximumPacketSize, 1<<20)) {
 					break

@@ -134,6 +134,7 @@ func ofGroups(name, value string) []seen {
 // unobserved are the policies that no observation belongs to, and why.
 var unobserved = map[string]string{
 	"empty-will":       "what needs such a will is unsupported, with the code of the refusal",
+	"connect-timeout":  "it takes --slow: TestConnectTimeoutIsObserved",
 	"rigor":            "what a server does not check is a warning, each of a statement of its own",
 	"denied-publish":   "it takes a user that may not publish to a topic, which an address alone does not give",
 	"server-reference": "a broker that sends its clients away is no broker to judge, and when it goes down is seen by who can restart it: the variant redirects shows it",
@@ -239,4 +240,18 @@ func misreported(result reports.Result) []string {
 		}
 	}
 	return problems
+}
+
+func TestConnectTimeoutIsObserved(t *testing.T) {
+	t.Setenv("MQTTCHECK_URL", "")
+	for seconds, want := range map[string]string{"30": "is closed within", "60": "is open after 40 seconds"} {
+		t.Run(seconds, func(t *testing.T) {
+			t.Parallel()
+			_, result, _ := judged(t, []string{"v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout",
+				"--slow", "--second", "200ms", "--policy", "connect-timeout=" + seconds})
+			if got := fmt.Sprint(result.Observations); strings.Count(got, "CONNECT "+want) != 4 {
+				t.Errorf("want %q of two connections in each version, got %s", want, got)
+			}
+		})
+	}
 }

@@ -43,7 +43,7 @@ var packetDefects = []Defect{
 		tolerate(packet.RuleReservedType)},
 	{"short-packets-accepted", []string{"v311/MQTT-4.8.0-1", "v311/MQTT-3.10.3-1", "v311/MQTT-3.3.2-1", "v5/MQTT-4.13.1-1", "v5/MQTT-3.10.3-1", "v5/MQTT-3.3.2-1", "v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"}, "A packet that ends before its fields do is taken.", Run,
 		tolerate(packet.RuleShort)},
-	{"long-length-accepted", []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1"}, "A Remaining Length of five bytes is taken.", Run,
+	{"long-length-accepted", []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1", "v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes"}, "A Remaining Length of five bytes is taken.", Run,
 		func(r *rules) { r.tolerated[packet.RuleLengthBytes] = true }},
 	{"early-ping-unanswered", []string{"v311/MQTT-3.12.4-1", "v311/3.1.2.10-ping-any-time", "v5/MQTT-3.12.4-1", "v5/3.1.2.10-ping-any-time"}, "A PINGREQ right behind CONNECT gets no PINGRESP, unless the Keep Alive is short.", Run,
 		func(r *rules) {

@@ -5,7 +5,6 @@ package core
 const (
 	maxPacketSize    = 4 << 20   // bytes of one packet once CONNECT is accepted
 	maxConnectSize   = 400 << 10 // bytes of the CONNECT: five fields of 64 KiB and change
-	connectSeconds   = 30        // until CONNECT has come
 	maxQueue         = 20_000    // messages that wait for one Session
 	maxQueueBytes    = 64 << 20  // of their payloads
 	maxSubscriptions = 10_000    // of one Session
