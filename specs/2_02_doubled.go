@@ -72,6 +72,12 @@ func doubledProperties(b *probe.Broker, v version) {
 					}
 					probe.Reaction(p.key).Expect(c.unnoticed(b, faults)).To(BeEmpty(), "the property may occur only once; these were accepted")
 					watch.Unharmed()
+					switch p.id { // a server without the feature may have closed for that
+					case wire.TopicAlias:
+						aliasing(b, "asking", 1)
+					case wire.SubscriptionIdentifier:
+						b.Lacking("subscription-ids")
+					}
 				})
 			}
 		}

@@ -226,8 +226,8 @@ func otherVersions(b *probe.Broker, v version) {
 		begun.SendBytes(connect[:len(connect)/2])
 		observe := func(c *probe.Client, what string) {
 			c.Within(time.Until(start.Add(b.Seconds(40)))) // for no packet, but the end
-			if c.Gone() {
-				probe.Observe(silent, "a connection %s is closed within %.0f seconds", what, float64(time.Since(start))/float64(b.Seconds(1)))
+			if at, gone := c.GoneAt(); gone {
+				probe.Observe(silent, "a connection %s is closed after %.0f seconds", what, float64(at.Sub(start))/float64(b.Seconds(1)))
 			} else {
 				probe.Observe(silent, "a connection %s is open after 40 seconds", what)
 			}

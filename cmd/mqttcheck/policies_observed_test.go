@@ -244,7 +244,7 @@ func misreported(result reports.Result) []string {
 
 func TestConnectTimeoutIsObserved(t *testing.T) {
 	t.Setenv("MQTTCHECK_URL", "")
-	for seconds, want := range map[string]string{"30": "is closed within", "60": "is open after 40 seconds"} {
+	for seconds, want := range map[string]string{"30": "is closed after", "0": "is open after 40 seconds", "60": "is open after 40 seconds"} {
 		t.Run(seconds, func(t *testing.T) {
 			t.Parallel()
 			_, result, _ := judged(t, []string{"v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout",

@@ -86,7 +86,9 @@ func (s *Server) open(ev Opened) {
 		aliasesIn: map[uint16]string{}, aliasesOut: map[string]uint16{},
 	}
 	s.conns[ev.Conn] = c
-	s.timers.set(timerKey{kind: connectTimer, conn: c.id}, s.now.Add(s.seconds(float64(s.policy.ConnectTimeout))))
+	if s.policy.ConnectTimeout > 0 {
+		s.timers.set(timerKey{kind: connectTimer, conn: c.id}, s.now.Add(s.seconds(float64(s.policy.ConnectTimeout))))
+	}
 }
 
 // wireVersion is the version in which packets for the client are written.

@@ -290,6 +290,12 @@ func (c *Client) farewell() {
 	_ = c.conn.Close()
 }
 
+// GoneAt returns when the connection ended, if it has.
+func (c *Client) GoneAt() (at time.Time, gone bool) {
+	gone, _, at = c.conn.Ended()
+	return at, gone
+}
+
 // Gone tells whether the connection has ended.
 func (c *Client) Gone() bool {
 	ended, _, _ := c.conn.Ended()
