@@ -293,7 +293,7 @@ func discarded(b *probe.Broker, v version) {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		keeps(b, pub, toKeep(topic, 1, large))
-		b.Connect("sub", packetLimit(smallLimit)).Subscribe(topic, 1).Ping()
+		b.Connect("sub", packetLimit(smallLimit)).Subscribe(topic, 1).LetPassOn(b.Timeout) // some hold PINGRESP back behind what they discard
 
 		Expect(b.Connect("other").Subscribe(topic, 1).Arrival()).To(probe.BePacket(HaveField("Payload", large)), "it is discarded for one client")
 	})

@@ -125,7 +125,8 @@ var share311Differences = []shareFreedom{
 	{name: "leaving", what: "a member whose Session has ended", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		gone, stays := joined(b, "gone", group("g", topic)), joined(b, "stays", group("g", topic))
-		gone.Drop()
+		noticed(b, gone)
+		linger(b) // a server may close first, and tell the group a moment later
 		if got := shareOut(b, topic, 10, 1, stays); len(got.lost(10)) > 0 {
 			return "some messages are lost with a member that has gone"
 		}
