@@ -43,6 +43,7 @@ func resends(b *probe.Broker, v version) {
 			for _, done := range []string{"first", "second"} { // else the old identifier may be the first of each connection
 				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: done})
 				takes(sub, done)
+				sub.LetPassOn(b.Timeout) // else the next message may overtake the acknowledgement
 			}
 			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "open"})
 			id := sub.Unacknowledged().ID

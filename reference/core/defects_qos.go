@@ -61,7 +61,7 @@ var qosDefects = []Defect{
 	}, "Deliveries have the Packet Identifier 0.", Run,
 		func(r *rules) { r.packetID = func(uint16) uint16 { return 0 } }},
 	{"packet-id-constant", []string{
-		"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1", "v5/MQTT-3.3.1-1", "v311/MQTT-3.3.1-1", "v311/MQTT-4.4.0-1"}, "All open deliveries have the same Packet Identifier.", Run,
+		"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1", "v5/MQTT-3.3.1-1", "v311/MQTT-3.3.1-1"}, "All open deliveries have the same Packet Identifier.", Run,
 		func(r *rules) { r.packetID = func(uint16) uint16 { return 1 } }},
 	{"resent-id-new", []string{"v311/MQTT-4.4.0-1", "v311/MQTT-2.3.1-4", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-5", "v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4"}, "What is sent again has a new Packet Identifier.", Run,
 		func(r *rules) {
