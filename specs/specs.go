@@ -26,8 +26,8 @@ const Suite = "mqttcheck"
 var Timing = Label("timing")
 
 // Patient labels specs that wait for several times the timeout where what has to
-// come does not, or once where that is so with many brokers: they are dealt with those
-// that always wait, ahead of them.
+// come does not, or once where that is so with many brokers: they are dealt one at a time,
+// behind those that always wait.
 var Patient = Label("patient")
 
 // Slow labels a spec that waits longer than three seconds of the protocol. It

@@ -17,14 +17,10 @@ const (
 	serial      // checks that need the broker for themselves, but for who only waits
 )
 
-// usualChildren is how many children a run has: as many as the checks that wait need
-// to be done when the others are. More cost CPU that two processors do not have, but
-// where ordinary checks wait, too, since the broker is silent or far away, others take
-// their place, up to maxChildren.
-const (
-	usualChildren = 48
-	maxChildren   = 64
-)
+// maxChildren is how many children a run has: most of them only wait. With so many, the
+// checks that wait are done when two processors are done with the others. Each takes
+// some 7 MB and seven threads, and more of them would not fit into a small container.
+const maxChildren = 64
 
 // batchAim is how long a batch of ordinary checks should take. Setting Ginkgo
 // up for one costs some 10 ms of CPU, so much shorter ones are waste, and much
@@ -42,7 +38,8 @@ type dealer struct {
 }
 
 // newDealer sorts the checks into queues. With shuffle the seed decides the
-// order in each. What may wait long goes ahead: begun last it would be a tail.
+// order in each. What waits goes ahead, since begun last it would be a tail: first what
+// waits on every broker, then what waits only where it fails.
 func newDealer(checks []check, procs int, shuffle bool, seed int64) *dealer {
 	d := &dealer{queues: map[kind][]check{}, running: map[kind]int{}, procs: procs, mean: guess}
 	checks = slices.Clone(checks)
@@ -65,7 +62,7 @@ func newDealer(checks []check, procs int, shuffle bool, seed int64) *dealer {
 			d.again(plain, c)
 		}
 	}
-	d.queues[timing] = slices.Concat(longest, patient, d.queues[timing])
+	d.queues[timing] = slices.Concat(longest, d.queues[timing], patient)
 	return d
 }
 
@@ -74,7 +71,7 @@ func (d *dealer) slots() int {
 	if d.procs > 0 {
 		return min(d.procs, maxChildren)
 	}
-	return min(usualChildren+d.silent, maxChildren)
+	return maxChildren
 }
 
 // thin halves the number of children; it reports whether there are fewer, or will be.

@@ -78,6 +78,19 @@ func TestWaitingChecksComeFirstAndSerialOnesLast(t *testing.T) {
 	}
 }
 
+func TestWhatAlwaysWaitsGoesAheadOfWhatMay(t *testing.T) {
+	checks := dealing(0, 3, 0)
+	checks[0].Patient = true
+	checks[1].Timing = true
+	checks[2].Timing, checks[2].Patient = true, true
+
+	got := names(newDealer(checks, 0, false, 1).queues[timing])
+
+	if want := []string{checks[2].Name, checks[1].Name, checks[0].Name}; !slices.Equal(got, want) {
+		t.Errorf("dealt as %q, want %q", got, want)
+	}
+}
+
 func TestASerialCheckWaitsForAllButThoseThatRest(t *testing.T) {
 	d := newDealer(dealing(2, 0, 1), 0, false, 1)
 	for range 2 {
