@@ -23,7 +23,7 @@ type listed struct {
 	Actor       string   `json:"actor"`
 	Testability string   `json:"testability"`
 	Summary     string   `json:"summary"`
-	State       string   `json:"state"`  // "checked", "client only", "not observable" or "untested"
+	State       string   `json:"state"`  // "checked", "noted", "client only", "not observable" or "untested"
 	Reason      string   `json:"reason"` // why there is no check
 	Checks      []string `json:"checks"` // names
 }
@@ -31,6 +31,7 @@ type listed struct {
 // The states of a statement in the catalogue.
 const (
 	stateChecked       = "checked"
+	stateNoted         = "noted" // a Reason Code that a server may send: a run tells whether it did
 	stateClientOnly    = "client only"
 	stateNotObservable = "not observable"
 	stateUntested      = "untested"
@@ -49,7 +50,8 @@ func (a *app) listCommand() *cobra.Command {
 			"of a section names a requirement to which the text gives none.\n\n" +
 			"The level is the word of the text: MUST, SHOULD or MAY. What has a number but none of\n" +
 			"them, and what the text calls an error, counts as MUST; STATED is what else it says.\n\n" +
-			"Below a statement without a check stands the reason.",
+			"Below a statement without a check stands the reason. A Reason Code that is \"noted\" cannot\n" +
+			"be asked for: a run tells whether the broker has sent it.",
 		Example: "  mqttcheck list v5/3.3\n  mqttcheck list -V 3.1.1 --untested\n  mqttcheck list --json statements.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			keys, err := parseVersions(versionFlag)
@@ -66,7 +68,7 @@ func (a *app) listCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringSliceVarP(&versionFlag, "protocol-version", "V", nil, "`VERSIONS` to list: 3.1.1, 5 (default: both)")
-	flags.BoolVar(&untested, "untested", false, "only what has no check")
+	flags.BoolVar(&untested, "untested", false, "only what is neither checked nor noted")
 	flags.StringVar(&path, "json", "", "write the list as JSON to `FILE`, or - for stdout")
 	return cmd
 }
@@ -90,7 +92,7 @@ func catalogue(versionKeys, args []string, untested bool) ([]listed, error) {
 	rows := []listed{}
 	for _, st := range normative.All(versionKeys...) {
 		row := listedOf(st, checks)
-		if (len(selectors) == 0 || wanted[st.Key]) && (!untested || row.State != stateChecked) {
+		if (len(selectors) == 0 || wanted[st.Key]) && (!untested || len(row.Checks) == 0) {
 			rows = append(rows, row)
 		}
 	}
@@ -106,7 +108,7 @@ func everywhere(st normative.Statement, own int) []string {
 	switch {
 	case slices.Contains(standingKeys, st.Key):
 		return []string{reports.StandingCheck}
-	case own == 0 && st.IsReasonCode():
+	case own == 0 && st.IsReasonCode() && st.Observable():
 		return []string{reports.SentCheck}
 	}
 	return nil
@@ -119,6 +121,8 @@ func listedOf(st normative.Statement, all []check) listed {
 	}
 	row.Checks = append(row.Checks, everywhere(st, len(row.Checks))...)
 	switch {
+	case slices.Contains(row.Checks, reports.SentCheck):
+		row.State = stateNoted
 	case len(row.Checks) > 0:
 		row.State = stateChecked
 	case st.Testable == "client":
@@ -160,7 +164,7 @@ func (a *app) printList(cmd *cobra.Command, rows []listed, path string) error {
 		counts[row.State]++
 	}
 	line := fmt.Sprintf("%d statements", len(rows))
-	for _, state := range []string{stateChecked, stateUntested, stateClientOnly, stateNotObservable} {
+	for _, state := range []string{stateChecked, stateNoted, stateUntested, stateClientOnly, stateNotObservable} {
 		if counts[state] > 0 {
 			line += fmt.Sprintf(", %d %s", counts[state], state)
 		}
@@ -177,7 +181,7 @@ func printRows(w io.Writer, rows []listed) {
 	}
 	for _, row := range rows {
 		state := row.State
-		if n := len(row.Checks); n > 0 {
+		if n := len(row.Checks); state == stateChecked {
 			state = fmt.Sprintf("%d checks", n)
 			if n == 1 {
 				state = "1 check"

@@ -25,7 +25,20 @@ func TestUntestedAreListedWithTheirReasons(t *testing.T) {
 			t.Errorf("%s is listed without its reason", row.ID)
 		}
 	}
-	if states[stateClientOnly] == 0 || states[stateNotObservable] == 0 || states[stateChecked] > 0 {
+	if states[stateClientOnly] == 0 || states[stateNotObservable] == 0 || len(states) != 2 {
 		t.Errorf("states of what is listed: %v", states)
+	}
+}
+
+func TestAReasonCodeThatIsOnlyNotedIsNotCalledChecked(t *testing.T) {
+	for key, want := range map[string]string{
+		"v5/3.14.2.1-disconnect-code-93": stateChecked,
+		"v5/3.14.2.1-disconnect-code-98": stateNoted,
+		"v5/3.2.2.2-connack-code-88":     stateNotObservable,
+	} {
+		rows, err := catalogue(nil, []string{key}, false)
+		if err != nil || len(rows) != 1 || rows[0].State != want {
+			t.Errorf("%s: %+v, %v; want it %s", key, rows, err, want)
+		}
 	}
 }
