@@ -21,6 +21,8 @@ type connectionPolicy struct {
 	Refusals    string // connack, close
 	Requests    string // in-turn, later
 	Rigor       string // full, lenient
+
+	ConnectTimeout int // seconds
 }
 
 // connectionPolicies are the freedoms that are about network connections.
@@ -47,6 +49,8 @@ var connectionPolicies = []PolicyInfo{
 		choice(func(p *Policy) *string { return &p.Requests })},
 	{"connections", []string{"0", "100"}, "3.1.1:3.2.2.3,5.0:3.2.2.2", "How many clients may be connected; 0 sets no limit.",
 		number(func(p *Policy) *int { return &p.Connections })},
+	{"connect-timeout", []string{"30", "60"}, "3.1.1:3.1.4,5.0:3.1.4", "How many seconds a connection may take to be accepted; 0 for any time.",
+		number(func(p *Policy) *int { return &p.ConnectTimeout })},
 	{"rigor", []string{"full", "lenient"}, "5.0:4.13.1", "Whether every rule for packets of MQTT 5.0 is checked, or only those whose neglect is a violation.",
 		choice(func(p *Policy) *string { return &p.Rigor })},
 }

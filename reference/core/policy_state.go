@@ -17,7 +17,6 @@ type statePolicy struct {
 	Wills      string // at-once, swept
 	EmptyWill  string // accepted, refused
 
-	ConnectTimeout       int // seconds
 	MinimumSessionExpiry int // seconds
 }
 
@@ -38,8 +37,6 @@ var statePolicies = []PolicyInfo{
 		choice(func(p *Policy) *string { return &p.Wills })},
 	{"empty-will", []string{"accepted", "refused"}, "3.1.1:3.1.4,5.0:3.1.4", "Whether a will without a payload is accepted, or refused as a further restriction of the server.",
 		choice(func(p *Policy) *string { return &p.EmptyWill })},
-	{"connect-timeout", []string{"30", "60"}, "3.1.1:3.1.4,5.0:3.1.4", "How many seconds a connection may take to be accepted; 0 for any time.",
-		number(func(p *Policy) *int { return &p.ConnectTimeout })},
 	{"minimum-session-expiry", []string{"0", "60"}, "5.0:3.2.2.3.2", "The shortest Session Expiry Interval.",
 		number(func(p *Policy) *int { return &p.MinimumSessionExpiry })},
 }

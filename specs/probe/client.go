@@ -298,8 +298,8 @@ func (c *Client) GoneAt() (at time.Time, gone bool) {
 
 // Gone tells whether the connection has ended.
 func (c *Client) Gone() bool {
-	ended, _, _ := c.conn.Ended()
-	return ended
+	_, gone := c.GoneAt()
+	return gone
 }
 
 // Partial returns how many bytes the broker has sent of a packet that is not
