@@ -150,7 +150,8 @@ func passwords(b *probe.Broker, v version) {
 // refused by another code, as by a plain close in MQTT 5.0, may come of any
 // further check of the server. In MQTT 3.1.1 no code speaks of the form: a close
 // without CONNACK is the answer to a broken CONNECT, and after any other check
-// CONNACK should say why.
+// CONNACK should say why. Since the refusal is permitted (3.1.4) and only its
+// form is amiss, that is a warning in both versions.
 func notMalformed(v version, key string, a probe.Answer, why string) {
 	GinkgoHelper()
 	ack, _ := a.Packet.(wire.Connack)
@@ -158,7 +159,7 @@ func notMalformed(v version, key string, a probe.Answer, why string) {
 		return
 	}
 	if v.is5() {
-		Expect(ack.Code).NotTo(BeElementOf(byte(0x81), byte(0x82)), why)
+		probe.Warns(key).Expect(ack.Code).NotTo(BeElementOf(byte(0x81), byte(0x82)), why)
 	} else {
 		probe.Warns(key).Expect(a).To(probe.BeA(wire.CONNACK), why)
 	}

@@ -257,7 +257,7 @@ func brokenAliases(b *probe.Broker, v version) {
 	}
 
 	for _, absent := range []bool{false, true} {
-		key := map[bool]string{false: "v5/MQTT-3.2.2-18", true: "v5/3.1.2.11.5-topic-alias-maximum-default"}[absent]
+		const key = "v5/MQTT-3.2.2-18"
 		how := map[bool]string{false: "allows none", true: "announces no Topic Alias Maximum"}[absent]
 		It("at a server that "+how+" ends the connection", v.Statement(key), func() {
 			plain := withoutAliases(b)

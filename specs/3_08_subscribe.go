@@ -104,7 +104,7 @@ func suback(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 0, Payload: t})
 			found(c, t) // at QoS 0 it need not come
 		}
-		Expect(c.BeforePing()).To(BeEmpty(), "one SUBACK each")
+		Expect(c.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.SUBACK)), "one SUBACK each")
 	})
 
 	It("is answered with a SUBACK of its Packet Identifier", v.Statement("v311/MQTT-3.8.4-2", "v5/MQTT-3.8.4-2"), func() {

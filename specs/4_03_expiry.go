@@ -44,13 +44,11 @@ func expiryBegun(b *probe.Broker, v version) {
 
 			behind := func(got []wire.Publish) bool { return slices.Contains(payloads(got), "behind it") }
 			got := readOn(again, nil, behind) // "brief" had begun, and may be sent again
-			waits := !behind(got)
-			if waits {
+			if !behind(got) {                 // the statement has it stored, and names no time
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them"})
 				got = readOn(again, got, behind)
 			}
 			Expect(payloads(got)).To(ContainElement("behind it"), "a message that has not expired is delivered")
-			probe.Warns("v5/MQTT-4.5.0-1").Expect(waits).To(BeFalse(), "it does not wait until another is published")
 		})
 
 		for _, drops := range []bool{false, true} {

@@ -178,8 +178,10 @@ func receiverQoS2(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			pub := b.Connect("pub")
-			for _, dup := range []bool{false, true, true} {
-				pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: dup, Payload: "once"})
+			again := wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: true, Payload: "once"}
+			// In one write: a client that has read PUBREC owes PUBREL [v311/MQTT-4.3.3-1].
+			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "once"}, again, again)
+			for range 3 {
 				Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "each is answered with PUBREC")
 			}
 			for range 2 {
@@ -200,6 +202,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 		pub.Drop()
 
 		again := resumed(b, "again", id)
+		again.BeforePing() // some send PUBREC again unasked, which answers no repetition
 		again.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: true, Payload: "once"})
 		Expect(again.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "the repetition is answered with PUBREC")
 		for range map[bool]int{false: 2, true: 1}[v.is5()] { // as above

@@ -77,25 +77,28 @@ func repeatedLive(b *probe.Broker) {
 }
 
 // manyOpen opens many publications, within what the broker announced. Whether
-// it takes so many is its own affair; the standing check of PUBREC judges with
-// what code it refuses.
+// it takes so many is its own affair, but it may not say that they are more than
+// that; the standing check of PUBREC judges with what code it refuses.
 func manyOpen(b *probe.Broker) {
-	key := "v5/MQTT-3.5.2-1"
-	It("2 that is open 150 times is answered as section 3.5 has it", v5.Statement(key), func() {
+	offered := "v5/3.2.2.3.3-receive-maximum-offered"
+	It("2 that is open 150 times is answered as section 3.5 has it", v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
 		b.Lacking("qos2")
 		pub, topic := b.Connect("pub"), b.Topic()
-		n := min(150, int(pub.Limit(wire.ReceiveMaximum, 65535)))
-		b.KeepsToFilters()
-		for i := range n {
-			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: uint16(1 + i), Payload: "open"})
+		most := pub.Limit(wire.ReceiveMaximum, 65535)
+		open := make([]wire.Packet, min(150, most))
+		for i := range open {
+			open[i] = wire.Publish{Topic: topic, QoS: 2, ID: uint16(1 + i), Payload: "open"}
 		}
-		for range n {
+		b.KeepsToFilters()
+		pub.Send(open...)
+		for range open {
 			a := pub.Answer(wire.PUBREC)
-			rec, ok := a.Packet.(wire.Ack)
-			if !ok {
-				probe.Unsupported("the broker accepts fewer than %d open publications: %s", n, a.GomegaString())
+			if !a.Came {
+				bye, _ := goodbye(pub)
+				probe.For(offered).Expect(hex8(bye.Code)).NotTo(Equal("0x93"), "%d publications do not exceed a Receive Maximum of %d", len(open), most)
+				probe.Unsupported("the broker accepts fewer than %d open publications: %s", len(open), a.GomegaString())
 			}
-			Expect(rec.Code).NotTo(BeElementOf(byte(0x93), byte(0x96)), "a code of DISCONNECT has no place in PUBREC")
+			Expect(a.Ack().Code).NotTo(BeElementOf(byte(0x93), byte(0x96)), "a code of DISCONNECT has no place in PUBREC")
 		}
 	})
 }

@@ -161,13 +161,14 @@ func mixed(n uint32) []byte {
 func sendQuota(b *probe.Broker, v version) {
 	for _, most := range []uint32{1, 3} {
 		It(fmt.Sprintf("starts each connection with a send quota of at least 1 and at most the Receive Maximum, %d", most),
-			v.Statement("v5/MQTT-4.9.0-1"), func() {
+			v.Statement("v5/MQTT-4.9.0-1", "v5/MQTT-3.3.4-9"), func() {
 				sub := takesAtOnce(b, most)
 				sub.publish(mixed(most + 3)...)
 				Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the quota is not 0")
 				Expect(1+len(afterPing(sub.Client))).To(BeNumerically("<=", most), "no more come at first than the Receive Maximum")
 				sub.again(most)
-				Expect(len(sub.arrived())).To(BeNumerically("<=", most), "nor on the next connection")
+				// A server may set the quota right and pass it by with what it sends again.
+				probe.For("v5/MQTT-3.3.4-9").Expect(len(sub.arrived())).To(BeNumerically("<=", most), "nor on the next connection")
 			})
 	}
 

@@ -157,7 +157,7 @@ var connectDefects = []Defect{
 		}},
 	{"pipelining-lost", []string{"v311/3.1.4-pipelining", "v5/3.1.4-pipelining"}, "What comes together with CONNECT is thrown away.", Run,
 		func(r *rules) { r.attached = func(_ *Server, se *session, _ bool) { se.conn.buf = nil } }},
-	{"connack-at-the-end", []string{"v5/MQTT-3.2.0-2", "v5/4.12-client-may-leave", "v5/MQTT-4.12.0-5"}, "DISCONNECT is answered with a second CONNACK.", Run,
+	{"connack-at-the-end", []string{"v5/MQTT-3.2.0-2", "v311/3.2-connack-once", "v5/4.12-client-may-leave", "v5/MQTT-4.12.0-5"}, "DISCONNECT is answered with a second CONNACK.", Run,
 		func(r *rules) {
 			r.incoming = func(s *Server, c *conn, p packet.Packet) packet.Packet {
 				if _, ok := p.(*packet.Disconnect); ok {

@@ -42,13 +42,13 @@ var connectPropertyDefects = []Defect{
 				return refusal{}, false
 			}
 		}},
-	{"lone-password-refused", []string{"v5/3.1.2.9-password-without-user-name"}, "A password without a User Name is refused as malformed, as in MQTT 3.1.1.", Run,
+	{"lone-password-refused", []string{"v5/3.1.2.9-password-without-user-name"}, "A password without a User Name is refused as malformed, as in MQTT 3.1.1.", Warn,
 		func(r *rules) {
 			r.refuses = func(_ *Server, _ *conn, p *packet.Connect) (refusal, bool) {
 				return refusal{v5: packet.MalformedPacket, text: "the password has no User Name"}, p.Password != nil && p.Username == nil
 			}
 		}},
-	{"password-is-text", []string{"v5/3.1.3.6-password-binary", "v311/3.1.3.5-password-binary"}, "A password that is no UTF-8 string makes the CONNECT malformed.", Run,
+	{"password-is-text", []string{"v5/3.1.3.6-password-binary", "v311/3.1.3.5-password-binary"}, "A password that is no UTF-8 string makes the CONNECT malformed.", Warn,
 		malformedIf("the password is no string", func(p *packet.Connect) bool { return !utf8.Valid(p.Password) })},
 	{"keep-alive-zero-counted", []string{"v5/3.1.2.10-keep-alive-zero"}, "A client with Keep Alive 0 is disconnected after one and a half seconds of silence.", Run,
 		func(r *rules) {

@@ -100,7 +100,7 @@ var fieldWillDefects = []Defect{
 				return w
 			}
 		}},
-	{"will-has-to-be-text", []string{"v5/3.1.3.4-will-payload-binary", "v311/3.1.3.3-will-message-bytes"}, "A CONNECT is taken for malformed when the payload of its will is no UTF-8.", Run,
+	{"will-has-to-be-text", []string{"v5/3.1.3.4-will-payload-binary", "v311/3.1.3.3-will-message-bytes"}, "A CONNECT is taken for malformed when the payload of its will is no UTF-8.", Warn,
 		malformedIf("the payload of the will is no text", func(p *packet.Connect) bool { return p.Will != nil && !utf8.Valid(p.Will.Payload) })},
 	{"expiry-of-connect-ignored", []string{"v5/MQTT-3.1.2-23", "v5/MQTT-3.1.2-5", "v5/3.1.2.11.2-clean-start-with-expiry", "v5/3.1.2.11.2-session-expiry-max", "v5/3.2.2.3.2-session-expiry-override", "v5/4.1-session-lifetime", "v5/MQTT-3.1.2-6", "v5/3.14.2.2.2-session-expiry-kept", "v5/MQTT-3.1.4-4"}, "The Session Expiry Interval is taken from DISCONNECT only.", Run,
 		func(r *rules) {

@@ -74,6 +74,8 @@ var quotaDefects = []Defect{
 		func(r *rules) { r.receiveMaximum = func(int) int { return 1 << 16 } }},
 	{"incoming-limit-too-low", []string{"v5/3.3.4-receive-maximum-exceeded"}, "A client is disconnected for one publication less than the server announces to take.", Hook,
 		func(r *rules) { r.receiveMaximum = func(announced int) int { return announced - 1 } }},
+	{"incoming-limit-unannounced", []string{"v5/3.2.2.3.3-receive-maximum-offered"}, "A client is disconnected for more than 100 open publications, whatever the server announces to take.", Run,
+		func(r *rules) { r.receiveMaximum = func(announced int) int { return min(announced, 100) } }},
 	{"incoming-limit-carried-over", []string{"v5/4.9-quota-reset"}, "Publications that are open in a Session count against the Receive Maximum of each of its connections.", Hook,
 		func(r *rules) {
 			r.attached = func(_ *Server, se *session, _ bool) {

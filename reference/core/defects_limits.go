@@ -13,9 +13,9 @@ var limitDefects = []Defect{
 		func(r *rules) {
 			r.refusesAlias = func(alias uint16, maximum int) bool { return int(alias) > maximum }
 		}},
-	{"alias-maximum-ignored", []string{"v5/MQTT-3.2.2-17", "v5/MQTT-3.2.2-18", "v5/MQTT-3.3.2-9", "v5/3.3.2.3.4-alias-above-maximum", "v5/3.1.2.11.5-topic-alias-maximum-default"}, "A Topic Alias above the announced maximum is taken.", Warn,
+	{"alias-maximum-ignored", []string{"v5/MQTT-3.2.2-17", "v5/MQTT-3.2.2-18", "v5/MQTT-3.3.2-9", "v5/3.3.2.3.4-alias-above-maximum"}, "A Topic Alias above the announced maximum is taken.", Warn,
 		func(r *rules) { r.refusesAlias = func(alias uint16, _ int) bool { return alias == 0 } }},
-	{"alias-error-code", []string{"v5/3.3.2.3.4-alias-zero", "v5/3.3.2.3.4-alias-above-maximum", "v5/MQTT-3.2.2-18", "v5/3.1.2.11.5-topic-alias-maximum-default", "v5/4.13.1-code-choice"}, "A Topic Alias that is not valid is called a Protocol Error.", Warn,
+	{"alias-error-code", []string{"v5/3.3.2.3.4-alias-zero", "v5/3.3.2.3.4-alias-above-maximum", "v5/MQTT-3.2.2-18", "v5/4.13.1-code-choice"}, "A Topic Alias that is not valid is called a Protocol Error.", Warn,
 		disconnectsWith(packet.TopicAliasInvalid, packet.ProtocolError)},
 	{"last-alias-refused", []string{"v5/MQTT-3.3.2-12"}, "The Topic Alias that equals the announced maximum is refused.", Run,
 		func(r *rules) {

@@ -10,7 +10,7 @@ import (
 // unnumberedDefects are faults in what the specifications demand without giving
 // it a number.
 var unnumberedDefects = []Defect{
-	{"empty-user-name-refused", []string{"v5/1.5.4-string-length-range", "v311/1.5.3-string-length"}, "A CONNECT with an empty User Name is taken for a broken one.", Run,
+	{"empty-user-name-refused", []string{"v5/1.5.4-string-length-range", "v311/1.5.3-string-length"}, "A CONNECT with an empty User Name is taken for a broken one.", Warn,
 		func(r *rules) {
 			broken := refusal{5, packet.MalformedPacket, "the User Name is empty"}
 			r.refuses = func(_ *Server, _ *conn, p *packet.Connect) (refusal, bool) {

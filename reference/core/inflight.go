@@ -242,6 +242,7 @@ func (s *Server) publishOnce(c *conn, p *packet.Publish, m *message) {
 // withinReceiveMaximum holds a client to the Receive Maximum of the server. The
 // client's quota counts on each connection afresh.
 // [v5/3.3.4-receive-maximum-exceeded] [v5/MQTT-3.3.4-7] [v5/MQTT-3.3.4-8]
+// [v5/3.2.2.3.3-receive-maximum-offered]
 func (s *Server) withinReceiveMaximum(c *conn, p *packet.Publish) bool {
 	if !c.five() || c.incoming[p.ID] || len(c.incoming) < s.rules.receiveMaximum(s.policy.ReceiveMaximum) {
 		return true

@@ -39,6 +39,7 @@ func TestFreedoms(t *testing.T) {
 		{"CONNACK before CONNECT has no version to be judged by", V5, "< 20020005"},
 		{"HTTP on the same port answers what is no MQTT, in 3.1.1", V311, webPage},
 		{"HTTP on the same port answers what is no MQTT, in 5.0", V5, webPage},
+		{"a second CONNECT is answered in 3.1.1", V311, open311 + asked311 + "< 20020002"},
 		{"a refusal ends a 5.0 connection", V5, asked5 + "< 2003008700"},
 		{"a refusal ends a 3.1.1 connection", V311, asked311 + "< 20020005"},
 		{"PUBLISH before SUBACK", V5, open5 + "> 82 07 000A 00 0001 61 00 < 30 04 0001 61 00 < 90 04 000A 00 00"},

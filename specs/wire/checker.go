@@ -152,7 +152,9 @@ func (c *checker) order(r Received) {
 	}
 	switch r.Type {
 	case CONNACK:
-		c.judge(ruleConnackOnce, r, c.connacks == 0, "a server sends one CONNACK on a connection")
+		if five || !c.broke { // MQTT 3.1.1 does not forbid it as the answer to a second CONNECT
+			c.judge(ruleConnackOnce, r, c.connacks == 0, "a server sends one CONNACK on a connection")
+		}
 		c.connacks++
 		if p, ok := r.Packet.(Connack); ok && p.Code == 0 {
 			c.accepted = true

@@ -60,7 +60,7 @@ var ruleBinary = newRule("MQTT-6.0.0-1", "MQTT-6.0.0-1")
 // What may come before and after what.
 var (
 	ruleConnackFirst = newRule("MQTT-3.2.0-1", "MQTT-3.2.0-1")
-	ruleConnackOnce  = newRule("", "MQTT-3.2.0-2")
+	ruleConnackOnce  = newRule("3.2-connack-once", "MQTT-3.2.0-2")
 	ruleNoEarlyBye   = newRule("", "MQTT-3.14.0-1")
 	ruleLast         = newRule("", "MQTT-3.14.4-1")
 )
