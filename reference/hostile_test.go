@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"runtime"
+	"strconv"
 	"testing"
 	"time"
 )
@@ -208,6 +209,27 @@ func TestUnwrittenBytesAreReported(t *testing.T) {
 	}
 	l.abandon()
 	awaitEnd(t, l)
+}
+
+// What one packet of a client sets off may be more than may wait to be written.
+func TestABacklogComesWhole(t *testing.T) {
+	const messages = maxOutgoing>>20 + 8
+	b := begin(t, Options{})
+	publisher := join(t, b.URL(), 4, "publisher")
+	for i := range messages {
+		retained := publish1("backlog/"+strconv.Itoa(i), 1, make([]byte, 1<<20))
+		retained[0] |= 1
+		publisher.send(retained)
+		publisher.expect(0x40)
+	}
+	for qos := range byte(2) {
+		reader := join(t, b.URL(), 4, "reader")
+		reader.send(subscribe(4, "backlog/#", qos))
+		reader.expect(0x90)
+		for range messages {
+			reader.expect(0x31 | qos<<1)
+		}
+	}
 }
 
 // A reader that is slow but reads gets everything of QoS 1, in order.

@@ -107,9 +107,17 @@ func (s *Server) goOn(c *conn, data []byte) {
 }
 
 // sendAuth sends the server's data. To go on is asked for by the code 0x18.
+// Without that packet the client would wait for ever.
 // [v5/MQTT-4.12.0-2] [v5/MQTT-4.12.0-5] [v5/MQTT-3.15.2-1]
 func (s *Server) sendAuth(c *conn, code packet.ReasonCode, data []byte) {
-	s.send(c, &packet.Auth{Code: code, Properties: packet.Properties{AuthenticationMethod: s.rules.authMethod(&c.method), AuthenticationData: data}})
+	const why = "the client takes no AUTH of that size"
+	switch {
+	case s.send(c, &packet.Auth{Code: code, Properties: packet.Properties{AuthenticationMethod: s.rules.authMethod(&c.method), AuthenticationData: data}}):
+	case c.state == authenticating:
+		s.refuse(c, refusal{5, packet.PacketTooLarge, why})
+	default:
+		s.fail(c, packet.PacketTooLarge, why)
+	}
 }
 
 // lastAuthentication returns what CONNACK says of the exchange.

@@ -61,7 +61,7 @@ func (s *Server) connectPacket(c *conn, decoded packet.Packet, err error) {
 		return
 	}
 	c.connect = p
-	if c.method != "" {
+	if p.Properties.AuthenticationMethod != nil { // an empty one is unknown like any other
 		s.startAuthentication(c)
 		return
 	}
@@ -268,6 +268,15 @@ func (s *Server) accept(c *conn, p *packet.Connect) {
 		return
 	}
 	c.expiry = s.grantedExpiry(c, p)
+	ack := &packet.Connack{Properties: s.lastAuthentication(c)}
+	if c.five() {
+		s.announce(c, p, ack)
+	}
+	// Ahead of all else: a CONNECT that cannot be accepted takes no Session over, and leaves no will.
+	if s.trim(c, ack); s.tooLarge(c, ack) && s.rules.honoursPacketSize(ack) {
+		s.close(c, failed)
+		return
+	}
 	resumed := s.attach(c, p)
 	c.state = established
 	s.timers.stop(timerKey{kind: connectTimer, conn: c.id})
@@ -278,13 +287,10 @@ func (s *Server) accept(c *conn, p *packet.Connect) {
 	s.startKeepAlive(c, p.KeepAlive)
 
 	// [v311/MQTT-3.2.2-1] [v311/MQTT-3.2.2-2] [v311/MQTT-3.2.2-3] [v5/MQTT-3.2.2-2] [v5/MQTT-3.2.2-3]
-	ack := &packet.Connack{SessionPresent: s.rules.sessionPresent(resumed, p.CleanStart), Properties: s.lastAuthentication(c)}
-	if c.five() {
-		s.announce(c, p, ack)
-	}
+	ack.SessionPresent = s.rules.sessionPresent(resumed, p.CleanStart)
 	first := len(s.out)
 	if s.rules.answersConnect(p) && !s.send(c, ack) {
-		s.close(c, failed) // the client takes no CONNACK of that size
+		s.close(c, failed) // a defect has made it too large
 		return
 	}
 	connack := len(s.out)

@@ -121,6 +121,7 @@ type Server struct {
 	shares   map[string]*share // by the full filter $share/ShareName/filter
 	retained retainedStore
 	early    map[string][]routed // acknowledged and not passed on, by publisher
+	burst    map[*conn]int       // bytes that the present event has sent
 	timers   timers
 	wills    []message // due and not published
 	serial   uint64    // numbers messages in the order of their arrival
@@ -148,6 +149,7 @@ func New(cfg Config) (*Server, error) {
 		shares:   map[string]*share{},
 		retained: newRetainedStore(),
 		early:    map[string][]routed{},
+		burst:    map[*conn]int{},
 		timers:   newTimers(),
 
 		scramKeys: map[string]scram.StoredCredentials{},
@@ -179,6 +181,7 @@ func New(cfg Config) (*Server, error) {
 // Time must not run backwards.
 func (s *Server) Handle(now time.Time, ev Event) []Output {
 	s.now, s.out = now, nil
+	clear(s.burst)
 	if s.started.IsZero() {
 		s.started = now
 		s.startSys()
@@ -236,6 +239,7 @@ func (s *Server) sendIn(c *conn, p packet.Packet, stream string) bool {
 			return false
 		}
 		s.out = append(s.out, Send{Conn: c.id, Bytes: s.rules.rawOutgoing(c, q, b), Stream: stream})
+		s.sentBytes(c, len(b))
 	}
 	return true
 }

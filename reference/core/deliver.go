@@ -139,7 +139,7 @@ func (s *Server) enqueue(se *session, d *delivery) {
 	if c == nil && (d.qos == 0 && s.policy.QoS0Offline == "drop" || !s.rules.storesOffline(d)) {
 		return // [v311/3.1.2.4-qos0-offline] [v5/4.1-qos0-offline-optional]
 	}
-	if d.qos == 0 && c != nil && c.state == established && se.queued0 == 0 && !s.holdsQoS0(c) {
+	if d.qos == 0 && c != nil && c.state == established && se.queued0 == 0 && !s.holdsQoS0(c) && !(c.slow && d.welcome) {
 		if d.share != nil {
 			c.lastShared = d
 		}
@@ -289,8 +289,11 @@ func (s *Server) applyAlias(c *conn, p *packet.Publish) {
 	}
 	alias, known := c.aliasesOut[p.Topic]
 	if known {
-		p.Properties.TopicAlias = &alias
-		p.Topic = ""
+		short := *p
+		short.Topic, short.Properties.TopicAlias = "", &alias
+		if !s.tooLarge(c, &short) { // an alias is longer than the shortest names
+			*p = short
+		}
 		return
 	}
 	if len(c.aliasesOut) >= int(most) {

@@ -13,12 +13,13 @@ const (
 	maxSessions      = 200_000   // Sessions, connected or not
 	maxLevels        = 70_000    // more than a Topic Name can have
 	slowBytes        = 1 << 20   // unwritten bytes from which a client is slow
+	burstBytes       = 4 << 20   // bytes that one event sends a client before it counts as slow
 	maxPendingBytes  = 16 << 20  // unwritten bytes at which it is cut off
 )
 
 // pendingBytes takes note of how much waits to be written to a client. While
-// it is much, QoS 0 messages for the client are dropped and the others wait in
-// the Session.
+// it is much, QoS 0 messages for the client are dropped, but for retained ones
+// that it has asked for, and the others wait in the Session.
 func (s *Server) pendingBytes(c *conn, n int) {
 	if n > maxPendingBytes {
 		s.close(c, failed)
@@ -28,4 +29,12 @@ func (s *Server) pendingBytes(c *conn, n int) {
 	if !c.slow && c.session != nil && c.session.conn == c {
 		s.flush(c.session)
 	}
+}
+
+// sentBytes takes note of what the present event sends on a connection. A backlog, or the
+// retained messages of a filter, can be more than may wait to be written: the rest stays
+// in the Session until Pending says that there is room.
+func (s *Server) sentBytes(c *conn, n int) {
+	s.burst[c] += n
+	c.slow = c.slow || s.burst[c] > burstBytes
 }
