@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,29 +70,40 @@ type PolicyInfo struct {
 	Values  []string // the first is the default
 	Permits string   // sections that permit it, with their versions
 	About   string   // one sentence
-	apply   func(p *Policy, value string)
+	setting
 }
 
-func choice(field func(*Policy) *string) func(*Policy, string) {
-	return func(p *Policy, v string) { *field(p) = v }
+// setting is how the value of a freedom gets into its field.
+type setting struct {
+	apply       func(p *Policy, value string)
+	least, most int64 // of a number; most is 0 for all else
+}
+
+func choice(field func(*Policy) *string) setting {
+	return setting{apply: func(p *Policy, v string) { *field(p) = v }}
 }
 
 // text is a choice whose value "none" stands for the empty text.
-func text(field func(*Policy) *string) func(*Policy, string) {
-	return func(p *Policy, v string) {
+func text(field func(*Policy) *string) setting {
+	return setting{apply: func(p *Policy, v string) {
 		if v != "none" {
 			*field(p) = v
 		}
-	}
+	}}
 }
 
-func number(field func(*Policy) *int) func(*Policy, string) {
-	return func(p *Policy, v string) { *field(p), _ = strconv.Atoi(v) }
+// number has a range, since a packet can say only so much: beyond it the server
+// would announce what is illegal, or another number than it keeps to.
+func number(least, most int64, field func(*Policy) *int) setting {
+	return setting{func(p *Policy, v string) { *field(p), _ = strconv.Atoi(v) }, least, most}
 }
 
-func yes(field func(*Policy) *bool) func(*Policy, string) {
-	return func(p *Policy, v string) { *field(p) = v == "yes" }
+func yes(field func(*Policy) *bool) setting {
+	return setting{apply: func(p *Policy, v string) { *field(p) = v == "yes" }}
 }
+
+// largestPacket is the largest Remaining Length with its fixed header.
+const largestPacket = 268_435_455 + 5
 
 var policies = slices.Concat(generalPolicies, subscriptionPolicies, statePolicies, connectionPolicies)
 
@@ -146,11 +158,11 @@ var generalPolicies = []PolicyInfo{
 	{"auth-secret", []string{"none", "sesame"}, "5.0:4.12", "The secret of the challenge-response method mqttcheck-hmac; without one there is no enhanced authentication.",
 		text(func(p *Policy) *string { return &p.AuthSecret })},
 	{"window", []string{"65535", "1", "20"}, "3.1.1:4.3,5.0:4.9", "How many QoS 1 and 2 deliveries are open to a client, in MQTT 5.0 within its Receive Maximum.",
-		number(func(p *Policy) *int { return &p.Window })},
+		number(1, 65535, func(p *Policy) *int { return &p.Window })},
 	{"granted-qos-311", []string{"2", "1", "0"}, "3.1.1:3.8.4", "The highest QoS that a subscription is granted in MQTT 3.1.1.",
-		number(func(p *Policy) *int { return &p.GrantedQoS311 })},
+		number(0, 2, func(p *Policy) *int { return &p.GrantedQoS311 })},
 	{"granted-qos-5", []string{"2", "1", "0"}, "5.0:3.8.4", "The highest QoS that a subscription is granted in MQTT 5.0.",
-		number(func(p *Policy) *int { return &p.GrantedQoS5 })},
+		number(0, 2, func(p *Policy) *int { return &p.GrantedQoS5 })},
 	{"welcome", []string{"behind-suback", "before-suback", "later"}, "3.1.1:3.8.4,5.0:3.8.4", "Whether retained messages come behind SUBACK, before it, or are looked up later, the latest first, with what has been retained since, and overtake what is held.",
 		choice(func(p *Policy) *string { return &p.Welcome })},
 	{"retained-order", []string{"as-retained", "newest-first"}, "3.1.1:4.6,5.0:4.6", "In which order a SUBSCRIBE brings the retained messages of several topics.",
@@ -162,25 +174,25 @@ var generalPolicies = []PolicyInfo{
 	{"announce", []string{"needed", "all"}, "5.0:3.2.2.3", "Whether CONNACK also announces what is the default.",
 		choice(func(p *Policy) *string { return &p.Announce })},
 	{"keep-alive-slack", []string{"0", "2"}, "3.1.1:3.1.2.10,5.0:3.1.2.10", "Seconds that a silent client is given beyond one and a half Keep Alive.",
-		number(func(p *Policy) *int { return &p.KeepAliveSlack })},
+		number(0, 65535, func(p *Policy) *int { return &p.KeepAliveSlack })},
 	{"delay", []string{"0", "10"}, "3.1.1:4.2,5.0:4.2", "Milliseconds that the server waits before each write.",
-		number(func(p *Policy) *int { return &p.Delay })},
+		number(0, 65535, func(p *Policy) *int { return &p.Delay })},
 	{"overtaking", []string{"never", "by-topic", "freely"}, "3.1.1:4.6,5.0:4.6", "Whether messages are sent behind later ones, of other topics or also of other publishers and at other QoS, and behind answers; there are no Topic Aliases then.",
 		choice(func(p *Policy) *string { return &p.Overtaking })},
 	{"segments", []string{"whole", "bytes"}, "3.1.1:4.2,5.0:4.2", "Whether the beginning of what is sent comes byte by byte.",
 		choice(func(p *Policy) *string { return &p.Segments })},
 	{"maximum-qos", []string{"2", "1", "0"}, "5.0:3.2.2.3.4", "The Maximum QoS.",
-		number(func(p *Policy) *int { return &p.MaximumQoS })},
+		number(0, 2, func(p *Policy) *int { return &p.MaximumQoS })},
 	{"receive-maximum", []string{"65535", "2", "20"}, "5.0:3.2.2.3.3", "The Receive Maximum.",
-		number(func(p *Policy) *int { return &p.ReceiveMaximum })},
+		number(1, 65535, func(p *Policy) *int { return &p.ReceiveMaximum })},
 	{"topic-alias-maximum", []string{"10", "0", "1"}, "5.0:3.2.2.3.8", "The Topic Alias Maximum.",
-		number(func(p *Policy) *int { return &p.TopicAliasMaximum })},
+		number(0, 65535, func(p *Policy) *int { return &p.TopicAliasMaximum })},
 	{"maximum-packet-size", []string{"0", "512"}, "5.0:3.2.2.3.6", "The Maximum Packet Size; 0 is the limit of the implementation.",
-		number(func(p *Policy) *int { return &p.MaximumPacketSize })},
+		number(0, largestPacket, func(p *Policy) *int { return &p.MaximumPacketSize })},
 	{"maximum-session-expiry", []string{"0", "60", "1"}, "5.0:3.2.2.3.2", "The longest Session Expiry Interval; 0 sets no limit.",
-		number(func(p *Policy) *int { return &p.MaximumSessionExpiry })},
+		number(0, math.MaxUint32, func(p *Policy) *int { return &p.MaximumSessionExpiry })},
 	{"server-keep-alive", []string{"0", "60"}, "5.0:3.2.2.3.14", "The Server Keep Alive; 0 leaves it to the client.",
-		number(func(p *Policy) *int { return &p.ServerKeepAlive })},
+		number(0, 65535, func(p *Policy) *int { return &p.ServerKeepAlive })},
 	{"retain", []string{"yes", "no"}, "5.0:3.2.2.3.5", "Whether retained messages are available.",
 		yes(func(p *Policy) *bool { return &p.Retain })},
 	{"wildcards", []string{"yes", "no"}, "3.1.1:3.8.3,5.0:3.2.2.3.11", "Whether wildcard subscriptions are available.",
@@ -195,18 +207,19 @@ var generalPolicies = []PolicyInfo{
 func Policies() []PolicyInfo { return slices.Clone(policies) }
 
 // SetPolicy sets one freedom; the error says what may be set. Numbers may have
-// any value that fits, not only those listed.
+// any value in their range, not only those listed.
 func (p *Policy) SetPolicy(name, value string) error {
 	i := slices.IndexFunc(policies, func(x PolicyInfo) bool { return x.Name == name })
 	if i < 0 {
 		return fmt.Errorf("core: there is no policy %q; see --list-policies", name)
 	}
 	info := policies[i]
-	if !slices.Contains(info.Values, value) {
-		_, err := strconv.Atoi(info.Values[0])
-		if n, wrong := strconv.Atoi(value); err != nil || wrong != nil || n < 0 {
-			return fmt.Errorf("core: policy %s is one of %s, not %q", name, strings.Join(info.Values, ", "), value)
+	if info.most > 0 {
+		if n, err := strconv.Atoi(value); err != nil || int64(n) < info.least || int64(n) > info.most {
+			return fmt.Errorf("core: policy %s is a number from %d to %d, not %q", name, info.least, info.most, value)
 		}
+	} else if !slices.Contains(info.Values, value) {
+		return fmt.Errorf("core: policy %s is one of %s, not %q", name, strings.Join(info.Values, ", "), value)
 	}
 	if p.set == nil {
 		p.set = map[string]string{}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"math"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -48,9 +49,9 @@ var connectionPolicies = []PolicyInfo{
 	{"requests", []string{"in-turn", "later"}, "3.1.1:4.6,5.0:4.6", "Whether SUBSCRIBE and UNSUBSCRIBE are carried out before what the client sends behind them, or some milliseconds later.",
 		choice(func(p *Policy) *string { return &p.Requests })},
 	{"connections", []string{"0", "100"}, "3.1.1:3.2.2.3,5.0:3.2.2.2", "How many clients may be connected; 0 sets no limit.",
-		number(func(p *Policy) *int { return &p.Connections })},
+		number(0, math.MaxInt32, func(p *Policy) *int { return &p.Connections })},
 	{"connect-timeout", []string{"30", "60"}, "3.1.1:3.1.4,5.0:3.1.4", "How many seconds a connection may take to be accepted; 0 for any time.",
-		number(func(p *Policy) *int { return &p.ConnectTimeout })},
+		number(0, 65535, func(p *Policy) *int { return &p.ConnectTimeout })},
 	{"rigor", []string{"full", "lenient"}, "5.0:4.13.1", "Whether every rule for packets of MQTT 5.0 is checked, or only those whose neglect is a violation.",
 		choice(func(p *Policy) *string { return &p.Rigor })},
 }

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"math"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -38,7 +39,7 @@ var statePolicies = []PolicyInfo{
 	{"empty-will", []string{"accepted", "refused"}, "3.1.1:3.1.4,5.0:3.1.4", "Whether a will without a payload is accepted, or refused as a further restriction of the server.",
 		choice(func(p *Policy) *string { return &p.EmptyWill })},
 	{"minimum-session-expiry", []string{"0", "60"}, "5.0:3.2.2.3.2", "The shortest Session Expiry Interval.",
-		number(func(p *Policy) *int { return &p.MinimumSessionExpiry })},
+		number(0, math.MaxUint32, func(p *Policy) *int { return &p.MinimumSessionExpiry })},
 }
 
 // limits are what a client may take of the server.
