@@ -134,7 +134,7 @@ func (p plan) whyNone(all []check, want, skip map[string]bool) string {
 // returns stops the embedded broker, where one was started.
 func (p plan) target() (probe.Target, func(), error) {
 	t := probe.Target{
-		URL: p.address.URL(), Also: p.further, TLS: p.trust, Username: p.address.Username, Password: p.address.Password,
+		URL: p.address.URL(), Also: p.further, TLS: p.trust, Username: p.address.Username, Password: []byte(p.address.Password),
 		Timeout: p.timeout, Settle: p.settle, RunID: newRunID(),
 	}
 	if !p.embedded {

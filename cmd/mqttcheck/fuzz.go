@@ -279,7 +279,7 @@ func (f fuzzFlags) spoken(ctx context.Context, address wire.Address, login *play
 	if f.start == "" {
 		t := probe.Target{URL: address.URL, TLS: address.TLS, Timeout: f.patience}
 		if login != nil {
-			t.Username, t.Password = login.Username, login.Password
+			t.Username, t.Password = login.Username, []byte(login.Password)
 		}
 		found, err := reach(ctx, t, asked)
 		if err != nil {

@@ -261,8 +261,8 @@ func connectTo(t probe.Target, name string) wire.Connect {
 	if t.Username != "" {
 		p.Username = &t.Username
 	}
-	if t.Password != "" {
-		p.Password = []byte(t.Password)
+	if len(t.Password) > 0 {
+		p.Password = t.Password
 	}
 	return p
 }

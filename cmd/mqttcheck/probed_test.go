@@ -99,7 +99,7 @@ func TestPreflightSeesClosedTopics(t *testing.T) {
 	}
 	defer broker.Close()
 	for name, want := range map[string]bool{"writer": false, "reader": true} {
-		target := probe.Target{URL: broker.URL(), RunID: "closed", Username: name, Password: "p", Timeout: time.Second}
+		target := probe.Target{URL: broker.URL(), RunID: "closed", Username: name, Password: []byte("p"), Timeout: time.Second}
 		o, err := preflight(context.Background(), target, []string{"v311"})
 		if err != nil {
 			t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference"
+	"github.com/mqttcheck/mqttcheck/reference/core"
 )
 
 // transports starts the reference broker with listeners of all kinds, and what
@@ -38,6 +39,7 @@ func transports(t testing.TB) map[string]string {
 	}
 	for name, o := range map[string]reference.Options{
 		"PLAIN":   {Listen: []string{"mqtt://127.0.0.1:0"}},
+		"GUARDED": {Listen: []string{"mqtt://127.0.0.1:0"}, Users: []core.User{{Name: "ann", Password: "\xff\xfe"}}},
 		"WEB":     {Listen: []string{"ws://127.0.0.1:0"}},
 		"SECURE":  {Listen: []string{"mqtts://127.0.0.1:0"}, Certificates: load(t, cert, key)},
 		"STALE":   {Listen: []string{"mqtts://127.0.0.1:0"}, Certificates: load(t, stale, staleKey)},

@@ -58,7 +58,7 @@ func (b *Broker) Variant(name string) *Broker {
 	}
 	other := *b
 	other.URL = url
-	other.Username, other.Password = "", ""
+	other.Username, other.Password = "", nil
 	other.Lacks = nil // another configuration
 	return &other
 }
@@ -159,8 +159,8 @@ func (b *Broker) ConnectPacket(options ...Option) wire.Connect {
 	if b.Username != "" {
 		p.Username = &b.Username
 	}
-	if b.Password != "" {
-		p.Password = []byte(b.Password)
+	if len(b.Password) > 0 {
+		p.Password = slices.Clone(b.Password)
 	}
 	for _, o := range options {
 		o(b, &p)

@@ -18,8 +18,9 @@ type Target struct {
 	// TLS is for all listeners over TLS.
 	TLS wire.TLS `json:"tls,omitzero"`
 	// Username and Password are sent in every ordinary CONNECT when not empty.
+	// A password is Binary Data, which a string of JSON would not keep.
 	Username string `json:"username,omitempty"`
-	Password string `json:"password,omitempty"`
+	Password []byte `json:"password,omitempty"`
 	// Timeout bounds the wait for one packet that must come (default 2 s).
 	Timeout time.Duration `json:"timeout,omitempty"`
 	// Second is the length of a second of the protocol: a real one, but on a
