@@ -26,6 +26,7 @@ func dialError(t probe.Target, err error) string {
 	var secured *wire.TLSError
 	var dns *net.DNSError
 	var op *net.OpError
+	alert, alerts := alerted(err)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
@@ -37,6 +38,8 @@ func dialError(t probe.Target, err error) string {
 		return handshakeError(t.URL, handshake)
 	case errors.As(err, &secured):
 		return tlsError(t, secured.Err)
+	case alerts: // TLS 1.3 refuses a client behind its handshake, so in that of the WebSocket
+		return alertError(t, alert)
 	case strings.Contains(err.Error(), "malformed HTTP"):
 		return "it does not answer the WebSocket handshake by HTTP"
 	case errors.As(err, &op) && op.Err != nil:
@@ -112,7 +115,10 @@ func namesOf(c *x509.Certificate) string {
 // alertError is about a broker that ends TLS with an alert.
 func alertError(t probe.Target, alert error) string {
 	text := strings.TrimPrefix(alert.Error(), "tls: ")
-	if strings.Contains(text, "certificate required") || strings.Contains(text, "handshake failure") && len(t.TLS.Cert) == 0 {
+	switch shown := len(t.TLS.Cert) > 0; {
+	case shown && strings.Contains(text, "certificate"):
+		return "it refuses the client certificate (" + text + "): --cert has to be valid, and of an authority that the broker trusts"
+	case !shown && (strings.Contains(text, "certificate required") || strings.Contains(text, "handshake failure")):
 		return "it wants a client certificate (" + text + "): give one with --cert and --key"
 	}
 	return "it refuses TLS: " + text

@@ -25,6 +25,7 @@ func transports(t testing.TB) map[string]string {
 	cert, key := a.issue(t, "broker", time.Hour, "broker.test")
 	stale, staleKey := a.issue(t, "stale", -time.Hour, "127.0.0.1")
 	a.issue(t, "client", time.Hour)
+	stranger, strangerKey := authority{dir: a.dir}.issue(t, "stranger", time.Hour) // signed by itself
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/" {
 			http.NotFound(w, r)
@@ -35,6 +36,7 @@ func transports(t testing.TB) map[string]string {
 	all := map[string]string{
 		"CA": a.file("ca.pem"), "CERT": cert, "KEY": key, "DIR": a.dir,
 		"CLIENT": a.file("client.pem"), "CLIENT_KEY": a.file("client.key"), "OTHER_CA": newAuthority(t).file("ca.pem"),
+		"STRANGER": stranger, "STRANGER_KEY": strangerKey,
 		"SITE": strings.TrimPrefix(site.URL, "http://"),
 	}
 	for name, o := range map[string]reference.Options{
@@ -45,6 +47,7 @@ func transports(t testing.TB) map[string]string {
 		"STALE":   {Listen: []string{"mqtts://127.0.0.1:0"}, Certificates: load(t, stale, staleKey)},
 		"WSECURE": {Listen: []string{"wss://127.0.0.1:0"}, Certificates: load(t, cert, key)},
 		"MUTUAL":  {Listen: []string{"mqtts://127.0.0.1:0"}, Certificates: load(t, cert, key), ClientCAs: pool(t, all["CA"])},
+		"WMUTUAL": {Listen: []string{"wss://127.0.0.1:0"}, Certificates: load(t, cert, key), ClientCAs: pool(t, all["CA"])},
 	} {
 		b, err := reference.Start(o)
 		if err != nil {

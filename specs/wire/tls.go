@@ -41,7 +41,9 @@ func (t TLS) config(host string) (*tls.Config, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.Certificates = []tls.Certificate{pair}
+		// Of c.Certificates Go withholds one whose issuer the broker does not list,
+		// and the broker then says that it got none, not what is wrong with it.
+		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 	}
 	return c, nil
 }
