@@ -3,6 +3,7 @@ package target
 import (
 	"fmt"
 	"strings"
+	"unicode/utf8"
 )
 
 // Flags are -h, -p, -u and -P as they were given, where nil stands for not
@@ -47,10 +48,29 @@ func Locate(urls []string, f Flags, env string) (Address, bool, error) {
 	if f.Password != nil {
 		a.Password, a.HasPassword = *f.Password, true
 	}
-	if a.HasPassword && !a.HasUsername {
-		return Address{}, false, fmt.Errorf("-P without -u: a password needs a user name")
+	if err := a.vetLogin(); err != nil {
+		return Address{}, false, err
 	}
 	return a, named, nil
+}
+
+// maxField is how many bytes a string or Binary Data of MQTT can have.
+const maxField = 65535
+
+// vetLogin finds credentials that would make CONNECT malformed: the broker would
+// be blamed for closing the connection.
+func (a Address) vetLogin() error {
+	switch {
+	case a.HasPassword && !a.HasUsername:
+		return fmt.Errorf("-P without -u: a password needs a user name")
+	case !utf8.ValidString(a.Username) || strings.ContainsRune(a.Username, 0):
+		return fmt.Errorf("the user name is not text that MQTT can carry: write it in UTF-8, without U+0000")
+	case len(a.Username) > maxField:
+		return fmt.Errorf("the user name has %d bytes: give one of at most %d", len(a.Username), maxField)
+	case len(a.Password) > maxField:
+		return fmt.Errorf("the password has %d bytes: give one of at most %d", len(a.Password), maxField)
+	}
+	return nil
 }
 
 // Also reads the addresses of further listeners of a broker.

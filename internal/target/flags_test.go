@@ -1,6 +1,7 @@
 package target_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -70,6 +71,10 @@ func TestLocateSaysWhatDoesNotGoTogether(t *testing.T) {
 		{nil, target.Flags{Host: new("u@b")}, "", `-h "***@b" is not a host name`},
 		{nil, target.Flags{Host: new("b\x1b[2J")}, "", `-h "b\x1b[2J" is not a host name`},
 		{[]string{"mqtt://a"}, target.Flags{Password: new("secret")}, "", "-P without -u: a password needs a user name"},
+		{[]string{"mqtt://a"}, target.Flags{Username: new("a\xff")}, "", "the user name is not text that MQTT can carry: write it in UTF-8, without U+0000"},
+		{[]string{"mqtt://u%00@a"}, target.Flags{}, "", "the user name is not text that MQTT can carry: write it in UTF-8, without U+0000"},
+		{[]string{"mqtt://a"}, target.Flags{Username: new(strings.Repeat("u", 65536))}, "", "the user name has 65536 bytes: give one of at most 65535"},
+		{[]string{"mqtt://u@a"}, target.Flags{Password: new(strings.Repeat("p", 65536))}, "", "the password has 65536 bytes: give one of at most 65535"},
 	} {
 		_, named, err := target.Locate(tc.urls, tc.flags, tc.env)
 		if err == nil || named || err.Error() != tc.want {
