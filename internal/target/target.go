@@ -97,11 +97,26 @@ func Parse(text string) (Address, error) {
 		}
 	}
 	if t.webSocket {
+		u.RawQuery = escaped(u.RawQuery)
 		if a.Path = u.RequestURI(); u.Path == "" {
 			a.Path = defaultPath + strings.TrimPrefix(a.Path, "/")
 		}
 	}
 	return a, nil
+}
+
+// escaped returns a query that can stand in the request line of HTTP: net/url
+// escapes a path, but leaves a query as it was written.
+func escaped(query string) string {
+	var b strings.Builder
+	for _, c := range []byte(query) {
+		if c <= ' ' || c > '~' {
+			fmt.Fprintf(&b, "%%%02X", c)
+		} else {
+			b.WriteByte(c)
+		}
+	}
+	return b.String()
 }
 
 // vetAuthority finds what people often write between the scheme and the path

@@ -29,6 +29,7 @@ func TestParse(t *testing.T) {
 		{"ws://b.example:8080/a%2Fb/c", target.Address{Scheme: "ws", Host: "b.example", Port: 8080, Path: "/a%2Fb/c"}, "ws://b.example:8080/a%2Fb/c"},
 		{"wss://b.example/x?token=1", target.Address{Scheme: "wss", Host: "b.example", Port: 443, Path: "/x?token=1"}, "wss://b.example:443/x?token=1"},
 		{"wss://b.example?token=1", target.Address{Scheme: "wss", Host: "b.example", Port: 443, Path: "/mqtt?token=1"}, "wss://b.example:443/mqtt?token=1"},
+		{"ws://h/?a=b c&d=%2F\xff", target.Address{Scheme: "ws", Host: "h", Port: 80, Path: "/?a=b%20c&d=%2F%FF"}, "ws://h:80/?a=b%20c&d=%2F%FF"},
 		{"mqtt://[::1]", target.Address{Scheme: "mqtt", Host: "::1", Port: 1883}, "mqtt://[::1]:1883"},
 		{"mqtt://[2001:db8::5]:1884", target.Address{Scheme: "mqtt", Host: "2001:db8::5", Port: 1884}, "mqtt://[2001:db8::5]:1884"},
 		{"mqtt://[fe80::1%25eth0]:1884", target.Address{Scheme: "mqtt", Host: "fe80::1%eth0", Port: 1884}, "mqtt://[fe80::1%25eth0]:1884"},
