@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -46,11 +47,11 @@ func (b *Broker) listen(address string, o Options) error {
 		web = u.Scheme == "ws" || u.Scheme == "wss"
 	}
 	if err != nil || u.Scheme != "mqtt" && !secure && !web || u.Host == "" || u.User != nil || u.Path != "" && !web || u.RawQuery != "" || u.Fragment != "" {
-		return fmt.Errorf("reference: listen address %q: write mqtt://HOST:PORT, or mqtts, ws or wss in its place", address)
+		return fmt.Errorf("reference: listen address %q: write mqtt://HOST:PORT, or mqtts, ws or wss in its place", masked(address))
 	}
 	port, err := strconv.ParseUint(u.Port(), 10, 16)
 	if err != nil {
-		return fmt.Errorf("reference: listen address %q: the port is a number from 0 to 65535", address)
+		return fmt.Errorf("reference: listen address %q: the port is a number from 0 to 65535", masked(address))
 	}
 	// Go would offer Multipath TCP, and the kernel fall back from it for each connection.
 	var tcp net.ListenConfig
@@ -75,6 +76,22 @@ func (b *Broker) listen(address string, o Options) error {
 	b.listeners = append(b.listeners, at)
 	b.urls = append(b.urls, opened.String())
 	return nil
+}
+
+// masked returns an address, however ill-formed, without what may be a secret:
+// all between the scheme and the last @, and the query.
+func masked(address string) string {
+	if at := strings.LastIndexByte(address, '@'); at >= 0 {
+		hidden := "***"
+		if scheme, _, ok := strings.Cut(address[:at], "://"); ok {
+			hidden = scheme + "://***"
+		}
+		address = hidden + address[at:]
+	}
+	if path, _, ok := strings.Cut(address, "?"); ok {
+		return path + "?***"
+	}
+	return address
 }
 
 // webServer returns what does the handshakes of WebSockets at a path.

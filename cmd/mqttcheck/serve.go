@@ -110,7 +110,7 @@ func (f serveFlags) options() (reference.Options, error) {
 	for _, address := range f.listen {
 		if !strings.Contains(address, "://") {
 			if !strings.Contains(address, ":") {
-				return o, exitf(exitUsage, "--listen %q: write HOST:PORT, or a URL such as ws://HOST:PORT/mqtt", address)
+				return o, exitf(exitUsage, "--listen %q: write HOST:PORT, or a URL such as ws://HOST:PORT/mqtt", target.Mask(address))
 			}
 			address = "mqtt://" + address
 		}
