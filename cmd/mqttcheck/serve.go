@@ -40,7 +40,15 @@ func (a *app) serveCommand() *cobra.Command {
 			"the specification otherwise, to see that nothing takes that for a fault.",
 		Example: "  mqttcheck serve --listen 127.0.0.1:1883\n  mqttcheck serve --listen ws://127.0.0.1:8080/mqtt --listen mqtts://127.0.0.1:8883\n  mqttcheck serve --defect dup-forwarded\n  mqttcheck serve --policy overlap=each\n  mqttcheck serve --data /var/lib/mqttcheck",
 		Args:    arguments(0, 0, "serve takes no arguments: give the address with --listen"),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return a.serve(cmd.Context(), f) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			// An unset variable of the shell must not make a broker open, or forgetful.
+			for _, name := range []string{"username", "password", "data", "cafile", "cert", "key"} {
+				if flag := cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
+					return exitf(exitUsage, "--%s is empty: give it a value, or leave it out", name)
+				}
+			}
+			return a.serve(cmd.Context(), f)
+		},
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.listen, "listen", []string{"127.0.0.1:1883"}, "listen on `ADDRESS`, HOST:PORT or a URL with mqtt, mqtts, ws or wss (can be repeated)")
