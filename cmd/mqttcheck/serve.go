@@ -136,6 +136,7 @@ func (f serveFlags) options() (reference.Options, error) {
 // secure reads the files for TLS.
 func (f serveFlags) secure(o *reference.Options) error {
 	secure := slices.ContainsFunc(o.Listen, func(a string) bool {
+		a = strings.ToLower(a) // as the broker reads a scheme
 		return strings.HasPrefix(a, "mqtts://") || strings.HasPrefix(a, "wss://")
 	})
 	ca, err := target.ReadCA(f.cafile)
