@@ -68,11 +68,14 @@ func expirySent(b *probe.Broker, v version) {
 		})
 	}
 
-	for _, p := range []path{pathRetained, pathQueued} {
-		It("is less by the time in the server for a message "+p.name, Timing, v.Statement(sent), func() {
+	for _, p := range []path{pathRetained, pathQueued, pathRetainedWill, pathQueuedWill, pathQueuedShared} {
+		keys := []string{sent}
+		if isWill(p) {
+			keys = append(keys, "v5/3.1.3.2.4-will-expiry-sent")
+		}
+		It("is less by the time in the server for a message "+p.name, Timing, v.Statement(keys...), func() {
 			start := time.Now()
-			j := journey{from: b, to: b, message: message(b, lifetime(60)), meanwhile: func() { pass(b, overdue) }}
-			got := p.carry(j).Delivery()
+			got := afterWaiting(b, p)
 
 			Expect(intervals(got)).To(beLeftOf(b, 60, b.Seconds(overdue), time.Since(start)), "what is left of 60 seconds")
 		})
@@ -84,6 +87,40 @@ func expirySent(b *probe.Broker, v version) {
 
 		Expect(intervals(got)).To(beLeftOf(b, 60, 0, time.Since(start)))
 	})
+}
+
+// isWill tells whether what lies in the server on a path is a will.
+func isWill(p path) bool { return p.name == pathRetainedWill.name || p.name == pathQueuedWill.name }
+
+// afterWaiting returns the delivery of a message with an interval of 60 seconds that lay in
+// the server for those that are overdue.
+func afterWaiting(b *probe.Broker, p path) wire.Publish {
+	GinkgoHelper()
+	m := message(b, lifetime(60))
+	var looks *probe.Client
+	sub := p.carry(journey{from: b, to: b, message: m, meanwhile: func() {
+		if isWill(p) {
+			looks = onlooker(b, m.Topic)
+		}
+		pass(b, overdue)
+	}})
+	a := sub.Arrival()
+	if !a.Came && !a.Closed && p.name == pathQueuedShared.name {
+		probe.Unsupported("the broker keeps nothing for a shared subscription whose members are absent")
+	}
+	got := needed(a, m.Topic)
+	if isWill(p) {
+		publishedOnce(looks, m.Payload)
+		hasIntervalOfWill(got)
+	}
+	return got
+}
+
+// hasIntervalOfWill asserts that a will has not lost its interval of 60 seconds: that is
+// another fault than what becomes of the interval while the will waits.
+func hasIntervalOfWill(got wire.Publish) {
+	GinkgoHelper()
+	probe.For("v5/3.1.3.2.4-will-expiry-sent").Expect(intervals(got)).To(HaveExactElements(BeNumerically("<=", 60)), "the will was left with an interval of 60 seconds")
 }
 
 func expiryOfWills(b *probe.Broker, v version) {
@@ -280,6 +317,29 @@ func expired(b *probe.Broker, v version) {
 
 		expectGone(welcomedOn(b, 1, topic+"/short", topic+"/long"))
 	})
+
+	It("that is over deletes a will that was retained", Timing, v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
+		b.Lacking("retain")
+		topic := b.Topic()
+		hasIntervalOfWill(retainedAsWill(b, wire.Publish{Topic: topic + "/long", Payload: "long", Properties: wire.Properties{lifetime(60)}}))
+		retainedAsWill(b, wire.Publish{Topic: topic + "/short", Payload: "short", Properties: wire.Properties{lifetime(1)}})
+		looks := onlooker(b, topic+"/short")
+		pass(b, overdue)
+
+		got := welcomedOn(b, 1, topic+"/short", topic+"/long")
+		publishedOnce(looks, "short")
+		expectGone(got)
+	})
+}
+
+// retainedAsWill leaves a message as a will with Will Retain 1, and returns it as an
+// onlooker has got it: a will lives from its publication, which may be late.
+func retainedAsWill(b *probe.Broker, m wire.Publish) wire.Publish {
+	GinkgoHelper()
+	m.QoS, m.Retain = 1, true
+	looks := onlooker(b, m.Topic)
+	journey{from: b, message: m}.left()
+	return found(looks, m.Payload)
 }
 
 // expiredFor311 is about subscribers that know no Message Expiry Interval: the

@@ -97,35 +97,60 @@ func publishTopic(b *probe.Broker, v version) {
 
 func overlapping(b *probe.Broker, v version) {
 	for _, c := range []struct {
-		asked       byte
-		away, other bool
-	}{{asked: 2}, {asked: 1}, {asked: 2, away: true}, {asked: 2, other: true}} {
+		asked             byte
+		away, other, will bool
+	}{{asked: 2}, {asked: 1}, {asked: 2, away: true}, {asked: 2, other: true}, {asked: 2, away: true, other: true}, {asked: 2, will: true}} {
 		from, name := side(b, c.other)
+		options := []probe.Option{}
 		if c.away {
-			name = ", of a client that was away"
+			name, options = ", of a client that was away"+name, append(options, probe.Persistent)
+		}
+		if c.will {
+			name = ", a message " + pathWill.name
 		}
 		It("3.3.5 delivers at the highest QoS of overlapping subscriptions, "+digit(c.asked)+name, Patient, v.Statement("v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"), func() {
-			topic, id, options := b.Topic(), b.ClientID(), []probe.Option{}
-			if c.away {
-				options = append(options, probe.Persistent)
-			}
+			topic, id := b.Topic(), b.ClientID()
 			sub := b.Connect("sub", append(options, probe.ID(id))...).Subscribe(topic+"/b", 0).Subscribe(topic+"/#", c.asked).Subscribe(topic+"/+", 1)
 			highest := max(sub.Granted(topic+"/#"), sub.Granted(topic+"/+"))
 			if c.away {
 				sub.Disconnect()
 			}
-			pub := from().Connect("pub")
-			pub.Publish(wire.Publish{Topic: topic + "/b", QoS: 2, Payload: "overlap"})
+			pub := sentOff(from(), wire.Publish{Topic: topic + "/b", QoS: 2, Payload: "overlap"}, c.will)
 			if c.away {
 				sub = resumed(b, "again", id)
 			}
 
-			qos := qosOfCopies(sub, pub, highest)
-			Expect(qos).To(ContainElement(highest), "one copy comes at the highest QoS")
-			Expect(qos).To(HaveEach(BeNumerically("<=", highest)), "no copy comes above the QoS granted")
-			Expect(len(qos)).To(BeNumerically("<=", 3), "at most one copy for each subscription: %v", qos)
+			expectHighest(qosOfCopies(sub, pub, highest), highest, c.will)
 		})
 	}
+}
+
+// expectHighest judges the QoS of the copies that three subscriptions have brought.
+func expectHighest(qos []byte, highest byte, will bool) {
+	GinkgoHelper()
+	Expect(qos).To(ContainElement(highest), "one copy comes at the highest QoS")
+	Expect(qos).To(HaveEach(BeNumerically("<=", highest)), "no copy comes above the QoS granted")
+	if !will { // how often a will is published is the matter of other checks
+		Expect(len(qos)).To(BeNumerically("<=", 3), "at most one copy for each subscription: %v", qos)
+	}
+}
+
+// sentOff has a message published, by a client or as a will, and returns a client for the
+// sentinel. A will has to come at its QoS to a single subscription: else the fault is not
+// one of overlapping.
+func sentOff(b *probe.Broker, m wire.Publish, will bool) *probe.Client {
+	GinkgoHelper()
+	pub := b.Connect("pub")
+	if !will {
+		pub.Publish(m)
+		return pub
+	}
+	single := b.Connect("single").Subscribe(m.Topic, m.QoS)
+	journey{from: b, message: m}.left()
+	if got := found(single, m.Payload); got.QoS != single.Granted(m.Topic) {
+		probe.Inconclusive("the set-up needs a will that comes at QoS %d, but %s came", single.Granted(m.Topic), got)
+	}
+	return pub
 }
 
 // qosOfCopies returns the QoS of each copy that comes of a message, at least until one has

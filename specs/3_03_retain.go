@@ -172,6 +172,13 @@ func welcome(b *probe.Broker, filter string, qos byte, sentinel string) []wire.P
 // isDeleted asserts that nothing is retained on a topic, or soon will be.
 func isDeleted(b *probe.Broker, pub *probe.Client, topic string) {
 	GinkgoHelper()
+	Expect(leftOn(b, pub, topic)).To(BeEmpty(), "a later subscriber gets nothing")
+}
+
+// leftOn returns what a new subscription gets on a topic when the server has had time to
+// delete what was retained there.
+func leftOn(b *probe.Broker, pub *probe.Client, topic string) []wire.Publish {
+	GinkgoHelper()
 	left := func() []wire.Publish { return welcome(b, topic, 1, topic) }
 	inTime(b, func(wait time.Duration) bool {
 		deleted := len(left()) == 0
@@ -180,7 +187,16 @@ func isDeleted(b *probe.Broker, pub *probe.Client, topic string) {
 		}
 		return deleted
 	})
-	Expect(left()).To(BeEmpty(), "a later subscriber gets nothing")
+	return left()
+}
+
+// publishedOnce ends the spec where a subscriber sees that a will is published once more: it is
+// then retained, and lives, anew.
+func publishedOnce(looks *probe.Client, payload string) {
+	GinkgoHelper()
+	if slices.ContainsFunc(afterPing(looks), func(p wire.Publish) bool { return p.Payload == payload && !p.Retain }) {
+		probe.Inconclusive("the set-up needs a will that is published once, but %q came again", payload)
+	}
 }
 
 // welcomed is welcome where some messages have to come. No order binds them to
@@ -393,6 +409,24 @@ func retainRemoved(b *probe.Broker, v version) {
 
 			Expect(sub.AnswerWhere(hasPayload(""), wire.PUBLISH)).To(probe.BePacket(HaveField("Retain", false)), "it is forwarded as usual")
 			isDeleted(b, pub, topic)
+		})
+	}
+
+	for _, other := range []bool{false, true} {
+		from, name := side(b, other)
+		It("with an empty payload deletes the message where it is that of a will"+name, v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.1.2-17", "v5/MQTT-3.3.1-6", "v5/MQTT-3.1.2-15"), func() {
+			// What is there is a will, too: a server that retains none has another fault.
+			j := journey{from: from(), to: retaining(b), message: toKeep(b.Topic(), 1, "to be deleted")}
+			sub := pathRetainedWill.carry(j)
+			takes(sub, "to be deleted")
+
+			j.message.Payload = ""
+			j.left()
+			found(sub, "")
+
+			left := leftOn(b, b.Connect("clock"), j.message.Topic)
+			publishedOnce(sub, "to be deleted")
+			Expect(left).NotTo(ContainElement(Or(HaveField("Payload", "to be deleted"), HaveField("Retain", true))), "a later subscriber gets nothing that was retained")
 		})
 	}
 

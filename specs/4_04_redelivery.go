@@ -203,12 +203,16 @@ func ordering(b *probe.Broker, v version) {
 		})
 	}
 
-	for _, qos := range []byte{1, 2} {
-		It("of what waits for a client that is away is kept at QoS "+digit(qos), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
-			topic := b.Topic()
+	for _, c := range []struct {
+		qos   byte
+		other bool
+	}{{1, false}, {2, false}, {1, true}} {
+		from, name := side(b, c.other)
+		It("of what waits for a client that is away is kept at QoS "+digit(c.qos)+name, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+			topic, qos := b.Topic(), c.qos
 			sub, resume := away(b, topic, qos)
 			sub.Disconnect()
-			pub := b.Connect("pub")
+			pub := from().Connect("pub")
 			numbered(pub, topic, qos, shuffled)
 
 			again := resume("again")

@@ -43,6 +43,10 @@ var (
 	pathQueuedWill   = path{name: "that is a will and waited for an absent client", bring: bringQueuedWill}
 )
 
+// pathQueuedShared may bring nothing: a server need not keep messages for a group of
+// which nobody is there.
+var pathQueuedShared = path{name: "that waited in a shared subscription whose member was absent", bring: bringQueuedShared, only5: true}
+
 // paths are the single ways.
 var paths = []path{pathLive, pathRetained, pathQueued, pathRepeated, pathWill, pathShared}
 
@@ -205,6 +209,16 @@ func bringShared(j journey) *probe.Client {
 	sub := j.subscribed(group("g", j.message.Topic))
 	j.published()
 	return sub
+}
+
+func bringQueuedShared(j journey) *probe.Client {
+	GinkgoHelper()
+	j.to.Lacking("shared")
+	id := j.to.ClientID()
+	j.subscribed(group("g", j.message.Topic), probe.ID(id), probe.Persistent).Disconnect()
+	j.published()
+	j.lies()
+	return resumed(j.to, "again", id)
 }
 
 // inOther returns the broker spoken to in the other version; the spec is

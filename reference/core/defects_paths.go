@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -13,6 +14,42 @@ var pathDefects = []Defect{
 		along(welcomePath, wholeExpiry)},
 	{"queued-expiry-not-reduced", []string{"v5/MQTT-3.3.2-6"}, "What waited for an absent client comes with the Message Expiry Interval that it was published with.", Run,
 		along(queuedPath, wholeExpiry)},
+	{"will-expiry-not-reduced", []string{"v5/MQTT-3.3.2-6"}, "A will that was retained or has waited comes with the Message Expiry Interval that it was left with.", Run,
+		along(willPath, wholeExpiry)},
+	{"shared-expiry-not-reduced", []string{"v5/MQTT-3.3.2-6"}, "What waited in a shared subscription comes with the Message Expiry Interval that it was published with.", Run,
+		along(sharedPath, wholeExpiry)},
+	{"retained-will-outlives", []string{"v5/3.3.1.3-retained-message-expiry"}, "A will is retained for a minute at least, whatever its Message Expiry Interval is.", Run,
+		func(r *rules) {
+			will := leftAsWill(r)
+			r.store = func(s *Server, m *message) {
+				if will(m) && m.expiry != nil {
+					longer, seconds := *m, max(*m.expiry, 60)
+					longer.expiry = &seconds
+					m = &longer
+				}
+				s.retained.set(m)
+			}
+		}},
+	{"empty-will-deletes-nothing", []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"}, "A will with Will Retain 1 and no payload leaves the retained message in place.", Run,
+		func(r *rules) {
+			will := leftAsWill(r)
+			r.seesEmpty = func(s *Server, m *message) {
+				if !will(m) {
+					s.retained.delete(m.topic)
+				}
+			}
+		}},
+	{"will-overlap-lowest-qos", []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"}, "Of overlapping subscriptions only that with the lowest QoS gets a will.", Run,
+		func(r *rules) {
+			will := leftAsWill(r)
+			r.matched = func(_ *Server, m *message, found map[*session]*match) {
+				for _, x := range found {
+					if will(m) {
+						x.subs = []*subscription{slices.MinFunc(x.subs, func(a, b *subscription) int { return cmp.Compare(a.qos, b.qos) })}
+					}
+				}
+			}
+		}},
 	{"retained-any-size", []string{"v5/MQTT-3.1.2-24"}, "The client's Maximum Packet Size is not looked at for retained messages.", Run,
 		anySizeAlong(welcomePath)},
 	{"queued-any-size", []string{"v5/MQTT-3.1.2-24"}, "The client's Maximum Packet Size is not looked at for what waited for it.", Run,
@@ -78,6 +115,21 @@ func queuedPath(r *rules) func(*delivery) bool {
 		return true
 	}
 	return func(d *delivery) bool { return waited[d] }
+}
+
+func willPath(r *rules) func(*delivery) bool {
+	will := leftAsWill(r)
+	return func(d *delivery) bool { return will(d.message) }
+}
+
+// leftAsWill tells of messages whether their publisher has left a will on their topic.
+func leftAsWill(r *rules) func(m *message) bool {
+	left := map[[2]string]bool{}
+	r.storedWill = func(_ *session, w *will) *will {
+		left[[2]string{w.message.publisher, w.message.topic}] = true
+		return w
+	}
+	return func(m *message) bool { return left[[2]string{m.publisher, m.topic}] }
 }
 
 // along makes a defect of changing the PUBLISH of each delivery that takes a way.
