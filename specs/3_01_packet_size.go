@@ -20,8 +20,8 @@ func packetSize(b *probe.Broker, v version) {
 	}
 	Describe("3.1.2.11.4 Maximum Packet Size of the client", func() {
 		exactSize(b, v)
+		exactSizeStored(b, v)
 		largeMessages(b, v)
-		largeWill(b, v)
 		largeAnswers(b, v)
 		discarded(b, v)
 		sharedTooLarge(b, v)
@@ -82,10 +82,10 @@ func exactSize(b *probe.Broker, v version) {
 	for _, c := range []struct {
 		qos           byte
 		shared, other bool
-	}{{qos: 0}, {qos: 1}, {qos: 2}, {qos: 1, shared: true}, {qos: 1, other: true}} {
+	}{{qos: 0}, {qos: 1}, {qos: 2}, {qos: 1, shared: true}, {qos: 1, other: true}, {qos: 1, shared: true, other: true}} {
 		from, name := side(b, c.other)
 		if c.shared {
-			name = ", for a shared subscription"
+			name = ", for a shared subscription" + name
 		}
 		It("is the size of the largest message that comes at QoS "+digit(c.qos)+name, v.Statement(limited, arrives), func() {
 			topic, qos := b.Topic(), c.qos
@@ -155,6 +155,69 @@ func exactSize(b *probe.Broker, v version) {
 	})
 }
 
+// exactSizeStored is exactSize for the paths on which the server has kept the message.
+func exactSizeStored(b *probe.Broker, v version) {
+	for _, p := range pathsTo(v, pathLive, pathShared, pathRepeated) {
+		arrives := "v5/MQTT-4.5.0-1"
+		if p.name == pathRetained.name {
+			arrives = "v5/MQTT-3.3.1-9"
+		}
+		for _, other := range []bool{false, true} {
+			from, name := side(b, other)
+			It("is the size of the largest message "+p.name+name, v.Statement("v5/MQTT-3.1.2-24", arrives), func() {
+				r := sizedRoute{p, from(), b, b.Topic()}
+				n := len(small) + smallLimit - r.size("/a", small, packetLimit(smallLimit))
+
+				exact := r.carry("/b", filler(n), packetLimit(smallLimit))
+				a := exact.Arrival()
+				keepsTo(exact, smallLimit)
+				if !a.Came && r.size("/c", filler(n)) != smallLimit {
+					probe.Inconclusive("what the server adds to a message is not always of one size")
+				}
+				probe.For(arrives).Expect(a).To(probe.BeA(wire.PUBLISH), "a message of exactly that size is delivered")
+
+				keepsTo(r.behind("/d", filler(n+1), packetLimit(smallLimit)), smallLimit)
+			})
+		}
+	}
+}
+
+// A sizedRoute brings messages along one path, each on a level of its own below one topic.
+// They are measured on that path: a server may add on one what it does not on another.
+type sizedRoute struct {
+	path     path
+	from, to *probe.Broker
+	topic    string
+}
+
+func (r sizedRoute) carry(level, payload string, announces ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	m := wire.Publish{Topic: r.topic + level, QoS: 1, Payload: payload}
+	return r.path.witnessed(journey{from: r.from, to: r.to, message: m, announces: announces})
+}
+
+// behind is carry up to where the message or a later one has come. That a server ends the
+// connection instead is the matter of other checks.
+func (r sizedRoute) behind(level, payload string, announces ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	sub := r.carry(level, payload, announces...)
+	r.to.Connect("end").Publish(wire.Publish{Topic: r.topic + level, QoS: 1, Payload: small})
+	if a := sub.Arrival(); !a.Closed {
+		needed(a, r.topic+level)
+	}
+	return sub
+}
+
+// size returns the size of the packet in which a payload comes.
+func (r sizedRoute) size(level, payload string, announces ...probe.Option) int {
+	GinkgoHelper()
+	a := r.carry(level, payload, announces...).Arrival()
+	if got := needed(a, r.topic+level); got.Payload != payload {
+		probe.Inconclusive("the set-up needs the message %q, but %s came", payload, got)
+	}
+	return len(a.Raw)
+}
+
 // largeMessages are about messages that come to the client in other ways than
 // at once.
 func largeMessages(b *probe.Broker, v version) {
@@ -218,21 +281,6 @@ func largeMessages(b *probe.Broker, v version) {
 			keepsTo(again, smallLimit)
 		})
 	}
-}
-
-func largeWill(b *probe.Broker, v version) {
-	It("holds for wills", Patient, v.Statement("v5/MQTT-3.1.2-24"), func() {
-		topic := b.Topic("will")
-		sub, other := b.Connect("sub", packetLimit(smallLimit)).Subscribe(topic, 1), b.Connect("other").Subscribe(topic, 1)
-		n := payloadFor(smallLimit, b.Connect("pub"), sub, topic, 1)
-		takes(other, small)
-		b.Connect("gone", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte(filler(n + 1))})).Drop()
-		if !willArrives(b, v, other, 0).Came {
-			probe.Inconclusive("a client without the limit does not get the will either")
-		}
-		sub.DeliveredBefore(b.Connect("end").SentinelAside(sub))
-		keepsTo(sub, smallLimit)
-	})
 }
 
 func discarded(b *probe.Broker, v version) {

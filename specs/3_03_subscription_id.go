@@ -71,29 +71,23 @@ func identifierOfOne(b *probe.Broker, v version) {
 		})
 	}
 
-	It("comes with a retained message", v.Statement("v5/MQTT-3.3.4-3"), func() {
-		b.Lacking("retain")
-		topic := b.Topic()
-		keptRetained(b, topic)
-		c := b.Connect("client")
-		c.SubscribeWith(identified(5, topic))
-		hasIdentifiers(c.Delivery(), "the identifier of the SUBSCRIBE comes with the retained message", 5)
-	})
-
-	It("comes with a will", Patient, v.Statement("v5/MQTT-3.3.4-3"), func() {
-		topic, c := b.Topic("will"), b.Connect("client")
-		c.SubscribeWith(identified(5, topic))
-		b.Connect("gone", gone(topic)).Drop()
-		a := willArrives(b, v, c, 0)
-		hasIdentifiers(needed(a, topic), "the identifier of the SUBSCRIBE comes with the will", 5)
-	})
-
-	It("comes with a message from a client of the other version as well", v.Statement("v5/MQTT-3.3.4-3"), func() {
-		other, topic, c := inOther(b), b.Topic(), b.Connect("client")
-		c.SubscribeWith(identified(5, topic))
-		other.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "from the other"})
-		hasIdentifiers(c.Delivery(), "it is the subscription that has the identifier", 5)
-	})
+	for _, p := range pathsTo(v, pathRepeated) {
+		key := "v5/MQTT-3.3.4-3"
+		if p.name == pathQueued.name {
+			key = "v5/3.8.4-subscription-ids-in-session"
+		}
+		for _, other := range []bool{false, true} {
+			if !other && p.name != pathRetained.name && p.name != pathWill.name {
+				continue // these have checks of their own
+			}
+			from, name := side(b, other)
+			It("comes with a message "+p.name+name, v.Statement(key), func() {
+				m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "message"}
+				sub := p.carry(journey{from: from(), to: b, message: m, identifier: 5})
+				hasIdentifiers(needed(sub.AnswerWhere(onTopic(m.Topic), wire.PUBLISH), m.Topic), "the identifier of the SUBSCRIBE comes with the message", 5)
+			})
+		}
+	}
 
 	It("may be anything from 1 to 268435455", v.Statement("v5/3.3.2.3.8-subscription-id-zero"), func() {
 		topic := b.Topic()

@@ -28,34 +28,77 @@ func quotaLeftover(b *probe.Broker, v version) {
 			sub.follows(acks, "PUBACK lets the next one come")
 		})
 
-		It("keeps to the Receive Maximum with retained messages as well", v.Statement("v5/MQTT-3.3.4-9"), func() {
-			b.Lacking("retain")
-			const n, most = 8, 3
-			topic, pub := b.Topic(), b.Connect("pub")
-			var messages []wire.Publish
-			for i := range n {
-				messages = append(messages, toKeep(fmt.Sprintf("%s/%d", topic, i), 1, fmt.Sprint(i)))
-			}
-			settled(b, pub, messages...)
-			c := b.Connect("later", receiveMaximum(most))
-			all := wire.Subscribe{} // some find nothing retained by a wildcard
-			for _, m := range messages {
-				all.Subscriptions = append(all.Subscriptions, wire.Subscription{Filter: m.Topic, QoS: 1})
-			}
-			c.SubscribeWith(all)
-			open := append([]wire.Publish{c.Unacknowledged()}, afterPing(c)...)
-			for range n {
-				Expect(len(open)).To(BeNumerically("<=", most), "the Receive Maximum is %d", most)
-				if len(open) == 0 {
-					a := c.Answer(wire.PUBLISH)
-					if !a.Came {
-						break // when what waits goes out is the server's business
-					}
-					open = append(open, a.Publish())
+		for _, other := range []bool{false, true} {
+			from, name := side(b, other)
+			It("keeps to the Receive Maximum with retained messages as well"+name, v.Statement("v5/MQTT-3.3.4-9"), func() {
+				const n, most = 8, 3
+				c := welcomedBy(from(), b, n, receiveMaximum(most))
+				staysWithin(c, n, most)
+			})
+
+			for _, p := range pathsTo(v, pathRetained, pathRepeated) {
+				if !other && p.name == pathLive.name {
+					continue // that is sendQuota
 				}
-				c.Acknowledge(open[0])
-				open = append(open[1:], afterPing(c)...)
+				It("keeps to the Receive Maximum with a message "+p.name+name, v.Statement("v5/MQTT-3.3.4-9"), func() {
+					m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "one of two"}
+					sub := p.witnessed(journey{from: from(), to: b, message: m, twice: true, announces: []probe.Option{receiveMaximum(1)}})
+
+					open := takingQuota(sub)
+
+					Expect(afterPing(sub)).NotTo(ContainElement(HaveField("QoS", Not(BeZero()))), "one is open, and the Receive Maximum is 1")
+					sub.Acknowledge(open)
+					sub.Delivery() // the other was held back, and not lost
+				})
 			}
-		})
+		}
 	})
+}
+
+// takingQuota waits for the next delivery, which has to be one that counts, and leaves it open.
+func takingQuota(c *probe.Client) wire.Publish {
+	GinkgoHelper()
+	p := c.Unacknowledged()
+	if p.QoS == 0 {
+		probe.Inconclusive("the set-up needs a delivery that takes from the quota, but %s came", p)
+	}
+	return p
+}
+
+// welcomedBy has n messages retained at QoS 1, and returns a client that has subscribed to all.
+func welcomedBy(from, to *probe.Broker, n int, options ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	from.Lacking("retain")
+	to.Lacking("retain")
+	topic := to.Topic()
+	var messages []wire.Publish
+	all := wire.Subscribe{} // some find nothing retained by a wildcard
+	for i := range n {
+		m := toKeep(fmt.Sprintf("%s/%d", topic, i), 1, fmt.Sprint(i))
+		messages = append(messages, m)
+		all.Subscriptions = append(all.Subscriptions, wire.Subscription{Filter: m.Topic, QoS: 1})
+	}
+	settled(from, from.Connect("pub"), messages...)
+	c := to.Connect("later", options...)
+	c.SubscribeWith(all)
+	return c
+}
+
+// staysWithin asserts that no more than most of n deliveries are open while they are
+// acknowledged, one after the other.
+func staysWithin(c *probe.Client, n, most int) {
+	GinkgoHelper()
+	open := append([]wire.Publish{takingQuota(c)}, afterPing(c)...)
+	for range n {
+		Expect(len(open)).To(BeNumerically("<=", most), "the Receive Maximum is %d", most)
+		if len(open) == 0 {
+			a := c.Answer(wire.PUBLISH)
+			if !a.Came {
+				break // when what waits goes out is the server's business
+			}
+			open = append(open, a.Publish())
+		}
+		c.Acknowledge(open[0])
+		open = append(open[1:], afterPing(c)...)
+	}
 }

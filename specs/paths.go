@@ -24,6 +24,9 @@ type journey struct {
 	message      wire.Publish      // with a Topic Name of its own, at QoS 1 or 2
 	subscription wire.Subscription // its options; the path has the filter
 	asked        *byte             // the QoS of the subscription; nil for that of the message
+	identifier   uint32            // the Subscription Identifier; 0 for none
+	announces    []probe.Option    // of the connection on which the delivery comes
+	twice        bool              // a second such message follows; not where it replaces the first
 	meanwhile    func()            // runs while the message lies in the server, on the paths where it does
 }
 
@@ -72,6 +75,16 @@ func (p path) carry(j journey) *probe.Client {
 	return p.bring(j)
 }
 
+// witnessed is carry up to where an onlooker has got the message: for rules by which the
+// subscriber may get nothing, or not yet.
+func (p path) witnessed(j journey) *probe.Client {
+	GinkgoHelper()
+	looks := onlooker(j.to, j.message.Topic)
+	sub := p.carry(j)
+	sees(j.to, looks, j.payloads()...)
+	return sub
+}
+
 // along is carry for a publisher and a subscriber of one version, and returns
 // the delivery: it is known by its topic, which no other message has.
 func (p path) along(b *probe.Broker, message wire.Publish) wire.Publish {
@@ -111,14 +124,27 @@ func (j journey) subscribed(filter string, options ...probe.Option) *probe.Clien
 		s.QoS = *j.asked
 	}
 	c := j.to.Connect("sub", options...)
-	c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{s}})
+	request := identified(j.identifier)
+	request.Subscriptions = []wire.Subscription{s}
+	c.SubscribeWith(request)
 	return c
 }
 
 // published connects the publisher and publishes the message.
 func (j journey) published() {
 	GinkgoHelper()
-	j.from.Connect("pub").Publish(j.message)
+	pub := j.from.Connect("pub")
+	for range j.payloads() {
+		pub.Publish(j.message)
+	}
+}
+
+// payloads has the payload of each message of the journey.
+func (j journey) payloads() []string {
+	if j.twice {
+		return []string{j.message.Payload, j.message.Payload}
+	}
+	return []string{j.message.Payload}
 }
 
 func (j journey) lies() {
@@ -129,7 +155,7 @@ func (j journey) lies() {
 
 func bringLive(j journey) *probe.Client {
 	GinkgoHelper()
-	sub := j.subscribed(j.message.Topic)
+	sub := j.subscribed(j.message.Topic, j.announces...)
 	j.published()
 	return sub
 }
@@ -141,7 +167,7 @@ func bringRetained(j journey) *probe.Client {
 	j.message.Retain = true
 	settled(j.from, j.from.Connect("pub"), j.message)
 	j.lies()
-	return j.subscribed(j.message.Topic)
+	return j.subscribed(j.message.Topic, j.announces...)
 }
 
 func bringQueued(j journey) *probe.Client {
@@ -150,7 +176,7 @@ func bringQueued(j journey) *probe.Client {
 	j.subscribed(j.message.Topic, probe.ID(id), probe.Persistent).Disconnect()
 	j.published()
 	j.lies()
-	return resumed(j.to, "again", id)
+	return resumed(j.to, "again", id, j.announces...)
 }
 
 func bringRepeated(j journey) *probe.Client {
@@ -161,12 +187,12 @@ func bringRepeated(j journey) *probe.Client {
 	sub.Unacknowledged()
 	sub.Drop()
 	j.lies()
-	return resumed(j.to, "again", id)
+	return resumed(j.to, "again", id, j.announces...)
 }
 
 func bringWill(j journey) *probe.Client {
 	GinkgoHelper()
-	sub := j.subscribed(j.message.Topic)
+	sub := j.subscribed(j.message.Topic, j.announces...)
 	j.left()
 	return sub
 }
@@ -175,9 +201,11 @@ func bringWill(j journey) *probe.Client {
 func (j journey) left() {
 	GinkgoHelper()
 	m := j.message
-	j.from.Connect("client", probe.WithWill(wire.Will{
-		Topic: m.Topic, Payload: []byte(m.Payload), QoS: m.QoS, Retain: m.Retain, Properties: m.Properties,
-	})).Drop()
+	for _, payload := range j.payloads() {
+		j.from.Connect("client", probe.WithWill(wire.Will{
+			Topic: m.Topic, Payload: []byte(payload), QoS: m.QoS, Retain: m.Retain, Properties: m.Properties,
+		})).Drop()
+	}
 }
 
 func bringRetainedWill(j journey) *probe.Client {
@@ -189,7 +217,7 @@ func bringRetainedWill(j journey) *probe.Client {
 	sees(j.from, looks, j.message.Payload)
 	findable(j.from, j.message)
 	j.lies()
-	return j.subscribed(j.message.Topic)
+	return j.subscribed(j.message.Topic, j.announces...)
 }
 
 func bringQueuedWill(j journey) *probe.Client {
@@ -200,13 +228,13 @@ func bringQueuedWill(j journey) *probe.Client {
 	j.left()
 	sees(j.from, looks, j.message.Payload)
 	j.lies()
-	return resumed(j.to, "again", id)
+	return resumed(j.to, "again", id, j.announces...)
 }
 
 func bringShared(j journey) *probe.Client {
 	GinkgoHelper()
 	j.to.Lacking("shared")
-	sub := j.subscribed(group("g", j.message.Topic))
+	sub := j.subscribed(group("g", j.message.Topic), j.announces...)
 	j.published()
 	return sub
 }

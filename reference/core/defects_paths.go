@@ -54,6 +54,16 @@ var pathDefects = []Defect{
 		anySizeAlong(welcomePath)},
 	{"queued-any-size", []string{"v5/MQTT-3.1.2-24"}, "The client's Maximum Packet Size is not looked at for what waited for it.", Run,
 		anySizeAlong(queuedPath)},
+	{"retained-largest-dropped", []string{"v5/MQTT-3.3.1-9"}, "A retained message of exactly the client's Maximum Packet Size is not sent.", Run,
+		miscountedAlong(welcomePath, 1)},
+	{"queued-largest-dropped", []string{"v5/MQTT-4.5.0-1"}, "What waited for a client is discarded if it is of exactly its Maximum Packet Size.", Run,
+		miscountedAlong(queuedPath, 1)},
+	{"will-largest-dropped", []string{"v5/MQTT-4.5.0-1"}, "A will of exactly the client's Maximum Packet Size is discarded.", Run,
+		miscountedAlong(willPath, 1)},
+	{"will-beyond-window", []string{"v5/MQTT-3.3.4-9"}, "Wills are sent whatever the Receive Maximum of the client.", Run,
+		anyNumberAlong(willPath)},
+	{"old-publisher-beyond-window", []string{"v5/MQTT-3.3.4-9"}, "What a client of MQTT 3.1.1 has published is sent whatever the Receive Maximum of the subscriber.", Run,
+		anyNumberAlong(by311)},
 	{"queued-pairs-reversed", []string{"v5/MQTT-3.3.2-18"}, "The User Properties of what waited for an absent client come in reverse.", Run,
 		along(queuedPath, func(_ *message, p *packet.Publish) {
 			p.Properties.UserProperties = slices.Clone(p.Properties.UserProperties)
@@ -154,6 +164,29 @@ func anySizeAlong(w way) func(*rules) {
 			m, ok := p.(*packet.Publish)
 			return !ok || !exempt[m]
 		}
+	}
+}
+
+// miscountedAlong makes a defect of taking what takes a way for some bytes larger than it is.
+func miscountedAlong(w way, more int) func(*rules) {
+	return func(r *rules) {
+		wrong := map[packet.Packet]bool{}
+		along(w, func(_ *message, p *packet.Publish) { wrong[p] = true })(r)
+		r.countedSize = func(p packet.Packet, size int) int {
+			if wrong[p] {
+				return size + more
+			}
+			return size
+		}
+	}
+}
+
+// anyNumberAlong makes a defect of sending what takes a way whatever the client's
+// Receive Maximum is.
+func anyNumberAlong(w way) func(*rules) {
+	return func(r *rules) {
+		takes := w(r)
+		r.honoursReceiveMaximum = func(d *delivery) bool { return !takes(d) }
 	}
 }
 

@@ -142,16 +142,7 @@ var wayDefects = []Defect{
 			}
 		}},
 	{"size-as-published", []string{"v5/MQTT-3.1.2-24"}, "A message from a client of MQTT 3.1.1 is measured without the Property Length that it gets.", Run,
-		func(r *rules) {
-			shorter := map[packet.Packet]bool{}
-			along(by311, func(_ *message, p *packet.Publish) { shorter[p] = true })(r)
-			r.countedSize = func(p packet.Packet, size int) int {
-				if shorter[p] {
-					return size - 1
-				}
-				return size
-			}
-		}},
+		miscountedAlong(by311, -1)},
 	{"expiry-given-to-311", []string{"v5/3.3.2.3.3-no-expiry"}, "Messages of clients of MQTT 3.1.1 get a Message Expiry Interval.", Warn,
 		along(by311, func(_ *message, p *packet.Publish) {
 			day := uint32(86400)
