@@ -213,8 +213,15 @@ func TestUnwrittenBytesAreReported(t *testing.T) {
 
 // What one packet of a client sets off may be more than may wait to be written.
 func TestABacklogComesWhole(t *testing.T) {
+	for _, overtaking := range []string{"never", "by-topic"} {
+		t.Run(overtaking, func(t *testing.T) {
+			readBacklog(t, begin(t, Options{Policies: map[string]string{"overtaking": overtaking}}))
+		})
+	}
+}
+
+func readBacklog(t *testing.T, b *Broker) {
 	const messages = maxOutgoing>>20 + 8
-	b := begin(t, Options{})
 	publisher := join(t, b.URL(), 4, "publisher")
 	for i := range messages {
 		retained := publish1("backlog/"+strconv.Itoa(i), 1, make([]byte, 1<<20))

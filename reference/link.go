@@ -43,6 +43,7 @@ type link struct {
 	ready    *sync.Cond
 	queue    []byte
 	held     []held // messages that wait, by the time when they are due
+	holding  int    // their bytes
 	writing  int    // bytes taken from the queue and not yet written
 	reported int    // unwritten bytes that the core knows of
 	queued   int    // bytes queued since then
@@ -70,7 +71,7 @@ func (l *link) send(b []byte, stream string) (tell bool) {
 		return false
 	}
 	if len(b) > 0 && packet.Type(b[0]>>4) == packet.DISCONNECT {
-		l.held = nil // nothing comes behind it
+		l.held, l.holding = nil, 0 // nothing comes behind it
 	}
 	return l.add(b)
 }
@@ -87,10 +88,13 @@ func (l *link) add(b []byte) (tell bool) {
 	return l.changed()
 }
 
+// unwritten returns the bytes that are still to be written; the lock is held.
+func (l *link) unwritten() int { return l.holding + len(l.queue) + l.writing }
+
 // changed tells whether the unwritten bytes differ much from what was
 // reported, or whether all that was queued since is written. The lock is held.
 func (l *link) changed() bool {
-	n := len(l.queue) + l.writing
+	n := l.unwritten()
 	return n >= l.reported+reportStep || n <= l.reported-reportStep ||
 		n == 0 && (l.reported > 0 || l.queued >= reportStep)
 }
@@ -106,7 +110,7 @@ func (l *link) unreported() bool {
 func (l *link) report() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.reported, l.queued = len(l.queue)+l.writing, 0
+	l.reported, l.queued = l.unwritten(), 0
 	return l.reported
 }
 

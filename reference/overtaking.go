@@ -29,6 +29,7 @@ func (l *link) hold(stream string, b []byte) {
 	_, _ = io.WriteString(h, stream)
 	wait := leastHeld + time.Duration(h.Sum32()%heldSteps)*time.Millisecond
 	l.held = append(l.held, held{time.Now().Add(wait), bytes.Clone(b)})
+	l.holding += len(b)
 	// Stable: those of one stream wait equally long and keep their order.
 	slices.SortStableFunc(l.held, func(a, b held) int { return a.due.Compare(b.due) })
 	time.AfterFunc(wait, l.release)
@@ -39,10 +40,11 @@ func (l *link) release() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.ending || l.gone {
-		l.held = nil
+		l.held, l.holding = nil, 0
 		return
 	}
 	for now := time.Now(); len(l.held) > 0 && !l.held[0].due.After(now); l.held = l.held[1:] {
+		l.holding -= len(l.held[0].b)
 		l.add(l.held[0].b)
 	}
 }

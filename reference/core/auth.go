@@ -114,7 +114,7 @@ func (s *Server) sendAuth(c *conn, code packet.ReasonCode, data []byte) {
 	switch {
 	case s.send(c, &packet.Auth{Code: code, Properties: packet.Properties{AuthenticationMethod: s.rules.authMethod(&c.method), AuthenticationData: data}}):
 	case c.state == authenticating:
-		s.refuse(c, refusal{5, packet.PacketTooLarge, why})
+		s.refuse(c, refusal{5, packet.ImplementationSpecificError, why}) // 0x95 would be about its CONNECT
 	default:
 		s.fail(c, packet.PacketTooLarge, why)
 	}

@@ -51,6 +51,7 @@ type conn struct {
 	incoming   map[uint16]bool
 	maxPacket  uint32          // 0 for no limit
 	slow       bool            // the client reads slowly
+	welcomes   []*delivery     // retained messages at QoS 0 that wait for that
 	resuming   bool            // what the Session holds is being looked up
 	second     time.Time       // in which packets are counted
 	carriedOut int             // of them

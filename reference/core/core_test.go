@@ -3,6 +3,7 @@ package core
 import (
 	"crypto/hmac"
 	"crypto/sha256"
+	"strconv"
 	"testing"
 	"time"
 
@@ -125,6 +126,30 @@ func TestQueueIsBounded(t *testing.T) {
 	}
 	if n := s.sessions["away"].queueBytes; n > maxQueueBytes {
 		t.Errorf("%d bytes wait, the bound is %d", n, maxQueueBytes)
+	}
+}
+
+func TestMoreRetainedMessagesComeThanAQueueHolds(t *testing.T) {
+	const messages, size = 3 * maxQueue, 200
+	s, err := New(Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &peer{t: t, s: s, id: 1, version: packet.V311}
+	p.handle(Opened{Conn: 1})
+	p.send(&packet.Connect{ProtocolName: "MQTT", Version: packet.V311, ClientID: "reader", CleanStart: true})
+	for i := range messages {
+		p.send(&packet.Publish{Topic: "t/" + strconv.Itoa(i), Retain: true, Payload: make([]byte, size)})
+	}
+	p.send(&packet.Subscribe{ID: 1, Subscriptions: []packet.Subscription{{Filter: "t/#"}}})
+	if n := len(p.got); n*size > burstBytes {
+		t.Errorf("%d packets are sent at once", n)
+	}
+	for range messages*size/burstBytes + 1 {
+		p.handle(Pending{Conn: 1})
+	}
+	if n := len(p.got) - 2; n != messages { // behind CONNACK and SUBACK
+		t.Errorf("%d of %d retained messages have come", n, messages)
 	}
 }
 

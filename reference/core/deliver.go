@@ -139,17 +139,27 @@ func (s *Server) enqueue(se *session, d *delivery) {
 	if c == nil && (d.qos == 0 && s.policy.QoS0Offline == "drop" || !s.rules.storesOffline(d)) {
 		return // [v311/3.1.2.4-qos0-offline] [v5/4.1-qos0-offline-optional]
 	}
-	if d.qos == 0 && c != nil && c.state == established && se.queued0 == 0 && !s.holdsQoS0(c) && !(c.slow && d.welcome) {
+	if d.qos == 0 && c != nil && c.state == established && se.queued0 == 0 && !s.holdsQoS0(c) {
 		if d.share != nil {
 			c.lastShared = d
 		}
-		if !c.slow && !s.transmit(c, d) {
-			s.rules.discarded(s, c, d)
-		}
+		s.sendAtMostOnce(c, d)
 		return
 	}
 	if len(se.queue) < s.limits.queue && se.push(d) {
 		s.flush(se)
+	}
+}
+
+// sendAtMostOnce sends a delivery at QoS 0. A client that reads slowly does not get it,
+// unless it is a retained message, which has to be sent: these wait outside the queue,
+// since one SUBSCRIBE may find more than that holds. [v311/MQTT-3.3.1-6] [v5/MQTT-3.3.1-9]
+func (s *Server) sendAtMostOnce(c *conn, d *delivery) {
+	switch {
+	case c.slow && d.welcome && len(c.welcomes) < maxRetained:
+		c.welcomes = append(c.welcomes, d)
+	case !c.slow && !s.transmit(c, d):
+		s.rules.discarded(s, c, d)
 	}
 }
 

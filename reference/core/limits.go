@@ -18,22 +18,29 @@ const (
 )
 
 // pendingBytes takes note of how much waits to be written to a client. While
-// it is much, QoS 0 messages for the client are dropped, but for retained ones
-// that it has asked for, and the others wait in the Session.
+// it is much, QoS 0 messages for the client are dropped, but for retained ones,
+// and the others wait in the Session.
 func (s *Server) pendingBytes(c *conn, n int) {
 	if n > maxPendingBytes {
 		s.close(c, failed)
 		return
 	}
 	c.slow = n > slowBytes
+	for !c.slow && !c.ended && len(c.welcomes) > 0 {
+		d := c.welcomes[0]
+		c.welcomes[0], c.welcomes = nil, c.welcomes[1:]
+		if !s.expired(d.message) {
+			s.sendAtMostOnce(c, d)
+		}
+	}
 	if !c.slow && c.session != nil && c.session.conn == c {
 		s.flush(c.session)
 	}
 }
 
 // sentBytes takes note of what the present event sends on a connection. A backlog, or the
-// retained messages of a filter, can be more than may wait to be written: the rest stays
-// in the Session until Pending says that there is room.
+// retained messages of a filter, can be more than may wait to be written: the rest waits
+// until Pending says that there is room.
 func (s *Server) sentBytes(c *conn, n int) {
 	s.burst[c] += n
 	c.slow = c.slow || s.burst[c] > burstBytes

@@ -102,9 +102,6 @@ func yes(field func(*Policy) *bool) setting {
 	return setting{apply: func(p *Policy, v string) { *field(p) = v == "yes" }}
 }
 
-// largestPacket is the largest Remaining Length with its fixed header.
-const largestPacket = 268_435_455 + 5
-
 var policies = slices.Concat(generalPolicies, subscriptionPolicies, statePolicies, connectionPolicies)
 
 // generalPolicies are the freedoms that are not about subscriptions in particular.
@@ -188,7 +185,7 @@ var generalPolicies = []PolicyInfo{
 	{"topic-alias-maximum", []string{"10", "0", "1"}, "5.0:3.2.2.3.8", "The Topic Alias Maximum.",
 		number(0, 65535, func(p *Policy) *int { return &p.TopicAliasMaximum })},
 	{"maximum-packet-size", []string{"0", "512"}, "5.0:3.2.2.3.6", "The Maximum Packet Size; 0 is the limit of the implementation.",
-		number(0, largestPacket, func(p *Policy) *int { return &p.MaximumPacketSize })},
+		number(0, maxPacketSize, func(p *Policy) *int { return &p.MaximumPacketSize })},
 	{"maximum-session-expiry", []string{"0", "60", "1"}, "5.0:3.2.2.3.2", "The longest Session Expiry Interval; 0 sets no limit.",
 		number(0, math.MaxUint32, func(p *Policy) *int { return &p.MaximumSessionExpiry })},
 	{"server-keep-alive", []string{"0", "60"}, "5.0:3.2.2.3.14", "The Server Keep Alive; 0 leaves it to the client.",
