@@ -164,7 +164,7 @@ func exactSizeStored(b *probe.Broker, v version) {
 		}
 		for _, other := range []bool{false, true} {
 			from, name := side(b, other)
-			It("is the size of the largest message "+p.name+name, v.Statement("v5/MQTT-3.1.2-24", arrives), func() {
+			It("is the size of the largest message "+p.name+name, p.patience(), v.Statement("v5/MQTT-3.1.2-24", arrives), func() {
 				r := sizedRoute{p, from(), b, b.Topic()}
 				n := len(small) + smallLimit - r.size("/a", small, packetLimit(smallLimit))
 

@@ -72,18 +72,14 @@ func identifierOfOne(b *probe.Broker, v version) {
 	}
 
 	for _, p := range pathsTo(v, pathRepeated) {
-		key := "v5/MQTT-3.3.4-3"
-		if p.name == pathQueued.name {
-			key = "v5/3.8.4-subscription-ids-in-session"
-		}
 		for _, other := range []bool{false, true} {
 			if !other && p.name != pathRetained.name && p.name != pathWill.name {
 				continue // these have checks of their own
 			}
 			from, name := side(b, other)
-			It("comes with a message "+p.name+name, v.Statement(key), func() {
+			It("comes with a message "+p.name+name, p.patience(), v.Statement("v5/MQTT-3.3.4-3"), func() {
 				m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "message"}
-				sub := p.carry(journey{from: from(), to: b, message: m, identifier: 5})
+				sub := p.witnessed(journey{from: from(), to: b, message: m, identifier: 5})
 				hasIdentifiers(needed(sub.AnswerWhere(onTopic(m.Topic), wire.PUBLISH), m.Topic), "the identifier of the SUBSCRIBE comes with the message", 5)
 			})
 		}

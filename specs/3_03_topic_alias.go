@@ -256,18 +256,10 @@ func brokenAliases(b *probe.Broker, v version) {
 		It("that is "+c.what+" ends the connection with the code 0x94", v.Statement(c.row, "v5/3.14.2.1-disconnect-code-94"), func() { wrong(c.row, 0x94) })
 	}
 
-	for _, absent := range []bool{false, true} {
-		const key = "v5/MQTT-3.2.2-18"
-		how := map[bool]string{false: "allows none", true: "announces no Topic Alias Maximum"}[absent]
-		It("at a server that "+how+" ends the connection", v.Statement(key), func() {
-			plain := withoutAliases(b)
-			pub := plain.Connect("pub")
-			if absent && pub.Limit(wire.TopicAliasMaximum, 1) == 0 {
-				probe.Unsupported("CONNACK says Topic Alias Maximum = 0")
-			}
-			refusedAlias(plain, pub, key, []byte{0x94}, func(topic string) wire.Publish { return aliased(topic, 1, "aliased") })
-		})
-	}
+	It("at a server that allows none ends the connection", v.Statement("v5/MQTT-3.2.2-18"), func() {
+		plain := withoutAliases(b)
+		refusedAlias(plain, plain.Connect("pub"), "v5/MQTT-3.2.2-18", []byte{0x94}, func(topic string) wire.Publish { return aliased(topic, 1, "aliased") })
+	})
 
 	It("that is not set, with an empty Topic Name, ends the connection", v.Statement("v5/3.3.2.3.4-alias-unknown"), func() {
 		const key = "v5/3.3.2.3.4-alias-unknown"

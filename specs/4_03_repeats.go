@@ -83,12 +83,9 @@ func manyOpen(b *probe.Broker) {
 	offered := "v5/3.2.2.3.3-receive-maximum-offered"
 	It("2 that is open 150 times is answered as section 3.5 has it", v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
 		b.Lacking("qos2")
-		pub, topic := b.Connect("pub"), b.Topic()
+		pub := b.Connect("pub")
 		most := pub.Limit(wire.ReceiveMaximum, 65535)
-		open := make([]wire.Packet, min(150, most))
-		for i := range open {
-			open[i] = wire.Publish{Topic: topic, QoS: 2, ID: uint16(1 + i), Payload: "open"}
-		}
+		open := openings(b.Topic(), 1, uint16(min(150, most)))
 		b.KeepsToFilters()
 		pub.Send(open...)
 		for range open {

@@ -40,7 +40,7 @@ func quotaLeftover(b *probe.Broker, v version) {
 				if !other && p.name == pathLive.name {
 					continue // that is sendQuota
 				}
-				It("keeps to the Receive Maximum with a message "+p.name+name, v.Statement("v5/MQTT-3.3.4-9"), func() {
+				It("keeps to the Receive Maximum with a message "+p.name+name, p.patience(), v.Statement("v5/MQTT-3.3.4-9"), func() {
 					m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "one of two"}
 					sub := p.witnessed(journey{from: from(), to: b, message: m, twice: true, announces: []probe.Option{receiveMaximum(1)}})
 

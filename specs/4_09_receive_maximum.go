@@ -48,10 +48,7 @@ func announcedReceiveMaximum(b *probe.Broker) uint32 {
 // identifiers from first on, and leaves them open.
 func (r receiver) use(pub *probe.Client, first uint16) {
 	GinkgoHelper()
-	list := []wire.Packet{}
-	for i := range r.most {
-		list = append(list, wire.Publish{Topic: r.topic, QoS: 2, ID: first + i, Payload: "within"})
-	}
+	list := openings(r.topic, first, r.most)
 	pub.Send(list...)
 	for range list {
 		a := pub.Answer(wire.PUBREC)
@@ -59,6 +56,15 @@ func (r receiver) use(pub *probe.Client, first uint16) {
 			probe.Inconclusive("the set-up needs PUBREC of success for each of %d publications, but %s", r.most, a.GomegaString())
 		}
 	}
+}
+
+// openings returns n publications at QoS 2, with identifiers from first on.
+func openings(topic string, first, n uint16) []wire.Packet {
+	list := []wire.Packet{}
+	for i := range n {
+		list = append(list, wire.Publish{Topic: topic, QoS: 2, ID: first + i, Payload: "within"})
+	}
+	return list
 }
 
 // serverReceiveMaximum is about clients that use up the server's window.

@@ -81,8 +81,23 @@ func (p path) witnessed(j journey) *probe.Client {
 	GinkgoHelper()
 	looks := onlooker(j.to, j.message.Topic)
 	sub := p.carry(j)
-	sees(j.to, looks, j.payloads()...)
+	if p.name != pathWill.name {
+		sees(j.to, looks, j.payloads()...)
+		return sub
+	}
+	for _, payload := range j.payloads() { // that a will comes promptly is only advised
+		needed(looks.WithinWhere(j.to.Seconds(late)+j.to.Timeout, hasPayload(payload), wire.PUBLISH), j.message.Topic)
+	}
+	looks.Drop()
 	return sub
+}
+
+// patience returns the labels of a spec in which a message is witnessed on the path.
+func (p path) patience() Labels {
+	if p.name == pathWill.name {
+		return Patient
+	}
+	return Labels{}
 }
 
 // along is carry for a publisher and a subscriber of one version, and returns
@@ -172,8 +187,14 @@ func bringRetained(j journey) *probe.Client {
 
 func bringQueued(j journey) *probe.Client {
 	GinkgoHelper()
+	return j.queuedFor(j.message.Topic)
+}
+
+// queuedFor has the message published while the subscriber of a filter is away.
+func (j journey) queuedFor(filter string) *probe.Client {
+	GinkgoHelper()
 	id := j.to.ClientID()
-	j.subscribed(j.message.Topic, probe.ID(id), probe.Persistent).Disconnect()
+	j.subscribed(filter, probe.ID(id), probe.Persistent).Disconnect()
 	j.published()
 	j.lies()
 	return resumed(j.to, "again", id, j.announces...)
@@ -242,11 +263,7 @@ func bringShared(j journey) *probe.Client {
 func bringQueuedShared(j journey) *probe.Client {
 	GinkgoHelper()
 	j.to.Lacking("shared")
-	id := j.to.ClientID()
-	j.subscribed(group("g", j.message.Topic), probe.ID(id), probe.Persistent).Disconnect()
-	j.published()
-	j.lies()
-	return resumed(j.to, "again", id)
+	return j.queuedFor(group("g", j.message.Topic))
 }
 
 // inOther returns the broker spoken to in the other version; the spec is

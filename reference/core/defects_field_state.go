@@ -117,7 +117,7 @@ var fieldStateDefects = []Defect{
 				return left[m.serial]
 			}
 		}},
-	{"identifiers-for-5-only", []string{"v5/MQTT-3.3.4-3", "v5/3.8.4-subscription-ids-in-session"}, "A message from a client of MQTT 3.1.1 comes without Subscription Identifiers.", Run,
+	{"identifiers-for-5-only", []string{"v5/MQTT-3.3.4-3"}, "A message from a client of MQTT 3.1.1 comes without Subscription Identifiers.", Run,
 		func(r *rules) {
 			old := false
 			r.incoming = func(_ *Server, c *conn, p packet.Packet) packet.Packet {
