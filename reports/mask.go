@@ -58,10 +58,10 @@ func MaskCommand(args []string) []string {
 		case slices.Contains(secretFlags, arg):
 			out = append(out, arg)
 			if i++; i < len(args) {
-				out = append(out, masked)
+				out = append(out, standIn(arg))
 			}
 		case assigned && slices.Contains(secretFlags, name):
-			out = append(out, name+"="+masked)
+			out = append(out, name+"="+standIn(name))
 		case len(arg) > 2 && (strings.HasPrefix(arg, "-u") || strings.HasPrefix(arg, "-P")):
 			out = append(out, arg[:2]+masked)
 		default:
@@ -69,6 +69,15 @@ func MaskCommand(args []string) []string {
 		}
 	}
 	return out
+}
+
+// standIn returns what is shown for the value of a secret flag. That of --start goes to a
+// shell when the line is pasted, which would make stars the name of some file and run that.
+func standIn(flag string) string {
+	if flag == "--start" {
+		return "COMMAND"
+	}
+	return masked
 }
 
 // valueFlags are the flags of run that take a value; those of outputs and

@@ -96,6 +96,7 @@ func TestMask(t *testing.T) {
 		"run -P=secret":                  "run -P=***",
 		"run --password=secret -P":       "run --password=*** -P",
 		"run mqtt://a:b@h --json o.json": "run mqtt://***@h --json o.json",
+		"run --start ./b --start=./b":    "run --start COMMAND --start=COMMAND",
 	} {
 		if got := strings.Join(MaskCommand(strings.Fields(in)), " "); got != want {
 			t.Errorf("MaskCommand(%q) = %q, want %q", in, got, want)

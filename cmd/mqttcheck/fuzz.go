@@ -132,7 +132,7 @@ func (a *app) fuzz(ctx context.Context, f fuzzFlags, url string) error {
 	if err != nil && ctx.Err() == nil {
 		return exitf(exitBroker, "cannot fuzz %s: %s", reports.MaskURL(address.URL()), reasonOf(plainReason(err)))
 	}
-	a.tellSummary(s, address.URL())
+	a.tellSummary(s, address.URL(), f.start != "")
 	if err := f.write(s, address.URL()); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
@@ -313,8 +313,11 @@ func (a *app) tellProgress(s fuzzing.Summary) {
 }
 
 // tellSummary prints what was done, as the data of the command.
-func (a *app) tellSummary(s fuzzing.Summary, url string) {
-	w := a.stdout
+func (a *app) tellSummary(s fuzzing.Summary, url string, started bool) {
+	w, broker := a.stdout, reports.MaskURL(url)
+	if started { // it is gone by then
+		broker += " --start COMMAND"
+	}
 	fmt.Fprintf(w, "%s: %d conversations in %.1f s (%.0f a second), %d packets sent, %d received, %d situations\n",
 		reports.MaskURL(url), s.Conversations, s.Seconds, float64(s.Conversations)/max(s.Seconds, 0.001), s.Packets, s.Received, s.Cells)
 	fmt.Fprintf(w, "  %.1f %% of the time went into waits that ran out\n", 100*s.Idle)
@@ -333,7 +336,7 @@ func (a *app) tellSummary(s fuzzing.Summary, url string) {
 	for _, f := range s.Findings {
 		fmt.Fprintf(w, "\n%s %s (conversation %s, seen %d times)\n  %s\n", f.Oracle, oneLine(f.Key), f.Seed, s.Seen[f.Oracle+"-"+f.Key], oneLine(f.About))
 		if f.File != "" {
-			fmt.Fprintf(w, "  play it again: mqttcheck replay %s %s\n", f.File, reports.MaskURL(url))
+			fmt.Fprintf(w, "  play it again: mqttcheck replay %s %s\n", f.File, broker)
 		}
 	}
 	if len(s.Findings) == 0 {

@@ -44,7 +44,7 @@ func newReport() *cobra.Command {
 	cmd.Flags().StringVar(&html, "html", "", "write the HTML report to `FILE`")
 	cmd.Flags().StringVar(&junit, "junit", "", "write the JUnit report to `FILE`")
 	cmd.Flags().StringVar(&markdown, "markdown", "", "write the Markdown report to `FILE`")
-	cmd.Flags().StringVar(&baseline, "write-baseline", "", "write the failures to `FILE`, for run --baseline")
+	cmd.Flags().StringVar(&baseline, "write-baseline", "", "write the failures to `FILE` in place of all that it holds, for run --baseline")
 	cmd.Flags().BoolVar(&text, "text", false, "print the text report")
 	return cmd
 }

@@ -52,7 +52,7 @@ func (a *app) serveCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.listen, "listen", []string{"127.0.0.1:1883"}, "listen on `ADDRESS`, HOST:PORT or a URL with mqtt, mqtts, ws or wss (can be repeated)")
-	flags.StringVar(&f.data, "data", "", "keep Sessions and retained messages in the folder `DIR`, so that they outlive the broker")
+	flags.StringVar(&f.data, "data", "", "keep Sessions and retained messages in the existing folder `DIR`, so that they outlive the broker")
 	flags.StringVar(&f.cert, "cert", "", "the certificate for mqtts and wss is in `FILE` (PEM; default: one is made)")
 	flags.StringVar(&f.key, "key", "", "the private key of --cert is in `FILE` (PEM)")
 	flags.StringVar(&f.cafile, "cafile", "", "demand a client certificate of an authority in `FILE` (PEM) with mqtts and wss")
