@@ -2,8 +2,10 @@ package store
 
 import (
 	"encoding/binary"
-	"reflect"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
 )
@@ -19,6 +21,14 @@ func FuzzDecode(f *testing.F) {
 		}
 		f.Add(key, value[4:])
 	}
+	// What encode would spell otherwise, or cannot spell.
+	delivery := keyOf(core.RecordKey{Kind: core.DeliveryRecord})
+	f.Add(delivery, []byte(`{"data":{"filters":[],"subscriptionIdentifiers":[]}}`))
+	session := keyOf(core.RecordKey{Kind: core.SessionRecord})
+	f.Add(session, []byte(`{"data":{"will":{"message":{"payload":"","correlationData":null,"userProperties":[]}}}}`))
+	f.Add(session, []byte(`{"data":{"ended":"2020-01-02T03:04:05+00:00"}}`))
+	f.Add(session, []byte(`{"data":{"ended":"2020-01-02T03:04:05+24:00"}}`))
+
 	f.Fuzz(func(t *testing.T, key, text []byte) {
 		value := append(binary.BigEndian.AppendUint32(nil, checksum(key, text)), text...)
 		r, err := decode(key, value)
@@ -29,8 +39,13 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if same, err := decode(key, again); err != nil || !reflect.DeepEqual(r, same) {
-			t.Fatalf("%+v is read back as %+v, %v", r, same, err)
+		same, err := decode(key, again)
+		if err != nil {
+			t.Fatalf("%s is not read back: %v", again[4:], err)
+		}
+		// An empty list means what none does, and a time the same in every zone.
+		if diff := cmp.Diff(r, same, cmpopts.EquateEmpty()); diff != "" {
+			t.Fatalf("%s is read back otherwise (-read +read back):\n%s", text, diff)
 		}
 		if s, err := core.Restore(core.Config{}, core.Saved{Alive: moment, Records: []core.Record{r}}); err == nil {
 			s.Changes()

@@ -78,7 +78,15 @@ func decode(key, value []byte) (core.Record, error) {
 		return core.Record{}, fmt.Errorf("it is broken: no record has the key %.4x", key)
 	}
 	record.Data = data()
-	return record, strictly(r.Data, record.Data)
+	if err := strictly(r.Data, record.Data); err != nil {
+		return core.Record{}, err
+	}
+	// More is read than can be written, such as a time that is 24 hours off UTC: the
+	// broker would start with it, and end at its next change.
+	if _, err := json.Marshal(record.Data); err != nil {
+		return core.Record{}, fmt.Errorf("it is broken: %w", err)
+	}
+	return record, nil
 }
 
 // strictly reads JSON that has no other fields.
