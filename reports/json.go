@@ -2,6 +2,7 @@ package reports
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -94,16 +95,18 @@ func jsonFault(data []byte, err error) string {
 	var offset int64
 	var syntax *json.SyntaxError
 	var kind *json.UnmarshalTypeError
+	fault := strings.TrimPrefix(err.Error(), "json: ")
 	switch {
 	case errors.As(err, &syntax):
 		offset = syntax.Offset
 	case errors.As(err, &kind):
-		offset = kind.Offset
+		// The error names our Go types, which say nothing to who has the file.
+		offset, fault = kind.Offset, fmt.Sprintf("%s cannot be a JSON %s", cmp.Or(kind.Field, "the result"), kind.Value)
 	default:
 		return Visible(err.Error())
 	}
 	line := 1 + bytes.Count(data[:min(offset, int64(len(data)))], []byte("\n"))
-	return fmt.Sprintf("line %d: %s", line, Visible(strings.TrimPrefix(err.Error(), "json: ")))
+	return fmt.Sprintf("line %d: %s", line, Visible(fault))
 }
 
 // vet checks what the renderings rely on.
