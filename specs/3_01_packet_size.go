@@ -157,10 +157,13 @@ func exactSize(b *probe.Broker, v version) {
 
 // exactSizeStored is exactSize for the paths on which the server has kept the message.
 func exactSizeStored(b *probe.Broker, v version) {
-	for _, p := range pathsTo(v, pathLive, pathShared, pathRepeated) {
+	for _, p := range pathsTo(v, pathLive, pathShared) {
 		arrives := "v5/MQTT-4.5.0-1"
-		if p.name == pathRetained.name {
+		switch p.name {
+		case pathRetained.name:
 			arrives = "v5/MQTT-3.3.1-9"
+		case pathRepeated.name:
+			arrives = "v5/MQTT-4.4.0-1"
 		}
 		for _, other := range []bool{false, true} {
 			from, name := side(b, other)

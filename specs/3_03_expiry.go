@@ -70,7 +70,7 @@ func expirySent(b *probe.Broker, v version) {
 
 	for _, p := range []path{pathRetained, pathQueued, pathRetainedWill, pathQueuedWill, pathQueuedShared} {
 		keys := []string{sent}
-		if isWill(p) {
+		if p.will {
 			keys = append(keys, "v5/3.1.3.2.4-will-expiry-sent")
 		}
 		It("is less by the time in the server for a message "+p.name, Timing, v.Statement(keys...), func() {
@@ -89,9 +89,6 @@ func expirySent(b *probe.Broker, v version) {
 	})
 }
 
-// isWill tells whether what lies in the server on a path is a will.
-func isWill(p path) bool { return p.name == pathRetainedWill.name || p.name == pathQueuedWill.name }
-
 // afterWaiting returns the delivery of a message with an interval of 60 seconds that lay in
 // the server for those that are overdue.
 func afterWaiting(b *probe.Broker, p path) wire.Publish {
@@ -99,7 +96,7 @@ func afterWaiting(b *probe.Broker, p path) wire.Publish {
 	m := message(b, lifetime(60))
 	var looks *probe.Client
 	sub := p.carry(journey{from: b, to: b, message: m, meanwhile: func() {
-		if isWill(p) {
+		if p.will {
 			looks = onlooker(b, m.Topic)
 		}
 		pass(b, overdue)
@@ -109,7 +106,7 @@ func afterWaiting(b *probe.Broker, p path) wire.Publish {
 		probe.Unsupported("the broker keeps nothing for a shared subscription whose members are absent")
 	}
 	got := needed(a, m.Topic)
-	if isWill(p) {
+	if p.will {
 		publishedOnce(looks, m.Payload)
 		hasIntervalOfWill(got)
 	}

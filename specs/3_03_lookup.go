@@ -15,6 +15,16 @@ import (
 // before its absence says nothing.
 const manyOthers = 100
 
+// amongOthers returns the answer that a subscriber of # at QoS 0 has got, and ends the spec
+// where a message may be missing for all the others that came.
+func amongOthers(c *probe.Client, a probe.Answer) probe.Answer {
+	GinkgoHelper()
+	if others := len(c.Unasked()); !a.Came && others > manyOthers {
+		probe.Inconclusive("%d messages of other clients came for the filter #, and a broker may drop some at QoS 0: %s", others, a.GomegaString())
+	}
+	return a
+}
+
 // leastQueue is how many messages a broker has to have room for at a client: one that
 // drops what is beyond its limit earns a warning.
 const leastQueue = 100
@@ -53,10 +63,7 @@ func retainedLookup(b *probe.Broker, v version) {
 			if !a.Came && stores { // else it has had the time that it is due
 				a = c.AnswerWhere(hasPayload(topic), wire.PUBLISH)
 			}
-			if others := len(c.Unasked()); !a.Came && others > manyOthers {
-				probe.Inconclusive("%d messages of other clients came for the filter #, and a broker may drop some at QoS 0: %s", others, a.GomegaString())
-			}
-			Expect(a).To(probe.BeA(wire.PUBLISH), "# matches it")
+			Expect(amongOthers(c, a)).To(probe.BeA(wire.PUBLISH), "# matches it")
 		})
 
 		It("1 lets a filter find 150 messages", found, func() {

@@ -71,6 +71,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 		})
 	}
 
+	// Section 3.8.4 frees what is sent again from having the same identifiers: see resentIdentifier.
 	for _, p := range pathsTo(v, pathRepeated) {
 		for _, other := range []bool{false, true} {
 			if !other && p.name != pathRetained.name && p.name != pathWill.name {

@@ -2,6 +2,7 @@ package specs
 
 import (
 	"bytes"
+	"cmp"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -16,13 +17,17 @@ import (
 var ackForms = []struct {
 	what string
 	tail []byte
+	key  string // of a statement that this form alone is about
 }{
-	{"without a code", nil},
-	{"with a code and no Property Length", []byte{0x00}},
-	{"with a Property Length of 0", []byte{0x00, 0}},
-	{"with a Reason String", []byte{0x00, 5, 0x1f, 0, 2, 'o', 'k'}},
-	{"with two equal User Properties", []byte{0x00, 14, 0x26, 0, 1, 'a', 0, 1, 'b', 0x26, 0, 1, 'a', 0, 1, 'b'}},
+	{what: "without a code"},
+	{what: "with a code and no Property Length", tail: []byte{0x00}},
+	{what: "with a Property Length of 0", tail: []byte{0x00, 0}},
+	{what: "with a Reason String", tail: []byte{0x00, 5, 0x1f, 0, 2, 'o', 'k'}},
+	{what: "with a User Property", tail: []byte{0x00, 7, 0x26, 0, 1, 'a', 0, 1, 'b'}},
+	{what: "with two equal User Properties", tail: []byte{0x00, 14, 0x26, 0, 1, 'a', 0, 1, 'b', 0x26, 0, 1, 'a', 0, 1, 'b'}, key: ackRepeats},
 }
+
+const ackRepeats = "v5/3.4-ack-user-property-repeats"
 
 // formsOfAcks holds the specs of sections 3.4 to 3.7 of MQTT 5.0 on the forms
 // in which a client may send an acknowledgement.
@@ -30,17 +35,16 @@ func formsOfAcks(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	repeats := "v5/3.4-ack-user-property-repeats"
 	Describe("3.4 PUBACK", func() {
 		const short = "v5/3.4.2.1-puback-short-form"
-		It("may come in each of its forms", v.Statement(short, repeats), func() {
+		It("may come in each of its forms", v.Statement(short, ackRepeats), func() {
 			settlesInEachForm(b, short, 1, wire.PUBACK)
 		})
 	})
 
 	Describe("3.5 PUBREC", func() {
 		const short, answered = "v5/3.5.2.1-pubrec-short-form", "v5/MQTT-4.3.3-4"
-		It("may come in each of its forms", v.Statement(short, repeats, answered), func() {
+		It("may come in each of its forms", v.Statement(short, ackRepeats, answered), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 2), b.Connect("pub")
 			for _, form := range ackForms {
@@ -51,7 +55,7 @@ func formsOfAcks(b *probe.Broker, v version) {
 				if len(form.tail) > 2 {
 					key = answered
 				}
-				probe.For(key).Expect(sub.Answer(wire.PUBREL)).To(probe.BeA(wire.PUBREL), "PUBREC %s is followed by PUBREL", form.what)
+				probe.For(cmp.Or(form.key, key)).Expect(sub.Answer(wire.PUBREL)).To(probe.BeA(wire.PUBREL), "PUBREC %s is followed by PUBREL", form.what)
 				sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
 				sub.Ping()
 			}
@@ -59,7 +63,8 @@ func formsOfAcks(b *probe.Broker, v version) {
 	})
 
 	Describe("3.6 PUBREL", func() {
-		It("may come in each of its forms", v.Statement("v5/3.6.2.1-pubrel-short-form", repeats), func() {
+		const short = "v5/3.6.2.1-pubrel-short-form"
+		It("may come in each of its forms", v.Statement(short, ackRepeats), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
 			for _, form := range ackForms {
@@ -68,7 +73,7 @@ func formsOfAcks(b *probe.Broker, v version) {
 					probe.Inconclusive("the broker refused the message: %s", a.GomegaString())
 				}
 				pub.Send(ackOf(wire.PUBREL, 7, form.tail))
-				Expect(pub.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("Code", byte(0))), "PUBREL %s is answered with PUBCOMP", form.what)
+				probe.For(cmp.Or(form.key, short)).Expect(pub.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("Code", byte(0))), "PUBREL %s is answered with PUBCOMP", form.what)
 				takes(sub, form.what)
 			}
 		})
@@ -76,7 +81,7 @@ func formsOfAcks(b *probe.Broker, v version) {
 
 	Describe("3.7 PUBCOMP", func() {
 		const short = "v5/3.7.2.1-pubcomp-short-form"
-		It("may come in each of its forms", v.Statement(short, repeats), func() {
+		It("may come in each of its forms", v.Statement(short, ackRepeats), func() {
 			settlesInEachForm(b, short, 2, wire.PUBCOMP)
 		})
 	})
@@ -100,7 +105,7 @@ func settlesInEachForm(b *probe.Broker, key string, qos byte, kind wire.Type) {
 			sub.Awaits(wire.PUBREL)
 		}
 		sub.Send(ackOf(kind, open.ID, form.tail))
-		open = sub.follows(key, kind.String()+" "+form.what+" lets the next one come")
+		open = sub.follows(cmp.Or(form.key, key), kind.String()+" "+form.what+" lets the next one come")
 	}
 }
 

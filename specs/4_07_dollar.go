@@ -255,6 +255,9 @@ func dollarNamed(b *probe.Broker, v version) {
 		came := at("# and "+explicit, 1, 1)
 		carried(gather(b, pub, 0, exact...).total() > 0, "delivers no message of clients")
 		Expect(came[0]).To(BeNumerically("<=", 1), "a message comes once, for the filter that names its $")
+		if came[1] == 0 {
+			probe.Inconclusive("the set-up needs a message for the filter #, but none came")
+		}
 		probe.Warns(v.key(dollarExplicit...)).Expect(came).To(Equal([]int{1, 1}), "both filters bring what they match")
 		both.Unsubscribe("#")
 		probe.Warns(v.key(dollarExplicit...)).Expect(at(explicit, 1, 0)).To(Equal([]int{1, 0}), "without #, what begins with $ still comes")

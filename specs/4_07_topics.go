@@ -188,4 +188,28 @@ func matching(b *probe.Broker, v version) {
 			matches(b, topic+c.filter, below(c.want), below(c.not))
 		})
 	}
+
+	It("match as section 4.7 has it: # alone matches names of any depth", Serial, v.Statement("v311/MQTT-4.5.0-1", "v5/4.7.1.2-hash-alone"), func() {
+		topic := b.Topic()
+		names := []string{topic, topic + "/", topic + "/a/b/c"}
+		root := b.Connect("root").Subscribe("#", 0) // at QoS 0 the messages of others use no quota up
+		publishedInSight(b, names)
+
+		for _, name := range names {
+			Expect(amongOthers(root, root.AnswerWhere(onTopic(name), wire.PUBLISH))).To(probe.BeA(wire.PUBLISH), "# matches %q", name)
+		}
+	})
+}
+
+// publishedInSight publishes to each Topic Name, so often that a subscription at QoS 0 gets
+// a message on it, and returns when an onlooker has got one.
+func publishedInSight(b *probe.Broker, names []string) {
+	GinkgoHelper()
+	looks, pub := onlooker(b, slices.Clone(names)...), b.Connect("pub")
+	for _, name := range names {
+		for range tries(0) {
+			pub.Publish(wire.Publish{Topic: name, QoS: 1, Payload: name})
+		}
+	}
+	sees(b, looks, names...)
 }

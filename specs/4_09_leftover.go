@@ -36,9 +36,9 @@ func quotaLeftover(b *probe.Broker, v version) {
 				staysWithin(c, n, most)
 			})
 
-			for _, p := range pathsTo(v, pathRetained, pathRepeated) {
-				if !other && p.name == pathLive.name {
-					continue // that is sendQuota
+			for _, p := range pathsTo(v, pathRetained) {
+				if !other && (p.name == pathLive.name || p.name == pathRepeated.name) {
+					continue // these are sendQuota and quotaReset
 				}
 				It("keeps to the Receive Maximum with a message "+p.name+name, p.patience(), v.Statement("v5/MQTT-3.3.4-9"), func() {
 					m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "one of two"}

@@ -15,6 +15,7 @@ import (
 type path struct {
 	name  string // ends the name of a spec
 	only5 bool   // subscribers of MQTT 3.1.1 have no such path
+	will  bool   // the message is a will, which may come late
 	bring func(j journey) *probe.Client
 }
 
@@ -36,14 +37,14 @@ var (
 	pathRetained = path{name: "that was retained", bring: bringRetained}
 	pathQueued   = path{name: "that waited for an absent client", bring: bringQueued}
 	pathRepeated = path{name: "that is sent again", bring: bringRepeated}
-	pathWill     = path{name: "that is a will", bring: bringWill}
+	pathWill     = path{name: "that is a will", bring: bringWill, will: true}
 	pathShared   = path{name: "for a shared subscription", bring: bringShared, only5: true}
 )
 
 // These are two ways one behind the other, for rules that may hold on each and not on both.
 var (
-	pathRetainedWill = path{name: "that is a will and was retained", bring: bringRetainedWill}
-	pathQueuedWill   = path{name: "that is a will and waited for an absent client", bring: bringQueuedWill}
+	pathRetainedWill = path{name: "that is a will and was retained", bring: bringRetainedWill, will: true}
+	pathQueuedWill   = path{name: "that is a will and waited for an absent client", bring: bringQueuedWill, will: true}
 )
 
 // pathQueuedShared may bring nothing: a server need not keep messages for a group of
@@ -81,12 +82,12 @@ func (p path) witnessed(j journey) *probe.Client {
 	GinkgoHelper()
 	looks := onlooker(j.to, j.message.Topic)
 	sub := p.carry(j)
-	if p.name != pathWill.name {
-		sees(j.to, looks, j.payloads()...)
+	if !p.will {
+		sees(j.to, looks, slices.Repeat([]string{j.message.Payload}, j.messages())...)
 		return sub
 	}
-	for _, payload := range j.payloads() { // that a will comes promptly is only advised
-		needed(looks.WithinWhere(j.to.Seconds(late)+j.to.Timeout, hasPayload(payload), wire.PUBLISH), j.message.Topic)
+	for range j.messages() { // that a will comes promptly is only advised
+		needed(looks.WithinWhere(j.to.Seconds(late)+j.to.Timeout, hasPayload(j.message.Payload), wire.PUBLISH), j.message.Topic)
 	}
 	looks.Drop()
 	return sub
@@ -94,7 +95,7 @@ func (p path) witnessed(j journey) *probe.Client {
 
 // patience returns the labels of a spec in which a message is witnessed on the path.
 func (p path) patience() Labels {
-	if p.name == pathWill.name {
+	if p.will {
 		return Patient
 	}
 	return Labels{}
@@ -149,17 +150,17 @@ func (j journey) subscribed(filter string, options ...probe.Option) *probe.Clien
 func (j journey) published() {
 	GinkgoHelper()
 	pub := j.from.Connect("pub")
-	for range j.payloads() {
+	for range j.messages() {
 		pub.Publish(j.message)
 	}
 }
 
-// payloads has the payload of each message of the journey.
-func (j journey) payloads() []string {
+// messages is how often the message is published.
+func (j journey) messages() int {
 	if j.twice {
-		return []string{j.message.Payload, j.message.Payload}
+		return 2
 	}
-	return []string{j.message.Payload}
+	return 1
 }
 
 func (j journey) lies() {
@@ -206,6 +207,9 @@ func bringRepeated(j journey) *probe.Client {
 	sub := j.subscribed(j.message.Topic, probe.ID(id), probe.Persistent)
 	j.published()
 	sub.Unacknowledged()
+	if j.twice {
+		sub.Ping() // time for the second, which a server may as well hold back behind the first
+	}
 	sub.Drop()
 	j.lies()
 	return resumed(j.to, "again", id, j.announces...)
@@ -222,9 +226,9 @@ func bringWill(j journey) *probe.Client {
 func (j journey) left() {
 	GinkgoHelper()
 	m := j.message
-	for _, payload := range j.payloads() {
+	for range j.messages() {
 		j.from.Connect("client", probe.WithWill(wire.Will{
-			Topic: m.Topic, Payload: []byte(payload), QoS: m.QoS, Retain: m.Retain, Properties: m.Properties,
+			Topic: m.Topic, Payload: []byte(m.Payload), QoS: m.QoS, Retain: m.Retain, Properties: m.Properties,
 		})).Drop()
 	}
 }

@@ -14,7 +14,7 @@ var fieldFormDefects = []Defect{
 				return c.five() && kind >= packet.PUBACK && kind <= packet.PUBCOMP && len(body) == 3
 			}
 		}},
-	{"ack-user-property-once", []string{"v5/MQTT-4.3.3-4", "v5/3.6.2.1-pubrel-short-form"}, "An acknowledgement with several User Properties is refused.", Run,
+	{"ack-user-property-once", []string{"v5/3.4-ack-user-property-repeats"}, "An acknowledgement with several User Properties is refused.", Run,
 		userPropertyOnce(func(p packet.Packet) []packet.UserProperty {
 			if a, ok := p.(*packet.Ack); ok {
 				return a.Properties.UserProperties

@@ -54,10 +54,14 @@ var pathDefects = []Defect{
 		anySizeAlong(welcomePath)},
 	{"queued-any-size", []string{"v5/MQTT-3.1.2-24"}, "The client's Maximum Packet Size is not looked at for what waited for it.", Run,
 		anySizeAlong(queuedPath)},
+	{"resent-any-size", []string{"v5/MQTT-3.1.2-24"}, "The client's Maximum Packet Size is not looked at for what is sent again.", Run,
+		anySizeAlong(resentPath)},
 	{"retained-largest-dropped", []string{"v5/MQTT-3.3.1-9"}, "A retained message of exactly the client's Maximum Packet Size is not sent.", Run,
 		miscountedAlong(welcomePath, 1)},
 	{"queued-largest-dropped", []string{"v5/MQTT-4.5.0-1"}, "What waited for a client is discarded if it is of exactly its Maximum Packet Size.", Run,
 		miscountedAlong(queuedPath, 1)},
+	{"resent-largest-dropped", []string{"v5/MQTT-4.4.0-1"}, "A message of exactly the client's Maximum Packet Size is not sent again.", Run,
+		miscountedAlong(resentPath, 1)},
 	{"will-largest-dropped", []string{"v5/MQTT-4.5.0-1"}, "A will of exactly the client's Maximum Packet Size is discarded.", Run,
 		miscountedAlong(willPath, 1)},
 	{"will-beyond-window", []string{"v5/MQTT-3.3.4-9"}, "Wills are sent whatever the Receive Maximum of the client.", Run,
@@ -113,6 +117,8 @@ var pathDefects = []Defect{
 type way func(r *rules) func(d *delivery) bool
 
 func welcomePath(*rules) func(*delivery) bool { return func(d *delivery) bool { return d.welcome } }
+
+func resentPath(*rules) func(*delivery) bool { return func(d *delivery) bool { return d.sent } }
 
 func sharedPath(*rules) func(*delivery) bool {
 	return func(d *delivery) bool { return d.share != nil }

@@ -36,7 +36,7 @@ var sizeDefects = []Defect{
 				return size
 			}
 		}},
-	{"largest-packet-dropped", []string{"v5/MQTT-4.5.0-1", "v5/MQTT-3.3.1-9"}, "A message of exactly the client's Maximum Packet Size is discarded.", Run,
+	{"largest-packet-dropped", []string{"v5/MQTT-4.5.0-1", "v5/MQTT-3.3.1-9", "v5/MQTT-4.4.0-1"}, "A message of exactly the client's Maximum Packet Size is discarded.", Run,
 		func(r *rules) {
 			r.countedSize = func(p packet.Packet, size int) int {
 				if p.Type() == packet.PUBLISH {

@@ -52,6 +52,8 @@ var topicDefects = []Defect{
 		})},
 	{"wildcards-not-combined", []string{"v311/4.7.1-wildcards-combined", "v5/4.7.1-wildcards-combined"}, "A filter with both wildcards matches nothing.", Run,
 		neverMatch(func(filter, _ string) bool { return strings.Contains(filter, "+") && strings.Contains(filter, "#") })},
+	{"hash-alone-matches-nothing", []string{"v311/MQTT-4.5.0-1", "v5/4.7.1.2-hash-alone"}, "The filter # brings nothing but retained messages.", Run,
+		neverMatch(func(filter, _ string) bool { return filter == "#" })},
 	{"will-topic-wildcard-accepted", []string{"v311/MQTT-4.7.1-1", "v311/MQTT-3.3.2-2", "v5/MQTT-4.7.0-1", "v5/MQTT-3.3.2-2"}, "A Will Topic with a wildcard is taken.", Run,
 		tolerate(packet.RuleWillTopicWild)},
 	{"will-topic-empty-accepted", []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1"}, "An empty Will Topic is taken.", Warn,
