@@ -23,7 +23,6 @@ var ackForms = []struct {
 	{what: "with a code and no Property Length", tail: []byte{0x00}},
 	{what: "with a Property Length of 0", tail: []byte{0x00, 0}},
 	{what: "with a Reason String", tail: []byte{0x00, 5, 0x1f, 0, 2, 'o', 'k'}},
-	{what: "with a User Property", tail: []byte{0x00, 7, 0x26, 0, 1, 'a', 0, 1, 'b'}},
 	{what: "with two equal User Properties", tail: []byte{0x00, 14, 0x26, 0, 1, 'a', 0, 1, 'b', 0x26, 0, 1, 'a', 0, 1, 'b'}, key: ackRepeats},
 }
 

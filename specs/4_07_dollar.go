@@ -246,18 +246,19 @@ func dollarNamed(b *probe.Broker, v version) {
 	It("that begin with $ come once to a client that subscribes to them beside #, which is left by itself", Serial, v.Statement(append(rootWildcards, dollarExplicit...)...), func() {
 		topic, plain := b.DollarTopic("x"), b.Topic("plain")
 		explicit := strings.TrimSuffix(topic, "x") + "#"
-		exact, both := listeners(b, topic), b.Connect("both").Subscribe("#", 1).Subscribe(explicit, 1)
+		exact, both := listeners(b, topic), b.Connect("both").Subscribe("#", 1)
 		pub := b.Connect("pub")
 		at := func(filters string, want ...int) []int {
 			return dollarAndPlain(b, pub, both, topic, plain, filters, want)
 		}
+		if at("#", 0, 1)[1] == 0 {
+			probe.Inconclusive("the set-up needs a message for the filter # by itself, but none came")
+		}
+		both.Subscribe(explicit, 1)
 
 		came := at("# and "+explicit, 1, 1)
 		carried(gather(b, pub, 0, exact...).total() > 0, "delivers no message of clients")
 		Expect(came[0]).To(BeNumerically("<=", 1), "a message comes once, for the filter that names its $")
-		if came[1] == 0 {
-			probe.Inconclusive("the set-up needs a message for the filter #, but none came")
-		}
 		probe.Warns(v.key(dollarExplicit...)).Expect(came).To(Equal([]int{1, 1}), "both filters bring what they match")
 		both.Unsubscribe("#")
 		probe.Warns(v.key(dollarExplicit...)).Expect(at(explicit, 1, 0)).To(Equal([]int{1, 0}), "without #, what begins with $ still comes")

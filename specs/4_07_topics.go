@@ -196,13 +196,13 @@ func matching(b *probe.Broker, v version) {
 		publishedInSight(b, names)
 
 		for _, name := range names {
-			Expect(amongOthers(root, root.AnswerWhere(onTopic(name), wire.PUBLISH))).To(probe.BeA(wire.PUBLISH), "# matches %q", name)
+			Expect(amongOthers(root, root.AnswerWhere(hasPayload(name), wire.PUBLISH))).To(probe.BeA(wire.PUBLISH), "# matches %q", name)
 		}
 	})
 }
 
-// publishedInSight publishes to each Topic Name, so often that a subscription at QoS 0 gets
-// a message on it, and returns when an onlooker has got one.
+// publishedInSight publishes each Topic Name as a payload on itself, so often that a
+// subscription at QoS 0 gets it, and returns when an onlooker has got each.
 func publishedInSight(b *probe.Broker, names []string) {
 	GinkgoHelper()
 	looks, pub := onlooker(b, slices.Clone(names)...), b.Connect("pub")
