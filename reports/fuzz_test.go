@@ -12,6 +12,7 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte(`{"schemaVersion":"1.0","statements":[]}`))
 	f.Add([]byte(`{"schemaVersion":"1.9","statements":[{"id":"v5/MQTT-3.3.1-4","verdict":"fail","checks":[{"name":"x","verdict":"fail","trace":null}]}],"observations":[{"key":"k"}]}`))
 	f.Add([]byte(`{"schemaVersion":2,"statements":{}}`))
+	f.Add([]byte(`{"schemaVersion":"1.0","statements":[],"run":{"started":"2020-01-02T03:04:05+24:00"}}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := Read(bytes.NewReader(b))
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -111,6 +112,9 @@ func jsonFault(data []byte, err error) string {
 
 // vet checks what the renderings rely on.
 func (r Result) vet() error {
+	if _, err := r.Run.Started.MarshalJSON(); err != nil { // more is read than can be written
+		return fmt.Errorf("reports: damaged result: run.started is no valid time: %s", r.Run.Started.Format(time.RFC3339))
+	}
 	for i, s := range r.Statements {
 		if version := versionOf(s.ID); version == s.ID || bareID(s.ID) == "" {
 			return fmt.Errorf("reports: damaged result: statement %d has no valid id: %q", i, clip(Visible(s.ID), 60))

@@ -95,7 +95,8 @@ const (
 	scriptMark   = "-- script --"
 	observedMark = "-- observed --"
 	maxHeader    = 64 << 10
-	maxFile      = 32 << 20
+	maxObserved  = 1 << 20 // the room for it beside the largest script
+	maxFile      = maxHeader + script.MaxText + maxObserved
 )
 
 // Format writes the file.
@@ -135,7 +136,8 @@ func oneLine(s string) string {
 // Read parses a file. An error says what is wrong with it.
 func Read(r io.Reader) (File, error) {
 	var f File
-	in := bufio.NewReader(io.LimitReader(r, maxFile+1))
+	bounded := &io.LimitedReader{R: r, N: maxFile + 1}
+	in := bufio.NewReader(bounded)
 	first, err := in.ReadString('\n')
 	if strings.TrimSpace(first) != title {
 		return f, fmt.Errorf("this is no finding of mqttcheck: the first line has to be %q", title)
@@ -163,7 +165,7 @@ func Read(r io.Reader) (File, error) {
 	if err != nil {
 		return f, fmt.Errorf("the file cannot be read: %w", err)
 	}
-	if len(rest) > maxFile {
+	if bounded.N == 0 {
 		return f, fmt.Errorf("the file is longer than %d bytes", maxFile)
 	}
 	text, observed, _ := strings.Cut("\n"+string(rest), "\n"+observedMark)

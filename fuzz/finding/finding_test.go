@@ -27,6 +27,15 @@ func TestFileIsReadBack(t *testing.T) {
 	}
 }
 
+func TestALargeStepIsReadBack(t *testing.T) {
+	f := sample()
+	f.Script[1].Bytes = bytes.Repeat([]byte{0, 4}, 1<<19) // neither runs nor text
+	got, err := Read(bytes.NewReader(f.Format()))
+	if err != nil || !reflect.DeepEqual(got, f) {
+		t.Errorf("of %d bytes %d are read back, %v", f.Script.Size(), got.Script.Size(), err)
+	}
+}
+
 func TestWhatABrokerSaidStaysOnItsLine(t *testing.T) {
 	f := sample()
 	f.About = "bad\n-- script --\nA rst\x1b[31m"
@@ -49,6 +58,13 @@ func TestBrokenFilesAreExplained(t *testing.T) {
 		if _, err := Read(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: %v, want %q in it", text, err, want)
 		}
+	}
+}
+
+func TestAFileThatIsTooLongIsNotReadInPart(t *testing.T) {
+	long := append(sample().Format(), make([]byte, maxFile)...)
+	if _, err := Read(bytes.NewReader(long)); err == nil || !strings.Contains(err.Error(), "the file is longer") {
+		t.Errorf("the error is %v", err)
 	}
 }
 
@@ -77,7 +93,8 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte(title + "\nminimised: no\n-- script --\nA > \"x\" 61*9\n-- observed --\nx"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		one, err := Read(bytes.NewReader(b))
-		if err != nil {
+		// One word can stand for more bytes than are read back in the time that the engine gives.
+		if err != nil || one.Script.Size() > 1<<16 {
 			return
 		}
 		two, err := Read(bytes.NewReader(one.Format()))

@@ -29,11 +29,16 @@ import (
 
 // The bounds of a file that is read.
 const (
-	maxLine  = 1 << 20
 	maxSteps = 100_000
 	maxBytes = 16 << 20 // of all that a script sends
 	maxPause = 10 * time.Second
+	// A byte takes three characters at most, and the rest of its line no more than lineRest.
+	lineRest = 160
+	maxLine  = 3*maxBytes + lineRest
 )
+
+// MaxText is the most bytes that Append writes of a script that Parse takes.
+const MaxText = 3*maxBytes + maxSteps*lineRest
 
 var words = map[Op]string{Fence: "fence", Finish: "fin", Reset: "rst", Hold: "hold"}
 

@@ -32,6 +32,21 @@ func TestTextIsReadBack(t *testing.T) {
 	}
 }
 
+func TestTheLargestScriptIsWithinTheBoundsOfItsText(t *testing.T) {
+	// No byte has a short form, and the packet a comment of full length.
+	step := func(size int) Step {
+		return Step{Op: Send, Split: 65535, Bytes: wire.Bytes(wire.V311, wire.Publish{Topic: strings.Repeat("\x01\x02", 70), Payload: strings.Repeat("\x01\x02", size/2-80)})}
+	}
+	one := Script{step(maxBytes)}
+	if n := len(one.Append(nil)); n > maxLine {
+		t.Errorf("one step of %d bytes is a line of %d, and %d are read", one.Size(), n, maxLine)
+	}
+	short := Script{step(maxBytes / maxSteps)}
+	if n := maxSteps * len(short.Append(nil)); n > MaxText {
+		t.Errorf("%d steps of %d bytes are a text of %d, and MaxText is %d", maxSteps, short.Size(), n, MaxText)
+	}
+}
+
 func TestTextIsReadable(t *testing.T) {
 	for _, want := range []string{
 		"A open 5\n", `A > 10 0e 00 04 "MQTT" 05 02 00 00 00 00 01 61  # CONNECT "a"`, "B >2 78*300", "pause 20ms\n", "B fin\n", "A rst\n", "B hold\n", "A fence\n",
@@ -72,7 +87,8 @@ func FuzzParse(f *testing.F) {
 	f.Add("A > 10 0004 \"MQ\\x00T\" 61*12 # x\r\n\npause 1s\nH rst")
 	f.Fuzz(func(t *testing.T, text string) {
 		s, err := Parse(strings.NewReader(text))
-		if err != nil {
+		// One word can stand for more bytes than are read back in the time that the engine gives.
+		if err != nil || s.Size() > 1<<16 {
 			return
 		}
 		again, err := Parse(strings.NewReader(s.String()))

@@ -84,6 +84,9 @@ func Parse(text string) (Address, error) {
 		return Address{}, fmt.Errorf("%s has no host: write %s://HOST:PORT", shown(text), name)
 	case !utf8.ValidString(a.Host):
 		return Address{}, fmt.Errorf("%s: the host is not text: write %s://HOST:PORT", shown(text), name)
+	case strings.Contains(a.Host, ":") && strings.ContainsFunc(a.Host, func(r rune) bool { return r >= utf8.RuneSelf }):
+		// net/url takes such a zone, but not in the form in which it writes it.
+		return Address{}, fmt.Errorf("%s: the zone of an IPv6 address is ASCII: write the number of the interface", shown(text))
 	case a.HasPassword && !a.HasUsername:
 		return Address{}, fmt.Errorf("%s has a password and no user name: write %s://USER:PASSWORD@%s", shown(text), name, printable(u.Host))
 	case u.Fragment != "":

@@ -140,7 +140,7 @@ func TestCredentialsAreMasked(t *testing.T) {
 // FuzzParse: no text makes Parse panic or give away a password, and what it
 // takes it takes again in the form that it gives it.
 func FuzzParse(f *testing.F) {
-	for _, text := range []string{"mqtt://u:p@h:1", "ws://[::1%25a]:9/x?y", "localhost", "mqtt://::1", "wss://h?t", "mqtt://%"} {
+	for _, text := range []string{"mqtt://u:p@h:1", "ws://[::1%25a]:9/x?y", "localhost", "mqtt://::1", "wss://h?t", "mqtt://%", "mqtt://[::1%25é]"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
