@@ -35,6 +35,7 @@ func unusualStrings(b *probe.Broker, v version) {
 		sub, pub := b.Connect("sub").Subscribe(topic+"/#", 1), b.Connect("pub")
 		pub.Send(wire.Publish{Topic: topic + "/a\x01b", QoS: 1, ID: 1, Payload: "control"})
 		a := pub.Answer(wire.PUBACK)
+		pub.LetPassOn(b.Timeout)
 		what := "is taken, and not passed on"
 		switch passed := sub.DeliveredBefore(b.Connect("end").Sentinel(topic+"/end", 1)); {
 		case len(passed) > 0 && passed[0].Topic == topic+"/a\x01b":

@@ -242,6 +242,7 @@ func largeMessages(b *probe.Broker, v version) {
 			}
 
 			again := b.Connect("again", probe.ID(id), probe.Persistent, packetLimit(smallLimit))
+			again.LetPassOn(b.Timeout) // a server that closes for the message may still pass the sentinel on
 
 			got := distinct(again, pub.Sentinel(topic, qos), 2)
 			keepsTo(again, smallLimit)

@@ -185,6 +185,7 @@ func wrongFormat(b *probe.Broker, v version) {
 				if ack, ok := a.Packet.(wire.Ack); ok && ack.Type == wire.PUBREC && ack.Code < 0x80 {
 					pub.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
 				}
+				pub.LetPassOn(b.Timeout)
 			}
 
 			got := sub.DeliveredBefore(b.Connect("end").Sentinel(topic, qos))
