@@ -94,6 +94,7 @@ func backlogged(b *probe.Broker) (c *probe.Client, topic string, published int) 
 	for i := range published {
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: fmt.Sprint(i)})
 	}
+	pub.LetPassOn(b.Timeout) // else the last one may seem to have waited
 	c.Ping()
 	return c, topic, published
 }
