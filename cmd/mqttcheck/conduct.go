@@ -135,7 +135,7 @@ func (p plan) whyNone(all []check, want, skip map[string]bool) string {
 func (p plan) target() (probe.Target, func(), error) {
 	t := probe.Target{
 		URL: p.address.URL(), Also: p.further, TLS: p.trust, Username: p.address.Username, Password: []byte(p.address.Password),
-		Timeout: p.timeout, Settle: p.settle, RunID: newRunID(),
+		Timeout: p.timeout, Settle: p.settle, RunID: newRunID(), Exclusive: p.embedded || p.start != "",
 	}
 	if !p.embedded {
 		return t, func() {}, nil

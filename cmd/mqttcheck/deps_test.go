@@ -23,11 +23,12 @@ const module = "github.com/mqttcheck/mqttcheck/"
 var arrows = map[string][]string{
 	// Data, and the tester's own codec: fuzz uses both without a suite.
 	"specs/normative": {},
+	"specs/checkid":   {},
 	"specs/wire":      {"github.com/gobwas/ws/..."},
 
 	// The suite knows a broker by its address only, and not how it is reported.
 	"specs/probe": {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative"},
-	"specs":       {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/probe"},
+	"specs":       {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
 	// codecs, so that the bug of one shows.
@@ -38,7 +39,7 @@ var arrows = map[string][]string{
 	"reference":        {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"github.com/onsi/ginkgo/v2/types", "specs/normative", "specs/wire"},
+	"reports": {"github.com/onsi/ginkgo/v2/types", "specs/normative", "specs/checkid", "specs/wire"},
 
 	"fuzz":              {"reference/...", "specs/wire", "specs/normative", "internal/proc"},
 	"fuzz/script":       {"specs/wire"},

@@ -32,6 +32,9 @@ type Target struct {
 	// RunID and Shard make topics and Client Identifiers of a run its own.
 	RunID string `json:"runID,omitempty"`
 	Shard int    `json:"shard,omitempty"`
+	// Exclusive tells that nobody else uses the broker. Only then do checks run that
+	// use a Client Identifier or topic that another client may have.
+	Exclusive bool `json:"exclusive,omitempty"`
 	// Variants are brokers of the same kind with another configuration, by name.
 	Variants map[string]string `json:"variants,omitempty"`
 	// Users tells what the variant "users" was set up with.

@@ -1,0 +1,31 @@
+package checkid
+
+import (
+	_ "embed"
+	"strings"
+	"sync"
+)
+
+// formerNames has a line for each check name of a released version: the version
+// of the protocol, the name, and the successor. Lines are only ever added.
+//
+//go:embed former-names.tsv
+var formerNames string
+
+var successors = sync.OnceValue(func() map[[2]string]string {
+	table := map[[2]string]string{}
+	for line := range strings.Lines(formerNames) {
+		if f := strings.Split(strings.TrimRight(line, "\r\n"), "\t"); len(f) == 3 {
+			table[[2]string{f[0], f[1]}] = f[2]
+		}
+	}
+	return table
+})
+
+// Successor returns what stands today for a check name of a released version:
+// the id of a check or, where the check was merged away, the key of its
+// statement. White space in the name is compared as single spaces.
+func Successor(version, name string) (string, bool) {
+	successor, ok := successors()[[2]string{version, strings.Join(strings.Fields(name), " ")}]
+	return successor, ok
+}
