@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"encoding/json"
 	"fmt"
 	"path"
 	"regexp"
@@ -31,24 +30,6 @@ type Observation struct {
 	Key     string `json:"key"`
 	Value   string `json:"value"`
 	Section string `json:"section"`
-}
-
-// asJSON makes an entry the same in this process and through a child's report.
-type asJSON struct{ v any }
-
-func (a asJSON) MarshalJSON() ([]byte, error) { return json.Marshal(a.v) }
-
-// String is what Ginkgo's own reporters show of the entry.
-func (a asJSON) String() string {
-	b, err := json.Marshal(a.v)
-	if err != nil {
-		return err.Error()
-	}
-	return string(b)
-}
-
-func attach(name string, v any) {
-	ginkgo.AddReportEntry(name, asJSON{v}, ginkgo.ReportEntryVisibilityFailureOrVerbose)
 }
 
 // current is the running spec: Gomega's fail handler has no other way to it.
