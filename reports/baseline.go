@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -35,9 +36,16 @@ func (k Known) expects(v Verdict) bool {
 	return v == k.Verdict || v == Inconclusive
 }
 
+// ErrIncomplete is what [WriteBaseline] returns, wrapped, for a run that ended
+// early or tested nothing.
+var ErrIncomplete = errors.New("the run is incomplete")
+
 // WriteBaseline writes what failed or stayed open in a run as a baseline for the
 // next.
 func WriteBaseline(w io.Writer, r Result) error {
+	if r.Run.Partial {
+		return fmt.Errorf("%w (%s): run again to the end to write a baseline", ErrIncomplete, oneLine(r.Run.PartialReason))
+	}
 	b := bufio.NewWriter(w)
 	fmt.Fprintf(b, "# What is known to fail at %s: with --baseline a run of mqttcheck fails for the rest only.\n", r.broker())
 	fmt.Fprintf(b, "# A line is a verdict, a statement and a check; without a check it is for all of the statement.\n")
@@ -63,30 +71,60 @@ const maxBaseline = 16 << 20
 // ReadBaseline reads a baseline. The error is one line that says what is wrong
 // with the file.
 func ReadBaseline(in io.Reader) ([]Known, error) {
+	known, _, err := readBaseline(in)
+	return known, err
+}
+
+// LoadBaseline is [ReadBaseline] followed by [CheckBaseline], with the number of
+// its line in each warning.
+func LoadBaseline(in io.Reader, cites map[string][]string) (known []Known, warnings []string, err error) {
+	known, lines, err := readBaseline(in)
+	for i, k := range known {
+		for _, problem := range CheckBaseline([]Known{k}, cites) {
+			warnings = append(warnings, fmt.Sprintf("line %d: %s", lines[i], problem))
+		}
+	}
+	return known, warnings, err
+}
+
+// CheckBaseline returns a warning for each entry that can match no check. cites
+// maps the id of every check of the suite to the keys of its statements. A Known
+// has no line number: for a file use [LoadBaseline].
+func CheckBaseline(known []Known, cites map[string][]string) (warnings []string) {
+	for _, k := range known {
+		_, former := checkid.Successor(versionOf(k.Statement), k.Check)
+		if _, ok := cites[k.Check]; !ok && !former && k.Check != "" {
+			warnings = append(warnings, fmt.Sprintf("no check is called %q", clip(Visible(k.Check), 60)))
+		}
+	}
+	return warnings
+}
+
+func readBaseline(in io.Reader) (list []Known, lines []int, err error) {
 	data, err := io.ReadAll(io.LimitReader(in, maxBaseline+1))
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("reports: read the baseline: %w", err)
+		return nil, nil, fmt.Errorf("reports: read the baseline: %w", err)
 	case len(data) > maxBaseline:
-		return nil, fmt.Errorf("reports: the baseline is larger than %d MB", maxBaseline>>20)
+		return nil, nil, fmt.Errorf("reports: the baseline is larger than %d MB", maxBaseline>>20)
 	case bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")):
-		return nil, errors.New("reports: no baseline: mqttcheck report --write-baseline FILE makes one of a result.json")
+		return nil, nil, errors.New("reports: no baseline: mqttcheck report --write-baseline FILE makes one of a result.json")
 	}
-	var list []Known
 	for i, line := range strings.Split(string(data), "\n") {
 		words := strings.Fields(line)
 		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 			continue
 		}
 		if v := Verdict(words[0]); len(words) < 2 || v != Fail && v != Inconclusive {
-			return nil, fmt.Errorf("reports: line %d: write fail or inconclusive, a statement and a check, not %q", i+1, clip(Visible(strings.TrimSpace(line)), 60))
+			return nil, nil, fmt.Errorf("reports: line %d: write fail or inconclusive, a statement and a check, not %q", i+1, clip(Visible(strings.TrimSpace(line)), 60))
 		}
 		if _, ok := normative.Lookup(words[1]); !ok {
-			return nil, fmt.Errorf("reports: line %d: no statement is called %q", i+1, clip(Visible(words[1]), 60))
+			return nil, nil, fmt.Errorf("reports: line %d: no statement is called %q", i+1, clip(Visible(words[1]), 60))
 		}
+		lines = append(lines, i+1)
 		list = append(list, Known{Verdict(words[0]), words[1], strings.Join(words[2:], " ")})
 	}
-	return list, nil
+	return list, lines, nil
 }
 
 // Baseline is how a result stands to the baseline that the run was given.

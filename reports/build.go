@@ -11,6 +11,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -125,6 +126,7 @@ func readAll(specs []types.SpecReport, strict bool) (all []outcome, ran []bool) 
 // which only tells whether the suite itself went wrong.
 func read(spec types.SpecReport, strict bool) (outcome, bool) {
 	o := outcome{name: checkName(spec), source: SourceOf(spec.LeafNodeLocation), ms: millis(spec.RunTime)}
+	o.id, _ = checkid.FromLabels(spec.Labels())
 	for _, label := range spec.Labels() {
 		if key, ok := normative.FromLabel(label); ok {
 			o.cites = append(o.cites, key)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -31,13 +32,13 @@ type standing struct {
 
 // outcome is one spec that ran, free of Ginkgo's types.
 type outcome struct {
-	name, source string
-	cites        []string // keys; the first is the subject
-	findings     []finding
-	standing     []standing
-	observations []Observation
-	trace        []Event
-	ms           float64
+	id, name, source string
+	cites            []string // keys; the first is the subject
+	findings         []finding
+	standing         []standing
+	observations     []Observation
+	trace            []Event
+	ms               float64
 }
 
 // verdict returns the verdict of the check as a whole and the finding that
@@ -101,7 +102,7 @@ func (l ledger) add(o outcome) {
 		}
 		subject := o.subject(decisive)
 		l.foreign[key] = append(l.foreign[key], Check{
-			Name: o.name, Verdict: Inconclusive, Source: o.source, DurationMs: o.ms, Subject: subject, Elsewhere: true, Trace: []Event{},
+			ID: o.id, Name: o.name, Verdict: Inconclusive, Source: o.source, DurationMs: o.ms, Subject: subject, Elsewhere: true, Trace: []Event{},
 			Reason: fmt.Sprintf("the check %q says nothing about this statement: it ended in %s for %s", o.name, overall, subject),
 		})
 	}
@@ -110,7 +111,7 @@ func (l ledger) add(o outcome) {
 // check returns the check as it stands under one statement.
 func (o outcome) check(f finding, subject string) Check {
 	c := Check{
-		Name: o.name, Verdict: f.Verdict, Reason: f.Reason, Expected: f.Expected, Observed: f.Observed,
+		ID: o.id, Name: o.name, Verdict: f.Verdict, Reason: f.Reason, Expected: f.Expected, Observed: f.Observed,
 		DurationMs: o.ms, Subject: subject, Trace: []Event{}, Source: o.source,
 	}
 	if f.Verdict != Pass {
@@ -131,7 +132,7 @@ func (l ledger) addStanding(outcomes []outcome, strict bool) {
 	specs := map[string]int{}
 	at := func(key string) *Check {
 		if checks[key] == nil {
-			checks[key] = &Check{Name: StandingCheck, Verdict: Pass, Subject: key, Trace: []Event{}}
+			checks[key] = &Check{ID: checkid.Format(versionOf(key)), Name: StandingCheck, Verdict: Pass, Subject: key, Trace: []Event{}}
 		}
 		return checks[key]
 	}
@@ -185,7 +186,7 @@ func (l ledger) addSent(outcomes []outcome) {
 		}
 	}
 	for key, n := range specs {
-		c := Check{Name: SentCheck, Verdict: Info, Subject: key, Trace: []Event{}, Reason: "the broker sent it in one check"}
+		c := Check{ID: checkid.ReasonCodes(versionOf(key)), Name: SentCheck, Verdict: Info, Subject: key, Trace: []Event{}, Reason: "the broker sent it in one check"}
 		if n > 1 {
 			c.Reason = fmt.Sprintf("the broker sent it in %d checks", n)
 		}

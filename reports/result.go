@@ -20,6 +20,16 @@ type Result struct {
 	Statements    []Statement   `json:"statements"`
 	Observations  []Observation `json:"observations"`
 	Baseline      *Baseline     `json:"baseline,omitempty"` // of --baseline
+
+	Leftovers        []Leftover `json:"leftovers,omitempty"`
+	LeftoversOmitted int        `json:"leftoversOmitted,omitempty"` // how many more there are than Leftovers lists
+}
+
+// Leftover is something that a check created on the broker and that its
+// clean-up could not remove.
+type Leftover struct {
+	Kind string `json:"kind"` // "retained" or "session"
+	Name string `json:"name"` // the Topic Name or the Client Identifier
 }
 
 // Tool is the program that made the result.
@@ -105,6 +115,7 @@ func (s Statement) Version() string { return versionOf(s.ID) }
 // under. Subject is the statement that the check is about; a failure belongs
 // to that one only.
 type Check struct {
+	ID         string  `json:"id,omitempty"` // stable, unlike the name: "v5/3.3.1/dup-first-delivery"
 	Name       string  `json:"name"`
 	Verdict    Verdict `json:"verdict"`
 	Reason     string  `json:"reason"`
@@ -147,7 +158,9 @@ type Observation struct {
 	Key     string `json:"key"`
 	Value   string `json:"value"` // a sentence
 	Section string `json:"section"`
-	Check   string `json:"check,omitempty"` // that has observed it
+	Check   string `json:"check,omitempty"`   // that has observed it
+	CheckID string `json:"checkId,omitempty"` // the id of that check
+	Choice  string `json:"choice,omitempty"`  // a stable token for what Value says
 }
 
 // versionOf returns the version in a key: what stands before the first slash.

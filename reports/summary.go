@@ -66,7 +66,7 @@ func observations(outcomes []outcome) []Observation {
 	list := []Observation{}
 	for _, o := range outcomes {
 		for _, obs := range o.observations {
-			obs.Check = o.name
+			obs.Check, obs.CheckID = o.name, o.id
 			if !slices.ContainsFunc(list, func(x Observation) bool { return x.Key == obs.Key && x.Value == obs.Value }) {
 				list = append(list, obs)
 			}
