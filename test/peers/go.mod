@@ -1,6 +1,6 @@
 module github.com/mqttcheck/mqttcheck/test/peers
 
-go 1.26.8
+go 1.25.0
 
 require (
 	github.com/eclipse/paho.golang v0.23.0
@@ -13,7 +13,8 @@ require (
 	github.com/Masterminds/semver/v3 v3.4.0 // indirect
 	github.com/coder/websocket v1.8.15 // indirect
 	github.com/gobwas/httphead v0.1.0 // indirect
-	github.com/gobwas/ws v1.5.0 // indirect
+	github.com/gobwas/pool v0.2.1 // indirect
+	github.com/gobwas/ws v1.4.0 // indirect
 	github.com/gorilla/websocket v1.5.3 // indirect
 	github.com/onsi/ginkgo/v2 v2.34.0 // indirect
 	github.com/rs/xid v1.4.0 // indirect
