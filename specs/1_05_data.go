@@ -9,11 +9,11 @@ import (
 )
 
 // illFormed holds byte sequences that are no UTF-8, by what is wrong with them.
-var illFormed = []struct{ what, bytes string }{
-	{"an overlong form (C0 80)", "\xc0\x80"},
-	{"a surrogate (ED A0 80)", "\xed\xa0\x80"},
-	{"a sequence that is cut off (E2 82)", "\xe2\x82"},
-	{"a byte that never occurs (FF)", "\xff"},
+var illFormed = []struct{ id, what, bytes string }{
+	{"overlong", "an overlong form (C0 80)", "\xc0\x80"},
+	{"surrogate", "a surrogate (ED A0 80)", "\xed\xa0\x80"},
+	{"truncated-sequence", "a sequence that is cut off (E2 82)", "\xe2\x82"},
+	{"invalid-byte", "a byte that never occurs (FF)", "\xff"},
 }
 
 // data holds the specs of section 1.5.4 of MQTT 5.0, 1.5.3 of MQTT 3.1.1.
@@ -21,7 +21,7 @@ func data(b *probe.Broker, v version) {
 	Describe("1.5 UTF-8 encoded strings", func() {
 		unusualStrings(b, v)
 		for _, bad := range illFormed[:3] {
-			It("closes the connection on a Topic Name with "+bad.what,
+			It("closes the connection on a Topic Name with "+bad.what, v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-name", bad.id),
 				v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
 					refusedPublish(b, v.key("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"), "an ill-formed string closes the connection",
 						func(topic string) []byte {
@@ -30,13 +30,13 @@ func data(b *probe.Broker, v version) {
 				})
 		}
 
-		It("closes the connection on a Topic Filter that is ill-formed",
+		It("closes the connection on a Topic Filter that is ill-formed", v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-filter"),
 			v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
 				refusedSubscribe(b, v.key("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"), "an ill-formed string closes the connection",
 					wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("\xed\xbf\xbf")}}}))
 			})
 
-		It("closes the connection on a Topic Name with U+0000",
+		It("closes the connection on a Topic Name with U+0000", v.ID(v.section("1.5.3", "1.5.4"), "null-in-topic-name"),
 			v.Statement("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2", "v5/1.5.4-nul-malformed"), func() {
 				refusedPublish(b, v.key("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2"), "U+0000 closes the connection",
 					func(topic string) []byte {
@@ -44,13 +44,13 @@ func data(b *probe.Broker, v version) {
 					})
 			})
 
-		It("closes the connection on a Topic Filter with U+0000",
+		It("closes the connection on a Topic Filter with U+0000", v.ID(v.section("1.5.3", "1.5.4"), "null-in-topic-filter"),
 			v.Statement("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2", "v5/1.5.4-nul-malformed"), func() {
 				refusedSubscribe(b, v.key("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2"), "U+0000 closes the connection",
 					wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("a\x00b")}}}))
 			})
 
-		It("takes U+FEFF for a character like any other, wherever it stands",
+		It("takes U+FEFF for a character like any other, wherever it stands", v.ID(v.section("1.5.3", "1.5.4"), "bom-inside-string"),
 			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
 				const mark = "\xef\xbb\xbf"
 				plain := b.Topic("inside")
@@ -65,7 +65,7 @@ func data(b *probe.Broker, v version) {
 				Expect(without.DeliveredBefore(pub.Sentinel(plain+"/", 1))).To(BeEmpty(), "a filter without U+FEFF does not match")
 			})
 
-		It("takes U+FEFF for a character like any other at the beginning",
+		It("takes U+FEFF for a character like any other at the beginning", v.ID(v.section("1.5.3", "1.5.4"), "bom-at-start"),
 			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
 				plain := b.Topic()
 				marked := "\xef\xbb\xbf" + plain

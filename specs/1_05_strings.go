@@ -10,13 +10,13 @@ import (
 // unusualStrings judges strings that are legal and rarely seen.
 func unusualStrings(b *probe.Broker, v version) {
 	length := []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"}
-	It("may be empty: an empty User Name makes no broken CONNECT", v.Statement(length...), func() {
+	It("may be empty: an empty User Name makes no broken CONNECT", v.ID(v.section("1.5.3", "1.5.4"), "empty-user-name"), v.Statement(length...), func() {
 		anyUser(b)
 
 		notMalformed(v, v.key(length...), introduced(b, "", "password"), "a User Name may be empty")
 	})
 
-	It("tell whether a User Name and a password of 65535 bytes are taken", v.Observation(length...), func() {
+	It("tell whether a User Name and a password of 65535 bytes are taken", v.ID(v.section("1.5.3", "1.5.4"), "longest-credentials"), v.Observation(length...), func() {
 		how := "are not answered"
 		switch a := introduced(b, longText(65535), longText(65535)); {
 		case granted(a):
@@ -30,7 +30,7 @@ func unusualStrings(b *probe.Broker, v version) {
 	})
 
 	control := []string{"v311/1.5.3-control-characters-receiver", "v5/1.5.4-disallowed-code-points-receiver"}
-	It("tell what becomes of a control character in a Topic Name", v.Observation(control...), func() {
+	It("tell what becomes of a control character in a Topic Name", v.ID(v.section("1.5.3", "1.5.4"), "control-character-in-topic-name"), v.Observation(control...), func() {
 		topic := b.Topic()
 		sub, pub := b.Connect("sub").Subscribe(topic+"/#", 1), b.Connect("pub")
 		pub.Send(wire.Publish{Topic: topic + "/a\x01b", QoS: 1, ID: 1, Payload: "control"})

@@ -15,7 +15,7 @@ func fixedHeader(b *probe.Broker, v version) {
 	Describe("2.1 Fixed header", func() {
 		wrongFlags := v.key("v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1")
 
-		It("refuses CONNECT with flag bits", v.Statement("v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"), func() {
+		It("refuses CONNECT with flag bits", v.ID(v.section("2.2.2", "2.1.3"), "connect-all-flags-set"), v.Statement("v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"), func() {
 			twin := b.ConnectPacket()
 			b.Connect("twin", probe.ID(twin.ClientID)).Disconnect()
 			refusedWithoutConnack(b, wrongFlags, "CONNECT with the flags 1111", wire.WithFlags(wire.Bytes(b.Version, twin), 0x0f))
@@ -26,7 +26,7 @@ func fixedHeader(b *probe.Broker, v version) {
 		remainingLength(b, v)
 	})
 
-	It("2.3.1 answers QoS 1 and 2 with the Packet Identifier of the PUBLISH",
+	It("2.3.1 answers QoS 1 and 2 with the Packet Identifier of the PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "publish-ack-identifier"),
 		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
 			pub := b.Connect("pub")
 			for _, id := range []uint16{1, 0x1234, 65535} {
@@ -39,7 +39,7 @@ func fixedHeader(b *probe.Broker, v version) {
 			}
 		})
 
-	It("2.3.1 sends PUBREL with the Packet Identifier of its delivery",
+	It("2.3.1 sends PUBREL with the Packet Identifier of its delivery", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"),
 		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
@@ -59,7 +59,7 @@ func fixedHeader(b *probe.Broker, v version) {
 			}
 		})
 
-	It("2.3.1 answers SUBSCRIBE and UNSUBSCRIBE with their Packet Identifiers",
+	It("2.3.1 answers SUBSCRIBE and UNSUBSCRIBE with their Packet Identifiers", v.ID(v.section("2.3.1", "2.2.1"), "suback-unsuback-identifier"),
 		v.Statement("v311/MQTT-2.3.1-7", "v5/MQTT-2.2.1-6"), func() {
 			c := b.Connect("client")
 			for _, id := range []uint16{1, 0x0102, 65535} {
@@ -93,22 +93,23 @@ func repeated(a probe.Answer, kind wire.Type, id uint16) {
 // unnumberedTypes are packets that a client never sends.
 func unnumberedTypes(b *probe.Broker, v version) {
 	for _, c := range []struct {
+		id     string
 		what   string
 		packet wire.Packet
 		v5     string
 	}{
-		{"CONNACK", wire.Connack{}, "v5/2.1.2-connack-from-client"},
-		{"SUBACK", wire.Suback{ID: 1, Codes: []byte{0}}, "v5/2.1.2-suback-from-client"},
-		{"UNSUBACK", wire.Unsuback{ID: 1, Codes: []byte{0}}, "v5/2.1.2-unsuback-from-client"},
-		{"PINGRESP", wire.Pingresp{}, "v5/2.1.2-pingresp-from-client"},
+		{"connack", "CONNACK", wire.Connack{}, "v5/2.1.2-connack-from-client"},
+		{"suback", "SUBACK", wire.Suback{ID: 1, Codes: []byte{0}}, "v5/2.1.2-suback-from-client"},
+		{"unsuback", "UNSUBACK", wire.Unsuback{ID: 1, Codes: []byte{0}}, "v5/2.1.2-unsuback-from-client"},
+		{"pingresp", "PINGRESP", wire.Pingresp{}, "v5/2.1.2-pingresp-from-client"},
 	} {
 		keys := []string{"v311/2.2.1-server-only-types", c.v5}
-		It("closes the connection on "+c.what+" from a client", v.Statement(keys...), func() {
+		It("closes the connection on "+c.what+" from a client", v.ID(v.section("2.2.1", "2.1.2"), "server-packet-from-client", c.id), v.Statement(keys...), func() {
 			refusedPacket(b, v.key(keys...), c.what+" from a client closes the connection", wire.Bytes(b.Version, c.packet))
 		})
 	}
 
-	It("closes the connection on packet type 0", v.Statement("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), func() {
+	It("closes the connection on packet type 0", v.ID(v.section("2.2.1", "2.1.2"), "packet-type-zero"), v.Statement("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), func() {
 		refusedPacket(b, v.key("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), "packet type 0 closes the connection", []byte{0, 0})
 	})
 }
@@ -118,14 +119,15 @@ func unnumberedTypes(b *probe.Broker, v version) {
 func zeroIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"}
 	for _, c := range []struct {
+		id     string
 		what   string
 		packet func(topic string) wire.Packet
 	}{
-		{"PUBLISH at QoS 1", func(t string) wire.Packet { return wire.Publish{Topic: t, QoS: 1, Payload: "zero"} }},
-		{"SUBSCRIBE", func(t string) wire.Packet { return wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: t}}} }},
-		{"UNSUBSCRIBE", func(t string) wire.Packet { return wire.Unsubscribe{Filters: []string{t}} }},
+		{"publish", "PUBLISH at QoS 1", func(t string) wire.Packet { return wire.Publish{Topic: t, QoS: 1, Payload: "zero"} }},
+		{"subscribe", "SUBSCRIBE", func(t string) wire.Packet { return wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: t}}} }},
+		{"unsubscribe", "UNSUBSCRIBE", func(t string) wire.Packet { return wire.Unsubscribe{Filters: []string{t}} }},
 	} {
-		It("2.3.1 closes the connection on "+c.what+" with Packet Identifier 0", v.Statement(keys...), func() {
+		It("2.3.1 closes the connection on "+c.what+" with Packet Identifier 0", v.ID(v.section("2.3.1", "2.2.1"), "zero-identifier", c.id), v.Statement(keys...), func() {
 			refusedPacket(b, v.key(keys...), c.what+" with Packet Identifier 0 closes the connection", wire.Bytes(b.Version, c.packet(b.Topic())))
 		})
 	}
@@ -134,7 +136,7 @@ func zeroIdentifiers(b *probe.Broker, v version) {
 // ownIdentifiers are the identifiers that the server chooses.
 func ownIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"}
-	It("2.3.1 gives open deliveries identifiers of their own", v.Statement(keys...), func() {
+	It("2.3.1 gives open deliveries identifiers of their own", v.ID(v.section("2.3.1", "2.2.1"), "in-flight-identifiers-unique"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
@@ -155,7 +157,7 @@ func ownIdentifiers(b *probe.Broker, v version) {
 		Expect(seen).NotTo(HaveKey(uint16(0)), "no identifier is 0")
 	})
 
-	It("2.3.1 sends a QoS 0 PUBLISH without a Packet Identifier", v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
+	It("2.3.1 sends a QoS 0 PUBLISH without a Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "qos0-no-identifier"), v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		for _, qos := range []byte{0, 1, 2} {

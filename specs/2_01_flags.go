@@ -36,13 +36,13 @@ var flipped = func() []fault {
 
 // flagBits holds the specs of section 2.1.3 of MQTT 5.0, 2.2.2 of MQTT 3.1.1.
 func flagBits(b *probe.Broker, v version) {
-	pings := carrier{what: "PINGREQ", unnoticed: byClose(sending(func(*probe.Broker) wire.Packet { return wire.Pingreq{} }))}
+	pings := carrier{id: "pingreq", what: "PINGREQ", unnoticed: byClose(sending(func(*probe.Broker) wire.Packet { return wire.Pingreq{} }))}
 	for _, c := range append([]carrier{pings}, carriers...) {
 		keys, ok := reservedFlags[c.what]
 		if !ok {
 			continue
 		}
-		It("closes the connection on "+c.what+" with any wrong flag bit", v.Statement(keys...), func() {
+		It("closes the connection on "+c.what+" with any wrong flag bit", v.ID(v.section("2.2.2", "2.1.3"), "reserved-flags", c.id), v.Statement(keys...), func() {
 			watch := b.Bystander()
 			probe.Reaction(v.key(keys...)).Expect(c.unnoticed(b, flipped)).To(BeEmpty(), "wrong flag bits close the connection; these were accepted")
 			watch.Unharmed()

@@ -20,51 +20,58 @@ var twoPings = []byte{0xc0, 0, 0xc0, 0}
 func remainingLength(b *probe.Broker, v version) {
 	if !v.is5() {
 		for _, n := range []int{100, 200, 20_000, 3_000_000} {
-			It(fmt.Sprintf("takes and delivers a payload of %d bytes", n), v.Statement("v311/2.2.3-remaining-length-large"), func() {
+			It(fmt.Sprintf("takes and delivers a payload of %d bytes", n), v.ID(v.section("2.2.3", "2.1.4"), "payload-size", fmt.Sprintf("%d-bytes", n)), v.Statement("v311/2.2.3-remaining-length-large"), func() {
 				takesPayload(b, n)
 			})
 		}
 	}
 
 	most := []string{"v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes"}
-	for _, raw := range [][]byte{{0x30, 0xff, 0xff, 0xff, 0xff, 0x01}, {0x30, 0x80, 0x80, 0x80, 0x80, 0x01}} {
-		It(fmt.Sprintf("closes the connection on a PUBLISH whose Remaining Length is % x", raw[1:]), Patient, v.Statement(most...), func() {
+	for _, c := range []struct {
+		id  string
+		raw []byte
+	}{
+		{"value-bits-set", []byte{0x30, 0xff, 0xff, 0xff, 0xff, 0x01}},
+		{"value-bits-clear", []byte{0x30, 0x80, 0x80, 0x80, 0x80, 0x01}},
+	} {
+		It(fmt.Sprintf("closes the connection on a PUBLISH whose Remaining Length is % x", c.raw[1:]), v.ID(v.section("2.2.3", "2.1.4"), "five-byte-length-publish", c.id), Patient, v.Statement(most...), func() {
 			// Some look at the length only when there is more than it.
-			refusedPacket(b, v.key(most...), "a Remaining Length has at most four bytes", join(raw, twoPings))
+			refusedPacket(b, v.key(most...), "a Remaining Length has at most four bytes", join(c.raw, twoPings))
 		})
 	}
 
 	// Some bound the value, and not the number of bytes.
-	It("closes the connection on a PINGREQ whose Remaining Length is 0 in five bytes", v.Statement(most...), func() {
+	It("closes the connection on a PINGREQ whose Remaining Length is 0 in five bytes", v.ID(v.section("2.2.3", "2.1.4"), "five-byte-length-pingreq"), v.Statement(most...), func() {
 		refusedPacket(b, v.key(most...), "a Remaining Length has at most four bytes", []byte{0xc0, 0x80, 0x80, 0x80, 0x80, 0x00})
 	})
 
 	if v.is5() {
-		It("closes the connection on a PUBLISH whose Property Length has five bytes", v.Statement(most...), func() {
+		It("closes the connection on a PUBLISH whose Property Length has five bytes", v.ID("1.5.5", "five-byte-property-length"), v.Statement(most...), func() {
 			refusedPublish(b, v.key(most...), "a Variable Byte Integer has at most four bytes", func(topic string) []byte {
 				return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: join(str(topic+"/long"), []byte{0x80, 0x80, 0x80, 0x80, 0x00, 'x'})})
 			})
 		})
 		// Without a Maximum Packet Size the limit is that of the protocol.
-		It("takes a packet whose Remaining Length has four bytes", v.Statement("v5/3.2.2.3.6-packet-too-large", "v5/MQTT-4.5.0-1"), func() {
+		It("takes a packet whose Remaining Length has four bytes", v.ID("2.1.4", "four-byte-length"), v.Statement("v5/3.2.2.3.6-packet-too-large", "v5/MQTT-4.5.0-1"), func() {
 			takesLongPacket(b)
 		})
 	}
 
 	short := []string{"v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"}
 	for _, c := range []struct {
+		id     string
 		what   string
 		packet func(topic string) wire.Packet
 		left   int
 	}{
-		{"a PUBLISH that ends in its Topic Name", func(t string) wire.Packet { return wire.Publish{Topic: t} }, 5},
-		{"a SUBSCRIBE that ends in its Topic Filter", func(t string) wire.Packet {
+		{"publish", "a PUBLISH that ends in its Topic Name", func(t string) wire.Packet { return wire.Publish{Topic: t} }, 5},
+		{"subscribe", "a SUBSCRIBE that ends in its Topic Filter", func(t string) wire.Packet {
 			return wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: t, QoS: 1}}}
 		}, 8},
-		{"an UNSUBSCRIBE that ends in its Topic Filter", func(t string) wire.Packet { return wire.Unsubscribe{ID: 1, Filters: []string{t}} }, 8},
-		{"a PUBACK that ends in its Packet Identifier", func(string) wire.Packet { return wire.Ack{Type: wire.PUBACK, ID: 1} }, 1},
+		{"unsubscribe", "an UNSUBSCRIBE that ends in its Topic Filter", func(t string) wire.Packet { return wire.Unsubscribe{ID: 1, Filters: []string{t}} }, 8},
+		{"puback", "a PUBACK that ends in its Packet Identifier", func(string) wire.Packet { return wire.Ack{Type: wire.PUBACK, ID: 1} }, 1},
 	} {
-		It("closes the connection on "+c.what, v.Statement(short...), func() {
+		It("closes the connection on "+c.what, v.ID(v.section("2.2.3", "2.1.4"), "truncated-packet", c.id), v.Statement(short...), func() {
 			refusedPacket(b, v.key(short...), c.what+" closes the connection", wire.Shorten(wire.Bytes(b.Version, c.packet(b.Topic())), c.left))
 		})
 	}

@@ -59,7 +59,7 @@ func doubledProperties(b *probe.Broker, v version) {
 	Describe("2.2.2 Properties", func() {
 		for _, c := range carriers {
 			for _, p := range once[c.what] {
-				It("of "+c.what+" are judged: "+p.id.String()+" twice, first zero or empty", v.Statement(p.key), func() {
+				It("of "+c.what+" are judged: "+p.id.String()+" twice, first zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", c.id, propertyLevel(p.id)), v.Statement(p.key), func() {
 					watch := b.Bystander()
 					none, some := wire.Property{ID: p.id}.Bytes(), someProperty(p.id).Bytes()
 					if p.id == wire.MaximumPacketSize { // with room for CONNACK

@@ -42,7 +42,7 @@ func (o owners) expectOwn(list ...wire.Publish) {
 func unusedIdentifiers(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		key := "MQTT-4.3." + digit(1+qos) + "-1"
-		It("is not in use when a new message at QoS "+digit(qos)+" gets it, also in a Session that is resumed", v.Statement("v311/"+key, "v5/"+key), func() {
+		It("is not in use when a new message at QoS "+digit(qos)+" gets it, also in a Session that is resumed", v.ID(v.section("2.3.1", "2.2.1"), "unused-identifier-after-resume", qosLevel(qos)), v.Statement("v311/"+key, "v5/"+key), func() {
 			topic, open := b.Topic(), owners{}
 			sub, resume := away(b, topic, 2)
 			pub := b.Connect("pub")
@@ -69,7 +69,7 @@ func unusedIdentifiers(b *probe.Broker, v version) {
 // freedIdentifiers are those of commands that are finished.
 func freedIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse"}
-	It("is free again when its command is finished", v.Statement(keys...), func() {
+	It("is free again when its command is finished", v.ID(v.section("2.3.1", "2.2.1"), "identifier-reuse"), v.Statement(keys...), func() {
 		topic, filter := b.Topic(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		c := b.Connect("client").Subscribe(filter, 0)
@@ -126,7 +126,7 @@ func expectPublishes(c *probe.Client, topic string, id uint16, sub *probe.Client
 func bothDirections(b *probe.Broker, v version) {
 	keys := []string{"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent"}
 	for _, qos := range []byte{1, 2} {
-		It("of a delivery at QoS "+digit(qos)+" may be that of a publication of the client", v.Statement(keys...), func() {
+		It("of a delivery at QoS "+digit(qos)+" may be that of a publication of the client", v.ID(v.section("2.3.1", "2.2.1"), "identifier-per-direction", qosLevel(qos)), v.Statement(keys...), func() {
 			topic, other := b.Topic(), b.Topic()
 			sub, resume := away(b, topic, qos)
 			pub := b.Connect("pub").Subscribe(other, 2)
@@ -153,7 +153,7 @@ func bothDirections(b *probe.Broker, v version) {
 // at once.
 func sharedByCommands(b *probe.Broker) {
 	key := "v5/2.2.1-identifier-set-shared"
-	It("of an open publication may not be that of a SUBSCRIBE, and harms it in no case", v5.Statement(key), func() {
+	It("of an open publication may not be that of a SUBSCRIBE, and harms it in no case", v5.ID("2.2.1", "subscribe-with-identifier-in-use"), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")

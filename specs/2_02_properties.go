@@ -19,10 +19,10 @@ func properties(b *probe.Broker, v version) {
 	}
 	Describe("2.2.2 Properties", func() {
 		for _, c := range carriers {
-			noticesAll(b, v, c, "one that does not belong there", c.key, misplaced(c))
-			noticesAll(b, v, c, "one that is not defined", "v5/2.2.2-unknown-property", undefined)
-			noticesAll(b, v, c, "a value that is cut off", "v5/2.2.2-property-value-wrong-size", cutOff(c))
-			noticesAll(b, v, c, "a length beyond the packet", "v5/2.2.2-property-length-beyond-packet", beyond)
+			noticesAll(b, v, c, "misplaced-property", "one that does not belong there", c.key, misplaced(c))
+			noticesAll(b, v, c, "unknown-property", "one that is not defined", "v5/2.2.2-unknown-property", undefined)
+			noticesAll(b, v, c, "truncated-value", "a value that is cut off", "v5/2.2.2-property-value-wrong-size", cutOff(c))
+			noticesAll(b, v, c, "length-beyond-packet", "a length beyond the packet", "v5/2.2.2-property-length-beyond-packet", beyond)
 		}
 		authMisplaced(b, v)
 		freeOrder(b, v)
@@ -30,8 +30,8 @@ func properties(b *probe.Broker, v version) {
 }
 
 // noticesAll asserts that the server notices each fault in the packet.
-func noticesAll(b *probe.Broker, v version, c carrier, what, key string, faults []fault) {
-	It("of "+c.what+" are judged: "+what, v.Statement(key), func() {
+func noticesAll(b *probe.Broker, v version, c carrier, id, what, key string, faults []fault) {
+	It("of "+c.what+" are judged: "+what, v.ID("2.2.2", id, c.id), v.Statement(key), func() {
 		watch := b.Bystander()
 		probe.Reaction(key).Expect(c.unnoticed(b, faults)).To(BeEmpty(), "a malformed packet ends the connection; these were accepted")
 		watch.Unharmed()
@@ -90,7 +90,7 @@ func cutOff(c carrier) []fault {
 // authMisplaced is about AUTH, in the middle of an exchange.
 func authMisplaced(b *probe.Broker, v version) {
 	const key = "v5/2.2.2-property-not-for-auth"
-	It("of AUTH are judged: one that does not belong there", v.Statement(key), func() {
+	It("of AUTH are judged: one that does not belong there", v.ID("2.2.2", "misplaced-property", "auth"), v.Statement(key), func() {
 		var faults []authFault
 		for _, id := range wire.Misplaced(wire.AUTH) {
 			faults = append(faults, authFault{id.String(), func(p wire.Auth) []byte {
@@ -105,7 +105,7 @@ func authMisplaced(b *probe.Broker, v version) {
 // freeOrder is about the order of properties, which has no meaning.
 func freeOrder(b *probe.Broker, v version) {
 	const key = "v5/2.2.2-property-order-free"
-	It("of CONNECT may stand in any order", v.Statement(key), func() {
+	It("of CONNECT may stand in any order", v.ID("2.2.2", "connect-property-order"), v.Statement(key), func() {
 		ps := wire.Properties{someProperty(wire.SessionExpiryInterval), {ID: wire.ReceiveMaximum, Int: 10}, someProperty(wire.UserProperty), {ID: wire.MaximumPacketSize, Int: 100_000}}
 		b.Connect("twin", probe.Properties(ps...)).Disconnect()
 		for _, order := range [][]int{{3, 2, 1, 0}, {2, 0, 3, 1}} {
@@ -115,7 +115,7 @@ func freeOrder(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of PUBLISH may stand in any order", v.Statement(key), func() {
+	It("of PUBLISH may stand in any order", v.ID("2.2.2", "publish-property-order"), v.Statement(key), func() {
 		ps := wire.Properties{someProperty(wire.PayloadFormatIndicator), {ID: wire.MessageExpiryInterval, Int: 600}, someProperty(wire.ContentType), someProperty(wire.CorrelationData)}
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)

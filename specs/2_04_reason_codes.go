@@ -43,7 +43,7 @@ func reasonCodes(b *probe.Broker, v version) {
 // look for higher ones: others may be using the broker.
 func quotas(b *probe.Broker, v version) {
 	const ofFilters, ofPayloads = "v5/3.9.3-suback-code-97", "v5/3.4.2.1-puback-pubrec-code-97"
-	It("tell whether a client may have many subscriptions", v.Observation(ofFilters), func() {
+	It("tell whether a client may have many subscriptions", v.ID("3.9.3", "subscription-quota"), v.Observation(ofFilters), func() {
 		const many = 20
 		c := b.Connect("client").Subscribe(b.Topic(), 0)
 		for held := 1; held < many; held++ {
@@ -55,7 +55,7 @@ func quotas(b *probe.Broker, v version) {
 		probe.Observe(ofFilters, "%d subscriptions of a client are all granted", many)
 	})
 
-	It("tell whether a client may publish a long payload", v.Observation(ofPayloads), func() {
+	It("tell whether a client may publish a long payload", v.ID("3.4.2", "payload-quota"), v.Observation(ofPayloads), func() {
 		const long = 20_000
 		c := b.Connect("client")
 		p := wire.Publish{Topic: b.Topic(), QoS: 1, ID: c.NextID(), Payload: longText(long)}
@@ -84,11 +84,11 @@ func illegalCodes(b *probe.Broker, v version, c carrier, key string, codes ...by
 	for _, code := range codes {
 		faults = append(faults, fault{what: hex8(code), code: code})
 	}
-	name := "of " + c.what + " are judged"
+	id, name := "undefined-code", "of "+c.what+" are judged"
 	if key == "v5/3.14.2.1-server-codes-from-client" {
-		name += ": those of servers"
+		id, name = "server-only-code", name+": those of servers"
 	}
-	It(name, v.Statement(key), func() {
+	It(name, v.ID("2.4", id, c.id), v.Statement(key), func() {
 		watch := b.Bystander()
 		probe.Reaction(key).Expect(c.unnoticed(b, faults)).To(BeEmpty(), "an undefined code ends the connection; these were accepted")
 		watch.Unharmed()

@@ -13,7 +13,7 @@ import (
 
 // clientIDs holds the specs of section 3.1.3.1: which Client Identifiers the server takes.
 func clientIDs(b *probe.Broker, v version) {
-	It("of 1 to 23 letters and digits is accepted", v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), func() {
+	It("of 1 to 23 letters and digits is accepted", v.ID("3.1.3", "client-id-23-characters"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), func() {
 		b.Connect("twin").Disconnect()
 		// The second and third bytes vary with the run, so that two runs on one
 		// broker do not take each other over.
@@ -23,12 +23,12 @@ func clientIDs(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of one character is accepted", v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), Serial, func() {
+	It("of one character is accepted", v.ID("3.1.3", "client-id-one-character"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), Serial, func() {
 		b.Connect("twin").Disconnect()
 		takesID(b, "m")
 	})
 
-	It("that is empty is replaced by a unique one, or refused", v.Statement("v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6"), func() {
+	It("that is empty is replaced by a unique one, or refused", v.ID("3.1.3", "empty-client-id-unique"), v.Statement("v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6"), func() {
 		b.Connect("twin").Disconnect()
 		one := b.Open("one")
 		one.Send(b.ConnectPacket(probe.ID("")))
@@ -53,7 +53,7 @@ func clientIDs(b *probe.Broker, v version) {
 
 	if !v.is5() {
 		emptyKeys := "v311/MQTT-3.1.3-8"
-		It("that is empty needs Clean Session 1", v.Statement(emptyKeys, "v311/MQTT-3.1.3-7"), func() {
+		It("that is empty needs Clean Session 1", v.ID("3.1.3", "empty-client-id-needs-clean-session"), v.Statement(emptyKeys, "v311/MQTT-3.1.3-7"), func() {
 			b.Connect("twin").Disconnect()
 			c := b.Open("client")
 			p := b.ConnectPacket(probe.ID(""))
@@ -64,7 +64,7 @@ func clientIDs(b *probe.Broker, v version) {
 			Expect(c).To(probe.BeClosed(), "the server then closes the connection")
 		})
 
-		It("that is refused is refused with CONNACK code 2", v.Statement("v311/MQTT-3.1.3-9", "v311/3.2.2.3-code-2"), func() {
+		It("that is refused is refused with CONNACK code 2", v.ID("3.1.3", "rejected-client-id-code"), v.Statement("v311/MQTT-3.1.3-9", "v311/3.2.2.3-code-2"), func() {
 			b.Connect("twin").Disconnect()
 			refused := 0
 			for _, id := range []string{"", b.ClientID() + " with spaces", b.ClientID() + "/slash", b.ClientID() + longText(300), ""} {

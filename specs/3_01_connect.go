@@ -26,16 +26,17 @@ func connect(b *probe.Broker, v version) {
 func firstPacket(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.0-1", "v5/MQTT-3.1.0-1"}
 	for _, c := range []struct {
+		id     string
 		what   string
 		packet func(topic string) wire.Packet
 	}{
-		{"PUBLISH", func(t string) wire.Packet { return wire.Publish{Topic: t, QoS: 1, ID: 1, Payload: "early"} }},
-		{"SUBSCRIBE", func(t string) wire.Packet {
+		{"publish", "PUBLISH", func(t string) wire.Packet { return wire.Publish{Topic: t, QoS: 1, ID: 1, Payload: "early"} }},
+		{"subscribe", "SUBSCRIBE", func(t string) wire.Packet {
 			return wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: t}}}
 		}},
-		{"PINGREQ", func(string) wire.Packet { return wire.Pingreq{} }},
+		{"pingreq", "PINGREQ", func(string) wire.Packet { return wire.Pingreq{} }},
 	} {
-		It("has to come first: "+c.what+" before it is not served", v.Statement(keys...), func() {
+		It("has to come first: "+c.what+" before it is not served", v.ID("3.1", "packet-before-connect", c.id), v.Statement(keys...), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			early := b.Open("early")
@@ -54,10 +55,11 @@ func firstPacket(b *probe.Broker, v version) {
 func secondConnect(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.0-2", "v5/MQTT-3.1.0-2"}
 	for _, c := range []struct {
+		id   string
 		what string
 		same bool
-	}{{"the same Client Identifier", true}, {"another Client Identifier", false}} {
-		It("may not come twice: the second, with "+c.what+", closes the connection", v.Statement(keys...), func() {
+	}{{"same-client-id", "the same Client Identifier", true}, {"other-client-id", "another Client Identifier", false}} {
+		It("may not come twice: the second, with "+c.what+", closes the connection", v.ID("3.1", "second-connect", c.id), v.Statement(keys...), func() {
 			watch := b.Bystander()
 			client := b.Connect("client")
 			second := b.ConnectPacket()
@@ -75,8 +77,9 @@ func secondConnect(b *probe.Broker, v version) {
 }
 
 func protocol(b *probe.Broker, v version) {
-	for _, name := range []string{"mqtt", "MQTX", "MQTT1", ""} {
-		It("with the protocol name '"+name+"' is not accepted", v.Statement("v311/MQTT-3.1.2-1", "v5/MQTT-3.1.2-1"), func() {
+	for _, c := range []textCase{{"lower-case", "mqtt"}, {"misspelled", "MQTX"}, {"too-long", "MQTT1"}, {"empty", ""}} {
+		name := c.text
+		It("with the protocol name '"+name+"' is not accepted", v.ID("3.1.2", "wrong-protocol-name", c.id), v.Statement("v311/MQTT-3.1.2-1", "v5/MQTT-3.1.2-1"), func() {
 			b.Connect("twin").Disconnect()
 			p := b.ConnectPacket()
 			p.ProtocolName, p.NoName = name, name == ""
@@ -88,7 +91,7 @@ func protocol(b *probe.Broker, v version) {
 		})
 	}
 
-	It("of an unknown level is answered with CONNACK code 1, or as MQTT 5.0 has it, and closed",
+	It("of an unknown level is answered with CONNACK code 1, or as MQTT 5.0 has it, and closed", v.ID("3.1.2", "unknown-protocol-level"),
 		v.Statement("v311/MQTT-3.1.2-2", "v311/3.2.2.3-code-1", "v5/MQTT-3.1.2-2"), func() {
 			b.Connect("twin").Disconnect()
 			p := b.ConnectPacket()
@@ -139,34 +142,35 @@ func connectFlags(b *probe.Broker, v version) {
 	none := func(p *wire.Connect) { p.Username, p.Password = nil, nil }
 
 	for _, c := range []struct {
+		id     string
 		what   string
 		keys   []string
 		flags  byte
 		change func(*wire.Connect)
 	}{
-		{"the reserved bit of the Connect Flags set", []string{"v311/MQTT-3.1.2-3", "v5/MQTT-3.1.2-3", "v5/3.1.2.3-reserved-flag-malformed"}, 0x03, none},
-		{"the Will Flag set and a payload without a will", []string{"v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"}, 0x06, none},
-		{"will fields in the payload and the Will Flag clear", []string{"v311/MQTT-3.1.2-11"}, 0x02, will},
-		{"Will QoS 1 and the Will Flag clear", []string{"v311/MQTT-3.1.2-13", "v5/MQTT-3.1.2-11"}, 0x0a, none},
-		{"Will QoS 2 and the Will Flag clear", []string{"v311/MQTT-3.1.2-13", "v5/MQTT-3.1.2-11"}, 0x12, none},
-		{"Will QoS 3", []string{"v311/MQTT-3.1.2-14", "v5/MQTT-3.1.2-12", "v5/3.1.2.6-will-qos-3"}, 0x1e, will},
-		{"Will Retain set and the Will Flag clear", []string{"v311/MQTT-3.1.2-15", "v5/MQTT-3.1.2-13"}, 0x22, none},
-		{"a user name and the User Name Flag clear", []string{"v311/MQTT-3.1.2-18", "v5/MQTT-3.1.2-16"}, 0x02, user},
-		{"the User Name Flag set and no user name", []string{"v311/MQTT-3.1.2-19", "v5/MQTT-3.1.2-17"}, 0x82, none},
-		{"a password and the Password Flag clear", []string{"v311/MQTT-3.1.2-20", "v5/MQTT-3.1.2-18"}, 0x82, both},
-		{"the Password Flag set and no password", []string{"v311/MQTT-3.1.2-21", "v5/MQTT-3.1.2-19"}, 0xc2, user},
+		{"reserved-bit", "the reserved bit of the Connect Flags set", []string{"v311/MQTT-3.1.2-3", "v5/MQTT-3.1.2-3", "v5/3.1.2.3-reserved-flag-malformed"}, 0x03, none},
+		{"will-flag-without-will", "the Will Flag set and a payload without a will", []string{"v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"}, 0x06, none},
+		{"will-without-flag", "will fields in the payload and the Will Flag clear", []string{"v311/MQTT-3.1.2-11"}, 0x02, will},
+		{"will-qos1-without-flag", "Will QoS 1 and the Will Flag clear", []string{"v311/MQTT-3.1.2-13", "v5/MQTT-3.1.2-11"}, 0x0a, none},
+		{"will-qos2-without-flag", "Will QoS 2 and the Will Flag clear", []string{"v311/MQTT-3.1.2-13", "v5/MQTT-3.1.2-11"}, 0x12, none},
+		{"will-qos3", "Will QoS 3", []string{"v311/MQTT-3.1.2-14", "v5/MQTT-3.1.2-12", "v5/3.1.2.6-will-qos-3"}, 0x1e, will},
+		{"will-retain-without-flag", "Will Retain set and the Will Flag clear", []string{"v311/MQTT-3.1.2-15", "v5/MQTT-3.1.2-13"}, 0x22, none},
+		{"user-name-without-flag", "a user name and the User Name Flag clear", []string{"v311/MQTT-3.1.2-18", "v5/MQTT-3.1.2-16"}, 0x02, user},
+		{"flag-without-user-name", "the User Name Flag set and no user name", []string{"v311/MQTT-3.1.2-19", "v5/MQTT-3.1.2-17"}, 0x82, none},
+		{"password-without-flag", "a password and the Password Flag clear", []string{"v311/MQTT-3.1.2-20", "v5/MQTT-3.1.2-18"}, 0x82, both},
+		{"flag-without-password", "the Password Flag set and no password", []string{"v311/MQTT-3.1.2-21", "v5/MQTT-3.1.2-19"}, 0xc2, user},
 	} {
 		if !v.has(c.keys...) {
 			continue
 		}
-		It("with "+c.what+" is refused", v.Statement(c.keys...), func() {
+		It("with "+c.what+" is refused", v.ID("3.1.2", "invalid-connect-flags", c.id), v.Statement(c.keys...), func() {
 			b.Connect("twin").Disconnect()
 			refusedWithoutConnack(b, v.key(c.keys...), "CONNECT with "+c.what, raw(c.flags, c.change))
 		})
 	}
 
 	if !v.is5() {
-		It("with a password but no user name is refused", v.Statement("v311/MQTT-3.1.2-22"), func() {
+		It("with a password but no user name is refused", v.ID("3.1.2", "password-without-user-name"), v.Statement("v311/MQTT-3.1.2-22"), func() {
 			b.Connect("twin").Disconnect()
 			refusedWithoutConnack(b, "v311/MQTT-3.1.2-22", "CONNECT with the Password Flag and without the User Name Flag",
 				raw(0x42, func(p *wire.Connect) { p.Username, p.Password = nil, []byte("secret") }))
@@ -174,7 +178,7 @@ func connectFlags(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("with Will QoS "+digit(qos)+" is accepted and the will is sent at it", v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
+		It("with Will QoS "+digit(qos)+" is accepted and the will is sent at it", v.ID("3.1.2", "will-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: qos, Payload: []byte("gone")}))
@@ -202,24 +206,25 @@ func notAsStranger(b *probe.Broker, said probe.Answer, faultless []byte) {
 // connectPayload judges what stands in the payload of CONNECT.
 func connectPayload(b *probe.Broker, v version) {
 	type field struct {
+		id   string
 		what string
 		keys []string
 		set  func(p *wire.Connect, s string)
 	}
 	for _, f := range []field{
-		{"Client Identifier", []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"}, func(p *wire.Connect, s string) { p.ClientID = s }},
-		{"Will Topic", []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"}, func(p *wire.Connect, s string) {
+		{"client-id", "Client Identifier", []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"}, func(p *wire.Connect, s string) { p.ClientID = s }},
+		{"will-topic", "Will Topic", []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"}, func(p *wire.Connect, s string) {
 			p.Will = &wire.Will{Topic: s, Payload: []byte("gone")}
 		}},
-		{"User Name", []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"}, func(p *wire.Connect, s string) { p.Username = &s }},
+		{"user-name", "User Name", []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"}, func(p *wire.Connect, s string) { p.Username = &s }},
 	} {
 		with := func(s string) []byte {
 			p := b.ConnectPacket()
 			f.set(&p, b.Topic(s))
 			return wire.Bytes(b.Version, p)
 		}
-		for _, bad := range []struct{ what, bytes string }{{"FF", "\xff"}, {"ED A0 80", "\xed\xa0\x80"}, {"U+0000", "\x00"}} {
-			It("with "+bad.what+" in the "+f.what+" is refused", v.Statement(f.keys...), func() {
+		for _, bad := range []struct{ id, what, bytes string }{{"invalid-byte", "FF", "\xff"}, {"surrogate", "ED A0 80", "\xed\xa0\x80"}, {"null", "U+0000", "\x00"}} {
+			It("with "+bad.what+" in the "+f.what+" is refused", v.ID("3.1.3", "invalid-string", f.id, bad.id), v.Statement(f.keys...), func() {
 				b.Connect("twin").Disconnect()
 				key, why := v.key(f.keys...), "CONNECT with "+bad.what+" in the "+f.what
 				if f.what == "Will Topic" {
@@ -234,7 +239,7 @@ func connectPayload(b *probe.Broker, v version) {
 		}
 	}
 
-	It("without a payload is refused", v.Statement("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), func() {
+	It("without a payload is refused", v.ID("3.1.3", "missing-payload"), v.Statement("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), func() {
 		b.Connect("twin").Disconnect()
 		p := b.ConnectPacket(probe.ID(""))
 		p.Username, p.Password = nil, nil
@@ -243,7 +248,7 @@ func connectPayload(b *probe.Broker, v version) {
 			wire.Shorten(whole, len(wire.Body(whole))-2))
 	})
 
-	It("gives each field of the payload its place", v.Statement("v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"), func() {
+	It("gives each field of the payload its place", v.ID("3.1.3", "payload-field-order"), v.Statement("v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		var user []probe.Option // a server may keep the Sessions of each user by themselves
@@ -272,19 +277,20 @@ func brokenConnect(b *probe.Broker, v version) {
 		return wire.Bytes(b.Version, p)
 	}
 	for _, c := range []struct {
+		id     string
 		what   string
 		broken func(raw []byte) []byte
 	}{
-		{"a payload that is cut off in the password", func(raw []byte) []byte { return wire.Shorten(raw, len(wire.Body(raw))-3) }},
-		{"a payload that is cut off in the Client Identifier", func(raw []byte) []byte { return wire.Shorten(raw, 16) }},
-		{"surplus bytes at the end", func(raw []byte) []byte { return wire.Extend(raw, 0, 0) }},
-		{"a string longer than the packet", func(raw []byte) []byte {
+		{"truncated-password", "a payload that is cut off in the password", func(raw []byte) []byte { return wire.Shorten(raw, len(wire.Body(raw))-3) }},
+		{"truncated-client-id", "a payload that is cut off in the Client Identifier", func(raw []byte) []byte { return wire.Shorten(raw, 16) }},
+		{"trailing-bytes", "surplus bytes at the end", func(raw []byte) []byte { return wire.Extend(raw, 0, 0) }},
+		{"string-beyond-packet", "a string longer than the packet", func(raw []byte) []byte {
 			body := wire.Body(raw)
 			body[len(body)-8] = 0xff
 			return wire.WithBody(raw, body)
 		}},
 	} {
-		It("with "+c.what+" is refused", v.Statement(keys...), func() {
+		It("with "+c.what+" is refused", v.ID("3.1.4", "malformed-connect", c.id), v.Statement(keys...), func() {
 			b.Connect("twin").Disconnect()
 			refusedWithoutConnack(b, v.key(keys...), "CONNECT with "+c.what, c.broken(full()))
 		})

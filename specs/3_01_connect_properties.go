@@ -1,6 +1,7 @@
 package specs
 
 import (
+	"fmt"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -36,7 +37,7 @@ func keepAliveOff(b *probe.Broker, v version) {
 		// its Keep Alive.
 		what, labels = "sets no limit to silence", v.Observation(off, "v311/3.1.2.10-inactive-disconnect")
 	}
-	It("of 0 "+what, Timing, labels, func() {
+	It("of 0 "+what, v.ID("3.1.2", "keep-alive-zero"), Timing, labels, func() {
 		c := b.Connect("client", probe.KeepAlive(0))
 		if b.ServerKeepAlive(c) {
 			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
@@ -56,7 +57,7 @@ func keepAliveOff(b *probe.Broker, v version) {
 	})
 
 	for _, seconds := range []uint16{0, 60, 65535} {
-		It("of "+time.Duration(int64(seconds)*int64(time.Second)).String()+" lets the client ping at any time",
+		It("of "+time.Duration(int64(seconds)*int64(time.Second)).String()+" lets the client ping at any time", v.ID("3.1.2", "ping-at-any-time", fmt.Sprintf("keep-alive-%d", seconds)),
 			v.Statement("v311/3.1.2.10-ping-any-time", "v5/3.1.2.10-ping-any-time"), func() {
 				c := b.Connect("client", probe.KeepAlive(seconds))
 
@@ -69,11 +70,11 @@ func keepAliveOff(b *probe.Broker, v version) {
 }
 
 func keepAliveCounts(b *probe.Broker, v version) {
-	It("is prolonged by any packet of the client", Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/3.1.2.10-other-packets-count"), func() {
+	It("is prolonged by any packet of the client", v.ID("3.1.2", "keep-alive-reset-by-publish"), Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/3.1.2.10-other-packets-count"), func() {
 		staysInTouch(b, v, 0.4, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 1, Payload: "still there"}, wire.PUBACK)
 	})
 
-	It("is not prolonged by pieces of a packet", Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
+	It("is not prolonged by pieces of a packet", v.ID("3.1.2", "keep-alive-partial-packet"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
 		c := b.Connect("client", probe.KeepAlive(1))
 		if b.ServerKeepAlive(c) {
 			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
@@ -88,7 +89,7 @@ func keepAliveCounts(b *probe.Broker, v version) {
 		probe.Warns(v.key("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22")).Expect(c).To(probe.BeEnded(0), "an unfinished packet does not count")
 	})
 
-	It("is that of the latest CONNECT", Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.2.2-22"), func() {
+	It("is that of the latest CONNECT", v.ID("3.1.2", "keep-alive-of-latest-connect"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.2.2-22"), func() {
 		id := b.ClientID()
 		b.Connect("first", probe.ID(id), probe.Persistent, probe.KeepAlive(600)).Disconnect()
 		again := b.Connect("again", probe.ID(id), probe.Persistent, probe.KeepAlive(1))
@@ -125,7 +126,7 @@ func anyUser(b *probe.Broker) {
 
 func passwords(b *probe.Broker, v version) {
 	binary := v.key("v311/3.1.3.5-password-binary", "v5/3.1.3.6-password-binary")
-	It("may hold any bytes", v.Statement(binary), func() {
+	It("may hold any bytes", v.ID("3.1.3", "binary-password"), v.Statement(binary), func() {
 		anyUser(b)
 
 		notMalformed(v, binary, introduced(b, nobody, "\xff\x00 binary"), "a password may hold any bytes")
@@ -134,7 +135,7 @@ func passwords(b *probe.Broker, v version) {
 
 	if v.is5() {
 		alone := "v5/3.1.2.9-password-without-user-name"
-		It("may come without a User Name", v.Statement(alone), func() {
+		It("may come without a User Name", v.ID("3.1.2", "password-without-user-name"), v.Statement(alone), func() {
 			b.Connect("twin").Disconnect()
 			p := b.ConnectPacket()
 			p.Username, p.Password = nil, []byte("a token")
@@ -183,14 +184,14 @@ var connectOnce = []struct {
 func propertiesTwice(b *probe.Broker, v version) {
 	for _, once := range connectOnce {
 		what := once.property.ID.String() + " twice"
-		It("with "+what+" are refused", v.Statement(once.key), func() {
+		It("with "+what+" are refused", v.ID("3.1.2", "duplicate-property", propertyLevel(once.property.ID)), v.Statement(once.key), func() {
 			b.Connect("twin", probe.Properties(once.property)).Disconnect()
 			twice := b.ConnectPacket(probe.Properties(once.property, once.property))
 			refusedConnect(b, once.key, "CONNECT with "+what, wire.Bytes(b.Version, twice))
 		})
 	}
 
-	It("may have a User Property several times", v.Statement("v5/3.1.2.11.8-user-property-repeats"), func() {
+	It("may have a User Property several times", v.ID("3.1.2", "repeated-user-property"), v.Statement("v5/3.1.2.11.8-user-property-repeats"), func() {
 		same := wire.Property{ID: wire.UserProperty, Pair: [2]string{"name", "value"}}
 		other := wire.Property{ID: wire.UserProperty, Pair: [2]string{"name", "another value"}}
 		b.Connect("twin", probe.Properties(same)).Disconnect()
@@ -216,7 +217,7 @@ func propertyValues(b *probe.Broker, v version) {
 	} {
 		what := bad.property.String() + " " + digit(byte(bad.bad))
 		with := func(n uint32) probe.Option { return probe.Properties(wire.Property{ID: bad.property, Int: n}) }
-		It("with "+what+" are refused", v.Statement(bad.key), func() {
+		It("with "+what+" are refused", v.ID("3.1.2", "invalid-property-value", propertyLevel(bad.property)), v.Statement(bad.key), func() {
 			b.Connect("twin", with(bad.good)).Disconnect()
 			refusedConnect(b, bad.key, "CONNECT with "+what, wire.Bytes(b.Version, b.ConnectPacket(with(bad.bad))))
 		})

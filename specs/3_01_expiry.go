@@ -133,7 +133,7 @@ func hasPayload(payload string) func(wire.Received) bool {
 
 func newSession(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-6"}
-	It("is made new for a Client Identifier that has none", v.Statement(keys...), func() {
+	It("is made new for a Client Identifier that has none", v.ID("3.1.2", "new-session-stored"), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("twin").Disconnect()
 		c := b.Open("first")
@@ -153,7 +153,7 @@ func newSession(b *probe.Broker, v version) {
 		Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the new Session is stored")
 	})
 
-	It("is resumed as often as its client comes", v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+	It("is resumed as often as its client comes", v.ID("3.1.2", "session-resumed-repeatedly"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		pub := b.Connect("pub")
@@ -168,7 +168,7 @@ func newSession(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is there also when it holds nothing", v.Statement("v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"), func() {
+	It("is there also when it holds nothing", v.ID("3.1.2", "empty-session-present"), v.Statement("v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"), func() {
 		id, full := b.ClientID(), b.ClientID()
 		b.Connect("twin", probe.ID(full), probe.Persistent).Subscribe(b.Topic(), 1).Disconnect()
 		resumed(b, "twin", full) // a broker may never say that there is a Session [v311/MQTT-3.2.2-2]
@@ -182,8 +182,8 @@ func newSession(b *probe.Broker, v version) {
 
 func expiryOfConnect(b *probe.Broker, v version) {
 	key := "v5/MQTT-3.1.2-23"
-	for _, e := range append([]ending{{"the client disconnects", func(c *probe.Client) { c.Disconnect() }, nil}}, endings...) {
-		It("above 0 keeps the Session when "+e.what, v.Statement(key), func() {
+	for _, e := range append([]ending{{"disconnect", "the client disconnects", func(c *probe.Client) { c.Disconnect() }, nil}}, endings...) {
+		It("above 0 keeps the Session when "+e.what, v.ID("3.1.2", "session-kept-after-close", e.id), v.Statement(key), func() {
 			id, topic := b.ClientID(), b.Topic()
 			c := lasting(b, id, topic, resume)
 
@@ -196,7 +196,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 		})
 	}
 
-	It("above 0 keeps also a Session that began with Clean Start 1", v.Statement("v5/3.1.2.11.2-clean-start-with-expiry"), func() {
+	It("above 0 keeps also a Session that began with Clean Start 1", v.ID("3.1.2", "session-kept-with-clean-start"), v.Statement("v5/3.1.2.11.2-clean-start-with-expiry"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		lasting(b, id, topic).Drop()
 
@@ -208,7 +208,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 		if absent {
 			what, options = "that is absent", options[:1]
 		}
-		It(what+" ends the Session with its connection", Patient, v.Statement("v5/3.1.2.11.2-session-expiry-absent", "v5/MQTT-4.1.0-2"), func() {
+		It(what+" ends the Session with its connection", v.ID("3.1.2", "session-ends-on-close", either(absent, "expiry-absent", "expiry-zero")), Patient, v.Statement("v5/3.1.2.11.2-session-expiry-absent", "v5/MQTT-4.1.0-2"), func() {
 			sessions := briefs(b, func(s brief) {
 				c, ack := present(b, "first", append(slices.Clone(options), probe.ID(s.id))...)
 				endsUnasked(ack)
@@ -223,7 +223,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 		})
 	}
 
-	It("of FFFFFFFF never runs out", Timing, v.Statement("v5/3.1.2.11.2-session-expiry-max"), func() {
+	It("of FFFFFFFF never runs out", v.ID("3.1.2", "session-never-expires"), Timing, v.Statement("v5/3.1.2.11.2-session-expiry-max"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		stored(b, 0xffffffff, id, topic, resume).Drop()
 		pass(b, 1.5)

@@ -55,7 +55,7 @@ func runsOut(b *probe.Broker, key string, sessions [3]brief) {
 }
 
 func expiryRunsOut(b *probe.Broker, v version) {
-	It("runs out: the Session ends, with all it holds", Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
+	It("runs out: the Session ends, with all it holds", v.ID("3.1.2", "session-expires"), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
 		sessions := [3]brief{expiring(b), expiring(b), expiring(b)}
 		keepsOthers := lastingTwin(b)
 		pass(b, 3)
@@ -64,7 +64,7 @@ func expiryRunsOut(b *probe.Broker, v version) {
 		runsOut(b, "v5/MQTT-4.1.0-2", sessions)
 	})
 
-	It("begins with the end of the connection", Timing, v.Statement("v5/4.1-session-lifetime", "v5/MQTT-4.1.0-1"), func() {
+	It("begins with the end of the connection", v.ID("3.1.2", "session-expiry-starts-on-close"), Timing, v.Statement("v5/4.1-session-lifetime", "v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := stored(b, 2, id, topic, resume)
 		pass(b, 2.5)
@@ -81,7 +81,7 @@ func expiryRunsOut(b *probe.Broker, v version) {
 	})
 
 	for _, asked := range []uint32{1, 65537} {
-		It(fmt.Sprintf("is as CONNACK has it, else as the client asked: %d s", asked), Timing, v.Statement("v5/3.2.2.3.2-session-expiry-override"), func() {
+		It(fmt.Sprintf("is as CONNACK has it, else as the client asked: %d s", asked), v.ID("3.2.2", "session-expiry-in-force", fmt.Sprintf("%d-seconds", asked)), Timing, v.Statement("v5/3.2.2.3.2-session-expiry-override"), func() {
 			const key = "v5/3.2.2.3.2-session-expiry-override"
 			granted := uint32(0)
 			sessions := briefs(b, func(s brief) {

@@ -21,7 +21,7 @@ func intervalOfEach(b *probe.Broker, v version) {
 }
 
 func cleanAndLasting(b *probe.Broker, v version) {
-	It("above 0 has messages kept also where the Session began with Clean Start 1", v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("above 0 has messages kept also where the Session began with Clean Start 1", v.ID("3.1.2", "queue-kept-with-clean-start"), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		lasting(b, id, topic).Disconnect()
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "meanwhile"})
@@ -31,7 +31,7 @@ func cleanAndLasting(b *probe.Broker, v version) {
 		Expect(again.AnswerWhere(hasPayload("meanwhile"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "what came meanwhile is delivered")
 	})
 
-	It("above 0 keeps also a Session that takes the place of a stored one", v.Statement("v5/MQTT-3.1.2-23"), func() {
+	It("above 0 keeps also a Session that takes the place of a stored one", v.ID("3.1.2", "replacement-session-kept"), v.Statement("v5/MQTT-3.1.2-23"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		lasting(b, id, b.Topic(), resume).Disconnect()
 		lasting(b, id, topic).Disconnect()
@@ -42,7 +42,7 @@ func cleanAndLasting(b *probe.Broker, v version) {
 
 func resumedWithAnother(b *probe.Broker, v version) {
 	absent := "v5/3.1.2.11.2-session-expiry-absent"
-	It("that is absent ends also a Session that had one before", Patient, v.Statement(absent), func() {
+	It("that is absent ends also a Session that had one before", v.ID("3.1.2", "resumed-without-session-expiry"), Patient, v.Statement(absent), func() {
 		sessions := briefs(b, func(s brief) {
 			lasting(b, s.id, s.topic, resume).Disconnect()
 			again, ack := present(b, "resumed", probe.ID(s.id), resume)
@@ -57,7 +57,7 @@ func resumedWithAnother(b *probe.Broker, v version) {
 		runsOut(b, absent, sessions) // the interval of an earlier connection does not count
 	})
 
-	It("of an earlier connection does not run on in the next", Timing, v.Statement("v5/MQTT-4.1.0-1"), func() {
+	It("of an earlier connection does not run on in the next", v.ID("3.1.2", "session-expiry-cancelled-by-resume"), Timing, v.Statement("v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		stored(b, 1, id, topic, resume).Drop()
 		again, ack := present(b, "again", probe.ID(id), resume, expiry(long))

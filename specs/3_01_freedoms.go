@@ -23,7 +23,7 @@ func connectFreedoms(b *probe.Broker, v version) {
 
 func whatIsStored(b *probe.Broker, v version) {
 	offline := []string{"v311/3.1.2.4-qos0-offline", "v5/4.1-qos0-offline-optional"}
-	It("tell whether messages at QoS 0 wait for an absent client", v.Observation(offline...), func() {
+	It("tell whether messages at QoS 0 wait for an absent client", v.ID(v.section("3.1.2", "4.1"), "qos0-queued-offline"), v.Observation(offline...), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 1)
 		sub.Disconnect()
@@ -39,7 +39,7 @@ func whatIsStored(b *probe.Broker, v version) {
 	if v.is5() {
 		return
 	}
-	It("stores which QoS 2 messages have come and are not released", v.Statement("v311/3.1.2.4-inbound-qos2-in-session"), func() {
+	It("stores which QoS 2 messages have come and are not released", v.ID("3.1.2", "inbound-qos2-released-after-resume"), v.Statement("v311/3.1.2.4-inbound-qos2-in-session"), func() {
 		topic, id := b.Topic(), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 2) // at QoS 1 copies may come (3.8.4)
 		pub := resumable(b, "pub", id)
@@ -60,7 +60,7 @@ func whatIsStored(b *probe.Broker, v version) {
 // restarted observes what a server does with wills when it goes down.
 func restarted(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.2.5-will-after-restart", "v5/3.1.2.5-will-after-restart"}
-	It("tell what becomes of a will when the broker is restarted", Serial, v.Observation(keys...), func() {
+	It("tell what becomes of a will when the broker is restarted", v.ID("3.1.2", "will-after-restart"), Serial, v.Observation(keys...), func() {
 		if b.Restart == nil {
 			probe.SkipFor("needs a way to restart the broker: --start")
 		}
@@ -82,7 +82,7 @@ func restarted(b *probe.Broker, v version) {
 func outlives(b *probe.Broker, v version) {
 	for _, kill := range []bool{false, true} {
 		how := map[bool]string{false: "stopped", true: "killed"}[kill]
-		It("tell what outlives a broker that is "+how, Serial, Patient, v.Observation("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1"), func() {
+		It("tell what outlives a broker that is "+how, v.ID("4.1", "state-after-restart", either(kill, "killed", "stopped")), Serial, Patient, v.Observation("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1"), func() {
 			if b.Restart == nil {
 				probe.SkipFor("needs a way to restart the broker: --start")
 			}

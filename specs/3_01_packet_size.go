@@ -87,7 +87,7 @@ func exactSize(b *probe.Broker, v version) {
 		if c.shared {
 			name = ", for a shared subscription" + name
 		}
-		It("is the size of the largest message that comes at QoS "+digit(c.qos)+name, v.Statement(limited, arrives), func() {
+		It("is the size of the largest message that comes at QoS "+digit(c.qos)+name, v.ID("3.1.2", "packet-size-boundary", qosLevel(c.qos), either(c.shared, "shared", "non-shared"), publisherLevel(c.other)), v.Statement(limited, arrives), func() {
 			topic, qos := b.Topic(), c.qos
 			filter := topic
 			if c.shared {
@@ -113,7 +113,7 @@ func exactSize(b *probe.Broker, v version) {
 		})
 	}
 
-	It("counts the Subscription Identifier", v.Statement(limited), func() {
+	It("counts the Subscription Identifier", v.ID("3.1.2", "packet-size-with-subscription-id"), v.Statement(limited), func() {
 		b.Lacking("subscription-ids")
 		topic := b.Topic()
 		sub := b.Connect("sub", packetLimit(smallLimit))
@@ -132,7 +132,7 @@ func exactSize(b *probe.Broker, v version) {
 		keepsTo(sub, smallLimit)
 	})
 
-	It("counts the Topic Alias", v.Statement(limited), func() {
+	It("counts the Topic Alias", v.ID("3.1.2", "packet-size-with-topic-alias"), v.Statement(limited), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub", packetLimit(smallLimit), aliasMaximum(10)).Subscribe(topic+"/0", 1)
 		pub := b.Connect("pub")
@@ -167,7 +167,7 @@ func exactSizeStored(b *probe.Broker, v version) {
 		}
 		for _, other := range []bool{false, true} {
 			from, name := side(b, other)
-			It("is the size of the largest message "+p.name+name, p.patience(), v.Statement("v5/MQTT-3.1.2-24", arrives), func() {
+			It("is the size of the largest message "+p.name+name, v.ID("3.1.2", "packet-size-boundary-stored", p.id, publisherLevel(other)), p.patience(), v.Statement("v5/MQTT-3.1.2-24", arrives), func() {
 				r := sizedRoute{p, from(), b, b.Topic()}
 				n := len(small) + smallLimit - r.size("/a", small, packetLimit(smallLimit))
 
@@ -230,7 +230,7 @@ func largeMessages(b *probe.Broker, v version) {
 		GinkgoHelper()
 		return filler(payloadFor(smallLimit, pub, sub, topic, qos) + 1)
 	}
-	It("holds for messages that were queued", v.Statement(limited), func() {
+	It("holds for messages that were queued", v.ID("3.1.2", "oversized-queued"), v.Statement(limited), func() {
 		for _, qos := range []byte{1, 2} {
 			// One Session for each: what waits may be limited to a few messages.
 			topic, id := b.Topic(), b.ClientID()
@@ -254,7 +254,7 @@ func largeMessages(b *probe.Broker, v version) {
 		}
 	})
 
-	It("holds for retained messages", v.Statement(limited), func() {
+	It("holds for retained messages", v.ID("3.1.2", "oversized-retained"), v.Statement(limited), func() {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		large := beyond(pub, b.Connect("measures").Subscribe(topic+"/a", 1), topic+"/a", 1)
@@ -271,7 +271,7 @@ func largeMessages(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{1, 2} {
-		It("holds for messages that are sent again at QoS "+digit(qos), v.Statement(limited), func() {
+		It("holds for messages that are sent again at QoS "+digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), v.Statement(limited), func() {
 			topic, id := b.Topic(), b.ClientID()
 			first := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
 			pub := b.Connect("pub")
@@ -290,7 +290,7 @@ func largeMessages(b *probe.Broker, v version) {
 func discarded(b *probe.Broker, v version) {
 	const done = "v5/MQTT-3.1.2-25"
 	for _, qos := range []byte{1, 2} {
-		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+digit(qos), Patient, v.Statement(done), func() {
+		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), Patient, v.Statement(done), func() {
 			topic := b.Topic()
 			one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
 			sub := b.Connect("sub", packetLimit(smallLimit), one).Subscribe(topic, qos)
@@ -308,7 +308,7 @@ func discarded(b *probe.Broker, v version) {
 	}
 
 	for _, away := range []bool{false, true} {
-		It("drops a message that is too large for good, "+map[bool]string{false: "also for a later connection", true: "also where it was queued"}[away], v.Statement(done), func() {
+		It("drops a message that is too large for good, "+map[bool]string{false: "also for a later connection", true: "also where it was queued"}[away], v.ID("3.1.2", "oversized-stays-discarded", either(away, "queued", "live")), v.Statement(done), func() {
 			topic, id := b.Topic(), b.ClientID()
 			first := b.Connect("first", probe.ID(id), probe.Persistent, packetLimit(smallLimit)).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -329,7 +329,7 @@ func discarded(b *probe.Broker, v version) {
 		})
 	}
 
-	It("keeps a message that is too large from no other client", v.Statement(done), func() {
+	It("keeps a message that is too large from no other client", v.ID("3.1.2", "oversized-reaches-other-clients"), v.Statement(done), func() {
 		topic := b.Topic()
 		b.Connect("sub", packetLimit(smallLimit)).Subscribe(topic, 1)
 		other, pub := b.Connect("other").Subscribe(topic, 1), b.Connect("pub")
@@ -341,7 +341,7 @@ func discarded(b *probe.Broker, v version) {
 		Expect(other.Arrival()).To(probe.BePacket(HaveField("Payload", large)), "a client without the limit gets it")
 	})
 
-	It("leaves a retained message that is too large where it is", v.Statement(done), func() {
+	It("leaves a retained message that is too large where it is", v.ID("3.1.2", "oversized-stays-retained"), v.Statement(done), func() {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		keeps(b, pub, toKeep(topic, 1, large))
@@ -353,7 +353,7 @@ func discarded(b *probe.Broker, v version) {
 
 func sharedTooLarge(b *probe.Broker, v version) {
 	const key = "v5/3.1.2.11.4-shared-too-large"
-	It("of one member of a shared subscription", v.Observation(key), func() {
+	It("of one member of a shared subscription", v.ID("3.1.2", "oversized-shared"), v.Observation(key), func() {
 		b.Lacking("shared")
 		topic := b.Topic()
 		filter := group("g", topic)

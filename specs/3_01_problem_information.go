@@ -27,6 +27,7 @@ func problemInformation(b *probe.Broker, v version) {
 
 // An explanation is an answer in which a server may say why, and how to get it.
 type explanation struct {
+	id           string
 	section      string
 	kind         wire.Type
 	when         string // where one kind is provoked in several ways
@@ -41,7 +42,7 @@ func (a explanation) name() string { return strings.TrimSpace(a.kind.String() + 
 // are provoked with so many filters that they are larger than room, the size
 // of CONNACK.
 var explained = []explanation{
-	{"3.2.2", wire.CONNACK, "", "v5/MQTT-3.2.2-19", "v5/MQTT-3.2.2-20", "",
+	{"connack", "3.2.2", wire.CONNACK, "", "v5/MQTT-3.2.2-19", "v5/MQTT-3.2.2-20", "",
 		func(b *probe.Broker, _ int, options ...probe.Option) *probe.Client {
 			method := probe.Properties(wire.Property{ID: wire.AuthenticationMethod, Str: "mqttcheck-unknown"})
 			c := b.Open("client")
@@ -49,15 +50,15 @@ var explained = []explanation{
 			c.Answer(wire.CONNACK)
 			return c
 		}},
-	{"3.4.2", wire.PUBACK, "", "v5/MQTT-3.4.2-2", "v5/MQTT-3.4.2-3", "v5/MQTT-3.3.4-1",
+	{"puback", "3.4.2", wire.PUBACK, "", "v5/MQTT-3.4.2-2", "v5/MQTT-3.4.2-3", "v5/MQTT-3.3.4-1",
 		provoking(wire.PUBACK, func(b *probe.Broker) wire.Packet { return wire.Publish{Topic: b.Topic(), QoS: 1, ID: 7} })},
-	{"3.5.2", wire.PUBREC, "", "v5/MQTT-3.5.2-2", "v5/MQTT-3.5.2-3", "v5/MQTT-3.3.4-1",
+	{"pubrec", "3.5.2", wire.PUBREC, "", "v5/MQTT-3.5.2-2", "v5/MQTT-3.5.2-3", "v5/MQTT-3.3.4-1",
 		provoking(wire.PUBREC, func(b *probe.Broker) wire.Packet { return wire.Publish{Topic: b.Topic(), QoS: 2, ID: 7} })},
-	{"3.6.2", wire.PUBREL, "", "v5/MQTT-3.6.2-2", "v5/MQTT-3.6.2-3", "",
+	{"pubrel", "3.6.2", wire.PUBREL, "", "v5/MQTT-3.6.2-2", "v5/MQTT-3.6.2-3", "",
 		provoking(wire.PUBREL, func(*probe.Broker) wire.Packet { return wire.Ack{Type: wire.PUBREC, ID: 7} })},
-	{"3.7.2", wire.PUBCOMP, "", "v5/MQTT-3.7.2-2", "v5/MQTT-3.7.2-3", "v5/MQTT-4.3.3-11",
+	{"pubcomp", "3.7.2", wire.PUBCOMP, "", "v5/MQTT-3.7.2-2", "v5/MQTT-3.7.2-3", "v5/MQTT-4.3.3-11",
 		provoking(wire.PUBCOMP, func(*probe.Broker) wire.Packet { return wire.Ack{Type: wire.PUBREL, ID: 7} })},
-	{"3.9.2", wire.SUBACK, "", "v5/MQTT-3.9.2-1", "v5/MQTT-3.9.2-2", "",
+	{"suback", "3.9.2", wire.SUBACK, "", "v5/MQTT-3.9.2-1", "v5/MQTT-3.9.2-2", "",
 		func(b *probe.Broker, room int, options ...probe.Option) *probe.Client {
 			p := wire.Subscribe{ID: 7, Subscriptions: []wire.Subscription{{Filter: b.Topic("a#")}}}
 			for _, f := range filters(b.Topic(), room) {
@@ -65,19 +66,19 @@ var explained = []explanation{
 			}
 			return provoking(wire.SUBACK, func(*probe.Broker) wire.Packet { return p })(b, room, options...)
 		}},
-	{"3.11.2", wire.UNSUBACK, "", "v5/MQTT-3.11.2-1", "v5/MQTT-3.11.2-2", "v5/MQTT-3.10.4-4",
+	{"unsuback", "3.11.2", wire.UNSUBACK, "", "v5/MQTT-3.11.2-1", "v5/MQTT-3.11.2-2", "v5/MQTT-3.10.4-4",
 		func(b *probe.Broker, room int, options ...probe.Option) *probe.Client {
 			return provoking(wire.UNSUBACK, func(*probe.Broker) wire.Packet {
 				return wire.Unsubscribe{ID: 7, Filters: filters(b.Topic(), room)}
 			})(b, room, options...)
 		}},
-	{"3.14.2", wire.DISCONNECT, "after a second CONNECT", "v5/MQTT-3.14.2-3", "v5/MQTT-3.14.2-4", "",
+	{"disconnect-second-connect", "3.14.2", wire.DISCONNECT, "after a second CONNECT", "v5/MQTT-3.14.2-3", "v5/MQTT-3.14.2-4", "",
 		provoking(wire.DISCONNECT, func(b *probe.Broker) wire.Packet { return b.ConnectPacket() })},
-	{"3.14.2", wire.DISCONNECT, "after a malformed packet", "v5/MQTT-3.14.2-3", "v5/MQTT-3.14.2-4", "",
+	{"disconnect-malformed-packet", "3.14.2", wire.DISCONNECT, "after a malformed packet", "v5/MQTT-3.14.2-3", "v5/MQTT-3.14.2-4", "",
 		provoking(wire.DISCONNECT, func(b *probe.Broker) wire.Packet {
 			return wire.Raw(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 7}))
 		})},
-	{"3.14.2", wire.DISCONNECT, "of a client that is taken over", "v5/MQTT-3.14.2-3", "v5/MQTT-3.14.2-4", "",
+	{"disconnect-takeover", "3.14.2", wire.DISCONNECT, "of a client that is taken over", "v5/MQTT-3.14.2-3", "v5/MQTT-3.14.2-4", "",
 		func(b *probe.Broker, _ int, options ...probe.Option) *probe.Client {
 			c := b.Connect("client", options...)
 			b.Connect("other", probe.ID(c.ID()))
@@ -140,7 +141,7 @@ func reasonsLeftOut(b *probe.Broker, v version, a explanation) {
 		if a.answered != "" {
 			cited = append(cited, a.answered)
 		}
-		It("leaves "+id.String()+" out where it is too large for the client", v.Statement(cited...), func() {
+		It("leaves "+id.String()+" out where it is too large for the client", v.ID(a.section, "property-omitted-to-fit", a.id, propertyLevel(id)), v.Statement(cited...), func() {
 			connack := room(b)
 			full := a.explains(b, connack, id)
 			for _, limit := range limitsBelow(full, id, connack, a.kind) {
@@ -195,7 +196,7 @@ func unwantedReasons(b *probe.Broker, v version) {
 		if a.kind == wire.CONNACK || a.kind == wire.DISCONNECT {
 			continue // they may say why in any case
 		}
-		It("0 keeps Reason String and User Property out of "+a.kind.String(), v.Statement(key), func() {
+		It("0 keeps Reason String and User Property out of "+a.kind.String(), v.ID("3.1.2", "problem-information-off", a.id), v.Statement(key), func() {
 			connack := room(b)
 			usual := a.answers(a.provoke(b, connack))
 			if !slices.ContainsFunc(usual, func(r wire.Received) bool { return len(why(r.Packet)) > 0 || wire.Failure(r.Packet) }) {
@@ -208,7 +209,7 @@ func unwantedReasons(b *probe.Broker, v version) {
 		})
 	}
 
-	It("0 keeps User Properties not out of messages", v.Statement("v5/MQTT-3.3.2-17"), func() {
+	It("0 keeps User Properties not out of messages", v.ID("3.1.2", "problem-information-off-publish"), v.Statement("v5/MQTT-3.3.2-17"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub", unwanted).Subscribe(topic, 1)
 
@@ -218,7 +219,7 @@ func unwantedReasons(b *probe.Broker, v version) {
 	})
 
 	one := "v5/3.1.2.11.7-request-problem-information-one"
-	It("1 lets the server say why", v.Observation(one), func() {
+	It("1 lets the server say why", v.ID("3.1.2", "problem-information-on"), v.Observation(one), func() {
 		connack := room(b)
 		found := map[wire.PropertyID][]string{}
 		for _, a := range explained {
@@ -244,7 +245,7 @@ func why(p wire.Packet) wire.Properties {
 func pubrelCode(b *probe.Broker, v version) {
 	const key = "v5/MQTT-3.6.2-1"
 	legal := probe.BePacket(HaveField("Code", BeElementOf(byte(0), byte(0x92))))
-	It("is 0x00 or 0x92 for a message that was delivered", v.Statement(key), func() {
+	It("is 0x00 or 0x92 for a message that was delivered", v.ID("3.6.2", "pubrel-code-known-identifier"), v.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "message"})
@@ -260,7 +261,7 @@ func pubrelCode(b *probe.Broker, v version) {
 		sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
 	})
 
-	It("is 0x00 or 0x92 for an identifier that is not known", v.Statement(key), func() {
+	It("is 0x00 or 0x92 for an identifier that is not known", v.ID("3.6.2", "pubrel-code-unknown-identifier"), v.Statement(key), func() {
 		c := b.Connect("client")
 
 		c.Send(wire.Ack{Type: wire.PUBREC, ID: 7})

@@ -34,7 +34,7 @@ func present(b *probe.Broker, name string, options ...probe.Option) (*probe.Clie
 }
 
 func resuming(b *probe.Broker, v version) {
-	It("is resumed under its Client Identifier, with subscriptions and queue",
+	It("is resumed under its Client Identifier, with subscriptions and queue", v.ID("3.1.2", "session-resumed"),
 		v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
@@ -45,7 +45,7 @@ func resuming(b *probe.Broker, v version) {
 			Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "what came meanwhile is delivered with no new SUBSCRIBE")
 		})
 
-	It("keeps QoS 1 and 2 messages while the client is away",
+	It("keeps QoS 1 and 2 messages while the client is away", v.ID("3.1.2", "messages-queued-offline"),
 		v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 2).Disconnect()
@@ -66,7 +66,7 @@ func resuming(b *probe.Broker, v version) {
 			Expect(got).To(ConsistOf("at 1", "at 2"))
 		})
 
-	It("is resumed with its subscription at QoS 0, beside one at QoS 1", v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+	It("is resumed with its subscription at QoS 0, beside one at QoS 1", v.ID("3.1.2", "qos0-subscription-resumed"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic+"/0", 0).Subscribe(topic+"/1", 1).Disconnect()
 		again, pub := resumed(b, "again", id), b.Connect("pub")
@@ -80,7 +80,7 @@ func resuming(b *probe.Broker, v version) {
 		Expect(again.AnswerWhere(hasPayload("at 0"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "a subscription at QoS 0 is part of the Session")
 	})
 
-	It("keeps apart what belongs to different Client Identifiers", v.Statement("v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"), func() {
+	It("keeps apart what belongs to different Client Identifiers", v.ID("3.1.3", "sessions-separate-by-client-id"), v.Statement("v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"), func() {
 		one, two, topic := b.ClientID(), b.ClientID(), b.Topic()
 		b.Connect("one", probe.ID(one), probe.Persistent).Subscribe(topic+"/one", 1).Disconnect()
 		b.Connect("two", probe.ID(two), probe.Persistent).Subscribe(topic+"/two", 1).Disconnect()
@@ -100,7 +100,7 @@ func resuming(b *probe.Broker, v version) {
 		}
 	})
 
-	It("lasts through several connections, with what is open", v.Statement("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+	It("lasts through several connections, with what is open", v.ID("4.1", "session-spans-connections"), v.Statement("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Drop()
 		resumed(b, "second", id).Drop()
@@ -116,7 +116,7 @@ func resuming(b *probe.Broker, v version) {
 		probe.For(v.key("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1")).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "it is sent again")
 	})
 
-	It("lasts as long as its connection, also when that is quiet", Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
+	It("lasts as long as its connection, also when that is quiet", v.ID("4.1", "session-kept-while-idle"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1)
 		for range 4 {
@@ -131,7 +131,7 @@ func resuming(b *probe.Broker, v version) {
 
 func cleanSession(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"}
-	It("starts clean on request: no subscription and no queue are left", v.Statement(keys...), func() {
+	It("starts clean on request: no subscription and no queue are left", v.ID("3.1.2", "clean-connect-discards-session"), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		keepsOthers := storedTwin(b)
@@ -148,10 +148,11 @@ func cleanSession(b *probe.Broker, v version) {
 
 	if !v.is5() {
 		for _, how := range []struct {
+			id   string
 			what string
 			end  func(c *probe.Client)
-		}{{"", (*probe.Client).Disconnect}, {", also without DISCONNECT", func(c *probe.Client) { drops(b, c) }}} {
-			It("that was clean ends with its connection"+how.what, Patient, v.Statement(keys...), func() {
+		}{{"disconnect", "", (*probe.Client).Disconnect}, {"tcp-close", ", also without DISCONNECT", func(c *probe.Client) { drops(b, c) }}} {
+			It("that was clean ends with its connection"+how.what, v.ID("3.1.2", "clean-session-ends-on-close", how.id), Patient, v.Statement(keys...), func() {
 				id, topic := b.ClientID(), b.Topic()
 				how.end(b.Connect("clean", probe.ID(id)).Subscribe(topic, 1))
 				storedTwin(b)()
@@ -185,7 +186,7 @@ func storedTwin(b *probe.Broker) func() {
 func connectActions(b *probe.Broker, v version) {
 	takeOver(b, v)
 
-	It("that is valid is answered with CONNACK code 0", v.Statement("v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5"), func() {
+	It("that is valid is answered with CONNACK code 0", v.ID("3.1.4", "valid-connect-accepted"), v.Statement("v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5"), func() {
 		empty := wire.Will{Topic: b.Topic("will")}
 		for _, options := range [][]probe.Option{{}, {probe.WithWill(empty)}, {probe.KeepAlive(65535)}} {
 			c, p := b.Open("client"), b.ConnectPacket(options...)
@@ -208,7 +209,7 @@ func connectActions(b *probe.Broker, v version) {
 		}
 	})
 
-	It("that is refused ends what was sent behind it", v.Statement("v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"), func() {
+	It("that is refused ends what was sent behind it", v.ID("3.1.4", "nothing-processed-after-rejection"), v.Statement("v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Open("client")
@@ -227,7 +228,7 @@ func connectActions(b *probe.Broker, v version) {
 }
 
 func connack(b *probe.Broker, v version) {
-	It("is the first packet, also when a queue waits and packets are pipelined", v.Statement("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"), func() {
+	It("is the first packet, also when a queue waits and packets are pipelined", v.ID("3.2", "connack-first"), v.Statement("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "queued"})
@@ -241,7 +242,7 @@ func connack(b *probe.Broker, v version) {
 		Expect(again.History()[0].Type).To(Equal(wire.CONNACK), "CONNACK comes first")
 	})
 
-	It("has Session Present 0 for a clean start, with and without a stored Session", v.Statement("v311/MQTT-3.2.2-1", "v5/MQTT-3.2.2-2"), func() {
+	It("has Session Present 0 for a clean start, with and without a stored Session", v.ID("3.2.2", "session-present-clean-connect"), v.Statement("v311/MQTT-3.2.2-1", "v5/MQTT-3.2.2-2"), func() {
 		id := b.ClientID()
 		_, ack := present(b, "new", probe.ID(id))
 		Expect(ack.SessionPresent()).To(BeFalse(), "nothing is stored")
@@ -250,7 +251,7 @@ func connack(b *probe.Broker, v version) {
 		Expect(ack.SessionPresent()).To(BeFalse(), "a clean start discards the Session")
 	})
 
-	It("has Session Present 1 for a Session that is resumed", v.Statement("v311/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3"), func() {
+	It("has Session Present 1 for a Session that is resumed", v.ID("3.2.2", "session-present-resumed"), v.Statement("v311/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		again, ack := present(b, "again", probe.ID(id), probe.Persistent)
@@ -263,7 +264,7 @@ func connack(b *probe.Broker, v version) {
 		Expect(ack.SessionPresent()).To(BeTrue(), "the Session is stored")
 	})
 
-	It("has Session Present 0 where nothing is stored", v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
+	It("has Session Present 0 where nothing is stored", v.ID("3.2.2", "session-present-no-session"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
 		id := b.ClientID()
 		c, ack := present(b, "new", probe.ID(id), probe.Persistent)
 		Expect(ack.SessionPresent()).To(BeFalse(), "an unknown Client Identifier has no Session")
@@ -280,7 +281,7 @@ func connack(b *probe.Broker, v version) {
 		return
 	}
 	for _, r := range refusals {
-		It("that refuses, for "+r.what+", has Session Present 0", v.Statement("v311/MQTT-3.2.2-4"), func() {
+		It("that refuses, for "+r.what+", has Session Present 0", v.ID("3.2.2", "rejection-session-present", r.id), v.Statement("v311/MQTT-3.2.2-4"), func() {
 			c := r.refused(b)
 			a := c.Answer(wire.CONNACK)
 			if granted(a) {
@@ -291,14 +292,14 @@ func connack(b *probe.Broker, v version) {
 			}
 			Expect(a).To(probe.BePacket(HaveField("Flags", byte(0))), "a refusal has Session Present 0")
 		})
-		It("that refuses, for "+r.what+", ends the connection", v.Statement("v311/MQTT-3.2.2-5"), func() {
+		It("that refuses, for "+r.what+", ends the connection", v.ID("3.2.2", "rejection-closes", r.id), v.Statement("v311/MQTT-3.2.2-5"), func() {
 			c := r.refused(b)
 			if granted(c.Answer(wire.CONNACK)) {
 				probe.Inconclusive("the CONNECT that should be refused was accepted")
 			}
 			Expect(c).To(probe.BeClosed(), "the server closes the connection after a refusal")
 		})
-		It("that refuses, for "+r.what+", has one of the codes 1 to 5", v.Statement("v311/MQTT-3.2.2-6", "v311/3.2.2.3-codes-reserved"), func() {
+		It("that refuses, for "+r.what+", has one of the codes 1 to 5", v.ID("3.2.2", "rejection-code", r.id), v.Statement("v311/MQTT-3.2.2-6", "v311/3.2.2.3-codes-reserved"), func() {
 			c := r.refused(b)
 			a := c.Answer(wire.CONNACK)
 			if granted(a) {
@@ -315,13 +316,14 @@ func connack(b *probe.Broker, v version) {
 
 // refusal is a CONNECT that a server refuses, sent on a new connection.
 type refusal struct {
+	id      string
 	what    string
 	refused func(b *probe.Broker) *probe.Client
 }
 
 // refusals are CONNECTs that a server of MQTT 3.1.1 has to refuse.
 var refusals = []refusal{
-	{"an empty Client Identifier with Clean Session 0", func(b *probe.Broker) *probe.Client {
+	{"empty-client-id", "an empty Client Identifier with Clean Session 0", func(b *probe.Broker) *probe.Client {
 		GinkgoHelper()
 		c := b.Open("client")
 		p := b.ConnectPacket(probe.ID(""))
@@ -333,7 +335,7 @@ var refusals = []refusal{
 }
 
 // wrongPassword is a CONNECT of a known user that a server with users refuses.
-var wrongPassword = refusal{"a wrong password", func(b *probe.Broker) *probe.Client {
+var wrongPassword = refusal{"wrong-password", "a wrong password", func(b *probe.Broker) *probe.Client {
 	GinkgoHelper()
 	guarded := b.Variant("users")
 	c := guarded.Open("client")

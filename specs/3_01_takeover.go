@@ -10,7 +10,7 @@ import (
 
 // takeOver is about a CONNECT whose Client Identifier is connected already.
 func takeOver(b *probe.Broker, v version) {
-	It("ends an older connection of the same Client Identifier", Patient, v.Statement("v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"), func() {
+	It("ends an older connection of the same Client Identifier", v.ID("3.1.4", "takeover-closes-connection"), Patient, v.Statement("v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"), func() {
 		id := b.ClientID()
 		older := b.Connect("older", probe.ID(id))
 		older.Ping()
@@ -21,7 +21,7 @@ func takeOver(b *probe.Broker, v version) {
 		Expect(newer).To(probe.BeAlive(), "the newer connection works")
 	})
 
-	It("resumes or cleans the Session also when it takes over a connection", v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {
+	It("resumes or cleans the Session also when it takes over a connection", v.ID("3.1.4", "takeover-resumes-or-discards"), v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		resumed := b.Connect("resumed", probe.ID(id), probe.Persistent)
@@ -37,7 +37,7 @@ func takeOver(b *probe.Broker, v version) {
 
 	// In MQTT 5.0 it is the order of the steps in 3.1.4 that says so.
 	ends := v.key("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2")
-	It("starts a new Session where the older connection had one that ends with it", Patient, v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2"), func() {
+	It("starts a new Session where the older connection had one that ends with it", v.ID("3.1.4", "takeover-ends-transient-session"), Patient, v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		older, ack := present(b, "older", probe.ID(id))
 		endsUnasked(ack)

@@ -24,6 +24,7 @@ func will(b *probe.Broker, v version) {
 
 // ending is a way in which a connection ends.
 type ending struct {
+	id   string
 	what string
 	end  func(c *probe.Client)
 	keys []string // of the rule that it brings the will about
@@ -31,9 +32,9 @@ type ending struct {
 
 // endings are the ways in which a connection ends without a DISCONNECT.
 var endings = []ending{
-	{"the client closes without DISCONNECT", func(c *probe.Client) { c.Drop() }, networkDrop},
-	{"the client resets the connection", func(c *probe.Client) { c.Reset() }, networkDrop},
-	{"the client breaks the protocol", func(c *probe.Client) { c.SendBytes([]byte{0xf0 | 0x0f, 0}) },
+	{"tcp-close", "the client closes without DISCONNECT", func(c *probe.Client) { c.Drop() }, networkDrop},
+	{"tcp-reset", "the client resets the connection", func(c *probe.Client) { c.Reset() }, networkDrop},
+	{"malformed-packet", "the client breaks the protocol", func(c *probe.Client) { c.SendBytes([]byte{0xf0 | 0x0f, 0}) },
 		[]string{"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close"}},
 }
 
@@ -42,7 +43,7 @@ var networkDrop = []string{"v311/3.1.2.5-will-on-network-drop", "v5/3.1.2.5-will
 func willPublished(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}
 	for _, e := range endings {
-		It("is published when "+e.what, v.Statement(append(keys, e.keys...)...), func() {
+		It("is published when "+e.what, v.ID("3.1.2", "will-published", e.id), v.Statement(append(keys, e.keys...)...), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
@@ -56,7 +57,7 @@ func willPublished(b *probe.Broker, v version) {
 		})
 	}
 
-	It("is not published while the connection lasts", v.Statement(keys...), func() {
+	It("is not published while the connection lasts", v.ID("3.1.2", "no-will-while-connected"), v.Statement(keys...), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
@@ -67,7 +68,7 @@ func willPublished(b *probe.Broker, v version) {
 		Expect(willArrives(b, v, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published at the end")
 	})
 
-	It("reaches a watcher with the whole payload, whatever its bytes", v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+	It("reaches a watcher with the whole payload, whatever its bytes", v.ID("3.1.3", "will-payload-unaltered"), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		payload := "\x00\xff\xfe binary \xc0\x80"
@@ -78,7 +79,7 @@ func willPublished(b *probe.Broker, v version) {
 }
 
 func willDropped(b *probe.Broker, v version) {
-	It("is thrown away on DISCONNECT", v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
+	It("is thrown away on DISCONNECT", v.ID("3.14.4", "will-discarded"), v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("twin", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("twin")})).Drop()
@@ -89,7 +90,7 @@ func willDropped(b *probe.Broker, v version) {
 		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
 	})
 
-	It("is published once: the next connection of the client has none of it", v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+	It("is published once: the next connection of the client has none of it", v.ID("3.1.2", "will-published-once"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("first", probe.ID(id), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Drop()
@@ -100,7 +101,7 @@ func willDropped(b *probe.Broker, v version) {
 		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "no second will")
 	})
 
-	It("of a connection that ended with DISCONNECT is not left for the next one", v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+	It("of a connection that ended with DISCONNECT is not left for the next one", v.ID("3.1.2", "discarded-will-not-inherited"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("first", probe.ID(id), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Disconnect()
@@ -111,7 +112,7 @@ func willDropped(b *probe.Broker, v version) {
 	})
 
 	if !v.is5() {
-		It("is not published for a client that has none", v.Statement("v311/MQTT-3.1.2-12"), func() {
+		It("is not published for a client that has none", v.ID("3.1.2", "no-will-without-flag"), v.Statement("v311/MQTT-3.1.2-12"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 			b.Connect("twin", probe.WithWill(wire.Will{Topic: topic + "/will", QoS: 1, Payload: []byte("twin")})).Drop()
@@ -128,7 +129,7 @@ func willDropped(b *probe.Broker, v version) {
 }
 
 func willRetain(b *probe.Broker, v version) {
-	It("with Will Retain 0 is not retained, and leaves the retained message alone", v.Statement("v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"), func() {
+	It("with Will Retain 0 is not retained, and leaves the retained message alone", v.ID("3.1.2", "will-not-retained"), v.Statement("v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"), func() {
 		b.Lacking("retain")
 		topic := b.Topic("will")
 		settled(b, b.Connect("pub"), toKeep(topic, 1, "before"))
@@ -140,7 +141,7 @@ func willRetain(b *probe.Broker, v version) {
 		Expect(different(welcomed(b, topic, topic, 1))).To(HaveExactElements("before"), "only what was retained before")
 	})
 
-	It("with Will Retain 1 is retained", v.Statement("v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"), func() {
+	It("with Will Retain 1 is retained", v.ID("3.1.2", "will-retained"), v.Statement("v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"), func() {
 		b.Lacking("retain")
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -163,7 +164,7 @@ func silence(b *probe.Broker) time.Duration { return b.Seconds(1.5+30) + b.Timeo
 
 func keepAlive(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}
-	It("ends the connection of a client that is silent, and its will is published", Timing, Patient, v.Statement(append(keys, "v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")...), func() {
+	It("ends the connection of a client that is silent, and its will is published", v.ID("3.1.2", "keep-alive-timeout"), Timing, Patient, v.Statement(append(keys, "v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")...), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Connect("client", probe.KeepAlive(1), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("silent")}))
@@ -176,7 +177,7 @@ func keepAlive(b *probe.Broker, v version) {
 		probe.For(published).Expect(willArrives(b, v, sub, 0)).To(probe.BePacket(HaveField("Payload", "silent")), "as after a network failure the will is published")
 	})
 
-	It("counts what the client sends, not what it gets", Timing, Patient, v.Statement(keys...), func() {
+	It("counts what the client sends, not what it gets", v.ID("3.1.2", "keep-alive-ignores-outbound"), Timing, Patient, v.Statement(keys...), func() {
 		topic := b.Topic()
 		c := b.Connect("client", probe.KeepAlive(1)).Subscribe(topic, 0)
 		pub := b.Connect("pub")
@@ -192,7 +193,7 @@ func keepAlive(b *probe.Broker, v version) {
 		Expect(c).To(probe.BeEnded(0), "deliveries do not prolong the time")
 	})
 
-	It("leaves a client that pings connected", Timing, v.Statement(keys...), func() {
+	It("leaves a client that pings connected", v.ID("3.1.2", "keep-alive-reset-by-ping"), Timing, v.Statement(keys...), func() {
 		staysInTouch(b, v, 0.7, wire.Pingreq{}, wire.PINGRESP)
 	})
 }

@@ -72,7 +72,7 @@ func willArrives(b *probe.Broker, v version, sub *probe.Client, due float64) pro
 func isGone() OmegaMatcher { return probe.BePacket(HaveField("Payload", "gone")) }
 
 func willOfItsOwn(b *probe.Broker, v version) {
-	It("gives each Session a will of its own", v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-7"), func() {
+	It("gives each Session a will of its own", v.ID("3.1.2", "will-per-session"), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-7"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		first := b.Connect("first", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("of the first")}))
@@ -101,13 +101,14 @@ func willOnTakeOver(b *probe.Broker, v version) {
 		judge = probe.Warns
 	}
 	for _, how := range []struct {
+		id     string
 		what   string
 		option probe.Option
 	}{
-		{"resumes the Session", probe.Persistent},
-		{"starts clean", func(_ *probe.Broker, p *wire.Connect) { p.CleanStart = true }},
+		{"resume", "resumes the Session", probe.Persistent},
+		{"clean", "starts clean", func(_ *probe.Broker, p *wire.Connect) { p.CleanStart = true }},
 	} {
-		It("publishes the will of a connection that is taken over by one that "+how.what, v.Statement(keys...), func() {
+		It("publishes the will of a connection that is taken over by one that "+how.what, v.ID("3.1.2", "will-on-takeover", how.id), v.Statement(keys...), func() {
 			topic, id := b.Topic("will"), b.ClientID()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			older := b.Connect("older", probe.ID(id), probe.Persistent, gone(topic))
@@ -123,7 +124,7 @@ func willOnTakeOver(b *probe.Broker, v version) {
 }
 
 func willAtOnce(b *probe.Broker, v version) {
-	It("publishes a will that has no delay at once, also where the Session goes on",
+	It("publishes a will that has no delay at once, also where the Session goes on", v.ID("3.1.2", "will-without-delay"),
 		v.Statement("v311/3.1.2.5-will-promptly", "v5/3.1.3.2.2-will-delay-default", "v5/3.1.2.5-will-promptly"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -137,7 +138,7 @@ func willAtOnce(b *probe.Broker, v version) {
 
 // willOfSession is about wills of a Session that outlives its connections.
 func willOfSession(b *probe.Broker, v version) {
-	It("publishes the will of each connection, also the second of a Session", v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"), func() {
+	It("publishes the will of each connection, also the second of a Session", v.ID("3.1.2", "will-per-connection"), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		for _, which := range []string{"first", "second"} {
@@ -148,7 +149,7 @@ func willOfSession(b *probe.Broker, v version) {
 		}
 	})
 
-	It("leaves no will in the Session behind a DISCONNECT", v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+	It("leaves no will in the Session behind a DISCONNECT", v.ID("3.1.2", "discarded-will-not-in-session"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("first", probe.ID(id), probe.Persistent, gone(topic)).Disconnect()
@@ -159,7 +160,7 @@ func willOfSession(b *probe.Broker, v version) {
 		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the will was discarded")
 	})
 
-	It("publishes a will without a payload", v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+	It("publishes a will without a payload", v.ID("3.1.3", "empty-will-payload"), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("twin", gone(topic)).Drop()
@@ -174,7 +175,7 @@ func willOfSession(b *probe.Broker, v version) {
 // willRefused is about the will of a client that is not let in.
 func willRefused(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}
-	It("stores no will of a CONNECT that is refused", v.Statement(keys...), func() {
+	It("stores no will of a CONNECT that is refused", v.ID("3.1.2", "no-will-after-rejection"), v.Statement(keys...), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		p := b.ConnectPacket(gone(topic))
@@ -187,7 +188,7 @@ func willRefused(b *probe.Broker, v version) {
 		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "a client that is refused has no will")
 	})
 
-	It("stores no will of a client whose password is wrong", v.Statement(keys...), func() {
+	It("stores no will of a client whose password is wrong", v.ID("3.1.2", "no-will-after-wrong-password"), v.Statement(keys...), func() {
 		guarded := b.Variant("users")
 		topic, known := b.Topic("will"), probe.Credentials(b.Users.Username, b.Users.Password)
 		sub := guarded.Connect("sub", known).Subscribe(topic, 1)
@@ -218,7 +219,7 @@ func delayed(b *probe.Broker, id string, seconds uint32, options ...probe.Option
 }
 
 func willPutOff(b *probe.Broker, v version) {
-	It("puts the will off, and then it is published", Timing, v.Statement("v5/MQTT-3.1.2-8", "v5/4.1-will-in-session", "v5/MQTT-3.1.2-10"), func() {
+	It("puts the will off, and then it is published", v.ID("3.1.3", "will-delayed"), Timing, v.Statement("v5/MQTT-3.1.2-8", "v5/4.1-will-in-session", "v5/MQTT-3.1.2-10"), func() {
 		id := b.ClientID()
 		c, sub, topic := delayed(b, id, 2)
 		start := time.Now()
@@ -239,7 +240,7 @@ func willPutOff(b *probe.Broker, v version) {
 		probe.For("v5/MQTT-3.1.2-10").Expect(once).To(BeEmpty(), "a will is published once")
 	})
 
-	It("leaves nothing behind a DISCONNECT, not even when the Session ends", Timing, v.Statement("v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"), func() {
+	It("leaves nothing behind a DISCONNECT, not even when the Session ends", v.ID("3.1.3", "delayed-will-discarded-by-disconnect"), Timing, v.Statement("v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		stored(b, 1, b.ClientID(), topic+"/none", gone(topic, delay(2))).Disconnect()
@@ -251,7 +252,7 @@ func willPutOff(b *probe.Broker, v version) {
 
 func willCalledOff(b *probe.Broker, v version) {
 	returned := "v5/MQTT-3.1.3-9"
-	It("calls the will off when the client is back before it is over", Timing, v.Statement(returned), func() {
+	It("calls the will off when the client is back before it is over", v.ID("3.1.3", "delayed-will-cancelled-by-resume"), Timing, v.Statement(returned), func() {
 		id := b.ClientID()
 		c, sub, topic := delayed(b, id, 2)
 		start := time.Now()
@@ -268,7 +269,7 @@ func willCalledOff(b *probe.Broker, v version) {
 	})
 
 	taken := "v5/3.1.3.2.2-no-will-on-takeover-with-delay"
-	It("calls the will off when the client takes its connection over", Timing, v.Statement(taken, returned), func() {
+	It("calls the will off when the client takes its connection over", v.ID("3.1.3", "delayed-will-cancelled-by-takeover"), Timing, v.Statement(taken, returned), func() {
 		id := b.ClientID()
 		_, sub, topic := delayed(b, id, 2)
 
@@ -296,7 +297,7 @@ func comesBack(b *probe.Broker, id string, start time.Time) *probe.Client {
 
 func willAtSessionEnd(b *probe.Broker, v version) {
 	key := "v5/3.1.3.2.2-will-at-session-end"
-	It("is cut short by the end of a Session that ends with its connection", v.Statement(key), func() {
+	It("is cut short by the end of a Session that ends with its connection", v.ID("3.1.3", "delayed-will-on-session-end"), v.Statement(key), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c, ack := present(b, "client", gone(topic, delay(long)))
@@ -307,7 +308,7 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 		Expect(willArrives(b, v, sub, 0)).To(isGone(), "the will comes when the Session ends")
 	})
 
-	It("is cut short by the end of the Session Expiry Interval", Timing, v.Statement(key, "v5/MQTT-3.1.2-8"), func() {
+	It("is cut short by the end of the Session Expiry Interval", v.ID("3.1.3", "delayed-will-on-session-expiry"), Timing, v.Statement(key, "v5/MQTT-3.1.2-8"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := stored(b, 1, b.ClientID(), topic+"/none", gone(topic, delay(long)))
@@ -317,7 +318,7 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 		Expect(willArrives(b, v, sub, 1)).To(isGone(), "the will comes when the Session ends")
 	})
 
-	It("lets the will be retained all the same", Timing, v.Statement("v5/MQTT-3.1.2-15"), func() {
+	It("lets the will be retained all the same", v.ID("3.1.3", "delayed-will-retained"), Timing, v.Statement("v5/MQTT-3.1.2-15"), func() {
 		b.Lacking("retain")
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -334,7 +335,7 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 	})
 
 	clean := "v5/3.1.3.2.2-will-on-takeover-clean-start"
-	It("is cut short by a clean start that takes the connection over", v.Statement(clean), func() {
+	It("is cut short by a clean start that takes the connection over", v.ID("3.1.3", "delayed-will-on-clean-start"), v.Statement(clean), func() {
 		id := b.ClientID()
 		_, sub, _ := delayed(b, id, long)
 

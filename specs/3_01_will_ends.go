@@ -10,22 +10,23 @@ import (
 
 // offence is what a client does that it may not do.
 type offence struct {
+	id     string
 	what   string
 	commit func(b *probe.Broker, c *probe.Client)
 }
 
 // plainBreaches end a connection in any case: the receiver has to close it.
 var plainBreaches = []offence{
-	{"a second CONNECT", func(b *probe.Broker, c *probe.Client) {
+	{"second-connect", "a second CONNECT", func(b *probe.Broker, c *probe.Client) {
 		c.SendBytes(wire.Bytes(b.Version, b.ConnectPacket(probe.ID(c.ID()))))
 	}},
-	{"a SUBSCRIBE with wrong flag bits", func(b *probe.Broker, c *probe.Client) {
+	{"subscribe-reserved-flags", "a SUBSCRIBE with wrong flag bits", func(b *probe.Broker, c *probe.Client) {
 		c.SendBytes(wire.WithFlags(subscription(b, b.Topic(), 0), 0))
 	}},
-	{"a Remaining Length of five bytes", func(_ *probe.Broker, c *probe.Client) {
+	{"five-byte-length", "a Remaining Length of five bytes", func(_ *probe.Broker, c *probe.Client) {
 		c.SendBytes([]byte{0x30, 0xff, 0xff, 0xff, 0xff, 0x01}, twoPings)
 	}},
-	{"a PUBLISH at QoS 3", func(b *probe.Broker, c *probe.Client) {
+	{"publish-qos3", "a PUBLISH at QoS 3", func(b *probe.Broker, c *probe.Client) {
 		c.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 1}))
 	}},
 }
@@ -34,7 +35,7 @@ var plainBreaches = []offence{
 func willCauses(b *probe.Broker, v version) {
 	server := []string{"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close"}
 	for _, breach := range plainBreaches {
-		It("is published when the server closes because of "+breach.what, v.Statement(server...), func() {
+		It("is published when the server closes because of "+breach.what, v.ID("3.1.2", "will-on-protocol-error", breach.id), v.Statement(server...), func() {
 			sub, c := testator(b, "will of the one that erred")
 			breach.commit(b, c)
 			published(b, v, sub, c, "will of the one that erred")
@@ -44,7 +45,7 @@ func willCauses(b *probe.Broker, v version) {
 		return
 	}
 	for _, e := range endings[:2] {
-		It("of a client with a stored Session is published when "+e.what, v.Statement("v311/3.1.2.5-will-on-network-drop"), func() {
+		It("of a client with a stored Session is published when "+e.what, v.ID("3.1.2", "will-of-persistent-session", e.id), v.Statement("v311/3.1.2.5-will-on-network-drop"), func() {
 			sub, c := testator(b, "will of the stored", probe.Persistent)
 			e.end(c)
 			published(b, v, sub, c, "will of the stored")

@@ -1,6 +1,7 @@
 package specs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,7 +56,7 @@ func maximumQoS(b *probe.Broker) {
 		if variant != "" {
 			name += ", on the variant " + variant
 		}
-		It(name, v5.Statement(key), func() {
+		It(name, v5.ID("3.2.2", "maximum-qos-accepted", cmp.Or(variant, "default")), v5.Statement(key), func() {
 			b := configured(b, variant)
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 0)
@@ -98,7 +99,7 @@ func aboveMaximumQoS(b *probe.Broker, most byte) {
 		return announcing(b, "max-qos-"+digit(most), wire.MaximumQoS, uint32(most))
 	}
 
-	It("of "+digit(most)+" does not keep a client from asking for any QoS in SUBSCRIBE", v5.Statement("v5/MQTT-3.2.2-10"), func() {
+	It("of "+digit(most)+" does not keep a client from asking for any QoS in SUBSCRIBE", v5.ID("3.2.2", "subscribe-above-maximum-qos", "max-"+qosLevel(most)), v5.Statement("v5/MQTT-3.2.2-10"), func() {
 		b := limited()
 		c, pub := b.Connect("client"), b.Connect("pub")
 		for _, qos := range []byte{0, 1, 2} {
@@ -112,13 +113,13 @@ func aboveMaximumQoS(b *probe.Broker, most byte) {
 
 	for qos := most + 1; qos <= 2; qos++ {
 		keys := []string{"v5/MQTT-3.2.2-11", "v5/3.2.2.3.4-publish-above-maximum-qos", "v5/3.14.2.1-disconnect-code-9b"}
-		It(fmt.Sprintf("of %d ends the connection of a client that publishes at QoS %d", most, qos), v5.Statement(keys...), func() {
+		It(fmt.Sprintf("of %d ends the connection of a client that publishes at QoS %d", most, qos), v5.ID("3.2.2", "publish-above-maximum-qos", "max-"+qosLevel(most), qosLevel(qos)), v5.Statement(keys...), func() {
 			pub := refusedAbove(limited(), keys[0], wire.Publish{QoS: most}, wire.Publish{QoS: qos, ID: 99})
 			endedWith(pub, keys[1], 0x9b)
 		})
 
 		wills := []string{"v5/MQTT-3.2.2-12", "v5/3.2.2.2-connack-code-9b"}
-		It(fmt.Sprintf("of %d refuses a client whose Will QoS is %d", most, qos), v5.Statement(wills...), func() {
+		It(fmt.Sprintf("of %d refuses a client whose Will QoS is %d", most, qos), v5.ID("3.2.2", "will-above-maximum-qos", "max-"+qosLevel(most), qosLevel(qos)), v5.Statement(wills...), func() {
 			unservedWill(limited(), wills, 0x9b, wire.Will{QoS: most}, wire.Will{QoS: qos})
 		})
 	}
@@ -182,13 +183,13 @@ func withoutRetain(b *probe.Broker) {
 	}
 
 	wills := []string{"v5/MQTT-3.2.2-13", "v5/3.2.2.2-connack-code-9a"}
-	It("of 0 refuses a client whose Will Retain is 1", v5.Statement(wills...), func() {
+	It("of 0 refuses a client whose Will Retain is 1", v5.ID("3.2.2", "retain-unavailable-will"), v5.Statement(wills...), func() {
 		unservedWill(limited(), wills, 0x9a, wire.Will{}, wire.Will{Retain: true})
 	})
 
 	for _, qos := range []byte{0, 1, 2} {
 		keys := []string{"v5/MQTT-3.2.2-14", "v5/3.2.2.3.5-publish-retain-not-available", "v5/3.14.2.1-disconnect-code-9a"}
-		It("of 0 ends the connection of a client that publishes with RETAIN 1 at QoS "+digit(qos), v5.Statement(keys...), func() {
+		It("of 0 ends the connection of a client that publishes with RETAIN 1 at QoS "+digit(qos), v5.ID("3.2.2", "retain-unavailable-publish", qosLevel(qos)), v5.Statement(keys...), func() {
 			pub := refusedAbove(limited(), keys[0], wire.Publish{QoS: qos}, wire.Publish{QoS: qos, ID: 99, Retain: true})
 			endedWith(pub, keys[1], 0x9a)
 		})
@@ -198,16 +199,16 @@ func withoutRetain(b *probe.Broker) {
 // subscriptionFeatures are what a server offers that says nothing else.
 func subscriptionFeatures(b *probe.Broker) {
 	for _, f := range []struct {
-		what, key, variant string
-		id                 wire.PropertyID
-		refusal            byte
-		ask                func(topic string) (wire.Subscribe, string)
+		level, what, key, variant string
+		id                        wire.PropertyID
+		refusal                   byte
+		ask                       func(topic string) (wire.Subscribe, string)
 	}{
-		{"a wildcard", "v5/3.2.2.3.11-wildcard-available-value", "no-wildcards", wire.WildcardSubscriptionAvailable, 0xa2,
+		{"wildcard", "a wildcard", "v5/3.2.2.3.11-wildcard-available-value", "no-wildcards", wire.WildcardSubscriptionAvailable, 0xa2,
 			func(topic string) (wire.Subscribe, string) { return asking(topic+"/+", 0), topic + "/a" }},
-		{"a Subscription Identifier", "v5/3.2.2.3.12-subscription-id-available-value", "no-subscription-ids", wire.SubscriptionIdentifierAvailable, 0xa1,
+		{"subscription-id", "a Subscription Identifier", "v5/3.2.2.3.12-subscription-id-available-value", "no-subscription-ids", wire.SubscriptionIdentifierAvailable, 0xa1,
 			func(topic string) (wire.Subscribe, string) { return identified(7, topic), topic }},
-		{"a share", "v5/3.2.2.3.13-shared-available-value", "no-shared", wire.SharedSubscriptionAvailable, 0x9e,
+		{"shared", "a share", "v5/3.2.2.3.13-shared-available-value", "no-shared", wire.SharedSubscriptionAvailable, 0x9e,
 			func(topic string) (wire.Subscribe, string) { return asking(group("g", topic), 0), topic }},
 	} {
 		for _, variant := range []string{"", f.variant} {
@@ -215,7 +216,7 @@ func subscriptionFeatures(b *probe.Broker) {
 			if variant != "" {
 				name += ", on the variant " + variant
 			}
-			It(name, v5.Statement(f.key), func() {
+			It(name, v5.ID("3.2.2", "available-feature-granted", f.level, cmp.Or(variant, "default")), v5.Statement(f.key), func() {
 				b := configured(b, variant)
 				c := b.Connect("client")
 				if value, given := c.Announced(f.id); given && value == 0 {

@@ -54,7 +54,7 @@ const aMinute = 60
 
 func assignedIDs(b *probe.Broker, v version) {
 	unique := "v5/MQTT-3.2.2-16"
-	It("that is empty brings one in CONNACK that no other Session has", v.Statement(unique), func() {
+	It("that is empty brings one in CONNACK that no other Session has", v.ID("3.2.2", "assigned-client-id-unique"), v.Statement(unique), func() {
 		c, first := assigned(b, "stored", expiry(aMinute))
 		c.Lasts() // the identifier of a Session that has ended may be used again
 		c.Drop()
@@ -68,7 +68,7 @@ func assignedIDs(b *probe.Broker, v version) {
 	})
 
 	used := "v5/MQTT-3.1.3-7"
-	It("that the server assigned is that of the Session", v.Statement(used), func() {
+	It("that the server assigned is that of the Session", v.ID("3.1.3", "assigned-client-id-resumes"), v.Statement(used), func() {
 		topic := b.Topic()
 		c, id := assigned(b, "first", expiry(aMinute), resume)
 		Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")
@@ -81,7 +81,7 @@ func assignedIDs(b *probe.Broker, v version) {
 		kept(b, probe.For(used), id, topic, "a client that connects with the assigned Client Identifier resumes the Session")
 	})
 
-	It("that the server assigned is that of the connection", v.Statement(used, "v5/MQTT-3.1.4-3"), func() {
+	It("that the server assigned is that of the connection", v.ID("3.1.3", "assigned-client-id-takeover"), v.Statement(used, "v5/MQTT-3.1.4-3"), func() {
 		older, id := assigned(b, "older")
 		Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")
 
@@ -91,7 +91,7 @@ func assignedIDs(b *probe.Broker, v version) {
 	})
 
 	only := "v5/3.2.2.3.7-assigned-id-only-for-empty"
-	It("of the client is not assigned another time", v.Statement(only), func() {
+	It("of the client is not assigned another time", v.ID("3.2.2", "no-needless-assigned-client-id"), v.Statement(only), func() {
 		_, ack := present(b, "client", probe.ID(b.ClientID()))
 		_, given := ack.Properties.First(wire.AssignedClientIdentifier)
 		probe.Warns(only).Expect(given).To(BeFalse(), "a client that has a Client Identifier is assigned none")
@@ -105,7 +105,7 @@ func oddIDs(b *probe.Broker) []string {
 }
 
 func refusedIDs(b *probe.Broker, v version) {
-	It("that is refused ends the connection", v.Statement("v5/MQTT-3.1.3-8"), func() {
+	It("that is refused ends the connection", v.ID("3.1.3", "rejected-client-id-closes"), v.Statement("v5/MQTT-3.1.3-8"), func() {
 		choosy := b.Either("no-assigned-ids")
 		refused := 0
 		for _, id := range append(oddIDs(b), "") {
@@ -126,7 +126,7 @@ func refusedIDs(b *probe.Broker, v version) {
 
 func unusualIDs(b *probe.Broker, v version) {
 	longer := v.key("v311/3.1.3.1-longer-client-id", "v5/3.1.3.1-longer-client-id")
-	It("may be longer, and have other characters", v.Observation(longer), func() {
+	It("may be longer, and have other characters", v.ID("3.1.3", "unusual-client-ids"), v.Observation(longer), func() {
 		ids := oddIDs(b)
 		for i, what := range []string{"spaces", "a slash", "an é", "a control character", "over 300 bytes", "over 65000 bytes"} {
 			p := b.ConnectPacket(probe.ID(ids[i]))
@@ -136,7 +136,7 @@ func unusualIDs(b *probe.Broker, v version) {
 
 	if v.is5() {
 		empty := "v5/3.1.3.1-empty-client-id"
-		It("may be empty", v.Observation(empty), func() {
+		It("may be empty", v.ID("3.1.3", "empty-client-id-accepted"), v.Observation(empty), func() {
 			for _, clean := range []int{1, 0} {
 				p := b.ConnectPacket(probe.ID(""))
 				p.CleanStart = clean == 1
@@ -167,13 +167,13 @@ func answerTo(b *probe.Broker, raw []byte) string {
 
 func credentials(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2", "v5/3.1.4-authenticate", "v5/4.12-basic-authentication"}
-	It("whose password is wrong is not let in", v.Statement(keys...), func() {
+	It("whose password is wrong is not let in", v.ID("3.1.4", "wrong-password-rejected"), v.Statement(keys...), func() {
 		c := wrongPassword.refused(b)
 		Expect(granted(c.Answer(wire.CONNACK))).To(BeFalse(), "no success CONNACK for a wrong password")
 		Expect(c).To(probe.BeClosed(), "the server closes the connection")
 	})
 
-	It("that has no User Name is not let in where only users are", v.Statement(keys...), func() {
+	It("that has no User Name is not let in where only users are", v.ID("3.1.4", "anonymous-rejected"), v.Statement(keys...), func() {
 		guarded := b.Variant("users")
 		c := guarded.Open("client")
 		c.Send(guarded.ConnectPacket())
@@ -185,14 +185,14 @@ func credentials(b *probe.Broker, v version) {
 
 	if !v.is5() {
 		should := "v311/3.1.4-checks-fail-connack"
-		It("whose password is wrong should be told so", v.Statement(should, "v311/3.2.2.3-send-connack"), func() {
+		It("whose password is wrong should be told so", v.ID("3.1.4", "wrong-password-connack"), v.Statement(should, "v311/3.2.2.3-send-connack"), func() {
 			a := wrongPassword.refused(b).Answer(wire.CONNACK)
 			probe.Warns(should).Expect(a).To(probe.BeA(wire.CONNACK), "CONNACK comes before the close")
 		})
 	}
 
 	code := v.key("v311/3.2.2.3-code-4", "v5/3.2.2.2-connack-code-86")
-	It("whose password is wrong is refused by a code that says so", v.Statement(code, "v311/3.2.2.3-code-5", "v5/3.2.2.2-connack-code-87"), func() {
+	It("whose password is wrong is refused by a code that says so", v.ID("3.2.2", "wrong-password-code"), v.Statement(code, "v311/3.2.2.3-code-5", "v5/3.2.2.2-connack-code-87"), func() {
 		a := wrongPassword.refused(b).Answer(wire.CONNACK)
 		switch {
 		case granted(a):
@@ -210,7 +210,7 @@ func credentials(b *probe.Broker, v version) {
 
 func otherVersions(b *probe.Broker, v version) {
 	other := v.key("v311/3.1.4-other-versions", "v5/3.1.4-other-versions")
-	It("may be of another version", v.Observation(other), func() {
+	It("may be of another version", v.ID("3.1.4", "other-protocol-versions"), v.Observation(other), func() {
 		in311, in5 := b.In(wire.V311), b.In(wire.V5)
 		old := in311.ConnectPacket()
 		old.ProtocolName, old.Level = "MQIsdp", 3
@@ -220,7 +220,7 @@ func otherVersions(b *probe.Broker, v version) {
 	})
 
 	silent := v.key("v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout")
-	It("has to come in reasonable time", Timing, Slow, v.Observation(silent), func() {
+	It("has to come in reasonable time", v.ID("3.1.4", "connect-timeout"), Timing, Slow, v.Observation(silent), func() {
 		mute, begun, start := b.Open("silent"), b.Open("begun"), time.Now()
 		connect := wire.Bytes(b.Version, b.ConnectPacket())
 		begun.SendBytes(connect[:len(connect)/2])
@@ -239,8 +239,8 @@ func otherVersions(b *probe.Broker, v version) {
 
 // refusals5 are CONNECTs that a server of MQTT 5.0 has to refuse.
 var refusals5 = []refusal{
-	{"Will QoS 3", refusing(func(p *wire.Connect) { p.Will = &wire.Will{Topic: "will", QoS: 3} })},
-	{"an unknown Authentication Method", refusing(func(p *wire.Connect) {
+	{"will-qos3", "Will QoS 3", refusing(func(p *wire.Connect) { p.Will = &wire.Will{Topic: "will", QoS: 3} })},
+	{"unknown-authentication-method", "an unknown Authentication Method", refusing(func(p *wire.Connect) {
 		p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
 	})},
 	wrongPassword,
@@ -260,7 +260,7 @@ func refusing(change func(*wire.Connect)) func(*probe.Broker) *probe.Client {
 
 func refusalsClose(b *probe.Broker, v version) {
 	for _, r := range refusals5 {
-		It("that refuses, for "+r.what+", is followed by the close", v.Statement("v5/MQTT-3.2.2-7"), func() {
+		It("that refuses, for "+r.what+", is followed by the close", v.ID("3.2.2", "rejection-closes", r.id), v.Statement("v5/MQTT-3.2.2-7"), func() {
 			c := r.refused(b)
 			a := c.Answer(wire.CONNACK)
 			switch {
@@ -278,32 +278,33 @@ func refusalsClose(b *probe.Broker, v version) {
 // have a payload: a server that refuses an empty one would not come to the rest.
 func observedCodes(b *probe.Broker, v version) {
 	for _, o := range []struct {
+		id         string
 		keys, what string
 		change     func(p *wire.Connect)
 	}{
-		{"v5/3.2.2.2-connack-code-81 v5/3.1.4-connack-for-malformed v5/3.2.2.2-connack-code-80", "Will QoS 3", func(p *wire.Connect) {
+		{"will-qos3", "v5/3.2.2.2-connack-code-81 v5/3.1.4-connack-for-malformed v5/3.2.2.2-connack-code-80", "Will QoS 3", func(p *wire.Connect) {
 			p.Will = &wire.Will{Topic: "will", Payload: []byte("will"), QoS: 3}
 		}},
-		{"v5/3.2.2.2-connack-code-82", "the Receive Maximum 0", func(p *wire.Connect) {
+		{"receive-maximum-zero", "v5/3.2.2.2-connack-code-82", "the Receive Maximum 0", func(p *wire.Connect) {
 			p.Properties = append(p.Properties, wire.Property{ID: wire.ReceiveMaximum})
 		}},
-		{"v5/3.2.2.2-connack-code-84", "the protocol level 127", func(p *wire.Connect) { p.Level = 127 }},
-		{"v5/3.2.2.2-connack-code-85", "a Client Identifier of 65000 bytes", func(p *wire.Connect) { p.ClientID += longText(65000) }},
-		{"v5/3.2.2.2-connack-code-8c", "an unknown Authentication Method", func(p *wire.Connect) {
+		{"unknown-protocol-level", "v5/3.2.2.2-connack-code-84", "the protocol level 127", func(p *wire.Connect) { p.Level = 127 }},
+		{"long-client-id", "v5/3.2.2.2-connack-code-85", "a Client Identifier of 65000 bytes", func(p *wire.Connect) { p.ClientID += longText(65000) }},
+		{"unknown-authentication-method", "v5/3.2.2.2-connack-code-8c", "an unknown Authentication Method", func(p *wire.Connect) {
 			p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
 		}},
-		{"v5/3.2.2.2-connack-code-90", "a Will Topic below $SYS", func(p *wire.Connect) {
+		{"sys-will-topic", "v5/3.2.2.2-connack-code-90", "a Will Topic below $SYS", func(p *wire.Connect) {
 			p.Will = &wire.Will{Topic: "$SYS/" + p.ClientID, Payload: []byte("will")}
 		}},
-		{"v5/3.2.2.2-connack-code-95", "User Properties of 60000 bytes", func(p *wire.Connect) {
+		{"large-packet", "v5/3.2.2.2-connack-code-95", "User Properties of 60000 bytes", func(p *wire.Connect) {
 			p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: [2]string{"long", longText(60000)}})
 		}},
-		{"v5/3.2.2.2-connack-code-99 v5/3.1.3.2.3-will-payload-format-check", "a will that is called UTF-8 and is not", func(p *wire.Connect) {
+		{"invalid-will-payload-format", "v5/3.2.2.2-connack-code-99 v5/3.1.3.2.3-will-payload-format-check", "a will that is called UTF-8 and is not", func(p *wire.Connect) {
 			p.Will = &wire.Will{Topic: p.ClientID, Payload: []byte{0xff}, Properties: wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}}
 		}},
 	} {
 		keys := strings.Fields(o.keys)
-		It("answers "+o.what, v.Observation(keys...), func() {
+		It("answers "+o.what, v.ID("3.2.2", "connack-code", o.id), v.Observation(keys...), func() {
 			p := b.ConnectPacket()
 			o.change(&p)
 			probe.Observe(keys[0], "CONNECT with %s: %s", o.what, answerTo(b, wire.Bytes(b.Version, p)))

@@ -34,7 +34,7 @@ func announcedFreedoms(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	It("3.2.2.3 CONNACK tells the limits of the server", v.Observation("v5/3.2.2.3.2-session-expiry-override"), func() {
+	It("3.2.2.3 CONNACK tells the limits of the server", v.ID("3.2.2", "announced-limits"), v.Observation("v5/3.2.2.3.2-session-expiry-override"), func() {
 		c, _ := present(b, "client", probe.Persistent)
 		for _, a := range announcements {
 			value := fmt.Sprintf("is not in CONNACK: %s", a.absent)
@@ -46,7 +46,7 @@ func announcedFreedoms(b *probe.Broker, v version) {
 	})
 
 	nobody := "v5/3.4.2.1-puback-pubrec-code-10"
-	It("3.4.2.1 PUBACK and PUBREC may tell that there is no subscriber", v.Observation(nobody), func() {
+	It("3.4.2.1 PUBACK and PUBREC may tell that there is no subscriber", v.ID("3.4.2", "no-matching-subscribers-code"), v.Observation(nobody), func() {
 		pub := b.Connect("pub")
 		pub.Send(wire.Publish{Topic: b.Topic(), QoS: 1, ID: 1, Payload: "unheard"})
 		at1, ok1 := pub.Answer(wire.PUBACK).Packet.(wire.Ack)
@@ -58,7 +58,7 @@ func announcedFreedoms(b *probe.Broker, v version) {
 		probe.Observe(nobody, "a publication that nobody subscribes to: PUBACK 0x%02x at QoS 1, PUBREC 0x%02x at QoS 2", at1.Code, at2.Code)
 	})
 
-	It("3.3.2.3.4 Topic Aliases may be used by the server", v.Observation("v5/3.3.2.3.4-alias-set-and-use"), func() {
+	It("3.3.2.3.4 Topic Aliases may be used by the server", v.ID("3.3.2", "server-uses-topic-alias"), v.Observation("v5/3.3.2.3.4-alias-set-and-use"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub", probe.Properties(wire.Property{ID: wire.TopicAliasMaximum, Int: 5})).Subscribe(topic, 0)
 		pub := b.Connect("pub")

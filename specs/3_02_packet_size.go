@@ -23,7 +23,7 @@ func filters(topic string, n int) []string {
 func largeAnswers(b *probe.Broker, v version) {
 	const limited = "v5/MQTT-3.1.2-24"
 	for _, n := range []int{1, 4} {
-		It(fmt.Sprintf("of %d leaves no room for CONNACK", n), v.Statement(limited), func() {
+		It(fmt.Sprintf("of %d leaves no room for CONNACK", n), v.ID("3.1.2", "packet-size-below-connack", fmt.Sprintf("limit-%d", n)), v.Statement(limited), func() {
 			b.Connect("twin").Disconnect()
 			c := b.Open("client")
 
@@ -51,7 +51,7 @@ func largeAnswers(b *probe.Broker, v version) {
 		}},
 	} {
 		const pinged = "v5/MQTT-3.12.4-1"
-		It("is the size of the largest "+c.kind.String(), v.Statement(limited, c.key, pinged), func() {
+		It("is the size of the largest "+c.kind.String(), v.ID("3.1.2", "packet-size-boundary-ack", packetLevel(c.kind)), v.Statement(limited, c.key, pinged), func() {
 			const header = 5    // of both, with a Property Length of 0
 			const longest = 129 // with such a header
 			asking := b.Connect("asking")
@@ -88,7 +88,7 @@ func serverLimit(b *probe.Broker, v version) {
 	}
 	Describe("3.2.2.3.6 Maximum Packet Size of the server", func() {
 		const key, row, answered, arrives = "v5/MQTT-3.2.2-15", "v5/3.2.2.3.6-packet-too-large", "v5/MQTT-3.3.4-1", "v5/MQTT-4.5.0-1"
-		It("is the size of the largest PUBLISH that is taken", v.Statement(answered, arrives), func() {
+		It("is the size of the largest PUBLISH that is taken", v.ID("3.2.2", "largest-publish-accepted"), v.Statement(answered, arrives), func() {
 			small, limit := limiting(b)
 			topic := b.Topic()
 			sub, pub := small.Connect("sub").Subscribe(topic, 1), small.Connect("pub")
@@ -109,10 +109,10 @@ func serverLimit(b *probe.Broker, v version) {
 			probe.For(arrives).Expect(a).To(probe.BePacket(HaveField("Payload", p.Payload)), "it is delivered")
 		})
 
-		It("ends the connection of a client that sends a larger PUBLISH", v.Statement(key), func() {
+		It("ends the connection of a client that sends a larger PUBLISH", v.ID("3.2.2", "oversized-publish-closes"), v.Statement(key), func() {
 			refusedTooLarge(b, key, nil, func(topic string, limit int) wire.Packet { return publishOf(limit+1, b.Version, topic) })
 		})
-		It("ends the connection of a client that sends a larger SUBSCRIBE", v.Statement(key), func() {
+		It("ends the connection of a client that sends a larger SUBSCRIBE", v.ID("3.2.2", "oversized-subscribe-closes"), v.Statement(key), func() {
 			refusedTooLarge(b, key, nil, func(topic string, limit int) wire.Packet {
 				p := wire.Subscribe{ID: 99}
 				for _, f := range filters(topic, limit/len(topic)+1) {
@@ -121,7 +121,7 @@ func serverLimit(b *probe.Broker, v version) {
 				return p
 			})
 		})
-		It("ends the connection of a client that sends a larger PUBLISH with the code 0x95", v.Statement(row, "v5/3.14.2.1-disconnect-code-95"), func() {
+		It("ends the connection of a client that sends a larger PUBLISH with the code 0x95", v.ID("3.2.2", "oversized-publish-code"), v.Statement(row, "v5/3.14.2.1-disconnect-code-95"), func() {
 			refusedTooLarge(b, row, []byte{0x95}, func(topic string, limit int) wire.Packet { return publishOf(limit+1, b.Version, topic) })
 		})
 	})

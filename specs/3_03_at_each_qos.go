@@ -16,7 +16,7 @@ import (
 func atEachQoS(b *probe.Broker, v version) {
 	Describe("3.3.1.1 DUP", func() {
 		keys := []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"}
-		It("1 at QoS 0 closes the connection", v.Statement(keys...), func() {
+		It("1 at QoS 0 closes the connection", v.ID("3.3.1", "dup-on-qos0-closes"), v.Statement(keys...), func() {
 			topic := b.Topic()
 			watch, pub := b.Bystander(), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, Payload: "valid twin"})
@@ -31,24 +31,24 @@ func atEachQoS(b *probe.Broker, v version) {
 	Describe("3.3.2.3 PUBLISH Properties", func() {
 		for _, qos := range []byte{0, 2} {
 			for _, u := range unaltered {
-				It(u.what+" comes unaltered at QoS "+digit(qos), v.Statement(u.key), func() {
+				It(u.what+" comes unaltered at QoS "+digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(u.sent.ID), qosLevel(qos)), v.Statement(u.key), func() {
 					carriedAt(b, qos, u.sent)
 				})
 			}
-			It("User Properties all come at QoS "+digit(qos), v.Statement("v5/MQTT-3.3.2-17"), func() {
+			It("User Properties all come at QoS "+digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(wire.UserProperty), qosLevel(qos)), v.Statement("v5/MQTT-3.3.2-17"), func() {
 				carriedAt(b, qos, pair("name", "value"))
 			})
 		}
 
 		empty := v.key("v5/MQTT-4.7.3-1")
-		It("Response Topic that is empty closes the connection", v.Statement(empty), func() {
+		It("Response Topic that is empty closes the connection", v.ID("3.3.2", "empty-response-topic"), v.Statement(empty), func() {
 			refusedTopic(b, empty, "the Response Topic has at least one character", func(topic string) []byte {
 				return withProperties(b, topic, wire.Property{ID: wire.ResponseTopic})
 			})
 		})
 	})
 	Describe("3.3.2.3.3 Message Expiry Interval", func() {
-		It("comes with a message until it is over", Timing, v.Statement("v5/MQTT-3.3.2-6"), func() {
+		It("comes with a message until it is over", v.ID("3.3.2", "message-expiry-sent-until-expired"), Timing, v.Statement("v5/MQTT-3.3.2-6"), func() {
 			b.Lacking("retain")
 			topic, pub := b.Topic(), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "soon over", Properties: wire.Properties{lifetime(2)}})
@@ -84,7 +84,7 @@ func subscriptionValues(b *probe.Broker, v version) {
 		return
 	}
 	Describe("3.8.2.1.2 Subscription Identifier", func() {
-		It("is any from 1 to 268435455", v.Statement("v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-3"), func() {
+		It("is any from 1 to 268435455", v.ID("3.8.2", "subscription-id-range"), v.Statement("v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-3"), func() {
 			b.Lacking("subscription-ids")
 			b.Connect("twin").Subscribe(b.Topic(), 1)
 			for _, id := range []uint32{1, 127, 128, 16383, 16384, 2097151, 2097152, 268435454, 268435455} {
@@ -103,7 +103,7 @@ func subscriptionValues(b *probe.Broker, v version) {
 	})
 
 	Describe("3.8.3.1 No Local", func() {
-		It("1 keeps the client's own messages away whatever their properties", v.Statement("v5/MQTT-3.8.3-3"), func() {
+		It("1 keeps the client's own messages away whatever their properties", v.ID("3.8.3", "no-local-with-properties"), v.Statement("v5/MQTT-3.8.3-3"), func() {
 			topic := b.Topic()
 			c, other := b.Connect("client"), b.Connect("other")
 			c.SubscribeWith(deaf(topic))

@@ -15,7 +15,7 @@ import (
 // repeats what it publishes or comes back for what it subscribed to.
 func comesAgain(b *probe.Broker, v version) {
 	Describe("4.3 QoS", func() {
-		It("0 brings nothing again that the client had read before it was away", v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
+		It("0 brings nothing again that the client had read before it was away", v.ID("4.3.1", "qos0-not-retransmitted"), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, 0)
 			pub := b.Connect("pub")
@@ -30,7 +30,7 @@ func comesAgain(b *probe.Broker, v version) {
 			Expect(again.DeliveredBefore(pub.Sentinel(topic, 0))).To(BeEmpty(), "at most once")
 		})
 
-		It("2 brings a message once to who takes it at QoS 0, however often it is repeated", v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), func() {
+		It("2 brings a message once to who takes it at QoS 0, however often it is repeated", v.ID("4.3.3", "duplicate-to-qos0-subscriber"), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 0)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -43,7 +43,7 @@ func comesAgain(b *probe.Broker, v version) {
 	})
 
 	Describe("3.3.1 PUBLISH flags", func() {
-		It("DUP is 0 also on what the publisher repeats itself", v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+		It("DUP is 0 also on what the publisher repeats itself", v.ID("3.3.1", "dup-publisher-retransmission"), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			open := wire.Publish{Topic: topic, QoS: 1, ID: 7, Payload: "repeated"}
@@ -61,7 +61,7 @@ func comesAgain(b *probe.Broker, v version) {
 	})
 
 	Describe("3.10 UNSUBSCRIBE", func() {
-		It("that is sent together with its SUBSCRIBE ends it", v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+		It("that is sent together with its SUBSCRIBE ends it", v.ID("3.10.4", "pipelined-subscribe-unsubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
 			topic := b.Topic()
 			c, pub := b.Connect("client"), b.Connect("pub")
 			c.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}}, wire.Unsubscribe{ID: 2, Filters: []string{topic}})
@@ -77,7 +77,7 @@ func comesAgain(b *probe.Broker, v version) {
 		return
 	}
 	key := "v5/MQTT-3.3.1-13"
-	It("3.8.3.1 Retain As Published may hold for one of the filters that match", v.Observation(key), func() {
+	It("3.8.3.1 Retain As Published may hold for one of the filters that match", v.ID("3.8.3", "retain-as-published-overlap"), v.Observation(key), func() {
 		b.Lacking("retain", "wildcard")
 		later, earlier := copiesRetain(b, 1), copiesRetain(b, 0)
 		if len(later) == 0 || len(earlier) == 0 {
@@ -122,7 +122,7 @@ func identifierAgain(b *probe.Broker, v version) {
 		{1, []string{"v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2"}},
 		{2, []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2"}},
 	} {
-		It("DUP is 0 on a new message under the Packet Identifier of one that came again at QoS "+digit(c.qos), v.Statement(c.keys...), func() {
+		It("DUP is 0 on a new message under the Packet Identifier of one that came again at QoS "+digit(c.qos), v.ID("3.3.1", "dup-reused-identifier", qosLevel(c.qos)), v.Statement(c.keys...), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, c.qos)
 			pub := b.Connect("pub")

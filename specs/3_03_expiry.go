@@ -60,7 +60,7 @@ func intervals(p wire.Publish) []uint32 {
 func expirySent(b *probe.Broker, v version) {
 	const sent = "v5/MQTT-3.3.2-6"
 	for _, p := range pathsTo(v, pathRepeated, pathWill) {
-		It("comes with a message "+p.name, v.Statement(sent), func() {
+		It("comes with a message "+p.name, v.ID("3.3.2", "message-expiry-forwarded", p.id), v.Statement(sent), func() {
 			start := time.Now()
 			got := p.along(b, message(b, lifetime(60)))
 
@@ -73,7 +73,7 @@ func expirySent(b *probe.Broker, v version) {
 		if p.will {
 			keys = append(keys, "v5/3.1.3.2.4-will-expiry-sent")
 		}
-		It("is less by the time in the server for a message "+p.name, Timing, v.Statement(keys...), func() {
+		It("is less by the time in the server for a message "+p.name, v.ID("3.3.2", "message-expiry-reduced", p.id), Timing, v.Statement(keys...), func() {
 			start := time.Now()
 			got := afterWaiting(b, p)
 
@@ -81,7 +81,7 @@ func expirySent(b *probe.Broker, v version) {
 		})
 	}
 
-	It("comes with what is sent again, and is no more than before", v.Statement(sent), func() {
+	It("comes with what is sent again, and is no more than before", v.ID("3.3.2", "message-expiry-forwarded", pathRepeated.id), v.Statement(sent), func() {
 		start := time.Now()
 		got := pathRepeated.along(b, message(b, lifetime(60)))
 
@@ -122,14 +122,14 @@ func hasIntervalOfWill(got wire.Publish) {
 
 func expiryOfWills(b *probe.Broker, v version) {
 	const sent = "v5/3.1.3.2.4-will-expiry-sent"
-	It("comes with a message that is a will", v.Statement(sent, "v5/MQTT-3.3.2-6"), func() {
+	It("comes with a message that is a will", v.ID("3.3.2", "message-expiry-forwarded", pathWill.id), v.Statement(sent, "v5/MQTT-3.3.2-6"), func() {
 		start := time.Now()
 		got := pathWill.along(b, message(b, lifetime(60)))
 
 		Expect(intervals(got)).To(beLeftOf(b, 60, 0, time.Since(start)))
 	})
 
-	It("is counted from the publication of a will, not from the end of the connection", Timing, v.Statement(sent), func() {
+	It("is counted from the publication of a will, not from the end of the connection", v.ID("3.1.3", "will-expiry-starts-on-publication"), Timing, v.Statement(sent), func() {
 		const delay = 3
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -155,7 +155,7 @@ func noExpiry(b *probe.Broker, v version) {
 		}
 		for _, other := range []bool{false, true} {
 			from, name := side(b, other)
-			It("is not given to a message "+p.name+name, v.Statement(key), func() {
+			It("is not given to a message "+p.name+name, v.ID("3.3.2", "message-expiry-not-added", p.id, publisherLevel(other)), v.Statement(key), func() {
 				got := p.brings(from(), b, message(b))
 
 				judge := probe.For(key)
@@ -241,7 +241,7 @@ func publishBoth(pub *probe.Client, p wire.Publish) {
 func expired(b *probe.Broker, v version) {
 	const deleted = "v5/MQTT-3.3.2-5"
 	for _, qos := range []byte{1, 2} {
-		It("that is over deletes what waits for an absent client at QoS "+digit(qos), Timing, v.Statement(deleted), func() {
+		It("that is over deletes what waits for an absent client at QoS "+digit(qos), v.ID("3.3.2", "expired-queued", qosLevel(qos)), Timing, v.Statement(deleted), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, qos)
 			sub.Disconnect()
@@ -253,11 +253,11 @@ func expired(b *probe.Broker, v version) {
 		})
 	}
 
-	It("that is over deletes what waits behind a full window", Timing, v.Statement(deleted), func() {
+	It("that is over deletes what waits behind a full window", v.ID("3.3.2", "expired-awaiting-quota"), Timing, v.Statement(deleted), func() {
 		behindWindow(b, 4, expectGone) // a server may choose at random what it sends first, and then send no more
 	})
 
-	It("that is over leaves the order of what waits behind it", Timing, v.Statement("v5/MQTT-4.6.0-5"), func() {
+	It("that is over leaves the order of what waits behind it", v.ID("3.3.2", "expired-keeps-order"), Timing, v.Statement("v5/MQTT-4.6.0-5"), func() {
 		behindWindow(b, 1, func(list []wire.Publish) {
 			got := payloads(list)
 			for _, lasting := range []string{"long", "next", "later"} {
@@ -270,7 +270,7 @@ func expired(b *probe.Broker, v version) {
 		})
 	})
 
-	It("that is over deletes what waits in a shared subscription whose member is absent", Timing, v.Statement(deleted), func() {
+	It("that is over deletes what waits in a shared subscription whose member is absent", v.ID("3.3.2", "expired-queued-shared"), Timing, v.Statement(deleted), func() {
 		b.Lacking("shared")
 		topic := b.Topic()
 		sub, resume := away(b, group("g", topic), 1)
@@ -287,7 +287,7 @@ func expired(b *probe.Broker, v version) {
 		expectGone(got)
 	})
 
-	It("that is over deletes a will that waits for an absent client", Timing, v.Statement(deleted), func() {
+	It("that is over deletes a will that waits for an absent client", v.ID("3.3.2", "expired-queued-will"), Timing, v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 1)
 		sub.Disconnect()
@@ -305,7 +305,7 @@ func expired(b *probe.Broker, v version) {
 		expectGone(collected(resume("again"), b.Connect("end").Sentinel(topic, 1), 1))
 	})
 
-	It("that is over deletes a retained message", Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
+	It("that is over deletes a retained message", v.ID("3.3.2", "expired-retained"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic + "/short", QoS: 1, Retain: true, Payload: "short", Properties: wire.Properties{lifetime(1)}})
@@ -315,7 +315,7 @@ func expired(b *probe.Broker, v version) {
 		expectGone(welcomedOn(b, 1, topic+"/short", topic+"/long"))
 	})
 
-	It("that is over deletes a will that was retained", Timing, v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
+	It("that is over deletes a will that was retained", v.ID("3.3.2", "expired-retained-will"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
 		hasIntervalOfWill(retainedAsWill(b, wire.Publish{Topic: topic + "/long", Payload: "long", Properties: wire.Properties{lifetime(60)}}))
@@ -343,7 +343,7 @@ func retainedAsWill(b *probe.Broker, m wire.Publish) wire.Publish {
 // publisher has set it, and the text speaks of every subscriber.
 func expiredFor311(b *probe.Broker, v version) {
 	const deleted = "v5/MQTT-3.3.2-5"
-	It("that is over deletes what waits for an absent client of MQTT 3.1.1", Timing, v.Statement(deleted), func() {
+	It("that is over deletes what waits for an absent client of MQTT 3.1.1", v.ID("3.3.2", "expired-queued-v311-subscriber"), Timing, v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := away(inOther(b), topic, 1)
 		sub.Disconnect()
@@ -359,7 +359,7 @@ func expiredFor311(b *probe.Broker, v version) {
 		probe.Warns(deleted).Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "its time was over before it could be sent")
 	})
 
-	It("that is over deletes a retained message for clients of MQTT 3.1.1, too", Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
+	It("that is over deletes a retained message for clients of MQTT 3.1.1, too", v.ID("3.3.2", "expired-retained-v311-subscriber"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
 		old := retaining(inOther(b))
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
@@ -374,7 +374,7 @@ func expiredFor311(b *probe.Broker, v version) {
 
 func expiryZero(b *probe.Broker, v version) {
 	const zero = "v5/3.3.2.3.3-expiry-zero"
-	It("0 leaves a message no time to wait for an absent client", Timing, v.Statement(zero), func() {
+	It("0 leaves a message no time to wait for an absent client", v.ID("3.3.2", "message-expiry-zero-not-queued"), Timing, v.Statement(zero), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 1)
 		sub.Disconnect()
@@ -386,7 +386,7 @@ func expiryZero(b *probe.Broker, v version) {
 		probe.Warns(zero).Expect(got).NotTo(ContainElement(HaveField("Dup", false)), "a message that expires at once is not kept")
 	})
 
-	It("0 is legal", v.Statement(zero), func() {
+	It("0 is legal", v.ID("3.3.2", "message-expiry-zero-accepted"), v.Statement(zero), func() {
 		pub := b.Connect("pub")
 		pub.Send(wire.Publish{Topic: b.Topic(), QoS: 1, ID: 7, Payload: "timeless", Properties: wire.Properties{lifetime(0)}})
 

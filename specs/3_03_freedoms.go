@@ -26,7 +26,7 @@ func publishFreedoms(b *probe.Broker, v version) {
 
 func namesOnTheWay(b *probe.Broker, v version) {
 	keys := []string{"v311/3.3.2.1-topic-override", "v5/3.3.2.1-topic-mapping"}
-	It("tell under which Topic Name a message is delivered", v.Observation(keys...), func() {
+	It("tell under which Topic Name a message is delivered", v.ID("3.3.2", "topic-name-mapping"), v.Observation(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic + "/name", QoS: 1, Payload: "named"})
@@ -40,7 +40,7 @@ func namesOnTheWay(b *probe.Broker, v version) {
 
 func emptyPayloads(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
-		It("without a payload is delivered at QoS "+digit(qos), v.Statement("v311/3.3.3-empty-payload"), func() {
+		It("without a payload is delivered at QoS "+digit(qos), v.ID("3.3.3", "empty-payload", qosLevel(qos)), v.Statement("v311/3.3.3-empty-payload"), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, qos), b.Connect("pub")
 
@@ -54,7 +54,7 @@ func emptyPayloads(b *probe.Broker, v version) {
 }
 
 func howManyCopies(b *probe.Broker, v version) {
-	It("tell how many copies overlapping subscriptions bring", v.Observation("v311/3.3.5-extra-copies"), func() {
+	It("tell how many copies overlapping subscriptions bring", v.ID("3.3.5", "overlap-copies"), v.Observation("v311/3.3.5-extra-copies"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic+"/#", 1).Subscribe(topic+"/+", 1).Subscribe(topic+"/a", 1)
 		pub := b.Connect("pub")
@@ -64,7 +64,7 @@ func howManyCopies(b *probe.Broker, v version) {
 }
 
 func uninvited(b *probe.Broker, v version) {
-	It("tell whether a client gets messages that it has not subscribed to", v.Observation("v311/4.5-server-made-subscription"), func() {
+	It("tell whether a client gets messages that it has not subscribed to", v.ID("4.5", "unsolicited-messages"), v.Observation("v311/4.5-server-made-subscription"), func() {
 		c, pub := b.Connect("client"), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "for others"})
 		names := []string{}
@@ -83,7 +83,7 @@ func uninvited(b *probe.Broker, v version) {
 
 func howLongRetained(b *probe.Broker, v version) {
 	light := []string{"v311/3.3.1.3-qos0-retained-stored", "v5/3.3.1.3-retained-qos0-stored"}
-	It("tell whether a message at QoS 0 is retained", v.Observation(light...), func() {
+	It("tell whether a message at QoS 0 is retained", v.ID("3.3.1", "retained-qos0-stored"), v.Observation(light...), func() {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		settled(b, pub, toKeep(topic, 0, "light"))
@@ -94,7 +94,7 @@ func howLongRetained(b *probe.Broker, v version) {
 	if v.is5() {
 		return
 	}
-	It("keeps a message until a client deletes it", Timing, v.Statement("v311/4.1-retained-until-deleted"), func() {
+	It("keeps a message until a client deletes it", v.ID("3.3.1", "retained-until-deleted"), Timing, v.Statement("v311/4.1-retained-until-deleted"), func() {
 		topic := b.Topic()
 		keptRetained(b, topic)
 
@@ -103,7 +103,7 @@ func howLongRetained(b *probe.Broker, v version) {
 		probe.Warns("v311/4.1-retained-until-deleted").Expect(welcomed(b, topic, topic, 1)).To(HaveExactElements(HaveField("Payload", topic)), "the message is still retained")
 	})
 
-	It("brings a new subscription all messages that match it", v.Statement("v311/3.8.4-new-subscription-retained"), func() {
+	It("brings a new subscription all messages that match it", v.ID("3.8.4", "retained-for-each-filter"), v.Statement("v311/3.8.4-new-subscription-retained"), func() {
 		topic := b.Topic()
 		keptRetained(b, topic+"/a", topic+"/a/b", topic+"/c", topic+"/other/c")
 

@@ -35,8 +35,16 @@ func retainedLookup(b *probe.Broker, v version) {
 	Describe("3.3.1.3 RETAIN", func() {
 		BeforeEach(func() { b.Lacking("retain") })
 		found := v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription")
-		for _, filter := range []string{"/+/b/#", "/+/+/c", "/#", "/+/#", "/x/+/+", "/+/b/c"} {
-			It("1 lets "+filter+" find all messages below", found, func() {
+		for _, c := range []textCase{
+			{"plus-name-hash", "/+/b/#"},
+			{"plus-plus-name", "/+/+/c"},
+			{"hash", "/#"},
+			{"plus-hash", "/+/#"},
+			{"name-plus-plus", "/x/+/+"},
+			{"plus-name-name", "/+/b/c"},
+		} {
+			filter := c.text
+			It("1 lets "+filter+" find all messages below", v.ID("3.3.1", "retained-wildcard-match", c.id), found, func() {
 				topic, pub := b.Topic(), b.Connect("pub")
 				want := []string{topic + "/x/b/c", topic + "/y/b/c", topic + "/z/b/c"}
 				if strings.HasPrefix(filter, "/x") {
@@ -52,7 +60,7 @@ func retainedLookup(b *probe.Broker, v version) {
 			})
 		}
 
-		It("1 lets # find a message", Serial, v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
+		It("1 lets # find a message", v.ID("3.3.1", "retained-root-wildcard"), Serial, v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
 			topic := b.Topic()
 			// The subscription is at QoS 0, where each message comes at most once.
 			stores := settled(b, b.Connect("pub"), toKeep(topic, 1, topic), toKeep(topic+"/2", 1, topic), toKeep(topic+"/3", 1, topic))
@@ -66,7 +74,7 @@ func retainedLookup(b *probe.Broker, v version) {
 			Expect(amongOthers(c, a)).To(probe.BeA(wire.PUBLISH), "# matches it")
 		})
 
-		It("1 lets a filter find 150 messages", found, func() {
+		It("1 lets a filter find 150 messages", v.ID("3.3.1", "retained-many-topics"), found, func() {
 			const n = 150
 			topic, pub := b.Topic(), b.Connect("pub")
 			last := fmt.Sprintf("%s/%d", topic, n-1)
@@ -96,7 +104,7 @@ func retainedLookup(b *probe.Broker, v version) {
 		})
 
 		for _, qos := range []byte{0, 1} {
-			It("1 lets a wildcard find messages at no more than the granted QoS "+digit(qos), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
+			It("1 lets a wildcard find messages at no more than the granted QoS "+digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
 				topic, pub := b.Topic(), b.Connect("pub")
 				settled(b, pub, toKeep(topic+"/one", 1, "one"), toKeep(topic+"/two", 2, "two"))
 				c := b.Connect("later").Subscribe(topic+"/+", qos)
@@ -107,7 +115,7 @@ func retainedLookup(b *probe.Broker, v version) {
 			})
 		}
 
-		It("is 0 on what an existing subscription with a wildcard gets", v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+		It("is 0 on what an existing subscription with a wildcard gets", v.ID("3.3.1", "retain-cleared-wildcard"), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 			topic := b.Topic()
 			subs := []*probe.Client{b.Connect("plus").Subscribe(topic+"/+", 1), b.Connect("hash").Subscribe(topic+"/#", 1)}
 			retained(b.Connect("pub"), topic+"/a", 1, "live")
@@ -116,7 +124,7 @@ func retainedLookup(b *probe.Broker, v version) {
 			}
 		})
 
-		It("1 keeps no message from the queue of a client that is away", v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
+		It("1 keeps no message from the queue of a client that is away", v.ID("3.3.1", "retained-also-queued"), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, 1)
 			sub.Disconnect()

@@ -78,7 +78,7 @@ var unaltered = []struct {
 func unalteredProperties(b *probe.Broker, v version) {
 	for _, u := range unaltered {
 		for _, p := range paths {
-			It(u.what+" comes unaltered with a message "+p.name, v.Statement(u.key), func() {
+			It(u.what+" comes unaltered with a message "+p.name, v.ID("3.3.2", "property-forwarded", propertyLevel(u.sent.ID), p.id), v.Statement(u.key), func() {
 				got := p.along(b, message(b, u.sent))
 
 				Expect(values(got.Properties, u.sent.ID)).To(Equal(values(wire.Properties{u.sent}, u.sent.ID)))
@@ -87,7 +87,7 @@ func unalteredProperties(b *probe.Broker, v version) {
 	}
 
 	for _, u := range unaltered[2:] {
-		It(u.what+" comes also when it is empty", v.Statement(u.key), func() {
+		It(u.what+" comes also when it is empty", v.ID("3.3.2", "empty-property-forwarded", propertyLevel(u.sent.ID)), v.Statement(u.key), func() {
 			empty := wire.Property{ID: u.sent.ID}
 			got := pathLive.along(b, message(b, empty))
 
@@ -98,7 +98,7 @@ func unalteredProperties(b *probe.Broker, v version) {
 
 func payloadFormat(b *probe.Broker, v version) {
 	for _, p := range paths {
-		It("Payload Format Indicator is not set on the way for a message "+p.name, v.Statement("v5/MQTT-3.3.2-4"), func() {
+		It("Payload Format Indicator is not set on the way for a message "+p.name, v.ID("3.3.2", "payload-format-not-added", p.id), v.Statement("v5/MQTT-3.3.2-4"), func() {
 			for _, sent := range []wire.Properties{nil, {{ID: wire.PayloadFormatIndicator, Int: 0}}} {
 				got := p.along(b, message(b, sent...))
 
@@ -123,7 +123,7 @@ var unsorted = wire.Properties{
 
 func userProperties(b *probe.Broker, v version) {
 	for _, p := range paths {
-		It("User Properties all come with a message "+p.name, v.Statement("v5/MQTT-3.3.2-17", "v5/3.3.2.3.7-user-property-repeats"), func() {
+		It("User Properties all come with a message "+p.name, v.ID("3.3.2", "property-forwarded", propertyLevel(wire.UserProperty), p.id), v.Statement("v5/MQTT-3.3.2-17", "v5/3.3.2.3.7-user-property-repeats"), func() {
 			got := p.along(b, message(b, oddPairs...))
 
 			Expect(pairs(got.Properties, oddPairs)).To(ConsistOf(values(oddPairs, wire.UserProperty)), "every pair as often as it was sent")
@@ -134,7 +134,7 @@ func userProperties(b *probe.Broker, v version) {
 			all, order = "v5/3.1.3.2-will-properties-forwarded", "v5/MQTT-3.1.3-10"
 			repeats = "v5/3.1.3.2.8-will-user-property-repeats"
 		}
-		It("User Properties keep their order in a message "+p.name, v.Statement(order, all, repeats), func() {
+		It("User Properties keep their order in a message "+p.name, v.ID("3.3.2", "user-property-order", p.id), v.Statement(order, all, repeats), func() {
 			got := pairs(p.along(b, message(b, unsorted...)).Properties, unsorted)
 
 			sent := values(unsorted, wire.UserProperty)
@@ -156,7 +156,7 @@ func wholeMessages(b *probe.Broker, v version) {
 		{pathRetainedWill, "v5/3.3.1.3-retained-properties-kept", &pathWill},
 		{pathQueuedWill, "v5/3.1.3.2-will-properties-forwarded", &pathQueued},
 	} {
-		It("properties all come together with a message "+w.path.name, v.Statement(w.key), func() {
+		It("properties all come together with a message "+w.path.name, v.ID("3.3.2", "all-properties-forwarded", w.path.id), v.Statement(w.key), func() {
 			if w.twin != nil && len(lostAlong(b, *w.twin)) > 0 {
 				probe.Inconclusive("a message %s loses properties as well", w.twin.name)
 			}
@@ -195,7 +195,7 @@ const anyBytes = "\x00\xff\xc0 \xed\xa0\x80 whole"
 // side has its own format, and MQTT 3.1.1 has no properties.
 func otherVersion(b *probe.Broker, v version) {
 	for _, p := range pathsTo(v) {
-		It("from a publisher of the other version comes in this one's format "+p.name, v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
+		It("from a publisher of the other version comes in this one's format "+p.name, v.ID("3.3.2", "cross-version-message", p.id), v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
 			m := message(b, slices.Concat(unsorted, wire.Properties{unaltered[1].sent})...)
 			m.Payload = anyBytes
 			sub := p.carry(journey{from: inOther(b), to: b, message: m})
@@ -213,14 +213,14 @@ func otherVersion(b *probe.Broker, v version) {
 // made because of the SUBSCRIBE.
 func retainAlongPaths(b *probe.Broker, v version) {
 	BeforeEach(func() { b.Lacking("retain") })
-	It("is 1 in one that was retained, from a publisher of the other version", v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+	It("is 1 in one that was retained, from a publisher of the other version", v.ID("3.3.1", "retain-set-cross-version"), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
 		Expect(pathRetained.brings(inOther(b), b, message(b))).To(HaveField("Retain", true), "the subscription is new")
 	})
 	for _, p := range pathsTo(v, pathRetained) {
 		for _, other := range []bool{false, true} {
 			from, ends := side(b, other)
 			name := p.name + ends
-			It("is 0 in one "+name, v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+			It("is 0 in one "+name, v.ID("3.3.1", "retain-cleared", p.id, publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 				m := message(b)
 				m.Retain = true
 
@@ -231,7 +231,7 @@ func retainAlongPaths(b *probe.Broker, v version) {
 			if !v.is5() {
 				continue
 			}
-			It("is as it was published in one "+name+", with Retain As Published", v.Statement("v5/MQTT-3.3.1-13"), func() {
+			It("is as it was published in one "+name+", with Retain As Published", v.ID("3.3.1", "retain-as-published", p.id, publisherLevel(other)), v.Statement("v5/MQTT-3.3.1-13"), func() {
 				for _, retain := range []bool{true, false} {
 					m := message(b)
 					m.Retain = retain

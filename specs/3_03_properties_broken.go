@@ -27,7 +27,7 @@ func brokenProperties(b *probe.Broker, v version) {
 }
 
 // noString holds what no UTF-8 Encoded String may hold.
-var noString = append(illFormed[:len(illFormed):len(illFormed)], struct{ what, bytes string }{"U+0000", "a\x00b"})
+var noString = append(illFormed[:len(illFormed):len(illFormed)], struct{ id, what, bytes string }{"null", "U+0000", "a\x00b"})
 
 // withProperties is a PUBLISH to a topic below the given one, as bytes.
 func withProperties(b *probe.Broker, topic string, properties ...wire.Property) []byte {
@@ -39,27 +39,27 @@ func brokenPairs(b *probe.Broker, v version) {
 	const why = "both parts of a User Property are legal strings"
 	for _, bad := range noString {
 		for i, p := range []wire.Property{pair(bad.bytes, "value"), pair("name", bad.bytes)} {
-			It("with "+bad.what+" in its "+[]string{"name", "value"}[i]+" closes the connection on PUBLISH", v.Statement(key, "v5/1.5.7-string-pair-malformed"), func() {
+			It("with "+bad.what+" in its "+[]string{"name", "value"}[i]+" closes the connection on PUBLISH", v.ID("1.5.7", "invalid-pair-publish", []string{"name", "value"}[i], bad.id), v.Statement(key, "v5/1.5.7-string-pair-malformed"), func() {
 				refusedPublish(b, key, why, func(topic string) []byte { return withProperties(b, topic, p) })
 			})
 		}
 	}
 
 	ill := wire.Properties{pair("name", "a\xff")}
-	It("that is ill-formed closes the connection on SUBSCRIBE", v.Statement(key), func() {
+	It("that is ill-formed closes the connection on SUBSCRIBE", v.ID("1.5.7", "invalid-pair-subscribe"), v.Statement(key), func() {
 		refusedSubscribe(b, key, why, wire.Bytes(b.Version,
 			wire.Subscribe{ID: 9, Properties: ill, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}}))
 	})
-	It("that is ill-formed closes the connection on UNSUBSCRIBE", v.Statement(key), func() {
+	It("that is ill-formed closes the connection on UNSUBSCRIBE", v.ID("1.5.7", "invalid-pair-unsubscribe"), v.Statement(key), func() {
 		refusedPacket(b, key, why, wire.Bytes(b.Version, wire.Unsubscribe{ID: 9, Properties: ill, Filters: []string{b.Topic()}}))
 	})
 
 	// Of CONNECT the server has to check the format [v5/MQTT-3.1.4-1].
-	It("that is ill-formed is refused in CONNECT", v.Statement(key), func() {
+	It("that is ill-formed is refused in CONNECT", v.ID("1.5.7", "invalid-pair-connect"), v.Statement(key), func() {
 		b.Connect("twin", probe.Properties(pair("name", "value"))).Disconnect()
 		notAccepted(b, probe.For(key), why, b.ConnectPacket(probe.Properties(ill...)))
 	})
-	It("that is ill-formed is refused in the Will Properties", v.Statement(key), func() {
+	It("that is ill-formed is refused in the Will Properties", v.ID("1.5.7", "invalid-pair-will"), v.Statement(key), func() {
 		refusedWill(b, probe.For(key), why, wire.Properties{pair("name", "value")}, ill)
 	})
 }
@@ -94,7 +94,7 @@ func brokenTexts(b *probe.Broker, v version) {
 		{wire.ContentType, "v5/MQTT-3.3.2-19"},
 	} {
 		for _, bad := range noString {
-			It(s.id.String()+" with "+bad.what+" closes the connection", v.Statement(s.key), func() {
+			It(s.id.String()+" with "+bad.what+" closes the connection", v.ID("3.3.2", "invalid-string", propertyLevel(s.id), bad.id), v.Statement(s.key), func() {
 				refusedPublish(b, s.key, s.id.String()+" is a legal string", func(topic string) []byte {
 					return withProperties(b, topic, wire.Property{ID: s.id, Str: bad.bytes})
 				})
@@ -103,8 +103,9 @@ func brokenTexts(b *probe.Broker, v version) {
 	}
 
 	const wild = "v5/MQTT-3.3.2-14"
-	for _, filter := range []string{"mqttcheck/a/+", "mqttcheck/a/#", "mqttcheck/a+b"} {
-		It("Response Topic '"+filter+"' closes the connection", v.Statement(wild), func() {
+	for _, c := range []textCase{{"plus", "mqttcheck/a/+"}, {"hash", "mqttcheck/a/#"}, {"plus-within-level", "mqttcheck/a+b"}} {
+		filter := c.text
+		It("Response Topic '"+filter+"' closes the connection", v.ID("3.3.2", "wildcard-in-response-topic", c.id), v.Statement(wild), func() {
 			refusedTopic(b, wild, "the Response Topic has no wildcard", func(topic string) []byte {
 				return withProperties(b, topic, wire.Property{ID: wire.ResponseTopic, Str: filter})
 			})
@@ -137,7 +138,7 @@ func brokenMessage(b *probe.Broker, v version) {
 		if s.inPublish == "" {
 			continue
 		}
-		It(s.ID.String()+" twice closes the connection", v.Statement(s.inPublish), func() {
+		It(s.ID.String()+" twice closes the connection", v.ID("3.3.2", "duplicate-property", propertyLevel(s.ID)), v.Statement(s.inPublish), func() {
 			refusedPublish(b, s.inPublish, "the property occurs only once", func(topic string) []byte {
 				return withProperties(b, topic, s.Property, s.other)
 			})
@@ -145,7 +146,7 @@ func brokenMessage(b *probe.Broker, v version) {
 	}
 
 	const value = "v5/3.3.2.3.2-payload-format-value"
-	It("Payload Format Indicator 2 closes the connection", v.Statement(value), func() {
+	It("Payload Format Indicator 2 closes the connection", v.ID("3.3.2", "invalid-payload-format-indicator"), v.Statement(value), func() {
 		refusedPublish(b, value, "Payload Format Indicator is 0 or 1", func(topic string) []byte {
 			return withProperties(b, topic, wire.Property{ID: wire.PayloadFormatIndicator, Int: 2})
 		})
@@ -154,13 +155,13 @@ func brokenMessage(b *probe.Broker, v version) {
 
 func brokenWill(b *probe.Broker, v version) {
 	for _, s := range single {
-		It(s.ID.String()+" twice is refused", v.Statement(s.inAWill), func() {
+		It(s.ID.String()+" twice is refused", v.ID("3.1.3", "duplicate-will-property", propertyLevel(s.ID)), v.Statement(s.inAWill), func() {
 			refusedWill(b, probe.Reaction(s.inAWill), "the property occurs only once", wire.Properties{s.Property}, wire.Properties{s.Property, s.other})
 		})
 	}
 
 	const value = "v5/3.1.3.2.3-will-payload-format-value"
-	It("Payload Format Indicator 2 is refused", v.Statement(value), func() {
+	It("Payload Format Indicator 2 is refused", v.ID("3.1.3", "invalid-will-payload-format-indicator"), v.Statement(value), func() {
 		refusedWill(b, probe.Reaction(value), "Payload Format Indicator is 0 or 1",
 			wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}, wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 2}})
 	})
@@ -172,7 +173,7 @@ func wrongFormat(b *probe.Broker, v version) {
 	const check, checkWill = "v5/3.3.2.3.2-payload-format-check", "v5/3.1.3.2.3-will-payload-format-check"
 	format := wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}
 	for _, qos := range []byte{0, 1, 2} {
-		It("Payload Format Indicator that is wrong may be found at QoS "+digit(qos), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99", "v5/3.14.2.1-disconnect-code-99"), func() {
+		It("Payload Format Indicator that is wrong may be found at QoS "+digit(qos), v.ID("3.3.2", "payload-format-validation", qosLevel(qos)), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99", "v5/3.14.2.1-disconnect-code-99"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub := b.Connect("pub")
@@ -193,7 +194,7 @@ func wrongFormat(b *probe.Broker, v version) {
 		})
 	}
 
-	It("Payload Format Indicator that is wrong may be found in a will", v.Observation(checkWill), func() {
+	It("Payload Format Indicator that is wrong may be found in a will", v.ID("3.1.3", "will-payload-format-validation"), v.Observation(checkWill), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Open("client")

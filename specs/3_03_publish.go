@@ -19,7 +19,7 @@ func publishing(b *probe.Broker, v version) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBACK}, {2, wire.PUBREC}} {
-		It("3.3.4 answers a PUBLISH at QoS "+digit(c.qos)+" with "+c.kind.String(), v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
+		It("3.3.4 answers a PUBLISH at QoS "+digit(c.qos)+" with "+c.kind.String(), v.ID("3.3.4", "publish-acknowledged", qosLevel(c.qos)), v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1) // it is about the publisher
 			pub := b.Connect("pub")
@@ -41,7 +41,7 @@ func publishing(b *probe.Broker, v version) {
 		})
 	}
 
-	It("3.3.4 does not answer a PUBLISH at QoS 0", v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
+	It("3.3.4 does not answer a PUBLISH at QoS 0", v.ID("3.3.4", "qos0-not-acknowledged"), v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		pub := b.Connect("pub")
@@ -58,20 +58,21 @@ func publishing(b *probe.Broker, v version) {
 
 func publishTopic(b *probe.Broker, v version) {
 	utf8Keys := []string{"v311/MQTT-3.3.2-1", "v5/MQTT-3.3.2-1"}
-	It("that is ill-formed closes the connection", v.Statement(utf8Keys...), func() {
+	It("that is ill-formed closes the connection", v.ID("3.3.2", "ill-formed-topic-name"), v.Statement(utf8Keys...), func() {
 		refusedPublish(b, v.key(utf8Keys...), "a Topic Name that is no UTF-8 closes the connection", func(topic string) []byte {
 			return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/\xff", QoS: 1, ID: 9})
 		})
 	})
-	It("that goes beyond the packet closes the connection", v.Statement(utf8Keys...), func() {
+	It("that goes beyond the packet closes the connection", v.ID("3.3.2", "topic-name-beyond-packet"), v.Statement(utf8Keys...), func() {
 		refusedPublish(b, v.key(utf8Keys...), "a Topic Name longer than the packet closes the connection", func(topic string) []byte {
 			return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: join([]byte{0, 200}, []byte(topic))})
 		})
 	})
 
-	for _, wild := range []string{"/+", "/#", "/a+b"} {
+	for _, c := range []textCase{{"plus", "/+"}, {"hash", "/#"}, {"plus-within-level", "/a+b"}} {
+		wild := c.text
 		keys := []string{"v311/MQTT-3.3.2-2", "v5/MQTT-3.3.2-2"}
-		It("with the wildcard '"+wild+"' closes the connection", v.Statement(keys...), func() {
+		It("with the wildcard '"+wild+"' closes the connection", v.ID("3.3.2", "wildcard-in-topic-name", c.id), v.Statement(keys...), func() {
 			refusedPublish(b, v.key(keys...), "a Topic Name with a wildcard closes the connection", func(topic string) []byte {
 				return wire.Bytes(b.Version, wire.Publish{Topic: topic + wild, QoS: 0, Payload: "wild"})
 			})
@@ -79,7 +80,7 @@ func publishTopic(b *probe.Broker, v version) {
 	}
 
 	keys := []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"}
-	It("reaches only clients whose filter matches it", v.Statement(keys...), func() {
+	It("reaches only clients whose filter matches it", v.ID("3.3.2", "only-matching-subscribers"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic+"/a/+", 1)
 		other := b.Connect("other").Subscribe(topic+"/other", 1)
@@ -101,14 +102,14 @@ func overlapping(b *probe.Broker, v version) {
 		away, other, will bool
 	}{{asked: 2}, {asked: 1}, {asked: 2, away: true}, {asked: 2, other: true}, {asked: 2, away: true, other: true}, {asked: 2, will: true}} {
 		from, name := side(b, c.other)
-		options := []probe.Option{}
+		route, options := pathLive, []probe.Option{}
 		if c.away {
-			name, options = ", of a client that was away"+name, append(options, probe.Persistent)
+			route, name, options = pathQueued, ", of a client that was away"+name, append(options, probe.Persistent)
 		}
 		if c.will {
-			name = ", a message " + pathWill.name
+			route, name = pathWill, ", a message "+pathWill.name
 		}
-		It("3.3.5 delivers at the highest QoS of overlapping subscriptions, "+digit(c.asked)+name, Patient, v.Statement("v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"), func() {
+		It("3.3.5 delivers at the highest QoS of overlapping subscriptions, "+digit(c.asked)+name, v.ID(v.section("3.3.5", "3.3.4"), "overlap-highest-qos", qosLevel(c.asked), route.id, publisherLevel(c.other)), Patient, v.Statement("v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"), func() {
 			topic, id := b.Topic(), b.ClientID()
 			sub := b.Connect("sub", append(options, probe.ID(id))...).Subscribe(topic+"/b", 0).Subscribe(topic+"/#", c.asked).Subscribe(topic+"/+", 1)
 			highest := max(sub.Granted(topic+"/#"), sub.Granted(topic+"/+"))
@@ -181,7 +182,7 @@ func deniedPublish(b *probe.Broker, v version) {
 		return
 	}
 	for _, qos := range []byte{1, 2} {
-		It("3.3.5 acknowledges a PUBLISH that is not authorized at QoS "+digit(qos)+" as usual, or closes", v.Statement("v311/MQTT-3.3.5-2"), func() {
+		It("3.3.5 acknowledges a PUBLISH that is not authorized at QoS "+digit(qos)+" as usual, or closes", v.ID(v.section("3.3.5", "3.3.4"), "unauthorized-publish", qosLevel(qos)), v.Statement("v311/MQTT-3.3.5-2"), func() {
 			sub, pub, aside := unauthorized(b)
 			pub.Publish(wire.Publish{Topic: b.Topic(), QoS: qos, Payload: "allowed twin"})
 
@@ -198,7 +199,7 @@ func deniedPublish(b *probe.Broker, v version) {
 // answer will do; that nobody gets the message is what the code means, and no MUST.
 func deniedByCode(b *probe.Broker) {
 	for qos, key := range []string{"v5/3.14.2.1-disconnect-code-87", "v5/3.4.2.1-puback-pubrec-code-87", "v5/3.4.2.1-puback-pubrec-code-87"} {
-		It("3.3.4 passes on to nobody what is not authorized at QoS "+digit(byte(qos)), v5.Statement(key), func() {
+		It("3.3.4 passes on to nobody what is not authorized at QoS "+digit(byte(qos)), v5.ID("3.3.4", "unauthorized-publish", qosLevel(byte(qos))), v5.Statement(key), func() {
 			sub, pub, aside := unauthorized(b)
 
 			publishesDenied(b, pub, byte(qos))

@@ -20,7 +20,7 @@ func publishFlags(b *probe.Broker, v version) {
 func dupFlag(b *probe.Broker, v version) {
 	Describe("DUP", func() {
 		for _, qos := range []byte{1, 2} {
-			It("is 0 on the first delivery at QoS "+digit(qos)+", whatever the publisher sent",
+			It("is 0 on the first delivery at QoS "+digit(qos)+", whatever the publisher sent", v.ID("3.3.1", "dup-first-delivery", qosLevel(qos)),
 				v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 					topic := b.Topic()
 					sub := b.Connect("sub").Subscribe(topic, qos)
@@ -39,7 +39,7 @@ func dupFlag(b *probe.Broker, v version) {
 					continue // as above
 				}
 				from, name := side(b, other)
-				It("is 0 on a message "+p.name+name, v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+				It("is 0 on a message "+p.name+name, v.ID("3.3.1", "dup-not-propagated", p.id, publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 					m := message(b)
 					m.Dup = true
 					got := p.brings(from(), b, m)
@@ -53,7 +53,7 @@ func dupFlag(b *probe.Broker, v version) {
 			other bool
 		}{{qos: 1}, {qos: 2}, {qos: 1, other: true}} {
 			from, name := side(b, c.other)
-			It("is 0 on what waited for an absent client at QoS "+digit(c.qos)+name, Timing, v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+			It("is 0 on what waited for an absent client at QoS "+digit(c.qos)+name, v.ID("3.3.1", "dup-queued", qosLevel(c.qos), publisherLevel(c.other)), Timing, v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 				topic, qos := b.Topic(), c.qos
 				sub, resume := away(b, topic, qos)
 				sub.Disconnect()
@@ -65,7 +65,7 @@ func dupFlag(b *probe.Broker, v version) {
 			})
 		}
 
-		It("is 0 on every delivery at QoS 0",
+		It("is 0 on every delivery at QoS 0", v.ID("3.3.1", "dup-qos0-delivery"),
 			v.Statement("v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"), func() {
 				topic := b.Topic()
 				sub := b.Connect("sub").Subscribe(topic, 0)
@@ -80,7 +80,7 @@ func dupFlag(b *probe.Broker, v version) {
 }
 
 func qosBits(b *probe.Broker, v version) {
-	It("with both QoS bits set closes the connection and reaches nobody",
+	It("with both QoS bits set closes the connection and reaches nobody", v.ID("3.3.1", "qos3-closes"),
 		v.Statement("v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4", "v5/3.3.1.2-qos-3"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)

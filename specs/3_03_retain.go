@@ -302,7 +302,7 @@ func takesRetained(b *probe.Broker, key string) {
 }
 
 func retainStored(b *probe.Broker, v version) {
-	It("stores the message for later subscribers", v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5", "v5/3.2.2.3.5-retain-available-default"), func() {
+	It("stores the message for later subscribers", v.ID("3.3.1", "retained-stored"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5", "v5/3.2.2.3.5-retain-available-default"), func() {
 		if v.is5() {
 			takesRetained(b, "v5/3.2.2.3.5-retain-available-default")
 		}
@@ -318,7 +318,7 @@ func retainStored(b *probe.Broker, v version) {
 		}
 	})
 
-	It("gives a new subscription the last message of each matching topic", v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), func() {
+	It("gives a new subscription the last message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		settled(b, pub, toKeep(topic+"/one", 1, "A"), toKeep(topic+"/one", 1, "B"), toKeep(topic+"/two", 1, "C"))
 
@@ -330,7 +330,7 @@ func retainStored(b *probe.Broker, v version) {
 	if v.is5() {
 		return
 	}
-	It("at QoS 0 displaces the message that was there", v.Statement("v311/MQTT-3.3.1-7"), func() {
+	It("at QoS 0 displaces the message that was there", v.ID("3.3.1", "retained-replaced-by-qos0"), v.Statement("v311/MQTT-3.3.1-7"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		keptRetained(b, topic)
 		settled(b, pub, toKeep(topic, 0, "new"))
@@ -342,7 +342,7 @@ func retainStored(b *probe.Broker, v version) {
 func retainFlag(b *probe.Broker, v version) {
 	for _, wild := range []bool{false, true} {
 		name := map[bool]string{false: "an exact filter", true: "a wildcard"}[wild]
-		It("is 1 on what a new subscription with "+name+" brings", v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+		It("is 1 on what a new subscription with "+name+" brings", v.ID("3.3.1", "retain-set-on-subscribe", either(wild, "wildcard", "exact")), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
 			settled(b, pub, toKeep(topic+"/one", 1, "A"))
 			filter := topic + "/one"
@@ -362,7 +362,7 @@ func retainFlag(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("is 0 on what an existing subscription gets at QoS "+digit(qos), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+		It("is 0 on what an existing subscription gets at QoS "+digit(qos), v.ID("3.3.1", "retain-cleared-at-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 
@@ -375,7 +375,7 @@ func retainFlag(b *probe.Broker, v version) {
 	if v.is5() { // there it is a matter of Retain Handling
 		return
 	}
-	It("is 1 on nothing that comes because a Session is resumed", v.Statement("v311/MQTT-3.3.1-9"), func() {
+	It("is 1 on nothing that comes because a Session is resumed", v.ID("3.3.1", "no-retain-flag-on-resume"), v.Statement("v311/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
 		keptRetained(b, topic)
 		c, resume := away(b, topic, 1)
@@ -396,7 +396,7 @@ func retainRemoved(b *probe.Broker, v version) {
 		other bool
 	}{{0, false}, {1, false}, {2, false}, {1, true}} {
 		from, name := side(b, c.other)
-		It("with an empty payload at QoS "+digit(c.qos)+" deletes the message"+name, v.Statement("v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"), func() {
+		It("with an empty payload at QoS "+digit(c.qos)+" deletes the message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"), func() {
 			topic, qos, pub := b.Topic(), c.qos, from().Connect("pub")
 			settled(b, b.Connect("keeper"), toKeep(topic, 1, "to be deleted"))
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -414,7 +414,7 @@ func retainRemoved(b *probe.Broker, v version) {
 
 	for _, other := range []bool{false, true} {
 		from, name := side(b, other)
-		It("with an empty payload deletes the message where it is that of a will"+name, v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.1.2-17", "v5/MQTT-3.3.1-6", "v5/MQTT-3.1.2-15"), func() {
+		It("with an empty payload deletes the message where it is that of a will"+name, v.ID("3.3.1", "retained-deleted-by-will", publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.1.2-17", "v5/MQTT-3.3.1-6", "v5/MQTT-3.1.2-15"), func() {
 			// What is there is a will, too: a server that retains none has another fault.
 			j := journey{from: from(), to: retaining(b), message: toKeep(b.Topic(), 1, "to be deleted")}
 			sub := pathRetainedWill.carry(j)
@@ -430,7 +430,7 @@ func retainRemoved(b *probe.Broker, v version) {
 		})
 	}
 
-	It("with an empty payload is never stored", v.Statement("v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"), func() {
+	It("with an empty payload is never stored", v.ID("3.3.1", "empty-retained-not-stored"), v.Statement("v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		retained(pub, topic+"/empty", 1, "")
 		settled(b, pub, toKeep(topic+"/other", 1, "other"))
@@ -442,7 +442,7 @@ func retainRemoved(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("that is 0 at QoS "+digit(qos)+" leaves the store alone", v.Statement("v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"), func() {
+		It("that is 0 at QoS "+digit(qos)+" leaves the store alone", v.ID("3.3.1", "non-retained-leaves-store", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
 			settled(b, pub,
 				toKeep(topic+"/one", 1, "kept"),

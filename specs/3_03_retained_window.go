@@ -15,7 +15,7 @@ import (
 func retainedByOtherWays(b *probe.Broker, v version) {
 	Describe("3.3.1.3 RETAIN", func() {
 		BeforeEach(func() { b.Lacking("retain") })
-		It("is 1 also on retained messages that wait until others are acknowledged", v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+		It("is 1 also on retained messages that wait until others are acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
 			const many = 12 // more than some servers leave open with a client of MQTT 3.1.1
 			topic, messages := b.Topic(), []wire.Publish{}
 			for i := range many {
@@ -47,7 +47,7 @@ func retainedByOtherWays(b *probe.Broker, v version) {
 }
 
 func deletedByAlias(b *probe.Broker, v version) {
-	It("with an empty payload deletes the message also where a Topic Alias names the topic", v.Statement("v5/MQTT-3.3.1-6"), func() {
+	It("with an empty payload deletes the message also where a Topic Alias names the topic", v.ID("3.3.1", "retained-deleted-by-topic-alias"), v.Statement("v5/MQTT-3.3.1-6"), func() {
 		topic := b.Topic()
 		pub, _ := aliasing(b, "pub", 1)
 		keeps(b, pub, toKeep(topic, 1, "to be deleted"))

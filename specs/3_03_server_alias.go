@@ -89,7 +89,7 @@ func givenAliases(b *probe.Broker, v version) {
 		most uint32
 		key  string
 	}{{2, "v5/MQTT-3.1.2-26"}, {1, "v5/MQTT-3.3.2-11"}} {
-		It(fmt.Sprintf("is at most %d where that is the client's Topic Alias Maximum", c.most), v.Statement(c.key), func() {
+		It(fmt.Sprintf("is at most %d where that is the client's Topic Alias Maximum", c.most), v.ID("3.3.2", "server-alias-within-maximum", fmt.Sprintf("maximum-%d", c.most)), v.Statement(c.key), func() {
 			topic := b.Topic()
 			topics := []string{topic + "/a", topic + "/b", topic + "/c", topic + "/d"}
 			sub := reading(b.Connect("sub", aliasMaximum(c.most)))
@@ -105,7 +105,7 @@ func givenAliases(b *probe.Broker, v version) {
 		})
 	}
 
-	It("stands for the Topic Name that the server sent it with", v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+	It("stands for the Topic Name that the server sent it with", v.ID("3.3.2", "server-alias-resolves"), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 		topic := b.Topic()
 		topics := []string{topic + "/a", topic + "/b", topic + "/c"}
 		sub := reading(b.Connect("sub", aliasMaximum(2)))
@@ -119,7 +119,7 @@ func givenAliases(b *probe.Broker, v version) {
 		sub.needsUse()
 	})
 
-	It("has nothing to do with that of the client", v.Statement("v5/3.3.2.3.4-alias-directions-independent"), func() {
+	It("has nothing to do with that of the client", v.ID("3.3.2", "alias-per-direction"), v.Statement("v5/3.3.2.3.4-alias-directions-independent"), func() {
 		topic := b.Topic()
 		client, _ := aliasing(b, "client", 1, aliasMaximum(1))
 		own, theirs := b.Connect("own").Subscribe(topic+"/own", 1), reading(client.Subscribe(topic+"/theirs", 1))
@@ -139,13 +139,14 @@ func givenAliases(b *probe.Broker, v version) {
 
 func ungivenAliases(b *probe.Broker, v version) {
 	for _, c := range []struct {
+		id        string
 		what, key string
 		options   []probe.Option
 	}{
-		{"a Topic Alias Maximum of 0", "v5/MQTT-3.1.2-27", []probe.Option{aliasMaximum(0)}},
-		{"no Topic Alias Maximum", "v5/3.1.2.11.5-topic-alias-maximum-default", nil},
+		{"maximum-zero", "a Topic Alias Maximum of 0", "v5/MQTT-3.1.2-27", []probe.Option{aliasMaximum(0)}},
+		{"maximum-absent", "no Topic Alias Maximum", "v5/3.1.2.11.5-topic-alias-maximum-default", nil},
 	} {
-		It("is not sent to a client that announces "+c.what, v.Statement(c.key), func() {
+		It("is not sent to a client that announces "+c.what, v.ID("3.3.2", "server-alias-not-allowed", c.id), v.Statement(c.key), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub", c.options...).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -157,7 +158,7 @@ func ungivenAliases(b *probe.Broker, v version) {
 	}
 
 	const unknown = "v5/3.3.2.3.4-alias-unknown"
-	It("is set anew on the next connection of a Session", v.Statement(unknown), func() {
+	It("is set anew on the next connection of a Session", v.ID("3.3.2", "server-alias-reset-on-reconnect"), v.Statement(unknown), func() {
 		topic, id := b.Topic(), b.ClientID()
 		session := []probe.Option{probe.ID(id), probe.Persistent, aliasMaximum(5)}
 		first := reading(b.Connect("first", session...).Subscribe(topic, 1))
@@ -177,7 +178,7 @@ func ungivenAliases(b *probe.Broker, v version) {
 		first.needsUse()
 	})
 
-	It("is not set by a message that is too large to be sent", v.Statement(unknown), func() {
+	It("is not set by a message that is too large to be sent", v.ID("3.3.2", "server-alias-after-oversized"), v.Statement(unknown), func() {
 		topic := b.Topic()
 		sub := reading(b.Connect("sub", aliasMaximum(5), packetLimit(smallLimit)).Subscribe(topic, 1))
 		pub := b.Connect("pub")

@@ -59,7 +59,7 @@ func hasIdentifiers(p wire.Publish, why string, ids ...uint32) {
 
 func identifierOfOne(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
-		It("comes with each message at QoS "+digit(qos), v.Statement("v5/MQTT-3.3.4-3"), func() {
+		It("comes with each message at QoS "+digit(qos), v.ID("3.3.4", "subscription-id-at-qos", qosLevel(qos)), v.Statement("v5/MQTT-3.3.4-3"), func() {
 			b.Lacking("qos" + digit(qos))
 			topic := b.Topic()
 			c, pub := b.Connect("client"), b.Connect("pub")
@@ -78,7 +78,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 				continue // these have checks of their own
 			}
 			from, name := side(b, other)
-			It("comes with a message "+p.name+name, p.patience(), v.Statement("v5/MQTT-3.3.4-3"), func() {
+			It("comes with a message "+p.name+name, v.ID("3.3.4", "subscription-id-delivered", p.id, publisherLevel(other)), p.patience(), v.Statement("v5/MQTT-3.3.4-3"), func() {
 				m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "message"}
 				sub := p.witnessed(journey{from: from(), to: b, message: m, identifier: 5})
 				hasIdentifiers(needed(sub.AnswerWhere(onTopic(m.Topic), wire.PUBLISH), m.Topic), "the identifier of the SUBSCRIBE comes with the message", 5)
@@ -86,7 +86,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 		}
 	}
 
-	It("may be anything from 1 to 268435455", v.Statement("v5/3.3.2.3.8-subscription-id-zero"), func() {
+	It("may be anything from 1 to 268435455", v.ID("3.3.4", "subscription-id-values"), v.Statement("v5/3.3.2.3.8-subscription-id-zero"), func() {
 		topic := b.Topic()
 		c, pub := b.Connect("client"), b.Connect("pub")
 		for _, n := range []uint32{1, 127, 128, 16383, 16384, 2097151, 2097152, 268435455} {
@@ -97,7 +97,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 		}
 	})
 
-	It("holds for all filters of the SUBSCRIBE", v.Statement("v5/3.8.2.1.2-subscription-id-all-filters"), func() {
+	It("holds for all filters of the SUBSCRIBE", v.ID("3.8.2", "subscription-id-all-filters"), v.Statement("v5/3.8.2.1.2-subscription-id-all-filters"), func() {
 		topic := b.Topic()
 		c, pub := b.Connect("client"), b.Connect("pub")
 		c.SubscribeWith(identified(5, topic+"/a", topic+"/b", topic+"/c"))
@@ -107,7 +107,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of another subscription, or of another client, does not come", v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
+	It("of another subscription, or of another client, does not come", v.ID("3.3.4", "no-foreign-subscription-id"), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
 		topic := b.Topic()
 		one, two, pub := b.Connect("one"), b.Connect("two"), b.Connect("pub")
 		one.SubscribeWith(identified(1, topic+"/a"))
@@ -158,11 +158,11 @@ func seenIdentifiers(copies []wire.Publish) []uint32 {
 }
 
 func identifiersOfOverlap(b *probe.Broker, v version) {
-	It("of each overlapping subscription is seen", v.Statement("v5/MQTT-3.3.4-3"), func() {
+	It("of each overlapping subscription is seen", v.ID("3.3.4", "overlap-all-subscription-ids"), v.Statement("v5/MQTT-3.3.4-3"), func() {
 		Expect(seenIdentifiers(overlapCopies(b, 1, 2, 3))).To(ContainElements(uint32(1), uint32(2), uint32(3)), "the identifiers of all matching subscriptions")
 	})
 
-	It("of all overlapping subscriptions comes in a single copy", v.Statement("v5/MQTT-3.3.4-4"), func() {
+	It("of all overlapping subscriptions comes in a single copy", v.ID("3.3.4", "overlap-ids-in-single-copy"), v.Statement("v5/MQTT-3.3.4-4"), func() {
 		copies := overlapCopies(b, 1, 2, 3)
 		if len(copies) > 1 {
 			probe.Unsupported("the broker sends a copy for each overlapping subscription")
@@ -170,7 +170,7 @@ func identifiersOfOverlap(b *probe.Broker, v version) {
 		Expect(identifiersOf(copies[0])).To(HaveExactElements(uint32(1), uint32(2), uint32(3)), "one copy has them all")
 	})
 
-	It("is that of the matching subscription in each of several copies", v.Statement("v5/MQTT-3.3.4-5"), func() {
+	It("is that of the matching subscription in each of several copies", v.ID("3.3.4", "overlap-id-per-copy"), v.Statement("v5/MQTT-3.3.4-5"), func() {
 		copies := overlapCopies(b.Either("overlap-each"), 1, 2)
 		if len(copies) == 1 {
 			probe.Unsupported("the broker sends one copy for all overlapping subscriptions")
@@ -183,11 +183,11 @@ func identifiersOfOverlap(b *probe.Broker, v version) {
 		Expect(two).To(ContainElement(uint32(2)), "the other has that of the second")
 	})
 
-	It("is not made up for an overlapping subscription without one", v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
+	It("is not made up for an overlapping subscription without one", v.ID("3.3.4", "overlap-without-subscription-id"), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
 		Expect(seenIdentifiers(overlapCopies(b, 0, 7))).NotTo(ContainElement(Not(Equal(uint32(7)))), "no identifier but that of the one subscription that has one")
 	})
 
-	It("that is the same twice comes twice", v.Statement("v5/3.3.4-subscription-id-same-value"), func() {
+	It("that is the same twice comes twice", v.ID("3.3.4", "overlap-equal-subscription-ids"), v.Statement("v5/3.3.4-subscription-id-same-value"), func() {
 		copies := overlapCopies(b, 7, 7)
 		if len(copies) == 1 {
 			Expect(identifiersOf(copies[0])).To(HaveExactElements(uint32(7), uint32(7)), "once for each subscription")
@@ -198,7 +198,7 @@ func identifiersOfOverlap(b *probe.Broker, v version) {
 	})
 
 	extra := "v5/3.3.4-extra-copies"
-	It("tells how many copies overlapping subscriptions bring", v.Observation(extra), func() {
+	It("tells how many copies overlapping subscriptions bring", v.ID("3.3.4", "overlap-copies"), v.Observation(extra), func() {
 		copies := overlapCopies(b, 1, 2, 3)
 		switch {
 		case len(copies) == 1:

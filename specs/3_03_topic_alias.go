@@ -78,7 +78,7 @@ func flow(c *probe.Client, p wire.Publish) {
 }
 
 func usedAliases(b *probe.Broker, v version) {
-	It("is accepted from 1 up to the Topic Alias Maximum", v.Statement("v5/MQTT-3.3.2-12"), func() {
+	It("is accepted from 1 up to the Topic Alias Maximum", v.ID("3.3.2", "alias-range-accepted"), v.Statement("v5/MQTT-3.3.2-12"), func() {
 		topic := b.Topic()
 		pub, most := aliasing(b, "pub", 1)
 		sub := b.Connect("sub")
@@ -97,7 +97,7 @@ func usedAliases(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("stands for its Topic Name at QoS "+digit(qos), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+		It("stands for its Topic Name at QoS "+digit(qos), v.ID("3.3.2", "alias-resolves", qosLevel(qos)), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 			topic := b.Topic()
 			pub, _ := aliasing(b, "pub", 1)
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -112,7 +112,7 @@ func usedAliases(b *probe.Broker, v version) {
 		})
 	}
 
-	It("stands for its Topic Name in a retained message", v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+	It("stands for its Topic Name in a retained message", v.ID("3.3.2", "alias-in-retained-message"), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
 		pub, _ := aliasing(b, "pub", 1)
@@ -130,7 +130,7 @@ func usedAliases(b *probe.Broker, v version) {
 	})
 
 	for _, r := range aliasReceivers {
-		It("stands for its Topic Name to "+r.who, v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+		It("stands for its Topic Name to "+r.who, v.ID("3.3.2", "alias-resolved-for-subscriber", r.id), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 			topic := b.Topic()
 			pub, _ := aliasing(b, "pub", 1)
 			comes := r.subscribed(b, topic)
@@ -142,7 +142,7 @@ func usedAliases(b *probe.Broker, v version) {
 		})
 	}
 
-	It("stands for another Topic Name once it is sent with that", v.Statement("v5/3.3.2.3.4-alias-change"), func() {
+	It("stands for another Topic Name once it is sent with that", v.ID("3.3.2", "alias-remapped"), v.Statement("v5/3.3.2.3.4-alias-change"), func() {
 		topic := b.Topic()
 		pub, _ := aliasing(b, "pub", 1)
 		sub := b.Connect("sub").Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
@@ -156,7 +156,7 @@ func usedAliases(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is not passed on to subscribers", v.Statement("v5/MQTT-3.1.2-27"), func() {
+	It("is not passed on to subscribers", v.ID("3.3.2", "alias-not-forwarded"), v.Statement("v5/MQTT-3.1.2-27"), func() {
 		topic := b.Topic()
 		pub, _ := aliasing(b, "pub", 1)
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -170,19 +170,20 @@ func usedAliases(b *probe.Broker, v version) {
 // aliasReceivers are those who get a message in another way than a subscriber that is
 // connected in MQTT 5.0.
 var aliasReceivers = []struct {
+	id         string
 	who        string
 	subscribed func(b *probe.Broker, topic string) (comes func() *probe.Client)
 }{
-	{"a subscriber of MQTT 3.1.1", func(b *probe.Broker, topic string) func() *probe.Client {
+	{"v311", "a subscriber of MQTT 3.1.1", func(b *probe.Broker, topic string) func() *probe.Client {
 		c := inOther(b).Connect("sub").Subscribe(topic, 1)
 		return func() *probe.Client { return c }
 	}},
-	{"a client that was away", func(b *probe.Broker, topic string) func() *probe.Client {
+	{"offline", "a client that was away", func(b *probe.Broker, topic string) func() *probe.Client {
 		c, resume := away(b, topic, 1)
 		c.Disconnect()
 		return func() *probe.Client { return resume("again") }
 	}},
-	{"a member of a group", func(b *probe.Broker, topic string) func() *probe.Client {
+	{"shared", "a member of a group", func(b *probe.Broker, topic string) func() *probe.Client {
 		b.Lacking("shared")
 		c := joined(b, "member", group("g", topic))
 		return func() *probe.Client { return c }
@@ -202,19 +203,20 @@ func someUpTo(n uint32) []uint32 {
 
 func endedAliases(b *probe.Broker, v version) {
 	for _, how := range []struct {
+		id   string
 		what string
 		next func(old *probe.Client) *probe.Client
 	}{
-		{"on the next connection of the Session", func(old *probe.Client) *probe.Client {
+		{"reconnect", "on the next connection of the Session", func(old *probe.Client) *probe.Client {
 			old.Drop()
 			return b.Connect("next", probe.ID(old.ID()), probe.Persistent)
 		}},
-		{"on a connection that takes the Session over", func(old *probe.Client) *probe.Client {
+		{"takeover", "on a connection that takes the Session over", func(old *probe.Client) *probe.Client {
 			return b.Connect("next", probe.ID(old.ID()), probe.Persistent)
 		}},
-		{"for another client", func(*probe.Client) *probe.Client { return b.Connect("next") }},
+		{"other-client", "for another client", func(*probe.Client) *probe.Client { return b.Connect("next") }},
 	} {
-		It("means nothing "+how.what, v.Statement("v5/MQTT-3.3.2-7"), func() {
+		It("means nothing "+how.what, v.ID("3.3.2", "alias-per-connection", how.id), v.Statement("v5/MQTT-3.3.2-7"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			pub, _ := aliasing(b, "pub", 1, probe.Persistent)
@@ -237,13 +239,14 @@ func endedAliases(b *probe.Broker, v version) {
 // brokenAliases are about aliases that a client may not send.
 func brokenAliases(b *probe.Broker, v version) {
 	for _, c := range []struct {
+		id       string
 		what     string
 		key, row string
 		alias    func(most uint32) uint32
 	}{
-		{"0", "v5/MQTT-3.3.2-8", "v5/3.3.2.3.4-alias-zero", func(uint32) uint32 { return 0 }},
-		{"one above the Topic Alias Maximum", "v5/MQTT-3.2.2-17", "v5/3.3.2.3.4-alias-above-maximum", func(most uint32) uint32 { return most + 1 }},
-		{"far above the Topic Alias Maximum", "v5/MQTT-3.3.2-9", "v5/3.3.2.3.4-alias-above-maximum", func(uint32) uint32 { return 65535 }},
+		{"zero", "0", "v5/MQTT-3.3.2-8", "v5/3.3.2.3.4-alias-zero", func(uint32) uint32 { return 0 }},
+		{"above-maximum", "one above the Topic Alias Maximum", "v5/MQTT-3.2.2-17", "v5/3.3.2.3.4-alias-above-maximum", func(most uint32) uint32 { return most + 1 }},
+		{"highest-value", "far above the Topic Alias Maximum", "v5/MQTT-3.3.2-9", "v5/3.3.2.3.4-alias-above-maximum", func(uint32) uint32 { return 65535 }},
 	} {
 		wrong := func(key string, codes ...byte) {
 			pub, most := aliasing(b, "pub", 1)
@@ -252,27 +255,27 @@ func brokenAliases(b *probe.Broker, v version) {
 			}
 			refusedAlias(b, pub, key, codes, func(topic string) wire.Publish { return aliased(topic, c.alias(most), "aliased") })
 		}
-		It("that is "+c.what+" ends the connection", v.Statement(c.key), func() { wrong(c.key) })
-		It("that is "+c.what+" ends the connection with the code 0x94", v.Statement(c.row, "v5/3.14.2.1-disconnect-code-94"), func() { wrong(c.row, 0x94) })
+		It("that is "+c.what+" ends the connection", v.ID("3.3.2", "invalid-alias-closes", c.id), v.Statement(c.key), func() { wrong(c.key) })
+		It("that is "+c.what+" ends the connection with the code 0x94", v.ID("3.3.2", "invalid-alias-code", c.id), v.Statement(c.row, "v5/3.14.2.1-disconnect-code-94"), func() { wrong(c.row, 0x94) })
 	}
 
-	It("at a server that allows none ends the connection", v.Statement("v5/MQTT-3.2.2-18"), func() {
+	It("at a server that allows none ends the connection", v.ID("3.3.2", "alias-unsupported-closes"), v.Statement("v5/MQTT-3.2.2-18"), func() {
 		plain := withoutAliases(b)
 		refusedAlias(plain, plain.Connect("pub"), "v5/MQTT-3.2.2-18", []byte{0x94}, func(topic string) wire.Publish { return aliased(topic, 1, "aliased") })
 	})
 
-	It("that is not set, with an empty Topic Name, ends the connection", v.Statement("v5/3.3.2.3.4-alias-unknown"), func() {
+	It("that is not set, with an empty Topic Name, ends the connection", v.ID("3.3.2", "unknown-alias-closes"), v.Statement("v5/3.3.2.3.4-alias-unknown"), func() {
 		const key = "v5/3.3.2.3.4-alias-unknown"
 		pub, most := aliasing(b, "pub", 1)
 		refusedAlias(b, pub, key, []byte{0x82, 0x94}, func(string) wire.Publish { return aliased("", most, "aliased") })
 	})
 
-	It("that is left out, with an empty Topic Name, ends the connection", v.Statement("v5/3.3.2.1-empty-topic-no-alias"), func() {
+	It("that is left out, with an empty Topic Name, ends the connection", v.ID("3.3.2", "empty-topic-without-alias"), v.Statement("v5/3.3.2.1-empty-topic-no-alias"), func() {
 		const key = "v5/3.3.2.1-empty-topic-no-alias"
 		refusedAlias(b, b.Connect("pub"), key, []byte{0x82, 0x81, 0x90}, func(string) wire.Publish { return wire.Publish{QoS: 1, Payload: "nowhere"} })
 	})
 
-	It("that stands twice in a PUBLISH ends the connection", v.Statement("v5/3.3.2.3.4-publish-topic-alias-twice"), func() {
+	It("that stands twice in a PUBLISH ends the connection", v.ID("3.3.2", "duplicate-property", propertyLevel(wire.TopicAlias)), v.Statement("v5/3.3.2.3.4-publish-topic-alias-twice"), func() {
 		const key = "v5/3.3.2.3.4-publish-topic-alias-twice"
 		pub, _ := aliasing(b, "pub", 2)
 		refusedAlias(b, pub, key, []byte{0x82, 0x81}, func(topic string) wire.Publish {

@@ -36,14 +36,14 @@ func formsOfAcks(b *probe.Broker, v version) {
 	}
 	Describe("3.4 PUBACK", func() {
 		const short = "v5/3.4.2.1-puback-short-form"
-		It("may come in each of its forms", v.Statement(short, ackRepeats), func() {
+		It("may come in each of its forms", v.ID("3.4.2", "puback-forms"), v.Statement(short, ackRepeats), func() {
 			settlesInEachForm(b, short, 1, wire.PUBACK)
 		})
 	})
 
 	Describe("3.5 PUBREC", func() {
 		const short, answered = "v5/3.5.2.1-pubrec-short-form", "v5/MQTT-4.3.3-4"
-		It("may come in each of its forms", v.Statement(short, ackRepeats, answered), func() {
+		It("may come in each of its forms", v.ID("3.5.2", "pubrec-forms"), v.Statement(short, ackRepeats, answered), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 2), b.Connect("pub")
 			for _, form := range ackForms {
@@ -63,7 +63,7 @@ func formsOfAcks(b *probe.Broker, v version) {
 
 	Describe("3.6 PUBREL", func() {
 		const short = "v5/3.6.2.1-pubrel-short-form"
-		It("may come in each of its forms", v.Statement(short, ackRepeats), func() {
+		It("may come in each of its forms", v.ID("3.6.2", "pubrel-forms"), v.Statement(short, ackRepeats), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
 			for _, form := range ackForms {
@@ -80,7 +80,7 @@ func formsOfAcks(b *probe.Broker, v version) {
 
 	Describe("3.7 PUBCOMP", func() {
 		const short = "v5/3.7.2.1-pubcomp-short-form"
-		It("may come in each of its forms", v.Statement(short, ackRepeats), func() {
+		It("may come in each of its forms", v.ID("3.7.2", "pubcomp-forms"), v.Statement(short, ackRepeats), func() {
 			settlesInEachForm(b, short, 2, wire.PUBCOMP)
 		})
 	})
@@ -122,7 +122,7 @@ func requestResponse(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	It("4.10 brings a request to who answers, and the answer back", v.Statement("v5/4.10-request-response"), func() {
+	It("4.10 brings a request to who answers, and the answer back", v.ID("4.10", "request-response"), v.Statement("v5/4.10-request-response"), func() {
 		request, answers := b.Topic("request"), b.Topic("answers")
 		asks := b.Connect("asks").Subscribe(answers, 1)
 		replies := b.Connect("replies").Subscribe(request, 1)
@@ -148,7 +148,7 @@ func surplusBytes(b *probe.Broker, v version) {
 	}
 	surplus, padded := "v5/2.1.4-surplus-bytes", "v5/1.5.5-vbi-not-minimal"
 	Describe("2.1.4 Remaining Length", func() {
-		It("goes to the last field and no further", v.Statement(surplus), func() {
+		It("goes to the last field and no further", v.ID("2.1.4", "trailing-bytes"), v.Statement(surplus), func() {
 			watch := b.Bystander()
 			var clients []*probe.Client
 			for _, p := range bearable(b, samples(b)[1:]) {
@@ -161,7 +161,7 @@ func surplusBytes(b *probe.Broker, v version) {
 			watch.Unharmed()
 		})
 
-		It("is written in as few bytes as will do", v.Statement(padded), func() {
+		It("is written in as few bytes as will do", v.ID("1.5.5", "non-minimal-length"), v.Statement(padded), func() {
 			watch, topic := b.Bystander(), b.Topic()
 			var clients []*probe.Client
 			for _, c := range []struct {

@@ -16,15 +16,15 @@ func reasonsTwice(b *probe.Broker, v version) {
 	}
 	one := wire.AppendString([]byte{byte(wire.ReasonString)}, "why")
 	for _, c := range []struct {
-		name, key string
-		to        ready
+		section, name, key string
+		to                 ready
 	}{
-		{"3.4.2.2.2 PUBACK", "v5/3.4.2.2.2-puback-reason-string-twice", acknowledging(wire.PUBACK)},
-		{"3.5.2.2.2 PUBREC", "v5/3.5.2.2.2-pubrec-reason-string-twice", acknowledging(wire.PUBREC)},
-		{"3.6.2.2.2 PUBREL", "v5/3.6.2.2.2-pubrel-reason-string-twice", releasing},
-		{"3.7.2.2.2 PUBCOMP", "v5/3.7.2.2.2-pubcomp-reason-string-twice", acknowledging(wire.PUBCOMP)},
+		{"3.4.2", "3.4.2.2.2 PUBACK", "v5/3.4.2.2.2-puback-reason-string-twice", acknowledging(wire.PUBACK)},
+		{"3.5.2", "3.5.2.2.2 PUBREC", "v5/3.5.2.2.2-pubrec-reason-string-twice", acknowledging(wire.PUBREC)},
+		{"3.6.2", "3.6.2.2.2 PUBREL", "v5/3.6.2.2.2-pubrel-reason-string-twice", releasing},
+		{"3.7.2", "3.7.2.2.2 PUBCOMP", "v5/3.7.2.2.2-pubcomp-reason-string-twice", acknowledging(wire.PUBCOMP)},
 	} {
-		It(c.name+" has one Reason String at most", v.Statement(c.key), func() {
+		It(c.name+" has one Reason String at most", v.ID(c.section, "duplicate-reason-string"), v.Statement(c.key), func() {
 			twin, packet := c.to(b)
 			twin.SendBytes(fault{properties: one}.in(packet))
 			twin.Ping()
@@ -43,7 +43,7 @@ func responseInformation(b *probe.Broker, v version) {
 		return
 	}
 	const one, optional = "v5/3.1.2.11.6-request-response-information-one", "v5/3.2.2.3.15-response-information-optional"
-	It("3.1.2.11.6 Request Response Information 1 may bring Response Information", v.Observation(one, optional), func() {
+	It("3.1.2.11.6 Request Response Information 1 may bring Response Information", v.ID("3.1.2", "response-information"), v.Observation(one, optional), func() {
 		c := b.Connect("client", probe.Properties(wire.Property{ID: wire.RequestResponseInformation, Int: 1}))
 		for _, r := range c.History() {
 			if has(r, wire.ResponseInformation) {

@@ -21,7 +21,7 @@ func qosAlongPaths(b *probe.Broker, v version) {
 					continue // section 3.8 has them one by one
 				}
 				publisher, name := side(b, other)
-				It("is the lower of the published and the granted for a message "+p.name+name, Patient, v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+				It("is the lower of the published and the granted for a message "+p.name+name, v.ID("3.8.4", "delivered-qos", p.id, publisherLevel(other)), Patient, v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 					from := publisher()
 					for _, l := range everyLevel() {
 						m := message(b)

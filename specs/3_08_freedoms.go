@@ -13,7 +13,7 @@ import (
 // subscribeFreedoms observes what sections 3.8.4 and 3.10.4 leave to a server.
 func subscribeFreedoms(b *probe.Broker, v version) {
 	lower := []string{"v311/3.8.4-lower-qos", "v5/3.8.4-lower-qos-granted"}
-	It("tell which QoS is granted", v.Observation(lower...), func() {
+	It("tell which QoS is granted", v.ID("3.8.4", "granted-qos"), v.Observation(lower...), func() {
 		c := b.Connect("client")
 		said := []string{}
 		for _, qos := range []byte{0, 1, 2} {
@@ -23,7 +23,7 @@ func subscribeFreedoms(b *probe.Broker, v version) {
 	})
 
 	early := []string{"v311/3.8.4-publish-before-suback", "v5/3.8.4-publish-before-suback"}
-	It("tell whether retained messages come ahead of SUBACK", v.Observation(early...), func() {
+	It("tell whether retained messages come ahead of SUBACK", v.ID("3.8.4", "retained-before-suback"), v.Observation(early...), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
 		keptRetained(b, topic)
@@ -38,14 +38,14 @@ func subscribeFreedoms(b *probe.Broker, v version) {
 	})
 
 	twice := []string{"v311/3.8.4-duplicates-when-downgraded", "v5/3.8.4-duplicates-when-downgraded"}
-	It("tell how often a message at QoS 1 comes to a subscription at QoS 0", v.Observation(twice...), func() {
+	It("tell how often a message at QoS 1 comes to a subscription at QoS 0", v.ID("3.8.4", "downgraded-copies"), v.Observation(twice...), func() {
 		topic := b.Topic()
 		c, pub := b.Connect("client").Subscribe(topic, 0), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "downgraded"})
 		probe.Observe(v.key(twice...), "a message at QoS 1 comes %s to a subscription at QoS 0", times(len(c.DeliveredBefore(pub.SentinelAside(c)))))
 	})
 
-	It("tell how often a message at QoS 1 that its publisher sends again comes to a subscription at QoS 0", v.Observation(twice...), func() {
+	It("tell how often a message at QoS 1 that its publisher sends again comes to a subscription at QoS 0", v.ID("3.8.4", "downgraded-retransmission-copies"), v.Observation(twice...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		open := wire.Publish{Topic: topic, QoS: 1, ID: 7, Payload: "repeated"}
@@ -60,7 +60,7 @@ func subscribeFreedoms(b *probe.Broker, v version) {
 	})
 
 	buffered := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
-	It("tell whether messages that waited still come after UNSUBSCRIBE", v.Observation(buffered...), func() {
+	It("tell whether messages that waited still come after UNSUBSCRIBE", v.ID("3.10.4", "queued-after-unsubscribe"), v.Observation(buffered...), func() {
 		c, topic, waiting := backlogged(b)
 		c.Unsubscribe(topic)
 		begun := c.Pending()

@@ -18,7 +18,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		hasIdentifiers(c.Delivery(), "as the subscription has them", want...)
 	}
 
-	It("goes when the subscription is replaced by one without it", v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-removed-by-resubscribe"), func() {
+	It("goes when the subscription is replaced by one without it", v.ID("3.8.4", "subscription-id-removed-by-resubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-removed-by-resubscribe"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(identified(5, topic))
@@ -26,7 +26,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(c, topic, "the subscription no longer has an identifier")
 	})
 
-	It("is the new one when the subscription is replaced", v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.3.4-subscription-id-foreign"), func() {
+	It("is the new one when the subscription is replaced", v.ID("3.8.4", "subscription-id-replaced"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.3.4-subscription-id-foreign"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(identified(5, topic))
@@ -34,7 +34,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(c, topic, "the subscription has the new identifier", 6)
 	})
 
-	It("goes with UNSUBSCRIBE", v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
+	It("goes with UNSUBSCRIBE", v.ID("3.8.4", "subscription-id-removed-by-unsubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(identified(5, topic))
@@ -43,7 +43,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(c, topic, "a new subscription has no identifier")
 	})
 
-	It("goes with the Session", v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
+	It("goes with the Session", v.ID("3.8.4", "subscription-id-ends-with-session"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(identified(5, topic))
@@ -53,7 +53,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(clean, topic, "the subscription of a new Session has no identifier")
 	})
 
-	It("is kept with the Session, for what waited and for what comes later", v.Statement("v5/3.8.4-subscription-ids-in-session"), func() {
+	It("is kept with the Session, for what waited and for what comes later", v.ID("3.8.4", "subscription-id-resumed"), v.Statement("v5/3.8.4-subscription-ids-in-session"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(identified(5, topic))
@@ -75,7 +75,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 // one after the new one.
 func resentIdentifier(b *probe.Broker, v version) {
 	key := "v5/3.8.4-subscription-id-no-revert"
-	It("of what is sent again does not go back to an old one", v.Statement(key), func() {
+	It("of what is sent again does not go back to an old one", v.ID("3.8.4", "subscription-id-retransmitted"), v.Statement(key), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(identified(1, topic))
@@ -111,14 +111,14 @@ func resentWith(b *probe.Broker, name, id string) uint32 {
 
 func brokenIdentifier(b *probe.Broker, v version) {
 	twice := "v5/3.8.2.1.2-subscribe-subscription-identifier-twice"
-	It("that stands twice in a SUBSCRIBE closes the connection", v.Statement(twice), func() {
+	It("that stands twice in a SUBSCRIBE closes the connection", v.ID("3.8.2", "duplicate-subscription-id"), v.Statement(twice), func() {
 		p := identified(5, b.Topic())
 		p.ID, p.Properties = 9, append(p.Properties, p.Properties[0])
 		refusedSubscribe(b, twice, "a second Subscription Identifier is a Protocol Error", wire.Bytes(b.Version, p))
 	})
 
 	zero := "v5/3.8.2.1.2-subscription-id-zero"
-	It("that is 0 in a SUBSCRIBE closes the connection", v.Statement(zero), func() {
+	It("that is 0 in a SUBSCRIBE closes the connection", v.ID("3.8.2", "zero-subscription-id"), v.Statement(zero), func() {
 		p := identified(5, b.Topic())
 		p.ID, p.Properties[0].Int = 9, 0
 		refusedSubscribe(b, zero, "Subscription Identifier 0 is a Protocol Error", wire.Bytes(b.Version, p))
@@ -128,11 +128,11 @@ func brokenIdentifier(b *probe.Broker, v version) {
 		return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/valid", QoS: 1, ID: 9, Payload: "with identifier",
 			Properties: wire.Properties{{ID: wire.SubscriptionIdentifier, Int: 99}}})
 	}
-	It("in a PUBLISH of a client closes the connection", v.Statement("v5/MQTT-3.3.4-6"), func() {
+	It("in a PUBLISH of a client closes the connection", v.ID("3.3.4", "client-subscription-id-closes"), v.Statement("v5/MQTT-3.3.4-6"), func() {
 		refusedPublish(b, "v5/MQTT-3.3.4-6", "a client puts no Subscription Identifier into a PUBLISH", fromClient)
 	})
 
-	It("in a PUBLISH of a client is not passed on", v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
+	It("in a PUBLISH of a client is not passed on", v.ID("3.3.4", "client-subscription-id-not-forwarded"), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
 		topic := b.Topic()
 		c, pub := b.Connect("client"), b.Connect("pub")
 		c.SubscribeWith(identified(1, topic+"/valid"))

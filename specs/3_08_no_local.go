@@ -18,7 +18,7 @@ func deaf(filter string) wire.Subscribe {
 
 func noLocal(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
-		It("1 keeps the client's own messages away at QoS "+digit(qos), v.Statement("v5/MQTT-3.8.3-3"), func() {
+		It("1 keeps the client's own messages away at QoS "+digit(qos), v.ID("3.8.3", "no-local", qosLevel(qos)), v.Statement("v5/MQTT-3.8.3-3"), func() {
 			b.Lacking("qos" + digit(qos))
 			topic := b.Topic()
 			c, other := b.Connect("client").Subscribe(topic+"/plain", 1), b.Connect("other")
@@ -33,7 +33,7 @@ func noLocal(b *probe.Broker, v version) {
 		})
 	}
 
-	It("1 comes when the subscription is replaced by one with it", v.Statement("v5/MQTT-3.8.4-3"), func() {
+	It("1 comes when the subscription is replaced by one with it", v.ID("3.8.3", "no-local-set-by-resubscribe"), v.Statement("v5/MQTT-3.8.4-3"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client").Subscribe(topic, 1), b.Connect("other")
 		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own, without No Local"})
@@ -43,7 +43,7 @@ func noLocal(b *probe.Broker, v version) {
 		Expect(c.DeliveredBefore(other.Sentinel(topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the new options hold")
 	})
 
-	It("1 goes when the subscription is replaced by one without it", Patient, v.Statement("v5/MQTT-3.8.4-3"), func() {
+	It("1 goes when the subscription is replaced by one without it", v.ID("3.8.3", "no-local-cleared-by-resubscribe"), Patient, v.Statement("v5/MQTT-3.8.4-3"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(deaf(topic))
@@ -52,7 +52,7 @@ func noLocal(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "own")), "the new options hold")
 	})
 
-	It("1 leaves the other subscribers alone", v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("1 leaves the other subscribers alone", v.ID("3.8.3", "no-local-other-subscribers"), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other").Subscribe(topic, 1)
 		c.SubscribeWith(deaf(topic))
@@ -60,7 +60,7 @@ func noLocal(b *probe.Broker, v version) {
 		Expect(other.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "for others")), "another client gets the message")
 	})
 
-	It("1 holds for the Client Identifier, not for the connection", v.Statement("v5/3.8.3.1-no-local-client-id-not-connection"), func() {
+	It("1 holds for the Client Identifier, not for the connection", v.ID("3.8.3", "no-local-by-client-id"), v.Statement("v5/3.8.3.1-no-local-client-id-not-connection"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
 		c, other := b.Connect("client", probe.ID(id), probe.Persistent, one), b.Connect("other")
@@ -82,7 +82,7 @@ func noLocal(b *probe.Broker, v version) {
 // noLocalBeside is about a client with a second subscription that matches: the message
 // may come for that one.
 func noLocalBeside(b *probe.Broker, v version) {
-	It("1 holds where another subscription of the client brings the message", v.Statement("v5/MQTT-3.8.3-3"), func() {
+	It("1 holds where another subscription of the client brings the message", v.ID("3.8.3", "no-local-overlap-subscription-id"), v.Statement("v5/MQTT-3.8.3-3"), func() {
 		b.Lacking("subscription-ids", "wildcard")
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other")
@@ -107,7 +107,7 @@ func noLocalBeside(b *probe.Broker, v version) {
 
 // noLocalFreedoms observes what the text leaves open of No Local.
 func noLocalFreedoms(b *probe.Broker, v version) {
-	It("1 may keep the client's own retained messages away", Patient, v.Observation("v5/MQTT-3.8.3-3"), func() {
+	It("1 may keep the client's own retained messages away", v.ID("3.8.3", "no-local-retained"), Patient, v.Observation("v5/MQTT-3.8.3-3"), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other")
@@ -118,7 +118,7 @@ func noLocalFreedoms(b *probe.Broker, v version) {
 		probe.Observe("v5/3.8.3.1-no-local-retained", "the client's own retained message %s by a SUBSCRIBE with No Local", map[bool]string{true: "is sent", false: "is not sent"}[came])
 	})
 
-	It("1 may hold for overlapping subscriptions too", v.Observation("v5/MQTT-3.8.3-3"), func() {
+	It("1 may hold for overlapping subscriptions too", v.ID("3.8.3", "no-local-overlap-copies"), v.Observation("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/#", 1)
 		c.SubscribeWith(deaf(topic + "/a"))
@@ -131,7 +131,7 @@ func noLocalFreedoms(b *probe.Broker, v version) {
 
 // keptOptions judges what of the options outlives the connection.
 func keptOptions(b *probe.Broker, v version) {
-	It("are kept when the Session is resumed: No Local", v.Statement("v5/MQTT-3.8.3-3"), func() {
+	It("are kept when the Session is resumed: No Local", v.ID("3.8.3", "no-local-resumed"), v.Statement("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		resume := withOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true})
 		for _, name := range []string{"second", "third"} {
@@ -142,7 +142,7 @@ func keptOptions(b *probe.Broker, v version) {
 		}
 	})
 
-	It("are kept when the Session is resumed: Retain As Published", v.Statement("v5/MQTT-3.3.1-13"), func() {
+	It("are kept when the Session is resumed: Retain As Published", v.ID("3.8.3", "retain-as-published-resumed"), v.Statement("v5/MQTT-3.3.1-13"), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
 		resume := withOptions(b, wire.Subscription{Filter: topic, QoS: 1, RetainAsPublished: true})
@@ -158,7 +158,7 @@ func keptOptions(b *probe.Broker, v version) {
 // keptTogether is about options that a server may keep one by one and not all at once.
 func keptTogether(b *probe.Broker) {
 	const noLocal, asPublished, identifier, lower = "v5/MQTT-3.8.3-3", "v5/MQTT-3.3.1-13", "v5/3.8.4-subscription-ids-in-session", "v5/MQTT-3.8.4-8"
-	It("are kept when the Session is resumed: all together", v5.Statement(noLocal, asPublished, identifier, lower), func() {
+	It("are kept when the Session is resumed: all together", v5.ID("3.8.3", "all-options-resumed"), v5.Statement(noLocal, asPublished, identifier, lower), func() {
 		b.Lacking("retain", "subscription-ids")
 		topic, pub := b.Topic(), b.Connect("pub")
 		resume := withOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true, RetainAsPublished: true}, wire.Property{ID: wire.SubscriptionIdentifier, Int: 7})
@@ -178,7 +178,7 @@ func keptTogether(b *probe.Broker) {
 }
 
 func keptQoS(b *probe.Broker, v version) {
-	It("are kept when the Session is resumed: the QoS", v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+	It("are kept when the Session is resumed: the QoS", v.ID("3.8.3", "granted-qos-resumed"), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 		topic := b.Topic()
 		resume := withOptions(b, wire.Subscription{Filter: topic, QoS: 1})
 		for _, name := range []string{"second", "third"} {
@@ -206,27 +206,27 @@ func withOptions(b *probe.Broker, s wire.Subscription, properties ...wire.Proper
 
 func brokenOptions(b *probe.Broker, v version) {
 	for _, bits := range []byte{0x40, 0x80, 0xc0} {
-		It(fmt.Sprintf("with the reserved bits %02x close the connection", bits), v.Statement("v5/MQTT-3.8.3-5"), func() {
+		It(fmt.Sprintf("with the reserved bits %02x close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "first-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
 			refusedSubscribe(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", subscription(b, b.Topic(), bits|1))
 		})
-		It(fmt.Sprintf("with the reserved bits %02x in the second entry close the connection", bits), v.Statement("v5/MQTT-3.8.3-5"), func() {
+		It(fmt.Sprintf("with the reserved bits %02x in the second entry close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "second-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
 			raw := wire.Extend(subscription(b, b.Topic(), 1), join(str(b.Topic()), []byte{bits})...)
 			refusedSubscribe(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", raw)
 		})
 	}
-	It("with Retain Handling 3 close the connection", v.Statement("v5/3.8.3.1-retain-handling-3"), func() {
+	It("with Retain Handling 3 close the connection", v.ID("3.8.3", "invalid-retain-handling"), v.Statement("v5/3.8.3.1-retain-handling-3"), func() {
 		refusedSubscribe(b, "v5/3.8.3.1-retain-handling-3", "Retain Handling 3 is a Protocol Error", subscription(b, b.Topic(), 0x31))
 	})
-	It("with QoS 3 close the connection", v.Statement("v5/3.8.3.1-maximum-qos-3"), func() {
+	It("with QoS 3 close the connection", v.ID("3.8.3", "invalid-maximum-qos"), v.Statement("v5/3.8.3.1-maximum-qos-3"), func() {
 		refusedSubscribe(b, "v5/3.8.3.1-maximum-qos-3", "QoS 3 is a Protocol Error", subscription(b, b.Topic(), 3))
 	})
-	It("with No Local on a shared subscription close the connection", v.Statement("v5/MQTT-3.8.3-4", "v5/3.8.3.1-no-local-shared"), func() {
+	It("with No Local on a shared subscription close the connection", v.ID("3.8.3", "no-local-on-shared"), v.Statement("v5/MQTT-3.8.3-4", "v5/3.8.3.1-no-local-shared"), func() {
 		b.Lacking("shared")
 		topic := b.Topic()
 		b.Connect("twin").Subscribe(group("g", topic), 1)
 		refusedSubscribe(b, "v5/MQTT-3.8.3-4", "No Local on a shared subscription is a Protocol Error", subscription(b, group("g", topic), 0x05))
 	})
-	It("with User Properties that repeat are taken", v.Statement("v5/3.8.2.1.3-user-property-repeats"), func() {
+	It("with User Properties that repeat are taken", v.ID("3.8.2", "repeated-user-property"), v.Statement("v5/3.8.2.1.3-user-property-repeats"), func() {
 		c := b.Connect("client")
 		twin, p := asking(b.Topic(), 0), asking(b.Topic(), 0)
 		twin.Properties = wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"a", "1"}}}

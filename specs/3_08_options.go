@@ -119,11 +119,12 @@ func arrivalOf(c *probe.Client, payload string) probe.Answer {
 
 // filterForms are the ways to subscribe to a topic.
 var filterForms = []struct {
+	id       string
 	what     string
 	matching func(topic string) string
 }{
-	{"an exact filter", func(topic string) string { return topic }},
-	{"a wildcard", func(topic string) string { return topic[:strings.LastIndex(topic, "/")] + "/+" }},
+	{"exact", "an exact filter", func(topic string) string { return topic }},
+	{"wildcard", "a wildcard", func(topic string) string { return topic[:strings.LastIndex(topic, "/")] + "/+" }},
 }
 
 func retainHandlingNew(b *probe.Broker, v version) {
@@ -132,7 +133,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 			if handling+i == 0 {
 				continue // that is what shows in each set-up that there is one
 			}
-			It(fmt.Sprintf("%d gives new subscriptions the retained messages that match, with %s", handling, f.what), v.Statement(key), func() {
+			It(fmt.Sprintf("%d gives new subscriptions the retained messages that match, with %s", handling, f.what), v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(handling), f.id), v.Statement(key), func() {
 				topic := b.Topic()
 				all := []string{topic + "/one", topic + "/two", topic + "/three"}
 				keptRetained(b, all...)
@@ -148,7 +149,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		}
 	}
 
-	It("1 takes an overlapping filter for a new subscription", v.Statement("v5/MQTT-3.3.1-10"), func() {
+	It("1 takes an overlapping filter for a new subscription", v.ID("3.3.1", "retain-handling-1-overlap"), v.Statement("v5/MQTT-3.3.1-10"), func() {
 		topic := b.Topic()
 		keptRetained(b, topic+"/one")
 		c := b.Connect("client")
@@ -158,7 +159,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 	})
 
 	for _, f := range filterForms {
-		It("2 brings no retained message, and what is published later, with "+f.what, v.Statement("v5/MQTT-3.3.1-11"), func() {
+		It("2 brings no retained message, and what is published later, with "+f.what, v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(2), f.id), v.Statement("v5/MQTT-3.3.1-11"), func() {
 			topic := b.Topic("one")
 			keptRetained(b, topic)
 			c, pub := b.Connect("client"), b.Connect("pub")
@@ -169,7 +170,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		})
 	}
 
-	It("holds for each filter of a SUBSCRIBE by itself", v.Statement("v5/MQTT-3.3.1-11", "v5/MQTT-3.8.4-5"), func() {
+	It("holds for each filter of a SUBSCRIBE by itself", v.ID("3.3.1", "retain-handling-per-filter"), v.Statement("v5/MQTT-3.3.1-11", "v5/MQTT-3.8.4-5"), func() {
 		topic := b.Topic()
 		keptRetained(b, topic+"/a", topic+"/b", topic+"/c")
 		c := b.Connect("client")
@@ -181,7 +182,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 	})
 
 	only := "v5/3.8.3.1-retain-handling-only-at-subscribe"
-	It("2 does not hold back what is retained later", v.Statement(only), func() {
+	It("2 does not hold back what is retained later", v.ID("3.3.1", "retain-handling-2-live-message"), v.Statement(only), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(asking(topic, 2))
@@ -189,7 +190,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "a retained publication is forwarded like any other")
 	})
 
-	It("has no effect when a Session is resumed", v.Statement(only), func() {
+	It("has no effect when a Session is resumed", v.ID("3.3.1", "no-retained-on-resume"), v.Statement(only), func() {
 		topic := b.Topic()
 		keptRetained(b, topic)
 		c, resume := away(b, topic, 1)
@@ -214,7 +215,7 @@ func tookRetained(b *probe.Broker, matching func(topic string) string) (c *probe
 }
 
 func retainHandlingExisting(b *probe.Broker, v version) {
-	It("0 sends the retained messages again for an existing subscription", v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
+	It("0 sends the retained messages again for an existing subscription", v.ID("3.8.4", "retained-on-resubscribe"), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
 		all := []string{topic + "/one", topic + "/two", topic + "/three"}
 		keptRetained(b, all...)
@@ -229,7 +230,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 	})
 
 	for _, f := range filterForms {
-		It("1 brings nothing for an existing subscription, with "+f.what, v.Statement("v5/MQTT-3.3.1-10"), func() {
+		It("1 brings nothing for an existing subscription, with "+f.what, v.ID("3.8.4", "retain-handling-1-resubscribe", f.id), v.Statement("v5/MQTT-3.3.1-10"), func() {
 			c, topic, filter := tookRetained(b, f.matching)
 			pub := b.Connect("pub")
 			c.SubscribeWith(asking(filter, 1))
@@ -238,7 +239,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 			bringsNone(c, pub, topic, "the subscription existed, with other options")
 		})
 
-		It("0 brings the retained message for a subscription that had other options, and 2 does not, with "+f.what, v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-11"), func() {
+		It("0 brings the retained message for a subscription that had other options, and 2 does not, with "+f.what, v.ID("3.8.4", "retain-handling-changed-options", f.id), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-11"), func() {
 			c, topic, filter := tookRetained(b, f.matching)
 			pub := b.Connect("pub")
 			c.SubscribeWith(otherwise(filter, 0))
@@ -251,7 +252,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 	for handling, key := range []string{"v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-10", "v5/MQTT-3.3.1-11"} {
 		for _, f := range filterForms {
 			does := map[bool]string{true: "sends the retained message again", false: "brings nothing"}[handling == 0]
-			It(fmt.Sprintf("%d %s for a subscription of a Session that is resumed, with %s", handling, does, f.what), v.Statement(key), func() {
+			It(fmt.Sprintf("%d %s for a subscription of a Session that is resumed, with %s", handling, does, f.what), v.ID("3.8.4", "resubscribe-after-resume", retainHandlingLevel(handling), f.id), v.Statement(key), func() {
 				topic := b.Topic("one")
 				keptRetained(b, topic)
 				c, resume := away(b, f.matching(topic), 1)
@@ -269,7 +270,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 		}
 	}
 
-	It("1 brings the retained message again after UNSUBSCRIBE", v.Statement("v5/MQTT-3.3.1-10"), func() {
+	It("1 brings the retained message again after UNSUBSCRIBE", v.ID("3.8.4", "retain-handling-1-after-unsubscribe"), v.Statement("v5/MQTT-3.3.1-10"), func() {
 		topic := b.Topic()
 		keptRetained(b, topic)
 		c, pub := b.Connect("client"), b.Connect("pub")

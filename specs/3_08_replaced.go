@@ -12,7 +12,7 @@ import (
 // subscription that another has replaced: nothing but its messages.
 func replaced(b *probe.Broker, v version) {
 	Describe("3.8.4 A subscription that is replaced", func() {
-		It("by one of a lower QoS is not there when that is removed", v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+		It("by one of a lower QoS is not there when that is removed", v.ID("3.10.4", "unsubscribe-after-resubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
 			topic := b.Topic()
 			c, pub := b.Connect("client").Subscribe(topic, 1).Subscribe(topic, 0), b.Connect("pub")
 
@@ -23,7 +23,7 @@ func replaced(b *probe.Broker, v version) {
 			Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "nothing is delivered after UNSUBACK")
 		})
 
-		It("by one of another QoS leaves its open messages to be sent again", v.Statement("v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"), func() {
+		It("by one of another QoS leaves its open messages to be sent again", v.ID("3.8.4", "resubscribe-keeps-in-flight"), v.Statement("v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"), func() {
 			if !openComesAgain(b, false) {
 				probe.Inconclusive("what is open is not sent again where no subscription is replaced either")
 			}
@@ -56,7 +56,7 @@ func openComesAgain(b *probe.Broker, replace bool) bool {
 }
 
 func sameIdentifier(b *probe.Broker, v version) {
-	It("by one with the same Subscription Identifier and a lower QoS goes by the new QoS", v.Statement("v5/MQTT-3.8.4-3"), func() {
+	It("by one with the same Subscription Identifier and a lower QoS goes by the new QoS", v.ID("3.8.4", "resubscribe-same-subscription-id"), v.Statement("v5/MQTT-3.8.4-3"), func() {
 		b.Lacking("subscription-ids")
 		topic := b.Topic()
 		sub, pub := b.Connect("sub"), b.Connect("pub")

@@ -17,7 +17,7 @@ import (
 func stays(b *probe.Broker, v version) {
 	Describe("3.8.4 A subscription", func() {
 		kept := []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}
-		It("that is ended and made again in one write is there", v.Statement(kept...), func() {
+		It("that is ended and made again in one write is there", v.ID("3.8.4", "pipelined-unsubscribe-subscribe"), v.Statement(kept...), func() {
 			topic := b.Topic()
 			c := b.Connect("client").Subscribe(topic, 1)
 			c.Send(wire.Unsubscribe{ID: 11, Filters: []string{topic}}, wire.Subscribe{ID: 12, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}})
@@ -31,7 +31,7 @@ func stays(b *probe.Broker, v version) {
 		})
 
 		passing := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
-		It("that is made and ended in one write tell whether it brings the retained message", v.Observation(passing...), func() {
+		It("that is made and ended in one write tell whether it brings the retained message", v.ID("3.10.4", "retained-on-pipelined-unsubscribe"), v.Observation(passing...), func() {
 			b.Lacking("retain")
 			const times = 5
 			came := 0
@@ -66,7 +66,7 @@ func inPassing(b *probe.Broker) int {
 // retained messages.
 func askedAgain(b *probe.Broker, v version) {
 	const again = "v311/MQTT-3.8.4-3"
-	It("with a wildcard brings all retained messages each time it is asked for", v.Statement(again), func() {
+	It("with a wildcard brings all retained messages each time it is asked for", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), v.Statement(again), func() {
 		b.Lacking("retain", "wildcard")
 		topic, all := b.Topic(), []string{}
 		for i := range 20 {
@@ -83,7 +83,7 @@ func askedAgain(b *probe.Broker, v version) {
 		}
 	})
 
-	It("that is resumed brings the retained message when it is asked for again", v.Statement(again), func() {
+	It("that is resumed brings the retained message when it is asked for again", v.ID("3.8.4", "resubscribe-after-resume"), v.Statement(again), func() {
 		c, topic := backToRetained(b)
 		if slices.Contains(payloads(afterPing(c)), topic) {
 			probe.Unsupported("the broker sends it already when the Session is resumed")
@@ -96,7 +96,7 @@ func askedAgain(b *probe.Broker, v version) {
 // resumedRetained observes whether a Session that is resumed brings retained messages:
 // MQTT 3.1.1 ties them to SUBSCRIBE and does not say that nothing else does.
 func resumedRetained(b *probe.Broker, v version) {
-	It("that is resumed tell whether it brings the retained message", v.Observation("v311/MQTT-3.3.1-6"), func() {
+	It("that is resumed tell whether it brings the retained message", v.ID("3.3.1", "retained-on-resume"), v.Observation("v311/MQTT-3.3.1-6"), func() {
 		c, topic := backToRetained(b)
 		what := map[bool]string{true: "the retained message", false: "no retained message"}[len(broughtOf(c, b.Connect("pub"), topic)) > 0]
 		probe.Observe("v311/3.3.1.3-resumed", "a client that resumes its Session gets %s", what)

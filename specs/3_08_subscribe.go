@@ -35,33 +35,33 @@ func subscription(b *probe.Broker, filter string, options byte) []byte {
 func brokenSubscribe(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.3-1", "v5/MQTT-3.8.3-1"}
 	for _, bad := range illFormed {
-		It("with "+bad.what+" in the filter closes the connection", v.Statement(keys...), func() {
+		It("with "+bad.what+" in the filter closes the connection", v.ID("3.8.3", "ill-formed-filter", bad.id), v.Statement(keys...), func() {
 			refusedSubscribe(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", subscription(b, b.Topic(bad.bytes), 0))
 		})
 	}
-	It("with an ill-formed filter behind a good one closes the connection", v.Statement(keys...), func() {
+	It("with an ill-formed filter behind a good one closes the connection", v.ID("3.8.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
 		raw := wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic()}, {Filter: b.Topic("\xff")}}})
 		refusedSubscribe(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", raw)
 	})
 
 	none := []string{"v311/MQTT-3.8.3-3", "v5/MQTT-3.8.3-2", "v5/3.8.3-no-payload"}
-	It("without a filter closes the connection", v.Statement(none...), func() {
+	It("without a filter closes the connection", v.ID("3.8.3", "no-filter"), v.Statement(none...), func() {
 		raw := wire.Bytes(b.Version, wire.Subscribe{ID: 9})
 		refusedSubscribe(b, v.key(none...), "SUBSCRIBE without a Topic Filter closes the connection", raw)
 	})
 
 	if !v.is5() {
 		for _, options := range []byte{0x03, 0x04, 0x08, 0x10, 0x20, 0x40, 0x80} {
-			It(fmt.Sprintf("with the QoS byte %02x closes the connection", options), v.Statement("v311/MQTT-3.8.3-4"), func() {
+			It(fmt.Sprintf("with the QoS byte %02x closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "first-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
 				refusedSubscribe(b, "v311/MQTT-3.8.3-4", "reserved bits and QoS 3 close the connection", subscription(b, b.Topic(), options))
 			})
-			It(fmt.Sprintf("with the QoS byte %02x in the second entry closes the connection", options), v.Statement("v311/MQTT-3.8.3-4"), func() {
+			It(fmt.Sprintf("with the QoS byte %02x in the second entry closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "second-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
 				raw := wire.Extend(subscription(b, b.Topic(), 1), join(str(b.Topic()), []byte{options})...)
 				refusedSubscribe(b, "v311/MQTT-3.8.3-4", "reserved bits and QoS 3 close the connection", raw)
 			})
 		}
 
-		It("with a wildcard is refused by a server without wildcards", v.Statement("v311/MQTT-3.8.3-2"), func() {
+		It("with a wildcard is refused by a server without wildcards", v.ID("3.8.3", "wildcards-unsupported"), v.Statement("v311/MQTT-3.8.3-2"), func() {
 			plain := b.Variant("no-wildcards")
 			topic := b.Topic()
 			c := plain.Connect("client").Subscribe(topic, 0)
@@ -84,7 +84,7 @@ func refusedFilters(a probe.Answer) (n int) {
 }
 
 func suback(b *probe.Broker, v version) {
-	It("is answered with SUBACK, each of several in one write", v.Statement("v311/MQTT-3.8.4-1", "v5/MQTT-3.8.4-1"), func() {
+	It("is answered with SUBACK, each of several in one write", v.ID("3.8.4", "pipelined-subscribes"), v.Statement("v311/MQTT-3.8.4-1", "v5/MQTT-3.8.4-1"), func() {
 		c := b.Connect("client")
 		topic := b.Topic()
 		c.Send(
@@ -107,7 +107,7 @@ func suback(b *probe.Broker, v version) {
 		Expect(c.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.SUBACK)), "one SUBACK each")
 	})
 
-	It("is answered with a SUBACK of its Packet Identifier", v.Statement("v311/MQTT-3.8.4-2", "v5/MQTT-3.8.4-2"), func() {
+	It("is answered with a SUBACK of its Packet Identifier", v.ID("3.8.4", "suback-identifier"), v.Statement("v311/MQTT-3.8.4-2", "v5/MQTT-3.8.4-2"), func() {
 		c := b.Connect("client")
 		for _, id := range []uint16{1, 0x0102, 65535} {
 			c.Send(wire.Subscribe{ID: id, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}})
@@ -116,7 +116,7 @@ func suback(b *probe.Broker, v version) {
 	})
 
 	codes := []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-6", "v5/3.9.3-one-code-each"}
-	It("gets one code for each filter: the QoS granted, or failure", v.Statement(codes...), func() {
+	It("gets one code for each filter: the QoS granted, or failure", v.ID("3.8.4", "code-per-filter"), v.Statement(codes...), func() {
 		c := b.Connect("client")
 		topic := b.Topic()
 		for _, n := range []int{1, 2, 8} { // some servers take no more at a time
@@ -140,7 +140,7 @@ func suback(b *probe.Broker, v version) {
 		}
 	})
 
-	It("gets its codes in the order of the filters", v.Statement("v311/MQTT-3.9.3-1", "v5/MQTT-3.9.3-1"), func() {
+	It("gets its codes in the order of the filters", v.ID("3.9.3", "code-order"), v.Statement("v311/MQTT-3.9.3-1", "v5/MQTT-3.9.3-1"), func() {
 		c := b.Connect("client")
 		topic := b.Topic()
 		single, refused := map[byte]byte{}, 0
@@ -164,7 +164,7 @@ func suback(b *probe.Broker, v version) {
 		Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(single[2], single[0], single[1]))), "the codes stand in the order of the filters")
 	})
 
-	It("with several filters works as several single ones, with one SUBACK", v.Statement("v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"), func() {
+	It("with several filters works as several single ones, with one SUBACK", v.ID("3.8.4", "multiple-filters"), v.Statement("v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"), func() {
 		c, pub := b.Connect("client"), b.Connect("pub")
 		topic := b.Topic()
 		single := b.Connect("single").Subscribe(topic+"/single", 1).Subscribe(topic+"/single", 0)
@@ -193,7 +193,7 @@ func suback(b *probe.Broker, v version) {
 		Expect(cameAt(c, "a")).To(Equal([]byte{0}), "a filter that comes twice is replaced as by a SUBSCRIBE of its own")
 	})
 
-	It("with one filter twice goes by the last, also where that raises the QoS", v.Statement("v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"), func() {
+	It("with one filter twice goes by the last, also where that raises the QoS", v.ID("3.8.4", "repeated-filter-raises-qos"), v.Statement("v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"), func() {
 		topic := b.Topic()
 		single := b.Connect("single").Subscribe(topic+"/single", 0).Subscribe(topic+"/single", 1)
 		c, pub := b.Connect("client"), b.Connect("pub")
@@ -239,7 +239,7 @@ func cameAt(c *probe.Client, payload string) []byte {
 
 func replacing(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-3", "v5/4.8.1-one-subscription-per-filter"}
-	It("replaces the subscription that the client has for the same filter", v.Statement(keys...), func() {
+	It("replaces the subscription that the client has for the same filter", v.ID("3.8.4", "resubscribe-replaces"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1).Subscribe(topic, 0)
 		pub := b.Connect("pub")
@@ -258,7 +258,7 @@ func replacing(b *probe.Broker, v version) {
 	})
 
 	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
-	It("sends the retained messages again when it replaces a subscription", v.Statement(flow...), func() {
+	It("sends the retained messages again when it replaces a subscription", v.ID("3.8.4", "resubscribe-sends-retained"), v.Statement(flow...), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
 		settled(b, b.Connect("pub"), toKeep(topic, 1, "kept"))
@@ -270,7 +270,7 @@ func replacing(b *probe.Broker, v version) {
 		Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "the retained message comes again")
 	})
 
-	It("does not interrupt the flow when it replaces a subscription", v.Statement(flow...), func() {
+	It("does not interrupt the flow when it replaces a subscription", v.ID("3.8.4", "resubscribe-loses-nothing"), v.Statement(flow...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -289,7 +289,7 @@ func replacing(b *probe.Broker, v version) {
 // replacingAtQoS2 is about copies: at QoS 1 they may come in any case.
 func replacingAtQoS2(b *probe.Broker, v version) {
 	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
-	It("neither loses nor doubles a message at QoS 2 when it replaces a subscription", v.Statement(flow...), func() {
+	It("neither loses nor doubles a message at QoS 2 when it replaces a subscription", v.ID("3.8.4", "resubscribe-qos2-exactly-once"), v.Statement(flow...), func() {
 		const each, times = 4, 5
 		topic := b.Topic()
 		sub, twin, pub := b.Connect("sub").Subscribe(topic, 2), b.Connect("twin").Subscribe(topic, 2), b.Connect("pub")
@@ -317,7 +317,7 @@ func replacingBlocked(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	It("keeps what waits for the client when it replaces a subscription", v.Statement("v5/MQTT-3.8.4-4"), func() {
+	It("keeps what waits for the client when it replaces a subscription", v.ID("3.8.4", "resubscribe-keeps-queue"), v.Statement("v5/MQTT-3.8.4-4"), func() {
 		topic := b.Topic()
 		sub, twin := b.Connect("sub", receiveMaximum(2)).Subscribe(topic, 1), b.Connect("twin", receiveMaximum(2)).Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -338,7 +338,7 @@ func replacingBlocked(b *probe.Broker, v version) {
 func deliveredQoS(b *probe.Broker, v version) {
 	for _, granted := range []byte{0, 1, 2} {
 		for _, published := range []byte{0, 1, 2} {
-			It(fmt.Sprintf("for QoS %d gets a message published at QoS %d at the lower of them", granted, published),
+			It(fmt.Sprintf("for QoS %d gets a message published at QoS %d at the lower of them", granted, published), v.ID("3.8.4", "minimum-qos", "granted-"+qosLevel(granted), "published-"+qosLevel(published)),
 				v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 					topic := b.Topic()
 					sub := b.Connect("sub").Subscribe(topic, granted)

@@ -36,7 +36,7 @@ func codeOf(c *probe.Client, filter string, qos byte) byte {
 
 func trueCodes(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7", "v5/3.9.3-suback-code-00-02", "v5/2.4-reason-code-ranges"}
-	It("has a code of at most the QoS asked for, and then messages come, or one of failure", v.Statement(keys...), func() {
+	It("has a code of at most the QoS asked for, and then messages come, or one of failure", v.ID("3.9.3", "code-matches-delivery"), v.Statement(keys...), func() {
 		for _, qos := range []byte{0, 1, 2} {
 			topic := b.Topic()
 			c, pub := b.Connect("client"), b.Connect("pub")
@@ -53,7 +53,7 @@ func trueCodes(b *probe.Broker, v version) {
 		}
 	})
 
-	It("that refuses a filter is followed by no message for it", v.Statement(keys...), func() {
+	It("that refuses a filter is followed by no message for it", v.ID("3.9.3", "rejected-filter-no-delivery"), v.Statement(keys...), func() {
 		c, pub, denied := permitted(b)
 		c.Subscribe(b.Topic(), 1)
 		said, granted := answered(c, asked(c, denied, 1))
@@ -69,7 +69,7 @@ func trueCodes(b *probe.Broker, v version) {
 
 	if v.is5() {
 		key := "v5/3.9.3-suback-code-87"
-		It("tells how a filter is refused that the user may not subscribe to", v.Observation(key), func() {
+		It("tells how a filter is refused that the user may not subscribe to", v.ID("3.9.3", "unauthorized-filter-code"), v.Observation(key), func() {
 			c, pub, denied := permitted(b)
 			probe.Observe(key, "a filter that the user may not subscribe to: %s", reached(c, pub, denied, denied))
 			c, pub, denied = permitted(b)
@@ -141,18 +141,19 @@ func unavailable(b *probe.Broker, v version) {
 		return
 	}
 	for _, u := range []struct {
+		id                                    string
 		what, feature, variant, key, observed string
 		code                                  byte
 		ask                                   func(topic string) wire.Subscribe
 	}{
-		{"a shared subscription", "shared", "no-shared", "v5/3.2.2.3.13-shared-not-supported", "v5/3.9.3-suback-code-9e", 0x9e,
+		{"shared", "a shared subscription", "shared", "no-shared", "v5/3.2.2.3.13-shared-not-supported", "v5/3.9.3-suback-code-9e", 0x9e,
 			func(topic string) wire.Subscribe { return asking(group("g", topic), 0) }},
-		{"a Subscription Identifier", "subscription-ids", "no-subscription-ids", "v5/3.2.2.3.12-subscription-id-not-supported", "v5/3.9.3-suback-code-a1", 0xa1,
+		{"subscription-id", "a Subscription Identifier", "subscription-ids", "no-subscription-ids", "v5/3.2.2.3.12-subscription-id-not-supported", "v5/3.9.3-suback-code-a1", 0xa1,
 			func(topic string) wire.Subscribe { return identified(7, topic) }},
-		{"a wildcard", "wildcard", "no-wildcards", "v5/3.2.2.3.11-wildcard-not-supported", "v5/3.9.3-suback-code-a2", 0xa2,
+		{"wildcard", "a wildcard", "wildcard", "no-wildcards", "v5/3.2.2.3.11-wildcard-not-supported", "v5/3.9.3-suback-code-a2", 0xa2,
 			func(topic string) wire.Subscribe { return asking(topic+"/+", 0) }},
 	} {
-		It("does not grant "+u.what+" where CONNACK says that there are none", v.Statement(u.key, fmt.Sprintf("v5/3.14.2.1-disconnect-code-%02x", u.code)), func() {
+		It("does not grant "+u.what+" where CONNACK says that there are none", v.ID("3.2.2", "unavailable-feature-closes", u.id), v.Statement(u.key, fmt.Sprintf("v5/3.14.2.1-disconnect-code-%02x", u.code)), func() {
 			c, p := lacking(b, u.feature, u.variant).Connect("client"), u.ask(b.Topic())
 			c.Subscribe(b.Topic(), 1)
 			p.ID = c.NextID()
@@ -163,7 +164,7 @@ func unavailable(b *probe.Broker, v version) {
 			probe.Reaction(u.key).Expect(c).To(probe.BeClosed(), "it is a Protocol Error")
 			endedWith(c, u.key, u.code)
 		})
-		It("tells how "+u.what+" is refused where CONNACK says that there are none", v.Observation(u.observed), func() {
+		It("tells how "+u.what+" is refused where CONNACK says that there are none", v.ID("3.9.3", "unavailable-feature-code", u.id), v.Observation(u.observed), func() {
 			c, p := lacking(b, u.feature, u.variant).Connect("client"), u.ask(b.Topic())
 			p.ID = c.NextID()
 			said, _ := answered(c, p)
@@ -188,19 +189,19 @@ func refusalCodes(b *probe.Broker, v version) {
 		return
 	}
 	refused := []string{"v5/3.9.3-suback-code-80", "v5/3.9.3-suback-code-83"}
-	It("tells with which code an ill-formed filter is refused", v.Observation(refused...), func() {
+	It("tells with which code an ill-formed filter is refused", v.ID("3.9.3", "invalid-filter-code"), v.Observation(refused...), func() {
 		said, _ := answered(b.Connect("client"), wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("a#b"), QoS: 1}}})
 		probe.Observe("v5/3.9.3-suback-code-8f", "a filter with # out of place: %s", said)
 	})
 
 	removal := []string{"v5/3.11.3-unsuback-code-80", "v5/3.11.3-unsuback-code-83", "v5/3.11.3-unsuback-code-8f"}
-	It("of UNSUBSCRIBE tells what an ill-formed filter brings", v.Observation(removal...), func() {
+	It("of UNSUBSCRIBE tells what an ill-formed filter brings", v.ID("3.11.3", "invalid-filter-code"), v.Observation(removal...), func() {
 		said, _ := answered(b.Connect("client"), wire.Unsubscribe{ID: 9, Filters: []string{b.Topic("a#b")}})
 		probe.Observe("v5/3.11.3-unsuback-code-8f", "UNSUBSCRIBE for a filter with # out of place: %s", said)
 	})
 
 	inUse := []string{"v5/3.9.3-suback-code-91", "v5/3.11.3-unsuback-code-91"}
-	It("tells how a Packet Identifier is taken that an open publication has", v.Observation(inUse...), func() {
+	It("tells how a Packet Identifier is taken that an open publication has", v.ID("3.9.3", "identifier-in-use-code"), v.Observation(inUse...), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1)
 		id := openPublication(b, c)
@@ -215,7 +216,7 @@ func refusalCodes(b *probe.Broker, v version) {
 	})
 
 	const published = "v5/3.4.2.1-puback-pubrec-code-91"
-	It("tells how a PUBLISH at QoS 1 is taken under the Packet Identifier of one at QoS 2", v.Observation(published), func() {
+	It("tells how a PUBLISH at QoS 1 is taken under the Packet Identifier of one at QoS 2", v.ID("3.4.2", "identifier-in-use-code"), v.Observation(published), func() {
 		c := b.Connect("client")
 		if c.Limit(wire.ReceiveMaximum, 2) < 2 {
 			probe.Unsupported("CONNACK says Receive Maximum = 1")

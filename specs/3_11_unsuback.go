@@ -15,7 +15,7 @@ func removal(b *probe.Broker, v version) {
 		return
 	}
 	Describe("3.11.3 UNSUBACK", func() {
-		It("has its codes in the order of the filters", v.Statement("v5/MQTT-3.11.3-1"), func() {
+		It("has its codes in the order of the filters", v.ID("3.11.3", "code-order"), v.Statement("v5/MQTT-3.11.3-1"), func() {
 			c := b.Connect("client").Subscribe(b.Topic(), 0)
 			one, two := b.Topic(), b.Topic()
 			held, unknown := removed(c.Subscribe(one, 0), one)[0], removed(c, b.Topic())[0]
@@ -28,7 +28,7 @@ func removal(b *probe.Broker, v version) {
 		})
 
 		key := "v5/3.11.3-unsuback-code-11"
-		It("has 0x11 where there was no subscription, and only there", v.Statement(key), func() {
+		It("has 0x11 where there was no subscription, and only there", v.ID("3.11.3", "no-subscription-code"), v.Statement(key), func() {
 			topic := b.Topic()
 			c := b.Connect("client").Subscribe(topic, 0)
 			Expect(removed(c, topic)).NotTo(ContainElement(byte(0x11)), "there was a subscription")
@@ -37,13 +37,13 @@ func removal(b *probe.Broker, v version) {
 		})
 
 		const notAuthorized = "v5/3.11.3-unsuback-code-87"
-		It("tells what a filter brings that the user may not subscribe to", v.Observation(notAuthorized), func() {
+		It("tells what a filter brings that the user may not subscribe to", v.ID("3.11.3", "unauthorized-filter-code"), v.Observation(notAuthorized), func() {
 			c, _, denied := permitted(b)
 			said, _ := answered(c, wire.Unsubscribe{ID: c.NextID(), Filters: []string{denied}})
 			probe.Observe(notAuthorized, "UNSUBSCRIBE for a filter that the user may not subscribe to: %s", said)
 		})
 
-		It("comes also for an UNSUBSCRIBE with User Properties that repeat", v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {
+		It("comes also for an UNSUBSCRIBE with User Properties that repeat", v.ID("3.10.2", "repeated-user-property"), v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {
 			topic := b.Topic()
 			c := b.Connect("client").Subscribe(topic, 0)
 			c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}, Properties: wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"a", "1"}}}})

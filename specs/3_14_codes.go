@@ -25,7 +25,7 @@ func disconnectCodes(b *probe.Broker, v version) {
 
 func longDisconnect(b *probe.Broker, v version) {
 	key := "v311/3.14-disconnect-length"
-	It("of a length above 0 ends the connection, with or without the will", v.Observation(key), func() {
+	It("of a length above 0 ends the connection, with or without the will", v.ID("3.14", "disconnect-with-body-will"), v.Observation(key), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Connect("client", gone(topic))
@@ -77,14 +77,14 @@ func codesOfClients(b *probe.Broker, v version) {
 		{0x04, []string{"v5/3.14.2.1-disconnect-with-will", "v5/3.14.2.1-disconnect-code-04", unless}},
 		{0x80, []string{unless, unspecified}},
 	} {
-		It(hex8(c.code)+" of a client lets its will be published", v.Statement(c.keys...), func() {
+		It(hex8(c.code)+" of a client lets its will be published", v.ID("3.14.2", "will-published", codeLevel(c.code)), v.Statement(c.keys...), func() {
 			topic := b.Topic("will")
 			sub := leaves(b, topic, wire.Bytes(b.Version, wire.Disconnect{Code: c.code}))
 			Expect(willArrives(b, v, sub, 0)).To(isGone(), "only the code 0x00 discards the will")
 		})
 	}
 
-	It("0x80 of a client ends its connection, and not its Session", v.Statement(unspecified), func() {
+	It("0x80 of a client ends its connection, and not its Session", v.ID("3.14.2", "error-code-keeps-session"), v.Statement(unspecified), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		c.SendBytes(wire.Bytes(b.Version, wire.Disconnect{Code: 0x80}))
@@ -98,7 +98,7 @@ func codesOfClients(b *probe.Broker, v version) {
 		probe.Warns(unspecified).Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the Session goes on")
 	})
 
-	It("of an error lets the will of a client be published, whatever the error", v.Statement(unless), func() {
+	It("of an error lets the will of a client be published, whatever the error", v.ID("3.14.2", "will-on-every-error-code"), v.Statement(unless), func() {
 		for _, code := range []byte{0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99} {
 			topic := b.Topic("will")
 			sub := leaves(b, topic, wire.Bytes(b.Version, wire.Disconnect{Code: code}))
@@ -108,13 +108,14 @@ func codesOfClients(b *probe.Broker, v version) {
 
 	short := "v5/3.14.2.1-short-form"
 	for _, form := range []struct {
+		id   string
 		what string
 		raw  []byte
 	}{
-		{"the code 0x00 and no properties", []byte{0xe0, 1, 0}},
-		{"the code 0x00 and a Property Length of 0", []byte{0xe0, 2, 0, 0}},
+		{"code-only", "the code 0x00 and no properties", []byte{0xe0, 1, 0}},
+		{"empty-properties", "the code 0x00 and a Property Length of 0", []byte{0xe0, 2, 0, 0}},
 	} {
-		It("0x00 may be sent as "+form.what, v.Statement(short, "v5/3.14.2.1-disconnect-code-00"), func() {
+		It("0x00 may be sent as "+form.what, v.ID("3.14.2", "normal-disconnect-form", form.id), v.Statement(short, "v5/3.14.2.1-disconnect-code-00"), func() {
 			if !discards(b, []byte{0xe0, 0}) { // the form that all other checks use
 				probe.Inconclusive("the will cannot show how a DISCONNECT was understood: it is published whatever its form")
 			}
@@ -125,20 +126,21 @@ func codesOfClients(b *probe.Broker, v version) {
 
 // byes are the ways to make the server say DISCONNECT.
 var byes = []struct {
+	id    string
 	what  string
 	key   string
 	codes []byte // those that fit, and that of a server that does not tell
 	end   func(b *probe.Broker, c *probe.Client)
 }{
-	{"a take-over", "v5/3.14.2.1-disconnect-code-8e", []byte{0x8e}, func(b *probe.Broker, c *probe.Client) {
+	{"takeover", "a take-over", "v5/3.14.2.1-disconnect-code-8e", []byte{0x8e}, func(b *probe.Broker, c *probe.Client) {
 		GinkgoHelper()
 		b.Connect("newer", probe.ID(c.ID()))
 	}},
 	// QoS 3 is also above a Maximum QoS, for which there is 0x9B.
-	{"a malformed packet", "v5/3.14.2.1-disconnect-code-81", []byte{0x81, 0x9b, 0x80}, func(b *probe.Broker, c *probe.Client) {
+	{"malformed-packet", "a malformed packet", "v5/3.14.2.1-disconnect-code-81", []byte{0x81, 0x9b, 0x80}, func(b *probe.Broker, c *probe.Client) {
 		c.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 1}))
 	}},
-	{"a second CONNECT", "v5/3.14.2.1-disconnect-code-82", []byte{0x82, 0x80}, func(b *probe.Broker, c *probe.Client) {
+	{"second-connect", "a second CONNECT", "v5/3.14.2.1-disconnect-code-82", []byte{0x82, 0x80}, func(b *probe.Broker, c *probe.Client) {
 		c.SendBytes(wire.Bytes(b.Version, b.ConnectPacket(probe.ID(c.ID()))))
 	}},
 }
@@ -162,7 +164,7 @@ func told(b *probe.Broker, end func(*probe.Broker, *probe.Client)) (*probe.Clien
 
 func codesOfServers(b *probe.Broker, v version) {
 	for _, r := range byes {
-		It(hex8(r.codes[0])+" is what the server says to "+r.what, v.Statement(r.key), func() {
+		It(hex8(r.codes[0])+" is what the server says to "+r.what, v.ID("3.14.2", "server-reason-code", r.id), v.Statement(r.key), func() {
 			_, bye := told(b, r.end)
 			probe.Warns(r.key).Expect(bye.Code).To(BeElementOf(r.codes), "DISCONNECT has the code that fits the error")
 		})
@@ -171,7 +173,7 @@ func codesOfServers(b *probe.Broker, v version) {
 
 func closesBehindDisconnect(b *probe.Broker, v version) {
 	for _, r := range byes[:2] {
-		It("is followed by the close, on "+r.what, v.Statement("v5/MQTT-3.14.4-2"), func() {
+		It("is followed by the close, on "+r.what, v.ID("3.14.4", "close-after-server-disconnect", r.id), v.Statement("v5/MQTT-3.14.4-2"), func() {
 			c, _ := told(b, r.end)
 			Expect(c).To(probe.BeClosed(), "the server closes the connection after its DISCONNECT")
 		})
@@ -181,16 +183,17 @@ func closesBehindDisconnect(b *probe.Broker, v version) {
 // observedDisconnects are about codes that a server may choose to send.
 func observedDisconnects(b *probe.Broker, v version) {
 	for _, o := range []struct {
+		id        string
 		key, what string
 		raw       func(topic string) []byte
 	}{
-		{"v5/3.14.2.1-disconnect-code-8f", "a SUBSCRIBE to a#b", func(topic string) []byte { return subscription(b, topic+"/a#b", 1) }},
-		{"v5/3.14.2.1-disconnect-code-90", "a PUBLISH to a/#", func(topic string) []byte {
+		{"invalid-topic-filter", "v5/3.14.2.1-disconnect-code-8f", "a SUBSCRIBE to a#b", func(topic string) []byte { return subscription(b, topic+"/a#b", 1) }},
+		{"invalid-topic-name", "v5/3.14.2.1-disconnect-code-90", "a PUBLISH to a/#", func(topic string) []byte {
 			return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/a/#"})
 		}},
-		{"v5/3.14-disconnect-before-close", "a packet of type 0", func(string) []byte { return []byte{0, 0} }},
+		{"packet-type-zero", "v5/3.14-disconnect-before-close", "a packet of type 0", func(string) []byte { return []byte{0, 0} }},
 	} {
-		It("may follow on "+o.what, v.Observation(o.key), func() {
+		It("may follow on "+o.what, v.ID("3.14.2", "reaction-to-error", o.id), v.Observation(o.key), func() {
 			c := b.Connect("client")
 			c.SendBytes(o.raw(b.Topic()))
 			probe.Observe(o.key, "on %s: %s", o.what, howEnded(c))
@@ -198,7 +201,7 @@ func observedDisconnects(b *probe.Broker, v version) {
 	}
 
 	timeout := "v5/3.14.2.1-disconnect-code-8d"
-	It("may follow on silence", Timing, Patient, v.Observation(timeout), func() {
+	It("may follow on silence", v.ID("3.14.2", "keep-alive-timeout-code"), Timing, Patient, v.Observation(timeout), func() {
 		c := b.Connect("client", probe.KeepAlive(1))
 		if b.ServerKeepAlive(c) {
 			probe.Unsupported("the server replaces the Keep Alive in CONNACK")

@@ -12,21 +12,21 @@ import (
 func disconnect(b *probe.Broker, v version) {
 	Describe("3.14 DISCONNECT", func() {
 		keys := []string{"v311/MQTT-3.14.1-1", "v5/MQTT-3.14.1-1"}
-		It("with flag bits is no DISCONNECT: the will is published, or the server says what is wrong", v.Statement(keys...), func() {
+		It("with flag bits is no DISCONNECT: the will is published, or the server says what is wrong", v.ID("3.14.1", "reserved-flags"), v.Statement(keys...), func() {
 			willsShow(b, v)
 			probe.Reaction(v.key(keys...)).Expect(byWill(b, flipped)).To(BeEmpty(), "a malformed packet lets the will be published; these were taken for DISCONNECT")
 		})
 
 		// Nothing says how long a server may leave the close to the client.
 		wait := b.Seconds(late) + b.Timeout
-		It("ends the connection from the server's side, if the client does not end it", Patient, v.Statement("v311/3.14.4-server-closes", "v5/3.14.4-receiver-closes"), func() {
+		It("ends the connection from the server's side, if the client does not end it", v.ID("3.14.4", "close-after-client-disconnect"), Patient, v.Statement("v311/3.14.4-server-closes", "v5/3.14.4-receiver-closes"), func() {
 			c := b.Connect("client")
 			c.Send(wire.Disconnect{})
 			probe.Warns(v.key("v311/3.14.4-server-closes", "v5/3.14.4-receiver-closes")).Expect(c).To(probe.BeEnded(wait), "the server closes if the client has not")
 		})
 
 		if !v.is5() {
-			It("with a body ends the connection", Patient, v.Statement("v311/3.14-disconnect-length"), func() {
+			It("with a body ends the connection", v.ID("3.14", "disconnect-with-body-closes"), Patient, v.Statement("v311/3.14-disconnect-length"), func() {
 				_, c := testator(b, "will of the clumsy")
 				twin := b.Connect("valid twin")
 
@@ -40,7 +40,7 @@ func disconnect(b *probe.Broker, v version) {
 			})
 		}
 
-		It("ends what is sent behind it", v.Statement("v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after"), func() {
+		It("ends what is sent behind it", v.ID("3.14.4", "nothing-processed-after-disconnect"), v.Statement("v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			c := b.Connect("client")

@@ -22,7 +22,7 @@ func disconnectExpiry(b *probe.Broker, v version) {
 
 func expiryOfDisconnect(b *probe.Broker, v version) {
 	changed := "v5/3.14.2.2.2-session-expiry-changed"
-	It("of 0 ends the Session at once", Patient, v.Statement(changed), func() {
+	It("of 0 ends the Session at once", v.ID("3.14.2", "session-expiry-set-to-zero"), Patient, v.Statement(changed), func() {
 		sessions := briefs(b, func(s brief) {
 			c := lasting(b, s.id, s.topic, resume)
 			c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{expiryProperty(0)}})
@@ -32,7 +32,7 @@ func expiryOfDisconnect(b *probe.Broker, v version) {
 		runsOut(b, changed, sessions)
 	})
 
-	It("prolongs the Session", Timing, v.Statement(changed), func() {
+	It("prolongs the Session", v.ID("3.14.2", "session-expiry-extended"), Timing, v.Statement(changed), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := stored(b, 1, id, topic, resume)
 
@@ -43,7 +43,7 @@ func expiryOfDisconnect(b *probe.Broker, v version) {
 	})
 
 	key := "v5/3.14.2.2.2-session-expiry-kept"
-	It("that is absent leaves that of CONNECT", v.Statement(key), func() {
+	It("that is absent leaves that of CONNECT", v.ID("3.14.2", "session-expiry-unchanged"), v.Statement(key), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := lasting(b, id, topic, resume)
 
@@ -56,14 +56,14 @@ func expiryOfDisconnect(b *probe.Broker, v version) {
 // expiryBroken is about a DISCONNECT that is none: the will shows it.
 func expiryBroken(b *probe.Broker, v version) {
 	raised := "v5/3.14.2.2.2-session-expiry-raised-from-zero"
-	It("above 0 after 0 in CONNECT is no DISCONNECT: the will is published", v.Statement(raised), func() {
+	It("above 0 after 0 in CONNECT is no DISCONNECT: the will is published", v.ID("3.14.2", "expiry-raised-from-zero-will"), v.Statement(raised), func() {
 		c, sub, _, _ := raisesExpiry(b)
 
 		probe.Reaction(raised).Expect(c).To(probe.BeClosed(), "a Protocol Error ends the connection")
 		probe.Reaction(raised).Expect(willArrives(b, v, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published, since there was no valid DISCONNECT")
 	})
 
-	It("above 0 after 0 in CONNECT keeps no Session", v.Statement(raised), func() {
+	It("above 0 after 0 in CONNECT keeps no Session", v.ID("3.14.2", "expiry-raised-from-zero-session"), v.Statement(raised), func() {
 		c, _, id, topic := raisesExpiry(b)
 		if !noticed(b, c) {
 			probe.Inconclusive("the server has not ended the connection")
@@ -77,7 +77,7 @@ func expiryBroken(b *probe.Broker, v version) {
 		if twice.ID == wire.ReasonString {
 			key = "v5/3.14.2.2.3-disconnect-reason-string-twice"
 		}
-		It("is one of the properties that stand once: "+twice.ID.String()+" twice", Patient, v.Statement(key), func() {
+		It("is one of the properties that stand once: "+twice.ID.String()+" twice", v.ID("3.14.2", "duplicate-property", propertyLevel(twice.ID)), Patient, v.Statement(key), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			c := b.Connect("client", expiry(long), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))

@@ -17,7 +17,7 @@ func hex8(b byte) string { return fmt.Sprintf("0x%02X", b) }
 // authPackets holds the specs of section 3.15: what a server does with AUTH
 // packets that break a rule, and how large its own are.
 func authPackets(b *probe.Broker, v version) {
-	It("with any wrong flag bit closes the connection", v.Statement("v5/MQTT-3.15.1-1"), func() {
+	It("with any wrong flag bit closes the connection", v.ID("3.15.1", "reserved-flags-in-exchange"), v.Statement("v5/MQTT-3.15.1-1"), func() {
 		var faults []authFault
 		for _, f := range flipped {
 			faults = append(faults, authFault{f.what, func(p wire.Auth) []byte { return f.in(wire.Bytes(wire.V5, p)) }})
@@ -25,12 +25,12 @@ func authPackets(b *probe.Broker, v version) {
 		refusedAuths(b, "v5/MQTT-3.15.1-1", faults)
 	})
 
-	It("with flag bits closes any connection", v.Statement("v5/MQTT-3.15.1-1"), func() {
+	It("with flag bits closes any connection", v.ID("3.15.1", "reserved-flags-without-exchange"), v.Statement("v5/MQTT-3.15.1-1"), func() {
 		refusedPacket(b, "v5/MQTT-3.15.1-1", "AUTH with flag bits closes the connection",
 			wire.WithFlags(wire.Bytes(wire.V5, wire.Auth{Code: 0x19, Properties: method("SCRAM-SHA-256")}), 1))
 	})
 
-	It("with an undefined code closes the connection", v.Statement("v5/MQTT-3.15.2-1"), func() {
+	It("with an undefined code closes the connection", v.ID("3.15.2", "undefined-reason-code"), v.Statement("v5/MQTT-3.15.2-1"), func() {
 		var faults []authFault
 		for _, code := range codesBut("\x00\x18\x19") {
 			faults = append(faults, authFault{"the code " + hex8(code), func(p wire.Auth) []byte {
@@ -41,15 +41,15 @@ func authPackets(b *probe.Broker, v version) {
 		refusedAuths(b, "v5/MQTT-3.15.2-1", faults)
 	})
 
-	It("0x00 is for servers", v.Statement("v5/3.15.2.1-auth-success-from-client"), func() {
+	It("0x00 is for servers", v.ID("3.15.2", "success-code-from-client"), v.Statement("v5/3.15.2.1-auth-success-from-client"), func() {
 		refusedAuth(b, "v5/3.15.2.1-auth-success-from-client", "AUTH 0x00 from a client", withCode(0))
 	})
 
-	It("of Remaining Length 0 is AUTH 0x00 and has no method", v.Statement("v5/3.15.2.1-short-form"), func() {
+	It("of Remaining Length 0 is AUTH 0x00 and has no method", v.ID("3.15.2", "empty-auth"), v.Statement("v5/3.15.2.1-short-form"), func() {
 		refusedAuthBytes(b, "v5/3.15.2.1-short-form", "AUTH of Remaining Length 0", func(*probe.Exchange) []byte { return []byte{0xf0, 0} })
 	})
 
-	It("without a method closes the connection", v.Statement("v5/3.15.2.2.2-auth-method-missing"), func() {
+	It("without a method closes the connection", v.ID("3.15.2", "missing-method"), v.Statement("v5/3.15.2.2.2-auth-method-missing"), func() {
 		refusedAuth(b, "v5/3.15.2.2.2-auth-method-missing", "AUTH without a method", func(x *probe.Exchange) wire.Auth {
 			p := x.Answer()
 			p.Properties = p.Properties[1:]
@@ -65,7 +65,7 @@ func authPackets(b *probe.Broker, v version) {
 		{"v5/3.15.2.2.3-auth-authentication-data-twice", wire.Property{ID: wire.AuthenticationData}},
 		{"v5/3.15.2.2.4-auth-reason-string-twice", wire.Property{ID: wire.ReasonString, Str: "no reason"}},
 	} {
-		It("with "+c.property.ID.String()+" twice closes the connection", v.Statement(c.key), func() {
+		It("with "+c.property.ID.String()+" twice closes the connection", v.ID("3.15.2", "duplicate-property", propertyLevel(c.property.ID)), v.Statement(c.key), func() {
 			refusedAuths(b, c.key, []authFault{
 				{"the same twice", func(p wire.Auth) []byte {
 					p.Properties = doubled(p.Properties, c.property)
@@ -80,7 +80,7 @@ func authPackets(b *probe.Broker, v version) {
 	}
 
 	const short = "v5/2.1.4-packet-shorter-than-fields"
-	It("that is cut closes the connection, with the length that fits", v.Statement(short), func() {
+	It("that is cut closes the connection, with the length that fits", v.ID("3.15.2", "truncated-auth"), v.Statement(short), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			measured, x := b.Authenticating("measured", m)
 			size := len(wire.Body(wire.Bytes(wire.V5, x.Answer())))
@@ -98,7 +98,7 @@ func authPackets(b *probe.Broker, v version) {
 		})
 	})
 
-	It("of a server is no larger than the client takes", v.Statement("v5/MQTT-3.15.2-2", "v5/MQTT-3.15.2-3"), func() {
+	It("of a server is no larger than the client takes", v.ID("3.15.2", "auth-within-packet-size"), v.Statement("v5/MQTT-3.15.2-2", "v5/MQTT-3.15.2-3"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			limit := leastSize(b.Authenticate("measured", m))
 			c, x := b.Begun("limited", m, packetLimit(limit))
@@ -203,7 +203,7 @@ func authProperties(b *probe.Broker, v version) {
 		{"v5/3.1.2.11.9-connect-authentication-method-twice", wire.AuthenticationMethod},
 		{"v5/3.1.2.11.10-connect-authentication-data-twice", wire.AuthenticationData},
 	} {
-		It(c.id.String()+" twice is refused", v.Statement(c.key), func() {
+		It(c.id.String()+" twice is refused", v.ID("3.1.2", "duplicate-property", propertyLevel(c.id)), v.Statement(c.key), func() {
 			b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 				b.Authenticate("twin", m).Disconnect()
 				for _, twice := range []func(wire.Properties) wire.Properties{
@@ -220,7 +220,7 @@ func authProperties(b *probe.Broker, v version) {
 		})
 	}
 
-	It("Authentication Data without a method is refused", v.Statement("v5/3.1.2.11.10-data-without-method"), func() {
+	It("Authentication Data without a method is refused", v.ID("3.1.2", "authentication-data-without-method"), v.Statement("v5/3.1.2.11.10-data-without-method"), func() {
 		b.Connect("twin").Disconnect()
 		refusedConnect(b, "v5/3.1.2.11.10-data-without-method", "Authentication Data without Authentication Method",
 			wire.Bytes(wire.V5, b.ConnectPacket(probe.Properties(authData("hello")))))

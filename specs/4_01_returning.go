@@ -14,7 +14,7 @@ import (
 // and come back: what is left of them, and that they are served as before.
 func returning(b *probe.Broker, v version) {
 	Describe("3.2.2 CONNACK", func() {
-		It("has Session Present 0 where only clean Sessions were before", v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
+		It("has Session Present 0 where only clean Sessions were before", v.ID("3.2.2", "session-present-after-clean-sessions"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
 			id := b.ClientID()
 			for range 2 {
 				c, ack := present(b, "clean", probe.ID(id))
@@ -28,7 +28,7 @@ func returning(b *probe.Broker, v version) {
 	})
 
 	Describe("3.1.4 CONNECT", func() {
-		It("resumes a Session for which messages of each QoS wait", v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+		It("resumes a Session for which messages of each QoS wait", v.ID("3.1.2", "session-resumed-with-queue"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			for _, qos := range []byte{0, 1, 2} {
 				topic, id := b.Topic(), b.ClientID()
 				b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos).Disconnect()
@@ -45,7 +45,7 @@ func returning(b *probe.Broker, v version) {
 
 	Describe("3.1.2 Will", Patient, func() {
 		binary := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
-		It("may have any bytes for its payload", v.Statement(binary), func() {
+		It("may have any bytes for its payload", v.ID("3.1.3", "binary-will-payload-accepted"), v.Statement(binary), func() {
 			b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte("text")})).Disconnect()
 			for _, payload := range []string{"t\x0a\x80\xff", "\x00", "\xed\xa0\x80", ""} { // the first refusal ends the check
 				c := b.Open("client")
@@ -59,7 +59,7 @@ func returning(b *probe.Broker, v version) {
 			}
 		})
 
-		It("is thrown away on a DISCONNECT with which the client closes", v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
+		It("is thrown away on a DISCONNECT with which the client closes", v.ID("3.14.4", "will-discarded-on-immediate-close"), v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
 			topic := b.Topic("will")
 			for range 3 {
 				sub := leaves(b, topic, wire.Bytes(b.Version, wire.Disconnect{}))
@@ -74,7 +74,7 @@ func returning(b *probe.Broker, v version) {
 	})
 
 	Describe("4.1 Session State", func() {
-		It("serves a client whose connection is taken over again and again", v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+		It("serves a client whose connection is taken over again and again", v.ID("3.1.4", "repeated-takeover"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -103,7 +103,7 @@ func comes(c *probe.Client, payload, why string) {
 }
 
 func returningWithDelay(b *probe.Broker) {
-	It("that is put off takes nothing from a client that is back", v5.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("that is put off takes nothing from a client that is back", v5.ID("3.1.3", "delayed-will-keeps-deliveries"), v5.Statement("v5/MQTT-4.5.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		session := probe.Properties(wire.Property{ID: wire.SessionExpiryInterval, Int: 300})
 		for _, name := range []string{"first", "second", "third"} {
@@ -114,7 +114,7 @@ func returningWithDelay(b *probe.Broker) {
 		}
 	})
 
-	It("that was put off and published is not published again when the client is back", Timing, v5.Statement("v5/MQTT-3.1.2-10"), func() {
+	It("that was put off and published is not published again when the client is back", v5.ID("3.1.3", "delayed-will-published-once"), Timing, v5.Statement("v5/MQTT-3.1.2-10"), func() {
 		id, topic := b.ClientID(), b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		resumable(b, "first", id, gone(topic, delay(1))).Drop()
@@ -131,7 +131,7 @@ func returningWithDelay(b *probe.Broker) {
 // undefinedCodes is about DISCONNECT with codes that the text does not have: the
 // will goes with the code 0x00 only.
 func undefinedCodes(b *probe.Broker, v version) {
-	It("is published after a DISCONNECT with an undefined code", Timing, v.Statement("v5/MQTT-3.1.2-8"), func() {
+	It("is published after a DISCONNECT with an undefined code", v.ID("3.1.2", "will-on-undefined-disconnect-code"), Timing, v.Statement("v5/MQTT-3.1.2-8"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		want := []string{}

@@ -20,7 +20,7 @@ func sessionState(b *probe.Broker, v version) {
 
 func incomingState(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
-	It("has the QoS 2 messages that are not completed", v.Statement(keys...), func() {
+	It("has the QoS 2 messages that are not completed", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-in-session"), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -37,7 +37,7 @@ func incomingState(b *probe.Broker, v version) {
 		Expect(got).To(HaveExactElements(HaveField("Payload", "once")), "a message is passed on once")
 	})
 
-	It("loses them with a clean start", v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"), func() {
+	It("loses them with a clean start", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-discarded-with-session"), v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		half(b, id, wire.Publish{Topic: b.Topic(), QoS: 2, ID: 7, Payload: "of the old Session"})
@@ -64,7 +64,7 @@ func half(b *probe.Broker, id string, p wire.Publish) {
 
 func retainedState(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-7", "v5/4.1-retained-not-session", "v311/4.1-retained-until-deleted"}
-	It("does not have the retained messages", v.Statement(keys...), func() {
+	It("does not have the retained messages", v.ID(v.section("3.1.2", "4.1"), "retained-outlives-session"), v.Statement(keys...), func() {
 		b.Lacking("retain")
 		id, topic := b.ClientID(), b.Topic()
 		clean := b.Connect("clean")
@@ -81,7 +81,7 @@ func retainedState(b *probe.Broker, v version) {
 }
 
 func takenOverState(b *probe.Broker, v version) {
-	It("is not touched by the end of a connection that was taken over", Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
+	It("is not touched by the end of a connection that was taken over", v.ID("4.1", "session-survives-takeover"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		older := b.Connect("older", probe.ID(id)).Subscribe(b.Topic(), 1)
 		newer := b.Connect("newer", probe.ID(id)).Subscribe(topic, 1)

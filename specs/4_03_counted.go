@@ -14,7 +14,7 @@ import (
 func counted(b *probe.Broker, v version) {
 	zero := []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"}
 	Describe("4.3 QoS", func() {
-		It("0 brings no message of a thousand twice, whatever QoS is granted", v.Statement(zero...), func() {
+		It("0 brings no message of a thousand twice, whatever QoS is granted", v.ID("4.3.1", "qos0-no-duplicates"), v.Statement(zero...), func() {
 			topic := b.Topic()
 			var subs []*probe.Client
 			for _, granted := range []byte{0, 1, 2} {
@@ -31,7 +31,7 @@ func counted(b *probe.Broker, v version) {
 			}
 		})
 
-		It("0 brings nothing again that the client had read when its connection broke in mid-stream", v.Statement(zero...), func() {
+		It("0 brings nothing again that the client had read when its connection broke in mid-stream", v.ID("4.3.1", "qos0-not-retransmitted-after-reset"), v.Statement(zero...), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, 0)
 			pub := b.Connect("pub")

@@ -21,7 +21,7 @@ func qosExchanges(b *probe.Broker, v version) {
 			acknowledgedWhen(b)
 			return
 		}
-		It("with one client does not depend on that with another", v.Statement("v311/4.3-independent-receivers"), func() {
+		It("with one client does not depend on that with another", v.ID("4.3", "receivers-independent"), v.Statement("v311/4.3-independent-receivers"), func() {
 			const n = 30
 			topic := b.Topic()
 			others := []*probe.Client{b.Connect("one").Subscribe(topic, 1), b.Connect("two").Subscribe(topic, 1)}
@@ -46,7 +46,7 @@ func qosExchanges(b *probe.Broker, v version) {
 
 // whenPassedOn observes when a message at QoS 2 is passed on.
 func whenPassedOn(b *probe.Broker, v version) {
-	It("at QoS 2 passes the message on at PUBLISH or at PUBREL", v.Observation("v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-8"), func() {
+	It("at QoS 2 passes the message on at PUBLISH or at PUBREL", v.ID("4.3.3", "forwarding-moment"), v.Observation("v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-8"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub, aside := b.Connect("pub"), b.Connect("aside")
@@ -71,7 +71,7 @@ func whenPassedOn(b *probe.Broker, v version) {
 // pubrecCodes is about the forms of a PUBREC that the server as sender gets.
 func pubrecCodes(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-4"
-	It("at QoS 2 goes on with PUBREL after a PUBREC in each of its forms", v5.Statement(key), func() {
+	It("at QoS 2 goes on with PUBREL after a PUBREC in each of its forms", v5.ID("4.3.3", "pubrel-after-every-pubrec-form"), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
@@ -87,7 +87,7 @@ func pubrecCodes(b *probe.Broker) {
 		}
 	})
 
-	It("at QoS 2 ends with a PUBREC of 0x80 or above", v5.Statement(key), func() {
+	It("at QoS 2 ends with a PUBREC of 0x80 or above", v5.ID("4.3.3", "no-pubrel-after-pubrec-error"), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -102,7 +102,7 @@ func pubrecCodes(b *probe.Broker) {
 // has refused.
 func refusedIdentifier(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-9"
-	It("at QoS 2 leaves the identifier free when the server refuses the message", v5.Statement(key), func() {
+	It("at QoS 2 leaves the identifier free when the server refuses the message", v5.ID("4.3.3", "identifier-free-after-rejection"), v5.Statement(key), func() {
 		sub, pub, _ := unauthorized(b)
 		topic := b.Topic()
 		sub.Subscribe(topic, 2)
@@ -123,7 +123,7 @@ func refusedIdentifier(b *probe.Broker) {
 // acknowledgedWhen observes whether PUBACK waits for the message to be passed on.
 func acknowledgedWhen(b *probe.Broker) {
 	key := "v5/4.3.2-ownership"
-	It("at QoS 1 is acknowledged before or after the message is passed on", v5.Observation(key), func() {
+	It("at QoS 1 is acknowledged before or after the message is passed on", v5.ID("4.3.2", "puback-moment"), v5.Observation(key), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 0)
 		c.Send(wire.Publish{Topic: topic, QoS: 1, ID: 9, Payload: "own"})

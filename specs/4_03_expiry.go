@@ -19,7 +19,7 @@ func expiryBegun(b *probe.Broker, v version) {
 	const sender, receiver = "v5/MQTT-4.3.3-7", "v5/MQTT-4.3.3-13"
 	Describe("4.3.3 Message Expiry Interval", func() {
 		for _, kind := range []wire.Type{wire.PUBLISH, wire.PUBREL} {
-			It("is nothing to what was sent once: "+kind.String()+" is sent again", Timing, Patient, v.Statement(sender), func() {
+			It("is nothing to what was sent once: "+kind.String()+" is sent again", v.ID("4.3.3", "expired-in-flight-retransmitted", packetLevel(kind)), Timing, Patient, v.Statement(sender), func() {
 				twin := begun(b, 60, kind)
 				brief := begun(b, 1, kind)
 				pass(b, overdue)
@@ -31,7 +31,7 @@ func expiryBegun(b *probe.Broker, v version) {
 			})
 		}
 
-		It("keeps nothing from a client that is back: what has expired does not hold up what has not", Timing, Patient, v.Statement("v5/MQTT-4.5.0-1"), func() {
+		It("keeps nothing from a client that is back: what has expired does not hold up what has not", v.ID("4.5", "expired-does-not-block-queue"), Timing, Patient, v.Statement("v5/MQTT-4.5.0-1"), func() {
 			id, topic, pub := b.ClientID(), b.Topic(), b.Connect("pub")
 			sub := b.Connect("sub", probe.ID(id), probe.Persistent, receiveMaximum(1)).Subscribe(topic, 1)
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "brief", Properties: wire.Properties{lifetime(1)}})
@@ -53,7 +53,7 @@ func expiryBegun(b *probe.Broker, v version) {
 
 		for _, drops := range []bool{false, true} {
 			name := map[bool]string{false: "on one connection", true: "in a resumed Session"}[drops]
-			It("is nothing to the answers of the server: PUBREL gets PUBCOMP "+name, Timing, v.Statement(receiver), func() {
+			It("is nothing to the answers of the server: PUBREL gets PUBCOMP "+name, v.ID("4.3.3", "expired-inbound-completed", either(drops, "resumed", "same-connection")), Timing, v.Statement(receiver), func() {
 				twin := halfPublished(b, 60)
 				brief := halfPublished(b, 1)
 				pass(b, overdue)

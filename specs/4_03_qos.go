@@ -15,7 +15,7 @@ import (
 // with the server as sender and as receiver.
 func qosFlows(b *probe.Broker, v version) {
 	Describe("4.3 QoS", func() {
-		It("0 is delivered with QoS 0 and DUP 0", v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
+		It("0 is delivered with QoS 0 and DUP 0", v.ID("4.3.1", "qos0-delivery-flags"), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 0)
 			pub := b.Connect("pub")
@@ -69,7 +69,7 @@ func firstSent(qos byte) types.GomegaMatcher {
 
 func senderQoS1(b *probe.Broker, v version) {
 	first := v.key("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2")
-	It("1 is open until PUBACK, and finished with it", v.Statement("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.3.2-2"), func() {
+	It("1 is open until PUBACK, and finished with it", v.ID("4.3.2", "retransmitted-until-puback"), v.Statement("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.3.2-2"), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
@@ -98,7 +98,7 @@ func senderQoS1(b *probe.Broker, v version) {
 
 func receiverQoS1(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-4.3.2-2", "v5/MQTT-4.3.2-5", "v5/MQTT-4.3.2-4", "v5/3.4.2.1-puback-pubrec-code-00"}
-	It("1 gives the identifier free with PUBACK: what comes next is new, whatever DUP says", v.Statement(keys...), func() {
+	It("1 gives the identifier free with PUBACK: what comes next is new, whatever DUP says", v.ID("4.3.2", "identifier-free-after-puback"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -117,7 +117,7 @@ func receiverQoS1(b *probe.Broker, v version) {
 func senderQoS2(b *probe.Broker, v version) {
 	sent := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2")
 	dup := []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"}
-	It("2 comes again before PUBREC", v.Statement(append(dup, "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-2")...), func() {
+	It("2 comes again before PUBREC", v.ID("4.3.3", "publish-retransmitted-until-pubrec"), v.Statement(append(dup, "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-2")...), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -135,7 +135,7 @@ func senderQoS2(b *probe.Broker, v version) {
 
 	answered, open := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5")
 	keys := []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.3.3-4", "v5/MQTT-4.3.3-5"}
-	It("2 goes on with PUBREL once PUBREC has come, also after several connections", v.Statement(keys...), func() {
+	It("2 goes on with PUBREL once PUBREC has come, also after several connections", v.ID("4.3.3", "pubrel-retransmitted-until-pubcomp"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -174,7 +174,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v5/MQTT-4.3.3-8", "v5/MQTT-4.3.3-11"}
 	if !v.is5() {
 		// A client of MQTT 5.0 may not repeat on a live connection.
-		It("2 passes a message on once, however often it is repeated", v.Statement(keys...), func() {
+		It("2 passes a message on once, however often it is repeated", v.ID("4.3.3", "duplicate-on-same-connection"), v.Statement(keys...), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			pub := b.Connect("pub")
@@ -193,7 +193,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 		})
 	}
 
-	It("2 knows a repetition also across a resumed Session", v.Statement(keys...), func() {
+	It("2 knows a repetition also across a resumed Session", v.ID("4.3.3", "duplicate-after-resume"), v.Statement(keys...), func() {
 		topic, id := b.Topic(), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := resumable(b, "pub", id)
@@ -213,7 +213,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 		Expect(collected(sub, again.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
 	})
 
-	It("2 takes the identifier as new after PUBCOMP", v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
+	It("2 takes the identifier as new after PUBCOMP", v.ID("4.3.3", "identifier-free-after-pubcomp"), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")

@@ -15,7 +15,7 @@ import (
 func repeatedPublications(b *probe.Broker, v version) {
 	Describe("4.3 QoS", func() {
 		once := []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"}
-		It("2 knows a repetition on every later connection of the Session", v.Statement(once...), func() {
+		It("2 knows a repetition on every later connection of the Session", v.ID("4.3.3", "duplicate-on-every-resume"), v.Statement(once...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -34,7 +34,7 @@ func repeatedPublications(b *probe.Broker, v version) {
 			Expect(collected(sub, b.Connect("pub").SentinelAside(sub), 1)).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
 		})
 
-		It("2 knows a repetition also after a while", Timing, v.Statement(once...), func() {
+		It("2 knows a repetition also after a while", v.ID("4.3.3", "duplicate-after-delay"), Timing, v.Statement(once...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -62,7 +62,7 @@ func repeatedPublications(b *probe.Broker, v version) {
 // forbids the client.
 func repeatedLive(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-10"
-	It("2 may bear a client that repeats on a live connection", v5.Observation(key), func() {
+	It("2 may bear a client that repeats on a live connection", v5.ID("4.3.3", "duplicate-on-same-connection"), v5.Observation(key), func() {
 		pub, topic := b.Connect("pub"), b.Topic()
 		answered := 0
 		for range 4 {
@@ -81,7 +81,7 @@ func repeatedLive(b *probe.Broker) {
 // that; the standing check of PUBREC judges with what code it refuses.
 func manyOpen(b *probe.Broker) {
 	offered := "v5/3.2.2.3.3-receive-maximum-offered"
-	It("2 that is open 150 times is answered as section 3.5 has it", v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
+	It("2 that is open 150 times is answered as section 3.5 has it", v5.ID("4.3.3", "many-inbound-in-flight"), v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
 		b.Lacking("qos2")
 		pub := b.Connect("pub")
 		most := pub.Limit(wire.ReceiveMaximum, 65535)
@@ -104,7 +104,7 @@ func manyOpen(b *probe.Broker) {
 // sends it again, with DUP 1.
 func interrupted(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It(digit(qos)+" takes a message with DUP 1 that had not come whole before", v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		It(digit(qos)+" takes a message with DUP 1 that had not come whole before", v.ID("4.5", "interrupted-publish-retransmitted", qosLevel(qos)), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub := resumable(b, "first", id)
@@ -125,7 +125,7 @@ func interrupted(b *probe.Broker, v version) {
 // it was published on: some servers pass it on only then.
 func releasedLater(b *probe.Broker, v version) {
 	state := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
-	It("2 is kept when the client releases a message on its next connection", v.Statement(append(state, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")...), func() {
+	It("2 is kept when the client releases a message on its next connection", v.ID("4.3.3", "released-after-resume"), v.Statement(append(state, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		half(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "released later"})
@@ -138,7 +138,7 @@ func releasedLater(b *probe.Broker, v version) {
 		probe.For(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")).Expect(a).To(probe.BePacket(HaveField("QoS", byte(2))), "published at QoS 2, granted QoS 2")
 	})
 
-	It("2 leaves RETAIN 1 to a message that the client releases on its next connection", v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
+	It("2 leaves RETAIN 1 to a message that the client releases on its next connection", v.ID("4.3.3", "retained-when-released-after-resume"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
 		b.Lacking("retain")
 		id, topic := b.ClientID(), b.Topic()
 		looks := onlooker(b, topic)
@@ -165,7 +165,7 @@ func released(c *probe.Client) {
 // or while messages come.
 func reconnecting(b *probe.Broker, v version) {
 	Describe("4.4 Redelivery", func() {
-		It("of all that is open happens on each connection", v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
+		It("of all that is open happens on each connection", v.ID("4.4", "retransmitted-on-every-resume"), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, 2)
 			pub := b.Connect("pub")
@@ -185,7 +185,7 @@ func reconnecting(b *probe.Broker, v version) {
 		})
 
 		taken := []string{"v311/MQTT-3.1.2-4", "v5/MQTT-4.4.0-1"}
-		It("happens when a connection is taken over, and nothing that waited is lost", v.Statement(taken...), func() {
+		It("happens when a connection is taken over, and nothing that waited is lost", v.ID("4.4", "retransmitted-on-takeover"), v.Statement(taken...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -200,7 +200,7 @@ func reconnecting(b *probe.Broker, v version) {
 
 	Describe("4.6 Message ordering", func() {
 		key := v.key("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order")
-		It("has what was open before what came later", v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
+		It("has what was open before what came later", v.ID("4.6", "in-flight-before-queued"), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, 1)
 			pub := b.Connect("pub")

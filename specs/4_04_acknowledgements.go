@@ -32,7 +32,7 @@ func settledByError(b *probe.Broker) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBACK}, {2, wire.PUBREC}} {
-		It("with a code of 0x80 or above settles a delivery at QoS "+digit(c.qos), v5.Statement("v5/MQTT-4.4.0-2"), func() {
+		It("with a code of 0x80 or above settles a delivery at QoS "+digit(c.qos), v5.ID("4.4", "error-ack-ends-delivery", qosLevel(c.qos)), v5.Statement("v5/MQTT-4.4.0-2"), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, c.qos)
 			pub := b.Connect("pub")
@@ -70,7 +70,7 @@ func settledByError(b *probe.Broker) {
 }
 
 func withoutSession(b *probe.Broker) {
-	It("that is missing is forgotten with the Session", v5.Statement("v5/MQTT-4.4.0-1", "v5/4.4-no-session-no-resend"), func() {
+	It("that is missing is forgotten with the Session", v5.ID("4.4", "no-retransmission-after-clean-start"), v5.Statement("v5/MQTT-4.4.0-1", "v5/4.4-no-session-no-resend"), func() {
 		topic, id := b.Topic(), b.ClientID()
 		sub := b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 2)
 		settled(b, b.Connect("pub"), wire.Publish{Topic: topic, QoS: 1, Payload: "1"}, wire.Publish{Topic: topic, QoS: 1, Payload: "2"})
@@ -94,7 +94,7 @@ func lateRelease(b *probe.Broker, v version) {
 			continue
 		}
 		what := map[bool]string{true: "whose exchange is complete", false: "that was never used"}[used]
-		It("of PUBREL comes in the next connection also for an identifier "+what, v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11", "v5/MQTT-3.7.2-1", "v5/4.4-pubrel-for-unknown", "v5/3.6.2.1-pubrel-pubcomp-code-92"), func() {
+		It("of PUBREL comes in the next connection also for an identifier "+what, v.ID("4.4", "pubrel-after-resume", either(used, "completed-identifier", "unused-identifier")), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11", "v5/MQTT-3.7.2-1", "v5/4.4-pubrel-for-unknown", "v5/3.6.2.1-pubrel-pubcomp-code-92"), func() {
 			id := b.ClientID()
 			pub := resumable(b, "pub", id)
 			if used {
@@ -119,7 +119,7 @@ func wrongKind(b *probe.Broker) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBREC}, {1, wire.PUBCOMP}, {2, wire.PUBACK}, {2, wire.PUBCOMP}} {
-		It(fmt.Sprintf("by %s does not settle a delivery at QoS %d", c.kind, c.qos), v5.Statement(key), func() {
+		It(fmt.Sprintf("by %s does not settle a delivery at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", packetLevel(c.kind), qosLevel(c.qos)), v5.Statement(key), func() {
 			topic, watch := b.Topic(), b.Bystander()
 			sub, resume := away(b, topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "open"})
@@ -149,7 +149,7 @@ func ofNothing(b *probe.Broker, v version) {
 		{[]string{"v311/MQTT-4.3.3-1", "v5/4.4-pubrec-for-unknown"}, v.prefix + "/4.4-pubrec-for-unknown", wire.PUBREC},
 		{[]string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5"}, v.prefix + "/4.4-pubcomp-for-unknown", wire.PUBCOMP},
 	} {
-		It(fmt.Sprintf("by %s of an identifier that is not in use", c.kind), v.Observation(c.statements...), func() {
+		It(fmt.Sprintf("by %s of an identifier that is not in use", c.kind), v.ID("4.4", "ack-of-unknown-identifier", packetLevel(c.kind)), v.Observation(c.statements...), func() {
 			watch := b.Bystander()
 			client := b.Connect("client")
 			client.Send(wire.Ack{Type: c.kind, ID: 77})

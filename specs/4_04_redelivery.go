@@ -22,7 +22,7 @@ func redelivery(b *probe.Broker, v version) {
 
 func resends(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It("3.3.1.1 has DUP 1 at QoS "+digit(qos), v.Statement("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+		It("3.3.1.1 has DUP 1 at QoS "+digit(qos), v.ID("3.3.1", "dup-retransmission", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "open"})
@@ -36,7 +36,7 @@ func resends(b *probe.Broker, v version) {
 			Expect(a).To(probe.BePacket(And(HaveField("Payload", "open"), HaveField("Dup", true))), "what is sent again has DUP 1")
 		})
 
-		It("has the old Packet Identifier at QoS "+digit(qos)+", also at a second resume", v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+		It("has the old Packet Identifier at QoS "+digit(qos)+", also at a second resume", v.ID("4.4", "original-identifier", qosLevel(qos)), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 			topic := b.Topic()
 			sub, resume := away(b, topic, qos)
 			pub := b.Connect("pub")
@@ -61,7 +61,7 @@ func resends(b *probe.Broker, v version) {
 		})
 	}
 
-	It("has the old Packet Identifier also for a retained message", v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
+	It("has the old Packet Identifier also for a retained message", v.ID("4.4", "original-identifier-retained"), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
 		keptRetained(b, topic)
@@ -75,7 +75,7 @@ func resends(b *probe.Broker, v version) {
 		Expect(resume("again").AnswerWhere(hasID(id), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", topic)), "what is open comes again, whatever brought it")
 	})
 
-	It("has the QoS of the first sending where less was granted than published", v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+	It("has the QoS of the first sending where less was granted than published", v.ID("4.4", "retransmitted-at-granted-qos"), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -84,7 +84,7 @@ func resends(b *probe.Broker, v version) {
 		Expect(needed(resume("again").Answer(wire.PUBLISH), topic)).To(HaveField("QoS", byte(1)), "QoS 1 was granted")
 	})
 
-	It("of PUBREL has the old Packet Identifier", v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
+	It("of PUBREL has the old Packet Identifier", v.ID("4.4", "original-identifier-pubrel"), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -102,7 +102,7 @@ func resends(b *probe.Broker, v version) {
 	})
 
 	if !v.is5() {
-		It("keeps the identifiers of open deliveries", v.Statement("v311/MQTT-2.3.1-4"), func() {
+		It("keeps the identifiers of open deliveries", v.ID("4.4", "original-identifier-multiple"), v.Statement("v311/MQTT-2.3.1-4"), func() {
 			const n = 3
 			topic := b.Topic()
 			sub, resume := away(b, topic, 1)
@@ -192,7 +192,7 @@ func ordering(b *probe.Broker, v version) {
 		other bool
 	}{{0, false}, {1, false}, {2, false}, {1, true}} {
 		from, name := side(b, c.other)
-		It("of messages of one client, topic and QoS "+digit(c.qos)+" is kept"+name, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		It("of messages of one client, topic and QoS "+digit(c.qos)+" is kept"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			const n = 30
 			topic, qos := b.Topic(), c.qos
 			sub := b.Connect("sub").Subscribe(topic, qos)
@@ -208,7 +208,7 @@ func ordering(b *probe.Broker, v version) {
 		other bool
 	}{{1, false}, {2, false}, {1, true}} {
 		from, name := side(b, c.other)
-		It("of what waits for a client that is away is kept at QoS "+digit(c.qos)+name, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		It("of what waits for a client that is away is kept at QoS "+digit(c.qos)+name, v.ID("4.6", "queued-order", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			topic, qos := b.Topic(), c.qos
 			sub, resume := away(b, topic, qos)
 			sub.Disconnect()
@@ -220,7 +220,7 @@ func ordering(b *probe.Broker, v version) {
 		})
 	}
 
-	It("of what waits is kept where the window of a client that is back holds a part of it", Patient, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+	It("of what waits is kept where the window of a client that is back holds a part of it", v.ID("4.6", "queued-order-beyond-window"), Patient, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 		n, window := 100, []probe.Option{} // in MQTT 3.1.1 the window is that of the server
 		if v.is5() {
 			n, window = 12, append(window, receiveMaximum(3))
@@ -235,7 +235,7 @@ func ordering(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is kept on any topic, also through wildcards", v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
+	It("is kept on any topic, also through wildcards", v.ID("4.6", "wildcard-order"), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
 		const n = 20
 		base := b.Topic()
 		sub := b.Connect("sub").Subscribe(base+"/#", 1)
@@ -246,7 +246,7 @@ func ordering(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of open messages is kept when they are sent again", v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
+	It("of open messages is kept when they are sent again", v.ID("4.6", "retransmission-order"), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
 		topic := b.Topic()
 		sub, resume := away(b, topic, 1)
 		numbered(b.Connect("pub"), topic, 1, shuffled)
@@ -274,7 +274,7 @@ func ordering(b *probe.Broker, v version) {
 		inOrder(v, "v311/MQTT-4.6.0-1").Expect(got).To(Equal(open), "in their first order")
 	})
 
-	It("of PUBREL is that of PUBREC", v.Statement("v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"), func() {
+	It("of PUBREL is that of PUBREC", v.ID("4.6", "pubrel-order"), v.Statement("v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		numbered(b.Connect("pub"), topic, 2, 4)

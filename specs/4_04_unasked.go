@@ -16,7 +16,7 @@ func unasked(b *probe.Broker, v version) {
 		return
 	}
 	key := "v311/4.4-only-resend-on-reconnect"
-	It("4.4 tells whether what is open is sent again on the same connection", Timing, v.Observation(key), func() {
+	It("4.4 tells whether what is open is sent again on the same connection", v.ID("4.4", "retransmission-while-connected"), Timing, v.Observation(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
@@ -37,7 +37,7 @@ func notAgain(b *probe.Broker) {
 		qos  byte
 		open wire.Type
 	}{{1, wire.PUBLISH}, {2, wire.PUBLISH}, {2, wire.PUBREL}} {
-		It("4.4 does not repeat an open "+c.open.String()+" at QoS "+digit(c.qos)+" while the connection lasts", Timing, v5.Statement("v5/MQTT-4.4.0-1"), func() {
+		It("4.4 does not repeat an open "+c.open.String()+" at QoS "+digit(c.qos)+" while the connection lasts", v5.ID("4.4", "no-retransmission-while-connected", packetLevel(c.open), qosLevel(c.qos)), Timing, v5.Statement("v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "left open"})

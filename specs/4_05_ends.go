@@ -15,7 +15,7 @@ import (
 // that are acknowledged, and the will.
 func atTheEnd(b *probe.Broker, v version) {
 	Describe("4.5 Message receipt", func() {
-		It("holds for all that is acknowledged, also where a DISCONNECT comes right behind", v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		It("holds for all that is acknowledged, also where a DISCONNECT comes right behind", v.ID("4.5", "delivered-despite-disconnect"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "valid twin"})
@@ -58,13 +58,13 @@ func settledAtEnd(b *probe.Broker, c *probe.Client) (list []string) {
 
 func willAtSessionErrors(b *probe.Broker, v version) {
 	const key = "v5/3.1.2.5-will-on-server-close"
-	It("is published when the server closes because of a Topic Alias of 0", v.Statement(key), func() {
+	It("is published when the server closes because of a Topic Alias of 0", v.ID("3.1.2", "will-on-protocol-error", "topic-alias-zero"), v.Statement(key), func() {
 		sub, c := testator(b, "will of the one that erred")
 		c.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 9, Properties: wire.Properties{{ID: wire.TopicAlias, Int: 0}}}))
 		published(b, v, sub, c, "will of the one that erred")
 	})
 
-	It("is published when the server closes because more publications are open than it takes", v.Statement(key), func() {
+	It("is published when the server closes because more publications are open than it takes", v.ID("3.1.2", "will-on-protocol-error", "receive-maximum-exceeded"), v.Statement(key), func() {
 		r := smallWindow(b)
 		sub, c := testator(r.Broker, "will of the one that erred")
 		r.use(c, 1)

@@ -21,7 +21,7 @@ func received(b *probe.Broker, v version) {
 }
 
 func everyClient(b *probe.Broker, v version) {
-	It("adds a message to the Session of every matching client, present or away", v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
+	It("adds a message to the Session of every matching client, present or away", v.ID("4.5", "every-matching-session"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
 		topic := b.Topic()
 		present := []*probe.Client{b.Connect("one").Subscribe(topic, 1), b.Connect("two").Subscribe(topic, 2)}
 		sub1, resume1 := away(b, topic, 1)
@@ -43,7 +43,7 @@ func everyClient(b *probe.Broker, v version) {
 
 // wildcardReceived judges what waits because of a wildcard.
 func wildcardReceived(b *probe.Broker, v version) {
-	It("adds a message to the Session of a client that is away and asked for it by a wildcard", v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("adds a message to the Session of a client that is away and asked for it by a wildcard", v.ID("4.5", "queued-by-wildcard"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		b.Lacking("wildcard")
 		for _, wild := range []string{"/+", "/#"} {
 			topic := b.Topic()
@@ -57,7 +57,7 @@ func wildcardReceived(b *probe.Broker, v version) {
 
 // willReceived judges a will for a client that is not there.
 func willReceived(b *probe.Broker, v version) {
-	It("brings a message "+pathQueuedWill.name, Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("brings a message "+pathQueuedWill.name, v.ID("4.5", "will-queued"), Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		if pathWill.along(b, message(b)).QoS == 0 {
 			probe.Inconclusive("a will comes at QoS 0, and need not wait")
 		}
@@ -76,7 +76,7 @@ func wholePayload(b *probe.Broker, v version) {
 		{pathRetained, []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"}},
 		{pathQueued, []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}},
 	} {
-		It("brings a message with any bytes whole "+c.path.name, v.Statement(c.keys...), func() {
+		It("brings a message with any bytes whole "+c.path.name, v.ID("4.5", "binary-payload-unaltered", c.path.id), v.Statement(c.keys...), func() {
 			m := message(b)
 			m.Payload = anyBytes
 			Expect(c.path.along(b, m).Payload).To(Equal(m.Payload), "the payload is what was published")

@@ -13,7 +13,7 @@ import (
 
 // howManyWait observes how much a server keeps for a client that is away.
 func howManyWait(b *probe.Broker, v version) {
-	It("tell how many messages wait for an absent client", Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("tell how many messages wait for an absent client", v.ID("4.5", "offline-queue-limit"), Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		const published = 1200 // more than many servers let wait
 		probe.Observe(v.prefix+"/4.5-waiting", "%s at QoS 1 wait for an absent client", whichOf(waited(b, published), published))
 	})

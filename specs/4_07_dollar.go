@@ -33,8 +33,9 @@ func rootFilters(topic string) []string { return []string{"#", "+/#", firstLevel
 // dollarHidden judges filters that begin with a wildcard against topics that
 // begin with $, by whatever way a message comes to such a topic.
 func dollarHidden(b *probe.Broker, v version) {
-	for i, filter := range []string{"#", "+/#", "+/...", "+"} {
-		It("that begin with $ do not match "+filter, Serial, v.Statement(rootWildcards...), func() {
+	for i, c := range []textCase{{"hash", "#"}, {"plus-hash", "+/#"}, {"plus-name", "+/..."}, {"plus", "+"}} {
+		filter := c.text
+		It("that begin with $ do not match "+filter, v.ID("4.7.2", "root-wildcard-live", c.id), Serial, v.Statement(rootWildcards...), func() {
 			topics := dollarNames(b)
 			root := b.Connect("root").Subscribe(append(rootFilters(topics[0]), "+")[i], 0)
 			if filter == "+" {
@@ -52,7 +53,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		})
 	}
 
-	It("that begin with $ do not match #, +/# and +/... when a message is retained", Serial, v.Statement(rootWildcards...), func() {
+	It("that begin with $ do not match #, +/# and +/... when a message is retained", v.ID("4.7.2", "root-wildcard-retained"), Serial, v.Statement(rootWildcards...), func() {
 		b.Lacking("retain")
 		topic := b.DollarTopic("r")
 		publishAs(b, wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "kept"})
@@ -67,7 +68,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		}
 	})
 
-	It("that begin with $ do not match #, +/# and +/... for a client that is away", Serial, v.Statement(rootWildcards...), func() {
+	It("that begin with $ do not match #, +/# and +/... for a client that is away", v.ID("4.7.2", "root-wildcard-queued"), Serial, v.Statement(rootWildcards...), func() {
 		topic := b.DollarTopic("q")
 		exact, root := listeners(b, topic), b.Connect("root", probe.Persistent)
 		if v.is5() {
@@ -85,7 +86,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		withoutDollar(again.DeliveredBefore(pub.SentinelAside(again)), "#, +/# or +/...", topic)
 	})
 
-	It("that begin with $ do not match #, +/# and +/... when a will is published", Serial, v.Statement(rootWildcards...), func() {
+	It("that begin with $ do not match #, +/# and +/... when a will is published", v.ID("4.7.2", "root-wildcard-will"), Serial, v.Statement(rootWildcards...), func() {
 		topic := b.DollarTopic("w")
 		exact, root := listeners(b, topic)[0], b.Connect("root")
 		for _, filter := range rootFilters(topic) {
@@ -96,7 +97,7 @@ func dollarHidden(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{1, 2} {
-		It("that begin with $ are no reason to leave a PUBLISH without an answer at QoS "+digit(qos), v.Statement("v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"), func() {
+		It("that begin with $ are no reason to leave a PUBLISH without an answer at QoS "+digit(qos), v.ID("4.7.2", "dollar-publish-answered", qosLevel(qos)), v.Statement("v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"), func() {
 			b.Lacking("qos" + digit(qos))
 			c := b.Connect("client")
 			c.Send(wire.Publish{Topic: b.DollarTopic("x"), QoS: qos, ID: 9, Payload: "dollar"})
@@ -107,7 +108,7 @@ func dollarHidden(b *probe.Broker, v version) {
 	}
 
 	if v.is5() {
-		It("that begin with $ do not match a shared #, +/# or +/...", Serial, v.Statement("v5/MQTT-4.7.2-1"), func() {
+		It("that begin with $ do not match a shared #, +/# or +/...", v.ID("4.7.2", "root-wildcard-shared"), Serial, v.Statement("v5/MQTT-4.7.2-1"), func() {
 			b.Lacking("shared")
 			topic := b.DollarTopic("s")
 			exact := listeners(b, topic)
@@ -228,7 +229,7 @@ func leavesWill(b *probe.Broker, topic string, exact *probe.Client) bool {
 
 // dollarNamed judges filters that name a first level with $.
 func dollarNamed(b *probe.Broker, v version) {
-	It("that begin with $ match a filter that begins with the same", v.Statement(dollarExplicit...), func() {
+	It("that begin with $ match a filter that begins with the same", v.ID("4.7.2", "explicit-dollar-filter"), v.Statement(dollarExplicit...), func() {
 		topic := b.DollarTopic("x")
 		listeners(b, topic) // some end the connection of a client that asks for them
 		above := strings.TrimSuffix(topic, "/x")
@@ -243,7 +244,7 @@ func dollarNamed(b *probe.Broker, v version) {
 		}
 	})
 
-	It("that begin with $ come once to a client that subscribes to them beside #, which is left by itself", Serial, v.Statement(append(rootWildcards, dollarExplicit...)...), func() {
+	It("that begin with $ come once to a client that subscribes to them beside #, which is left by itself", v.ID("4.7.2", "dollar-filter-with-root-wildcard"), Serial, v.Statement(append(rootWildcards, dollarExplicit...)...), func() {
 		topic, plain := b.DollarTopic("x"), b.Topic("plain")
 		explicit := strings.TrimSuffix(topic, "x") + "#"
 		exact, both := listeners(b, topic), b.Connect("both").Subscribe("#", 1)
@@ -268,7 +269,7 @@ func dollarNamed(b *probe.Broker, v version) {
 
 	if v.is5() {
 		inside := "v5/4.7.2-dollar-inside"
-		It("that have a $ further behind are like any others", v.Statement(inside), func() {
+		It("that have a $ further behind are like any others", v.ID("4.7.2", "dollar-in-later-level"), v.Statement(inside), func() {
 			topic := b.Topic()
 			for _, filter := range []string{topic + "/+", topic + "/#", "+/" + strings.TrimPrefix(topic, "mqttcheck/") + "/$x"} {
 				matches(b, filter, []string{topic + "/$x"}, nil)
@@ -305,7 +306,7 @@ func dollarAndPlain(b *probe.Broker, pub, c *probe.Client, topic, plain, filters
 // with $, which a server should prevent and need not.
 func dollarFreedoms(b *probe.Broker, v version) {
 	withCodes := slices.Concat(dollarExchange, []string{"v5/3.4.2.1-puback-pubrec-code-90", "v5/3.4.2.1-puback-pubrec-code-80"})
-	It("tell whether clients exchange messages on topics that begin with $", v.Observation(withCodes...), func() {
+	It("tell whether clients exchange messages on topics that begin with $", v.ID("4.7.2", "dollar-topic-forwarded"), v.Observation(withCodes...), func() {
 		topic := b.DollarTopic("x")
 		sub := listeners(b, topic)[0]
 		said, _ := publishAs(b, wire.Publish{Topic: topic, QoS: 1, Payload: "dollar"})
@@ -316,7 +317,7 @@ func dollarFreedoms(b *probe.Broker, v version) {
 		probe.Observe(v.key(dollarExchange...), "a client's message on a topic that begins with $ is %s", what)
 	})
 
-	It("tell whether clients' messages on topics that begin with $ are retained", v.Observation(dollarExchange...), func() {
+	It("tell whether clients' messages on topics that begin with $ are retained", v.ID("4.7.2", "dollar-topic-retained"), v.Observation(dollarExchange...), func() {
 		b.Lacking("retain")
 		topic := b.DollarTopic("r")
 		said, _ := publishAs(b, wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "dollar"})
@@ -327,7 +328,7 @@ func dollarFreedoms(b *probe.Broker, v version) {
 		probe.Observe(v.prefix+"/4.7.2-dollar-retained", "a client's retained message on a topic that begins with $ is %s", what)
 	})
 
-	It("tell whether a will on a topic that begins with $ is published", v.Observation(dollarExchange...), func() {
+	It("tell whether a will on a topic that begins with $ is published", v.ID("4.7.2", "dollar-topic-will"), v.Observation(dollarExchange...), func() {
 		topic := b.DollarTopic("w")
 		what := map[bool]string{true: "published", false: "taken and not published"}[leavesWill(b, topic, listeners(b, topic)[0])]
 		probe.Observe(v.prefix+"/4.7.2-dollar-will", "a will on a topic that begins with $ is %s", what)

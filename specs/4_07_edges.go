@@ -28,7 +28,7 @@ func topicFreedoms(b *probe.Broker, v version) {
 
 func slash(b *probe.Broker, v version) {
 	// The topic belongs to everybody: the message is known by its payload.
-	It("may be a slash alone", v.Statement("v311/4.7.3-slash-only", "v5/4.7.3-slash-only"), func() {
+	It("may be a slash alone", v.ID("4.7.3", "slash-only-topic"), v.Statement("v311/4.7.3-slash-only", "v5/4.7.3-slash-only"), func() {
 		own := b.Topic()
 		barred := func() bool { // a user may have no topics but those of the suite
 			GinkgoHelper()
@@ -54,7 +54,7 @@ func slash(b *probe.Broker, v version) {
 
 func manyLevels(b *probe.Broker, v version) {
 	keys := []string{"v311/4.7.3-many-levels", "v5/4.7.3-many-levels"}
-	It("tell how many levels a Topic Name may have", Serial, v.Observation(keys...), func() {
+	It("tell how many levels a Topic Name may have", v.ID("4.7.3", "topic-level-limit"), Serial, v.Observation(keys...), func() {
 		defer untilFree(b)
 		most := "none"
 		for _, n := range []string{"100", "300", "1000", "10000"} {
@@ -100,8 +100,9 @@ func exchanged(b *probe.Broker, topic string) bool {
 }
 
 func wildcardsGranted(b *probe.Broker, v version) {
-	for _, wild := range []string{"/+", "/#", "/+/x", "/+/#"} {
-		It("may have wildcards in a filter: "+wild, v.Statement("v311/3.8.3-wildcards"), func() {
+	for _, c := range []textCase{{"plus", "/+"}, {"hash", "/#"}, {"plus-name", "/+/x"}, {"plus-hash", "/+/#"}} {
+		wild := c.text
+		It("may have wildcards in a filter: "+wild, v.ID("4.7.1", "wildcard-filter-granted", c.id), v.Statement("v311/3.8.3-wildcards"), func() {
 			c := b.Connect("client")
 			probe.Warns("v311/3.8.3-wildcards").Expect(codeOf(c, b.Topic()+wild, 1)).To(BeNumerically("<", 0x80), "the filter is granted")
 		})
@@ -110,7 +111,7 @@ func wildcardsGranted(b *probe.Broker, v version) {
 
 func permissions(b *probe.Broker, v version) {
 	key := "v311/4.7.3-selective-authorization"
-	It("tell how a filter is treated that the client may not subscribe to", v.Observation(key), func() {
+	It("tell how a filter is treated that the client may not subscribe to", v.ID("4.7.3", "unauthorized-filter"), v.Observation(key), func() {
 		guarded := b.Variant("users")
 		c := guarded.Connect("client", probe.Credentials(b.Users.Username, b.Users.Password)).Subscribe(b.Topic(), 1)
 		said, _ := answered(c, asked(c, b.Users.DeniedSubscribe[0], 1))

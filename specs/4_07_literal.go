@@ -17,18 +17,19 @@ func literalTopics(b *probe.Broker, v version) {
 	Describe("4.7 Topics", func() {
 		keys := v.Statement("v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4")
 		for _, c := range []struct {
+			id           string
 			what, filter string
 			others       []string
 		}{
-			{"a dot", "/a.b", []string{"/a/b", "/a", "/ab"}},
-			{"a star", "/*/x", []string{"/a/x", "//x"}},
-			{"a greater-than sign", "/a/>", []string{"/a/b", "/a/b/c"}},
-			{"a backslash", `/a\b`, []string{"/ab", "/a/b"}},
-			{"a colon and brackets", "/{a}:[b]?", []string{"/a:b", "/{a}:b"}},
-			{"a comma", "/a,b", []string{"/a", "/b"}},
-			{"a per cent sign", "/%2f", []string{"//", "/%2F"}},
+			{"dot", "a dot", "/a.b", []string{"/a/b", "/a", "/ab"}},
+			{"asterisk", "a star", "/*/x", []string{"/a/x", "//x"}},
+			{"greater-than", "a greater-than sign", "/a/>", []string{"/a/b", "/a/b/c"}},
+			{"backslash", "a backslash", `/a\b`, []string{"/ab", "/a/b"}},
+			{"colon-and-brackets", "a colon and brackets", "/{a}:[b]?", []string{"/a:b", "/{a}:b"}},
+			{"comma", "a comma", "/a,b", []string{"/a", "/b"}},
+			{"percent", "a per cent sign", "/%2f", []string{"//", "/%2F"}},
 		} {
-			It("are taken as they are: "+c.what, keys, func() {
+			It("are taken as they are: "+c.what, v.ID("4.7.3", "literal-character", c.id), keys, func() {
 				topic := b.Topic()
 				others := []string{}
 				for _, o := range c.others {
@@ -39,7 +40,7 @@ func literalTopics(b *probe.Broker, v version) {
 		}
 
 		length := []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"}
-		It("may have 300 characters", v.Statement(length...), func() {
+		It("may have 300 characters", v.ID("4.7.3", "long-topic-name"), v.Statement(length...), func() {
 			first := b.Topic()
 			topic := first + "/" + strings.Repeat("characters", 29) // in one level: of those a server may allow few
 			sub, pub := b.Connect("sub").Subscribe(first+"/+", 1), b.Connect("pub")
@@ -57,7 +58,7 @@ func literalTopics(b *probe.Broker, v version) {
 		})
 
 		// By itself, as all that takes a broker long: others would wait meanwhile.
-		It("of as many levels as there is room for do nothing to other clients", Serial, v.Statement(othersUnharmed...), func() {
+		It("of as many levels as there is room for do nothing to other clients", v.ID("4.7.3", "deepest-topic-isolation"), Serial, v.Statement(othersUnharmed...), func() {
 			defer untilFree(b)
 			watch := b.Bystander()
 			unharmed := func(c *probe.Client) {

@@ -66,7 +66,7 @@ func servedRetained(b *probe.Broker) []wire.Publish {
 
 // serverTopics judges the topics that the server itself publishes on.
 func serverTopics(b *probe.Broker, v version) {
-	It("of the server on $SYS do not match #, +/# and +/...", Serial, v.Statement(rootWildcards...), func() {
+	It("of the server on $SYS do not match #, +/# and +/...", v.ID("4.7.2", "sys-root-wildcard"), Serial, v.Statement(rootWildcards...), func() {
 		list := servedRetained(b)
 		joins := b.Connect("joins").Subscribe("#", 0).Subscribe("+/#", 0)
 		for _, p := range few(list) {
@@ -75,7 +75,7 @@ func serverTopics(b *probe.Broker, v version) {
 		withoutDollar(joins.DeliveredBefore(b.Connect("end").SentinelAside(joins)), "#, +/# or +/...", topicsOf(list)...)
 	})
 
-	It("of the server on $SYS match filters that name it", v.Statement(dollarExplicit...), func() {
+	It("of the server on $SYS match filters that name it", v.ID("4.7.2", "sys-explicit-filter"), v.Statement(dollarExplicit...), func() {
 		for _, p := range few(servedRetained(b)) {
 			above := p.Topic[:strings.LastIndex(p.Topic, "/")]
 			for _, filter := range []string{p.Topic, above + "/+", above + "/#"} {
@@ -89,7 +89,7 @@ func serverTopics(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of the server on $SYS come to a client that subscribes to $SYS/# beside #", Serial, v.Statement(append(dollarExplicit, rootWildcards...)...), func() {
+	It("of the server on $SYS come to a client that subscribes to $SYS/# beside #", v.ID("4.7.2", "sys-filter-with-root-wildcard"), Serial, v.Statement(append(dollarExplicit, rootWildcards...)...), func() {
 		list := topicsOf(servedRetained(b))
 		want, id := list[0], b.ClientID()
 		both := b.Connect("both", probe.ID(id), probe.Persistent).Subscribe("#", 0)
@@ -115,7 +115,7 @@ func serverTopics(b *probe.Broker, v version) {
 	})
 
 	matter := []string{"v311/4.7.3-case-sensitive", "v5/4.7.3-case-sensitive"}
-	It("of the server on $SYS do not match $sys/#", v.Statement(matter...), func() {
+	It("of the server on $SYS do not match $sys/#", v.ID("4.7.2", "sys-case-sensitive"), v.Statement(matter...), func() {
 		list := topicsOf(servedRetained(b))
 		sub := b.Connect("sub").Subscribe("$sys/#", 0)
 		got := topicsOf(sub.DeliveredBefore(b.Connect("end").SentinelAside(sub)))
@@ -124,7 +124,7 @@ func serverTopics(b *probe.Broker, v version) {
 
 	if !v.is5() { // there a server may have something for a new subscriber that is not retained
 		const first = "v311/MQTT-3.3.1-8"
-		It("of the server on $SYS have RETAIN 1 for a new subscription", v.Statement(first), func() {
+		It("of the server on $SYS have RETAIN 1 for a new subscription", v.ID("4.7.2", "sys-retain-set-on-subscribe"), v.Statement(first), func() {
 			b.Lacking("retain")
 			there := b.Connect("there").Subscribe("$SYS/#", 0)
 			linger(b)
@@ -145,7 +145,7 @@ func serverTopics(b *probe.Broker, v version) {
 	}
 
 	live := []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"}
-	It("of the server on $SYS have RETAIN 0 when their value changes", Timing, v.Statement(live...), func() {
+	It("of the server on $SYS have RETAIN 0 when their value changes", v.ID("4.7.2", "sys-retain-cleared-on-update"), Timing, v.Statement(live...), func() {
 		b.Lacking("retain")
 		served(b)
 		sub := b.Connect("sub").Subscribe("$SYS/#", 0)
@@ -193,7 +193,7 @@ func topicsOf(list []wire.Publish) []string {
 // [dollarHidden].
 func serverTopicFreedoms(b *probe.Broker, v version) {
 	other := []string{"v311/4.7.2-dollar-other-use", "v5/4.7.2-dollar-other-use"}
-	It("tell whether the server publishes on $SYS", v.Observation(other...), func() {
+	It("tell whether the server publishes on $SYS", v.ID("4.7.2", "sys-topics-published"), v.Observation(other...), func() {
 		c := b.Connect("client")
 		if said, granted := answered(c, asked(c, "$SYS/#", 2)); !granted {
 			probe.Observe(v.key(other...), "the filter $SYS/# is refused: %s", said)
@@ -207,7 +207,7 @@ func serverTopicFreedoms(b *probe.Broker, v version) {
 		probe.Observe(v.key(other...), "on $SYS/# there are messages at once, at QoS %d, on %s", first.QoS, scale(served(b)))
 	})
 
-	It("tell what becomes of a client's message on $SYS", v.Observation(dollarExchange...), func() {
+	It("tell what becomes of a client's message on $SYS", v.ID("4.7.2", "sys-client-publish"), v.Observation(dollarExchange...), func() {
 		topic := "$SYS/" + b.Topic()
 		sub := listeners(b, topic)[0]
 		said, _ := publishAs(b, wire.Publish{Topic: topic, QoS: 1, Payload: "stranger"})
@@ -215,7 +215,7 @@ func serverTopicFreedoms(b *probe.Broker, v version) {
 		probe.Observe(v.prefix+"/4.7.2-sys-publish", "a client's message on a $SYS topic of its own is %s, and %s", said, map[bool]string{true: "passed on", false: "not passed on"}[passed])
 	})
 
-	It("tell whether a client can pose as the server on $SYS", Serial, v.Observation(dollarExchange...), func() {
+	It("tell whether a client can pose as the server on $SYS", v.ID("4.7.2", "sys-impersonation"), Serial, v.Observation(dollarExchange...), func() {
 		b.Lacking("retain")
 		own := servedRetained(b)[0]
 		sub := listeners(b, own.Topic)[0]

@@ -17,7 +17,7 @@ func membersBack(b *probe.Broker, v version) {
 	Describe("4.8.2 Shared Subscriptions", func() {
 		BeforeEach(func() { b.Lacking("shared") })
 
-		It("still have a member that comes back without subscribing", v.Statement("v5/MQTT-3.1.2-5", "v5/4.8.2-survives-creator"), func() {
+		It("still have a member that comes back without subscribing", v.ID("4.8.2", "membership-resumed"), v.Statement("v5/MQTT-3.1.2-5", "v5/4.8.2-survives-creator"), func() {
 			topic := b.Topic()
 			c, resume := away(b, group("g", topic), 1)
 			for _, name := range []string{"second", "third"} {
@@ -28,7 +28,7 @@ func membersBack(b *probe.Broker, v version) {
 			}
 		})
 
-		It("send what waited for the only member, all of it", v.Statement("v5/MQTT-4.5.0-1"), func() {
+		It("send what waited for the only member, all of it", v.ID("4.8.2", "queued-for-only-member"), v.Statement("v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			c, resume := away(b, group("g", topic), 1)
 			c.Disconnect()
@@ -47,7 +47,7 @@ func membersBack(b *probe.Broker, v version) {
 			Expect(c).To(probe.BeAlive(), "the connection lasts")
 		})
 
-		It("send again what the only member has not acknowledged", v.Statement("v5/MQTT-4.4.0-1"), func() {
+		It("send again what the only member has not acknowledged", v.ID("4.8.2", "retransmitted-to-only-member"), v.Statement("v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			c, resume := away(b, group("g", topic), 1)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})

@@ -14,7 +14,7 @@ import (
 // sharedQoS judges with what QoS, identifiers and RETAIN flag members get
 // their messages, and that joining brings none that are retained.
 func sharedQoS(b *probe.Broker, v version) {
-	It("deliver at no more than the QoS granted to the member", v.Statement("v5/MQTT-4.8.2-3"), func() {
+	It("deliver at no more than the QoS granted to the member", v.ID("4.8.2", "granted-qos-per-member"), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		low, high := b.Connect("at QoS 0").Subscribe(group("g", topic), 0), b.Connect("at QoS 1")
 		for _, p := range shareOut(b, topic, 4, 2, low).some()[0] {
@@ -29,7 +29,7 @@ func sharedQoS(b *probe.Broker, v version) {
 		}
 	})
 
-	It("deliver at the new QoS when a member subscribes again", v.Statement("v5/MQTT-4.8.2-3"), func() {
+	It("deliver at the new QoS when a member subscribes again", v.ID("4.8.2", "granted-qos-after-resubscribe"), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(group("g", topic), 2).Subscribe(group("g", topic), 0)
 		pub := b.Connect("pub")
@@ -40,7 +40,7 @@ func sharedQoS(b *probe.Broker, v version) {
 	})
 
 	different := "v5/4.8.2-different-qos"
-	It("tell which QoS members of one group are granted", v.Observation(different), func() {
+	It("tell which QoS members of one group are granted", v.ID("4.8.2", "different-qos-granted"), v.Observation(different), func() {
 		filter := group("g", b.Topic())
 		codes := []string{}
 		for _, qos := range []byte{0, 1, 2} {
@@ -49,12 +49,12 @@ func sharedQoS(b *probe.Broker, v version) {
 		probe.Observe(different, ofGroups+"members that ask for QoS 0, 1 and 2 get the SUBACK codes %s", strings.Join(codes, ", "))
 	})
 
-	for _, c := range []struct{ what, key string }{
-		{"that is new brings no retained messages", "v5/3.8.4-no-retained-for-shared-new"},
-		{"that exists brings no retained messages", "v5/3.8.4-no-retained-for-shared-existing"},
+	for _, c := range []struct{ id, what, key string }{
+		{"new-group", "that is new brings no retained messages", "v5/3.8.4-no-retained-for-shared-new"},
+		{"existing-group", "that exists brings no retained messages", "v5/3.8.4-no-retained-for-shared-existing"},
 	} {
 		for _, handling := range []byte{0, 1} {
-			It(c.what+" with Retain Handling "+digit(handling), v.Statement(c.key, "v5/4.8.2-no-retained"), func() {
+			It(c.what+" with Retain Handling "+digit(handling), v.ID("4.8.2", "no-retained", c.id, retainHandlingLevel(int(handling))), v.Statement(c.key, "v5/4.8.2-no-retained"), func() {
 				b.Lacking("retain")
 				topic := b.Topic()
 				keptRetained(b, topic)
@@ -72,7 +72,7 @@ func sharedQoS(b *probe.Broker, v version) {
 	}
 
 	id := "v5/3.3.4-subscription-id-shared"
-	It("carry the Subscription Identifier of the member", v.Statement(id), func() {
+	It("carry the Subscription Identifier of the member", v.ID("4.8.2", "subscription-id-per-member"), v.Statement(id), func() {
 		b.Lacking("subscription-ids")
 		topic := b.Topic()
 		list := []*probe.Client{b.Connect("one"), b.Connect("two"), b.Connect("none")}
@@ -86,7 +86,7 @@ func sharedQoS(b *probe.Broker, v version) {
 		}
 	})
 
-	It("carry each its own Subscription Identifier, beside a plain one", v.Statement("v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-5", id), func() {
+	It("carry each its own Subscription Identifier, beside a plain one", v.ID("4.8.2", "subscription-id-per-subscription"), v.Statement("v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-5", id), func() {
 		b.Lacking("subscription-ids")
 		topic := b.Topic()
 		c := b.Connect("client")
@@ -140,7 +140,7 @@ func alone(b *probe.Broker, other *probe.Client) {
 func begunShared(b *probe.Broker, v version) {
 	for _, pubrec := range []bool{false, true} {
 		stage := map[bool]string{false: "before PUBREC", true: "behind PUBREC"}[pubrec]
-		It("finish a QoS 2 delivery with the member that comes back, "+stage, v.Statement("v5/MQTT-4.8.2-4"), func() {
+		It("finish a QoS 2 delivery with the member that comes back, "+stage, v.ID("4.8.2", "qos2-completed-by-same-member", either(pubrec, "after-pubrec", "before-pubrec")), v.Statement("v5/MQTT-4.8.2-4"), func() {
 			topic := b.Topic()
 			one, two := b.Connect("one", probe.Persistent).Subscribe(group("g", topic), 2), b.Connect("two", probe.Persistent).Subscribe(group("g", topic), 2)
 			taker, other, p := begunByOne(b, one, two, topic, pubrec)
@@ -159,7 +159,7 @@ func begunShared(b *probe.Broker, v version) {
 		})
 
 		for _, e := range sessionEndings {
-			It("give a QoS 2 delivery that has begun, "+stage+", to nobody else when the Session ends "+e.name, e.labels(v.Statement("v5/MQTT-4.8.2-5")), func() {
+			It("give a QoS 2 delivery that has begun, "+stage+", to nobody else when the Session ends "+e.name, v.ID("4.8.2", "qos2-not-reassigned", either(pubrec, "after-pubrec", "before-pubrec"), e.id), e.labels(v.Statement("v5/MQTT-4.8.2-5")), func() {
 				topic := b.Topic()
 				one, two := e.member(b, "one", group("g", topic), 2), e.member(b, "two", group("g", topic), 2)
 				taker, other, _ := begunByOne(b, one, two, topic, pubrec)
@@ -176,7 +176,7 @@ func refusedByMember(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		ack := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]
 		for _, code := range []byte{0x80, 0x83, 0x97} {
-			It("offer a message to nobody else that "+ack.String()+" refused with "+fmt.Sprintf("0x%02x", code), v.Statement("v5/MQTT-4.8.2-6"), func() {
+			It("offer a message to nobody else that "+ack.String()+" refused with "+fmt.Sprintf("0x%02x", code), v.ID("4.8.2", "rejected-message-not-reassigned", packetLevel(ack), codeLevel(code)), v.Statement("v5/MQTT-4.8.2-6"), func() {
 				topic := b.Topic()
 				one, two := b.Connect("one", probe.Persistent).Subscribe(group("g", topic), qos), b.Connect("two", probe.Persistent).Subscribe(group("g", topic), qos)
 				pub := b.Connect("pub")

@@ -14,6 +14,7 @@ import (
 // A shareFreedom is something about groups that is left to a server. What a
 // server makes of $share in MQTT 3.1.1 is looked at with the same scenarios.
 type shareFreedom struct {
+	id   string
 	name string // ends the key of the observation
 	what string
 	key  string // of MQTT 5.0
@@ -21,16 +22,16 @@ type shareFreedom struct {
 }
 
 var shareFreedoms = []shareFreedom{
-	{"dispatch", "which member gets a message", "v5/4.8.2-offline-member", dispatch},
-	{"order", "in which order a member gets its messages", "v5/4.6-shared-order", orderInGroup},
-	{"away-member", "whether messages wait for a member that is away", "v5/4.8.2-offline-member", awayMember},
-	{"mostly-away", "who gets what came while no member was connected", "v5/4.8.2-offline-member", mostlyAway},
-	{"busy-member", "whether messages wait for a member that takes no more", "v5/4.8.2-offline-member", busyMember},
-	{"qos0-away", "whether messages at QoS 0 are lost with a member that is away", "v5/4.8.2-offline-member", awayAtQoS0},
-	{"qos0-sent", "what becomes of a message at QoS 0 that was sent to a member that is gone", "v5/4.8.2-qos1-redelivery-early", sentAtQoS0},
-	{"qos1-redelivery", "who gets a QoS 1 message that was open when the connection broke", "v5/4.8.2-qos1-redelivery-early", redelivered},
-	{"qos2-waiting", "who gets a QoS 2 message that had not begun when the Session ended", "v5/4.8.2-qos1-redelivery-early", waitingAtQoS2},
-	{"stranger", "whether a user may join the group of another", "v5/4.8.2-offline-member", stranger},
+	{"dispatch", "dispatch", "which member gets a message", "v5/4.8.2-offline-member", dispatch},
+	{"order", "order", "in which order a member gets its messages", "v5/4.6-shared-order", orderInGroup},
+	{"offline-member", "away-member", "whether messages wait for a member that is away", "v5/4.8.2-offline-member", awayMember},
+	{"all-members-offline", "mostly-away", "who gets what came while no member was connected", "v5/4.8.2-offline-member", mostlyAway},
+	{"busy-member", "busy-member", "whether messages wait for a member that takes no more", "v5/4.8.2-offline-member", busyMember},
+	{"qos0-offline-member", "qos0-away", "whether messages at QoS 0 are lost with a member that is away", "v5/4.8.2-offline-member", awayAtQoS0},
+	{"qos0-reassignment", "qos0-sent", "what becomes of a message at QoS 0 that was sent to a member that is gone", "v5/4.8.2-qos1-redelivery-early", sentAtQoS0},
+	{"qos1-reassignment", "qos1-redelivery", "who gets a QoS 1 message that was open when the connection broke", "v5/4.8.2-qos1-redelivery-early", redelivered},
+	{"queued-qos2-reassignment", "qos2-waiting", "who gets a QoS 2 message that had not begun when the Session ended", "v5/4.8.2-qos1-redelivery-early", waitingAtQoS2},
+	{"other-user", "stranger", "whether a user may join the group of another", "v5/4.8.2-offline-member", stranger},
 }
 
 // ofGroups begins what is told of groups: the versions of a server that treats
@@ -39,7 +40,7 @@ const ofGroups = "shared subscriptions: "
 
 func sharedFreedoms(b *probe.Broker, v version) {
 	for _, f := range shareFreedoms {
-		It("tell "+f.what, Patient, v.Observation(f.key), func() {
+		It("tell "+f.what, v.ID("4.8.2", "server-choice", f.id), Patient, v.Observation(f.key), func() {
 			probe.Observe("v5/4.8.2-"+f.name, "%s", ofGroups+f.look(b))
 		})
 	}

@@ -17,13 +17,13 @@ import (
 // whatever freedom the server uses.
 func goneMembers(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
-	It("lose nothing while a member is away", v.Statement(one), func() {
+	It("lose nothing while a member is away", v.ID("4.8.2", "no-loss-with-offline-member"), v.Statement(one), func() {
 		withAway(b, b.Topic(), 20).onceEach(probe.For(one), 20, "one of two members was away")
 	})
-	It("lose nothing while the only member is away and another joins", v.Statement(one), func() {
+	It("lose nothing while the only member is away and another joins", v.ID("4.8.2", "no-loss-when-member-joins-offline-group"), v.Statement(one), func() {
 		withWorker(b, b.Topic(), 10).onceEach(probe.For(one), 10, "the only member was away")
 	})
-	It("send a busy member no more than its Receive Maximum", v.Statement("v5/MQTT-4.9.0-2"), func() {
+	It("send a busy member no more than its Receive Maximum", v.ID("4.8.2", "member-receive-maximum"), v.Statement("v5/MQTT-4.9.0-2"), func() {
 		open, rest := withBusy(b, b.Topic(), 20)
 		if rest == 0 {
 			probe.Unsupported("the member that takes one delivery at a time gets none at all")
@@ -31,13 +31,13 @@ func goneMembers(b *probe.Broker, v version) {
 		Expect(open).To(BeNumerically("<=", 1), "the member takes one delivery at a time")
 	})
 
-	It("keep an unacknowledged QoS 1 message for one of the members", Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
+	It("keep an unacknowledged QoS 1 message for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
 		Expect(openMessage(b)).NotTo(BeEmpty(), "the Session is stored: the message comes to one of the members")
 	})
 
 	after := "v5/4.8.2-qos1-redelivery-after-session-end"
 	for _, e := range sessionEndings {
-		It("give an unacknowledged QoS 1 message to another member when the Session ends "+e.name, Patient, e.labels(v.Statement(after)), func() {
+		It("give an unacknowledged QoS 1 message to another member when the Session ends "+e.name, v.ID("4.8.2", "qos1-reassigned", e.id), Patient, e.labels(v.Statement(after)), func() {
 			topic := b.Topic()
 			one, two := e.member(b, "one", group("g", topic), 1), e.member(b, "two", group("g", topic), 1)
 			gone, stays := leftOpen(b, one, two, topic, e)
@@ -50,7 +50,7 @@ func goneMembers(b *probe.Broker, v version) {
 		})
 	}
 
-	It("send what another member left open with DUP 0, and with its own identifiers", Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
+	It("send what another member left open with DUP 0, and with its own identifiers", v.ID("4.8.2", "reassigned-dup-and-subscription-id"), Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
 		b.Lacking("subscription-ids")
 		topic := b.Topic()
 		one, two := b.Connect("one"), b.Connect("two")
@@ -66,7 +66,7 @@ func goneMembers(b *probe.Broker, v version) {
 			HaveExactElements(map[*probe.Client]uint32{one: 1, two: 2}[stays]), "the identifier of the member that gets it")
 	})
 
-	It("send what another member left open without its identifier", Patient, v.Statement("v5/3.3.4-subscription-id-shared"), func() {
+	It("send what another member left open without its identifier", v.ID("4.8.2", "reassigned-without-subscription-id"), Patient, v.Statement("v5/3.3.4-subscription-id-shared"), func() {
 		b.Lacking("subscription-ids")
 		topic, pub := b.Topic(), b.Connect("pub")
 		one, _ := present(b, "one", probe.ID(b.ClientID()))
@@ -82,10 +82,10 @@ func goneMembers(b *probe.Broker, v version) {
 		Expect(identifiersOf(got[0])).To(BeEmpty(), "the member that gets it has subscribed without an identifier")
 	})
 
-	It("are nothing to the publisher: each message is acknowledged", v.Statement("v5/MQTT-3.3.4-1"), func() { acknowledgedThroughout(b) })
+	It("are nothing to the publisher: each message is acknowledged", v.ID("4.8.2", "publisher-acknowledged"), v.Statement("v5/MQTT-3.3.4-1"), func() { acknowledgedThroughout(b) })
 
 	nobody := "v5/3.4.2.1-puback-pubrec-code-10"
-	It("are not said to be without a subscriber while the only member is away", v.Statement(nobody), func() {
+	It("are not said to be without a subscriber while the only member is away", v.ID("4.8.2", "offline-member-counts-as-subscriber"), v.Statement(nobody), func() {
 		topic := b.Topic()
 		away := joined(b, "away", group("g", topic), probe.Persistent)
 		away.Disconnect()

@@ -15,7 +15,7 @@ import (
 // together with its Topic Filter.
 func groups(b *probe.Broker, v version) {
 	key := "v5/4.8.2-groups-independent"
-	It("of one filter and several ShareNames get a copy each", v.Statement(key), func() {
+	It("of one filter and several ShareNames get a copy each", v.ID("4.8.2", "copy-per-share-name"), v.Statement(key), func() {
 		topic := b.Topic()
 		one, two := joined(b, "one", group("g", topic)), joined(b, "two", group("g", topic))
 		three, four := joined(b, "three", group("h", topic)), joined(b, "four", group("G", topic))
@@ -25,7 +25,7 @@ func groups(b *probe.Broker, v version) {
 		got[3:].onceEach(probe.For(key), 10, "the group G")
 	})
 
-	It("of one ShareName and several filters get a copy each", v.Statement(key), func() {
+	It("of one ShareName and several filters get a copy each", v.ID("4.8.2", "copy-per-filter"), v.Statement(key), func() {
 		topic := b.Topic()
 		exact, plus, hash := joined(b, "exact", group("g", topic+"/a")), joined(b, "plus", group("g", topic+"/+")), joined(b, "hash", group("g", topic+"/#"))
 		slash := joined(b, "slash", group("g", topic+"/a/"))
@@ -36,14 +36,14 @@ func groups(b *probe.Broker, v version) {
 		Expect(got.payloads(3)).To(BeEmpty(), "the filter with one more slash is a different one")
 	})
 
-	It("that a client is in alone bring it a copy each", v.Statement(key), func() {
+	It("that a client is in alone bring it a copy each", v.ID("4.8.2", "copy-per-group-of-one-client"), v.Statement(key), func() {
 		topic := b.Topic()
 		c := joined(b, "client", group("g", topic)).Subscribe(group("h", topic), 1)
 		got := handOut(b, topic, 3, 1, 2, c)
 		Expect(got.all()).To(ConsistOf("1", "1", "2", "2", "3", "3"), "one copy for each of the two groups")
 	})
 
-	It("with the same members and overlapping filters get a copy each", v.Statement(key), func() {
+	It("with the same members and overlapping filters get a copy each", v.ID("4.8.2", "copy-per-overlapping-group"), v.Statement(key), func() {
 		topic := b.Topic()
 		pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
 		for _, c := range pair {
@@ -56,7 +56,7 @@ func groups(b *probe.Broker, v version) {
 		Expect(got.all()).To(ConsistOf(slices.Concat(each, each)), "each message is handed out twice")
 	})
 
-	It("share a message out among their own members", v.Statement(key), func() {
+	It("share a message out among their own members", v.ID("4.8.2", "groups-distribute-independently"), v.Statement(key), func() {
 		topic := b.Topic()
 		list := []*probe.Client{joined(b, "one", group("g", topic+"/a")), joined(b, "two", group("g", topic+"/a")), joined(b, "three", group("g", topic+"/+")), joined(b, "four", group("g", topic+"/+"))}
 		got := handOut(b, topic+"/a", 10, 1, 2, list...)
@@ -64,14 +64,20 @@ func groups(b *probe.Broker, v version) {
 		got[2:].onceEach(probe.For(key), 10, "the second pair")
 	})
 
-	for _, legal := range [][2]string{
-		{"with a colon", "g:1"}, {"with a space", "a b"}, {"with a dollar sign", "$g"}, {"of one letter", "x"}, {"beyond ASCII", "übung-名"},
-		{"of 1000 letters", strings.Repeat("n", 1000)}, {"that is $share again", "$share"}, {"of points", ".."},
+	for _, legal := range []struct{ id, what, name string }{
+		{"colon", "with a colon", "g:1"},
+		{"space", "with a space", "a b"},
+		{"dollar", "with a dollar sign", "$g"},
+		{"one-character", "of one letter", "x"},
+		{"non-ascii", "beyond ASCII", "übung-名"},
+		{"long", "of 1000 letters", strings.Repeat("n", 1000)},
+		{"dollar-share", "that is $share again", "$share"},
+		{"dots", "of points", ".."},
 	} {
 		one := "v5/4.8.2-one-member-gets-it"
-		It("may have a ShareName "+legal[0], v.Statement("v5/MQTT-4.8.2-2", one), func() {
+		It("may have a ShareName "+legal.what, v.ID("4.8.2", "valid-share-name", legal.id), v.Statement("v5/MQTT-4.8.2-2", one), func() {
 			topic := b.Topic()
-			filter := "$share/" + legal[1] + "/" + topic // with no more behind the name
+			filter := "$share/" + legal.name + "/" + topic // with no more behind the name
 			list := []*probe.Client{joined(b, "one", filter), joined(b, "two", filter)}
 			shareOut(b, topic, 6, 1, list...).onceEach(probe.For(one), 6, "the group of that name")
 		})
@@ -82,7 +88,7 @@ func groups(b *probe.Broker, v version) {
 func besidePlain(b *probe.Broker, v version) {
 	key := "v5/4.8.2-shared-and-plain"
 	for _, order := range [][]bool{{true, false}, {false, true}} {
-		It("and a plain subscription of the same client bring a copy each, "+map[bool]string{true: "the group first", false: "the plain one first"}[order[0]], v.Statement(key), func() {
+		It("and a plain subscription of the same client bring a copy each, "+map[bool]string{true: "the group first", false: "the plain one first"}[order[0]], v.ID("4.8.2", "shared-and-non-shared-copies", either(order[0], "shared-first", "non-shared-first")), v.Statement(key), func() {
 			topic := b.Topic()
 			c := b.Connect("client")
 			for _, shared := range order {
@@ -93,7 +99,7 @@ func besidePlain(b *probe.Broker, v version) {
 		})
 	}
 
-	It("and an overlapping plain subscription of a member do not disturb each other", v.Statement(key), func() {
+	It("and an overlapping plain subscription of a member do not disturb each other", v.ID("4.8.2", "overlapping-non-shared"), v.Statement(key), func() {
 		topic := b.Topic()
 		both := joined(b, "both", group("g", topic+"/a")).Subscribe(topic+"/#", 1)
 		other := joined(b, "other", group("g", topic+"/a"))
@@ -103,7 +109,7 @@ func besidePlain(b *probe.Broker, v version) {
 		Expect(got.total()).To(Equal(20), "the group shares every message out once")
 	})
 
-	It("in two groups and with a plain subscription a client gets one to three copies", v.Statement(key), func() {
+	It("in two groups and with a plain subscription a client gets one to three copies", v.ID("4.8.2", "two-groups-and-non-shared"), v.Statement(key), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1).Subscribe(group("g", topic), 1).Subscribe(group("h", topic), 1)
 		g, h := joined(b, "in g", group("g", topic)), joined(b, "in h", group("h", topic))
@@ -114,7 +120,7 @@ func besidePlain(b *probe.Broker, v version) {
 		Expect(spread{got[0]}.lost(6)).To(BeEmpty(), "the plain subscription brings every message")
 	})
 
-	It("leave plain subscribers alone, also one that comes later", v.Statement(key), func() {
+	It("leave plain subscribers alone, also one that comes later", v.ID("4.8.2", "non-shared-subscribers-unaffected"), v.Statement(key), func() {
 		topic := b.Topic()
 		list := []*probe.Client{joined(b, "one", group("g", topic)), joined(b, "two", group("g", topic)), joined(b, "before", topic)}
 		handOut(b, topic, 4, 1, 2, list...)
@@ -125,7 +131,7 @@ func besidePlain(b *probe.Broker, v version) {
 		got[3:].onceEach(probe.For(key), 10, "the plain subscriber that came later")
 	})
 
-	It("and plain topics divide work and commands among the same clients", v.Statement(key), func() {
+	It("and plain topics divide work and commands among the same clients", v.ID("4.8.2", "non-shared-topics-of-members"), v.Statement(key), func() {
 		topic := b.Topic()
 		pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
 		for _, c := range pair {
@@ -136,7 +142,7 @@ func besidePlain(b *probe.Broker, v version) {
 		Expect(got.all()).To(ConsistOf("1", "1", "2", "2", "3", "3"), "each client gets each command")
 	})
 
-	It("are left one by one, and the plain subscription by itself", v.Statement(key), func() {
+	It("are left one by one, and the plain subscription by itself", v.ID("4.8.2", "unsubscribe-independently"), v.Statement(key), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(group("g", topic), 1).Subscribe(group("h", topic), 1).Subscribe(topic, 1)
 		for i, filter := range []string{group("g", topic), topic, group("h", topic)} {
@@ -153,8 +159,9 @@ func (s spread) doubledWithin(member int) []string { return s[member : member+1]
 // shareMatching judges that $share and the ShareName take no part in matching.
 func shareMatching(b *probe.Broker, v version) {
 	key := "v5/4.8.2-share-prefix-not-matched"
-	for _, tail := range []string{"/+", "/#", "/a"} {
-		It("match as the filter behind the ShareName: "+tail, v.Statement(key), func() {
+	for _, c := range []textCase{{"plus", "/+"}, {"hash", "/#"}, {"exact", "/a"}} {
+		tail := c.text
+		It("match as the filter behind the ShareName: "+tail, v.ID("4.8.2", "filter-matching", c.id), v.Statement(key), func() {
 			topic := b.Topic()
 			list := []*probe.Client{joined(b, "one", group("g", topic+tail)), joined(b, "two", group("g", topic+tail))}
 			pub := b.Connect("pub")
@@ -169,7 +176,7 @@ func shareMatching(b *probe.Broker, v version) {
 		})
 	}
 
-	It("end the ShareName at the first slash", v.Statement(key), func() {
+	It("end the ShareName at the first slash", v.ID("4.8.2", "share-name-ends-at-slash"), v.Statement(key), func() {
 		topic := b.Topic()
 		c := joined(b, "client", group("g", "h/i/j/"+topic))
 		pub := b.Connect("pub")
@@ -181,7 +188,7 @@ func shareMatching(b *probe.Broker, v version) {
 	})
 
 	first := "v5/4.8.2-empty-first-level"
-	It("keep a slash at the beginning of the filter", v.Statement(first, "v5/MQTT-3.8.4-1"), func() {
+	It("keep a slash at the beginning of the filter", v.ID("4.8.2", "filter-with-leading-slash"), v.Statement(first, "v5/MQTT-3.8.4-1"), func() {
 		topic := b.Topic()
 		if plain := b.Connect("plain"); codeOf(plain, "/"+topic, 1) < 0x80 {
 			c := b.Connect("asking")

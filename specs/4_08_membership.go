@@ -17,7 +17,7 @@ import (
 func joining(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
 	for _, qos := range []byte{1, 2} {
-		It("lose and double nothing at QoS "+digit(qos)+" when members come and go", v.Statement(one), func() {
+		It("lose and double nothing at QoS "+digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), v.Statement(one), func() {
 			topic := b.Topic()
 			filter := group("g", topic)
 			names := []string{"one", "two", "three", "four"}
@@ -35,7 +35,7 @@ func joining(b *probe.Broker, v version) {
 		})
 	}
 
-	It("lose and double nothing when members join while messages flow", v.Statement(one), func() {
+	It("lose and double nothing when members join while messages flow", v.ID("4.8.2", "join-during-traffic"), v.Statement(one), func() {
 		topic := b.Topic()
 		now, pub := []*probe.Client{}, b.Connect("pub")
 		for i, name := range []string{"one", "two", "three", "four"} {
@@ -46,7 +46,7 @@ func joining(b *probe.Broker, v version) {
 	})
 
 	twice := "v5/4.8.2-resubscribe-no-double"
-	It("count a member once that subscribes again", v.Statement(twice), func() {
+	It("count a member once that subscribes again", v.ID("4.8.2", "resubscribe-counts-once"), v.Statement(twice), func() {
 		topic := b.Topic()
 		filter := group("g", topic)
 		c := joined(b, "client", filter).Subscribe(filter, 1).Subscribe(filter, 1)
@@ -55,7 +55,7 @@ func joining(b *probe.Broker, v version) {
 		nobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", c)
 	})
 
-	It("keep a member that is away, and count it once when it subscribes again", v.Statement(twice, "v5/MQTT-3.1.2-5"), func() {
+	It("keep a member that is away, and count it once when it subscribes again", v.ID("4.8.2", "resubscribe-after-resume"), v.Statement(twice, "v5/MQTT-3.1.2-5"), func() {
 		topic := b.Topic()
 		filter := group("g", topic)
 		first := joined(b, "first", filter, probe.Persistent)
@@ -68,7 +68,7 @@ func joining(b *probe.Broker, v version) {
 		nobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", again)
 	})
 
-	It("keep a member one member when its connection is taken over", v.Statement(twice, one), func() {
+	It("keep a member one member when its connection is taken over", v.ID("4.8.2", "takeover-counts-once"), v.Statement(twice, one), func() {
 		topic := b.Topic()
 		filter := group("g", topic)
 		first, other := joined(b, "first", filter, probe.Persistent), joined(b, "other", filter)
@@ -83,7 +83,7 @@ func joining(b *probe.Broker, v version) {
 	})
 
 	detach, survives := "v5/3.10.4-shared-detach", "v5/4.8.2-survives-creator"
-	It("outlive the member that made them", v.Statement(detach, survives), func() {
+	It("outlive the member that made them", v.ID("4.8.2", "group-outlives-creator"), v.Statement(detach, survives), func() {
 		topic := b.Topic()
 		creator, heir := joined(b, "creator", group("g", topic)), joined(b, "heir", group("g", topic))
 		creator.Unsubscribe(group("g", topic))
@@ -97,6 +97,7 @@ func joining(b *probe.Broker, v version) {
 
 // ending is a way in which the Session of a client ends.
 type sessionEnding struct {
+	id      string
 	name    string
 	expiry  uint32 // of the Session while it lasts
 	waits   bool
@@ -105,18 +106,18 @@ type sessionEnding struct {
 }
 
 var sessionEndings = []sessionEnding{
-	{"with its connection", 0, false, false, func(b *probe.Broker, c *probe.Client) { noticed(b, c) }},
-	{"by DISCONNECT with Session Expiry Interval 0", 3600, false, false, func(_ *probe.Broker, c *probe.Client) {
+	{"connection-close", "with its connection", 0, false, false, func(b *probe.Broker, c *probe.Client) { noticed(b, c) }},
+	{"disconnect-expiry-zero", "by DISCONNECT with Session Expiry Interval 0", 3600, false, false, func(_ *probe.Broker, c *probe.Client) {
 		c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{expiryProperty(0)}})
 	}},
-	{"by a CONNECT with Clean Start", 3600, false, true, func(b *probe.Broker, c *probe.Client) {
+	{"clean-start", "by a CONNECT with Clean Start", 3600, false, true, func(b *probe.Broker, c *probe.Client) {
 		noticed(b, c)
 		clean, ack := present(b, "clean", probe.ID(c.ID()))
 		endsUnasked(ack)
 		clean.Disconnect()
 		linger(b) // a server may still be about to tell the group
 	}},
-	{"when it expires", 1, true, false, func(b *probe.Broker, c *probe.Client) {
+	{"expiry", "when it expires", 1, true, false, func(b *probe.Broker, c *probe.Client) {
 		noticed(b, c)
 		twin := expiring(b) // ends behind it
 		pass(b, 2.9)
@@ -203,7 +204,7 @@ func isOver(b *probe.Broker, gone *probe.Client) *probe.Client {
 // leaving judges how Sessions cease to be members, and what is left behind.
 func leaving(b *probe.Broker, v version) {
 	full, codes := "v5/4.8.2-unsubscribe-full-filter", "v5/3.11.3-unsuback-code-11"
-	It("are left by UNSUBSCRIBE with the whole filter, and no other", v.Statement(full, codes), func() {
+	It("are left by UNSUBSCRIBE with the whole filter, and no other", v.ID("4.8.2", "unsubscribe-needs-full-filter"), v.Statement(full, codes), func() {
 		topic := b.Topic()
 		c := joined(b, "client", group("g", topic))
 		others := removed(c, topic, group("h", topic), group("g", topic+"/#"), group("G", topic))
@@ -216,7 +217,7 @@ func leaving(b *probe.Broker, v version) {
 
 	end := "v5/4.8.2-leave-on-session-end"
 	for _, e := range sessionEndings {
-		It("are left by a Session that ends "+e.name, Patient, e.labels(v.Statement(end)), func() {
+		It("are left by a Session that ends "+e.name, v.ID("4.8.2", "membership-ends-with-session", e.id), Patient, e.labels(v.Statement(end)), func() {
 			topic := b.Topic()
 			gone, stays := e.member(b, "gone", group("g", topic), 1), joined(b, "stays", group("g", topic))
 			shareOut(b, topic, 4, 1, gone, stays)
@@ -237,7 +238,7 @@ func leaving(b *probe.Broker, v version) {
 	}
 
 	last := "v5/4.8.2-ends-with-last"
-	It("end with the last member, and take no more messages", v.Statement(last), func() {
+	It("end with the last member, and take no more messages", v.ID("4.8.2", "group-ends-with-last-member"), v.Statement(last), func() {
 		topic := b.Topic()
 		filter := group("g", topic)
 		one, two := joined(b, "one", filter), joined(b, "two", filter, probe.Persistent)
@@ -250,7 +251,7 @@ func leaving(b *probe.Broker, v version) {
 		Expect(shareOut(b, topic, 4, 1, one, two).lost(4)).To(BeEmpty(), "the group is created anew")
 	})
 
-	It("end with the last Session, and what waited for it is deleted", v.Statement(last), func() {
+	It("end with the last Session, and what waited for it is deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), v.Statement(last), func() {
 		topic := b.Topic()
 		filter := group("g", topic)
 		sole := joined(b, "sole", filter, probe.Persistent)
@@ -265,7 +266,7 @@ func leaving(b *probe.Broker, v version) {
 
 // members judges requests that name several filters, shared and plain.
 func members(b *probe.Broker, v version) {
-	It("and plain filters stand in one SUBSCRIBE, each with an outcome of its own", v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1"), func() {
+	It("and plain filters stand in one SUBSCRIBE, each with an outcome of its own", v.ID("4.8.2", "mixed-subscribe"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{
@@ -282,7 +283,7 @@ func members(b *probe.Broker, v version) {
 		}
 	})
 
-	It("and plain filters are made beside one that is refused", v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"), func() {
+	It("and plain filters are made beside one that is refused", v.ID("4.8.2", "mixed-subscribe-with-invalid-filter"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{
@@ -312,7 +313,7 @@ func members(b *probe.Broker, v version) {
 		probe.Reaction("v5/MQTT-4.8.2-1").Expect(ack.Codes[2]).To(BeNumerically(">=", 0x80), "a ShareName has at least one character")
 	})
 
-	It("and plain filters stand in one UNSUBSCRIBE, each with a code of its own", v.Statement("v5/MQTT-3.11.3-1", "v5/3.11.3-unsuback-code-11"), func() {
+	It("and plain filters stand in one UNSUBSCRIBE, each with a code of its own", v.ID("4.8.2", "mixed-unsubscribe"), v.Statement("v5/MQTT-3.11.3-1", "v5/3.11.3-unsuback-code-11"), func() {
 		topic := b.Topic()
 		c := joined(b, "client", group("g", topic)).Subscribe(topic+"/plain", 1)
 		held, absent := removed(c, topic+"/plain")[0], removed(c, topic+"/plain")[0]

@@ -14,12 +14,12 @@ import (
 func shared311(b *probe.Broker, v version) {
 	use := v.Observation("v311/4.7.2-dollar-other-use")
 	observe := func(name, value string) { probe.Observe("v311/4.7.2-share-"+name, "%s", value) }
-	It("may mean anything", use, func() {
+	It("may mean anything", v.ID("4.7.2", "share-prefix"), use, func() {
 		topic := b.Topic()
 		observe("filter", "a filter $share/g/...: "+meaning(b, group("g", topic), topic))
 	})
 	for _, form := range []struct{ name, filter string }{{"no-name", "$share//T"}, {"no-filter", "$share/T"}, {"empty-filter", "$share/T/"}} {
-		It("may mean anything where MQTT 5.0 knows no such filter: "+form.filter, use, func() {
+		It("may mean anything where MQTT 5.0 knows no such filter: "+form.filter, v.ID("4.7.2", "incomplete-share-filter", form.name), use, func() {
 			inner := b.Topic()
 			behind := inner
 			if form.name != "no-name" { // one level, so that no filter stands behind a ShareName
@@ -32,13 +32,13 @@ func shared311(b *probe.Broker, v version) {
 	shared311Bound(b, v)
 
 	for _, f := range shareFreedoms {
-		It("may tell "+f.what, use, func() {
+		It("may tell "+f.what, v.ID("4.7.2", "share-server-choice", f.id), use, func() {
 			grouped(b)
 			observe(f.name, ofGroups+f.look(b))
 		})
 	}
 	for _, d := range share311Differences {
-		It("may be as in MQTT 5.0 or not: "+d.what, use, func() {
+		It("may be as in MQTT 5.0 or not: "+d.what, v.ID("4.7.2", "share-server-choice", d.id), use, func() {
 			grouped(b)
 			observe(d.name, ofGroups+d.look(b))
 		})
@@ -48,12 +48,12 @@ func shared311(b *probe.Broker, v version) {
 // shared311Bound judges what groups do not change where there are some: what
 // holds of publishers and of plain subscriptions.
 func shared311Bound(b *probe.Broker, v version) {
-	It("is nothing to the publisher: each message is acknowledged", v.Statement("v311/MQTT-3.3.4-1"), func() {
+	It("is nothing to the publisher: each message is acknowledged", v.ID("4.7.2", "share-publisher-acknowledged"), v.Statement("v311/MQTT-3.3.4-1"), func() {
 		grouped(b)
 		acknowledgedThroughout(b)
 	})
 
-	It("leaves plain topics of the members to each of them", v.Statement("v311/MQTT-4.5.0-1"), func() {
+	It("leaves plain topics of the members to each of them", v.ID("4.7.2", "share-non-shared-topics"), v.Statement("v311/MQTT-4.5.0-1"), func() {
 		grouped(b)
 		topic := b.Topic()
 		pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
@@ -79,15 +79,15 @@ func grouped(b *probe.Broker) {
 // share311Differences are what section 4.8.2 of MQTT 5.0 settles, looked at in
 // MQTT 3.1.1.
 var share311Differences = []shareFreedom{
-	{name: "identity", what: "what makes a group", look: copyEach("groups of different names", "h", "")},
-	{name: "case", what: "names that differ in case", look: copyEach("groups whose names differ in case", "G", "")},
-	{name: "filters", what: "one name with several filters, also with wildcards", look: copyEach("groups of one name with different filters", "g", "/#")},
-	{name: "several", what: "a client in several groups", look: func(b *probe.Broker) string {
+	{id: "copy-per-share-name", name: "identity", what: "what makes a group", look: copyEach("groups of different names", "h", "")},
+	{id: "share-name-case", name: "case", what: "names that differ in case", look: copyEach("groups whose names differ in case", "G", "")},
+	{id: "copy-per-filter", name: "filters", what: "one name with several filters, also with wildcards", look: copyEach("groups of one name with different filters", "g", "/#")},
+	{id: "multiple-groups", name: "several", what: "a client in several groups", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		got := handOut(b, topic, 4, 1, 2, joined(b, "client", group("g", topic)).Subscribe(group("h", topic), 1))
 		return "a client alone in two groups gets each message " + times(got.total()/4)
 	}},
-	{name: "plain-elsewhere", what: "plain subscribers that come later", look: func(b *probe.Broker) string {
+	{id: "later-non-shared-subscriber", name: "plain-elsewhere", what: "plain subscribers that come later", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		one, two := joined(b, "one", group("g", topic)), joined(b, "two", group("g", topic))
 		got := handOut(b, topic, 4, 1, 2, one, two, joined(b, "later", topic))
@@ -96,12 +96,12 @@ var share311Differences = []shareFreedom{
 		}
 		return "a plain subscriber that comes later and the group take messages from each other"
 	}},
-	{name: "plain", what: "a plain subscription beside a group", look: func(b *probe.Broker) string {
+	{id: "shared-and-non-shared", name: "plain", what: "a plain subscription beside a group", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		got := handOut(b, topic, 4, 1, 2, joined(b, "client", group("g", topic)).Subscribe(topic, 1))
 		return "a client with a group and a plain subscription gets each message " + times(got.total()/4)
 	}},
-	{name: "root-wildcard", what: "a filter that begins with a wildcard", look: func(b *probe.Broker) string {
+	{id: "root-wildcard", name: "root-wildcard", what: "a filter that begins with a wildcard", look: func(b *probe.Broker) string {
 		topic := b.DollarTopic("x")
 		c := joined(b, "client", group("g", firstLevelWild(topic)))
 		exact := listeners(b, topic)
@@ -111,8 +111,8 @@ var share311Differences = []shareFreedom{
 		carried(gather(b, pub, 0, exact...).total() > 0, "delivers no message of clients")
 		return map[bool]string{true: "$share/g/+/t matches $x/t", false: "$share/g/+/t does not match $x/t"}[came]
 	}},
-	{name: "retained", what: "who gets retained messages", look: retainedForGroup},
-	{name: "resubscribe", what: "a member that subscribes again", look: func(b *probe.Broker) string {
+	{id: "retained", name: "retained", what: "who gets retained messages", look: retainedForGroup},
+	{id: "resubscribe", name: "resubscribe", what: "a member that subscribes again", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		c := joined(b, "client", group("g", topic)).Subscribe(group("g", topic), 1)
 		got := shareOut(b, topic, 4, 1, c)
@@ -122,7 +122,7 @@ var share311Differences = []shareFreedom{
 		}
 		return "a member that subscribed twice gets each message " + times(got.total()/4)
 	}},
-	{name: "leaving", what: "a member whose Session has ended", look: func(b *probe.Broker) string {
+	{id: "session-end", name: "leaving", what: "a member whose Session has ended", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		gone, stays := joined(b, "gone", group("g", topic)), joined(b, "stays", group("g", topic))
 		noticed(b, gone)
@@ -132,7 +132,7 @@ var share311Differences = []shareFreedom{
 		}
 		return "the members that are left get all messages"
 	}},
-	{name: "last", what: "messages that wait when the last member leaves", look: func(b *probe.Broker) string {
+	{id: "last-member", name: "last", what: "messages that wait when the last member leaves", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		sole := joined(b, "sole", group("g", topic), probe.Persistent)
 		sole.Disconnect()
@@ -143,7 +143,7 @@ var share311Differences = []shareFreedom{
 		}
 		return "messages that wait are deleted with the last member"
 	}},
-	{name: "qos2-begun", what: "a QoS 2 delivery that has begun when the Session ends", look: func(b *probe.Broker) string {
+	{id: "in-flight-qos2-reassignment", name: "qos2-begun", what: "a QoS 2 delivery that has begun when the Session ends", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		one, two := b.Connect("one").Subscribe(group("g", topic), 2), b.Connect("two").Subscribe(group("g", topic), 2)
 		taker, other, _ := begunByOne(b, one, two, topic, true)
@@ -153,7 +153,7 @@ var share311Differences = []shareFreedom{
 		}
 		return "a QoS 2 delivery that has begun goes to nobody else"
 	}},
-	{name: "leading-slash", what: "a filter with a slash at the beginning", look: func(b *probe.Broker) string {
+	{id: "leading-slash", name: "leading-slash", what: "a filter with a slash at the beginning", look: func(b *probe.Broker) string {
 		topic := b.Topic()
 		c := joined(b, "client", group("g", "/"+topic))
 		pub := b.Connect("pub")

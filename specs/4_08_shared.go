@@ -221,25 +221,25 @@ func oneMember(b *probe.Broker, v version) {
 		}
 		return list
 	}
-	It("give each message at QoS 1 to one of three members, also of hundreds", v.Statement(one), func() {
+	It("give each message at QoS 1 to one of three members, also of hundreds", v.ID("4.8.2", "one-member-per-message", qosLevel(1)), v.Statement(one), func() {
 		topic := b.Topic()
 		list := three(topic, 1)
 		got, sent := inTurns(b, topic, 300, list...)
 		got.onceEach(probe.For(one), sent, "three members")
 	})
 
-	It("give each message at QoS 2 to one of three members", v.Statement(one), func() {
+	It("give each message at QoS 2 to one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(2)), v.Statement(one), func() {
 		topic := b.Topic()
 		shareOut(b, topic, 30, 2, three(topic, 2)...).onceEach(probe.For(one), 30, "three members")
 	})
 
-	It("give a message at QoS 0 to no more than one of three members", v.Statement(one), func() {
+	It("give a message at QoS 0 to no more than one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(0)), v.Statement(one), func() {
 		topic := b.Topic()
 		list := three(topic, 1)
 		Expect(shareOut(b, topic, 30, 0, list...).some().doubled()).To(BeEmpty(), "no message comes to two members")
 	})
 
-	It("take members of both versions of the protocol", v.Statement(one), func() {
+	It("take members of both versions of the protocol", v.ID("4.8.2", "cross-version-members"), v.Statement(one), func() {
 		old := inOther(b) // of MQTT 3.1.1
 		topic := b.Topic()
 		list := []*probe.Client{joined(b, "five", group("g", topic)), joined(b, "other five", group("g", topic)), joined(old, "earlier", group("g", topic))}
@@ -254,7 +254,7 @@ func oneMember(b *probe.Broker, v version) {
 		}
 	})
 
-	It("tell whether clients of MQTT 3.1.1 belong to the same groups", v.Observation(one), func() {
+	It("tell whether clients of MQTT 3.1.1 belong to the same groups", v.ID("4.8.2", "v311-membership"), v.Observation(one), func() {
 		old, topic, how := inOther(b), b.Topic(), "are members like others"
 		list := []*probe.Client{joined(b, "five", group("g", topic)), joined(old, "earlier", group("g", topic))}
 		if got := shareOut(b, topic, 10, 1, list...); len(got.doubled()) > 0 {
@@ -263,13 +263,13 @@ func oneMember(b *probe.Broker, v version) {
 		probe.Observe("v5/4.8.2-versions", "%sclients of MQTT 3.1.1 %s", ofGroups, how)
 	})
 
-	It("take clean and stored Sessions in one group", v.Statement(one), func() {
+	It("take clean and stored Sessions in one group", v.ID("4.8.2", "clean-and-persistent-members"), v.Statement(one), func() {
 		topic := b.Topic()
 		list := []*probe.Client{joined(b, "clean", group("g", topic)), joined(b, "stored", group("g", topic), probe.Persistent)}
 		shareOut(b, topic, 20, 1, list...).onceEach(probe.For(one), 20, "both are connected")
 	})
 
-	It("take Sessions whose Client Identifier the server made", v.Statement(one), func() {
+	It("take Sessions whose Client Identifier the server made", v.ID("4.8.2", "assigned-client-id-members"), v.Statement(one), func() {
 		topic := b.Topic()
 		var list []*probe.Client
 		for _, name := range []string{"one", "two"} {
@@ -283,7 +283,7 @@ func oneMember(b *probe.Broker, v version) {
 		shareOut(b, topic, 20, 1, list...).onceEach(probe.For(one), 20, "two members")
 	})
 
-	It("span the nodes of a broker", v.Statement(one), func() {
+	It("span the nodes of a broker", v.ID("4.8.2", "members-across-nodes"), v.Statement(one), func() {
 		if len(b.Also) == 0 {
 			probe.SkipFor("needs the address of a further node of the broker")
 		}

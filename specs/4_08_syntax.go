@@ -13,19 +13,19 @@ import (
 // shareSyntax judges filters that begin with $share/ and are none: they bind
 // the client, and a server that grants one is lenient.
 func shareSyntax(b *probe.Broker, v version) {
-	for _, c := range []struct{ key, filter, why string }{
-		{"v5/MQTT-4.8.2-1", "$share//T", "a ShareName has at least one character"},
-		{"v5/MQTT-4.8.2-1", "$share//", "a ShareName has at least one character"},
-		{"v5/MQTT-4.8.2-2", "$share/+/T", "a ShareName has no +"},
-		{"v5/MQTT-4.8.2-2", "$share/#/T", "a ShareName has no #"},
-		{"v5/MQTT-4.8.2-2", "$share/g+/T", "a ShareName has no +"},
-		{"v5/MQTT-4.8.2-2", "$share/g#/T", "a ShareName has no #"},
-		{"v5/MQTT-4.8.2-2", "$share/g", "a Topic Filter follows the ShareName"},
-		{"v5/MQTT-4.8.2-2", "$share/g/", "a Topic Filter follows the ShareName"},
-		{"v5/MQTT-4.8.2-2", "$share/g/T/a#", "a legal Topic Filter follows the ShareName"},
-		{"v5/MQTT-4.8.2-2", "$share/g/T/+a", "a legal Topic Filter follows the ShareName"},
+	for _, c := range []struct{ id, key, filter, why string }{
+		{"empty-name", "v5/MQTT-4.8.2-1", "$share//T", "a ShareName has at least one character"},
+		{"empty-name-and-filter", "v5/MQTT-4.8.2-1", "$share//", "a ShareName has at least one character"},
+		{"name-is-plus", "v5/MQTT-4.8.2-2", "$share/+/T", "a ShareName has no +"},
+		{"name-is-hash", "v5/MQTT-4.8.2-2", "$share/#/T", "a ShareName has no #"},
+		{"plus-in-name", "v5/MQTT-4.8.2-2", "$share/g+/T", "a ShareName has no +"},
+		{"hash-in-name", "v5/MQTT-4.8.2-2", "$share/g#/T", "a ShareName has no #"},
+		{"no-filter", "v5/MQTT-4.8.2-2", "$share/g", "a Topic Filter follows the ShareName"},
+		{"empty-filter", "v5/MQTT-4.8.2-2", "$share/g/", "a Topic Filter follows the ShareName"},
+		{"misplaced-hash", "v5/MQTT-4.8.2-2", "$share/g/T/a#", "a legal Topic Filter follows the ShareName"},
+		{"misplaced-plus", "v5/MQTT-4.8.2-2", "$share/g/T/+a", "a legal Topic Filter follows the ShareName"},
 	} {
-		It("are not granted for "+filterFor(c.filter, "topic"), v.Statement(c.key, "v5/4.8.2-bad-share-filter"), func() {
+		It("are not granted for "+filterFor(c.filter, "topic"), v.ID("4.8.2", "invalid-shared-filter", c.id), v.Statement(c.key, "v5/4.8.2-bad-share-filter"), func() {
 			topic := b.Topic()
 			notGranted(b, c.key, filterFor(c.filter, topic), c.why, group("g", topic), topic)
 		})
@@ -60,13 +60,14 @@ func notGranted(b *probe.Broker, key, filter, why, twin, topic string) {
 func shareForms(b *probe.Broker, v version) {
 	Describe("4.7.2 Proposed forms of sharing", func() {
 		for _, c := range []struct {
+			id     string
 			filter string
 			keys   []string
 		}{
-			{"++Foo:/Bar", []string{"v311/MQTT-4.7.1-3", "v5/MQTT-4.7.1-2"}},
-			{"##Foo:/Bar", []string{"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1"}},
+			{"double-plus", "++Foo:/Bar", []string{"v311/MQTT-4.7.1-3", "v5/MQTT-4.7.1-2"}},
+			{"double-hash", "##Foo:/Bar", []string{"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1"}},
 		} {
-			It("are not granted where wildcards are out of place: "+c.filter, v.Statement(c.keys...), func() {
+			It("are not granted where wildcards are out of place: "+c.filter, v.ID("4.7.1", "misplaced-wildcard", c.id), v.Statement(c.keys...), func() {
 				notGranted(b, v.key(c.keys...), c.filter, "a wildcard takes up a whole level", b.Topic()+"/+/Foo:/Bar/#", b.Topic())
 			})
 		}
@@ -76,7 +77,7 @@ func shareForms(b *probe.Broker, v version) {
 			{"share-colon", "$share:g:"}, {"dollar-dollar-share", "$$share/g/"}, {"dollar-dollar-colon", "$$:g:"},
 			{"dollar-dollar-name", "$$g:/"}, {"queue", "$queue/"}, {"shared", "$shared/"},
 		} {
-			It("may mean anything: "+form.prefix, v.Observation(keys...), func() {
+			It("may mean anything: "+form.prefix, v.ID("4.7.2", "alternative-share-prefix", form.name), v.Observation(keys...), func() {
 				topic := b.Topic()
 				inner := topic
 				if strings.HasSuffix(form.prefix, ":/") {

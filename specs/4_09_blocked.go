@@ -26,7 +26,7 @@ func blocked(b *probe.Broker, qos byte) (sub *narrow, open wire.Publish) {
 // whileBlocked is about what goes on while the quota is used up.
 func whileBlocked(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It("answers every other packet while a delivery at QoS "+digit(qos)+" uses the quota up", v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
+		It("answers every other packet while a delivery at QoS "+digit(qos)+" uses the quota up", v.ID("4.9", "answers-at-zero-quota", qosLevel(qos)), v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
 			b.Connect("twin").Publish(wire.Publish{Topic: b.Topic(), QoS: 2, Payload: "twin"})
 			sub, open := blocked(b, qos)
 			other := b.Topic()
@@ -48,7 +48,7 @@ func whileBlocked(b *probe.Broker, v version) {
 		})
 	}
 
-	It("carries out what a client sends whose quota is used up", v.Statement("v5/MQTT-4.9.0-3", "v5/MQTT-3.3.4-10"), func() {
+	It("carries out what a client sends whose quota is used up", v.ID("4.9", "processes-at-zero-quota"), v.Statement("v5/MQTT-4.9.0-3", "v5/MQTT-3.3.4-10"), func() {
 		b.Connect("twin").Publish(wire.Publish{Topic: b.Topic(), QoS: 2, Payload: "twin"})
 		sub, open := blocked(b, 1)
 		there, back := b.Topic(), b.Topic()
@@ -86,7 +86,7 @@ func whileBlocked(b *probe.Broker, v version) {
 		Expect(got).To(ContainElement("new"), "the new subscription holds")
 	})
 
-	It("may send or hold messages at QoS 0 while the quota is used up", v.Observation("v5/4.9-qos0-while-blocked"), func() {
+	It("may send or hold messages at QoS 0 while the quota is used up", v.ID("4.9", "qos0-at-zero-quota"), v.Observation("v5/4.9-qos0-while-blocked"), func() {
 		sub, _ := blocked(b, 1)
 		sub.publish(0)
 		value := "wait"

@@ -30,7 +30,7 @@ func flowControl(b *probe.Broker, v version) {
 // howManyAreOpen observes the window of a server that nothing limits.
 func howManyAreOpen(b *probe.Broker, v version) {
 	keys := []string{"v311/4.3-window", "v5/3.1.2.11.3-receive-maximum-default"}
-	It("leaves open what the client has announced no limit for", v.Observation(keys...), func() {
+	It("leaves open what the client has announced no limit for", v.ID(v.section("4.3", "4.9"), "default-in-flight-window"), v.Observation(keys...), func() {
 		const n = 100
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -160,7 +160,7 @@ func mixed(n uint32) []byte {
 
 func sendQuota(b *probe.Broker, v version) {
 	for _, most := range []uint32{1, 3} {
-		It(fmt.Sprintf("starts each connection with a send quota of at least 1 and at most the Receive Maximum, %d", most),
+		It(fmt.Sprintf("starts each connection with a send quota of at least 1 and at most the Receive Maximum, %d", most), v.ID("4.9", "initial-quota", receiveMaximumLevel(most)),
 			v.Statement("v5/MQTT-4.9.0-1", "v5/MQTT-3.3.4-9"), func() {
 				sub := takesAtOnce(b, most)
 				sub.publish(mixed(most + 3)...)
@@ -173,7 +173,7 @@ func sendQuota(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{1, 2} {
-		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+digit(qos), v.Statement("v5/MQTT-4.9.0-2"), func() {
+		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), v.Statement("v5/MQTT-4.9.0-2"), func() {
 			sub := takesAtOnce(b, 1)
 			sub.publish(qos, 1, 2, qos)
 			for came := range 4 {
@@ -190,7 +190,7 @@ func sendQuota(b *probe.Broker, v version) {
 		})
 	}
 
-	It("brings what waited when there is quota again", v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("brings what waited when there is quota again", v.ID("4.9", "resumes-with-quota"), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		sub := takesAtOnce(b, 1)
 		sub.publish(1, 1, 1)
 		got := readOn(sub.Client, nil, func(got []wire.Publish) bool { return len(different(got)) == 3 })
@@ -205,14 +205,14 @@ func sendQuota(b *probe.Broker, v version) {
 	})
 
 	for _, most := range []uint32{1, 2, 10} {
-		It(fmt.Sprintf("has never more deliveries open than the Receive Maximum, %d", most), v.Statement("v5/MQTT-3.3.4-9"), func() {
+		It(fmt.Sprintf("has never more deliveries open than the Receive Maximum, %d", most), v.ID("4.9", "within-receive-maximum", receiveMaximumLevel(most)), v.Statement("v5/MQTT-3.3.4-9"), func() {
 			sub := takesAtOnce(b, most)
 			sub.publish(mixed(2*most + 3)...)
 			sub.expectWithin(most)
 		})
 	}
 
-	It("has never more deliveries open than the Receive Maximum of a Session that is resumed with a larger one", v.Statement("v5/MQTT-3.3.4-9"), func() {
+	It("has never more deliveries open than the Receive Maximum of a Session that is resumed with a larger one", v.ID("4.9", "larger-receive-maximum-on-resume"), v.Statement("v5/MQTT-3.3.4-9"), func() {
 		sub := takesAtOnce(b, 2)
 		sub.publish(1, 1, 1, 1, 1, 1, 1, 1)
 		sub.arrived()
@@ -220,7 +220,7 @@ func sendQuota(b *probe.Broker, v version) {
 		sub.expectWithin(3)
 	})
 
-	It("counts a delivery at QoS 2 up to PUBCOMP", v.Statement("v5/MQTT-3.3.4-9", "v5/4.9-quota-pubrec-error"), func() {
+	It("counts a delivery at QoS 2 up to PUBCOMP", v.ID("4.9", "qos2-counts-until-pubcomp"), v.Statement("v5/MQTT-3.3.4-9", "v5/4.9-quota-pubrec-error"), func() {
 		sub := takesAtOnce(b, 2)
 		sub.publish(2, 2, 2, 2, 2)
 		open := sub.arrived()
@@ -240,7 +240,7 @@ func sendQuota(b *probe.Broker, v version) {
 // quotaReturned is about the acknowledgements that give quota back.
 func quotaReturned(b *probe.Broker, v version) {
 	acks := "v5/4.9-quota-puback-error"
-	It("gets quota back by PUBACK, whatever its code", v.Statement(acks), func() {
+	It("gets quota back by PUBACK, whatever its code", v.ID("4.9", "quota-restored-by-puback"), v.Statement(acks), func() {
 		sub := takesAtOnce(b, 1)
 		codes := []byte{0x00, 0x80, 0x83, 0x97}
 		sub.publish(1, 1, 1, 1, 1)
@@ -251,7 +251,7 @@ func quotaReturned(b *probe.Broker, v version) {
 		}
 	})
 
-	It("gets quota back by PUBCOMP, whatever its code", v.Statement(acks), func() {
+	It("gets quota back by PUBCOMP, whatever its code", v.ID("4.9", "quota-restored-by-pubcomp"), v.Statement(acks), func() {
 		sub := takesAtOnce(b, 1)
 		sub.publish(2, 2, 2)
 		open := sub.Unacknowledged()
@@ -266,7 +266,7 @@ func quotaReturned(b *probe.Broker, v version) {
 	})
 
 	recs := "v5/4.9-quota-pubrec-error"
-	It("gets quota back by a PUBREC of 0x80 or above", v.Statement(recs, "v5/MQTT-3.3.4-9"), func() {
+	It("gets quota back by a PUBREC of 0x80 or above", v.ID("4.9", "quota-restored-by-pubrec-error"), v.Statement(recs, "v5/MQTT-3.3.4-9"), func() {
 		sub := takesAtOnce(b, 1)
 		sub.publish(2, 2, 2, 2)
 		open := sub.Unacknowledged()
@@ -278,7 +278,7 @@ func quotaReturned(b *probe.Broker, v version) {
 	})
 
 	most := "v5/4.9-quota-not-above-initial"
-	It("gets no more quota by acknowledgements of what is settled", v.Statement(most), func() {
+	It("gets no more quota by acknowledgements of what is settled", v.ID("4.9", "no-quota-from-duplicate-puback"), v.Statement(most), func() {
 		sub := takesOne(b)
 		sub.publish(1)
 		settled := wire.Ack{Type: wire.PUBACK, ID: sub.Delivery().ID}
@@ -292,7 +292,7 @@ func quotaReturned(b *probe.Broker, v version) {
 		Expect(sub.arrived()).To(HaveLen(1), "the Receive Maximum is 1")
 	})
 
-	It("gets no more quota when a PUBREL that is sent again is answered", v.Statement(most), func() {
+	It("gets no more quota when a PUBREL that is sent again is answered", v.ID("4.9", "no-quota-from-retransmitted-pubrel"), v.Statement(most), func() {
 		sub := takesOne(b)
 		sub.publish(2)
 		id := sub.Unacknowledged().ID

@@ -18,7 +18,7 @@ func quotaLeftover(b *probe.Broker, v version) {
 	}
 	Describe("4.9 Flow control", func() {
 		acks := "v5/4.9-quota-puback-error"
-		It("gets quota back for a message that has expired meanwhile", Timing, v.Statement(acks), func() {
+		It("gets quota back for a message that has expired meanwhile", v.ID("4.9", "quota-restored-for-expired"), Timing, v.Statement(acks), func() {
 			sub := takesAtOnce(b, 1)
 			sub.pub.Publish(wire.Publish{Topic: sub.topic, QoS: 1, Payload: "soon over", Properties: wire.Properties{lifetime(1)}})
 			open := sub.Unacknowledged()
@@ -30,7 +30,7 @@ func quotaLeftover(b *probe.Broker, v version) {
 
 		for _, other := range []bool{false, true} {
 			from, name := side(b, other)
-			It("keeps to the Receive Maximum with retained messages as well"+name, v.Statement("v5/MQTT-3.3.4-9"), func() {
+			It("keeps to the Receive Maximum with retained messages as well"+name, v.ID("4.9", "receive-maximum-applies", pathRetained.id, publisherLevel(other)), v.Statement("v5/MQTT-3.3.4-9"), func() {
 				const n, most = 8, 3
 				c := welcomedBy(from(), b, n, receiveMaximum(most))
 				staysWithin(c, n, most)
@@ -40,7 +40,7 @@ func quotaLeftover(b *probe.Broker, v version) {
 				if !other && (p.name == pathLive.name || p.name == pathRepeated.name) {
 					continue // these are sendQuota and quotaReset
 				}
-				It("keeps to the Receive Maximum with a message "+p.name+name, p.patience(), v.Statement("v5/MQTT-3.3.4-9"), func() {
+				It("keeps to the Receive Maximum with a message "+p.name+name, v.ID("4.9", "receive-maximum-applies", p.id, publisherLevel(other)), p.patience(), v.Statement("v5/MQTT-3.3.4-9"), func() {
 					m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "one of two"}
 					sub := p.witnessed(journey{from: from(), to: b, message: m, twice: true, announces: []probe.Option{receiveMaximum(1)}})
 

@@ -71,7 +71,7 @@ func openings(topic string, first, n uint16) []wire.Packet {
 func serverReceiveMaximum(b *probe.Broker, v version) {
 	exceeded, code := "v5/3.3.4-receive-maximum-exceeded", "v5/3.14.2.1-disconnect-code-93"
 	for _, qos := range []byte{1, 2} {
-		It("ends a connection with more publications open than the server takes, the last at QoS "+digit(qos),
+		It("ends a connection with more publications open than the server takes, the last at QoS "+digit(qos), v.ID("4.9", "server-receive-maximum-exceeded", qosLevel(qos)),
 			v.Statement("v5/MQTT-3.3.4-7", exceeded, code), func() {
 				r, watch := smallWindow(b), b.Bystander()
 				pub := r.Connect("pub")
@@ -88,7 +88,7 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 			})
 	}
 
-	It("takes as many publications at a time as the server announces, time and again", v.Statement(exceeded, code), func() {
+	It("takes as many publications at a time as the server announces, time and again", v.ID("4.9", "server-receive-maximum-usable"), v.Statement(exceeded, code), func() {
 		r := smallWindow(b)
 		pub := r.Connect("pub")
 		pub.Publish(wire.Publish{Topic: r.topic, QoS: 2, Payload: "valid twin"})
@@ -107,7 +107,7 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 	})
 
 	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection"}
-	It("takes as many on a new connection, though others are still open in the Session", v.Statement(keys...), func() {
+	It("takes as many on a new connection, though others are still open in the Session", v.ID("4.9", "server-quota-reset-on-reconnect"), v.Statement(keys...), func() {
 		r, id := smallWindow(b), b.ClientID()
 		pub := resumable(r.Broker, "pub", id)
 		r.use(pub, 1)

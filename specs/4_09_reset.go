@@ -25,7 +25,7 @@ func resendsWithQuota(b *probe.Broker) {
 func quotaReset(b *probe.Broker, v version) {
 	const most = "v5/MQTT-3.3.4-9"
 	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection", most}
-	It("starts with a fresh quota on each connection, also for what is sent again", v.Statement(keys...), func() {
+	It("starts with a fresh quota on each connection, also for what is sent again", v.ID("4.9", "quota-reset-on-reconnect"), v.Statement(keys...), func() {
 		sub := takesAtOnce(b, 2)
 		sub.publish(1, 1, 1, 1, 1)
 		n := uint32(len(sub.arrived()))
@@ -46,7 +46,7 @@ func quotaReset(b *probe.Broker, v version) {
 		}
 	})
 
-	It("keeps to the Receive Maximum of the connection when it sends again", v.Statement(keys...), func() {
+	It("keeps to the Receive Maximum of the connection when it sends again", v.ID("4.9", "smaller-receive-maximum-on-resume"), v.Statement(keys...), func() {
 		sub := takesAtOnce(b, 10)
 		sub.publish(mixed(6)...)
 		if open := len(sub.arrived()); open < 2 {

@@ -15,7 +15,7 @@ func redirection(b *probe.Broker, v version) {
 		return
 	}
 	Describe("4.11 Server redirection", func() {
-		It("may turn clients away that connect", v.Observation("v5/4.11-server-reference", "v5/3.2.2.2-connack-code-9c"), func() {
+		It("may turn clients away that connect", v.ID("4.11", "redirect-on-connect"), v.Observation("v5/4.11-server-reference", "v5/3.2.2.2-connack-code-9c"), func() {
 			moved := b.Either("redirects")
 			c := moved.Open("client")
 			c.Send(moved.ConnectPacket())
@@ -26,7 +26,7 @@ func redirection(b *probe.Broker, v version) {
 			}
 			probe.Observe("v5/4.11-server-reference", "a client that connects is %s", sentTo(ack.Code, ack.Properties))
 		})
-		It("may send clients away when the server goes down", Serial, v.Observation("v5/3.14.2.1-disconnect-code-9d", "v5/3.14.2.1-disconnect-code-8b"), func() {
+		It("may send clients away when the server goes down", v.ID("4.11", "redirect-on-shutdown"), Serial, v.Observation("v5/3.14.2.1-disconnect-code-9d", "v5/3.14.2.1-disconnect-code-8b"), func() {
 			if b.Restart == nil {
 				probe.SkipFor("needs a way to restart the broker: --start")
 			}

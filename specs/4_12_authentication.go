@@ -39,10 +39,11 @@ func authData(text string) wire.Property {
 
 func unknownMethods(b *probe.Broker, v version) {
 	for _, c := range []struct {
+		id   string
 		what string
 		data wire.Properties
-	}{{"without Authentication Data", nil}, {"with Authentication Data", wire.Properties{authData("hello")}}} {
-		It("with a method that the server does not know is refused, "+c.what, v.Statement("v5/MQTT-4.12.0-1"), func() {
+	}{{"without-data", "without Authentication Data", nil}, {"with-data", "with Authentication Data", wire.Properties{authData("hello")}}} {
+		It("with a method that the server does not know is refused, "+c.what, v.ID("4.12", "unknown-method", c.id), v.Statement("v5/MQTT-4.12.0-1"), func() {
 			b.Connect("twin").Disconnect()
 			client := b.Open("client")
 
@@ -58,7 +59,7 @@ func unknownMethods(b *probe.Broker, v version) {
 		})
 	}
 
-	It("is optional", v.Observation("v5/4.12-optional"), func() {
+	It("is optional", v.ID("4.12", "supported-methods"), v.Observation("v5/4.12-optional"), func() {
 		takes := func(name string) bool {
 			c := b.Open(name)
 			c.Send(b.ConnectPacket(probe.Properties(method(name)...)))
@@ -82,7 +83,7 @@ func unknownMethods(b *probe.Broker, v version) {
 
 // exchanges are authentications before CONNACK.
 func exchanges(b *probe.Broker, v version) {
-	It("goes on with AUTH 0x18 until CONNACK", v.Statement("v5/MQTT-4.12.0-2", "v5/3.15.2.1-auth-code-18"), func() {
+	It("goes on with AUTH 0x18 until CONNACK", v.ID("4.12", "continue-code"), v.Statement("v5/MQTT-4.12.0-2", "v5/3.15.2.1-auth-code-18"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c, x := b.Authenticating("client", m)
 			c.Send(x.Answer())
@@ -95,7 +96,7 @@ func exchanges(b *probe.Broker, v version) {
 		})
 	})
 
-	It("ends with the close when the client cannot prove who it is", v.Statement("v5/MQTT-4.12.0-4"), func() {
+	It("ends with the close when the client cannot prove who it is", v.ID("4.12", "wrong-credentials"), v.Statement("v5/MQTT-4.12.0-4"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			b.Authenticate("twin", m).Disconnect()
 			c, x := b.Begun("impostor", m.Impostor())
@@ -104,7 +105,7 @@ func exchanges(b *probe.Broker, v version) {
 		})
 	})
 
-	It("names the method of the CONNECT in all AUTH packets and in CONNACK", v.Statement("v5/MQTT-4.12.0-5"), func() {
+	It("names the method of the CONNECT in all AUTH packets and in CONNACK", v.ID("4.12", "method-repeated"), v.Statement("v5/MQTT-4.12.0-5"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c := b.Authenticate("client", m)
 			for _, r := range c.History() {
@@ -116,7 +117,7 @@ func exchanges(b *probe.Broker, v version) {
 		})
 	})
 
-	It("ends with the close when AUTH names another method", v.Statement("v5/MQTT-4.12.0-5"), func() {
+	It("ends with the close when AUTH names another method", v.ID("4.12", "method-changed"), v.Statement("v5/MQTT-4.12.0-5"), func() {
 		refusedAuth(b, "v5/MQTT-4.12.0-5", "AUTH of another method", func(x *probe.Exchange) wire.Auth {
 			p := x.Answer()
 			p.Properties[0].Str += "-other"
@@ -124,7 +125,7 @@ func exchanges(b *probe.Broker, v version) {
 		})
 	})
 
-	It("may be left with DISCONNECT", v.Statement("v5/4.12-client-may-leave"), func() {
+	It("may be left with DISCONNECT", v.ID("4.12", "client-disconnects"), v.Statement("v5/4.12-client-may-leave"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c, _ := b.Authenticating("client", m)
 			c.Send(wire.Disconnect{})
@@ -144,13 +145,13 @@ func withoutMethod(b *probe.Broker, v version) {
 		}
 	}
 
-	It("does not take place unasked", v.Statement("v5/MQTT-4.12.0-6", "v5/3.1.2.11.9-no-method-no-extended-authentication"), func() {
+	It("does not take place unasked", v.ID("4.12", "not-started-unrequested"), v.Statement("v5/MQTT-4.12.0-6", "v5/3.1.2.11.9-no-method-no-extended-authentication"), func() {
 		c := b.Connect("client")
 		c.Ping()
 		unasked(c)
 	})
 
-	It("does not take place unasked at a server that offers it", v.Statement("v5/MQTT-4.12.0-6"), func() {
+	It("does not take place unasked at a server that offers it", v.ID("4.12", "not-started-when-offered"), v.Statement("v5/MQTT-4.12.0-6"), func() {
 		b := b.Variant("auth")
 		c := b.Open("client")
 		c.Send(b.ConnectPacket())
@@ -159,7 +160,7 @@ func withoutMethod(b *probe.Broker, v version) {
 	})
 
 	for _, code := range []byte{0x18, 0x19} {
-		It("is not begun by AUTH "+hex8(code)+" without a method in CONNECT", v.Statement("v5/MQTT-4.12.0-7", "v5/3.15-auth-without-method"), func() {
+		It("is not begun by AUTH "+hex8(code)+" without a method in CONNECT", v.ID("4.12", "auth-without-method", codeLevel(code)), v.Statement("v5/MQTT-4.12.0-7", "v5/3.15-auth-without-method"), func() {
 			refusedPacket(b, "v5/MQTT-4.12.0-7", "AUTH closes a connection without a method",
 				wire.Bytes(b.Version, wire.Auth{Code: code, Properties: append(method("SCRAM-SHA-256"), authData("n,,n=mqttcheck,r=0"))}))
 		})
@@ -167,7 +168,7 @@ func withoutMethod(b *probe.Broker, v version) {
 }
 
 func reauthentication(b *probe.Broker, v version) {
-	It("is answered with AUTH, until AUTH 0x00 ends it", v.Statement("v5/4.12.1-reauthentication", "v5/3.15.2.1-auth-code-00", "v5/3.15.2.1-auth-code-19"), func() {
+	It("is answered with AUTH, until AUTH 0x00 ends it", v.ID("4.12.1", "reauthentication"), v.Statement("v5/4.12.1-reauthentication", "v5/3.15.2.1-auth-code-00", "v5/3.15.2.1-auth-code-19"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c := b.Authenticate("client", m)
 			x := m.Exchange()
@@ -182,7 +183,7 @@ func reauthentication(b *probe.Broker, v version) {
 	})
 
 	meanwhile := "v5/4.12.1-traffic-goes-on"
-	It("lets other packets flow meanwhile", v.Statement(meanwhile), func() {
+	It("lets other packets flow meanwhile", v.ID("4.12.1", "traffic-during-reauthentication"), v.Statement(meanwhile), func() {
 		flows := probe.Warns(meanwhile) // they can, says the text
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			topic := b.Topic()
@@ -198,7 +199,7 @@ func reauthentication(b *probe.Broker, v version) {
 		})
 	})
 
-	It("that fails closes the connection", v.Statement("v5/MQTT-4.12.1-2"), func() {
+	It("that fails closes the connection", v.ID("4.12.1", "failed-reauthentication"), v.Statement("v5/MQTT-4.12.1-2"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c := b.Authenticate("client", m)
 			reauthenticated(c, m)
@@ -211,7 +212,7 @@ func reauthentication(b *probe.Broker, v version) {
 		})
 	})
 
-	It("under another method closes the connection", v.Statement("v5/MQTT-4.12.1-1"), func() {
+	It("under another method closes the connection", v.ID("4.12.1", "reauthentication-method-changed"), v.Statement("v5/MQTT-4.12.1-1"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c := b.Authenticate("client", m)
 			reauthenticated(c, m)
@@ -222,7 +223,7 @@ func reauthentication(b *probe.Broker, v version) {
 		})
 	})
 
-	It("waits for CONNACK", v.Statement("v5/4.12.1-reauthentication-before-connack"), func() {
+	It("waits for CONNACK", v.ID("4.12.1", "reauthentication-before-connack"), v.Statement("v5/4.12.1-reauthentication-before-connack"), func() {
 		refusedAuth(b, "v5/4.12.1-reauthentication-before-connack", "AUTH 0x19 before CONNACK", func(x *probe.Exchange) wire.Auth {
 			p := x.Answer()
 			p.Code = 0x19

@@ -22,11 +22,11 @@ func unharmed(b *probe.Broker, v version) {
 	if v.is5() {
 		errors = nil
 		for _, x := range breaches {
-			errors = append(errors, offence{x.what, func(b *probe.Broker, c *probe.Client) { c.SendBytes(x.raw(b)) }})
+			errors = append(errors, offence{x.id, x.what, func(b *probe.Broker, c *probe.Client) { c.SendBytes(x.raw(b)) }})
 		}
 	}
 	for _, x := range errors {
-		It("4.13 leaves other clients alone when one commits "+x.what, v.Statement(othersUnharmed...), func() {
+		It("4.13 leaves other clients alone when one commits "+x.what, v.ID(v.section("4.8", "4.13"), "error-isolation", x.id), v.Statement(othersUnharmed...), func() {
 			others := takesPart(b)
 			culprit := b.Connect("culprit").Subscribe(others.topic, 0)
 
@@ -87,7 +87,7 @@ func errorAcks(b *probe.Broker, v version) {
 		kind wire.Type
 		qos  byte
 	}{{wire.PUBACK, 1}, {wire.PUBREC, 2}} {
-		It("is not what an error in "+c.kind.String()+" leads to", v.Statement(key), func() {
+		It("is not what an error in "+c.kind.String()+" leads to", v.ID("4.13.2", "client-error-ack-keeps-connection", packetLevel(c.kind)), v.Statement(key), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, c.qos), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "first"})
@@ -104,7 +104,7 @@ func errorAcks(b *probe.Broker, v version) {
 		})
 	}
 
-	It("is not what follows an error in the server's PUBACK", v.Statement(key), func() {
+	It("is not what follows an error in the server's PUBACK", v.ID("4.13.2", "server-error-ack-keeps-connection"), v.Statement(key), func() {
 		guarded := b.Variant("users")
 		if b.Users == nil || len(b.Users.DeniedPublish) == 0 {
 			probe.SkipFor("needs a topic that may not be published to, at the broker configured as %q", "users")
@@ -126,7 +126,7 @@ func errorAcks(b *probe.Broker, v version) {
 
 // observedEnds are freedoms in how a connection ends.
 func observedEnds(b *probe.Broker, v version) {
-	It("has a place in CONNACK for an error in CONNECT", v.Observation("v5/4.13.1-connect-error-connack"), func() {
+	It("has a place in CONNACK for an error in CONNECT", v.ID("4.13.1", "connect-error-connack"), v.Observation("v5/4.13.1-connect-error-connack"), func() {
 		list := []string{}
 		for _, x := range []struct {
 			what  string
@@ -140,13 +140,13 @@ func observedEnds(b *probe.Broker, v version) {
 		probe.Observe("v5/4.13.1-connect-error-connack", "on a CONNECT with %s", strings.Join(list, "; with "))
 	})
 
-	It("tells one of several errors", v.Observation("v5/4.13.2-several-errors"), func() {
+	It("tells one of several errors", v.ID("4.13.2", "multiple-errors-code"), v.Observation("v5/4.13.2-several-errors"), func() {
 		c := b.Connect("client")
 		c.SendBytes(undefined[1].in(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic("#"), QoS: 3, ID: 0})))
 		probe.Observe("v5/4.13.2-several-errors", "on a PUBLISH with QoS 3, Packet Identifier 0, a wildcard and an unknown property: %s", howEnded(c))
 	})
 
-	It("may answer a PUBLISH at QoS 0 that is not allowed", Patient, v.Observation("v5/3.14.2.1-disconnect-code-87"), func() {
+	It("may answer a PUBLISH at QoS 0 that is not allowed", v.ID("4.13.2", "unauthorized-qos0-publish"), Patient, v.Observation("v5/3.14.2.1-disconnect-code-87"), func() {
 		guarded := b.Variant("users")
 		if b.Users == nil || len(b.Users.DeniedPublish) == 0 {
 			probe.SkipFor("needs a topic that may not be published to, at the broker configured as %q", "users")

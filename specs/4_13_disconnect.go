@@ -27,6 +27,7 @@ func serverDisconnect(b *probe.Broker, v version) {
 // breach is what a client may not send, and the code that the text has for it, with
 // any that says more.
 type breach struct {
+	id    string
 	what  string
 	codes []byte
 	raw   func(b *probe.Broker) []byte
@@ -35,25 +36,25 @@ type breach struct {
 // breaches are errors of both kinds: packets that are malformed, and packets
 // that the protocol does not allow.
 var breaches = []breach{
-	{"PUBLISH with both QoS bits set", []byte{0x81}, func(b *probe.Broker) []byte {
+	{"publish-qos3", "PUBLISH with both QoS bits set", []byte{0x81}, func(b *probe.Broker) []byte {
 		return wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 9})
 	}},
-	{"PUBREL with wrong flag bits", []byte{0x81}, func(b *probe.Broker) []byte {
+	{"pubrel-reserved-flags", "PUBREL with wrong flag bits", []byte{0x81}, func(b *probe.Broker) []byte {
 		return wire.WithFlags(wire.Bytes(b.Version, wire.Ack{Type: wire.PUBREL, ID: 9}), 0)
 	}},
-	{"a Topic Name that is ill-formed", []byte{0x81}, func(b *probe.Broker) []byte {
+	{"ill-formed-topic-name", "a Topic Name that is ill-formed", []byte{0x81}, func(b *probe.Broker) []byte {
 		return wire.Bytes(b.Version, wire.Publish{Topic: b.Topic("\xff")})
 	}},
-	{"a property that is not defined", []byte{0x81}, func(b *probe.Broker) []byte {
+	{"unknown-property", "a property that is not defined", []byte{0x81}, func(b *probe.Broker) []byte {
 		return undefined[1].in(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic()}))
 	}},
-	{"a second CONNECT", []byte{0x82}, func(b *probe.Broker) []byte { return wire.Bytes(b.Version, b.ConnectPacket()) }},
-	{"SUBSCRIBE without a Topic Filter", []byte{0x82}, func(b *probe.Broker) []byte { return wire.Bytes(b.Version, wire.Subscribe{ID: 9}) }},
-	{"UNSUBSCRIBE without a Topic Filter", []byte{0x82}, func(b *probe.Broker) []byte { return wire.Bytes(b.Version, wire.Unsubscribe{ID: 9}) }},
-	{"SUBSCRIBE with Retain Handling 3", []byte{0x82}, func(b *probe.Broker) []byte {
+	{"second-connect", "a second CONNECT", []byte{0x82}, func(b *probe.Broker) []byte { return wire.Bytes(b.Version, b.ConnectPacket()) }},
+	{"subscribe-without-filter", "SUBSCRIBE without a Topic Filter", []byte{0x82}, func(b *probe.Broker) []byte { return wire.Bytes(b.Version, wire.Subscribe{ID: 9}) }},
+	{"unsubscribe-without-filter", "UNSUBSCRIBE without a Topic Filter", []byte{0x82}, func(b *probe.Broker) []byte { return wire.Bytes(b.Version, wire.Unsubscribe{ID: 9}) }},
+	{"invalid-retain-handling", "SUBSCRIBE with Retain Handling 3", []byte{0x82}, func(b *probe.Broker) []byte {
 		return wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic(), RetainHandling: 3}}})
 	}},
-	{"AUTH without a method in CONNECT", []byte{0x82, 0x8c, 0x87}, func(b *probe.Broker) []byte {
+	{"auth-without-method", "AUTH without a method in CONNECT", []byte{0x82, 0x8c, 0x87}, func(b *probe.Broker) []byte {
 		return wire.Bytes(b.Version, wire.Auth{Code: 0x19, Properties: method("SCRAM-SHA-256")})
 	}},
 }
@@ -66,7 +67,7 @@ func saysWhy(b *probe.Broker, v version) {
 		if x.codes[0] == 0x82 {
 			key = "v5/3.14.2.1-disconnect-code-82"
 		}
-		It("says what was wrong: "+hex8(x.codes[0])+" for "+x.what, v.Statement("v5/4.13.1-disconnect-with-code", key), func() {
+		It("says what was wrong: "+hex8(x.codes[0])+" for "+x.what, v.ID("4.13.1", "disconnect-code", x.id), v.Statement("v5/4.13.1-disconnect-with-code", key), func() {
 			c := b.Connect("client")
 			c.Ping()
 			if most := c.MaximumQoS(); i == 0 && most < 2 {
@@ -80,7 +81,7 @@ func saysWhy(b *probe.Broker, v version) {
 		})
 	}
 
-	It("prefers the code that says more: 0x94 for a Topic Alias of 0", v.Statement("v5/4.13.1-code-choice"), func() {
+	It("prefers the code that says more: 0x94 for a Topic Alias of 0", v.ID("4.13.1", "most-specific-code"), v.Statement("v5/4.13.1-code-choice"), func() {
 		c := b.Connect("client")
 		c.Send(wire.Publish{Topic: b.Topic(), Properties: wire.Properties{{ID: wire.TopicAlias}}})
 		if len(probe.StillOpen(c)) > 0 {
@@ -104,12 +105,13 @@ func behind(c *probe.Client, a probe.Answer) (list []wire.Packet) {
 
 // departures are ways to make a server say DISCONNECT.
 var departures = []struct {
+	id   string
 	what string
 	do   func(b *probe.Broker, c *probe.Client)
 }{
-	{"a take-over", func(b *probe.Broker, c *probe.Client) { b.Connect("successor", probe.ID(c.ID())) }},
-	{"a malformed packet", func(b *probe.Broker, c *probe.Client) { c.SendBytes(breaches[0].raw(b)) }},
-	{"a Protocol Error", func(b *probe.Broker, c *probe.Client) { c.SendBytes(breaches[5].raw(b)) }},
+	{"takeover", "a take-over", func(b *probe.Broker, c *probe.Client) { b.Connect("successor", probe.ID(c.ID())) }},
+	{"malformed-packet", "a malformed packet", func(b *probe.Broker, c *probe.Client) { c.SendBytes(breaches[0].raw(b)) }},
+	{"protocol-error", "a Protocol Error", func(b *probe.Broker, c *probe.Client) { c.SendBytes(breaches[5].raw(b)) }},
 }
 
 // endsInFlood has the connection of a client ended while messages pour in for it.
@@ -131,7 +133,7 @@ func endsInFlood(b *probe.Broker, end func(b *probe.Broker, c *probe.Client)) *p
 // closesBehind is about what comes behind DISCONNECT: nothing but the close.
 func closesBehind(b *probe.Broker, v version) {
 	for _, x := range departures {
-		It("is the last packet on its connection, on "+x.what, v.Statement("v5/MQTT-3.14.4-1"), func() {
+		It("is the last packet on its connection, on "+x.what, v.ID("3.14.4", "server-disconnect-is-last", x.id), v.Statement("v5/MQTT-3.14.4-1"), func() {
 			for range 6 { // what waits to be sent may go with the connection, and DISCONNECT be among it
 				c := endsInFlood(b, x.do)
 				a := c.Answer(wire.DISCONNECT)
@@ -147,7 +149,7 @@ func closesBehind(b *probe.Broker, v version) {
 		})
 	}
 
-	It("with an error closes the connection, whatever is open on it", v.Statement("v5/MQTT-4.13.2-1"), func() {
+	It("with an error closes the connection, whatever is open on it", v.ID("4.13.2", "error-disconnect-closes"), v.Statement("v5/MQTT-4.13.2-1"), func() {
 		b.Lacking("qos2")
 		seen := false
 		for _, x := range departures {
@@ -166,7 +168,7 @@ func closesBehind(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is replaced by CONNACK in an error before it: the connection is closed all the same", v.Statement("v5/MQTT-4.13.2-1", "v5/MQTT-3.14.0-1"), func() {
+	It("is replaced by CONNACK in an error before it: the connection is closed all the same", v.ID("4.13.2", "connect-error-closes"), v.Statement("v5/MQTT-4.13.2-1", "v5/MQTT-3.14.0-1"), func() {
 		for _, flags := range []byte{0x03, 0x1e} {
 			p := b.ConnectPacket()
 			p.FlagsOverride = &flags

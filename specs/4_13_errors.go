@@ -17,24 +17,25 @@ func handlingErrors(b *probe.Broker, v version) {
 		judge = probe.Reaction(keys[1]) // it binds a server that detects the error
 	}
 	for _, c := range []struct {
+		id     string
 		what   string
 		broken func(topic string) []byte
 	}{
-		{"a Remaining Length of five bytes", func(string) []byte { return []byte{0xc0, 0x80, 0x80, 0x80, 0x80, 0x00} }},
-		{"a PUBLISH that is too short for its identifier", func(t string) []byte {
+		{"five-byte-length", "a Remaining Length of five bytes", func(string) []byte { return []byte{0xc0, 0x80, 0x80, 0x80, 0x80, 0x00} }},
+		{"truncated-publish", "a PUBLISH that is too short for its identifier", func(t string) []byte {
 			return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: 2, Body: join(str(t), []byte{1})})
 		}},
-		{"a SUBSCRIBE that ends in its filter", func(t string) []byte {
+		{"subscribe-truncated-filter", "a SUBSCRIBE that ends in its filter", func(t string) []byte {
 			whole := subscription(b, t, 1)
 			return wire.Shorten(whole, len(wire.Body(whole))-4)
 		}},
-		{"a SUBSCRIBE that ends before its QoS", func(t string) []byte {
+		{"subscribe-without-qos", "a SUBSCRIBE that ends before its QoS", func(t string) []byte {
 			whole := subscription(b, t, 1)
 			return wire.Shorten(whole, len(wire.Body(whole))-1)
 		}},
-		{"a PUBREL that is too short for its identifier", func(string) []byte { return []byte{0x62, 1, 0} }},
+		{"truncated-pubrel", "a PUBREL that is too short for its identifier", func(string) []byte { return []byte{0x62, 1, 0} }},
 	} {
-		It("4.13 closes the connection on "+c.what, v.Statement(keys...), func() {
+		It("4.13 closes the connection on "+c.what, v.ID(v.section("4.8", "4.13"), "malformed-packet-closes", c.id), v.Statement(keys...), func() {
 			watch := b.Bystander()
 			client := b.Connect("client")
 			client.Ping()
@@ -47,13 +48,14 @@ func handlingErrors(b *probe.Broker, v version) {
 	}
 
 	for _, c := range []struct {
+		id    string
 		where string
 		at    func() *probe.Broker
 	}{
-		{"", func() *probe.Broker { return b }},
-		{" over TLS", b.OverTLS},
+		{"default", "", func() *probe.Broker { return b }},
+		{"tls", " over TLS", b.OverTLS},
 	} {
-		It("4.2 offers a transport that carries an ordered stream of bytes"+c.where, v.Statement("v311/MQTT-7.1.1-1", "v5/MQTT-4.2-1", "v5/2.1.4-split-and-joined-packets"), func() {
+		It("4.2 offers a transport that carries an ordered stream of bytes"+c.where, v.ID("4.2", "byte-stream", c.id), v.Statement("v311/MQTT-7.1.1-1", "v5/MQTT-4.2-1", "v5/2.1.4-split-and-joined-packets"), func() {
 			at := c.at()
 			client := at.Open("client")
 			client.SendSplit(wire.Bytes(b.Version, at.ConnectPacket()), 1)
@@ -61,7 +63,7 @@ func handlingErrors(b *probe.Broker, v version) {
 		})
 	}
 
-	It("3.1.4 takes packets that are sent behind CONNECT before CONNACK has come",
+	It("3.1.4 takes packets that are sent behind CONNECT before CONNACK has come", v.ID("3.1.4", "packets-before-connack"),
 		v.Statement("v311/3.1.4-pipelining", "v5/3.1.4-pipelining"), func() {
 			b.Lacking("qos1")
 			topic := b.Topic()

@@ -102,7 +102,7 @@ func wholeConnect(b *probe.Broker, user string) []byte {
 // fits what is left of it.
 func fitted(b *probe.Broker, v version) {
 	short := []string{"v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"}
-	It("close the connection wherever a packet is cut, with the length that fits", v.Statement(short...), func() {
+	It("close the connection wherever a packet is cut, with the length that fits", v.ID(v.section("2.2.3", "2.1.4"), "truncated-at-every-byte"), v.Statement(short...), func() {
 		watch := b.Bystander()
 		var clients []*probe.Client
 		for _, p := range bearable(b, samples(b)) {
@@ -122,7 +122,7 @@ func fitted(b *probe.Broker, v version) {
 	})
 
 	if v.is5() { // that of MQTT 3.1.1 has no body
-		It("are noticed wherever DISCONNECT is cut, with the length that fits", v.Statement(short[1]), func() {
+		It("are noticed wherever DISCONNECT is cut, with the length that fits", v.ID("2.1.4", "truncated-disconnect"), v.Statement(short[1]), func() {
 			willsShow(b, v)
 			properties := join(wire.Property{ID: wire.SessionExpiryInterval}.Bytes(), wire.Property{ID: wire.ReasonString, Str: "reason"}.Bytes())
 			var faults []fault
@@ -134,7 +134,7 @@ func fitted(b *probe.Broker, v version) {
 	}
 
 	connect := []string{"v311/MQTT-3.1.4-1", "v5/MQTT-3.1.4-1"}
-	It("are refused wherever CONNECT is cut, with the length that fits", Patient, v.Statement(connect...), func() {
+	It("are refused wherever CONNECT is cut, with the length that fits", v.ID("3.1.4", "truncated-connect"), Patient, v.Statement(connect...), func() {
 		watch := b.Bystander()
 		whole := wholeConnect(b, "user")
 		if !accepted(b, whole) { // some let anybody in, but for users that they do not know
@@ -162,7 +162,7 @@ func fitted(b *probe.Broker, v version) {
 // then with a reset too, which may overtake what was sent. Nothing says how soon a server
 // has to end its half.
 func unfinished(b *probe.Broker, v version) {
-	It("that do not end are nothing to other clients, wherever the connection breaks", v.Statement(othersUnharmed...), func() {
+	It("that do not end are nothing to other clients, wherever the connection breaks", v.ID(v.section("4.8", "4.13"), "partial-packet-isolation"), v.Statement(othersUnharmed...), func() {
 		watch := b.Bystander()
 		for _, p := range append(append(samples(b), partingSamples(b)...), wire.Pingreq{}) {
 			whole := wire.Bytes(b.Version, p)
@@ -191,7 +191,7 @@ func unfinished(b *probe.Broker, v version) {
 // strangeBeginnings sends what has crashed brokers: as the first bytes on a
 // connection, and behind CONNECT.
 func strangeBeginnings(b *probe.Broker, v version) {
-	It("ahead of CONNECT are nothing to other clients", v.Statement(othersUnharmed...), func() {
+	It("ahead of CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-before-connect-isolation"), v.Statement(othersUnharmed...), func() {
 		watch := b.Bystander()
 		for _, raw := range []string{
 			"40020007", "50020007", "62020007", "70020007", "32060001610001 78", "3406000161000178", "c000", "e000", "f0021800",
@@ -209,7 +209,7 @@ func strangeBeginnings(b *probe.Broker, v version) {
 		watch.Unharmed()
 	})
 
-	It("behind CONNECT are nothing to other clients", v.Statement(othersUnharmed...), func() {
+	It("behind CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-after-connect-isolation"), v.Statement(othersUnharmed...), func() {
 		watch := b.Bystander()
 		for _, raw := range behindConnect(b) {
 			c := unjudged(b)
@@ -271,7 +271,7 @@ func names(clients []*probe.Client) []string {
 // churn lets clients come and go, in every way, while messages are on their way
 // to them. What becomes of those is not judged.
 func churn(b *probe.Broker, v version) {
-	It("4.13 leaves other clients alone when clients come and go under traffic", v.Statement(othersUnharmed...), func() {
+	It("4.13 leaves other clients alone when clients come and go under traffic", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), v.Statement(othersUnharmed...), func() {
 		watch := b.Bystander()
 		topic, id := b.Topic(), b.ClientID()
 		pub := b.Connect("pub")

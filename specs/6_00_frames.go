@@ -12,7 +12,7 @@ import (
 func frameSizes(b *probe.Broker, v version) {
 	Describe("6 WebSocket", func() {
 		keys := []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"}
-		It("takes a packet in one frame, whatever its size", v.Statement(keys...), func() {
+		It("takes a packet in one frame, whatever its size", v.ID("6", "frame-sizes"), v.Statement(keys...), func() {
 			ws := b.OverWebSocket()
 			topic := b.Topic()
 			sub, pub := ws.Connect("sub").Subscribe(topic, 0), ws.Connect("pub")
@@ -24,7 +24,7 @@ func frameSizes(b *probe.Broker, v version) {
 			}
 		})
 
-		It("takes frames whose headers arrive in pieces", v.Statement(keys...), func() {
+		It("takes frames whose headers arrive in pieces", v.ID("6", "split-frame-header"), v.Statement(keys...), func() {
 			slow := func(packet []byte) wire.WSFrame { return wire.WSFrame{Op: wire.OpBinary, Slow: true, Payload: packet} }
 			judge := probe.Warns(v.key(keys...)) // what a frame is, RFC 6455 says, and not MQTT
 			ws := b.OverWebSocket()

@@ -17,7 +17,7 @@ func webSocket(b *probe.Broker, v version) {
 		subprotocols(b, v)
 
 		uri := []string{"v311/6-uri-no-impact", "v5/6-uri-no-impact"}
-		It("serves a client whose URI has a query like any other", v.Statement(uri...), func() {
+		It("serves a client whose URI has a query like any other", v.ID("6", "uri-query"), v.Statement(uri...), func() {
 			ws := b.OverWebSocket()
 			topic := b.Topic()
 			ws.Connect("twin").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "without"})
@@ -37,7 +37,7 @@ func webSocket(b *probe.Broker, v version) {
 // ASCII, so that nothing else is wrong with the frame.
 func textFrames(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"}
-	It("closes the connection on CONNECT in a text frame", v.Statement(keys...), func() {
+	It("closes the connection on CONNECT in a text frame", v.ID("6", "connect-in-text-frame"), v.Statement(keys...), func() {
 		ws := b.OverWebSocket()
 		ws.Connect("twin")
 		packet := ws.ConnectPacket()
@@ -51,7 +51,7 @@ func textFrames(b *probe.Broker, v version) {
 		judge.Expect(c).To(probe.BeClosed(), "a text frame closes the connection")
 	})
 
-	It("closes the connection on a later text frame", v.Statement(keys...), func() {
+	It("closes the connection on a later text frame", v.ID("6", "publish-in-text-frame"), v.Statement(keys...), func() {
 		ws := b.OverWebSocket()
 		topic := b.Topic()
 		sub := ws.Connect("sub").Subscribe(topic, 0)
@@ -69,7 +69,7 @@ func textFrames(b *probe.Broker, v version) {
 // frameBorders are about packets that do not end where frames do.
 func frameBorders(b *probe.Broker, v version) {
 	keys := v.Statement("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2")
-	It("takes packets in frames of one byte each", Timing, keys, func() {
+	It("takes packets in frames of one byte each", v.ID("6", "one-byte-frames"), Timing, keys, func() {
 		ws := b.OverWebSocket()
 		topic := b.Topic()
 		c := ws.Connect("client")
@@ -82,7 +82,7 @@ func frameBorders(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "in pieces")), "PUBLISH is accepted")
 	})
 
-	It("takes several packets in one frame", keys, func() {
+	It("takes several packets in one frame", v.ID("6", "multiple-packets-per-frame"), keys, func() {
 		ws := b.OverWebSocket()
 		topic := b.Topic()
 		c := ws.Connect("client").Subscribe(topic, 0)
@@ -97,7 +97,7 @@ func frameBorders(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the last is accepted")
 	})
 
-	It("takes the end of a packet and the beginning of the next in one frame", keys, func() {
+	It("takes the end of a packet and the beginning of the next in one frame", v.ID("6", "packets-across-frames"), keys, func() {
 		c, topic, packets := threeMessages(b)
 		third := len(packets) / 3
 
@@ -106,13 +106,13 @@ func frameBorders(b *probe.Broker, v version) {
 
 	// That a message may have several frames is said by RFC 6455 (5.4), and not by MQTT.
 	fragmented := probe.Warns(v.key("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"))
-	It("takes a packet from a message of several frames", keys, func() {
+	It("takes a packet from a message of several frames", v.ID("6", "fragmented-message"), keys, func() {
 		c, topic, packets := threeMessages(b)
 
 		allArrive(fragmented, c, topic, fragments(packets, 5)...)
 	})
 
-	It("takes a packet with control frames between its parts", keys, func() {
+	It("takes a packet with control frames between its parts", v.ID("6", "control-frames-within-packet"), keys, func() {
 		ping, pong := wire.WSFrame{Op: wire.OpPing, Payload: []byte("p")}, wire.WSFrame{Op: wire.OpPong}
 		c, topic, packets := threeMessages(b)
 		c.SendFrames(ping, pong)
@@ -122,7 +122,7 @@ func frameBorders(b *probe.Broker, v version) {
 		allArrive(Default, c, topic, binary(packets[:4]), ping, pong, binary(packets[4:third+4]), ping, binary(packets[third+4:]))
 	})
 
-	It("takes a packet from a message of several frames with control frames between them", keys, func() {
+	It("takes a packet from a message of several frames with control frames between them", v.ID("6", "control-frames-between-fragments"), keys, func() {
 		c, topic, packets := threeMessages(b)
 		parts := fragments(packets, 5)
 		begun := []wire.WSFrame{parts[0], {Op: wire.OpPing, Payload: []byte("p")}, parts[1], {Op: wire.OpPong}}
@@ -172,14 +172,15 @@ func fragments(b []byte, n int) []wire.WSFrame {
 func subprotocols(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-6.0.0-4", "v5/MQTT-6.0.0-4"}
 	for _, c := range []struct {
+		id      string
 		what    string
 		offered []string
 	}{
-		{"mqtt", []string{"mqtt"}},
-		{"mqtt behind another name", []string{"x-other", "mqtt"}},
-		{"mqtt before another name", []string{"mqtt", "x-other"}},
+		{"only", "mqtt", []string{"mqtt"}},
+		{"last", "mqtt behind another name", []string{"x-other", "mqtt"}},
+		{"first", "mqtt before another name", []string{"mqtt", "x-other"}},
 	} {
-		It("answers a client that offers "+c.what+" with the subprotocol mqtt", v.Statement(keys...), func() {
+		It("answers a client that offers "+c.what+" with the subprotocol mqtt", v.ID("6", "subprotocol-selected", c.id), v.Statement(keys...), func() {
 			ws := b.OverWebSocket()
 			client, refused := ws.Offering(c.offered...).OpenOrRefused("client")
 			judge := probe.For(v.key(keys...))
@@ -199,7 +200,7 @@ func subprotocols(b *probe.Broker, v version) {
 		})
 	}
 
-	It("picks no name that is not mqtt", v.Statement(keys...), func() {
+	It("picks no name that is not mqtt", v.ID("6", "unknown-subprotocol"), v.Statement(keys...), func() {
 		ws := b.OverWebSocket()
 		ws.Connect("twin")
 		client, refused := ws.Offering("x-other").OpenOrRefused("client")
@@ -215,7 +216,7 @@ func subprotocols(b *probe.Broker, v version) {
 		}
 	})
 
-	It("does as it likes with a client that offers no subprotocol", v.Observation(keys...), func() {
+	It("does as it likes with a client that offers no subprotocol", v.ID("6", "no-subprotocol"), v.Observation(keys...), func() {
 		ws := b.OverWebSocket()
 		client, refused := ws.Offering().OpenOrRefused("client")
 		if refused != "" {

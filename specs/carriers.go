@@ -12,6 +12,7 @@ import (
 // A carrier is a packet of a client that may have properties, and how it shows
 // that the server has noticed what is wrong with them.
 type carrier struct {
+	id        string // its level in the id of a check
 	what      string
 	misplaced []wire.PropertyID // that may not stand in it
 	key       string            // of the statement that says so
@@ -54,24 +55,24 @@ var codeAt = map[wire.Type]int{wire.PUBACK: 2, wire.PUBREC: 2, wire.PUBREL: 2, w
 // carriers are the packets that a client sends, but AUTH, which takes a server
 // with an Authentication Method.
 var carriers = []carrier{
-	{"CONNECT", wire.Misplaced(wire.CONNECT), "v5/2.2.2-property-not-for-connect", byConnack(connecting)},
-	{"the Will Properties", wire.MisplacedInWill(), "v5/2.2.2-property-not-for-will", byConnack(connectingWithWill)},
-	{"PUBLISH", wire.Misplaced(wire.PUBLISH), "v5/2.2.2-property-not-for-publish", byClose(sending(func(b *probe.Broker) wire.Packet {
+	{"connect", "CONNECT", wire.Misplaced(wire.CONNECT), "v5/2.2.2-property-not-for-connect", byConnack(connecting)},
+	{"will", "the Will Properties", wire.MisplacedInWill(), "v5/2.2.2-property-not-for-will", byConnack(connectingWithWill)},
+	{"publish", "PUBLISH", wire.Misplaced(wire.PUBLISH), "v5/2.2.2-property-not-for-publish", byClose(sending(func(b *probe.Broker) wire.Packet {
 		return wire.Publish{Topic: b.Topic(), Payload: "payload"}
 	}))},
-	{"PUBACK", wire.Misplaced(wire.PUBACK), "v5/2.2.2-property-not-for-acks", byClose(acknowledging(wire.PUBACK))},
-	{"PUBREC", wire.Misplaced(wire.PUBREC), "v5/2.2.2-property-not-for-acks", byClose(acknowledging(wire.PUBREC))},
-	{"PUBREL", wire.Misplaced(wire.PUBREL), "v5/2.2.2-property-not-for-acks", byClose(releasing)},
-	{"PUBCOMP", wire.Misplaced(wire.PUBCOMP), "v5/2.2.2-property-not-for-acks", byClose(acknowledging(wire.PUBCOMP))},
-	{"SUBSCRIBE", wire.Misplaced(wire.SUBSCRIBE), "v5/2.2.2-property-not-for-subscribe", byClose(sending(func(b *probe.Broker) wire.Packet {
+	{"puback", "PUBACK", wire.Misplaced(wire.PUBACK), "v5/2.2.2-property-not-for-acks", byClose(acknowledging(wire.PUBACK))},
+	{"pubrec", "PUBREC", wire.Misplaced(wire.PUBREC), "v5/2.2.2-property-not-for-acks", byClose(acknowledging(wire.PUBREC))},
+	{"pubrel", "PUBREL", wire.Misplaced(wire.PUBREL), "v5/2.2.2-property-not-for-acks", byClose(releasing)},
+	{"pubcomp", "PUBCOMP", wire.Misplaced(wire.PUBCOMP), "v5/2.2.2-property-not-for-acks", byClose(acknowledging(wire.PUBCOMP))},
+	{"subscribe", "SUBSCRIBE", wire.Misplaced(wire.SUBSCRIBE), "v5/2.2.2-property-not-for-subscribe", byClose(sending(func(b *probe.Broker) wire.Packet {
 		return wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}}
 	}))},
-	{"UNSUBSCRIBE", wire.Misplaced(wire.UNSUBSCRIBE), "v5/2.2.2-property-not-for-unsubscribe", byClose(sending(func(b *probe.Broker) wire.Packet {
+	{"unsubscribe", "UNSUBSCRIBE", wire.Misplaced(wire.UNSUBSCRIBE), "v5/2.2.2-property-not-for-unsubscribe", byClose(sending(func(b *probe.Broker) wire.Packet {
 		return wire.Unsubscribe{ID: 9, Filters: []string{b.Topic()}}
 	}))},
 	// Server Reference is left alone: the table of properties has it for
 	// DISCONNECT, of whichever side.
-	{"DISCONNECT", wire.Misplaced(wire.DISCONNECT), "v5/2.2.2-property-not-for-disconnect", byWill},
+	{"disconnect", "DISCONNECT", wire.Misplaced(wire.DISCONNECT), "v5/2.2.2-property-not-for-disconnect", byWill},
 }
 
 // ready returns a client that may send the packet now, and the packet, without

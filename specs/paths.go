@@ -13,6 +13,7 @@ import (
 // of deliveries holds along all of them: the spec of such a rule is written
 // once and run along each path to which it applies.
 type path struct {
+	id    string // its level in the id of a check
 	name  string // ends the name of a spec
 	only5 bool   // subscribers of MQTT 3.1.1 have no such path
 	will  bool   // the message is a will, which may come late
@@ -33,23 +34,23 @@ type journey struct {
 
 // The paths by name, for rules that hold along some of them only.
 var (
-	pathLive     = path{name: "that is delivered at once", bring: bringLive}
-	pathRetained = path{name: "that was retained", bring: bringRetained}
-	pathQueued   = path{name: "that waited for an absent client", bring: bringQueued}
-	pathRepeated = path{name: "that is sent again", bring: bringRepeated}
-	pathWill     = path{name: "that is a will", bring: bringWill, will: true}
-	pathShared   = path{name: "for a shared subscription", bring: bringShared, only5: true}
+	pathLive     = path{id: "live", name: "that is delivered at once", bring: bringLive}
+	pathRetained = path{id: "retained", name: "that was retained", bring: bringRetained}
+	pathQueued   = path{id: "queued", name: "that waited for an absent client", bring: bringQueued}
+	pathRepeated = path{id: "retransmitted", name: "that is sent again", bring: bringRepeated}
+	pathWill     = path{id: "will", name: "that is a will", bring: bringWill, will: true}
+	pathShared   = path{id: "shared", name: "for a shared subscription", bring: bringShared, only5: true}
 )
 
 // These are two ways one behind the other, for rules that may hold on each and not on both.
 var (
-	pathRetainedWill = path{name: "that is a will and was retained", bring: bringRetainedWill, will: true}
-	pathQueuedWill   = path{name: "that is a will and waited for an absent client", bring: bringQueuedWill, will: true}
+	pathRetainedWill = path{id: "retained-will", name: "that is a will and was retained", bring: bringRetainedWill, will: true}
+	pathQueuedWill   = path{id: "queued-will", name: "that is a will and waited for an absent client", bring: bringQueuedWill, will: true}
 )
 
 // pathQueuedShared may bring nothing: a server need not keep messages for a group of
 // which nobody is there.
-var pathQueuedShared = path{name: "that waited in a shared subscription whose member was absent", bring: bringQueuedShared, only5: true}
+var pathQueuedShared = path{id: "queued-shared", name: "that waited in a shared subscription whose member was absent", bring: bringQueuedShared, only5: true}
 
 // paths are the single ways.
 var paths = []path{pathLive, pathRetained, pathQueued, pathRepeated, pathWill, pathShared}

@@ -1,0 +1,129 @@
+package specs_test
+
+import (
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/onsi/ginkgo/v2"
+	"github.com/onsi/ginkgo/v2/extensions/globals"
+	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/specs"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// allChecks previews the suite and leaves Ginkgo ready for another one.
+var allChecks = sync.OnceValue(func() types.SpecReports {
+	globals.Reset()
+	defer globals.Reset()
+	specs.Register(probe.Target{})
+	return ginkgo.PreviewSpecs(specs.Suite).SpecReports
+})
+
+// currentIDs counts the checks that have each id.
+func currentIDs(t *testing.T) map[string]int {
+	t.Helper()
+	ids := map[string]int{}
+	for _, check := range allChecks() {
+		if id, ok := checkid.FromLabels(check.Labels()); ok {
+			ids[id]++
+		}
+	}
+	if len(ids) == 0 {
+		t.Fatal("no check has an id")
+	}
+	return ids
+}
+
+// idForm is version, section, name and the levels of parameters.
+var idForm = regexp.MustCompile(`^(v311|v5)/([1-9][0-9]*(?:\.[1-9][0-9]*){0,2})(?:/[a-z0-9]+(?:-[a-z0-9]+)*)+$`)
+
+func TestEveryCheckHasOneWellFormedID(t *testing.T) {
+	// The sections with a statement in or below them, and Network Connections, which
+	// has none in MQTT 3.1.1.
+	sections := map[string]bool{"v311/4.2": true}
+	for _, st := range normative.All(normative.V311, normative.V5) {
+		version, _, _ := strings.Cut(st.Key, "/")
+		numbers := strings.Split(st.Section, ".")
+		for n := range numbers {
+			sections[version+"/"+strings.Join(numbers[:n+1], ".")] = true
+		}
+	}
+	for _, check := range allChecks() {
+		var ids, keys []string
+		for _, label := range check.Labels() {
+			if id, ok := checkid.FromLabels([]string{label}); ok {
+				ids = append(ids, id)
+			} else if key, ok := normative.FromLabel(label); ok {
+				keys = append(keys, key)
+			}
+		}
+		if len(ids) != 1 {
+			t.Errorf("%s: %q has the ids %q, want one", check.LeafNodeLocation, check.FullText(), ids)
+			continue
+		}
+		switch m := idForm.FindStringSubmatch(ids[0]); {
+		case m == nil:
+			t.Errorf("%s: the id %q is malformed", check.LeafNodeLocation, ids[0])
+		case !slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, m[1]+"/") }):
+			t.Errorf("%s: %s is not of the version of its statements %q", check.LeafNodeLocation, ids[0], keys)
+		case !sections[m[1]+"/"+m[2]]:
+			t.Errorf("%s: %s names a section that the version does not have", check.LeafNodeLocation, ids[0])
+		}
+	}
+}
+
+// A selector picks the id that it spells and all ids below it, so an id selects
+// one check only if it is unique and no other id lies below it.
+func TestEveryIDSelectsOneCheck(t *testing.T) {
+	ids := currentIDs(t)
+	for id, n := range ids {
+		if n > 1 {
+			t.Errorf("%d checks have the id %s", n, id)
+		}
+		for above := path.Dir(id); above != "."; above = path.Dir(above) {
+			if ids[above] > 0 {
+				t.Errorf("the id %s lies below the id %s", id, above)
+			}
+		}
+	}
+}
+
+// This also freezes the released ids: one that changes is missing here.
+func TestEveryFormerNameHasASuccessor(t *testing.T) {
+	table, err := os.ReadFile("checkid/former-names.tsv")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ids := currentIDs(t)
+	for _, id := range []string{checkid.Format("v311"), checkid.Format("v5"), checkid.ReasonCodes("v5")} {
+		ids[id]++
+	}
+	lines := 0
+	for line := range strings.Lines(string(table)) {
+		lines++
+		f := strings.Split(strings.TrimRight(line, "\r\n"), "\t")
+		if len(f) != 3 {
+			t.Errorf("line %d has %d fields, want 3", lines, len(f))
+			continue
+		}
+		version, name, successor := f[0], f[1], f[2]
+		if got, _ := checkid.Successor(version, name); got != successor {
+			t.Errorf("line %d: the successor of %q is %q, want %s", lines, name, got, successor)
+		}
+		_, isStatement := normative.Lookup(successor)
+		if !strings.HasPrefix(successor, version+"/") || ids[successor] == 0 && !isStatement {
+			t.Errorf("line %d: %s is neither a check nor a statement of %s", lines, successor, version)
+		}
+	}
+	if released := 1793; lines < released {
+		t.Errorf("the table has %d lines, fewer than the %d released names", lines, released)
+	}
+}
