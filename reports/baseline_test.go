@@ -62,10 +62,15 @@ func TestBaselineLines(t *testing.T) {
 	}{
 		"a statement with all its checks": {"fail " + fails, "", []string{fails}},
 		"one check":                       {"# why\n\n fail\t" + fails + "  3.3 PUBLISH of 3 closes the connection and is not forwarded ", "", []string{fails}},
+		"one check and a comment":         {"fail " + fails + " 3.3 PUBLISH of 3 closes the connection and is not forwarded # why", "", []string{fails}},
+		"an id":                           {"fail " + fails + " v5/3.3/of-3-closes", "", []string{fails}},
+		"an id and a comment":             {"fail " + fails + " v5/3.3/of-3-closes#12 # why", "", []string{fails}},
+		"a statement and a comment":       {"fail " + fails + " # why", "", []string{fails}},
+		"another id":                      {"fail " + fails + " v5/3.3/of-3 # 3.3 PUBLISH of 3 closes the connection and is not forwarded", "", nil},
 		"another check":                   {"fail " + fails + " 3.3 PUBLISH does something else", "", nil},
 		"a failure that stays open":       {"fail " + open, "", []string{open}},
 		"what was open and fails":         {"inconclusive " + fails, "", nil},
-		"what is mended":                  {"fail v5/MQTT-3.3.1-3", "fail v5/MQTT-3.3.1-3", nil},
+		"what is fixed":                   {"fail v5/MQTT-3.3.1-3", "fail v5/MQTT-3.3.1-3", nil},
 		"what did not run":                {"fail v5/MQTT-3.8.3-1\nfail v5/MQTT-6.0.0-1", "", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -85,14 +90,15 @@ func TestBaselineLines(t *testing.T) {
 
 func TestReadBaselineRefuses(t *testing.T) {
 	for in, want := range map[string]string{
-		"v5/MQTT-3.3.1-4":             "line 1: write fail or inconclusive, a statement",
-		"\nfail":                      "line 2: write",
-		"pass v5/MQTT-3.3.1-4":        "line 1: write",
-		"fail v5/MQTT-3.3.1-99":       `line 1: no statement is called "v5/MQTT-3.3.1-99"`,
-		"fail \x1b[2J":                `no statement is called "\\x1b[2J"`,
-		` {"schemaVersion": "1.0"}`:   "report --write-baseline FILE makes one",
-		strings.Repeat("#", 17<<20):   "larger than 16 MB",
-		"fail MQTT-3.3.1-4 3.3 check": "no statement is called",
+		"v5/MQTT-3.3.1-4":                        "line 1: write fail or inconclusive, a statement",
+		"\nfail":                                 "line 2: write",
+		"pass v5/MQTT-3.3.1-4":                   "line 1: write",
+		"fail v5/MQTT-3.3.1-99":                  `line 1: no statement is called "v5/MQTT-3.3.1-99"`,
+		"fail \x1b[2J":                           `no statement is called "\\x1b[2J"`,
+		` {"schemaVersion": "1.0"}`:              "report --write-baseline FILE makes one",
+		strings.Repeat("#", 17<<20):              "larger than 16 MB",
+		strings.Repeat("\r", maxBaselineLines+1): "more than 100000 lines",
+		"fail MQTT-3.3.1-4 3.3 check":            "no statement is called",
 	} {
 		_, err := ReadBaseline(strings.NewReader(in))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.ContainsAny(err.Error(), "\n\x1b") {

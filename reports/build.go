@@ -75,15 +75,13 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 		Statements:   statements(info, l),
 		Observations: observations(outcomes),
 	}
+	r.Leftovers, r.LeftoversOmitted = leftovers(all)
 	r.Target.URL = MaskURL(r.Target.URL)
 	for i, u := range r.Target.Also {
 		r.Target.Also[i] = MaskURL(u)
 	}
 	if r.Run.Partial && r.Run.PartialReason == "" {
-		r.Run.PartialReason = "the broker is gone"
-		if r.Run.Interrupted {
-			r.Run.PartialReason = "interrupted"
-		}
+		r.Run.PartialReason = r.whyPartial()
 	}
 	fillLists(&r)
 	if info.BaselineFile != "" {
@@ -230,6 +228,12 @@ func (o *outcome) readEntry(name string, data []byte) error {
 			return err
 		}
 		o.standing = append(o.standing, s)
+	case "leftovers":
+		var list []Leftover
+		if err := json.Unmarshal(data, &list); err != nil {
+			return err
+		}
+		o.leftovers = append(o.leftovers, list...)
 	case "trace":
 		var events []Event
 		if err := json.Unmarshal(data, &events); err != nil {

@@ -66,7 +66,10 @@ func (n Named) Violated() int { return n.Summary.ByVerdict.Fail }
 // Of returns the name of the broker.
 func (n Named) Of() string { return n.broker() }
 
-func compare(results []Named) comparison {
+func compare(results []Named) (comparison, error) {
+	if err := checkRows(results); err != nil {
+		return comparison{}, err
+	}
 	c := comparison{Results: results, Columns: 1 + len(results), CSS: template.CSS(pageCSS), CSP: contentPolicy()}
 	all := Result{}
 	cells := map[string][]comparedCell{}
@@ -95,7 +98,28 @@ func compare(results []Named) comparison {
 		c.Groups = append(c.Groups, group)
 	}
 	c.Announced, c.Freedoms = comparedAnnounced(results), comparedFreedoms(results)
-	return c
+	return c, nil
+}
+
+// checkRows bounds a comparison. Results of one suite have the same rows; unrelated
+// ones would make the table grow with the square of their number.
+func checkRows(results []Named) error {
+	rows := map[[2]string]bool{}
+	for _, r := range results {
+		for _, s := range r.Statements {
+			rows[[2]string{"statement", s.ID}] = true
+		}
+		for _, o := range r.Observations {
+			rows[[2]string{"observation", o.Key}] = true
+		}
+		for name := range r.Broker.Announced {
+			rows[[2]string{"property", name}] = true
+		}
+		if len(rows) > maxComparedRows {
+			return fmt.Errorf("reports: the results have more than %d different statements, observations and properties: compare only results of mqttcheck run", maxComparedRows)
+		}
+	}
+	return nil
 }
 
 // agree tells whether all results that say something of a statement say the same:
@@ -134,19 +158,15 @@ func comparedAnnounced(results []Named) []comparedFact {
 }
 
 func comparedFreedoms(results []Named) []comparedFact {
-	values := map[string][]string{}
+	byKey := map[string][][]Observation{} // for each result
 	var seen []Observation
 	for i, r := range results {
 		for _, o := range r.Observations {
-			if values[o.Key] == nil {
-				values[o.Key] = make([]string, len(results))
+			if byKey[o.Key] == nil {
+				byKey[o.Key] = make([][]Observation, len(results))
 				seen = append(seen, o)
 			}
-			if v := &values[o.Key][i]; *v == "" {
-				*v = o.Value
-			} else {
-				*v += "; " + o.Value
-			}
+			byKey[o.Key][i] = append(byKey[o.Key][i], o)
 		}
 	}
 	slices.SortStableFunc(seen, func(a, b Observation) int {
@@ -154,9 +174,30 @@ func comparedFreedoms(results []Named) []comparedFact {
 	})
 	var list []comparedFact
 	for _, o := range seen {
-		list = append(list, comparedFact{Name: o.Check, Key: o.Key, Values: values[o.Key]}.settled())
+		list = append(list, comparedObservation(o, byKey[o.Key]))
 	}
 	return list
+}
+
+// comparedObservation is the row of one key. Two results agree when their choices
+// are equal or, if one of them has none, their wording.
+func comparedObservation(first Observation, byResult [][]Observation) comparedFact {
+	f := comparedFact{Name: first.Check, Key: first.Key}
+	var chosen [][]string // of the results that have choices
+	for _, list := range byResult {
+		var values, choices []string
+		for _, o := range list {
+			values, choices = append(values, o.Value), append(choices, o.Choice)
+		}
+		f.Values = append(f.Values, strings.Join(values, "; "))
+		if len(choices) > 0 && !slices.Contains(choices, "") {
+			slices.Sort(choices)
+			chosen = append(chosen, slices.Compact(choices))
+		}
+	}
+	sameChoices := !slices.ContainsFunc(chosen, func(c []string) bool { return !slices.Equal(c, chosen[0]) })
+	f.Same = sameChoices && (len(chosen) == len(byResult) || f.settled().Same)
+	return f
 }
 
 func (f comparedFact) settled() comparedFact {
@@ -167,11 +208,15 @@ func (f comparedFact) settled() comparedFact {
 // CompareHTML writes the results side by side as one file that asks for nothing
 // from outside and runs no script.
 func CompareHTML(w io.Writer, results []Named) error {
+	c, err := compare(results)
+	if err != nil {
+		return err
+	}
 	var b bytes.Buffer
-	if err := comparePage().Execute(&b, compare(results)); err != nil {
+	if err := comparePage().Execute(&b, c); err != nil {
 		return fmt.Errorf("reports: render HTML: %w", err)
 	}
-	_, err := w.Write(b.Bytes())
+	_, err = w.Write(b.Bytes())
 	return err
 }
 
@@ -187,7 +232,10 @@ var comparePage = parsedOnDemand("compare", compareTemplate, template.FuncMap{
 // broker breaks in numbers.
 func CompareText(w io.Writer, results []Named, o TextOptions) error {
 	t := &textReport{b: bufio.NewWriter(w), color: o.Color}
-	c := compare(results)
+	c, err := compare(results)
+	if err != nil {
+		return err
+	}
 	width := 14
 	for _, r := range results {
 		width = max(width, min(columns(oneLine(r.Name)), 24))

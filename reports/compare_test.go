@@ -24,6 +24,28 @@ func TestGoldenComparison(t *testing.T) {
 	golden(t, "compare.txt", render(t, Result{}, func(w io.Writer, _ Result) error { return CompareText(w, results, TextOptions{}) }))
 }
 
+func TestObservationsCompareByChoice(t *testing.T) {
+	saw := func(value, choice string) Observation {
+		return Observation{Key: "v5/4.5-k", Value: value, Choice: choice}
+	}
+	for name, c := range map[string]struct {
+		a, b []Observation
+		same bool
+	}{
+		"one choice in other words":      {[]Observation{saw("1199 came", "all")}, []Observation{saw("1200 came", "all")}, true},
+		"two choices in the same words":  {[]Observation{saw("x", "all")}, []Observation{saw("x", "some")}, false},
+		"a released result, same words":  {[]Observation{saw("x", "")}, []Observation{saw("x", "all")}, true},
+		"a released result, other words": {[]Observation{saw("x", "")}, []Observation{saw("y", "all")}, false},
+		"several in another order":       {[]Observation{saw("x", "a"), saw("y", "b")}, []Observation{saw("v", "b"), saw("w", "a"), saw("z", "a")}, true},
+		"not observed in one":            {nil, []Observation{saw("x", "all")}, false},
+	} {
+		facts := comparedFreedoms([]Named{{"a", Result{Observations: c.a}}, {"b", Result{Observations: c.b}}})
+		if len(facts) != 1 || facts[0].Same != c.same {
+			t.Errorf("%s: %+v", name, facts)
+		}
+	}
+}
+
 func TestComparisonPage(t *testing.T) {
 	results := brokers(t)
 	page := string(render(t, Result{}, func(w io.Writer, _ Result) error { return CompareHTML(w, results) }))

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/onsi/ginkgo/v2/types"
@@ -8,7 +9,12 @@ import (
 
 func TestExitCode(t *testing.T) {
 	check := func(v Verdict) types.SpecReport {
-		return spec(t, string(v), "1", types.SpecStatePassed, []string{labelA, labelB}, verdict(finding{Verdict: v}))
+		// The set-up of every check has packets that are well formed.
+		packets := entry{"standing", standing{Evidence: []string{"v5/MQTT-2.1.3-1"}, Sent: []string{"v5/3.2.2.2-connack-code-00"}}}
+		return spec(t, string(v), "1", types.SpecStatePassed, []string{labelA, labelB}, verdict(finding{Verdict: v}), packets)
+	}
+	known := func(v Verdict) RunInfo {
+		return RunInfo{BaselineFile: "known.txt", Known: []Known{{v, keyA, ""}, {v, keyB, ""}}}
 	}
 	for _, c := range []struct {
 		name       string
@@ -24,10 +30,17 @@ func TestExitCode(t *testing.T) {
 		{"failure before error", RunInfo{}, []Verdict{Error, Fail, Inconclusive}, 1, false},
 		{"an error", RunInfo{}, []Verdict{Pass, Error}, 4, false},
 		{"inconclusive", RunInfo{}, []Verdict{Pass, Inconclusive}, 4, false},
-		{"a warning leaves another statement open, no check", RunInfo{}, []Verdict{Warn}, 0, false},
+		{"a warning leaves another statement open, no check", RunInfo{}, []Verdict{Warn}, 0, true},
 		{"a warning", RunInfo{}, []Verdict{Pass, Warn}, 0, true},
 		{"a strict warning", RunInfo{Strict: true}, []Verdict{Pass, Warn}, 1, false},
-		{"only skipped", RunInfo{}, []Verdict{Skip}, 0, false},
+		{"only skipped", RunInfo{}, []Verdict{Skip}, 5, false},
+		{"only info", RunInfo{}, []Verdict{Info}, 0, false},
+		{"skipped and unsupported", RunInfo{}, []Verdict{Skip, Unsupported}, 0, false},
+		{"a known failure", known(Fail), []Verdict{Fail}, 0, false},
+		{"known to be inconclusive", known(Inconclusive), []Verdict{Pass, Inconclusive}, 0, false},
+		{"nothing but known inconclusive", known(Inconclusive), []Verdict{Inconclusive}, 5, false},
+		{"broker gone", RunInfo{BrokerGone: true}, []Verdict{Pass, Inconclusive}, 3, false},
+		{"interrupted", RunInfo{Interrupted: true}, []Verdict{Pass}, 130, false},
 		{"only unsupported", RunInfo{}, []Verdict{Unsupported}, 0, false},
 		{"broker gone before failure", RunInfo{BrokerGone: true}, []Verdict{Fail}, 3, false},
 		{"interrupted before all", RunInfo{BrokerGone: true, Interrupted: true}, []Verdict{Fail}, 130, false},
@@ -48,6 +61,17 @@ func TestExitCode(t *testing.T) {
 			}
 			if partial := c.info.BrokerGone || c.info.Interrupted || c.info.PartialReason != ""; r.Run.Partial != partial || partial && r.Run.PartialReason == "" {
 				t.Errorf("partial %v %q", r.Run.Partial, r.Run.PartialReason)
+			}
+			junit := string(render(t, r, JUnit))
+			if red := strings.Contains(junit, "<failure") || strings.Contains(junit, "<error"); red != (c.want != 0) {
+				t.Errorf("JUnit is red: %v\n%s", red, junit)
+			}
+			if finished := junitRun(r).Cases[0].Error == nil; finished != (c.want <= 1) {
+				t.Errorf("JUnit says that the run finished: %v", finished)
+			}
+			closing := string(render(t, r, text(false)))
+			if strings.Contains(closing, "NOTHING WAS TESTED") != (c.want == 5) || strings.Contains(closing, "\nCONFORMANT") != c.conformant {
+				t.Errorf("the text disagrees: %+v", r.headline())
 			}
 		})
 	}

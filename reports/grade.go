@@ -37,6 +37,7 @@ type outcome struct {
 	findings         []finding
 	standing         []standing
 	observations     []Observation
+	leftovers        []Leftover
 	trace            []Event
 	ms               float64
 }

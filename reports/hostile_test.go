@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode"
@@ -137,14 +138,32 @@ func TestJUnitIsWellFormed(t *testing.T) {
 		}
 		names[name] = true
 	}
-	for element, want := range map[string]int{"testcase": 14, "failure": 2, "error": 1, "skipped": 6, "script": 0} {
+	for element, want := range map[string]int{"testcase": 15, "failure": 2, "error": 1, "skipped": 6, "script": 0} {
 		if counts[element] != want {
 			t.Errorf("%d elements %s, want %d", counts[element], element, want)
 		}
 	}
 	var root junitSuites
-	if err := xml.Unmarshal(data, &root); err != nil || root.Tests != 14 || root.Failures != 2 || root.Errors != 1 || root.Skipped != 6 {
+	if err := xml.Unmarshal(data, &root); err != nil || root.Tests != 15 || root.Failures != 2 || root.Errors != 1 || root.Skipped != 6 {
 		t.Errorf("totals %+v, %v", root, err)
+	}
+}
+
+// CI systems find the history of a test by the names of its suite and case.
+func TestJUnitNamesAreStable(t *testing.T) {
+	names := func(r Result) []string {
+		return regexp.MustCompile(` (name|classname|package)="[^"]*"`).FindAllString(string(render(t, r, JUnit)), -1)
+	}
+	r := sample(t)
+	before := names(r)
+	r.Broker.Name, r.Broker.Version, r.Target.URL = "other", "9", "mqtt://elsewhere"
+	for _, s := range r.Statements {
+		for i := range s.Checks {
+			s.Checks[i].Name = "reworded"
+		}
+	}
+	if after := names(r); !slices.Equal(before, after) || !slices.Contains(after, ` name="MQTT-3.3.1-4 v5/3.3/of-3-closes"`) {
+		t.Errorf("before: %q\nafter: %q", before, after)
 	}
 }
 

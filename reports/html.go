@@ -61,6 +61,8 @@ type htmlPage struct {
 	Verdicts  []Verdict
 	Levels    []string
 	Command   string
+	Rerun     rerun
+	Left      *leftoverNote
 	CSS       template.CSS
 	JS        template.JS
 	CSP       string
@@ -83,6 +85,7 @@ func newPage(r Result) *htmlPage {
 	p := &htmlPage{
 		Result: r, Head: r.headline(), Versions: r.versions(" and "), Broker: r.broker(), Footer: r.footer(), Groups: groups(r),
 		Attention: attention(r), Verdicts: Verdicts, Levels: levels(r.Summary), Command: shellJoin(r.Run.Command),
+		Rerun: r.rerun(), Left: r.leftoverNote(),
 		CSS: template.CSS(pageCSS), JS: template.JS(pageJS), CSP: contentPolicy(),
 		traces: map[string]template.HTML{}, leftOut: map[string]bool{},
 	}
@@ -224,7 +227,6 @@ var page = parsedOnDemand("report", pageTemplate, template.FuncMap{
 	"line":     firstLine,
 	"good":     func(v Verdict) bool { return v == Pass || v == Info },
 	"since":    func(r Result, s Statement) string { return r.since(s) },
-	"again":    func(r Result, id string) string { return r.Again(id) },
 	"reason":   Check.ownReason,
 	"trace":    func(p *htmlPage, id string, i int) template.HTML { return p.traces[traceKey(id, i)] },
 	"leftOut":  func(p *htmlPage, id string, i int) bool { return p.leftOut[traceKey(id, i)] },

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -55,17 +56,28 @@ type (
 )
 
 // JUnit writes the result for CI systems: a suite for each chapter, a case for
-// each check of each statement. Statements without a check are left out, but
-// those of features or versions that the broker has not are skipped cases.
-// What is inconclusive is skipped too: "error" is for faults of the suite. So is
-// a failure that the baseline has.
+// each check of each statement, and the case "the run finished". It has a failure
+// or an error exactly when the exit code is not 0. Names depend on ids only, since
+// CI systems find the history of a test by them.
+//
+// Statements without a check are left out, but those of features or versions that
+// the broker lacks are skipped cases. So are inconclusive checks and failures that
+// the baseline has.
 func JUnit(w io.Writer, r Result) error {
-	root := junitSuites{Time: seconds(r.Run.DurationMs), Suites: []*junitSuite{}}
+	root := junitSuites{Time: seconds(r.Run.DurationMs)}
+	suites := []*junitSuite{junitRun(r)}
 	for _, g := range groups(r) {
-		s := junitGroup(r, g)
+		suites = append(suites, junitGroup(g))
+	}
+	properties := []junitProperty{
+		{"mqttcheck.version", Visible(clip(r.Tool.Version, 200))}, {"broker", clip(r.broker(), 200)},
+		{"seed", strconv.FormatInt(r.Run.Seed, 10)},
+	}
+	for _, s := range suites {
 		if s.Tests == 0 {
 			continue
 		}
+		s.Properties, s.Timestamp = properties, r.Run.Started.UTC().Format("2006-01-02T15:04:05")
 		root.Tests += s.Tests
 		root.Failures += s.Failures
 		root.Errors += s.Errors
@@ -84,43 +96,85 @@ func JUnit(w io.Writer, r Result) error {
 	return err
 }
 
-func junitGroup(r Result, g *group) *junitSuite {
+// add appends a case and counts it.
+func (s *junitSuite) add(c junitCase, ms float64) {
+	c.Classname, c.Time = s.Package, seconds(ms)
+	s.Tests++
+	switch {
+	case c.Failure != nil:
+		s.Failures++
+	case c.Error != nil:
+		s.Errors++
+	case c.Skipped != nil:
+		s.Skipped++
+	}
+	s.Cases = append(s.Cases, c)
+}
+
+// junitRun is the suite for what goes wrong with a run and not with one check.
+func junitRun(r Result) *junitSuite {
+	c := junitCase{Name: "the run finished"}
+	code := r.ExitCode()
+	var message string
+	switch {
+	case code == exitInterrupted || code == exitBroker || r.Run.Partial:
+		message = "the run ended early: " + r.whyPartial()
+	case code == exitUnsure:
+		message = "checks were inconclusive or ended in an error"
+	case code == exitNothing:
+		message = "nothing was tested"
+	}
+	switch {
+	case message == "":
+	case code == 0:
+		c.Skipped = &junitOutcome{Message: message}
+	default:
+		c.Error = &junitOutcome{Message: message, Type: fmt.Sprintf("exit code %d", code), Body: undecided(r)}
+	}
+	s := &junitSuite{Name: "mqttcheck", Package: "mqttcheck.run", Time: seconds(0)}
+	s.add(c, 0)
+	return s
+}
+
+// undecided lists the first checks that were inconclusive or ended in an error,
+// but for those that the baseline has.
+func undecided(r Result) string {
+	const most = 20
+	var b strings.Builder
+	n := 0
+	for _, s := range r.Statements {
+		for _, c := range s.Checks {
+			if !c.counts() || c.Known || c.Verdict == Fail {
+				continue
+			}
+			if n++; n <= most {
+				fmt.Fprintf(&b, "\n%s %s %s: %s", c.Verdict, Visible(s.ID), oneLine(cmp.Or(c.ID, c.Name)), clip(c.line(), 300))
+			}
+		}
+	}
+	if n > most {
+		fmt.Fprintf(&b, "\nand %d more", n-most)
+	}
+	return b.String()
+}
+
+func junitGroup(g *group) *junitSuite {
 	// GitLab takes the class name for the suite, Jenkins splits it at dots.
 	class := "mqtt" + strings.TrimPrefix(g.Version, "v") + "." + strings.ReplaceAll(g.Number+" "+g.Title, ".", "_")
-	class = strings.ReplaceAll(class, " ", "_")
-	s := &junitSuite{
-		Name:    r.broker() + " · " + VersionName(g.Version) + " · " + g.Number + " " + g.Title,
-		Package: class, Timestamp: r.Run.Started.UTC().Format("2006-01-02T15:04:05"),
-		Properties: []junitProperty{
-			{"mqttcheck.version", Visible(r.Tool.Version)}, {"broker", r.broker()},
-			{"seed", strconv.FormatInt(r.Run.Seed, 10)},
-		},
-	}
+	s := &junitSuite{Name: VersionName(g.Version) + " · " + g.Number + " " + g.Title, Package: strings.ReplaceAll(class, " ", "_")}
 	used := map[string]int{} // GitLab drops the second of two equal names
 	var total float64
-	add := func(c junitCase, ms float64) {
-		if used[c.Name]++; used[c.Name] > 1 {
-			c.Name = fmt.Sprintf("%s (%d)", c.Name, used[c.Name])
-		}
-		c.Classname, c.Time = class, seconds(ms)
-		total += ms
-		s.Tests++
-		switch {
-		case c.Failure != nil:
-			s.Failures++
-		case c.Error != nil:
-			s.Errors++
-		case c.Skipped != nil:
-			s.Skipped++
-		}
-		s.Cases = append(s.Cases, c)
-	}
 	for _, st := range g.Statements {
 		for _, c := range st.Checks {
-			add(junitCheck(st, c), c.DurationMs)
+			jc := junitCheck(st, c)
+			if used[jc.Name]++; used[jc.Name] > 1 {
+				jc.Name = fmt.Sprintf("%s (%d)", jc.Name, used[jc.Name])
+			}
+			s.add(jc, c.DurationMs)
+			total += c.DurationMs
 		}
 		if len(st.Checks) == 0 && st.Verdict == Unsupported {
-			add(junitCase{
+			s.add(junitCase{
 				Name:    Visible(bareID(st.ID)),
 				Skipped: &junitOutcome{Message: "unsupported: " + oneLine(st.Reason)},
 			}, 0)
@@ -131,24 +185,23 @@ func junitGroup(r Result, g *group) *junitSuite {
 }
 
 func junitCheck(st Statement, c Check) junitCase {
-	jc := junitCase{Name: Visible(bareID(st.ID) + " " + c.Name)}
+	name := "check: " + oneLine(c.Name)
+	jc := junitCase{Name: Visible(bareID(st.ID) + " " + cmp.Or(c.ID, c.Name)), Out: name}
 	line := c.line()
 	outcome := &junitOutcome{Message: clip(line, 500), Type: Visible(st.Level)}
-	switch c.Verdict {
-	case Fail:
-		if c.Known {
-			jc.Skipped = &junitOutcome{Message: clip("known failure: "+line, 500)}
-			break
-		}
-		outcome.Body = evidence(st, c)
+	switch {
+	case c.Known && (c.Verdict == Fail || c.Verdict == Error):
+		jc.Skipped = &junitOutcome{Message: clip("known failure: "+line, 500)}
+	case c.Verdict == Fail:
+		outcome.Body = "\n" + name + evidence(st, c)
 		jc.Failure = outcome
-	case Error:
-		outcome.Body = evidence(st, c)
+	case c.Verdict == Error:
+		outcome.Body = "\n" + name + evidence(st, c)
 		jc.Error = outcome
-	case Inconclusive, Unsupported, Skip:
+	case c.Verdict == Inconclusive || c.Verdict == Unsupported || c.Verdict == Skip:
 		jc.Skipped = &junitOutcome{Message: clip(string(c.Verdict)+": "+line, 500)}
-	case Warn:
-		jc.Out = "warning: " + clip(line, 500)
+	case c.Verdict == Warn:
+		jc.Out += "\nwarning: " + clip(line, 500)
 	}
 	return jc
 }
@@ -165,6 +218,7 @@ func evidence(st Statement, c Check) string {
 		}
 	}
 	b.WriteString("\n")
+	part("check id", c.ID)
 	part("requirement", st.Summary)
 	part("reason", c.ownReason())
 	part("expected", c.Expected)

@@ -22,6 +22,7 @@ func Markdown(w io.Writer, r Result) error {
 	}
 	fmt.Fprintf(&b, "\n\n%s · seed `%d`\n\n", r.footer(), r.Run.Seed)
 	markdownLevels(&b, r)
+	markdownLeftovers(&b, r)
 	list := attention(r)
 	if len(list) > 0 {
 		b.WriteString("| | Statement | What happened |\n|---|---|---|\n")
@@ -31,9 +32,10 @@ func Markdown(w io.Writer, r Result) error {
 		}
 		b.WriteString("\n")
 	}
+	again := r.rerun()
 	for i, s := range list {
 		var one bytes.Buffer
-		markdownStatement(&one, r, s)
+		markdownStatement(&one, s, again.Of(s.ID))
 		if b.Len()+one.Len() > maxMarkdown {
 			fmt.Fprintf(&b, "The packets of %s are left out here; the HTML report has them.\n\n", plural(len(list)-i, "statement", "statements"))
 			break
@@ -72,7 +74,19 @@ func markdownLevels(b *bytes.Buffer, r Result) {
 	b.WriteString("\n")
 }
 
-func markdownStatement(b *bytes.Buffer, r Result, s Statement) {
+func markdownLeftovers(b *bytes.Buffer, r Result) {
+	note := r.leftoverNote()
+	if note == nil {
+		return
+	}
+	fmt.Fprintf(b, "**%s.** %s\n\n", note.Head, note.Remedy)
+	for _, item := range note.Items {
+		fmt.Fprintf(b, "- %s\n", markdownCode(item))
+	}
+	b.WriteString("\n")
+}
+
+func markdownStatement(b *bytes.Buffer, s Statement, command string) {
 	fmt.Fprintf(b, "<details><summary>%s %s</summary>\n\n", s.Verdict.glyph(), markdownCode(s.ID))
 	for _, c := range s.Checks {
 		if c.Verdict == Pass || c.Verdict == Info {
@@ -82,7 +96,6 @@ func markdownStatement(b *bytes.Buffer, r Result, s Statement) {
 		fence := fenceFor(body)
 		fmt.Fprintf(b, "%stext\n%s\n%s\n\n", fence, strings.TrimRight(body, "\n"), fence)
 	}
-	command := r.Again(s.ID)
 	fence := fenceFor(command)
 	fmt.Fprintf(b, "%ssh\n%s\n%s\n\n</details>\n\n", fence, command, fence)
 }

@@ -75,6 +75,33 @@ func TestWriteFileKeepsTheOldUntilTheNewIsWhole(t *testing.T) {
 	}
 }
 
+func TestCheckPaths(t *testing.T) {
+	t.Chdir(t.TempDir())
+	err := errors.Join(os.WriteFile("x.json", nil, 0o644), os.WriteFile("y.json", nil, 0o644), os.MkdirAll("d/e", 0o755))
+	abs, absErr := filepath.Abs("x.json")
+	if err := errors.Join(err, absErr); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(os.Link("x.json", "hard"), os.Symlink("x.json", "soft"), os.Symlink("../new", "d/dangling"),
+		os.Symlink("d/e", "deep"), os.Symlink("loop", "loop")); err != nil {
+		t.Skipf("no links here: %v", err)
+	}
+	for _, out := range []string{"x.json", "./x.json", "d/../x.json", abs, "hard", "soft"} {
+		if err := CheckPaths([]string{"y.json", "x.json"}, []string{"new", out}); err == nil || !strings.Contains(err.Error(), "overwrite the input x.json") {
+			t.Errorf("%s: %v", out, err)
+		}
+	}
+	for _, pair := range [][]string{{"new", "new"}, {"new", "d/../new"}, {"new", "d/dangling"}, {"d/e/new", "deep/new"}, {"x.json", "hard"}} {
+		if err := CheckPaths(nil, pair); err == nil || !strings.Contains(err.Error(), "are the same file") {
+			t.Errorf("%q: %v", pair, err)
+		}
+	}
+	outputs := []string{"y.json", "new", "d/new", "loop", "", "", "-", "-", os.DevNull, os.DevNull}
+	if err := CheckPaths([]string{"x.json", "soft", "", "-", os.DevNull}, outputs); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestMask(t *testing.T) {
 	for in, want := range map[string]string{
 		"mqtt://localhost:1883":         "mqtt://localhost:1883",

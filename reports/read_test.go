@@ -58,23 +58,63 @@ func TestReadOlder(t *testing.T) {
 	}
 }
 
+func TestReadAddsIDsToAReleasedResult(t *testing.T) {
+	r, err := Read(strings.NewReader(`{"schemaVersion": "1.0", "statements": [{"id": "v311/MQTT-4.7.2-1", "verdict": "pass", "checks": [
+		{"name": "` + hashName + `", "verdict": "pass"},
+		{"name": "` + StandingCheck + `", "verdict": "pass"},
+		{"name": "` + hashName + `", "id": "v311/4.7.2/given", "verdict": "pass"},
+		{"name": "of another suite", "verdict": "pass"}]}],
+		"observations": [{"key": "v5/4.7.2-k", "check": "` + hashName + `"}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := []string{r.Observations[0].CheckID}
+	for _, c := range r.Statements[0].Checks {
+		got = append(got, c.ID)
+	}
+	want := []string{hashID, "v311/4.7.2/root-wildcard-live/hash", "v311/all/packet-format", "v311/4.7.2/given", ""}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("ids %q, want %q", got, want)
+	}
+}
+
+func TestReadResultAsSaved(t *testing.T) {
+	want := render(t, sample(t), JSON)
+	original, err := Read(bytes.NewReader(want))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, saved := range savedForms(string(want)) {
+		if r, err := Read(bytes.NewReader(saved)); err != nil || !reflect.DeepEqual(r, original) {
+			t.Errorf("%s: read differently: %v", name, err)
+		}
+	}
+}
+
 var text2 = text(false)
 
 func TestReadRefuses(t *testing.T) {
 	good := string(render(t, sample(t), JSON))
 	for name, c := range map[string]struct{ in, want string }{
-		"empty":            {"", "the file is empty"},
-		"blank":            {" \n", "the file is empty"},
-		"text":             {"hello", "line 1: invalid character 'h'"},
-		"a list":           {"[]", "line 1: the result cannot be a JSON array"},
-		"other JSON":       {`{"a":1}`, "schemaVersion or statements is missing"},
-		"truncated":        {good[:len(good)/2], "unexpected end of JSON input"},
-		"two":              {good + good, "invalid character '{' after top-level value"},
-		"a later major":    {strings.Replace(good, `"1.0"`, `"2.0"`, 1), `schema version "2.0", this mqttcheck reads 1.x`},
-		"a number":         {strings.Replace(good, `"1.0"`, `1`, 1), `schema version "1"`},
-		"wrong type":       {strings.Replace(good, `"seed": 1790000000`, `"seed": "x"`, 1), "run.seed cannot be a JSON string"},
-		"unknown verdict":  {strings.Replace(good, `"verdict": "skip"`, `"verdict": "\u001b[2J"`, 1), "has the unknown verdict"},
-		"id without slash": {strings.Replace(good, `"id": "v5/MQTT-3.3.1-4"`, `"id": "MQTT-3.3.1-4"`, 1), `no valid id: "MQTT-3.3.1-4"`},
+		"empty":                         {"", "the file is empty"},
+		"blank":                         {" \n", "the file is empty"},
+		"text":                          {"hello", "line 1: invalid character 'h'"},
+		"a list":                        {"[]", "line 1: the result cannot be a JSON array"},
+		"other JSON":                    {`{"a":1}`, "schemaVersion or statements is missing"},
+		"truncated":                     {good[:len(good)/2], "unexpected end of JSON input"},
+		"two":                           {good + good, "invalid character '{' after top-level value"},
+		"a later major":                 {strings.Replace(good, `"1.0"`, `"2.0"`, 1), `schema version "2.0", this mqttcheck reads 1.x`},
+		"a number":                      {strings.Replace(good, `"1.0"`, `1`, 1), `schema version "1"`},
+		"wrong type":                    {strings.Replace(good, `"seed": 1790000000`, `"seed": "x"`, 1), "run.seed cannot be a JSON string"},
+		"unknown verdict":               {strings.Replace(good, `"verdict": "skip"`, `"verdict": "\u001b[2J"`, 1), "has the unknown verdict"},
+		"null statements":               {`{"schemaVersion":"1.0","statements":null}`, "statements is missing"},
+		"a null statement":              {`{"schemaVersion":"1.0","statements":[null]}`, "statement 1 has no id"},
+		"no id":                         {`{"schemaVersion":"1.0","statements":[{"verdict":"pass"}]}`, "statement 1 has no id"},
+		"another major in another form": {`{"statements":{},"schemaVersion":"2.0"}`, `schema version "2.0"`},
+		"a long id":                     {strings.Replace(good, `"id": "v5/`, `"id": "v5/`+strings.Repeat("x", maxKeyBytes), 1), "no valid id"},
+		"a long summary":                {strings.Replace(good, `"summary": "`, `"summary": "`+strings.Repeat("x", maxSummaryBytes), 1), "longer than 2000 bytes"},
+		"an unprintable level":          {strings.Replace(good, `"level": "`, `"level": "\u001b`, 1), "is unprintable"},
+		"id without slash":              {strings.Replace(good, `"id": "v5/MQTT-3.3.1-4"`, `"id": "MQTT-3.3.1-4"`, 1), `no valid id: "MQTT-3.3.1-4"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.in == good {

@@ -153,7 +153,7 @@
     let fence = "```";
     const command = txt(".cmd code", st);
     while ((packets + command).includes(fence)) fence += "`";
-    return `### ${txt(".par code", st)}: ${txt("summary .t", st)}\n\n` + part("Check", txt(".ckl b")) + part("Reason", txt(".why")) +
+    return `### ${txt(".par code", st)}: ${txt("summary .t", st)}\n\n` + part("Check", txt(".ckl b")) + part("Check id", txt(".ckl code")) + part("Reason", txt(".why")) +
       part("Expected", txt(".exp p")) + part("Observed", txt(".obs p")) + `${fence}\n${command}\n\n${packets}\n${fence}\n`;
   }
   document.addEventListener("click", e => {

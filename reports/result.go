@@ -183,5 +183,5 @@ func VersionName(version string) string {
 	case "v5":
 		return "MQTT 5.0"
 	}
-	return version
+	return Visible(version)
 }

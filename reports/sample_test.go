@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 )
 
 // hostile is what a broker may put where a reader will see it: colour and
@@ -28,6 +30,10 @@ func spec(t testing.TB, name, line string, state types.SpecState, labels []strin
 		ContainerHierarchyTexts: []string{"MQTT 5.0", "3.3 PUBLISH"}, LeafNodeText: name, State: state,
 		LeafNodeLocation: types.CodeLocation{FileName: "/home/somebody/src/mqttcheck/specs/3_03_publish.go", LineNumber: len(line)},
 		LeafNodeLabels:   labels, RunTime: 12345 * time.Microsecond,
+	}
+	if _, ok := checkid.FromLabels(labels); !ok {
+		slug := strings.Join(strings.Fields(strings.ToLower(name))[:min(3, len(strings.Fields(name)))], "-")
+		r.LeafNodeLabels = append(slices.Clone(labels), checkid.Label("v5/3.3/"+slug))
 	}
 	for _, e := range entries {
 		r.ReportEntries = append(r.ReportEntries, types.ReportEntry{Name: e.name, Value: types.WrapEntryValue(e.value)})
@@ -90,7 +96,8 @@ func sampleSpecs(t testing.TB) []types.SpecReport {
 		spec(t, "comes in a binary frame", "12345678", skipped, cite("v5:MQTT-6.0.0-1", "v5:MQTT-6.0.0-2"),
 			verdict(finding{Skip, "", "needs a WebSocket listener", "", ""})),
 		spec(t, "delivers overlapping subscriptions", "123456789", pass, cite("v5:MQTT-3.3.4-2"),
-			verdict(finding{Info, "", "", "", ""}), entry{"observation", Observation{Key: "v5/3.3.4-extra-copies", Value: "one copy each " + hostile, Section: "3.3.4"}}),
+			verdict(finding{Info, "", "", "", ""}), entry{"observation", Observation{Key: "v5/3.3.4-extra-copies", Value: "one copy each " + hostile, Section: "3.3.4", Choice: "one-each"}},
+			entry{"leftovers", []Leftover{{"session", "mqttcheck-1"}, {"retained", "t/" + strings.ToValidUTF8(hostile, "?")}}}),
 		spec(t, "is not selected", "1234567890", skipped, cite("v5:MQTT-3.8.3-1")),
 	}
 }

@@ -98,7 +98,7 @@ type group struct {
 // of the run, chapters by number.
 func groups(r Result) []*group {
 	var list []*group
-	var versions []string
+	rank := map[string]int{} // of each version
 	index := map[string]*group{}
 	for _, s := range r.Statements {
 		version, number := s.Version(), chapter(s.Section)
@@ -108,15 +108,15 @@ func groups(r Result) []*group {
 			g = &group{Version: version, Number: number, Title: chapterTitle(version, number)}
 			index[key] = g
 			list = append(list, g)
-			if !slices.Contains(versions, version) {
-				versions = append(versions, version)
+			if _, ok := rank[version]; !ok {
+				rank[version] = len(rank)
 			}
 		}
 		g.Statements = append(g.Statements, s)
 		g.Counts.add(s.Verdict)
 	}
 	slices.SortStableFunc(list, func(a, b *group) int {
-		return cmp.Or(cmp.Compare(slices.Index(versions, a.Version), slices.Index(versions, b.Version)), compareNumbers(a.Number, b.Number))
+		return cmp.Or(cmp.Compare(rank[a.Version], rank[b.Version]), compareNumbers(a.Number, b.Number))
 	})
 	return list
 }

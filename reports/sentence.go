@@ -31,11 +31,17 @@ func (r Result) headline() headline {
 	case r.Run.BrokerGone:
 		h = headline{Mood: "bad", Head: "The broker died", Detail: fmt.Sprintf("No violation was found before that, in %s.", plural(all.Judged(), "statement", "statements"))}
 	case r.Summary.Checks == 0:
-		h = headline{Mood: "open", Head: "Nothing was checked", Detail: "No check ran."}
+		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "No check ran."}
 	case r.Run.Partial:
 		h = headline{Mood: "open", Head: "Partial run", Detail: fmt.Sprintf("No violation was found in the %s that %s tested.", plural(all.Judged(), "statement", "statements"), wasWere(all.Judged()))}
+	case r.exitCode(Check.counts) == exitNothing:
+		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "Every check was skipped; the reasons say what each needs."}
+	case r.ExitCode() == exitNothing:
+		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "Every check was skipped or inconclusive."}
 	case r.exitCode(Check.counts) != 0:
 		h = headline{Mood: "open", Head: "Undecided", Detail: fmt.Sprintf("No violation was found, but %s not be decided.", plural(all.Inconclusive+all.Error, "statement could", "statements could"))}
+	case !r.judged():
+		h = headline{Mood: "good", Head: "No violation", Detail: "the checks found only optional features that the broker lacks, or choices that are left to it."}
 	case len(r.Run.Selectors) > 0:
 		h = headline{Mood: "good", Head: "No violation", Detail: fmt.Sprintf("in the selection: %s of %d tested.", plural(all.Judged(), "statement", "statements"), all.Total())}
 	case all.Pass == 0:
@@ -66,6 +72,19 @@ func (r Result) headline() headline {
 	}
 	h.Rest = strings.Join(sentences, " ")
 	return h
+}
+
+// whyPartial says in one line why the run ended early.
+func (r Result) whyPartial() string {
+	switch {
+	case r.Run.PartialReason != "":
+		return oneLine(clip(r.Run.PartialReason, 500))
+	case r.Run.Interrupted:
+		return "interrupted"
+	case r.Run.BrokerGone:
+		return "the broker is gone"
+	}
+	return "no reason was recorded"
 }
 
 // versions returns the names of the versions that were asked for.

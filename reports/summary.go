@@ -64,16 +64,18 @@ func noCheck(n normative.Statement) string {
 // section and key.
 func observations(outcomes []outcome) []Observation {
 	list := []Observation{}
+	seen := map[[3]string]bool{}
 	for _, o := range outcomes {
 		for _, obs := range o.observations {
 			obs.Check, obs.CheckID = o.name, o.id
-			if !slices.ContainsFunc(list, func(x Observation) bool { return x.Key == obs.Key && x.Value == obs.Value }) {
+			if key := [3]string{obs.Key, obs.Value, obs.Choice}; !seen[key] {
+				seen[key] = true
 				list = append(list, obs)
 			}
 		}
 	}
 	slices.SortFunc(list, func(a, b Observation) int {
-		return cmp.Or(CompareSections(a.Section, b.Section), cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value))
+		return cmp.Or(CompareSections(a.Section, b.Section), cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value), cmp.Compare(a.Choice, b.Choice))
 	})
 	return list
 }
@@ -154,8 +156,8 @@ const (
 )
 
 // ExitCode returns the exit code of the run: 130 interrupted, 3 the broker is
-// gone, 1 a failure, 4 an error or an inconclusive check, 5 nothing ran, else
-// 0. What the baseline has does not count.
+// gone, 1 a failure, 4 an error or an inconclusive check, 5 nothing was tested,
+// else 0. What the baseline has does not count.
 func (r Result) ExitCode() int {
 	return r.exitCode(func(c Check) bool { return c.counts() && !c.Known })
 }
@@ -180,16 +182,37 @@ func (r Result) exitCode(counts func(Check) bool) int {
 		return exitFail
 	case unsure:
 		return exitUnsure
-	case r.Summary.Checks == 0:
+	case !r.tested():
 		return exitNothing
 	}
 	return 0
 }
 
+// tested tells whether some check learnt something of the broker: that it
+// conforms or does not, which choice it makes, or that it lacks an optional
+// feature. Well-formed packets in the set-up of a skipped check are not enough.
+func (r Result) tested() bool { return r.anyCheck(Pass, Info, Unsupported) }
+
+// judged tells whether some check passed, failed or warned.
+func (r Result) judged() bool { return r.anyCheck(Pass) }
+
+// anyCheck tells whether a check failed or warned, or one that is not synthetic
+// has one of the verdicts.
+func (r Result) anyCheck(verdicts ...Verdict) bool {
+	for _, s := range r.Statements {
+		for _, c := range s.Checks {
+			if c.Verdict.accuses() || slices.Contains(verdicts, c.Verdict) && c.Name != StandingCheck && c.Name != SentCheck {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // conformant tells whether the whole suite ran to its end and found nothing
 // that the broker breaks or that stayed open, known or not.
 func (r Result) conformant() bool {
-	return r.exitCode(Check.counts) == 0 && !r.Run.Partial && len(r.Run.Selectors) == 0 && r.Summary.ByVerdict.Pass > 0
+	return r.exitCode(Check.counts) == 0 && !r.Run.Partial && len(r.Run.Selectors) == 0 && r.Summary.ByVerdict.Pass > 0 && r.judged()
 }
 
 // fillLists makes every list and map of r non-nil, so that none is null in

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // TextOptions are how the text report looks.
@@ -31,7 +32,7 @@ func IsTerminal(w io.Writer) bool {
 // Text writes the report for a terminal: the failures with their packets, but
 // for those that the baseline has, what was observed, then the summary.
 func Text(w io.Writer, r Result, o TextOptions) error {
-	t := &textReport{b: bufio.NewWriter(w), r: r, width: cmp.Or(o.Width, 98), color: o.Color}
+	t := &textReport{b: bufio.NewWriter(w), r: r, again: r.rerun(), width: cmp.Or(o.Width, 98), color: o.Color}
 	t.header()
 	t.sections()
 	for _, s := range attention(r) {
@@ -66,6 +67,7 @@ func attention(r Result) []Statement {
 type textReport struct {
 	b     *bufio.Writer
 	r     Result
+	again rerun
 	width int
 	color bool
 }
@@ -180,7 +182,7 @@ func (t *textReport) statement(s Statement) {
 		shown++
 		t.check(s, c)
 	}
-	t.printf("  Run it       %s\n", t.r.Again(s.ID)) // not wrapped: it is to be pasted
+	t.printf("  Run it       %s\n", t.again.Of(s.ID)) // not wrapped: it is to be pasted
 	t.field("  More         ", 15, "mqttcheck explain "+s.ID, "")
 	t.printf("\n")
 }
@@ -202,6 +204,9 @@ func (t *textReport) check(s Statement, c Check) {
 		name += " (" + string(c.Verdict) + ")"
 	}
 	t.field("  Check        ", 15, visibleLines(name), "")
+	if c.ID != "" {
+		t.printf("  Check id     %s\n", Visible(c.ID)) // not wrapped: it is to be pasted
+	}
 	if reason := c.ownReason(); reason != "" {
 		t.field("  Reason       ", 15, visibleLines(reason), "")
 	}
@@ -240,23 +245,32 @@ func (t *textReport) field(name string, indent int, body, sgr string) {
 // wrap breaks text into lines of at most width columns, at spaces where there
 // are some; lines keep their own indentation.
 func wrap(s string, width int) []string {
+	width = max(width, 1)
 	var out []string
-	for _, line := range strings.Split(s, "\n") {
-		for columns(line) > width {
-			runes := []rune(line)
-			cut := width
-			for i := width; i > width/3; i-- {
-				if runes[i] == ' ' {
-					cut = i
-					break
-				}
-			}
-			out = append(out, strings.TrimRight(string(runes[:cut]), " "))
-			line = strings.TrimLeft(string(runes[cut:]), " ")
+	for line := range strings.SplitSeq(s, "\n") {
+		for cut := breakAt(line, width); cut < len(line); cut = breakAt(line, width) {
+			out = append(out, strings.TrimRight(line[:cut], " "))
+			line = strings.TrimLeft(line[cut:], " ")
 		}
 		out = append(out, line)
 	}
 	return out
 }
 
-func columns(s string) int { return len([]rune(s)) }
+// breakAt returns how many bytes of line go into one row. It looks no further
+// than the row is wide.
+func breakAt(line string, width int) int {
+	column, space := 0, 0
+	for i, r := range line {
+		if r == ' ' && column > width/3 {
+			space = i
+		}
+		if column == width {
+			return cmp.Or(space, i)
+		}
+		column++
+	}
+	return len(line)
+}
+
+func columns(s string) int { return utf8.RuneCountInString(s) }

@@ -34,6 +34,7 @@ func (t *textReport) summary() {
 	t.grouped(Skip)
 	t.grouped(Unsupported)
 	t.printf("\n")
+	t.leftovers()
 	h := t.r.headline()
 	sgr := map[string]string{"good": green, "bad": red, "open": purple}[h.Mood]
 	t.field("", 0, t.paint(bold+";"+sgr, strings.ToUpper(h.Head))+": "+h.Detail, "")
@@ -54,10 +55,24 @@ func (t *textReport) fixed() {
 	}
 }
 
+// leftovers prints what the run left on the broker.
+func (t *textReport) leftovers() {
+	note := t.r.leftoverNote()
+	if note == nil {
+		return
+	}
+	t.printf("  %s:\n", t.paint(yellow, note.Head))
+	for _, item := range note.Items {
+		t.printf("%s\n", noCommand("    "+item))
+	}
+	t.field("  ", 2, note.Remedy, "")
+	t.printf("\n")
+}
+
 func cellWidth(v Verdict) int { return max(5, len(v)) }
 
 func (t *textReport) counts(name string, c Counts, columns []Verdict) {
-	t.printf("  %-10s", name)
+	t.printf("  %-10s", Visible(name))
 	for _, v := range columns {
 		cell := fmt.Sprintf("%*s", cellWidth(v), "–")
 		if n := c.Of(v); n > 0 {

@@ -2,7 +2,6 @@ package reports
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -21,8 +20,8 @@ func (t *textReport) trace(events []Event) {
 		return
 	}
 	width := 6
-	for _, c := range clients(events) {
-		width = min(max(width, columns(Visible(c))), 16)
+	for _, e := range events {
+		width = min(max(width, columns(Visible(e.Client))), 16)
 	}
 	cut := len(events) - textTail
 	for i, e := range events {
@@ -74,15 +73,4 @@ func clipColumns(s string, n int) string {
 		return string(r[:n-1]) + "…"
 	}
 	return s
-}
-
-// clients returns the names of the clients in the order of their first event.
-func clients(events []Event) []string {
-	var list []string
-	for _, e := range events {
-		if e.Client != "" && !slices.Contains(list, e.Client) {
-			list = append(list, e.Client)
-		}
-	}
-	return list
 }

@@ -1,79 +1,104 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites tests="14" failures="2" errors="1" skipped="6" time="41.700">
-  <testsuite name="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler … · MQTT 5.0 · 1.5 Data representation" package="mqtt5.1_5_Data_representation" tests="1" failures="1" errors="0" skipped="0" time="0.000" timestamp="2026-11-30T02:40:00">
+<testsuites tests="15" failures="2" errors="1" skipped="6" time="41.700">
+  <testsuite name="mqttcheck" package="mqttcheck.run" tests="1" failures="0" errors="0" skipped="0" time="0.000" timestamp="2026-11-30T02:40:00">
     <properties>
       <property name="mqttcheck.version" value="0.1.0"></property>
       <property name="broker" value="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler …"></property>
       <property name="seed" value="1790000000"></property>
     </properties>
-    <testcase name="MQTT-1.5.4-1 standing: every packet the broker sends" classname="mqtt5.1_5_Data_representation" time="0.000">
-      <failure message="expected: every packet from the broker keeps the rule; observed: sub: Topic Name is ill-formed: \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00�&lt;/details&gt;\u2028end" type="MUST">&#xA;requirement: Every UTF-8 string field has to hold valid UTF-8, and surrogate code points (D800 to DFFF) may not be encoded in it.&#xA;reason: seen in the check &#34;3.3 PUBLISH of 3 closes the connection and is not forwarded&#34;&#xA;expected: every packet from the broker keeps the rule&#xA;observed: sub: Topic Name is ill-formed: \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r&#xA;  \u003a:error::boom\x00�&lt;/details&gt;\u2028end&#xA;source: specs/3_03_publish.go:2&#xA;     0.0 ms  pub ──▶ broker  CONNECT v5 clean &#34;pub&#34; user=***&#xA;              0000  10 13 00 04 4d 51 54 54  05 c2 00 3c 00 00 03 70  ....MQTT...&lt;...p&#xA;              0010  75 62 ** ** ** **                                 ub****&#xA;     0.8 ms  pub ◀── broker  CONNACK 0x00 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r\n::error::boom\x00�&lt;/details&gt;\u2028end&#xA;              0000  20 03 00 00 00                                     ....&#xA;     1.4 ms  sub ──▶ broker  SUBSCRIBE id=1 t/1 q2&#xA;              0000  82 09 00 01 00 00 03 74  2f 31 02                 .......t/1.&#xA;     2.1 ms  sub ◀── broker  SUBACK id=1 0x02&#xA;              0000  90 04 00 01 00 02                                 ......&#xA;     4.2 ms  pub ──▶ broker  PUBLISH q3 d0 r0 id=1 t=t/1 2 bytes &#34;hi&#34;&#xA;              0000  36 0a 00 03 74 2f 31 00  01 00 68 69              6...t/1...hi&#xA;     5.1 ms  pub ◀── broker  PUBREC id=1&#xA;              0000  50 02 00 01                                       P...&#xA;     5.4 ms  sub ◀── broker  PUBLISH q2 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r\n::error::boom\x00�&lt;/details&gt;\u2028end&#xA;              0000  34 c7 1f 00 03 74 2f 31  00 01 00 68 69 01 23 45  4....t/1...hi.#E&#xA;              0010  67 89 ab cd ef 01 23 45  67 89 ab cd ef           g.....#Eg....&#xA;                    … the first 29 of 4042 bytes&#xA;  1005.0 ms  pub ┈┈ still open after 1000 ms&#xA;</failure>
+    <testcase name="the run finished" classname="mqttcheck.run" time="0.000"></testcase>
+  </testsuite>
+  <testsuite name="MQTT 5.0 · 1.5 Data representation" package="mqtt5.1_5_Data_representation" tests="1" failures="1" errors="0" skipped="0" time="0.000" timestamp="2026-11-30T02:40:00">
+    <properties>
+      <property name="mqttcheck.version" value="0.1.0"></property>
+      <property name="broker" value="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler …"></property>
+      <property name="seed" value="1790000000"></property>
+    </properties>
+    <testcase name="MQTT-1.5.4-1 v5/all/packet-format" classname="mqtt5.1_5_Data_representation" time="0.000">
+      <failure message="expected: every packet from the broker keeps the rule; observed: sub: Topic Name is ill-formed: \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00�&lt;/details&gt;\u2028end" type="MUST">&#xA;check: standing: every packet the broker sends&#xA;check id: v5/all/packet-format&#xA;requirement: Every UTF-8 string field has to hold valid UTF-8, and surrogate code points (D800 to DFFF) may not be encoded in it.&#xA;reason: seen in the check &#34;3.3 PUBLISH of 3 closes the connection and is not forwarded&#34;&#xA;expected: every packet from the broker keeps the rule&#xA;observed: sub: Topic Name is ill-formed: \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r&#xA;  \u003a:error::boom\x00�&lt;/details&gt;\u2028end&#xA;source: specs/3_03_publish.go:2&#xA;     0.0 ms  pub ──▶ broker  CONNECT v5 clean &#34;pub&#34; user=***&#xA;              0000  10 13 00 04 4d 51 54 54  05 c2 00 3c 00 00 03 70  ....MQTT...&lt;...p&#xA;              0010  75 62 ** ** ** **                                 ub****&#xA;     0.8 ms  pub ◀── broker  CONNACK 0x00 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r\n::error::boom\x00�&lt;/details&gt;\u2028end&#xA;              0000  20 03 00 00 00                                     ....&#xA;     1.4 ms  sub ──▶ broker  SUBSCRIBE id=1 t/1 q2&#xA;              0000  82 09 00 01 00 00 03 74  2f 31 02                 .......t/1.&#xA;     2.1 ms  sub ◀── broker  SUBACK id=1 0x02&#xA;              0000  90 04 00 01 00 02                                 ......&#xA;     4.2 ms  pub ──▶ broker  PUBLISH q3 d0 r0 id=1 t=t/1 2 bytes &#34;hi&#34;&#xA;              0000  36 0a 00 03 74 2f 31 00  01 00 68 69              6...t/1...hi&#xA;     5.1 ms  pub ◀── broker  PUBREC id=1&#xA;              0000  50 02 00 01                                       P...&#xA;     5.4 ms  sub ◀── broker  PUBLISH q2 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r\n::error::boom\x00�&lt;/details&gt;\u2028end&#xA;              0000  34 c7 1f 00 03 74 2f 31  00 01 00 68 69 01 23 45  4....t/1...hi.#E&#xA;              0010  67 89 ab cd ef 01 23 45  67 89 ab cd ef           g.....#Eg....&#xA;                    … the first 29 of 4042 bytes&#xA;  1005.0 ms  pub ┈┈ still open after 1000 ms&#xA;</failure>
+      <system-out>check: standing: every packet the broker sends</system-out>
     </testcase>
   </testsuite>
-  <testsuite name="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler … · MQTT 5.0 · 2 Control packet format" package="mqtt5.2_Control_packet_format" tests="1" failures="0" errors="0" skipped="0" time="0.000" timestamp="2026-11-30T02:40:00">
+  <testsuite name="MQTT 5.0 · 2 Control packet format" package="mqtt5.2_Control_packet_format" tests="1" failures="0" errors="0" skipped="0" time="0.000" timestamp="2026-11-30T02:40:00">
     <properties>
       <property name="mqttcheck.version" value="0.1.0"></property>
       <property name="broker" value="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler …"></property>
       <property name="seed" value="1790000000"></property>
     </properties>
-    <testcase name="MQTT-2.1.3-1 standing: every packet the broker sends" classname="mqtt5.2_Control_packet_format" time="0.000"></testcase>
+    <testcase name="MQTT-2.1.3-1 v5/all/packet-format" classname="mqtt5.2_Control_packet_format" time="0.000">
+      <system-out>check: standing: every packet the broker sends</system-out>
+    </testcase>
   </testsuite>
-  <testsuite name="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler … · MQTT 5.0 · 3.3 PUBLISH" package="mqtt5.3_3_PUBLISH" tests="8" failures="1" errors="1" skipped="2" time="0.099" timestamp="2026-11-30T02:40:00">
+  <testsuite name="MQTT 5.0 · 3.3 PUBLISH" package="mqtt5.3_3_PUBLISH" tests="8" failures="1" errors="1" skipped="2" time="0.099" timestamp="2026-11-30T02:40:00">
     <properties>
       <property name="mqttcheck.version" value="0.1.0"></property>
       <property name="broker" value="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler …"></property>
       <property name="seed" value="1790000000"></property>
     </properties>
-    <testcase name="MQTT-3.3.1-1 3.3 PUBLISH is 0 on the first delivery, whatever the publisher sent" classname="mqtt5.3_3_PUBLISH" time="0.012"></testcase>
-    <testcase name="MQTT-3.3.1-3 3.3 PUBLISH is 0 on the first delivery, whatever the publisher sent" classname="mqtt5.3_3_PUBLISH" time="0.012"></testcase>
-    <testcase name="MQTT-3.3.1-4 3.3 PUBLISH of 3 closes the connection and is not forwarded" classname="mqtt5.3_3_PUBLISH" time="0.012">
-      <failure message="expected: connection pub closed within 1000 ms (a DISCONNECT may come first); sub gets nothing; observed: pub still open after 1000 ms; sub got PUBLISH \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00�&lt;/details&gt;\u2028end" type="MUST">&#xA;requirement: QoS 3 (both QoS bits set) is not allowed in a PUBLISH.&#xA;expected: connection pub closed within 1000 ms&#xA;  (a DISCONNECT may come first); sub gets nothing&#xA;observed: pub still open after 1000 ms;&#xA;  sub got PUBLISH \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r&#xA;  \u003a:error::boom\x00�&lt;/details&gt;\u2028end&#xA;source: specs/3_03_publish.go:2&#xA;     0.0 ms  pub ──▶ broker  CONNECT v5 clean &#34;pub&#34; user=***&#xA;              0000  10 13 00 04 4d 51 54 54  05 c2 00 3c 00 00 03 70  ....MQTT...&lt;...p&#xA;              0010  75 62 ** ** ** **                                 ub****&#xA;     0.8 ms  pub ◀── broker  CONNACK 0x00 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r\n::error::boom\x00�&lt;/details&gt;\u2028end&#xA;              0000  20 03 00 00 00                                     ....&#xA;     1.4 ms  sub ──▶ broker  SUBSCRIBE id=1 t/1 q2&#xA;              0000  82 09 00 01 00 00 03 74  2f 31 02                 .......t/1.&#xA;     2.1 ms  sub ◀── broker  SUBACK id=1 0x02&#xA;              0000  90 04 00 01 00 02                                 ......&#xA;     4.2 ms  pub ──▶ broker  PUBLISH q3 d0 r0 id=1 t=t/1 2 bytes &#34;hi&#34;&#xA;              0000  36 0a 00 03 74 2f 31 00  01 00 68 69              6...t/1...hi&#xA;     5.1 ms  pub ◀── broker  PUBREC id=1&#xA;              0000  50 02 00 01                                       P...&#xA;     5.4 ms  sub ◀── broker  PUBLISH q2 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r\n::error::boom\x00�&lt;/details&gt;\u2028end&#xA;              0000  34 c7 1f 00 03 74 2f 31  00 01 00 68 69 01 23 45  4....t/1...hi.#E&#xA;              0010  67 89 ab cd ef 01 23 45  67 89 ab cd ef           g.....#Eg....&#xA;                    … the first 29 of 4042 bytes&#xA;  1005.0 ms  pub ┈┈ still open after 1000 ms&#xA;</failure>
+    <testcase name="MQTT-3.3.1-1 v5/3.3/is-0-on" classname="mqtt5.3_3_PUBLISH" time="0.012">
+      <system-out>check: 3.3 PUBLISH is 0 on the first delivery, whatever the publisher sent</system-out>
     </testcase>
-    <testcase name="MQTT-3.3.1-5 3.3 PUBLISH panics" classname="mqtt5.3_3_PUBLISH" time="0.012">
-      <error message="panic at specs/probe/client.go:42: Test Panicked: index out of range \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00?&lt;/details&gt;\u2028end" type="MUST">&#xA;requirement: A PUBLISH from a client with RETAIN 1 becomes the retained message of its topic in place of any older one.&#xA;reason: panic at specs/probe/client.go:42: Test Panicked: index out of range \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r&#xA;  \u003a:error::boom\x00?&lt;/details&gt;\u2028end&#xA;source: specs/3_03_publish.go:6&#xA;</error>
+    <testcase name="MQTT-3.3.1-3 v5/3.3/is-0-on" classname="mqtt5.3_3_PUBLISH" time="0.012">
+      <system-out>check: 3.3 PUBLISH is 0 on the first delivery, whatever the publisher sent</system-out>
     </testcase>
-    <testcase name="MQTT-3.3.1-8 3.3 PUBLISH answers with 0x90" classname="mqtt5.3_3_PUBLISH" time="0.012">
+    <testcase name="MQTT-3.3.1-4 v5/3.3/of-3-closes" classname="mqtt5.3_3_PUBLISH" time="0.012">
+      <failure message="expected: connection pub closed within 1000 ms (a DISCONNECT may come first); sub gets nothing; observed: pub still open after 1000 ms; sub got PUBLISH \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00�&lt;/details&gt;\u2028end" type="MUST">&#xA;check: 3.3 PUBLISH of 3 closes the connection and is not forwarded&#xA;check id: v5/3.3/of-3-closes&#xA;requirement: QoS 3 (both QoS bits set) is not allowed in a PUBLISH.&#xA;expected: connection pub closed within 1000 ms&#xA;  (a DISCONNECT may come first); sub gets nothing&#xA;observed: pub still open after 1000 ms;&#xA;  sub got PUBLISH \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r&#xA;  \u003a:error::boom\x00�&lt;/details&gt;\u2028end&#xA;source: specs/3_03_publish.go:2&#xA;     0.0 ms  pub ──▶ broker  CONNECT v5 clean &#34;pub&#34; user=***&#xA;              0000  10 13 00 04 4d 51 54 54  05 c2 00 3c 00 00 03 70  ....MQTT...&lt;...p&#xA;              0010  75 62 ** ** ** **                                 ub****&#xA;     0.8 ms  pub ◀── broker  CONNACK 0x00 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r\n::error::boom\x00�&lt;/details&gt;\u2028end&#xA;              0000  20 03 00 00 00                                     ....&#xA;     1.4 ms  sub ──▶ broker  SUBSCRIBE id=1 t/1 q2&#xA;              0000  82 09 00 01 00 00 03 74  2f 31 02                 .......t/1.&#xA;     2.1 ms  sub ◀── broker  SUBACK id=1 0x02&#xA;              0000  90 04 00 01 00 02                                 ......&#xA;     4.2 ms  pub ──▶ broker  PUBLISH q3 d0 r0 id=1 t=t/1 2 bytes &#34;hi&#34;&#xA;              0000  36 0a 00 03 74 2f 31 00  01 00 68 69              6...t/1...hi&#xA;     5.1 ms  pub ◀── broker  PUBREC id=1&#xA;              0000  50 02 00 01                                       P...&#xA;     5.4 ms  sub ◀── broker  PUBLISH q2 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r\n::error::boom\x00�&lt;/details&gt;\u2028end&#xA;              0000  34 c7 1f 00 03 74 2f 31  00 01 00 68 69 01 23 45  4....t/1...hi.#E&#xA;              0010  67 89 ab cd ef 01 23 45  67 89 ab cd ef           g.....#Eg....&#xA;                    … the first 29 of 4042 bytes&#xA;  1005.0 ms  pub ┈┈ still open after 1000 ms&#xA;</failure>
+      <system-out>check: 3.3 PUBLISH of 3 closes the connection and is not forwarded</system-out>
+    </testcase>
+    <testcase name="MQTT-3.3.1-5 v5/3.3/panics" classname="mqtt5.3_3_PUBLISH" time="0.012">
+      <error message="panic at specs/probe/client.go:42: Test Panicked: index out of range \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00?&lt;/details&gt;\u2028end" type="MUST">&#xA;check: 3.3 PUBLISH panics&#xA;check id: v5/3.3/panics&#xA;requirement: A PUBLISH from a client with RETAIN 1 becomes the retained message of its topic in place of any older one.&#xA;reason: panic at specs/probe/client.go:42: Test Panicked: index out of range \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r&#xA;  \u003a:error::boom\x00?&lt;/details&gt;\u2028end&#xA;source: specs/3_03_publish.go:6&#xA;</error>
+      <system-out>check: 3.3 PUBLISH panics</system-out>
+    </testcase>
+    <testcase name="MQTT-3.3.1-8 v5/3.3/answers-with-0x90" classname="mqtt5.3_3_PUBLISH" time="0.012">
       <skipped message="inconclusive: the check &#34;3.3 PUBLISH answers with 0x90&#34; says nothing about this statement: it ended in warn for v5/MQTT-3.3.1-9"></skipped>
+      <system-out>check: 3.3 PUBLISH answers with 0x90</system-out>
     </testcase>
-    <testcase name="MQTT-3.3.1-9 3.3 PUBLISH answers with 0x90" classname="mqtt5.3_3_PUBLISH" time="0.012">
-      <system-out>warning: expected: 0x90; observed: 0x80 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00�&lt;/details&gt;\u2028end</system-out>
+    <testcase name="MQTT-3.3.1-9 v5/3.3/answers-with-0x90" classname="mqtt5.3_3_PUBLISH" time="0.012">
+      <system-out>check: 3.3 PUBLISH answers with 0x90&#xA;warning: expected: 0x90; observed: 0x80 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00�&lt;/details&gt;\u2028end</system-out>
     </testcase>
-    <testcase name="MQTT-3.3.2-1 3.3 PUBLISH is lost" classname="mqtt5.3_3_PUBLISH" time="0.012">
+    <testcase name="MQTT-3.3.2-1 v5/3.3/is-lost" classname="mqtt5.3_3_PUBLISH" time="0.012">
       <skipped message="inconclusive: CONNECT of sub got no CONNACK: \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;alert(1)&lt;/script&gt; ]]&gt; | `code` **bold** [x](http://evil.test) @everyone\r \u003a:error::boom\x00�&lt;/details&gt;\u2028end"></skipped>
+      <system-out>check: 3.3 PUBLISH is lost</system-out>
     </testcase>
-    <testcase name="MQTT-3.3.4-2 3.3 PUBLISH delivers overlapping subscriptions" classname="mqtt5.3_3_PUBLISH" time="0.012"></testcase>
+    <testcase name="MQTT-3.3.4-2 v5/3.3/delivers-overlapping-subscriptions" classname="mqtt5.3_3_PUBLISH" time="0.012">
+      <system-out>check: 3.3 PUBLISH delivers overlapping subscriptions</system-out>
+    </testcase>
   </testsuite>
-  <testsuite name="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler … · MQTT 5.0 · 4.8 Subscriptions" package="mqtt5.4_8_Subscriptions" tests="1" failures="0" errors="0" skipped="1" time="0.012" timestamp="2026-11-30T02:40:00">
+  <testsuite name="MQTT 5.0 · 4.8 Subscriptions" package="mqtt5.4_8_Subscriptions" tests="1" failures="0" errors="0" skipped="1" time="0.012" timestamp="2026-11-30T02:40:00">
     <properties>
       <property name="mqttcheck.version" value="0.1.0"></property>
       <property name="broker" value="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler …"></property>
       <property name="seed" value="1790000000"></property>
     </properties>
-    <testcase name="MQTT-4.8.2-1 3.3 PUBLISH uses shared subscriptions" classname="mqtt5.4_8_Subscriptions" time="0.012">
+    <testcase name="MQTT-4.8.2-1 v5/3.3/uses-shared-subscriptions" classname="mqtt5.4_8_Subscriptions" time="0.012">
       <skipped message="unsupported: CONNACK says: Shared Subscription Available 0"></skipped>
+      <system-out>check: 3.3 PUBLISH uses shared subscriptions</system-out>
     </testcase>
   </testsuite>
-  <testsuite name="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler … · MQTT 5.0 · 4.13 Handling errors" package="mqtt5.4_13_Handling_errors" tests="1" failures="0" errors="0" skipped="1" time="0.012" timestamp="2026-11-30T02:40:00">
+  <testsuite name="MQTT 5.0 · 4.13 Handling errors" package="mqtt5.4_13_Handling_errors" tests="1" failures="0" errors="0" skipped="1" time="0.012" timestamp="2026-11-30T02:40:00">
     <properties>
       <property name="mqttcheck.version" value="0.1.0"></property>
       <property name="broker" value="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler …"></property>
       <property name="seed" value="1790000000"></property>
     </properties>
-    <testcase name="MQTT-4.13.1-1 3.3 PUBLISH of 3 closes the connection and is not forwarded" classname="mqtt5.4_13_Handling_errors" time="0.012">
+    <testcase name="MQTT-4.13.1-1 v5/3.3/of-3-closes" classname="mqtt5.4_13_Handling_errors" time="0.012">
       <skipped message="inconclusive: the check &#34;3.3 PUBLISH of 3 closes the connection and is not forwarded&#34; says nothing about this statement: it ended in fail for v5/MQTT-3.3.1-4"></skipped>
+      <system-out>check: 3.3 PUBLISH of 3 closes the connection and is not forwarded</system-out>
     </testcase>
   </testsuite>
-  <testsuite name="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler … · MQTT 5.0 · 6 WebSocket" package="mqtt5.6_WebSocket" tests="2" failures="0" errors="0" skipped="2" time="0.025" timestamp="2026-11-30T02:40:00">
+  <testsuite name="MQTT 5.0 · 6 WebSocket" package="mqtt5.6_WebSocket" tests="2" failures="0" errors="0" skipped="2" time="0.025" timestamp="2026-11-30T02:40:00">
     <properties>
       <property name="mqttcheck.version" value="0.1.0"></property>
       <property name="broker" value="acme 2.4.1 \x1b[31mred\x1b]0;title\x07 \u009b2J \u202egnp.exe\u2066 &lt;script&gt;aler …"></property>
       <property name="seed" value="1790000000"></property>
     </properties>
-    <testcase name="MQTT-6.0.0-1 3.3 PUBLISH comes in a binary frame" classname="mqtt5.6_WebSocket" time="0.012">
+    <testcase name="MQTT-6.0.0-1 v5/3.3/comes-in-a" classname="mqtt5.6_WebSocket" time="0.012">
       <skipped message="skip: needs a WebSocket listener"></skipped>
+      <system-out>check: 3.3 PUBLISH comes in a binary frame</system-out>
     </testcase>
-    <testcase name="MQTT-6.0.0-2 3.3 PUBLISH comes in a binary frame" classname="mqtt5.6_WebSocket" time="0.012">
+    <testcase name="MQTT-6.0.0-2 v5/3.3/comes-in-a" classname="mqtt5.6_WebSocket" time="0.012">
       <skipped message="skip: needs a WebSocket listener"></skipped>
+      <system-out>check: 3.3 PUBLISH comes in a binary frame</system-out>
     </testcase>
   </testsuite>
 </testsuites>

@@ -1,0 +1,159 @@
+package reports
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+)
+
+// ErrIncomplete is what [WriteBaseline] returns, wrapped, for a run that ended
+// early or tested nothing.
+var ErrIncomplete = errors.New("the run is incomplete")
+
+// WriteBaseline writes the checks that failed or were inconclusive as a baseline
+// for the next run. After an incomplete run it writes nothing and returns
+// [ErrIncomplete]: such a baseline would lack the failures that were not reached.
+func WriteBaseline(w io.Writer, r Result) error {
+	switch {
+	case r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone:
+		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
+	case !r.tested():
+		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the broker", ErrIncomplete)
+	}
+	b := bufio.NewWriter(w)
+	fmt.Fprintf(b, "# Known failures of %s: with --baseline, mqttcheck fails only for others.\n", r.broker())
+	fmt.Fprintf(b, "# A line is a verdict, a statement and a check id; without an id it covers the whole statement.\n")
+	if len(r.Run.Selectors) > 0 {
+		fmt.Fprintf(b, "# Only of what was selected: %s\n", oneLine(strings.Join(r.Run.Selectors, " ")))
+	}
+	for _, s := range r.Statements {
+		for _, c := range s.Checks {
+			if c.Verdict != Fail && (c.Verdict != Inconclusive || c.Elsewhere) {
+				continue
+			}
+			line := Known{c.Verdict, oneLine(s.ID), oneLine(cmp.Or(c.ID, c.Name))}.String()
+			if c.ID != "" {
+				line += "  # " + oneLine(c.Name)
+			}
+			fmt.Fprintln(b, line)
+		}
+	}
+	return b.Flush()
+}
+
+// ReadBaseline reads a baseline in UTF-8 or UTF-16, with any line ends. The error
+// is one line that says what is wrong with the file.
+func ReadBaseline(in io.Reader) ([]Known, error) {
+	known, _, err := LoadBaseline(in, nil)
+	return known, err
+}
+
+// LoadBaseline is [ReadBaseline] followed by [CheckBaseline], with the number of
+// its line in each warning.
+func LoadBaseline(in io.Reader, cites map[string][]string) (known []Known, warnings []string, err error) {
+	const remedy = "write it again with --write-baseline"
+	data, err := readText(in, "baseline", maxBaselineBytes, remedy)
+	if err != nil {
+		return nil, nil, err
+	}
+	if bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
+		return nil, nil, errors.New("reports: no baseline: mqttcheck report --write-baseline FILE makes one of a result.json")
+	}
+	number := 0
+	for line := range strings.Lines(lineEnds.Replace(string(data))) {
+		if number++; number > maxBaselineLines {
+			return nil, nil, fmt.Errorf("reports: the baseline has more than %d lines: %s", maxBaselineLines, remedy)
+		}
+		line = strings.TrimSpace(strings.TrimPrefix(line, byteOrderMark)) // files may have been joined
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		k, err := parseKnown(line)
+		if err != nil {
+			return nil, nil, fmt.Errorf("reports: line %d: %w", number, err)
+		}
+		known = append(known, k)
+		if problem := k.problem(cites); problem != "" {
+			warnings = append(warnings, fmt.Sprintf("line %d: %s", number, problem))
+		}
+	}
+	return known, warnings, nil
+}
+
+// lineEnds makes every line end a line feed. CR CR LF is what comes of writing
+// CRLF in text mode on Windows.
+var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
+
+// maxNameBytes is more than any name of a check takes.
+const maxNameBytes = 1_000
+
+func parseKnown(line string) (Known, error) {
+	// Whatever lies beyond is a comment, or the line matches no check anyway.
+	words := strings.Fields(clip(line, 4*maxNameBytes))
+	verdict := Verdict(words[0])
+	if len(words) < 2 || verdict != Fail && verdict != Inconclusive {
+		return Known{}, fmt.Errorf("write fail or inconclusive, a statement and a check id, not %s", quote(line))
+	}
+	statement, _, commented := strings.Cut(words[1], "#")
+	if _, ok := normative.Lookup(statement); !ok {
+		return Known{}, fmt.Errorf("no statement is called %s: mqttcheck list shows them", quote(words[1]))
+	}
+	if commented {
+		return Known{verdict, statement, ""}, nil
+	}
+	return Known{verdict, statement, withoutComment(versionOf(statement), strings.Join(words[2:], " "))}, nil
+}
+
+// withoutComment returns the check that the rest of a line names. An id has no
+// "#", but a name may ("lets # find a message"), so the longest released name
+// wins. Of any other name it is not known where it ends: it stays whole.
+func withoutComment(version, rest string) string {
+	first, _, _ := strings.Cut(rest, "#")
+	if first = strings.TrimSpace(first); first == "" || strings.HasPrefix(first, version+"/") {
+		return first
+	}
+	for end := len(rest); end > 0; end = strings.LastIndex(rest[:min(end, maxNameBytes)], "#") {
+		name := strings.TrimSpace(rest[:end])
+		if _, released := successor(version, name); released {
+			return name
+		}
+	}
+	return rest
+}
+
+// CheckBaseline returns a warning for each entry that names no check of the suite,
+// or one that does not cite the statement. cites maps the id of every check to
+// the keys of its statements; without it nothing can be told. A Known has no line
+// number: for a file use [LoadBaseline].
+func CheckBaseline(known []Known, cites map[string][]string) (warnings []string) {
+	for _, k := range known {
+		if problem := k.problem(cites); problem != "" {
+			warnings = append(warnings, problem)
+		}
+	}
+	return warnings
+}
+
+// problem says why the entry matches no check, or returns "".
+func (k Known) problem(cites map[string][]string) string {
+	const remedy = "correct or remove the line, or write the baseline again with --write-baseline"
+	id := k.id()
+	if cites == nil || id == "" || synthetic(versionOf(k.Statement), id) {
+		return ""
+	}
+	keys, exists := cites[id]
+	switch {
+	case !exists:
+		return fmt.Sprintf("%s has no check %q: %s", Visible(k.Statement), Visible(clip(k.Check, maxKeyBytes)), remedy)
+	case !slices.Contains(keys, k.Statement):
+		return fmt.Sprintf("the check %s does not cite %s: %s", Visible(id), Visible(k.Statement), remedy)
+	}
+	return ""
+}
