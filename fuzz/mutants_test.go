@@ -14,7 +14,7 @@ import (
 // mutantsEnv is the environment variable under which the mutants are built and run.
 const mutantsEnv = "MQTTCHECK_MUTANTS"
 
-// mutants are faults made by hand in the code that a property guards: one place of a
+// mutants are deliberate faults in the code that a property guards: one place of a
 // file is written otherwise, and the test has to fail and say so. The properties of the
 // server as a whole find defects of the reference broker instead, in every run of the
 // tests: TestPropertiesFindDefects of reference/core.
@@ -25,10 +25,10 @@ var mutants = []struct {
 	old, instead string
 	says         string // stands in the output
 }{
-	{"identifier-in-use", "./reference/core", "TestIdentifiersProperty", "reference/core/inflight.go",
-		"for d.id == 0 || !r.freeID(o, d.id) {", "for d.id == 0 {", "! unique until all are in use: Falsified"},
-	{"identifier-not-freed", "./reference/core", "TestIdentifiersProperty", "reference/core/inflight.go",
-		"\t\tdelete(o.byID, d.id)\n\t}\n\tfor len(o.open)", "\t\tdelete(o.byID, 0)\n\t}\n\tfor len(o.open)", "! unique until all are in use: Falsified"},
+	{"identifier-in-use", "./reference/internal/server", "TestIdentifiersProperty", "reference/internal/server/inflight.go",
+		"for d.ID == 0 || !r.FreeID(o, d.ID) {", "for d.ID == 0 {", "! unique until all are in use: Falsified"},
+	{"identifier-not-freed", "./reference/internal/server", "TestIdentifiersProperty", "reference/internal/server/inflight.go",
+		"\t\tdelete(o.ByID, d.ID)\n\t}\n\tfor len(o.Unacked)", "\t\tdelete(o.ByID, 0)\n\t}\n\tfor len(o.Unacked)", "! unique until all are in use: Falsified"},
 	{"trie-dollar", "./reference/topic", "TestTrieProperty", "reference/topic/trie.go",
 		`wildcards := !strings.HasPrefix(name, "$")`, `wildcards := true`, "FAILED after"},
 	{"trie-join", "./reference/topic", "TestTrieProperty", "reference/topic/trie.go",
@@ -63,7 +63,7 @@ func TestMutantsAreKilled(t *testing.T) {
 				t.Fatalf("%q stands %d times in %s: the mutant has to follow the code", m.old, n, m.file)
 			}
 			if os.Getenv(mutantsEnv) == "" {
-				return // it takes seconds to build one
+				t.Skipf("the mutant applies; set %s=1 to build it, which takes seconds", mutantsEnv)
 			}
 			dir := t.TempDir()
 			mutant, overlay := filepath.Join(dir, "mutant.go"), filepath.Join(dir, "overlay.json")

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
@@ -104,7 +105,7 @@ func (l *accounts) connect(c *scripted, p *packet.Connect) {
 	a.conn, a.lasts, a.window = c, 0, 65535
 	if c.version == packet.V311 {
 		if !p.CleanStart {
-			a.lasts = neverExpires * time.Second
+			a.lasts = server.NeverExpires * time.Second
 		}
 		return
 	}

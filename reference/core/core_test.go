@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
@@ -68,7 +69,7 @@ func TestChallengeIsMetAndMetAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := &peer{t: t, s: s, id: 1, version: packet.V5}
-	method := challengeMethod
+	method := server.ChallengeMethod
 	answer := func() *packet.Auth {
 		mac := hmac.New(sha256.New, []byte("sesame"))
 		mac.Write(p.last().(*packet.Auth).Properties.AuthenticationData)
@@ -113,24 +114,24 @@ func TestQueueIsBounded(t *testing.T) {
 	p.id = 2
 	p.handle(Opened{Conn: 2})
 	p.send(&packet.Connect{ProtocolName: "MQTT", Version: packet.V311, ClientID: "pub", CleanStart: true})
-	for range maxQueue + 10 {
+	for range server.MaxQueue + 10 {
 		p.send(&packet.Publish{Topic: "t", QoS: 1, ID: 1})
 	}
-	if n := len(s.sessions["away"].queue); n != maxQueue {
-		t.Errorf("%d messages wait, the bound is %d", n, maxQueue)
+	if n := len(s.state.Sessions["away"].Queue); n != server.MaxQueue {
+		t.Errorf("%d messages wait, the bound is %d", n, server.MaxQueue)
 	}
 	large := make([]byte, 1<<20)
-	s.sessions["away"].outbox = newOutbox()
-	for range 2 * maxQueueBytes >> 20 {
+	s.state.Sessions["away"].Outbox = server.NewOutbox()
+	for range 2 * server.MaxQueueBytes >> 20 {
 		p.send(&packet.Publish{Topic: "t", QoS: 1, ID: 1, Payload: large})
 	}
-	if n := s.sessions["away"].queueBytes; n > maxQueueBytes {
-		t.Errorf("%d bytes wait, the bound is %d", n, maxQueueBytes)
+	if n := s.state.Sessions["away"].QueueBytes; n > server.MaxQueueBytes {
+		t.Errorf("%d bytes wait, the bound is %d", n, server.MaxQueueBytes)
 	}
 }
 
 func TestMoreRetainedMessagesComeThanAQueueHolds(t *testing.T) {
-	const messages, size = 3 * maxQueue, 200
+	const messages, size = 3 * server.MaxQueue, 200
 	s, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -142,10 +143,10 @@ func TestMoreRetainedMessagesComeThanAQueueHolds(t *testing.T) {
 		p.send(&packet.Publish{Topic: "t/" + strconv.Itoa(i), Retain: true, Payload: make([]byte, size)})
 	}
 	p.send(&packet.Subscribe{ID: 1, Subscriptions: []packet.Subscription{{Filter: "t/#"}}})
-	if n := len(p.got); n*size > burstBytes {
+	if n := len(p.got); n*size > server.BurstBytes {
 		t.Errorf("%d packets are sent at once", n)
 	}
-	for range messages*size/burstBytes + 1 {
+	for range messages*size/server.BurstBytes + 1 {
 		p.handle(Pending{Conn: 1})
 	}
 	if n := len(p.got) - 2; n != messages { // behind CONNACK and SUBACK

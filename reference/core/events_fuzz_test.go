@@ -122,8 +122,8 @@ func (f *crowd) reckon() {
 		}
 	}
 	f.books.audit()
-	for name, se := range f.server.sessions {
-		if f.books.sessions[name] == nil || len(se.queue)+len(se.open)+len(se.resend) > 0 {
+	for name, se := range f.server.state.Sessions {
+		if f.books.sessions[name] == nil || len(se.Queue)+len(se.Unacked)+len(se.Resend) > 0 {
 			f.wrong("the server still keeps something for %s", name)
 		}
 	}

@@ -169,7 +169,7 @@ func (f *flows) settle() {
 			f.wrong("message %d has not come", i)
 		}
 	}
-	if len(f.open) > 0 || len(f.server.sessions["s"].byID) > 0 || len(f.server.sessions["s"].queue) > 0 || len(f.server.sessions["p"].pending) > 0 {
+	if len(f.open) > 0 || len(f.server.state.Sessions["s"].ByID) > 0 || len(f.server.state.Sessions["s"].Queue) > 0 || len(f.server.state.Sessions["p"].Pending) > 0 {
 		f.wrong("something is still open")
 	}
 }

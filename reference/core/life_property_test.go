@@ -441,8 +441,8 @@ func (q *quota) busy() {
 	if q.owed < 0 {
 		q.wrong("%d messages more than were published", -q.owed)
 	}
-	if se := q.server.sessions["s"]; q.owed > 0 && se.conn.inFlight < q.most {
-		q.wrong("%d messages wait, and only %d of %d are in flight", q.owed, se.conn.inFlight, q.most)
+	if se := q.server.state.Sessions["s"]; q.owed > 0 && se.Conn.InFlight < q.most {
+		q.wrong("%d messages wait, and only %d of %d are in flight", q.owed, se.Conn.InFlight, q.most)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 )
 
 // disk keeps records as a store does, in its own form.
@@ -52,7 +54,7 @@ func (d disk) saved(t *testing.T, alive time.Time) Saved {
 		if err := json.Unmarshal([]byte(text), data); err != nil {
 			t.Fatal(err)
 		}
-		saved.Records = append(saved.Records, Record{key, data})
+		saved.Records = append(saved.Records, Record{Key: key, Data: data})
 	}
 	return saved
 }
@@ -122,23 +124,23 @@ b disconnect
 }
 
 func TestRestoreRefusesWhatCannotBe(t *testing.T) {
-	message := Record{RecordKey{Kind: MessageRecord, Number: 1}, &SavedMessage{Topic: "t", QoS: 1}}
+	message := Record{Key: RecordKey{Kind: MessageRecord, Number: 1}, Data: &SavedMessage{Topic: "t", QoS: 1}}
 	delivery := func(number uint64, d SavedDelivery) Record {
-		return Record{RecordKey{Kind: DeliveryRecord, Client: "a", Number: number}, &d}
+		return Record{Key: RecordKey{Kind: DeliveryRecord, Client: "a", Number: number}, Data: &d}
 	}
 	for name, records := range map[string][]Record{
 		"no data":                    {{Key: RecordKey{Kind: SessionRecord, Client: "a"}}},
-		"a message of QoS 3":         {{RecordKey{Kind: MessageRecord, Number: 1}, &SavedMessage{QoS: 3}}},
-		"a subscription at QoS 3":    {{RecordKey{Kind: SubscriptionRecord, Client: "a", Name: "t"}, &SavedSubscription{QoS: 3}}},
+		"a message of QoS 3":         {{Key: RecordKey{Kind: MessageRecord, Number: 1}, Data: &SavedMessage{QoS: 3}}},
+		"a subscription at QoS 3":    {{Key: RecordKey{Kind: SubscriptionRecord, Client: "a", Name: "t"}, Data: &SavedSubscription{QoS: 3}}},
 		"a delivery of nothing":      {delivery(2, SavedDelivery{Message: 7})},
 		"an identifier at QoS 0":     {message, delivery(2, SavedDelivery{Message: 1, PacketID: 5, FirstSent: 1})},
-		"a retained message lost":    {{RecordKey{Kind: RetainedRecord, Name: "t"}, &SavedRetained{Message: 1}}},
-		"another retained message":   {message, {RecordKey{Kind: RetainedRecord, Name: "u"}, &SavedRetained{Message: 1}}},
-		"identifier 0 from a client": {{RecordKey{Kind: IncomingRecord, Client: "a"}, &SavedIncoming{}}},
-		"identifier 65536":           {{RecordKey{Kind: IncomingRecord, Client: "a", Number: 65536}, &SavedIncoming{}}},
+		"a retained message lost":    {{Key: RecordKey{Kind: RetainedRecord, Name: "t"}, Data: &SavedRetained{Message: 1}}},
+		"another retained message":   {message, {Key: RecordKey{Kind: RetainedRecord, Name: "u"}, Data: &SavedRetained{Message: 1}}},
+		"identifier 0 from a client": {{Key: RecordKey{Kind: IncomingRecord, Client: "a"}, Data: &SavedIncoming{}}},
+		"identifier 65536":           {{Key: RecordKey{Kind: IncomingRecord, Client: "a", Number: 65536}, Data: &SavedIncoming{}}},
 		"more than a queue holds": func() (list []Record) {
 			list = append(list, message)
-			for n := range uint64(maxQueue + 1) {
+			for n := range uint64(server.MaxQueue + 1) {
 				list = append(list, delivery(2+n, SavedDelivery{Message: 1, QoS: 1}))
 			}
 			return list

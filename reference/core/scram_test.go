@@ -5,6 +5,7 @@ import (
 
 	"github.com/xdg-go/scram"
 
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
@@ -33,7 +34,7 @@ func (p *scramPeer) as(user, password string) packet.Properties {
 // step returns the client's next properties.
 func (p *scramPeer) step(data string) packet.Properties {
 	p.t.Helper()
-	method := scramMethod
+	method := server.ScramMethod
 	answer, err := p.conversation.Step(data)
 	if err != nil {
 		p.t.Fatal(err)

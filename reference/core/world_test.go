@@ -10,6 +10,7 @@ import (
 	"github.com/leanovate/gopter/commands"
 	"github.com/leanovate/gopter/gen"
 
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
@@ -135,71 +136,71 @@ func times[W any](n int, s func(int) step[W]) []func(int) step[W] {
 
 // invariants tells what is wrong in a server that must be right at any time.
 func invariants(s *Server) error {
-	for id, se := range s.sessions {
+	for id, se := range s.state.Sessions {
 		if err := invariantsOf(id, se); err != nil {
 			return err
 		}
-		for filter, sub := range se.subs {
-			if sub.session != se || sub.filter != filter {
+		for filter, sub := range se.Subs {
+			if sub.Session != se || sub.Filter != filter {
 				return fmt.Errorf("the subscription of %q to %q belongs to another", id, filter)
 			}
-			if sub.share != nil && (s.shares[sub.share.id] != sub.share || !slices.Contains(sub.share.members, sub)) {
+			if sub.Share != nil && (s.state.Shares[sub.Share.ID] != sub.Share || !slices.Contains(sub.Share.Members, sub)) {
 				return fmt.Errorf("the share of %q to %q does not know it", id, filter)
 			}
 		}
 	}
-	for id, sh := range s.shares {
-		for _, sub := range sh.members {
-			if s.sessions[sub.session.id] != sub.session || sub.session.subs[sub.filter] != sub {
+	for id, sh := range s.state.Shares {
+		for _, sub := range sh.Members {
+			if s.state.Sessions[sub.Session.ID] != sub.Session || sub.Session.Subs[sub.Filter] != sub {
 				return fmt.Errorf("a member of share %q is gone", id)
 			}
 		}
-		if len(sh.members) == 0 {
+		if len(sh.Members) == 0 {
 			return fmt.Errorf("share %q has no member", id)
 		}
 	}
 	bytes := 0
-	for name, m := range s.retained.byTopic {
-		if m.topic != name || len(m.payload) == 0 {
+	for name, m := range s.state.Retained.ByTopic {
+		if m.Topic != name || len(m.Payload) == 0 {
 			return fmt.Errorf("the retained message of %q is none", name)
 		}
-		bytes += len(m.payload)
+		bytes += len(m.Payload)
 	}
-	if bytes != s.retained.bytes {
-		return fmt.Errorf("%d bytes are retained, and %d counted", bytes, s.retained.bytes)
+	if bytes != s.state.Retained.Bytes {
+		return fmt.Errorf("%d bytes are retained, and %d counted", bytes, s.state.Retained.Bytes)
 	}
 	return invariantsOfConns(s)
 }
 
 // invariantsOf: Packet Identifiers are unique, and all that is counted is there.
-func invariantsOf(id string, se *session) error {
-	o := &se.outbox
-	if se.id != id || len(o.byID) > 65535 || len(o.queue) > maxQueue || o.queueBytes > maxQueueBytes {
+func invariantsOf(id string, se *server.Session) error {
+	o := &se.Outbox
+	if se.ID != id || len(o.ByID) > 65535 || len(o.Queue) > server.MaxQueue || o.QueueBytes > server.MaxQueueBytes {
 		return fmt.Errorf("the Session of %q is out of bounds", id)
 	}
 	bytes, at0, open := 0, 0, 0
-	for _, d := range o.queue {
-		bytes += len(d.message.payload)
-		if d.qos == 0 {
+	for _, d := range o.Queue {
+		bytes += len(d.Message.Payload)
+		if d.QoS == 0 {
 			at0++
 		}
-		if d.id != 0 || d.finished {
+		if d.ID != 0 || d.Finished {
 			return fmt.Errorf("a delivery to %q waits and has begun", id)
 		}
 	}
-	for _, d := range o.open {
-		if d.finished {
+	for _, d := range o.Unacked {
+		if d.Finished {
 			continue
 		}
-		if open++; o.byID[d.id] != d || d.id == 0 || d.qos == 0 {
-			return fmt.Errorf("Packet Identifier %d of %q is not that of its delivery", d.id, id)
+		if open++; o.ByID[d.ID] != d || d.ID == 0 || d.QoS == 0 {
+			return fmt.Errorf("Packet Identifier %d of %q is not that of its delivery", d.ID, id)
 		}
 	}
-	if bytes != o.queueBytes || at0 != o.queued0 || open != len(o.byID) {
-		return fmt.Errorf("the Session of %q is miscounted: %d bytes and %d, %d at QoS 0 and %d, %d open and %d", id, bytes, o.queueBytes, at0, o.queued0, open, len(o.byID))
+	if bytes != o.QueueBytes || at0 != o.Queued0 || open != len(o.ByID) {
+		return fmt.Errorf("the Session of %q is miscounted: %d bytes and %d, %d at QoS 0 and %d, %d open and %d", id, bytes, o.QueueBytes, at0, o.Queued0, open, len(o.ByID))
 	}
-	for n := range se.held {
-		if !se.pending[n] {
+	for n := range se.Held {
+		if !se.Pending[n] {
 			return fmt.Errorf("a message of %q is held for nothing", id)
 		}
 	}
@@ -208,25 +209,25 @@ func invariantsOf(id string, se *session) error {
 
 // invariantsOfConns: the quota is never negative, or above its first value.
 func invariantsOfConns(s *Server) error {
-	for id, c := range s.conns {
+	for id, c := range s.state.Conns {
 		taken := 0
-		if se := c.session; se != nil && se.conn == c {
-			if s.sessions[se.id] != se {
+		if se := c.Session; se != nil && se.Conn == c {
+			if s.state.Sessions[se.ID] != se {
 				return fmt.Errorf("the Session of connection %d is gone", id)
 			}
-			for _, d := range se.byID {
-				if d.on == c {
+			for _, d := range se.ByID {
+				if d.On == c {
 					taken++
 				}
 			}
-			if !c.ended && taken != c.inFlight {
-				return fmt.Errorf("%d deliveries take from the quota of connection %d, and %d are counted", taken, id, c.inFlight)
+			if !c.Ended && taken != c.InFlight {
+				return fmt.Errorf("%d deliveries take from the quota of connection %d, and %d are counted", taken, id, c.InFlight)
 			}
 		}
-		if c.inFlight < 0 || c.inFlight > c.quota {
-			return fmt.Errorf("%d of %d are in flight on connection %d", c.inFlight, c.quota, id)
+		if c.InFlight < 0 || c.InFlight > c.Quota {
+			return fmt.Errorf("%d of %d are in flight on connection %d", c.InFlight, c.Quota, id)
 		}
-		if len(c.buf) > maxPacketSize+5 || len(c.aliasesIn) > 65535 || len(c.aliasesOut) > int(c.aliasMax) {
+		if len(c.Buf) > server.MaxPacketSize+5 || len(c.AliasesIn) > 65535 || len(c.AliasesOut) > int(c.AliasMax) {
 			return fmt.Errorf("connection %d holds too much", id)
 		}
 	}

@@ -1,0 +1,123 @@
+package defects
+
+import (
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// packetIdentifierDefects break section 2.2.1, Packet Identifier (2.3.1 in MQTT 3.1.1).
+var packetIdentifierDefects = []Defect{
+	{
+		Name: "publish-id-0-accepted", Shows: Warn,
+		About:  "A PUBLISH with Packet Identifier 0 is taken.",
+		Breaks: []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"},
+		apply:  tolerate(packet.RulePublishID),
+	},
+	{
+		Name: "subscribe-id-0-accepted", Shows: Warn,
+		About:  "A SUBSCRIBE with Packet Identifier 0 is taken.",
+		Breaks: []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"},
+		apply:  tolerate(packet.RuleSubscribeID),
+	},
+	{
+		Name: "unsubscribe-id-0-accepted", Shows: Warn,
+		About:  "An UNSUBSCRIBE with Packet Identifier 0 is taken.",
+		Breaks: []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"},
+		apply:  tolerate(packet.RuleUnsubscribeID),
+	},
+	{
+		Name: "ack-id-swapped", Shows: Run,
+		About: "PUBACK and PUBREC have the bytes of their identifier swapped.",
+		Breaks: []string{
+			"v311/MQTT-2.3.1-6", "v311/MQTT-3.3.4-1", "v311/MQTT-4.3.2-2", "v311/MQTT-4.3.3-2", "v5/MQTT-2.2.1-5",
+			"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.2-4", "v5/MQTT-4.3.3-8", "v5/4.12.1-traffic-goes-on", "v5/MQTT-4.3.3-10",
+		},
+		apply: func(r *server.Rules) { r.AckID = swapBytes },
+	},
+	{
+		Name: "pubcomp-id-swapped", Shows: Run,
+		About:  "PUBCOMP has the bytes of its identifier swapped.",
+		Breaks: []string{"v311/MQTT-2.3.1-6", "v311/MQTT-4.3.3-2", "v5/MQTT-2.2.1-5", "v5/MQTT-4.3.3-11"},
+		apply:  func(r *server.Rules) { r.ReleaseID = swapBytes },
+	},
+	{
+		Name: "packet-id-0", Shows: Run,
+		About: "Deliveries have the Packet Identifier 0.",
+		Breaks: []string{
+			"v311/MQTT-2.3.1-1", "v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
+			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2",
+		},
+		apply: func(r *server.Rules) { r.PacketID = func(uint16) uint16 { return 0 } },
+	},
+	{
+		Name: "packet-id-constant", Shows: Run,
+		About: "All open deliveries have the same Packet Identifier.",
+		Breaks: []string{
+			"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
+			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1", "v5/MQTT-3.3.1-1", "v311/MQTT-3.3.1-1",
+		},
+		apply: func(r *server.Rules) { r.PacketID = func(uint16) uint16 { return 1 } },
+	},
+	{
+		Name: "pubrel-id-swapped", Shows: Run,
+		About: "PUBREL has the bytes of its identifier swapped.",
+		Breaks: []string{
+			"v311/MQTT-2.3.1-6", "v311/MQTT-3.10.4-3", "v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v311/MQTT-4.6.0-4",
+			"v5/MQTT-2.2.1-5", "v5/4.6-server-resend-order", "v5/MQTT-3.10.4-3", "v5/MQTT-4.3.3-4", "v5/MQTT-4.4.0-1",
+			"v5/MQTT-4.8.2-4",
+		},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREL {
+					swapped := *a
+					swapped.ID = swapBytes(a.ID)
+					return []packet.Packet{&swapped}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "identifiers-of-both-directions-mixed", Shows: Run,
+		About:  "A publication of a client ends the delivery that has the same Packet Identifier.",
+		Breaks: []string{"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && m.QoS > 0 && c.Session.ByID[m.ID] != nil {
+					c.Session.Finish(c.Session.ByID[m.ID])
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "subscribe-ends-publication", Shows: Warn,
+		About:  "A SUBSCRIBE ends the open publication that has the same Packet Identifier.",
+		Breaks: []string{"v5/2.2.1-identifier-set-shared"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if m, ok := p.(*packet.Subscribe); ok {
+					delete(c.Session.Pending, m.ID)
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "publish-qos0-id", Shows: Run,
+		About:  "A delivery at QoS 0 has a Packet Identifier.",
+		Breaks: []string{"v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"},
+		apply: func(r *server.Rules) {
+			r.RawOutgoing = func(_ *server.Conn, p packet.Packet, b []byte) []byte {
+				m, ok := p.(*packet.Publish)
+				if !ok || m.QoS > 0 || string(m.Payload) != "payload" {
+					return b
+				}
+				n := len(b) - len(m.Payload)
+				c := append(append(append([]byte{}, b[:n]...), 0, 7), b[n:]...)
+				c[1] += 2
+				return c
+			}
+		},
+	},
+}

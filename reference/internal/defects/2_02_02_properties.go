@@ -1,0 +1,139 @@
+package defects
+
+import (
+	"bytes"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// propertyDefects break section 2.2.2, Properties.
+var propertyDefects = []Defect{
+	{
+		Name: "auth-receive-maximum-taken", Shows: Warn,
+		About:  "AUTH may end with a Receive Maximum.",
+		Breaks: []string{"v5/2.2.2-property-not-for-auth"},
+		apply:  readsAuth(func(properties []byte) []byte { return bytes.TrimSuffix(properties, []byte{0x21, 0, 1}) }),
+	},
+	{
+		Name: "connect-foreign-properties", Shows: Warn,
+		About:  "CONNECT may have any property.",
+		Breaks: []string{"v5/2.2.2-property-not-for-connect"},
+		apply:  tolerate(packet.RulePropertyNotForConnect),
+	},
+	{
+		Name: "will-foreign-properties", Shows: Warn,
+		About:  "The Will Properties may hold any property.",
+		Breaks: []string{"v5/2.2.2-property-not-for-will"},
+		apply:  tolerate(packet.RulePropertyNotForWill),
+	},
+	{
+		Name: "publish-foreign-properties", Shows: Warn,
+		About:  "PUBLISH may have any property.",
+		Breaks: []string{"v5/2.2.2-property-not-for-publish"},
+		apply:  tolerate(packet.RulePropertyNotForPublish),
+	},
+	{
+		Name: "ack-foreign-properties", Shows: Warn,
+		About:  "PUBACK, PUBREC, PUBREL and PUBCOMP may have any property.",
+		Breaks: []string{"v5/2.2.2-property-not-for-acks"},
+		apply:  tolerate(packet.RulePropertyNotForAcks),
+	},
+	{
+		Name: "subscribe-foreign-properties", Shows: Warn,
+		About:  "SUBSCRIBE may have any property.",
+		Breaks: []string{"v5/2.2.2-property-not-for-subscribe"},
+		apply:  tolerate(packet.RulePropertyNotForSubscribe),
+	},
+	{
+		Name: "unsubscribe-foreign-properties", Shows: Warn,
+		About:  "UNSUBSCRIBE may have any property.",
+		Breaks: []string{"v5/2.2.2-property-not-for-unsubscribe"},
+		apply:  tolerate(packet.RulePropertyNotForUnsubscribe),
+	},
+	{
+		Name: "disconnect-foreign-properties", Shows: Warn,
+		About:  "DISCONNECT may have any property.",
+		Breaks: []string{"v5/2.2.2-property-not-for-disconnect"},
+		apply:  tolerate(packet.RulePropertyNotForDisconnect),
+	},
+	{
+		Name: "auth-foreign-properties", Shows: Warn,
+		About:  "AUTH may have any property.",
+		Breaks: []string{"v5/2.2.2-property-not-for-auth"},
+		apply:  tolerate(packet.RulePropertyNotForAuth),
+	},
+	{
+		Name: "unknown-properties-skipped", Shows: Warn,
+		About:  "Properties from the first that is not defined are skipped.",
+		Breaks: []string{"v5/2.2.2-unknown-property"},
+		apply:  tolerate(packet.RulePropertyUnknown),
+	},
+	{
+		Name: "short-properties-taken", Shows: Warn,
+		About:  "What is missing of a property that is cut off counts as zero.",
+		Breaks: []string{"v5/2.2.2-property-value-wrong-size"},
+		apply:  tolerate(packet.RulePropertyShort),
+	},
+	{
+		Name: "property-length-unchecked", Shows: Warn,
+		About:  "A Property Length beyond the packet counts as 0.",
+		Breaks: []string{"v5/2.2.2-property-length-beyond-packet", "v5/2.1.4-packet-shorter-than-fields"},
+		apply:  tolerate(packet.RulePropertyLength),
+	},
+	{
+		Name: "connect-properties-ordered", Shows: Run,
+		About:  "A CONNECT whose first of several properties is the Maximum Packet Size is not answered.",
+		Breaks: []string{"v5/2.2.2-property-order-free", "v5/3.1.2.11.4-connect-maximum-packet-size-twice"},
+		apply: func(r *server.Rules) {
+			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+				return packet.Type(first>>4) == packet.CONNECT && len(body) > 12 && body[6] == 5 && body[10] > 5 &&
+					body[11] == 0x27
+			}
+		},
+	},
+	{
+		Name: "publish-properties-ordered", Shows: Run,
+		About:  "A PUBLISH whose Correlation Data stand ahead of its Content Type is dropped.",
+		Breaks: []string{"v5/2.2.2-property-order-free"},
+		apply: func(r *server.Rules) {
+			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+				text, data := bytes.Index(body, []byte{0x03, 0}), bytes.Index(body, []byte{0x09, 0})
+				return packet.Type(first>>4) == packet.PUBLISH && data > 0 && data < text
+			}
+		},
+	},
+	{
+		Name: "connack-without-properties", Shows: Run,
+		About:  "The CONNACK for a malformed CONNECT ends behind its code.",
+		Breaks: []string{"v5/MQTT-2.2.2-1"},
+		apply: changesConnack(func(_ *server.Conn, p *packet.Connack, b []byte) []byte {
+			if p.Code == packet.MalformedPacket {
+				return []byte{b[0], 2, 0, byte(p.Code)}
+			}
+			return b
+		}),
+	},
+	{
+		Name: "suback-foreign-property", Shows: Run,
+		About:  "SUBACK has a Payload Format Indicator.",
+		Breaks: []string{"v5/2.2.2-server-packets-properties"},
+		apply: changesBytesV5(packet.SUBACK, func(_ packet.Packet, b []byte) []byte {
+			return withProperty(b, 2, []byte{0x01, 0})
+		}),
+	},
+	{
+		Name: "refusal-in-old-format", Shows: Run,
+		About: "A CONNACK that refuses a client of MQTT 5.0 is written as in MQTT 3.1.1.",
+		Breaks: []string{
+			"v5/MQTT-2.2.2-1", "v5/3.2.2.2-connack-code-86", "v5/3.2.2.2-connack-code-9a",
+			"v5/3.2.2.2-connack-code-9b", "v5/MQTT-4.12.0-1",
+		},
+		apply: changesBytes(packet.CONNACK, func(b []byte) []byte {
+			if len(b) > 4 && b[3] >= 0x80 {
+				return []byte{0x20, 2, 0, 5}
+			}
+			return b
+		}),
+	},
+}

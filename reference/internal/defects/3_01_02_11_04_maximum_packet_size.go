@@ -1,0 +1,170 @@
+package defects
+
+import (
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// packetSizeDefects break section 3.1.2.11.4, Maximum Packet Size.
+var packetSizeDefects = []Defect{
+	{
+		Name: "connect-packet-size-twice-accepted", Shows: Warn,
+		About:  "A CONNECT with two Maximum Packet Sizes is taken.",
+		Breaks: []string{"v5/3.1.2.11.4-connect-maximum-packet-size-twice"},
+		apply:  tolerate(packet.RuleConnectMaximumPacketSizeTwice),
+	},
+	{
+		Name: "connect-packet-size-zero-accepted", Shows: Warn,
+		About:  "A CONNECT with the Maximum Packet Size 0 is taken.",
+		Breaks: []string{"v5/3.1.2.11.4-maximum-packet-size-zero"},
+		apply:  tolerate(packet.RuleConnectMaximumPacketSizeZero),
+	},
+	{
+		Name: "packet-size-ignored", Shows: Run,
+		About:  "The client's Maximum Packet Size is not looked at for messages.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply:  sendsAnySize(func(p packet.Packet) bool { return p.Type() == packet.PUBLISH }),
+	},
+	{
+		Name: "packet-size-off-by-one", Shows: Run,
+		About:  "The first byte of a message is not counted for the client's Maximum Packet Size.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply: func(r *server.Rules) {
+			r.CountedSize = func(p packet.Packet, size int) int {
+				if p.Type() == packet.PUBLISH {
+					return size - 1
+				}
+				return size
+			}
+		},
+	},
+	{
+		Name: "packet-size-without-identifier", Shows: Run,
+		About:  "The Subscription Identifier of a message is not counted for the client's Maximum Packet Size.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply: func(r *server.Rules) {
+			r.CountedSize = func(p packet.Packet, size int) int {
+				if m, ok := p.(*packet.Publish); ok {
+					return size - 5*len(m.Properties.SubscriptionIdentifiers)
+				}
+				return size
+			}
+		},
+	},
+	{
+		Name: "packet-size-without-alias", Shows: Run,
+		About:  "The Topic Alias of a message is not counted for the client's Maximum Packet Size.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply: func(r *server.Rules) {
+			r.CountedSize = func(p packet.Packet, size int) int {
+				if m, ok := p.(*packet.Publish); ok && m.Properties.TopicAlias != nil {
+					return size - 3
+				}
+				return size
+			}
+		},
+	},
+	{
+		Name: "connack-any-size", Shows: Run,
+		About:  "CONNACK is sent whatever the client's Maximum Packet Size is.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply:  sendsAnySize(func(p packet.Packet) bool { return p.Type() == packet.CONNACK }),
+	},
+	{
+		Name: "subacks-any-size", Shows: Run,
+		About:  "SUBACK and UNSUBACK are sent whatever the client's Maximum Packet Size is.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply: sendsAnySize(func(p packet.Packet) bool {
+			return p.Type() == packet.SUBACK || p.Type() == packet.UNSUBACK
+		}),
+	},
+	{
+		Name: "too-large-keeps-its-place", Shows: Run,
+		About: "A message that is too large for the client keeps its place in the Receive Maximum, and is sent " +
+			"when the client comes back.",
+		Breaks: []string{"v5/MQTT-3.1.2-25"},
+		apply:  func(r *server.Rules) { r.Discarded = func(*server.Server, *server.Conn, *server.Delivery) {} },
+	},
+	{
+		Name: "too-large-ends-connection", Shows: Run,
+		About:  "A message that is too large for the client ends its connection.",
+		Breaks: []string{"v5/MQTT-3.1.2-25"},
+		apply: func(r *server.Rules) {
+			r.Discarded = func(s *server.Server, c *server.Conn, d *server.Delivery) {
+				c.Session.Done(d)
+				s.Fail(c, packet.PacketTooLarge, "a message is larger than you take")
+			}
+		},
+	},
+	{
+		Name: "too-large-for-all", Shows: Run,
+		About:  "A message that is too large for one client goes to none.",
+		Breaks: []string{"v5/MQTT-3.1.2-25"},
+		apply: func(r *server.Rules) {
+			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					if c := se.Conn; c != nil && c.MaxPacket > 0 && len(m.Payload) >= int(c.MaxPacket) {
+						clear(found)
+						return
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "too-large-unretained", Shows: Run,
+		About:  "A retained message that is too large for a client is removed.",
+		Breaks: []string{"v5/MQTT-3.1.2-25"},
+		apply: func(r *server.Rules) {
+			r.Discarded = func(s *server.Server, c *server.Conn, d *server.Delivery) {
+				c.Session.Done(d)
+				if d.Retain {
+					s.Retained.Delete(d.Message.Topic)
+				}
+			}
+		},
+	},
+	{
+		Name: "retained-any-size", Shows: Run,
+		About:  "The client's Maximum Packet Size is not looked at for retained messages.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply:  anySizeAlong(retainedPath),
+	},
+	{
+		Name: "queued-any-size", Shows: Run,
+		About:  "The client's Maximum Packet Size is not looked at for what waited for it.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply:  anySizeAlong(queuedPath),
+	},
+	{
+		Name: "resent-any-size", Shows: Run,
+		About:  "The client's Maximum Packet Size is not looked at for what is sent again.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply:  anySizeAlong(resentPath),
+	},
+	{
+		Name: "size-as-published", Shows: Run,
+		About:  "A message from a client of MQTT 3.1.1 is measured without the Property Length that it gets.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply:  miscountedAlong(by311, -1),
+	},
+}
+
+// anySizeAlong makes a defect of sending what takes a way whatever the client's
+// Maximum Packet Size is.
+func anySizeAlong(w way) func(*server.Rules) {
+	return func(r *server.Rules) {
+		exempt := map[*packet.Publish]bool{}
+		along(w, func(_ *server.Message, p *packet.Publish) { exempt[p] = true })(r)
+		r.HonoursPacketSize = func(p packet.Packet) bool {
+			m, ok := p.(*packet.Publish)
+			return !ok || !exempt[m]
+		}
+	}
+}
+
+// sendsAnySize makes a defect of sending some packets whatever the client's
+// Maximum Packet Size is.
+func sendsAnySize(which func(p packet.Packet) bool) func(*server.Rules) {
+	return func(r *server.Rules) { r.HonoursPacketSize = func(p packet.Packet) bool { return !which(p) } }
+}

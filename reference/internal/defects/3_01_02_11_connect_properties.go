@@ -1,0 +1,157 @@
+package defects
+
+import (
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// connectPropertyDefects break section 3.1.2.11, CONNECT Properties, where no narrower file applies.
+var connectPropertyDefects = []Defect{
+	{
+		Name: "response-information-unasked", Shows: Run,
+		About:  "Every client gets Response Information.",
+		Breaks: []string{"v5/MQTT-3.1.2-28"},
+		apply: func(r *server.Rules) {
+			r.Announced = func(ps *packet.Properties) {
+				if text := "answers"; ps.ResponseInformation == nil {
+					ps.ResponseInformation = &text
+				}
+			}
+		},
+	},
+	{
+		Name: "connect-receive-maximum-twice-accepted", Shows: Warn,
+		About:  "A CONNECT with two Receive Maximums is taken.",
+		Breaks: []string{"v5/3.1.2.11.3-connect-receive-maximum-twice"},
+		apply:  tolerate(packet.RuleConnectReceiveMaximumTwice),
+	},
+	{
+		Name: "connect-alias-maximum-twice-accepted", Shows: Warn,
+		About:  "A CONNECT with two Topic Alias Maximums is taken.",
+		Breaks: []string{"v5/3.1.2.11.5-connect-topic-alias-maximum-twice"},
+		apply:  tolerate(packet.RuleConnectTopicAliasMaximumTwice),
+	},
+	{
+		Name: "connect-response-request-twice-accepted", Shows: Warn,
+		About:  "A CONNECT that asks twice for Response Information is taken.",
+		Breaks: []string{"v5/3.1.2.11.6-connect-request-response-information-twice"},
+		apply:  tolerate(packet.RuleConnectRequestResponseInformationTwice),
+	},
+	{
+		Name: "connect-problem-request-twice-accepted", Shows: Warn,
+		About:  "A CONNECT that asks twice for problem information is taken.",
+		Breaks: []string{"v5/3.1.2.11.7-connect-request-problem-information-twice"},
+		apply:  tolerate(packet.RuleConnectRequestProblemInformationTwice),
+	},
+	{
+		Name: "connect-receive-maximum-zero-accepted", Shows: Warn,
+		About:  "A CONNECT with the Receive Maximum 0 is taken.",
+		Breaks: []string{"v5/3.1.2.11.3-receive-maximum-zero"},
+		apply:  tolerate(packet.RuleConnectReceiveMaximumZero),
+	},
+	{
+		Name: "response-request-2-accepted", Shows: Warn,
+		About:  "The Request Response Information 2 is taken.",
+		Breaks: []string{"v5/3.1.2.11.6-request-response-information-value"},
+		apply:  tolerate(packet.RuleRequestResponseInformationValue),
+	},
+	{
+		Name: "problem-request-2-accepted", Shows: Warn,
+		About:  "The Request Problem Information 2 is taken.",
+		Breaks: []string{"v5/3.1.2.11.7-request-problem-information-value"},
+		apply:  tolerate(packet.RuleRequestProblemInformationValue),
+	},
+	{
+		Name: "repeated-user-property-refused", Shows: Run,
+		About:  "A CONNECT in which the name of a User Property stands twice is refused.",
+		Breaks: []string{"v5/3.1.2.11.8-user-property-repeats"},
+		apply: func(r *server.Rules) {
+			r.Refuses = func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+				seen := map[string]bool{}
+				for _, u := range p.Properties.UserProperties {
+					if seen[u.Name] {
+						return server.Refusal{V5: packet.ProtocolError, Text: "a User Property stands twice"}, true
+					}
+					seen[u.Name] = true
+				}
+				return server.Refusal{}, false
+			}
+		},
+	},
+	{
+		Name: "connect-method-twice-taken", Shows: Warn,
+		About:  "The Authentication Method may stand twice in CONNECT.",
+		Breaks: []string{"v5/3.1.2.11.9-connect-authentication-method-twice"},
+		apply:  tolerate(packet.RuleConnectAuthenticationMethodTwice),
+	},
+	{
+		Name: "connect-data-twice-taken", Shows: Warn,
+		About:  "The Authentication Data may stand twice in CONNECT.",
+		Breaks: []string{"v5/3.1.2.11.10-connect-authentication-data-twice"},
+		apply:  tolerate(packet.RuleConnectAuthenticationDataTwice),
+	},
+	{
+		Name: "connect-data-alone-taken", Shows: Warn,
+		About:  "CONNECT may have Authentication Data without an Authentication Method.",
+		Breaks: []string{"v5/3.1.2.11.10-data-without-method"},
+		apply:  tolerate(packet.RuleAuthData),
+	},
+	{
+		Name: "alias-passed-on", Shows: Run,
+		About:  "The Topic Alias of the publisher is passed on to subscribers.",
+		Breaks: []string{"v5/MQTT-3.1.2-27"},
+		apply: func(r *server.Rules) {
+			r.Forwarded = func(ps *packet.Properties) packet.Properties {
+				all := server.ForwardedProperties(ps)
+				all.TopicAlias = ps.TopicAlias
+				return all
+			}
+		},
+	},
+	{
+		Name: "aliases-unasked", Shows: Run,
+		About: "A client that takes no Topic Alias gets one.",
+		Breaks: []string{
+			"v5/MQTT-3.1.2-27", "v5/3.1.2.11.5-topic-alias-maximum-default", "v5/MQTT-6.0.0-2",
+			"v5/4.7.2-dollar-explicit-filter",
+		},
+		apply: func(r *server.Rules) { r.AliasesGiven = func(maximum uint16) uint16 { return max(1, maximum) } },
+	},
+	{
+		Name: "one-alias-too-many", Shows: Run,
+		About:  "A client gets a Topic Alias more than it takes.",
+		Breaks: []string{"v5/MQTT-3.1.2-26", "v5/MQTT-3.3.2-11"},
+		apply: func(r *server.Rules) {
+			r.AliasesGiven = func(maximum uint16) uint16 { return maximum + min(maximum, 1) }
+		},
+	},
+	{
+		Name: "problems-unasked", Shows: Run,
+		About:  "A client that wants no problem information gets it in every answer but AUTH.",
+		Breaks: []string{"v5/MQTT-3.1.2-29"},
+		apply:  func(r *server.Rules) { r.HonoursProblemInfo = isAuth },
+	},
+	{
+		Name: "illegal-first-value-overwritten", Shows: Warn,
+		About: "A property of CONNECT or SUBSCRIBE that must not be zero or empty may be so where it " +
+			"stands a second time.",
+		Breaks: []string{
+			"v5/3.1.2.11.3-connect-receive-maximum-twice", "v5/3.1.2.11.4-connect-maximum-packet-size-twice",
+			"v5/3.1.3.2.6-will-response-topic-twice", "v5/3.8.2.1.2-subscribe-subscription-identifier-twice",
+		},
+		apply: func(r *server.Rules) {
+			r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				const level, flags, properties, willFlag = 6, 7, 10, 0x04 // of CONNECT
+				switch kind := packet.Type(first >> 4); {
+				case kind == packet.SUBSCRIBE && c.IsV5():
+					return overlooksTwins(s, c, first, body, 2, emptySizes{0x0b: 1})
+				case kind == packet.CONNECT && len(body) > properties && body[level] == 5:
+					will := afterString(body, properties+1+int(body[properties]))
+					return overlooksTwins(s, c, first, body, properties, emptySizes{0x21: 2, 0x27: 4}) ||
+						body[flags]&willFlag != 0 && overlooksTwins(s, c, first, body, will, emptySizes{0x08: 2})
+				}
+				return false
+			}
+		},
+	},
+}

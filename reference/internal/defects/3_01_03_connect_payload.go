@@ -1,0 +1,401 @@
+package defects
+
+import (
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// connectPayloadDefects break section 3.1.3, CONNECT Payload.
+var connectPayloadDefects = []Defect{
+	{
+		Name: "missing-client-id-accepted", Shows: Run,
+		About:  "A CONNECT without a payload is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"},
+		apply:  tolerate(packet.RuleNoClientID),
+	},
+	{
+		Name: "client-id-utf8-unchecked", Shows: Run,
+		About:  "An ill-formed Client Identifier is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"},
+		apply:  tolerate(packet.RuleClientIDUTF8),
+	},
+	{
+		Name: "client-id-nul-accepted", Shows: Run,
+		About:  "U+0000 in a Client Identifier is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"},
+		apply:  tolerate(packet.RuleClientIDNUL),
+	},
+	{
+		Name: "will-topic-utf8-unchecked", Shows: Run,
+		About:  "An ill-formed Will Topic is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"},
+		apply:  tolerate(packet.RuleWillTopicUTF8),
+	},
+	{
+		Name: "will-topic-nul-accepted", Shows: Run,
+		About:  "U+0000 in a Will Topic is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"},
+		apply:  tolerate(packet.RuleWillTopicNUL),
+	},
+	{
+		Name: "user-name-utf8-unchecked", Shows: Run,
+		About:  "An ill-formed User Name is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"},
+		apply:  tolerate(packet.RuleUsernameUTF8),
+	},
+	{
+		Name: "user-name-nul-accepted", Shows: Run,
+		About:  "U+0000 in a User Name is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"},
+		apply:  tolerate(packet.RuleUsernameNUL),
+	},
+	{
+		Name: "empty-id-without-clean-accepted", Shows: Run,
+		About:  "An empty Client Identifier with Clean Session 0 is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-8"},
+		apply:  func(r *server.Rules) { r.RefusesEmptyID = false },
+	},
+	{
+		Name: "empty-id-code-1", Shows: Run,
+		About:  "A Client Identifier is refused with code 1.",
+		Breaks: []string{"v311/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9"},
+		apply: func(r *server.Rules) {
+			r.RefusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
+				if code == 2 {
+					return 1
+				}
+				return code
+			}
+		},
+	},
+	{
+		Name: "assigned-ids-alike", Shows: Run,
+		About:  "Every client without a Client Identifier gets the same one.",
+		Breaks: []string{"v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6", "v5/MQTT-3.2.2-16"},
+		apply: func(r *server.Rules) {
+			r.AssignedID, r.AssignsUnique = func(string) string { return "anonymous" }, false
+		},
+	},
+	{
+		Name: "short-ids-refused", Shows: Run,
+		About:  "A Client Identifier of one byte is refused.",
+		Breaks: []string{"v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"},
+		apply:  func(r *server.Rules) { r.TakesClientID = func(id string) bool { return len(id) > 1 } },
+	},
+	{
+		Name: "long-ids-refused", Shows: Run,
+		About:  "A Client Identifier of 23 bytes is refused.",
+		Breaks: []string{"v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"},
+		apply:  func(r *server.Rules) { r.TakesClientID = func(id string) bool { return len(id) != 23 } },
+	},
+	{
+		Name: "refusal-unanswered", Shows: Run,
+		About:  "A CONNECT that is refused gets no CONNACK.",
+		Breaks: []string{"v311/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9", "v311/3.1.4-checks-fail-connack"},
+		apply:  func(r *server.Rules) { r.AnswersRefusal = func(*server.Conn, server.Refusal) bool { return false } },
+	},
+	{
+		Name: "payload-order", Shows: Run,
+		About:  "Will Payload and User Name are taken from each other's place.",
+		Breaks: []string{"v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"},
+		apply: func(r *server.Rules) {
+			r.Connect = func(p *packet.Connect) *packet.Connect {
+				if p.Will != nil && p.Username != nil {
+					payload := string(p.Will.Payload)
+					p.Will.Payload, *p.Username = []byte(*p.Username), payload
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "client-id-surrogate-accepted", Shows: Run,
+		About:  "A surrogate in a Client Identifier is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"},
+		apply:  tolerate(packet.RuleClientIDSurrogate),
+	},
+	{
+		Name: "user-name-surrogate-accepted", Shows: Run,
+		About:  "A surrogate in a User Name is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"},
+		apply:  tolerate(packet.RuleUsernameSurrogate),
+	},
+	{
+		Name: "will-topic-surrogate-accepted", Shows: Run,
+		About:  "A surrogate in a Will Topic is taken.",
+		Breaks: []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"},
+		apply:  tolerate(packet.RuleWillTopicSurrogate),
+	},
+	{
+		Name: "sessions-mixed-up", Shows: Run,
+		About:  "What is stored for one Session is given to another with a subscription beside it.",
+		Breaks: []string{"v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"},
+		apply: func(r *server.Rules) {
+			r.Matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				beside := m.Topic[:strings.LastIndexByte(m.Topic, '/')+1]
+				for se, x := range found {
+					if se.Conn != nil {
+						continue
+					}
+					for _, other := range s.Sessions {
+						for filter := range other.Subs {
+							if other != se && other.Conn == nil && filter != m.Topic && strings.HasPrefix(filter, beside) {
+								x.Session = other
+							}
+						}
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "will-payload-text", Shows: Run,
+		About: "The payload of a will ends at a zero byte.",
+		Breaks: []string{
+			"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary", "v311/7.1.1-packet-format",
+			"v5/7.1.1-packet-format",
+		},
+		apply: func(r *server.Rules) {
+			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+				for i, b := range w.Message.Payload {
+					if b == 0 {
+						w.Message.Payload = w.Message.Payload[:i]
+						break
+					}
+				}
+				return w
+			}
+		},
+	},
+	{
+		Name: "will-delay-default", Shows: Run,
+		About: "A will without a delay waits for the end of the Session.",
+		Breaks: []string{
+			"v5/3.1.3.2.2-will-delay-default", "v5/3.1.4-takeover-will", "v311/3.1.2.5-will-promptly",
+			"v311/3.1.2.5-will-on-takeover", "v311/3.1.2.5-will-on-network-drop", "v311/MQTT-3.1.2-8",
+			"v5/MQTT-3.1.2-8",
+		},
+		apply: func(r *server.Rules) {
+			r.WillDelay = func(delay, expiry uint32) uint32 {
+				if delay == 0 {
+					return expiry
+				}
+				return min(delay, expiry)
+			}
+		},
+	},
+	{
+		Name: "will-despite-return", Shows: Run,
+		About:  "A will that is put off is published although its client is back.",
+		Breaks: []string{"v5/MQTT-3.1.3-9", "v5/3.1.3.2.2-no-will-on-takeover-with-delay"},
+		apply:  func(r *server.Rules) { r.CancelsWill = false },
+	},
+	{
+		Name: "takeover-ignores-will-delay", Shows: Run,
+		About:  "A connection that is taken over publishes its will whatever its delay.",
+		Breaks: []string{"v5/MQTT-3.1.3-9", "v5/3.1.3.2.2-no-will-on-takeover-with-delay"},
+		apply: delaysWill(func(delay, expiry uint32, taken bool) uint32 {
+			if taken {
+				return 0
+			}
+			return min(delay, expiry)
+		}),
+	},
+	{
+		Name: "will-lost-with-session", Shows: Run,
+		About:  "A will whose delay is not over is lost when the Session ends.",
+		Breaks: []string{"v5/3.1.3.2.2-will-at-session-end", "v5/3.1.3.2.2-will-on-takeover-clean-start"},
+		apply: func(r *server.Rules) {
+			r.WillDelay = func(delay, _ uint32) uint32 { return delay }
+			r.EndsWill = false
+		},
+	},
+	{
+		Name: "password-is-text", Shows: Warn,
+		About:  "A password that is no UTF-8 string makes the CONNECT malformed.",
+		Breaks: []string{"v5/3.1.3.6-password-binary", "v311/3.1.3.5-password-binary"},
+		apply:  malformedIf("the password is no string", func(p *packet.Connect) bool { return !utf8.Valid(p.Password) }),
+	},
+	{
+		Name: "assigned-id-not-used", Shows: Run,
+		About:  "CONNACK tells another Client Identifier than the one that the server has made.",
+		Breaks: []string{"v5/MQTT-3.1.3-7"},
+		apply: func(r *server.Rules) {
+			r.Announced = func(ps *packet.Properties) {
+				if id := ps.AssignedClientIdentifier; id != nil {
+					other := *id + "-0"
+					ps.AssignedClientIdentifier = &other
+				}
+			}
+		},
+	},
+	{
+		Name: "refused-id-left-open", Shows: Run,
+		About:  "A Client Identifier with a slash is refused, and the connection stays open.",
+		Breaks: []string{"v5/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9"},
+		apply: func(r *server.Rules) {
+			slash := false
+			r.TakesClientID = func(id string) bool {
+				slash = strings.Contains(id, "/")
+				return !slash
+			}
+			r.AfterRefusal = func(s *server.Server, c *server.Conn) {
+				if !slash {
+					s.Close(c, server.Failed)
+					return
+				}
+				c.State = server.Refused
+				s.Timers.Stop(server.TimerKey{Kind: server.ConnectTimer, Conn: c.ID})
+			}
+		},
+	},
+	{
+		Name: "empty-will-dropped", Shows: Run,
+		About:  "A will without a payload is taken for none.",
+		Breaks: []string{"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"},
+		apply: func(r *server.Rules) {
+			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+				if len(w.Message.Payload) == 0 {
+					return nil
+				}
+				return w
+			}
+		},
+	},
+	{
+		Name: "will-user-properties-reversed", Shows: Run,
+		About:  "The User Properties of a will are passed on in reverse order.",
+		Breaks: []string{"v5/MQTT-3.1.3-10"},
+		apply: func(r *server.Rules) {
+			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+				w.Message.Properties.UserProperties = slices.Clone(w.Message.Properties.UserProperties)
+				slices.Reverse(w.Message.Properties.UserProperties)
+				return w
+			}
+		},
+	},
+	{
+		Name: "will-properties-lost", Shows: Run,
+		About: "A will is published without its properties.",
+		Breaks: []string{
+			"v5/3.1.3.2-will-properties-forwarded", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16",
+			"v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
+		},
+		apply: func(r *server.Rules) {
+			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message = bare(w.Message); return w }
+		},
+	},
+	{
+		Name: "will-expiry-from-drop", Shows: Run,
+		About:  "The time of a will is counted from the end of the connection.",
+		Breaks: []string{"v5/3.1.3.2.4-will-expiry-sent"},
+		apply: func(r *server.Rules) {
+			ended := map[string]time.Time{}
+			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { delete(ended, se.ID) }
+			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) { ended[se.ID] = s.Now }
+			r.Accepts = func(m *server.Message) bool {
+				if at, gone := ended[m.Publisher]; gone {
+					m.Arrived = at
+				}
+				return true
+			}
+		},
+	},
+	{
+		Name: "will-properties-twice-accepted", Shows: Warn,
+		About: "Will Properties that stand twice are taken.",
+		Breaks: []string{
+			"v5/3.1.3.2.2-will-will-delay-interval-twice", "v5/3.1.3.2.3-will-payload-format-indicator-twice",
+			"v5/3.1.3.2.4-will-message-expiry-interval-twice", "v5/3.1.3.2.5-will-content-type-twice",
+			"v5/3.1.3.2.6-will-response-topic-twice", "v5/3.1.3.2.7-will-correlation-data-twice",
+		},
+		apply: tolerate(packet.RuleWillWillDelayIntervalTwice, packet.RuleWillPayloadFormatIndicatorTwice,
+			packet.RuleWillMessageExpiryIntervalTwice,
+			packet.RuleWillContentTypeTwice, packet.RuleWillResponseTopicTwice, packet.RuleWillCorrelationDataTwice),
+	},
+	{
+		Name: "will-payload-format-value-unchecked", Shows: Warn,
+		About:  "Any Payload Format Indicator of a will is taken.",
+		Breaks: []string{"v5/3.1.3.2.3-will-payload-format-value"},
+		apply:  tolerate(packet.RuleWillPayloadFormatValue),
+	},
+	{
+		Name: "delayed-will-lost-on-takeover", Shows: Warn,
+		About:  "A will with a delay is thrown away when its connection is taken over.",
+		Breaks: []string{"v5/3.1.3.2.2-will-on-takeover-clean-start"},
+		apply: func(r *server.Rules) {
+			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
+				return why != server.Disconnected && why != server.Stopping &&
+					(why != server.TakenOver || c.Will.Delay == 0)
+			}
+		},
+	},
+	{
+		Name: "will-keeps-user-properties-only", Shows: Run,
+		About: "Of the properties of a will only the User Properties are passed on.",
+		Breaks: []string{
+			"v5/3.1.3.2-will-properties-forwarded", "v5/MQTT-3.3.2-4", "v5/3.1.3.2.4-will-expiry-sent",
+			"v5/MQTT-3.3.2-5", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20",
+		},
+		apply: func(r *server.Rules) {
+			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+				w.Message.Properties = packet.Properties{UserProperties: w.Message.Properties.UserProperties}
+				w.Message.Expiry = nil
+				return w
+			}
+		},
+	},
+	{
+		Name: "will-has-to-be-text", Shows: Warn,
+		About:  "A CONNECT is taken for malformed when the payload of its will is no UTF-8.",
+		Breaks: []string{"v5/3.1.3.4-will-payload-binary", "v311/3.1.3.3-will-message-bytes"},
+		apply: malformedIf("the payload of the will is no text", func(p *packet.Connect) bool {
+			return p.Will != nil && !utf8.Valid(p.Will.Payload)
+		}),
+	},
+	{
+		Name: "will-called-off-comes-later", Shows: Run,
+		About:  "A will that the client has called off by its return is published at the end of that connection.",
+		Breaks: []string{"v5/MQTT-3.1.3-9"},
+		apply: func(r *server.Rules) {
+			stored, owed := map[*server.Session]*server.Will{}, map[*server.Session]*server.Will{}
+			r.StoredWill = func(se *server.Session, w *server.Will) *server.Will {
+				stored[se] = w
+				return w
+			}
+			r.Attached = func(s *server.Server, se *server.Session, resumed bool) {
+				if w := stored[se]; resumed && w != nil && s.Now.Sub(se.Ended) < s.Seconds(float64(w.Delay)) {
+					owed[se] = w
+				}
+				delete(stored, se)
+			}
+			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+				if why == server.Disconnected {
+					delete(stored, se)
+				}
+				if w := owed[se]; w != nil {
+					delete(owed, se)
+					se.Will = w
+					s.PublishWill(se)
+				}
+			}
+		},
+	},
+}
+
+// malformedIf is the fault of taking some CONNECT packets for malformed, which MQTT 3.1.1
+// has no CONNACK for.
+func malformedIf(text string, some func(*packet.Connect) bool) func(*server.Rules) {
+	malformed := server.Refusal{V5: packet.MalformedPacket, Text: text}
+	return func(r *server.Rules) {
+		r.Refuses = func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+			return malformed, some(p)
+		}
+		r.AnswersRefusal = func(c *server.Conn, why server.Refusal) bool { return c.IsV5() || why != malformed }
+	}
+}

@@ -1,0 +1,126 @@
+package defects
+
+import (
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// connectActionDefects break section 3.1.4, CONNECT Actions.
+var connectActionDefects = []Defect{
+	{
+		Name: "short-connect-accepted", Shows: Run,
+		About: "A CONNECT that ends before its fields do is taken.",
+		Breaks: []string{
+			"v311/MQTT-3.1.4-1", "v311/MQTT-3.1.2-19", "v311/MQTT-3.1.2-21", "v311/MQTT-3.1.2-9", "v311/MQTT-3.1.3-3",
+			"v5/MQTT-3.1.2-17", "v5/MQTT-3.1.2-19", "v5/MQTT-3.1.2-9", "v5/MQTT-3.1.3-3", "v5/MQTT-3.1.4-1",
+		},
+		apply: func(r *server.Rules) { r.Tolerated[packet.RuleShortConnect] = true },
+	},
+	{
+		Name: "surplus-connect-accepted", Shows: Run,
+		About: "Bytes behind the last field of CONNECT are ignored.",
+		Breaks: []string{
+			"v311/MQTT-3.1.4-1", "v311/MQTT-3.1.2-11", "v311/MQTT-3.1.2-18", "v311/MQTT-3.1.2-20", "v5/MQTT-3.1.4-1",
+			"v5/MQTT-3.1.2-16", "v5/MQTT-3.1.2-18",
+		},
+		apply: tolerate(packet.RuleSurplusConnect),
+	},
+	{
+		Name: "broken-connect-answered", Shows: Run,
+		About:  "A CONNECT with bytes behind its last field gets a CONNACK in MQTT 3.1.1.",
+		Breaks: []string{"v311/MQTT-3.1.4-1"},
+		apply: func(r *server.Rules) {
+			r.AnswersBrokenConnect = func(broken packet.Rule) bool { return broken == packet.RuleSurplusConnect }
+		},
+	},
+	{
+		Name: "anybody-let-in", Shows: Hook,
+		About:  "A wrong password is let in.",
+		Breaks: []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2"},
+		apply:  func(r *server.Rules) { r.LetsEverybodyIn = true },
+	},
+	{
+		Name: "connack-missing", Shows: Run,
+		About: "An accepted CONNECT whose will has no payload is not answered.",
+		Breaks: []string{
+			"v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5", "v311/3.1.3.3-will-message-bytes",
+			"v5/3.1.3.4-will-payload-binary",
+		},
+		apply: func(r *server.Rules) {
+			r.AnswersConnect = func(p *packet.Connect) bool { return p.Will == nil || len(p.Will.Payload) > 0 }
+		},
+	},
+	{
+		Name: "acts-after-refusal", Shows: Run,
+		About:  "Packets behind a refused CONNECT are carried out before the connection is closed.",
+		Breaks: []string{"v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"},
+		apply: func(r *server.Rules) {
+			r.AfterRefusal = func(s *server.Server, c *server.Conn) {
+				rest := c.Buf
+				c.Buf = nil
+				adopt(s, c)
+				for {
+					first, body, size, err := packet.SplitFrame(rest, c.WireVersion(), s.Tolerate)
+					if err != nil || size == 0 {
+						break
+					}
+					rest = rest[size:]
+					d := packet.Decoder{Version: c.WireVersion()}
+					if p, err := d.Decode(first, body); err == nil && p.Type() != packet.CONNECT {
+						s.Dispatch(c, p)
+					}
+				}
+				s.Close(c, server.Failed)
+			}
+		},
+	},
+	{
+		Name: "pipelining-lost", Shows: Run,
+		About:  "What comes together with CONNECT is thrown away.",
+		Breaks: []string{"v311/3.1.4-pipelining", "v5/3.1.4-pipelining"},
+		apply: func(r *server.Rules) {
+			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.Buf = nil }
+		},
+	},
+	{
+		Name: "takeover-ignored", Shows: Run,
+		About: "An older connection of the same Client Identifier stays.",
+		Breaks: []string{
+			"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3", "v5/MQTT-3.1.3-7", "v5/3.1.3.2.2-will-on-takeover-clean-start",
+		},
+		apply: func(r *server.Rules) { r.TakesOver = func(*server.Conn) bool { return false } },
+	},
+	{
+		Name: "takeover-ignores-clean", Shows: Run,
+		About: "A clean start is forgotten when an older connection is taken over.",
+		Breaks: []string{
+			"v311/MQTT-3.1.4-3", "v311/MQTT-3.2.2-1", "v5/MQTT-3.1.4-4", "v5/MQTT-3.2.2-2",
+			"v5/3.1.3.2.2-will-on-takeover-clean-start",
+		},
+		apply: func(r *server.Rules) {
+			r.StartsClean = func(p *packet.Connect, live bool) bool { return p.CleanStart && !live }
+		},
+	},
+	{
+		Name: "takeover-always-clean", Shows: Run,
+		About:  "Taking an older connection over starts a new Session.",
+		Breaks: []string{"v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"},
+		apply: func(r *server.Rules) {
+			r.StartsClean = func(p *packet.Connect, live bool) bool { return p.CleanStart || live }
+		},
+	},
+	{
+		Name: "crash-takeover-with-open-qos2", Shows: Fuzz,
+		About: "A connection is taken over together with its open QoS 2 publications, which the old " +
+			"handler still walks.",
+		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"},
+		apply: func(r *server.Rules) {
+			r.TakesOver = func(old *server.Conn) bool {
+				if len(old.Session.Pending) > 0 {
+					old.Session = nil
+				}
+				return old.Session.Conn != nil
+			}
+		},
+	},
+}

@@ -1,0 +1,93 @@
+package defects
+
+import (
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// connectDefects break section 3.1, CONNECT, where no narrower file applies.
+var connectDefects = []Defect{
+	{
+		Name: "before-connect-ignored", Shows: Warn,
+		About:  "Packets before CONNECT are ignored.",
+		Breaks: []string{"v311/MQTT-3.1.0-1", "v5/MQTT-3.1.0-1"},
+		apply:  func(r *server.Rules) { r.IgnoresBeforeConnect = true },
+	},
+	{
+		Name: "second-connect-accepted", Shows: Run,
+		About:  "A second CONNECT is answered with CONNACK 0.",
+		Breaks: []string{"v311/MQTT-3.1.0-2", "v5/MQTT-3.1.0-2", "v5/MQTT-3.2.0-2"},
+		apply:  func(r *server.Rules) { r.ServesSecondConnect = true },
+	},
+	{
+		Name: "any-protocol-name", Shows: Run,
+		About:  "The protocol name is not looked at.",
+		Breaks: []string{"v311/MQTT-3.1.2-1", "v5/MQTT-3.1.2-1"},
+		apply:  tolerate(packet.RuleProtocolName),
+	},
+	{
+		Name: "any-protocol-level", Shows: Run,
+		About:  "The protocol level is not looked at.",
+		Breaks: []string{"v311/MQTT-3.1.2-2"},
+		apply:  tolerate(packet.RuleProtocolLevel),
+	},
+	{
+		Name: "connect-reserved-flag-ignored", Shows: Run,
+		About:  "The reserved bit of the Connect Flags is not looked at.",
+		Breaks: []string{"v311/MQTT-3.1.2-3", "v5/MQTT-3.1.2-3"},
+		apply:  tolerate(packet.RuleConnectReserved),
+	},
+	{
+		Name: "password-without-user-name", Shows: Run,
+		About:  "A password without a user name is taken in MQTT 3.1.1.",
+		Breaks: []string{"v311/MQTT-3.1.2-22"},
+		apply:  tolerate(packet.RulePasswordAlone),
+	},
+	{
+		Name: "surplus-user-name-accepted", Shows: Run,
+		About:  "A User Name is ignored where the User Name Flag is 0.",
+		Breaks: []string{"v311/MQTT-3.1.2-18", "v311/MQTT-3.1.2-11", "v5/MQTT-3.1.2-16"},
+		apply:  tolerate(packet.RuleSurplusUsername),
+	},
+	{
+		Name: "surplus-password-accepted", Shows: Run,
+		About:  "A password is ignored where the Password Flag is 0.",
+		Breaks: []string{"v311/MQTT-3.1.2-20", "v5/MQTT-3.1.2-18"},
+		apply:  tolerate(packet.RuleSurplusPassword),
+	},
+	{
+		Name: "missing-user-name-accepted", Shows: Run,
+		About:  "The User Name may be missing where its flag is 1.",
+		Breaks: []string{"v311/MQTT-3.1.2-19", "v5/MQTT-3.1.2-17"},
+		apply:  tolerate(packet.RuleNoUsername),
+	},
+	{
+		Name: "missing-password-accepted", Shows: Run,
+		About:  "The password may be missing where its flag is 1.",
+		Breaks: []string{"v311/MQTT-3.1.2-21", "v5/MQTT-3.1.2-19", "v311/MQTT-3.1.4-1", "v5/MQTT-3.1.4-1"},
+		apply:  tolerate(packet.RuleNoPassword),
+	},
+	{
+		Name: "lone-password-refused", Shows: Warn,
+		About:  "A password without a User Name is refused as malformed, as in MQTT 3.1.1.",
+		Breaks: []string{"v5/3.1.2.9-password-without-user-name"},
+		apply: func(r *server.Rules) {
+			r.Refuses = func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+				return server.Refusal{V5: packet.MalformedPacket, Text: "the password has no User Name"},
+					p.Password != nil && p.Username == nil
+			}
+		},
+	},
+	{
+		Name: "crash-before-connect", Shows: Fuzz,
+		About:  "The handler of a packet that comes before CONNECT looks for its Session.",
+		Breaks: []string{"v311/MQTT-3.1.0-1", "v5/MQTT-3.1.0-1"},
+		apply: func(r *server.Rules) {
+			r.Skips = lookedAt(func(c *server.Conn, first byte, _ []byte) {
+				if c.State == server.AwaitingConnect && packet.Type(first>>4) != packet.CONNECT {
+					_ = c.Session.ID
+				}
+			})
+		},
+	},
+}

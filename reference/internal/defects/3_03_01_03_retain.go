@@ -1,0 +1,419 @@
+package defects
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+	"github.com/mqttcheck/mqttcheck/reference/topic"
+)
+
+// retainDefects break section 3.3.1.3, RETAIN.
+var retainDefects = []Defect{
+	{
+		Name: "retain-qos-lost", Shows: Run,
+		About:  "A retained message is stored at QoS 0.",
+		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.8.4-8", "v311/MQTT-3.8.4-6"},
+		apply: func(r *server.Rules) {
+			r.Store = func(s *server.Server, m *server.Message) { kept := *m; kept.QoS = 0; s.Retained.Set(&kept) }
+		},
+	},
+	{
+		Name: "retain-qos2-not-stored", Shows: Run,
+		About: "A message at QoS 2 is not retained.",
+		Breaks: []string{
+			"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-8", "v5/MQTT-3.3.1-5", "v5/3.3.1.3-retained-flag-on-subscribe",
+		},
+		apply: func(r *server.Rules) {
+			r.Store = func(s *server.Server, m *server.Message) {
+				if m.QoS < 2 {
+					s.Retained.Set(m)
+				}
+			}
+		},
+	},
+	{
+		Name: "retain-first-kept", Shows: Run,
+		About: "The first retained message of a topic is kept.",
+		Breaks: []string{
+			"v311/MQTT-3.3.1-6", "v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-9",
+			"v5/3.3.2.3.4-alias-set-and-use",
+		},
+		apply: func(r *server.Rules) {
+			r.Store = func(s *server.Server, m *server.Message) {
+				if s.Retained.ByTopic[m.Topic] == nil {
+					s.Retained.Set(m)
+				}
+			}
+		},
+	},
+	{
+		Name: "retain-qos0-ignored", Shows: Run,
+		About:  "A retained message at QoS 0 leaves the old one in place.",
+		Breaks: []string{"v311/MQTT-3.3.1-7"},
+		apply: func(r *server.Rules) {
+			r.Store = func(s *server.Server, m *server.Message) {
+				if m.QoS > 0 {
+					s.Retained.Set(m)
+				}
+			}
+		},
+	},
+	{
+		Name: "retain-one-of-many", Shows: Run,
+		About: "A wildcard brings one retained message only.",
+		Breaks: []string{
+			"v311/MQTT-3.3.1-6", "v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe", "v5/MQTT-3.3.1-9",
+			"v5/MQTT-3.3.1-10", "v311/3.8.4-new-subscription-retained",
+		},
+		apply: func(r *server.Rules) {
+			r.RetainedFor = func(found []*server.Message) []*server.Message { return found[:min(1, len(found))] }
+		},
+	},
+	{
+		Name: "retain-flag-0-on-subscribe", Shows: Run,
+		About:  "Retained messages come with RETAIN 0.",
+		Breaks: []string{"v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"},
+		apply:  func(r *server.Rules) { r.WelcomeRetain = func(*server.Subscription) bool { return false } },
+	},
+	{
+		Name: "retain-flag-1-live", Shows: Run,
+		About:  "An existing subscription gets the publisher's RETAIN flag.",
+		Breaks: []string{"v311/MQTT-3.3.1-9", "v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-12", "v5/MQTT-3.3.1-6"},
+		apply:  func(r *server.Rules) { r.LiveRetain = func(m *server.Message, _ bool) bool { return m.Retain } },
+	},
+	{
+		Name: "retain-empty-stored", Shows: Run,
+		About:  "An empty payload is stored instead of deleting.",
+		Breaks: []string{"v311/MQTT-3.3.1-10", "v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-7"},
+		apply:  func(r *server.Rules) { r.SeesEmpty = func(s *server.Server, m *server.Message) { s.Retained.Set(m) } },
+	},
+	{
+		Name: "retain-empty-not-forwarded", Shows: Run,
+		About:  "An empty retained message is not passed on.",
+		Breaks: []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"},
+		apply: func(r *server.Rules) {
+			r.PassesOn = func(_ *server.Server, m *server.Message) bool { return !m.Retain || len(m.Payload) > 0 }
+		},
+	},
+	{
+		Name: "retain-plain-stored", Shows: Run,
+		About: "A message with RETAIN 0 replaces the retained one.",
+		Breaks: []string{
+			"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14", "v5/MQTT-3.3.1-8", "v5/MQTT-3.3.1-10",
+			"v5/MQTT-3.3.2-6",
+		},
+		apply: func(r *server.Rules) {
+			r.SeesPlain = func(s *server.Server, m *server.Message) {
+				if s.Retained.ByTopic[m.Topic] != nil {
+					s.Retained.Set(m)
+				}
+			}
+		},
+	},
+	{
+		Name: "retain-plain-empty-deletes", Shows: Run,
+		About:  "An empty message with RETAIN 0 deletes the retained one.",
+		Breaks: []string{"v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"},
+		apply: func(r *server.Rules) {
+			r.SeesPlain = func(s *server.Server, m *server.Message) {
+				if len(m.Payload) == 0 {
+					s.Retained.Delete(m.Topic)
+				}
+			}
+		},
+	},
+	{
+		Name: "retain-empty-stored-anew", Shows: Run,
+		About:  "An empty payload is stored where there was no retained message.",
+		Breaks: []string{"v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"},
+		apply: func(r *server.Rules) {
+			r.SeesEmpty = func(s *server.Server, m *server.Message) {
+				if s.Retained.ByTopic[m.Topic] != nil {
+					s.Retained.Delete(m.Topic)
+					return
+				}
+				s.Retained.Set(m)
+			}
+		},
+	},
+	{
+		Name: "retain-handling-1-never", Shows: Run,
+		About:  "Retain Handling 1 brings no retained messages at all.",
+		Breaks: []string{"v5/MQTT-3.3.1-10"},
+		apply:  func(r *server.Rules) { r.SendsRetained = func(handling byte, _ bool) bool { return handling == 0 } },
+	},
+	{
+		Name: "retain-handling-1-always", Shows: Run,
+		About:  "Retain Handling 1 brings the retained messages to an existing subscription too.",
+		Breaks: []string{"v5/MQTT-3.3.1-10"},
+		apply:  func(r *server.Rules) { r.SendsRetained = func(handling byte, _ bool) bool { return handling < 2 } },
+	},
+	{
+		Name: "retain-handling-2-as-0", Shows: Run,
+		About:  "Retain Handling 2 brings the retained messages.",
+		Breaks: []string{"v5/MQTT-3.3.1-11"},
+		apply: func(r *server.Rules) {
+			r.SendsRetained = func(handling byte, existed bool) bool { return handling != 1 || !existed }
+		},
+	},
+	{
+		Name: "retain-handling-of-first", Shows: Run,
+		About:  "The Retain Handling of the first filter of a SUBSCRIBE holds for all.",
+		Breaks: []string{"v5/MQTT-3.3.1-11"},
+		apply: func(r *server.Rules) {
+			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+				all := slices.Clone(asked)
+				for i := range all {
+					all[i].RetainHandling = asked[0].RetainHandling
+				}
+				return all
+			}
+		},
+	},
+	{
+		Name: "resume-sends-retained", Shows: Run,
+		About:  "A Session that is resumed gets the retained messages again.",
+		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/3.8.3.1-retain-handling-only-at-subscribe"},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				list := []packet.Packet{p}
+				if ack, ok := p.(*packet.Connack); ok && ack.SessionPresent {
+					for _, sub := range c.Session.Subs {
+						for _, d := range s.RetainedFor(sub) {
+							again := s.Publication(c, d)
+							again.QoS = 0
+							list = append(list, again)
+						}
+					}
+				}
+				return list
+			}
+		},
+	},
+	{
+		Name: "retain-as-published-lost-on-resume", Shows: Run,
+		About:  "Retain As Published is lost when the Session is resumed.",
+		Breaks: []string{"v5/MQTT-3.3.1-13"},
+		apply:  resumeWith(func(sub *server.Subscription) { sub.RetainAsPublished = false }),
+	},
+	{
+		Name: "sys-updates-retained", Shows: Run,
+		About:  "New values of the topics of the server have RETAIN 1.",
+		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"},
+		apply: func(r *server.Rules) {
+			r.LiveRetain = func(m *server.Message, asPublished bool) bool {
+				return asPublished || m.Retain && strings.HasPrefix(m.Topic, "$SYS/")
+			}
+		},
+	},
+	{
+		Name: "retained-properties-lost", Shows: Run,
+		About: "A retained message is stored without its properties.",
+		Breaks: []string{
+			"v5/3.3.1.3-retained-properties-kept", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16",
+			"v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
+		},
+		apply: func(r *server.Rules) { r.Store = func(s *server.Server, m *server.Message) { s.Retained.Set(bare(m)) } },
+	},
+	{
+		Name: "retain-as-published-ignored", Shows: Run,
+		About:  "RETAIN is 0 whatever Retain As Published says.",
+		Breaks: []string{"v5/MQTT-3.3.1-13"},
+		apply:  func(r *server.Rules) { r.HonoursRetainAsPublished = false },
+	},
+	{
+		Name: "retained-by-exact-filter-only", Shows: Run,
+		About: "A filter with wildcards brings no retained messages.",
+		Breaks: []string{
+			"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/3.8.4-new-subscription-retained", "v311/MQTT-3.3.1-8",
+			"v5/3.3.1.3-retained-flag-on-subscribe", "v5/MQTT-3.3.1-10",
+		},
+		apply: retainedMatching(func(filter, name string) bool { return filter == name }),
+	},
+	{
+		Name: "retained-not-by-hash-alone", Shows: Run,
+		About:  "The filter # brings no retained messages.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
+		apply:  retainedMatching(func(filter, name string) bool { return filter != "#" && topic.Match(filter, name) }),
+	},
+	{
+		Name: "retained-not-by-both-wildcards", Shows: Run,
+		About:  "A filter with both wildcards brings no retained messages.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
+		apply: retainedMatching(func(filter, name string) bool {
+			return !(strings.Contains(filter, "+") && strings.Contains(filter, "#")) && topic.Match(filter, name)
+		}),
+	},
+	{
+		Name: "retained-of-first-branch", Shows: Run,
+		About:  "Where + is followed by more levels the retained messages of one branch are found.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
+		apply: func(r *server.Rules) {
+			branch := map[string]string{}
+			r.RetainedMatches = func(filter, name string) bool {
+				before, after, found := strings.Cut(filter, "+/")
+				if !topic.Match(filter, name) || !found || len(name) < len(before) || !wild(after) {
+					return topic.Match(filter, name)
+				}
+				level, _, _ := strings.Cut(name[len(before):], "/")
+				if branch[filter] == "" {
+					branch[filter] = level
+				}
+				return branch[filter] == level
+			}
+		},
+	},
+	{
+		Name: "retained-at-qos-1-not-sent", Shows: Run,
+		About: "Messages that were retained at QoS 1 are not sent to new subscriptions.",
+		Breaks: []string{
+			"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/MQTT-3.1.2-17", "v311/MQTT-3.3.1-11", "v311/MQTT-3.3.1-12",
+			"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe",
+			"v5/3.3.2.3.4-alias-set-and-use", "v5/MQTT-3.1.2-15", "v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-7",
+			"v5/MQTT-3.3.1-8",
+		},
+		apply: func(r *server.Rules) {
+			r.RetainedFor = func(found []*server.Message) []*server.Message {
+				return slices.DeleteFunc(found, func(m *server.Message) bool { return m.QoS == 1 })
+			}
+		},
+	},
+	{
+		Name: "retained-burst-cut", Shows: Run,
+		About:  "A SUBSCRIBE brings at most 50 retained messages.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
+		apply: func(r *server.Rules) {
+			r.RetainedFor = func(found []*server.Message) []*server.Message { return found[:min(len(found), 50)] }
+		},
+	},
+	{
+		Name: "retained-flag-by-option", Shows: Run,
+		About:  "RETAIN of a retained message depends on Retain As Published.",
+		Breaks: []string{"v5/3.3.1.3-retained-flag-on-subscribe", "v311/MQTT-3.3.1-8"},
+		apply: func(r *server.Rules) {
+			r.WelcomeRetain = func(sub *server.Subscription) bool { return sub.RetainAsPublished }
+		},
+	},
+	{
+		Name: "retain-as-published-not-queued", Shows: Run,
+		About:  "Retain As Published has no effect on what is queued for a client that is away.",
+		Breaks: []string{"v5/MQTT-3.3.1-13"},
+		apply: func(r *server.Rules) {
+			r.StoresOffline = func(d *server.Delivery) bool {
+				d.Retain = false
+				return true
+			}
+		},
+	},
+	{
+		Name: "retain-flag-1-by-wildcard", Shows: Run,
+		About:  "An existing subscription with wildcards gets the publisher's RETAIN flag.",
+		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"},
+		apply: func(r *server.Rules) {
+			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+				list := slices.Clone(asked)
+				for i, sub := range list {
+					list[i].RetainAsPublished = sub.RetainAsPublished || wild(sub.Filter)
+				}
+				return list
+			}
+		},
+	},
+	{
+		Name: "alias-deletes-nothing", Shows: Run,
+		About:  "An empty message with RETAIN 1 deletes nothing where a Topic Alias stands for its Topic Name.",
+		Breaks: []string{"v5/MQTT-3.3.1-6"},
+		apply: func(r *server.Rules) {
+			aliased := false
+			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+				m, ok := p.(*packet.Publish)
+				aliased = ok && m.Topic == ""
+				return p
+			}
+			r.SeesEmpty = func(s *server.Server, m *server.Message) {
+				if !aliased {
+					s.Retained.Delete(m.Topic)
+				}
+			}
+		},
+	},
+	{
+		Name: "retained-flag-within-window", Shows: Run,
+		About:  "Retained messages that have to wait for their client, or follow ten others, come with RETAIN 0.",
+		Breaks: []string{"v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"},
+		apply: func(r *server.Rules) {
+			sent := map[*server.Subscription]int{}
+			r.WelcomeRetain = func(sub *server.Subscription) bool {
+				sent[sub]++
+				c := sub.Session.Conn
+				return sub.QoS == 0 || c == nil || sent[sub] <= min(10, c.Quota)
+			}
+		},
+	},
+	{
+		Name: "retained-will-outlives", Shows: Run,
+		About:  "A will is retained for a minute at least, whatever its Message Expiry Interval is.",
+		Breaks: []string{"v5/3.3.1.3-retained-message-expiry"},
+		apply: func(r *server.Rules) {
+			will := leftAsWill(r)
+			r.Store = func(s *server.Server, m *server.Message) {
+				if will(m) && m.Expiry != nil {
+					longer, seconds := *m, max(*m.Expiry, 60)
+					longer.Expiry = &seconds
+					m = &longer
+				}
+				s.Retained.Set(m)
+			}
+		},
+	},
+	{
+		Name: "empty-will-deletes-nothing", Shows: Run,
+		About:  "A will with Will Retain 1 and no payload leaves the retained message in place.",
+		Breaks: []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"},
+		apply: func(r *server.Rules) {
+			will := leftAsWill(r)
+			r.SeesEmpty = func(s *server.Server, m *server.Message) {
+				if !will(m) {
+					s.Retained.Delete(m.Topic)
+				}
+			}
+		},
+	},
+	{
+		Name: "retained-largest-dropped", Shows: Run,
+		About:  "A retained message of exactly the client's Maximum Packet Size is not sent.",
+		Breaks: []string{"v5/MQTT-3.3.1-9"},
+		apply:  miscountedAlong(retainedPath, 1),
+	},
+	{
+		Name: "queued-retain-kept", Shows: Run,
+		About:  "What waited for an absent client has the RETAIN flag that it was published with.",
+		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"},
+		apply:  along(queuedPath, func(m *server.Message, p *packet.Publish) { p.Retain = m.Retain }),
+	},
+	{
+		Name: "expiry-for-5-only", Shows: Run,
+		About:  "Messages do not expire for clients of MQTT 3.1.1.",
+		Breaks: []string{"v5/3.3.1.3-retained-message-expiry", "v5/MQTT-3.3.2-5"},
+		apply: func(r *server.Rules) {
+			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { r.ExpiresMessages = se.Conn.IsV5() }
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				r.ExpiresMessages = c.IsV5()
+				return p
+			}
+		},
+	},
+	{
+		Name: "retained-as-text", Shows: Run,
+		About:  "In a payload that is retained, bytes that are no UTF-8 become question marks.",
+		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5", "v311/7.1.1-packet-format", "v5/7.1.1-packet-format"},
+		apply:  along(retainedPath, asText),
+	},
+}
+
+// retainedMatching makes a defect of how retained messages are looked up.
+func retainedMatching(match func(filter, name string) bool) func(*server.Rules) {
+	return func(r *server.Rules) { r.RetainedMatches = match }
+}

@@ -1,0 +1,109 @@
+package defects
+
+import (
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// publishFlagDefects break sections 3.3.1.1 and 3.3.1.2, DUP and QoS.
+var publishFlagDefects = []Defect{
+	{
+		Name: "dup-forwarded", Shows: Run,
+		About:  "A delivery copies the DUP flag of the publisher.",
+		Breaks: []string{"v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"},
+		apply: func(r *server.Rules) {
+			r.Dup = func(d *server.Delivery) bool { return d.QoS > 0 && (d.Sent || d.Message.Dup) }
+		},
+	},
+	{
+		Name: "dup-at-qos-0", Shows: Run,
+		About:  "A delivery at QoS 0 copies the DUP flag of the publisher.",
+		Breaks: []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"},
+		apply: func(r *server.Rules) {
+			r.Dup = func(d *server.Delivery) bool { return d.QoS > 0 && d.Sent || d.QoS == 0 && d.Message.Dup }
+		},
+	},
+	{
+		Name: "dup-never", Shows: Run,
+		About:  "What is sent again has DUP 0.",
+		Breaks: []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"},
+		apply:  func(r *server.Rules) { r.Dup = func(*server.Delivery) bool { return false } },
+	},
+	{
+		Name: "dup-always", Shows: Run,
+		About: "The first delivery at QoS 1 and 2 has DUP 1.",
+		Breaks: []string{
+			"v311/MQTT-3.3.1-3", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-3.3.1-3", "v5/MQTT-4.3.2-2",
+			"v5/MQTT-4.3.3-2",
+		},
+		apply: func(r *server.Rules) { r.Dup = func(d *server.Delivery) bool { return d.QoS > 0 } },
+	},
+	{
+		Name: "qos3-as-qos2", Shows: Run,
+		About:  "A PUBLISH with both QoS bits set is taken as QoS 2.",
+		Breaks: []string{"v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4"},
+		apply:  tolerate(packet.RuleQoS3),
+	},
+	{
+		Name: "share-handed-on-with-dup", Shows: Warn,
+		About:  "What goes to another member has DUP 1.",
+		Breaks: []string{"v5/MQTT-3.3.1-3"},
+		apply: func(r *server.Rules) {
+			handed, may := map[*server.Message]bool{}, r.HandsOn
+			r.HandsOn = func(d *server.Delivery) bool {
+				handed[d.Message] = handed[d.Message] || may(d)
+				return may(d)
+			}
+			r.Dup = func(d *server.Delivery) bool { return d.QoS > 0 && (d.Sent || handed[d.Message]) }
+		},
+	},
+	{
+		Name: "publish-qos-3-sent", Shows: Run,
+		About:  "A PUBLISH is sent with both QoS bits set.",
+		Breaks: []string{"v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4"},
+		apply: afterMessage(func(c *server.Conn) []byte {
+			if c.IsV5() {
+				return []byte{0x36, 6, 0, 1, 'a', 0, 9, 0}
+			}
+			return []byte{0x36, 5, 0, 1, 'a', 0, 9}
+		}),
+	},
+	{
+		Name: "dup-at-qos-0-accepted", Shows: Warn,
+		About:  "A PUBLISH at QoS 0 with DUP 1 is taken.",
+		Breaks: []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"},
+		apply:  tolerate(packet.RuleDupQoS0),
+	},
+	{
+		Name: "queued-has-dup", Shows: Run,
+		About:  "What waited for an absent client comes with DUP 1.",
+		Breaks: []string{"v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"},
+		apply:  along(queuedPath, func(_ *server.Message, p *packet.Publish) { p.Dup = p.QoS > 0 }),
+	},
+	{
+		Name: "retained-has-dup", Shows: Run,
+		About:  "A retained message has the DUP flag that it was published with.",
+		Breaks: []string{"v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"},
+		apply:  along(retainedPath, keptDup),
+	},
+	{
+		Name: "shared-has-dup", Shows: Run,
+		About:  "A message for a Shared Subscription has the DUP flag that it was published with.",
+		Breaks: []string{"v5/MQTT-3.3.1-3"},
+		apply:  along(sharedPath, keptDup),
+	},
+	{
+		Name: "dup-first-resend-only", Shows: Run,
+		About:  "What is sent again has DUP 1 the first time only.",
+		Breaks: []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"},
+		apply: func(r *server.Rules) {
+			times := map[*server.Delivery]int{}
+			r.Dup = func(d *server.Delivery) bool {
+				times[d]++
+				return d.QoS > 0 && times[d] == 2
+			}
+		},
+	},
+}
+
+func keptDup(m *server.Message, p *packet.Publish) { p.Dup = p.Dup || m.Dup && p.QoS > 0 }

@@ -1,0 +1,348 @@
+package defects
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// publishHeaderDefects break section 3.3.2, PUBLISH Variable Header, where no narrower file applies.
+var publishHeaderDefects = []Defect{
+	{
+		Name: "topic-wildcard-accepted", Shows: Run,
+		About:  "A Topic Name with a wildcard is taken and passed on.",
+		Breaks: []string{"v311/MQTT-3.3.2-2", "v311/MQTT-4.7.1-1", "v5/MQTT-3.3.2-2", "v5/MQTT-4.7.0-1"},
+		apply:  tolerate(packet.RuleTopicWild),
+	},
+	{
+		Name: "identifier-of-two-bytes", Shows: Run,
+		About:  "A Subscription Identifier is kept in 16 bits.",
+		Breaks: []string{"v5/3.3.2.3.8-subscription-id-zero", "v5/3.8.2.1.2-subscription-id-range"},
+		apply: func(r *server.Rules) {
+			r.KeptIdentifier = func(_ *server.Session, _ int, _ string, identifier uint32) uint32 {
+				return identifier & 0xffff
+			}
+		},
+	},
+	{
+		Name: "payload-format-dropped", Shows: Run,
+		About:  "The Payload Format Indicator is not passed on.",
+		Breaks: append([]string{"v5/MQTT-3.3.2-4"}, whole...),
+		apply:  forwards(func(ps *packet.Properties) { ps.PayloadFormatIndicator = nil }),
+	},
+	{
+		Name: "payload-format-guessed", Shows: Run,
+		About:  "A message whose Payload Format Indicator is not 1 gets it all the same.",
+		Breaks: []string{"v5/MQTT-3.3.2-4"},
+		apply:  forwards(func(ps *packet.Properties) { one := byte(1); ps.PayloadFormatIndicator = &one }),
+	},
+	{
+		Name: "response-topic-cleaned", Shows: Run,
+		About:  "Empty levels and blanks at the end are taken off the Response Topic.",
+		Breaks: append([]string{"v5/MQTT-3.3.2-15"}, whole...),
+		apply: forwards(func(ps *packet.Properties) {
+			ps.ResponseTopic = mapped(ps.ResponseTopic, func(s string) string {
+				return strings.TrimRight(strings.ReplaceAll(s, "//", "/"), " /")
+			})
+		}),
+	},
+	{
+		Name: "correlation-data-as-text", Shows: Run,
+		About:  "Correlation Data is passed on as text.",
+		Breaks: append([]string{"v5/MQTT-3.3.2-16"}, whole...),
+		apply: forwards(func(ps *packet.Properties) {
+			if ps.CorrelationData != nil {
+				ps.CorrelationData = bytes.ToValidUTF8(ps.CorrelationData, []byte("\ufffd"))
+			}
+		}),
+	},
+	{
+		Name: "content-type-lower-case", Shows: Run,
+		About:  "The Content Type is put into lower case.",
+		Breaks: append([]string{"v5/MQTT-3.3.2-20"}, whole...),
+		apply:  forwards(func(ps *packet.Properties) { ps.ContentType = mapped(ps.ContentType, strings.ToLower) }),
+	},
+	{
+		Name: "empty-properties-dropped", Shows: Run,
+		About:  "Properties with an empty value are not passed on.",
+		Breaks: []string{"v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20"},
+		apply: forwards(func(ps *packet.Properties) {
+			if len(ps.CorrelationData) == 0 {
+				ps.CorrelationData = nil
+			}
+			if ps.ContentType != nil && *ps.ContentType == "" {
+				ps.ContentType = nil
+			}
+		}),
+	},
+	{
+		Name: "user-properties-by-name", Shows: Run,
+		About:  "Of User Properties with equal names the last one is passed on.",
+		Breaks: append([]string{"v5/MQTT-3.3.2-17"}, whole...),
+		apply: forwards(func(ps *packet.Properties) {
+			var kept []packet.UserProperty
+			for i, p := range ps.UserProperties {
+				if !slices.ContainsFunc(ps.UserProperties[i+1:], func(x packet.UserProperty) bool {
+					return x.Name == p.Name
+				}) {
+					kept = append(kept, p)
+				}
+			}
+			ps.UserProperties = kept
+		}),
+	},
+	{
+		Name: "user-properties-sorted", Shows: Run,
+		About:  "User Properties are passed on sorted by name.",
+		Breaks: []string{"v5/MQTT-3.3.2-18", "v5/MQTT-3.1.3-10"},
+		apply: forwards(func(ps *packet.Properties) {
+			ps.UserProperties = slices.Clone(ps.UserProperties)
+			slices.SortStableFunc(ps.UserProperties, func(a, b packet.UserProperty) int {
+				return cmp.Compare(a.Name, b.Name)
+			})
+		}),
+	},
+	{
+		Name: "queued-properties-lost", Shows: Run,
+		About: "A message is queued for an absent client without its properties.",
+		Breaks: []string{
+			"v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
+		},
+		apply: func(r *server.Rules) {
+			r.StoresOffline = func(d *server.Delivery) bool { d.Message = bare(d.Message); return true }
+		},
+	},
+	{
+		Name: "resent-properties-lost", Shows: Run,
+		About: "What is sent again has no properties of the publisher.",
+		Breaks: []string{
+			"v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
+		},
+		apply: sends(func(c *server.Conn, p *packet.Publish) {
+			if p.Dup {
+				expiry, ids, alias := p.Properties.MessageExpiryInterval, p.Properties.SubscriptionIdentifiers,
+					p.Properties.TopicAlias
+				p.Properties = packet.Properties{
+					MessageExpiryInterval: expiry, SubscriptionIdentifiers: ids, TopicAlias: alias,
+				}
+			}
+		}),
+	},
+	{
+		Name: "response-topic-wildcard-accepted", Shows: Warn,
+		About:  "A Response Topic with a wildcard is taken.",
+		Breaks: []string{"v5/MQTT-3.3.2-14"},
+		apply:  tolerate(packet.RuleResponseTopic),
+	},
+	{
+		Name: "payload-format-twice-accepted", Shows: Warn,
+		About:  "A PUBLISH with two Payload Format Indicators is taken.",
+		Breaks: []string{"v5/3.3.2.3.2-publish-payload-format-indicator-twice"},
+		apply:  tolerate(packet.RulePublishPayloadFormatIndicatorTwice),
+	},
+	{
+		Name: "response-topic-twice-accepted", Shows: Warn,
+		About:  "A PUBLISH with two Response Topics is taken.",
+		Breaks: []string{"v5/3.3.2.3.5-publish-response-topic-twice"},
+		apply:  tolerate(packet.RulePublishResponseTopicTwice),
+	},
+	{
+		Name: "correlation-data-twice-accepted", Shows: Warn,
+		About:  "A PUBLISH with Correlation Data twice is taken.",
+		Breaks: []string{"v5/3.3.2.3.6-publish-correlation-data-twice"},
+		apply:  tolerate(packet.RulePublishCorrelationDataTwice),
+	},
+	{
+		Name: "content-type-twice-accepted", Shows: Warn,
+		About:  "A PUBLISH with two Content Types is taken.",
+		Breaks: []string{"v5/3.3.2.3.9-publish-content-type-twice"},
+		apply:  tolerate(packet.RulePublishContentTypeTwice),
+	},
+	{
+		Name: "payload-format-value-unchecked", Shows: Warn,
+		About:  "Any Payload Format Indicator of a PUBLISH is taken.",
+		Breaks: []string{"v5/3.3.2.3.2-payload-format-value"},
+		apply:  tolerate(packet.RulePublishPayloadFormatValue),
+	},
+	{
+		Name: "problems-out-of-messages", Shows: Run,
+		About:  "A client that wants no problem information gets messages without their User Properties.",
+		Breaks: []string{"v5/MQTT-3.3.2-17"},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && !c.ProblemInfo {
+					m.Properties.UserProperties = nil
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "resent-properties-twice", Shows: Run,
+		About: "What is sent again has its Content Type, Response Topic and Correlation Data twice.",
+		Breaks: []string{
+			"v5/3.3.2.3.9-publish-content-type-twice", "v5/3.3.2.3.5-publish-response-topic-twice",
+			"v5/3.3.2.3.6-publish-correlation-data-twice", "v5/MQTT-3.3.2-20", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16",
+		},
+		apply: repeats(func(p *packet.Publish) (more []byte) {
+			text := func(id byte, s string) {
+				more = append(append(more, id, byte(len(s)>>8), byte(len(s))), s...)
+			}
+			if ps := p.Properties; p.Dup {
+				if ps.ContentType != nil {
+					text(0x03, *ps.ContentType)
+				}
+				if ps.ResponseTopic != nil {
+					text(0x08, *ps.ResponseTopic)
+				}
+				if ps.CorrelationData != nil {
+					text(0x09, string(ps.CorrelationData))
+				}
+			}
+			return more
+		}),
+	},
+	{
+		Name: "no-identifier-sent-as-0", Shows: Run,
+		About:  "Of overlapping subscriptions those without a Subscription Identifier are given the identifier 0.",
+		Breaks: []string{"v5/3.3.2.3.8-subscription-id-zero", "v5/3.3.4-subscription-id-foreign"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+				ids := server.Identifiers(subs)
+				if len(ids) > 0 && len(ids) < len(subs) {
+					ids = append(ids, 0)
+				}
+				return ids
+			}
+		},
+	},
+	{
+		Name: "qos2-properties-lost", Shows: Run,
+		About: "A message at QoS 2 has no properties of the publisher.",
+		Breaks: []string{
+			"v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20",
+		},
+		apply: func(r *server.Rules) {
+			r.Accepts = func(m *server.Message) bool {
+				if m.QoS == 2 {
+					m.Properties = packet.Properties{}
+				}
+				return true
+			}
+		},
+	},
+	{
+		Name: "qos0-user-properties-lost", Shows: Run,
+		About:  "A message at QoS 0 has no User Properties of the publisher.",
+		Breaks: []string{"v5/MQTT-3.3.2-17"},
+		apply: func(r *server.Rules) {
+			r.Accepts = func(m *server.Message) bool {
+				if m.QoS == 0 {
+					m.Properties.UserProperties = nil
+				}
+				return true
+			}
+		},
+	},
+	{
+		Name: "filter-covers-levels-below", Shows: Run,
+		About: "A filter without wildcards also matches all levels below.",
+		Breaks: []string{
+			"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v311/4.7.3-leading-trailing-slash",
+			"v5/4.7.3-leading-trailing-slash",
+		},
+		apply: func(r *server.Rules) {
+			r.StoredFilter = func(filter string) string {
+				if wild(filter) {
+					return filter
+				}
+				return filter + "/#"
+			}
+		},
+	},
+	{
+		Name: "response-topic-dropped", Shows: Run,
+		About: "The Response Topic is not passed on.",
+		Breaks: []string{
+			"v5/MQTT-3.3.2-15", "v5/3.1.3.2-will-properties-forwarded", "v5/3.3.1.3-retained-properties-kept",
+			"v5/4.10-request-response",
+		},
+		apply: func(r *server.Rules) {
+			r.Forwarded = func(ps *packet.Properties) packet.Properties {
+				kept := server.ForwardedProperties(ps)
+				kept.ResponseTopic = nil
+				return kept
+			}
+		},
+	},
+	{
+		Name: "twice-found-by-value", Shows: Warn,
+		About: "A property of PUBLISH that stands twice is found only if its first value is neither zero nor empty.",
+		Breaks: []string{
+			"v5/3.3.2.3.9-publish-content-type-twice", "v5/3.3.2.3.3-publish-message-expiry-interval-twice",
+			"v5/3.3.2.3.2-publish-payload-format-indicator-twice", "v5/3.3.2.3.6-publish-correlation-data-twice",
+			"v5/3.3.2.3.4-publish-topic-alias-twice", "v5/3.3.2.3.5-publish-response-topic-twice",
+		},
+		apply: func(r *server.Rules) {
+			r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				at := afterString(body, 0)
+				if first&6 != 0 {
+					at += 2
+				}
+				return packet.Type(first>>4) == packet.PUBLISH && c.IsV5() &&
+					overlooksTwins(s, c, first, body, at, emptySizes{0x01: 1, 0x02: 4, 0x03: 2, 0x08: 2, 0x09: 2, 0x23: 2})
+			}
+		},
+	},
+	{
+		Name: "queued-pairs-reversed", Shows: Run,
+		About:  "The User Properties of what waited for an absent client come in reverse.",
+		Breaks: []string{"v5/MQTT-3.3.2-18"},
+		apply: along(queuedPath, func(_ *server.Message, p *packet.Publish) {
+			p.Properties.UserProperties = slices.Clone(p.Properties.UserProperties)
+			slices.Reverse(p.Properties.UserProperties)
+		}),
+	},
+	{
+		Name: "shared-without-response-topic", Shows: Run,
+		About:  "The Response Topic does not reach the members of a shared subscription.",
+		Breaks: []string{"v5/MQTT-3.3.2-15"},
+		apply:  along(sharedPath, func(_ *server.Message, p *packet.Publish) { p.Properties.ResponseTopic = nil }),
+	},
+	{
+		Name: "shared-without-correlation", Shows: Run,
+		About:  "The Correlation Data do not reach the members of a shared subscription.",
+		Breaks: []string{"v5/MQTT-3.3.2-16"},
+		apply:  along(sharedPath, func(_ *server.Message, p *packet.Publish) { p.Properties.CorrelationData = nil }),
+	},
+	{
+		Name: "shared-without-content-type", Shows: Run,
+		About:  "The Content Type does not reach the members of a shared subscription.",
+		Breaks: []string{"v5/MQTT-3.3.2-20"},
+		apply:  along(sharedPath, func(_ *server.Message, p *packet.Publish) { p.Properties.ContentType = nil }),
+	},
+}
+
+// forwards makes a defect of changing what travels with a message.
+func forwards(change func(ps *packet.Properties)) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Forwarded = func(ps *packet.Properties) packet.Properties {
+			sent := server.ForwardedProperties(ps)
+			change(&sent)
+			return sent
+		}
+	}
+}
+
+// mapped changes a text where there is one.
+func mapped(s *string, change func(string) string) *string {
+	if s == nil {
+		return nil
+	}
+	changed := change(*s)
+	return &changed
+}

@@ -1,0 +1,516 @@
+package defects
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+	"github.com/mqttcheck/mqttcheck/reference/topic"
+)
+
+// publishActionDefects break sections 3.3.3 and 3.3.4, PUBLISH Payload and Actions (3.3.3 to 3.3.5 in MQTT 3.1.1).
+var publishActionDefects = []Defect{
+	{
+		Name: "qos1-unacknowledged", Shows: Run,
+		About:  "A PUBLISH at QoS 1 gets no PUBACK.",
+		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1", "v311/MQTT-3.3.5-2"},
+		apply:  swallow(func(p packet.Packet) bool { a, ok := p.(*packet.Ack); return ok && a.Kind == packet.PUBACK }),
+	},
+	{
+		Name: "qos2-unacknowledged", Shows: Run,
+		About:  "A PUBLISH at QoS 2 gets no PUBREC.",
+		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1", "v311/MQTT-3.3.5-2"},
+		apply:  swallow(func(p packet.Packet) bool { a, ok := p.(*packet.Ack); return ok && a.Kind == packet.PUBREC }),
+	},
+	{
+		Name: "qos0-acknowledged", Shows: Run,
+		About:  "A PUBLISH at QoS 0 gets a PUBACK.",
+		Breaks: []string{"v311/MQTT-3.3.4-1", "v311/MQTT-2.3.1-6", "v5/MQTT-3.3.4-1", "v5/MQTT-2.2.1-5"},
+		apply:  func(r *server.Rules) { r.AnswersQoS0 = true },
+	},
+	{
+		Name: "ack-without-delivery", Shows: Run,
+		About:  "What is acknowledged is not passed on.",
+		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"},
+		apply: func(r *server.Rules) {
+			r.Accepts = func(m *server.Message) bool { return string(m.Payload) != "acknowledged" }
+		},
+	},
+	{
+		Name: "overlap-first-qos", Shows: Run,
+		About:  "Overlapping subscriptions deliver at the lowest QoS.",
+		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
+		apply:  func(r *server.Rules) { r.OverlapQoS = func(a, b byte) byte { return min(a, b) } },
+	},
+	{
+		Name: "denied-publish-delivered", Shows: Hook,
+		About:  "What a client may not publish is passed on.",
+		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/3.4.2.1-puback-pubrec-code-87", "v5/3.14.2.1-disconnect-code-87"},
+		apply:  func(r *server.Rules) { r.EnforcesPermissions = false },
+	},
+	{
+		Name: "denied-publish-unanswered", Shows: Hook,
+		About:  "A PUBLISH that is not authorized gets no answer.",
+		Breaks: []string{"v311/MQTT-3.3.5-2"},
+		apply:  func(r *server.Rules) { r.AcknowledgesDenied = false },
+	},
+	{
+		Name: "identifier-only-at-qos-1", Shows: Run,
+		About:  "A message published at QoS 0 or 2 has no Subscription Identifier.",
+		Breaks: []string{"v5/MQTT-3.3.4-3"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+				if m.QoS != 1 {
+					return nil
+				}
+				return server.Identifiers(subs)
+			}
+		},
+	},
+	{
+		Name: "identifier-not-at-qos-1", Shows: Run,
+		About: "A message published at QoS 1 has no Subscription Identifier.",
+		Breaks: []string{
+			"v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-4", "v5/3.3.2.3.8-subscription-id-zero",
+			"v5/3.3.4-subscription-id-foreign", "v5/3.3.4-subscription-id-same-value",
+			"v5/3.8.2.1.2-subscription-id-all-filters", "v5/3.8.4-subscription-ids-in-session",
+			"v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-5",
+			"v5/3.3.4-subscription-id-shared",
+		},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+				if m.QoS == 1 {
+					return nil
+				}
+				return server.Identifiers(subs)
+			}
+		},
+	},
+	{
+		Name: "identifier-not-on-retained", Shows: Run,
+		About:  "A retained message has no Subscription Identifier.",
+		Breaks: []string{"v5/MQTT-3.3.4-3"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+				if m.Retain {
+					return nil
+				}
+				return server.Identifiers(subs)
+			}
+		},
+	},
+	{
+		Name: "identifier-of-first-match", Shows: Run,
+		About:  "Of overlapping subscriptions only the first has its Subscription Identifier sent.",
+		Breaks: []string{"v5/MQTT-3.3.4-4", "v5/MQTT-3.3.4-3", "v5/3.3.4-subscription-id-same-value"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+				ids := server.Identifiers(subs)
+				return ids[:min(1, len(ids))]
+			}
+		},
+	},
+	{
+		Name: "identifiers-merged", Shows: Run,
+		About:  "Equal Subscription Identifiers are sent once.",
+		Breaks: []string{"v5/3.3.4-subscription-id-same-value"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+				ids := server.Identifiers(subs)
+				slices.Sort(ids)
+				return slices.Compact(ids)
+			}
+		},
+	},
+	{
+		Name: "identifiers-on-first-copy", Shows: Run,
+		About:  "Of several copies the first has the Subscription Identifiers of all.",
+		Breaks: []string{"v5/MQTT-3.3.4-5", "v5/3.3.4-subscription-id-same-value"},
+		apply: func(r *server.Rules) {
+			r.OverlapCopies = func(_ bool, subs []*server.Subscription) [][]*server.Subscription {
+				return server.OverlapCopies(true, subs)
+			}
+			r.Identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
+				if subs[0] != all[0] {
+					return nil
+				}
+				return server.Identifiers(all)
+			}
+		},
+	},
+	{
+		Name: "identifier-made-up", Shows: Run,
+		About:  "A subscription without an identifier counts with one when it overlaps others.",
+		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
+				ids := server.Identifiers(subs)
+				if len(all) > 1 && len(ids) < len(subs) {
+					ids = append(ids, 268435455)
+				}
+				return ids
+			}
+		},
+	},
+	{
+		Name: "identifier-of-session", Shows: Run,
+		About:  "A subscription without an identifier takes the smallest that its Session has.",
+		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
+				ids := server.Identifiers(subs)
+				if len(all) > 1 || len(ids) > 0 {
+					return ids
+				}
+				var held []*server.Subscription
+				for _, sub := range subs[0].Session.Subs {
+					held = append(held, sub)
+				}
+				if ids = server.Identifiers(held); len(ids) > 0 {
+					ids = []uint32{slices.Min(ids)}
+				}
+				return ids
+			}
+		},
+	},
+	{
+		Name: "publish-identifier-accepted", Shows: Warn,
+		About:  "A PUBLISH of a client with a Subscription Identifier is taken, without it.",
+		Breaks: []string{"v5/MQTT-3.3.4-6"},
+		apply:  tolerate(packet.RulePublishSubscriptionID),
+	},
+	{
+		Name: "publish-identifier-passed-on", Shows: Run,
+		About:  "A Subscription Identifier in a client's PUBLISH is passed on.",
+		Breaks: []string{"v5/3.3.4-subscription-id-foreign", "v5/MQTT-3.3.4-6"},
+		apply: func(r *server.Rules) {
+			r.Tolerated[packet.RulePublishSubscriptionID] = true
+			r.Forwarded = func(ps *packet.Properties) packet.Properties {
+				kept := server.ForwardedProperties(ps)
+				kept.SubscriptionIdentifiers = ps.SubscriptionIdentifiers
+				return kept
+			}
+			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+				return append(server.Identifiers(subs), m.Properties.SubscriptionIdentifiers...)
+			}
+		},
+	},
+	{
+		Name: "share-identifier-of-first", Shows: Run,
+		About:  "All members get the Subscription Identifier of the first.",
+		Breaks: []string{"v5/3.3.4-subscription-id-shared"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+				if sh := subs[0].Share; sh != nil {
+					return server.Identifiers(sh.Members[:1])
+				}
+				return server.Identifiers(subs)
+			}
+		},
+	},
+	{
+		Name: "share-without-identifier", Shows: Run,
+		About:  "A message of a group has no Subscription Identifier.",
+		Breaks: []string{"v5/3.3.4-subscription-id-shared", "v5/MQTT-3.3.4-3"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+				if subs[0].Share != nil {
+					return nil
+				}
+				return server.Identifiers(subs)
+			}
+		},
+	},
+	{
+		Name: "share-away-unacknowledged", Shows: Run,
+		About:  "A publication is not acknowledged that waits for the only member of a group.",
+		Breaks: []string{"v5/MQTT-3.3.4-1", "v311/MQTT-3.3.4-1"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if pub, ok := p.(*packet.Publish); ok && onlyOffline(s, pub.Topic) {
+					pub.QoS = 0
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "share-identifiers-with-plain", Shows: Run,
+		About: "A client with a plain subscription gets all identifiers with that copy, and none with " +
+			"those of its groups.",
+		Breaks: []string{"v5/MQTT-3.3.4-5"},
+		apply: func(r *server.Rules) {
+			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+				se := subs[0].Session
+				if !hasPlain(se, m) {
+					return server.Identifiers(subs)
+				}
+				if subs[0].Share != nil {
+					return nil
+				}
+				for _, sub := range se.Subs {
+					if sub.Share != nil && topic.Match(sub.Match, m.Topic) {
+						subs = append(slices.Clone(subs), sub)
+					}
+				}
+				return server.Identifiers(subs)
+			}
+		},
+	},
+	{
+		Name: "receive-maximum-ignored", Shows: Run,
+		About:  "The Receive Maximum of a client is not looked at.",
+		Breaks: []string{"v5/MQTT-3.3.4-9", "v5/MQTT-4.9.0-1", "v5/MQTT-4.9.0-2"},
+		apply:  func(r *server.Rules) { r.HonoursReceiveMaximum = func(*server.Delivery) bool { return false } },
+	},
+	{
+		Name: "quota-by-pubrec", Shows: Run,
+		About:  "PUBREC gives quota back.",
+		Breaks: []string{"v5/MQTT-3.3.4-9"},
+		apply:  func(r *server.Rules) { r.PubrecReturnsQuota = true },
+	},
+	{
+		Name: "receive-maximum-carried-over", Shows: Run,
+		About:  "The first Receive Maximum of a client holds for its later connections.",
+		Breaks: []string{"v5/MQTT-3.3.4-9"},
+		apply: func(r *server.Rules) {
+			first := map[*server.Session]int{}
+			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+				if _, ok := first[se]; !ok {
+					first[se] = se.Conn.Quota
+				}
+				se.Conn.Quota = first[se]
+			}
+		},
+	},
+	{
+		Name: "resends-unlimited", Shows: Run,
+		About:  "What is open is sent again all at once, whatever the Receive Maximum.",
+		Breaks: []string{"v5/MQTT-3.3.4-9"},
+		apply:  func(r *server.Rules) { r.LimitsResends = false },
+	},
+	{
+		Name: "blocked-client-unanswered", Shows: Run,
+		About:  "While the send quota is used up, SUBACK and what answers a PUBLISH wait for it.",
+		Breaks: []string{"v5/MQTT-3.3.4-10"},
+		apply: func(r *server.Rules) {
+			held := map[*server.Conn][]packet.Packet{}
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				switch p.(type) {
+				case *packet.Suback, *packet.Unsuback, *packet.Ack:
+					if c.IsV5() && !c.WindowOpen() {
+						held[c] = append(held[c], p)
+						return nil
+					}
+				}
+				all := append(held[c], p)
+				delete(held, c)
+				return all
+			}
+		},
+	},
+	{
+		Name: "incoming-unlimited", Shows: Hook,
+		About:  "More publications may be open than the Receive Maximum of the server.",
+		Breaks: []string{"v5/MQTT-3.3.4-7"},
+		apply:  func(r *server.Rules) { r.ReceiveMaximum = func(int) int { return 1 << 16 } },
+	},
+	{
+		Name: "incoming-limit-too-low", Shows: Hook,
+		About:  "A client is disconnected for one publication less than the server announces to take.",
+		Breaks: []string{"v5/3.3.4-receive-maximum-exceeded"},
+		apply:  func(r *server.Rules) { r.ReceiveMaximum = func(announced int) int { return announced - 1 } },
+	},
+	{
+		Name: "receive-maximum-code", Shows: Hook,
+		About:  "A client that exceeds the Receive Maximum is told of a Protocol Error.",
+		Breaks: []string{"v5/3.3.4-receive-maximum-exceeded"},
+		apply:  disconnectsWith(packet.ReceiveMaximumExceeded, packet.ProtocolError),
+	},
+	{
+		Name: "alias-error-code", Shows: Warn,
+		About: "A Topic Alias that is not valid is called a Protocol Error.",
+		Breaks: []string{
+			"v5/3.3.2.3.4-alias-zero", "v5/3.3.2.3.4-alias-above-maximum", "v5/MQTT-3.2.2-18", "v5/4.13.1-code-choice",
+		},
+		apply: disconnectsWith(packet.TopicAliasInvalid, packet.ProtocolError),
+	},
+	{
+		Name: "unknown-alias-ignored", Shows: Warn,
+		About:  "A PUBLISH with a Topic Alias that is not set is acknowledged and dropped.",
+		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
+		apply:  func(r *server.Rules) { r.UnknownAlias = func(uint16) (string, bool) { return "", true } },
+	},
+	{
+		Name: "server-aliases-carried-over", Shows: Run,
+		About:  "The server uses the Topic Aliases that it has set on an earlier connection of the Session.",
+		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
+		apply: func(r *server.Rules) {
+			kept := map[string]map[string]uint16{}
+			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { maps.Copy(se.Conn.AliasesOut, kept[se.ID]) }
+			r.AliasGiven = func(c *server.Conn, _ uint16, _ string) { kept[c.Session.ID] = c.AliasesOut }
+		},
+	},
+	{
+		Name: "alias-set-unsent", Shows: Run,
+		About:  "A message that is too large for the client sets a Topic Alias.",
+		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
+		apply:  func(r *server.Rules) { r.AliasesOnlySent = false },
+	},
+	{
+		Name: "packet-limit-exclusive", Shows: Hook,
+		About:  "A packet of exactly the server's Maximum Packet Size ends the connection.",
+		Breaks: []string{"v5/MQTT-3.3.4-1"},
+		apply:  func(r *server.Rules) { r.Exceeds = func(size, limit int) bool { return size >= limit } },
+	},
+	{
+		Name: "too-large-unanswered", Shows: Run,
+		About:  "An answer whose Reason String is too large for the client is not sent at all.",
+		Breaks: []string{"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.3-11", "v5/MQTT-3.10.4-4"},
+		apply:  func(r *server.Rules) { r.TrimsReason, r.TrimsUserProperties = isAuth, isAuth },
+	},
+	{
+		Name: "empty-payload-dropped", Shows: Run,
+		About: "A message without a payload is not passed on, unless it deletes a retained one.",
+		Breaks: []string{
+			"v311/3.3.3-empty-payload", "v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary",
+		},
+		apply: func(r *server.Rules) {
+			r.PassesOn = func(_ *server.Server, m *server.Message) bool { return len(m.Payload) > 0 || m.Retain }
+		},
+	},
+	{
+		Name: "quota-returned-twice", Shows: Run,
+		About:  "A PUBACK gives back two of the send quota.",
+		Breaks: []string{"v5/MQTT-3.3.4-9", "v5/MQTT-4.9.0-2", "v5/4.9-quota-not-above-initial"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBACK && c.Session.ByID[a.ID] != nil {
+					c.InFlight--
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "retained-beyond-window", Shows: Run,
+		About:  "Retained messages are sent on SUBSCRIBE whatever the Receive Maximum of the client.",
+		Breaks: []string{"v5/MQTT-3.3.4-9"},
+		apply: func(r *server.Rules) {
+			r.HonoursReceiveMaximum = func(d *server.Delivery) bool { return !d.Retain }
+		},
+	},
+	{
+		Name: "alias-unknown-is-empty", Shows: Warn,
+		About:  "A Topic Alias that is not set stands for an empty Topic Name.",
+		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
+		apply:  func(r *server.Rules) { r.UnknownAlias = func(uint16) (string, bool) { return "", true } },
+	},
+	{
+		Name: "dollar-publish-unanswered", Shows: Run,
+		About:  "A PUBLISH to a topic that begins with $ is thrown away without an answer.",
+		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && strings.HasPrefix(m.Topic, "$") {
+					return nil
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "heir-gets-identifier", Shows: Run,
+		About:  "What another member of a share left open comes with the identifier of that one.",
+		Breaks: []string{"v5/3.3.4-subscription-id-shared"},
+		apply: func(r *server.Rules) {
+			left := map[uint64][]uint32{}
+			r.HandsOn = func(d *server.Delivery) bool {
+				if d.QoS == 2 && d.Sent {
+					return false
+				}
+				left[d.Message.Serial] = d.SubIDs
+				return true
+			}
+			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+				if own := server.Identifiers(subs); len(own) > 0 {
+					return own
+				}
+				return left[m.Serial]
+			}
+		},
+	},
+	{
+		Name: "identifiers-for-5-only", Shows: Run,
+		About:  "A message from a client of MQTT 3.1.1 comes without Subscription Identifiers.",
+		Breaks: []string{"v5/MQTT-3.3.4-3"},
+		apply: func(r *server.Rules) {
+			old := false
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				old = !c.IsV5()
+				return p
+			}
+			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+				if old {
+					return nil
+				}
+				return server.Identifiers(subs)
+			}
+		},
+	},
+	{
+		Name: "will-overlap-lowest-qos", Shows: Run,
+		About:  "Of overlapping subscriptions only that with the lowest QoS gets a will.",
+		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
+		apply: func(r *server.Rules) {
+			will := leftAsWill(r)
+			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				for _, x := range found {
+					if will(m) {
+						x.Subs = []*server.Subscription{
+							slices.MinFunc(x.Subs, func(a, b *server.Subscription) int {
+								return cmp.Compare(a.QoS, b.QoS)
+							}),
+						}
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "will-beyond-window", Shows: Run,
+		About:  "Wills are sent whatever the Receive Maximum of the client.",
+		Breaks: []string{"v5/MQTT-3.3.4-9"},
+		apply:  anyNumberAlong(willPath),
+	},
+	{
+		Name: "old-publisher-beyond-window", Shows: Run,
+		About:  "What a client of MQTT 3.1.1 has published is sent whatever the Receive Maximum of the subscriber.",
+		Breaks: []string{"v5/MQTT-3.3.4-9"},
+		apply:  anyNumberAlong(by311),
+	},
+}
+
+// anyNumberAlong makes a defect of sending what takes a way whatever the client's
+// Receive Maximum is.
+func anyNumberAlong(w way) func(*server.Rules) {
+	return func(r *server.Rules) {
+		takes := w(r)
+		r.HonoursReceiveMaximum = func(d *server.Delivery) bool { return !takes(d) }
+	}
+}
+
+// swallow makes a defect of not sending some packets.
+func swallow(lost func(p packet.Packet) bool) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+			if lost(p) {
+				return nil
+			}
+			return []packet.Packet{p}
+		}
+	}
+}

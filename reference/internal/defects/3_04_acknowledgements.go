@@ -1,0 +1,198 @@
+package defects
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// acknowledgementDefects break sections 3.4 to 3.7: PUBACK, PUBREC, PUBREL and PUBCOMP.
+var acknowledgementDefects = []Defect{
+	{
+		Name: "not-authorized-is-success", Shows: Warn,
+		About:  "PUBREL and PUBCOMP may have the code 0x87.",
+		Breaks: []string{"v5/3.4-ack-undefined-code"},
+		apply:  readsCode(2, 0x87, packet.Success, packet.PUBREL, packet.PUBCOMP),
+	},
+	{
+		Name: "share-away-not-counted", Shows: Warn,
+		About:  "A publisher is told that there is no subscriber when the only member of a group is away.",
+		Breaks: []string{"v5/3.4.2.1-puback-pubrec-code-10"},
+		apply: func(r *server.Rules) {
+			away := map[*server.Conn]bool{}
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if pub, ok := p.(*packet.Publish); ok {
+					away[c] = onlyOffline(s, pub.Topic)
+				}
+				return p
+			}
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if ack, ok := p.(*packet.Ack); ok && ack.Kind == packet.PUBACK && away[c] && c.IsV5() {
+					ack.Code = packet.NoMatchingSubscribers
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "pubrel-flags-ignored", Shows: Run,
+		About:  "The flag bits of PUBREL are not looked at.",
+		Breaks: []string{"v311/MQTT-3.6.1-1", "v5/MQTT-3.6.1-1"},
+		apply:  tolerate(packet.RulePubrelFlags),
+	},
+	{
+		Name: "puback-long", Shows: Run,
+		About:  "PUBACK has a third byte in MQTT 3.1.1.",
+		Breaks: []string{"v311/3.4-fixed-lengths"},
+		apply: func(r *server.Rules) {
+			r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+				if p.Type() != packet.PUBACK || c.IsV5() {
+					return b
+				}
+				return append([]byte{b[0], 3}, append(append([]byte{}, b[2:]...), 0)...)
+			}
+		},
+	},
+	{
+		Name: "puback-code-unchecked", Shows: Warn,
+		About:  "PUBACK may have any code.",
+		Breaks: []string{"v5/3.4-ack-undefined-code"},
+		apply:  tolerate(packet.RulePubackCode),
+	},
+	{
+		Name: "pubrec-code-unchecked", Shows: Warn,
+		About:  "PUBREC may have any code.",
+		Breaks: []string{"v5/3.4-ack-undefined-code"},
+		apply:  tolerate(packet.RulePubrecCode),
+	},
+	{
+		Name: "pubrel-code-unchecked", Shows: Warn,
+		About:  "PUBREL may have any code.",
+		Breaks: []string{"v5/3.4-ack-undefined-code"},
+		apply:  tolerate(packet.RulePubrelCode),
+	},
+	{
+		Name: "pubcomp-code-unchecked", Shows: Warn,
+		About:  "PUBCOMP may have any code.",
+		Breaks: []string{"v5/3.4-ack-undefined-code"},
+		apply:  tolerate(packet.RulePubcompCode),
+	},
+	{
+		Name: "puback-code-sent", Shows: Run,
+		About:  "That nobody gets the message is said in PUBACK with the code 0x11.",
+		Breaks: []string{"v5/MQTT-3.4.2-1"},
+		apply:  changesBytesV5(packet.PUBACK, instead(packet.NoMatchingSubscribers, 0x11)),
+	},
+	{
+		Name: "pubrec-code-sent", Shows: Run,
+		About:  "That nobody gets the message is said in PUBREC with the code 0x11.",
+		Breaks: []string{"v5/MQTT-3.5.2-1"},
+		apply:  changesBytesV5(packet.PUBREC, instead(packet.NoMatchingSubscribers, 0x11)),
+	},
+	{
+		Name: "pubcomp-code-sent", Shows: Run,
+		About:  "That a Packet Identifier is not known is said in PUBCOMP with the code 0x93.",
+		Breaks: []string{"v5/MQTT-3.7.2-1", "v5/MQTT-4.3.3-11"},
+		apply:  changesBytesV5(packet.PUBCOMP, instead(packet.PacketIdentifierNotFound, 0x93)),
+	},
+	{
+		Name: "reason-strings-twice-taken", Shows: Warn,
+		About: "Acknowledgements with two Reason Strings are taken.",
+		Breaks: []string{
+			"v5/3.4.2.2.2-puback-reason-string-twice", "v5/3.5.2.2.2-pubrec-reason-string-twice",
+			"v5/3.6.2.2.2-pubrel-reason-string-twice", "v5/3.7.2.2.2-pubcomp-reason-string-twice",
+		},
+		apply: tolerate(packet.RulePubackReasonStringTwice, packet.RulePubrecReasonStringTwice,
+			packet.RulePubrelReasonStringTwice, packet.RulePubcompReasonStringTwice),
+	},
+	{
+		Name: "pubrel-code", Shows: Run,
+		About:  "PUBREL has a code that only PUBREC may have.",
+		Breaks: []string{"v5/MQTT-3.6.2-1", "v5/MQTT-4.3.3-4"},
+		apply:  releasesWith(packet.Success, packet.NoMatchingSubscribers),
+	},
+	{
+		Name: "pubrel-unknown-code", Shows: Run,
+		About:  "PUBREL for an identifier that is not known has a code that only PUBREC may have.",
+		Breaks: []string{"v5/MQTT-3.6.2-1"},
+		apply:  releasesWith(packet.PacketIdentifierNotFound, packet.UnspecifiedError),
+	},
+	{
+		Name: "qos2-window-code", Shows: Run,
+		About: "A client may have 100 publications at QoS 2 open: the next has a PUBREC with the code for a " +
+			"Receive Maximum that was exceeded.",
+		Breaks: []string{"v5/MQTT-3.5.2-1"},
+		apply: publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+			if !c.IsV5() || len(c.Session.Pending) < 100 || c.Session.Pending[p.ID] {
+				return p
+			}
+			s.Send(c, &packet.Ack{Kind: packet.PUBREC, ID: p.ID, Code: packet.ReceiveMaximumExceeded})
+			return nil
+		}),
+	},
+	{
+		Name: "unsuback-with-code", Shows: Run,
+		About:  "UNSUBACK has a code in MQTT 3.1.1.",
+		Breaks: []string{"v311/3.4-fixed-lengths"},
+		apply: func(r *server.Rules) {
+			r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+				if p.Type() == packet.UNSUBACK && !c.IsV5() {
+					return append([]byte{b[0], b[1] + 1}, append(slices.Clone(b[2:]), 0)...)
+				}
+				return b
+			}
+		},
+	},
+	{
+		Name: "acks-with-code-alone-ignored", Shows: Run,
+		About: "An acknowledgement that ends behind its code is ignored.",
+		Breaks: []string{
+			"v5/3.4.2.1-puback-short-form", "v5/3.5.2.1-pubrec-short-form", "v5/3.6.2.1-pubrel-short-form",
+			"v5/3.7.2.1-pubcomp-short-form", "v5/MQTT-4.3.3-4", "v5/4.9-quota-puback-error",
+			"v5/4.9-quota-pubrec-error", "v5/MQTT-4.4.0-2", "v5/MQTT-4.8.2-6",
+		},
+		apply: func(r *server.Rules) {
+			r.Skips = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
+				kind := packet.Type(first >> 4)
+				return c.IsV5() && kind >= packet.PUBACK && kind <= packet.PUBCOMP && len(body) == 3
+			}
+		},
+	},
+	{
+		Name: "ack-user-property-once", Shows: Run,
+		About:  "An acknowledgement with several User Properties is refused.",
+		Breaks: []string{"v5/3.4-ack-user-property-repeats"},
+		apply: userPropertyOnce(func(p packet.Packet) []packet.UserProperty {
+			if a, ok := p.(*packet.Ack); ok {
+				return a.Properties.UserProperties
+			}
+			return nil
+		}),
+	},
+}
+
+// instead replaces the code of an acknowledgement.
+func instead(due packet.ReasonCode, sent byte) func(packet.Packet, []byte) []byte {
+	return func(p packet.Packet, b []byte) []byte {
+		if p.(*packet.Ack).Code != due {
+			return b
+		}
+		changed := bytes.Clone(b)
+		changed[len(b)-len(bodyOf(b))+2] = sent
+		return changed
+	}
+}
+
+// releasesWith makes a defect of giving another code in PUBREL.
+func releasesWith(right, wrong packet.ReasonCode) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREL && c.IsV5() && a.Code == right {
+				a.Code = wrong
+			}
+			return []packet.Packet{p}
+		}
+	}
+}

@@ -1,0 +1,397 @@
+package defects
+
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// subscribeActionDefects break section 3.8.4, SUBSCRIBE Actions.
+var subscribeActionDefects = []Defect{
+	{
+		Name: "equal-qos-changed", Shows: Run,
+		About:  "The text message is delivered at another QoS where it has that of the subscription.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		apply: func(r *server.Rules) {
+			r.DeliveredQoS = func(m *server.Message, granted byte) byte {
+				if m.QoS == granted && string(m.Payload) == "message" {
+					return [3]byte{1, 0, 1}[m.QoS]
+				}
+				return min(m.QoS, granted)
+			}
+		},
+	},
+	{
+		Name: "suback-missing", Shows: Run,
+		About:  "The second SUBSCRIBE of a client gets no SUBACK.",
+		Breaks: []string{"v311/MQTT-3.8.4-1", "v5/MQTT-3.8.4-1"},
+		apply:  func(r *server.Rules) { r.AnswersSubscribe = func(p *packet.Subscribe) bool { return p.ID != 12 } },
+	},
+	{
+		Name: "suback-id-swapped", Shows: Run,
+		About:  "SUBACK has the bytes of its identifier swapped.",
+		Breaks: []string{"v311/MQTT-3.8.4-2", "v311/MQTT-2.3.1-7", "v5/MQTT-3.8.4-2", "v5/MQTT-2.2.1-6"},
+		apply:  func(r *server.Rules) { r.SubackID = swapBytes },
+	},
+	{
+		Name: "suback-one-code", Shows: Run,
+		About: "SUBACK has one code however many filters there are.",
+		Breaks: []string{
+			"v311/MQTT-3.8.4-5", "v311/MQTT-3.8.4-4", "v311/MQTT-3.9.3-1", "v5/MQTT-3.8.4-6", "v5/MQTT-3.8.4-5",
+			"v5/MQTT-3.9.3-1",
+		},
+		apply: func(r *server.Rules) {
+			r.SubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode { return codes[:1] }
+		},
+	},
+	{
+		Name: "suback-too-much", Shows: Run,
+		About: "A subscription at QoS 1 is granted QoS 2.",
+		Breaks: []string{
+			"v311/MQTT-3.8.4-5", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-6", "v5/MQTT-3.8.4-7", "v5/MQTT-3.8.4-8",
+		},
+		apply: func(r *server.Rules) {
+			r.GrantedQoS = func(asked, granted byte) byte {
+				if asked == 1 {
+					return 2
+				}
+				return granted
+			}
+		},
+	},
+	{
+		Name: "subscribe-third-ignored", Shows: Run,
+		About: "The third filter of a SUBSCRIBE is taken for the second once more.",
+		Breaks: []string{
+			"v311/MQTT-3.8.4-4", "v311/MQTT-3.9.3-1", "v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1", "v5/MQTT-4.8.2-1",
+		},
+		apply: func(r *server.Rules) {
+			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+				if len(asked) != 3 {
+					return asked
+				}
+				return []packet.Subscription{asked[0], asked[1], asked[1]}
+			}
+		},
+	},
+	{
+		Name: "subscription-doubled", Shows: Run,
+		About: "Retained messages are not sent again to a subscription that is replaced.",
+		Breaks: []string{
+			"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4", "v311/4.7.2-dollar-explicit-filter",
+			"v5/4.7.2-dollar-explicit-filter",
+		},
+		apply: func(r *server.Rules) {
+			r.SendsRetained = func(handling byte, existed bool) bool { return handling < 2 && !existed }
+		},
+	},
+	{
+		Name: "subscription-not-replaced", Shows: Run,
+		About:  "A subscription keeps its first QoS.",
+		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-3", "v5/3.8.4-subscription-ids-removed", "v5/MQTT-4.8.2-3"},
+		apply: func(r *server.Rules) {
+			r.Replaces = func(*server.Server, *server.Subscription, *server.Subscription) bool { return false }
+		},
+	},
+	{
+		Name: "delivered-at-granted-qos", Shows: Run,
+		About:  "A message is delivered at the granted QoS.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v311/MQTT-3.1.2-9", "v5/MQTT-3.8.4-8", "v5/MQTT-3.1.2-9"},
+		apply:  func(r *server.Rules) { r.DeliveredQoS = func(_ *server.Message, granted byte) byte { return granted } },
+	},
+	{
+		Name: "retained-at-granted-qos", Shows: Run,
+		About:  "A retained message is delivered at the granted QoS.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.1-5", "v5/MQTT-3.8.4-8"},
+		apply: func(r *server.Rules) {
+			r.WelcomeQoS = func(_ *server.Message, sub *server.Subscription) byte { return sub.QoS }
+		},
+	},
+	{
+		Name: "delivered-at-published-qos", Shows: Run,
+		About: "A message is delivered at the QoS it was published with.",
+		Breaks: []string{
+			"v311/MQTT-3.8.4-6", "v311/MQTT-2.3.1-5", "v311/MQTT-3.3.5-1", "v311/MQTT-3.8.4-3", "v311/MQTT-4.3.1-1",
+			"v5/MQTT-3.8.4-8", "v5/MQTT-2.2.1-2", "v5/MQTT-3.3.4-2", "v5/MQTT-3.8.4-3", "v5/MQTT-3.8.4-5",
+			"v5/MQTT-4.3.1-1", "v5/MQTT-4.8.2-3",
+		},
+		apply: func(r *server.Rules) { r.DeliveredQoS = func(m *server.Message, _ byte) byte { return m.QoS } },
+	},
+	{
+		Name: "resubscribe-loses-message", Shows: Run,
+		About:  "The next message is lost when a subscription is replaced.",
+		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4", "v5/MQTT-3.8.4-3"},
+		apply: func(r *server.Rules) {
+			loses := map[*server.Session]bool{}
+			r.Replaces = func(_ *server.Server, old, _ *server.Subscription) bool { loses[old.Session] = true; return true }
+			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					if loses[se] {
+						delete(found, se)
+						delete(loses, se)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "no-local-not-replaced", Shows: Run,
+		About:  "A subscription that is replaced keeps its No Local.",
+		Breaks: []string{"v5/MQTT-3.8.4-3"},
+		apply:  replaceWith(func(old, sub *server.Subscription) { sub.NoLocal = old.NoLocal }),
+	},
+	{
+		Name: "granted-qos-lost-on-resume", Shows: Run,
+		About:  "A subscription has QoS 2 when the Session is resumed.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		apply:  resumeWith(func(sub *server.Subscription) { sub.QoS = 2 }),
+	},
+	{
+		Name: "identifier-not-replaced", Shows: Run,
+		About:  "A subscription that is replaced keeps its Subscription Identifier.",
+		Breaks: []string{"v5/3.8.4-subscription-ids-removed"},
+		apply:  replaceWith(func(old, sub *server.Subscription) { sub.Identifier = old.Identifier }),
+	},
+	{
+		Name: "identifier-outlives-subscription", Shows: Run,
+		About: "A Client Identifier's Subscription Identifiers are kept by filter, and a SUBSCRIBE without one " +
+			"gets the old one.",
+		Breaks: []string{"v5/3.8.4-subscription-ids-removed"},
+		apply: func(r *server.Rules) {
+			kept := map[string]uint32{}
+			r.KeptIdentifier = func(se *server.Session, _ int, filter string, identifier uint32) uint32 {
+				at := se.ID + "\x00" + filter
+				if identifier == 0 {
+					return kept[at]
+				}
+				kept[at] = identifier
+				return identifier
+			}
+		},
+	},
+	{
+		Name: "identifier-lost-on-resume", Shows: Run,
+		About:  "Subscription Identifiers are lost when the Session is resumed.",
+		Breaks: []string{"v5/3.8.4-subscription-ids-in-session"},
+		apply:  resumeWith(func(sub *server.Subscription) { sub.Identifier = 0 }),
+	},
+	{
+		Name: "resent-identifier-alternates", Shows: Run,
+		About:  "A message that is sent again has the new Subscription Identifier, and then the old one.",
+		Breaks: []string{"v5/3.8.4-subscription-id-no-revert"},
+		apply: func(r *server.Rules) {
+			times, first := map[*server.Delivery]int{}, map[*server.Delivery][]uint32{}
+			r.ResentIdentifiers = func(se *server.Session, d *server.Delivery) []uint32 {
+				times[d]++
+				if times[d] == 1 {
+					first[d] = d.SubIDs
+				}
+				if times[d]%2 == 1 {
+					return server.CurrentIdentifiers(se, d)
+				}
+				return first[d]
+			}
+		},
+	},
+	{
+		Name: "refused-filter-delivers", Shows: Hook,
+		About:  "A filter that a user may not subscribe to is refused in SUBACK, and its messages come.",
+		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"},
+		apply: func(r *server.Rules) {
+			r.EnforcesReading = false
+			asked := map[*server.Conn][]packet.Subscription{}
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if p, ok := p.(*packet.Subscribe); ok {
+					asked[c] = p.Subscriptions
+				}
+				return p
+			}
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if p, ok := p.(*packet.Suback); ok && c.Session.User != nil {
+					for i, sub := range asked[c] {
+						if server.MatchesAny(c.Session.User.DeniedSubscribe, sub.Filter) {
+							p.Codes[i] = packet.UnspecifiedError
+						}
+					}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "share-gets-retained", Shows: Run,
+		About:  "A Session that joins a group gets the retained messages.",
+		Breaks: []string{"v5/3.8.4-no-retained-for-shared-new", "v5/3.8.4-no-retained-for-shared-existing"},
+		apply:  func(r *server.Rules) { r.SharedGetsNoRetained = false },
+	},
+	{
+		Name: "share-refusal-undoes", Shows: Run,
+		About:  "A filter that is refused undoes the others of its SUBSCRIBE, which SUBACK grants.",
+		Breaks: []string{"v5/MQTT-3.8.4-5"},
+		apply: func(r *server.Rules) {
+			asked := map[*server.Conn]*packet.Subscribe{}
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if p, ok := p.(*packet.Subscribe); ok {
+					asked[c] = p
+				}
+				return p
+			}
+			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if p, ok := p.(*packet.Suback); ok && slices.Max(p.Codes) >= packet.UnspecifiedError {
+					for _, one := range asked[c].Subscriptions {
+						if sub := c.Session.Subs[one.Filter]; sub != nil {
+							s.RemoveSubscription(c.Session, sub)
+						}
+					}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "largest-subacks-dropped", Shows: Run,
+		About:  "A SUBACK or UNSUBACK of exactly the client's Maximum Packet Size is not sent.",
+		Breaks: []string{"v5/MQTT-3.8.4-1", "v5/MQTT-3.10.4-4"},
+		apply: func(r *server.Rules) {
+			r.CountedSize = func(p packet.Packet, size int) int {
+				if kind := p.Type(); kind == packet.SUBACK || kind == packet.UNSUBACK {
+					return size + 1
+				}
+				return size
+			}
+		},
+	},
+	{
+		Name: "qos2-released-plain", Shows: Run,
+		About:  "A publication at QoS 2 that is released on a later connection is passed on at QoS 0, and not retained.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"},
+		apply: func(r *server.Rules) {
+			publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+				if c.Session.Pending[p.ID] || s.DeniedPublish(c.Session.User, p.Topic) {
+					return p
+				}
+				if !s.ResolveAlias(c, p) || !s.WithinAnnounced(c, p) || !s.WithinReceiveMaximum(c, p) {
+					return nil
+				}
+				c.Session.Pending[p.ID], c.Incoming[p.ID] = true, true
+				c.Session.Held[p.ID] = &server.Message{
+					Topic: p.Topic, Payload: p.Payload, QoS: 2, Retain: p.Retain, Publisher: c.Session.ID,
+					Properties: server.ForwardedProperties(&p.Properties), Expiry: p.Properties.MessageExpiryInterval,
+					Arrived: s.Now,
+				}
+				s.Send(c, &packet.Ack{Kind: packet.PUBREC, ID: p.ID})
+				return nil
+			})(r)
+			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+				for _, m := range se.Held {
+					m.QoS, m.Retain = 0, false
+				}
+			}
+		},
+	},
+	{
+		Name: "retained-at-stored-qos", Shows: Run,
+		About:  "A retained message is delivered at its own QoS, whatever was granted.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		apply: func(r *server.Rules) {
+			r.WelcomeQoS = func(m *server.Message, _ *server.Subscription) byte { return m.QoS }
+		},
+	},
+	{
+		Name: "retained-at-stored-qos-by-wildcard", Shows: Run,
+		About:  "A retained message is delivered at its own QoS to a filter with wildcards.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		apply: func(r *server.Rules) {
+			r.WelcomeQoS = func(m *server.Message, sub *server.Subscription) byte {
+				if wild(sub.Match) {
+					return m.QoS
+				}
+				return min(m.QoS, sub.QoS)
+			}
+		},
+	},
+	{
+		Name: "equal-filters-lowest", Shows: Run,
+		About:  "Of two equal filters in one SUBSCRIBE that with the lower QoS holds.",
+		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"},
+		apply: func(r *server.Rules) {
+			times := map[string]int{}
+			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+				clear(times)
+				for _, sub := range asked {
+					times[sub.Filter]++
+				}
+				return asked
+			}
+			r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool {
+				return times[sub.Filter] < 2 || sub.QoS < old.QoS
+			}
+		},
+	},
+	{
+		Name: "replacing-loses-open", Shows: Run,
+		About:  "What is open of a subscription is thrown away when one of another QoS replaces that.",
+		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
+		apply: func(r *server.Rules) {
+			r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool {
+				for _, d := range slices.Clone(sub.Session.Unacked) {
+					if old.QoS != sub.QoS && !d.Finished && slices.Contains(d.Subs, old) {
+						sub.Session.Finish(d)
+					}
+				}
+				return true
+			}
+		},
+	},
+	{
+		Name: "same-identifier-same-qos", Shows: Run,
+		About:  "A subscription is not replaced by one with the same Subscription Identifier and a lower QoS.",
+		Breaks: []string{"v5/MQTT-3.8.4-3"},
+		apply: func(r *server.Rules) {
+			r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool {
+				return old.Identifier == 0 || old.Identifier != sub.Identifier || old.QoS <= sub.QoS
+			}
+		},
+	},
+	{
+		Name: "replacing-drops-queue", Shows: Run,
+		About:  "What waits for a client is lost when it replaces a subscription.",
+		Breaks: []string{"v5/MQTT-3.8.4-4"},
+		apply: replaceWith(func(old, _ *server.Subscription) {
+			o := &old.Session.Outbox
+			o.Queue, o.QueueBytes, o.Queued0 = nil, 0, 0
+		}),
+	},
+	{
+		Name: "resent-at-published-qos", Shows: Run,
+		About:  "What is sent again has the QoS of its publication.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		apply: func(r *server.Rules) {
+			r.Formed = func(d *server.Delivery, p *packet.Publish) {
+				if d.QoS > 0 && d.Sent {
+					p.QoS = d.Message.QoS
+				}
+			}
+		},
+	},
+	{
+		Name: "resumed-asks-in-vain", Shows: Run,
+		About:  "Who asks for a filter again after it has resumed its Session gets no retained message.",
+		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
+		apply: func(r *server.Rules) {
+			back := map[*server.Session]bool{}
+			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) { back[se] = resumed }
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if p, ok := p.(*packet.Subscribe); ok && back[c.Session] {
+					for i, asked := range p.Subscriptions {
+						if c.Session.Subs[asked.Filter] != nil {
+							p.Subscriptions[i].RetainHandling = 2
+						}
+					}
+				}
+				return p
+			}
+		},
+	},
+}

@@ -1,0 +1,226 @@
+package defects
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+	"github.com/mqttcheck/mqttcheck/reference/topic"
+)
+
+// subscribeDefects break sections 3.8.1 to 3.8.3, SUBSCRIBE.
+var subscribeDefects = []Defect{
+	{
+		Name: "subscribe-flags-ignored", Shows: Run,
+		About:  "The flag bits of SUBSCRIBE are not looked at.",
+		Breaks: []string{"v311/MQTT-3.8.1-1", "v5/MQTT-3.8.1-1"},
+		apply:  tolerate(packet.RuleSubscribeFlags),
+	},
+	{
+		Name: "subscribe-utf8-unchecked", Shows: Run,
+		About:  "An ill-formed Topic Filter in SUBSCRIBE is taken.",
+		Breaks: []string{"v311/MQTT-3.8.3-1", "v311/MQTT-1.5.3-1", "v5/MQTT-3.8.3-1", "v5/MQTT-1.5.4-1"},
+		apply: func(r *server.Rules) {
+			r.Tolerated[packet.RuleSubscribeUTF8] = true
+			r.Tolerated[packet.RuleSubscribeSurrogate] = true
+			r.TakesBadFilter = func(_ string, err error) bool { return errors.Is(err, topic.ErrUTF8) }
+		},
+	},
+	{
+		Name: "subscribe-empty-accepted", Shows: Run,
+		About:  "A SUBSCRIBE without a Topic Filter is answered.",
+		Breaks: []string{"v311/MQTT-3.8.3-3", "v5/MQTT-3.8.3-2"},
+		apply:  tolerate(packet.RuleSubscribeEmpty),
+	},
+	{
+		Name: "subscribe-qos-3-accepted", Shows: Run,
+		About:  "QoS 3 in a SUBSCRIBE is taken as 2.",
+		Breaks: []string{"v311/MQTT-3.8.3-4", "v5/3.8.3.1-maximum-qos-3"},
+		apply:  tolerate(packet.RuleSubscribeQoS3),
+	},
+	{
+		Name: "subscribe-reserved-ignored", Shows: Run,
+		About:  "The reserved bits beside the QoS are not looked at.",
+		Breaks: []string{"v311/MQTT-3.8.3-4", "v5/MQTT-3.8.3-5"},
+		apply:  tolerate(packet.RuleSubscribeBits),
+	},
+	{
+		Name: "wildcards-granted-unsupported", Shows: Hook,
+		About:  "A server without wildcards grants them.",
+		Breaks: []string{"v311/MQTT-3.8.3-2", "v5/3.2.2.3.11-wildcard-not-supported"},
+		apply:  func(r *server.Rules) { r.EnforcesWildcards = false },
+	},
+	{
+		Name: "retain-handling-lasting", Shows: Run,
+		About:  "A subscription with Retain Handling 2 gets no message that is retained later.",
+		Breaks: []string{"v5/3.8.3.1-retain-handling-only-at-subscribe"},
+		apply: func(r *server.Rules) {
+			unwanted := map[string]bool{}
+			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+				for _, sub := range asked {
+					unwanted[sub.Filter] = sub.RetainHandling == 2
+				}
+				return asked
+			}
+			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				for se, x := range found {
+					if m.Retain && slices.ContainsFunc(x.Subs, func(sub *server.Subscription) bool {
+						return unwanted[sub.Filter]
+					}) {
+						delete(found, se)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "no-local-ignored", Shows: Run,
+		About:  "No Local has no effect.",
+		Breaks: []string{"v5/MQTT-3.8.3-3", "v5/MQTT-3.8.4-3", "v5/3.8.3.1-no-local-client-id-not-connection"},
+		apply:  func(r *server.Rules) { r.Local = func(*server.Subscription, *server.Message) bool { return false } },
+	},
+	{
+		Name: "no-local-forgotten-in-queue", Shows: Run,
+		About:  "No Local has no effect on a message that has to wait.",
+		Breaks: []string{"v5/3.8.3.1-no-local-client-id-not-connection"},
+		apply: func(r *server.Rules) {
+			r.Local = func(sub *server.Subscription, m *server.Message) bool {
+				c := sub.Session.Conn
+				return server.NoLocal(sub, m) && (c == nil || c.WindowOpen())
+			}
+		},
+	},
+	{
+		Name: "no-local-lost-on-resume", Shows: Run,
+		About:  "No Local is lost when the Session is resumed.",
+		Breaks: []string{"v5/MQTT-3.8.3-3"},
+		apply:  resumeWith(func(sub *server.Subscription) { sub.NoLocal = false }),
+	},
+	{
+		Name: "retain-handling-3-accepted", Shows: Warn,
+		About:  "Retain Handling 3 is taken.",
+		Breaks: []string{"v5/3.8.3.1-retain-handling-3"},
+		apply:  tolerate(packet.RuleRetainHandling3),
+	},
+	{
+		Name: "shared-no-local-accepted", Shows: Warn,
+		About:  "A shared subscription with No Local is granted.",
+		Breaks: []string{"v5/MQTT-3.8.3-4"},
+		apply:  func(r *server.Rules) { r.RefusesSharedNoLocal = false },
+	},
+	{
+		Name: "subscribe-user-property-once", Shows: Run,
+		About:  "A SUBSCRIBE with several User Properties is refused.",
+		Breaks: []string{"v5/3.8.2.1.3-user-property-repeats"},
+		apply: userPropertyOnce(func(p packet.Packet) []packet.UserProperty {
+			if sub, ok := p.(*packet.Subscribe); ok {
+				return sub.Properties.UserProperties
+			}
+			return nil
+		}),
+	},
+	{
+		Name: "identifier-of-first-filter", Shows: Run,
+		About:  "The Subscription Identifier holds for the first filter of a SUBSCRIBE only.",
+		Breaks: []string{"v5/3.8.2.1.2-subscription-id-all-filters"},
+		apply: func(r *server.Rules) {
+			r.KeptIdentifier = func(_ *server.Session, i int, _ string, identifier uint32) uint32 {
+				if i > 0 {
+					return 0
+				}
+				return identifier
+			}
+		},
+	},
+	{
+		Name: "subscribe-identifier-twice", Shows: Warn,
+		About:  "A SUBSCRIBE with two Subscription Identifiers is taken.",
+		Breaks: []string{"v5/3.8.2.1.2-subscribe-subscription-identifier-twice"},
+		apply:  tolerate(packet.RuleSubscribeSubscriptionIdentifierTwice),
+	},
+	{
+		Name: "subscribe-identifier-0", Shows: Warn,
+		About:  "Subscription Identifier 0 in a SUBSCRIBE is taken as none.",
+		Breaks: []string{"v5/3.8.2.1.2-subscription-id-zero"},
+		apply:  tolerate(packet.RuleSubscribeSubscriptionIDZero),
+	},
+	{
+		Name: "wildcards-refused", Shows: Warn,
+		About:  "Filters with wildcards are refused in MQTT 3.1.1.",
+		Breaks: []string{"v311/3.8.3-wildcards"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				asked, ok := p.(*packet.Subscribe)
+				for i := 0; ok && !c.IsV5() && i < len(asked.Subscriptions); i++ {
+					if strings.ContainsAny(asked.Subscriptions[i].Filter, "+#") {
+						asked.Subscriptions[i].Filter = "#not granted"
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "no-local-late", Shows: Run,
+		About:  "No Local has no effect on the first message after SUBSCRIBE.",
+		Breaks: []string{"v5/MQTT-3.8.3-3", "v5/MQTT-3.8.4-3"},
+		apply: func(r *server.Rules) {
+			seen := map[*server.Subscription]bool{}
+			r.Local = func(sub *server.Subscription, m *server.Message) bool {
+				later := seen[sub]
+				seen[sub] = true
+				return later && server.NoLocal(sub, m)
+			}
+		},
+	},
+	{
+		Name: "no-local-not-for-requests", Shows: Run,
+		About:  "No Local has no effect on a message with a Response Topic.",
+		Breaks: []string{"v5/MQTT-3.8.3-3"},
+		apply: func(r *server.Rules) {
+			r.Local = func(sub *server.Subscription, m *server.Message) bool {
+				return m.Properties.ResponseTopic == nil && server.NoLocal(sub, m)
+			}
+		},
+	},
+	{
+		Name: "largest-identifier-refused", Shows: Run,
+		About:  "The largest Subscription Identifier is refused.",
+		Breaks: []string{"v5/3.8.2.1.2-subscription-id-range"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if sub, ok := p.(*packet.Subscribe); ok &&
+					slices.Contains(sub.Properties.SubscriptionIdentifiers, 268435455) {
+					s.Fail(c, packet.ProtocolError, "the Subscription Identifier is too large")
+					return nil
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "no-local-copy-beside", Shows: Run,
+		About: "A client with a second subscription that matches gets a copy of its own message for the " +
+			"one with No Local.",
+		Breaks: []string{"v5/MQTT-3.8.3-3"},
+		apply: func(r *server.Rules) {
+			beside := map[uint64]bool{} // the messages
+			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				for se, x := range found {
+					if se.ID == m.Publisher && len(x.Subs) > 1 {
+						beside[m.Serial] = true
+					}
+				}
+			}
+			r.Local = func(sub *server.Subscription, m *server.Message) bool {
+				return server.NoLocal(sub, m) && !beside[m.Serial]
+			}
+			r.OverlapCopies = func(each bool, subs []*server.Subscription) [][]*server.Subscription {
+				silent := slices.ContainsFunc(subs, func(sub *server.Subscription) bool { return sub.NoLocal })
+				return server.OverlapCopies(each || silent, subs)
+			}
+		},
+	},
+}

@@ -1,0 +1,303 @@
+package defects
+
+import (
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// disconnectDefects break section 3.14, DISCONNECT.
+var disconnectDefects = []Defect{
+	{
+		Name: "disconnect-flags-ignored", Shows: Run,
+		About:  "The flag bits of DISCONNECT are not looked at.",
+		Breaks: []string{"v311/MQTT-3.14.1-1", "v5/MQTT-3.14.1-1"},
+		apply:  tolerate(packet.RuleDisconnectFlags),
+	},
+	{
+		Name: "disconnect-stays-open", Shows: Warn,
+		About:  "DISCONNECT does not close the connection.",
+		Breaks: []string{"v311/3.14.4-server-closes", "v5/3.14.4-receiver-closes"},
+		apply:  func(r *server.Rules) { r.ClosesOnDisconnect = false },
+	},
+	{
+		Name: "disconnect-reads-on", Shows: Warn,
+		About:  "What comes together with DISCONNECT is carried out as well.",
+		Breaks: []string{"v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after"},
+		apply:  func(r *server.Rules) { r.ReadsOn = true },
+	},
+	{
+		Name: "disconnect-unsubscribed", Shows: Warn,
+		About:  "DISCONNECT with the code 0x11 is a normal one.",
+		Breaks: []string{"v5/MQTT-3.14.2-1"},
+		apply:  readsCode(0, 0x11, packet.Success, packet.DISCONNECT),
+	},
+	{
+		Name: "will-after-disconnect", Shows: Run,
+		About:  "A will is published after DISCONNECT.",
+		Breaks: []string{"v311/MQTT-3.14.4-3", "v311/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"},
+		apply:  func(r *server.Rules) { r.PublishesWill = func(*server.Conn, server.Ending) bool { return true } },
+	},
+	{
+		Name: "disconnect-expiry-ignored", Shows: Run,
+		About:  "The Session Expiry Interval of DISCONNECT is ignored.",
+		Breaks: []string{"v5/3.14.2.2.2-session-expiry-changed"},
+		apply:  func(r *server.Rules) { r.DisconnectExpiry = func(old, _ uint32) uint32 { return old } },
+	},
+	{
+		Name: "raised-expiry-taken", Shows: Warn,
+		About:  "A Session Expiry Interval in DISCONNECT is taken after 0 in CONNECT.",
+		Breaks: []string{"v5/3.14.2.2.2-session-expiry-raised-from-zero"},
+		apply:  func(r *server.Rules) { r.RefusesRaisedExpiry = false },
+	},
+	{
+		Name: "disconnect-expiry-twice-accepted", Shows: Warn,
+		About:  "A DISCONNECT with two Session Expiry Intervals is taken.",
+		Breaks: []string{"v5/3.14.2.2.2-disconnect-session-expiry-interval-twice"},
+		apply:  tolerate(packet.RuleDisconnectSessionExpiryIntervalTwice),
+	},
+	{
+		Name: "disconnect-reason-string-twice-accepted", Shows: Warn,
+		About:  "A DISCONNECT with two Reason Strings is taken.",
+		Breaks: []string{"v5/3.14.2.2.3-disconnect-reason-string-twice"},
+		apply:  tolerate(packet.RuleDisconnectReasonStringTwice),
+	},
+	{
+		Name: "disconnect-code-of-servers", Shows: Run,
+		About:  "DISCONNECT with a code that is for servers is a normal one.",
+		Breaks: []string{"v5/3.14-will-unless-normal", "v5/3.14.2.1-server-codes-from-client"},
+		apply: func(r *server.Rules) {
+			r.Tolerated[packet.RuleDisconnectCodeFromClient] = true
+			r.LeavesWill = func(code packet.ReasonCode) bool {
+				return code == packet.DisconnectWithWill || code == packet.UnspecifiedError ||
+					code == packet.MalformedPacket || code == packet.ProtocolError
+			}
+		},
+	},
+	{
+		Name: "messages-behind-disconnect", Shows: Run,
+		About:  "The last message at QoS 0 is sent again behind the server's DISCONNECT.",
+		Breaks: []string{"v5/MQTT-3.14.4-1"},
+		apply: func(r *server.Rules) {
+			last := map[*server.Conn]*packet.Publish{}
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				switch p := p.(type) {
+				case *packet.Publish:
+					if p.QoS == 0 {
+						last[c] = p
+					}
+				case *packet.Disconnect:
+					if again := last[c]; again != nil {
+						return []packet.Packet{p, again}
+					}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "disconnect-before-connack", Shows: Run,
+		About:  "A malformed CONNECT is answered with DISCONNECT.",
+		Breaks: []string{"v5/MQTT-3.14.0-1"},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+				if ack, ok := p.(*packet.Connack); ok && ack.Code == packet.MalformedPacket {
+					return []packet.Packet{
+						&packet.Disconnect{
+							Code: ack.Code, Properties: packet.Properties{ReasonString: ack.Properties.ReasonString},
+						},
+					}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "disconnect-expiry-sent", Shows: Run,
+		About:  "The server's DISCONNECT has the Session Expiry Interval.",
+		Breaks: []string{"v5/MQTT-3.14.2-2"},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if bye, ok := p.(*packet.Disconnect); ok {
+					bye.Properties.SessionExpiryInterval = &c.Expiry
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "disconnect-reference-twice", Shows: Run,
+		About:  "A client that was silent is sent to another server, by two Server References.",
+		Breaks: []string{"v5/3.14.2.2.5-disconnect-server-reference-twice"},
+		apply: changesBytesV5(packet.DISCONNECT, func(p packet.Packet, b []byte) []byte {
+			if p.(*packet.Disconnect).Code != packet.KeepAliveTimeout {
+				return b
+			}
+			b = withProperty(b, 1, twice(0x1c, 0, 1, 'x'))
+			b[len(b)-len(bodyOf(b))] = byte(packet.UseAnotherServer)
+			return b
+		}),
+	},
+	{
+		Name: "delayed-will-after-disconnect", Shows: Run,
+		About:  "DISCONNECT leaves a will that has a delay in the Session.",
+		Breaks: []string{"v5/MQTT-3.14.4-3"},
+		apply: func(r *server.Rules) {
+			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
+				return why != server.Stopping && (why != server.Disconnected || c.Will.Delay > 0)
+			}
+		},
+	},
+	{
+		Name: "disconnect-with-will-ignored", Shows: Run,
+		About:  "Any DISCONNECT of the client throws the will away.",
+		Breaks: []string{"v5/3.14.2.1-disconnect-with-will", "v5/3.14-will-unless-normal"},
+		apply: func(r *server.Rules) {
+			r.PublishesWill = func(_ *server.Conn, why server.Ending) bool {
+				return why != server.Disconnected && why != server.WillAsked && why != server.Stopping
+			}
+		},
+	},
+	{
+		Name: "error-disconnect-is-normal", Shows: Run,
+		About:  "A DISCONNECT of the client with an error code is taken as a normal one.",
+		Breaks: []string{"v5/3.14-will-unless-normal"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+				if bye, ok := p.(*packet.Disconnect); ok && bye.Code >= 0x80 {
+					bye.Code = packet.NormalDisconnection
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "short-disconnect-ignored", Shows: Run,
+		About:  "A DISCONNECT of one byte, the code, is not read.",
+		Breaks: []string{"v5/3.14.2.1-short-form", "v311/3.14-disconnect-length"},
+		apply: func(r *server.Rules) {
+			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+				return packet.Type(first>>4) == packet.DISCONNECT && len(body) == 1
+			}
+		},
+	},
+	{
+		Name: "takeover-misnamed", Shows: Warn,
+		About:  "A connection that is taken over is told of an administrative action.",
+		Breaks: []string{"v5/3.14.2.1-disconnect-code-8e"},
+		apply:  disconnectsWith(packet.SessionTakenOver, packet.AdministrativeAction),
+	},
+	{
+		Name: "malformed-misnamed", Shows: Warn,
+		About:  "A malformed packet is called a Protocol Error.",
+		Breaks: []string{"v5/3.14.2.1-disconnect-code-81"},
+		apply:  disconnectsWith(packet.MalformedPacket, packet.ProtocolError),
+	},
+	{
+		Name: "protocol-error-misnamed", Shows: Warn,
+		About: "A Protocol Error is called an implementation specific one.",
+		Breaks: []string{
+			"v5/3.14.2.1-disconnect-code-82", "v5/3.3.2.3.4-publish-topic-alias-twice", "v5/3.3.2.3.4-alias-unknown",
+			"v5/3.3.2.1-empty-topic-no-alias",
+		},
+		apply: disconnectsWith(packet.ProtocolError, packet.ImplementationSpecificError),
+	},
+	{
+		Name: "takeover-says-disconnect-with-will", Shows: Run,
+		About:  "A connection that is taken over is told 0x04.",
+		Breaks: []string{"v5/3.14.2.1-client-codes-from-server", "v5/3.14.2.1-disconnect-code-8e"},
+		apply:  disconnectsWith(packet.SessionTakenOver, packet.DisconnectWithWill),
+	},
+	{
+		Name: "taken-over-left-open", Shows: Run,
+		About: "The connection that is taken over is served no longer, and is not closed.",
+		Breaks: []string{
+			"v5/MQTT-3.14.4-2", "v5/MQTT-3.1.4-3", "v5/MQTT-3.1.3-7", "v311/MQTT-3.1.4-2", "v5/MQTT-4.13.2-1",
+		},
+		apply: func(r *server.Rules) {
+			r.ClosesBehindBye = func(why server.Ending) bool { return why != server.TakenOver }
+		},
+	},
+	{
+		Name: "qos-3-left-open", Shows: Run,
+		About:  "A PUBLISH with both QoS bits set ends the service, and not the connection.",
+		Breaks: []string{"v5/MQTT-3.14.4-2", "v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4", "v5/MQTT-4.13.2-1"},
+		apply: func(r *server.Rules) {
+			r.EndsMalformed = func(broken packet.Rule) bool { return broken != packet.RuleQoS3 }
+		},
+	},
+	{
+		Name: "disconnect-body-ignored", Shows: Warn,
+		About:  "A DISCONNECT with a body is thrown away in MQTT 3.1.1.",
+		Breaks: []string{"v311/3.14-disconnect-length"},
+		apply: func(r *server.Rules) {
+			r.Skips = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
+				return packet.Type(first>>4) == packet.DISCONNECT && !c.IsV5() && len(body) > 0
+			}
+		},
+	},
+	{
+		Name: "taken-over-said-85", Shows: Run,
+		About:  "The DISCONNECT of a connection that is taken over has the code 0x85, which is one of CONNACK.",
+		Breaks: []string{"v5/MQTT-3.14.2-1", "v5/3.14.2.1-disconnect-code-8e"},
+		apply:  disconnectsWith(packet.SessionTakenOver, packet.ClientIdentifierNotValid),
+	},
+	{
+		Name: "disconnect-error-ends-session", Shows: Warn,
+		About:  "A DISCONNECT of the client with the code of an error ends its Session.",
+		Breaks: []string{"v5/3.14.2.1-disconnect-code-80"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if bye, ok := p.(*packet.Disconnect); ok && bye.Code >= 0x80 && c.Session != nil {
+					c.Session.Expiry = 0
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "will-for-0x04-only", Shows: Run,
+		About:  "DISCONNECT throws the will away unless it has the code 0x04.",
+		Breaks: []string{"v5/3.14-will-unless-normal"},
+		apply: func(r *server.Rules) {
+			r.LeavesWill = func(code packet.ReasonCode) bool { return code == packet.DisconnectWithWill }
+		},
+	},
+	{
+		Name: "disconnect-of-length-2-refused", Shows: Run,
+		About:  "A DISCONNECT with a Property Length of 0 is taken for an error, so the will is published.",
+		Breaks: []string{"v5/3.14.2.1-short-form"},
+		apply: func(r *server.Rules) {
+			r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				if packet.Type(first>>4) != packet.DISCONNECT || len(body) != 2 {
+					return false
+				}
+				s.Fail(c, packet.ProtocolError, "this DISCONNECT is not understood")
+				return true
+			}
+		},
+	},
+	{
+		Name: "disconnect-behind-close", Shows: Run,
+		About: "DISCONNECT is carried out a moment later: where the client has closed by then its will is published.",
+		Breaks: []string{
+			"v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3", "v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after",
+		},
+		apply: func(r *server.Rules) {
+			left := map[*server.Conn]bool{}
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if d, ok := p.(*packet.Disconnect); ok && d.Code == packet.NormalDisconnection &&
+					d.Properties.SessionExpiryInterval == nil {
+					left[c] = true
+					s.Timers.Set(server.TimerKey{Kind: server.KeepAliveTimer, Conn: c.ID}, s.Now.Add(20*time.Millisecond))
+					return nil
+				}
+				return p
+			}
+			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
+				return why != server.Disconnected && why != server.Stopping && (why != server.TimedOut || !left[c])
+			}
+		},
+	},
+}

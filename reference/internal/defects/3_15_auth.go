@@ -1,0 +1,180 @@
+package defects
+
+import (
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// authDefects break section 3.15, AUTH.
+var authDefects = []Defect{
+	{
+		Name: "auth-refused-is-continued", Shows: Warn,
+		About:  "AUTH with the code 0x8C continues the authentication.",
+		Breaks: []string{"v5/MQTT-3.15.2-1"},
+		apply:  readsCode(0, 0x8c, packet.ContinueAuthentication, packet.AUTH),
+	},
+	{
+		Name: "auth-twice-found-by-value", Shows: Warn,
+		About: "A property of AUTH that stands twice is found only if its first value is not empty.",
+		Breaks: []string{
+			"v5/3.15.2.2.2-auth-authentication-method-twice", "v5/3.15.2.2.3-auth-authentication-data-twice",
+			"v5/3.15.2.2.4-auth-reason-string-twice",
+		},
+		apply: readsAuth(func(properties []byte) []byte {
+			if len(properties) > 3 && properties[1] == 0 && properties[2] == 0 {
+				return properties[3:]
+			}
+			return properties
+		}),
+	},
+	{
+		Name: "auth-code-reauthenticate", Shows: Hook,
+		About:  "AUTH that asks for more in a re-authentication has the code 0x19.",
+		Breaks: []string{"v5/MQTT-3.15.2-1"},
+		apply: func(r *server.Rules) {
+			r.ChallengeCode = func(c *server.Conn) packet.ReasonCode {
+				if c.State == server.Established {
+					return packet.ReAuthenticate
+				}
+				return packet.ContinueAuthentication
+			}
+		},
+	},
+	{
+		Name: "auth-flags-ignored", Shows: Hook,
+		About:  "The flag bits of AUTH are not looked at.",
+		Breaks: []string{"v5/MQTT-3.15.1-1"},
+		apply:  tolerate(packet.RuleAuthFlags),
+	},
+	{
+		Name: "auth-with-flags-skipped", Shows: Run,
+		About:  "AUTH with flag bits is skipped.",
+		Breaks: []string{"v5/MQTT-3.15.1-1"},
+		apply: func(r *server.Rules) {
+			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, _ []byte) bool {
+				return packet.Type(first>>4) == packet.AUTH && first&15 != 0
+			}
+		},
+	},
+	{
+		Name: "auth-code-undefined-taken", Shows: Warn,
+		About:  "AUTH with an undefined code continues the authentication.",
+		Breaks: []string{"v5/MQTT-3.15.2-1"},
+		apply: func(r *server.Rules) {
+			r.Tolerated[packet.RuleAuthCode] = true
+			continuesWith(func(code packet.ReasonCode) bool {
+				return code != packet.Success && code != packet.ReAuthenticate
+			})(r)
+		},
+	},
+	{
+		Name: "auth-success-taken", Shows: Warn,
+		About:  "AUTH 0x00 of a client continues the authentication.",
+		Breaks: []string{"v5/3.15.2.1-auth-success-from-client"},
+		apply: func(r *server.Rules) {
+			r.Tolerated[packet.RuleAuthCodeFromClient] = true
+			continuesWith(func(code packet.ReasonCode) bool { return code == packet.Success })(r)
+		},
+	},
+	{
+		Name: "auth-empty-ignored", Shows: Warn,
+		About:  "AUTH of Remaining Length 0 is ignored.",
+		Breaks: []string{"v5/3.15.2.1-short-form"},
+		apply: func(r *server.Rules) {
+			r.Tolerated[packet.RuleAuthCodeFromClient] = true
+			r.Tolerated[packet.RuleAuthMethod] = true
+			ignores(func(_ *server.Conn, p *packet.Auth) bool {
+				return p.Code == packet.Success && p.Properties.AuthenticationMethod == nil
+			})(r)
+		},
+	},
+	{
+		Name: "auth-method-optional", Shows: Warn,
+		About:  "AUTH may leave the Authentication Method out.",
+		Breaks: []string{"v5/3.15.2.2.2-auth-method-missing"},
+		apply: func(r *server.Rules) {
+			r.Tolerated[packet.RuleAuthMethod] = true
+			r.FitsMethod = func(c *server.Conn, p *packet.Auth) bool {
+				return server.SameMethod(c, p) || c.Method != "" && p.Properties.AuthenticationMethod == nil
+			}
+		},
+	},
+	{
+		Name: "auth-method-twice-taken", Shows: Warn,
+		About:  "The Authentication Method may stand twice in AUTH.",
+		Breaks: []string{"v5/3.15.2.2.2-auth-authentication-method-twice"},
+		apply:  tolerate(packet.RuleAuthAuthenticationMethodTwice),
+	},
+	{
+		Name: "auth-data-twice-taken", Shows: Warn,
+		About:  "The Authentication Data may stand twice in AUTH.",
+		Breaks: []string{"v5/3.15.2.2.3-auth-authentication-data-twice"},
+		apply:  tolerate(packet.RuleAuthAuthenticationDataTwice),
+	},
+	{
+		Name: "auth-reason-twice-taken", Shows: Warn,
+		About:  "The Reason String may stand twice in AUTH.",
+		Breaks: []string{"v5/3.15.2.2.4-auth-reason-string-twice"},
+		apply:  tolerate(packet.RuleAuthReasonStringTwice),
+	},
+	{
+		Name: "auth-method-twice", Shows: Hook,
+		About:  "AUTH has the Authentication Method twice.",
+		Breaks: []string{"v5/3.15.2.2.2-auth-authentication-method-twice"},
+		apply: addsToAuth(func(c *server.Conn, _ *packet.Auth, b []byte) []byte {
+			return withProperty(b, 1, append([]byte{0x15, 0, byte(len(c.Method))}, c.Method...))
+		}),
+	},
+	{
+		Name: "auth-data-twice", Shows: Hook,
+		About:  "AUTH has the Authentication Data twice.",
+		Breaks: []string{"v5/3.15.2.2.3-auth-authentication-data-twice"},
+		apply: addsToAuth(func(_ *server.Conn, p *packet.Auth, b []byte) []byte {
+			if p.Properties.AuthenticationData == nil {
+				return b
+			}
+			return withProperty(b, 1, []byte{0x16, 0, 1, 'x'})
+		}),
+	},
+	{
+		Name: "auth-reason-twice", Shows: Hook,
+		About:  "AUTH has a second Reason String, where there is room for it.",
+		Breaks: []string{"v5/3.15.2.2.4-auth-reason-string-twice"},
+		apply: addsToAuth(func(c *server.Conn, p *packet.Auth, b []byte) []byte {
+			if p.Properties.ReasonString == nil || c.MaxPacket > 0 {
+				return b
+			}
+			return withProperty(b, 1, []byte{0x1f, 0, 2, 'n', 'o'})
+		}),
+	},
+	{
+		Name: "auth-reason-too-large", Shows: Hook,
+		About:  "AUTH has a Reason String, however small the client's Maximum Packet Size is.",
+		Breaks: []string{"v5/MQTT-3.15.2-2"},
+		apply: func(r *server.Rules) {
+			r.TrimsReason = func(kind packet.Type) bool { return kind != packet.AUTH }
+			r.HonoursPacketSize = func(p packet.Packet) bool { return p.Type() != packet.AUTH }
+		},
+	},
+	{
+		Name: "auth-user-property-too-large", Shows: Hook,
+		About:  "AUTH has a User Property, however small the client's Maximum Packet Size is.",
+		Breaks: []string{"v5/MQTT-3.15.2-3"},
+		apply: func(r *server.Rules) {
+			r.TrimsUserProperties = func(kind packet.Type) bool { return kind != packet.AUTH }
+			r.HonoursPacketSize = func(p packet.Packet) bool { return p.Type() != packet.AUTH }
+		},
+	},
+}
+
+// addsToAuth makes a defect of changing the bytes of AUTH packets.
+func addsToAuth(change func(c *server.Conn, p *packet.Auth, b []byte) []byte) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+			if auth, ok := p.(*packet.Auth); ok {
+				return change(c, auth, b)
+			}
+			return b
+		}
+	}
+}

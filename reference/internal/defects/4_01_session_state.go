@@ -1,0 +1,144 @@
+package defects
+
+import (
+	"maps"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// sessionStateDefects break section 4.1, Session State.
+var sessionStateDefects = []Defect{
+	{
+		Name: "session-subscriptions-lost", Shows: Run,
+		About: "A Session loses its subscriptions when its client drops the connection.",
+		Breaks: []string{
+			"v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-4.1.0-1", "v5/MQTT-4.5.0-1", "v5/MQTT-3.1.2-23",
+			"v5/3.1.2.11.2-clean-start-with-expiry", "v5/3.1.2.11.2-session-expiry-max",
+			"v5/3.2.2.3.2-session-expiry-override", "v5/4.1-session-lifetime", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.3-7",
+		},
+		apply: func(r *server.Rules) {
+			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+				for _, sub := range se.Subs {
+					if why == server.Dropped {
+						s.RemoveSubscription(se, sub)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "pings-wear-subscriptions-out", Shows: Run,
+		About:  "A connection loses its subscriptions with its third PINGREQ in a row.",
+		Breaks: []string{"v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"},
+		apply: func(r *server.Rules) {
+			pings := map[*server.Conn]int{}
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if _, ping := p.(*packet.Pingreq); !ping {
+					pings[c] = 0
+					return p
+				}
+				if pings[c]++; pings[c] == 3 {
+					for _, sub := range c.Session.Subs {
+						s.RemoveSubscription(c.Session, sub)
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "session-never-expires", Shows: Run,
+		About:  "A Session that outlives its connection is kept for ever.",
+		Breaks: []string{"v5/MQTT-4.1.0-2", "v5/3.2.2.3.2-session-expiry-override"},
+		apply: func(r *server.Rules) {
+			r.SessionExpiry = func(_ *server.Conn, seconds uint32) uint32 {
+				if seconds > 0 {
+					return server.NeverExpires
+				}
+				return 0
+			}
+		},
+	},
+	{
+		Name: "expiry-from-connect", Shows: Run,
+		About:  "The Session Expiry Interval counts from CONNECT.",
+		Breaks: []string{"v5/4.1-session-lifetime"},
+		apply: func(r *server.Rules) {
+			since := map[*server.Session]time.Time{}
+			r.Attached = func(s *server.Server, se *server.Session, _ bool) { since[se] = s.Now }
+			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+				if n := uint32(s.Now.Sub(since[se]) / s.Config.Second); se.Expiry != server.NeverExpires {
+					se.Expiry -= min(n, se.Expiry)
+				}
+			}
+		},
+	},
+	{
+		Name: "takeover-cleans-up-late", Shows: Run,
+		About:  "A second after a connection was taken over the subscriptions of its Client Identifier are removed.",
+		Breaks: []string{"v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"},
+		apply: func(r *server.Rules) {
+			taken := map[string]time.Time{}
+			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+				if why == server.TakenOver {
+					taken[se.ID] = s.Now
+				}
+			}
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if c.Session == nil {
+					return p // still authenticating
+				}
+				if at, ok := taken[c.Session.ID]; ok && s.Now.Sub(at) > s.Seconds(1) {
+					delete(taken, c.Session.ID)
+					for _, sub := range c.Session.Subs {
+						s.RemoveSubscription(c.Session, sub)
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "retained-lapse", Shows: Warn,
+		About:  "A retained message is forgotten after two seconds.",
+		Breaks: []string{"v311/4.1-retained-until-deleted"},
+		apply: func(r *server.Rules) {
+			var now time.Time
+			var most time.Duration
+			r.Incoming = func(s *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+				now, most = s.Now, s.Seconds(2)
+				return p
+			}
+			r.RetainedFor = func(found []*server.Message) []*server.Message {
+				var fresh []*server.Message
+				for _, m := range found {
+					if now.Sub(m.Arrived) < most || m.Expiry != nil {
+						fresh = append(fresh, m)
+					}
+				}
+				return fresh
+			}
+		},
+	},
+	{
+		Name: "expiry-runs-on", Shows: Run,
+		About:  "The Session Expiry Interval of an earlier connection runs out while the client is back.",
+		Breaks: []string{"v5/MQTT-4.1.0-1"},
+		apply: func(r *server.Rules) {
+			over := map[*server.Session]time.Time{}
+			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+				if se.Expiry != server.NeverExpires {
+					over[se] = s.IntervalEnd(se.Expiry)
+				}
+			}
+			r.Matched = func(s *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				maps.DeleteFunc(found, func(se *server.Session, _ *server.Match) bool {
+					at, ran := over[se]
+					return ran && s.Now.After(at)
+				})
+			}
+		},
+	},
+}

@@ -1,0 +1,422 @@
+package defects
+
+import (
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// qosDefects break section 4.3, Quality of Service levels and protocol flows.
+var qosDefects = []Defect{
+	{
+		Name: "qos0-as-qos1", Shows: Run,
+		About: "A subscription at QoS 0 gets messages at QoS 1.",
+		Breaks: []string{
+			"v311/MQTT-4.3.1-1", "v311/MQTT-3.8.4-6", "v311/MQTT-2.3.1-5", "v311/MQTT-3.8.4-3", "v5/MQTT-4.3.1-1",
+			"v5/MQTT-3.8.4-8", "v5/MQTT-2.2.1-2", "v5/MQTT-3.8.4-3", "v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-3",
+		},
+		apply: func(r *server.Rules) {
+			r.DeliveredQoS = func(m *server.Message, granted byte) byte { return max(min(m.QoS, granted), min(1, m.QoS)) }
+		},
+	},
+	{
+		Name: "puback-ignored", Shows: Run,
+		About: "PUBACK does not finish a delivery.",
+		Breaks: []string{
+			"v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.4.0-2", "v5/4.9-quota-puback-error", "v5/MQTT-4.8.2-6",
+			"v5/MQTT-4.5.0-1",
+		},
+		apply: func(r *server.Rules) { r.Finishes = func(d *server.Delivery) bool { return d.QoS != 1 } },
+	},
+	{
+		Name: "qos1-forgotten", Shows: Run,
+		About: "An open delivery at QoS 1 is not sent again.",
+		Breaks: []string{
+			"v311/MQTT-4.3.2-1", "v311/MQTT-4.4.0-1", "v311/MQTT-3.10.4-3", "v311/MQTT-4.1.0-1", "v5/MQTT-3.10.4-3",
+			"v5/MQTT-4.1.0-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.4.0-1", "v311/MQTT-3.1.2-4",
+		},
+		apply: func(r *server.Rules) { r.Resends = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS != 1 } },
+	},
+	{
+		Name: "qos2-forgotten", Shows: Run,
+		About: "An open delivery at QoS 2 is not sent again.",
+		Breaks: []string{
+			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
+		},
+		apply: func(r *server.Rules) {
+			r.Resends = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS != 2 || d.Released > 0 }
+		},
+	},
+	{
+		Name: "pubrel-forgotten", Shows: Run,
+		About: "An open PUBREL is not sent again.",
+		Breaks: []string{
+			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-5", "v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
+		},
+		apply: func(r *server.Rules) {
+			r.Resends = func(_ *server.Conn, d *server.Delivery) bool { return d.Released == 0 }
+		},
+	},
+	{
+		Name: "pubrec-forgotten", Shows: Run,
+		About: "After PUBREC the PUBLISH is sent again.",
+		Breaks: []string{
+			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1",
+			"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse", "v5/4.13.2-error-acks-harmless",
+			"v5/MQTT-3.1.2-25", "v5/MQTT-4.8.2-4",
+		},
+		apply: func(r *server.Rules) { r.RemembersPubrec = false },
+	},
+	{
+		Name: "pubrel-not-sent", Shows: Run,
+		About:  "PUBREC gets no PUBREL where the Session is stored.",
+		Breaks: []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4", "v5/MQTT-4.8.2-4"},
+		apply:  func(r *server.Rules) { r.SendsPubrel = func(c *server.Conn) bool { return c.Session.Expiry == 0 } },
+	},
+	{
+		Name: "pubcomp-ignored", Shows: Run,
+		About: "PUBCOMP does not finish a delivery.",
+		Breaks: []string{
+			"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5", "v5/MQTT-4.4.0-2", "v5/4.9-quota-puback-error",
+			"v5/4.9-quota-pubrec-error", "v5/MQTT-4.8.2-6",
+		},
+		apply: func(r *server.Rules) { r.Finishes = func(d *server.Delivery) bool { return d.QoS != 2 } },
+	},
+	{
+		Name: "qos1-dup-dropped", Shows: Run,
+		About:  "A PUBLISH at QoS 1 with DUP 1 is taken for a repetition.",
+		Breaks: []string{"v311/MQTT-4.3.2-2", "v5/MQTT-4.3.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply:  func(r *server.Rules) { r.TakesAsNew = func(_ *server.Conn, p *packet.Publish) bool { return !p.Dup } },
+	},
+	{
+		Name: "qos2-repeated-delivered", Shows: Run,
+		About: "A repeated PUBLISH at QoS 2 is passed on again.",
+		Breaks: []string{
+			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
+			"v5/4.1-qos2-receiver-state",
+		},
+		apply: func(r *server.Rules) { r.TakesRepeatsAsNew = true },
+	},
+	{
+		Name: "qos2-never-released", Shows: Run,
+		About: "A Packet Identifier is never taken as new after PUBREL.",
+		Breaks: []string{
+			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12", "v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse",
+		},
+		apply: func(r *server.Rules) { r.ReleasesIncoming = false },
+	},
+	{
+		Name: "qos2-forgotten-on-drop", Shows: Run,
+		About: "Identifiers of QoS 2 publications are forgotten with the connection.",
+		Breaks: []string{
+			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
+			"v5/4.1-qos2-receiver-state",
+		},
+		apply: func(r *server.Rules) {
+			r.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { se.Pending = map[uint16]bool{} }
+		},
+	},
+	{
+		Name: "pubrel-unknown-unanswered", Shows: Run,
+		About:  "A second PUBREL gets no PUBCOMP.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11"},
+		apply:  func(r *server.Rules) { r.AnswersUnknownRelease = false },
+	},
+	{
+		Name: "identifiers-restart", Shows: Run,
+		About: "Packet Identifiers of deliveries start at 1 on each connection, whatever is open.",
+		Breaks: []string{
+			"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v311/MQTT-2.3.1-4", "v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1",
+			"v5/MQTT-2.2.1-4", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1", "v5/MQTT-4.4.0-1",
+		},
+		apply: func(r *server.Rules) {
+			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.NextID = 0 }
+			r.FreeID = func(_ *server.Outbox, id uint16) bool { return id != 0 }
+		},
+	},
+	{
+		Name: "identifier-kept-by-subscribe", Shows: Run,
+		About:  "What is published under the Packet Identifier of an earlier SUBSCRIBE is lost.",
+		Breaks: []string{"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse"},
+		apply: func(r *server.Rules) {
+			used := map[*server.Conn]map[uint16]bool{}
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				switch p := p.(type) {
+				case *packet.Subscribe:
+					if used[c] == nil {
+						used[c] = map[uint16]bool{}
+					}
+					used[c][p.ID] = true
+				case *packet.Publish:
+					if p.QoS > 0 && used[c][p.ID] {
+						return nil
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "stalled-by-another", Shows: Run,
+		About:  "A message is delivered to nobody while one of its receivers leaves 20 others open.",
+		Breaks: []string{"v311/4.3-independent-receivers"},
+		apply: func(r *server.Rules) {
+			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					if se.Conn != nil && len(se.ByID)+len(se.Queue) >= 20 {
+						clear(found)
+						return
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "pubrec-with-reason-unanswered", Shows: Run,
+		About:  "A PUBREC with a Reason String gets no PUBREL.",
+		Breaks: []string{"v5/MQTT-4.3.3-4"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREC && a.Properties.ReasonString != nil {
+					return nil
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "refused-identifier-kept", Shows: Hook,
+		About:  "A Packet Identifier is in use after a PUBREC that refuses.",
+		Breaks: []string{"v5/MQTT-4.3.3-9"},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREC && a.Code >= 0x80 {
+					c.Session.Pending[a.ID] = true
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "pubrel-unknown-closes", Shows: Run,
+		About:  "A PUBREL for an unknown Packet Identifier closes the connection.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREL && !c.Session.Pending[a.ID] {
+					s.Fail(c, packet.ProtocolError, "there is nothing to be released")
+					return nil
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "any-ack-settles", Shows: Warn,
+		About:  "A delivery is settled by an acknowledgement of the other QoS.",
+		Breaks: []string{"v5/4.3-wrong-ack-type"},
+		apply:  func(r *server.Rules) { r.SettlesByAny = true },
+	},
+	{
+		Name: "expiry-ends-begun", Shows: Run,
+		About:  "A delivery that has begun ends when its message expires.",
+		Breaks: []string{"v5/MQTT-4.3.3-7"},
+		apply:  func(r *server.Rules) { r.ExpiresBegun = true },
+	},
+	{
+		Name: "expiry-forgets-publication", Shows: Run,
+		About:  "A PUBREL for a publication that has expired gets no PUBCOMP.",
+		Breaks: []string{"v5/MQTT-4.3.3-13"},
+		apply: func(r *server.Rules) {
+			type publication struct {
+				client string
+				id     uint16
+			}
+			ends := map[publication]time.Time{}
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				switch p := p.(type) {
+				case *packet.Publish:
+					if e := p.Properties.MessageExpiryInterval; e != nil && p.QoS == 2 {
+						ends[publication{c.Session.ID, p.ID}] = s.Now.Add(s.Seconds(float64(*e)))
+					}
+				case *packet.Ack:
+					end, brief := ends[publication{c.Session.ID, p.ID}]
+					if p.Kind == packet.PUBREL && brief && s.Now.After(end) {
+						return nil
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "qos2-third-copy-closes", Shows: Run,
+		About:  "The second repetition of a publication at QoS 2 ends the connection.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
+		apply: func(r *server.Rules) {
+			repeats := map[*server.Session]map[uint16]int{}
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				m, ok := p.(*packet.Publish)
+				if !ok || m.QoS != 2 {
+					return p
+				}
+				if repeats[c.Session] == nil {
+					repeats[c.Session] = map[uint16]int{}
+				}
+				if !c.Session.Pending[m.ID] {
+					repeats[c.Session][m.ID] = 0
+					return p
+				}
+				if repeats[c.Session][m.ID]++; repeats[c.Session][m.ID] > 1 {
+					s.Fail(c, packet.ProtocolError, "the publication was repeated twice")
+					return nil
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "qos2-repeat-unanswered", Shows: Run,
+		About: "A repeated publication at QoS 2 gets no PUBREC.",
+		Breaks: []string{
+			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
+			"v5/4.1-qos2-receiver-state",
+		},
+		apply: publishedAtQoS2(func(_ *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+			if c.Session.Pending[p.ID] {
+				return nil
+			}
+			return p
+		}),
+	},
+	{
+		Name: "qos2-dup-is-repetition", Shows: Run,
+		About:  "A publication at QoS 2 with DUP 1 is taken for a repetition: it is answered and not passed on.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+			if !p.Dup || c.Session.Pending[p.ID] {
+				return p
+			}
+			c.Session.Pending[p.ID], c.Incoming[p.ID] = true, true
+			s.Send(c, &packet.Ack{Kind: packet.PUBREC, ID: p.ID})
+			return nil
+		}),
+	},
+	{
+		Name: "qos2-open-lapses", Shows: Run,
+		About:  "A publication at QoS 2 that is open for more than a second is forgotten.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
+		apply: func(r *server.Rules) {
+			began := map[*server.Session]map[uint16]time.Time{}
+			publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+				if began[c.Session] == nil {
+					began[c.Session] = map[uint16]time.Time{}
+				}
+				if !c.Session.Pending[p.ID] {
+					began[c.Session][p.ID] = s.Now
+				} else if s.Now.Sub(began[c.Session][p.ID]) > s.Seconds(1) {
+					delete(c.Session.Pending, p.ID)
+				}
+				return p
+			})(r)
+		},
+	},
+	{
+		Name: "qos0-sent-again", Shows: Run,
+		About:  "The messages that were delivered last at QoS 0 are queued again when the client drops the connection.",
+		Breaks: []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"},
+		apply: func(r *server.Rules) {
+			const most = 200
+			last := map[*server.Session][]*server.Message{}
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && m.QoS == 0 && m.Topic != "" && c.Session != nil {
+					list := append(last[c.Session], &server.Message{Topic: m.Topic, Payload: m.Payload})
+					last[c.Session] = list[max(0, len(list)-most):]
+				}
+				return []packet.Packet{p}
+			}
+			r.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
+				for _, m := range last[se] {
+					if why == server.Dropped {
+						se.Push(&server.Delivery{Message: m})
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "dup-by-identifier", Shows: Run,
+		About: "DUP is kept by Client Identifier and Packet Identifier: what was sent again leaves it to " +
+			"every later message.",
+		Breaks: []string{"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-2"},
+		apply: func(r *server.Rules) {
+			type place struct {
+				client string
+				id     uint16
+			}
+			again := map[place]bool{}
+			r.Dup = func(d *server.Delivery) bool {
+				if d.QoS == 0 {
+					return false
+				}
+				if d.On == nil {
+					return d.Sent
+				}
+				at := place{d.On.Session.ID, d.ID}
+				again[at] = again[at] || d.Sent
+				return again[at]
+			}
+		},
+	},
+	{
+		Name: "downgraded-sent-twice", Shows: Run,
+		About:  "A message that was published at QoS 2 is sent twice to who takes it at QoS 0.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		apply: func(r *server.Rules) {
+			downgraded := map[string]bool{} // by topic and payload
+			r.DeliveredQoS = func(m *server.Message, granted byte) byte {
+				if m.QoS == 2 && granted == 0 {
+					downgraded[m.Topic+" "+string(m.Payload)] = true
+				}
+				return min(m.QoS, granted)
+			}
+			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && m.QoS == 0 && downgraded[m.Topic+" "+string(m.Payload)] {
+					return []packet.Packet{p, p}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "qos0-hundredth-twice", Shows: Warn,
+		About:  "Each hundredth message at QoS 0 on a connection is sent twice.",
+		Breaks: []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"},
+		apply: func(r *server.Rules) {
+			written := map[*server.Conn]int{}
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && m.QoS == 0 {
+					if written[c]++; written[c]%100 == 0 {
+						return []packet.Packet{p, p}
+					}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "leak-open-identifier", Shows: Fuzz,
+		About:  "What is set aside for a QoS 2 publication is never given back.",
+		Breaks: []string{"v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-10"},
+		apply: func(r *server.Rules) {
+			keep := leak(64 << 10)
+			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+				if p, ok := p.(*packet.Publish); ok && p.QoS == 2 {
+					keep()
+				}
+				return p
+			}
+		},
+	},
+}

@@ -1,0 +1,236 @@
+package defects
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// receiptDefects break section 4.5, Message receipt.
+var receiptDefects = []Defect{
+	{
+		Name: "no-local-for-all", Shows: Run,
+		About:  "A message of a client with No Local reaches nobody.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				for _, x := range found {
+					if slices.ContainsFunc(x.Subs, func(sub *server.Subscription) bool { return server.NoLocal(sub, m) }) {
+						clear(found)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "one-session-only", Shows: Run,
+		About: "A message reaches one of the clients with a matching subscription.",
+		Breaks: []string{
+			"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/4.7.2-dollar-explicit-filter", "v311/MQTT-3.3.1-9",
+			"v5/4.8.2-shared-and-plain", "v5/4.7.2-dollar-explicit-filter", "v5/MQTT-3.3.1-12",
+			"v5/4.7.2-dollar-inside",
+		},
+		apply: func(r *server.Rules) {
+			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				first := ""
+				for se := range found {
+					if first == "" || se.ID < first {
+						first = se.ID
+					}
+				}
+				for se := range found {
+					if se.ID != first {
+						delete(found, se)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "hash-alone-matches-nothing", Shows: Run,
+		About:  "The filter # brings nothing but retained messages.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/4.7.1.2-hash-alone"},
+		apply:  neverMatch(func(filter, _ string) bool { return filter == "#" }),
+	},
+	{
+		Name: "largest-packet-dropped", Shows: Run,
+		About:  "A message of exactly the client's Maximum Packet Size is discarded.",
+		Breaks: []string{"v5/MQTT-4.5.0-1", "v5/MQTT-3.3.1-9", "v5/MQTT-4.4.0-1"},
+		apply: func(r *server.Rules) {
+			r.CountedSize = func(p packet.Packet, size int) int {
+				if p.Type() == packet.PUBLISH {
+					return size + 1
+				}
+				return size
+			}
+		},
+	},
+	{
+		Name: "beyond-window-lost", Shows: Run,
+		About:  "A message that comes while the send quota of a client is used up is not delivered to it.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					if se.Conn != nil && !se.Conn.WindowOpen() {
+						delete(found, se)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "delayed-will-deafens", Shows: Run,
+		About:  "A client whose last connection had a will with a delay gets no messages.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			had, deaf := map[string]bool{}, map[*server.Session]bool{}
+			r.StoredWill = func(se *server.Session, w *server.Will) *server.Will {
+				had[se.ID] = w.Delay > 0
+				return w
+			}
+			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { deaf[se] = had[se.ID] }
+			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					if deaf[se] {
+						delete(found, se)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "share-queue-closes", Shows: Run,
+		About:  "What waited for a member ends its connection when it is sent.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			back := map[*server.Conn]bool{}
+			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+				if resumed {
+					back[se.Conn] = slices.ContainsFunc(se.Queue, func(d *server.Delivery) bool { return d.Share != nil })
+				}
+			}
+			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if _, ok := p.(*packet.Publish); ok && back[c] {
+					s.Close(c, server.Dropped)
+					return nil
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "expired-keeps-its-quota", Shows: Run,
+		About: "A delivery at QoS 1 that has expired takes from the send quota when its client is back, " +
+			"and is not sent.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			var broker *server.Server
+			r.Attached = func(s *server.Server, _ *server.Session, _ bool) { broker = s }
+			r.Resends = func(c *server.Conn, d *server.Delivery) bool {
+				if d.QoS == 1 && broker.Expired(d.Message) {
+					c.InFlight++
+					return false
+				}
+				return true
+			}
+		},
+	},
+	{
+		Name: "clean-start-queues-nothing", Shows: Run,
+		About:  "What comes at QoS 1 for an absent client whose Session began with Clean Start 1 is not kept.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			clean, began := false, map[*server.Session]bool{}
+			r.Connect = func(p *packet.Connect) *packet.Connect {
+				clean = p.CleanStart
+				return p
+			}
+			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+				if !resumed {
+					began[se] = clean
+				}
+			}
+			r.StoresOffline = func(d *server.Delivery) bool { return d.QoS != 1 || !began[d.Subs[0].Session] }
+		},
+	},
+	{
+		Name: "burst-lost-at-disconnect", Shows: Run,
+		About: "Of several messages that come in one piece with a DISCONNECT only the last is passed on; all " +
+			"are acknowledged.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			r.PassesOn = func(s *server.Server, m *server.Message) bool {
+				se := s.Sessions[m.Publisher]
+				return se == nil || se.Conn == nil || len(se.Conn.Buf) <= 2 ||
+					!bytes.HasSuffix(se.Conn.Buf, []byte{0xe0, 0})
+			}
+		},
+	},
+	{
+		Name: "queued-largest-dropped", Shows: Run,
+		About:  "What waited for a client is discarded if it is of exactly its Maximum Packet Size.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply:  miscountedAlong(queuedPath, 1),
+	},
+	{
+		Name: "will-largest-dropped", Shows: Run,
+		About:  "A will of exactly the client's Maximum Packet Size is discarded.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply:  miscountedAlong(willPath, 1),
+	},
+	{
+		Name: "queued-as-text", Shows: Run,
+		About:  "In a payload that waits for an absent client, bytes that are no UTF-8 become question marks.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/7.1.1-packet-format", "v5/7.1.1-packet-format"},
+		apply:  along(queuedPath, asText),
+	},
+	{
+		Name: "made-again-at-once-lost", Shows: Run,
+		About: "A SUBSCRIBE that comes in one piece with an UNSUBSCRIBE is answered, and leaves the client " +
+			"without subscriptions.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			ended := map[*server.Conn]time.Time{}
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if _, ok := p.(*packet.Unsubscribe); ok {
+					ended[c] = s.Now
+				}
+				return p
+			}
+			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if _, ok := p.(*packet.Suback); ok && ended[c].Equal(s.Now) {
+					for _, sub := range c.Session.Subs {
+						s.RemoveSubscription(c.Session, sub)
+					}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "queued-by-exact-filter-only", Shows: Run,
+		About:  "For an absent client nothing waits that a wildcard matches.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			r.StoresOffline = func(d *server.Delivery) bool { return !strings.ContainsAny(d.Subs[0].Filter, "+#") }
+		},
+	},
+	{
+		Name: "will-not-queued", Shows: Run,
+		About:  "Nothing waits for absent clients on a topic that a will was left for.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			wills := map[string]bool{} // by topic
+			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+				wills[w.Message.Topic] = true
+				return w
+			}
+			r.StoresOffline = func(d *server.Delivery) bool { return !wills[d.Message.Topic] }
+		},
+	},
+}

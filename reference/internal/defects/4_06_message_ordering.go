@@ -1,0 +1,124 @@
+package defects
+
+import (
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// orderingDefects break section 4.6, Message ordering.
+var orderingDefects = []Defect{
+	{
+		Name: "resend-reversed", Shows: Run,
+		About:  "Open messages are sent again in reverse order.",
+		Breaks: []string{"v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"},
+		apply: func(r *server.Rules) {
+			r.ResendOrder = func(open []*server.Delivery) []*server.Delivery {
+				reversed := slices.Clone(open)
+				slices.Reverse(reversed)
+				return reversed
+			}
+		},
+	},
+	{
+		Name: "pubrel-lifo", Shows: Run,
+		About:  "PUBRELs wait for the last PUBREC and come in reverse order.",
+		Breaks: []string{"v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"},
+		apply: func(r *server.Rules) {
+			held := map[*server.Conn][]packet.Packet{}
+			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				a, ok := p.(*packet.Ack)
+				if !ok || a.Kind != packet.PUBREL {
+					return []packet.Packet{p}
+				}
+				out := append([]packet.Packet{p}, held[c]...)
+				held[c] = nil
+				if slices.ContainsFunc(c.Session.Unacked, func(d *server.Delivery) bool {
+					return d.QoS == 2 && d.Sent && d.Released == 0
+				}) {
+					held[c], out = out, nil
+				}
+				return out
+			}
+		},
+	},
+	{
+		Name: "queue-lifo", Shows: Run,
+		About:  "What is queued is sent last in first out.",
+		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5", "v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"},
+		apply:  func(r *server.Rules) { r.NextInQueue = func(queue []*server.Delivery) int { return len(queue) - 1 } },
+	},
+	{
+		Name: "order-swapped", Shows: Run,
+		About: "The next message of a client overtakes every other one.",
+		Breaks: []string{
+			"v311/MQTT-4.6.0-6", "v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6", "v311/MQTT-4.6.0-1",
+			"v5/4.6-server-resend-order",
+		},
+		apply: func(r *server.Rules) {
+			r.RoutingDelay = 50 * time.Millisecond // longer than publishers take for the next
+			messages, late := map[string]int{}, map[uint64]bool{}
+			r.PassesOn = func(s *server.Server, m *server.Message) bool {
+				if m.Publisher == "" || m.Retain || late[m.Serial] {
+					return true
+				}
+				messages[m.Publisher]++
+				if messages[m.Publisher]%2 == 1 {
+					return true
+				}
+				late[m.Serial] = true
+				s.ForwardLater(m)
+				return false
+			}
+		},
+	},
+	{
+		Name: "expiry-overtaken", Shows: Run,
+		About:  "Messages that do not expire overtake those that do in the queue.",
+		Breaks: []string{"v5/MQTT-4.6.0-5"},
+		apply: func(r *server.Rules) {
+			r.NextInQueue = func(queue []*server.Delivery) int {
+				return max(0, slices.IndexFunc(queue, func(d *server.Delivery) bool { return d.Message.Expiry == nil }))
+			}
+		},
+	},
+	{
+		Name: "refill-reversed", Shows: Run,
+		About: "What waits for room in the window of a client, which is 20 in MQTT 3.1.1, follows in threes " +
+			"that are reversed.",
+		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if p.Type() == packet.CONNACK && !c.IsV5() {
+					c.Quota = min(c.Quota, 20)
+				}
+				return []packet.Packet{p}
+			}
+			done := map[*server.Conn]int{}
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if a, ok := p.(*packet.Ack); ok && (a.Kind == packet.PUBACK || a.Kind == packet.PUBCOMP) {
+					if queue := c.Session.Queue; done[c]%3 == 0 {
+						slices.Reverse(queue[:min(3, len(queue))])
+					}
+					done[c]++
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "queue-qos2-lifo", Shows: Run,
+		About:  "What waits at QoS 2 is sent last in first out.",
+		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
+		apply: func(r *server.Rules) {
+			r.NextInQueue = func(queue []*server.Delivery) int {
+				if last := len(queue) - 1; queue[last].QoS == 2 && queue[0].QoS == 2 {
+					return last
+				}
+				return 0
+			}
+		},
+	},
+}

@@ -1,0 +1,504 @@
+package defects
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+	"github.com/mqttcheck/mqttcheck/reference/topic"
+)
+
+// sharedDefects break section 4.8.2, Shared Subscriptions.
+var sharedDefects = []Defect{
+	{
+		Name: "share-to-all", Shows: Run,
+		About:  "A message of a Shared Subscription goes to all members.",
+		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
+		apply: recipientsWith(func(_ *server.Server, sh *server.Share, _ *server.Message,
+			_ []*server.Subscription) []*server.Subscription {
+			return sh.Members
+		}),
+	},
+	{
+		Name: "share-qos0-to-all", Shows: Run,
+		About:  "A message at QoS 0 goes to all members.",
+		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
+		apply: recipientsWith(func(_ *server.Server, sh *server.Share, m *server.Message,
+			chosen []*server.Subscription) []*server.Subscription {
+			if m.QoS == 0 {
+				return sh.Members
+			}
+			return chosen
+		}),
+	},
+	{
+		Name: "share-name-ignored", Shows: Run,
+		About:  "Groups of one filter are one, whatever their ShareName.",
+		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
+		apply:  func(r *server.Rules) { r.ShareID = func(_, inner string) string { return inner } },
+	},
+	{
+		Name: "share-name-case-blind", Shows: Run,
+		About:  "ShareNames that differ in case are one.",
+		Breaks: []string{"v5/4.8.2-groups-independent"},
+		apply: func(r *server.Rules) {
+			r.ShareID = func(name, inner string) string { return strings.ToLower(name) + "/" + inner }
+		},
+	},
+	{
+		Name: "share-filter-ignored", Shows: Run,
+		About:  "Groups of one ShareName are one, with the filter of the first.",
+		Breaks: []string{"v5/4.8.2-groups-independent"},
+		apply:  func(r *server.Rules) { r.ShareID = func(name, _ string) string { return name } },
+	},
+	{
+		Name: "share-name-odd", Shows: Run,
+		About:  "A ShareName of other than a few letters makes no group: each member gets all.",
+		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
+		apply: recipientsWith(func(_ *server.Server, sh *server.Share, _ *server.Message,
+			chosen []*server.Subscription) []*server.Subscription {
+			name, _, _ := strings.Cut(sh.ID, "/")
+			odd := func(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') }
+			if len(name) > 64 || strings.ContainsFunc(name, odd) {
+				return sh.Members
+			}
+			return chosen
+		}),
+	},
+	{
+		Name: "share-once-per-client", Shows: Run,
+		About:  "A client that one group has given a message gets no copy by another.",
+		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
+		apply: func(r *server.Rules) {
+			given := map[*server.Session]uint64{}
+			r.SharedTakers = func(_ *server.Server, _ *server.Share, m *server.Message,
+				chosen []*server.Subscription) []*server.Subscription {
+				return slices.DeleteFunc(chosen, func(sub *server.Subscription) bool {
+					again := given[sub.Session] == m.Serial
+					given[sub.Session] = m.Serial
+					return again
+				})
+			}
+		},
+	},
+	{
+		Name: "share-takes-plain-of-members", Shows: Run,
+		About:  "A message for the plain subscriptions of Sessions that are in a group goes to one of them only.",
+		Breaks: []string{"v5/4.8.2-shared-and-plain", "v311/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				kept := false
+				for se := range found {
+					if !slices.ContainsFunc(slices.Collect(maps.Values(se.Subs)), func(sub *server.Subscription) bool {
+						return sub.Share != nil
+					}) {
+						continue
+					}
+					if kept {
+						delete(found, se)
+					}
+					kept = true
+				}
+			}
+		},
+	},
+	{
+		Name: "share-not-beside-plain", Shows: Run,
+		About:  "A client with a plain subscription gets no copy as a member.",
+		Breaks: []string{"v5/4.8.2-shared-and-plain"},
+		apply: recipientsWith(func(_ *server.Server, _ *server.Share, m *server.Message,
+			chosen []*server.Subscription) []*server.Subscription {
+			return slices.DeleteFunc(chosen, func(sub *server.Subscription) bool { return hasPlain(sub.Session, m) })
+		}),
+	},
+	{
+		Name: "share-takes-from-plain", Shows: Run,
+		About:  "A message that a group takes reaches no plain subscription.",
+		Breaks: []string{"v5/4.8.2-shared-and-plain"},
+		apply: func(r *server.Rules) {
+			r.Matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				for _, sh := range s.Shares {
+					if topic.Match(sh.Match, m.Topic) {
+						clear(found)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "share-left-with-plain", Shows: Run,
+		About:  "UNSUBSCRIBE removes shared and plain subscriptions of one filter together.",
+		Breaks: []string{"v5/4.8.2-shared-and-plain", "v5/4.8.2-unsubscribe-full-filter", "v5/MQTT-3.11.3-1"},
+		apply: func(r *server.Rules) {
+			r.FindSubscriptions = func(se *server.Session, filter string) []*server.Subscription {
+				_, inner, _, err := topic.ParseShared(filter)
+				var list []*server.Subscription
+				for _, sub := range se.Subs {
+					if err == nil && sub.Match == inner {
+						list = append(list, sub)
+					}
+				}
+				return list
+			}
+		},
+	},
+	{
+		Name: "share-prefix-matched", Shows: Run,
+		About:  "A message that is published to $share/ShareName/topic reaches the topic.",
+		Breaks: []string{"v5/4.8.2-share-prefix-not-matched", "v311/MQTT-4.7.2-1", "v5/MQTT-4.7.2-1"},
+		apply: func(r *server.Rules) {
+			r.RoutedTopic = func(name string) string {
+				if _, inner, shared, err := topic.ParseShared(name); shared && err == nil {
+					return inner
+				}
+				return name
+			}
+		},
+	},
+	{
+		Name: "share-topic-rewritten", Shows: Run,
+		About:  "Members get the message with the filter as its Topic Name.",
+		Breaks: []string{"v5/4.8.2-share-prefix-not-matched"},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if p, ok := p.(*packet.Publish); ok && c.Session != nil {
+					for _, sub := range c.Session.Subs {
+						if sub.Share != nil && !strings.ContainsAny(sub.Match, "#+") && sub.Match == p.Topic &&
+							strings.HasSuffix(p.Topic, "/a") {
+							p.Topic = sub.Filter
+						}
+					}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "share-first-level-lost", Shows: Run,
+		About:  "Of a filter with more than five levels the first counts as part of the ShareName.",
+		Breaks: []string{"v5/4.8.2-share-prefix-not-matched"},
+		apply: func(r *server.Rules) {
+			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+				name, inner, shared, err = topic.ParseShared(filter)
+				if first, rest, _ := strings.Cut(inner, "/"); shared && strings.Count(rest, "/") > 3 && first != "" {
+					return name + "/" + first, rest, shared, err
+				}
+				return name, inner, shared, err
+			}
+		},
+	},
+	{
+		Name: "share-leading-slash-lost", Shows: Run,
+		About:  "A slash at the beginning of the filter of a share is dropped.",
+		Breaks: []string{"v5/4.8.2-empty-first-level"},
+		apply: func(r *server.Rules) {
+			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+				name, inner, shared, err = topic.ParseShared(filter)
+				if shared && len(inner) > 1 {
+					inner = strings.TrimPrefix(inner, "/")
+				}
+				return name, inner, shared, err
+			}
+		},
+	},
+	{
+		Name: "share-filter-malformed-granted", Shows: Warn,
+		About:  "A filter with $share and no ShareName, or one with wildcards, is taken as a plain one.",
+		Breaks: []string{"v5/MQTT-4.8.2-1", "v5/MQTT-4.8.2-2"},
+		apply:  takeFilters(topic.ErrShare),
+	},
+	{
+		Name: "share-remembers-leaver", Shows: Run,
+		About:  "The second message after a member has left by UNSUBSCRIBE is lost with its turn.",
+		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/3.10.4-shared-detach", "v5/4.8.2-resubscribe-no-double"},
+		apply:  recipientsWithLeavers(func(sub *server.Subscription) bool { return sub.Session.Conn != nil }),
+	},
+	{
+		Name: "share-remembers-session", Shows: Run,
+		About:  "The second message after the Session of a member has ended is lost with its turn.",
+		Breaks: []string{"v5/4.8.2-leave-on-session-end"},
+		apply:  recipientsWithLeavers(func(sub *server.Subscription) bool { return sub.Session.Conn == nil }),
+	},
+	{
+		Name: "share-counts-twice", Shows: Run,
+		About:  "A member that subscribes again is in the group twice.",
+		Breaks: []string{"v5/4.8.2-resubscribe-no-double", "v5/MQTT-4.8.2-3"},
+		apply: func(r *server.Rules) {
+			r.Replaces = func(_ *server.Server, old, _ *server.Subscription) bool {
+				if old.Share != nil {
+					ghost := *old
+					old.Share.Members = append(old.Share.Members, &ghost)
+				}
+				return true
+			}
+		},
+	},
+	{
+		Name: "share-outlives-members", Shows: Run,
+		About:  "What comes for a group without members, or waited for the last, is kept for the next.",
+		Breaks: []string{"v5/4.8.2-ends-with-last"},
+		apply:  keepForNext,
+	},
+	{
+		Name: "share-away-loses", Shows: Run,
+		About:  "A message for a member that is away is lost.",
+		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/MQTT-4.5.0-1"},
+		apply: func(r *server.Rules) {
+			r.SharedTakers = func(_ *server.Server, sh *server.Share, m *server.Message,
+				chosen []*server.Subscription) []*server.Subscription {
+				for _, sub := range sh.Members {
+					if sub.Session.Conn == nil && m.Serial%2 == 0 {
+						return []*server.Subscription{sub}
+					}
+				}
+				return chosen
+			}
+			r.StoresOffline = func(d *server.Delivery) bool { return d.Share == nil }
+		},
+	},
+	{
+		Name: "share-at-highest-grant", Shows: Run,
+		About:  "A message is delivered within the highest QoS granted to any member.",
+		Breaks: []string{"v5/MQTT-4.8.2-3"},
+		apply: func(r *server.Rules) {
+			r.SharedGrant = func(sub *server.Subscription) (most byte) {
+				for _, m := range sub.Share.Members {
+					most = max(most, m.QoS)
+				}
+				return most
+			}
+		},
+	},
+	{
+		Name: "share-keeps-first-grant", Shows: Run,
+		About:  "A member that subscribes again keeps its first QoS.",
+		Breaks: []string{"v5/MQTT-4.8.2-3"},
+		apply: replaceWith(func(old, sub *server.Subscription) {
+			if old.Share != nil {
+				sub.QoS = old.QoS
+			}
+		}),
+	},
+	{
+		Name: "share-qos2-not-finished", Shows: Run,
+		About:  "A QoS 2 delivery that has begun goes to another member when the connection breaks.",
+		Breaks: []string{"v5/MQTT-4.8.2-4", "v5/MQTT-4.8.2-5"},
+		apply: func(r *server.Rules) {
+			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+				for _, d := range slices.Clone(se.Unacked) {
+					if d.Share == nil || d.QoS != 2 || d.Finished || se.Expiry == 0 {
+						continue
+					}
+					if sub := otherMember(d.Share, se); sub != nil {
+						se.Finish(d)
+						s.EnqueueShared(sub, d.Message)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "share-qos2-handed-on", Shows: Run,
+		About:  "A QoS 2 delivery that has begun goes to another member when the Session ends.",
+		Breaks: []string{"v5/MQTT-4.8.2-5"},
+		apply:  func(r *server.Rules) { r.HandsOn = func(*server.Delivery) bool { return true } },
+	},
+	{
+		Name: "share-refused-handed-on", Shows: Run,
+		About:  "A message that a member refuses goes to another.",
+		Breaks: []string{"v5/MQTT-4.8.2-6"},
+		apply: onRefusal(func(s *server.Server, se *server.Session, d *server.Delivery) bool {
+			if sub := otherMember(d.Share, se); sub != nil {
+				s.EnqueueShared(sub, d.Message)
+			}
+			return true
+		}),
+	},
+	{
+		Name: "share-refused-kept", Shows: Run,
+		About:  "A message that a member refuses is sent to it again.",
+		Breaks: []string{"v5/MQTT-4.8.2-6"},
+		apply:  onRefusal(func(*server.Server, *server.Session, *server.Delivery) bool { return false }),
+	},
+	{
+		Name: "share-not-handed-on", Shows: Warn,
+		About:  "What a member has not acknowledged at QoS 1 is thrown away with its Session.",
+		Breaks: []string{"v5/4.8.2-qos1-redelivery-after-session-end"},
+		apply:  func(r *server.Rules) { r.HandsOn = func(*server.Delivery) bool { return false } },
+	},
+	{
+		Name: "share-listeners-apart", Shows: Run,
+		About:  "The clients of each listener are groups of their own, and each gets every message.",
+		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
+		apply:  splitGroups(func(one, other *server.Conn) bool { return one.Address != other.Address }),
+	},
+	{
+		Name: "share-of-empty-filter-granted", Shows: Warn,
+		About:  "A shared subscription with an empty filter is granted.",
+		Breaks: []string{"v5/MQTT-4.8.2-2", "v5/MQTT-4.8.2-1"},
+		apply: func(r *server.Rules) {
+			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+				if strings.HasPrefix(filter, "$share/") && strings.Count(filter, "/") == 2 &&
+					strings.HasSuffix(filter, "/") {
+					return filter[7 : len(filter)-1], filter, true, nil
+				}
+				return topic.ParseShared(filter)
+			}
+		},
+	},
+	{
+		Name: "share-is-plain", Shows: Run,
+		About: "A filter that begins with $share is granted and taken as a plain one.",
+		Breaks: []string{
+			"v5/4.8.2-share-prefix-not-matched", "v5/4.8.2-one-member-gets-it", "v5/4.8.2-shared-and-plain",
+			"v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-2", "v5/MQTT-3.1.2-5", "v5/3.2.2.3.13-shared-not-supported",
+			"v5/3.4.2.1-puback-pubrec-code-10", "v5/MQTT-3.8.3-4", "v5/3.10.4-shared-detach", "v5/MQTT-4.5.0-1",
+			"v5/MQTT-4.8.2-1", "v5/MQTT-4.8.2-3", "v5/4.8.2-empty-first-level", "v5/4.8.2-ends-with-last",
+			"v5/4.8.2-groups-independent", "v5/4.8.2-leave-on-session-end", "v5/4.8.2-resubscribe-no-double",
+			"v5/4.8.2-unsubscribe-full-filter",
+		},
+		apply: func(r *server.Rules) {
+			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+				return "", filter, false, nil
+			}
+		},
+	},
+	{
+		Name: "share-one-of-all", Shows: Run,
+		About:  "Of all Shared Subscriptions that match, one gets a message.",
+		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
+		apply: func(r *server.Rules) {
+			served := map[uint64]*server.Share{}
+			r.SharedTakers = func(_ *server.Server, sh *server.Share, m *server.Message,
+				chosen []*server.Subscription) []*server.Subscription {
+				if by := served[m.Serial]; by != nil && by != sh {
+					return nil
+				}
+				if len(chosen) > 0 {
+					served[m.Serial] = sh
+				}
+				return chosen
+			}
+		},
+	},
+	{
+		Name: "hang-share-without-member", Shows: Fuzz,
+		About:  "The search for a member that is connected goes round for ever when none is.",
+		Breaks: []string{"v5/MQTT-4.8.2-3"},
+		apply: func(r *server.Rules) {
+			r.SharedTakers = func(_ *server.Server, sh *server.Share, _ *server.Message,
+				chosen []*server.Subscription) []*server.Subscription {
+				for i := 0; len(sh.Members) > 0 && sh.Members[i%len(sh.Members)].Session.Conn == nil; i++ {
+				}
+				return chosen
+			}
+		},
+	},
+}
+
+// splitGroups gives a message to one more member of a group, from which something parts
+// the one that was chosen.
+func splitGroups(apart func(one, other *server.Conn) bool) func(*server.Rules) {
+	return recipientsWith(func(_ *server.Server, sh *server.Share, _ *server.Message,
+		chosen []*server.Subscription) []*server.Subscription {
+		if len(chosen) != 1 || chosen[0].Session.Conn == nil {
+			return chosen
+		}
+		for _, sub := range sh.Members {
+			if sub.Session.Conn != nil && apart(sub.Session.Conn, chosen[0].Session.Conn) {
+				return []*server.Subscription{chosen[0], sub}
+			}
+		}
+		return chosen
+	})
+}
+
+// recipientsWith makes a defect of who gets the messages of a share.
+func recipientsWith(change func(s *server.Server, sh *server.Share, m *server.Message,
+	chosen []*server.Subscription) []*server.Subscription) func(*server.Rules) {
+	return func(r *server.Rules) { r.SharedTakers = change }
+}
+
+// recipientsWithLeavers makes a defect that loses the second message after a
+// member of a certain kind has left while others stay.
+func recipientsWithLeavers(counts func(sub *server.Subscription) bool) func(*server.Rules) {
+	return func(r *server.Rules) {
+		messages := map[*server.Share]int{}
+		r.SharedLeft = func(_ *server.Server, sh *server.Share, sub *server.Subscription) {
+			if counts(sub) {
+				messages[sh] = 1
+			}
+		}
+		r.SharedTakers = func(_ *server.Server, sh *server.Share, _ *server.Message,
+			chosen []*server.Subscription) []*server.Subscription {
+			n, gone := messages[sh]
+			if gone {
+				messages[sh] = n + 1
+			}
+			if gone && n == 2 {
+				return nil
+			}
+			return chosen
+		}
+	}
+}
+
+// keepForNext collects for shares that have no member any more.
+func keepForNext(r *server.Rules) {
+	kept, filters := map[string][]*server.Message{}, map[string]string{}
+	r.SharedLeft = func(_ *server.Server, sh *server.Share, _ *server.Subscription) {
+		if len(sh.Members) == 0 {
+			filters[sh.ID] = sh.Match
+		}
+	}
+	r.Matched = func(s *server.Server, m *server.Message, _ map[*server.Session]*server.Match) {
+		for id, filter := range filters {
+			if s.Shares[id] == nil && topic.Match(filter, m.Topic) {
+				kept[id] = append(kept[id], m)
+			}
+		}
+	}
+	r.SessionEnded = func(s *server.Server, se *server.Session) {
+		for _, d := range se.Queue {
+			if d.Share != nil && s.Shares[d.Share.ID] == nil {
+				kept[d.Share.ID] = append(kept[d.Share.ID], d.Message)
+			}
+		}
+	}
+	r.SharedJoined = func(s *server.Server, sub *server.Subscription) {
+		for _, m := range kept[sub.Share.ID] {
+			s.EnqueueShared(sub, m)
+		}
+		delete(kept, sub.Share.ID)
+	}
+}
+
+// otherMember returns a member other than a Session, nil where there is none.
+func otherMember(sh *server.Share, se *server.Session) *server.Subscription {
+	i := slices.IndexFunc(sh.Members, func(sub *server.Subscription) bool {
+		return sub.Session != se && sub.Session.Conn != nil
+	})
+	if i < 0 {
+		return nil
+	}
+	return sh.Members[i]
+}
+
+// onRefusal makes a defect of what becomes of a message that a member refuses;
+// do tells whether the exchange ends.
+func onRefusal(do func(s *server.Server, se *server.Session, d *server.Delivery) bool) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			ack, ok := p.(*packet.Ack)
+			if !ok || ack.Code < packet.UnspecifiedError || c.Session == nil {
+				return p
+			}
+			if d := c.Session.ByID[ack.ID]; d != nil && d.Share != nil && !do(s, c.Session, d) {
+				return nil
+			}
+			return p
+		}
+	}
+}

@@ -1,0 +1,26 @@
+package defects
+
+import "github.com/mqttcheck/mqttcheck/reference/internal/server"
+
+// requestResponseDefects break section 4.10, Request / Response.
+var requestResponseDefects = []Defect{
+	{
+		Name: "correlation-data-cached", Shows: Run,
+		About:  "The Correlation Data of the first message of a client to a topic goes with all that follow it.",
+		Breaks: []string{"v5/4.10-request-response"},
+		apply: func(r *server.Rules) {
+			first := map[string][]byte{}
+			r.Accepts = func(m *server.Message) bool {
+				if m.Properties.CorrelationData == nil {
+					return true
+				}
+				way := m.Publisher + " " + m.Topic
+				if first[way] == nil {
+					first[way] = m.Properties.CorrelationData
+				}
+				m.Properties.CorrelationData = first[way]
+				return true
+			}
+		},
+	},
+}

@@ -1,0 +1,405 @@
+package defects
+
+import (
+	"encoding/binary"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+	"github.com/mqttcheck/mqttcheck/reference/topic"
+)
+
+// errorDefects break section 4.13, Handling errors (4.8 in MQTT 3.1.1).
+var errorDefects = []Defect{
+	{
+		Name: "short-packets-accepted", Shows: Run,
+		About: "A packet that ends before its fields do is taken.",
+		Breaks: []string{
+			"v311/MQTT-4.8.0-1", "v311/MQTT-3.10.3-1", "v311/MQTT-3.3.2-1", "v5/MQTT-4.13.1-1", "v5/MQTT-3.10.3-1",
+			"v5/MQTT-3.3.2-1", "v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields",
+		},
+		apply: tolerate(packet.RuleShort),
+	},
+	{
+		Name: "long-length-accepted", Shows: Run,
+		About: "A Remaining Length of five bytes is taken.",
+		Breaks: []string{
+			"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1", "v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes",
+		},
+		apply: func(r *server.Rules) { r.Tolerated[packet.RuleLengthBytes] = true },
+	},
+	{
+		Name: "unfinished-disconnect-ends-others", Shows: Run,
+		About:  "A connection that breaks in the middle of a DISCONNECT takes all others with it.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply:  endsAllWithin(packet.DISCONNECT),
+	},
+	{
+		Name: "unfinished-auth-ends-others", Shows: Run,
+		About:  "A connection that breaks in the middle of an AUTH takes all others with it.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
+		apply:  endsAllWithin(packet.AUTH),
+	},
+	{
+		Name: "short-publish-accepted", Shows: Run,
+		About: "A PUBLISH that ends before its Packet Identifier does is taken.",
+		Breaks: []string{
+			"v311/MQTT-4.8.0-1", "v311/MQTT-2.3.1-1", "v311/MQTT-3.3.2-1", "v5/MQTT-2.2.1-3",
+			"v311/2.2.3-short-packet",
+		},
+		apply: tolerate(packet.RuleShortPublish, packet.RulePublishID),
+	},
+	{
+		Name: "error-waits-for-exchange", Shows: Run,
+		About:  "After an error the connection of a subscriber stays open while a publication of the client is open.",
+		Breaks: []string{"v5/MQTT-4.13.2-1"},
+		apply: func(r *server.Rules) {
+			waits := false
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				bye, ok := p.(*packet.Disconnect)
+				waits = ok && bye.Code <= packet.ProtocolError && len(c.Incoming) > 0 && len(c.Session.Subs) > 0
+				return []packet.Packet{p}
+			}
+			r.ClosesBehindBye = func(server.Ending) bool {
+				held := waits
+				waits = false
+				return !held
+			}
+		},
+	},
+	{
+		Name: "errors-without-disconnect", Shows: Warn,
+		About:  "On malformed packets and Protocol Errors the connection is closed without DISCONNECT.",
+		Breaks: []string{"v5/4.13.1-disconnect-with-code"},
+		apply: func(r *server.Rules) {
+			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+				if bye, ok := p.(*packet.Disconnect); ok &&
+					(bye.Code == packet.MalformedPacket || bye.Code == packet.ProtocolError) {
+					return nil
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "error-ends-others", Shows: Run,
+		About:  "AUTH from a client that named no method ends the connections of all clients of MQTT 5.0.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
+		apply: func(r *server.Rules) {
+			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if p.Type() == packet.AUTH && c.Method == "" {
+					for _, other := range s.Conns {
+						if other.IsV5() && other != c {
+							s.Close(other, server.Dropped)
+						}
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "unfinished-subscribe-ends-others", Shows: Run,
+		About:  "A connection that breaks in the middle of a SUBSCRIBE takes all others with it.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply:  endsAllWithin(packet.SUBSCRIBE),
+	},
+	{
+		Name: "error-puback-ends", Shows: Run,
+		About:  "A PUBACK of the client with the code of an error ends the connection.",
+		Breaks: []string{"v5/4.13.2-error-acks-harmless"},
+		apply:  endsOnErrorAck(packet.PUBACK),
+	},
+	{
+		Name: "error-pubrec-ends", Shows: Run,
+		About:  "A PUBREC of the client with the code of an error ends the connection.",
+		Breaks: []string{"v5/4.13.2-error-acks-harmless"},
+		apply:  endsOnErrorAck(packet.PUBREC),
+	},
+	{
+		Name: "denied-publish-deafens", Shows: Run,
+		About:  "What comes behind a PUBLISH that was refused in its PUBACK is ignored.",
+		Breaks: []string{"v5/4.13.2-error-acks-harmless"},
+		apply: func(r *server.Rules) {
+			deaf := map[*server.Conn]bool{}
+			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if ack, ok := p.(*packet.Ack); ok && ack.Kind == packet.PUBACK && ack.Code >= 0x80 {
+					deaf[c] = true
+				}
+				return []packet.Packet{p}
+			}
+			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if deaf[c] {
+					return nil
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "error-cuts-others", Shows: Run,
+		About:  "The error of a client also disconnects clients with a stored Session and open deliveries.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: func(r *server.Rules) {
+			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+				for _, other := range s.Sessions {
+					if why == server.Failed && other != se && other.Conn != nil && other.Expiry > 0 && len(other.ByID) > 0 {
+						s.Close(other.Conn, server.Dropped)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "half-identifier-ignored", Shows: Run,
+		About: "A PUBLISH that ends within its Packet Identifier is ignored.",
+		Breaks: []string{
+			"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1", "v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields",
+		},
+		apply: func(r *server.Rules) {
+			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+				if packet.Type(first>>4) != packet.PUBLISH || first&6 == 0 || len(body) < 2 {
+					return false
+				}
+				behind := len(body) - 2 - int(body[0])<<8 - int(body[1])
+				return behind == 0 || behind == 1
+			}
+		},
+	},
+	{
+		Name: "stray-acks-end-others", Shows: Run,
+		About:  "An acknowledgement ahead of CONNECT ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: endsAllOn(func(c *server.Conn, first byte, _ []byte) bool {
+			kind := packet.Type(first >> 4)
+			return c.State == server.AwaitingConnect && kind >= packet.PUBACK && kind <= packet.PUBCOMP
+		}),
+	},
+	{
+		Name: "other-protocols-end-others", Shows: Run,
+		About:  "A request of HTTP ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: endsAllOn(func(c *server.Conn, first byte, _ []byte) bool {
+			return c.State == server.AwaitingConnect && first == 'G'
+		}),
+	},
+	{
+		Name: "broken-connect-ends-others", Shows: Run,
+		About:  "A CONNECT that ends before its Keep Alive does ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
+			return packet.Type(first>>4) == packet.CONNECT && len(body) < 10
+		}),
+	},
+	{
+		Name: "server-packets-end-others", Shows: Run,
+		About:  "A CONNACK of a client ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: endsAllOn(func(_ *server.Conn, first byte, _ []byte) bool {
+			return packet.Type(first>>4) == packet.CONNACK
+		}),
+	},
+	{
+		Name: "short-acks-end-others", Shows: Run,
+		About:  "An acknowledgement that ends before its Packet Identifier does ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
+			kind := packet.Type(first >> 4)
+			return kind >= packet.PUBACK && kind <= packet.PUBCOMP && len(body) < 2
+		}),
+	},
+	{
+		Name: "short-publish-ends-others", Shows: Run,
+		About:  "A PUBLISH that ends behind its Topic Name ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
+			return packet.Type(first>>4) == packet.PUBLISH && first&6 != 0 && len(body) >= 2 &&
+				len(body) == 2+int(body[0])<<8+int(body[1])
+		}),
+	},
+	{
+		Name: "short-subscribe-ends-others", Shows: Run,
+		About: "A SUBSCRIBE that ends behind its Packet Identifier ends the connections of all.",
+		Breaks: []string{
+			"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others", "v5/4.13.1-disconnect-with-code",
+		},
+		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
+			return packet.Type(first>>4) == packet.SUBSCRIBE && len(body) <= 3
+		}),
+	},
+	{
+		Name: "short-properties-end-others", Shows: Run,
+		About:  "A PUBLISH whose properties end within one ends the connections of all of MQTT 5.0.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
+		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
+			if !c.IsV5() || packet.Type(first>>4) != packet.PUBLISH || first&6 != 0 || len(body) < 4 {
+				return false
+			}
+			at := 2 + int(body[0])<<8 + int(body[1])
+			return len(body) == at+2 && body[at] == 1
+		}),
+	},
+	{
+		Name: "unknown-properties-end-others", Shows: Run,
+		About:  "A PUBLISH with a property that is not defined ends the connections of all of MQTT 5.0.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
+		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
+			if !c.IsV5() || packet.Type(first>>4) != packet.PUBLISH || first&6 != 0 || len(body) < 5 {
+				return false
+			}
+			at := 2 + int(body[0])<<8 + int(body[1])
+			return len(body) > at+1 && body[at] > 0 && (body[at+1] == 0x7f || body[at+1] == 0)
+		}),
+	},
+	{
+		Name: "deep-filters-end-others", Shows: Run,
+		About:  "A filter or a Topic Name of more than 10,000 levels ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
+			kind := packet.Type(first >> 4)
+			return (kind == packet.SUBSCRIBE || kind == packet.PUBLISH) && strings.Count(string(body), "/") > 10_000
+		}),
+	},
+	{
+		Name: "empty-topic-ends-others", Shows: Run,
+		About:  "A PUBLISH with nothing but an empty Topic Name ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
+			return first == 0x30 && (len(body) == 2 || len(body) == 3) && body[0] == 0 && body[1] == 0
+		}),
+	},
+	{
+		Name: "loss-in-flight-ends-others", Shows: Run,
+		About:  "A connection that is reset or taken over with ten deliveries open ends the connections of all.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply: func(r *server.Rules) {
+			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+				if why != server.Dropped && why != server.TakenOver || len(se.ByID) < 10 {
+					return
+				}
+				for _, other := range s.Conns {
+					if other.Session != se {
+						s.Close(other, server.Stopping)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "crash-subscribe-without-options", Shows: Fuzz,
+		About:  "The options byte behind a Topic Filter is read where the packet has ended.",
+		Breaks: []string{"v5/MQTT-4.13.1-1", "v311/MQTT-4.8.0-1"},
+		apply:  func(r *server.Rules) { r.Skips = lookedAt(readsOptionsUnchecked) },
+	},
+	{
+		Name: "crash-property-length", Shows: Fuzz,
+		About:  "A Property Length is believed that leads beyond the end of a PUBLISH.",
+		Breaks: []string{"v5/MQTT-4.13.1-1"},
+		apply: func(r *server.Rules) {
+			r.Skips = lookedAt(func(c *server.Conn, first byte, body []byte) {
+				if packet.Type(first>>4) != packet.PUBLISH || !c.IsV5() || len(body) < 2 {
+					return
+				}
+				at := 2 + int(binary.BigEndian.Uint16(body)) + 2*min(1, int(first&6))
+				if at < len(body) && body[at] < 0x80 {
+					_ = body[at+int(body[at])]
+				}
+			})
+		},
+	},
+	{
+		Name: "crash-share-without-filter", Shows: Fuzz,
+		About:  "A filter that begins with $share/ is taken to have three levels.",
+		Breaks: []string{"v5/MQTT-4.13.1-1"},
+		apply: func(r *server.Rules) {
+			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+				if strings.HasPrefix(filter, "$share/") {
+					levels := strings.SplitN(filter, "/", 3)
+					_ = levels[2]
+				}
+				return topic.ParseShared(filter)
+			}
+		},
+	},
+	{
+		Name: "hang-busy-after-half-close", Shows: Fuzz,
+		About:  "A client that ends its half of the connection leaves a loop behind that never sleeps.",
+		Breaks: []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1"},
+		apply:  func(r *server.Rules) { r.Shell.SpinsBehindHalf = true },
+	},
+	{
+		Name: "leak-descriptor", Shows: Fuzz,
+		About:  "The descriptor of a connection is only given back when the client resets it.",
+		Breaks: []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1"},
+		apply:  func(r *server.Rules) { r.Shell.KeepsDescriptors = true },
+	},
+}
+
+// endsOnErrorAck makes a defect of ending a connection on an acknowledgement
+// of the client that has the code of an error.
+func endsOnErrorAck(kind packet.Type) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			if ack, ok := p.(*packet.Ack); ok && ack.Kind == kind && ack.Code >= 0x80 {
+				s.Close(c, server.Failed)
+				return nil
+			}
+			return p
+		}
+	}
+}
+
+// endsAllOn makes a defect of a packet that ends the connections of all
+// clients, as the end of a broker's process does.
+func endsAllOn(fatal func(c *server.Conn, first byte, body []byte) bool) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+			if !fatal(c, first, body) {
+				return false
+			}
+			for _, other := range s.Conns {
+				s.Close(other, server.Dropped)
+			}
+			return true
+		}
+	}
+}
+
+// readsOptionsUnchecked walks the filters of a SUBSCRIBE and reads the byte
+// behind each.
+func readsOptionsUnchecked(c *server.Conn, first byte, body []byte) {
+	if packet.Type(first>>4) != packet.SUBSCRIBE || c.State != server.Established {
+		return
+	}
+	at := 2
+	if c.IsV5() && len(body) > 2 {
+		at += 1 + int(body[2])
+	}
+	for at+2 < len(body) {
+		at += 2 + int(binary.BigEndian.Uint16(body[at:]))
+		if at > len(body) {
+			return // that much is checked
+		}
+		_ = body[at]
+		at++
+	}
+}
+
+// endsAllWithin makes a defect of a connection that ends within a packet of a type: all
+// others end with it.
+func endsAllWithin(kind packet.Type) func(*server.Rules) {
+	return func(r *server.Rules) {
+		on := map[*server.Session]*server.Conn{}
+		r.Attached = func(_ *server.Server, se *server.Session, _ bool) { on[se] = se.Conn }
+		r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+			c := on[se]
+			delete(on, se)
+			if c == nil || why != server.Dropped || len(c.Buf) == 0 || packet.Type(c.Buf[0]>>4) != kind {
+				return
+			}
+			for _, other := range s.Conns {
+				s.Close(other, server.Dropped)
+			}
+		}
+	}
+}

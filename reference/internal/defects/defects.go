@@ -1,0 +1,99 @@
+// Package defects holds the deliberate faults of the reference broker. Each
+// proves that the checks of the statements it breaks can fail. A defect stands in
+// the file of the section whose statement it breaks most directly;
+// docs/reference.md says how to add one.
+package defects
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// listing has the names of the defects in their released order. A defect that it
+// does not name is listed after these.
+//
+//go:embed listing.txt
+var listing string
+
+var all = func() []Defect {
+	place := map[string]int{}
+	names := strings.Fields(listing)
+	for i, name := range names {
+		place[name] = i - len(names) // below 0, the place of all others
+	}
+	list := slices.Concat(sections...)
+	slices.SortStableFunc(list, func(a, b Defect) int { return cmp.Compare(place[a.Name], place[b.Name]) })
+	return list
+}()
+
+// Defect is a deliberate fault.
+type Defect struct {
+	// Name is lower case with hyphens.
+	Name string
+	// Breaks has exactly the statements whose checks fail under it, in each version,
+	// the one it breaks most directly first. A statement whose checks only become
+	// inconclusive is not named.
+	Breaks []string
+	// About says in one sentence what the server does wrong.
+	About string
+	// Shows tells how it shows: Run, Warn, Hook or Fuzz.
+	Shows string
+
+	// apply runs once for each server: what the defect remembers lives in its variables.
+	apply func(*server.Rules)
+}
+
+// The ways in which a defect shows.
+const (
+	Run  = "run"  // a plain run of the suite fails
+	Warn = "warn" // a plain run has one more warning
+	Hook = "hook" // a run with variants, hooks or a target file fails
+	Fuzz = "fuzz" // the fuzzer finds it
+)
+
+// All lists the defects.
+func All() []Defect { return slices.Clone(all) }
+
+// Lookup returns the defect with a name.
+func Lookup(name string) (Defect, error) {
+	i := slices.IndexFunc(all, func(d Defect) bool { return d.Name == name })
+	if i < 0 {
+		return Defect{}, fmt.Errorf("core: there is no defect %q; see --list-defects", name)
+	}
+	return all[i], nil
+}
+
+// Omissions lists the defects that only leave out a check of what a client of MQTT 5.0
+// sends, and show as a warning.
+func Omissions() []Defect {
+	return slices.DeleteFunc(All(), func(d Defect) bool {
+		if d.Shows != Warn || slices.ContainsFunc(d.Breaks, func(key string) bool {
+			return !strings.HasPrefix(key, "v5/")
+		}) {
+			return true
+		}
+		r := server.Standard()
+		d.apply(&r)
+		bothVersions := r.Tolerated[packet.RuleSurplusAck]
+		return len(r.Tolerated) == 0 || bothVersions || len(d.Replaces()) > 0
+	})
+}
+
+// Faults returns the faults of one server that has the named defects.
+func Faults(names []string) (*server.Rules, error) {
+	r := server.Standard()
+	for _, name := range names {
+		d, err := Lookup(name)
+		if err != nil {
+			return nil, err
+		}
+		d.apply(&r)
+	}
+	return &r, nil
+}

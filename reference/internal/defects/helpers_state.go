@@ -1,0 +1,99 @@
+package defects
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/topic"
+)
+
+var (
+	rootWildcardKeys = []string{"v311/MQTT-4.7.2-1", "v5/MQTT-4.7.2-1"}
+	explicitKeys     = []string{"v311/4.7.2-dollar-explicit-filter", "v5/4.7.2-dollar-explicit-filter"}
+)
+
+func wild(filter string) bool { return strings.ContainsAny(filter, "+#") }
+
+// emptySizes has, by Property Identifier, the bytes of a value that is zero or empty.
+type emptySizes map[byte]int
+
+// resumeWith makes a defect that changes the subscriptions of a Session when
+// its client comes back.
+func resumeWith(change func(sub *server.Subscription)) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+			for _, sub := range se.Subs {
+				if resumed {
+					change(sub)
+				}
+			}
+		}
+	}
+}
+
+// replaceWith makes a defect that carries something of the old subscription
+// over to the one that replaces it.
+func replaceWith(change func(old, sub *server.Subscription)) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool { change(old, sub); return true }
+	}
+}
+
+// whole are the statements about messages with all of their properties.
+var whole = []string{"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"}
+
+// hasPlain tells whether a Session has a plain subscription for a message.
+func hasPlain(se *server.Session, m *server.Message) bool {
+	for _, sub := range se.Subs {
+		if sub.Share == nil && topic.Match(sub.Match, m.Topic) {
+			return true
+		}
+	}
+	return false
+}
+
+// onlyOffline tells whether a topic has a group whose only member is away.
+func onlyOffline(s *server.Server, name string) bool {
+	for _, sh := range s.Shares {
+		if len(sh.Members) == 1 && sh.Members[0].Session.Conn == nil && topic.Match(sh.Match, name) {
+			return true
+		}
+	}
+	return false
+}
+
+// takeFilters makes a defect of granting filters that break one rule.
+func takeFilters(broken error) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.TakesBadFilter = func(_ string, err error) bool { return errors.Is(err, broken) }
+	}
+}
+
+// neverMatch makes a defect of not matching some filters with some names.
+func neverMatch(lost func(filter, name string) bool) func(*server.Rules) {
+	return func(r *server.Rules) {
+		r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+			for se, x := range found {
+				x.Subs = slices.DeleteFunc(x.Subs, func(sub *server.Subscription) bool { return lost(sub.Match, m.Topic) })
+				if len(x.Subs) == 0 {
+					delete(found, se)
+				}
+			}
+		}
+	}
+}
+
+// delaysWill lets the delay of a will hang on whether its connection was taken
+// over: the will is asked for first, and then its delay.
+func delaysWill(delay func(delay, expiry uint32, taken bool) uint32) func(*server.Rules) {
+	return func(r *server.Rules) {
+		taken := false
+		r.PublishesWill = func(_ *server.Conn, why server.Ending) bool {
+			taken = why == server.TakenOver
+			return why != server.Disconnected && why != server.Stopping
+		}
+		r.WillDelay = func(asked, expiry uint32) uint32 { return delay(asked, expiry, taken) }
+	}
+}

@@ -1,0 +1,144 @@
+package server
+
+import (
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
+
+// limits are what a client may take of the server.
+type limits struct {
+	Subscriptions int
+	Topic         int    // bytes of a Topic Name or Topic Filter
+	Queue         int    // messages that wait for a Session
+	Rate          int    // packets a second; 0 for no limit
+	Payload       int    // bytes
+	Packet311     int    // bytes of a packet in MQTT 3.1.1, which cannot announce them
+	RoomInClient  uint32 // the least Maximum Packet Size that a client may have
+}
+
+// limitsOf returns the limits that a policy sets.
+func limitsOf(choice policy.Limits) limits {
+	if choice == policy.LimitsNarrow {
+		return limits{
+			Subscriptions: 8, Topic: 256, Queue: 100, Rate: 200, Payload: 16 << 10, Packet311: 128 << 10, RoomInClient: 64,
+		}
+	}
+	return limits{
+		Subscriptions: maxSubscriptions, Topic: 65535, Queue: MaxQueue, Payload: MaxPacketSize, Packet311: MaxPacketSize,
+	}
+}
+
+// IntervalEnd is when an interval that begins now is over: by a clock of whole seconds
+// when that shows one more. [v5/MQTT-3.1.2-23]
+func (s *Server) IntervalEnd(seconds uint32) time.Time {
+	at := s.Now.Add(s.Seconds(float64(seconds)))
+	if s.Policy.Clock == policy.ClockSeconds {
+		return at.Truncate(s.Config.Second).Add(s.Config.Second)
+	}
+	return at
+}
+
+// resumptionDelay is how long a Session is looked up by policy.
+const resumptionDelay = 50 * time.Millisecond
+
+// resumeLater has a Session resumed when the delay is over; it reports whether the
+// policy is so.
+func (s *Server) resumeLater(c *Conn) bool {
+	if s.Policy.Resumption == policy.ResumptionLater {
+		c.resuming = true
+		s.Timers.Set(TimerKey{Kind: resumeTimer, Conn: c.ID}, s.Now.Add(resumptionDelay))
+	}
+	return c.resuming
+}
+
+// resumeNow resumes a Session that has been looked up.
+func (s *Server) resumeNow(c *Conn) {
+	c.resuming = false
+	if !c.Ended {
+		s.resume(c.Session)
+		s.notify(c)
+	}
+}
+
+// notify sends a client what it has not asked for, where the policy has that.
+// [v311/MQTT-4.5.0-2] [v5/MQTT-4.5.0-2]
+func (s *Server) notify(c *Conn) {
+	m := &Message{Topic: "notices", Payload: []byte("welcome"), Arrived: s.Now}
+	switch s.Policy.Notices {
+	case policy.NoticesEach:
+		s.enqueue(c.Session, &Delivery{Message: m})
+	case policy.NoticesOwed:
+		m.QoS = 2
+		s.enqueue(c.Session, &Delivery{Message: m, QoS: 2})
+	}
+}
+
+// refusesSize answers a PUBLISH whose topic or payload is longer than the server takes;
+// it reports whether it did.
+func (s *Server) refusesSize(c *Conn, p *packet.Publish) bool {
+	var code packet.ReasonCode
+	switch {
+	case len(p.Topic) > s.limits.Topic:
+		code = packet.TopicNameInvalid // [v5/3.4.2.1-puback-pubrec-code-90]
+	case len(p.Payload) > s.limits.Payload:
+		code = packet.QuotaExceeded // [v5/3.4.2.1-puback-pubrec-code-97]
+	default:
+		return false
+	}
+	if c.IsV5() && p.QoS > 0 {
+		s.Send(c, refusalOf(p, code))
+	} else {
+		s.refusePublish(c, p)
+	}
+	return true
+}
+
+// refusedFilter returns why the server does not take a filter that is in order, or 0.
+func (s *Server) refusedFilter(filter, inner string) packet.ReasonCode {
+	switch {
+	case s.Policy.Everything == policy.EverythingRefused && (inner == "#" || inner == "+/#" || inner == "$SYS/#"):
+		return packet.NotAuthorized
+	case len(filter) > s.limits.Topic:
+		return packet.TopicFilterInvalid
+	}
+	return 0
+}
+
+// throttles lets what a client sends wait for the next second when it has sent as much
+// as it may in this one; it reports whether it does.
+func (s *Server) throttles(c *Conn) bool {
+	if second := s.Now.Truncate(s.Config.Second); !second.Equal(c.second) {
+		c.second, c.processed = second, 0
+	}
+	if s.limits.Rate == 0 || c.processed < s.limits.Rate {
+		return false
+	}
+	s.Timers.Set(TimerKey{Kind: rateTimer, Conn: c.ID}, c.second.Add(s.Config.Second))
+	return true
+}
+
+// sweepSeconds is the time between two looks for wills that are due, by policy.
+const sweepSeconds = 1
+
+// sweeps puts a will off to the next look; it reports whether the policy is so.
+func (s *Server) sweeps(will Message) bool {
+	if s.Policy.Wills != policy.WillsSwept {
+		return false
+	}
+	interval := s.Seconds(sweepSeconds)
+	s.wills = append(s.wills, will)
+	s.Timers.Set(TimerKey{Kind: sweepTimer}, s.Now.Truncate(interval).Add(interval))
+	return true
+}
+
+// sweepWills publishes the wills that have become due since the last look.
+func (s *Server) sweepWills() {
+	due := s.wills
+	s.wills = nil
+	for _, will := range due {
+		will.Arrived = s.Now
+		s.routeWill(will)
+	}
+}

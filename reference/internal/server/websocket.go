@@ -1,0 +1,75 @@
+package server
+
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
+)
+
+// Subprotocol is the name of MQTT among the subprotocols of WebSocket.
+const Subprotocol = "mqtt"
+
+// WebSocket are the decisions of a connection over WebSocket. The shell takes
+// them; they stand here so that a Policy sets and a Defect replaces them like
+// all others.
+type WebSocket struct {
+	// Subprotocol picks one of those that a client offers, "" for none.
+	Subprotocol func(offered []string) string
+	// RequiresSubprotocol refuses a client that does not offer it.
+	RequiresSubprotocol bool
+	// TakesText reads text messages too; LosesText reads them and throws them
+	// away. SendsText sends all in text messages.
+	TakesText, LosesText, SendsText bool
+	// Payload is what is taken of bytes that came together in one frame; where
+	// it returns false the connection ends.
+	Payload func(b []byte) ([]byte, bool)
+	// JoinsFragments reads more than the first frame of a message.
+	JoinsFragments bool
+	// KeepsOverPing keeps what follows a ping in a message.
+	KeepsOverPing bool
+	// JoinsHeaders reads a frame whose first byte comes alone.
+	JoinsHeaders bool
+	// TakesQuery serves clients whose URI has a query.
+	TakesQuery bool
+}
+
+func standardWebSocket() WebSocket {
+	return WebSocket{
+		Subprotocol:         pickSubprotocol,
+		RequiresSubprotocol: true,
+		Payload:             func(b []byte) ([]byte, bool) { return b, true },
+		JoinsFragments:      true,
+		KeepsOverPing:       true,
+		JoinsHeaders:        true,
+		TakesQuery:          true,
+	}
+}
+
+// pickSubprotocol picks mqtt, wherever it stands. [v311/MQTT-6.0.0-4] [v5/MQTT-6.0.0-4]
+func pickSubprotocol(offered []string) string {
+	if slices.Contains(offered, Subprotocol) {
+		return Subprotocol
+	}
+	return ""
+}
+
+// WebSocket returns what the shell has to decide by.
+func (s *Server) WebSocket() WebSocket {
+	w := s.rules.WebSocket
+	w.RequiresSubprotocol = w.RequiresSubprotocol && s.Policy.Subprotocol == policy.SubprotocolRequired
+	return w
+}
+
+// Shell are decisions about network connections, which are not the core's. They
+// stand here so that a Defect replaces them like all others.
+type Shell struct {
+	// KeepsDescriptors never gives back the descriptor of a connection that the
+	// server has ended.
+	KeepsDescriptors bool
+	// SpinsBehindHalf leaves a writer behind that never sleeps when a client ends
+	// its half of the connection.
+	SpinsBehindHalf bool
+}
+
+// Shell returns the decisions about network connections.
+func (s *Server) Shell() Shell { return s.rules.Shell }
