@@ -23,6 +23,12 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
+// Command says how a broker is started as a child process. Args (the program and
+// its arguments) and Address (the host:port at which it listens) are required. Dir
+// is its working folder, Env is added to its environment, Ready bounds the wait
+// for Address, and Grace the wait between SIGTERM and SIGKILL.
+type Command = proc.Command
+
 // Options of a campaign.
 type Options struct {
 	Address wire.Address
@@ -35,7 +41,7 @@ type Options struct {
 	// offer are spoken.
 	Versions []wire.Version
 	// Start is the broker as a child process; nil where it is not ours.
-	Start *proc.Command
+	Start *Command
 	// Against is another broker, which is given the same conversations; nil for
 	// none.
 	Against  *wire.Address

@@ -13,7 +13,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
-	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -21,7 +20,7 @@ import (
 type ReplayOptions struct {
 	Address  wire.Address
 	Login    *play.Login   // what it asks for, nil for nothing
-	Start    *proc.Command // the broker as a child process; nil where it is not ours
+	Start    *Command      // the broker as a child process; nil where it is not ours
 	Against  *wire.Address // another broker, for a difference
 	AsOther  *play.Login   // what that one asks for
 	Patience time.Duration
