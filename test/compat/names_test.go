@@ -1,0 +1,68 @@
+package compat_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func decode[T any](t *testing.T, data []byte) T {
+	t.Helper()
+	var v T
+	if err := json.Unmarshal(data, &v); err != nil {
+		t.Fatalf("%v in %.200s", err, data)
+	}
+	return v
+}
+
+func TestStatementKeysAreKept(t *testing.T) {
+	data := []byte(exits(t, 0, "list", "--json", "-").stdout)
+	var keys []string
+	for _, s := range decode[[]struct{ ID string }](t, data) {
+		keys = append(keys, s.ID)
+	}
+	keeps(t, "statements.txt", keys)
+	keeps(t, "fields-list.txt", fields(t, data))
+}
+
+// table returns the rows that serve prints with a flag, and demands that each begins
+// with the released columns.
+func table(t *testing.T, flag string, columns ...string) [][]string {
+	t.Helper()
+	row := regexp.MustCompile("^(" + strings.Join(columns, ")\t(") + ")(\t.*)?$")
+	var rows [][]string
+	for _, line := range lines(exits(t, 0, "serve", flag).stdout) {
+		if !row.MatchString(line) {
+			t.Errorf("%s: the columns have changed: %q", flag, line)
+		}
+		rows = append(rows, strings.Split(line, "\t"))
+	}
+	return rows
+}
+
+const sentence = `[^\t]+ [^\t]+`
+
+func TestDefectNamesAreKept(t *testing.T) {
+	const key = `v(311|5)/[^\s,]+`
+	var names []string
+	for _, row := range table(t, "--list-defects", `[a-z0-9-]+`, key+"(,"+key+")*", sentence, "run|warn|hook|fuzz") {
+		names = append(names, row[0])
+	}
+	keeps(t, "defects.txt", names)
+}
+
+func TestPolicyValuesAreKept(t *testing.T) {
+	const section = `(3\.1\.1|5\.0):[\d.]+`
+	var values []string
+	seen := map[string]bool{}
+	for _, row := range table(t, "--list-policies", `[a-z0-9-]+=\S+`, section+"(,"+section+")*", sentence) {
+		values = append(values, row[0])
+		if name, _, _ := strings.Cut(row[0], "="); !seen[name] {
+			seen[name] = true
+			values = append(values, fmt.Sprintf("%s is the default", row[0]))
+		}
+	}
+	keeps(t, "policies.txt", values)
+}
