@@ -12,3 +12,6 @@ func terminateGroup(cmd *exec.Cmd) { _ = cmd.Process.Kill() }
 
 // KillGroup kills the process.
 func KillGroup(cmd *exec.Cmd) { _ = cmd.Process.Kill() }
+
+// groupRuns is false: terminateGroup has killed the only process that is known.
+func groupRuns(*exec.Cmd) bool { return false }

@@ -24,6 +24,7 @@ const (
 	dialTimeout  = 500 * time.Millisecond
 	pollInterval = 20 * time.Millisecond
 	pipeDelay    = time.Second // for grandchildren that hold the output open
+	killDelay    = time.Second // for killed processes to disappear
 )
 
 // Command tells how a broker is started.
@@ -42,8 +43,8 @@ type Command struct {
 	Grace time.Duration
 }
 
-// Shell returns the arguments that run a command line by the shell, which is
-// replaced by the program where the line is a simple command.
+// Shell returns the arguments that run a command line by the shell. The program
+// may be a child of the shell: dash does not exec a simple command.
 func Shell(line string) []string { return []string{"/bin/sh", "-c", line} }
 
 // ErrInUse is the error of Start when something listens at the address before
@@ -96,17 +97,9 @@ func (p *Process) start(ctx context.Context) error {
 	cmd.Dir = c.Dir
 	cmd.Env = append(os.Environ(), c.Env...)
 	r := &run{cmd: cmd, output: &tail{}, done: make(chan struct{})}
-	said := io.MultiWriter(p.output, r.output)
-	cmd.Stdout, cmd.Stderr = said, said
-	cmd.WaitDelay = pipeDelay
-	OwnGroup(cmd)
-	if err := cmd.Start(); err != nil {
+	if err := r.launch(io.MultiWriter(p.output, r.output)); err != nil {
 		return fmt.Errorf("proc: %w", err)
 	}
-	go func() {
-		r.err = cmd.Wait()
-		close(r.done)
-	}()
 	p.mu.Lock()
 	p.run = r
 	p.mu.Unlock()
@@ -115,6 +108,38 @@ func (p *Process) start(ctx context.Context) error {
 		<-r.done
 		return err
 	}
+	return nil
+}
+
+// launch starts the command in a group of its own. The output is read for as long
+// as any process writes it: exec.Cmd would close the pipe after the leader has
+// ended, and a broker that logs while it shuts down would die of SIGPIPE.
+func (r *run) launch(output io.Writer) error {
+	in, out, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer out.Close()
+	r.cmd.Stdout, r.cmd.Stderr = out, out
+	OwnGroup(r.cmd)
+	if err := r.cmd.Start(); err != nil {
+		_ = in.Close()
+		return err
+	}
+	copied := make(chan struct{})
+	go func() {
+		defer close(copied)
+		defer in.Close()
+		_, _ = io.Copy(output, in)
+	}()
+	go func() {
+		defer close(r.done)
+		r.err = r.cmd.Wait()
+		select {
+		case <-copied:
+		case <-time.After(pipeDelay):
+		}
+	}()
 	return nil
 }
 
@@ -186,28 +211,40 @@ func (p *Process) Alive() error {
 // lives: the beginning and the end where it is long.
 func (p *Process) Output() string { return p.output.String() }
 
-// Stop asks the process and its children to end, kills them when the grace is
-// over, and waits. A process that has ended already is no error.
+// Stop asks the process and its children to end, waits until all of them have,
+// and kills those that remain when the grace is over. A process that has ended
+// already is no error.
 func (p *Process) Stop() error {
 	r := p.current()
 	terminateGroup(r.cmd)
-	timer := time.NewTimer(p.command.Grace)
-	defer timer.Stop()
-	select {
-	case <-r.done:
-	case <-timer.C:
-	}
+	r.awaitGroup(p.command.Grace)
 	return p.end(r)
 }
 
 // Kill ends the process and its children at once, and waits.
 func (p *Process) Kill() error { return p.end(p.current()) }
 
-// end kills what is left of the group, also children of a parent that ended.
+// awaitGroup waits until no process of the group runs, or the time is over. The
+// leader says nothing about the others: a shell ends on SIGTERM while the broker
+// that it started is still saving its state.
+func (r *run) awaitGroup(limit time.Duration) {
+	over := time.After(limit)
+	for groupRuns(r.cmd) {
+		select {
+		case <-over:
+			return
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+// end kills what is left of the group, also children of a parent that ended, and
+// waits for them: they hold the address that Restart needs.
 func (p *Process) end(r *run) error {
 	KillGroup(r.cmd)
 	<-r.done
-	if e := (*exec.ExitError)(nil); r.err == nil || errors.As(r.err, &e) || errors.Is(r.err, exec.ErrWaitDelay) {
+	r.awaitGroup(killDelay)
+	if e := (*exec.ExitError)(nil); r.err == nil || errors.As(r.err, &e) {
 		return nil
 	}
 	return fmt.Errorf("proc: %w", r.err)

@@ -24,7 +24,7 @@ const actor = "MQTTCHECK_PROC_TEST"
 
 func TestMain(m *testing.M) {
 	switch part, address, _ := strings.Cut(os.Getenv(actor), " "); part {
-	case "listen", "child", "stubborn":
+	case "listen", "child", "stubborn", "saving":
 		listen(part, address)
 	case "fail":
 		fmt.Fprintln(os.Stderr, "cannot bind: the moon is in the way")
@@ -43,7 +43,8 @@ func TestMain(m *testing.M) {
 }
 
 // listen accepts connections until it is killed. A "child" has a child of its
-// own and prints its id; a "stubborn" one ignores SIGTERM.
+// own and prints its id; a "stubborn" one ignores SIGTERM, and a "saving" one
+// takes its time to end on it.
 func listen(part, address string) {
 	if part == "child" {
 		c := exec.Command(os.Args[0])
@@ -56,6 +57,19 @@ func listen(part, address string) {
 	}
 	if part == "stubborn" {
 		signal.Ignore(syscall.SIGTERM)
+	}
+	if part == "saving" {
+		term := make(chan os.Signal, 1)
+		signal.Notify(term, syscall.SIGTERM)
+		go func() {
+			<-term
+			time.Sleep(pipeDelay * 3 / 2)
+			fmt.Println("saving") // into a closed pipe this is fatal
+			if err := os.WriteFile("saved", nil, 0o600); err != nil {
+				panic(err)
+			}
+			os.Exit(0)
+		}()
 	}
 	l, err := net.Listen("tcp", address)
 	if err != nil {
@@ -180,6 +194,31 @@ func TestStopKillsWhoIgnoresIt(t *testing.T) {
 	}
 	if err := p.Alive(); err == nil || !strings.Contains(err.Error(), "signal: killed") {
 		t.Fatalf("after Stop Alive says %v", err)
+	}
+}
+
+// underShell makes the program a child of a shell that SIGTERM ends at once.
+func underShell(c Command) Command {
+	c.Args = append(Shell(`"$0"; true`), c.Args...)
+	return c
+}
+
+func TestStopWaitsForTheChildOfAShell(t *testing.T) {
+	c := underShell(play(t, "saving"))
+	c.Dir, c.Grace = t.TempDir(), time.Minute
+	if err := start(t, c).Stop(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(filepath.Join(c.Dir, "saved")); err != nil {
+		t.Errorf("it was not given the time to save: %v", err)
+	}
+}
+
+func TestStopKillsTheChildOfAShellAfterTheGrace(t *testing.T) {
+	c := underShell(play(t, "stubborn"))
+	c.Grace = 100 * time.Millisecond
+	if err := start(t, c).Restart(context.Background(), false); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -1,0 +1,30 @@
+package proc
+
+import (
+	"os/exec"
+	"testing"
+	"time"
+)
+
+func TestAZombieDoesNotKeepItsGroupRunning(t *testing.T) {
+	cmd := exec.Command("cat")
+	OwnGroup(cmd)
+	input, err := cmd.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer cmd.Wait() // nobody reaps it before
+	if !groupRuns(cmd) {
+		t.Error("the group does not run while its process does")
+	}
+
+	_ = input.Close()
+	(&run{cmd: cmd}).awaitGroup(time.Minute)
+
+	if list, err := members(cmd.Process.Pid); len(list) != 1 || groupRuns(cmd) {
+		t.Errorf("a group of one zombie runs: %v, members %v, %v", groupRuns(cmd), list, err)
+	}
+}
