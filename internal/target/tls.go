@@ -3,12 +3,8 @@ package target
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
 	"slices"
 	"strings"
 )
@@ -28,9 +24,6 @@ type TLS struct {
 	ServerName string
 	Insecure   bool
 }
-
-// maxPEM bounds a file that is read.
-const maxPEM = 4 << 20
 
 // given returns the first flag that was given, "" when none was.
 func (f TLSFlags) given() string {
@@ -71,7 +64,7 @@ func ReadCA(file string) ([]byte, error) {
 	if file == "" {
 		return nil, nil
 	}
-	b, err := readFile("--cafile", file)
+	b, err := readPEM("--cafile", file)
 	if err != nil {
 		return nil, err
 	}
@@ -82,45 +75,36 @@ func ReadCA(file string) ([]byte, error) {
 }
 
 // ReadPair reads the files of --cert and --key, as PEM; nil when they were not
-// given.
+// given. Without --key the key is in the file of the certificate.
 func ReadPair(certFile, keyFile string) (cert, key []byte, err error) {
 	switch {
 	case certFile == "" && keyFile == "":
 		return nil, nil, nil
-	case keyFile == "":
-		return nil, nil, errors.New("--cert without --key: a certificate needs its private key")
 	case certFile == "":
 		return nil, nil, errors.New("--key without --cert: a private key needs its certificate")
 	}
-	if cert, err = readFile("--cert", certFile); err != nil {
+	if cert, err = readPEM("--cert", certFile); err != nil {
 		return nil, nil, err
 	}
-	if key, err = readFile("--key", keyFile); err != nil {
-		return nil, nil, err
+	files := "--cert " + printable(certFile)
+	key, keySource := cert, files
+	if keyFile != "" {
+		keySource = "--key " + printable(keyFile)
+		files += " and " + keySource
 	}
-	if block, _ := pem.Decode(key); block != nil && (block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "") {
-		return nil, nil, fmt.Errorf("--key %s is encrypted: give a key without a passphrase", printable(keyFile))
+	if keyFile != "" && keyFile != certFile { // a pipe can be read only once
+		if key, err = readPEM("--key", keyFile); err != nil {
+			return nil, nil, err
+		}
+	}
+	switch block := privateKey(key); {
+	case block == nil && keyFile == "":
+		return nil, nil, errors.New("--cert without --key: a certificate needs its private key")
+	case block != nil && (block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != ""):
+		return nil, nil, fmt.Errorf("%s is encrypted: give a key without a passphrase", keySource)
 	}
 	if _, err := tls.X509KeyPair(cert, key); err != nil {
-		return nil, nil, fmt.Errorf("--cert %s and --key %s: %s", printable(certFile), printable(keyFile), strings.TrimPrefix(err.Error(), "tls: "))
+		return nil, nil, fmt.Errorf("%s: %s", files, strings.TrimPrefix(err.Error(), "tls: "))
 	}
 	return cert, key, nil
-}
-
-func readFile(flag, file string) ([]byte, error) {
-	f, err := os.Open(file)
-	if err == nil {
-		defer f.Close()
-		var b []byte
-		if b, err = io.ReadAll(io.LimitReader(f, maxPEM+1)); err == nil && len(b) > maxPEM {
-			err = errors.New("it is too large for a certificate or key")
-		}
-		if err == nil {
-			return b, nil
-		}
-	}
-	if cause := (*fs.PathError)(nil); errors.As(err, &cause) {
-		err = cause.Err
-	}
-	return nil, fmt.Errorf("%s %s: %w", flag, printable(file), err)
 }

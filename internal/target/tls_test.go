@@ -1,10 +1,13 @@
 package target_test
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
+	"encoding/binary"
 	"encoding/pem"
 	"math/big"
 	"os"
@@ -12,6 +15,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf16"
 
 	"github.com/mqttcheck/mqttcheck/internal/target"
 )
@@ -66,6 +70,61 @@ func TestTheFilesOfTLSAreRead(t *testing.T) {
 	}
 }
 
+func text(t *testing.T, file string) string {
+	t.Helper()
+	b, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+func inUTF16(order binary.AppendByteOrder, s string) string {
+	var b []byte
+	for _, unit := range utf16.Encode([]rune(s)) {
+		b = order.AppendUint16(b, unit)
+	}
+	return string(b)
+}
+
+func TestPEMIsReadAsPeopleSaveIt(t *testing.T) {
+	dir := t.TempDir()
+	certFile, keyFile := pair(t, dir, "a")
+	cert, key := text(t, certFile), text(t, keyFile)
+	want, _ := pem.Decode([]byte(cert))
+	crlf := func(s string) string { return strings.ReplaceAll(s, "\n", "\r\n") }
+	for name, save := range map[string]func(string) string{
+		"plain":            func(s string) string { return s },
+		"BOM":              func(s string) string { return "\ufeff" + s },
+		"CRLF":             crlf,
+		"CR":               func(s string) string { return strings.ReplaceAll(s, "\n", "\r") },
+		"no last line end": strings.TrimSpace,
+		"indented":         func(s string) string { return "  " + strings.ReplaceAll(s, "\n", " \n\t") },
+		"UTF-16LE":         func(s string) string { return inUTF16(binary.LittleEndian, "\ufeff"+crlf(s)) },
+		"UTF-16BE":         func(s string) string { return inUTF16(binary.BigEndian, "\ufeff"+s) },
+		"UTF-16, no BOM":   func(s string) string { return inUTF16(binary.LittleEndian, s) },
+	} {
+		file := func(name, content string) string { return put(t, dir, name, []byte(content)) }
+		alone, first, last := file("cert", save(cert)), file("first", save(cert)+save(key)), file("last", save(key)+save(cert))
+		for _, flags := range []target.TLSFlags{
+			{CAFile: alone, Cert: alone, Key: file("key", save(key))},
+			{CAFile: first, Cert: first},
+			{CAFile: last, Cert: last},
+			{CAFile: last, Cert: last, Key: last},
+		} {
+			got, err := flags.Read(address(t, "mqtts://h"))
+			if err != nil {
+				t.Errorf("%s: %v", name, err)
+				continue
+			}
+			loaded, err := tls.X509KeyPair(got.Cert, got.Key)
+			if err != nil || !bytes.Equal(loaded.Certificate[0], want.Bytes) || !x509.NewCertPool().AppendCertsFromPEM(got.CA) {
+				t.Errorf("%s, %+v: not the certificate that was saved: %v", name, flags, err)
+			}
+		}
+	}
+}
+
 func TestWhatIsWrongWithTLSIsSaid(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := pair(t, dir, "a")
@@ -81,13 +140,15 @@ func TestWhatIsWrongWithTLSIsSaid(t *testing.T) {
 		{target.TLSFlags{CAFile: dir}, "--cafile DIR: is a directory"},
 		{target.TLSFlags{CAFile: junk}, "--cafile DIR/junk holds no certificate in PEM format"},
 		{target.TLSFlags{CAFile: key}, "--cafile DIR/a.key holds no certificate in PEM format"},
-		{target.TLSFlags{CAFile: large}, "--cafile DIR/large: it is too large for a certificate or key"},
+		{target.TLSFlags{CAFile: large}, "--cafile DIR/large: it is too large for a certificate or key: give a PEM file of at most 4 MiB"},
 		{target.TLSFlags{Cert: cert}, "--cert without --key: a certificate needs its private key"},
 		{target.TLSFlags{Key: key}, "--key without --cert: a private key needs its certificate"},
 		{target.TLSFlags{Cert: dir + "/none", Key: key}, "--cert DIR/none: no such file or directory"},
 		{target.TLSFlags{Cert: cert, Key: dir + "/none"}, "--key DIR/none: no such file or directory"},
 		{target.TLSFlags{Cert: cert, Key: other}, "--cert DIR/a.pem and --key DIR/b.key: private key does not match public key"},
 		{target.TLSFlags{Cert: junk, Key: key}, "--cert DIR/junk and --key DIR/a.key: failed to find any PEM data in certificate input"},
+		{target.TLSFlags{Cert: put(t, dir, "both", []byte(text(t, cert)+text(t, locked)))}, "--cert DIR/both is encrypted: give a key without a passphrase"},
+		{target.TLSFlags{Cert: put(t, dir, "odd", []byte(text(t, cert)+text(t, other)))}, "--cert DIR/odd: private key does not match public key"},
 		{target.TLSFlags{Cert: cert, Key: locked}, "--key DIR/locked is encrypted: give a key without a passphrase"},
 	} {
 		_, err := tc.flags.Read(address(t, "mqtts://h"))
