@@ -38,7 +38,7 @@ func (c *checker) frame(r Received) bool {
 			return false
 		}
 	}
-	c.judge(ruleFormat, r, r.Err == nil, "%s has the fields of its type and nothing after them (%v)", r.Type, r.Err)
+	c.judge(ruleFormat, r, r.Err == nil, "%s has the fields of its type and nothing after them (%v)", r.Type, measure{r.Err, r.secret})
 	return r.Err == nil
 }
 
@@ -57,7 +57,7 @@ func (c *checker) fixedLength(r Received) bool {
 	if rule.key(c.version) == "" {
 		return true
 	}
-	c.judge(rule, r, n == want, "the Remaining Length of %s is %d and not %d", r.Type, want, n)
+	c.judge(rule, r, n == want, "the Remaining Length of %s is %d and not %v", r.Type, want, measure{n, r.secret})
 	return n == want
 }
 
@@ -93,7 +93,7 @@ func (c *checker) size(r Received) {
 		}
 	}
 	c.judge(rulePacketSize, r, true, "")
-	c.judge(blamed, r, over <= 0, "no packet is larger than the client's Maximum Packet Size of %d bytes; this one has %d", limit, len(r.Raw))
+	c.judge(blamed, r, over <= 0, "no packet is larger than the client's Maximum Packet Size of %d bytes; this one has %v", limit, measure{len(r.Raw), r.secret})
 }
 
 // usualProperty is the size in bytes of a Reason String as brokers send it.

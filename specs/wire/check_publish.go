@@ -104,7 +104,7 @@ func (c *checker) alias(r Received, p Publish) {
 	}
 }
 
-// topicOf returns the Topic Name of a PUBLISH that has been judged.
+// topicOf returns the Topic Name of a PUBLISH, also by its Topic Alias.
 func (c *checker) topicOf(r Received) string {
 	p, ok := r.Packet.(Publish)
 	if !ok || p.Topic != "" {

@@ -70,6 +70,7 @@ type Received struct {
 	Topic string
 
 	padded bool // a Variable Byte Integer is longer than need be
+	secret bool // the trace has masked a secret in it
 }
 
 // Conn is one network connection to a broker. Its reader records everything
@@ -84,6 +85,7 @@ type Conn struct {
 	maxPacket    int
 	writeTimeout time.Duration
 	partial      atomic.Int64
+	foreign      bool // another client's message has come; only the reader uses it
 
 	mu      sync.Mutex
 	arrived chan struct{} // closed and replaced when a packet comes
@@ -121,6 +123,7 @@ func newConn(nc net.Conn, o Options) *Conn {
 	}
 	if s, ok := nc.(*webSocket); ok {
 		s.saw, s.patient = c.sawFrame, c.writeTimeout
+		c.traceText(s.subprotocol)
 	}
 	go c.read()
 	return c
@@ -162,9 +165,9 @@ func (c *Conn) SendSplit(b []byte, n int) error {
 }
 
 func (c *Conn) record(raw []byte) {
-	c.trace.packet(c.name, raw, c.version, sent)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.traceSent(c.checker.rest, raw)
 	c.checker.sent(raw)
 }
 

@@ -11,6 +11,9 @@
 // A broker is not trusted: no length is believed before its bytes are there,
 // and what is kept of a connection is bounded.
 //
+// A Trace shows no credentials, and with a Privacy nothing of other clients'
+// messages but their first topic level; Trace.Redact does the same to a text.
+//
 // The codec shares no code with that of the reference broker, so that the
 // mistake of one shows at the other.
 package wire

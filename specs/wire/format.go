@@ -163,6 +163,9 @@ func (ps Properties) String() string {
 
 // GomegaString methods are what a failed assertion shows of a packet.
 
+// GomegaString returns the packet on one line, and not its bytes.
+func (r Received) GomegaString() string { return brief(r.Packet) }
+
 // GomegaString returns the packet on one line.
 func (p Connack) GomegaString() string { return p.String() }
 

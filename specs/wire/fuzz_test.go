@@ -55,9 +55,16 @@ func FuzzParse(f *testing.F) {
 		if text := brief(r.Packet); len(text) > maxEventText+3 {
 			t.Fatalf("%d bytes of text", len(text))
 		}
-		if shown := masked(raw, version); len(shown) != len(raw) {
-			t.Fatalf("masking changed the length from %d to %d", len(raw), len(shown))
+		d := newRedactor(Privacy{Secrets: []string{"u", "pass", "s3cret-word"}, Own: []string{"own/"}})
+		came, _, _ := d.received(r, version, false)
+		for _, shown := range [][]byte{came, d.sent(raw, version)} {
+			if size, ok := FrameSize(shown); !ok || size != len(shown) {
+				t.Fatalf("the packet %x is shown as %x, which is none", raw, shown)
+			}
 		}
+		d.torn(raw[:len(raw)-1], version, true)
+		d.sent(raw[:len(raw)-1], version)
+		d.text(brief(r.Packet))
 		agreed := newChecker(version)
 		agreed.sent(Connect{}.Append(nil, version))
 		r.Seq = 1

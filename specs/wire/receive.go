@@ -26,6 +26,9 @@ func (c *Conn) read() {
 	c.mu.Lock()
 	c.why, c.endedAt = describe(err), time.Now()
 	c.mu.Unlock()
+	if closed := (closeFrame{}); errors.As(err, &closed) {
+		c.traceText(closed.reason)
+	}
 	c.trace.Note(c.name, "%v", describe(err))
 }
 
@@ -79,7 +82,7 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	raw, err := readFrame(in, c.maxPacket)
 	if err != nil {
 		if len(raw) > 0 {
-			c.trace.add(Event{Client: c.name, Dir: "recv", Text: fmt.Sprintf("%d bytes that are not a whole packet", len(raw)), Bytes: raw})
+			c.traceTorn(raw)
 			c.mu.Lock()
 			c.checker.torn(raw, len(c.history)+1)
 			c.mu.Unlock()
@@ -88,10 +91,11 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	}
 	c.partial.Add(-int64(len(raw)))
 	r := receive(raw, c.version)
-	c.trace.packet(c.name, raw, c.version, came)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	r.Topic = c.checker.topicOf(r)
+	r.secret = c.traceReceived(r)
 	c.bytes += cost(r)
 	if c.bytes > maxReceived || len(c.history) >= maxCount {
 		return errFlood
@@ -99,7 +103,6 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	r.Seq = len(c.history) + 1
 	r.Again = c.checker.repeats(r)
 	c.checker.received(r)
-	r.Topic = c.checker.topicOf(r)
 	c.history = append(c.history, r)
 	c.taken = append(c.taken, false)
 	close(c.arrived)

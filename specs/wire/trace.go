@@ -23,7 +23,8 @@ const (
 // Trace is the packet log of one spec, shared by all its connections. It is
 // safe for concurrent use.
 type Trace struct {
-	start time.Time
+	start    time.Time
+	redactor *redactor
 
 	mu      sync.Mutex
 	events  []entry
@@ -38,11 +39,18 @@ type Event struct {
 	Type   string // packet type, or ""
 	Text   string
 	Bytes  []byte
-	Size   int // size of the packet when Bytes is only its beginning
+	Size   int // size of the packet as it is shown; Bytes may be only its beginning
 }
 
 // NewTrace returns an empty trace that begins now.
-func NewTrace() *Trace { return &Trace{start: time.Now()} }
+func NewTrace() *Trace { return NewPrivateTrace(Privacy{}) }
+
+// NewPrivateTrace is NewTrace for a broker that has credentials or other clients.
+func NewPrivateTrace(p Privacy) *Trace { return &Trace{start: time.Now(), redactor: newRedactor(p)} }
+
+// Redact returns a text about the packets of the trace without what the trace hides of
+// them.
+func (t *Trace) Redact(text string) string { return t.redactor.text(text) }
 
 // entry is an event that is put into words only when it is shown: most traces never are.
 type entry struct {
@@ -66,7 +74,7 @@ func (t *Trace) add(e Event) {
 	t.enter(func() Event { return e })
 }
 
-// packet adds the bytes of a packet, of which describe makes the event. A long one is
+// packet adds the bytes that are shown of a packet, of which describe makes the event. A long one is
 // described at once, so that it need not be kept.
 func (t *Trace) packet(client string, raw []byte, v Version, describe func(string, []byte, Version) Event) {
 	switch {
@@ -92,7 +100,12 @@ func (t *Trace) enter(event func() Event) {
 
 // Note adds a remark, such as that nothing came for a while.
 func (t *Trace) Note(client, format string, args ...any) {
-	t.add(Event{Client: client, Dir: "note", Text: fmt.Sprintf(format, args...)})
+	if t == nil {
+		return
+	}
+	// It is cut only when it has been redacted: a part of a secret is not recognised.
+	text := short(fmt.Sprintf(format, args...), maxEventBytes)
+	t.enter(func() Event { return Event{Client: client, Dir: "note", Text: t.Redact(text)}.bounded() })
 }
 
 // Events returns the events so far; of very many, those in the middle are
@@ -102,19 +115,19 @@ func (t *Trace) Events() []Event {
 	defer t.mu.Unlock()
 	n := len(t.events)
 	if n <= maxEvents && t.dropped == 0 {
-		return shown(t.events)
+		return t.shown(t.events)
 	}
 	half := min(maxEvents/2, n/2)
-	list := shown(t.events[:half])
+	list := t.shown(t.events[:half])
 	list = append(list, Event{At: t.events[half].at, Dir: "note", Text: fmt.Sprintf("%d more events", n-2*half+t.dropped)})
-	return append(list, shown(t.events[n-half:])...)
+	return append(list, t.shown(t.events[n-half:])...)
 }
 
-func shown(entries []entry) []Event {
+func (t *Trace) shown(entries []entry) []Event {
 	list := make([]Event, len(entries))
 	for i, e := range entries {
 		list[i] = e.event()
-		list[i].At = e.at
+		list[i].At, list[i].Client = e.at, t.Redact(list[i].Client)
 	}
 	return list
 }
@@ -150,15 +163,15 @@ func (t *Trace) String() string {
 	return b.String()
 }
 
-// came describes a whole packet of the broker, its secrets masked in the bytes too.
+// came describes a whole packet of the broker.
 func came(client string, raw []byte, v Version) Event {
-	r := receive(raw, v)
-	return Event{Client: client, Dir: "recv", Type: r.Type.String(), Text: r.words(), Bytes: masked(raw, v)}
+	r := receiveShown(raw, v)
+	return Event{Client: client, Dir: "recv", Type: r.Type.String(), Text: r.words(), Bytes: raw}
 }
 
 // sent is came for whatever bytes the tester sends.
 func sent(client string, raw []byte, v Version) Event {
-	e := Event{Client: client, Dir: "send", Bytes: masked(raw, v)}
+	e := Event{Client: client, Dir: "send", Bytes: raw}
 	if size, ok := FrameSize(raw); !ok || size != len(raw) {
 		e.Text = fmt.Sprintf("%d bytes that are not a whole packet", len(raw))
 		return e

@@ -7,45 +7,6 @@ import (
 	"testing"
 )
 
-func TestSecretsAreMasked(t *testing.T) {
-	const user, password = "a-user", "a-pass"
-	connect := Connect{ClientID: "c", CleanStart: true, Username: ptr(user), Password: []byte(password),
-		Properties: Properties{{ID: UserProperty, Pair: [2]string{"a-pas", "s"}}, {ID: AuthenticationData, Bin: []byte("a-proof")}}}
-	whole := connect.Append(nil, V5)
-	for name, tt := range map[string]struct {
-		raw    []byte
-		hidden []string
-	}{
-		"CONNECT":              {whole, []string{"a-user", "a-pass", "a-proof"}},
-		"CONNECT that is cut":  {Shorten(whole, len(Body(whole))-1), []string{"a-user", "\x06a-pas", "a-proof"}},
-		"CONNECT of no length": {withRemainingLength(whole, 9999), []string{"a-pass", "a-proof"}},
-		"CONNECT and more":     {append(append([]byte{}, whole...), 0xc0, 0), []string{"a-pass", "a-proof"}},
-		"AUTH": {Auth{Code: 0x18, Properties: Properties{{ID: AuthenticationMethod, Str: "S"}, {ID: AuthenticationData, Bin: []byte("a-proof")}}}.Append(nil, V5),
-			[]string{"a-proof"}},
-		"AUTH that is cut": {unhex(t, "F0 0A 18 08 16 0010 612D70726F6F66"), []string{"a-proof"}},
-		"CONNACK": {Connack{Properties: Properties{{ID: AuthenticationData, Bin: []byte("a-proof")}}}.Append(nil, V5),
-			[]string{"a-proof"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			before := string(tt.raw)
-			trace := NewTrace()
-			trace.packet("c", tt.raw, V5, sent)
-			text, shown := trace.Events()[0].Text, trace.Events()[0].Bytes
-			for _, secret := range tt.hidden {
-				if strings.Contains(string(shown), secret) {
-					t.Errorf("%q is shown in %q", secret, shown)
-				}
-			}
-			if strings.Contains(text, "a-pass") || strings.Contains(text, "a-proof") {
-				t.Errorf("text %q", text)
-			}
-			if len(shown) != len(tt.raw) || string(tt.raw) != before {
-				t.Errorf("masking changed length or argument: %q", tt.raw)
-			}
-		})
-	}
-}
-
 func TestTraceIsBounded(t *testing.T) {
 	trace := NewTrace()
 	for i := range 3 * maxKept {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// vectors are packets worked out by hand from the figures and tables of the
+// vectors are packets derived from the figures and tables of the
 // specification, and not by this codec. Sections are those of the version.
 var vectors = []struct {
 	section string

@@ -286,18 +286,11 @@ func (c *Conn) SendFrames(frames ...WSFrame) error {
 	}
 	var all []byte
 	for _, f := range frames {
-		more := ""
-		if f.More {
-			more = ", and the message goes on"
-		}
-		if f.Slow {
-			more += ", its header one byte at a time"
-		}
-		c.trace.Note(c.name, "a %s frame of %d byte(s) goes out%s", f.Op, len(f.Payload), more)
 		if f.Op < OpClose {
 			all = append(all, f.Payload...)
 		}
 	}
+	c.traceFrames(frames, all)
 	if len(all) > 0 {
 		// In one piece, in which secrets are found.
 		c.record(all)
