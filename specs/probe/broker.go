@@ -244,6 +244,10 @@ func (b *Broker) enlist(c *Client) {
 func (b *Broker) dial(url, name string, trace *wire.Trace) (*Client, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), b.Timeout+DefaultTimeout)
 	defer cancel()
+	return b.dialContext(ctx, url, name, trace)
+}
+
+func (b *Broker) dialContext(ctx context.Context, url, name string, trace *wire.Trace) (*Client, error) {
 	address := wire.Address{URL: url, TLS: b.TLS, Subprotocols: b.offer}
 	conn, err := wire.Dial(ctx, address, wire.Options{Name: name, Version: b.Version, Trace: trace})
 	if err != nil {

@@ -1,207 +1,275 @@
 package probe
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"maps"
 	"slices"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// stored is a session, or a will, that the broker may keep when its connection
-// has ended.
-type stored struct {
-	url, id string
-	version wire.Version
+const (
+	// cleanBudget bounds the clean-up of one spec. An interrupted spec has eight seconds
+	// for all of End.
+	cleanBudget = 7 * time.Second
+	// cleaners is how many Sessions are ended at a time: each takes three round trips.
+	cleaners = 4
+	// firstBackoff is the first pause before a broker that is full is asked again.
+	firstBackoff = 20 * time.Millisecond
+	// leastClose is how long even the fastest broker is given to close a connection.
+	leastClose = 50 * time.Millisecond
+	// clearBatch is how many retained messages are cleared in one write.
+	clearBatch = 50
+)
+
+// leftover is something that a spec may have stored on the broker and whose removal the
+// broker has not confirmed, as it travels in the report entry "leftovers".
+type leftover struct {
+	Kind string `json:"kind"` // "session" or "retained"
+	Name string `json:"name"` // the Client Identifier or Topic Name
 }
 
-// place is a Topic Name at one of the brokers.
-type place struct {
-	url, topic string
-	version    wire.Version
+// cleaner removes what a spec has stored. The body of the spec has come to rest: nobody
+// else touches what it noted.
+type cleaner struct {
+	b        *Broker
+	s        *spec
+	deadline time.Time
 }
 
-// note remembers what has to be taken away from the broker afterwards, and what the
-// client asks for.
-func (c *Client) note(p wire.Packet) {
-	c.b.spec.enter()
-	defer c.b.spec.mu.Unlock()
-	switch p := p.(type) {
-	case wire.Connect:
-		c.connect = p
-		retains := p.Will != nil && p.Will.Retain && p.Will.Topic != ""
-		// A will that is retained is published at the latest when the cleaner
-		// takes the session over, and not after its topic was cleared.
-		if keepsSession(c.b.Version, p) || retains {
-			c.noteSession(p.ClientID)
-		}
-		if retains {
-			c.noteRetained(p.Will.Topic)
-		}
-	case wire.Publish:
-		c.noteRetain(p)
-	case wire.Subscribe:
-		for _, s := range p.Subscriptions {
-			c.filters = append(c.filters, s.Filter)
-		}
-	case wire.Disconnect:
-		if e, ok := p.Properties.First(wire.SessionExpiryInterval); ok && e.Int > 0 {
-			c.noteSession(c.connect.ClientID)
-		}
-	}
+// clean ends the Sessions and clears the retained messages that the spec made, and
+// returns what is left at the deadline. The Sessions come first: ending one may publish
+// a retained will.
+func (s *spec) clean(b *Broker, deadline time.Time) []leftover {
+	k := cleaner{b, s, deadline}
+	left := append(k.endSessions(), k.clearRetained()...)
+	slices.SortFunc(left, func(x, y leftover) int { return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Name, y.Name)) })
+	return slices.Compact(left)
 }
 
-func (c *Client) noteSession(id string) {
-	if id != "" {
-		c.b.spec.sessions[stored{url: c.url, id: id, version: c.b.Version}] = true
+// due returns until when a packet of a type is waited for: briefly where the broker has
+// never sent one that it owed.
+func (k cleaner) due(t wire.Type) time.Time {
+	wait := k.b.Timeout
+	if name := t.String(); !k.s.seen[name] && (k.b.Unseen[name] || k.s.expired[name] > 0) {
+		wait = min(wait, unseenTimeout)
 	}
+	return time.Now().Add(min(wait, time.Until(k.deadline)))
 }
 
-// noteRetained notes a message to be cleared. What stands on a $SYS topic may be
-// the server's own: a spec that writes there puts it back itself.
-func (c *Client) noteRetained(topic string) {
-	if strings.HasPrefix(topic, "$SYS/") {
-		return
-	}
-	c.b.spec.retained[place{url: c.url, topic: topic, version: c.b.Version}] = true
-}
-
-// noteRetain follows the Topic Aliases, under which a message may be retained.
-func (c *Client) noteRetain(p wire.Publish) {
-	topic := p.Topic
-	if alias, ok := p.Properties.First(wire.TopicAlias); ok {
-		if topic == "" {
-			topic = c.aliases[alias.Int]
-		} else {
-			c.aliases[alias.Int] = topic
-		}
-	}
-	if p.Retain && topic != "" {
-		c.noteRetained(topic)
-	}
-}
-
-// noteBytes is note for what is sent as bytes: a broker may take what the
-// tester meant to be broken.
-func (c *Client) noteBytes(frames [][]byte) {
-	for _, f := range frames {
-		// Surplus bytes behind its fields are no reason to overlook a packet.
-		if p, _ := wire.Parse(f[0], wire.Body(f), c.b.Version); p != nil {
-			c.note(p)
-		}
-	}
-}
-
-func keepsSession(v wire.Version, p wire.Connect) bool {
-	if v != wire.V5 {
-		return !p.CleanStart
-	}
-	e, ok := p.Properties.First(wire.SessionExpiryInterval)
-	return ok && e.Int > 0
-}
-
-// noteAssigned notes the Session of a client whose Client Identifier the server
-// has made.
-func (c *Client) noteAssigned() {
-	if c.connect.ClientID != "" || !keepsSession(c.b.Version, c.connect) {
-		return
-	}
-	c.b.spec.mu.Lock()
-	defer c.b.spec.mu.Unlock()
-	// A server may have sent more than one.
-	for _, r := range c.conn.All() {
-		if ack, ok := r.Packet.(wire.Connack); ok {
-			if id, given := ack.Properties.First(wire.AssignedClientIdentifier); given {
-				c.noteSession(id.Str)
+// endSessions discards each Session by a CONNECT with Clean Start. One whose clients were
+// all refused is discarded too, in case the broker is faulty, but is no leftover.
+func (k cleaner) endSessions() (left []leftover) {
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, cleaners)
+	for at, clients := range k.s.sessions {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			owner := lastServed(clients)
+			if c := k.connect(at, owner); c != nil {
+				k.leave(c)
+			} else if owner != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				left = append(left, leftover{"session", at.id})
 			}
+		})
+	}
+	wg.Wait()
+	return left
+}
+
+// lastServed returns the last of the clients that the broker accepted, or nil.
+func lastServed(clients []*Client) *Client {
+	for _, c := range slices.Backward(clients) {
+		if c.served() {
+			return c
 		}
+	}
+	return nil
+}
+
+// connect returns a connection with a clean Session that the broker has accepted, or
+// nil. It has the credentials of the owner, the client that stored something, if there
+// is one. A broker that accepted the owner and refuses now is taken to be full: it may
+// not have noticed yet that the connections of the spec have ended.
+func (k cleaner) connect(at stored, owner *Client) *Client {
+	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: at.id}
+	switch users := k.b.Users; {
+	case owner != nil:
+		p.Username, p.Password = owner.connect.Username, owner.connect.Password
+	case users != nil && at.url == k.b.Variants["users"]:
+		Credentials(users.Username, users.Password)(k.b, &p)
+	case k.b.Username != "":
+		p.Username, p.Password = &k.b.Username, k.b.Password
+	}
+	due := k.due(wire.CONNACK)
+	for pause := firstBackoff; ; pause *= 2 {
+		c, err := k.attempt(at, p, due)
+		if !errors.Is(err, errRefused) || owner == nil || time.Until(due) < pause {
+			return c
+		}
+		time.Sleep(pause)
 	}
 }
 
-// clean ends the sessions and clears the retained messages that the spec made.
-// The body has come to rest: nobody else touches what it noted.
-func (s *spec) clean(b *Broker) {
-	for _, at := range slices.SortedFunc(maps.Keys(s.sessions), func(x, y stored) int { return strings.Compare(x.id, y.id) }) {
-		if c := b.quiet(at.url, at.version, at.id); c != nil {
-			c.leave()
-		}
+var (
+	errRefused    = errors.New("the broker refuses the CONNECT")
+	errUnanswered = errors.New("the broker does not answer the CONNECT")
+)
+
+func (k cleaner) attempt(at stored, p wire.Connect, due time.Time) (*Client, error) {
+	ctx, cancel := context.WithDeadline(context.Background(), due)
+	defer cancel()
+	start := time.Now()
+	c, err := k.b.In(at.version).dialContext(ctx, at.url, "cleaner", nil)
+	if err != nil {
+		return nil, err
 	}
-	byBroker := map[place][]string{}
-	for at := range s.retained {
-		key := place{url: at.url, version: at.version}
+	k.send(c, p)
+	r, status := c.conn.Take(due, func(r wire.Received) bool { return r.Type == wire.CONNACK })
+	if status == wire.Got && success(r) {
+		c.roundTrip = time.Since(start)
+		return c, nil
+	}
+	_ = c.conn.Close()
+	if status == wire.TimedOut {
+		return nil, errUnanswered
+	}
+	return nil, errRefused
+}
+
+// success tells whether a CONNACK has the code 0, whatever else is wrong with it.
+func success(connack wire.Received) bool {
+	body := wire.Body(connack.Raw)
+	return len(body) > 1 && body[1] == 0
+}
+
+// send writes packets; a broker that does not read holds it up until the deadline at most.
+func (k cleaner) send(c *Client, packets ...wire.Packet) {
+	stop := time.AfterFunc(time.Until(k.deadline), func() { _ = c.conn.Close() })
+	defer stop.Stop()
+	_ = c.conn.Send(packets...)
+}
+
+// leave disconnects and waits until the broker has closed, so that the next spec does not
+// find it full. The server may leave the first step of the close to the client (3.14.4).
+// Nothing is stored for this connection, so a server that never closes is given only a
+// few of its round trips.
+func (k cleaner) leave(c *Client) {
+	k.send(c, wire.Disconnect{})
+	_ = c.conn.CloseWrite()
+	c.awaitEnd(min(max(leastClose, 4*c.roundTrip), time.Until(k.due(wire.CONNACK))))
+	_ = c.conn.Close()
+}
+
+// clearRetained publishes an empty retained message on each topic. Where the broker
+// refuses that, the topic is a leftover only if it has acknowledged the message of the
+// spec: otherwise it has refused that too.
+func (k cleaner) clearRetained() (left []leftover) {
+	byBroker := map[stored][]string{}
+	for at := range k.s.retained {
+		key := stored{url: at.url, version: at.version}
 		byBroker[key] = append(byBroker[key], at.topic)
 	}
-	for key, topics := range byBroker {
-		var c *Client
-		for most := 20; len(topics) > 0; {
-			if c == nil || c.Gone() {
-				if c = b.quiet(key.url, key.version, b.ClientID()); c == nil {
-					break
-				}
+	for at, topics := range byBroker {
+		sent := func(topic string) []retention {
+			return k.s.retained[place{url: at.url, topic: topic, version: at.version}]
+		}
+		var publishers []*Client
+		for _, topic := range topics {
+			for _, r := range sent(topic) {
+				publishers = append(publishers, r.by)
 			}
-			n := min(len(topics), most, max(1, int(c.Limit(wire.ReceiveMaximum, 65535)/2)))
-			c.clearRetained(topics[:n])
-			if n > 1 && c.Gone() {
-				// A topic that no client may publish to ends the connection: which?
-				most = 1
+		}
+		slices.Sort(topics)
+		at.id = k.b.ClientID()
+		cleared := k.clear(at, lastServed(publishers), topics)
+		for _, topic := range topics {
+			removal, answered := cleared[topic]
+			if removal == accepted {
 				continue
 			}
-			topics = topics[n:]
+			if original := fateOf(sent(topic)); original == accepted || original == unknown && !answered {
+				left = append(left, leftover{"retained", topic})
+			}
 		}
-		if c != nil {
-			c.leave()
+	}
+	return left
+}
+
+// clear clears topics at one broker. It returns for each whether the broker accepted or
+// refused that, and nothing for those without an answer.
+func (k cleaner) clear(at stored, owner *Client, topics []string) map[string]fate {
+	cleared := map[string]fate{}
+	for batch := clearBatch; len(topics) > 0; {
+		c := k.connect(at, owner)
+		if c == nil {
+			break
 		}
+		for open := true; open && len(topics) > 0; {
+			n := min(len(topics), batch, max(1, int(c.Limit(wire.ReceiveMaximum, 65535)/2)))
+			answers, status := k.publishEmpty(c, topics[:n])
+			maps.Copy(cleared, answers)
+			switch open = status != wire.Ended; {
+			case open:
+				topics = topics[n:]
+			case n > 1: // a topic that no client may publish to ends the connection: which?
+				batch = 1
+				topics = slices.DeleteFunc(slices.Clone(topics), func(t string) bool { return answers[t] == accepted })
+			case time.Now().Before(k.deadline):
+				cleared[topics[0]], topics = refused, topics[1:]
+			}
+		}
+		k.leave(c)
 	}
+	return cleared
 }
 
-// quiet connects for cleaning up: with a clean session, in no spec's trace,
-// and nil where it does not succeed.
-func (b *Broker) quiet(url string, v wire.Version, id string) *Client {
-	c, err := b.greet(url, v, id)
-	if err != nil {
-		return nil
-	}
-	return c
-}
-
-// greet connects with a clean session, in no spec's trace, and waits for CONNACK
-// or the end. The error says that there is no connection to speak on.
-func (b *Broker) greet(url string, v wire.Version, id string) (*Client, error) {
-	view := b.In(v)
-	c, err := view.dial(url, "aside", nil)
-	if err != nil {
-		return nil, err
-	}
-	p := view.ConnectPacket(ID(id))
-	if b.Users != nil && url == b.Variants["users"] {
-		Credentials(b.Users.Username, b.Users.Password)(view, &p)
-	}
-	if err := c.conn.Send(p); err != nil {
-		_ = c.conn.Close()
-		return nil, err
-	}
-	c.take(b.Timeout, wire.CONNACK)
-	return c, nil
-}
-
-// clearRetained publishes an empty retained message on each topic, at QoS 1 where the
-// server takes that: it may drop what comes at QoS 0.
-func (c *Client) clearRetained(topics []string) {
+// publishEmpty clears topics in one write and waits for the answers: at QoS 1 where the
+// server supports that, since it may drop what comes at QoS 0, and else for a PINGRESP.
+func (k cleaner) publishEmpty(c *Client, topics []string) (map[string]fate, wire.Status) {
+	_, lacks := k.b.Lacks[Prefix(c.b.Version)+":qos1"]
+	qos0 := lacks && c.url == k.b.URL || c.MaximumQoS() == 0
 	var packets []wire.Packet
+	open := map[uint16]string{}
 	for _, topic := range topics {
 		p := wire.Publish{Topic: topic, Retain: true}
-		if c.MaximumQoS() > 0 {
+		if !qos0 {
 			p.QoS, p.ID = 1, c.NextID()
+			open[p.ID] = topic
 		}
 		packets = append(packets, p)
 	}
-	_ = c.conn.Send(append(packets, wire.Pingreq{})...)
-	c.take(250*time.Millisecond, wire.PINGRESP)
-}
-
-func (c *Client) leave() {
-	_ = c.conn.Send(wire.Disconnect{})
-	c.awaitEnd(50 * time.Millisecond)
-	_ = c.conn.Close()
+	answers := map[string]fate{}
+	if qos0 {
+		k.send(c, append(packets, wire.Pingreq{})...)
+		_, status := c.conn.Take(k.due(wire.PINGRESP), func(r wire.Received) bool { return r.Type == wire.PINGRESP })
+		if status == wire.Got {
+			for _, topic := range topics {
+				answers[topic] = accepted
+			}
+		}
+		return answers, status
+	}
+	k.send(c, packets...)
+	for range topics {
+		r, status := c.conn.Take(k.due(wire.PUBACK), func(r wire.Received) bool { return r.Type == wire.PUBACK })
+		if status != wire.Got {
+			return answers, status
+		}
+		if ack, ok := r.Packet.(wire.Ack); ok && open[ack.ID] != "" {
+			answers[open[ack.ID]] = accepted
+			if ack.Code >= 0x80 {
+				answers[open[ack.ID]] = refused
+			}
+		}
+	}
+	return answers, wire.Got
 }

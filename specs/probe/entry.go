@@ -1,9 +1,15 @@
 package probe
 
 import (
+	"bytes"
 	"encoding/json"
+	"fmt"
+	"net/url"
+	"strings"
 
 	"github.com/onsi/ginkgo/v2"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // asJSON makes an entry the same in this process and through a child's report.
@@ -20,6 +26,98 @@ func (a asJSON) String() string {
 	return string(b)
 }
 
+// attach adds an entry to the report of the running spec. It is the only way there, and
+// lets no credentials and no messages of other clients through.
 func attach(name string, v any) {
+	if s := current.Load(); s != nil {
+		v = redacted(s.trace, v)
+	}
 	ginkgo.AddReportEntry(name, asJSON{v}, ginkgo.ReportEntryVisibilityFailureOrVerbose)
+}
+
+// redacted returns an entry of any type with all its texts redacted by the trace.
+func redacted(trace *wire.Trace, entry any) any {
+	switch entry.(type) {
+	case *wire.Trace, Waits: // one redacts itself, the other has no text
+		return entry
+	}
+	b, err := json.Marshal(entry)
+	if err != nil {
+		return entry // whoever reads the report gets the same error
+	}
+	var tree any
+	decoder := json.NewDecoder(bytes.NewReader(b))
+	decoder.UseNumber()
+	if err := decoder.Decode(&tree); err != nil {
+		return entry
+	}
+	return redactTree(trace, tree)
+}
+
+// identifiers are the fields of entries that hold names from the catalogue, and never
+// anything that was sent.
+var identifiers = map[string]bool{
+	"verdict": true, "statement": true, "key": true, "section": true, "evidence": true, "sent": true, "kind": true,
+}
+
+func redactTree(trace *wire.Trace, node any) any {
+	switch node := node.(type) {
+	case string:
+		return trace.Redact(node)
+	case []any:
+		for i := range node {
+			node[i] = redactTree(trace, node[i])
+		}
+	case map[string]any:
+		for field := range node {
+			if !identifiers[field] {
+				node[field] = redactTree(trace, node[field])
+			}
+		}
+	}
+	return node
+}
+
+// privacy returns what the reports of a run on the target must not show.
+func (t Target) privacy() wire.Privacy {
+	secrets := []string{t.Username, string(t.Password)}
+	if u := t.Users; u != nil {
+		secrets = append(secrets, u.Username, u.Password)
+		if u.Other != nil {
+			secrets = append(secrets, u.Other.Username, u.Other.Password)
+		}
+	}
+	for _, m := range t.AuthMethods {
+		secrets = append(secrets, m.Username, m.Password)
+		for _, step := range m.Steps {
+			secrets = append(secrets, string(step))
+		}
+	}
+	secrets = append(secrets, tokens(t.URL)...)
+	for _, address := range t.Also {
+		secrets = append(secrets, tokens(address)...)
+	}
+	for _, address := range t.Variants {
+		secrets = append(secrets, tokens(address)...)
+	}
+	// The last one is what remains of a topic that has lost its first level.
+	own := []string{"mqttcheck/" + t.RunID + "/", "mc" + t.RunID + "x", fmt.Sprintf("%s/%d-", t.RunID, t.Shard)}
+	return wire.Privacy{Secrets: secrets, Own: own}
+}
+
+// leastToken is the length below which a value in a query is taken for an option, such
+// as v=5.
+const leastToken = 8
+
+// tokens returns the query of a URL, and each of its values that may be a token.
+func tokens(address string) []string {
+	_, query, _ := strings.Cut(address, "?")
+	list := []string{query}
+	for pair := range strings.SplitSeq(query, "&") {
+		if _, value, _ := strings.Cut(pair, "="); len(value) >= leastToken {
+			plain, _ := url.QueryUnescape(value)
+			list = append(list, value, plain)
+		}
+	}
+	return list
 }

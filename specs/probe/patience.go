@@ -52,3 +52,32 @@ func (c *Client) endsLate() bool {
 	c.lookRound()
 	return c.awaitEnd(closeStep)
 }
+
+// quiet is greet that returns nil where it does not succeed.
+func (b *Broker) quiet(url string, v wire.Version, id string) *Client {
+	c, err := b.greet(url, v, id)
+	if err != nil {
+		return nil
+	}
+	return c
+}
+
+// greet connects with a clean session, in no spec's trace, and waits for CONNACK
+// or the end. The error says that there is no connection to speak on.
+func (b *Broker) greet(url string, v wire.Version, id string) (*Client, error) {
+	view := b.In(v)
+	c, err := view.dial(url, "aside", nil)
+	if err != nil {
+		return nil, err
+	}
+	p := view.ConnectPacket(ID(id))
+	if b.Users != nil && url == b.Variants["users"] {
+		Credentials(b.Users.Username, b.Users.Password)(view, &p)
+	}
+	if err := c.conn.Send(p); err != nil {
+		_ = c.conn.Close()
+		return nil, err
+	}
+	c.take(b.Timeout, wire.CONNACK)
+	return c, nil
+}

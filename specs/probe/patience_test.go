@@ -27,7 +27,11 @@ func TestABrokerThatAnswersNobody(t *testing.T) {
 			_, _ = io.WriteString(c, answer)
 			_, _ = io.Copy(io.Discard, c)
 		}()
-		b := New(Target{URL: "mqtt://" + l.Addr().String(), Timeout: 300 * time.Millisecond}, wire.V311)
+		timeout := time.Minute
+		if !want {
+			timeout = 100 * time.Millisecond // it has to run out
+		}
+		b := New(Target{URL: "mqtt://" + l.Addr().String(), Timeout: timeout}, wire.V311)
 
 		if got := b.answers(b.URL); got != want {
 			t.Errorf("after %q: answers %v, want %v", answer, got, want)

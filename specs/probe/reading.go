@@ -119,7 +119,7 @@ func (c *Client) WithinWhere(wait time.Duration, match func(wire.Received) bool,
 	return Answer{Received: got, Came: status == wire.Got, Closed: status == wire.Ended, waited: wait}
 }
 
-// take is Within for the cleaner.
+// take is Within for connections that belong to no spec.
 func (c *Client) take(wait time.Duration, kind wire.Type) {
 	c.conn.Take(time.Now().Add(wait), func(r wire.Received) bool { return r.Type == kind })
 }

@@ -27,8 +27,8 @@ type spec struct {
 	over     bool // End has begun: no connection is opened any more
 	outcomes []Outcome
 	clients  []*Client
-	sessions map[stored]bool
-	retained map[place]bool
+	sessions map[stored][]*Client // with the clients that asked for them
+	retained map[place][]retention
 	expired  map[string]int // waits that ran out, by kind of packet
 	seen     map[string]bool
 	borne    borne
@@ -100,16 +100,20 @@ func NoRoom(v wire.Version, code byte) bool {
 // administrative action, use another server, server moved, connection rate exceeded.
 var shedding = []byte{0x89, 0x8b, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f}
 
-// Begin starts the bookkeeping of a spec. Call it in a BeforeEach.
-func (b *Broker) Begin() {
-	b.spec = &spec{
-		trace:    wire.NewTrace(),
+func newSpec(t Target) *spec {
+	return &spec{
+		trace:    wire.NewPrivateTrace(t.privacy()),
 		started:  time.Now(),
-		sessions: map[stored]bool{},
-		retained: map[place]bool{},
+		sessions: map[stored][]*Client{},
+		retained: map[place][]retention{},
 		expired:  map[string]int{},
 		seen:     map[string]bool{},
 	}
+}
+
+// Begin starts the bookkeeping of a spec. Call it in a BeforeEach.
+func (b *Broker) Begin() {
+	b.spec = newSpec(b.Target)
 	current.Store(b.spec)
 	b.witness.attend(b)
 }
@@ -136,13 +140,16 @@ func (b *Broker) End() {
 		c.farewell()
 		c.noteAssigned()
 	}
-	s.clean(b)
+	left := s.clean(b, time.Now().Add(cleanBudget))
 
 	for _, o := range outcomes {
 		attach("verdict", o)
 	}
 	attach("standing", standing)
 	attach("waits", waits)
+	if len(left) > 0 {
+		attach("leftovers", left)
+	}
 	failed := ginkgo.CurrentSpecReport().Failed()
 	if len(outcomes) > 0 || len(standing.Violations) > 0 || failed {
 		attach("trace", s.trace)

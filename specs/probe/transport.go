@@ -80,6 +80,6 @@ func (c *Client) SendFrames(frames ...wire.WSFrame) {
 			data = append(data, f.Payload...)
 		}
 	}
-	c.frame(data)
+	c.noteBytes(c.frame(data))
 	_ = c.conn.SendFrames(frames...)
 }
