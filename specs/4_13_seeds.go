@@ -85,17 +85,24 @@ func accepted(b *probe.Broker, raw []byte) bool {
 }
 
 // wholeConnect is a CONNECT with all fields, with a user of that name if the run has none.
-func wholeConnect(b *probe.Broker, user string) []byte {
+// The second one is to be cut at each byte. It does not have the credentials of the run,
+// since the number of cuts would tell their length.
+func wholeConnect(b *probe.Broker, user string) (whole, toCut []byte) {
 	p := b.ConnectPacket(gone(b.Topic("will")))
 	p.Will.QoS = 0 // a server may take no more
-	if p.Username == nil && user != "" {
-		p.Username, p.Password = &user, []byte("password")
-	}
 	if b.V5() {
 		p.Properties = wire.Properties{{ID: wire.SessionExpiryInterval, Int: 5}, {ID: wire.UserProperty, Pair: [2]string{"n", "v"}}}
 		p.Will.Properties = wire.Properties{delay(0), {ID: wire.ContentType, Str: "t"}}
 	}
-	return wire.Bytes(b.Version, p)
+	standIn := p
+	standIn.Username, standIn.Password = nil, nil
+	if user != "" {
+		probe.Credentials(user, "password")(b, &standIn)
+	}
+	if p.Username == nil {
+		p = standIn
+	}
+	return wire.Bytes(b.Version, p), wire.Bytes(b.Version, standIn)
 }
 
 // fitted sends each packet cut at each byte, with the Remaining Length that
@@ -136,10 +143,10 @@ func fitted(b *probe.Broker, v version) {
 	connect := []string{"v311/MQTT-3.1.4-1", "v5/MQTT-3.1.4-1"}
 	It("are refused wherever CONNECT is cut, with the length that fits", v.ID("3.1.4", "truncated-connect"), Patient, v.Statement(connect...), func() {
 		watch := b.Bystander()
-		whole := wholeConnect(b, "user")
-		if !accepted(b, whole) { // some let anybody in, but for users that they do not know
-			whole = wholeConnect(b, "")
-			if !accepted(b, whole) {
+		valid, whole := wholeConnect(b, "user")
+		if !accepted(b, valid) { // some let anybody in, but for users that they do not know
+			valid, whole = wholeConnect(b, "")
+			if !accepted(b, valid) {
 				probe.Inconclusive("the whole CONNECT is not accepted either")
 			}
 		}
@@ -178,7 +185,7 @@ func unfinished(b *probe.Broker, v version) {
 			}
 			watch.Unharmed()
 		}
-		whole := wholeConnect(b, "user")
+		_, whole := wholeConnect(b, "user")
 		for n := 1; n < len(whole); n++ {
 			c := b.Open("client")
 			c.SendBytes(whole[:n])
