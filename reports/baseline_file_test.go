@@ -100,6 +100,27 @@ func TestReleasedBaselineMatchesARewordedCheck(t *testing.T) {
 	}
 }
 
+func TestNameOfAMergedCheckCoversTheStatement(t *testing.T) {
+	t.Cleanup(func() { formerName = checkid.Successor })
+	formerName = func(_, name string) (string, bool) {
+		if name == "3.3 merged" {
+			return keyC, true
+		}
+		return "", false
+	}
+	r := against(t, "fail "+keyC+" 3.3 merged # why")
+	if since := r.since(statement(t, r, keyC)); since != "known" {
+		t.Errorf("the failure is %q", since)
+	}
+	if warnings := CheckBaseline([]Known{{Fail, keyC, "3.3 merged"}}, map[string][]string{}); len(warnings) > 0 {
+		t.Error(warnings)
+	}
+	old := Result{Statements: []Statement{{ID: keyC, Checks: []Check{{Name: "3.3 merged"}}}}}
+	if old.fillIDs(); old.Statements[0].Checks[0].ID != "" {
+		t.Errorf("the key of a statement became the id of a check: %+v", old.Statements)
+	}
+}
+
 func TestCheckBaseline(t *testing.T) {
 	cites := map[string][]string{hashID: {keyA, hashKey}}
 	for k, want := range map[Known]string{

@@ -6,6 +6,8 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,6 +37,48 @@ func TestNothingUnprintable(t *testing.T) {
 		}
 		if !bytes.Contains(out, []byte("everyone")) {
 			t.Errorf("%s: the hostile text does not occur, the test shows nothing", name)
+		}
+	}
+}
+
+// A result.json may come from anywhere: whichever text Read accepts is hostile.
+func TestEveryTextOfAResultIsHostile(t *testing.T) {
+	r := sample(t)
+	r.Baseline, r.Run.Partial, r.Run.Selectors = &Baseline{Fixed: []string{""}}, true, []string{""}
+	r.Summary.ByLevel[hostile] = Counts{Fail: 1}
+	vetted := []string{"Statement.ID", "Statement.Section", "Statement.Level", "Observation.Key", "Observation.Section"}
+	var spoil func(v reflect.Value)
+	spoil = func(v reflect.Value) {
+		switch {
+		case v.Type() == reflect.TypeFor[string]():
+			v.SetString(hostile)
+		case v.Kind() == reflect.Pointer:
+			spoil(v.Elem())
+		case v.Kind() == reflect.Slice:
+			for i := range v.Len() {
+				spoil(v.Index(i))
+			}
+		case v.Kind() == reflect.Struct:
+			for _, f := range reflect.VisibleFields(v.Type()) {
+				if f.IsExported() && !slices.Contains(vetted, v.Type().Name()+"."+f.Name) {
+					spoil(v.FieldByIndex(f.Index))
+				}
+			}
+		}
+	}
+	spoil(reflect.ValueOf(&r))
+	if err := r.vet(); err != nil {
+		t.Fatal(err)
+	}
+	both := []Named{{"a", r}, {"b", sample(t)}}
+	formats := maps.Clone(renderings)
+	formats["comparison"] = func(w io.Writer, _ Result) error {
+		return errors.Join(CompareText(w, both, TextOptions{}), CompareHTML(w, both))
+	}
+	for name, f := range formats {
+		out := string(render(t, r, f))
+		if i := strings.IndexFunc(out, func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }); i >= 0 {
+			t.Errorf("%s: %q", name, out[max(0, i-60):i+1])
 		}
 	}
 }

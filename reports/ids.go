@@ -5,10 +5,13 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
+// formerName is a variable so that a test can merge a check away.
+var formerName = checkid.Successor
+
 // successor returns the id of the check that a released version knew by this
 // name. The id is "" where the check was merged into others of its statement.
 func successor(version, name string) (id string, released bool) {
-	id, released = checkid.Successor(version, name)
+	id, released = formerName(version, name)
 	if _, merged := normative.Lookup(id); merged {
 		return "", true
 	}

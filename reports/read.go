@@ -60,6 +60,7 @@ func jsonFault(data []byte, err error) string {
 	var offset int64
 	var syntax *json.SyntaxError
 	var kind *json.UnmarshalTypeError
+	var date *time.ParseError
 	fault := strings.TrimPrefix(err.Error(), "json: ")
 	switch {
 	case errors.As(err, &syntax):
@@ -68,6 +69,8 @@ func jsonFault(data []byte, err error) string {
 		// The error names our Go types, which say nothing to who has the file.
 		field := cmp.Or(strings.TrimPrefix(kind.Field, "Result."), "the result")
 		offset, fault = kind.Offset, fmt.Sprintf("%s cannot be a JSON %s", field, kind.Value)
+	case errors.As(err, &date):
+		return fmt.Sprintf("run.started is %s, not a time such as 2026-01-31T12:00:00Z", quote(date.Value))
 	default:
 		return Visible(clip(fault, 200))
 	}

@@ -107,6 +107,7 @@ func TestReadRefuses(t *testing.T) {
 		"a number":                      {strings.Replace(good, `"1.0"`, `1`, 1), `schema version "1"`},
 		"wrong type":                    {strings.Replace(good, `"seed": 1790000000`, `"seed": "x"`, 1), "run.seed cannot be a JSON string"},
 		"unknown verdict":               {strings.Replace(good, `"verdict": "skip"`, `"verdict": "\u001b[2J"`, 1), "has the unknown verdict"},
+		"another form of time":          {strings.Replace(good, "30T02", "30 02", 1), `run.started is "2026-11-30 02:40:00Z", not a time`},
 		"null statements":               {`{"schemaVersion":"1.0","statements":null}`, "statements is missing"},
 		"a null statement":              {`{"schemaVersion":"1.0","statements":[null]}`, "statement 1 has no id"},
 		"no id":                         {`{"schemaVersion":"1.0","statements":[{"verdict":"pass"}]}`, "statement 1 has no id"},

@@ -173,7 +173,7 @@ func (t *textReport) statement(s Statement) {
 	right := s.Level + " · section " + s.Section
 	left := fmt.Sprintf("%s %s  %s", s.Verdict.glyph(), strings.ToUpper(string(s.Verdict)), Visible(s.ID))
 	t.printf("%s%s%s\n\n", t.verdict(s.Verdict, left), strings.Repeat(" ", max(2, t.width-columns(left)-columns(right))), t.paint(dim, right))
-	t.field("  Requirement  ", 15, s.Summary, "")
+	t.field("  Requirement  ", 15, visibleLines(s.Summary), "")
 	shown := 0
 	for _, c := range worstFirst(s.Checks) {
 		if c.Verdict == Pass || c.Verdict == Info || c.Known || shown == maxChecks {

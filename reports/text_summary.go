@@ -116,7 +116,7 @@ func firstLine(s Statement) string {
 	if s.Reason != "" {
 		return oneLine(s.Reason)
 	}
-	return s.Summary
+	return oneLine(s.Summary)
 }
 
 // line says in one line what came of a check.

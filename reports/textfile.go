@@ -18,18 +18,23 @@ func readText(in io.Reader, what string, limit int, remedy string) ([]byte, erro
 			return nil, tooLarge
 		}
 	}
-	data, err := io.ReadAll(io.LimitReader(in, int64(limit)+1))
-	if len(data) > limit {
-		return nil, tooLarge
+	// In pieces, so that an endless pipe costs the limit and not twice as much.
+	var pieces [][]byte
+	for total := 0; ; {
+		piece, err := io.ReadAll(io.LimitReader(in, pieceBytes))
+		if err != nil {
+			return nil, fmt.Errorf("reports: read the %s: %w", what, plainError(err))
+		}
+		if total += len(piece); total > limit {
+			return nil, tooLarge
+		}
+		if pieces = append(pieces, piece); len(piece) < pieceBytes {
+			return toUTF8(bytes.Join(pieces, nil))
+		}
 	}
-	if err == nil {
-		data, err = toUTF8(data)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("reports: read the %s: %w", what, plainError(err))
-	}
-	return data, nil
 }
+
+const pieceBytes = 1 << 20
 
 const byteOrderMark = "\ufeff"
 
