@@ -17,16 +17,16 @@ func unusualStrings(b *probe.Broker, v version) {
 	})
 
 	It("tell whether a User Name and a password of 65535 bytes are taken", v.ID(v.section("1.5.3", "1.5.4"), "longest-credentials"), v.Observation(length...), func() {
-		how := "are not answered"
+		how := observed{"no-answer", "are not answered"}
 		switch a := introduced(b, longText(65535), longText(65535)); {
 		case granted(a):
-			how = "are taken"
+			how = observed{"accepted", "are taken"}
 		case a.Came:
-			how = "are refused with a CONNACK"
+			how = observed{"rejected", "are refused with a CONNACK"}
 		case a.Closed:
-			how = "close the connection"
+			how = observed{"closes", "close the connection"}
 		}
-		probe.Observe(v.key(length...), "a User Name and a password of 65535 bytes %s", how)
+		probe.ObserveChoice(v.key(length...), how.choice, "a User Name and a password of 65535 bytes %s", how)
 	})
 
 	control := []string{"v311/1.5.3-control-characters-receiver", "v5/1.5.4-disallowed-code-points-receiver"}
@@ -36,16 +36,16 @@ func unusualStrings(b *probe.Broker, v version) {
 		pub.Send(wire.Publish{Topic: topic + "/a\x01b", QoS: 1, ID: 1, Payload: "control"})
 		a := pub.Answer(wire.PUBACK)
 		pub.LetPassOn(b.Timeout)
-		what := "is taken, and not passed on"
+		what := observed{"discarded", "is taken, and not passed on"}
 		switch passed := sub.DeliveredBefore(b.Connect("end").Sentinel(topic+"/end", 1)); {
 		case len(passed) > 0 && passed[0].Topic == topic+"/a\x01b":
-			what = "is passed on as it is"
+			what = observed{"forwarded", "is passed on as it is"}
 		case len(passed) > 0:
-			what = "is passed on as something else"
+			what = observed{"altered", "is passed on as something else"}
 		case !a.Came:
-			what = "closes the connection"
+			what = observed{"closes", "closes the connection"}
 		}
-		probe.Observe(v.key(control...), "a Topic Name with U+0001 %s", what)
+		probe.ObserveChoice(v.key(control...), what.choice, "a Topic Name with U+0001 %s", what)
 	})
 }
 

@@ -48,11 +48,11 @@ func quotas(b *probe.Broker, v version) {
 		c := b.Connect("client").Subscribe(b.Topic(), 0)
 		for held := 1; held < many; held++ {
 			if said, granted := answered(c, asked(c, b.Topic(), 0)); !granted {
-				probe.Observe(ofFilters, "subscription %d of a client: %s", held+1, said)
+				probe.ObserveChoice(ofFilters, "rejected-"+said.choice, "subscription %d of a client: %s", held+1, said)
 				return
 			}
 		}
-		probe.Observe(ofFilters, "%d subscriptions of a client are all granted", many)
+		probe.ObserveChoice(ofFilters, "granted", "%d subscriptions of a client are all granted", many)
 	})
 
 	It("tell whether a client may publish a long payload", v.ID("3.4.2", "payload-quota"), v.Observation(ofPayloads), func() {
@@ -63,7 +63,7 @@ func quotas(b *probe.Broker, v version) {
 			probe.Unsupported("CONNACK rules out a payload of %d bytes at QoS 1", long)
 		}
 		said, _ := answered(c, p)
-		probe.Observe(ofPayloads, "a payload of %d bytes that nobody subscribes to: %s", long, said)
+		probe.ObserveChoice(ofPayloads, said.choice, "a payload of %d bytes that nobody subscribes to: %s", long, said)
 	})
 }
 

@@ -50,9 +50,9 @@ func keepAliveOff(b *probe.Broker, v version) {
 			Expect(a).NotTo(probe.BePacket(HaveField("Code", byte(0x8d))), "there is no Keep Alive that could run out")
 		}
 		if c.Gone() {
-			probe.Observe(off, "a client with Keep Alive 0 is disconnected after %s of silence", time.Since(start).Round(time.Second/10))
+			probe.ObserveChoice(off, "closes", "a client with Keep Alive 0 is disconnected after %s of silence", time.Since(start).Round(time.Second/10))
 		} else if !v.is5() {
-			probe.Observe(off, "a client with Keep Alive 0 that is silent for three seconds stays connected")
+			probe.ObserveChoice(off, "stays-open", "a client with Keep Alive 0 that is silent for three seconds stays connected")
 		}
 	})
 

@@ -32,8 +32,8 @@ func whatIsStored(b *probe.Broker, v version) {
 
 		again := resume("again")
 
-		kept := map[bool]string{true: "are kept", false: "are dropped"}[len(again.DeliveredBefore(pub.Sentinel(topic, 1))) > 0]
-		probe.Observe(v.key(offline...), "messages at QoS 0 for an absent client %s", kept)
+		kept := either(len(again.DeliveredBefore(pub.Sentinel(topic, 1))) > 0, observed{"queued", "are kept"}, observed{"discarded", "are dropped"})
+		probe.ObserveChoice(v.key(offline...), kept.choice, "messages at QoS 0 for an absent client %s", kept)
 	})
 
 	if v.is5() {
@@ -73,8 +73,8 @@ func restarted(b *probe.Broker, v version) {
 
 		again := b.Connect("again", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 
-		what := map[bool]string{true: "is published", false: "is not published"}[len(again.DeliveredBefore(b.Connect("end").Sentinel(topic, 1))) > 0]
-		probe.Observe(v.key(keys...), "the will of a client that was connected %s", what)
+		what := either(len(again.DeliveredBefore(b.Connect("end").Sentinel(topic, 1))) > 0, observed{"published", "is published"}, observed{"not-published", "is not published"})
+		probe.ObserveChoice(v.key(keys...), what.choice, "the will of a client that was connected %s", what)
 	})
 }
 
@@ -106,12 +106,17 @@ func outlives(b *probe.Broker, v version) {
 			if len(before) > 0 {
 				left = different(welcomedOn(b, len(before), topic+"/kept/0", topic+"/kept/1"))
 			}
+			var kinds []string
+			if len(left) > 0 {
+				kinds = append(kinds, portion(len(left), len(before))+"-retained")
+			}
 			again, ack := present(b, "again", probe.ID(id), probe.Persistent)
 			if ack.SessionPresent() {
-				left = append(left, "the Session")
-				left = append(left, different(readOn(again, nil, func(got []wire.Publish) bool { return len(different(got)) == 2 }))...)
+				queued := different(readOn(again, nil, func(got []wire.Publish) bool { return len(different(got)) == 2 }))
+				left = append(append(left, "the Session"), queued...)
+				kinds = append(kinds, either(len(queued) > 0, portion(len(queued), 2)+"-queued", "empty-session"))
 			}
-			probe.Observe(v.prefix+"/4.1-"+how, "a server that was %s and started again has %s", how, cmp.Or(strings.Join(left, ", "), "nothing of what it had"))
+			probe.ObserveChoice(v.prefix+"/4.1-"+how, cmp.Or(strings.Join(kinds, "-"), "none"), "a server that was %s and started again has %s", how, cmp.Or(strings.Join(left, ", "), "nothing of what it had"))
 		})
 	}
 }

@@ -367,11 +367,11 @@ func sharedTooLarge(b *probe.Broker, v version) {
 		member.Ping()
 		switch {
 		case got == all:
-			probe.Observe(key, "a message that is too large for a member goes to another")
+			probe.ObserveChoice(key, "other-member", "a message that is too large for a member goes to another")
 		case got == 0:
-			probe.Observe(key, "a message that is too large for a member goes to nobody")
+			probe.ObserveChoice(key, "all-discarded", "a message that is too large for a member goes to nobody")
 		default:
-			probe.Observe(key, "a message that is too large for the member whose turn it is goes to nobody")
+			probe.ObserveChoice(key, "some-discarded", "a message that is too large for the member whose turn it is goes to nobody")
 		}
 	})
 }

@@ -232,7 +232,14 @@ func unwantedReasons(b *probe.Broker, v version) {
 		where := func(id wire.PropertyID) string {
 			return id.String() + " in " + cmp.Or(strings.Join(found[id], ", "), "no answer")
 		}
-		probe.Observe(one, "on request there is a %s; a %s", where(wire.ReasonString), where(wire.UserProperty))
+		var kinds []string
+		for _, id := range []wire.PropertyID{wire.ReasonString, wire.UserProperty} {
+			if len(found[id]) > 0 {
+				kinds = append(kinds, propertyLevel(id))
+			}
+		}
+		choice := cmp.Or(strings.Join(kinds, "-and-"), "none")
+		probe.ObserveChoice(one, choice, "on request there is a %s; a %s", where(wire.ReasonString), where(wire.UserProperty))
 	})
 }
 

@@ -128,9 +128,17 @@ func unusualIDs(b *probe.Broker, v version) {
 	longer := v.key("v311/3.1.3.1-longer-client-id", "v5/3.1.3.1-longer-client-id")
 	It("may be longer, and have other characters", v.ID("3.1.3", "unusual-client-ids"), v.Observation(longer), func() {
 		ids := oddIDs(b)
-		for i, what := range []string{"spaces", "a slash", "an é", "a control character", "over 300 bytes", "over 65000 bytes"} {
+		for i, c := range []textCase{
+			{"spaces", "spaces"},
+			{"slash", "a slash"},
+			{"non-ascii", "an é"},
+			{"control-character", "a control character"},
+			{"long", "over 300 bytes"},
+			{"very-long", "over 65000 bytes"},
+		} {
 			p := b.ConnectPacket(probe.ID(ids[i]))
-			probe.Observe(longer, "a Client Identifier with %s: %s", what, answerTo(b, wire.Bytes(b.Version, p)))
+			answer := answerTo(b, wire.Bytes(b.Version, p))
+			probe.ObserveChoice(longer, c.id+"-"+answer.choice, "a Client Identifier with %s: %s", c.text, answer)
 		}
 	})
 
@@ -140,7 +148,8 @@ func unusualIDs(b *probe.Broker, v version) {
 			for _, clean := range []int{1, 0} {
 				p := b.ConnectPacket(probe.ID(""))
 				p.CleanStart = clean == 1
-				probe.Observe(empty, "an empty Client Identifier with Clean Start %d: %s", clean, answerTo(b, wire.Bytes(b.Version, p)))
+				answer := answerTo(b, wire.Bytes(b.Version, p))
+				probe.ObserveChoice(empty, fmt.Sprintf("clean-start-%d-%s", clean, answer.choice), "an empty Client Identifier with Clean Start %d: %s", clean, answer)
 			}
 		})
 	}
@@ -148,7 +157,7 @@ func unusualIDs(b *probe.Broker, v version) {
 
 // answerTo sends a CONNECT on a new connection and says in words what came of
 // it.
-func answerTo(b *probe.Broker, raw []byte) string {
+func answerTo(b *probe.Broker, raw []byte) observed {
 	GinkgoHelper()
 	c := b.Open("client")
 	c.SendBytes(raw)
@@ -156,13 +165,13 @@ func answerTo(b *probe.Broker, raw []byte) string {
 	switch {
 	case granted(a):
 		c.Disconnect()
-		return "accepted"
+		return observed{"accepted", "accepted"}
 	case a.Came && len(a.Raw) > 3:
-		return fmt.Sprintf("CONNACK 0x%02X", a.Raw[3])
+		return observed{codesChoice(wire.CONNACK, a.Raw[3]), fmt.Sprintf("CONNACK 0x%02X", a.Raw[3])}
 	case a.Closed:
-		return "closed without CONNACK"
+		return observed{"closes", "closed without CONNACK"}
 	}
-	return "no answer"
+	return observed{"no-answer", "no answer"}
 }
 
 func credentials(b *probe.Broker, v version) {
@@ -214,9 +223,12 @@ func otherVersions(b *probe.Broker, v version) {
 		in311, in5 := b.In(wire.V311), b.In(wire.V5)
 		old := in311.ConnectPacket()
 		old.ProtocolName, old.Level = "MQIsdp", 3
-		probe.Observe(other, "CONNECT with the protocol MQIsdp of level 3: %s", answerTo(in311, wire.Bytes(wire.V311, old)))
-		probe.Observe(other, "CONNECT with the protocol MQTT of level 4: %s", answerTo(in311, wire.Bytes(wire.V311, in311.ConnectPacket())))
-		probe.Observe(other, "CONNECT with the protocol MQTT of level 5: %s", answerTo(in5, wire.Bytes(wire.V5, in5.ConnectPacket())))
+		at3 := answerTo(in311, wire.Bytes(wire.V311, old))
+		probe.ObserveChoice(other, "v31-"+at3.choice, "CONNECT with the protocol MQIsdp of level 3: %s", at3)
+		at4 := answerTo(in311, wire.Bytes(wire.V311, in311.ConnectPacket()))
+		probe.ObserveChoice(other, "v311-"+at4.choice, "CONNECT with the protocol MQTT of level 4: %s", at4)
+		at5 := answerTo(in5, wire.Bytes(wire.V5, in5.ConnectPacket()))
+		probe.ObserveChoice(other, "v5-"+at5.choice, "CONNECT with the protocol MQTT of level 5: %s", at5)
 	})
 
 	silent := v.key("v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout")
@@ -224,16 +236,16 @@ func otherVersions(b *probe.Broker, v version) {
 		mute, begun, start := b.Open("silent"), b.Open("begun"), time.Now()
 		connect := wire.Bytes(b.Version, b.ConnectPacket())
 		begun.SendBytes(connect[:len(connect)/2])
-		observe := func(c *probe.Client, what string) {
+		observe := func(c *probe.Client, id, what string) {
 			c.Within(time.Until(start.Add(b.Seconds(40)))) // for no packet, but the end
 			if at, gone := c.GoneAt(); gone {
-				probe.Observe(silent, "a connection %s is closed after %.0f seconds", what, float64(at.Sub(start))/float64(b.Seconds(1)))
+				probe.ObserveChoice(silent, id+"-closes", "a connection %s is closed after %.0f seconds", what, float64(at.Sub(start))/float64(b.Seconds(1)))
 			} else {
-				probe.Observe(silent, "a connection %s is open after 40 seconds", what)
+				probe.ObserveChoice(silent, id+"-stays-open", "a connection %s is open after 40 seconds", what)
 			}
 		}
-		observe(mute, "without CONNECT")
-		observe(begun, "with half a CONNECT")
+		observe(mute, "no-connect", "without CONNECT")
+		observe(begun, "partial-connect", "with half a CONNECT")
 	})
 }
 
@@ -307,7 +319,8 @@ func observedCodes(b *probe.Broker, v version) {
 		It("answers "+o.what, v.ID("3.2.2", "connack-code", o.id), v.Observation(keys...), func() {
 			p := b.ConnectPacket()
 			o.change(&p)
-			probe.Observe(keys[0], "CONNECT with %s: %s", o.what, answerTo(b, wire.Bytes(b.Version, p)))
+			answer := answerTo(b, wire.Bytes(b.Version, p))
+			probe.ObserveChoice(keys[0], answer.choice, "CONNECT with %s: %s", o.what, answer)
 		})
 	}
 }

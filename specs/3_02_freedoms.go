@@ -37,11 +37,11 @@ func announcedFreedoms(b *probe.Broker, v version) {
 	It("3.2.2.3 CONNACK tells the limits of the server", v.ID("3.2.2", "announced-limits"), v.Observation("v5/3.2.2.3.2-session-expiry-override"), func() {
 		c, _ := present(b, "client", probe.Persistent)
 		for _, a := range announcements {
-			value := fmt.Sprintf("is not in CONNACK: %s", a.absent)
+			value := observed{"absent", fmt.Sprintf("is not in CONNACK: %s", a.absent)}
 			if n, given := c.Announced(a.id); given {
-				value = fmt.Sprintf("in CONNACK is %d", n)
+				value = observed{fmt.Sprintf("announced-%d", n), fmt.Sprintf("in CONNACK is %d", n)}
 			}
-			probe.Observe(a.key, "%s %s", a.name, value)
+			probe.ObserveChoice(a.key, value.choice, "%s %s", a.name, value)
 		}
 	})
 
@@ -55,7 +55,7 @@ func announcedFreedoms(b *probe.Broker, v version) {
 		if !ok1 || !ok2 {
 			probe.Inconclusive("a publication that nobody subscribes to is not acknowledged")
 		}
-		probe.Observe(nobody, "a publication that nobody subscribes to: PUBACK 0x%02x at QoS 1, PUBREC 0x%02x at QoS 2", at1.Code, at2.Code)
+		probe.ObserveChoice(nobody, codesChoice(wire.PUBACK, at1.Code)+"-"+codesChoice(wire.PUBREC, at2.Code), "a publication that nobody subscribes to: PUBACK 0x%02x at QoS 1, PUBREC 0x%02x at QoS 2", at1.Code, at2.Code)
 	})
 
 	It("3.3.2.3.4 Topic Aliases may be used by the server", v.ID("3.3.2", "server-uses-topic-alias"), v.Observation("v5/3.3.2.3.4-alias-set-and-use"), func() {
@@ -69,6 +69,7 @@ func announcedFreedoms(b *probe.Broker, v version) {
 				short++
 			}
 		}
-		probe.Observe("v5/3.3.2.3.4-server-aliases", "%s", map[bool]string{true: "the server uses a Topic Alias when a topic comes again", false: "the server uses no Topic Alias when a topic comes again"}[short > 0])
+		use := either(short > 0, observed{"used", "the server uses a Topic Alias when a topic comes again"}, observed{"not-used", "the server uses no Topic Alias when a topic comes again"})
+		probe.ObserveChoice("v5/3.3.2.3.4-server-aliases", use.choice, "%s", use)
 	})
 }

@@ -83,8 +83,16 @@ func comesAgain(b *probe.Broker, v version) {
 		if len(later) == 0 || len(earlier) == 0 {
 			probe.Inconclusive("no copy of the message came")
 		}
-		probe.Observe(key, "one of two matching filters has Retain As Published: the copies have RETAIN %v, and %v where it is the earlier filter, without a wildcard", later, earlier)
+		probe.ObserveChoice(key, "wildcard-"+retainChoice(later)+"-exact-"+retainChoice(earlier), "one of two matching filters has Retain As Published: the copies have RETAIN %v, and %v where it is the earlier filter, without a wildcard", later, earlier)
 	})
+}
+
+// retainChoice is the choice for the sorted flags of copiesRetain.
+func retainChoice(flags []string) string {
+	if flags[0] != flags[len(flags)-1] {
+		return "mixed"
+	}
+	return either(len(flags) > 1, "all-", "") + either(flags[0] == "true", "set", "cleared")
 }
 
 // copiesRetain returns, sorted, the RETAIN flags of what a client gets of a message

@@ -31,10 +31,10 @@ func namesOnTheWay(b *probe.Broker, v version) {
 		sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic + "/name", QoS: 1, Payload: "named"})
 		if got := sub.Delivery().Topic; got != topic+"/name" {
-			probe.Observe(v.key(keys...), "a message published to %q arrives on %q", topic+"/name", got)
+			probe.ObserveChoice(v.key(keys...), "changed", "a message published to %q arrives on %q", topic+"/name", got)
 			return
 		}
-		probe.Observe(v.key(keys...), "a message arrives with the Topic Name that it was published to")
+		probe.ObserveChoice(v.key(keys...), "unchanged", "a message arrives with the Topic Name that it was published to")
 	})
 }
 
@@ -59,7 +59,8 @@ func howManyCopies(b *probe.Broker, v version) {
 		sub := b.Connect("sub").Subscribe(topic+"/#", 1).Subscribe(topic+"/+", 1).Subscribe(topic+"/a", 1)
 		pub := b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "overlap"})
-		probe.Observe("v311/3.3.5-extra-copies", "a message for three subscriptions of a client comes %s", times(len(sub.DeliveredBefore(pub.SentinelAside(sub)))))
+		copies := times(len(sub.DeliveredBefore(pub.SentinelAside(sub))))
+		probe.ObserveChoice("v311/3.3.5-extra-copies", copies.choice, "a message for three subscriptions of a client comes %s", copies)
 	})
 }
 
@@ -74,10 +75,10 @@ func uninvited(b *probe.Broker, v version) {
 			}
 		}
 		if len(names) > 0 {
-			probe.Observe("v311/4.5-server-made-subscription", "a client without subscriptions gets messages on %s", strings.Join(names, ", "))
+			probe.ObserveChoice("v311/4.5-server-made-subscription", "some", "a client without subscriptions gets messages on %s", strings.Join(names, ", "))
 			return
 		}
-		probe.Observe("v311/4.5-server-made-subscription", "a client without subscriptions gets nothing")
+		probe.ObserveChoice("v311/4.5-server-made-subscription", "none", "a client without subscriptions gets nothing")
 	})
 }
 
@@ -87,8 +88,8 @@ func howLongRetained(b *probe.Broker, v version) {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		settled(b, pub, toKeep(topic, 0, "light"))
-		kept := map[bool]string{true: "is kept", false: "is dropped"}[len(welcome(b, topic, 1, topic)) > 0]
-		probe.Observe(v.key(light...), "a retained message at QoS 0 %s", kept)
+		kept := either(len(welcome(b, topic, 1, topic)) > 0, observed{"stored", "is kept"}, observed{"discarded", "is dropped"})
+		probe.ObserveChoice(v.key(light...), kept.choice, "a retained message at QoS 0 %s", kept)
 	})
 
 	if v.is5() {

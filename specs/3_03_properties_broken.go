@@ -190,7 +190,9 @@ func wrongFormat(b *probe.Broker, v version) {
 			}
 
 			got := sub.DeliveredBefore(b.Connect("end").Sentinel(topic, qos))
-			probe.Observe(check, "a payload that is not of its format is %s at QoS %d: %s", fate(got), qos, codesOf(answers))
+			what := fate(got)
+			codes := codesOf(answers)
+			probe.ObserveChoice(check, qosLevel(qos)+"-"+what.choice+"-"+codes.choice, "a payload that is not of its format is %s at QoS %d: %s", what, qos, codes)
 		})
 	}
 
@@ -201,42 +203,47 @@ func wrongFormat(b *probe.Broker, v version) {
 		c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("\xff"), Properties: format})))
 		ack := c.Answer(wire.CONNACK)
 		if !granted(ack) {
-			probe.Observe(checkWill, "a will whose payload is not of its format is refused: %s", codesOf(c.History()))
+			codes := codesOf(c.History())
+			probe.ObserveChoice(checkWill, "rejected-"+codes.choice, "a will whose payload is not of its format is refused: %s", codes)
 			return
 		}
 		c.Drop()
 
-		probe.Observe(checkWill, "a will whose payload is not of its format is taken, and %s", fate([]wire.Publish{sub.Delivery()}))
+		what := fate([]wire.Publish{sub.Delivery()})
+		probe.ObserveChoice(checkWill, what.choice, "a will whose payload is not of its format is taken, and %s", what)
 	})
 }
 
 // codesOf returns what a server answered, and with which codes.
-func codesOf(answers []wire.Received) string {
-	list := []string{}
+func codesOf(answers []wire.Received) observed {
+	var list, choices []string
+	add := func(kind wire.Type, code byte) {
+		list, choices = append(list, fmt.Sprintf("%s 0x%02x", kind, code)), append(choices, codesChoice(kind, code))
+	}
 	for _, r := range answers {
 		switch p := r.Packet.(type) {
 		case wire.Ack:
-			list = append(list, fmt.Sprintf("%s 0x%02x", p.Type, p.Code))
+			add(p.Type, p.Code)
 		case wire.Connack:
-			list = append(list, fmt.Sprintf("%s 0x%02x", wire.CONNACK, p.Code))
+			add(wire.CONNACK, p.Code)
 		case wire.Disconnect:
-			list = append(list, fmt.Sprintf("%s 0x%02x", wire.DISCONNECT, p.Code))
+			add(wire.DISCONNECT, p.Code)
 		}
 	}
 	if len(list) == 0 {
-		return "no answer"
+		return observed{"no-answer", "no answer"}
 	}
-	return strings.Join(list, ", ")
+	return observed{strings.Join(choices, "-"), strings.Join(list, ", ")}
 }
 
 // fate says what became of a message.
-func fate(delivered []wire.Publish) string {
+func fate(delivered []wire.Publish) observed {
 	switch {
 	case len(delivered) == 0:
-		return "not delivered"
+		return observed{"discarded", "not delivered"}
 	case delivered[0].Payload == "\xff" && delivered[0].Properties.Number(wire.PayloadFormatIndicator, 0) == 1:
-		return "delivered unaltered"
+		return observed{"forwarded", "delivered unaltered"}
 	default:
-		return "delivered altered"
+		return observed{"altered", "delivered altered"}
 	}
 }

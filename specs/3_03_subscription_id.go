@@ -202,11 +202,11 @@ func identifiersOfOverlap(b *probe.Broker, v version) {
 		copies := overlapCopies(b, 1, 2, 3)
 		switch {
 		case len(copies) == 1:
-			probe.Observe(extra, "one copy for all overlapping subscriptions")
+			probe.ObserveChoice(extra, "single-copy", "one copy for all overlapping subscriptions")
 		case len(seenIdentifiers(copies)) == len(copies):
-			probe.Observe(extra, "a copy for each overlapping subscription, with the identifier of its own")
+			probe.ObserveChoice(extra, "copy-per-subscription", "a copy for each overlapping subscription, with the identifier of its own")
 		default:
-			probe.Observe(extra, "%d copies for three overlapping subscriptions, with %d identifiers", len(copies), len(seenIdentifiers(copies)))
+			probe.ObserveChoice(extra, "multiple-copies", "%d copies for three overlapping subscriptions, with %d identifiers", len(copies), len(seenIdentifiers(copies)))
 		}
 	})
 }

@@ -47,10 +47,10 @@ func responseInformation(b *probe.Broker, v version) {
 		c := b.Connect("client", probe.Properties(wire.Property{ID: wire.RequestResponseInformation, Int: 1}))
 		for _, r := range c.History() {
 			if has(r, wire.ResponseInformation) {
-				probe.Observe(one, "CONNACK has Response Information on request")
+				probe.ObserveChoice(one, "present", "CONNACK has Response Information on request")
 				return
 			}
 		}
-		probe.Observe(one, "CONNACK has no Response Information")
+		probe.ObserveChoice(one, "absent", "CONNACK has no Response Information")
 	})
 }

@@ -2,7 +2,6 @@ package specs
 
 import (
 	"fmt"
-	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 
@@ -15,11 +14,11 @@ func subscribeFreedoms(b *probe.Broker, v version) {
 	lower := []string{"v311/3.8.4-lower-qos", "v5/3.8.4-lower-qos-granted"}
 	It("tell which QoS is granted", v.ID("3.8.4", "granted-qos"), v.Observation(lower...), func() {
 		c := b.Connect("client")
-		said := []string{}
+		var codes []byte
 		for _, qos := range []byte{0, 1, 2} {
-			said = append(said, fmt.Sprintf("0x%02x", codeOf(c, b.Topic(), qos)))
+			codes = append(codes, codeOf(c, b.Topic(), qos))
 		}
-		probe.Observe(v.key(lower...), "for QoS 0, 1 and 2 SUBACK says %s", strings.Join(said, ", "))
+		probe.ObserveChoice(v.key(lower...), codesChoice(wire.SUBACK, codes...), "for QoS 0, 1 and 2 SUBACK says %s", codeList(codes, ", "))
 	})
 
 	early := []string{"v311/3.8.4-publish-before-suback", "v5/3.8.4-publish-before-suback"}
@@ -33,8 +32,8 @@ func subscribeFreedoms(b *probe.Broker, v version) {
 		for _, r := range c.History() {
 			at[r.Type] = r.Seq
 		}
-		where := map[bool]string{true: "ahead of", false: "behind"}[at[wire.PUBLISH] < at[wire.SUBACK]]
-		probe.Observe(v.key(early...), "retained messages come %s SUBACK", where)
+		where := either(at[wire.PUBLISH] < at[wire.SUBACK], observed{"before-suback", "ahead of"}, observed{"after-suback", "behind"})
+		probe.ObserveChoice(v.key(early...), where.choice, "retained messages come %s SUBACK", where)
 	})
 
 	twice := []string{"v311/3.8.4-duplicates-when-downgraded", "v5/3.8.4-duplicates-when-downgraded"}
@@ -42,7 +41,8 @@ func subscribeFreedoms(b *probe.Broker, v version) {
 		topic := b.Topic()
 		c, pub := b.Connect("client").Subscribe(topic, 0), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "downgraded"})
-		probe.Observe(v.key(twice...), "a message at QoS 1 comes %s to a subscription at QoS 0", times(len(c.DeliveredBefore(pub.SentinelAside(c)))))
+		copies := times(len(c.DeliveredBefore(pub.SentinelAside(c))))
+		probe.ObserveChoice(v.key(twice...), copies.choice, "a message at QoS 1 comes %s to a subscription at QoS 0", copies)
 	})
 
 	It("tell how often a message at QoS 1 that its publisher sends again comes to a subscription at QoS 0", v.ID("3.8.4", "downgraded-retransmission-copies"), v.Observation(twice...), func() {
@@ -56,7 +56,8 @@ func subscribeFreedoms(b *probe.Broker, v version) {
 		open.Dup = true
 		again := resumed(b, "again", id)
 		again.Publish(open)
-		probe.Observe(v.prefix+"/3.8.4-repeated-when-downgraded", "a message at QoS 1 that its publisher sends again comes %s to a subscription at QoS 0", times(len(sub.DeliveredBefore(again.SentinelAside(sub)))))
+		copies := times(len(sub.DeliveredBefore(again.SentinelAside(sub))))
+		probe.ObserveChoice(v.prefix+"/3.8.4-repeated-when-downgraded", copies.choice, "a message at QoS 1 that its publisher sends again comes %s to a subscription at QoS 0", copies)
 	})
 
 	buffered := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
@@ -72,9 +73,9 @@ func subscribeFreedoms(b *probe.Broker, v version) {
 		case len(begun) >= waiting:
 			probe.Unsupported("the broker sends %d messages without an acknowledgement: none waits", waiting)
 		case came == 0:
-			probe.Observe(v.key(buffered...), "messages that waited are dropped by UNSUBSCRIBE")
+			probe.ObserveChoice(v.key(buffered...), "discarded", "messages that waited are dropped by UNSUBSCRIBE")
 		default:
-			probe.Observe(v.key(buffered...), "messages that waited still come after UNSUBSCRIBE")
+			probe.ObserveChoice(v.key(buffered...), "delivered", "messages that waited still come after UNSUBSCRIBE")
 		}
 	})
 }
@@ -100,14 +101,14 @@ func backlogged(b *probe.Broker) (c *probe.Client, topic string, published int) 
 }
 
 // times is a number of times in words.
-func times(n int) string {
+func times(n int) observed {
 	switch n {
 	case 0:
-		return "not at all"
+		return observed{"none", "not at all"}
 	case 1:
-		return "once"
+		return observed{"once", "once"}
 	case 2:
-		return "twice"
+		return observed{"twice", "twice"}
 	}
-	return fmt.Sprintf("%d times", n)
+	return observed{"more-than-twice", fmt.Sprintf("%d times", n)}
 }

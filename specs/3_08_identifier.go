@@ -91,7 +91,10 @@ func resentIdentifier(b *probe.Broker, v version) {
 		if second == 2 {
 			Expect(third).To(Equal(uint32(2)), "the new identifier was sent before")
 		}
-		probe.Observe(key, "%s", map[uint32]string{1: "a message that is sent again keeps the identifier it had", 2: "a message that is sent again has the new identifier of its subscription"}[second])
+		which := either(second == 2,
+			observed{"new", "a message that is sent again has the new identifier of its subscription"},
+			observed{"original", "a message that is sent again keeps the identifier it had"})
+		probe.ObserveChoice(key, which.choice, "%s", which)
 	})
 }
 

@@ -115,7 +115,8 @@ func noLocalFreedoms(b *probe.Broker, v version) {
 		c.SubscribeWith(deaf(topic))
 		c.Ping()
 		came := len(collected(c, other.Sentinel(topic, 1), 1)) > 0
-		probe.Observe("v5/3.8.3.1-no-local-retained", "the client's own retained message %s by a SUBSCRIBE with No Local", map[bool]string{true: "is sent", false: "is not sent"}[came])
+		sent := either(came, observed{"delivered", "is sent"}, observed{"not-delivered", "is not sent"})
+		probe.ObserveChoice("v5/3.8.3.1-no-local-retained", sent.choice, "the client's own retained message %s by a SUBSCRIBE with No Local", sent)
 	})
 
 	It("1 may hold for overlapping subscriptions too", v.ID("3.8.3", "no-local-overlap-copies"), v.Observation("v5/MQTT-3.8.3-3"), func() {
@@ -125,7 +126,7 @@ func noLocalFreedoms(b *probe.Broker, v version) {
 		c.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "own"})
 		// One of another client might overtake the message.
 		came := len(c.DeliveredBefore(c.SentinelAside(c)))
-		probe.Observe("v5/3.8.3.1-no-local-overlap", "the client's own message comes %s where one of two matching subscriptions has No Local", times(came))
+		probe.ObserveChoice("v5/3.8.3.1-no-local-overlap", times(came).choice, "the client's own message comes %s where one of two matching subscriptions has No Local", times(came))
 	})
 }
 

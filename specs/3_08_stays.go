@@ -38,8 +38,8 @@ func stays(b *probe.Broker, v version) {
 			for range times {
 				came += inPassing(b)
 			}
-			what := map[int]string{0: "does not get it", times: "gets it"}[came]
-			probe.Observe(v.prefix+"/3.10.4-in-passing", "who subscribes to a topic with a retained message and leaves in one write %s", cmp.Or(what, "may get it"))
+			what := cmp.Or(map[int]observed{0: {"never", "does not get it"}, times: {"always", "gets it"}}[came], observed{"sometimes", "may get it"})
+			probe.ObserveChoice(v.prefix+"/3.10.4-in-passing", what.choice, "who subscribes to a topic with a retained message and leaves in one write %s", what)
 		})
 
 		if !v.is5() {
@@ -98,8 +98,8 @@ func askedAgain(b *probe.Broker, v version) {
 func resumedRetained(b *probe.Broker, v version) {
 	It("that is resumed tell whether it brings the retained message", v.ID("3.3.1", "retained-on-resume"), v.Observation("v311/MQTT-3.3.1-6"), func() {
 		c, topic := backToRetained(b)
-		what := map[bool]string{true: "the retained message", false: "no retained message"}[len(broughtOf(c, b.Connect("pub"), topic)) > 0]
-		probe.Observe("v311/3.3.1.3-resumed", "a client that resumes its Session gets %s", what)
+		what := either(len(broughtOf(c, b.Connect("pub"), topic)) > 0, observed{"delivered", "the retained message"}, observed{"not-delivered", "no retained message"})
+		probe.ObserveChoice("v311/3.3.1.3-resumed", what.choice, "a client that resumes its Session gets %s", what)
 	})
 }
 

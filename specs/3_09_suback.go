@@ -1,6 +1,7 @@
 package specs
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -71,9 +72,11 @@ func trueCodes(b *probe.Broker, v version) {
 		key := "v5/3.9.3-suback-code-87"
 		It("tells how a filter is refused that the user may not subscribe to", v.ID("3.9.3", "unauthorized-filter-code"), v.Observation(key), func() {
 			c, pub, denied := permitted(b)
-			probe.Observe(key, "a filter that the user may not subscribe to: %s", reached(c, pub, denied, denied))
+			plain := reached(c, pub, denied, denied)
+			probe.ObserveChoice(key, plain.choice, "a filter that the user may not subscribe to: %s", plain)
 			c, pub, denied = permitted(b)
-			probe.Observe(key+"-shared", "the same as a shared subscription: %s", reached(c, pub, "$share/"+b.ClientID()+"/"+denied, denied))
+			shared := reached(c, pub, "$share/"+b.ClientID()+"/"+denied, denied)
+			probe.ObserveChoice(key+"-shared", shared.choice, "the same as a shared subscription: %s", shared)
 		})
 	}
 }
@@ -91,7 +94,7 @@ func permitted(b *probe.Broker) (c, pub *probe.Client, denied string) {
 
 // reached tells in words how the broker answers a SUBSCRIBE and whether a
 // message to the topic then comes.
-func reached(c, pub *probe.Client, filter, topic string) string {
+func reached(c, pub *probe.Client, filter, topic string) observed {
 	GinkgoHelper()
 	said, granted := answered(c, wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1}}})
 	if !granted {
@@ -99,17 +102,17 @@ func reached(c, pub *probe.Client, filter, topic string) string {
 	}
 	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "secret"})
 	if len(c.DeliveredBefore(pub.SentinelAside(c))) > 0 {
-		return said + ", and its messages come"
+		return said.then(observed{"delivered", "its messages come"})
 	}
-	return said + ", and no message comes"
+	return said.then(observed{"not-delivered", "no message comes"})
 }
 
 // noAnswer is what answered says where nothing came and the connection is open.
-const noAnswer = "no answer"
+var noAnswer = observed{"no-answer", "no answer"}
 
 // answered sends a SUBSCRIBE, UNSUBSCRIBE or PUBLISH and tells in words what came of it,
 // and whether it succeeded.
-func answered(c *probe.Client, p wire.Packet) (said string, success bool) {
+func answered(c *probe.Client, p wire.Packet) (said observed, success bool) {
 	GinkgoHelper()
 	c.Force(p)
 	kinds := []wire.Type{wire.SUBACK, wire.UNSUBACK}
@@ -119,14 +122,18 @@ func answered(c *probe.Client, p wire.Packet) (said string, success bool) {
 	a := c.Answer(kinds...)
 	codes := wire.Codes(a.Packet)
 	if a.Came {
-		said = fmt.Sprintf("%s 0x%02x", a.Type, codes)
+		said = observed{codesChoice(a.Type, codes...), fmt.Sprintf("%s 0x%02x", a.Type, codes)}
 		success = len(codes) == 0 || codes[0] < 0x80
 	}
+	// Whether an end after the answer has been read by now is a race: it is no part of the choice.
+	endsWith := func(choice, text string) observed {
+		return observed{cmp.Or(said.choice, choice), strings.TrimPrefix(said.text+", "+text, ", ")}
+	}
 	if bye, came := goodbye(c); came {
-		return strings.TrimPrefix(said+fmt.Sprintf(", DISCONNECT 0x%02x", bye.Code), ", "), false
+		return endsWith(codesChoice(wire.DISCONNECT, bye.Code), fmt.Sprintf("DISCONNECT 0x%02x", bye.Code)), false
 	}
 	if a.Closed || c.Gone() {
-		return strings.TrimPrefix(said+", closed without DISCONNECT", ", "), false
+		return endsWith("closes", "closed without DISCONNECT"), false
 	}
 	if !a.Came {
 		return noAnswer, false
@@ -168,7 +175,7 @@ func unavailable(b *probe.Broker, v version) {
 			c, p := lacking(b, u.feature, u.variant).Connect("client"), u.ask(b.Topic())
 			p.ID = c.NextID()
 			said, _ := answered(c, p)
-			probe.Observe(u.observed, "%s, where CONNACK says that there are none: %s", u.what, said)
+			probe.ObserveChoice(u.observed, said.choice, "%s, where CONNACK says that there are none: %s", u.what, said)
 		})
 	}
 }
@@ -191,13 +198,13 @@ func refusalCodes(b *probe.Broker, v version) {
 	refused := []string{"v5/3.9.3-suback-code-80", "v5/3.9.3-suback-code-83"}
 	It("tells with which code an ill-formed filter is refused", v.ID("3.9.3", "invalid-filter-code"), v.Observation(refused...), func() {
 		said, _ := answered(b.Connect("client"), wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("a#b"), QoS: 1}}})
-		probe.Observe("v5/3.9.3-suback-code-8f", "a filter with # out of place: %s", said)
+		probe.ObserveChoice("v5/3.9.3-suback-code-8f", said.choice, "a filter with # out of place: %s", said)
 	})
 
 	removal := []string{"v5/3.11.3-unsuback-code-80", "v5/3.11.3-unsuback-code-83", "v5/3.11.3-unsuback-code-8f"}
 	It("of UNSUBSCRIBE tells what an ill-formed filter brings", v.ID("3.11.3", "invalid-filter-code"), v.Observation(removal...), func() {
 		said, _ := answered(b.Connect("client"), wire.Unsubscribe{ID: 9, Filters: []string{b.Topic("a#b")}})
-		probe.Observe("v5/3.11.3-unsuback-code-8f", "UNSUBSCRIBE for a filter with # out of place: %s", said)
+		probe.ObserveChoice("v5/3.11.3-unsuback-code-8f", said.choice, "UNSUBSCRIBE for a filter with # out of place: %s", said)
 	})
 
 	inUse := []string{"v5/3.9.3-suback-code-91", "v5/3.11.3-unsuback-code-91"}
@@ -208,10 +215,10 @@ func refusalCodes(b *probe.Broker, v version) {
 		p := asking(b.Topic(), 0)
 		p.ID = id
 		said, _ := answered(c, p)
-		probe.Observe(inUse[0], "SUBSCRIBE under the Packet Identifier of an open publication: %s", said)
+		probe.ObserveChoice(inUse[0], said.choice, "SUBSCRIBE under the Packet Identifier of an open publication: %s", said)
 		if !c.Gone() {
 			said, _ = answered(c, wire.Unsubscribe{ID: id, Filters: []string{topic}})
-			probe.Observe(inUse[1], "UNSUBSCRIBE under the Packet Identifier of an open publication: %s", said)
+			probe.ObserveChoice(inUse[1], said.choice, "UNSUBSCRIBE under the Packet Identifier of an open publication: %s", said)
 		}
 	})
 
@@ -223,7 +230,7 @@ func refusalCodes(b *probe.Broker, v version) {
 		}
 		id := openPublication(b, c)
 		said, _ := answered(c, wire.Publish{Topic: b.Topic(), QoS: 1, ID: id, Payload: "another"})
-		probe.Observe(published, "PUBLISH at QoS 1 under the Packet Identifier of an open publication: %s", said)
+		probe.ObserveChoice(published, said.choice, "PUBLISH at QoS 1 under the Packet Identifier of an open publication: %s", said)
 	})
 }
 

@@ -40,7 +40,7 @@ func removal(b *probe.Broker, v version) {
 		It("tells what a filter brings that the user may not subscribe to", v.ID("3.11.3", "unauthorized-filter-code"), v.Observation(notAuthorized), func() {
 			c, _, denied := permitted(b)
 			said, _ := answered(c, wire.Unsubscribe{ID: c.NextID(), Filters: []string{denied}})
-			probe.Observe(notAuthorized, "UNSUBSCRIBE for a filter that the user may not subscribe to: %s", said)
+			probe.ObserveChoice(notAuthorized, said.choice, "UNSUBSCRIBE for a filter that the user may not subscribe to: %s", said)
 		})
 
 		It("comes also for an UNSUBSCRIBE with User Properties that repeat", v.ID("3.10.2", "repeated-user-property"), v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {

@@ -31,13 +31,13 @@ func longDisconnect(b *probe.Broker, v version) {
 		c := b.Connect("client", gone(topic))
 		c.SendBytes([]byte{0xe0, 1, 0})
 		if closed, _ := probe.BeClosed().Match(c); !closed {
-			probe.Observe(key, "DISCONNECT with a body leaves the connection open")
+			probe.ObserveChoice(key, "stays-open", "DISCONNECT with a body leaves the connection open")
 			return
 		}
 		if len(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))) > 0 {
-			probe.Observe(key, "DISCONNECT with a body is an error: the will is published")
+			probe.ObserveChoice(key, "will-published", "DISCONNECT with a body is an error: the will is published")
 		} else {
-			probe.Observe(key, "DISCONNECT with a body is a DISCONNECT: the will is discarded")
+			probe.ObserveChoice(key, "will-discarded", "DISCONNECT with a body is a DISCONNECT: the will is discarded")
 		}
 	})
 }
@@ -196,7 +196,8 @@ func observedDisconnects(b *probe.Broker, v version) {
 		It("may follow on "+o.what, v.ID("3.14.2", "reaction-to-error", o.id), v.Observation(o.key), func() {
 			c := b.Connect("client")
 			c.SendBytes(o.raw(b.Topic()))
-			probe.Observe(o.key, "on %s: %s", o.what, howEnded(c))
+			end := howEnded(c)
+			probe.ObserveChoice(o.key, end.choice, "on %s: %s", o.what, end)
 		})
 	}
 
@@ -207,25 +208,26 @@ func observedDisconnects(b *probe.Broker, v version) {
 			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
 		}
 		c.Within(silence(b), wire.AUTH)
-		probe.Observe(timeout, "when the Keep Alive has run out: %s", howEnded(c))
+		end := howEnded(c)
+		probe.ObserveChoice(timeout, end.choice, "when the Keep Alive has run out: %s", end)
 	})
 }
 
 // howEnded says in words how the server ended a connection, if it did.
-func howEnded(c *probe.Client) string {
+func howEnded(c *probe.Client) observed {
 	closed, _ := probe.BeClosed().Match(c)
 	for _, r := range c.History() {
 		switch p := r.Packet.(type) {
 		case wire.Disconnect:
-			return "DISCONNECT " + hex8(p.Code)
+			return observed{codesChoice(wire.DISCONNECT, p.Code), "DISCONNECT " + hex8(p.Code)}
 		case wire.Connack:
 			if p.Code != 0 {
-				return "CONNACK " + hex8(p.Code)
+				return observed{codesChoice(wire.CONNACK, p.Code), "CONNACK " + hex8(p.Code)}
 			}
 		}
 	}
 	if closed {
-		return "closed without DISCONNECT"
+		return observed{"closes", "closed without DISCONNECT"}
 	}
-	return "the connection stays open"
+	return observed{"stays-open", "the connection stays open"}
 }

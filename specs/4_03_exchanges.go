@@ -50,7 +50,7 @@ func whenPassedOn(b *probe.Broker, v version) {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub, aside := b.Connect("pub"), b.Connect("aside")
-		at := "PUBREL"
+		at := wire.PUBREL
 		for id := range uint16(3) {
 			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 1 + id, Payload: "onward"})
 			if !pub.Answer(wire.PUBREC).Came {
@@ -59,12 +59,12 @@ func whenPassedOn(b *probe.Broker, v version) {
 			early := len(sub.DeliveredBefore(aside.Sentinel(topic, 2))) > 0
 			pub.Send(wire.Ack{Type: wire.PUBREL, ID: 1 + id})
 			if early {
-				at = "PUBLISH" // once is enough: the sentinel may have overtaken the others
+				at = wire.PUBLISH // once is enough: the sentinel may have overtaken the others
 			} else {
 				sub.Delivery()
 			}
 		}
-		probe.Observe(v.prefix+"/4.3.3-onward-moment", "a message at QoS 2 is passed on at %s", at)
+		probe.ObserveChoice(v.prefix+"/4.3.3-onward-moment", "on-"+packetLevel(at), "a message at QoS 2 is passed on at %s", at)
 	})
 }
 
@@ -132,6 +132,9 @@ func acknowledgedWhen(b *probe.Broker) {
 		if !a.Came || !c.Answer(wire.PUBLISH, wire.PUBACK).Came {
 			probe.Inconclusive("the message is not acknowledged or not passed on")
 		}
-		probe.Observe(key, "a message at QoS 1 is %s", map[wire.Type]string{wire.PUBACK: "acknowledged before it is passed on", wire.PUBLISH: "passed on before it is acknowledged"}[a.Type])
+		order := either(a.Type == wire.PUBACK,
+			observed{"acknowledged-first", "acknowledged before it is passed on"},
+			observed{"forwarded-first", "passed on before it is acknowledged"})
+		probe.ObserveChoice(key, order.choice, "a message at QoS 1 is %s", order)
 	})
 }

@@ -72,7 +72,7 @@ func repeatedLive(b *probe.Broker) {
 			}
 			answered++
 		}
-		probe.Observe(key, "of three repetitions on a live connection, which the client may not send, %d are answered", max(0, answered-1))
+		probe.ObserveChoice(key, portion(max(0, answered-1), 3), "of three repetitions on a live connection, which the client may not send, %d are answered", max(0, answered-1))
 	})
 }
 

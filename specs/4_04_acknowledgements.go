@@ -154,21 +154,21 @@ func ofNothing(b *probe.Broker, v version) {
 			client := b.Connect("client")
 			client.Send(wire.Ack{Type: c.kind, ID: 77})
 
-			value := "is ignored"
+			value := observed{"ignored", "is ignored"}
 			for _, r := range client.BeforePing() {
 				switch p := r.Packet.(type) {
 				case wire.Ack:
-					value = fmt.Sprintf("is answered with %s", p.Type)
+					value = observed{packetLevel(p.Type), fmt.Sprintf("is answered with %s", p.Type)}
 					if v.is5() {
-						value += fmt.Sprintf(" 0x%02x", p.Code)
+						value = observed{codesChoice(p.Type, p.Code), fmt.Sprintf("%s 0x%02x", value, p.Code)}
 					}
 				}
 			}
 			if client.Gone() {
-				value = "closes the connection"
+				value = observed{"closes", "closes the connection"}
 			}
 			watch.Unharmed()
-			probe.Observe(c.key, "%s for a Packet Identifier that is not in use %s", c.kind, value)
+			probe.ObserveChoice(c.key, value.choice, "%s for a Packet Identifier that is not in use %s", c.kind, value)
 		})
 	}
 }

@@ -24,10 +24,10 @@ func unasked(b *probe.Broker, v version) {
 		a := sub.Repetition(b.Seconds(2.5))
 		sub.Acknowledge(first)
 		if a.Came {
-			probe.Observe(key, "what is open is sent again on the same connection within 2.5 seconds")
+			probe.ObserveChoice(key, "retransmitted", "what is open is sent again on the same connection within 2.5 seconds")
 			return
 		}
-		probe.Observe(key, "what is open is not sent again on the same connection within 2.5 seconds")
+		probe.ObserveChoice(key, "not-retransmitted", "what is open is not sent again on the same connection within 2.5 seconds")
 	})
 }
 

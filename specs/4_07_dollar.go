@@ -135,7 +135,7 @@ func dollarNames(b *probe.Broker) []string {
 // the broker lets it.
 func listeners(b *probe.Broker, topics ...string) []*probe.Client {
 	GinkgoHelper()
-	list, refused := []*probe.Client{}, ""
+	list, refused := []*probe.Client{}, observed{}
 	for _, t := range topics {
 		c := b.Connect("exact")
 		said, granted := answered(c, asked(c, t, 1))
@@ -153,7 +153,7 @@ func listeners(b *probe.Broker, topics ...string) []*probe.Client {
 
 // ungranted ends a spec for which a filter is refused. What is not answered at
 // all is no refusal.
-func ungranted(filter, said string) {
+func ungranted(filter string, said observed) {
 	GinkgoHelper()
 	if said == noAnswer {
 		probe.Inconclusive("no SUBACK for a %s", filter)
@@ -187,7 +187,7 @@ func carried(came bool, what string) {
 // publishAs publishes at QoS 1 or 2 as a client of its own, since the broker may
 // refuse it in any way, and tells in words what became of it; taken is false
 // where it was refused.
-func publishAs(b *probe.Broker, p wire.Publish) (said string, taken bool) {
+func publishAs(b *probe.Broker, p wire.Publish) (said observed, taken bool) {
 	GinkgoHelper()
 	stranger := b.Connect("stranger")
 	want := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[p.QoS]
@@ -196,22 +196,22 @@ func publishAs(b *probe.Broker, p wire.Publish) (said string, taken bool) {
 	a := stranger.Answer(want, wire.DISCONNECT)
 	switch ack := a.Packet.(type) {
 	case wire.Disconnect:
-		return fmt.Sprintf("refused with DISCONNECT 0x%02x", ack.Code), false
+		return observed{codesChoice(wire.DISCONNECT, ack.Code), fmt.Sprintf("refused with DISCONNECT 0x%02x", ack.Code)}, false
 	case wire.Ack:
 		if ack.Code >= 0x80 {
-			return fmt.Sprintf("refused with %s 0x%02x", want, ack.Code), false
+			return observed{codesChoice(want, ack.Code), fmt.Sprintf("refused with %s 0x%02x", want, ack.Code)}, false
 		}
 		if p.QoS == 2 {
 			stranger.Send(wire.Ack{Type: wire.PUBREL, ID: 1})
 			stranger.Answer(wire.PUBCOMP)
 		}
 		stranger.LetPassOn(b.Timeout / 4)
-		return "acknowledged", true
+		return observed{"acknowledged", "acknowledged"}, true
 	}
 	if a.Closed {
-		return "refused by closing the connection", false
+		return observed{"closes", "refused by closing the connection"}, false
 	}
-	return "not answered", false
+	return observed{"no-answer", "not answered"}, false
 }
 
 // leavesWill lets a client go that has a will on a topic, and tells whether a
@@ -310,27 +310,27 @@ func dollarFreedoms(b *probe.Broker, v version) {
 		topic := b.DollarTopic("x")
 		sub := listeners(b, topic)[0]
 		said, _ := publishAs(b, wire.Publish{Topic: topic, QoS: 1, Payload: "dollar"})
-		what := said + ", and not passed on"
+		what := said.then(observed{"not-forwarded", "not passed on"})
 		if gather(b, b.Connect("end"), 0, sub).total() > 0 {
-			what = "passed on"
+			what = observed{"forwarded", "passed on"}
 		}
-		probe.Observe(v.key(dollarExchange...), "a client's message on a topic that begins with $ is %s", what)
+		probe.ObserveChoice(v.key(dollarExchange...), what.choice, "a client's message on a topic that begins with $ is %s", what)
 	})
 
 	It("tell whether clients' messages on topics that begin with $ are retained", v.ID("4.7.2", "dollar-topic-retained"), v.Observation(dollarExchange...), func() {
 		b.Lacking("retain")
 		topic := b.DollarTopic("r")
 		said, _ := publishAs(b, wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "dollar"})
-		what := said + ", and not kept"
+		what := said.then(observed{"not-stored", "not kept"})
 		if len(fromStore(gather(b, b.Connect("end"), 0, listeners(b, topic)[0])[0])) > 0 {
-			what = "kept"
+			what = observed{"stored", "kept"}
 		}
-		probe.Observe(v.prefix+"/4.7.2-dollar-retained", "a client's retained message on a topic that begins with $ is %s", what)
+		probe.ObserveChoice(v.prefix+"/4.7.2-dollar-retained", what.choice, "a client's retained message on a topic that begins with $ is %s", what)
 	})
 
 	It("tell whether a will on a topic that begins with $ is published", v.ID("4.7.2", "dollar-topic-will"), v.Observation(dollarExchange...), func() {
 		topic := b.DollarTopic("w")
-		what := map[bool]string{true: "published", false: "taken and not published"}[leavesWill(b, topic, listeners(b, topic)[0])]
-		probe.Observe(v.prefix+"/4.7.2-dollar-will", "a will on a topic that begins with $ is %s", what)
+		what := either(leavesWill(b, topic, listeners(b, topic)[0]), observed{"published", "published"}, observed{"not-published", "taken and not published"})
+		probe.ObserveChoice(v.prefix+"/4.7.2-dollar-will", what.choice, "a will on a topic that begins with $ is %s", what)
 	})
 }

@@ -64,7 +64,7 @@ func manyLevels(b *probe.Broker, v version) {
 			}
 			most = n
 		}
-		probe.Observe(v.key(keys...), "of topics with 100, 300, 1000 and 10000 levels, messages are passed on up to %s", most)
+		probe.ObserveChoice(v.key(keys...), either(most == "none", most, "levels-"+most), "of topics with 100, 300, 1000 and 10000 levels, messages are passed on up to %s", most)
 	})
 }
 
@@ -115,6 +115,6 @@ func permissions(b *probe.Broker, v version) {
 		guarded := b.Variant("users")
 		c := guarded.Connect("client", probe.Credentials(b.Users.Username, b.Users.Password)).Subscribe(b.Topic(), 1)
 		said, _ := answered(c, asked(c, b.Users.DeniedSubscribe[0], 1))
-		probe.Observe(key, "a filter that the user may not subscribe to: %s", said)
+		probe.ObserveChoice(key, said.choice, "a filter that the user may not subscribe to: %s", said)
 	})
 }

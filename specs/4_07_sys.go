@@ -196,15 +196,15 @@ func serverTopicFreedoms(b *probe.Broker, v version) {
 	It("tell whether the server publishes on $SYS", v.ID("4.7.2", "sys-topics-published"), v.Observation(other...), func() {
 		c := b.Connect("client")
 		if said, granted := answered(c, asked(c, "$SYS/#", 2)); !granted {
-			probe.Observe(v.key(other...), "the filter $SYS/# is refused: %s", said)
+			probe.ObserveChoice(v.key(other...), "rejected-"+said.choice, "the filter $SYS/# is refused: %s", said)
 			return
 		}
 		first, ok := c.Within(b.Timeout/2, wire.PUBLISH).Packet.(wire.Publish)
 		if !ok {
-			probe.Observe(v.key(other...), "no message comes on $SYS/# at once")
+			probe.ObserveChoice(v.key(other...), "none", "no message comes on $SYS/# at once")
 			return
 		}
-		probe.Observe(v.key(other...), "on $SYS/# there are messages at once, at QoS %d, on %s", first.QoS, scale(served(b)))
+		probe.ObserveChoice(v.key(other...), "published-"+qosLevel(first.QoS), "on $SYS/# there are messages at once, at QoS %d, on %s", first.QoS, scale(served(b)))
 	})
 
 	It("tell what becomes of a client's message on $SYS", v.ID("4.7.2", "sys-client-publish"), v.Observation(dollarExchange...), func() {
@@ -212,7 +212,8 @@ func serverTopicFreedoms(b *probe.Broker, v version) {
 		sub := listeners(b, topic)[0]
 		said, _ := publishAs(b, wire.Publish{Topic: topic, QoS: 1, Payload: "stranger"})
 		passed := gather(b, b.Connect("end"), 0, sub).total() > 0
-		probe.Observe(v.prefix+"/4.7.2-sys-publish", "a client's message on a $SYS topic of its own is %s, and %s", said, map[bool]string{true: "passed on", false: "not passed on"}[passed])
+		what := either(passed, observed{"forwarded", "passed on"}, observed{"not-forwarded", "not passed on"})
+		probe.ObserveChoice(v.prefix+"/4.7.2-sys-publish", said.choice+"-"+what.choice, "a client's message on a $SYS topic of its own is %s, and %s", said, what)
 	})
 
 	It("tell whether a client can pose as the server on $SYS", v.ID("4.7.2", "sys-impersonation"), Serial, v.Observation(dollarExchange...), func() {
@@ -223,7 +224,8 @@ func serverTopicFreedoms(b *probe.Broker, v version) {
 		passed := poses(gather(b, b.Connect("end"), 0, sub)[0])
 		if len(b.Variants) == 0 {
 			// What the server has retained is not ours to replace.
-			probe.Observe(v.prefix+"/4.7.2-sys-pose", "a client's message on a $SYS topic of the server is %s, and %s", said, control(passed, false, false))
+			effect := control(passed, false, false)
+			probe.ObserveChoice(v.prefix+"/4.7.2-sys-pose", said.choice+"-"+effect.choice, "a client's message on a $SYS topic of the server is %s, and %s", said, effect)
 			return
 		}
 		defer publishAs(b, wire.Publish{Topic: own.Topic, QoS: 1, Retain: true, Payload: own.Payload})
@@ -231,7 +233,8 @@ func serverTopicFreedoms(b *probe.Broker, v version) {
 		replaced := poses(fromStore(gather(b, b.Connect("end"), 0, listeners(b, own.Topic)[0])[0]))
 		publishAs(b, wire.Publish{Topic: own.Topic, QoS: 1, Retain: true})
 		deleted := len(fromStore(gather(b, b.Connect("end"), 0, listeners(b, own.Topic)[0])[0])) == 0
-		probe.Observe(v.prefix+"/4.7.2-sys-pose", "a client's message on a $SYS topic of the server is %s, and %s", said, control(passed, replaced, deleted))
+		effect := control(passed, replaced, deleted)
+		probe.ObserveChoice(v.prefix+"/4.7.2-sys-pose", said.choice+"-"+effect.choice, "a client's message on a $SYS topic of the server is %s, and %s", said, effect)
 	})
 }
 
@@ -246,20 +249,24 @@ func poses(list []wire.Publish) bool {
 }
 
 // control tells in words what a client can do to the topics of the server.
-func control(passed, replaced, deleted bool) string {
-	var can []string
+func control(passed, replaced, deleted bool) observed {
+	var can, choices []string
 	for _, c := range []struct {
-		can  bool
-		what string
-	}{{passed, "reaches its subscribers"}, {replaced, "replaces its retained message"}, {deleted, "deletes its retained message when it is empty"}} {
+		can          bool
+		choice, what string
+	}{
+		{passed, "forwarded", "reaches its subscribers"},
+		{replaced, "replaces", "replaces its retained message"},
+		{deleted, "deletes", "deletes its retained message when it is empty"},
+	} {
 		if c.can {
-			can = append(can, c.what)
+			can, choices = append(can, c.what), append(choices, c.choice)
 		}
 	}
 	if len(can) == 0 {
-		return "has no effect"
+		return observed{"no-effect", "has no effect"}
 	}
-	return strings.Join(can, ", ")
+	return observed{strings.Join(choices, "-"), strings.Join(can, ", ")}
 }
 
 // scale tells in words on how many topics there are messages: it depends on what

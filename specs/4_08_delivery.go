@@ -2,7 +2,6 @@ package specs
 
 import (
 	"fmt"
-	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -42,11 +41,11 @@ func sharedQoS(b *probe.Broker, v version) {
 	different := "v5/4.8.2-different-qos"
 	It("tell which QoS members of one group are granted", v.ID("4.8.2", "different-qos-granted"), v.Observation(different), func() {
 		filter := group("g", b.Topic())
-		codes := []string{}
+		var codes []byte
 		for _, qos := range []byte{0, 1, 2} {
-			codes = append(codes, fmt.Sprintf("0x%02x", codeOf(b.Connect("member"), filter, qos)))
+			codes = append(codes, codeOf(b.Connect("member"), filter, qos))
 		}
-		probe.Observe(different, ofGroups+"members that ask for QoS 0, 1 and 2 get the SUBACK codes %s", strings.Join(codes, ", "))
+		probe.ObserveChoice(different, codesChoice(wire.SUBACK, codes...), ofGroups+"members that ask for QoS 0, 1 and 2 get the SUBACK codes %s", codeList(codes, ", "))
 	})
 
 	for _, c := range []struct{ id, what, key string }{

@@ -18,7 +18,7 @@ type shareFreedom struct {
 	name string // ends the key of the observation
 	what string
 	key  string // of MQTT 5.0
-	look func(b *probe.Broker) string
+	look func(b *probe.Broker) observed
 }
 
 var shareFreedoms = []shareFreedom{
@@ -41,7 +41,8 @@ const ofGroups = "shared subscriptions: "
 func sharedFreedoms(b *probe.Broker, v version) {
 	for _, f := range shareFreedoms {
 		It("tell "+f.what, v.ID("4.8.2", "server-choice", f.id), Patient, v.Observation(f.key), func() {
-			probe.Observe("v5/4.8.2-"+f.name, "%s", ofGroups+f.look(b))
+			seen := f.look(b)
+			probe.ObserveChoice("v5/4.8.2-"+f.name, seen.choice, ofGroups+"%s", seen)
 		})
 	}
 }
@@ -95,7 +96,7 @@ func burst(pub *probe.Client, topic string, from, to int) {
 // dispatch tells in words how messages of four publishers are shared out among
 // three members. An order shows in the first 200; how even a share without one is
 // takes 1000, or it is told by chance.
-func dispatch(b *probe.Broker) string {
+func dispatch(b *probe.Broker) observed {
 	topic := b.Topic()
 	members := []*probe.Client{joined(b, "one", group("g", topic)), joined(b, "two", group("g", topic)), joined(b, "three", group("g", topic))}
 	const each, first, n = 10, 200, 1000
@@ -105,7 +106,7 @@ func dispatch(b *probe.Broker) string {
 	for from := 0; from < n; from += each * len(pubs) {
 		b.KeepsToFilters()
 		if from == first {
-			if order := orderly(taker[:first], len(members), publisher); order != "" {
+			if order := orderly(taker[:first], len(members), publisher); order.choice != "" {
 				return order
 			}
 		}
@@ -158,7 +159,7 @@ func number(p wire.Publish) (n int) {
 
 // orderly tells in words by which rule the takers of messages follow each other,
 // if there is one.
-func orderly(taker []int, members int, publisher func(i int) int) string {
+func orderly(taker []int, members int, publisher func(i int) int) observed {
 	same, turns, byPublisher := true, true, true
 	of := map[int]int{}
 	for i, m := range taker {
@@ -171,25 +172,25 @@ func orderly(taker []int, members int, publisher func(i int) int) string {
 	}
 	switch {
 	case same:
-		return "one member gets all messages"
+		return observed{"sticky", "one member gets all messages"}
 	case turns:
-		return "the members take turns"
+		return observed{"round-robin", "the members take turns"}
 	case byPublisher:
-		return "all messages of a publisher go to one member"
+		return observed{"by-publisher", "all messages of a publisher go to one member"}
 	}
-	return ""
+	return observed{}
 }
 
 // evenness tells in words how the takers of messages share them without an order.
-func evenness(taker []int, members int) string {
+func evenness(taker []int, members int) observed {
 	counts := make([]int, members)
 	for _, m := range taker {
 		counts[m]++
 	}
 	if even := len(taker) / members; slices.Max(counts) < even*5/4 && slices.Min(counts) > even*3/4 {
-		return "the members get about the same number of messages each, in no clear order"
+		return observed{"even", "the members get about the same number of messages each, in no clear order"}
 	}
-	return "the members get the messages unevenly"
+	return observed{"uneven", "the members get the messages unevenly"}
 }
 
 // oneAtATime is the option of a client that takes one delivery at a time. MQTT
@@ -202,7 +203,7 @@ func oneAtATime(b *probe.Broker, p *wire.Connect) {
 
 // orderInGroup tells whether members whose messages have to wait get them in
 // the order in which they were published.
-func orderInGroup(b *probe.Broker) string {
+func orderInGroup(b *probe.Broker) observed {
 	topic := b.Topic()
 	one, two := joined(b, "one", group("g", topic), probe.Persistent), joined(b, "two", group("g", topic), probe.Persistent)
 	one.Disconnect()
@@ -211,23 +212,23 @@ func orderInGroup(b *probe.Broker) string {
 	burst(pub, topic, 1, 41)
 	for _, list := range gather(b, pub, 40, resumed(b, "one again", one.ID()), resumed(b, "two again", two.ID())) {
 		if !slices.IsSortedFunc(list, func(x, y wire.Publish) int { return number(x) - number(y) }) {
-			return "a member does not get its messages in the order of publication"
+			return observed{"unordered", "a member does not get its messages in the order of publication"}
 		}
 	}
-	return "each member gets its messages in the order of publication"
+	return observed{"ordered", "each member gets its messages in the order of publication"}
 }
 
 // awayMember tells who gets the messages of a group one of whose two members
 // is away.
-func awayMember(b *probe.Broker) string {
+func awayMember(b *probe.Broker) observed {
 	got := withAway(b, b.Topic(), 20)
 	switch len(got[1]) {
 	case 0:
-		return "no message waits for a member that is away"
+		return observed{"none", "no message waits for a member that is away"}
 	case 20:
-		return "all messages wait for a member that is away"
+		return observed{"all", "all messages wait for a member that is away"}
 	}
-	return "some messages wait for a member that is away"
+	return observed{"some", "some messages wait for a member that is away"}
 }
 
 // withAway publishes to a group of two members, one of which comes back only
@@ -243,15 +244,15 @@ func withAway(b *probe.Broker, topic string, n int) spread {
 
 // mostlyAway tells who gets what is published while the only member is away:
 // that member, or one that joins before it is back.
-func mostlyAway(b *probe.Broker) string {
+func mostlyAway(b *probe.Broker) observed {
 	got := withWorker(b, b.Topic(), 10)
 	switch len(got[0]) {
 	case 0:
-		return "what came while no member was connected waits for the member that was away"
+		return observed{"offline-member", "what came while no member was connected waits for the member that was away"}
 	case 10:
-		return "what came while no member was connected goes to a member that joins"
+		return observed{"new-member", "what came while no member was connected goes to a member that joins"}
 	}
-	return "what came while no member was connected goes to either member"
+	return observed{"either-member", "what came while no member was connected goes to either member"}
 }
 
 // withWorker publishes to a group whose only member is away, lets another join
@@ -278,16 +279,16 @@ func withLater(b *probe.Broker, pub *probe.Client, n int, here, away *probe.Clie
 
 // busyMember tells what becomes of the messages of a group one of whose two
 // members leaves a delivery open and takes no more.
-func busyMember(b *probe.Broker) string {
+func busyMember(b *probe.Broker) observed {
 	open, rest := withBusy(b, b.Topic(), 40)
 	switch {
 	case rest <= 1:
-		return "what a busy member does not take goes to another"
+		return observed{"other-member", "what a busy member does not take goes to another"}
 	case rest > open:
-		return "messages wait for a busy member while another is free"
+		return observed{"queued", "messages wait for a busy member while another is free"}
 	}
 	// In MQTT 3.1.1 a client cannot say how many it takes.
-	return "a member that acknowledges nothing is sent its share at once"
+	return observed{"sent-at-once", "a member that acknowledges nothing is sent its share at once"}
 }
 
 // withBusy publishes to a group of two members, one of which acknowledges

@@ -177,23 +177,27 @@ func openMessage(b *probe.Broker) (came []string) {
 
 // redelivered tells who gets an unacknowledged message again: when the connection has
 // broken, and where the other member does not get it then, when the Session ends.
-func redelivered(b *probe.Broker) string {
+func redelivered(b *probe.Broker) observed {
 	came := openMessage(b)
-	what := "an unacknowledged message at QoS 1 is sent again to " + cmp.Or(strings.Join(came, " and to "), "nobody")
-	if slices.Contains(came, "the other member") {
+	same, other := slices.Contains(came, "the same member"), slices.Contains(came, "the other member")
+	what := observed{
+		either(same, either(other, "both-members", "same-member"), either(other, "other-member", "nobody")),
+		"an unacknowledged message at QoS 1 is sent again to " + cmp.Or(strings.Join(came, " and to "), "nobody"),
+	}
+	if other {
 		return what
 	}
-	pub, taker, other := brokenOff(b)
+	pub, taker, stays := brokenOff(b)
 	b.Connect("clean", probe.ID(taker.ID())).Disconnect()
-	if gather(b, pub, 1, other).total() > 0 {
-		return what + ", and to another when the Session ends"
+	if gather(b, pub, 1, stays).total() > 0 {
+		return what.then(observed{"then-reassigned", "to another when the Session ends"})
 	}
-	return what + ", and to no other when the Session ends"
+	return what.then(observed{"then-discarded", "to no other when the Session ends"})
 }
 
 // waitingAtQoS2 tells what becomes of a QoS 2 message that waited for a member
 // whose Session ended: its delivery had not begun.
-func waitingAtQoS2(b *probe.Broker) string {
+func waitingAtQoS2(b *probe.Broker) observed {
 	topic := b.Topic()
 	sole := b.Connect("sole", probe.Persistent).Subscribe(group("g", topic), 2)
 	sole.Disconnect()
@@ -201,17 +205,17 @@ func waitingAtQoS2(b *probe.Broker) string {
 	settled(b, pub, wire.Publish{Topic: topic, QoS: 2, Payload: "waits"})
 	heir := b.Connect("heir").Subscribe(group("g", topic), 2)
 	if gather(b, pub, 0, heir).total() > 0 {
-		return "a QoS 2 message that waits for a member goes to one that joins"
+		return observed{"new-member", "a QoS 2 message that waits for a member goes to one that joins"}
 	}
 	b.Connect("clean", probe.ID(sole.ID())).Disconnect()
 	if gather(b, pub, 0, heir).total() > 0 {
-		return "a QoS 2 message that had not begun goes to another member when the Session ends"
+		return observed{"reassigned", "a QoS 2 message that had not begun goes to another member when the Session ends"}
 	}
-	return "a QoS 2 message that had not begun is lost with the Session"
+	return observed{"discarded", "a QoS 2 message that had not begun is lost with the Session"}
 }
 
 // awayAtQoS0 tells whether messages at QoS 0 are given to a member that is away.
-func awayAtQoS0(b *probe.Broker) string {
+func awayAtQoS0(b *probe.Broker) observed {
 	topic := b.Topic()
 	away, here := joined(b, "away", group("g", topic), probe.Persistent), joined(b, "here", group("g", topic))
 	away.Disconnect()
@@ -222,15 +226,15 @@ func awayAtQoS0(b *probe.Broker) string {
 	pub.Ping()
 	switch n := gather(b, pub, 0, here).total(); n {
 	case 20:
-		return "all messages at QoS 0 go to the member that is connected"
+		return observed{"all", "all messages at QoS 0 go to the member that is connected"}
 	case 0:
-		return "no message at QoS 0 goes to the member that is connected"
+		return observed{"none", "no message at QoS 0 goes to the member that is connected"}
 	}
-	return "some messages at QoS 0 do not go to the member that is connected"
+	return observed{"some", "some messages at QoS 0 do not go to the member that is connected"}
 }
 
 // stranger tells whether a user gets messages of a group that another user has made.
-func stranger(b *probe.Broker) string {
+func stranger(b *probe.Broker) observed {
 	guarded := b.Variant("users")
 	if b.Users == nil || b.Users.Other == nil {
 		probe.SkipFor("needs a broker with two users")
@@ -240,21 +244,21 @@ func stranger(b *probe.Broker) string {
 	filter := group("g", topic)
 	owns, joins := joined(guarded, "owner", filter, owner, probe.Persistent), guarded.Connect("stranger", probe.Credentials(b.Users.Other.Username, b.Users.Other.Password))
 	if said, granted := answered(joins, asked(joins, filter, 1)); !granted {
-		return "a user may not join the group of another: " + said
+		return observed{"rejected-" + said.choice, "a user may not join the group of another: " + said.text}
 	}
 	owns.Disconnect()   // away: the group is still the owner's, and who of two gets a message is another matter
 	for i := range 10 { // who gets a message may depend on its publisher
 		burst(guarded.Connect("pub", owner), topic, 2*i, 2*i+2)
 	}
 	if gather(b, guarded.Connect("end", owner), 20, joins).total() == 0 {
-		return "a user that joins the group of another gets no messages"
+		return observed{"not-delivered", "a user that joins the group of another gets no messages"}
 	}
-	return "a user that joins the group of another gets messages of it"
+	return observed{"delivered", "a user that joins the group of another gets messages of it"}
 }
 
 // sentAtQoS0 tells whether another member gets a message at QoS 0 that was sent
 // to one that is gone.
-func sentAtQoS0(b *probe.Broker) string {
+func sentAtQoS0(b *probe.Broker) observed {
 	topic := b.Topic()
 	one, two := joined(b, "one", group("g", topic)), joined(b, "two", group("g", topic))
 	pub := b.Connect("pub")
@@ -263,7 +267,7 @@ func sentAtQoS0(b *probe.Broker) string {
 	gone.Reset()
 	pub.Ping()
 	if gather(b, pub, 0, stays).total() > 0 {
-		return "a message at QoS 0 that was sent to a member comes to another as well"
+		return observed{"reassigned", "a message at QoS 0 that was sent to a member comes to another as well"}
 	}
-	return "a message at QoS 0 that was sent to a member comes to no other"
+	return observed{"not-reassigned", "a message at QoS 0 that was sent to a member comes to no other"}
 }

@@ -255,12 +255,12 @@ func oneMember(b *probe.Broker, v version) {
 	})
 
 	It("tell whether clients of MQTT 3.1.1 belong to the same groups", v.ID("4.8.2", "v311-membership"), v.Observation(one), func() {
-		old, topic, how := inOther(b), b.Topic(), "are members like others"
+		old, topic, how := inOther(b), b.Topic(), observed{"same-group", "are members like others"}
 		list := []*probe.Client{joined(b, "five", group("g", topic)), joined(old, "earlier", group("g", topic))}
 		if got := shareOut(b, topic, 10, 1, list...); len(got.doubled()) > 0 {
-			how = "get messages that members of MQTT 5.0 get as well"
+			how = observed{"separate-copies", "get messages that members of MQTT 5.0 get as well"}
 		}
-		probe.Observe("v5/4.8.2-versions", "%sclients of MQTT 3.1.1 %s", ofGroups, how)
+		probe.ObserveChoice("v5/4.8.2-versions", how.choice, "%sclients of MQTT 3.1.1 %s", ofGroups, how)
 	})
 
 	It("take clean and stored Sessions in one group", v.ID("4.8.2", "clean-and-persistent-members"), v.Statement(one), func() {

@@ -83,25 +83,26 @@ func shareForms(b *probe.Broker, v version) {
 				if strings.HasSuffix(form.prefix, ":/") {
 					inner = "/" + topic
 				}
-				probe.Observe(v.prefix+"/4.7.2-form-"+form.name, "a filter %s...: %s", form.prefix, meaning(b, form.prefix+topic, inner))
+				means := meaning(b, form.prefix+topic, inner)
+				probe.ObserveChoice(v.prefix+"/4.7.2-form-"+form.name, means.choice, "a filter %s...: %s", form.prefix, means)
 			})
 		}
 	})
 }
 
 // meansShared is what meaning says of a shared subscription.
-const meansShared = "a shared subscription to what stands behind"
+var meansShared = observed{"shared", "a shared subscription to what stands behind"}
 
 // meaning subscribes two clients to a filter with $, publishes to the filter
 // that is meant by it, if anything is, and to its own text, and tells in words
 // what it means to the broker.
-func meaning(b *probe.Broker, filter, inner string) string {
+func meaning(b *probe.Broker, filter, inner string) observed {
 	GinkgoHelper()
 	pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
 	for _, c := range pair {
 		said, granted := answered(c, wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1}}})
 		if !granted {
-			return "refused (" + said + ")"
+			return observed{"rejected-" + said.choice, "refused (" + said.text + ")"}
 		}
 	}
 	pub := b.Connect("pub")
@@ -117,13 +118,13 @@ func meaning(b *probe.Broker, filter, inner string) string {
 	case copies[inner] == 4:
 		return meansShared
 	case copies[inner] == 8:
-		return "a plain subscription to what stands behind"
+		return observed{"non-shared", "a plain subscription to what stands behind"}
 	case copies[filter] == 8:
-		return "a plain filter for the topic of that name"
+		return observed{"literal", "a plain filter for the topic of that name"}
 	case copies[filter] == 4:
-		return "a shared subscription to the topic of that name"
+		return observed{"literal-shared", "a shared subscription to the topic of that name"}
 	case len(copies) == 0:
-		return "granted, and no message comes"
+		return observed{"no-messages", "granted, and no message comes"}
 	}
-	return "granted, and some messages come"
+	return observed{"some-messages", "granted, and some messages come"}
 }

@@ -89,12 +89,12 @@ func whileBlocked(b *probe.Broker, v version) {
 	It("may send or hold messages at QoS 0 while the quota is used up", v.ID("4.9", "qos0-at-zero-quota"), v.Observation("v5/4.9-qos0-while-blocked"), func() {
 		sub, _ := blocked(b, 1)
 		sub.publish(0)
-		value := "wait"
+		value := observed{"held", "wait"}
 		// PINGRESP may overtake it, and a sentinel would wait with it.
 		if len(afterPing(sub.Client)) > 0 || sub.Within(b.Timeout/4, wire.PUBLISH).Came {
-			value = "are sent"
+			value = observed{"sent", "are sent"}
 		}
-		probe.Observe("v5/4.9-qos0-while-blocked", "messages at QoS 0 %s while the send quota of the client is used up", value)
+		probe.ObserveChoice("v5/4.9-qos0-while-blocked", value.choice, "messages at QoS 0 %s while the send quota of the client is used up", value)
 	})
 }
 

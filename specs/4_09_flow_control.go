@@ -43,7 +43,7 @@ func howManyAreOpen(b *probe.Broker, v version) {
 			open++
 		}
 
-		probe.Observe(v.key(keys...), "%d of %d deliveries are open at once", open, n)
+		probe.ObserveChoice(v.key(keys...), either(open == 1, "one", portion(open, n)), "%d of %d deliveries are open at once", open, n)
 	})
 }
 

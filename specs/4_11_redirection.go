@@ -24,7 +24,8 @@ func redirection(b *probe.Broker, v version) {
 			if !ok {
 				probe.Inconclusive("no CONNACK in the set-up")
 			}
-			probe.Observe("v5/4.11-server-reference", "a client that connects is %s", sentTo(ack.Code, ack.Properties))
+			to := sentTo(ack.Code, ack.Properties)
+			probe.ObserveChoice("v5/4.11-server-reference", to.choice, "a client that connects is %s", to)
 		})
 		It("may send clients away when the server goes down", v.ID("4.11", "redirect-on-shutdown"), Serial, v.Observation("v5/3.14.2.1-disconnect-code-9d", "v5/3.14.2.1-disconnect-code-8b"), func() {
 			if b.Restart == nil {
@@ -35,20 +36,22 @@ func redirection(b *probe.Broker, v version) {
 				probe.SkipFor("the broker was not restarted: %v", err)
 			}
 			bye, _ := c.Answer(wire.DISCONNECT).Packet.(wire.Disconnect)
-			probe.Observe("v5/3.14.2.1-disconnect-code-9d", "a client that is connected is %s", sentTo(bye.Code, bye.Properties))
-			probe.Observe("v5/3.14.2.1-disconnect-code-8b", "when the server goes down: %s", howEnded(c))
+			to := sentTo(bye.Code, bye.Properties)
+			probe.ObserveChoice("v5/3.14.2.1-disconnect-code-9d", to.choice, "a client that is connected is %s", to)
+			end := howEnded(c)
+			probe.ObserveChoice("v5/3.14.2.1-disconnect-code-8b", end.choice, "when the server goes down: %s", end)
 		})
 	})
 }
 
 // sentTo says in words where a code and its properties send a client.
-func sentTo(code byte, ps wire.Properties) string {
+func sentTo(code byte, ps wire.Properties) observed {
 	how := map[byte]string{0x9c: "sent to another server for now", 0x9d: "sent to another server for good"}[code]
 	if how == "" {
-		return "not sent to another server"
+		return observed{"not-redirected", "not sent to another server"}
 	}
 	if _, named := ps.First(wire.ServerReference); named {
-		return how + ", which is named"
+		return observed{codeLevel(code) + "-with-reference", how + ", which is named"}
 	}
-	return how + ", which is not named"
+	return observed{codeLevel(code) + "-without-reference", how + ", which is not named"}
 }

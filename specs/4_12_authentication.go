@@ -67,7 +67,7 @@ func unknownMethods(b *probe.Broker, v version) {
 			return granted(a) || a.Came && a.Type == wire.AUTH
 		}
 		if takes("no-such-method") {
-			probe.Observe("v5/4.12-optional", "the server takes a method that does not exist: which ones it knows cannot be told")
+			probe.ObserveChoice("v5/4.12-optional", "accepts-unknown-method", "the server takes a method that does not exist: which ones it knows cannot be told")
 			return
 		}
 		known := []string{}
@@ -77,7 +77,7 @@ func unknownMethods(b *probe.Broker, v version) {
 				known = append(known, name)
 			}
 		}
-		probe.Observe("v5/4.12-optional", "of the methods %s the server knows %s", strings.Join(names, ", "), cmp.Or(strings.Join(known, ", "), "none"))
+		probe.ObserveChoice("v5/4.12-optional", portion(len(known), len(names)), "of the methods %s the server knows %s", strings.Join(names, ", "), cmp.Or(strings.Join(known, ", "), "none"))
 	})
 }
 

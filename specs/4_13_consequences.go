@@ -1,6 +1,7 @@
 package specs
 
 import (
+	"slices"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -127,7 +128,7 @@ func errorAcks(b *probe.Broker, v version) {
 // observedEnds are freedoms in how a connection ends.
 func observedEnds(b *probe.Broker, v version) {
 	It("has a place in CONNACK for an error in CONNECT", v.ID("4.13.1", "connect-error-connack"), v.Observation("v5/4.13.1-connect-error-connack"), func() {
-		list := []string{}
+		var list, choices []string
 		for _, x := range []struct {
 			what  string
 			flags byte
@@ -135,15 +136,20 @@ func observedEnds(b *probe.Broker, v version) {
 		}{{"the reserved flag", 0x03, nil}, {"Will QoS 3", 0x1e, &wire.Will{Topic: "will", Payload: []byte("will")}}, {"a will that is missing", 0x06, nil}} {
 			p := b.ConnectPacket()
 			p.FlagsOverride, p.Will = &x.flags, x.will
-			list = append(list, x.what+": "+answerTo(b, wire.Bytes(b.Version, p)))
+			answer := answerTo(b, wire.Bytes(b.Version, p))
+			list, choices = append(list, x.what+": "+answer.text), append(choices, answer.choice)
 		}
-		probe.Observe("v5/4.13.1-connect-error-connack", "on a CONNECT with %s", strings.Join(list, "; with "))
+		if slices.Min(choices) == slices.Max(choices) {
+			choices = choices[:1]
+		}
+		probe.ObserveChoice("v5/4.13.1-connect-error-connack", strings.Join(choices, "-"), "on a CONNECT with %s", strings.Join(list, "; with "))
 	})
 
 	It("tells one of several errors", v.ID("4.13.2", "multiple-errors-code"), v.Observation("v5/4.13.2-several-errors"), func() {
 		c := b.Connect("client")
 		c.SendBytes(undefined[1].in(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic("#"), QoS: 3, ID: 0})))
-		probe.Observe("v5/4.13.2-several-errors", "on a PUBLISH with QoS 3, Packet Identifier 0, a wildcard and an unknown property: %s", howEnded(c))
+		end := howEnded(c)
+		probe.ObserveChoice("v5/4.13.2-several-errors", end.choice, "on a PUBLISH with QoS 3, Packet Identifier 0, a wildcard and an unknown property: %s", end)
 	})
 
 	It("may answer a PUBLISH at QoS 0 that is not allowed", v.ID("4.13.2", "unauthorized-qos0-publish"), Patient, v.Observation("v5/3.14.2.1-disconnect-code-87"), func() {
@@ -153,6 +159,7 @@ func observedEnds(b *probe.Broker, v version) {
 		}
 		c := guarded.Connect("client", probe.Credentials(b.Users.Username, b.Users.Password))
 		c.Send(wire.Publish{Topic: b.Users.DeniedPublish[0], Payload: "denied"})
-		probe.Observe("v5/3.14.2.1-disconnect-code-87", "on a PUBLISH at QoS 0 that is not allowed: %s", howEnded(c))
+		end := howEnded(c)
+		probe.ObserveChoice("v5/3.14.2.1-disconnect-code-87", end.choice, "on a PUBLISH at QoS 0 that is not allowed: %s", end)
 	})
 }

@@ -220,14 +220,14 @@ func subprotocols(b *probe.Broker, v version) {
 		ws := b.OverWebSocket()
 		client, refused := ws.Offering().OpenOrRefused("client")
 		if refused != "" {
-			probe.Observe(v.key(keys...), "a WebSocket without the subprotocol mqtt is refused")
+			probe.ObserveChoice(v.key(keys...), "rejected", "a WebSocket without the subprotocol mqtt is refused")
 			return
 		}
 		client.Send(ws.ConnectPacket())
 		if client.Within(b.Timeout, wire.CONNACK).Came {
-			probe.Observe(v.key(keys...), "a WebSocket without the subprotocol mqtt is served")
+			probe.ObserveChoice(v.key(keys...), "accepted", "a WebSocket without the subprotocol mqtt is served")
 		} else {
-			probe.Observe(v.key(keys...), "a WebSocket without the subprotocol mqtt is opened and not served")
+			probe.ObserveChoice(v.key(keys...), "no-answer", "a WebSocket without the subprotocol mqtt is opened and not served")
 		}
 	})
 }

@@ -29,7 +29,7 @@ func (v version) section(in311, in5 string) string { return either(v.is5(), in5,
 type textCase struct{ id, text string }
 
 // either returns yes if the condition holds, and otherwise no.
-func either(condition bool, yes, no string) string {
+func either[T any](condition bool, yes, no T) T {
 	if condition {
 		return yes
 	}

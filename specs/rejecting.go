@@ -142,6 +142,6 @@ func endedWith(c *probe.Client, key string, codes ...byte) {
 		probe.Advice(key).Expect(hex8(bye.Code)).To(BeElementOf(will), "DISCONNECT has the code %s, or 0x80", hex8(codes[0]))
 		return
 	}
-	probe.Advice("v5/4.13.1-disconnect-with-code").Expect(howEnded(c)).To(
+	probe.Advice("v5/4.13.1-disconnect-with-code").Expect(howEnded(c).text).To(
 		HavePrefix("DISCONNECT"), "DISCONNECT with the code 0x%02x comes before the close", codes[0])
 }

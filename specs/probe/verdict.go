@@ -5,7 +5,6 @@ import (
 	"path"
 	"regexp"
 	"runtime"
-	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -22,14 +21,6 @@ type Outcome struct {
 	Reason    string `json:"reason,omitempty"`
 	Expected  string `json:"expected,omitempty"`
 	Observed  string `json:"observed,omitempty"`
-}
-
-// Observation is the value that a freedom has at the broker, as it travels in
-// the report entry "observation".
-type Observation struct {
-	Key     string `json:"key"`
-	Value   string `json:"value"`
-	Section string `json:"section"`
 }
 
 // current is the running spec: Gomega's fail handler has no other way to it.
@@ -206,29 +197,4 @@ func end(verdict, format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
 	record(Outcome{Verdict: verdict, Reason: message})
 	ginkgo.Skip(verdict+": "+message, inSpec(0))
-}
-
-// Observe records which value a freedom has at this broker. The key is one of
-// the statements, or a name of ours below it; it never fails anybody.
-func Observe(key, format string, args ...any) {
-	section := sectionOf(key)
-	value := fmt.Sprintf(format, args...)
-	if slices.Contains(ginkgo.CurrentSpecReport().Labels(), "kind:observation") {
-		record(Outcome{Verdict: "info", Reason: value})
-	}
-	attach("observation", Observation{Key: key, Value: value, Section: section})
-}
-
-// sectionInKey finds the section in the name of an observation, such as
-// "v5/4.8.2-dispatch".
-var sectionInKey = regexp.MustCompile(`^v[0-9]+/(?:MQTT-)?([0-9]+(?:\.[0-9]+)*)-`)
-
-func sectionOf(key string) string {
-	if st, ok := normative.Lookup(key); ok {
-		return st.Section
-	}
-	if m := sectionInKey.FindStringSubmatch(key); m != nil {
-		return m[1]
-	}
-	return ""
 }
