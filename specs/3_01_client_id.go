@@ -15,15 +15,18 @@ import (
 func clientIDs(b *probe.Broker, v version) {
 	It("of 1 to 23 letters and digits is accepted", v.ID("3.1.3", "client-id-23-characters"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), func() {
 		b.Connect("twin").Disconnect()
-		// The second and third bytes vary with the run, so that two runs on one
-		// broker do not take each other over.
-		tail := b.ClientID()
-		for _, id := range []string{"0123456789abcdefghijklm", "nopqrstuvwxyzABCDEFGHIJ", "KLMNOPQRSTUVWXYZ0123456"} {
-			takesID(b, id[:23-len(tail)%8]+tail[len(tail)-len(tail)%8:])
+		// Each has 23 characters and ends in a name of the run's own. Together they
+		// have every letter and digit.
+		const characters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+		own := b.ClientID()
+		own = own[max(0, len(own)-18):]
+		for some := range slices.Chunk([]byte(characters), 23-len(own)) {
+			takesID(b, (string(some) + characters)[:23-len(own)]+own)
 		}
 	})
 
 	It("of one character is accepted", v.ID("3.1.3", "client-id-one-character"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), Serial, func() {
+		exclusive(b, `would end the Session of any other client called "m"`)
 		b.Connect("twin").Disconnect()
 		takesID(b, "m")
 	})

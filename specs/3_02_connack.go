@@ -251,7 +251,7 @@ func otherVersions(b *probe.Broker, v version) {
 
 // refusals5 are CONNECTs that a server of MQTT 5.0 has to refuse.
 var refusals5 = []refusal{
-	{"will-qos3", "Will QoS 3", refusing(func(p *wire.Connect) { p.Will = &wire.Will{Topic: "will", QoS: 3} })},
+	{"will-qos3", "Will QoS 3", refusing(func(p *wire.Connect) { p.Will = &wire.Will{Topic: p.ClientID, QoS: 3} })},
 	{"unknown-authentication-method", "an unknown Authentication Method", refusing(func(p *wire.Connect) {
 		p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
 	})},
@@ -295,7 +295,7 @@ func observedCodes(b *probe.Broker, v version) {
 		change     func(p *wire.Connect)
 	}{
 		{"will-qos3", "v5/3.2.2.2-connack-code-81 v5/3.1.4-connack-for-malformed v5/3.2.2.2-connack-code-80", "Will QoS 3", func(p *wire.Connect) {
-			p.Will = &wire.Will{Topic: "will", Payload: []byte("will"), QoS: 3}
+			p.Will = &wire.Will{Topic: p.ClientID, Payload: []byte("will"), QoS: 3}
 		}},
 		{"receive-maximum-zero", "v5/3.2.2.2-connack-code-82", "the Receive Maximum 0", func(p *wire.Connect) {
 			p.Properties = append(p.Properties, wire.Property{ID: wire.ReceiveMaximum})

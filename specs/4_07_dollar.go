@@ -39,7 +39,7 @@ func dollarHidden(b *probe.Broker, v version) {
 			topics := dollarNames(b)
 			root := b.Connect("root").Subscribe(append(rootFilters(topics[0]), "+")[i], 0)
 			if filter == "+" {
-				topics = []string{"$"} // the one of a single level
+				topics = []string{dollarAlone(b)} // the one of a single level
 			}
 			exact := listeners(b, topics...)
 			// Who subscribes to a topic with $share gets another one.
@@ -128,7 +128,16 @@ func dollarHidden(b *probe.Broker, v version) {
 // that mean something special to some brokers.
 func dollarNames(b *probe.Broker) []string {
 	topic := b.DollarTopic("x")
-	return []string{topic, "$" + topic, "$SYS/" + topic[1:], "$"}
+	return []string{topic, "$" + topic, "$SYS/" + topic[1:], dollarAlone(b)}
+}
+
+// dollarAlone returns a topic of one level that begins with $: just $, unless other
+// clients may have subscribed to that.
+func dollarAlone(b *probe.Broker) string {
+	if b.Exclusive {
+		return "$"
+	}
+	return "$" + b.ClientID()
 }
 
 // listeners connects a client for each topic that subscribes to just that, if

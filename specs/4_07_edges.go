@@ -27,8 +27,9 @@ func topicFreedoms(b *probe.Broker, v version) {
 }
 
 func slash(b *probe.Broker, v version) {
-	// The topic belongs to everybody: the message is known by its payload.
+	// Other runs of this check use the topic too: the message is known by its payload.
 	It("may be a slash alone", v.ID("4.7.3", "slash-only-topic"), v.Statement("v311/4.7.3-slash-only", "v5/4.7.3-slash-only"), func() {
+		exclusive(b, `would send a message to any other subscriber of the topic "/"`)
 		own := b.Topic()
 		barred := func() bool { // a user may have no topics but those of the suite
 			GinkgoHelper()

@@ -217,6 +217,7 @@ func serverTopicFreedoms(b *probe.Broker, v version) {
 	})
 
 	It("tell whether a client can pose as the server on $SYS", v.ID("4.7.2", "sys-impersonation"), Serial, v.Observation(dollarExchange...), func() {
+		exclusive(b, "would publish a false value on one of the broker's $SYS topics")
 		b.Lacking("retain")
 		own := servedRetained(b)[0]
 		sub := listeners(b, own.Topic)[0]

@@ -133,7 +133,7 @@ func observedEnds(b *probe.Broker, v version) {
 			what  string
 			flags byte
 			will  *wire.Will
-		}{{"the reserved flag", 0x03, nil}, {"Will QoS 3", 0x1e, &wire.Will{Topic: "will", Payload: []byte("will")}}, {"a will that is missing", 0x06, nil}} {
+		}{{"the reserved flag", 0x03, nil}, {"Will QoS 3", 0x1e, &wire.Will{Topic: b.Topic("will"), Payload: []byte("will")}}, {"a will that is missing", 0x06, nil}} {
 			p := b.ConnectPacket()
 			p.FlagsOverride, p.Will = &x.flags, x.will
 			answer := answerTo(b, wire.Bytes(b.Version, p))

@@ -201,13 +201,25 @@ func strangeBeginnings(b *probe.Broker, v version) {
 	It("ahead of CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-before-connect-isolation"), v.Statement(othersUnharmed...), func() {
 		watch := b.Bystander()
 		for _, raw := range []string{
-			"40020007", "50020007", "62020007", "70020007", "32060001610001 78", "3406000161000178", "c000", "e000", "f0021800",
+			"40020007", "50020007", "62020007", "70020007", "c000", "e000", "f0021800",
 			"16030100", "0000", "20020000", "3000", "1000", "100100", "10020004", "100400044d51", "100700044d51545405",
-			"100d ffff 4d515454 04 02 003c 0001 66", "100f00044d515454050200 3c00 0040 6667", "10120004 4d515454 05 02 003c ffffffff7f 0001 66",
-			"100e00044d515454050200 3c7f000166", "10ffffffffff7f", "d000", "9003000100", "b003000100", "82020001", "a2020001",
+			"10ffffffffff7f", "d000", "9003000100", "b003000100", "82020001", "a2020001",
 		} {
 			c := b.Open("client")
 			c.SendBytes(seed(raw))
+			c.CloseWrite()
+		}
+		// A lenient broker may act on these, so they have names of the run's own.
+		for _, frame := range []wire.Frame{
+			{Type: wire.PUBLISH, Flags: 2, Body: join(str(b.Topic()), seed("0001 78"))},
+			{Type: wire.PUBLISH, Flags: 4, Body: join(str(b.Topic()), seed("0001 78"))},
+			{Type: wire.CONNECT, Body: join(seed("ffff 4d515454 04 02 003c"), str(b.ClientID()))},
+			{Type: wire.CONNECT, Body: join(seed("0004 4d515454 05 02 003c 00 0040"), []byte(b.ClientID()))},
+			{Type: wire.CONNECT, Body: join(seed("0004 4d515454 05 02 003c ffffffff7f"), str(b.ClientID()))},
+			{Type: wire.CONNECT, Body: join(seed("0004 4d515454 05 02 003c 7f"), str(b.ClientID()))},
+		} {
+			c := b.Open("client")
+			c.SendBytes(wire.Bytes(b.Version, frame))
 			c.CloseWrite()
 		}
 		c := b.Open("client")
@@ -237,11 +249,15 @@ func behindConnect(b *probe.Broker) [][]byte {
 	}{{0, "01 26"}, {0, "02 7f00 78"}, {0, "02 0000 78"}, {0, "01 23"}, {2, "0009 07 03000003000178"}} {
 		list = append(list, wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: p.flags, Body: join(str(b.Topic()), seed(p.tail))}))
 	}
+	// With RETAIN 1 and cut off in its Packet Identifier: a lenient broker may clear the topic.
+	retained := wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: 3, Body: join(str(b.Topic()), seed("0009"))})
+	list = append(list, retained[:len(retained)-1])
+	list = append(list, wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: str("$" + b.ClientID())}))
 	for _, text := range []string{
-		"30020000", "3003000000", "3203000161", "330500016100", "30 05 ffff 616263", "300100", "3203 0001 61", "30ffffffffff01", "308080808001",
+		"30020000", "3003000000", "3203000161", "30 05 ffff 616263", "300100", "3203 0001 61", "30ffffffffff01", "308080808001",
 		"82020001", "82 05 0001 0001 61", "820100", "8203 0001 7f", "8206 0001 0040 61 00", "a2020001", "a203000100", "20030000 00", "2000", "2002",
 		"2f020000c000", "b003000100", "d000", "6200", "620100", "4000", "5000", "7000", "400100", "c00100", "e001", "e001ff", "f0021800",
-		"82 0c 0001 00 0006 247368617265 00", "82 0f 0001 00 0009 2473686172652f7a7a 00", "30 04 0002 2478", "30 07 0005 2453595324",
+		"82 0c 0001 00 0006 247368617265 00", "82 0f 0001 00 0009 2473686172652f7a7a 00", "30 07 0005 2453595324",
 	} {
 		list = append(list, seed(text))
 	}
