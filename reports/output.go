@@ -43,8 +43,13 @@ func WriteFile(path string, render func(io.Writer) error) (err error) {
 	if info, statErr := os.Stat(path); statErr == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		return writeInPlace(path, render)
 	}
+	// A link stays a link: the file that it leads to is replaced.
+	file := path
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		file = resolved
+	}
 	// Not CreateTemp: its files are readable by their owner only.
-	beside := filepath.Join(filepath.Dir(path), fmt.Sprintf(".%s.%x", filepath.Base(path), rand.Uint32()))
+	beside := filepath.Join(filepath.Dir(file), fmt.Sprintf(".%s.%x", filepath.Base(file), rand.Uint32()))
 	f, err := os.OpenFile(beside, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
 		return fmt.Errorf("reports: cannot write %s: %w", path, plainError(err))
@@ -59,7 +64,7 @@ func WriteFile(path string, render func(io.Writer) error) (err error) {
 	if err := errors.Join(render(b), b.Flush(), f.Close()); err != nil {
 		return err
 	}
-	return os.Rename(beside, path)
+	return os.Rename(beside, file)
 }
 
 // writeInPlace writes to what cannot be replaced: a pipe or a device.
