@@ -200,7 +200,9 @@ func (o *outcome) readState(spec types.SpecReport) bool {
 			add(Inconclusive, "stopped before it ended")
 		}
 	default:
-		if !judged {
+		// A spec that fails for the format of a packet says so in its entry "standing".
+		cause, _, _ := strings.Cut(spec.Failure.Message, "\n")
+		if !judged && cause != checkid.Format(versionOf(cause)) {
 			add(Error, place("ended without a verdict"))
 		}
 	}

@@ -6,13 +6,11 @@ package specs
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
-	"github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -144,51 +142,6 @@ var sections = []func(b *probe.Broker, v version){
 	seeds,
 	webSocket,
 	frameSizes,
-}
-
-// Register adds every spec, aimed at the target, to the current Ginkgo suite:
-// one root container for each version, all set-up inside it (PreviewSpecs
-// loses what stands outside).
-func Register(target probe.Target, versions ...wire.Version) {
-	RegisterSections(target, nil, versions...)
-}
-
-// RegisterSections is Register for the specs of some section functions, by the
-// numbers that SectionOf reads off their labels: a tree costs by its size. Nil
-// stands for all.
-func RegisterSections(target probe.Target, only []int, versions ...wire.Version) {
-	gomega.RegisterFailHandler(probe.Fail)
-	if len(versions) == 0 {
-		versions = []wire.Version{wire.V311, wire.V5}
-	}
-	for _, v := range []version{v311, v5} {
-		for _, wanted := range versions {
-			if v.Version == wanted {
-				register(target, v, only)
-			}
-		}
-	}
-}
-
-func register(target probe.Target, v version, only []int) {
-	b := probe.New(target, v.Version)
-	Describe(v.name, func() {
-		BeforeEach(func() {
-			b.Begin()
-			if offered, known := b.Offered[v.prefix]; known && !offered {
-				probe.Unsupported("the broker does not offer %s", v.name)
-			}
-		})
-		// With a context an interruption lets it go on: what the spec made is
-		// taken away from the broker.
-		AfterEach(func(SpecContext) { b.End() }, GracePeriod(cleaning))
-		for i, section := range sections {
-			if only == nil || slices.Contains(only, i) {
-				building = i
-				section(b, v)
-			}
-		}
-	})
 }
 
 // Statement ties a spec to the statements it checks: of the keys given, those
