@@ -69,20 +69,16 @@ func (f runFlags) locate(flags *pflag.FlagSet, urls []string, env string) (targe
 	return address, named, nil
 }
 
-// listeners returns the addresses of --also, and what the flags of TLS stand
-// for at them and the broker's own.
-func (f runFlags) listeners(own target.Address) ([]string, wire.TLS, error) {
-	also, err := target.Also(f.also)
+// trust reads the files of the TLS flags, which are for the broker's own address
+// and those of --also.
+func (f runFlags) trust(own target.Address) (wire.TLS, error) {
+	also, err := target.Also(f.Also)
 	if err != nil {
-		return nil, wire.TLS{}, exitf(exitUsage, "%w", err)
+		return wire.TLS{}, exitf(exitUsage, "%w", err)
 	}
 	t, err := f.tls.Read(append(also, own)...)
 	if err != nil {
-		return nil, wire.TLS{}, exitf(exitUsage, "%w", err)
+		return wire.TLS{}, exitf(exitUsage, "%w", err)
 	}
-	var urls []string
-	for _, a := range also {
-		urls = append(urls, a.URL())
-	}
-	return urls, wire.TLS(t), nil
+	return wire.TLS(t), nil
 }

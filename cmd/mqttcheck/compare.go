@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -25,12 +26,14 @@ func newCompare() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var results []reports.Named
 			page := func(w io.Writer, _ reports.Result) error { return reports.CompareHTML(w, results) }
-			outputs := []output{{html, page}}
-			if err := checkOutputs(cmd, outputs); err != nil {
+			if err := needPaths(cmd); err != nil {
+				return err
+			}
+			if err := files.Check(args, []string{html}); err != nil {
 				return err
 			}
 			for i, name := range columnNames(args) {
-				r, err := readFile(cmd.InOrStdin(), args[i], reports.Read)
+				r, err := files.Read(cmd.InOrStdin(), args[i], reports.Read)
 				if err != nil {
 					return err
 				}
@@ -39,7 +42,7 @@ func newCompare() *cobra.Command {
 			if html == "" {
 				return printText(cmd, func(w io.Writer, o reports.TextOptions) error { return reports.CompareText(w, results, o) })
 			}
-			return render(cmd, reports.Result{}, outputs, false)
+			return files.Write(cmd.OutOrStdout(), reports.Result{}, []files.Output{{Path: html, Render: page}})
 		},
 	}
 	cmd.Flags().StringVar(&html, "html", "", "write them to `FILE` as one page")

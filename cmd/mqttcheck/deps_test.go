@@ -32,29 +32,43 @@ var arrows = map[string][]string{
 
 	// The reference is written from the standard, not from the suite: two
 	// codecs, so that the bug of one shows.
-	"reference/packet": {},
-	"reference/topic":  {},
-	"reference/core":   {"reference/packet", "reference/topic", "github.com/xdg-go/scram"},
-	"reference/store":  {"reference/core", "go.etcd.io/bbolt/..."},
-	"reference":        {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
+	"reference/packet":           {},
+	"reference/topic":            {},
+	"reference/internal/policy":  {},
+	"reference/internal/server":  {"reference/internal/policy", "reference/packet", "reference/topic", "github.com/xdg-go/scram"},
+	"reference/internal/defects": {"reference/internal/policy", "reference/internal/server", "reference/packet", "reference/topic"},
+	"reference/core":             {"reference/internal/..."},
+	"reference/store":            {"reference/core", "go.etcd.io/bbolt/..."},
+	"reference":                  {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"github.com/onsi/ginkgo/v2/types", "specs/normative", "specs/checkid", "specs/wire"},
+	"reports": {"github.com/onsi/ginkgo/v2/types", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
-	"fuzz":              {"reference/...", "specs/wire", "specs/normative", "internal/proc"},
-	"fuzz/script":       {"specs/wire"},
-	"fuzz/play":         {"fuzz/script", "specs/wire"},
-	"fuzz/generate":     {"fuzz/script", "specs/wire"},
-	"fuzz/model":        {"fuzz/play", "fuzz/script", "reference/packet", "reference/topic", "specs/wire"},
-	"fuzz/oracle":       {"fuzz/model", "fuzz/play", "fuzz/script", "specs/wire"},
-	"fuzz/shrink":       {"fuzz/script", "specs/wire"},
-	"fuzz/finding":      {"fuzz/script"},
-	"fuzz/campaign":     {"fuzz/...", "internal/proc", "specs/wire"},
-	"internal/proc":     {},
-	"internal/freedoms": {"reports"},
-	"internal/target":   {"github.com/knadh/koanf/...", "go.yaml.in/yaml/..."},
+	"fuzz/script":   {"specs/wire"},
+	"fuzz/play":     {"fuzz/script", "specs/wire"},
+	"fuzz/generate": {"fuzz/script", "specs/wire"},
+	"fuzz/model":    {"fuzz/play", "fuzz/script", "reference/packet", "reference/topic", "specs/wire"},
+	"fuzz/oracle":   {"fuzz/model", "fuzz/play", "fuzz/script", "specs/wire"},
+	"fuzz/shrink":   {"fuzz/script", "specs/wire"},
+	"fuzz/finding":  {"fuzz/script"},
+	"fuzz/campaign": {"fuzz/...", "internal/proc", "specs/wire"},
 
-	"cmd/mqttcheck": {"specs/...", "reference/...", "reports", "fuzz/...", "internal/...", "github.com/onsi/ginkgo/v2/...", "github.com/spf13/cobra", "github.com/spf13/pflag"},
+	// The engine. It knows a broker by its address, and no exit code.
+	"specs/runner":       {"internal/catalog", "internal/files", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs/checkid", "specs/normative"},
+	"internal/shard":     {"internal/preflight", "internal/proc", "internal/protocol", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "github.com/onsi/ginkgo/v2/..."},
+	"internal/preflight": {"internal/protocol", "internal/target", "specs/probe", "specs/wire"},
+	"internal/files":     {"internal/message", "reports"},
+	"internal/message":   {"reports"},
+	"internal/protocol":  {"specs/wire"},
+	"internal/proc":      {},
+	"internal/target":    {"golang.org/x/text/..."},
+	"internal/version":   {},
+
+	// Where the suite and the reference broker meet.
+	"internal/embedded":   {"reference", "specs/probe", "specs/runner"},
+	"internal/brokertest": {"reference", "reference/core", "specs/wire"},
+	"cmd/mqttcheck":       {"specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag"},
 }
 
 // once are imports that a package keeps in one of its files.
@@ -68,20 +82,30 @@ var once = map[string][]string{
 // banned are packages of the standard library that some packages may not
 // import, and why.
 var banned = map[string]map[string]string{
-	"specs":           {"os/...": "a spec knows a broker by its address", "net/...": "a spec knows a broker by its address"},
-	"specs/probe":     {"os/...": "the parent owns the outside", "net/...": "wire dials"},
-	"reference/core":  {"net/...": "the core is pure", "os/...": "the core is pure", "math/rand/...": "random bytes come with the event", "crypto/rand": "random bytes come with the event", "testing": "it is a product"},
-	"reference/store": {"testing": "it is a product"},
-	"reference":       {"testing": "it is a product"},
-	"cmd/mqttcheck":   {"flag": "Ginkgo fills flag.CommandLine when it is imported"},
+	"specs":                      {"os/...": "a spec knows a broker by its address", "net/...": "a spec knows a broker by its address"},
+	"specs/probe":                {"os/...": "the parent owns the outside", "net": "wire dials", "net/http/...": "wire dials"},
+	"reference/core":             impure,
+	"reference/internal/server":  impure,
+	"reference/internal/defects": impure,
+	"reference/store":            {"testing": "it is a product"},
+	"reference":                  {"testing": "it is a product"},
+	"cmd/mqttcheck":              {"flag": "Ginkgo fills flag.CommandLine when it is imported"},
 }
 
 // calls are functions of package time that some packages may not use, and why.
 var calls = map[string]map[string]string{
-	"specs":          {"Sleep": "absence is proved by a sentinel"},
-	"specs/probe":    {"Sleep": "absence is proved by a sentinel"},
-	"reference/core": {"Sleep": "the core does not wait", "Now": "time comes with the event", "Since": "time comes with the event", "Until": "time comes with the event", "After": "the core asks to be woken", "AfterFunc": "the core asks to be woken", "NewTimer": "the core asks to be woken", "Tick": "the core asks to be woken", "NewTicker": "the core asks to be woken"},
+	"specs":                      {"Sleep": "absence is proved by a sentinel"},
+	"specs/probe":                {"Sleep": "absence is proved by a sentinel"},
+	"reference/core":             clocks,
+	"reference/internal/server":  clocks,
+	"reference/internal/defects": clocks,
 }
+
+// What the core of the reference broker may not use.
+var (
+	impure = map[string]string{"net/...": "the core is pure", "os/...": "the core is pure", "math/rand/...": "random bytes come with the event", "crypto/rand": "random bytes come with the event", "testing": "it is a product"}
+	clocks = map[string]string{"Sleep": "the core does not wait", "Now": "time comes with the event", "Since": "time comes with the event", "Until": "time comes with the event", "After": "the core asks to be woken", "AfterFunc": "the core asks to be woken", "NewTimer": "the core asks to be woken", "Tick": "the core asks to be woken", "NewTicker": "the core asks to be woken"}
+)
 
 func TestPackagesImportOnlyWhatTheyMay(t *testing.T) {
 	kept := map[string][]string{} // package and import, to files
@@ -117,9 +141,8 @@ func TestPackagesImportOnlyWhatTheyMay(t *testing.T) {
 			t.Errorf("%s is imported by %d files, and one is to keep it: %v", what, len(files), files)
 		}
 	}
-	// fuzz has test files only until the network fuzzer is there.
 	for dir := range maps.Keys(arrows) {
-		if !rows[dir] && dir != "fuzz" {
+		if !rows[dir] {
 			t.Errorf("the table of arrows has a row for %s, which has no files", dir)
 		}
 	}
@@ -212,7 +235,7 @@ func nameOf(file *ast.File, path string) string {
 }
 
 // eachFile parses every file of the product that is no test. Nested modules
-// are not part of it.
+// and the folder test are not part of it.
 func eachFile(t *testing.T, visit func(dir, path string, file *ast.File)) {
 	t.Helper()
 	root := filepath.Join("..", "..")
@@ -223,7 +246,7 @@ func eachFile(t *testing.T, visit func(dir, path string, file *ast.File)) {
 		}
 		if d.IsDir() {
 			_, nested := os.Stat(filepath.Join(path, "go.mod"))
-			if path != root && (nested == nil || d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".")) {
+			if path != root && (nested == nil || d.Name() == "testdata" || d.Name() == "test" || strings.HasPrefix(d.Name(), ".")) {
 				return fs.SkipDir
 			}
 			return nil

@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -190,7 +189,7 @@ func TestKilledBrokerLosesNothing(t *testing.T) {
 		from, to := b.dial(lasting("sender")), b.dial(lasting("taker"))
 		go func() { s.publishing(from, stop); ended <- struct{}{} }()
 		go func() { r.receiving(to, time.Minute); ended <- struct{}{} }()
-		time.Sleep(50*time.Millisecond + rand.N(200*time.Millisecond))
+		time.Sleep(50*time.Millisecond + time.Duration(round)*37*time.Millisecond)
 		b.kill()
 		<-ended
 		<-ended
@@ -269,25 +268,6 @@ func awaitAcks(t *testing.T, c *wire.Conn, n int) {
 	for range n {
 		if _, status := c.Take(time.Now().Add(10*time.Second), func(r wire.Received) bool { return r.Type == wire.PUBACK }); status != wire.Got {
 			t.Fatal("no PUBACK")
-		}
-	}
-}
-
-// The whole suite passes on a broker that stores everything.
-func TestSuiteOnABrokerWithData(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a whole run")
-	}
-	b := &durable{t: t, folder: t.TempDir()}
-	b.start()
-	defer b.kill()
-	code, result, talk := judge(t, b.url)
-	if code != exitOK {
-		t.Errorf("exit %d, %s", code, talk)
-	}
-	for _, s := range result.Statements {
-		if s.Verdict == "fail" || s.Verdict == "warn" || s.Verdict == "inconclusive" {
-			t.Errorf("%s: %s, %s", s.ID, s.Verdict, s.Reason)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"strings"
 )
 
 // The exit codes of mqttcheck. They are part of its interface and are never
@@ -14,18 +13,18 @@ const (
 	exitUsage       = 2   // wrong usage, configuration, file or output path
 	exitBroker      = 3   // unreachable, no MQTT broker, refused, or died
 	exitUnsure      = 4   // an error of ours, or inconclusive checks and no failure
-	exitNothing     = 5   // nothing ran
+	exitNothing     = 5   // nothing was tested
 	exitInterrupted = 130 // Ctrl-C or SIGTERM
 )
 
 // exitHelp explains the codes at the end of the help.
 const exitHelp = `Exit codes:
-  0    nothing that binds the broker is broken
+  0    no statement failed
   1    at least one statement failed that --baseline does not have
   2    wrong usage, configuration, file or output path
   3    the broker cannot be reached, is not an MQTT broker, refuses the credentials or died
   4    a check ended in an error, or checks were inconclusive and none failed
-  5    nothing ran: no check matches, or no version asked for is offered
+  5    nothing was tested: no check matches, all are skipped, or no version asked for is offered
   130  interrupted; what was done by then is reported`
 
 // exitError is an error that decides the exit code. A nil err means that
@@ -58,7 +57,7 @@ func exitWith(code int) error {
 }
 
 // exitCode returns the code for what a command returned. What carries no code
-// comes from cobra's reading of the command line.
+// is about the command line, or a file that it names.
 func exitCode(err error) (code int, message string) {
 	if err == nil {
 		return exitOK, ""
@@ -70,14 +69,4 @@ func exitCode(err error) (code int, message string) {
 		return e.code, err.Error()
 	}
 	return exitUsage, err.Error()
-}
-
-// reasonOf returns the text of an error without the names of packages, which
-// say nothing to a user.
-func reasonOf(err error) string {
-	text := err.Error()
-	for _, prefix := range []string{"reports: ", "reference: ", "store: ", "core: ", "proc: "} {
-		text = strings.TrimPrefix(text, prefix)
-	}
-	return text
 }

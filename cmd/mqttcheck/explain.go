@@ -3,11 +3,16 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/mqttcheck/mqttcheck/internal/catalog"
+	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -15,30 +20,46 @@ func (a *app) explainCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "explain STATEMENT",
 		Short:   "Show a statement, its checks and its defects",
+		Long:    "Shows a statement, its checks and the defects that violate it. The id of a check stands\nfor the statement that it is about.",
 		GroupID: "understand",
 		Example: "  mqttcheck explain v5/MQTT-3.3.1-3",
 		Args:    arguments(1, 1, "explain takes one statement, such as v5/MQTT-3.3.1-3"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			st, ok := normative.Lookup(args[0])
-			if !ok {
-				if s, err := target.ParseSelector(args[0]); err == nil {
-					if _, err := keysOf([]target.Selector{s}); err == nil {
-						return exitf(exitUsage, "%s is more than one statement: mqttcheck list %s shows them", s.Text, s.Text)
-					}
-				}
-				return exitf(exitUsage, "%s", unknownStatement(args[0]))
+			all, err := shard.Checks()
+			if err != nil {
+				return exitOf(err)
 			}
-			return written(a.stdout, func(w io.Writer) { explain(w, st, checksOf(allChecks(), st.Key), defectsOf(st.Key)) })
+			st, err := statementOf(args[0], all)
+			if err != nil {
+				return err
+			}
+			return written(a.stdout, func(w io.Writer) { explain(w, st, catalog.Citing(all, st.Key)) })
 		},
 	}
 }
 
-// defect is a defect of the reference broker as explain shows it.
-type defect struct{ name, sentence string }
+// statementOf returns the statement with a key, or the one that a check is about.
+func statementOf(name string, all []shard.Check) (normative.Statement, error) {
+	if i := slices.IndexFunc(all, func(c shard.Check) bool { return c.ID == name }); i >= 0 {
+		name = all[i].Keys[0]
+	}
+	st, ok := normative.Lookup(name)
+	if ok {
+		return st, nil
+	}
+	if s, err := target.ParseSelector(name); err == nil {
+		if _, err := catalog.Resolve([]target.Selector{s}, all); err == nil {
+			return st, fmt.Errorf("%s is more than one statement: mqttcheck list %s shows them", name, name)
+		} else if s.NamesChecks() {
+			return st, err
+		}
+	}
+	return st, catalog.UnknownStatement(name)
+}
 
 // explain writes all that the catalogue knows of a statement.
-func explain(w io.Writer, st normative.Statement, checks []check, defects []defect) {
-	fmt.Fprintf(w, "%s  %s · section %s %s of MQTT %s\n\n", st.Key, st.Level(), st.Section, st.Title, numberOf(st.Version))
+func explain(w io.Writer, st normative.Statement, checks []shard.Check) {
+	fmt.Fprintf(w, "%s  %s · section %s %s of MQTT %s\n\n", st.Key, st.Level(), st.Section, st.Title, protocol.Of(st.Version).Number)
 	for _, line := range wrapText(st.Summary, 96) {
 		fmt.Fprintf(w, "  %s\n", line)
 	}
@@ -64,22 +85,26 @@ func explain(w io.Writer, st normative.Statement, checks []check, defects []defe
 	}
 	name := "Checks"
 	for _, c := range checks {
-		field(name, c.Name+" ("+c.Source+")"+marks(c))
+		field(name, c.ID)
+		field("", c.Name+" ("+c.Source+")"+marks(c))
 		name = ""
 	}
-	for _, check := range everywhere(st, len(checks)) {
-		field(name, check+" [beside the other checks of a run, not by itself]")
+	if id, check, ok := everywhere(st, len(checks)); ok {
+		field(name, id)
+		field("", check+" [beside the other checks of a run, not by itself]")
 		name = ""
 	}
 	if name != "" {
 		field(name, "none")
 	}
 	name = "Defects"
-	for _, d := range defects {
-		field(name, d.name+": "+d.sentence)
-		name = ""
+	for _, d := range core.Defects() {
+		if slices.Contains(d.Breaks, st.Key) {
+			field(name, d.Name+": "+d.About)
+			name = ""
+		}
 	}
-	if len(defects) == 0 {
+	if name != "" {
 		field(name, "none")
 	}
 }
@@ -104,7 +129,7 @@ func observable(st normative.Statement) string {
 }
 
 // marks says what is special about when a check runs.
-func marks(c check) string {
+func marks(c shard.Check) string {
 	var out []string
 	if c.Timing {
 		out = append(out, "waits")

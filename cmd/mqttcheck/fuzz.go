@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"strconv"
 	"syscall"
 	"time"
 
@@ -20,7 +19,11 @@ import (
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -130,7 +133,7 @@ func (a *app) fuzz(ctx context.Context, f fuzzFlags, url string) error {
 	}
 	s, err := fuzzing.Run(ctx, o)
 	if err != nil && ctx.Err() == nil {
-		return exitf(exitBroker, "cannot fuzz %s: %s", reports.MaskURL(address.URL()), reasonOf(plainReason(err)))
+		return exitf(exitBroker, "cannot fuzz %s: %s", reports.MaskURL(address.URL()), message.Of(plainReason(err)))
 	}
 	a.tellSummary(s, address.URL(), f.start != "")
 	if err := f.write(s, address.URL()); err != nil {
@@ -150,7 +153,7 @@ func started(line string, address target.Address) *proc.Command {
 	if line == "" {
 		return nil
 	}
-	return &proc.Command{Args: proc.Shell(line), Address: net.JoinHostPort(address.Host, strconv.Itoa(address.Port)), Grace: 2 * time.Second, Ready: startTime}
+	return &proc.Command{Args: proc.Shell(line), Address: address.HostPort(), Grace: 2 * time.Second, Ready: startTime}
 }
 
 // startTime is how long a broker may take to listen.
@@ -232,13 +235,8 @@ func loopback(host string) bool {
 // outputs checks where the results go, and makes the folders of the findings and
 // of the corpus.
 func (f fuzzFlags) outputs() error {
-	for _, path := range []string{f.json, f.html} {
-		if path == "" {
-			continue
-		}
-		if err := reports.CheckOutput(path); err != nil {
-			return exitf(exitUsage, "%w", err)
-		}
+	if err := files.Check([]string{f.tls.CAFile, f.tls.Cert, f.tls.Key}, []string{f.json, f.html}); err != nil {
+		return err
 	}
 	if err := makeFolder("--out", f.dir, fuzzing.FindingsDir(f.dir)); err != nil {
 		return err
@@ -265,12 +263,9 @@ func makeFolder(flag, dir, inner string) error {
 // that runs already those that it offers. One that is yet to be started is asked
 // by the campaign.
 func (f fuzzFlags) spoken(ctx context.Context, address wire.Address, login *play.Login) ([]wire.Version, error) {
-	asked, err := parseVersions(f.versions)
+	asked, err := protocol.Parse(f.versions)
 	if err != nil {
 		return nil, err
-	}
-	if asked == nil {
-		asked = []string{"v311", "v5"}
 	}
 	offered := map[string]bool{}
 	for _, key := range asked {
@@ -281,16 +276,21 @@ func (f fuzzFlags) spoken(ctx context.Context, address wire.Address, login *play
 		if login != nil {
 			t.Username, t.Password = login.Username, []byte(login.Password)
 		}
-		found, err := reach(ctx, t, asked)
-		if err != nil {
-			return nil, err
+		found, err := preflight.Reach(ctx, t, asked)
+		switch {
+		case ctx.Err() != nil:
+			return nil, exitWith(exitInterrupted)
+		case errors.Is(err, preflight.ErrNoVersion):
+			return nil, exitf(exitNothing, "%w", err)
+		case err != nil:
+			return nil, exitf(exitBroker, "%w", err)
 		}
-		offered = found.offered
+		offered = found.Offered
 	}
 	var list []wire.Version
-	for _, v := range versions {
-		if offered[v.key] {
-			list = append(list, v.wire)
+	for _, v := range protocol.All {
+		if offered[v.Key] {
+			list = append(list, v.Wire)
 		}
 	}
 	return list, nil
@@ -305,7 +305,7 @@ func plainReason(err error) error {
 }
 
 func (a *app) tellFinding(f finding.File) {
-	fmt.Fprintf(a.stderr, "found %s: %s (%d packets, %d bytes, %s)\n", f.Name(), oneLine(f.About), f.Script.Packets(), f.Script.Size(), f.Minimised)
+	fmt.Fprintf(a.stderr, "found %s: %s (%d packets, %d bytes, %s)\n", f.Name(), message.OneLine(f.About), f.Script.Packets(), f.Script.Size(), f.Minimised)
 }
 
 func (a *app) tellProgress(s fuzzing.Summary) {
@@ -325,16 +325,16 @@ func (a *app) tellSummary(s fuzzing.Summary, url string, started bool) {
 		fmt.Fprintln(w, "  saw", line)
 	}
 	for _, note := range s.Notes {
-		fmt.Fprintln(w, "  note:", oneLine(note))
+		fmt.Fprintln(w, "  note:", message.OneLine(note))
 	}
 	if s.Restarts > 0 {
 		fmt.Fprintf(w, "  the broker was started again %d times\n", s.Restarts)
 	}
 	if s.Ended != "" {
-		fmt.Fprintln(w, "  ended early:", oneLine(s.Ended))
+		fmt.Fprintln(w, "  ended early:", message.OneLine(s.Ended))
 	}
 	for _, f := range s.Findings {
-		fmt.Fprintf(w, "\n%s %s (conversation %s, seen %d times)\n  %s\n", f.Oracle, oneLine(f.Key), f.Seed, s.Seen[f.Oracle+"-"+f.Key], oneLine(f.About))
+		fmt.Fprintf(w, "\n%s %s (conversation %s, seen %d times)\n  %s\n", f.Oracle, message.OneLine(f.Key), f.Seed, s.Seen[f.Oracle+"-"+f.Key], message.OneLine(f.About))
 		if f.File != "" {
 			fmt.Fprintf(w, "  play it again: mqttcheck replay %s %s\n", f.File, broker)
 		}

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 )
 
 // program returns the whole program as a command in a process of its own.
@@ -27,7 +29,6 @@ func program(t *testing.T, args ...string) *exec.Cmd {
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, self)
 	cmd.Args = append([]string{"mqttcheck"}, args...)
-	cmd.Env = append(os.Environ(), "MQTTCHECK_URL=")
 	return cmd
 }
 
@@ -35,9 +36,9 @@ func TestCtrlCLeavesAPartialReport(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(sig.String(), func(t *testing.T) {
 			connections := make(chan struct{}, 1000)
-			url := listen(t, func(c net.Conn) {
+			url := brokertest.Listen(t, func(c net.Conn) {
 				connections <- struct{}{}
-				answering("\x20\x02\x00\x00")(c)
+				brokertest.Answering("\x20\x02\x00\x00")(c)
 			})
 			file := filepath.Join(t.TempDir(), "result.json")
 			cmd := program(t, "run", url, "-V", "3.1.1", "--procs", "2", "--json", file)
@@ -83,15 +84,15 @@ func TestCtrlCLeavesAPartialReport(t *testing.T) {
 // TestChildrenEndWithTheirParent kills the parent without warning.
 func TestChildrenEndWithTheirParent(t *testing.T) {
 	connections := make(chan struct{}, 1000)
-	url := listen(t, func(c net.Conn) {
+	url := brokertest.Listen(t, func(c net.Conn) {
 		connections <- struct{}{}
-		answering("\x20\x02\x00\x00")(c)
+		brokertest.Answering("\x20\x02\x00\x00")(c)
 	})
 	cmd := program(t, "run", url, "-V", "3.1.1", "--procs", "2")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for range 4 {
+	for range 7 { // five of the preflight, then checks are at work
 		<-connections
 	}
 	children := childrenOf(t, cmd.Process.Pid)
@@ -137,4 +138,27 @@ func childrenOf(t *testing.T, pid int) []int {
 		}
 	}
 	return out
+}
+
+func TestOnlyALaterSignalAborts(t *testing.T) {
+	for after, want := range map[time.Duration]bool{doublePress / 2: false, doublePress: true} {
+		signals := make(chan os.Signal, 2)
+		signals <- os.Interrupt
+		signals <- os.Interrupt
+		close(signals)
+		var clock time.Time
+		cancelled, abort := false, make(chan struct{})
+
+		escalate(signals, func() time.Time { clock = clock.Add(after); return clock }, func() { cancelled = true }, abort)
+
+		aborted := false
+		select {
+		case <-abort:
+			aborted = true
+		default:
+		}
+		if !cancelled || aborted != want {
+			t.Errorf("a second signal after %s: cancelled %v, aborted %v", after, cancelled, aborted)
+		}
+	}
 }

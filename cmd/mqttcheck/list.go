@@ -8,8 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mqttcheck/mqttcheck/internal/catalog"
+	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -23,9 +28,10 @@ type listed struct {
 	Actor       string   `json:"actor"`
 	Testability string   `json:"testability"`
 	Summary     string   `json:"summary"`
-	State       string   `json:"state"`  // "checked", "noted", "client only", "not observable" or "untested"
-	Reason      string   `json:"reason"` // why there is no check
-	Checks      []string `json:"checks"` // names
+	State       string   `json:"state"`    // "checked", "noted", "client only", "not observable" or "untested"
+	Reason      string   `json:"reason"`   // why there is no check
+	Checks      []string `json:"checks"`   // names
+	CheckIDs    []string `json:"checkIds"` // in the same order
 }
 
 // The states of a statement in the catalogue.
@@ -46,15 +52,15 @@ func (a *app) listCommand() *cobra.Command {
 		Short:   "List the statements and their checks",
 		GroupID: "understand",
 		Long: "Lists the statements of the specification, or those that the selectors name: v5 is a\n" +
-			"version, v5/3.3 a section, v5/MQTT-3.3.1-4 a statement. A key that begins with the number\n" +
-			"of a section names a requirement to which the text gives none.\n\n" +
+			"version, v5/3.3 a section, v5/MQTT-3.3.1-4 a statement; the id of a check names those that\n" +
+			"it cites. A key that begins with a section is a requirement without a number.\n\n" +
 			"The level is the word of the text: MUST, SHOULD or MAY. What has a number but none of\n" +
 			"them, and what the text calls an error, counts as MUST; STATED is what else it says.\n\n" +
 			"Below a statement without a check stands the reason. A Reason Code that is \"noted\" cannot\n" +
 			"be asked for: a run tells whether the broker has sent it.",
 		Example: "  mqttcheck list v5/3.3\n  mqttcheck list -V 3.1.1 --untested\n  mqttcheck list --json statements.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			keys, err := parseVersions(versionFlag)
+			keys, err := protocol.Parse(versionFlag)
 			if err != nil {
 				return err
 			}
@@ -76,23 +82,23 @@ func (a *app) listCommand() *cobra.Command {
 // catalogue returns the statements of versions (all, when there are none) that
 // the selectors name.
 func catalogue(versionKeys, args []string, untested bool) ([]listed, error) {
-	var selectors []target.Selector
-	for _, arg := range args {
-		s, err := target.ParseSelector(arg)
-		if err != nil {
-			return nil, exitf(exitUsage, "%w", err)
-		}
-		selectors = append(selectors, s)
-	}
-	wanted, err := keysOf(selectors)
+	selectors, err := target.ParseSelectors(args)
 	if err != nil {
-		return nil, exitf(exitUsage, "%w", err)
+		return nil, err
 	}
-	checks := allChecks()
+	checks, err := shard.Checks()
+	if err != nil {
+		return nil, exitOf(err)
+	}
+	wanted, err := catalog.Resolve(selectors, checks)
+	if err != nil {
+		return nil, err
+	}
 	rows := []listed{}
 	for _, st := range normative.All(versionKeys...) {
 		row := listedOf(st, checks)
-		if (len(selectors) == 0 || wanted[st.Key]) && (!untested || len(row.Checks) == 0) {
+		named := len(selectors) == 0 || wanted.Statements[st.Key] || slices.ContainsFunc(row.CheckIDs, func(id string) bool { return wanted.Checks[id] })
+		if named && (!untested || len(row.Checks) == 0) {
 			rows = append(rows, row)
 		}
 	}
@@ -102,24 +108,29 @@ func catalogue(versionKeys, args []string, untested bool) ([]listed, error) {
 // standingKeys are the statements that every packet of the broker is judged by.
 var standingKeys = append(wire.StandingKeys(wire.V311), wire.StandingKeys(wire.V5)...)
 
-// everywhere returns what is judged, or noted, of a statement in whatever spec,
-// besides so many checks of its own.
-func everywhere(st normative.Statement, own int) []string {
+// everywhere returns the id and name of what judges or records a statement beside all
+// checks, given how many checks of its own it has; ok is false where nothing does.
+func everywhere(st normative.Statement, own int) (id, name string, ok bool) {
 	switch {
 	case slices.Contains(standingKeys, st.Key):
-		return []string{reports.StandingCheck}
+		return checkid.Format(st.Version), reports.StandingCheck, true
 	case own == 0 && st.IsReasonCode() && st.Observable():
-		return []string{reports.SentCheck}
+		return checkid.ReasonCodes(st.Version), reports.SentCheck, true
 	}
-	return nil
+	return "", "", false
 }
 
-func listedOf(st normative.Statement, all []check) listed {
+func listedOf(st normative.Statement, all []shard.Check) listed {
 	row := listed{
 		ID: st.Key, Section: st.Section, Title: st.Title, Level: st.Level(), Actor: st.Actor,
-		Testability: st.Testable, Summary: st.Summary, Reason: st.Reason, Checks: names(checksOf(all, st.Key)),
+		Testability: st.Testable, Summary: st.Summary, Reason: st.Reason, Checks: []string{}, CheckIDs: []string{},
 	}
-	row.Checks = append(row.Checks, everywhere(st, len(row.Checks))...)
+	for _, c := range catalog.Citing(all, st.Key) {
+		row.Checks, row.CheckIDs = append(row.Checks, c.Name), append(row.CheckIDs, c.ID)
+	}
+	if id, name, ok := everywhere(st, len(row.Checks)); ok {
+		row.Checks, row.CheckIDs = append(row.Checks, name), append(row.CheckIDs, id)
+	}
 	switch {
 	case slices.Contains(row.Checks, reports.SentCheck):
 		row.State = stateNoted
@@ -149,10 +160,10 @@ func (a *app) printList(cmd *cobra.Command, rows []listed, path string) error {
 		return asJSON(a.stdout)
 	case path != "":
 		if err := reports.CheckOutput(path); err != nil {
-			return exitf(exitUsage, "%s", reasonOf(err))
+			return exitf(exitUsage, "%s", message.Of(err))
 		}
 		if err := reports.WriteFile(path, asJSON); err != nil {
-			return exitf(exitUsage, "%s", reasonOf(err))
+			return exitf(exitUsage, "%s", message.Of(err))
 		}
 		return nil
 	}

@@ -1,34 +1,54 @@
 package main
 
 import (
+	"bytes"
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/reports"
 )
 
-// shardActs is the environment variable that makes a child of a test an actor
-// with a part to play, in place of one that runs specs.
-const shardActs = "MQTTCHECK_TEST_ACT"
-
-// TestMain makes the test binary the program itself where it is started as a
-// child of run, or as the command mqttcheck of a script.
+// TestMain makes the test binary the program itself where it is started as the
+// command mqttcheck.
 func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == shardName {
-		if os.Getenv(shardActs) != "" {
-			act(os.Stdin, os.Stdout)
-			os.Exit(0)
-		}
-		main()
+	if strings.Contains(filepath.Base(os.Args[0]), ".test") {
+		os.Unsetenv("MQTTCHECK_URL") // the developer's; a script may set its own
 	}
 	testscript.Main(m, map[string]func(){"mqttcheck": main})
+}
+
+// judge runs the command run, and returns its exit code, result and stderr.
+func judge(t *testing.T, args ...string) (int, reports.Result, string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "result.json")
+	var out, talk bytes.Buffer
+	code := mqttcheck(slices.Concat([]string{"run"}, args, []string{"--json", file}), nil, &out, &talk)
+	if _, err := os.Stat(file); err != nil {
+		return code, reports.Result{}, talk.String()
+	}
+	return code, resultIn(t, file), talk.String()
+}
+
+// resultIn reads the result that a run has written.
+func resultIn(t *testing.T, file string) reports.Result {
+	t.Helper()
+	result, err := files.Read(nil, file, reports.Read)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
 }
 
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata",
 		Setup: func(env *testscript.Env) error {
-			env.Setenv("MQTTCHECK_URL", "")
 			for _, variables := range []map[string]string{strangers(t), transports(t)} {
 				for name, value := range variables {
 					env.Setenv(name, value)

@@ -13,6 +13,7 @@ import (
 
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
+	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -88,10 +89,10 @@ func (a *app) replay(ctx context.Context, f replayFlags, args []string) error {
 	}
 	fmt.Fprint(a.stdout, again.Observed)
 	if again.Happened {
-		fmt.Fprintf(a.stdout, "it still happens: %s %s: %s\n", file.Oracle, oneLine(file.Key), oneLine(again.About))
+		fmt.Fprintf(a.stdout, "it still happens: %s %s: %s\n", file.Oracle, message.OneLine(file.Key), message.OneLine(again.About))
 		return exitWith(exitFail)
 	}
-	fmt.Fprintf(a.stdout, "it does not happen: %s %s, played %d times\n", file.Oracle, oneLine(file.Key), again.Times)
+	fmt.Fprintf(a.stdout, "it does not happen: %s %s, played %d times\n", file.Oracle, message.OneLine(file.Key), again.Times)
 	return nil
 }
 

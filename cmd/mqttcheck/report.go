@@ -4,12 +4,12 @@ import (
 	"bufio"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -27,18 +27,25 @@ func newReport() *cobra.Command {
 		GroupID: "reports",
 		Args:    arguments(1, 1, "report takes one result.json; write it with mqttcheck run --json result.json"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			outputs := []output{{html, reports.HTML}, {junit, reports.JUnit}, {markdown, reports.Markdown}, {baseline, reports.WriteBaseline}}
-			if html == "" && junit == "" && markdown == "" && baseline == "" {
-				text = true
+			outputs := []files.Output{
+				{Path: html, Render: reports.HTML}, {Path: junit, Render: reports.JUnit},
+				{Path: markdown, Render: reports.Markdown}, {Path: baseline, Render: reports.WriteBaseline},
 			}
-			if err := checkOutputs(cmd, outputs); err != nil {
+			if err := needPaths(cmd); err != nil {
 				return err
 			}
-			result, err := readFile(cmd.InOrStdin(), args[0], reports.Read)
+			if err := files.Check(args, files.Paths(outputs)); err != nil {
+				return err
+			}
+			result, err := files.Read(cmd.InOrStdin(), args[0], reports.Read)
 			if err != nil {
 				return err
 			}
-			return render(cmd, result, outputs, text)
+			err = files.Write(cmd.OutOrStdout(), result, outputs)
+			if text || html+junit+markdown+baseline == "" {
+				err = errors.Join(err, printResult(cmd, result))
+			}
+			return err
 		},
 	}
 	cmd.Flags().StringVar(&html, "html", "", "write the HTML report to `FILE`")
@@ -49,82 +56,19 @@ func newReport() *cobra.Command {
 	return cmd
 }
 
-// output is one report to write and how.
-type output struct {
-	path   string // "" for none, "-" for standard output
-	render func(io.Writer, reports.Result) error
-}
-
-// checkOutputs finds a path that cannot be written, or an empty one, before
-// anything is done.
-func checkOutputs(cmd *cobra.Command, outputs []output) error {
-	for _, name := range []string{"json", "html", "junit", "markdown", "write-baseline"} {
+// needPaths refuses a flag for a file that was given an empty path.
+func needPaths(cmd *cobra.Command) error {
+	for _, name := range []string{"json", "html", "junit", "markdown", "baseline", "write-baseline"} {
 		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && f.Value.String() == "" {
 			return exitf(exitUsage, "--%s needs the path of a file", name)
 		}
 	}
-	for _, o := range outputs {
-		if o.path == "" || o.path == "-" {
-			continue
-		}
-		if err := reports.CheckOutput(o.path); err != nil {
-			return exitf(exitUsage, "%s", reasonOf(err))
-		}
-	}
 	return nil
 }
 
-// readFile reads a result.json or a baseline from a file, or from standard input.
-func readFile[T any](stdin io.Reader, path string, read func(io.Reader) (T, error)) (T, error) {
-	var none T
-	in := stdin
-	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			var fault *fs.PathError
-			if errors.As(err, &fault) {
-				err = fault.Err
-			}
-			return none, exitf(exitUsage, "%s: %w", path, err)
-		}
-		defer f.Close()
-		in = f
-	}
-	content, err := read(in)
-	if err != nil {
-		return none, exitf(exitUsage, "%s: %s", path, reasonOf(err))
-	}
-	return content, nil
-}
-
-// render writes the outputs, and the text where that is asked for. One that
-// cannot be written keeps none of the others back: what was measured is not
-// lost to a full disk.
-func render(cmd *cobra.Command, result reports.Result, outputs []output, text bool) error {
-	stdout := cmd.OutOrStdout()
-	var failed []string
-	for _, o := range outputs {
-		var err error
-		switch o.path {
-		case "":
-		case "-":
-			err = o.render(stdout, result)
-		default:
-			err = reports.WriteFile(o.path, func(w io.Writer) error { return o.render(w, result) })
-		}
-		if err != nil {
-			failed = append(failed, reasonOf(err))
-		}
-	}
-	if text {
-		if err := printText(cmd, func(w io.Writer, o reports.TextOptions) error { return reports.Text(w, result, o) }); err != nil {
-			failed = append(failed, err.Error())
-		}
-	}
-	if len(failed) > 0 {
-		return exitf(exitUsage, "%s", strings.Join(failed, "; "))
-	}
-	return nil
+// printResult prints the text report.
+func printResult(cmd *cobra.Command, result reports.Result) error {
+	return printText(cmd, func(w io.Writer, o reports.TextOptions) error { return reports.Text(w, result, o) })
 }
 
 // written calls print with a buffer before w, and returns the error of writing: a
@@ -143,7 +87,7 @@ func printText(cmd *cobra.Command, text func(io.Writer, reports.TextOptions) err
 	stdout := cmd.OutOrStdout()
 	color := os.Getenv("NO_COLOR") == "" && reports.IsTerminal(stdout)
 	if err := text(stdout, reports.TextOptions{Color: color}); err != nil {
-		return exitf(exitUsage, "%s", reasonOf(err))
+		return exitf(exitUsage, "%s", message.Of(err))
 	}
 	return nil
 }

@@ -46,12 +46,12 @@ func TestReportRendersEveryFormat(t *testing.T) {
 	if code != exitOK || stdout != "" || message != "" {
 		t.Fatalf("exit %d, stdout %q, %s", code, stdout, message)
 	}
-	for name, want := range map[string]string{"r.html": "<!doctype html>", "r.xml": "<testsuites", "r.md": "nothing was checked"} {
+	for name, want := range map[string]string{"r.html": "<!doctype html>", "r.xml": "<testsuites", "r.md": "nothing was tested"} {
 		if data, err := os.ReadFile(at(name)); err != nil || !strings.Contains(string(data), want) {
 			t.Errorf("%s: %v, no %q", name, err, want)
 		}
 	}
-	if code, stdout, _ := reportCommand("", path); code != exitOK || !strings.Contains(stdout, "NOTHING WAS CHECKED") {
+	if code, stdout, _ := reportCommand("", path); code != exitOK || !strings.Contains(stdout, "NOTHING WAS TESTED") {
 		t.Errorf("exit %d, text:\n%s", code, stdout)
 	}
 	if code, stdout, _ := reportCommand(content, "--markdown", "-", "-"); code != exitOK || !strings.HasPrefix(stdout, "### ?") {
@@ -82,6 +82,7 @@ func TestReportRefuses(t *testing.T) {
 		"broken":         {[]string{broken}, "broken.json: no result of mqttcheck: line"},
 		"another file":   {[]string{other}, "schemaVersion or statements is missing"},
 		"missing folder": {[]string{"--html", filepath.Join(dir, "none", "x.html"), path}, "there is no folder"},
+		"its own input":  {[]string{"--html", path, path}, "result.json"},
 		"empty path":     {[]string{"--junit", "", path}, "--junit needs the path of a file"},
 		"unknown flag":   {[]string{"--pdf", "x", path}, "unknown flag"},
 	} {
@@ -105,7 +106,7 @@ func TestWhatCannotBeWrittenKeepsNothingBack(t *testing.T) {
 	path, _ := writeResult(t)
 	page := filepath.Join(t.TempDir(), "r.md")
 	code, stdout, message := reportCommand("", "--text", "--html", "/dev/full", "--markdown", page, path)
-	if code != exitUsage || !strings.Contains(message, "no space left") || !strings.Contains(stdout, "NOTHING WAS CHECKED") {
+	if code != exitUsage || !strings.Contains(message, "no space left") || !strings.Contains(stdout, "NOTHING WAS TESTED") {
 		t.Errorf("exit %d, %q, text:\n%s", code, message, stdout)
 	}
 	if _, err := os.Stat(page); err != nil {

@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"github.com/mqttcheck/mqttcheck/internal/message"
+	stamped "github.com/mqttcheck/mqttcheck/internal/version"
 )
 
 // app is what every command has: the three streams of the process. Data goes
@@ -21,9 +24,9 @@ func mqttcheck(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	a := &app{args: append([]string{"mqttcheck"}, args...), stdin: stdin, stdout: stdout, stderr: stderr}
 	root := a.root()
 	root.SetArgs(args)
-	code, message := exitCode(root.Execute())
-	if message != "" {
-		fmt.Fprintln(stderr, "mqttcheck:", oneLine(message))
+	code, text := exitCode(root.Execute())
+	if text != "" {
+		fmt.Fprintln(stderr, "mqttcheck:", message.OneLine(text))
 	}
 	return code
 }
@@ -73,7 +76,6 @@ func (a *app) commands() []*cobra.Command {
 		newCompare(),
 		a.serveCommand(),
 		a.versionCommand(),
-		a.shardCommand(),
 	}
 }
 
@@ -113,13 +115,4 @@ func (a *app) versionCommand() *cobra.Command {
 var release string
 
 // version returns the version that the packager or Go stamped on the program.
-func version() string {
-	if release != "" {
-		return release
-	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok || info.Main.Version == "" || info.Main.Version == "(devel)" {
-		return "devel"
-	}
-	return info.Main.Version
-}
+func version() string { return cmp.Or(release, stamped.Module()) }

@@ -1,125 +1,192 @@
 package main
 
 import (
-	"fmt"
-	"io"
+	"context"
+	"errors"
 	"os"
 	"os/signal"
-	"regexp"
-	"strings"
-	"sync"
+	"slices"
 	"syscall"
-	"time"
 
-	"github.com/onsi/ginkgo/v2"
-	"github.com/onsi/ginkgo/v2/extensions/globals"
-	"github.com/onsi/ginkgo/v2/formatter"
-	"github.com/onsi/ginkgo/v2/types"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
-	"github.com/mqttcheck/mqttcheck/specs"
+	"github.com/mqttcheck/mqttcheck/internal/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
-// ginkgoMu guards Ginkgo's global state: one suite at a time in a process.
-var ginkgoMu sync.Mutex
+// runFlags are the flags of run. Most are fields of the configuration.
+type runFlags struct {
+	runner.Config
+	host     string
+	port     int
+	login    loginFlags
+	tls      target.TLSFlags
+	defects  []string
+	policies []string
+}
 
-// runSpecs runs the named specs in this process, in the order that the seed
-// gives when shuffle is set, and calls start and done around each. From when on
-// enough returns true, the remaining ones are left out. It is the only place
-// that calls ginkgo.RunSpecs, which ends the process on a bad configuration and
-// is therefore given none that was not vetted. It can be called again, but
-// leaves one goroutine of Ginkgo behind each time.
-func runSpecs(target probe.Target, b batch, enough func() bool, start func(name string), done func(types.SpecReport)) error {
-	focus := exactly(b.Names)
-	if _, err := regexp.Compile(focus); err != nil {
-		return fmt.Errorf("focus expression: %w", err)
+// urlHelp explains the addresses.
+const urlHelp = `URL is one of, with the usual port where none is given:
+  mqtt://[USER:PASSWORD@]HOST[:1883]        TCP
+  mqtts://[USER:PASSWORD@]HOST[:8883]       TLS
+  ws://[USER:PASSWORD@]HOST[:80][/mqtt]     WebSocket
+  wss://[USER:PASSWORD@]HOST[:443][/mqtt]   WebSocket over TLS`
+
+func (a *app) runCommand() *cobra.Command {
+	var f runFlags
+	cmd := &cobra.Command{
+		Use:     "run [URL] [SELECTOR...]",
+		Short:   "Judge a broker, statement by statement",
+		GroupID: "check",
+		Long: "Judges the broker at URL. Without a URL, -h and MQTTCHECK_URL it judges the embedded\n" +
+			"reference broker, with all its variants. A selector leaves only some checks: those of a\n" +
+			"version (v5), section (v5/3.3) or statement (v5/MQTT-3.3.1-4), or one by its id.\n\n" +
+			"The command of --start has to stay in the foreground and listen at URL within 30 seconds.\n" +
+			"To stop it, it gets SIGTERM, and SIGKILL ten seconds later.\n\n" + urlHelp + "\n\n" + exitHelp,
+		Example: "  mqttcheck run\n  mqttcheck run mqtt://localhost:1883 -V 3.1.1 --html report.html\n  mqttcheck run mqtt://localhost v311/3.3 v311/MQTT-4.7.2-1\n  mqttcheck run mqtts://localhost --cafile ca.pem --also ws://localhost:8080/mqtt\n  mqttcheck run mqtt://localhost:1899 --start 'mosquitto -p 1899'",
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.run(cmd, f, args) },
 	}
-	ginkgoMu.Lock()
-	defer ginkgoMu.Unlock()
-	suite, reporter := configuration()
-	suite.FocusStrings = []string{focus}
-	suite.RandomSeed = b.Seed
-	suite.RandomizeAllSpecs = b.Shuffle
-	suite.Timeout = suiteBound
-	suite.GracePeriod = 2 * time.Second
-
-	globals.Reset()
-	specs.RegisterSections(target, b.Sections, wireVersions(b.Versions)...)
-	ginkgo.BeforeEach(func() {
-		start(ginkgo.CurrentSpecReport().FullText())
-		if enough() {
-			ginkgo.Skip(leftOut)
-		}
-	})
-	ginkgo.ReportAfterEach(func(r types.SpecReport) {
-		if !filtered(r) && r.FailureMessage() != leftOut {
-			done(r)
-		}
-	})
-
-	defer silence()()
-	ginkgo.RunSpecs(discardT{}, specs.Suite, suite, reporter)
-	// Ginkgo leaves its handler installed: give the signals back.
-	signal.Reset(os.Interrupt, syscall.SIGTERM)
-	return nil
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	flags.StringVarP(&f.host, "host", "h", "", "`HOST` of the broker, instead of a URL")
+	flags.IntVarP(&f.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
+	f.login.add(flags)
+	tlsFlags(flags, &f.tls)
+	flags.StringArrayVar(&f.Also, "also", nil, "a further listener of the same broker, such as ws://HOST:PORT/mqtt: `URL` (can be repeated)")
+	flags.StringVar(&f.Start, "start", "", "start the broker with `COMMAND`, restart it for checks of that, and end it; reports do not show it")
+	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
+	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
+	flags.StringArrayVar(&f.Skip, "skip", nil, "leave out the checks that `SELECTOR` names (can be repeated)")
+	flags.IntVar(&f.Procs, "procs", 0, "run at most `N` checks at a time (default: as suits the machine)")
+	flags.DurationVar(&f.Second, "second", 0, "let a second of the protocol last `D` on the embedded reference broker")
+	_ = flags.MarkHidden("second")
+	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for a packet that must come")
+	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` before a packet counts as absent, for clusters")
+	flags.Int64Var(&f.Seed, "seed", 1, "`N` that decides the order with --shuffle")
+	flags.BoolVar(&f.Shuffle, "shuffle", false, "run the checks in another order for each seed")
+	flags.BoolVar(&f.Slow, "slow", false, "also run checks that wait longer than three seconds")
+	flags.BoolVar(&f.Strict, "strict", false, "count warnings as failures")
+	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
+	flags.StringArrayVar(&f.policies, "policy", nil, "set a permitted freedom of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
+	flags.StringVar(&f.Baseline, "baseline", "", "fail only for what is not among the known failures in `FILE`")
+	flags.StringVar(&f.Reports.Baseline, "write-baseline", "", "write the failures to `FILE` in place of all that it holds, for --baseline")
+	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: what it says on $SYS/broker/version)")
+	flags.StringVar(&f.Reports.JSON, "json", "", "write the result to `FILE` as JSON, or - for stdout")
+	flags.StringVar(&f.Reports.JUnit, "junit", "", "write a JUnit report to `FILE`")
+	flags.StringVar(&f.Reports.HTML, "html", "", "write an HTML report to `FILE`")
+	flags.StringVar(&f.Reports.Markdown, "markdown", "", "write a Markdown report to `FILE`")
+	return cmd
 }
 
-// leftOut is the message of a spec that runSpecs did not begin.
-const leftOut = "left out: the parent has taken it back"
-
-// previewSpecs returns a report of every spec without running any. A process
-// that previews runs none afterwards.
-func previewSpecs() []types.SpecReport {
-	ginkgoMu.Lock()
-	defer ginkgoMu.Unlock()
-	globals.Reset()
-	specs.Register(probe.Target{})
-	defer silence()()
-	suite, reporter := configuration()
-	all := ginkgo.PreviewSpecs(specs.Suite, suite, reporter).SpecReports
-	signal.Reset(os.Interrupt, syscall.SIGTERM) // it catches them, too
-	globals.Reset()
-	return all
-}
-
-// configuration returns Ginkgo's configuration with nothing of the command
-// line or of an earlier run left in it.
-func configuration() (types.SuiteConfig, types.ReporterConfig) {
-	suite, reporter := ginkgo.GinkgoConfiguration()
-	suite.LabelFilter, suite.FocusStrings, suite.SkipStrings = "", nil, nil
-	suite.FocusFiles, suite.SkipFiles = nil, nil
-	suite.FailFast, suite.DryRun = false, false
-	suite.ParallelTotal, suite.ParallelProcess = 1, 1
-	reporter.NoColor, reporter.SilenceSkips = true, true
-	reporter.Verbose, reporter.VeryVerbose = false, false
-	return suite, reporter
-}
-
-// silence keeps Ginkgo from printing, until the function it returns is called.
-// What it says before it ends the process goes to stderr and stays.
-func silence() func() {
-	console := formatter.ColorableStdOut
-	formatter.ColorableStdOut = io.Discard
-	return func() { formatter.ColorableStdOut = console }
-}
-
-// filtered tells whether a spec was left out by the focus, or not reached when
-// the suite was interrupted: both are skipped without a word.
-func filtered(r types.SpecReport) bool {
-	return r.State.Is(types.SpecStateSkipped|types.SpecStatePending) && r.FailureMessage() == "" && len(r.ReportEntries) == 0
-}
-
-// exactly returns a focus expression for just these specs: Ginkgo matches it
-// against the suite's description, a space and the spec's full text.
-func exactly(names []string) string {
-	quoted := make([]string, len(names))
-	for i, name := range names {
-		quoted[i] = regexp.QuoteMeta(name)
+// run is the command run.
+func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
+	urls, selectors, err := target.Split(args)
+	if err != nil {
+		return exitf(exitUsage, "%w", err)
 	}
-	return "^" + regexp.QuoteMeta(specs.Suite) + " (?:" + strings.Join(quoted, "|") + ")$"
+	for _, s := range selectors {
+		f.Select = append(f.Select, s.Text)
+	}
+	if err := needPaths(cmd); err != nil {
+		return err
+	}
+	if f.Timeout == 0 { // for the runner that would be the default
+		return exitf(exitUsage, "--timeout 0s: between 50ms and 1m")
+	}
+	r := f.Reports
+	outputs := []string{r.JSON, r.JUnit, r.HTML, r.Markdown, r.Baseline}
+	if err := files.Check([]string{f.tls.CAFile, f.tls.Cert, f.tls.Key}, outputs); err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
+	stop, err := f.aim(cmd.Flags(), urls)
+	if err != nil {
+		return err
+	}
+	defer stop()
+
+	ctx, abort, release := interruptible(cmd.Context())
+	defer release()
+	if f.Start != "" {
+		// Who reads the output may leave early: that must not leave the broker running.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	}
+	f.Abort, f.Progress = abort, a.stderr
+	f.Origin.Version, f.Origin.Command = version(), a.args
+	result, err := runner.Run(ctx, f.Config)
+	if err != nil && !errors.Is(err, runner.ErrReport) {
+		return exitOf(err)
+	}
+	if !slices.Contains(outputs, "-") {
+		err = errors.Join(err, printResult(cmd, result))
+	}
+	if err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
+	return exitWith(result.ExitCode())
 }
 
-// discardT is a ginkgo.GinkgoTestingT: the verdict comes from the reports.
-type discardT struct{}
+// exitOf gives an error of the runner its exit code.
+func exitOf(err error) error {
+	switch {
+	case errors.Is(err, context.Canceled):
+		return exitWith(exitInterrupted)
+	case errors.Is(err, runner.ErrConfig):
+		return exitf(exitUsage, "%w", err)
+	case errors.Is(err, runner.ErrNoBroker):
+		return exitf(exitBroker, "%w", err)
+	case errors.Is(err, runner.ErrNoChecks):
+		return exitf(exitNothing, "%w", err)
+	}
+	return exitf(exitUnsure, "%w", err)
+}
 
-func (discardT) Fail() {}
+// aim points the configuration at the broker at an address or, without one, at the
+// embedded broker. The function that it returns stops the embedded one.
+func (f *runFlags) aim(flags *pflag.FlagSet, urls []string) (stop func(), err error) {
+	address, named, err := f.locate(flags, urls, os.Getenv("MQTTCHECK_URL"))
+	if err != nil {
+		return nil, err
+	}
+	f.Username, f.Password = address.Username, address.Password
+	if !named {
+		return f.startEmbedded()
+	}
+	switch {
+	case f.Second != 0:
+		return nil, exitf(exitUsage, "--second is for the embedded reference broker: leave the address out")
+	case len(f.defects) > 0:
+		return nil, exitf(exitUsage, "--defect is for the embedded reference broker: leave the address out")
+	case len(f.policies) > 0:
+		return nil, exitf(exitUsage, "--policy is for the embedded reference broker: leave the address out")
+	}
+	f.URL = address.URL()
+	f.TLS, err = f.trust(address)
+	return func() {}, err
+}
+
+func (f *runFlags) startEmbedded() (stop func(), err error) {
+	switch {
+	case len(f.Also) > 0:
+		return nil, exitf(exitUsage, "--also is for a broker at an address: the embedded one has all listeners")
+	case f.tls != (target.TLSFlags{}):
+		return nil, exitf(exitUsage, "the TLS flags are for a broker at an address: write one, such as mqtts://HOST:PORT")
+	case f.Start != "":
+		return nil, exitf(exitUsage, "--start needs the address at which the broker will listen, such as mqtt://localhost:1883")
+	}
+	policies, err := parsePolicies(f.policies)
+	if err != nil {
+		return nil, err
+	}
+	if err := vetDefects(f.defects); err != nil {
+		return nil, err
+	}
+	fleet, err := embedded.Start(&f.Config, f.defects, policies)
+	if err != nil {
+		return nil, exitf(exitUnsure, "the embedded reference broker does not start: %w", err)
+	}
+	return func() { _ = fleet.Close() }, nil
+}

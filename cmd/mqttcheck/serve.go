@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -84,9 +85,9 @@ func (a *app) serve(ctx context.Context, f serveFlags) error {
 	b, err := reference.Start(options)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return exitf(exitUsage, "%s; choose another with --listen", reasonOf(err))
+		return exitf(exitUsage, "%s; choose another with --listen", message.Of(err))
 	case err != nil:
-		return exitf(exitUsage, "%s", reasonOf(err))
+		return exitf(exitUsage, "%s", message.Of(err))
 	}
 	if b.CA() != nil {
 		fmt.Fprintln(a.stderr, "mqttcheck: made a certificate for TLS: trust it with --insecure, or give one with --cert and --key")
@@ -99,7 +100,7 @@ func (a *app) serve(ctx context.Context, f serveFlags) error {
 		return b.Close()
 	case err := <-b.Failed():
 		_ = b.Close()
-		return exitf(exitUnsure, "%s", reasonOf(err))
+		return exitf(exitUnsure, "%s", message.Of(err))
 	}
 }
 

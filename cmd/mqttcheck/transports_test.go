@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 )
@@ -21,11 +22,11 @@ import (
 // scripts know them by.
 func transports(t testing.TB) map[string]string {
 	t.Helper()
-	a := newAuthority(t)
-	cert, key := a.issue(t, "broker", time.Hour, "broker.test")
-	stale, staleKey := a.issue(t, "stale", -time.Hour, "127.0.0.1")
-	a.issue(t, "client", time.Hour)
-	stranger, strangerKey := authority{dir: a.dir}.issue(t, "stranger", time.Hour) // signed by itself
+	a := brokertest.NewAuthority(t)
+	cert, key := a.Issue(t, "broker", time.Hour, "broker.test")
+	stale, staleKey := a.Issue(t, "stale", -time.Hour, "127.0.0.1")
+	a.Issue(t, "client", time.Hour)
+	stranger, strangerKey := brokertest.Authority{Dir: a.Dir}.Issue(t, "stranger", time.Hour) // signed by itself
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/" {
 			http.NotFound(w, r)
@@ -34,8 +35,8 @@ func transports(t testing.TB) map[string]string {
 	t.Cleanup(site.Close)
 
 	all := map[string]string{
-		"CA": a.file("ca.pem"), "CERT": cert, "KEY": key, "DIR": a.dir,
-		"CLIENT": a.file("client.pem"), "CLIENT_KEY": a.file("client.key"), "OTHER_CA": newAuthority(t).file("ca.pem"),
+		"CA": a.File("ca.pem"), "CERT": cert, "KEY": key, "DIR": a.Dir,
+		"CLIENT": a.File("client.pem"), "CLIENT_KEY": a.File("client.key"), "OTHER_CA": brokertest.NewAuthority(t).File("ca.pem"),
 		"STRANGER": stranger, "STRANGER_KEY": strangerKey,
 		"SITE": strings.TrimPrefix(site.URL, "http://"),
 	}
@@ -82,18 +83,18 @@ func pool(t testing.TB, file string) *x509.CertPool {
 
 // A broker behind TLS that is not MQTT is told from one.
 func TestStrangersBehindTLS(t *testing.T) {
-	a := newAuthority(t)
-	cert, key := a.issue(t, "broker", time.Hour, "127.0.0.1")
+	a := brokertest.NewAuthority(t)
+	cert, key := a.Issue(t, "broker", time.Hour, "127.0.0.1")
 	config := &tls.Config{Certificates: load(t, cert, key)}
 	behind := func(serve func(net.Conn)) string {
-		return "mqtts" + strings.TrimPrefix(listen(t, func(c net.Conn) { serve(tls.Server(c, config)) }), "mqtt")
+		return "mqtts" + strings.TrimPrefix(brokertest.Listen(t, func(c net.Conn) { serve(tls.Server(c, config)) }), "mqtt")
 	}
 	for name, tt := range map[string]struct{ url, want string }{
 		"close":  {behind(func(c net.Conn) { _, _ = c.Read(make([]byte, 1)); _ = c.Close() }), "is not an MQTT broker: it closes the connection"},
-		"HTTP":   {behind(answering("HTTP/1.1 400 Bad Request\r\n\r\n")), "it speaks HTTP: for MQTT over WebSocket write wss://127.0.0.1:"},
-		"refuse": {behind(answering("\x20\x02\x00\x05")), "refuses the credentials"},
+		"HTTP":   {behind(brokertest.Answering("HTTP/1.1 400 Bad Request\r\n\r\n")), "it speaks HTTP: for MQTT over WebSocket write wss://127.0.0.1:"},
+		"refuse": {behind(brokertest.Answering("\x20\x02\x00\x05")), "refuses the credentials"},
 	} {
-		code, _, talk := judge(t, tt.url, "--cafile", a.file("ca.pem"), "-V", "3.1.1")
+		code, _, talk := judge(t, tt.url, "--cafile", a.File("ca.pem"), "-V", "3.1.1")
 		if code != exitBroker || !strings.Contains(talk, tt.want) || strings.Count(talk, "\n") != 1 {
 			t.Errorf("%s: exit %d, %q, want %q", name, code, talk, tt.want)
 		}

@@ -18,21 +18,21 @@ func TestLocate(t *testing.T) {
 		want  string // URL, user name and password; "" when nothing is named
 	}{
 		{"nothing", nil, target.Flags{}, "", ""},
-		{"only credentials", nil, target.Flags{Username: new("ann")}, "", ""},
+		{"only credentials", nil, target.Flags{Username: ptr("ann")}, "", ""},
 		{"a URL", []string{"mqtt://a:1"}, target.Flags{}, "", "mqtt://a:1  "},
 		{"a URL before the environment", []string{"mqtt://a:1"}, target.Flags{}, "mqtt://b:2", "mqtt://a:1  "},
 		{"the environment", nil, target.Flags{}, "mqtt://u:p@b:2", "mqtt://b:2 u p"},
-		{"-h", nil, target.Flags{Host: new("b")}, "mqtt://c", "mqtt://b:1883  "},
-		{"-p", nil, target.Flags{Port: new(2)}, "mqtt://c", "mqtt://localhost:2  "},
-		{"-h and -p", nil, target.Flags{Host: new("b"), Port: new(2)}, "", "mqtt://b:2  "},
-		{"-h with IPv6", nil, target.Flags{Host: new("::1")}, "", "mqtt://[::1]:1883  "},
-		{"-h with IPv6 in brackets", nil, target.Flags{Host: new("[::1]"), Port: new(9)}, "", "mqtt://[::1]:9  "},
-		{"-h with a flag of TLS", nil, target.Flags{Host: new("b"), TLS: target.TLSFlags{CAFile: "ca.pem"}}, "", "mqtts://b:8883  "},
-		{"-p with a flag of TLS", nil, target.Flags{Port: new(2), TLS: target.TLSFlags{Insecure: true}}, "", "mqtts://localhost:2  "},
-		{"-u and -P", nil, target.Flags{Host: new("b"), Username: new("u"), Password: new("p")}, "", "mqtt://b:1883 u p"},
-		{"-u and -P before those of the URL", []string{"mqtt://a:b@c"}, target.Flags{Username: new("u"), Password: new("p")}, "", "mqtt://c:1883 u p"},
-		{"-P with the user name of the URL", []string{"mqtt://a@c"}, target.Flags{Password: new("p")}, "", "mqtt://c:1883 a p"},
-		{"-u and -P with the environment", nil, target.Flags{Username: new("u"), Password: new("p")}, "mqtt://c", "mqtt://c:1883 u p"},
+		{"-h", nil, target.Flags{Host: ptr("b")}, "mqtt://c", "mqtt://b:1883  "},
+		{"-p", nil, target.Flags{Port: ptr(2)}, "mqtt://c", "mqtt://localhost:2  "},
+		{"-h and -p", nil, target.Flags{Host: ptr("b"), Port: ptr(2)}, "", "mqtt://b:2  "},
+		{"-h with IPv6", nil, target.Flags{Host: ptr("::1")}, "", "mqtt://[::1]:1883  "},
+		{"-h with IPv6 in brackets", nil, target.Flags{Host: ptr("[::1]"), Port: ptr(9)}, "", "mqtt://[::1]:9  "},
+		{"-h with a flag of TLS", nil, target.Flags{Host: ptr("b"), TLS: target.TLSFlags{CAFile: "ca.pem"}}, "", "mqtts://b:8883  "},
+		{"-p with a flag of TLS", nil, target.Flags{Port: ptr(2), TLS: target.TLSFlags{Insecure: true}}, "", "mqtts://localhost:2  "},
+		{"-u and -P", nil, target.Flags{Host: ptr("b"), Username: ptr("u"), Password: ptr("p")}, "", "mqtt://b:1883 u p"},
+		{"-u and -P before those of the URL", []string{"mqtt://a:b@c"}, target.Flags{Username: ptr("u"), Password: ptr("p")}, "", "mqtt://c:1883 u p"},
+		{"-P with the user name of the URL", []string{"mqtt://a@c"}, target.Flags{Password: ptr("p")}, "", "mqtt://c:1883 a p"},
+		{"-u and -P with the environment", nil, target.Flags{Username: ptr("u"), Password: ptr("p")}, "mqtt://c", "mqtt://c:1883 u p"},
 	} {
 		a, named, err := target.Locate(tc.urls, tc.flags, tc.env)
 		if err != nil {
@@ -60,21 +60,21 @@ func TestLocateSaysWhatDoesNotGoTogether(t *testing.T) {
 		want  string
 	}{
 		{[]string{"mqtt://u:secret@a", "mqtt://b"}, target.Flags{}, "", "two addresses, mqtt://***@a and mqtt://b: write only one"},
-		{[]string{"mqtt://a"}, target.Flags{Host: new("b")}, "", "the address is in mqtt://a already: leave -h and -p out"},
-		{[]string{"mqtt://a"}, target.Flags{Port: new(1883)}, "", "the address is in mqtt://a already: leave -h and -p out"},
+		{[]string{"mqtt://a"}, target.Flags{Host: ptr("b")}, "", "the address is in mqtt://a already: leave -h and -p out"},
+		{[]string{"mqtt://a"}, target.Flags{Port: ptr(1883)}, "", "the address is in mqtt://a already: leave -h and -p out"},
 		{nil, target.Flags{}, "localhost", `MQTTCHECK_URL is wrong: "localhost" is not an address: write mqtt://localhost`},
-		{nil, target.Flags{Host: new("b"), Port: new(0)}, "", "-p 0: the port is not between 1 and 65535"},
-		{nil, target.Flags{Host: new("b"), Port: new(65536)}, "", "-p 65536: the port is not between 1 and 65535"},
-		{nil, target.Flags{Host: new("")}, "", "-h is empty: write -h HOST"},
-		{nil, target.Flags{Host: new("b:1884")}, "", "-h b:1884: the port has a flag of its own: write -h b -p 1884"},
-		{nil, target.Flags{Host: new("mqtt://u:secret@b")}, "", "-h mqtt://***@b: it takes a host name: leave -h out before a URL"},
-		{nil, target.Flags{Host: new("u@b")}, "", `-h "***@b" is not a host name`},
-		{nil, target.Flags{Host: new("b\x1b[2J")}, "", `-h "b\x1b[2J" is not a host name`},
-		{[]string{"mqtt://a"}, target.Flags{Password: new("secret")}, "", "-P without -u: a password needs a user name"},
-		{[]string{"mqtt://a"}, target.Flags{Username: new("a\xff")}, "", "the user name is not text that MQTT can carry: write it in UTF-8, without U+0000"},
+		{nil, target.Flags{Host: ptr("b"), Port: ptr(0)}, "", "-p 0: the port is not between 1 and 65535"},
+		{nil, target.Flags{Host: ptr("b"), Port: ptr(65536)}, "", "-p 65536: the port is not between 1 and 65535"},
+		{nil, target.Flags{Host: ptr("")}, "", "-h is empty: write -h HOST"},
+		{nil, target.Flags{Host: ptr("b:1884")}, "", "-h b:1884: the port has a flag of its own: write -h b -p 1884"},
+		{nil, target.Flags{Host: ptr("mqtt://u:secret@b")}, "", "-h mqtt://***@b: it takes a host name: leave -h out before a URL"},
+		{nil, target.Flags{Host: ptr("u@b")}, "", `-h "***@b" is not a host name`},
+		{nil, target.Flags{Host: ptr("b\x1b[2J")}, "", `-h "b\x1b[2J" is not a host name`},
+		{[]string{"mqtt://a"}, target.Flags{Password: ptr("secret")}, "", "-P without -u: a password needs a user name"},
+		{[]string{"mqtt://a"}, target.Flags{Username: ptr("a\xff")}, "", "the user name is not text that MQTT can carry: write it in UTF-8, without U+0000"},
 		{[]string{"mqtt://u%00@a"}, target.Flags{}, "", "the user name is not text that MQTT can carry: write it in UTF-8, without U+0000"},
-		{[]string{"mqtt://a"}, target.Flags{Username: new(strings.Repeat("u", 65536))}, "", "the user name has 65536 bytes: give one of at most 65535"},
-		{[]string{"mqtt://u@a"}, target.Flags{Password: new(strings.Repeat("p", 65536))}, "", "the password has 65536 bytes: give one of at most 65535"},
+		{[]string{"mqtt://a"}, target.Flags{Username: ptr(strings.Repeat("u", 65536))}, "", "the user name has 65536 bytes: give one of at most 65535"},
+		{[]string{"mqtt://u@a"}, target.Flags{Password: ptr(strings.Repeat("p", 65536))}, "", "the password has 65536 bytes: give one of at most 65535"},
 	} {
 		_, named, err := target.Locate(tc.urls, tc.flags, tc.env)
 		if err == nil || named || err.Error() != tc.want {
@@ -128,3 +128,5 @@ func TestAWrongSelectorSaysWhatWasMeant(t *testing.T) {
 		}
 	}
 }
+
+func ptr[T any](v T) *T { return &v }

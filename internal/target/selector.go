@@ -2,19 +2,27 @@ package target
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 )
 
-// Selector names statements: all of a version, a section with those beneath
-// it, or one statement. Whether there are such statements is not known here.
+// Selector names statements or checks: all of a version, a section with those
+// beneath it, one statement, or a check with its variants. Whether they exist
+// is not known here.
 type Selector struct {
 	// Text is the selector as written.
 	Text string
 	// Version is "v311" or "v5".
 	Version string
-	// Rest is a section or the id of a statement; "" is the whole version.
+	// Rest is a section, or the id of a statement or check; "" is the whole version.
 	Rest string
 }
+
+// NamesChecks tells whether the selector is the id of a check, or its first levels.
+func (s Selector) NamesChecks() bool { return checkID.MatchString(s.Rest) }
+
+// checkID is the id of a check without its version: a section, then names.
+var checkID = regexp.MustCompile(`^([0-9.]+|all)/[a-z0-9.-]*[a-z][a-z0-9.-]*(/[a-z0-9.-]+)*$`)
 
 // Split sorts the arguments of a command: what holds "://" is an address, all
 // others are selectors. How many addresses a command takes, Locate decides.
@@ -33,15 +41,27 @@ func Split(args []string) (urls []string, selectors []Selector, err error) {
 	return urls, selectors, nil
 }
 
-// ParseSelector reads "v5", "v5/3.3", "v5/MQTT-3.3.1-4" or
-// "v311/4.7.2-dollar-explicit-filter". The error says what was probably meant.
+// ParseSelectors is ParseSelector for each text.
+func ParseSelectors(texts []string) ([]Selector, error) {
+	selectors := make([]Selector, len(texts))
+	for i, text := range texts {
+		var err error
+		if selectors[i], err = ParseSelector(text); err != nil {
+			return nil, err
+		}
+	}
+	return selectors, nil
+}
+
+// ParseSelector reads "v5", "v5/3.3", "v5/MQTT-3.3.1-4",
+// "v311/4.7.2-dollar-explicit-filter" or the id of a check. The error says what was probably meant.
 func ParseSelector(text string) (Selector, error) {
 	version, rest, slash := strings.Cut(text, "/")
 	known := version == "v311" || version == "v5"
 	switch {
 	case known && slash && rest == "":
 		return Selector{}, fmt.Errorf("%q ends in a slash; write %s for the whole version", text, version)
-	case known && strings.ContainsAny(rest, "/ \t"):
+	case known && strings.ContainsAny(rest, "/ \t") && !checkID.MatchString(rest):
 		return Selector{}, fmt.Errorf("%q is not a selector: write %s/3.3 for a section, %s/MQTT-3.3.1-4 for a statement", text, version, version)
 	case known:
 		return Selector{text, version, rest}, nil

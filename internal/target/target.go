@@ -158,7 +158,7 @@ func bracketable(host string) string {
 // URL returns the address without credentials, with its port.
 func (a Address) URL() string {
 	path, query, _ := strings.Cut(a.Path, "?")
-	u := url.URL{Scheme: a.Scheme, Host: net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), RawQuery: query}
+	u := url.URL{Scheme: a.Scheme, Host: a.HostPort(), RawQuery: query}
 	if decoded, err := url.PathUnescape(path); err == nil {
 		u.Path, u.RawPath = decoded, path
 	}
@@ -192,3 +192,6 @@ func (a Address) In(scheme string) Address {
 	}
 	return a
 }
+
+// HostPort returns the address to dial.
+func (a Address) HostPort() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }

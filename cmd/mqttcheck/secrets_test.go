@@ -1,0 +1,67 @@
+package main
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/reference"
+	"github.com/mqttcheck/mqttcheck/reference/core"
+)
+
+// TestNoArtifactHoldsThePassword searches all that a whole run writes. The broker
+// validates as little as it may, so that the traces of malformed packets are reported too.
+func TestNoArtifactHoldsThePassword(t *testing.T) {
+	const password = "Tr0ub4dor-and-3-horses"
+	broker := brokertest.Reference(t, reference.Options{
+		Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}, Policies: map[string]string{"rigor": "lenient"},
+		Users: []core.User{{Name: "alice", Password: password}},
+	})
+	dir := t.TempDir()
+	args := []string{"run", broker.URL(), "--also", broker.URLs()[1], "-u", "alice", "-P", password, "--strict", "--exclusive", "--timeout", "500ms"}
+	formats := []string{"json", "junit", "html", "markdown", "write-baseline"}
+	for _, flag := range formats {
+		args = append(args, "--"+flag, filepath.Join(dir, flag))
+	}
+	var stdout, stderr bytes.Buffer
+
+	if code := mqttcheck(args, nil, &stdout, &stderr); code != exitFail {
+		t.Fatalf("exit %d, want %d: %s", code, exitFail, &stderr)
+	}
+
+	artifacts := map[string]string{"stdout": stdout.String(), "stderr": stderr.String()}
+	for _, flag := range formats {
+		content, err := os.ReadFile(filepath.Join(dir, flag))
+		if err != nil {
+			t.Fatal(err)
+		}
+		artifacts[flag] = string(content)
+	}
+	if n := strings.Count(artifacts["json"], `"CONNECT"`); n < 100 {
+		t.Errorf("the result has only %d CONNECT packets to search", n)
+	}
+	for name, text := range artifacts {
+		text = strings.ToLower(strings.Join(strings.Fields(text), "")) // hex dumps have spaces
+		for _, form := range encodings(password) {
+			if strings.Contains(text, strings.ToLower(form)) {
+				t.Errorf("%s holds the password as %q", name, form)
+			}
+		}
+	}
+}
+
+// encodings returns pieces of a secret in plain text, hex and base64. They are short
+// enough for one to stand on a single line of a hex dump, and for base64 at any offset.
+func encodings(secret string) (forms []string) {
+	const piece = 6
+	for i := 0; i+piece <= len(secret); i++ {
+		b := []byte(secret[i : i+piece])
+		forms = append(forms, string(b), hex.EncodeToString(b), base64.StdEncoding.EncodeToString(b))
+	}
+	return forms
+}

@@ -1,0 +1,156 @@
+// Package catalog resolves selectors to the statements and checks that they name.
+package catalog
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+)
+
+// Set is what some selectors name.
+type Set struct {
+	Statements map[string]bool // by key
+	Checks     map[string]bool // by id
+}
+
+// Resolve returns what the selectors name. One that names nothing is an error
+// that offers the nearest names.
+func Resolve(selectors []target.Selector, all []shard.Check) (Set, error) {
+	set := Set{map[string]bool{}, map[string]bool{}}
+	for _, s := range selectors {
+		found := false
+		if s.NamesChecks() {
+			for _, c := range all {
+				if rest, ok := strings.CutPrefix(c.ID, s.Text); ok && (rest == "" || rest[0] == '/') {
+					set.Checks[c.ID], found = true, true
+				}
+			}
+		} else {
+			for _, st := range normative.All() {
+				if matches(s, st) {
+					set.Statements[st.Key], found = true, true
+				}
+			}
+		}
+		if !found {
+			return Set{}, unknown(s, all)
+		}
+	}
+	return set, nil
+}
+
+// matches tells whether the selector names a statement.
+func matches(s target.Selector, st normative.Statement) bool {
+	switch {
+	case st.Version != s.Version:
+		return false
+	case s.Rest == "" || st.ID == s.Rest:
+		return true
+	default: // some stand in several sections
+		return slices.ContainsFunc(strings.Split(st.Section, ","), func(section string) bool {
+			return section == s.Rest || strings.HasPrefix(section, s.Rest+".")
+		})
+	}
+}
+
+// unknown is the error for a selector that names nothing.
+func unknown(s target.Selector, all []shard.Check) error {
+	switch {
+	case s.Text == checkid.Format(s.Version), s.Text == checkid.ReasonCodes(s.Version):
+		return fmt.Errorf("%s looks at the packets of the other checks and cannot be selected: name a section or a statement", s.Text)
+	case s.NamesChecks():
+		ids := make([]string, len(all))
+		for i, c := range all {
+			ids[i] = c.ID
+		}
+		return fmt.Errorf("no check is called %q; the nearest are %s", s.Text, strings.Join(Nearest(s.Text, ids), ", "))
+	case strings.Trim(s.Rest, "0123456789.") == "":
+		return fmt.Errorf("no statement is in section %s of MQTT %s", s.Rest, protocol.Of(s.Version).Number)
+	}
+	return UnknownStatement(s.Text)
+}
+
+// UnknownStatement says that there is no such statement, and offers the nearest.
+func UnknownStatement(text string) error {
+	message := fmt.Sprintf("no statement is called %q", text)
+	if near := normative.Nearest(text, nearestShown); len(near) > 0 {
+		message += "; the nearest are " + strings.Join(near, ", ")
+	}
+	return errors.New(message)
+}
+
+// nearestShown is the number of names offered for one that does not exist.
+const nearestShown = 3
+
+// Nearest returns the names that somebody who wrote name may have meant, the
+// likeliest first.
+func Nearest(name string, names []string) []string {
+	name = strings.ToLower(name)
+	distance := make(map[string]int, len(names))
+	for _, n := range names {
+		if len(name) < 3 || !strings.Contains(n, name) {
+			distance[n] = normative.Distance(name, n)
+		}
+	}
+	names = slices.Clone(names)
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(distance[a], distance[b]) })
+	return names[:min(nearestShown, len(names))]
+}
+
+// Citing returns the checks that cite a statement.
+func Citing(all []shard.Check, key string) (checks []shard.Check) {
+	for i := range all {
+		if slices.Contains(all[i].Keys, key) {
+			checks = append(checks, all[i])
+		}
+	}
+	return checks
+}
+
+// Selection says which checks a run has.
+type Selection struct {
+	Versions []string          // keys
+	Select   []target.Selector // none: all
+	Skip     []target.Selector
+	Slow     bool
+}
+
+// Checks returns the selected checks, or the reason why there are none. A
+// statement selects every check that cites it, and skips those that are about it.
+func (s Selection) Checks(all []shard.Check) ([]shard.Check, error) {
+	want, err := Resolve(s.Select, all)
+	if err != nil {
+		return nil, err
+	}
+	skip, err := Resolve(s.Skip, all)
+	if err != nil {
+		return nil, err
+	}
+	checks := slices.Clone(all)
+	for _, step := range []struct {
+		drops func(shard.Check) bool
+		why   string
+	}{
+		{func(c shard.Check) bool { return len(s.Select) > 0 && !want.selects(c) }, ": what is selected has none of its own; mqttcheck explain says why"},
+		{func(c shard.Check) bool { return !slices.Contains(s.Versions, c.Version) }, ": -V leaves out the version of what is selected"},
+		{func(c shard.Check) bool { return skip.Checks[c.ID] || skip.Statements[c.Keys[0]] }, ": --skip leaves none"},
+		{func(c shard.Check) bool { return c.Slow && !s.Slow }, " without --slow"},
+	} {
+		if checks = slices.DeleteFunc(checks, step.drops); len(checks) == 0 {
+			return nil, errors.New("no check matches" + step.why)
+		}
+	}
+	return checks, nil
+}
+
+func (s Set) selects(c shard.Check) bool {
+	return s.Checks[c.ID] || slices.ContainsFunc(c.Keys, func(key string) bool { return s.Statements[key] })
+}

@@ -1,0 +1,29 @@
+package preflight
+
+import (
+	"context"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// versionFilters are where brokers say by retained messages what they are, for
+// want of a rule: the first is that of most, the second of those that cluster.
+var versionFilters = []wire.Subscription{{Filter: "$SYS/broker/version"}, {Filter: "$SYS/brokers/+/version"}}
+
+// longestName is the most that is kept of what a broker says of itself, in bytes.
+const longestName = 200
+
+// introduce asks the broker what it is. One that does not say so, or not at
+// once, has no name in the reports.
+func introduce(ctx context.Context, t probe.Target, v wire.Version) (name string) {
+	visit(ctx, t, v, "name", func(c visitor) {
+		for _, r := range c.answers(wire.Subscribe{ID: 1, Subscriptions: versionFilters}) {
+			if p, ok := r.Packet.(wire.Publish); ok && name == "" && strings.HasPrefix(p.Topic, "$SYS/broker") {
+				name = strings.ToValidUTF8(p.Payload[:min(len(p.Payload), longestName)], "")
+			}
+		}
+	})
+	return name
+}

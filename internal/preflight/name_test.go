@@ -1,0 +1,40 @@
+package preflight
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/reference"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// TestBrokerSaysWhatItIs reads the name of a broker that has one on $SYS, and
+// does without where there is none.
+func TestBrokerSaysWhatItIs(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		policies map[string]string
+		want     string
+	}{
+		{nil, "acme 2.4.1"},
+		{map[string]string{"versions": "5"}, "acme 2.4.1"},
+		{map[string]string{"sys": "none"}, ""},
+		{map[string]string{"sys": "none", "notices": "each"}, ""}, // a message that was not asked for is no answer
+	} {
+		broker, err := reference.Start(reference.Options{Policies: tc.policies, Version: "acme 2.4.1"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer broker.Close()
+		o, err := Run(context.Background(), probe.Target{URL: broker.URL(), RunID: "named", Timeout: time.Second}, []string{"v311", "v5"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o.Name != tc.want {
+			t.Errorf("%v: it is %q, want %q", tc.policies, o.Name, tc.want)
+		}
+		brokertest.HoldsNothing(t, broker)
+	}
+}

@@ -1,0 +1,203 @@
+// Package preflight finds out, before any check runs, whether there is an MQTT
+// broker at an address, which versions it offers and what it lacks.
+package preflight
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Profile is what the preflight found out about a broker.
+type Profile struct {
+	Offered        map[string]bool   // by the key of a version
+	NotOffered     map[string]string // version → what was seen
+	Announced      map[string]string // property of the 5.0 CONNACK → value
+	Lacks          map[string]string // as in probe.Target
+	Name           string            // its name and version, where it publishes them
+	DropsPublishes bool              // it acknowledges messages and does not deliver them
+}
+
+// ErrNoVersion is wrapped by the error about a broker that offers none of the
+// versions asked for.
+var ErrNoVersion = errors.New("offers none of the versions asked for")
+
+// latest returns the latest version that the broker offers.
+func (o Profile) latest() wire.Version {
+	latest := protocol.All[0].Wire
+	for _, v := range protocol.All {
+		if o.Offered[v.Key] {
+			latest = v.Wire
+		}
+	}
+	return latest
+}
+
+// Run finds out what there is at an address, and what the broker lacks. asked are
+// the keys of the versions to check. The error is that of ctx, wraps ErrNoVersion,
+// or says why there is no broker to judge.
+func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
+	o, err := Reach(ctx, t, asked)
+	if err != nil {
+		return o, err
+	}
+	var (
+		asking sync.WaitGroup
+		latest = o.latest()
+		name   string
+		drops  bool
+	)
+	asking.Go(func() { name = introduce(ctx, t, latest) })
+	if o.Offered["v311"] {
+		asking.Go(func() { drops = dropsPublishes(ctx, t) })
+	}
+	if o.Offered["v311"] && slices.Contains(asked, "v311") {
+		o.inquire(ctx, t)
+	}
+	asking.Wait()
+	o.Name, o.DropsPublishes = name, drops
+	if ctx.Err() != nil {
+		return Profile{}, ctx.Err()
+	}
+	return o, o.further(ctx, t)
+}
+
+// Reach finds out whether there is an MQTT broker, which versions it offers, and what
+// it says in CONNACK. It tries all versions, also those that were not asked for: that
+// tells a broker without the version from something that is no broker.
+func Reach(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
+	results := make([]reply, len(protocol.All))
+	done := make(chan int)
+	for i, v := range protocol.All {
+		go func() {
+			results[i] = greet(ctx, t, v.Wire, "pre"+v.Key)
+			done <- i
+		}()
+	}
+	for range protocol.All {
+		<-done
+	}
+	if ctx.Err() != nil {
+		return Profile{}, ctx.Err()
+	}
+	greets := slices.ContainsFunc(results, func(h reply) bool { return h.shape == accepted })
+	for i, v := range protocol.All {
+		if !greets && results[i].shape == silent {
+			results[i] = slowHandshake(ctx, t, v.Wire, "pre"+v.Key)
+			greets = results[i].shape == accepted
+		}
+	}
+	if !greets {
+		suggest(ctx, t, results)
+	}
+	for i, v := range protocol.All {
+		// It may have been busy, or take one client at a time.
+		if greets && results[i].shape != accepted && results[i].shape != unoffered && slices.Contains(asked, v.Key) {
+			results[i] = greet(ctx, t, v.Wire, "pre"+v.Key)
+		}
+	}
+	o := Profile{Offered: map[string]bool{}, NotOffered: map[string]string{}, Announced: map[string]string{}, Lacks: map[string]string{}}
+	for i, v := range protocol.All {
+		if results[i].shape == accepted {
+			o.Offered[v.Key] = true
+			if v.Wire == wire.V5 {
+				o.learn(results[i].connack)
+			}
+		} else if slices.Contains(asked, v.Key) {
+			o.Offered[v.Key] = false
+			o.NotOffered[v.Key] = results[i].seen
+		}
+	}
+	return o, o.judge(t, asked, results)
+}
+
+// refusalWait is how long a refusal may take: some brokers put it off on purpose, so that
+// nobody can try many passwords.
+const refusalWait = 6 * time.Second
+
+func slowHandshake(ctx context.Context, t probe.Target, v wire.Version, name string) reply {
+	t.Timeout = max(t.Timeout, refusalWait)
+	return greet(ctx, t, v, name)
+}
+
+// further greets the other listeners of the broker, in the versions that it
+// offers until one is accepted: an address that does not answer is a mistake, and no skip.
+func (o Profile) further(ctx context.Context, t probe.Target) error {
+	for _, url := range t.Also {
+		at := t
+		at.URL = url
+		h := reply{shape: unreachable}
+		for _, v := range protocol.All {
+			if o.Offered[v.Key] && h.shape != accepted {
+				h = greet(ctx, at, v.Wire, "also"+v.Key)
+			}
+		}
+		if h.shape == silent {
+			h = slowHandshake(ctx, at, o.latest(), "also")
+		}
+		if h.shape != accepted {
+			found := []reply{h}
+			suggest(ctx, at, found)
+			h = found[0]
+		}
+		where := target.Mask(url)
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case h.shape == unreachable:
+			return fmt.Errorf("cannot reach %s: %s", where, h.seen)
+		case h.shape != accepted:
+			return fmt.Errorf("%s is not a listener of the broker: %s", where, h.seen)
+		}
+	}
+	return nil
+}
+
+// judge returns the error that ends the run, nil where there is something to
+// check.
+func (o Profile) judge(t probe.Target, asked []string, results []reply) error {
+	where := target.Mask(t.URL)
+	if slices.ContainsFunc(asked, func(v string) bool { return o.Offered[v] }) {
+		return nil
+	}
+	worst := func(s shape) (reply, bool) {
+		i := slices.IndexFunc(results, func(h reply) bool { return h.shape == s })
+		if i < 0 {
+			return reply{}, false
+		}
+		return results[i], true
+	}
+	if h, ok := worst(unreachable); ok {
+		return fmt.Errorf("cannot reach %s: %s", where, h.seen)
+	}
+	if h, ok := worst(refused); ok {
+		return fmt.Errorf("%s refuses the credentials: %s", where, h.seen)
+	}
+	_, speaks := worst(accepted)
+	_, says := worst(unoffered)
+	if h, ok := worst(unavailable); ok && !speaks {
+		return fmt.Errorf("%s refuses the connection: %s", where, h.seen)
+	}
+	if speaks || says {
+		var seen []string
+		for _, v := range asked {
+			seen = append(seen, fmt.Sprintf("%s: %s", protocol.Of(v).Number, o.NotOffered[v]))
+		}
+		return fmt.Errorf("%s %w (%s)", where, ErrNoVersion, strings.Join(seen, "; "))
+	}
+	for _, s := range []shape{foreign, silent, closed} {
+		if h, ok := worst(s); ok {
+			return fmt.Errorf("%s is not an MQTT broker: %s", where, h.seen)
+		}
+	}
+	return fmt.Errorf("%s is not an MQTT broker", where)
+}

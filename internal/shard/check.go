@@ -1,0 +1,104 @@
+package shard
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+)
+
+// Check is one spec of the suite as it is known without running it.
+type Check struct {
+	ID      string
+	Name    string   // Ginkgo's full text, which begins with the version
+	Version string   // "v311" or "v5"
+	Keys    []string // the statements it cites; a failure belongs to the first
+	Timing  bool     // it waits for time to pass
+	Patient bool     // where it fails it waits for several times the timeout
+	Slow    bool     // it waits for longer than a default run may
+	Serial  bool     // nothing else may use the broker meanwhile
+	Source  string   // file:line
+
+	section int // the function of package specs that registers it
+	preview *types.SpecReport
+}
+
+// Checks returns every check of the suite in the order of the specification.
+// A child lists them: Ginkgo's state is global, and the caller may have a
+// Ginkgo suite of its own.
+func Checks() ([]Check, error) {
+	all, err := listed()
+	return slices.Clone(all), err
+}
+
+var listed = sync.OnceValues(func() ([]Check, error) {
+	cmd, err := childCommand(listArg)
+	if err != nil {
+		return nil, err
+	}
+	log := &tail{}
+	cmd.Stderr = log
+	out, err := cmd.Output()
+	var previews []specResult
+	if err == nil {
+		// The program's own packages may have printed before the child began.
+		_, list, _ := strings.Cut(string(out), ready)
+		err = json.Unmarshal([]byte(list), &previews)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot list the checks: %w %s", err, log)
+	}
+	all := make([]Check, len(previews))
+	for i, p := range previews {
+		all[i] = checkOf(p.report())
+	}
+	// Ginkgo shuffles the root containers.
+	slices.SortStableFunc(all, func(x, y Check) int { return strings.Compare(x.Version, y.Version) })
+	return all, nil
+})
+
+func checkOf(r types.SpecReport) Check {
+	labels := r.Labels()
+	has := func(l []string) bool { return slices.Contains(labels, l[0]) }
+	c := Check{
+		Name: r.FullText(), Source: reports.SourceOf(r.LeafNodeLocation), preview: &r,
+		Timing: has(specs.Timing), Patient: has(specs.Patient), Slow: has(specs.Slow), Serial: r.IsSerial,
+	}
+	c.ID, _ = checkid.FromLabels(labels)
+	c.section, _ = specs.SectionOf(labels)
+	for _, label := range labels {
+		if key, ok := normative.FromLabel(label); ok {
+			c.Keys = append(c.Keys, key)
+			c.Version, _, _ = strings.Cut(key, "/")
+		}
+	}
+	return c
+}
+
+// sectionsOf returns the sections that register the checks.
+func sectionsOf(checks []Check) []int {
+	var list []int
+	for _, c := range checks {
+		if !slices.Contains(list, c.section) {
+			list = append(list, c.section)
+		}
+	}
+	return list
+}
+
+// names returns the names of checks.
+func names(checks []Check) []string {
+	out := make([]string, len(checks))
+	for i, c := range checks {
+		out[i] = c.Name
+	}
+	return out
+}

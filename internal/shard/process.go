@@ -1,0 +1,79 @@
+package shard
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"runtime/debug"
+	"syscall"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/proc"
+)
+
+// The only argument of a child says what it does.
+const (
+	runArg  = "__mqttcheck_run"
+	listArg = "__mqttcheck_list"
+)
+
+// ready is the line with which a child begins: what stands before it in its
+// output was printed by the initialisation of other packages.
+const ready = "\nmqttcheck child ready\n"
+
+func init() {
+	if len(os.Args) != 2 || os.Args[1] != runArg && os.Args[1] != listArg {
+		return
+	}
+	// The goroutine of init is locked to its thread, which makes each switch slow.
+	failed := make(chan error)
+	go func() { failed <- serve(os.Args[1]) }()
+	if err := <-failed; err != nil {
+		fmt.Fprintln(os.Stderr, "shard:", err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// serve is the whole life of a child.
+func serve(arg string) error {
+	out := os.Stdout
+	// What a library prints must not fall among the lines of the protocol.
+	os.Stdout = os.Stderr
+	// Most of what a short batch costs is garbage from Ginkgo building its tree.
+	debug.SetGCPercent(300)
+	// When the parent is gone, writing to it must not end the child before it has
+	// cleaned up.
+	signal.Ignore(syscall.SIGPIPE)
+	if _, err := out.WriteString(ready); err != nil {
+		return err
+	}
+	if arg == runArg {
+		return newChild(os.Stdin, out).run()
+	}
+	var previews []*specResult
+	for _, r := range previewSpecs() {
+		previews = append(previews, lineOf(r).Spec)
+	}
+	return json.NewEncoder(out).Encode(previews)
+}
+
+// childCommand returns the command that starts a child.
+func childCommand(arg string) (*exec.Cmd, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("cannot find this program to start it again: %w", err)
+	}
+	cmd := exec.Command(self, arg)
+	// Its goroutines wait for each other: a second processor would only be woken
+	// for nothing, which costs a quarter of the CPU of a run. Under the race
+	// detector a process would sleep for a second when it ends.
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GORACE=atexit_sleep_ms=0 halt_on_error=1 "+os.Getenv("GORACE"))
+	// A group of its own: Ctrl-C reaches the parent alone, which decides.
+	proc.OwnGroup(cmd)
+	// What a child of a child holds open must not hold up the parent.
+	cmd.WaitDelay = time.Second
+	return cmd, nil
+}

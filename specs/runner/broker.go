@@ -1,0 +1,116 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// broker is the broker under test, with the means to restart it if there are any.
+type broker struct {
+	preflight.Profile
+	target  probe.Target
+	process *proc.Process                              // of Config.Start, or nil
+	hook    func(ctx context.Context, kill bool) error // restarts it; nil if nothing can
+	mu      sync.RWMutex                               // held while it is restarted
+}
+
+// A started broker has listenTime to open its port, and then loadTime to serve clients.
+const (
+	listenTime = 30 * time.Second
+	loadTime   = 10 * time.Second
+	loadPause  = 200 * time.Millisecond
+)
+
+// connect starts the broker if the plan says so, and runs the preflight.
+func (p plan) connect(ctx context.Context) (_ *broker, err error) {
+	b := &broker{target: p.target}
+	if p.Origin.Embedded {
+		b.target.Also = nil // its listeners are known to be right
+	}
+	ask := func() (err error) {
+		b.Profile, err = preflight.Run(ctx, b.target, p.selection.Versions)
+		return err
+	}
+	if p.Start == "" {
+		if p.Restart != nil {
+			b.hook = func(_ context.Context, kill bool) error { return p.Restart(kill) }
+		}
+		return b, ask()
+	}
+	// The whole grace: what a broker saves when it stops is checked.
+	command := proc.Command{Args: proc.Shell(p.Start), Address: p.address.HostPort(), Grace: proc.DefaultGrace, Ready: listenTime}
+	if b.process, err = proc.Start(ctx, command); err != nil {
+		return nil, fmt.Errorf("cannot start the broker: %s", message.Of(err))
+	}
+	b.hook = b.process.Restart
+	if err := b.awaitLoaded(ctx, ask); err != nil {
+		b.stop()
+		return nil, err
+	}
+	return b, nil
+}
+
+// awaitLoaded asks a broker that has just begun to listen until it answers as it should.
+func (b *broker) awaitLoaded(ctx context.Context, ask func() error) error {
+	for start := time.Now(); ; time.Sleep(loadPause) {
+		err := ask()
+		if err == nil || ctx.Err() != nil || b.exited() != nil || time.Since(start) > loadTime {
+			return err
+		}
+	}
+}
+
+// stop ends the broker if the run has started it.
+func (b *broker) stop() {
+	if b.process != nil {
+		_ = b.process.Stop() // it may have ended by itself
+	}
+}
+
+// restart returns when the broker serves clients again.
+func (b *broker) restart(ctx context.Context, kill bool) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if err := b.hook(ctx, kill); err != nil {
+		return err
+	}
+	return b.awaitLoaded(ctx, func() error { return b.Alive(ctx, b.target) })
+}
+
+// alive asks the broker for a sign of life. If it gives none because its process has
+// ended, the error says how.
+func (b *broker) alive(ctx context.Context) error {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	err := b.Alive(ctx, b.target)
+	if exit := b.exited(); err != nil && exit != nil {
+		return fmt.Errorf("%s%s", message.Of(exit), b.lastWords())
+	}
+	return err
+}
+
+// exited says how the process of a started broker has ended, if it has.
+func (b *broker) exited() error {
+	if b.process == nil {
+		return nil
+	}
+	return b.process.Alive()
+}
+
+// lastWords are the last lines that the broker wrote.
+func (b *broker) lastWords() string {
+	const most = 3
+	lines := strings.Split(strings.TrimSpace(b.process.Output()), "\n")
+	if last := strings.TrimSpace(strings.Join(lines[max(0, len(lines)-most):], " / ")); last != "" {
+		return "; it said: " + last
+	}
+	return ""
+}

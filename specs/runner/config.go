@@ -1,0 +1,97 @@
+package runner
+
+import (
+	"io"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Config describes a run. Only URL is required. A field that has a flag of
+// `mqttcheck run` means what the flag does, and errors name it by the flag.
+type Config struct {
+	// URL is the address of the broker: mqtt://, mqtts://, ws:// or wss://.
+	URL string
+	// Also are further listeners of the same broker.
+	Also []string
+	// Username and Password replace those of the URL.
+	Username, Password string
+	// TLS applies to all listeners over TLS.
+	TLS wire.TLS
+	// Name is the broker's name in the reports (default: what it publishes on
+	// $SYS/broker/version).
+	Name string
+	// Exclusive says that no other client uses the broker, which allows the checks
+	// that could disturb one. Start and Restart imply it.
+	Exclusive bool
+
+	// Start is a shell command that runs the broker in the foreground. The run
+	// starts it, restarts it for the checks of stored state, and stops it.
+	Start string
+	// Restart does the same for a broker that the caller runs: it stops it, without
+	// warning if kill is set, and returns when it listens at URL again.
+	Restart func(kill bool) error
+
+	// Variants are the addresses of the same broker in other configurations, by the
+	// names that skipped checks ask for, such as "no-retain" or "users".
+	Variants map[string]string
+	// Users is what the variant "users" was set up with.
+	Users *probe.Users
+	// AuthMethods are the Authentication Methods of the variant "auth".
+	AuthMethods []probe.AuthMethod
+
+	// Versions are the protocol versions to check: "3.1.1", "5" (default: both).
+	Versions []string
+	// Select leaves only the checks that one of its selectors names: a version (v5),
+	// a section (v5/3.3), a statement (v5/MQTT-3.3.1-4) or the id of a check.
+	Select []string
+	// Skip leaves out what its selectors name.
+	Skip []string
+	// Slow adds the checks that wait longer than three seconds.
+	Slow bool
+	// Strict counts warnings as failures.
+	Strict bool
+	// Baseline is a file of known failures, which do not fail the run.
+	Baseline string
+
+	// Procs is the most checks at a time (default: as suits the machine).
+	Procs int
+	// Timeout is the wait for a packet that must come (default: 2 s).
+	Timeout time.Duration
+	// Settle is waited before a packet counts as absent, for clusters.
+	Settle time.Duration
+	// Second is the length of a protocol second, for a broker whose clock runs faster.
+	Second time.Duration
+	// Shuffle runs the checks in the order that Seed decides.
+	Shuffle bool
+	Seed    int64
+
+	// Reports are the files to write.
+	Reports Reports
+	// Progress receives progress and warnings as lines of text (default: nobody).
+	Progress io.Writer
+	// Abort, once closed, ends an interrupted run without waiting for its clean-up.
+	Abort <-chan struct{}
+	// Origin is recorded in the result.
+	Origin Origin
+}
+
+// Reports names the files that a run writes. An empty path writes none, and "-"
+// writes to standard output.
+type Reports struct {
+	JSON, JUnit, HTML, Markdown string
+	// Baseline receives the failures, for Config.Baseline. An incomplete run leaves
+	// the file as it is.
+	Baseline string
+}
+
+// Origin tells where a result came from. It changes no verdict.
+type Origin struct {
+	// Version is that of mqttcheck (default: from the build information).
+	Version string
+	// Command is the command line that started the run; credentials in it are masked.
+	Command []string
+	// Embedded says that the broker is the reference broker inside the program.
+	Embedded bool
+}

@@ -1,0 +1,132 @@
+package runner
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/catalog"
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// plan is a Config that has been validated, with its defaults filled in.
+type plan struct {
+	Config
+	address   target.Address
+	target    probe.Target
+	selection catalog.Selection
+	all       []shard.Check   // of the suite
+	known     []reports.Known // of the baseline
+	warnings  []string        // about its lines
+}
+
+// newPlan reads a configuration. It touches no broker and writes no file.
+func newPlan(c Config, all []shard.Check) (plan, error) {
+	c.Timeout = cmp.Or(c.Timeout, probe.DefaultTimeout)
+	p := plan{Config: c, all: all}
+	for _, step := range []func() error{p.checkNumbers, p.readSelection, p.readTarget, p.readFiles} {
+		if err := step(); err != nil {
+			return plan{}, err
+		}
+	}
+	return p, nil
+}
+
+func (p *plan) checkNumbers() error {
+	switch {
+	case p.Procs < 0 || p.Procs > shard.MaxProcs:
+		return fmt.Errorf("--procs %d: between 1 and %d", p.Procs, shard.MaxProcs)
+	case p.Timeout < 50*time.Millisecond || p.Timeout > time.Minute:
+		return fmt.Errorf("--timeout %s: between 50ms and 1m", p.Timeout)
+	case p.Settle < 0 || p.Settle > time.Minute:
+		return fmt.Errorf("--settle %s: between 0 and 1m", p.Settle)
+	}
+	return nil
+}
+
+func (p *plan) readSelection() (err error) {
+	s := &p.selection
+	s.Slow = p.Slow
+	if s.Select, err = target.ParseSelectors(p.Select); err != nil {
+		return err
+	}
+	if s.Skip, err = target.ParseSelectors(p.Skip); err != nil {
+		return err
+	}
+	s.Versions, err = protocol.Parse(p.Versions)
+	return err
+}
+
+func (p *plan) readTarget() error {
+	switch {
+	case p.URL == "":
+		return errors.New("there is no address: set the URL of the broker, such as mqtt://localhost:1883")
+	case p.Start != "" && p.Restart != nil:
+		return errors.New("both Start and Restart are set: leave Restart out for a broker that the run starts")
+	}
+	own, err := target.Parse(p.URL)
+	if err != nil {
+		return err
+	}
+	user, password := cmp.Or(p.Username, own.Username), cmp.Or(p.Password, own.Password)
+	if p.address, _, err = target.Locate([]string{p.URL}, target.Flags{Username: &user, Password: &password}, ""); err != nil {
+		return err
+	}
+	also, err := target.Also(p.Also)
+	if err != nil {
+		return err
+	}
+	p.target = probe.Target{
+		URL: p.address.URL(), TLS: p.TLS, Username: user, Password: []byte(password),
+		Timeout: p.Timeout, Settle: p.Settle, Second: p.Second,
+		Exclusive: p.Exclusive || p.Start != "" || p.Restart != nil,
+		Variants:  p.Variants, Users: p.Users, AuthMethods: p.AuthMethods,
+		// No other run on the broker has these topics and Client Identifiers.
+		RunID: strings.ToLower(rand.Text()[:6]),
+	}
+	for _, a := range also {
+		p.target.Also = append(p.target.Also, a.URL())
+	}
+	return nil
+}
+
+func (p *plan) readFiles() (err error) {
+	// The baseline may be read and then written anew; no report may replace it.
+	if err := files.Check([]string{p.Baseline}, files.Paths(p.reports())); err != nil {
+		return err
+	}
+	if err := files.Check(nil, append(files.Paths(p.reports()), p.Reports.Baseline)); err != nil {
+		return err
+	}
+	if p.Baseline == "" {
+		return nil
+	}
+	cites := make(map[string][]string, len(p.all))
+	for _, c := range p.all {
+		cites[c.ID] = c.Keys
+	}
+	p.known, err = files.Read(os.Stdin, p.Baseline, func(in io.Reader) (known []reports.Known, err error) {
+		known, p.warnings, err = reports.LoadBaseline(in, cites)
+		return known, err
+	})
+	return err
+}
+
+// reports returns the files to write, apart from the baseline.
+func (p *plan) reports() []files.Output {
+	r := p.Reports
+	return []files.Output{
+		{Path: r.JSON, Render: reports.JSON}, {Path: r.JUnit, Render: reports.JUnit},
+		{Path: r.HTML, Render: reports.HTML}, {Path: r.Markdown, Render: reports.Markdown},
+	}
+}

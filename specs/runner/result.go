@@ -1,0 +1,70 @@
+package runner
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/version"
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// info is what a result has to know that is fixed before the checks run.
+func (p plan) info(profile preflight.Profile) reports.RunInfo {
+	info := reports.RunInfo{
+		ID: p.target.RunID, Tool: cmp.Or(p.Origin.Version, version.Module()), Seed: p.Seed, Command: p.Origin.Command,
+		Versions: p.selection.Versions, Selectors: slices.Clone(p.Select), Strict: p.Strict,
+		NotOffered:   profile.NotOffered,
+		Target:       reports.Target{URL: p.target.URL, Also: p.target.Also, Embedded: p.Origin.Embedded, TimeoutMs: float64(p.Timeout.Milliseconds())},
+		Broker:       p.describe(profile),
+		BaselineFile: p.Baseline, Known: p.known,
+	}
+	for _, s := range p.Skip {
+		info.Selectors = append(info.Selectors, "--skip "+s)
+	}
+	for _, c := range p.all {
+		info.Cited = append(info.Cited, c.Keys...)
+	}
+	return info
+}
+
+// describe is what the reports say of the broker. The user's name for it goes
+// first; the embedded one has its own there.
+func (p plan) describe(profile preflight.Profile) reports.Broker {
+	b := reports.Broker{Announced: profile.Announced, Offered: profile.Offered}
+	first, _ := utf8.DecodeRuneInString(profile.Name)
+	switch {
+	case p.Name != "":
+		b.Name = p.Name
+	case p.Origin.Embedded:
+	case unicode.IsDigit(first): // some say no more than the number of their version
+		b.Version = profile.Name
+	default:
+		b.Name = profile.Name
+	}
+	return b
+}
+
+// write writes the reports. That an incomplete run gives no baseline is a remark
+// and no error: its exit code already says what went wrong.
+func (p plan) write(result reports.Result, show *progress) error {
+	outputs := p.reports()
+	if path := p.Reports.Baseline; path != "" {
+		if err := reports.WriteBaseline(io.Discard, result); errors.Is(err, reports.ErrIncomplete) {
+			show.Say("%s is not written: %s", path, message.Of(err))
+		} else {
+			outputs = append(outputs, files.Output{Path: path, Render: reports.WriteBaseline})
+		}
+	}
+	if err := files.Write(os.Stdout, result, outputs); err != nil {
+		return runError{ErrReport, err}
+	}
+	return nil
+}

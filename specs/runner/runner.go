@@ -1,0 +1,103 @@
+// Package runner judges an MQTT broker with the whole suite. It is the engine of
+// `mqttcheck run`, so a Go program or test gets the verdicts of the command.
+//
+// [Test] reports them as subtests, and [Run] returns them as data.
+//
+// Checks run in parallel, in child processes. A child is the running executable
+// itself, which this package takes over while it is initialised: main and TestMain
+// do not run there and need no change, but init functions of other packages may.
+// The caller's own Ginkgo suite, flags and signal handlers are left alone.
+package runner
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// runBound bounds a whole run, slowBound one with slow checks: far more than any
+// broker needs whose packets come at all.
+const (
+	runBound  = 20 * time.Minute
+	slowBound = 90 * time.Minute
+)
+
+// Run judges the broker, writes the reports and returns the result.
+//
+// A broker that fails, or dies during the run, is no error: the result says so, and
+// its ExitCode is that of the command. When ctx ends, the checks clean up and the
+// result is partial; if none had begun, the error is that of ctx. Other errors wrap
+// [ErrConfig], [ErrNoBroker], [ErrNoChecks] or [ErrReport], or are a fault of
+// mqttcheck. Several runs may go on at the same time.
+func Run(ctx context.Context, c Config) (reports.Result, error) {
+	started := time.Now()
+	all, err := shard.Checks()
+	if err != nil {
+		return reports.Result{}, err
+	}
+	p, err := newPlan(c, all)
+	if err != nil {
+		return reports.Result{}, runError{ErrConfig, err}
+	}
+	show := newProgress(c.Progress)
+	for _, warning := range p.warnings {
+		show.Say("warning: %s: %s", p.Baseline, warning)
+	}
+	result, err := p.run(ctx, started, show)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return reports.Result{}, ctx.Err()
+	case err != nil:
+		return reports.Result{}, err
+	}
+	return result, p.write(result, show)
+}
+
+// run takes the broker from its start to its stop.
+func (p plan) run(ctx context.Context, started time.Time, show *progress) (reports.Result, error) {
+	b, err := p.connect(ctx)
+	if errors.Is(err, preflight.ErrNoVersion) {
+		return reports.Result{}, runError{ErrNoChecks, err}
+	} else if err != nil {
+		return reports.Result{}, runError{ErrNoBroker, err}
+	}
+	defer b.stop()
+
+	checks, err := p.selection.Checks(p.all)
+	if err != nil {
+		return reports.Result{}, runError{ErrNoChecks, err}
+	}
+	checks = slices.DeleteFunc(checks, func(c shard.Check) bool { return !b.Offered[c.Version] })
+	if len(checks) == 0 {
+		return reports.Result{}, runError{ErrNoChecks, errors.New("the broker offers none of the versions that the selected checks are about")}
+	}
+	if b.DropsPublishes {
+		show.Say("the broker acknowledges messages on mqttcheck/... and does not deliver them: " +
+			"if this user may not publish there, most failures are no fault of the broker")
+	}
+
+	o := shard.Options{
+		Target: p.target, Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle, Strict: p.Strict,
+		Bound: runBound, Alive: b.alive, Abort: p.Abort, Progress: show,
+	}
+	o.Target.Offered, o.Target.Lacks = b.Offered, b.Lacks
+	if p.Slow {
+		o.Bound = slowBound
+	}
+	if b.hook != nil {
+		o.Restart = func(kill bool) error { return b.restart(ctx, kill) }
+	}
+	show.begin(checks)
+	specs, stopped := shard.Run(ctx, o, checks)
+	show.finish()
+
+	info := p.info(b.Profile)
+	info.Started, info.Duration = started, time.Since(started)
+	info.PartialReason, info.Interrupted, info.BrokerGone = stopped, stopped == shard.StopInterrupted, stopped == shard.StopGone
+	return reports.Build(info, specs), nil
+}

@@ -1,0 +1,161 @@
+package runner_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/reference"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/runner"
+)
+
+// ping is a statement with a few quick checks.
+const ping = "v5/MQTT-3.12.4-1"
+
+// judge returns the result of a run that must have one, and what the run said.
+func judge(t *testing.T, c runner.Config) (reports.Result, string) {
+	t.Helper()
+	var talk strings.Builder
+	c.Progress = &talk
+	result, err := runner.Run(t.Context(), c)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, &talk)
+	}
+	return result, talk.String()
+}
+
+func write(t *testing.T, content string) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
+func statement(t *testing.T, r reports.Result, key string) reports.Statement {
+	t.Helper()
+	i := slices.IndexFunc(r.Statements, func(s reports.Statement) bool { return s.ID == key })
+	if i < 0 {
+		t.Fatalf("the result has no statement %s", key)
+	}
+	return r.Statements[i]
+}
+
+func TestErrorsHaveAKind(t *testing.T) {
+	t.Parallel()
+	url := brokertest.Reference(t, reference.Options{Policies: map[string]string{"versions": "3.1.1"}}).URL()
+	file := write(t, "")
+	for _, tc := range []struct {
+		config runner.Config
+		kind   error
+		says   string
+	}{
+		{runner.Config{}, runner.ErrConfig, "no address"},
+		{runner.Config{URL: url, Versions: []string{"6"}}, runner.ErrConfig, "the versions are"},
+		{runner.Config{URL: url, Baseline: file + ".missing"}, runner.ErrConfig, "file.missing"},
+		{runner.Config{URL: url, Baseline: file, Reports: runner.Reports{JSON: file}}, runner.ErrConfig, file},
+		{runner.Config{URL: url, Start: "true", Restart: func(bool) error { return nil }}, runner.ErrConfig, "both"},
+		{runner.Config{URL: brokertest.Nobody(t)}, runner.ErrNoBroker, "connection refused"},
+		{runner.Config{URL: url, Select: []string{"v311/3.99"}}, runner.ErrNoChecks, "no statement is in section"},
+		{runner.Config{URL: url, Versions: []string{"5"}}, runner.ErrNoChecks, "offers none"},
+	} {
+		if _, err := runner.Run(t.Context(), tc.config); !errors.Is(err, tc.kind) || !strings.Contains(err.Error(), tc.says) {
+			t.Errorf("got %v, want %q of the kind %q", err, tc.says, tc.kind)
+		}
+	}
+}
+
+func TestACancelledRunReturnsTheErrorOfItsContext(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := runner.Run(ctx, runner.Config{URL: brokertest.Listen(t, brokertest.Silence)}); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestACheckIsSelectedByItsID(t *testing.T) {
+	t.Parallel()
+	url := brokertest.Reference(t, reference.Options{}).URL()
+	all, _ := judge(t, runner.Config{URL: url, Select: []string{ping}})
+	id := statement(t, all, ping).Checks[0].ID
+
+	one, _ := judge(t, runner.Config{URL: url, Select: []string{id}})
+
+	if got := statement(t, one, ping).Checks; all.Summary.Checks < 2 || one.Summary.Checks != 1 || got[0].ID != id {
+		t.Errorf("%s selects %d checks of %d: %+v", id, one.Summary.Checks, all.Summary.Checks, got)
+	}
+}
+
+func TestABaselineIsWrittenReadAndChecked(t *testing.T) {
+	t.Parallel()
+	file := write(t, "")
+	c := runner.Config{
+		URL: brokertest.Reference(t, reference.Options{Defects: []string{"dup-forwarded"}}).URL(), Select: []string{"v5/MQTT-3.3.1-3"},
+		Baseline: file, Reports: runner.Reports{Baseline: file},
+	}
+	if first, _ := judge(t, c); first.ExitCode() != 1 {
+		t.Fatalf("exit %d with an empty baseline, want 1", first.ExitCode())
+	}
+	c.Baseline = write(t, read(t, file)+"fail v5/MQTT-3.3.1-3 v5/3.3.1/no-such-check\n")
+
+	second, talk := judge(t, c)
+
+	if second.ExitCode() != 0 || strings.Count(talk, "warning") != 1 || !strings.Contains(talk, "no-such-check") {
+		t.Errorf("exit %d, want 0 and one warning:\n%s", second.ExitCode(), talk)
+	}
+}
+
+// A broker that lives in the caller's process is restarted through the hook.
+func TestRestartHook(t *testing.T) {
+	t.Parallel()
+	o := reference.Options{Data: t.TempDir()}
+	broker := brokertest.Reference(t, o)
+	o.Listen = []string{broker.URL()}
+	restart := func(bool) (err error) {
+		if err = broker.Close(); err == nil {
+			broker, err = reference.Start(o)
+		}
+		return err
+	}
+	defer func() { _ = broker.Close() }()
+
+	result, _ := judge(t, runner.Config{URL: broker.URL(), Restart: restart, Select: []string{"v311/MQTT-4.1.0-1"}})
+
+	kept := func(o reports.Observation) bool {
+		return o.Key == "v311/4.1-stopped" && strings.Contains(o.Value, "the Session")
+	}
+	if result.ExitCode() != 0 || !slices.ContainsFunc(result.Observations, kept) {
+		t.Errorf("exit %d, observed %+v", result.ExitCode(), result.Observations)
+	}
+}
+
+func TestTheBrokerHasAName(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ says, given, name, version string }{
+		{says: "acme 2.4.1", name: "acme 2.4.1"},
+		{says: "2.4.1", version: "2.4.1"},
+		{says: "2.4.1", given: "ours", name: "ours"},
+	} {
+		url := brokertest.Reference(t, reference.Options{Version: tc.says}).URL()
+		if r, _ := judge(t, runner.Config{URL: url, Name: tc.given, Select: []string{ping}}); r.Broker.Name != tc.name || r.Broker.Version != tc.version {
+			t.Errorf("%+v: called %q, version %q", tc, r.Broker.Name, r.Broker.Version)
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// cleanupTime is how long before the deadline of `go test` a run is interrupted, so
+// that it still cleans up and writes its reports.
+const cleanupTime = 15 * time.Second
+
+// Test is [Run] as a Go test. It fails exactly when `mqttcheck run` would not exit
+// with 0, and returns the result.
+//
+// Each tested statement is a subtest named by its key, such as v5/MQTT-3.3.1-4. A
+// warning is logged and passes. A failure that the baseline has, an unsupported
+// feature and a missing variant skip. The -run flag of `go test` picks the subtests
+// to report; Config.Select picks the checks to run.
+func Test(t *testing.T, c Config) reports.Result {
+	t.Helper()
+	ctx := t.Context()
+	if deadline, ok := t.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-min(cleanupTime, time.Until(deadline)/4)))
+		defer cancel()
+	}
+	if c.Progress == nil {
+		c.Progress = t.Output()
+	}
+	result, err := Run(ctx, c)
+	if err != nil {
+		t.Errorf("mqttcheck: %v", err)
+	}
+	for _, s := range result.Statements {
+		if s.Verdict != reports.Untested {
+			t.Run(s.ID, func(t *testing.T) { report(t, s) })
+		}
+	}
+	for _, left := range result.Leftovers {
+		t.Logf("mqttcheck: left on the broker: %s %q", left.Kind, left.Name)
+	}
+	switch code := result.Run.ExitCode; {
+	case result.Run.Interrupted:
+		t.Error("mqttcheck: the run was interrupted before its end: give go test a longer -timeout")
+	case result.Run.Partial:
+		t.Errorf("mqttcheck: the run ended early: %s", result.Run.PartialReason)
+	case code == exitNothingTested:
+		t.Error("mqttcheck: nothing was tested: each selected check needs something that the run was not given")
+	}
+	return result
+}
+
+// exitNothingTested is the exit code of a result in which every check was skipped.
+const exitNothingTested = 5
+
+// report gives a subtest the verdict of its statement.
+func report(t *testing.T, s reports.Statement) {
+	known := false
+	for _, c := range s.Checks {
+		switch {
+		case c.Elsewhere:
+		case c.Known:
+			known = true
+		case c.Verdict == reports.Fail, c.Verdict == reports.Error, c.Verdict == reports.Inconclusive:
+			t.Fail()
+			fmt.Fprint(t.Output(), describeCheck(s, c), describeTrace(c.Trace))
+		case c.Verdict == reports.Warn:
+			fmt.Fprint(t.Output(), describeCheck(s, c))
+		}
+	}
+	switch {
+	case t.Failed():
+	case known:
+		t.Skip("known: the baseline has it")
+	case s.Verdict == reports.Unsupported, s.Verdict == reports.Skip, s.Verdict == reports.Inconclusive:
+		t.Skipf("%s: %s", s.Verdict, reports.Visible(s.Reason))
+	}
+}
+
+func describeCheck(s reports.Statement, c reports.Check) string {
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s: %s\n", c.Verdict, c.ID)
+	reason := c.Reason
+	if strings.Contains(c.Expected, reason) {
+		reason = ""
+	}
+	for _, field := range [][2]string{
+		{"Requirement", s.Summary}, {"Check", c.Name}, {"Reason", reason}, {"Expected", c.Expected}, {"Observed", c.Observed},
+	} {
+		name := field[0]
+		for line := range strings.Lines(field[1]) {
+			fmt.Fprintf(&text, "  %-12s %s\n", name, reports.Visible(strings.TrimSuffix(line, "\n")))
+			name = ""
+		}
+	}
+	return text.String()
+}
+
+func describeTrace(trace []reports.Event) string {
+	arrows := map[string]string{"send": "-> broker", "recv": "<- broker"}
+	var text strings.Builder
+	for _, e := range trace {
+		fmt.Fprintf(&text, "  %8.1f ms  %s %s  %s\n", e.Ms, reports.Visible(e.Client), arrows[e.Dir], reports.Visible(e.Text))
+	}
+	return text.String()
+}

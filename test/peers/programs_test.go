@@ -1,0 +1,59 @@
+package peers
+
+import (
+	"bufio"
+	"context"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// command is a program that is killed when the context ends, and waited for no
+// longer than that, whoever holds its output open.
+func command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.WaitDelay = time.Second
+	return cmd
+}
+
+// programs builds mqttcheck and mochi-mqtt.
+func programs(ctx context.Context, t *testing.T) (program, server string) {
+	t.Helper()
+	return build(ctx, t, filepath.Join("..", ".."), "./cmd/mqttcheck"), build(ctx, t, ".", "./serve")
+}
+
+// build builds a command of the module in dir, and returns its path.
+func build(ctx context.Context, t *testing.T, dir, pkg string) (program string) {
+	t.Helper()
+	program = filepath.Join(t.TempDir(), filepath.Base(pkg))
+	cmd := command(ctx, "go", "build", "-o", program, pkg)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("go build %s: %v\n%s", pkg, err, out)
+	}
+	return program
+}
+
+// serveMochi starts the broker as a process of its own, which ends with the
+// test, and returns its URL.
+func serveMochi(ctx context.Context, t *testing.T, program string) string {
+	t.Helper()
+	cmd := command(ctx, program)
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	lines := bufio.NewScanner(out) // it ends with the process, at the latest when the context does
+	if !lines.Scan() {
+		t.Fatalf("mochi-mqtt has not said its URL: %v", lines.Err())
+	}
+	return lines.Text()
+}

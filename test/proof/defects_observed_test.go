@@ -1,0 +1,50 @@
+package proof
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/runner"
+)
+
+// What $share means in MQTT 3.1.1 is observed, and what MQTT 5.0 settles is no freedom
+// there that a policy has. These observations are seen to change under defects.
+var observedUnderDefects = []struct {
+	defects []string // that do not get in each other's way
+	seen    map[string]string
+}{
+	{[]string{"share-name-ignored", "share-not-beside-plain", "share-counts-twice", "share-qos2-handed-on", "share-leading-slash-lost", "dollar-shared-matched"}, map[string]string{
+		"identity":      "groups of different names do not get a copy each",
+		"plain":         "a client with a group and a plain subscription gets each message once",
+		"resubscribe":   "a member that subscribed twice is still one after UNSUBSCRIBE",
+		"qos2-begun":    "a QoS 2 delivery that has begun goes to another member when the Session ends",
+		"leading-slash": "$share/g//t matches t",
+		"root-wildcard": "$share/g/+/t matches $x/t",
+	}},
+	{[]string{"share-name-case-blind", "share-once-per-client", "share-outlives-members"}, map[string]string{
+		"case":    "groups whose names differ in case do not get a copy each",
+		"several": "a client alone in two groups gets each message once",
+		"last":    "messages that wait outlive the last member",
+	}},
+	{[]string{"share-filter-ignored", "share-remembers-session", "share-takes-from-plain"}, map[string]string{
+		"filters":         "groups of one name with different filters do not get a copy each",
+		"leaving":         "some messages are lost with a member that has gone",
+		"plain-elsewhere": "a plain subscriber that comes later and the group take messages from each other",
+	}},
+}
+
+func TestObservationsChangeUnderDefects(t *testing.T) {
+	for _, tc := range observedUnderDefects {
+		t.Run(tc.defects[0], func(t *testing.T) {
+			t.Parallel()
+			result := judgeEmbedded(t, runner.Config{Select: []string{"v311/4.7.2-dollar-other-use"}}, tc.defects, nil)
+			for _, name := range sortedKeys(tc.seen) {
+				want := reports.Observation{Key: "v311/4.7.2-share-" + name, Value: "shared subscriptions: " + tc.seen[name]}
+				if !slices.ContainsFunc(result.Observations, func(o reports.Observation) bool { return o.Key == want.Key && o.Value == want.Value }) {
+					t.Errorf("want %v under %q, in %v", want, tc.defects, result.Observations)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,128 @@
+package proof
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
+)
+
+// matrix is the kill matrix: which defect makes which check fail or warn.
+const matrix = "testdata/kills.tsv"
+
+const matrixHead = "defect\tstatement\tcheck\tverdict\n"
+
+// kill is one check that fails or warns under a defect.
+type kill struct {
+	defect, statement, check string
+	verdict                  reports.Verdict
+}
+
+func (k kill) line() string {
+	return strings.Join([]string{k.defect, k.statement, k.check, string(k.verdict)}, "\t")
+}
+
+// ofFormat tells whether the kill is one of packet validation, which runs beside
+// every check.
+func (k kill) ofFormat() bool {
+	version, _, _ := strings.Cut(k.statement, "/")
+	return k.check == checkid.Format(version)
+}
+
+// target names what was killed: a check, or the packet validation of one statement.
+func (k kill) target() string {
+	if k.ofFormat() {
+		return k.check + " of " + k.statement
+	}
+	return k.check
+}
+
+type kills []kill
+
+// of tells whether a check of the statement has the verdict.
+func (list kills) of(statement string, verdict reports.Verdict) bool {
+	return slices.ContainsFunc(list, func(k kill) bool { return k.statement == statement && k.verdict == verdict })
+}
+
+func (list kills) targets() map[string]bool {
+	set := map[string]bool{}
+	for _, k := range list {
+		set[k.target()] = true
+	}
+	return set
+}
+
+func (list kills) byDefect() map[string]kills {
+	of := map[string]kills{}
+	for _, k := range list {
+		of[k.defect] = append(of[k.defect], k)
+	}
+	return of
+}
+
+func readMatrix(t *testing.T) kills {
+	t.Helper()
+	b, err := os.ReadFile(matrix)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var list kills
+	for line := range strings.Lines(strings.TrimPrefix(string(b), matrixHead)) {
+		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
+		if len(f) != 4 {
+			t.Fatalf("%s: %q", matrix, line)
+		}
+		list = append(list, kill{f[0], f[1], f[2], reports.Verdict(f[3])})
+	}
+	return list
+}
+
+// writeMatrix enters the trials that came out as declared. The rows of other
+// defects stay, as long as those exist.
+func writeMatrix(t *testing.T, trials []trial) {
+	t.Helper()
+	rows := readMatrix(t).byDefect()
+	for _, tr := range trials {
+		if len(tr.problems()) == 0 {
+			rows[tr.defect.Name] = tr.kills
+		}
+	}
+	var lines []string
+	for _, d := range core.Defects() {
+		for _, k := range rows[d.Name] {
+			lines = append(lines, k.line()+"\n")
+		}
+	}
+	slices.Sort(lines)
+	if err := os.WriteFile(matrix, []byte(matrixHead+strings.Join(lines, "")), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The matrix has every defect, with what it declares today, and names only checks
+// that exist.
+func TestMatrixIsAsDeclared(t *testing.T) {
+	recorded := readMatrix(t).byDefect()
+	exists := map[string]bool{}
+	for _, c := range allChecks(t) {
+		exists[c.ID] = true
+	}
+	for _, d := range provable() {
+		for _, problem := range (trial{defect: d, kills: recorded[d.Name]}).problems() {
+			t.Errorf("%s is not proven as it is declared: %s", d.Name, problem)
+		}
+		for _, k := range recorded[d.Name] {
+			if !exists[k.check] && !k.ofFormat() {
+				t.Errorf("%s: there is no check %s", matrix, k.check)
+			}
+		}
+		delete(recorded, d.Name)
+	}
+	for _, name := range sortedKeys(recorded) {
+		t.Errorf("%s: there is no defect %s", matrix, name)
+	}
+}
