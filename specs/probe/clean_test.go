@@ -90,7 +90,7 @@ func wantLeft(t *testing.T, b *Broker, budget time.Duration, want ...leftover) {
 func TestCleanUpWaitsForASlowBroker(t *testing.T) {
 	t.Parallel()
 	var stored sync.Map
-	b := begin(t, wire.V311, func(p wire.Packet) ([]wire.Packet, bool) {
+	b := begin(t, wire.V5, func(p wire.Packet) ([]wire.Packet, bool) {
 		switch p := p.(type) {
 		case wire.Publish:
 			if p.Payload == "" {
@@ -98,7 +98,7 @@ func TestCleanUpWaitsForASlowBroker(t *testing.T) {
 			}
 			stored.Store(p.Topic, p.Payload != "")
 		case wire.Connect:
-			stored.Store(p.ClientID, !p.CleanStart)
+			stored.Store(p.ClientID, !p.CleanStart || p.Will != nil)
 		}
 		return healthy(p)
 	})
@@ -107,6 +107,7 @@ func TestCleanUpWaitsForASlowBroker(t *testing.T) {
 	for range 2 * cleaners {
 		b.Connect("persistent", Persistent)
 	}
+	b.Connect("delayed will", WithWill(wire.Will{Topic: b.Topic(), Properties: wire.Properties{{ID: wire.WillDelayInterval, Int: 600}}}))
 
 	wantLeft(t, b, time.Minute)
 

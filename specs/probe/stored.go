@@ -34,13 +34,10 @@ func (c *Client) note(p wire.Packet) {
 	switch p := p.(type) {
 	case wire.Connect:
 		c.connect = p
-		retains := p.Will != nil && p.Will.Retain && p.Will.Topic != ""
-		// A will that is retained is published at the latest when the cleaner
-		// takes the session over, and not after its topic was cleared.
-		if keepsSession(c.b.Version, p) || retains {
+		if outlasts(c.b.Version, p) {
 			c.noteSession(p.ClientID)
 		}
-		if retains {
+		if p.Will != nil && p.Will.Retain && p.Will.Topic != "" {
 			c.noteRetained(p.Will.Topic, retention{by: c, empty: len(p.Will.Payload) == 0})
 		}
 	case wire.Publish:
@@ -103,7 +100,14 @@ func (c *Client) noteBytes(frames [][]byte) {
 	}
 }
 
-func keepsSession(v wire.Version, p wire.Connect) bool {
+// outlasts tells whether the broker may keep something of a CONNECT when its connection
+// has ended. Some keep the Session for as long as the will is delayed, whatever its expiry.
+// A will that is retained is published at the latest when the clean-up takes the Session
+// over, and so not after its topic was cleared.
+func outlasts(v wire.Version, p wire.Connect) bool {
+	if w := p.Will; w != nil && (w.Retain || w.Properties.Number(wire.WillDelayInterval, 0) > 0) {
+		return true
+	}
 	if v != wire.V5 {
 		return !p.CleanStart
 	}
@@ -114,7 +118,7 @@ func keepsSession(v wire.Version, p wire.Connect) bool {
 // noteAssigned notes the Session of a client whose Client Identifier the server
 // has made.
 func (c *Client) noteAssigned() {
-	if c.connect.ClientID != "" || !keepsSession(c.b.Version, c.connect) {
+	if c.connect.ClientID != "" || !outlasts(c.b.Version, c.connect) {
 		return
 	}
 	c.b.spec.mu.Lock()
