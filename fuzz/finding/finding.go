@@ -3,11 +3,9 @@
 package finding
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -94,9 +92,6 @@ const title = "mqttcheck-replay 1"
 const (
 	scriptMark   = "-- script --"
 	observedMark = "-- observed --"
-	maxHeader    = 64 << 10
-	maxObserved  = 1 << 20 // the room for it beside the largest script
-	maxFile      = maxHeader + script.MaxText + maxObserved
 )
 
 // Format writes the file.
@@ -133,73 +128,6 @@ func oneLine(s string) string {
 	return strings.TrimSpace(clean)
 }
 
-// Read parses a file. An error says what is wrong with it.
-func Read(r io.Reader) (File, error) {
-	var f File
-	bounded := &io.LimitedReader{R: r, N: maxFile + 1}
-	in := bufio.NewReader(bounded)
-	first, err := in.ReadString('\n')
-	if strings.TrimSpace(first) != title {
-		return f, fmt.Errorf("this is no finding of mqttcheck: the first line has to be %q", title)
-	}
-	if err != nil {
-		return f, fmt.Errorf("the line %q is missing", scriptMark)
-	}
-	for n := 0; ; {
-		line, err := in.ReadString('\n')
-		if n += len(line); n > maxHeader {
-			return f, fmt.Errorf("the header is longer than %d bytes", maxHeader)
-		}
-		line = strings.TrimSpace(line)
-		if line == scriptMark {
-			break
-		}
-		if err != nil {
-			return f, fmt.Errorf("the line %q is missing", scriptMark)
-		}
-		if err := f.readHeader(line); err != nil {
-			return f, err
-		}
-	}
-	rest, err := io.ReadAll(in)
-	if err != nil {
-		return f, fmt.Errorf("the file cannot be read: %w", err)
-	}
-	if bounded.N == 0 {
-		return f, fmt.Errorf("the file is longer than %d bytes", maxFile)
-	}
-	text, observed, _ := strings.Cut("\n"+string(rest), "\n"+observedMark)
-	f.Observed = strings.Trim(observed, "\r\n")
-	f.Script, err = script.Parse(strings.NewReader(strings.TrimPrefix(text, "\n")))
-	if err != nil {
-		return f, fmt.Errorf("the script: %w", err)
-	}
-	if len(f.Script) == 0 {
-		return f, errors.New("the script is empty")
-	}
-	return f, nil
-}
-
-func (f *File) readHeader(line string) error {
-	if line == "" || strings.HasPrefix(line, "#") {
-		return nil
-	}
-	name, value, ok := strings.Cut(line, ":")
-	if !ok {
-		return fmt.Errorf("%q is no header: write NAME: VALUE, or %s", line, scriptMark)
-	}
-	value = strings.TrimSpace(value)
-	if name == "minimised" && value != "yes" {
-		f.Minimised = Minimised(value)
-	}
-	for _, h := range f.headers() {
-		if h.name == name {
-			*h.value = value
-		}
-	}
-	return nil // what later versions add is left alone
-}
-
 var unfit = regexp.MustCompile(`[^a-z0-9.-]+`)
 
 // Name is the file's name: findings that are one have the same.
@@ -225,14 +153,4 @@ func (f File) Save(dir string) (string, error) {
 		return "", err
 	}
 	return path, os.Rename(temporary.Name(), path)
-}
-
-// Load reads a file by its path.
-func Load(path string) (File, error) {
-	r, err := os.Open(path)
-	if err != nil {
-		return File{}, err
-	}
-	defer r.Close()
-	return Read(r)
 }

@@ -2,11 +2,16 @@ package finding
 
 import (
 	"bytes"
+	"encoding/binary"
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
+	"testing/iotest"
+	"unicode/utf16"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -49,9 +54,10 @@ func TestBrokenFilesAreExplained(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                         "no finding of mqttcheck",
 		"{}":                       "no finding of mqttcheck",
+		"mqttcheck-replay 2":       "a later version",
 		title:                      "is missing",
 		title + "\noracle crash\n": "no header",
-		title + "\noracle: crash\n-- script --\nA dance\n": "line 1",
+		title + "\noracle: crash\n-- script --\nA dance\n": "line 4",
 		title + "\noracle: crash\n-- script --\n":          "empty",
 		title + "\n" + strings.Repeat("#\n", maxHeader):    "longer",
 	} {
@@ -65,6 +71,38 @@ func TestAFileThatIsTooLongIsNotReadInPart(t *testing.T) {
 	long := append(sample().Format(), make([]byte, maxFile)...)
 	if _, err := Read(bytes.NewReader(long)); err == nil || !strings.Contains(err.Error(), "the file is longer") {
 		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestAnotherKindOfFileIsRefusedByItsBeginning(t *testing.T) {
+	r := io.MultiReader(bytes.NewReader(make([]byte, 1<<16)), iotest.ErrReader(errors.New("read too far")))
+	if _, err := Read(r); err == nil || !strings.Contains(err.Error(), "no finding of mqttcheck") {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestFilesAsEditorsSaveThemAreRead(t *testing.T) {
+	text := string(sample().Format())
+	wide := func(order binary.AppendByteOrder) string {
+		var b []byte
+		for _, unit := range utf16.Encode([]rune("\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"))) {
+			b = order.AppendUint16(b, unit)
+		}
+		return string(b)
+	}
+	for name, saved := range map[string]string{
+		"CRLF":          strings.ReplaceAll(text, "\n", "\r\n"),
+		"CR":            strings.ReplaceAll(text, "\n", "\r"),
+		"BOM":           "\ufeff" + text,
+		"UTF-16 LE":     wide(binary.LittleEndian),
+		"UTF-16 BE":     wide(binary.BigEndian),
+		"blank lines":   "\n\n" + strings.ReplaceAll(text, "\n", "\n\n"),
+		"indented":      " " + strings.Replace(text, "\n", "\n ", strings.Count(text, "\n")-2),
+		"no last break": strings.TrimSpace(text),
+	} {
+		if got, err := Read(strings.NewReader(saved)); err != nil || !reflect.DeepEqual(got, sample()) {
+			t.Errorf("%s: read %+v, %v", name, got, err)
+		}
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package script holds conversations of several clients with a broker as data:
 // what each client does, in order, byte for byte. A script can be played,
-// printed, edited by hand and parsed again.
+// printed, edited and parsed again.
 package script
 
 import (

@@ -37,6 +37,8 @@ const (
 	maxLine  = 3*maxBytes + lineRest
 )
 
+var errTooLarge = fmt.Errorf("a script has at most %d steps and sends at most %d MiB: shorten it", maxSteps, maxBytes>>20)
+
 // MaxText is the most bytes that Append writes of a script that Parse takes.
 const MaxText = 3*maxBytes + maxSteps*lineRest
 
@@ -166,19 +168,32 @@ func Parse(r io.Reader) (Script, error) {
 		}
 		s = append(s, st)
 		if size += len(st.Bytes); len(s) > maxSteps || size > maxBytes {
-			return nil, fmt.Errorf("line %d: more than %d steps or %d bytes", n, maxSteps, maxBytes)
+			return nil, fmt.Errorf("line %d: %w", n, errTooLarge)
 		}
 	}
-	if err := lines.Err(); err != nil {
+	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
+		return nil, errTooLarge
+	} else if err != nil {
 		return nil, fmt.Errorf("the text cannot be read: %w", err)
 	}
 	return s, nil
 }
 
 func parseLine(line string) (st Step, ok bool, err error) {
-	fields, err := split(line)
-	if err != nil || len(fields) == 0 {
-		return st, false, err
+	// Only the bytes of a Send may be more than three words: they are read one by one.
+	var fields []string
+	for len(fields) < 4 && (len(fields) != 2 || !strings.HasPrefix(fields[1], ">")) {
+		var word string
+		if word, line, err = nextWord(line); err != nil {
+			return st, false, err
+		}
+		if word == "" {
+			break
+		}
+		fields = append(fields, word)
+	}
+	if len(fields) == 0 {
+		return st, false, nil
 	}
 	if fields[0] == "pause" {
 		if len(fields) != 2 {
@@ -186,26 +201,27 @@ func parseLine(line string) (st Step, ok bool, err error) {
 		}
 		st.Op = Pause
 		st.Pause, err = time.ParseDuration(fields[1])
-		if err == nil && (st.Pause < 0 || st.Pause > maxPause) {
-			err = fmt.Errorf("a pause lasts from 0 to %s", maxPause)
+		if err != nil || st.Pause < 0 || st.Pause > maxPause {
+			err = fmt.Errorf("pause %.40q: write a time from 0 to %s, such as 20ms", fields[1], maxPause)
 		}
 		return st, err == nil, err
 	}
 	if len(fields[0]) != 1 || fields[0][0] < 'A' || fields[0][0] >= 'A'+MaxClients {
-		return st, false, fmt.Errorf("%q is no client: they are called A to %s", fields[0], Name(MaxClients-1))
+		return st, false, fmt.Errorf("%.40q is no client: they are called A to %s", fields[0], Name(MaxClients-1))
 	}
 	st.Client = int(fields[0][0] - 'A')
 	if len(fields) == 1 {
 		return st, false, fmt.Errorf("client %s does nothing: write open, >, fence, fin, rst or hold", fields[0])
 	}
-	err = st.parseOp(fields[1], fields[2:])
+	if count, sends := strings.CutPrefix(fields[1], ">"); sends {
+		err = st.parseSend(count, line)
+	} else {
+		err = st.parseOp(fields[1], fields[2:])
+	}
 	return st, err == nil, err
 }
 
 func (st *Step) parseOp(op string, rest []string) error {
-	if strings.HasPrefix(op, ">") {
-		return st.parseSend(op[1:], rest)
-	}
 	if op == "open" {
 		if len(rest) != 1 || rest[0] != "5" && rest[0] != "3.1.1" {
 			return errors.New("write open 5 or open 3.1.1")
@@ -222,28 +238,32 @@ func (st *Step) parseOp(op string, rest []string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is no step: write open, >, fence, fin, rst or hold", op)
+	return fmt.Errorf("%.40q is no step: write open, >, fence, fin, rst or hold", op)
 }
 
-func (st *Step) parseSend(count string, rest []string) error {
+func (st *Step) parseSend(count, rest string) error {
 	st.Op = Send
 	if count != "" {
 		n, err := strconv.ParseUint(count, 10, 16)
 		if err != nil || n == 0 {
-			return fmt.Errorf(">%s: write > and how many bytes are written at a time", count)
+			return fmt.Errorf(">%.40s: write > and how many bytes are written at a time", count)
 		}
 		st.Split = int(n)
 	}
-	for _, word := range rest {
+	for {
+		word, after, err := nextWord(rest)
+		if err != nil || word == "" {
+			return err
+		}
+		rest = after
 		b, err := parseBytes(word)
 		if err != nil {
 			return err
 		}
 		if st.Bytes = append(st.Bytes, b...); len(st.Bytes) > maxBytes {
-			return fmt.Errorf("more than %d bytes", maxBytes)
+			return errTooLarge
 		}
 	}
-	return nil
 }
 
 // parseBytes reads one word: hex, "text", or hex*count.
@@ -251,46 +271,38 @@ func parseBytes(word string) ([]byte, error) {
 	if strings.HasPrefix(word, `"`) {
 		text, err := strconv.Unquote(word)
 		if err != nil {
-			return nil, fmt.Errorf("%s is no text in quotes", word)
+			return nil, fmt.Errorf("%.40s is no text in quotes", word)
 		}
 		return []byte(text), nil
 	}
 	digits, times, repeated := strings.Cut(word, "*")
 	b, err := hex.DecodeString(digits)
 	if err != nil || len(b) == 0 {
-		return nil, fmt.Errorf("%q is no hex: write pairs of hex digits, \"text\" or 61*300", word)
+		return nil, fmt.Errorf("%.40q is no hex: write pairs of hex digits, \"text\" or 61*300", word)
 	}
 	if repeated {
 		n, err := strconv.ParseUint(times, 10, 32)
 		if err != nil || n*uint64(len(b)) > maxBytes {
-			return nil, fmt.Errorf("%q: write how many times, at most %d bytes", word, maxBytes)
+			return nil, fmt.Errorf("%.40q: write how many times, at most %d bytes", word, maxBytes)
 		}
 		b = bytes.Repeat(b, int(n))
 	}
 	return b, nil
 }
 
-// split parts a line into words, without the comment. A text in quotes is one
-// word.
-func split(line string) ([]string, error) {
-	var list []string
-	for {
-		line = strings.TrimLeft(line, " \t\r")
-		if line == "" || line[0] == '#' {
-			return list, nil
+// nextWord returns the first word of a line and the rest; the word is "" at the end of
+// the line or at a comment. A text in quotes is one word.
+func nextWord(line string) (word, rest string, err error) {
+	line = strings.TrimLeft(line, " \t\r")
+	if strings.HasPrefix(line, `"`) {
+		if word, err = strconv.QuotedPrefix(line); err != nil {
+			return "", "", errors.New("a text in quotes does not end")
 		}
-		if line[0] == '"' {
-			word, err := strconv.QuotedPrefix(line)
-			if err != nil {
-				return nil, errors.New("a text in quotes does not end")
-			}
-			list, line = append(list, word), line[len(word):]
-			continue
-		}
-		end := strings.IndexAny(line, " \t\r#\"")
-		if end < 0 {
-			end = len(line)
-		}
-		list, line = append(list, line[:end]), line[end:]
+		return word, line[len(word):], nil
 	}
+	end := strings.IndexAny(line, " \t\r#\"")
+	if end < 0 {
+		end = len(line)
+	}
+	return line[:end], line[end:], nil
 }

@@ -2,6 +2,7 @@ package script
 
 import (
 	"bytes"
+	"errors"
 	"reflect"
 	"strings"
 	"testing"
@@ -70,13 +71,34 @@ func TestBrokenTextIsExplained(t *testing.T) {
 		"A >0 61":           "at a time",
 		"pause":             "pause 20ms",
 		"pause 3h":          "from 0 to 10s",
-		"pause x":           "invalid duration",
+		"pause x":           "such as 20ms",
 		"A fence now":       "no step",
 		"A > 6":             "no hex",
 		"Aopen 5 # comment": "no client",
 	} {
 		if _, err := Parse(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v, want %q in it", text, err, want)
+		}
+	}
+}
+
+func TestAScriptBeyondTheLimitsIsRefused(t *testing.T) {
+	for name, text := range map[string]string{
+		"steps":               strings.Repeat("A fin\n", maxSteps+1),
+		"bytes of one step":   "A > 61*16000000 61*16000000",
+		"bytes of the script": "A > 61*16000000\nA > 61*16000000",
+	} {
+		if _, err := Parse(strings.NewReader(text)); !errors.Is(err, errTooLarge) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestAnErrorIsShortWhateverTheLine(t *testing.T) {
+	long := strings.Repeat("z", 10_000)
+	for _, text := range []string{long, "A " + long, "A >" + long, "A > " + long, "A > 61*" + long, "pause " + long} {
+		if _, err := Parse(strings.NewReader(text)); err == nil || len(err.Error()) > 200 {
+			t.Errorf("%.20q: %.300v", text, err)
 		}
 	}
 }
