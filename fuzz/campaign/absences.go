@@ -23,7 +23,7 @@ func (c *campaign) mayWait() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	passed := time.Since(c.begun)
-	return passed >= headStart && c.waited < passed/4
+	return passed >= c.timing.headStart && c.waited < passed/4
 }
 
 // lookInto makes sure of an absence that was put off, and of all when the campaign is over.
@@ -48,15 +48,6 @@ func (c *campaign) lookInto(worker int, over bool) {
 	}
 }
 
-// How long a broker may take for what no statement gives a time for: some put refusals and
-// the end of connections off, and some look only now and then for what waits for a client
-// that is back.
-const (
-	lateEnd  = 7 * time.Second
-	lateTick = 16 * time.Second
-	unhurry  = 500 * time.Millisecond // at each place where one may have more to do
-)
-
 // ticks tells whether a broker may look only now and then for what did not come.
 func ticks(f oracle.Finding) bool { return f.Key == "lost-on-resume" || f.Key == "not-sent-again" }
 
@@ -66,15 +57,15 @@ func (c *campaign) waits(ctx context.Context, worker int, k generate.Case, f ora
 	c.talking.Lock()
 	defer c.talking.Unlock()
 	begun := time.Now()
-	patience, pause := c.o.Patience, min(c.o.Patience, lateEnd)
+	patience, pause := c.o.Patience, min(c.o.Patience, c.timing.lateEnd)
 	if f.Oracle == oracle.Hang {
-		patience = max(patience, lateEnd)
+		patience = max(patience, c.timing.lateEnd)
 	}
 	if last && ticks(f) {
-		pause = max(pause, lateTick)
+		pause = max(pause, c.timing.lateTick)
 	}
 	plain, clients := k, k.Script.Clients()
-	k.Script = append(oracle.Slowly(k.Script, unhurry), script.Step{Op: script.Pause, Pause: pause})
+	k.Script = append(oracle.Slowly(k.Script, c.timing.unhurry), script.Step{Op: script.Pause, Pause: pause})
 	for _, client := range clients {
 		k.Script = append(k.Script, script.Step{Client: client, Op: script.Fence})
 	}

@@ -48,9 +48,9 @@ func (c *campaign) blameAll(f oracle.Finding, suspects []generate.Case) {
 // blame finds the conversation that does it alone, and makes it small.
 func (c *campaign) blame(ctx context.Context, f oracle.Finding, suspects []generate.Case) {
 	until := time.Now().Add(2 * c.o.Shrink)
-	patience, times := quickPatience, shrink.Surely
+	patience, times := c.timing.quickPatience, shrink.Surely
 	if f.Oracle == oracle.Hang {
-		patience, times = hangPatience, 4 // each takes seconds
+		patience, times = c.timing.hangPatience, 4 // each takes seconds
 	}
 	for _, k := range suspects {
 		fells := func(s script.Script) (*play.Log, bool) { return c.fells(ctx, s, k.Prefix, f, patience) }
@@ -89,13 +89,9 @@ func (c *campaign) blame(ctx context.Context, f oracle.Finding, suspects []gener
 	c.blameAll(f, suspects)
 }
 
-// The patience while a finding is made small. A hang that is not there is a
-// matter of milliseconds.
-const (
-	quickPatience = 500 * time.Millisecond
-	hangPatience  = 250 * time.Millisecond
-	makeSure      = time.Second
-)
+// makeSure is how long a broker may take to show that it is healthy while a crash or a
+// hang is minimised.
+const makeSure = time.Second
 
 // fells tells whether a script makes the broker ill in the same way; it leaves a
 // healthy broker behind, in which nothing is left of the script.
@@ -155,7 +151,7 @@ func (c *campaign) minimise(ctx context.Context, worker int, k generate.Case, f 
 		}
 		part := k
 		part.Script = s
-		log, found := c.play(ctx, worker, part, c.looking(quickPatience, nil))
+		log, found := c.play(ctx, worker, part, c.looking(c.timing.quickPatience, nil))
 		again := slices.ContainsFunc(found, f.Same)
 		if again {
 			file.Observed = log.Text()

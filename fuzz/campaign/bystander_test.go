@@ -3,7 +3,6 @@ package campaign
 import (
 	"context"
 	"testing"
-	"time"
 )
 
 // TestARestartHarmsNoBystander has the broker started again for a reason of the
@@ -12,7 +11,7 @@ func TestARestartHarmsNoBystander(t *testing.T) {
 	address, start := child(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	c, err := begin(ctx, Options{Address: address, Start: start, Patience: time.Second})
+	c, err := begin(ctx, Options{Address: address, Start: start, Patience: generous})
 	if err != nil {
 		t.Fatal(err)
 	}

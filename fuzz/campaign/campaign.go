@@ -3,6 +3,7 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -60,6 +61,8 @@ type Options struct {
 	// Found is called with each new finding, Progress now and then.
 	Found    func(finding.File)
 	Progress func(Summary)
+
+	timing *timing // nil for the default
 }
 
 // Defaults and bounds.
@@ -67,8 +70,6 @@ const (
 	defaultWorkers  = 4
 	defaultPatience = 2 * time.Second
 	defaultShrink   = 20 * time.Second
-	healthEvery     = 250 * time.Millisecond
-	progressEvery   = time.Second
 	recentScripts   = 40              // of each worker: a few hundred packets
 	mostFindings    = 50              // kept of a campaign
 	overtime        = 8 * time.Second // for what is being made small when the time is over
@@ -80,6 +81,7 @@ func FindingsDir(dir string) string { return filepath.Join(dir, "findings") }
 // campaign is the state of one.
 type campaign struct {
 	o       Options
+	timing  timing
 	gen     *generate.Generator
 	profile model.Profile
 	process *proc.Process
@@ -145,6 +147,7 @@ func begin(ctx context.Context, o Options) (*campaign, error) {
 		o.Shrink = defaultShrink
 	}
 	c := &campaign{o: o, run: rand.Text()[:8], doubts: map[string]int{}, recent: make([][]generate.Case, o.Workers), begun: time.Now(), summary: newSummary(), shrinks: ctx, stop: func() {}}
+	c.timing = *cmp.Or(o.timing, &defaultTiming)
 	c.next.Store(o.First)
 	if o.Start != nil {
 		var err error

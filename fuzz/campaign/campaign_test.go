@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +12,26 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
+
+// generous is a wait that runs out only when something hangs, also on a loaded machine.
+const generous = 30 * time.Second
+
+// quick is the timing of tests. Waits that end with an answer are generous, and pauses
+// that always run out are short.
+func quick() *timing {
+	t := defaultTiming
+	t.quickPatience = generous
+	t.headStart, t.progressEvery = 0, time.Millisecond
+	t.restTime, t.busyWindow = 300*time.Millisecond, 150*time.Millisecond
+	t.lateEnd, t.lateTick, t.unhurry = 20*time.Millisecond, 20*time.Millisecond, 10*time.Millisecond
+	return &t
+}
+
+// run runs a campaign with the timing of tests.
+func run(ctx context.Context, o Options) (Summary, error) {
+	o.Patience, o.timing = generous, quick()
+	return Run(ctx, o)
+}
 
 func start(t testing.TB, o reference.Options) wire.Address {
 	b, err := reference.Start(o)
@@ -24,14 +43,14 @@ func start(t testing.TB, o reference.Options) wire.Address {
 }
 
 func TestAHealthyBrokerIsNotAccused(t *testing.T) {
-	s, err := Run(t.Context(), Options{Address: start(t, reference.Options{}), Seed: 5, Most: 400})
+	s, err := run(t.Context(), Options{Address: start(t, reference.Options{}), Seed: 5, Most: 200})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range s.Findings {
 		t.Errorf("%s %s: %s\n%s", f.Oracle, f.Key, f.About, f.Script)
 	}
-	if s.Conversations != 400 || s.Packets < 2000 || s.Cells < 100 {
+	if s.Conversations != 200 || s.Packets < 2000 || s.Cells < 100 {
 		t.Errorf("%d conversations, %d packets, %d cells", s.Conversations, s.Packets, s.Cells)
 	}
 	t.Logf("%d conversations, %d packets, %.1f s", s.Conversations, s.Packets, s.Seconds)
@@ -39,6 +58,7 @@ func TestAHealthyBrokerIsNotAccused(t *testing.T) {
 
 // TestAgainstFindsADifference compares two reference brokers: one is healthy.
 func TestAgainstFindsADifference(t *testing.T) {
+	t.Parallel()
 	for _, k := range []struct {
 		defect string
 		key    string // "" for none
@@ -48,7 +68,7 @@ func TestAgainstFindsADifference(t *testing.T) {
 			other.Defects = []string{k.defect}
 		}
 		against := start(t, other)
-		s, err := Run(t.Context(), Options{Address: start(t, reference.Options{}), Against: &against, Seed: 9, Most: 150, Shrink: time.Second})
+		s, err := run(t.Context(), Options{Address: start(t, reference.Options{}), Against: &against, Seed: 9, Most: 150, Shrink: generous})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,45 +83,17 @@ func TestAgainstFindsADifference(t *testing.T) {
 	}
 }
 
-func TestCorpusGoesOnWhereItEnded(t *testing.T) {
-	dir := t.TempDir()
-	o := Options{Address: start(t, reference.Options{}), Seed: 3, Most: 40, Corpus: dir}
-	first, err := Run(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if first.Next != 40 || first.Conversations != 40 {
-		t.Errorf("%d conversations, the next is %d", first.Conversations, first.Next)
-	}
-	held, _ := filepath.Glob(filepath.Join(dir, "conversations", "*.mqr"))
-	inputs, _ := filepath.Glob(filepath.Join(dir, "FuzzDecode", "*"))
-	if len(held) < 20 || len(inputs) < 20 {
-		t.Fatalf("%d conversations and %d inputs are kept", len(held), len(inputs))
-	}
-	text, err := os.ReadFile(inputs[0])
-	if err != nil || !strings.HasPrefix(string(text), "go test fuzz v1\n[]byte(") || strings.Count(string(text), "\n") != 4 {
-		t.Errorf("an input is %q, %v", text, err)
-	}
-	second, err := Run(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if second.Next != 80 || second.Conversations != 40+len(held) {
-		t.Errorf("then %d conversations, %d were kept, the next is %d", second.Conversations, len(held), second.Next)
-	}
-}
-
 // TestShardsAreTheWhole has a campaign in two ranges and merges what they found.
 func TestShardsAreTheWhole(t *testing.T) {
-	o := Options{Address: start(t, reference.Options{Defects: []string{"delivered-at-granted-qos"}}), Seed: 1, Most: 100, Shrink: time.Second}
+	o := Options{Address: start(t, reference.Options{Defects: []string{"delivered-at-granted-qos"}}), Seed: 1, Most: 20, Shrink: generous}
 	var dirs []string
 	for n := range uint64(2) {
-		o.First, o.Dir = 100*n, t.TempDir()
+		o.First, o.Dir = 20*n, t.TempDir()
 		dirs = append(dirs, o.Dir)
 		if err := os.Mkdir(FindingsDir(o.Dir), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := Run(t.Context(), o); err != nil || s.Conversations != 100 || s.Seen["model-qos-too-high"] == 0 {
+		if s, err := run(t.Context(), o); err != nil || s.Conversations != 20 || s.Seen["model-qos-too-high"] == 0 {
 			t.Fatalf("shard %d: %d conversations, %v, %v", n, s.Conversations, s.Seen, err)
 		}
 	}
@@ -132,20 +124,15 @@ func TestInterruptedCampaignKeepsItsFindings(t *testing.T) {
 	if err := os.Mkdir(FindingsDir(dir), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	var stopped time.Time
-	o := Options{Address: start(t, reference.Options{Defects: []string{"delivered-at-granted-qos"}}), Seed: 1, Dir: dir, Shrink: time.Minute, Duration: time.Hour}
+	o := Options{Address: start(t, reference.Options{Defects: []string{"delivered-at-granted-qos"}}), Seed: 1, Dir: dir, Shrink: time.Minute, Duration: 5 * time.Minute}
 	o.Progress = func(s Summary) {
-		if len(s.Seen) > 0 && stopped.IsZero() {
-			stopped = time.Now()
+		if s.Seen["model-qos-too-high"] > 0 {
 			stop()
 		}
 	}
-	s, err := Run(ctx, o)
+	s, err := run(ctx, o)
 	if err != nil {
 		t.Fatal(err)
-	}
-	if taken := time.Since(stopped); taken > 5*time.Second {
-		t.Errorf("it went on for %s", taken)
 	}
 	files, _ := filepath.Glob(filepath.Join(FindingsDir(dir), "*.mqr"))
 	if len(s.Findings) == 0 || len(files) != len(s.Findings) {

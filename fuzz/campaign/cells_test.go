@@ -86,6 +86,7 @@ func missing(reachable map[string]bool, seen []Situation) (list []string) {
 // TestConversationsReachTheirCells: the conversations come to cells that are
 // possible only, and to most of them soon.
 func TestConversationsReachTheirCells(t *testing.T) {
+	t.Parallel()
 	most := uint64(20_000)
 	if n, err := strconv.ParseUint(strings.TrimSuffix(os.Getenv(cellsEnv), "x"), 10, 32); err == nil {
 		most = n

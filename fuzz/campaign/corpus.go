@@ -1,8 +1,11 @@
 package campaign
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -29,7 +32,16 @@ type corpus struct {
 // kept is the oracle of a conversation that is no finding.
 const kept = "corpus"
 
-const mostKept = 2000
+// The limits of a corpus. A campaign stops adding at mostKept, far below what is read.
+const (
+	mostKept       = 2000
+	maxCorpusFiles = 4000
+	maxCorpusBytes = 256 << 20 // its files and the bytes that their scripts send, together
+	maxNextBytes   = 64
+)
+
+// ErrCorpus is wrapped by the error of Run when the folder of the corpus cannot be used.
+var ErrCorpus = errors.New("the corpus")
 
 // openCorpus reads the folder, and goes on where the last campaign of the seed
 // has ended.
@@ -38,17 +50,39 @@ func (c *campaign) openCorpus() error {
 		return nil
 	}
 	k := &corpus{dir: c.o.Corpus, keys: map[string]bool{}}
-	for _, dir := range []string{k.conversations(), k.native()} {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return fmt.Errorf("the corpus: %w", err)
-		}
+	err := cmp.Or(os.MkdirAll(k.conversations(), 0o755), os.MkdirAll(k.native(), 0o755))
+	if err == nil {
+		err = c.readCorpus(k)
 	}
-	files, err := filepath.Glob(filepath.Join(k.conversations(), "*"+finding.Extension))
+	if err == nil && c.o.First == 0 {
+		c.o.First, err = k.readNext(c.o.Seed)
+	}
 	if err != nil {
-		return fmt.Errorf("the corpus: %w", err)
+		return fmt.Errorf("%w: %w", ErrCorpus, err)
 	}
-	for _, path := range files {
+	c.next.Store(c.o.First)
+	c.corpus = k
+	return nil
+}
+
+// readCorpus reads the test cases. A file that holds none is left out with a note.
+func (c *campaign) readCorpus(k *corpus) error {
+	paths, err := scriptFiles(k.conversations())
+	if err != nil {
+		return err
+	}
+	if len(paths) > maxCorpusFiles {
+		return fmt.Errorf("%s has more than %d test cases: remove some", k.conversations(), maxCorpusFiles)
+	}
+	var size int64
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil {
+			size += info.Size()
+		}
 		f, err := finding.Load(path)
+		if size += int64(f.Script.Size()); size > maxCorpusBytes {
+			return fmt.Errorf("%s has more than %d MiB of test cases: remove the largest", k.conversations(), maxCorpusBytes>>20)
+		}
 		if err != nil {
 			c.note("the corpus: %s is left out: %v", filepath.Base(path), err)
 			continue
@@ -58,14 +92,43 @@ func (c *campaign) openCorpus() error {
 			k.old = append(k.old, generate.Case{Script: f.Script, Prefix: f.Prefix, Broken: -1, Origin: "corpus " + filepath.Base(path)})
 		}
 	}
-	if text, err := os.ReadFile(k.next(c.o.Seed)); err == nil && c.o.First == 0 {
-		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil {
-			c.o.First = n
-			c.next.Store(n)
+	return nil
+}
+
+// readNext returns the number of the test case that a seed goes on with.
+func (k *corpus) readNext(seed uint64) (uint64, error) {
+	r, err := os.Open(k.next(seed))
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	} else if err != nil {
+		return 0, err
+	}
+	defer r.Close()
+	text, err := io.ReadAll(io.LimitReader(r, maxNextBytes))
+	if err != nil {
+		return 0, err
+	}
+	number := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
+	if number == "" {
+		return 0, nil // a campaign was killed while it wrote the file
+	}
+	n, err := strconv.ParseUint(number, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("%s holds no number: remove it to begin with the first test case", k.next(seed))
+	}
+	return n, nil
+}
+
+// scriptFiles returns the paths of the .mqr files in a folder, in the order of their names.
+func scriptFiles(dir string) ([]string, error) {
+	entries, err := os.ReadDir(dir)
+	var paths []string
+	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), finding.Extension) && !strings.HasPrefix(e.Name(), ".") {
+			paths = append(paths, filepath.Join(dir, e.Name()))
 		}
 	}
-	c.corpus = k
-	return nil
+	return paths, err
 }
 
 func (k *corpus) conversations() string { return filepath.Join(k.dir, "conversations") }

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
@@ -16,6 +15,7 @@ import (
 // TestWhatABrokerDoesNotPassOnIsNotLost has brokers that acknowledge a message of MQTT
 // 3.1.1 and drop it, for its size or for want of a permission.
 func TestWhatABrokerDoesNotPassOnIsNotLost(t *testing.T) {
+	t.Parallel()
 	proc.Need(t, "mosquitto")
 	acl := filepath.Join(t.TempDir(), "acl")
 	if err := os.WriteFile(acl, []byte("topic readwrite +\ntopic read #\n"), 0o600); err != nil {
@@ -34,7 +34,7 @@ func TestWhatABrokerDoesNotPassOnIsNotLost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := Replay(t.Context(), f, ReplayOptions{Address: wire.Address{URL: url}, Patience: time.Second, Times: 1})
+		r, err := Replay(t.Context(), f, ReplayOptions{Address: wire.Address{URL: url}, Patience: generous, Times: 1, timing: quick()})
 		if err != nil || r.Happened {
 			t.Errorf("%s: %s, %v\n%s", line, r.About, err, r.Observed)
 		}
@@ -42,7 +42,7 @@ func TestWhatABrokerDoesNotPassOnIsNotLost(t *testing.T) {
 }
 
 func TestAHealthyBrokerPassesEverythingOn(t *testing.T) {
-	c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: time.Second})
+	c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: generous})
 	if err != nil || strings.Contains(strings.Join(c.summary.Notes, "\n"), "arrive") {
 		t.Errorf("%v, %v", c.summary.Notes, err)
 	}

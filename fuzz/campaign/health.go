@@ -24,7 +24,7 @@ func (c *campaign) health(ctx context.Context, name string, patience time.Durati
 	err := oracle.Healthy(ctx, c.o.Address, c.o.Login, c.o.Versions[0], c.healthName(name), patience)
 	if errors.Is(err, oracle.ErrRefused) {
 		c.once(err.Error() + " at times: that is not judged")
-		idle(ctx, healthEvery)
+		idle(ctx, c.timing.healthEvery)
 		return nil
 	}
 	return err
@@ -33,7 +33,7 @@ func (c *campaign) health(ctx context.Context, name string, patience time.Durati
 // watch looks after the broker's health until the campaign is over: a bystander
 // that is there all along and a fresh client each have their round trips.
 func (c *campaign) watch(ctx context.Context) {
-	tick := time.NewTicker(healthEvery)
+	tick := time.NewTicker(c.timing.healthEvery)
 	defer tick.Stop()
 	var died <-chan struct{}
 	var by bystander

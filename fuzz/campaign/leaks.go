@@ -28,7 +28,7 @@ func (c *campaign) lookForLeak(ctx context.Context, m metric) {
 		c.usage.inVain(m)
 		return
 	}
-	until := time.Now().Add(searchTime)
+	until := time.Now().Add(c.timing.searchTime)
 	suspects := c.suspects()
 	suspects = suspects[:min(len(suspects), suspected)]
 	for _, k := range suspects {
@@ -68,7 +68,7 @@ func (c *campaign) lookForLeak(ctx context.Context, m metric) {
 // suspicious tells whether a resource rises with a few playings of a conversation. One
 // that takes its time is let pass: to make sure of it would hold everything up.
 func (c *campaign) suspicious(ctx context.Context, k generate.Case, m metric) bool {
-	limit, cancel := context.WithTimeout(ctx, sureTime*fewPlays/time.Duration(m.warm+sureRounds*m.plays))
+	limit, cancel := context.WithTimeout(ctx, c.timing.sureTime*fewPlays/time.Duration(m.warm+sureRounds*m.plays))
 	defer cancel()
 	return c.rise(limit, k.Script, k.Prefix, m, fewPlays) >= fewPlays*m.by(k.Script) && limit.Err() == nil
 }
@@ -88,8 +88,8 @@ func (c *campaign) again(ctx context.Context, s script.Script, prefix string, ti
 		if ctx.Err() != nil {
 			return
 		}
-		log := play.Play(ctx, s, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: quickPatience})
-		oracle.Tidy(ctx, log, prefix, oracle.Options{Address: c.o.Address, Login: c.o.Login, Patience: quickPatience})
+		log := play.Play(ctx, s, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: c.timing.quickPatience})
+		oracle.Tidy(ctx, log, prefix, oracle.Options{Address: c.o.Address, Login: c.o.Login, Patience: c.timing.quickPatience})
 	}
 }
 
@@ -100,7 +100,7 @@ func (c *campaign) rise(ctx context.Context, s script.Script, prefix string, m m
 		return 0
 	}
 	c.again(ctx, s, prefix, times)
-	c.settleTo(ctx, before.Descriptors, settleTime)
+	c.settleTo(ctx, before.Descriptors, c.timing.settleTime)
 	after, err := c.process.Usage()
 	if err != nil {
 		return 0
@@ -116,7 +116,7 @@ func (c *campaign) leaks(ctx context.Context, s script.Script, prefix string, m 
 	if c.restart() != nil {
 		return 0, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*sureTime) // all conversations wait meanwhile
+	ctx, cancel := context.WithTimeout(ctx, 2*c.timing.sureTime) // all conversations wait meanwhile
 	defer cancel()
 	c.again(ctx, s, prefix, m.warm)
 	plays := int64(m.plays)

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
@@ -18,18 +17,18 @@ import (
 func TestCredentialsAreUsedAndNotTold(t *testing.T) {
 	login := &play.Login{Username: "gerda-the-fuzzer", Password: "not-to-be-told"}
 	address := start(t, reference.Options{
-		Users: []core.User{{Name: login.Username, Password: login.Password}}, Defects: []string{"qos1-unacknowledged"},
+		Users: []core.User{{Name: login.Username, Password: login.Password}}, Defects: []string{"delivered-at-granted-qos"},
 	})
 	dir := t.TempDir()
 	if err := os.Mkdir(FindingsDir(dir), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	o := Options{Address: address, Seed: 1, Most: 60, Dir: dir, Corpus: filepath.Join(dir, "corpus"), Shrink: 2 * time.Second}
-	if _, err := Run(t.Context(), o); err == nil {
+	o := Options{Address: address, Seed: 1, Most: 20, Dir: dir, Corpus: filepath.Join(dir, "corpus"), Shrink: generous}
+	if _, err := run(t.Context(), o); err == nil {
 		t.Error("it begins without credentials")
 	}
 	o.Login = login
-	s, err := Run(t.Context(), o)
+	s, err := run(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,11 +50,11 @@ func TestCredentialsAreUsedAndNotTold(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
-	f, err := finding.Load(filepath.Join(FindingsDir(dir), "model-unanswered-puback.mqr"))
+	f, err := finding.Load(filepath.Join(FindingsDir(dir), "model-qos-too-high.mqr"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := ReplayOptions{Address: address, Login: login, Patience: time.Second, Times: 1}
+	r := ReplayOptions{Address: address, Login: login, Patience: generous, Times: 1}
 	if again, err := Replay(t.Context(), f, r); err != nil || !again.Happened {
 		t.Errorf("with the credentials it does not happen: %v", err)
 	}

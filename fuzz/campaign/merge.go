@@ -1,10 +1,8 @@
 package campaign
 
 import (
+	"cmp"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 )
@@ -15,15 +13,11 @@ import (
 func Merge(dir string, from []string) (int, error) {
 	var broken error
 	for _, other := range from {
-		list, err := os.ReadDir(FindingsDir(other))
+		paths, err := scriptFiles(FindingsDir(other))
 		if err != nil {
 			return 0, fmt.Errorf("there are no findings in %s", other)
 		}
-		for _, entry := range list {
-			if !strings.HasSuffix(entry.Name(), finding.Extension) || strings.HasPrefix(entry.Name(), ".") {
-				continue
-			}
-			path := filepath.Join(FindingsDir(other), entry.Name())
+		for _, path := range paths {
 			f, err := finding.Load(path)
 			if err == nil {
 				_, err = f.Save(FindingsDir(dir))
@@ -33,9 +27,6 @@ func Merge(dir string, from []string) (int, error) {
 			}
 		}
 	}
-	files, err := filepath.Glob(filepath.Join(FindingsDir(dir), "*"+finding.Extension))
-	if err != nil {
-		return 0, err
-	}
-	return len(files), broken
+	files, err := scriptFiles(FindingsDir(dir))
+	return len(files), cmp.Or(broken, err)
 }

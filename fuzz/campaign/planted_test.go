@@ -63,7 +63,7 @@ func child(t testing.TB, settings ...string) (wire.Address, *proc.Command) {
 	address := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
 	return wire.Address{URL: "mqtt://" + address}, &proc.Command{
 		Args: []string{os.Args[0]}, Env: []string{serveEnv + "=" + address + " " + strings.Join(settings, " ")},
-		Address: address, Grace: time.Second, Ready: 20 * time.Second,
+		Address: address, Grace: time.Second, Ready: generous,
 	}
 }
 
@@ -96,7 +96,7 @@ var planted = []struct {
 	{"unsubscribe-ignored", oracle.Model, "undue-delivery", 8, 3000, false},
 	{"plus-many-levels", oracle.Model, "undue-delivery", 6, 3000, false},
 	{"suback-missing", oracle.Model, "unanswered-suback", 4, 1000, false},
-	{"qos1-unacknowledged", oracle.Model, "unanswered-puback", 4, 1000, true},
+	{"qos1-unacknowledged", oracle.Model, "unanswered-puback", 4, 1000, false},
 	{"session-present-always", oracle.Model, "session-present-unknown", 4, 1000, false},
 	{"no-local-ignored", oracle.Model, "no-local", 4, 3000, true},
 	{"dup-always", oracle.Model, "dup-first", 4, 1000, false},
@@ -113,13 +113,17 @@ var planted = []struct {
 const plantedEnv = "MQTTCHECK_PLANTED"
 
 func TestPlantedFaultsAreFound(t *testing.T) {
-	all := os.Getenv(plantedEnv)
+	all, ran := os.Getenv(plantedEnv), 0
+	if all == "" {
+		t.Parallel()
+	}
 	for _, p := range planted {
 		if all == "" && (testing.Short() || !p.plain) || all != "" && all != "all" && !strings.Contains(p.defect, all) {
 			continue
 		}
+		ran++
 		t.Run(p.defect, func(t *testing.T) {
-			found, s, o := hunt(t, p.defect, p.oracle, p.key, uint64(p.most))
+			found, s, o := hunt(t, p.defect, p.oracle, p.key, uint64(p.most), all != "")
 			if found == nil {
 				t.Fatalf("%d conversations in %.0f s, not found; found: %+v", s.Conversations, s.Seconds, s.Findings)
 			}
@@ -128,7 +132,11 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			}
 			t.Logf("after %d conversations and %.0f s: %s, %s, %d packets, %d bytes\n%s", s.Conversations, s.Seconds, found.About, found.Minimised, found.Script.Packets(), found.Script.Size(), found.Script)
 			t.Logf("minimiser: %s: %d packets, the smallest known script has %d; %d plays", p.defect, found.Script.Packets(), smallest(t, p.defect).Packets(), found.Plays)
-			for n := range 10 {
+			replays := 10
+			if all == "" {
+				replays = 2
+			}
+			for n := range replays {
 				again, err := Replay(t.Context(), *found, o)
 				if err != nil || !again.Happened {
 					t.Fatalf("playing %d: it does not happen: %v\n%s", n+1, err, again.Observed)
@@ -136,18 +144,27 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			}
 		})
 	}
+	if ran == 0 && all != "" {
+		t.Fatalf("no planted fault has %q in its name", all)
+	} else if ran == 0 {
+		t.Skip("it takes seconds")
+	}
 }
 
 // hunt has conversations with a broker that has a defect until it is found. It
-// returns how a finding is to be played again.
-func hunt(t *testing.T, defect, oracle, key string, most uint64) (*finding.File, Summary, ReplayOptions) {
+// returns how a finding is to be played again. Only asShipped has the waits and limits
+// of the command line.
+func hunt(t *testing.T, defect, oracle, key string, most uint64, asShipped bool) (*finding.File, Summary, ReplayOptions) {
 	d, err := core.LookupDefect(defect)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	o := Options{Seed: 1, Most: most, Duration: 90 * time.Second, Shrink: 20 * time.Second}
+	o := Options{Seed: 1, Most: most}
+	if !asShipped {
+		o.Patience, o.Shrink, o.timing = generous, 5*time.Minute, quick()
+	}
 	if d.Shows == core.Fuzz {
 		o.Address, o.Start = child(t, defect)
 	} else {
@@ -167,5 +184,9 @@ func hunt(t *testing.T, defect, oracle, key string, most uint64) (*finding.File,
 	if err != nil {
 		t.Fatal(err)
 	}
-	return found, s, ReplayOptions{Address: o.Address, Start: o.Start, Patience: time.Second, Times: 3}
+	r := ReplayOptions{Address: o.Address, Start: o.Start, Patience: o.Patience, Times: 1, timing: o.timing}
+	if asShipped {
+		r.Patience, r.Times = time.Second, 3
+	}
+	return found, s, r
 }

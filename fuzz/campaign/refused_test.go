@@ -68,28 +68,40 @@ func endless(int) bool { return false }
 // TestABystanderMayBeSentAwayOnce has a server that ends the connections of those who
 // stay, the first one only and each.
 func TestABystanderMayBeSentAwayOnce(t *testing.T) {
-	for _, often := range []int32{1, 100} {
-		c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: time.Second})
+	const enough = 20 // further packets of the bystander, which show that it is left in peace
+	for often, want := range map[int32]int{1: 0, 1000: 1} {
+		ctx, cancel := context.WithTimeout(t.Context(), generous)
+		defer cancel()
+		c, err := begin(ctx, Options{Address: start(t, reference.Options{}), Patience: generous, Found: func(finding.File) { cancel() }})
 		if err != nil {
 			t.Fatal(err)
 		}
-		var sent atomic.Int32
+		var seen atomic.Int32
+		c.timing.healthEvery = 5 * time.Millisecond
 		c.o.Versions = []wire.Version{wire.V311}
 		c.o.Address = serving(t, map[wire.Type]string{
 			wire.CONNECT: "\x20\x02\x00\x00", wire.SUBSCRIBE: "\x90\x03\x00\x01\x02", wire.PUBLISH: "\x50\x02\x00\x02", wire.PUBREL: "\x70\x02\x00\x02", wire.PINGREQ: "\xd0\x00",
-		}, 0, func(packets int) bool { return packets > 6 && sent.Add(1) <= often })
-		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-		defer cancel()
+		}, 0, func(packets int) bool {
+			if packets <= 6 {
+				return false
+			}
+			n := seen.Add(1)
+			if n > often+enough {
+				cancel()
+			}
+			return n <= often
+		})
 		c.watch(ctx)
-		if n := len(c.summary.Findings); sent.Load() == 0 || n != min(1, int(often)-1) {
-			t.Errorf("sent away %d times: %+v", min(often, sent.Load()), c.summary.Findings)
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) || len(c.summary.Findings) != want {
+			t.Errorf("sent away %d times: %+v, %v", min(often, seen.Load()), c.summary.Findings, ctx.Err())
 		}
 	}
 }
 
 // TestARefusalIsAnAnswer holds a server that is full against the oracles of health.
 func TestARefusalIsAnAnswer(t *testing.T) {
-	c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: time.Second})
+	t.Parallel()
+	c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: generous})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +118,12 @@ func TestARefusalIsAnAnswer(t *testing.T) {
 // TestWhatIsLeftIsClearedAwayInTheEnd ends a conversation in the middle, as the time
 // of a campaign does.
 func TestWhatIsLeftIsClearedAwayInTheEnd(t *testing.T) {
-	c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: time.Second})
+	b, err := reference.Start(reference.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	c, err := begin(t.Context(), Options{Address: wire.Address{URL: b.URL()}, Patience: generous})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,11 +132,16 @@ func TestWhatIsLeftIsClearedAwayInTheEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	k := generate.Case{Script: s, Prefix: "a"}
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	c.play(ctx, 0, k, oracle.Options{Address: c.o.Address, Patience: time.Second})
+	go every(ctx, 10*time.Millisecond, func() {
+		if slices.Contains(b.Holding().Sessions, "a") {
+			cancel()
+		}
+	})
+	c.play(ctx, 0, k, oracle.Options{Address: c.o.Address, Patience: generous})
 	k.Script = s[:3]
-	if _, found := c.play(t.Context(), 0, k, oracle.Options{Address: c.o.Address, Patience: time.Second}); len(found) > 0 {
+	if _, found := c.play(t.Context(), 0, k, oracle.Options{Address: c.o.Address, Patience: generous}); len(found) > 0 {
 		t.Errorf("the next conversation meets the Session: %v", found)
 	}
 }
@@ -134,7 +156,7 @@ func TestABrokerThatDoesNotComeBackIsNotJudged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := Replay(t.Context(), f, ReplayOptions{Address: address, Start: start, Patience: time.Second, Times: 1})
+	r, err := Replay(t.Context(), f, ReplayOptions{Address: address, Start: start, Patience: generous, Times: 1})
 	if err == nil || errors.Is(err, errUnplayed) {
 		t.Errorf("it happens: %v, %v", r.Happened, err)
 	}
@@ -149,7 +171,7 @@ func TestALimitOnQoSIsNotAnnouncedInMQTT311(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = p.Stop() }()
-	c, err := begin(t.Context(), Options{Address: wire.Address{URL: url}, Patience: time.Second})
+	c, err := begin(t.Context(), Options{Address: wire.Address{URL: url}, Patience: generous})
 	if err != nil || len(c.o.Versions) != 2 {
 		t.Errorf("spoken are %v, %v", c.o.Versions, err)
 	}
@@ -158,19 +180,23 @@ func TestALimitOnQoSIsNotAnnouncedInMQTT311(t *testing.T) {
 // TestASlowAnswerIsAwaited has a server that takes longer for each acknowledgement than
 // the fuzzer waits while it makes findings small, and one that never sends any.
 func TestASlowAnswerIsAwaited(t *testing.T) {
+	t.Parallel()
 	s, err := script.Parse(strings.NewReader("A open 3.1.1\n" + connect311 + publish1))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for late, want := range map[time.Duration]int{700 * time.Millisecond: 0, time.Hour: 1} {
-		c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: time.Second, Shrink: time.Second})
+	answers := map[wire.Type]string{wire.CONNECT: "\x20\x02\x00\x00", wire.PINGREQ: "\xd0\x00", wire.PUBLISH: "\x40\x02\x00\x02"}
+	for late, want := range map[time.Duration]int{500 * time.Millisecond: 0, time.Hour: 1} {
+		c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: generous, Shrink: time.Millisecond, timing: quick()})
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.begun = time.Now().Add(-headStart)
-		c.o.Address = serving(t, map[wire.Type]string{wire.CONNECT: "\x20\x02\x00\x00", wire.PINGREQ: "\xd0\x00", wire.PUBLISH: "\x40\x02\x00\x02"}, late, endless)
+		if want == 0 {
+			c.timing.lateEnd = 3 * late
+		}
+		c.o.Address = serving(t, answers, late, endless)
 		k := generate.Case{Script: s, Prefix: "a"}
-		_, found := c.play(t.Context(), 0, k, oracle.Options{Address: c.o.Address, Patience: time.Second})
+		_, found := c.play(t.Context(), 0, k, oracle.Options{Address: serving(t, answers, time.Hour, endless), Patience: generous})
 		if len(found) != 1 {
 			t.Fatalf("at first %v is found", found)
 		}
@@ -189,7 +215,7 @@ func TestWhatRisesAnywayIsNoLeakOfAConversation(t *testing.T) {
 		t.Fatal(err)
 	}
 	address, start := child(t, "leak-descriptor")
-	c, err := begin(t.Context(), Options{Address: address, Start: start, Patience: time.Second})
+	c, err := begin(t.Context(), Options{Address: address, Start: start, Patience: generous})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,6 +25,8 @@ type ReplayOptions struct {
 	AsOther  *play.Login   // what that one asks for
 	Patience time.Duration
 	Times    int // how often it is played until it happens
+
+	timing *timing // nil for the default
 }
 
 // Replayed is what came of playing a finding again.
@@ -63,7 +65,7 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 			versions = append(versions, st.Version)
 		}
 	}
-	c, err := begin(ctx, Options{Address: o.Address, Login: o.Login, Start: o.Start, Against: o.Against, AsOther: o.AsOther, Patience: o.Patience, Versions: versions, Workers: 1})
+	c, err := begin(ctx, Options{Address: o.Address, Login: o.Login, Start: o.Start, Against: o.Against, AsOther: o.AsOther, Patience: o.Patience, Versions: versions, Workers: 1, timing: o.timing})
 	if c.process != nil {
 		defer func() { _ = c.process.Stop() }()
 	}

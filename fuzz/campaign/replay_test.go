@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"errors"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -24,12 +25,12 @@ const (
 // the minimiser leaves is held against them. A pause gives the broker time to know
 // of the end of a connection, which it hears of by no other way than what comes next.
 var known = []struct{ defect, oracle, key, script string }{
-	{"crash-subscribe-without-options", oracle.Crash, "process-core.readsOptionsUnchecked", "A open 5\n" + connect5 + `A > 82 06 0001 00 0001 "a"`},
-	{"crash-property-length", oracle.Crash, "process-core.init", "A open 5\n" + connect5 + `A > 30 04 0001 "a" 05`},
-	{"crash-before-connect", oracle.Crash, "process-core.init", "A open 5\nA > c0 00"},
-	{"crash-share-without-filter", oracle.Crash, "process-core.init", "A open 5\n" + connect5 + `A > 82 0e 0001 00 0008 "$share/s" 00`},
-	{"crash-unknown-alias", oracle.Crash, "process-core.init", "A open 5\n" + connect5 + `A > 30 07 0001 "a" 03 23 ffff`},
-	{"crash-takeover-with-open-qos2", oracle.Crash, "process-core.init", "A open 3.1.1\n" + connect311 + "A > 34 06 0001 \"a\" 0001 00\nA fence\nA open 3.1.1\n" + connect311},
+	{"crash-subscribe-without-options", oracle.Crash, "process", "A open 5\n" + connect5 + `A > 82 06 0001 00 0001 "a"`},
+	{"crash-property-length", oracle.Crash, "process", "A open 5\n" + connect5 + `A > 30 04 0001 "a" 05`},
+	{"crash-before-connect", oracle.Crash, "process", "A open 5\nA > c0 00"},
+	{"crash-share-without-filter", oracle.Crash, "process", "A open 5\n" + connect5 + `A > 82 0e 0001 00 0008 "$share/s" 00`},
+	{"crash-unknown-alias", oracle.Crash, "process", "A open 5\n" + connect5 + `A > 30 07 0001 "a" 03 23 ffff`},
+	{"crash-takeover-with-open-qos2", oracle.Crash, "process", "A open 3.1.1\n" + connect311 + "A > 34 06 0001 \"a\" 0001 00\nA fence\nA open 3.1.1\n" + connect311},
 	{"hang-deep-filter", oracle.Hang, "broker", "A open 3.1.1\n" + connect311 + `A > 82 b1 02 0001 012c 2f*300 00`},
 	{"hang-empty-unsubscribe-filter", oracle.Hang, "broker", "A open 3.1.1\n" + connect311 + `A > a2 04 0001 0000`},
 	{"hang-share-without-member", oracle.Hang, "broker", "A open 5\n" + `A > 10 13 0004 "MQTT" 05 00 0000 05 11 000000ff 0001 "a"` + "\n" + `A > 82 10 0001 00 000a "$share/s/a" 00` +
@@ -90,23 +91,18 @@ func TestEachPlantedFaultHasAKnownScript(t *testing.T) {
 func TestOraclesSeeWhatTheyAreFor(t *testing.T) {
 	for _, k := range known {
 		t.Run(k.defect, func(t *testing.T) {
-			if testing.Short() && k.oracle != oracle.Crash && k.defect != "leak-descriptor" {
-				t.Skip("it takes seconds")
+			if k.key == "memory" && os.Getenv(plantedEnv) == "" {
+				t.Skip("it takes hundreds of playings: set " + plantedEnv)
+			}
+			if k.oracle != oracle.Leak && k.key != Busy { // these measure the broker
+				t.Parallel()
 			}
 			f, err := finding.Read(strings.NewReader("mqttcheck-replay 1\noracle: " + k.oracle + "\nkey: " + k.key + "\nprefix: a\n-- script --\n" + k.script))
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, defects := range [][]string{{k.defect}, nil} {
-				o := ReplayOptions{Patience: time.Second, Times: 1}
-				o.Address, o.Start = child(t, defects...)
-				if k.oracle == oracle.Hang {
-					o.Patience = 300 * time.Millisecond
-				}
-				r, err := Replay(t.Context(), f, o)
-				if err != nil {
-					t.Fatal(err)
-				}
+				r := replayKnown(t, f, defects)
 				if want := defects != nil; r.Happened != want {
 					t.Errorf("with %v it happens: %v (%s)\n%s", defects, r.Happened, r.About, r.Observed)
 				} else if want {
@@ -115,6 +111,33 @@ func TestOraclesSeeWhatTheyAreFor(t *testing.T) {
 			}
 		})
 	}
+}
+
+// replayKnown plays a finding once on the reference broker with defects. The broker is a
+// child process where the finding needs one.
+func replayKnown(t *testing.T, f finding.File, defects []string) (r Replayed) {
+	o := ReplayOptions{Patience: generous, Times: 1, timing: quick()}
+	if f.Oracle == oracle.Model {
+		o.Address = start(t, reference.Options{Defects: defects})
+	} else {
+		o.Address, o.Start = child(t, defects...)
+	}
+	if f.Key != "broker" || defects == nil {
+		r, err := Replay(t.Context(), f, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	// A hang shows in waits that run out, so they are short once the broker is up.
+	c, err := begin(t.Context(), Options{Address: o.Address, Start: o.Start, Patience: generous})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = c.process.Kill() }()
+	c.o.Patience = 300 * time.Millisecond
+	c.replayOnce(t.Context(), f, &r)
+	return r
 }
 
 // TestOnlyWhatIsSureIsAFinding has pairs of conversations with a broker that has a fault:
@@ -130,7 +153,7 @@ func TestOnlyWhatIsSureIsAFinding(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, err := Replay(t.Context(), f, ReplayOptions{Address: address, Patience: time.Second, Times: 1})
+			r, err := Replay(t.Context(), f, ReplayOptions{Address: address, Patience: generous, Times: 1, timing: quick()})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -14,29 +14,20 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
-// How the resources of a broker of ours are watched. Every sampleEvery the
+// How the resources of a broker of ours are watched. Every timing.sampleEvery the
 // conversations stop for a moment, with every connection ended and everything
 // that they left behind cleared away: what the broker takes then must not rise
 // from sample to sample, and it must be idle.
 const (
-	headStart   = 8 * time.Second // of a campaign: what holds all conversations up can wait
-	sampleEvery = 2 * time.Second
-	settleTime  = 250 * time.Millisecond // for the broker to end connections
-	idleWindow  = 100 * time.Millisecond
-	busyWindow  = 250 * time.Millisecond
-	busyWindows = 8                // so many in a row are looked into
-	busyShare   = 2                // one half
-	restTime    = 5 * time.Second  // for a broker that was started
-	busyTime    = 15 * time.Second // after which it is no clean-up any more
-	soonBusy    = 2                // are enough while a script that leaves a busy broker is made small
-	trend       = 5                // samples in a row that rise before a leak is looked for
+	busyWindows = 8 // so many in a row are looked into
+	busyShare   = 2 // one half
+	soonBusy    = 2 // are enough while a script that leaves a busy broker is made small
+	trend       = 5 // samples in a row that rise before a leak is looked for
 	mostSamples = 64
 	slowly      = 6 // samples between two of those in which a slow leak is seen
 	mostTries   = 2 // to find a leak of one kind
 	soarSamples = 2
 	soarFactor  = 50
-	searchTime  = 20 * time.Second
-	sureTime    = 20 * time.Second // to make sure of one conversation
 )
 
 // metric is a resource that may leak.
@@ -172,8 +163,8 @@ func (c *campaign) watchResources(ctx context.Context) {
 	if _, err := c.process.Usage(); err != nil {
 		return
 	}
-	every(ctx, sampleEvery, func() {
-		if time.Since(c.begun) < headStart {
+	every(ctx, c.timing.sampleEvery, func() {
+		if time.Since(c.begun) < c.timing.headStart {
 			c.sampleSoon(ctx)
 			return
 		}
@@ -221,12 +212,12 @@ func (c *campaign) examineResources(ctx context.Context) {
 // whether it works with nothing to do.
 func (c *campaign) sample(ctx context.Context) (u proc.Usage, busy bool, err error) {
 	c.settle(ctx)
-	if busy, err = c.works(ctx, idleWindow); err != nil || !busy {
+	if busy, err = c.works(ctx, c.timing.idleWindow); err != nil || !busy {
 		u, err = c.process.Usage()
 		return u, false, err
 	}
 	for range busyWindows {
-		if busy, err = c.works(ctx, busyWindow); err != nil || !busy {
+		if busy, err = c.works(ctx, c.timing.busyWindow); err != nil || !busy {
 			u, err = c.process.Usage()
 			return u, false, err
 		}
@@ -243,7 +234,7 @@ func (c *campaign) settle(ctx context.Context) {
 		fewest = c.usage.samples[n-1].Descriptors
 	}
 	c.usage.mu.Unlock()
-	c.settleTo(ctx, fewest, settleTime)
+	c.settleTo(ctx, fewest, c.timing.settleTime)
 }
 
 func (c *campaign) settleTo(ctx context.Context, descriptors int, most time.Duration) {
@@ -283,10 +274,10 @@ func idle(ctx context.Context, d time.Duration) {
 func (c *campaign) foundBusy(ctx context.Context) {
 	f := oracle.Finding{
 		Oracle: oracle.Hang, Key: Busy,
-		Text: fmt.Sprintf("with no connection and nothing to do a thread of the broker works for more than %s", busyTime),
+		Text: fmt.Sprintf("with no connection and nothing to do a thread of the broker works for more than %s", c.timing.busyTime),
 	}
-	for begun := time.Now(); time.Since(begun) < busyTime; {
-		busy, err := c.works(ctx, busyWindow)
+	for begun := time.Now(); time.Since(begun) < c.timing.busyTime; {
+		busy, err := c.works(ctx, c.timing.busyWindow)
 		switch {
 		case err != nil:
 			return // it has ended: that is seen to elsewhere
@@ -317,9 +308,9 @@ func (c *campaign) foundBusy(ctx context.Context) {
 		if rests && !c.rests(c.shrinks) {
 			return false
 		}
-		play.Play(c.shrinks, s, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: quickPatience})
+		play.Play(c.shrinks, s, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: c.timing.quickPatience})
 		for range windows {
-			if busy, err := c.works(c.shrinks, busyWindow); err != nil || !busy {
+			if busy, err := c.works(c.shrinks, c.timing.busyWindow); err != nil || !busy {
 				return false
 			}
 		}
@@ -331,8 +322,8 @@ func (c *campaign) foundBusy(ctx context.Context) {
 // rests waits until a broker that was just started has nothing more to do, as to compile
 // itself, and tells whether it comes to that.
 func (c *campaign) rests(ctx context.Context) bool {
-	for begun := time.Now(); time.Since(begun) < restTime && ctx.Err() == nil; {
-		if busy, err := c.works(ctx, idleWindow); err != nil || !busy {
+	for begun := time.Now(); time.Since(begun) < c.timing.restTime && ctx.Err() == nil; {
+		if busy, err := c.works(ctx, c.timing.idleWindow); err != nil || !busy {
 			return err == nil
 		}
 	}
@@ -344,7 +335,7 @@ const Busy = "busy-loop"
 
 // culprit finds the conversation that is to blame, and makes it small.
 func (c *campaign) culprit(f oracle.Finding, suspects []generate.Case, shows func(script.Script) bool) {
-	until := time.Now().Add(searchTime) // all conversations wait meanwhile
+	until := time.Now().Add(c.timing.searchTime) // all conversations wait meanwhile
 	for _, k := range suspects {
 		if c.shrinks.Err() != nil || time.Now().After(until) {
 			break

@@ -144,7 +144,7 @@ func (c *campaign) report(ctx context.Context) {
 	if c.o.Progress == nil {
 		return
 	}
-	every(ctx, progressEvery, func() { c.o.Progress(c.snapshot()) })
+	every(ctx, c.timing.progressEvery, func() { c.o.Progress(c.snapshot()) })
 }
 
 // every calls do again and again, until the context ends.

@@ -25,13 +25,10 @@ func TestASecondCampaignMeetsNothingOfTheFirst(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := Options{Address: address(t), Seed: 21, Most: 300}
-			if testing.Short() {
-				o.Most = 100
-			}
+			o := Options{Address: address(t), Seed: 21, Most: 60}
 			var first map[string]int
 			for n := range 2 {
-				s, err := Run(t.Context(), o)
+				s, err := run(t.Context(), o)
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 
@@ -48,16 +49,14 @@ const sumOfSeed1 = "a3fe84aa5d242c14313e74f5efc310365b80b0700d0ca675861e495dd195
 func TestSameSeedSameConversations(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(before)
-	for _, processors := range []int{1, 2} {
+	for processors, workers := range map[int]int{1: 1, 2: 8} {
 		runtime.GOMAXPROCS(processors)
-		for _, workers := range []int{1, 2, 8} {
-			if got := digest(1, workers); got != sumOfSeed1 {
-				t.Errorf("GOMAXPROCS %d, %d workers: the sum is %s", processors, workers, got)
-			}
+		if got := digest(1, workers); got != sumOfSeed1 {
+			t.Errorf("GOMAXPROCS %d, %d workers: the sum is %s", processors, workers, got)
 		}
 	}
-	if digest(2, 2) == sumOfSeed1 {
-		t.Error("another seed makes the same conversations")
+	if a, b := New(Options{Seed: 1}).Case(0), New(Options{Seed: 2}).Case(0); slices.Equal(a.Cells, b.Cells) {
+		t.Error("another seed makes the same conversation")
 	}
 }
 

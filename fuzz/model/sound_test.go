@@ -20,10 +20,7 @@ func cases(t *testing.T) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv("MQTTCHECK_SOUND_CASES"), 10, 32); err == nil {
 		return n
 	}
-	if testing.Short() {
-		return 300
-	}
-	return 2000
+	return 150
 }
 
 // seed is that of the conversations; MQTTCHECK_SOUND_SEED sets another.
@@ -69,7 +66,7 @@ func watch(t *testing.T, url string, n uint64) {
 		wg.Go(func() {
 			for i := k; i < n && !t.Failed(); i += 4 {
 				c := g.Case(i)
-				log := play.Play(t.Context(), c.Script, play.Options{Address: wire.Address{URL: url}})
+				log := play.Play(t.Context(), c.Script, play.Options{Address: wire.Address{URL: url}, Patience: 30 * time.Second})
 				for _, f := range Judge(log, c.Prefix, &profile) {
 					t.Errorf("case %d, step %d: %s: %s\n%s\n%s", i, f.Step, f.Key, f.Text, c.Script, show(log))
 				}

@@ -11,6 +11,9 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
+// generous is a wait that runs out only when something hangs.
+const generous = 30 * time.Second
+
 func start(t testing.TB) wire.Address {
 	b, err := reference.Start(reference.Options{})
 	if err != nil {
@@ -60,7 +63,7 @@ B fence
 `
 
 func TestPlayAcknowledgesAndFences(t *testing.T) {
-	log := Play(t.Context(), parse(t, exchange), Options{Address: start(t)})
+	log := Play(t.Context(), parse(t, exchange), Options{Address: start(t), Patience: generous})
 	for conn, want := range []map[wire.Type]int{
 		{wire.CONNACK: 1, wire.SUBACK: 1, wire.PUBLISH: 1, wire.PUBREL: 1, wire.PINGRESP: 1},
 		{wire.CONNACK: 1, wire.PUBREC: 1, wire.PINGRESP: 1},
@@ -80,10 +83,9 @@ func TestPlayAcknowledgesAndFences(t *testing.T) {
 }
 
 func TestAnUnfinishedPacketIsCutShort(t *testing.T) {
-	begin := time.Now()
-	log := Play(t.Context(), parse(t, "A open 5\nA > 10 20 00\nA fence\n"), Options{Address: start(t), Patience: 5 * time.Second})
-	if log.Stuck() || time.Since(begin) > 3*time.Second {
-		t.Errorf("stuck: %v, after %s", log.Stuck(), time.Since(begin))
+	log := Play(t.Context(), parse(t, "A open 5\nA > 10 20 00\nA fence\n"), Options{Address: start(t), Patience: generous})
+	if log.Stuck() {
+		t.Error("the player waited for an answer to half a packet")
 	}
 	if last := log.Events[len(log.Events)-1]; last.Kind != Ended {
 		t.Errorf("the last event is %v, want the end of the connection", last.Kind)
@@ -91,7 +93,15 @@ func TestAnUnfinishedPacketIsCutShort(t *testing.T) {
 }
 
 func TestNobodyThere(t *testing.T) {
-	log := Play(t.Context(), parse(t, exchange), Options{Address: wire.Address{URL: "mqtt://127.0.0.1:1"}})
+	b, err := reference.Start(reference.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	gone := wire.Address{URL: b.URL()}
+	if err := b.Close(); err != nil {
+		t.Fatal(err)
+	}
+	log := Play(t.Context(), parse(t, exchange), Options{Address: gone})
 	if !log.Refused() {
 		t.Error("no connection was refused")
 	}

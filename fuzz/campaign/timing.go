@@ -1,0 +1,52 @@
+package campaign
+
+import "time"
+
+// timing holds the waits of a campaign that no option sets. Tests change them.
+type timing struct {
+	healthEvery   time.Duration // between two round trips that check the broker
+	progressEvery time.Duration
+	headStart     time.Duration // of a campaign, in which nothing holds up all workers
+
+	// While a finding is minimised. A broker that does not hang answers in milliseconds.
+	quickPatience time.Duration
+	hangPatience  time.Duration
+
+	// Resources of a broker that is a child process.
+	sampleEvery time.Duration
+	settleTime  time.Duration // for the broker to close connections
+	idleWindow  time.Duration // in which a first look tells whether it is busy
+	busyWindow  time.Duration // of each further look
+	restTime    time.Duration // for a broker that was just started to become idle
+	busyTime    time.Duration // after which its work is not clean-up any more
+	searchTime  time.Duration // to find the test case that causes a leak or a busy loop
+	sureTime    time.Duration // to confirm that one test case leaks
+
+	// What a broker may take where no statement gives a time. Some delay refusals and
+	// closes, and some look only now and then for what is queued for a resumed Session.
+	lateEnd  time.Duration
+	lateTick time.Duration
+	unhurry  time.Duration // at each step after which it may have more to do
+}
+
+var defaultTiming = timing{
+	healthEvery:   250 * time.Millisecond,
+	progressEvery: time.Second,
+	headStart:     8 * time.Second,
+
+	quickPatience: 500 * time.Millisecond,
+	hangPatience:  250 * time.Millisecond,
+
+	sampleEvery: 2 * time.Second,
+	settleTime:  250 * time.Millisecond,
+	idleWindow:  100 * time.Millisecond,
+	busyWindow:  250 * time.Millisecond,
+	restTime:    5 * time.Second,
+	busyTime:    15 * time.Second,
+	searchTime:  20 * time.Second,
+	sureTime:    20 * time.Second,
+
+	lateEnd:  7 * time.Second,
+	lateTick: 16 * time.Second,
+	unhurry:  500 * time.Millisecond,
+}
