@@ -26,7 +26,7 @@ var mutants = []struct {
 	says         string // stands in the output
 }{
 	{"identifier-in-use", "./reference/internal/server", "TestIdentifiersProperty", "reference/internal/server/inflight.go",
-		"for d.ID == 0 || !r.FreeID(o, d.ID) {", "for d.ID == 0 {", "! unique until all are in use: Falsified"},
+		"for d.ID == 0 || o.ByID[d.ID] != nil && !f.ReusesPacketID {", "for d.ID == 0 {", "! unique until all are in use: Falsified"},
 	{"identifier-not-freed", "./reference/internal/server", "TestIdentifiersProperty", "reference/internal/server/inflight.go",
 		"\t\tdelete(o.ByID, d.ID)\n\t}\n\tfor len(o.Unacked)", "\t\tdelete(o.ByID, 0)\n\t}\n\tfor len(o.Unacked)", "! unique until all are in use: Falsified"},
 	{"trie-dollar", "./reference/topic", "TestTrieProperty", "reference/topic/trie.go",

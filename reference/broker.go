@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
 )
 
 // Options of a broker.
@@ -32,7 +33,7 @@ type Options struct {
 	ClientCAs *x509.CertPool
 	// Defects are deliberate faults, by name; see core.Defects.
 	Defects []string
-	// Policies are values of permitted freedoms, by name; see core.Policies.
+	// Policies are values of policies, by name; see core.Policies.
 	Policies map[string]string
 	// Second is the length of a second of the protocol (default a real one).
 	Second time.Duration
@@ -65,7 +66,7 @@ type Broker struct {
 	spinning  sync.Once // by a defect
 	delay     time.Duration
 	bytes     bool
-	closes    string
+	closes    policy.Closes
 	dropsHalf bool
 	wg        sync.WaitGroup
 
@@ -93,13 +94,13 @@ type event struct {
 // Start opens the listeners and serves until Close.
 func Start(o Options) (*Broker, error) {
 	o.Second = cmp.Or(o.Second, time.Second)
-	var policy core.Policy
+	var chosen core.Policy
 	for name, value := range o.Policies {
-		if err := policy.SetPolicy(name, value); err != nil {
+		if err := chosen.SetPolicy(name, value); err != nil {
 			return nil, fmt.Errorf("reference: %w", err)
 		}
 	}
-	server, keeper, err := newServer(core.Config{Policy: policy, Defects: o.Defects, Users: o.Users, Second: o.Second, Version: o.Version}, o.Data)
+	server, keeper, err := newServer(core.Config{Policy: chosen, Defects: o.Defects, Users: o.Users, Second: o.Second, Version: o.Version}, o.Data)
 	if err != nil {
 		return nil, fmt.Errorf("reference: %w", err)
 	}
@@ -107,9 +108,10 @@ func Start(o Options) (*Broker, error) {
 		events: make(chan event), done: make(chan struct{}), empty: make(chan struct{}), conns: map[core.ConnID]*link{},
 		webRules: server.WebSocket(), shell: server.Shell(), keeper: keeper, failed: make(chan error, 1),
 	}
-	b.delay = time.Duration(server.Policy().Delay) * time.Millisecond
-	b.bytes = server.Policy().Segments == "bytes"
-	b.closes, b.dropsHalf = server.Policy().Closes, server.Policy().HalfClose == "ends"
+	chosen = server.Policy()
+	b.delay = time.Duration(chosen.Delay) * time.Millisecond
+	b.bytes = policy.Segments(chosen.Segments) == policy.SegmentsBytes
+	b.closes, b.dropsHalf = policy.Closes(chosen.Closes), policy.HalfClose(chosen.HalfClose) == policy.HalfCloseEnds
 	listen := o.Listen
 	if len(listen) == 0 {
 		listen = []string{defaultAddress}
@@ -189,7 +191,7 @@ func (b *Broker) Close() error {
 	return err
 }
 
-// partAll has the server say goodbye and gives the clients a moment to leave.
+// partAll has the server disconnect the clients and gives them a moment to leave.
 func (b *Broker) partAll() {
 	timer := time.NewTimer(stopTime)
 	defer timer.Stop()
@@ -235,7 +237,7 @@ func (b *Broker) serve(server *core.Server) {
 
 // handle hands an event to the server, and where that stores what comes of it
 // also those that wait already: they are stored together. It returns whom to
-// tell once all is carried out.
+// tell once all is done.
 func (b *Broker) handle(server *core.Server, e event) (outputs []core.Output, handled []chan<- struct{}) {
 	for range maxGroup {
 		switch {
@@ -261,7 +263,7 @@ func (b *Broker) handle(server *core.Server, e event) (outputs []core.Output, ha
 	return outputs, handled
 }
 
-// carryOutAll carries out outputs, after what has changed is stored, and
+// carryOutAll acts on outputs, after what has changed is stored, and
 // whatever follows from how much then waits to be written. It reports whether
 // the broker can go on.
 func (b *Broker) carryOutAll(server *core.Server, outputs []core.Output) bool {
@@ -288,7 +290,7 @@ func (b *Broker) carryOutAll(server *core.Server, outputs []core.Output) bool {
 	}
 }
 
-// carryOut carries out an output. It returns the connection if the server
+// carryOut acts on an output. It returns the connection if the server
 // should hear how much waits there.
 func (b *Broker) carryOut(out core.Output) *link {
 	switch out := out.(type) {
@@ -376,7 +378,7 @@ func (b *Broker) read(l *link) {
 	}
 }
 
-// spin is what a defect leaves behind.
+// spin is what a defect leaves running.
 func (b *Broker) spin() {
 	for {
 		select {

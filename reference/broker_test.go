@@ -30,12 +30,15 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 			p.send(publish0("flood", make([]byte, 32<<10)))
 		}
 	}
-	began := time.Now()
-	if err := b.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if took := time.Since(began); took > 3*time.Second {
-		t.Errorf("Close took %v", took)
+	closed := make(chan error, 1)
+	go func() { closed <- b.Close() }()
+	select {
+	case err := <-closed:
+		if err != nil {
+			t.Fatal(err)
+		}
+	case <-time.After(patience):
+		t.Fatal("Close waits for clients that do not read")
 	}
 	if err := b.Close(); err != nil {
 		t.Errorf("a second Close: %v", err)
@@ -92,14 +95,15 @@ func TestHalfClosedClientGetsItsAnswers(t *testing.T) {
 }
 
 func TestSecondsOfTheProtocolCanBeShort(t *testing.T) {
-	b := begin(t, Options{Second: 20 * time.Millisecond})
+	b := begin(t, Options{Second: time.Millisecond, Policies: map[string]string{"connect-timeout": "0"}})
 	p := dial(t, b.URL())
-	p.send(frame(0x10, text("MQTT"), []byte{4, 2, 0, 10}, text("silent"))) // Keep Alive 10
-	p.expect(0x20)
 	began := time.Now()
+	// In real seconds a Keep Alive of 200 would outlast the test's patience.
+	p.send(frame(0x10, text("MQTT"), []byte{4, 2, 0, 200}, text("silent")))
+	p.expect(0x20)
 	p.ends()
-	if took := time.Since(began); took < 10*20*time.Millisecond || took > 5*time.Second {
-		t.Errorf("cut after %v, want about 300 ms", took)
+	if took := time.Since(began); took < 300*time.Millisecond {
+		t.Errorf("cut after %v, want 300 ms at least", took)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
@@ -36,7 +37,7 @@ type link struct {
 	delay time.Duration
 	bytes bool
 	// closes says in which way the connection ends.
-	closes string
+	closes policy.Closes
 	keeps  atomic.Bool // a defect keeps the descriptor
 
 	mu       sync.Mutex
@@ -57,7 +58,7 @@ func newLink(id core.ConnID, nc net.Conn) *link {
 	return l
 }
 
-// send queues bytes, those of a stream behind what is queued meanwhile. A client
+// send queues bytes, those of a stream after what is queued meanwhile. A client
 // that does not read is cut off. It reports whether the core should hear how much
 // waits.
 func (l *link) send(b []byte, stream string) (tell bool) {
@@ -71,7 +72,7 @@ func (l *link) send(b []byte, stream string) (tell bool) {
 		return false
 	}
 	if len(b) > 0 && packet.Type(b[0]>>4) == packet.DISCONNECT {
-		l.held, l.holding = nil, 0 // nothing comes behind it
+		l.held, l.holding = nil, 0 // nothing comes after it
 	}
 	return l.add(b)
 }
@@ -232,7 +233,7 @@ func (l *link) deliver(b []byte) error {
 	return err
 }
 
-// lateClose is how long a connection stays open behind the last packet where the policy
+// lateClose is how long a connection stays open after the last packet where the policy
 // has it closed late.
 const lateClose = 250 * time.Millisecond
 
@@ -241,9 +242,9 @@ const lateClose = 250 * time.Millisecond
 // last packet with it. The reader ends with the client, or here.
 func (l *link) part() {
 	switch l.closes {
-	case "late":
+	case policy.ClosesLate:
 		time.Sleep(lateClose)
-	case "reset":
+	case policy.ClosesReset:
 		if tcp, ok := l.nc.(*net.TCPConn); ok {
 			_ = tcp.SetLinger(0)
 		}

@@ -173,7 +173,7 @@ func (s *webSocket) pinged(context.Context, []byte) bool {
 	return true
 }
 
-// ended translates the end of a WebSocket: behind a Close frame, which is
+// ended translates the end of a WebSocket: after a Close frame, which is
 // answered already, nothing may follow.
 func ended(err error) error {
 	if websocket.CloseStatus(err) >= 0 {

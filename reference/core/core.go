@@ -36,12 +36,12 @@ func (cfg Config) resolve() (server.Config, error) {
 	if err != nil {
 		return server.Config{}, err
 	}
-	faults, err := defects.Faults(cfg.Defects)
+	faults, err := defects.Compose(cfg.Defects)
 	if err != nil {
 		return server.Config{}, err
 	}
 	return server.Config{
-		Policy: chosen, Rules: faults,
+		Policy: chosen, Faults: faults,
 		Users: cfg.Users, Second: cfg.Second, Version: cfg.Version, Durable: cfg.Durable,
 	}, nil
 }

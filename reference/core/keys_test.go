@@ -108,7 +108,11 @@ func TestDefectsDoNotCrash(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		scripts = append(scripts, string(text))
+		script := string(text)
+		if !strings.Contains(script, "$SYS") {
+			script = "policy sys=none\n" + script // its messages of each second would take most of the time
+		}
+		scripts = append(scripts, script)
 	}
 	for _, d := range Defects() {
 		if d.Shows == Fuzz {

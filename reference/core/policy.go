@@ -136,13 +136,11 @@ type PolicyInfo struct {
 // Policies lists the policies.
 func Policies() []PolicyInfo {
 	var list []PolicyInfo
-	for _, info := range policies {
+	for _, info := range policy.All() {
 		list = append(list, PolicyInfo{Name: info.Name, Values: info.Values, Permits: info.Permits, About: info.About})
 	}
 	return list
 }
-
-var policies = policy.All()
 
 // DefaultPolicy returns a Policy with the default in every field.
 func DefaultPolicy() Policy { return public(policy.Default()) }
@@ -155,12 +153,11 @@ func (p *Policy) SetPolicy(name, value string) error {
 		return err
 	}
 	var typed policy.Policy
-	parsed := field(&typed, info)
-	if err := info.Parse(parsed, value); err != nil {
+	b := bind(info)
+	if err := b.Parse(b.typed(&typed), value); err != nil {
 		return err
 	}
-	own := field(p, info)
-	own.Set(parsed.Convert(own.Type()))
+	b.publish(p, &typed)
 	explicit := map[string]bool{info.Field: true}
 	maps.Copy(explicit, p.explicit)
 	p.explicit = explicit
@@ -170,12 +167,12 @@ func (p *Policy) SetPolicy(name, value string) error {
 // resolve validates the fields that are given and fills the others with their defaults.
 func (p Policy) resolve() (policy.Policy, error) {
 	typed := policy.Default()
-	for _, info := range policies {
-		given := field(&p, info)
-		if given.IsZero() && (!p.explicit[info.Field] || given.Kind() == reflect.String) {
+	for _, b := range bindings {
+		given := b.public(&p)
+		if given.IsZero() && (!p.explicit[b.Field] || given.Kind() == reflect.String) {
 			continue
 		}
-		if err := info.Parse(field(&typed, info), info.Format(given)); err != nil {
+		if err := b.Parse(b.typed(&typed), b.Format(given)); err != nil {
 			return policy.Policy{}, err
 		}
 	}
@@ -185,15 +182,43 @@ func (p Policy) resolve() (policy.Policy, error) {
 // public is the inverse of resolve.
 func public(typed policy.Policy) Policy {
 	p := Policy{explicit: map[string]bool{}}
-	for _, info := range policies {
-		own := field(&p, info)
-		own.Set(field(&typed, info).Convert(own.Type()))
-		p.explicit[info.Field] = true
+	for _, b := range bindings {
+		b.publish(&p, &typed)
+		p.explicit[b.Field] = true
 	}
 	return p
 }
 
-// field returns the field of a policy: both structs have the same names.
-func field[P Policy | policy.Policy](p *P, info policy.Info) reflect.Value {
-	return reflect.ValueOf(p).Elem().FieldByName(info.Field)
+// binding joins the fields that a policy has, under one name, in the public and in the
+// server's struct.
+type binding struct {
+	policy.Info
+	publicIndex, typedIndex []int
+}
+
+var bindings = func() (all []binding) {
+	for _, info := range policy.All() {
+		all = append(all, bind(info))
+	}
+	return all
+}()
+
+func bind(info policy.Info) binding {
+	public, _ := reflect.TypeFor[Policy]().FieldByName(info.Field)
+	typed, _ := reflect.TypeFor[policy.Policy]().FieldByName(info.Field)
+	return binding{info, public.Index, typed.Index}
+}
+
+func (b binding) public(p *Policy) reflect.Value {
+	return reflect.ValueOf(p).Elem().FieldByIndex(b.publicIndex)
+}
+
+func (b binding) typed(p *policy.Policy) reflect.Value {
+	return reflect.ValueOf(p).Elem().FieldByIndex(b.typedIndex)
+}
+
+// publish copies the value of the policy from the server's struct to the public one.
+func (b binding) publish(to *Policy, from *policy.Policy) {
+	field := b.public(to)
+	field.Set(b.typed(from).Convert(field.Type()))
 }

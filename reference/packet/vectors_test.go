@@ -24,7 +24,7 @@ func raw(t testing.TB, vector string) []byte {
 	return b
 }
 
-// vector is a packet worked out by hand and what it says.
+// vector is the bytes of a packet and what they say.
 type vector struct {
 	section string // of the version's specification
 	version Version

@@ -26,8 +26,8 @@ var dataRepresentationDefects = []Defect{
 		Name: "bom-stripped", Shows: Run,
 		About:  "U+FEFF is taken off Topic Names.",
 		Breaks: []string{"v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"},
-		apply: func(r *server.Rules) {
-			r.ReceivedTopic = func(n string) string { return strings.ReplaceAll(n, "\ufeff", "") }
+		apply: func(f *faults) {
+			f.receivedTopic = func(n string) string { return strings.ReplaceAll(n, "\ufeff", "") }
 		},
 	},
 	{
@@ -123,20 +123,20 @@ var dataRepresentationDefects = []Defect{
 		Name: "empty-user-name-refused", Shows: Warn,
 		About:  "A CONNECT with an empty User Name is taken for a broken one.",
 		Breaks: []string{"v5/1.5.4-string-length-range", "v311/1.5.3-string-length"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			broken := server.Refusal{V311: 5, V5: packet.MalformedPacket, Text: "the User Name is empty"}
-			r.Refuses = func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+			f.Admission = refusing(func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
 				return broken, p.Username != nil && *p.Username == ""
-			}
-			r.AnswersRefusal = func(c *server.Conn, why server.Refusal) bool { return c.IsV5() || why != broken }
+			})
+			f.omitsRefusal = func(c *server.Conn, why server.Refusal) bool { return !c.IsV5() && why == broken }
 		},
 	},
 	{
 		Name: "long-topics-dropped", Shows: Warn,
 		About:  "A PUBLISH whose Topic Name has more than 255 bytes is thrown away.",
 		Breaks: []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && len(m.Topic) > 255 {
 					return nil
 				}

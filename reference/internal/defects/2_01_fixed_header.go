@@ -20,9 +20,9 @@ var fixedHeaderDefects = []Defect{
 			"v311/2.2.1-server-only-types", "v5/2.1.2-connack-from-client", "v5/2.1.2-suback-from-client",
 			"v5/2.1.2-unsuback-from-client", "v5/2.1.2-pingresp-from-client",
 		},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleServerOnly] = true
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleServerOnly] = true
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				switch p.Type() {
 				case packet.CONNACK, packet.SUBACK, packet.UNSUBACK, packet.PINGRESP:
 					return nil
@@ -73,8 +73,8 @@ var fixedHeaderDefects = []Defect{
 		Name: "auth-cut-ignored", Shows: Warn,
 		About:  "An AUTH that ends before its properties do is ignored.",
 		Breaks: []string{"v5/2.1.4-packet-shorter-than-fields"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
 				return packet.Type(first>>4) == packet.AUTH && len(body) > 1 && int(body[1]) > len(body)-2
 			}
 		},
@@ -83,8 +83,8 @@ var fixedHeaderDefects = []Defect{
 		Name: "long-payload-cut", Shows: Run,
 		About:  "A payload is cut off behind 16383 bytes in MQTT 3.1.1.",
 		Breaks: []string{"v311/2.2.3-remaining-length-large"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && !c.IsV5() && len(m.Payload) > 16383 {
 					m.Payload = m.Payload[:16383]
 				}
@@ -96,8 +96,8 @@ var fixedHeaderDefects = []Defect{
 		Name: "short-payload-cut", Shows: Run,
 		About:  "A payload of 64 to 255 bytes from a publisher of MQTT 3.1.1 is cut off.",
 		Breaks: []string{"v311/2.2.3-remaining-length-large", "v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && !c.IsV5() && len(m.Payload) > 63 && len(m.Payload) < 256 {
 					m.Payload = m.Payload[:63]
 				}
@@ -109,8 +109,8 @@ var fixedHeaderDefects = []Defect{
 		Name: "overlong-publish-ignored", Shows: Run,
 		About:  "A PUBLISH whose Remaining Length has five bytes is ignored.",
 		Breaks: []string{"v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes"},
-		apply: func(r *server.Rules) {
-			r.Survives = func(c *server.Conn, _ packet.ReasonCode) bool {
+		apply: func(f *faults) {
+			f.SurvivesError = func(c *server.Conn, _ packet.ReasonCode) bool {
 				return len(c.Buf) > 5 && c.Buf[0] == 0x30 && min(c.Buf[1], c.Buf[2], c.Buf[3], c.Buf[4]) >= 0x80
 			}
 		},
@@ -119,8 +119,8 @@ var fixedHeaderDefects = []Defect{
 		Name: "ack-flags-copied", Shows: Run,
 		About:  "SUBACK and PUBACK have the flag bits of what they answer.",
 		Breaks: []string{"v311/MQTT-2.2.2-1", "v5/MQTT-2.1.3-1"},
-		apply: func(r *server.Rules) {
-			r.RawOutgoing = func(_ *server.Conn, p packet.Packet, b []byte) []byte {
+		apply: func(f *faults) {
+			f.Encoded = func(_ *server.Conn, p packet.Packet, b []byte) []byte {
 				if p.Type() == packet.SUBACK || p.Type() == packet.PUBACK {
 					return append([]byte{b[0] | 2}, b[1:]...)
 				}
@@ -142,9 +142,9 @@ var flagStatements = []string{"v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v311/MQTT
 	"v311/MQTT-3.10.1-1", "v5/MQTT-3.10.1-1", "v311/MQTT-3.14.1-1", "v5/MQTT-3.14.1-1", "v5/MQTT-3.15.1-1"}
 
 // withoutFlags makes a defect of taking packets without some flag bits that are to be 0.
-func withoutFlags(bits byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+func withoutFlags(bits byte) func(*faults) {
+	return func(f *faults) {
+		f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
 			if packet.Type(first>>4) == packet.PUBLISH || first&bits == 0 {
 				return false
 			}

@@ -32,13 +32,13 @@ var packetIdentifierDefects = []Defect{
 			"v311/MQTT-2.3.1-6", "v311/MQTT-3.3.4-1", "v311/MQTT-4.3.2-2", "v311/MQTT-4.3.3-2", "v5/MQTT-2.2.1-5",
 			"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.2-4", "v5/MQTT-4.3.3-8", "v5/4.12.1-traffic-goes-on", "v5/MQTT-4.3.3-10",
 		},
-		apply: func(r *server.Rules) { r.AckID = swapBytes },
+		apply: func(f *faults) { f.ackID = swapBytes },
 	},
 	{
 		Name: "pubcomp-id-swapped", Shows: Run,
 		About:  "PUBCOMP has the bytes of its identifier swapped.",
 		Breaks: []string{"v311/MQTT-2.3.1-6", "v311/MQTT-4.3.3-2", "v5/MQTT-2.2.1-5", "v5/MQTT-4.3.3-11"},
-		apply:  func(r *server.Rules) { r.ReleaseID = swapBytes },
+		apply:  func(f *faults) { f.pubcompID = swapBytes },
 	},
 	{
 		Name: "packet-id-0", Shows: Run,
@@ -47,7 +47,7 @@ var packetIdentifierDefects = []Defect{
 			"v311/MQTT-2.3.1-1", "v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
 			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2",
 		},
-		apply: func(r *server.Rules) { r.PacketID = func(uint16) uint16 { return 0 } },
+		apply: func(f *faults) { f.packetID = func(uint16) uint16 { return 0 } },
 	},
 	{
 		Name: "packet-id-constant", Shows: Run,
@@ -56,7 +56,7 @@ var packetIdentifierDefects = []Defect{
 			"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
 			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1", "v5/MQTT-3.3.1-1", "v311/MQTT-3.3.1-1",
 		},
-		apply: func(r *server.Rules) { r.PacketID = func(uint16) uint16 { return 1 } },
+		apply: func(f *faults) { f.packetID = func(uint16) uint16 { return 1 } },
 	},
 	{
 		Name: "pubrel-id-swapped", Shows: Run,
@@ -66,8 +66,8 @@ var packetIdentifierDefects = []Defect{
 			"v5/MQTT-2.2.1-5", "v5/4.6-server-resend-order", "v5/MQTT-3.10.4-3", "v5/MQTT-4.3.3-4", "v5/MQTT-4.4.0-1",
 			"v5/MQTT-4.8.2-4",
 		},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREL {
 					swapped := *a
 					swapped.ID = swapBytes(a.ID)
@@ -81,8 +81,8 @@ var packetIdentifierDefects = []Defect{
 		Name: "identifiers-of-both-directions-mixed", Shows: Run,
 		About:  "A publication of a client ends the delivery that has the same Packet Identifier.",
 		Breaks: []string{"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.QoS > 0 && c.Session.ByID[m.ID] != nil {
 					c.Session.Finish(c.Session.ByID[m.ID])
 				}
@@ -94,8 +94,8 @@ var packetIdentifierDefects = []Defect{
 		Name: "subscribe-ends-publication", Shows: Warn,
 		About:  "A SUBSCRIBE ends the open publication that has the same Packet Identifier.",
 		Breaks: []string{"v5/2.2.1-identifier-set-shared"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Subscribe); ok {
 					delete(c.Session.Pending, m.ID)
 				}
@@ -107,8 +107,8 @@ var packetIdentifierDefects = []Defect{
 		Name: "publish-qos0-id", Shows: Run,
 		About:  "A delivery at QoS 0 has a Packet Identifier.",
 		Breaks: []string{"v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"},
-		apply: func(r *server.Rules) {
-			r.RawOutgoing = func(_ *server.Conn, p packet.Packet, b []byte) []byte {
+		apply: func(f *faults) {
+			f.Encoded = func(_ *server.Conn, p packet.Packet, b []byte) []byte {
 				m, ok := p.(*packet.Publish)
 				if !ok || m.QoS > 0 || string(m.Payload) != "payload" {
 					return b

@@ -85,8 +85,8 @@ var propertyDefects = []Defect{
 		Name: "connect-properties-ordered", Shows: Run,
 		About:  "A CONNECT whose first of several properties is the Maximum Packet Size is not answered.",
 		Breaks: []string{"v5/2.2.2-property-order-free", "v5/3.1.2.11.4-connect-maximum-packet-size-twice"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
 				return packet.Type(first>>4) == packet.CONNECT && len(body) > 12 && body[6] == 5 && body[10] > 5 &&
 					body[11] == 0x27
 			}
@@ -96,8 +96,8 @@ var propertyDefects = []Defect{
 		Name: "publish-properties-ordered", Shows: Run,
 		About:  "A PUBLISH whose Correlation Data stand ahead of its Content Type is dropped.",
 		Breaks: []string{"v5/2.2.2-property-order-free"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
 				text, data := bytes.Index(body, []byte{0x03, 0}), bytes.Index(body, []byte{0x09, 0})
 				return packet.Type(first>>4) == packet.PUBLISH && data > 0 && data < text
 			}

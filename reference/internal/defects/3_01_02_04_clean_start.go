@@ -16,14 +16,14 @@ var cleanStartDefects = []Defect{
 			"v5/3.2.2.3.2-session-expiry-override", "v5/3.14.2.2.2-session-expiry-changed",
 			"v5/3.14.2.2.2-session-expiry-kept", "v5/4.1-session-lifetime",
 		},
-		apply: func(r *server.Rules) { r.SessionExpiry = func(*server.Conn, uint32) uint32 { return 0 } },
+		apply: func(f *faults) { f.SessionExpiry = func(*server.Conn, uint32) uint32 { return 0 } },
 	},
 	{
 		Name: "clean-session-stored", Shows: Run,
 		About:  "A clean Session outlives its connection.",
 		Breaks: []string{"v311/MQTT-3.1.2-6", "v311/MQTT-3.2.2-3"},
-		apply: func(r *server.Rules) {
-			r.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+		apply: func(f *faults) {
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if !c.IsV5() {
 					return server.NeverExpires
 				}
@@ -38,7 +38,7 @@ var cleanStartDefects = []Defect{
 			"v311/MQTT-3.1.2-6", "v311/MQTT-3.1.4-3", "v311/MQTT-3.2.2-1", "v5/MQTT-3.1.2-4", "v5/MQTT-3.1.4-4",
 			"v5/MQTT-3.2.2-2", "v5/3.1.3.2.2-will-on-takeover-clean-start", "v5/MQTT-2.2.1-5", "v5/MQTT-4.4.0-1",
 		},
-		apply: func(r *server.Rules) { r.StartsClean = func(*packet.Connect, bool) bool { return false } },
+		apply: func(f *faults) { f.StartsClean = func(*packet.Connect, bool, bool) bool { return false } },
 	},
 	{
 		Name: "always-clean", Shows: Run,
@@ -49,14 +49,14 @@ var cleanStartDefects = []Defect{
 			"v5/3.2.2.3.2-session-expiry-override", "v5/3.14.2.2.2-session-expiry-changed",
 			"v5/3.14.2.2.2-session-expiry-kept", "v5/4.1-session-lifetime",
 		},
-		apply: func(r *server.Rules) { r.StartsClean = func(*packet.Connect, bool) bool { return true } },
+		apply: func(f *faults) { f.StartsClean = func(*packet.Connect, bool, bool) bool { return true } },
 	},
 	{
 		Name: "clean-session-takes-retained", Shows: Run,
 		About:  "The end of a Session takes the retained messages of its client with it.",
 		Breaks: []string{"v311/MQTT-3.1.2-7", "v5/4.1-retained-not-session", "v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"},
-		apply: func(r *server.Rules) {
-			r.SessionEnded = func(s *server.Server, se *server.Session) {
+		apply: func(f *faults) {
+			f.SessionEnded = func(s *server.Server, se *server.Session) {
 				for _, m := range s.Retained.ByTopic {
 					if m.Publisher == se.ID {
 						s.Retained.Delete(m.Topic)
@@ -72,7 +72,7 @@ var cleanStartDefects = []Defect{
 			"v311/MQTT-3.1.2-5", "v311/MQTT-3.1.2-4", "v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.1.2-5",
 			"v5/MQTT-4.1.0-1", "v5/MQTT-4.5.0-1", "v5/4.8.2-one-member-gets-it",
 		},
-		apply: func(r *server.Rules) { r.StoresOffline = func(*server.Delivery) bool { return false } },
+		apply: func(f *faults) { f.DropsOffline = func(*server.Delivery) bool { return true } },
 	},
 	{
 		Name: "offline-qos2-not-queued", Shows: Run,
@@ -80,7 +80,7 @@ var cleanStartDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5",
 		},
-		apply: func(r *server.Rules) { r.StoresOffline = func(d *server.Delivery) bool { return d.QoS != 2 } },
+		apply: func(f *faults) { f.DropsOffline = func(d *server.Delivery) bool { return d.QoS == 2 } },
 	},
 	{
 		Name: "qos2-subscriptions-lost", Shows: Run,
@@ -89,8 +89,8 @@ var cleanStartDefects = []Defect{
 			"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5",
 			"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2",
 		},
-		apply: func(r *server.Rules) {
-			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
 				for _, sub := range se.Subs {
 					if sub.QoS == 2 {
 						s.RemoveSubscription(se, sub)
@@ -103,8 +103,8 @@ var cleanStartDefects = []Defect{
 		Name: "qos0-subscriptions-lost", Shows: Run,
 		About:  "A stored Session loses its subscriptions at QoS 0.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"},
-		apply: func(r *server.Rules) {
-			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
 				for _, sub := range se.Subs {
 					if sub.QoS == 0 {
 						s.RemoveSubscription(se, sub)
@@ -120,8 +120,8 @@ var cleanStartDefects = []Defect{
 			"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.2-6", "v5/MQTT-3.1.2-23",
 			"v5/3.14.2.2.2-session-expiry-changed", "v5/3.14.2.2.2-session-expiry-kept",
 		},
-		apply: func(r *server.Rules) {
-			r.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				if why == server.Disconnected {
 					se.Expiry = 0
 				}
@@ -132,32 +132,32 @@ var cleanStartDefects = []Defect{
 		Name: "unknown-session-refused", Shows: Run,
 		About:  "A client that does not ask for a clean start is refused where it has no Session.",
 		Breaks: []string{"v5/MQTT-3.1.2-6", "v311/MQTT-3.1.2-4"},
-		apply: func(r *server.Rules) {
-			r.Refuses = func(s *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+		apply: func(f *faults) {
+			f.Admission = refusing(func(s *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
 				return server.IdentifierRejected, !p.CleanStart && s.Sessions[p.ClientID] == nil
-			}
+			})
 		},
 	},
 	{
 		Name: "session-resumed-once", Shows: Run,
 		About:  "A Session is resumed once only.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			resumed := map[*server.Session]bool{}
 			worn := map[string]bool{}
-			r.Attached = func(_ *server.Server, se *server.Session, again bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, again bool) {
 				worn[se.ID] = again && resumed[se]
 				resumed[se] = again
 			}
-			r.StartsClean = func(p *packet.Connect, _ bool) bool { return p.CleanStart || worn[p.ClientID] }
+			f.StartsClean = func(p *packet.Connect, _, _ bool) bool { return p.CleanStart || worn[p.ClientID] }
 		},
 	},
 	{
 		Name: "empty-session-not-stored", Shows: Run,
 		About:  "A Session that holds nothing ends with its connection.",
 		Breaks: []string{"v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"},
-		apply: func(r *server.Rules) {
-			r.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) {
 				if len(se.Subs)+len(se.Queue)+len(se.Unacked) == 0 {
 					se.Expiry = 0
 				}
@@ -171,18 +171,18 @@ var cleanStartDefects = []Defect{
 			"v311/3.1.2.4-inbound-qos2-in-session", "v311/MQTT-4.3.3-2", "v5/4.1-qos2-receiver-state",
 			"v5/MQTT-4.3.3-10",
 		},
-		apply: func(r *server.Rules) {
-			r.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { se.Inbox = server.NewInbox() }
+		apply: func(f *faults) {
+			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { se.Inbox = server.NewInbox() }
 		},
 	},
 	{
 		Name: "inbound-qos2-survives-clean", Shows: Run,
 		About:  "A clean start leaves the QoS 2 messages that wait for PUBREL.",
 		Breaks: []string{"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			old := map[string]server.Inbox{}
-			r.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { old[se.ID] = se.Inbox }
-			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { old[se.ID] = se.Inbox }
+			f.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
 				if in, known := old[se.ID]; known && !resumed {
 					se.Inbox = in
 				}
@@ -197,17 +197,17 @@ var cleanStartDefects = []Defect{
 			"v311/3.1.2.4-inbound-qos2-in-session", "v311/MQTT-4.3.3-2", "v5/4.1-qos2-receiver-state",
 			"v5/MQTT-4.3.3-11", "v5/MQTT-4.3.3-10",
 		},
-		apply: func(r *server.Rules) {
-			r.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { se.Inbox = server.NewInbox() }
-			r.AnswersUnknownRelease = false
+		apply: func(f *faults) {
+			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { se.Inbox = server.NewInbox() }
+			f.OmitsUnknownPubcomp = true
 		},
 	},
 	{
 		Name: "takeover-drops-queue", Shows: Run,
 		About:  "What is open or queued is thrown away when a connection is taken over.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-4.4.0-1"},
-		apply: func(r *server.Rules) {
-			r.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				if why == server.TakenOver {
 					se.Outbox = server.NewOutbox()
 				}
@@ -218,9 +218,9 @@ var cleanStartDefects = []Defect{
 		Name: "qos2-queue-refuses", Shows: Run,
 		About:  "A client for which messages at QoS 2 wait is refused.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			broken := server.Refusal{V311: 5, V5: packet.NotAuthorized, Text: "the queue cannot be read"}
-			r.Refuses = func(s *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+			f.Admission = refusing(func(s *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
 				se := s.Sessions[p.ClientID]
 				if se == nil || p.CleanStart {
 					return server.Refusal{}, false
@@ -231,17 +231,17 @@ var cleanStartDefects = []Defect{
 					}
 				}
 				return server.Refusal{}, false
-			}
+			})
 		},
 	},
 	{
 		Name: "takeover-keeps-writer", Shows: Run,
 		About:  "What a Session gets after its connection was taken over is written to the old connection, and lost.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5", "v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			old := map[*server.Session]bool{}
-			r.Detached = func(_ *server.Server, se *server.Session, why server.Ending) { old[se] = why == server.TakenOver }
-			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) { old[se] = why == server.TakenOver }
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				for se := range found {
 					if old[se] {
 						delete(found, se)
@@ -254,14 +254,14 @@ var cleanStartDefects = []Defect{
 		Name: "retained-not-queued", Shows: Run,
 		About:  "A message with RETAIN 1 is not queued for a client that is away.",
 		Breaks: []string{"v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"},
-		apply:  func(r *server.Rules) { r.StoresOffline = func(d *server.Delivery) bool { return !d.Message.Retain } },
+		apply:  func(f *faults) { f.DropsOffline = func(d *server.Delivery) bool { return d.Message.Retain } },
 	},
 	{
 		Name: "share-lost-on-resume", Shows: Run,
 		About:  "A member whose Session is resumed is in the group no more.",
 		Breaks: []string{"v5/MQTT-3.1.2-5"},
-		apply: func(r *server.Rules) {
-			r.Attached = func(s *server.Server, se *server.Session, resumed bool) {
+		apply: func(f *faults) {
+			f.Attached = func(s *server.Server, se *server.Session, resumed bool) {
 				for _, sub := range se.Subs {
 					if resumed && sub.Share != nil {
 						s.Leave(sub)
@@ -274,12 +274,12 @@ var cleanStartDefects = []Defect{
 		Name: "takeover-keeps-clean-session", Shows: Run,
 		About:  "A Session that ends with its connection goes on when that is taken over.",
 		Breaks: []string{"v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2"},
-		apply: func(r *server.Rules) {
-			r.TakesOver = func(old *server.Conn) bool {
+		apply: func(f *faults) {
+			f.SkipsTakeover = func(old *server.Conn) bool {
 				if old.Session.Expiry == 0 {
 					old.Session.Expiry = server.NeverExpires
 				}
-				return true
+				return false
 			}
 		},
 	},
@@ -287,10 +287,10 @@ var cleanStartDefects = []Defect{
 		Name: "clean-session-kept-on-drop", Shows: Run,
 		About:  "A clean Session of MQTT 3.1.1 outlives a connection that is dropped.",
 		Breaks: []string{"v311/MQTT-3.1.2-6"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			old := map[*server.Session]bool{}
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { old[se] = !se.Conn.IsV5() }
-			r.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { old[se] = !se.Conn.IsV5() }
+			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				if why == server.Dropped && se.Expiry == 0 && old[se] {
 					se.Expiry = server.NeverExpires
 				}

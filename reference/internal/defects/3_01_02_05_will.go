@@ -45,7 +45,7 @@ var willDefects = []Defect{
 			"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close",
 			"v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout",
 		},
-		apply: func(r *server.Rules) { r.PublishesWill = func(*server.Conn, server.Ending) bool { return false } },
+		apply: func(f *faults) { f.PublishesWill = func(*server.Conn, server.Ending, bool) bool { return false } },
 	},
 	{
 		Name: "will-not-on-drop", Shows: Run,
@@ -54,8 +54,8 @@ var willDefects = []Defect{
 			"v311/MQTT-3.1.2-8", "v311/3.1.2.5-will-promptly", "v5/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-at-session-end",
 			"v5/3.1.3.2.2-will-delay-default", "v5/MQTT-3.1.2-7", "v311/3.1.2.5-will-on-network-drop",
 		},
-		apply: func(r *server.Rules) {
-			r.PublishesWill = func(_ *server.Conn, why server.Ending) bool {
+		apply: func(f *faults) {
+			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
 				return why != server.Disconnected && why != server.Dropped
 			}
 		},
@@ -67,8 +67,8 @@ var willDefects = []Defect{
 			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.14.2.2.2-session-expiry-raised-from-zero",
 			"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close",
 		},
-		apply: func(r *server.Rules) {
-			r.PublishesWill = func(_ *server.Conn, why server.Ending) bool {
+		apply: func(f *faults) {
+			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
 				return why != server.Disconnected && why != server.Failed
 			}
 		},
@@ -77,8 +77,8 @@ var willDefects = []Defect{
 		Name: "will-not-on-keep-alive", Shows: Run,
 		About:  "A will is not published when the Keep Alive runs out.",
 		Breaks: []string{"v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout"},
-		apply: func(r *server.Rules) {
-			r.PublishesWill = func(_ *server.Conn, why server.Ending) bool {
+		apply: func(f *faults) {
+			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
 				return why != server.Disconnected && why != server.TimedOut
 			}
 		},
@@ -87,24 +87,24 @@ var willDefects = []Defect{
 		Name: "will-qos-0", Shows: Run,
 		About:  "A will is published at QoS 0.",
 		Breaks: []string{"v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.QoS = 0; return w }
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.QoS = 0; return w }
 		},
 	},
 	{
 		Name: "will-always-retained", Shows: Run,
 		About:  "A will is retained whatever Will Retain says.",
 		Breaks: []string{"v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14", "v5/MQTT-3.3.1-13"},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.Retain = true; return w }
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.Retain = true; return w }
 		},
 	},
 	{
 		Name: "will-never-retained", Shows: Run,
 		About:  "A will is not retained whatever Will Retain says.",
 		Breaks: []string{"v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15", "v5/MQTT-3.3.1-13"},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.Retain = false; return w }
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.Retain = false; return w }
 		},
 	},
 	{
@@ -115,27 +115,27 @@ var willDefects = []Defect{
 			"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary", "v5/MQTT-3.1.2-8", "v5/MQTT-3.8.4-8",
 			"v311/MQTT-3.8.4-6",
 		},
-		apply: func(r *server.Rules) { r.WillCopies = 2 },
+		apply: func(f *faults) { f.DuplicatesWill = true },
 	},
 	{
 		Name: "will-inherited", Shows: Run,
 		About:  "A connection without a will gets that of the client's earlier one.",
 		Breaks: []string{"v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			last := map[string]*server.Will{}
-			r.StoredWill = func(se *server.Session, w *server.Will) *server.Will { last[se.ID] = w; return w }
-			r.MissingWill = func(se *server.Session) *server.Will { return last[se.ID] }
+			f.storedWill = func(se *server.Session, w *server.Will) *server.Will { last[se.ID] = w; return w }
+			f.missingWill = func(se *server.Session) *server.Will { return last[se.ID] }
 		},
 	},
 	{
 		Name: "will-of-another", Shows: Run,
 		About:  "A client without a will gets the last one of another client.",
 		Breaks: []string{"v311/MQTT-3.1.2-12"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			var last *server.Will
 			owner := ""
-			r.StoredWill = func(se *server.Session, w *server.Will) *server.Will { last, owner = w, se.ID; return w }
-			r.MissingWill = func(se *server.Session) *server.Will {
+			f.storedWill = func(se *server.Session, w *server.Will) *server.Will { last, owner = w, se.ID; return w }
+			f.missingWill = func(se *server.Session) *server.Will {
 				if se.ID == owner {
 					return nil
 				}
@@ -147,12 +147,12 @@ var willDefects = []Defect{
 		Name: "will-invented", Shows: Run,
 		About:  "The last message of a client that has no will is published again when it goes away.",
 		Breaks: []string{"v311/MQTT-3.1.2-12"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			with, last := map[*server.Session]bool{}, map[string]*server.Message{}
-			r.StoredWill = func(se *server.Session, w *server.Will) *server.Will { with[se] = true; return w }
-			r.MissingWill = func(se *server.Session) *server.Will { delete(last, se.ID); return nil }
-			r.Accepts = func(m *server.Message) bool { last[m.Publisher] = m; return true }
-			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+			f.storedWill = func(se *server.Session, w *server.Will) *server.Will { with[se] = true; return w }
+			f.missingWill = func(se *server.Session) *server.Will { delete(last, se.ID); return nil }
+			f.DropsMessage = func(m *server.Message) bool { last[m.Publisher] = m; return false }
+			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
 				if m := last[se.ID]; m != nil && why == server.Dropped && se.Expiry == 0 && !with[se] {
 					delete(last, se.ID)
 					again := *m
@@ -165,18 +165,20 @@ var willDefects = []Defect{
 		Name: "disconnect-code-undefined", Shows: Run,
 		About:  "DISCONNECT with an undefined code below 0x80 is a normal one.",
 		Breaks: []string{"v5/MQTT-3.1.2-8", "v5/MQTT-3.14.2-1"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleDisconnectCode] = true
-			r.LeavesWill = func(code packet.ReasonCode) bool { return code == packet.DisconnectWithWill || code >= 0x80 }
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleDisconnectCode] = true
+			f.LeavesWill = func(code packet.ReasonCode, _ bool) bool {
+				return code == packet.DisconnectWithWill || code >= 0x80
+			}
 		},
 	},
 	{
 		Name: "will-of-the-last", Shows: Run,
 		About:  "The server has room for one will: that of the last CONNECT is published for every client.",
 		Breaks: []string{"v5/MQTT-3.1.2-7", "v311/MQTT-3.1.2-8"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			var last *server.Will
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				if last == nil {
 					last = w
 				}
@@ -191,8 +193,8 @@ var willDefects = []Defect{
 		Breaks: []string{
 			"v311/3.1.2.5-will-on-takeover", "v5/3.1.4-takeover-will", "v5/3.1.3.2.2-will-on-takeover-clean-start",
 		},
-		apply: func(r *server.Rules) {
-			r.PublishesWill = func(_ *server.Conn, why server.Ending) bool {
+		apply: func(f *faults) {
+			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
 				return why != server.Disconnected && why != server.TakenOver
 			}
 		},
@@ -212,15 +214,15 @@ var willDefects = []Defect{
 		Name: "will-delay-ignored", Shows: Run,
 		About:  "The Will Delay Interval is ignored.",
 		Breaks: []string{"v5/MQTT-3.1.2-8", "v5/MQTT-3.1.3-9", "v5/3.1.3.2.2-no-will-on-takeover-with-delay"},
-		apply:  func(r *server.Rules) { r.WillDelay = func(uint32, uint32) uint32 { return 0 } },
+		apply:  func(f *faults) { f.WillDelay = func(uint32, uint32, uint32) uint32 { return 0 } },
 	},
 	{
 		Name: "will-once-per-session", Shows: Run,
 		About:  "A Session publishes one will, and none for its later connections.",
 		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			spent := map[*server.Session]bool{}
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
+			f.PublishesWill = func(c *server.Conn, why server.Ending, _ bool) bool {
 				first := !spent[c.Session]
 				if why == server.Disconnected || why == server.Stopping {
 					return false
@@ -235,15 +237,15 @@ var willDefects = []Defect{
 		About: "DISCONNECT leaves the will in a Session that is stored, and it is published when the " +
 			"client comes again.",
 		Breaks: []string{"v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			kept := map[*server.Session]*server.Will{}
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
+			f.PublishesWill = func(c *server.Conn, why server.Ending, _ bool) bool {
 				if why == server.Disconnected && c.Session.Expiry > 0 {
 					kept[c.Session] = c.Will
 				}
 				return why != server.Disconnected && why != server.Stopping
 			}
-			r.Attached = func(s *server.Server, se *server.Session, _ bool) {
+			f.Attached = func(s *server.Server, se *server.Session, _ bool) {
 				if w := kept[se]; w != nil {
 					delete(kept, se)
 					m := *w.Message
@@ -256,13 +258,13 @@ var willDefects = []Defect{
 		Name: "refused-will-published", Shows: Run,
 		About:  "The will of a CONNECT that is refused is published.",
 		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			var last *packet.Connect
-			r.Connect = func(p *packet.Connect) *packet.Connect {
+			f.Connect = func(p *packet.Connect) *packet.Connect {
 				last = p
 				return p
 			}
-			r.AfterRefusal = func(s *server.Server, c *server.Conn) {
+			f.AfterRefusal = func(s *server.Server, c *server.Conn) {
 				s.Close(c, server.Failed)
 				if w := last.Will; w != nil {
 					s.DeliverAll(&server.Message{Topic: w.Topic, Payload: w.Payload, QoS: w.QoS, Arrived: s.Now})
@@ -274,10 +276,9 @@ var willDefects = []Defect{
 		Name: "stored-will-lost", Shows: Run,
 		About:  "A client of MQTT 3.1.1 with a stored Session has no will when its connection breaks.",
 		Breaks: []string{"v311/3.1.2.5-will-on-network-drop", "v311/3.1.2.5-will-promptly", "v311/MQTT-3.1.2-8"},
-		apply: func(r *server.Rules) {
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
-				return why != server.Disconnected && why != server.Stopping &&
-					(why != server.Dropped || c.IsV5() || c.Expiry == 0)
+		apply: func(f *faults) {
+			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
+				return due && (why != server.Dropped || c.IsV5() || c.Expiry == 0)
 			}
 		},
 	},
@@ -285,9 +286,9 @@ var willDefects = []Defect{
 		Name: "undefined-disconnect-is-normal", Shows: Run,
 		About:  "DISCONNECT with an undefined code throws the will away.",
 		Breaks: []string{"v5/MQTT-3.1.2-8", "v5/MQTT-3.14.2-1"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleDisconnectCode] = true
-			r.LeavesWill = func(code packet.ReasonCode) bool {
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleDisconnectCode] = true
+			f.LeavesWill = func(code packet.ReasonCode, _ bool) bool {
 				switch code {
 				case 0x04, 0x80, 0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99:
 					return true
@@ -300,10 +301,10 @@ var willDefects = []Defect{
 		Name: "delayed-will-twice", Shows: Run,
 		About:  "A will that was published after its delay is published once more when the client is back.",
 		Breaks: []string{"v5/MQTT-3.1.2-10"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			lost, last := map[*server.Session]time.Time{}, map[*server.Session]*server.Will{}
-			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) { lost[se] = s.Now }
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
+			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) { lost[se] = s.Now }
+			f.PublishesWill = func(c *server.Conn, why server.Ending, _ bool) bool {
 				last[c.Session] = nil
 				if why == server.Disconnected || why == server.Stopping {
 					return false
@@ -311,7 +312,7 @@ var willDefects = []Defect{
 				last[c.Session] = c.Will
 				return true
 			}
-			r.Attached = func(s *server.Server, se *server.Session, resumed bool) {
+			f.Attached = func(s *server.Server, se *server.Session, resumed bool) {
 				if w := last[se]; resumed && w != nil && w.Delay > 0 && s.Now.Sub(lost[se]) >= s.Seconds(float64(w.Delay)) {
 					m := *w.Message
 					m.Arrived = s.Now
@@ -324,8 +325,8 @@ var willDefects = []Defect{
 		Name: "delayed-will-not-retained", Shows: Run,
 		About:  "A will that is put off is not retained.",
 		Breaks: []string{"v5/MQTT-3.1.2-15"},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				w.Message.Retain = w.Message.Retain && w.Delay == 0
 				return w
 			}
@@ -335,26 +336,24 @@ var willDefects = []Defect{
 		Name: "will-lost-by-session-error", Shows: Run,
 		About:  "A client that uses an invalid Topic Alias, or exceeds the Receive Maximum, loses its will.",
 		Breaks: []string{"v5/3.1.2.5-will-on-server-close"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			erred := map[*server.Conn]bool{}
-			r.Survives = func(c *server.Conn, code packet.ReasonCode) bool {
+			f.SurvivesError = func(c *server.Conn, code packet.ReasonCode) bool {
 				erred[c] = code == packet.TopicAliasInvalid || code == packet.ReceiveMaximumExceeded
 				return false
 			}
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
-				return why != server.Disconnected && why != server.Stopping && !erred[c]
-			}
+			f.PublishesWill = func(c *server.Conn, _ server.Ending, due bool) bool { return due && !erred[c] }
 		},
 	},
 	{
 		Name: "leak-will", Shows: Fuzz,
 		About:  "A will that has been published is kept.",
 		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"},
-		apply: func(r *server.Rules) {
-			keep, standard := leak(128<<10), r.PublishesWill
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
+		apply: func(f *faults) {
+			keep, earlier := leak(128<<10), f.PublishesWill
+			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
 				keep()
-				return standard(c, why)
+				return earlier.Of(c, why, due)
 			}
 		},
 	},

@@ -11,28 +11,30 @@ var keepAliveDefects = []Defect{
 		Name: "keep-alive-ignored", Shows: Run,
 		About:  "A silent client stays connected.",
 		Breaks: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22", "v5/MQTT-3.2.2-22"},
-		apply:  func(r *server.Rules) { r.Silence = func(uint16) float64 { return 0 } },
+		apply:  func(f *faults) { f.Silence = func(uint16, float64) float64 { return 0 } },
 	},
 	{
 		Name: "keep-alive-half", Shows: Run,
 		About:  "A client is disconnected after half its Keep Alive.",
 		Breaks: []string{"v5/MQTT-3.1.2-22", "v311/MQTT-3.1.2-24"},
-		apply:  func(r *server.Rules) { r.Silence = func(keepAlive uint16) float64 { return 0.5 * float64(keepAlive) } },
+		apply: func(f *faults) {
+			f.Silence = func(keepAlive uint16, _ float64) float64 { return 0.5 * float64(keepAlive) }
+		},
 	},
 	{
 		Name: "keep-alive-zero-counted", Shows: Run,
 		About:  "A client with Keep Alive 0 is disconnected after one and a half seconds of silence.",
 		Breaks: []string{"v5/3.1.2.10-keep-alive-zero"},
-		apply: func(r *server.Rules) {
-			r.Silence = func(keepAlive uint16) float64 { return 1.5 * float64(max(keepAlive, 1)) }
+		apply: func(f *faults) {
+			f.Silence = func(keepAlive uint16, _ float64) float64 { return 1.5 * float64(max(keepAlive, 1)) }
 		},
 	},
 	{
 		Name: "ping-without-keep-alive-unanswered", Shows: Run,
 		About:  "PINGREQ is not answered where the Keep Alive is 0.",
 		Breaks: []string{"v311/3.1.2.10-ping-any-time", "v5/3.1.2.10-ping-any-time"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if p.Type() == packet.PINGREQ && c.KeepAlive == 0 {
 					return nil
 				}
@@ -44,12 +46,25 @@ var keepAliveDefects = []Defect{
 		Name: "only-pings-keep-alive", Shows: Run,
 		About:  "Only PINGREQ restarts the Keep Alive.",
 		Breaks: []string{"v5/3.1.2.10-other-packets-count", "v311/MQTT-3.1.2-24"},
-		apply:  func(r *server.Rules) { r.RestartsKeepAlive = func(t packet.Type) bool { return t == packet.PINGREQ } },
+		apply: func(f *faults) {
+			f.skipsKeepAlive = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				keepAlive := c.KeepAlive
+				if keepAlive == 0 || packet.Type(first>>4) == packet.PINGREQ {
+					return false
+				}
+				c.KeepAlive = 0 // the timer runs on, and is not restarted
+				s.Process(c, first, body)
+				c.KeepAlive = keepAlive
+				return true
+			}
+		},
 	},
 	{
 		Name: "pieces-keep-alive", Shows: Warn,
 		About:  "Each byte that comes restarts the Keep Alive, also of a packet that does not end.",
 		Breaks: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"},
-		apply:  func(r *server.Rules) { r.BytesKeepAlive = true },
+		apply: func(f *faults) {
+			f.bytesKeepAlive = func(s *server.Server, c *server.Conn) { s.Touch(c) }
+		},
 	},
 }

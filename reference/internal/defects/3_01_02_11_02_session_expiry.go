@@ -11,8 +11,8 @@ var sessionExpiryDefects = []Defect{
 		Name: "session-lost-on-error", Shows: Run,
 		About:  "A Session ends when its client breaks the protocol.",
 		Breaks: []string{"v5/MQTT-3.1.2-23"},
-		apply: func(r *server.Rules) {
-			r.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				if why == server.Failed {
 					se.Expiry = 0
 				}
@@ -26,8 +26,8 @@ var sessionExpiryDefects = []Defect{
 			"v5/MQTT-3.1.2-23", "v5/3.1.2.11.2-clean-start-with-expiry", "v5/3.1.2.11.2-session-expiry-max",
 			"v5/3.2.2.3.2-session-expiry-override", "v5/4.1-session-lifetime",
 		},
-		apply: func(r *server.Rules) {
-			r.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				if why == server.Dropped {
 					se.Expiry = 0
 				}
@@ -38,8 +38,8 @@ var sessionExpiryDefects = []Defect{
 		Name: "clean-start-not-stored", Shows: Run,
 		About:  "A Session that began with Clean Start 1 ends with its connection.",
 		Breaks: []string{"v5/3.1.2.11.2-clean-start-with-expiry", "v5/MQTT-3.1.2-23"},
-		apply: func(r *server.Rules) {
-			r.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+		apply: func(f *faults) {
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if c.Connect != nil && c.Connect.CleanStart {
 					return 0
 				}
@@ -51,8 +51,8 @@ var sessionExpiryDefects = []Defect{
 		Name: "expiry-absent-stored", Shows: Run,
 		About:  "With Clean Start 0 and no Session Expiry Interval a Session is kept for ever, as with Clean Session 0.",
 		Breaks: []string{"v5/3.1.2.11.2-session-expiry-absent", "v5/3.14.2.2.2-session-expiry-raised-from-zero"},
-		apply: func(r *server.Rules) {
-			r.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+		apply: func(f *faults) {
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if c.Connect != nil && !c.Connect.CleanStart && c.Connect.Properties.SessionExpiryInterval == nil {
 					return server.NeverExpires
 				}
@@ -64,8 +64,8 @@ var sessionExpiryDefects = []Defect{
 		Name: "expiry-zero-stored", Shows: Run,
 		About:  "The Session Expiry Interval 0 is taken as no limit.",
 		Breaks: []string{"v5/3.1.2.11.2-session-expiry-absent", "v5/3.14.2.2.2-session-expiry-changed"},
-		apply: func(r *server.Rules) {
-			r.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+		apply: func(f *faults) {
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if c.Connect != nil && c.Connect.Properties.SessionExpiryInterval != nil && seconds == 0 {
 					return server.NeverExpires
 				}
@@ -77,8 +77,8 @@ var sessionExpiryDefects = []Defect{
 		Name: "expiry-maximum-overflows", Shows: Run,
 		About:  "The Session Expiry Interval FFFFFFFF is taken as a negative number, and the Session as expired.",
 		Breaks: []string{"v5/3.1.2.11.2-session-expiry-max"},
-		apply: func(r *server.Rules) {
-			r.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+		apply: func(f *faults) {
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if c.IsV5() && int32(seconds) < 0 {
 					return 0
 				}
@@ -100,8 +100,8 @@ var sessionExpiryDefects = []Defect{
 			"v5/3.1.2.11.2-session-expiry-max", "v5/3.2.2.3.2-session-expiry-override", "v5/4.1-session-lifetime",
 			"v5/MQTT-3.1.2-6", "v5/3.14.2.2.2-session-expiry-kept", "v5/MQTT-3.1.4-4",
 		},
-		apply: func(r *server.Rules) {
-			r.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+		apply: func(f *faults) {
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if c.IsV5() && seconds == c.Expiry {
 					return 0
 				}
@@ -113,16 +113,16 @@ var sessionExpiryDefects = []Defect{
 		Name: "successor-not-kept", Shows: Run,
 		About:  "A Session that takes the place of a stored one ends with its connection.",
 		Breaks: []string{"v5/MQTT-3.1.2-23"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			clean, successor := false, map[*server.Session]bool{}
-			r.StartsClean = func(p *packet.Connect, _ bool) bool {
+			f.StartsClean = func(p *packet.Connect, _, _ bool) bool {
 				clean = p.CleanStart
 				return clean
 			}
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
 				successor[se], clean = clean, false
 			}
-			r.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if successor[c.Session] {
 					return 0
 				}
@@ -134,9 +134,9 @@ var sessionExpiryDefects = []Defect{
 		Name: "earlier-expiry-holds", Shows: Run,
 		About:  "A Session Expiry Interval of 0 does not replace that of an earlier connection.",
 		Breaks: []string{"v5/3.1.2.11.2-session-expiry-absent"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			before := map[*server.Session]uint32{}
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
 				if se.Expiry == 0 {
 					se.Expiry = before[se]
 				}

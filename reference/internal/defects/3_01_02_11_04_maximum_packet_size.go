@@ -29,8 +29,8 @@ var packetSizeDefects = []Defect{
 		Name: "packet-size-off-by-one", Shows: Run,
 		About:  "The first byte of a message is not counted for the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
-		apply: func(r *server.Rules) {
-			r.CountedSize = func(p packet.Packet, size int) int {
+		apply: func(f *faults) {
+			f.CountedSize = func(p packet.Packet, size int) int {
 				if p.Type() == packet.PUBLISH {
 					return size - 1
 				}
@@ -42,8 +42,8 @@ var packetSizeDefects = []Defect{
 		Name: "packet-size-without-identifier", Shows: Run,
 		About:  "The Subscription Identifier of a message is not counted for the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
-		apply: func(r *server.Rules) {
-			r.CountedSize = func(p packet.Packet, size int) int {
+		apply: func(f *faults) {
+			f.CountedSize = func(p packet.Packet, size int) int {
 				if m, ok := p.(*packet.Publish); ok {
 					return size - 5*len(m.Properties.SubscriptionIdentifiers)
 				}
@@ -55,8 +55,8 @@ var packetSizeDefects = []Defect{
 		Name: "packet-size-without-alias", Shows: Run,
 		About:  "The Topic Alias of a message is not counted for the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
-		apply: func(r *server.Rules) {
-			r.CountedSize = func(p packet.Packet, size int) int {
+		apply: func(f *faults) {
+			f.CountedSize = func(p packet.Packet, size int) int {
 				if m, ok := p.(*packet.Publish); ok && m.Properties.TopicAlias != nil {
 					return size - 3
 				}
@@ -83,14 +83,14 @@ var packetSizeDefects = []Defect{
 		About: "A message that is too large for the client keeps its place in the Receive Maximum, and is sent " +
 			"when the client comes back.",
 		Breaks: []string{"v5/MQTT-3.1.2-25"},
-		apply:  func(r *server.Rules) { r.Discarded = func(*server.Server, *server.Conn, *server.Delivery) {} },
+		apply:  func(f *faults) { f.Discarded = func(*server.Server, *server.Conn, *server.Delivery) {} },
 	},
 	{
 		Name: "too-large-ends-connection", Shows: Run,
 		About:  "A message that is too large for the client ends its connection.",
 		Breaks: []string{"v5/MQTT-3.1.2-25"},
-		apply: func(r *server.Rules) {
-			r.Discarded = func(s *server.Server, c *server.Conn, d *server.Delivery) {
+		apply: func(f *faults) {
+			f.Discarded = func(s *server.Server, c *server.Conn, d *server.Delivery) {
 				c.Session.Done(d)
 				s.Fail(c, packet.PacketTooLarge, "a message is larger than you take")
 			}
@@ -100,8 +100,8 @@ var packetSizeDefects = []Defect{
 		Name: "too-large-for-all", Shows: Run,
 		About:  "A message that is too large for one client goes to none.",
 		Breaks: []string{"v5/MQTT-3.1.2-25"},
-		apply: func(r *server.Rules) {
-			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for se := range found {
 					if c := se.Conn; c != nil && c.MaxPacket > 0 && len(m.Payload) >= int(c.MaxPacket) {
 						clear(found)
@@ -115,8 +115,8 @@ var packetSizeDefects = []Defect{
 		Name: "too-large-unretained", Shows: Run,
 		About:  "A retained message that is too large for a client is removed.",
 		Breaks: []string{"v5/MQTT-3.1.2-25"},
-		apply: func(r *server.Rules) {
-			r.Discarded = func(s *server.Server, c *server.Conn, d *server.Delivery) {
+		apply: func(f *faults) {
+			f.Discarded = func(s *server.Server, c *server.Conn, d *server.Delivery) {
 				c.Session.Done(d)
 				if d.Retain {
 					s.Retained.Delete(d.Message.Topic)
@@ -152,19 +152,19 @@ var packetSizeDefects = []Defect{
 
 // anySizeAlong makes a defect of sending what takes a way whatever the client's
 // Maximum Packet Size is.
-func anySizeAlong(w way) func(*server.Rules) {
-	return func(r *server.Rules) {
+func anySizeAlong(w way) func(*faults) {
+	return func(f *faults) {
 		exempt := map[*packet.Publish]bool{}
-		along(w, func(_ *server.Message, p *packet.Publish) { exempt[p] = true })(r)
-		r.HonoursPacketSize = func(p packet.Packet) bool {
+		along(w, func(_ *server.Message, p *packet.Publish) { exempt[p] = true })(f)
+		f.SendsOversized = func(p packet.Packet) bool {
 			m, ok := p.(*packet.Publish)
-			return !ok || !exempt[m]
+			return ok && exempt[m]
 		}
 	}
 }
 
 // sendsAnySize makes a defect of sending some packets whatever the client's
 // Maximum Packet Size is.
-func sendsAnySize(which func(p packet.Packet) bool) func(*server.Rules) {
-	return func(r *server.Rules) { r.HonoursPacketSize = func(p packet.Packet) bool { return !which(p) } }
+func sendsAnySize(which func(p packet.Packet) bool) func(*faults) {
+	return func(f *faults) { f.SendsOversized = func(p packet.Packet) bool { return which(p) } }
 }

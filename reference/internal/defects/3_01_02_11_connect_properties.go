@@ -11,8 +11,8 @@ var connectPropertyDefects = []Defect{
 		Name: "response-information-unasked", Shows: Run,
 		About:  "Every client gets Response Information.",
 		Breaks: []string{"v5/MQTT-3.1.2-28"},
-		apply: func(r *server.Rules) {
-			r.Announced = func(ps *packet.Properties) {
+		apply: func(f *faults) {
+			f.Announced = func(ps *packet.Properties) {
 				if text := "answers"; ps.ResponseInformation == nil {
 					ps.ResponseInformation = &text
 				}
@@ -65,8 +65,8 @@ var connectPropertyDefects = []Defect{
 		Name: "repeated-user-property-refused", Shows: Run,
 		About:  "A CONNECT in which the name of a User Property stands twice is refused.",
 		Breaks: []string{"v5/3.1.2.11.8-user-property-repeats"},
-		apply: func(r *server.Rules) {
-			r.Refuses = func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+		apply: func(f *faults) {
+			f.Admission = refusing(func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
 				seen := map[string]bool{}
 				for _, u := range p.Properties.UserProperties {
 					if seen[u.Name] {
@@ -75,7 +75,7 @@ var connectPropertyDefects = []Defect{
 					seen[u.Name] = true
 				}
 				return server.Refusal{}, false
-			}
+			})
 		},
 	},
 	{
@@ -100,8 +100,8 @@ var connectPropertyDefects = []Defect{
 		Name: "alias-passed-on", Shows: Run,
 		About:  "The Topic Alias of the publisher is passed on to subscribers.",
 		Breaks: []string{"v5/MQTT-3.1.2-27"},
-		apply: func(r *server.Rules) {
-			r.Forwarded = func(ps *packet.Properties) packet.Properties {
+		apply: func(f *faults) {
+			f.forwarded = func(ps *packet.Properties) packet.Properties {
 				all := server.ForwardedProperties(ps)
 				all.TopicAlias = ps.TopicAlias
 				return all
@@ -115,21 +115,21 @@ var connectPropertyDefects = []Defect{
 			"v5/MQTT-3.1.2-27", "v5/3.1.2.11.5-topic-alias-maximum-default", "v5/MQTT-6.0.0-2",
 			"v5/4.7.2-dollar-explicit-filter",
 		},
-		apply: func(r *server.Rules) { r.AliasesGiven = func(maximum uint16) uint16 { return max(1, maximum) } },
+		apply: func(f *faults) { f.aliasesGiven = func(maximum uint16) uint16 { return max(1, maximum) } },
 	},
 	{
 		Name: "one-alias-too-many", Shows: Run,
 		About:  "A client gets a Topic Alias more than it takes.",
 		Breaks: []string{"v5/MQTT-3.1.2-26", "v5/MQTT-3.3.2-11"},
-		apply: func(r *server.Rules) {
-			r.AliasesGiven = func(maximum uint16) uint16 { return maximum + min(maximum, 1) }
+		apply: func(f *faults) {
+			f.aliasesGiven = func(maximum uint16) uint16 { return maximum + min(maximum, 1) }
 		},
 	},
 	{
 		Name: "problems-unasked", Shows: Run,
 		About:  "A client that wants no problem information gets it in every answer but AUTH.",
 		Breaks: []string{"v5/MQTT-3.1.2-29"},
-		apply:  func(r *server.Rules) { r.HonoursProblemInfo = isAuth },
+		apply:  func(f *faults) { f.IgnoresProblemInfo = notAuth },
 	},
 	{
 		Name: "illegal-first-value-overwritten", Shows: Warn,
@@ -139,8 +139,8 @@ var connectPropertyDefects = []Defect{
 			"v5/3.1.2.11.3-connect-receive-maximum-twice", "v5/3.1.2.11.4-connect-maximum-packet-size-twice",
 			"v5/3.1.3.2.6-will-response-topic-twice", "v5/3.8.2.1.2-subscribe-subscription-identifier-twice",
 		},
-		apply: func(r *server.Rules) {
-			r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
 				const level, flags, properties, willFlag = 6, 7, 10, 0x04 // of CONNECT
 				switch kind := packet.Type(first >> 4); {
 				case kind == packet.SUBSCRIBE && c.IsV5():

@@ -58,14 +58,14 @@ var connectPayloadDefects = []Defect{
 		Name: "empty-id-without-clean-accepted", Shows: Run,
 		About:  "An empty Client Identifier with Clean Session 0 is taken.",
 		Breaks: []string{"v311/MQTT-3.1.3-8"},
-		apply:  func(r *server.Rules) { r.RefusesEmptyID = false },
+		apply:  func(f *faults) { f.AcceptsEmptyClientID = true },
 	},
 	{
 		Name: "empty-id-code-1", Shows: Run,
 		About:  "A Client Identifier is refused with code 1.",
 		Breaks: []string{"v311/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9"},
-		apply: func(r *server.Rules) {
-			r.RefusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
+		apply: func(f *faults) {
+			f.refusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
 				if code == 2 {
 					return 1
 				}
@@ -77,34 +77,32 @@ var connectPayloadDefects = []Defect{
 		Name: "assigned-ids-alike", Shows: Run,
 		About:  "Every client without a Client Identifier gets the same one.",
 		Breaks: []string{"v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6", "v5/MQTT-3.2.2-16"},
-		apply: func(r *server.Rules) {
-			r.AssignedID, r.AssignsUnique = func(string) string { return "anonymous" }, false
-		},
+		apply:  func(f *faults) { f.AssignedID = func(string) string { return "anonymous" } },
 	},
 	{
 		Name: "short-ids-refused", Shows: Run,
 		About:  "A Client Identifier of one byte is refused.",
 		Breaks: []string{"v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"},
-		apply:  func(r *server.Rules) { r.TakesClientID = func(id string) bool { return len(id) > 1 } },
+		apply:  func(f *faults) { f.RejectsClientID = func(id string) bool { return len(id) <= 1 } },
 	},
 	{
 		Name: "long-ids-refused", Shows: Run,
 		About:  "A Client Identifier of 23 bytes is refused.",
 		Breaks: []string{"v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"},
-		apply:  func(r *server.Rules) { r.TakesClientID = func(id string) bool { return len(id) != 23 } },
+		apply:  func(f *faults) { f.RejectsClientID = func(id string) bool { return len(id) == 23 } },
 	},
 	{
 		Name: "refusal-unanswered", Shows: Run,
 		About:  "A CONNECT that is refused gets no CONNACK.",
 		Breaks: []string{"v311/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9", "v311/3.1.4-checks-fail-connack"},
-		apply:  func(r *server.Rules) { r.AnswersRefusal = func(*server.Conn, server.Refusal) bool { return false } },
+		apply:  func(f *faults) { f.omitsRefusal = func(*server.Conn, server.Refusal) bool { return true } },
 	},
 	{
 		Name: "payload-order", Shows: Run,
 		About:  "Will Payload and User Name are taken from each other's place.",
 		Breaks: []string{"v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"},
-		apply: func(r *server.Rules) {
-			r.Connect = func(p *packet.Connect) *packet.Connect {
+		apply: func(f *faults) {
+			f.Connect = func(p *packet.Connect) *packet.Connect {
 				if p.Will != nil && p.Username != nil {
 					payload := string(p.Will.Payload)
 					p.Will.Payload, *p.Username = []byte(*p.Username), payload
@@ -135,8 +133,8 @@ var connectPayloadDefects = []Defect{
 		Name: "sessions-mixed-up", Shows: Run,
 		About:  "What is stored for one Session is given to another with a subscription beside it.",
 		Breaks: []string{"v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"},
-		apply: func(r *server.Rules) {
-			r.Matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				beside := m.Topic[:strings.LastIndexByte(m.Topic, '/')+1]
 				for se, x := range found {
 					if se.Conn != nil {
@@ -160,8 +158,8 @@ var connectPayloadDefects = []Defect{
 			"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary", "v311/7.1.1-packet-format",
 			"v5/7.1.1-packet-format",
 		},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				for i, b := range w.Message.Payload {
 					if b == 0 {
 						w.Message.Payload = w.Message.Payload[:i]
@@ -180,8 +178,8 @@ var connectPayloadDefects = []Defect{
 			"v311/3.1.2.5-will-on-takeover", "v311/3.1.2.5-will-on-network-drop", "v311/MQTT-3.1.2-8",
 			"v5/MQTT-3.1.2-8",
 		},
-		apply: func(r *server.Rules) {
-			r.WillDelay = func(delay, expiry uint32) uint32 {
+		apply: func(f *faults) {
+			f.WillDelay = func(delay, expiry, _ uint32) uint32 {
 				if delay == 0 {
 					return expiry
 				}
@@ -193,7 +191,7 @@ var connectPayloadDefects = []Defect{
 		Name: "will-despite-return", Shows: Run,
 		About:  "A will that is put off is published although its client is back.",
 		Breaks: []string{"v5/MQTT-3.1.3-9", "v5/3.1.3.2.2-no-will-on-takeover-with-delay"},
-		apply:  func(r *server.Rules) { r.CancelsWill = false },
+		apply:  func(f *faults) { f.KeepsWillOnResume = true },
 	},
 	{
 		Name: "takeover-ignores-will-delay", Shows: Run,
@@ -210,9 +208,9 @@ var connectPayloadDefects = []Defect{
 		Name: "will-lost-with-session", Shows: Run,
 		About:  "A will whose delay is not over is lost when the Session ends.",
 		Breaks: []string{"v5/3.1.3.2.2-will-at-session-end", "v5/3.1.3.2.2-will-on-takeover-clean-start"},
-		apply: func(r *server.Rules) {
-			r.WillDelay = func(delay, _ uint32) uint32 { return delay }
-			r.EndsWill = false
+		apply: func(f *faults) {
+			f.WillDelay = func(delay, _, _ uint32) uint32 { return delay }
+			f.DropsWillWithSession = true
 		},
 	},
 	{
@@ -225,8 +223,8 @@ var connectPayloadDefects = []Defect{
 		Name: "assigned-id-not-used", Shows: Run,
 		About:  "CONNACK tells another Client Identifier than the one that the server has made.",
 		Breaks: []string{"v5/MQTT-3.1.3-7"},
-		apply: func(r *server.Rules) {
-			r.Announced = func(ps *packet.Properties) {
+		apply: func(f *faults) {
+			f.Announced = func(ps *packet.Properties) {
 				if id := ps.AssignedClientIdentifier; id != nil {
 					other := *id + "-0"
 					ps.AssignedClientIdentifier = &other
@@ -238,13 +236,13 @@ var connectPayloadDefects = []Defect{
 		Name: "refused-id-left-open", Shows: Run,
 		About:  "A Client Identifier with a slash is refused, and the connection stays open.",
 		Breaks: []string{"v5/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			slash := false
-			r.TakesClientID = func(id string) bool {
+			f.RejectsClientID = func(id string) bool {
 				slash = strings.Contains(id, "/")
-				return !slash
+				return slash
 			}
-			r.AfterRefusal = func(s *server.Server, c *server.Conn) {
+			f.AfterRefusal = func(s *server.Server, c *server.Conn) {
 				if !slash {
 					s.Close(c, server.Failed)
 					return
@@ -258,8 +256,8 @@ var connectPayloadDefects = []Defect{
 		Name: "empty-will-dropped", Shows: Run,
 		About:  "A will without a payload is taken for none.",
 		Breaks: []string{"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				if len(w.Message.Payload) == 0 {
 					return nil
 				}
@@ -271,8 +269,8 @@ var connectPayloadDefects = []Defect{
 		Name: "will-user-properties-reversed", Shows: Run,
 		About:  "The User Properties of a will are passed on in reverse order.",
 		Breaks: []string{"v5/MQTT-3.1.3-10"},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				w.Message.Properties.UserProperties = slices.Clone(w.Message.Properties.UserProperties)
 				slices.Reverse(w.Message.Properties.UserProperties)
 				return w
@@ -286,23 +284,23 @@ var connectPayloadDefects = []Defect{
 			"v5/3.1.3.2-will-properties-forwarded", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16",
 			"v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
 		},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message = bare(w.Message); return w }
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message = bare(w.Message); return w }
 		},
 	},
 	{
 		Name: "will-expiry-from-drop", Shows: Run,
 		About:  "The time of a will is counted from the end of the connection.",
 		Breaks: []string{"v5/3.1.3.2.4-will-expiry-sent"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			ended := map[string]time.Time{}
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { delete(ended, se.ID) }
-			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) { ended[se.ID] = s.Now }
-			r.Accepts = func(m *server.Message) bool {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { delete(ended, se.ID) }
+			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) { ended[se.ID] = s.Now }
+			f.DropsMessage = func(m *server.Message) bool {
 				if at, gone := ended[m.Publisher]; gone {
 					m.Arrived = at
 				}
-				return true
+				return false
 			}
 		},
 	},
@@ -328,10 +326,9 @@ var connectPayloadDefects = []Defect{
 		Name: "delayed-will-lost-on-takeover", Shows: Warn,
 		About:  "A will with a delay is thrown away when its connection is taken over.",
 		Breaks: []string{"v5/3.1.3.2.2-will-on-takeover-clean-start"},
-		apply: func(r *server.Rules) {
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
-				return why != server.Disconnected && why != server.Stopping &&
-					(why != server.TakenOver || c.Will.Delay == 0)
+		apply: func(f *faults) {
+			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
+				return due && (why != server.TakenOver || c.Will.Delay == 0)
 			}
 		},
 	},
@@ -342,8 +339,8 @@ var connectPayloadDefects = []Defect{
 			"v5/3.1.3.2-will-properties-forwarded", "v5/MQTT-3.3.2-4", "v5/3.1.3.2.4-will-expiry-sent",
 			"v5/MQTT-3.3.2-5", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20",
 		},
-		apply: func(r *server.Rules) {
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				w.Message.Properties = packet.Properties{UserProperties: w.Message.Properties.UserProperties}
 				w.Message.Expiry = nil
 				return w
@@ -362,19 +359,19 @@ var connectPayloadDefects = []Defect{
 		Name: "will-called-off-comes-later", Shows: Run,
 		About:  "A will that the client has called off by its return is published at the end of that connection.",
 		Breaks: []string{"v5/MQTT-3.1.3-9"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			stored, owed := map[*server.Session]*server.Will{}, map[*server.Session]*server.Will{}
-			r.StoredWill = func(se *server.Session, w *server.Will) *server.Will {
+			f.storedWill = func(se *server.Session, w *server.Will) *server.Will {
 				stored[se] = w
 				return w
 			}
-			r.Attached = func(s *server.Server, se *server.Session, resumed bool) {
+			f.Attached = func(s *server.Server, se *server.Session, resumed bool) {
 				if w := stored[se]; resumed && w != nil && s.Now.Sub(se.Ended) < s.Seconds(float64(w.Delay)) {
 					owed[se] = w
 				}
 				delete(stored, se)
 			}
-			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
 				if why == server.Disconnected {
 					delete(stored, se)
 				}
@@ -390,12 +387,12 @@ var connectPayloadDefects = []Defect{
 
 // malformedIf is the fault of taking some CONNECT packets for malformed, which MQTT 3.1.1
 // has no CONNACK for.
-func malformedIf(text string, some func(*packet.Connect) bool) func(*server.Rules) {
+func malformedIf(text string, some func(*packet.Connect) bool) func(*faults) {
 	malformed := server.Refusal{V5: packet.MalformedPacket, Text: text}
-	return func(r *server.Rules) {
-		r.Refuses = func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+	return func(f *faults) {
+		f.Admission = refusing(func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
 			return malformed, some(p)
-		}
-		r.AnswersRefusal = func(c *server.Conn, why server.Refusal) bool { return c.IsV5() || why != malformed }
+		})
+		f.omitsRefusal = func(c *server.Conn, why server.Refusal) bool { return !c.IsV5() && why == malformed }
 	}
 }

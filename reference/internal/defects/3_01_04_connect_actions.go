@@ -14,7 +14,7 @@ var connectActionDefects = []Defect{
 			"v311/MQTT-3.1.4-1", "v311/MQTT-3.1.2-19", "v311/MQTT-3.1.2-21", "v311/MQTT-3.1.2-9", "v311/MQTT-3.1.3-3",
 			"v5/MQTT-3.1.2-17", "v5/MQTT-3.1.2-19", "v5/MQTT-3.1.2-9", "v5/MQTT-3.1.3-3", "v5/MQTT-3.1.4-1",
 		},
-		apply: func(r *server.Rules) { r.Tolerated[packet.RuleShortConnect] = true },
+		apply: func(f *faults) { f.Tolerated[packet.RuleShortConnect] = true },
 	},
 	{
 		Name: "surplus-connect-accepted", Shows: Run,
@@ -29,15 +29,15 @@ var connectActionDefects = []Defect{
 		Name: "broken-connect-answered", Shows: Run,
 		About:  "A CONNECT with bytes behind its last field gets a CONNACK in MQTT 3.1.1.",
 		Breaks: []string{"v311/MQTT-3.1.4-1"},
-		apply: func(r *server.Rules) {
-			r.AnswersBrokenConnect = func(broken packet.Rule) bool { return broken == packet.RuleSurplusConnect }
+		apply: func(f *faults) {
+			f.AnswersMalformedConnect = func(broken packet.Rule) bool { return broken == packet.RuleSurplusConnect }
 		},
 	},
 	{
 		Name: "anybody-let-in", Shows: Hook,
 		About:  "A wrong password is let in.",
 		Breaks: []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2"},
-		apply:  func(r *server.Rules) { r.LetsEverybodyIn = true },
+		apply:  func(f *faults) { f.AcceptsAnyCredentials = true },
 	},
 	{
 		Name: "connack-missing", Shows: Run,
@@ -46,16 +46,16 @@ var connectActionDefects = []Defect{
 			"v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5", "v311/3.1.3.3-will-message-bytes",
 			"v5/3.1.3.4-will-payload-binary",
 		},
-		apply: func(r *server.Rules) {
-			r.AnswersConnect = func(p *packet.Connect) bool { return p.Will == nil || len(p.Will.Payload) > 0 }
+		apply: func(f *faults) {
+			f.OmitsConnack = func(p *packet.Connect) bool { return p.Will != nil && len(p.Will.Payload) <= 0 }
 		},
 	},
 	{
 		Name: "acts-after-refusal", Shows: Run,
 		About:  "Packets behind a refused CONNECT are carried out before the connection is closed.",
 		Breaks: []string{"v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"},
-		apply: func(r *server.Rules) {
-			r.AfterRefusal = func(s *server.Server, c *server.Conn) {
+		apply: func(f *faults) {
+			f.AfterRefusal = func(s *server.Server, c *server.Conn) {
 				rest := c.Buf
 				c.Buf = nil
 				adopt(s, c)
@@ -78,9 +78,7 @@ var connectActionDefects = []Defect{
 		Name: "pipelining-lost", Shows: Run,
 		About:  "What comes together with CONNECT is thrown away.",
 		Breaks: []string{"v311/3.1.4-pipelining", "v5/3.1.4-pipelining"},
-		apply: func(r *server.Rules) {
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.Buf = nil }
-		},
+		apply:  func(f *faults) { f.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.Buf = nil } },
 	},
 	{
 		Name: "takeover-ignored", Shows: Run,
@@ -88,7 +86,7 @@ var connectActionDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3", "v5/MQTT-3.1.3-7", "v5/3.1.3.2.2-will-on-takeover-clean-start",
 		},
-		apply: func(r *server.Rules) { r.TakesOver = func(*server.Conn) bool { return false } },
+		apply: func(f *faults) { f.SkipsTakeover = func(*server.Conn) bool { return true } },
 	},
 	{
 		Name: "takeover-ignores-clean", Shows: Run,
@@ -97,16 +95,16 @@ var connectActionDefects = []Defect{
 			"v311/MQTT-3.1.4-3", "v311/MQTT-3.2.2-1", "v5/MQTT-3.1.4-4", "v5/MQTT-3.2.2-2",
 			"v5/3.1.3.2.2-will-on-takeover-clean-start",
 		},
-		apply: func(r *server.Rules) {
-			r.StartsClean = func(p *packet.Connect, live bool) bool { return p.CleanStart && !live }
+		apply: func(f *faults) {
+			f.StartsClean = func(p *packet.Connect, live, _ bool) bool { return p.CleanStart && !live }
 		},
 	},
 	{
 		Name: "takeover-always-clean", Shows: Run,
 		About:  "Taking an older connection over starts a new Session.",
 		Breaks: []string{"v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"},
-		apply: func(r *server.Rules) {
-			r.StartsClean = func(p *packet.Connect, live bool) bool { return p.CleanStart || live }
+		apply: func(f *faults) {
+			f.StartsClean = func(p *packet.Connect, live, _ bool) bool { return p.CleanStart || live }
 		},
 	},
 	{
@@ -114,12 +112,12 @@ var connectActionDefects = []Defect{
 		About: "A connection is taken over together with its open QoS 2 publications, which the old " +
 			"handler still walks.",
 		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"},
-		apply: func(r *server.Rules) {
-			r.TakesOver = func(old *server.Conn) bool {
+		apply: func(f *faults) {
+			f.SkipsTakeover = func(old *server.Conn) bool {
 				if len(old.Session.Pending) > 0 {
 					old.Session = nil
 				}
-				return old.Session.Conn != nil
+				return old.Session.Conn == nil
 			}
 		},
 	},

@@ -11,13 +11,29 @@ var connectDefects = []Defect{
 		Name: "before-connect-ignored", Shows: Warn,
 		About:  "Packets before CONNECT are ignored.",
 		Breaks: []string{"v311/MQTT-3.1.0-1", "v5/MQTT-3.1.0-1"},
-		apply:  func(r *server.Rules) { r.IgnoresBeforeConnect = true },
+		apply: func(f *faults) {
+			f.ignoresBeforeConnect = func(_ *server.Server, c *server.Conn, first byte, _ []byte) bool {
+				return c.State == server.AwaitingConnect && packet.Type(first>>4) != packet.CONNECT
+			}
+		},
 	},
 	{
 		Name: "second-connect-accepted", Shows: Run,
 		About:  "A second CONNECT is answered with CONNACK 0.",
 		Breaks: []string{"v311/MQTT-3.1.0-2", "v5/MQTT-3.1.0-2", "v5/MQTT-3.2.0-2"},
-		apply:  func(r *server.Rules) { r.ServesSecondConnect = true },
+		apply: func(f *faults) {
+			f.servesSecondConnect = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				if c.State == server.AwaitingConnect || packet.Type(first>>4) != packet.CONNECT {
+					return false
+				}
+				d := packet.Decoder{Version: c.WireVersion(), From: packet.FromClient, Tolerate: s.Tolerate}
+				if _, err := d.Decode(first, body); err != nil {
+					return false
+				}
+				s.Send(c, &packet.Connack{})
+				return true
+			}
+		},
 	},
 	{
 		Name: "any-protocol-name", Shows: Run,
@@ -71,19 +87,19 @@ var connectDefects = []Defect{
 		Name: "lone-password-refused", Shows: Warn,
 		About:  "A password without a User Name is refused as malformed, as in MQTT 3.1.1.",
 		Breaks: []string{"v5/3.1.2.9-password-without-user-name"},
-		apply: func(r *server.Rules) {
-			r.Refuses = func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
+		apply: func(f *faults) {
+			f.Admission = refusing(func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
 				return server.Refusal{V5: packet.MalformedPacket, Text: "the password has no User Name"},
 					p.Password != nil && p.Username == nil
-			}
+			})
 		},
 	},
 	{
 		Name: "crash-before-connect", Shows: Fuzz,
 		About:  "The handler of a packet that comes before CONNECT looks for its Session.",
 		Breaks: []string{"v311/MQTT-3.1.0-1", "v5/MQTT-3.1.0-1"},
-		apply: func(r *server.Rules) {
-			r.Skips = lookedAt(func(c *server.Conn, first byte, _ []byte) {
+		apply: func(f *faults) {
+			f.Frame = lookedAt(func(c *server.Conn, first byte, _ []byte) {
 				if c.State == server.AwaitingConnect && packet.Type(first>>4) != packet.CONNECT {
 					_ = c.Session.ID
 				}

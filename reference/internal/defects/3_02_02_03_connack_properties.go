@@ -1,6 +1,7 @@
 package defects
 
 import (
+	"math"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
@@ -13,32 +14,32 @@ var connackPropertyDefects = []Defect{
 		Name: "shared-granted-unsupported", Shows: Warn,
 		About:  "A server without shared subscriptions grants them.",
 		Breaks: []string{"v5/3.2.2.3.13-shared-not-supported"},
-		apply:  func(r *server.Rules) { r.EnforcesShared = false },
+		apply:  func(f *faults) { f.IgnoresSharedAvailable = true },
 	},
 	{
 		Name: "identifiers-granted-unsupported", Shows: Warn,
 		About:  "A server without Subscription Identifiers takes them.",
 		Breaks: []string{"v5/3.2.2.3.12-subscription-id-not-supported"},
-		apply:  func(r *server.Rules) { r.EnforcesIdentifiers = false },
+		apply:  func(f *faults) { f.IgnoresIdentifiersAvailable = true },
 	},
 	{
 		Name: "incoming-limit-unannounced", Shows: Run,
 		About:  "A client is disconnected for more than 100 open publications, whatever the server announces to take.",
 		Breaks: []string{"v5/3.2.2.3.3-receive-maximum-offered"},
-		apply:  func(r *server.Rules) { r.ReceiveMaximum = func(announced int) int { return min(announced, 100) } },
+		apply:  func(f *faults) { f.receiveMaximum = func(announced int) int { return min(announced, 100) } },
 	},
 	{
 		Name: "maximum-qos-unannounced", Shows: Hook,
 		About:  "CONNACK has no Maximum QoS where the server takes no higher one.",
 		Breaks: []string{"v5/MQTT-3.2.2-9"},
-		apply:  func(r *server.Rules) { r.Announced = func(ps *packet.Properties) { ps.MaximumQoS = nil } },
+		apply:  func(f *faults) { f.Announced = func(ps *packet.Properties) { ps.MaximumQoS = nil } },
 	},
 	{
 		Name: "qos2-not-taken", Shows: Run,
 		About:  "A PUBLISH at QoS 2 ends the connection though no Maximum QoS is announced.",
 		Breaks: []string{"v5/MQTT-3.2.2-9", "v5/MQTT-3.3.4-1", "v5/MQTT-4.3.3-8", "v5/3.3.2.3.4-alias-set-and-use"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && c.IsV5() && m.QoS == 2 {
 					s.Fail(c, packet.QoSNotSupported, "QoS 2 is not supported")
 					return nil
@@ -51,8 +52,8 @@ var connackPropertyDefects = []Defect{
 		Name: "maximum-qos-limits-subscribe", Shows: Hook,
 		About:  "A SUBSCRIBE for a QoS above the Maximum QoS ends the connection.",
 		Breaks: []string{"v5/MQTT-3.2.2-10"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				m, ok := p.(*packet.Subscribe)
 				if !ok || !c.IsV5() {
 					return p
@@ -71,13 +72,13 @@ var connackPropertyDefects = []Defect{
 		Name: "maximum-qos-not-enforced", Shows: Hook,
 		About:  "Publications and wills above the Maximum QoS are taken.",
 		Breaks: []string{"v5/MQTT-3.2.2-12", "v5/MQTT-3.2.2-11"},
-		apply:  func(r *server.Rules) { r.EnforcesMaximumQoS = false },
+		apply:  func(f *faults) { f.IgnoresMaximumQoS = true },
 	},
 	{
 		Name: "retain-available-not-enforced", Shows: Hook,
 		About:  "Publications and wills with RETAIN 1 are taken where retained messages are not available.",
 		Breaks: []string{"v5/MQTT-3.2.2-13", "v5/MQTT-3.2.2-14"},
-		apply:  func(r *server.Rules) { r.EnforcesRetainAvailable = false },
+		apply:  func(f *faults) { f.IgnoresRetainAvailable = true },
 	},
 	{
 		Name: "limits-without-codes", Shows: Hook,
@@ -86,14 +87,14 @@ var connackPropertyDefects = []Defect{
 			"v5/3.2.2.3.4-publish-above-maximum-qos", "v5/3.2.2.3.5-publish-retain-not-available",
 			"v5/3.2.2.2-connack-code-9a", "v5/3.2.2.2-connack-code-9b",
 		},
-		apply: func(r *server.Rules) {
-			r.DisconnectCode = func(code packet.ReasonCode) packet.ReasonCode {
+		apply: func(f *faults) {
+			f.disconnectCode = func(code packet.ReasonCode) packet.ReasonCode {
 				if code == packet.QoSNotSupported || code == packet.RetainNotSupported {
 					return packet.ProtocolError
 				}
 				return code
 			}
-			r.RefusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode { return r.DisconnectCode(code) }
+			f.refusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode { return f.disconnectCode(code) }
 		},
 	},
 	{
@@ -103,8 +104,8 @@ var connackPropertyDefects = []Defect{
 			"v5/3.2.2.3.11-wildcard-available-value", "v5/3.2.2.3.12-subscription-id-available-value",
 			"v5/3.2.2.3.13-shared-available-value",
 		},
-		apply: func(r *server.Rules) {
-			r.Announced = func(ps *packet.Properties) {
+		apply: func(f *faults) {
+			f.Announced = func(ps *packet.Properties) {
 				ps.WildcardSubscriptionAvailable, ps.SubscriptionIdentifierAvailable, ps.SharedSubscriptionAvailable = nil,
 					nil, nil
 			}
@@ -117,8 +118,8 @@ var connackPropertyDefects = []Defect{
 			"v5/3.2.2.3.11-wildcard-available-value", "v5/3.2.2.3.12-subscription-id-available-value",
 			"v5/3.2.2.3.13-shared-available-value", "v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.8.4-1",
 		},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				m, ok := p.(*packet.Subscribe)
 				if !ok || !c.IsV5() || len(m.Subscriptions) == 0 {
 					return p
@@ -142,8 +143,8 @@ var connackPropertyDefects = []Defect{
 		Name: "expiry-16-bits", Shows: Run,
 		About:  "Of the Session Expiry Interval only the lower 16 bits are kept.",
 		Breaks: []string{"v5/3.2.2.3.2-session-expiry-override"},
-		apply: func(r *server.Rules) {
-			r.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+		apply: func(f *faults) {
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if c.IsV5() {
 					return seconds & 0xffff
 				}
@@ -155,8 +156,8 @@ var connackPropertyDefects = []Defect{
 		Name: "expiry-announced-not-used", Shows: Run,
 		About:  "CONNACK announces a Session Expiry Interval of a day, and that of the client is used.",
 		Breaks: []string{"v5/3.2.2.3.2-session-expiry-override"},
-		apply: func(r *server.Rules) {
-			r.Announced = func(ps *packet.Properties) {
+		apply: func(f *faults) {
+			f.Announced = func(ps *packet.Properties) {
 				day := uint32(86400)
 				ps.SessionExpiryInterval = &day
 			}
@@ -286,15 +287,15 @@ var connackPropertyDefects = []Defect{
 		Name: "keep-alive-of-session", Shows: Run,
 		About:  "The Keep Alive of the CONNECT that began a Session is used for all its connections.",
 		Breaks: []string{"v5/MQTT-3.2.2-22", "v311/MQTT-3.1.2-24"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			first := map[*server.Session]uint16{}
 			var now *server.Session
-			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
 				if now = se; !resumed {
 					delete(first, se)
 				}
 			}
-			r.Silence = func(keepAlive uint16) float64 {
+			f.Silence = func(keepAlive uint16, _ float64) float64 {
 				if _, known := first[now]; !known {
 					first[now] = keepAlive
 				}
@@ -306,19 +307,19 @@ var connackPropertyDefects = []Defect{
 		Name: "assigned-id-not-returned", Shows: Run,
 		About:  "The client is not told the Client Identifier that the server has made.",
 		Breaks: []string{"v5/MQTT-3.2.2-16", "v5/MQTT-3.1.3-7"},
-		apply:  func(r *server.Rules) { r.Announced = func(ps *packet.Properties) { ps.AssignedClientIdentifier = nil } },
+		apply:  func(f *faults) { f.Announced = func(ps *packet.Properties) { ps.AssignedClientIdentifier = nil } },
 	},
 	{
 		Name: "assigned-id-always", Shows: Warn,
 		About:  "CONNACK repeats the client's own Client Identifier as assigned.",
 		Breaks: []string{"v5/3.2.2.3.7-assigned-id-only-for-empty", "v5/1.5.4-disallowed-code-points-sender"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			var id string
-			r.Connect = func(p *packet.Connect) *packet.Connect {
+			f.Connect = func(p *packet.Connect) *packet.Connect {
 				id = p.ClientID
 				return p
 			}
-			r.Announced = func(ps *packet.Properties) {
+			f.Announced = func(ps *packet.Properties) {
 				if ps.AssignedClientIdentifier == nil {
 					ps.AssignedClientIdentifier = &id
 				}
@@ -329,13 +330,13 @@ var connackPropertyDefects = []Defect{
 		Name: "alias-maximum-ignored", Shows: Warn,
 		About:  "A Topic Alias above the announced maximum is taken.",
 		Breaks: []string{"v5/MQTT-3.2.2-17", "v5/MQTT-3.2.2-18", "v5/MQTT-3.3.2-9", "v5/3.3.2.3.4-alias-above-maximum"},
-		apply:  func(r *server.Rules) { r.RefusesAlias = func(alias uint16, _ int) bool { return alias == 0 } },
+		apply:  func(f *faults) { f.RefusesAlias = func(alias uint16, _ int, _ bool) bool { return alias == 0 } },
 	},
 	{
 		Name: "packet-limit-ignored", Shows: Warn,
 		About:  "A packet above the server's Maximum Packet Size is taken.",
 		Breaks: []string{"v5/MQTT-3.2.2-15", "v5/3.2.2.3.6-packet-too-large"},
-		apply:  func(r *server.Rules) { r.Exceeds = func(int, int) bool { return false } },
+		apply:  func(f *faults) { f.packetLimit = func(int) int { return math.MaxInt } },
 	},
 	{
 		Name: "packet-limit-code", Shows: Warn,
@@ -350,11 +351,11 @@ var connackPropertyDefects = []Defect{
 			"v5/MQTT-3.2.2-19", "v5/MQTT-3.4.2-2", "v5/MQTT-3.5.2-2", "v5/MQTT-3.6.2-2", "v5/MQTT-3.7.2-2",
 			"v5/MQTT-3.9.2-1", "v5/MQTT-3.11.2-1", "v5/MQTT-3.14.2-3", "v5/MQTT-3.1.2-24",
 		},
-		apply: func(r *server.Rules) {
-			r.TrimsReason = isAuth
-			r.HonoursPacketSize = func(p packet.Packet) bool {
+		apply: func(f *faults) {
+			f.KeepsReasonString = notAuth
+			f.SendsOversized = func(p packet.Packet) bool {
 				ps, _ := server.Diagnostics(p)
-				return isAuth(p.Type()) || ps == nil || ps.ReasonString == nil
+				return !isAuth(p.Type()) && ps != nil && ps.ReasonString != nil
 			}
 		},
 	},
@@ -365,11 +366,11 @@ var connackPropertyDefects = []Defect{
 			"v5/MQTT-3.2.2-20", "v5/MQTT-3.4.2-3", "v5/MQTT-3.5.2-3", "v5/MQTT-3.6.2-3", "v5/MQTT-3.7.2-3",
 			"v5/MQTT-3.9.2-2", "v5/MQTT-3.11.2-2", "v5/MQTT-3.14.2-4", "v5/MQTT-3.1.2-24",
 		},
-		apply: func(r *server.Rules) {
-			r.TrimsUserProperties = isAuth
-			r.HonoursPacketSize = func(p packet.Packet) bool {
+		apply: func(f *faults) {
+			f.KeepsUserProperties = notAuth
+			f.SendsOversized = func(p packet.Packet) bool {
 				ps, _ := server.Diagnostics(p)
-				return isAuth(p.Type()) || ps == nil || ps.UserProperties == nil
+				return !isAuth(p.Type()) && ps != nil && ps.UserProperties != nil
 			}
 		},
 	},
@@ -382,8 +383,8 @@ var connackPropertyDefects = []Defect{
 			"v5/3.7.2.2.2-pubcomp-reason-string-twice", "v5/3.9.2.1.2-suback-reason-string-twice",
 			"v5/3.11.2.1.2-unsuback-reason-string-twice", "v5/3.14.2.2.3-disconnect-reason-string-twice",
 		},
-		apply: func(r *server.Rules) {
-			r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+		apply: func(f *faults) {
+			f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 				ps, _ := server.Diagnostics(p)
 				if ps == nil || ps.ReasonString == nil || isAuth(p.Type()) || c.MaxPacket > 0 {
 					return b
@@ -415,8 +416,8 @@ var connackPropertyDefects = []Defect{
 			"v5/3.2.2.3.11-wildcard-available-value", "v5/3.2.2.3.12-subscription-id-available-value",
 			"v5/3.2.2.3.13-shared-available-value",
 		},
-		apply: func(r *server.Rules) {
-			r.Announced = func(ps *packet.Properties) {
+		apply: func(f *faults) {
+			f.Announced = func(ps *packet.Properties) {
 				two := byte(2)
 				ps.WildcardSubscriptionAvailable, ps.SubscriptionIdentifierAvailable, ps.SharedSubscriptionAvailable = &two,
 					&two, &two
@@ -427,14 +428,14 @@ var connackPropertyDefects = []Defect{
 		Name: "packet-limit-without-header", Shows: Hook,
 		About:  "The fixed header is not counted for the server's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.2.2-15", "v5/3.2.2.3.6-packet-too-large"},
-		apply:  func(r *server.Rules) { r.Exceeds = func(size, limit int) bool { return size-2 > limit } },
+		apply:  func(f *faults) { f.packetLimit = func(limit int) int { return limit + 2 } },
 	},
 	{
 		Name: "packet-limit-stalls", Shows: Warn,
 		About:  "A packet above the server's Maximum Packet Size is neither read nor refused.",
 		Breaks: []string{"v5/3.2.2.3.6-packet-too-large", "v5/MQTT-3.2.2-15"},
-		apply: func(r *server.Rules) {
-			r.Survives = func(c *server.Conn, code packet.ReasonCode) bool {
+		apply: func(f *faults) {
+			f.SurvivesError = func(c *server.Conn, code packet.ReasonCode) bool {
 				if code != packet.PacketTooLarge {
 					return false
 				}
@@ -447,16 +448,14 @@ var connackPropertyDefects = []Defect{
 		Name: "four-length-bytes-refused", Shows: Warn,
 		About:  "A packet whose Remaining Length takes four bytes ends the connection.",
 		Breaks: []string{"v5/3.2.2.3.6-packet-too-large"},
-		apply: func(r *server.Rules) {
-			r.Exceeds = func(size, limit int) bool { return size > limit || size > 2097151+4 }
-		},
+		apply:  func(f *faults) { f.packetLimit = func(limit int) int { return min(limit, 2097151+4) } },
 	},
 	{
 		Name: "retain-refused", Shows: Run,
 		About:  "A PUBLISH with RETAIN 1 is answered with DISCONNECT 0x9A.",
 		Breaks: []string{"v5/3.2.2.3.5-retain-available-default"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && c.IsV5() && m.Retain {
 					s.Fail(c, packet.RetainNotSupported, "retained messages are not available")
 					return nil
@@ -477,7 +476,7 @@ var connackPropertyDefects = []Defect{
 
 // refusesWith makes a defect of properties that are too much in a CONNACK that
 // refuses.
-func refusesWith(properties []byte) func(*server.Rules) {
+func refusesWith(properties []byte) func(*faults) {
 	return changesConnack(func(_ *server.Conn, p *packet.Connack, b []byte) []byte {
 		if p.Code == packet.Success {
 			return b
@@ -487,10 +486,10 @@ func refusesWith(properties []byte) func(*server.Rules) {
 }
 
 // refusesFilters makes a defect of refusing some filters of MQTT 5.0 one by one.
-func refusesFilters(code packet.ReasonCode, which func(s *server.Server, filter string) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
+func refusesFilters(code packet.ReasonCode, which func(s *server.Server, filter string) bool) func(*faults) {
+	return func(f *faults) {
 		refused := map[int]bool{} // of the SUBSCRIBE that is being handled
-		r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 			if m, ok := p.(*packet.Subscribe); ok {
 				clear(refused)
 				for i := range m.Subscriptions {
@@ -501,7 +500,7 @@ func refusesFilters(code packet.ReasonCode, which func(s *server.Server, filter 
 			}
 			return p
 		}
-		r.SubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
+		f.subackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
 			for i := range refused {
 				codes[i] = code
 			}
@@ -518,9 +517,9 @@ var propertiesAt = map[packet.Type]int{
 
 // limitsInConnack makes a defect of putting more properties into the CONNACK
 // of a client that wants no problem information.
-func limitsInConnack(more []byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+func limitsInConnack(more []byte) func(*faults) {
+	return func(f *faults) {
+		f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 			if p.Type() != packet.CONNACK || c.ProblemInfo || !c.IsV5() {
 				return b
 			}
@@ -528,3 +527,6 @@ func limitsInConnack(more []byte) func(*server.Rules) {
 		}
 	}
 }
+
+// isAuth leaves AUTH alone, which has defects of its own.
+func isAuth(kind packet.Type) bool { return kind == packet.AUTH }

@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"slices"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -11,14 +13,14 @@ var connackDefects = []Defect{
 		Name: "refusal-with-session-present", Shows: Run,
 		About:  "A CONNACK that refuses has Session Present 1.",
 		Breaks: []string{"v311/MQTT-3.2.2-4", "v311/MQTT-3.1.2-2", "v5/MQTT-3.2.2-6", "v5/MQTT-3.1.2-2"},
-		apply:  func(r *server.Rules) { r.PresentOnRefusal = true },
+		apply:  func(f *faults) { f.presentOnRefusal = true },
 	},
 	{
 		Name: "refusal-code-9", Shows: Run,
 		About:  "A CONNECT is refused with the reserved code 9.",
 		Breaks: []string{"v311/MQTT-3.2.2-6", "v311/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9", "v311/3.2.2.3-code-4"},
-		apply: func(r *server.Rules) {
-			r.RefusalCode = func(c *server.Conn, code packet.ReasonCode) packet.ReasonCode {
+		apply: func(f *faults) {
+			f.refusalCode = func(c *server.Conn, code packet.ReasonCode) packet.ReasonCode {
 				if c.IsV5() || code == 1 {
 					return code
 				}
@@ -35,13 +37,13 @@ var connackDefects = []Defect{
 			"v5/MQTT-3.2.2-7", "v5/MQTT-4.12.0-1", "v5/MQTT-4.12.0-4", "v5/MQTT-4.12.0-5",
 			"v5/4.12.1-reauthentication-before-connack", "v5/MQTT-3.1.3-8",
 		},
-		apply: func(r *server.Rules) { r.AfterRefusal = func(s *server.Server, c *server.Conn) { adopt(s, c) } },
+		apply: func(f *faults) { f.AfterRefusal = func(s *server.Server, c *server.Conn) { adopt(s, c) } },
 	},
 	{
 		Name: "session-present-never", Shows: Run,
 		About:  "Session Present is 0 for a Session that is resumed.",
 		Breaks: []string{"v311/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3"},
-		apply:  func(r *server.Rules) { r.SessionPresent = func(_, _ bool) bool { return false } },
+		apply:  func(f *faults) { f.SessionPresent = func(_, _ bool) bool { return false } },
 	},
 	{
 		Name: "session-present-always", Shows: Run,
@@ -51,7 +53,7 @@ var connackDefects = []Defect{
 			"v5/3.2.2.3.2-session-expiry-override", "v5/MQTT-4.1.0-2", "v311/MQTT-3.1.2-6",
 			"v5/3.14.2.2.2-session-expiry-changed", "v5/3.1.2.11.2-session-expiry-absent",
 		},
-		apply: func(r *server.Rules) { r.SessionPresent = func(_, _ bool) bool { return true } },
+		apply: func(f *faults) { f.SessionPresent = func(_, _ bool) bool { return true } },
 	},
 	{
 		Name: "session-present-persistent", Shows: Run,
@@ -60,13 +62,17 @@ var connackDefects = []Defect{
 			"v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3", "v5/3.2.2.3.2-session-expiry-override", "v5/MQTT-4.1.0-2",
 			"v311/MQTT-3.1.2-6", "v5/3.14.2.2.2-session-expiry-changed", "v5/3.1.2.11.2-session-expiry-absent",
 		},
-		apply: func(r *server.Rules) { r.SessionPresent = func(resumed, clean bool) bool { return resumed || !clean } },
+		apply: func(f *faults) { f.SessionPresent = func(clean, resumed bool) bool { return resumed || !clean } },
 	},
 	{
 		Name: "connack-last", Shows: Run,
 		About:  "What is queued for a client is sent ahead of CONNACK.",
 		Breaks: []string{"v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"},
-		apply:  func(r *server.Rules) { r.ConnackLast = true },
+		apply: func(f *faults) {
+			f.Accepted = func(sent []server.Output, connack int) {
+				copy(sent, slices.Concat(sent[connack:], sent[:connack]))
+			}
+		},
 	},
 	{
 		Name: "refused-left-open", Shows: Run,
@@ -76,8 +82,8 @@ var connackDefects = []Defect{
 			"v311/MQTT-3.1.3-9", "v5/MQTT-3.1.2-2", "v5/MQTT-3.1.4-2", "v5/MQTT-3.2.2-7", "v5/MQTT-4.12.0-1",
 			"v5/MQTT-4.12.0-4", "v5/MQTT-4.12.0-5", "v5/4.12.1-reauthentication-before-connack", "v5/MQTT-3.1.3-8",
 		},
-		apply: func(r *server.Rules) {
-			r.AfterRefusal = func(s *server.Server, c *server.Conn) {
+		apply: func(f *faults) {
+			f.AfterRefusal = func(s *server.Server, c *server.Conn) {
 				c.State = server.Refused
 				s.Timers.Stop(server.TimerKey{Kind: server.ConnectTimer, Conn: c.ID})
 			}
@@ -87,8 +93,8 @@ var connackDefects = []Defect{
 		Name: "connack-at-the-end", Shows: Run,
 		About:  "DISCONNECT is answered with a second CONNACK.",
 		Breaks: []string{"v5/MQTT-3.2.0-2", "v311/3.2-connack-once", "v5/4.12-client-may-leave", "v5/MQTT-4.12.0-5"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if _, ok := p.(*packet.Disconnect); ok {
 					s.Send(c, &packet.Connack{})
 				}
@@ -134,16 +140,16 @@ var connackDefects = []Defect{
 		Name: "refused-will-left-open", Shows: Run,
 		About:  "A CONNECT with Will QoS 3 is refused, and the connection stays open.",
 		Breaks: []string{"v5/MQTT-3.2.2-7", "v5/MQTT-3.1.2-12", "v311/MQTT-3.1.2-14", "v5/MQTT-4.13.2-1"},
-		apply: func(r *server.Rules) {
-			r.EndsBrokenConnect = func(broken packet.Rule) bool { return broken != packet.RuleWillQoS3 }
+		apply: func(f *faults) {
+			f.SurvivesMalformedConnect = func(broken packet.Rule) bool { return broken == packet.RuleWillQoS3 }
 		},
 	},
 	{
 		Name: "bad-credentials-blame-id", Shows: Warn,
 		About:  "A wrong password is refused with the code for the Client Identifier.",
 		Breaks: []string{"v311/3.2.2.3-code-4", "v5/3.2.2.2-connack-code-86"},
-		apply: func(r *server.Rules) {
-			r.RefusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
+		apply: func(f *faults) {
+			f.refusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
 				switch code {
 				case server.BadCredentials.V311:
 					return server.IdentifierRejected.V311
@@ -161,13 +167,13 @@ var connackDefects = []Defect{
 			"v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3", "v5/3.2.2.3.2-session-expiry-override", "v5/MQTT-4.1.0-2",
 			"v311/MQTT-3.1.2-6", "v5/3.14.2.2.2-session-expiry-changed", "v5/3.1.2.11.2-session-expiry-absent",
 		},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			seen, known := map[string]bool{}, false
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
 				known = seen[se.ID]
 				seen[se.ID] = true
 			}
-			r.SessionPresent = func(resumed, clean bool) bool { return resumed || known && !clean }
+			f.SessionPresent = func(clean, resumed bool) bool { return resumed || known && !clean }
 		},
 	},
 	{
@@ -177,8 +183,8 @@ var connackDefects = []Defect{
 			"v311/MQTT-3.2.2-6", "v311/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9", "v311/MQTT-3.1.2-2", "v311/3.2.2.3-code-4",
 			"v5/MQTT-3.1.2-2",
 		},
-		apply: func(r *server.Rules) {
-			r.RefusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
+		apply: func(f *faults) {
+			f.refusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
 				if code > 0 && code < 0x80 {
 					return code + 0x83
 				}
@@ -190,8 +196,8 @@ var connackDefects = []Defect{
 		Name: "reauthentication-by-connack", Shows: Hook,
 		About:  "A re-authentication that fails is answered with CONNACK.",
 		Breaks: []string{"v5/MQTT-3.2.0-2", "v5/MQTT-4.12.1-2"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if d, ok := p.(*packet.Disconnect); ok && c.Method != "" && d.Code == packet.NotAuthorized {
 					return []packet.Packet{&packet.Connack{Code: packet.NotAuthorized}}
 				}
@@ -203,8 +209,8 @@ var connackDefects = []Defect{
 		Name: "connack-answered", Shows: Run,
 		About:  "A CONNACK of a client is answered with CONNACK.",
 		Breaks: []string{"v5/MQTT-3.2.0-2"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(s *server.Server, c *server.Conn, first byte, _ []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, _ []byte) bool {
 				if packet.Type(first>>4) == packet.CONNACK && c.State == server.Established {
 					s.Send(c, &packet.Connack{})
 				}
@@ -216,8 +222,8 @@ var connackDefects = []Defect{
 		Name: "early-ping-answered", Shows: Run,
 		About:  "A PINGREQ ahead of CONNECT is answered.",
 		Breaks: []string{"v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1", "v311/MQTT-3.1.0-1", "v5/MQTT-3.1.0-1"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(s *server.Server, c *server.Conn, first byte, _ []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, _ []byte) bool {
 				early := packet.Type(first>>4) == packet.PINGREQ && c.State == server.AwaitingConnect
 				if early {
 					s.Send(c, &packet.Pingresp{})

@@ -15,8 +15,8 @@ var retainDefects = []Defect{
 		Name: "retain-qos-lost", Shows: Run,
 		About:  "A retained message is stored at QoS 0.",
 		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.8.4-8", "v311/MQTT-3.8.4-6"},
-		apply: func(r *server.Rules) {
-			r.Store = func(s *server.Server, m *server.Message) { kept := *m; kept.QoS = 0; s.Retained.Set(&kept) }
+		apply: func(f *faults) {
+			f.store = func(s *server.Server, m *server.Message) { kept := *m; kept.QoS = 0; s.Retained.Set(&kept) }
 		},
 	},
 	{
@@ -25,8 +25,8 @@ var retainDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-8", "v5/MQTT-3.3.1-5", "v5/3.3.1.3-retained-flag-on-subscribe",
 		},
-		apply: func(r *server.Rules) {
-			r.Store = func(s *server.Server, m *server.Message) {
+		apply: func(f *faults) {
+			f.store = func(s *server.Server, m *server.Message) {
 				if m.QoS < 2 {
 					s.Retained.Set(m)
 				}
@@ -40,8 +40,8 @@ var retainDefects = []Defect{
 			"v311/MQTT-3.3.1-6", "v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-9",
 			"v5/3.3.2.3.4-alias-set-and-use",
 		},
-		apply: func(r *server.Rules) {
-			r.Store = func(s *server.Server, m *server.Message) {
+		apply: func(f *faults) {
+			f.store = func(s *server.Server, m *server.Message) {
 				if s.Retained.ByTopic[m.Topic] == nil {
 					s.Retained.Set(m)
 				}
@@ -52,8 +52,8 @@ var retainDefects = []Defect{
 		Name: "retain-qos0-ignored", Shows: Run,
 		About:  "A retained message at QoS 0 leaves the old one in place.",
 		Breaks: []string{"v311/MQTT-3.3.1-7"},
-		apply: func(r *server.Rules) {
-			r.Store = func(s *server.Server, m *server.Message) {
+		apply: func(f *faults) {
+			f.store = func(s *server.Server, m *server.Message) {
 				if m.QoS > 0 {
 					s.Retained.Set(m)
 				}
@@ -67,34 +67,34 @@ var retainDefects = []Defect{
 			"v311/MQTT-3.3.1-6", "v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe", "v5/MQTT-3.3.1-9",
 			"v5/MQTT-3.3.1-10", "v311/3.8.4-new-subscription-retained",
 		},
-		apply: func(r *server.Rules) {
-			r.RetainedFor = func(found []*server.Message) []*server.Message { return found[:min(1, len(found))] }
+		apply: func(f *faults) {
+			f.RetainedFound = func(found []*server.Message) []*server.Message { return found[:min(1, len(found))] }
 		},
 	},
 	{
 		Name: "retain-flag-0-on-subscribe", Shows: Run,
 		About:  "Retained messages come with RETAIN 0.",
 		Breaks: []string{"v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"},
-		apply:  func(r *server.Rules) { r.WelcomeRetain = func(*server.Subscription) bool { return false } },
+		apply:  func(f *faults) { f.retainedFlag = func(*server.Subscription) bool { return false } },
 	},
 	{
 		Name: "retain-flag-1-live", Shows: Run,
 		About:  "An existing subscription gets the publisher's RETAIN flag.",
 		Breaks: []string{"v311/MQTT-3.3.1-9", "v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-12", "v5/MQTT-3.3.1-6"},
-		apply:  func(r *server.Rules) { r.LiveRetain = func(m *server.Message, _ bool) bool { return m.Retain } },
+		apply:  func(f *faults) { f.liveRetain = func(m *server.Message, _ bool) bool { return m.Retain } },
 	},
 	{
 		Name: "retain-empty-stored", Shows: Run,
 		About:  "An empty payload is stored instead of deleting.",
 		Breaks: []string{"v311/MQTT-3.3.1-10", "v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-7"},
-		apply:  func(r *server.Rules) { r.SeesEmpty = func(s *server.Server, m *server.Message) { s.Retained.Set(m) } },
+		apply:  func(f *faults) { f.seesEmpty = func(s *server.Server, m *server.Message) { s.Retained.Set(m) } },
 	},
 	{
 		Name: "retain-empty-not-forwarded", Shows: Run,
 		About:  "An empty retained message is not passed on.",
 		Breaks: []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"},
-		apply: func(r *server.Rules) {
-			r.PassesOn = func(_ *server.Server, m *server.Message) bool { return !m.Retain || len(m.Payload) > 0 }
+		apply: func(f *faults) {
+			f.withholds = func(_ *server.Server, m *server.Message) bool { return m.Retain && len(m.Payload) <= 0 }
 		},
 	},
 	{
@@ -104,8 +104,8 @@ var retainDefects = []Defect{
 			"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14", "v5/MQTT-3.3.1-8", "v5/MQTT-3.3.1-10",
 			"v5/MQTT-3.3.2-6",
 		},
-		apply: func(r *server.Rules) {
-			r.SeesPlain = func(s *server.Server, m *server.Message) {
+		apply: func(f *faults) {
+			f.seesPlain = func(s *server.Server, m *server.Message) {
 				if s.Retained.ByTopic[m.Topic] != nil {
 					s.Retained.Set(m)
 				}
@@ -116,8 +116,8 @@ var retainDefects = []Defect{
 		Name: "retain-plain-empty-deletes", Shows: Run,
 		About:  "An empty message with RETAIN 0 deletes the retained one.",
 		Breaks: []string{"v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"},
-		apply: func(r *server.Rules) {
-			r.SeesPlain = func(s *server.Server, m *server.Message) {
+		apply: func(f *faults) {
+			f.seesPlain = func(s *server.Server, m *server.Message) {
 				if len(m.Payload) == 0 {
 					s.Retained.Delete(m.Topic)
 				}
@@ -128,8 +128,8 @@ var retainDefects = []Defect{
 		Name: "retain-empty-stored-anew", Shows: Run,
 		About:  "An empty payload is stored where there was no retained message.",
 		Breaks: []string{"v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"},
-		apply: func(r *server.Rules) {
-			r.SeesEmpty = func(s *server.Server, m *server.Message) {
+		apply: func(f *faults) {
+			f.seesEmpty = func(s *server.Server, m *server.Message) {
 				if s.Retained.ByTopic[m.Topic] != nil {
 					s.Retained.Delete(m.Topic)
 					return
@@ -142,28 +142,28 @@ var retainDefects = []Defect{
 		Name: "retain-handling-1-never", Shows: Run,
 		About:  "Retain Handling 1 brings no retained messages at all.",
 		Breaks: []string{"v5/MQTT-3.3.1-10"},
-		apply:  func(r *server.Rules) { r.SendsRetained = func(handling byte, _ bool) bool { return handling == 0 } },
+		apply:  func(f *faults) { f.SendsRetained = func(handling byte, _, _ bool) bool { return handling == 0 } },
 	},
 	{
 		Name: "retain-handling-1-always", Shows: Run,
 		About:  "Retain Handling 1 brings the retained messages to an existing subscription too.",
 		Breaks: []string{"v5/MQTT-3.3.1-10"},
-		apply:  func(r *server.Rules) { r.SendsRetained = func(handling byte, _ bool) bool { return handling < 2 } },
+		apply:  func(f *faults) { f.SendsRetained = func(handling byte, _, _ bool) bool { return handling < 2 } },
 	},
 	{
 		Name: "retain-handling-2-as-0", Shows: Run,
 		About:  "Retain Handling 2 brings the retained messages.",
 		Breaks: []string{"v5/MQTT-3.3.1-11"},
-		apply: func(r *server.Rules) {
-			r.SendsRetained = func(handling byte, existed bool) bool { return handling != 1 || !existed }
+		apply: func(f *faults) {
+			f.SendsRetained = func(handling byte, existed, _ bool) bool { return handling != 1 || !existed }
 		},
 	},
 	{
 		Name: "retain-handling-of-first", Shows: Run,
 		About:  "The Retain Handling of the first filter of a SUBSCRIBE holds for all.",
 		Breaks: []string{"v5/MQTT-3.3.1-11"},
-		apply: func(r *server.Rules) {
-			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+		apply: func(f *faults) {
+			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
 				all := slices.Clone(asked)
 				for i := range all {
 					all[i].RetainHandling = asked[0].RetainHandling
@@ -176,8 +176,8 @@ var retainDefects = []Defect{
 		Name: "resume-sends-retained", Shows: Run,
 		About:  "A Session that is resumed gets the retained messages again.",
 		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/3.8.3.1-retain-handling-only-at-subscribe"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				list := []packet.Packet{p}
 				if ack, ok := p.(*packet.Connack); ok && ack.SessionPresent {
 					for _, sub := range c.Session.Subs {
@@ -202,8 +202,8 @@ var retainDefects = []Defect{
 		Name: "sys-updates-retained", Shows: Run,
 		About:  "New values of the topics of the server have RETAIN 1.",
 		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"},
-		apply: func(r *server.Rules) {
-			r.LiveRetain = func(m *server.Message, asPublished bool) bool {
+		apply: func(f *faults) {
+			f.liveRetain = func(m *server.Message, asPublished bool) bool {
 				return asPublished || m.Retain && strings.HasPrefix(m.Topic, "$SYS/")
 			}
 		},
@@ -215,13 +215,13 @@ var retainDefects = []Defect{
 			"v5/3.3.1.3-retained-properties-kept", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16",
 			"v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
 		},
-		apply: func(r *server.Rules) { r.Store = func(s *server.Server, m *server.Message) { s.Retained.Set(bare(m)) } },
+		apply: func(f *faults) { f.store = func(s *server.Server, m *server.Message) { s.Retained.Set(bare(m)) } },
 	},
 	{
 		Name: "retain-as-published-ignored", Shows: Run,
 		About:  "RETAIN is 0 whatever Retain As Published says.",
 		Breaks: []string{"v5/MQTT-3.3.1-13"},
-		apply:  func(r *server.Rules) { r.HonoursRetainAsPublished = false },
+		apply:  func(f *faults) { f.ignoresRetainAsPublished = true },
 	},
 	{
 		Name: "retained-by-exact-filter-only", Shows: Run,
@@ -250,9 +250,9 @@ var retainDefects = []Defect{
 		Name: "retained-of-first-branch", Shows: Run,
 		About:  "Where + is followed by more levels the retained messages of one branch are found.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			branch := map[string]string{}
-			r.RetainedMatches = func(filter, name string) bool {
+			f.RetainedMatches = func(filter, name string, _ bool) bool {
 				before, after, found := strings.Cut(filter, "+/")
 				if !topic.Match(filter, name) || !found || len(name) < len(before) || !wild(after) {
 					return topic.Match(filter, name)
@@ -274,8 +274,8 @@ var retainDefects = []Defect{
 			"v5/3.3.2.3.4-alias-set-and-use", "v5/MQTT-3.1.2-15", "v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-7",
 			"v5/MQTT-3.3.1-8",
 		},
-		apply: func(r *server.Rules) {
-			r.RetainedFor = func(found []*server.Message) []*server.Message {
+		apply: func(f *faults) {
+			f.RetainedFound = func(found []*server.Message) []*server.Message {
 				return slices.DeleteFunc(found, func(m *server.Message) bool { return m.QoS == 1 })
 			}
 		},
@@ -284,26 +284,24 @@ var retainDefects = []Defect{
 		Name: "retained-burst-cut", Shows: Run,
 		About:  "A SUBSCRIBE brings at most 50 retained messages.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
-		apply: func(r *server.Rules) {
-			r.RetainedFor = func(found []*server.Message) []*server.Message { return found[:min(len(found), 50)] }
+		apply: func(f *faults) {
+			f.RetainedFound = func(found []*server.Message) []*server.Message { return found[:min(len(found), 50)] }
 		},
 	},
 	{
 		Name: "retained-flag-by-option", Shows: Run,
 		About:  "RETAIN of a retained message depends on Retain As Published.",
 		Breaks: []string{"v5/3.3.1.3-retained-flag-on-subscribe", "v311/MQTT-3.3.1-8"},
-		apply: func(r *server.Rules) {
-			r.WelcomeRetain = func(sub *server.Subscription) bool { return sub.RetainAsPublished }
-		},
+		apply:  func(f *faults) { f.retainedFlag = func(sub *server.Subscription) bool { return sub.RetainAsPublished } },
 	},
 	{
 		Name: "retain-as-published-not-queued", Shows: Run,
 		About:  "Retain As Published has no effect on what is queued for a client that is away.",
 		Breaks: []string{"v5/MQTT-3.3.1-13"},
-		apply: func(r *server.Rules) {
-			r.StoresOffline = func(d *server.Delivery) bool {
+		apply: func(f *faults) {
+			f.DropsOffline = func(d *server.Delivery) bool {
 				d.Retain = false
-				return true
+				return false
 			}
 		},
 	},
@@ -311,8 +309,8 @@ var retainDefects = []Defect{
 		Name: "retain-flag-1-by-wildcard", Shows: Run,
 		About:  "An existing subscription with wildcards gets the publisher's RETAIN flag.",
 		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"},
-		apply: func(r *server.Rules) {
-			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+		apply: func(f *faults) {
+			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
 				list := slices.Clone(asked)
 				for i, sub := range list {
 					list[i].RetainAsPublished = sub.RetainAsPublished || wild(sub.Filter)
@@ -325,14 +323,14 @@ var retainDefects = []Defect{
 		Name: "alias-deletes-nothing", Shows: Run,
 		About:  "An empty message with RETAIN 1 deletes nothing where a Topic Alias stands for its Topic Name.",
 		Breaks: []string{"v5/MQTT-3.3.1-6"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			aliased := false
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				m, ok := p.(*packet.Publish)
 				aliased = ok && m.Topic == ""
 				return p
 			}
-			r.SeesEmpty = func(s *server.Server, m *server.Message) {
+			f.seesEmpty = func(s *server.Server, m *server.Message) {
 				if !aliased {
 					s.Retained.Delete(m.Topic)
 				}
@@ -343,9 +341,9 @@ var retainDefects = []Defect{
 		Name: "retained-flag-within-window", Shows: Run,
 		About:  "Retained messages that have to wait for their client, or follow ten others, come with RETAIN 0.",
 		Breaks: []string{"v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			sent := map[*server.Subscription]int{}
-			r.WelcomeRetain = func(sub *server.Subscription) bool {
+			f.retainedFlag = func(sub *server.Subscription) bool {
 				sent[sub]++
 				c := sub.Session.Conn
 				return sub.QoS == 0 || c == nil || sent[sub] <= min(10, c.Quota)
@@ -356,9 +354,9 @@ var retainDefects = []Defect{
 		Name: "retained-will-outlives", Shows: Run,
 		About:  "A will is retained for a minute at least, whatever its Message Expiry Interval is.",
 		Breaks: []string{"v5/3.3.1.3-retained-message-expiry"},
-		apply: func(r *server.Rules) {
-			will := leftAsWill(r)
-			r.Store = func(s *server.Server, m *server.Message) {
+		apply: func(f *faults) {
+			will := leftAsWill(f)
+			f.store = func(s *server.Server, m *server.Message) {
 				if will(m) && m.Expiry != nil {
 					longer, seconds := *m, max(*m.Expiry, 60)
 					longer.Expiry = &seconds
@@ -372,9 +370,9 @@ var retainDefects = []Defect{
 		Name: "empty-will-deletes-nothing", Shows: Run,
 		About:  "A will with Will Retain 1 and no payload leaves the retained message in place.",
 		Breaks: []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"},
-		apply: func(r *server.Rules) {
-			will := leftAsWill(r)
-			r.SeesEmpty = func(s *server.Server, m *server.Message) {
+		apply: func(f *faults) {
+			will := leftAsWill(f)
+			f.seesEmpty = func(s *server.Server, m *server.Message) {
 				if !will(m) {
 					s.Retained.Delete(m.Topic)
 				}
@@ -397,10 +395,12 @@ var retainDefects = []Defect{
 		Name: "expiry-for-5-only", Shows: Run,
 		About:  "Messages do not expire for clients of MQTT 3.1.1.",
 		Breaks: []string{"v5/3.3.1.3-retained-message-expiry", "v5/MQTT-3.3.2-5"},
-		apply: func(r *server.Rules) {
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { r.ExpiresMessages = se.Conn.IsV5() }
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
-				r.ExpiresMessages = c.IsV5()
+		apply: func(f *faults) {
+			v311 := false // the client that is being served
+			f.IgnoresExpiry = func(*server.Message) bool { return v311 }
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { v311 = !se.Conn.IsV5() }
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				v311 = !c.IsV5()
 				return p
 			}
 		},
@@ -414,6 +414,8 @@ var retainDefects = []Defect{
 }
 
 // retainedMatching makes a defect of how retained messages are looked up.
-func retainedMatching(match func(filter, name string) bool) func(*server.Rules) {
-	return func(r *server.Rules) { r.RetainedMatches = match }
+func retainedMatching(match func(filter, name string) bool) func(*faults) {
+	return func(f *faults) {
+		f.RetainedMatches = func(filter, name string, _ bool) bool { return match(filter, name) }
+	}
 }

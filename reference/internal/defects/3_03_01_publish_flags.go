@@ -11,23 +11,23 @@ var publishFlagDefects = []Defect{
 		Name: "dup-forwarded", Shows: Run,
 		About:  "A delivery copies the DUP flag of the publisher.",
 		Breaks: []string{"v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"},
-		apply: func(r *server.Rules) {
-			r.Dup = func(d *server.Delivery) bool { return d.QoS > 0 && (d.Sent || d.Message.Dup) }
+		apply: func(f *faults) {
+			f.dup = func(d *server.Delivery) bool { return d.QoS > 0 && (d.Sent || d.Message.Dup) }
 		},
 	},
 	{
 		Name: "dup-at-qos-0", Shows: Run,
 		About:  "A delivery at QoS 0 copies the DUP flag of the publisher.",
 		Breaks: []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"},
-		apply: func(r *server.Rules) {
-			r.Dup = func(d *server.Delivery) bool { return d.QoS > 0 && d.Sent || d.QoS == 0 && d.Message.Dup }
+		apply: func(f *faults) {
+			f.dup = func(d *server.Delivery) bool { return d.QoS > 0 && d.Sent || d.QoS == 0 && d.Message.Dup }
 		},
 	},
 	{
 		Name: "dup-never", Shows: Run,
 		About:  "What is sent again has DUP 0.",
 		Breaks: []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"},
-		apply:  func(r *server.Rules) { r.Dup = func(*server.Delivery) bool { return false } },
+		apply:  func(f *faults) { f.dup = func(*server.Delivery) bool { return false } },
 	},
 	{
 		Name: "dup-always", Shows: Run,
@@ -36,7 +36,7 @@ var publishFlagDefects = []Defect{
 			"v311/MQTT-3.3.1-3", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-3.3.1-3", "v5/MQTT-4.3.2-2",
 			"v5/MQTT-4.3.3-2",
 		},
-		apply: func(r *server.Rules) { r.Dup = func(d *server.Delivery) bool { return d.QoS > 0 } },
+		apply: func(f *faults) { f.dup = func(d *server.Delivery) bool { return d.QoS > 0 } },
 	},
 	{
 		Name: "qos3-as-qos2", Shows: Run,
@@ -48,13 +48,14 @@ var publishFlagDefects = []Defect{
 		Name: "share-handed-on-with-dup", Shows: Warn,
 		About:  "What goes to another member has DUP 1.",
 		Breaks: []string{"v5/MQTT-3.3.1-3"},
-		apply: func(r *server.Rules) {
-			handed, may := map[*server.Message]bool{}, r.HandsOn
-			r.HandsOn = func(d *server.Delivery) bool {
-				handed[d.Message] = handed[d.Message] || may(d)
-				return may(d)
+		apply: func(f *faults) {
+			handed, earlier := map[*server.Message]bool{}, f.Redelivers
+			f.Redelivers = func(d *server.Delivery, correct bool) bool {
+				may := earlier.Of(d, correct)
+				handed[d.Message] = handed[d.Message] || may
+				return may
 			}
-			r.Dup = func(d *server.Delivery) bool { return d.QoS > 0 && (d.Sent || handed[d.Message]) }
+			f.dup = func(d *server.Delivery) bool { return d.QoS > 0 && (d.Sent || handed[d.Message]) }
 		},
 	},
 	{
@@ -96,9 +97,9 @@ var publishFlagDefects = []Defect{
 		Name: "dup-first-resend-only", Shows: Run,
 		About:  "What is sent again has DUP 1 the first time only.",
 		Breaks: []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			times := map[*server.Delivery]int{}
-			r.Dup = func(d *server.Delivery) bool {
+			f.dup = func(d *server.Delivery) bool {
 				times[d]++
 				return d.QoS > 0 && times[d] == 2
 			}

@@ -11,13 +11,13 @@ var messageExpiryDefects = []Defect{
 		Name: "expiry-ignored", Shows: Run,
 		About:  "Messages do not expire.",
 		Breaks: []string{"v5/MQTT-3.3.2-5", "v5/3.3.1.3-retained-message-expiry", "v5/3.3.2.3.3-expiry-zero"},
-		apply:  func(r *server.Rules) { r.ExpiresMessages = false },
+		apply:  func(f *faults) { f.IgnoresExpiry = func(*server.Message) bool { return true } },
 	},
 	{
 		Name: "expiry-not-reduced", Shows: Run,
 		About:  "The Message Expiry Interval is passed on as it was received.",
 		Breaks: []string{"v5/MQTT-3.3.2-6"},
-		apply:  func(r *server.Rules) { r.ExpiryLeft = func(interval, _ uint32) uint32 { return interval } },
+		apply:  func(f *faults) { f.expiryLeft = wholeExpiry },
 	},
 	{
 		Name: "expiry-removed", Shows: Run,
@@ -39,8 +39,8 @@ var messageExpiryDefects = []Defect{
 		Name: "expiry-0-is-none", Shows: Warn,
 		About:  "A Message Expiry Interval of 0 is taken for none.",
 		Breaks: []string{"v5/3.3.2.3.3-expiry-zero"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.Properties.MessageExpiryInterval != nil &&
 					*m.Properties.MessageExpiryInterval == 0 {
 					m.Properties.MessageExpiryInterval = nil
@@ -53,8 +53,8 @@ var messageExpiryDefects = []Defect{
 		Name: "expiry-0-refused", Shows: Warn,
 		About:  "A Message Expiry Interval of 0 ends the connection.",
 		Breaks: []string{"v5/3.3.2.3.3-expiry-zero"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.Properties.MessageExpiryInterval != nil &&
 					*m.Properties.MessageExpiryInterval == 0 {
 					s.Fail(c, packet.ProtocolError, "the Message Expiry Interval is 0")
@@ -74,8 +74,8 @@ var messageExpiryDefects = []Defect{
 		Name: "expiry-dropped-at-the-end", Shows: Run,
 		About:  "In its last second a message is sent without its Message Expiry Interval.",
 		Breaks: []string{"v5/MQTT-3.3.2-6"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.Properties.MessageExpiryInterval != nil &&
 					*m.Properties.MessageExpiryInterval <= 1 {
 					m.Properties.MessageExpiryInterval = nil

@@ -13,16 +13,16 @@ var topicAliasDefects = []Defect{
 		Name: "alias-0-accepted", Shows: Warn,
 		About:  "Topic Alias 0 is taken as any other.",
 		Breaks: []string{"v5/MQTT-3.3.2-8", "v5/3.3.2.3.4-alias-zero"},
-		apply: func(r *server.Rules) {
-			r.RefusesAlias = func(alias uint16, maximum int) bool { return int(alias) > maximum }
+		apply: func(f *faults) {
+			f.RefusesAlias = func(alias uint16, maximum int, _ bool) bool { return int(alias) > maximum }
 		},
 	},
 	{
 		Name: "last-alias-refused", Shows: Run,
 		About:  "The Topic Alias that equals the announced maximum is refused.",
 		Breaks: []string{"v5/MQTT-3.3.2-12"},
-		apply: func(r *server.Rules) {
-			r.RefusesAlias = func(alias uint16, maximum int) bool { return alias == 0 || int(alias) >= maximum }
+		apply: func(f *faults) {
+			f.RefusesAlias = func(alias uint16, maximum int, _ bool) bool { return alias == 0 || int(alias) >= maximum }
 		},
 	},
 	{
@@ -35,9 +35,9 @@ var topicAliasDefects = []Defect{
 		Name: "alias-never-changed", Shows: Run,
 		About:  "A Topic Alias keeps the first Topic Name that it was sent with.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-change"},
-		apply: func(r *server.Rules) {
-			r.NotesAlias = func(c *server.Conn, p *packet.Publish) bool {
-				return c.AliasesIn[*p.Properties.TopicAlias] == ""
+		apply: func(f *faults) {
+			f.IgnoresAlias = func(c *server.Conn, p *packet.Publish) bool {
+				return c.AliasesIn[*p.Properties.TopicAlias] != ""
 			}
 		},
 	},
@@ -45,9 +45,7 @@ var topicAliasDefects = []Defect{
 		Name: "alias-not-set-at-qos-0", Shows: Run,
 		About:  "A PUBLISH at QoS 0 sets no Topic Alias.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
-		apply: func(r *server.Rules) {
-			r.NotesAlias = func(_ *server.Conn, p *packet.Publish) bool { return p.QoS > 0 }
-		},
+		apply:  func(f *faults) { f.IgnoresAlias = func(_ *server.Conn, p *packet.Publish) bool { return p.QoS <= 0 } },
 	},
 	{
 		Name: "alias-forgotten-once-used", Shows: Run,
@@ -55,9 +53,9 @@ var topicAliasDefects = []Defect{
 		Breaks: []string{
 			"v5/3.3.2.3.4-alias-set-and-use", "v5/3.3.2.3.4-alias-change", "v5/3.3.2.3.4-alias-directions-independent",
 		},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			used := map[*server.Conn]map[uint16]bool{}
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.Topic == "" && m.Properties.TopicAlias != nil {
 					if alias := *m.Properties.TopicAlias; used[c][alias] {
 						delete(c.AliasesIn, alias)
@@ -73,8 +71,8 @@ var topicAliasDefects = []Defect{
 		Name: "alias-without-retain", Shows: Run,
 		About:  "RETAIN is lost where a Topic Alias stands alone.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use", "v5/MQTT-3.3.1-6"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.Topic == "" {
 					m.Retain = false
 				}
@@ -86,9 +84,9 @@ var topicAliasDefects = []Defect{
 		Name: "aliases-carried-over", Shows: Run,
 		About:  "Topic Aliases belong to the Session, and not to the connection.",
 		Breaks: []string{"v5/MQTT-3.3.2-7"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			kept := map[string]map[uint16]string{}
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
 				if kept[se.ID] == nil {
 					kept[se.ID] = map[uint16]string{}
 				}
@@ -100,35 +98,41 @@ var topicAliasDefects = []Defect{
 		Name: "aliases-of-everybody", Shows: Run,
 		About:  "Topic Alias 1, where a client has not set it, is taken as another client has set it.",
 		Breaks: []string{"v5/MQTT-3.3.2-7"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			first := "" // of other aliases it depends on the order of the checks whether any has set them
-			r.NotesAlias = func(_ *server.Conn, p *packet.Publish) bool {
+			f.IgnoresAlias = func(_ *server.Conn, p *packet.Publish) bool {
 				if *p.Properties.TopicAlias == 1 {
 					first = p.Topic
 				}
+				return false
+			}
+			f.UnknownAlias = func(p *packet.Publish) bool {
+				if *p.Properties.TopicAlias != 1 || first == "" {
+					return false
+				}
+				p.Topic = first
 				return true
 			}
-			r.UnknownAlias = func(alias uint16) (string, bool) { return first, alias == 1 && first != "" }
 		},
 	},
 	{
 		Name: "aliases-from-0", Shows: Run,
 		About:  "The Topic Aliases of the server begin with 0.",
 		Breaks: []string{"v5/MQTT-3.3.2-8"},
-		apply:  func(r *server.Rules) { r.NextAlias = func(given int) uint16 { return uint16(given) } },
+		apply:  func(f *faults) { f.NextAlias = func(alias uint16) uint16 { return alias - 1 } },
 	},
 	{
 		Name: "alias-given-twice", Shows: Run,
 		About:  "The server gives all topics the same Topic Alias.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
-		apply:  func(r *server.Rules) { r.NextAlias = func(int) uint16 { return 1 } },
+		apply:  func(f *faults) { f.NextAlias = func(uint16) uint16 { return 1 } },
 	},
 	{
 		Name: "one-alias-table", Shows: Run,
 		About:  "A Topic Alias of the server changes what the client's alias of that number means.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-directions-independent"},
-		apply: func(r *server.Rules) {
-			r.AliasGiven = func(c *server.Conn, alias uint16, name string) { c.AliasesIn[alias] = name }
+		apply: func(f *faults) {
+			f.AliasSet = func(c *server.Conn, alias uint16, name string) { c.AliasesIn[alias] = name }
 		},
 	},
 	{
@@ -146,18 +150,18 @@ var topicAliasDefects = []Defect{
 		Name: "aliased-not-queued", Shows: Run,
 		About:  "What is published by Topic Alias does not wait for clients that are away.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
-		apply: func(r *server.Rules) {
-			aliased := sentSo(r, byAlias)
-			r.StoresOffline = func(d *server.Delivery) bool { return !aliased(d.Message) }
+		apply: func(f *faults) {
+			aliased := sentSo(f, byAlias)
+			f.DropsOffline = func(d *server.Delivery) bool { return aliased(d.Message) }
 		},
 	},
 	{
 		Name: "aliased-not-shared", Shows: Run,
 		About:  "What is published by Topic Alias comes to no Shared Subscription.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
-		apply: func(r *server.Rules) {
-			aliased := sentSo(r, byAlias)
-			r.SharedTakers = func(_ *server.Server, _ *server.Share, m *server.Message,
+		apply: func(f *faults) {
+			aliased := sentSo(f, byAlias)
+			f.ShareRecipients = func(_ *server.Server, _ *server.Share, m *server.Message,
 				chosen []*server.Subscription) []*server.Subscription {
 				if aliased(m) {
 					return nil
@@ -170,9 +174,9 @@ var topicAliasDefects = []Defect{
 		Name: "aliased-not-to-311", Shows: Run,
 		About:  "What is published by Topic Alias comes to no client of MQTT 3.1.1.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
-		apply: func(r *server.Rules) {
-			aliased := sentSo(r, byAlias)
-			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			aliased := sentSo(f, byAlias)
+			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for se := range found {
 					if aliased(m) && se.Conn != nil && !se.Conn.IsV5() {
 						delete(found, se)
@@ -185,8 +189,8 @@ var topicAliasDefects = []Defect{
 		Name: "crash-unknown-alias", Shows: Fuzz,
 		About:  "A Topic Alias is used as an index before it is held against the maximum.",
 		Breaks: []string{"v5/MQTT-3.3.2-9"},
-		apply: func(r *server.Rules) {
-			r.RefusesAlias = func(alias uint16, maximum int) bool {
+		apply: func(f *faults) {
+			f.RefusesAlias = func(alias uint16, maximum int, _ bool) bool {
 				return !append([]bool{false}, slices.Repeat([]bool{true}, maximum)...)[alias]
 			}
 		},

@@ -22,8 +22,8 @@ var publishHeaderDefects = []Defect{
 		Name: "identifier-of-two-bytes", Shows: Run,
 		About:  "A Subscription Identifier is kept in 16 bits.",
 		Breaks: []string{"v5/3.3.2.3.8-subscription-id-zero", "v5/3.8.2.1.2-subscription-id-range"},
-		apply: func(r *server.Rules) {
-			r.KeptIdentifier = func(_ *server.Session, _ int, _ string, identifier uint32) uint32 {
+		apply: func(f *faults) {
+			f.SubscriptionID = func(_ *server.Session, _ int, _ string, identifier uint32) uint32 {
 				return identifier & 0xffff
 			}
 		},
@@ -112,8 +112,8 @@ var publishHeaderDefects = []Defect{
 		Breaks: []string{
 			"v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
 		},
-		apply: func(r *server.Rules) {
-			r.StoresOffline = func(d *server.Delivery) bool { d.Message = bare(d.Message); return true }
+		apply: func(f *faults) {
+			f.DropsOffline = func(d *server.Delivery) bool { d.Message = bare(d.Message); return false }
 		},
 	},
 	{
@@ -172,8 +172,8 @@ var publishHeaderDefects = []Defect{
 		Name: "problems-out-of-messages", Shows: Run,
 		About:  "A client that wants no problem information gets messages without their User Properties.",
 		Breaks: []string{"v5/MQTT-3.3.2-17"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && !c.ProblemInfo {
 					m.Properties.UserProperties = nil
 				}
@@ -210,8 +210,8 @@ var publishHeaderDefects = []Defect{
 		Name: "no-identifier-sent-as-0", Shows: Run,
 		About:  "Of overlapping subscriptions those without a Subscription Identifier are given the identifier 0.",
 		Breaks: []string{"v5/3.3.2.3.8-subscription-id-zero", "v5/3.3.4-subscription-id-foreign"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
 				ids := server.Identifiers(subs)
 				if len(ids) > 0 && len(ids) < len(subs) {
 					ids = append(ids, 0)
@@ -226,12 +226,12 @@ var publishHeaderDefects = []Defect{
 		Breaks: []string{
 			"v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20",
 		},
-		apply: func(r *server.Rules) {
-			r.Accepts = func(m *server.Message) bool {
+		apply: func(f *faults) {
+			f.DropsMessage = func(m *server.Message) bool {
 				if m.QoS == 2 {
 					m.Properties = packet.Properties{}
 				}
-				return true
+				return false
 			}
 		},
 	},
@@ -239,12 +239,12 @@ var publishHeaderDefects = []Defect{
 		Name: "qos0-user-properties-lost", Shows: Run,
 		About:  "A message at QoS 0 has no User Properties of the publisher.",
 		Breaks: []string{"v5/MQTT-3.3.2-17"},
-		apply: func(r *server.Rules) {
-			r.Accepts = func(m *server.Message) bool {
+		apply: func(f *faults) {
+			f.DropsMessage = func(m *server.Message) bool {
 				if m.QoS == 0 {
 					m.Properties.UserProperties = nil
 				}
-				return true
+				return false
 			}
 		},
 	},
@@ -255,8 +255,8 @@ var publishHeaderDefects = []Defect{
 			"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v311/4.7.3-leading-trailing-slash",
 			"v5/4.7.3-leading-trailing-slash",
 		},
-		apply: func(r *server.Rules) {
-			r.StoredFilter = func(filter string) string {
+		apply: func(f *faults) {
+			f.StoredFilter = func(filter string) string {
 				if wild(filter) {
 					return filter
 				}
@@ -271,8 +271,8 @@ var publishHeaderDefects = []Defect{
 			"v5/MQTT-3.3.2-15", "v5/3.1.3.2-will-properties-forwarded", "v5/3.3.1.3-retained-properties-kept",
 			"v5/4.10-request-response",
 		},
-		apply: func(r *server.Rules) {
-			r.Forwarded = func(ps *packet.Properties) packet.Properties {
+		apply: func(f *faults) {
+			f.forwarded = func(ps *packet.Properties) packet.Properties {
 				kept := server.ForwardedProperties(ps)
 				kept.ResponseTopic = nil
 				return kept
@@ -287,8 +287,8 @@ var publishHeaderDefects = []Defect{
 			"v5/3.3.2.3.2-publish-payload-format-indicator-twice", "v5/3.3.2.3.6-publish-correlation-data-twice",
 			"v5/3.3.2.3.4-publish-topic-alias-twice", "v5/3.3.2.3.5-publish-response-topic-twice",
 		},
-		apply: func(r *server.Rules) {
-			r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
 				at := afterString(body, 0)
 				if first&6 != 0 {
 					at += 2
@@ -328,9 +328,9 @@ var publishHeaderDefects = []Defect{
 }
 
 // forwards makes a defect of changing what travels with a message.
-func forwards(change func(ps *packet.Properties)) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Forwarded = func(ps *packet.Properties) packet.Properties {
+func forwards(change func(ps *packet.Properties)) func(*faults) {
+	return func(f *faults) {
+		f.forwarded = func(ps *packet.Properties) packet.Properties {
 			sent := server.ForwardedProperties(ps)
 			change(&sent)
 			return sent

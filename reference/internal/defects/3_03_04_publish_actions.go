@@ -29,40 +29,49 @@ var publishActionDefects = []Defect{
 		Name: "qos0-acknowledged", Shows: Run,
 		About:  "A PUBLISH at QoS 0 gets a PUBACK.",
 		Breaks: []string{"v311/MQTT-3.3.4-1", "v311/MQTT-2.3.1-6", "v5/MQTT-3.3.4-1", "v5/MQTT-2.2.1-5"},
-		apply:  func(r *server.Rules) { r.AnswersQoS0 = true },
+		apply: func(f *faults) {
+			f.answersQoS0 = func(s *server.Server, c *server.Conn, p *packet.Publish, m *server.Message) bool {
+				if p.QoS != 0 {
+					return false
+				}
+				s.Route(m)
+				s.Send(c, &packet.Ack{Kind: packet.PUBACK, ID: 1})
+				return true
+			}
+		},
 	},
 	{
 		Name: "ack-without-delivery", Shows: Run,
 		About:  "What is acknowledged is not passed on.",
 		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"},
-		apply: func(r *server.Rules) {
-			r.Accepts = func(m *server.Message) bool { return string(m.Payload) != "acknowledged" }
+		apply: func(f *faults) {
+			f.DropsMessage = func(m *server.Message) bool { return string(m.Payload) == "acknowledged" }
 		},
 	},
 	{
 		Name: "overlap-first-qos", Shows: Run,
 		About:  "Overlapping subscriptions deliver at the lowest QoS.",
 		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
-		apply:  func(r *server.Rules) { r.OverlapQoS = func(a, b byte) byte { return min(a, b) } },
+		apply:  func(f *faults) { f.overlapQoS = func(a, b byte) byte { return min(a, b) } },
 	},
 	{
 		Name: "denied-publish-delivered", Shows: Hook,
 		About:  "What a client may not publish is passed on.",
 		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/3.4.2.1-puback-pubrec-code-87", "v5/3.14.2.1-disconnect-code-87"},
-		apply:  func(r *server.Rules) { r.EnforcesPermissions = false },
+		apply:  func(f *faults) { f.IgnoresPermissions = true },
 	},
 	{
 		Name: "denied-publish-unanswered", Shows: Hook,
 		About:  "A PUBLISH that is not authorized gets no answer.",
 		Breaks: []string{"v311/MQTT-3.3.5-2"},
-		apply:  func(r *server.Rules) { r.AcknowledgesDenied = false },
+		apply:  func(f *faults) { f.OmitsDeniedAck = true },
 	},
 	{
 		Name: "identifier-only-at-qos-1", Shows: Run,
 		About:  "A message published at QoS 0 or 2 has no Subscription Identifier.",
 		Breaks: []string{"v5/MQTT-3.3.4-3"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
 				if m.QoS != 1 {
 					return nil
 				}
@@ -80,8 +89,8 @@ var publishActionDefects = []Defect{
 			"v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-5",
 			"v5/3.3.4-subscription-id-shared",
 		},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
 				if m.QoS == 1 {
 					return nil
 				}
@@ -93,8 +102,8 @@ var publishActionDefects = []Defect{
 		Name: "identifier-not-on-retained", Shows: Run,
 		About:  "A retained message has no Subscription Identifier.",
 		Breaks: []string{"v5/MQTT-3.3.4-3"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
 				if m.Retain {
 					return nil
 				}
@@ -106,8 +115,8 @@ var publishActionDefects = []Defect{
 		Name: "identifier-of-first-match", Shows: Run,
 		About:  "Of overlapping subscriptions only the first has its Subscription Identifier sent.",
 		Breaks: []string{"v5/MQTT-3.3.4-4", "v5/MQTT-3.3.4-3", "v5/3.3.4-subscription-id-same-value"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
 				ids := server.Identifiers(subs)
 				return ids[:min(1, len(ids))]
 			}
@@ -117,8 +126,8 @@ var publishActionDefects = []Defect{
 		Name: "identifiers-merged", Shows: Run,
 		About:  "Equal Subscription Identifiers are sent once.",
 		Breaks: []string{"v5/3.3.4-subscription-id-same-value"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
 				ids := server.Identifiers(subs)
 				slices.Sort(ids)
 				return slices.Compact(ids)
@@ -129,11 +138,9 @@ var publishActionDefects = []Defect{
 		Name: "identifiers-on-first-copy", Shows: Run,
 		About:  "Of several copies the first has the Subscription Identifiers of all.",
 		Breaks: []string{"v5/MQTT-3.3.4-5", "v5/3.3.4-subscription-id-same-value"},
-		apply: func(r *server.Rules) {
-			r.OverlapCopies = func(_ bool, subs []*server.Subscription) [][]*server.Subscription {
-				return server.OverlapCopies(true, subs)
-			}
-			r.Identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.SplitsOverlap = func([]*server.Subscription) bool { return true }
+			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
 				if subs[0] != all[0] {
 					return nil
 				}
@@ -145,8 +152,8 @@ var publishActionDefects = []Defect{
 		Name: "identifier-made-up", Shows: Run,
 		About:  "A subscription without an identifier counts with one when it overlaps others.",
 		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
 				ids := server.Identifiers(subs)
 				if len(all) > 1 && len(ids) < len(subs) {
 					ids = append(ids, 268435455)
@@ -159,8 +166,8 @@ var publishActionDefects = []Defect{
 		Name: "identifier-of-session", Shows: Run,
 		About:  "A subscription without an identifier takes the smallest that its Session has.",
 		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
 				ids := server.Identifiers(subs)
 				if len(all) > 1 || len(ids) > 0 {
 					return ids
@@ -186,14 +193,14 @@ var publishActionDefects = []Defect{
 		Name: "publish-identifier-passed-on", Shows: Run,
 		About:  "A Subscription Identifier in a client's PUBLISH is passed on.",
 		Breaks: []string{"v5/3.3.4-subscription-id-foreign", "v5/MQTT-3.3.4-6"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RulePublishSubscriptionID] = true
-			r.Forwarded = func(ps *packet.Properties) packet.Properties {
+		apply: func(f *faults) {
+			f.Tolerated[packet.RulePublishSubscriptionID] = true
+			f.forwarded = func(ps *packet.Properties) packet.Properties {
 				kept := server.ForwardedProperties(ps)
 				kept.SubscriptionIdentifiers = ps.SubscriptionIdentifiers
 				return kept
 			}
-			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
 				return append(server.Identifiers(subs), m.Properties.SubscriptionIdentifiers...)
 			}
 		},
@@ -202,8 +209,8 @@ var publishActionDefects = []Defect{
 		Name: "share-identifier-of-first", Shows: Run,
 		About:  "All members get the Subscription Identifier of the first.",
 		Breaks: []string{"v5/3.3.4-subscription-id-shared"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
 				if sh := subs[0].Share; sh != nil {
 					return server.Identifiers(sh.Members[:1])
 				}
@@ -215,8 +222,8 @@ var publishActionDefects = []Defect{
 		Name: "share-without-identifier", Shows: Run,
 		About:  "A message of a group has no Subscription Identifier.",
 		Breaks: []string{"v5/3.3.4-subscription-id-shared", "v5/MQTT-3.3.4-3"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
 				if subs[0].Share != nil {
 					return nil
 				}
@@ -228,8 +235,8 @@ var publishActionDefects = []Defect{
 		Name: "share-away-unacknowledged", Shows: Run,
 		About:  "A publication is not acknowledged that waits for the only member of a group.",
 		Breaks: []string{"v5/MQTT-3.3.4-1", "v311/MQTT-3.3.4-1"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if pub, ok := p.(*packet.Publish); ok && onlyOffline(s, pub.Topic) {
 					pub.QoS = 0
 				}
@@ -242,8 +249,8 @@ var publishActionDefects = []Defect{
 		About: "A client with a plain subscription gets all identifiers with that copy, and none with " +
 			"those of its groups.",
 		Breaks: []string{"v5/MQTT-3.3.4-5"},
-		apply: func(r *server.Rules) {
-			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+		apply: func(f *faults) {
+			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
 				se := subs[0].Session
 				if !hasPlain(se, m) {
 					return server.Identifiers(subs)
@@ -264,21 +271,21 @@ var publishActionDefects = []Defect{
 		Name: "receive-maximum-ignored", Shows: Run,
 		About:  "The Receive Maximum of a client is not looked at.",
 		Breaks: []string{"v5/MQTT-3.3.4-9", "v5/MQTT-4.9.0-1", "v5/MQTT-4.9.0-2"},
-		apply:  func(r *server.Rules) { r.HonoursReceiveMaximum = func(*server.Delivery) bool { return false } },
+		apply:  func(f *faults) { f.ExceedsQuota = func(*server.Delivery) bool { return true } },
 	},
 	{
 		Name: "quota-by-pubrec", Shows: Run,
 		About:  "PUBREC gives quota back.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
-		apply:  func(r *server.Rules) { r.PubrecReturnsQuota = true },
+		apply:  func(f *faults) { f.ReturnsQuotaAtPubrec = true },
 	},
 	{
 		Name: "receive-maximum-carried-over", Shows: Run,
 		About:  "The first Receive Maximum of a client holds for its later connections.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			first := map[*server.Session]int{}
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
 				if _, ok := first[se]; !ok {
 					first[se] = se.Conn.Quota
 				}
@@ -290,15 +297,15 @@ var publishActionDefects = []Defect{
 		Name: "resends-unlimited", Shows: Run,
 		About:  "What is open is sent again all at once, whatever the Receive Maximum.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
-		apply:  func(r *server.Rules) { r.LimitsResends = false },
+		apply:  func(f *faults) { f.RetransmitsBeyondQuota = true },
 	},
 	{
 		Name: "blocked-client-unanswered", Shows: Run,
 		About:  "While the send quota is used up, SUBACK and what answers a PUBLISH wait for it.",
 		Breaks: []string{"v5/MQTT-3.3.4-10"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			held := map[*server.Conn][]packet.Packet{}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				switch p.(type) {
 				case *packet.Suback, *packet.Unsuback, *packet.Ack:
 					if c.IsV5() && !c.WindowOpen() {
@@ -316,13 +323,13 @@ var publishActionDefects = []Defect{
 		Name: "incoming-unlimited", Shows: Hook,
 		About:  "More publications may be open than the Receive Maximum of the server.",
 		Breaks: []string{"v5/MQTT-3.3.4-7"},
-		apply:  func(r *server.Rules) { r.ReceiveMaximum = func(int) int { return 1 << 16 } },
+		apply:  func(f *faults) { f.receiveMaximum = func(int) int { return 1 << 16 } },
 	},
 	{
 		Name: "incoming-limit-too-low", Shows: Hook,
 		About:  "A client is disconnected for one publication less than the server announces to take.",
 		Breaks: []string{"v5/3.3.4-receive-maximum-exceeded"},
-		apply:  func(r *server.Rules) { r.ReceiveMaximum = func(announced int) int { return announced - 1 } },
+		apply:  func(f *faults) { f.receiveMaximum = func(announced int) int { return announced - 1 } },
 	},
 	{
 		Name: "receive-maximum-code", Shows: Hook,
@@ -342,35 +349,35 @@ var publishActionDefects = []Defect{
 		Name: "unknown-alias-ignored", Shows: Warn,
 		About:  "A PUBLISH with a Topic Alias that is not set is acknowledged and dropped.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
-		apply:  func(r *server.Rules) { r.UnknownAlias = func(uint16) (string, bool) { return "", true } },
+		apply:  func(f *faults) { f.UnknownAlias = func(*packet.Publish) bool { return true } },
 	},
 	{
 		Name: "server-aliases-carried-over", Shows: Run,
 		About:  "The server uses the Topic Aliases that it has set on an earlier connection of the Session.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			kept := map[string]map[string]uint16{}
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { maps.Copy(se.Conn.AliasesOut, kept[se.ID]) }
-			r.AliasGiven = func(c *server.Conn, _ uint16, _ string) { kept[c.Session.ID] = c.AliasesOut }
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { maps.Copy(se.Conn.AliasesOut, kept[se.ID]) }
+			f.AliasSet = func(c *server.Conn, _ uint16, _ string) { kept[c.Session.ID] = c.AliasesOut }
 		},
 	},
 	{
 		Name: "alias-set-unsent", Shows: Run,
 		About:  "A message that is too large for the client sets a Topic Alias.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
-		apply:  func(r *server.Rules) { r.AliasesOnlySent = false },
+		apply:  func(f *faults) { f.SetsUnsentAlias = true },
 	},
 	{
 		Name: "packet-limit-exclusive", Shows: Hook,
 		About:  "A packet of exactly the server's Maximum Packet Size ends the connection.",
 		Breaks: []string{"v5/MQTT-3.3.4-1"},
-		apply:  func(r *server.Rules) { r.Exceeds = func(size, limit int) bool { return size >= limit } },
+		apply:  func(f *faults) { f.packetLimit = func(limit int) int { return limit - 1 } },
 	},
 	{
 		Name: "too-large-unanswered", Shows: Run,
 		About:  "An answer whose Reason String is too large for the client is not sent at all.",
 		Breaks: []string{"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.3-11", "v5/MQTT-3.10.4-4"},
-		apply:  func(r *server.Rules) { r.TrimsReason, r.TrimsUserProperties = isAuth, isAuth },
+		apply:  func(f *faults) { f.KeepsReasonString, f.KeepsUserProperties = notAuth, notAuth },
 	},
 	{
 		Name: "empty-payload-dropped", Shows: Run,
@@ -378,16 +385,16 @@ var publishActionDefects = []Defect{
 		Breaks: []string{
 			"v311/3.3.3-empty-payload", "v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary",
 		},
-		apply: func(r *server.Rules) {
-			r.PassesOn = func(_ *server.Server, m *server.Message) bool { return len(m.Payload) > 0 || m.Retain }
+		apply: func(f *faults) {
+			f.withholds = func(_ *server.Server, m *server.Message) bool { return len(m.Payload) <= 0 && !m.Retain }
 		},
 	},
 	{
 		Name: "quota-returned-twice", Shows: Run,
 		About:  "A PUBACK gives back two of the send quota.",
 		Breaks: []string{"v5/MQTT-3.3.4-9", "v5/MQTT-4.9.0-2", "v5/4.9-quota-not-above-initial"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBACK && c.Session.ByID[a.ID] != nil {
 					c.InFlight--
 				}
@@ -399,22 +406,22 @@ var publishActionDefects = []Defect{
 		Name: "retained-beyond-window", Shows: Run,
 		About:  "Retained messages are sent on SUBSCRIBE whatever the Receive Maximum of the client.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
-		apply: func(r *server.Rules) {
-			r.HonoursReceiveMaximum = func(d *server.Delivery) bool { return !d.Retain }
+		apply: func(f *faults) {
+			f.ExceedsQuota = func(d *server.Delivery) bool { return d.Retain }
 		},
 	},
 	{
 		Name: "alias-unknown-is-empty", Shows: Warn,
 		About:  "A Topic Alias that is not set stands for an empty Topic Name.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
-		apply:  func(r *server.Rules) { r.UnknownAlias = func(uint16) (string, bool) { return "", true } },
+		apply:  func(f *faults) { f.UnknownAlias = func(*packet.Publish) bool { return true } },
 	},
 	{
 		Name: "dollar-publish-unanswered", Shows: Run,
 		About:  "A PUBLISH to a topic that begins with $ is thrown away without an answer.",
 		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && strings.HasPrefix(m.Topic, "$") {
 					return nil
 				}
@@ -426,16 +433,16 @@ var publishActionDefects = []Defect{
 		Name: "heir-gets-identifier", Shows: Run,
 		About:  "What another member of a share left open comes with the identifier of that one.",
 		Breaks: []string{"v5/3.3.4-subscription-id-shared"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			left := map[uint64][]uint32{}
-			r.HandsOn = func(d *server.Delivery) bool {
+			f.Redelivers = func(d *server.Delivery, _ bool) bool {
 				if d.QoS == 2 && d.Sent {
 					return false
 				}
 				left[d.Message.Serial] = d.SubIDs
 				return true
 			}
-			r.Identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
+			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
 				if own := server.Identifiers(subs); len(own) > 0 {
 					return own
 				}
@@ -447,13 +454,13 @@ var publishActionDefects = []Defect{
 		Name: "identifiers-for-5-only", Shows: Run,
 		About:  "A message from a client of MQTT 3.1.1 comes without Subscription Identifiers.",
 		Breaks: []string{"v5/MQTT-3.3.4-3"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			old := false
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				old = !c.IsV5()
 				return p
 			}
-			r.Identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
+			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
 				if old {
 					return nil
 				}
@@ -465,9 +472,9 @@ var publishActionDefects = []Defect{
 		Name: "will-overlap-lowest-qos", Shows: Run,
 		About:  "Of overlapping subscriptions only that with the lowest QoS gets a will.",
 		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
-		apply: func(r *server.Rules) {
-			will := leftAsWill(r)
-			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			will := leftAsWill(f)
+			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for _, x := range found {
 					if will(m) {
 						x.Subs = []*server.Subscription{
@@ -496,17 +503,17 @@ var publishActionDefects = []Defect{
 
 // anyNumberAlong makes a defect of sending what takes a way whatever the client's
 // Receive Maximum is.
-func anyNumberAlong(w way) func(*server.Rules) {
-	return func(r *server.Rules) {
-		takes := w(r)
-		r.HonoursReceiveMaximum = func(d *server.Delivery) bool { return !takes(d) }
+func anyNumberAlong(w way) func(*faults) {
+	return func(f *faults) {
+		takes := w(f)
+		f.ExceedsQuota = func(d *server.Delivery) bool { return takes(d) }
 	}
 }
 
 // swallow makes a defect of not sending some packets.
-func swallow(lost func(p packet.Packet) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+func swallow(lost func(p packet.Packet) bool) func(*faults) {
+	return func(f *faults) {
+		f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
 			if lost(p) {
 				return nil
 			}

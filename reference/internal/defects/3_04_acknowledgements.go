@@ -20,15 +20,15 @@ var acknowledgementDefects = []Defect{
 		Name: "share-away-not-counted", Shows: Warn,
 		About:  "A publisher is told that there is no subscriber when the only member of a group is away.",
 		Breaks: []string{"v5/3.4.2.1-puback-pubrec-code-10"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			away := map[*server.Conn]bool{}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if pub, ok := p.(*packet.Publish); ok {
 					away[c] = onlyOffline(s, pub.Topic)
 				}
 				return p
 			}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if ack, ok := p.(*packet.Ack); ok && ack.Kind == packet.PUBACK && away[c] && c.IsV5() {
 					ack.Code = packet.NoMatchingSubscribers
 				}
@@ -46,8 +46,8 @@ var acknowledgementDefects = []Defect{
 		Name: "puback-long", Shows: Run,
 		About:  "PUBACK has a third byte in MQTT 3.1.1.",
 		Breaks: []string{"v311/3.4-fixed-lengths"},
-		apply: func(r *server.Rules) {
-			r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+		apply: func(f *faults) {
+			f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 				if p.Type() != packet.PUBACK || c.IsV5() {
 					return b
 				}
@@ -136,8 +136,8 @@ var acknowledgementDefects = []Defect{
 		Name: "unsuback-with-code", Shows: Run,
 		About:  "UNSUBACK has a code in MQTT 3.1.1.",
 		Breaks: []string{"v311/3.4-fixed-lengths"},
-		apply: func(r *server.Rules) {
-			r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+		apply: func(f *faults) {
+			f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 				if p.Type() == packet.UNSUBACK && !c.IsV5() {
 					return append([]byte{b[0], b[1] + 1}, append(slices.Clone(b[2:]), 0)...)
 				}
@@ -153,8 +153,8 @@ var acknowledgementDefects = []Defect{
 			"v5/3.7.2.1-pubcomp-short-form", "v5/MQTT-4.3.3-4", "v5/4.9-quota-puback-error",
 			"v5/4.9-quota-pubrec-error", "v5/MQTT-4.4.0-2", "v5/MQTT-4.8.2-6",
 		},
-		apply: func(r *server.Rules) {
-			r.Skips = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
 				kind := packet.Type(first >> 4)
 				return c.IsV5() && kind >= packet.PUBACK && kind <= packet.PUBCOMP && len(body) == 3
 			}
@@ -186,9 +186,9 @@ func instead(due packet.ReasonCode, sent byte) func(packet.Packet, []byte) []byt
 }
 
 // releasesWith makes a defect of giving another code in PUBREL.
-func releasesWith(right, wrong packet.ReasonCode) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+func releasesWith(right, wrong packet.ReasonCode) func(*faults) {
+	return func(f *faults) {
+		f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 			if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREL && c.IsV5() && a.Code == right {
 				a.Code = wrong
 			}

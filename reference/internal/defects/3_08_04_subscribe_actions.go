@@ -13,8 +13,8 @@ var subscribeActionDefects = []Defect{
 		Name: "equal-qos-changed", Shows: Run,
 		About:  "The text message is delivered at another QoS where it has that of the subscription.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
-		apply: func(r *server.Rules) {
-			r.DeliveredQoS = func(m *server.Message, granted byte) byte {
+		apply: func(f *faults) {
+			f.deliveredQoS = func(m *server.Message, granted byte) byte {
 				if m.QoS == granted && string(m.Payload) == "message" {
 					return [3]byte{1, 0, 1}[m.QoS]
 				}
@@ -26,13 +26,13 @@ var subscribeActionDefects = []Defect{
 		Name: "suback-missing", Shows: Run,
 		About:  "The second SUBSCRIBE of a client gets no SUBACK.",
 		Breaks: []string{"v311/MQTT-3.8.4-1", "v5/MQTT-3.8.4-1"},
-		apply:  func(r *server.Rules) { r.AnswersSubscribe = func(p *packet.Subscribe) bool { return p.ID != 12 } },
+		apply:  func(f *faults) { f.OmitsSuback = func(p *packet.Subscribe) bool { return p.ID == 12 } },
 	},
 	{
 		Name: "suback-id-swapped", Shows: Run,
 		About:  "SUBACK has the bytes of its identifier swapped.",
 		Breaks: []string{"v311/MQTT-3.8.4-2", "v311/MQTT-2.3.1-7", "v5/MQTT-3.8.4-2", "v5/MQTT-2.2.1-6"},
-		apply:  func(r *server.Rules) { r.SubackID = swapBytes },
+		apply:  func(f *faults) { f.subackID = swapBytes },
 	},
 	{
 		Name: "suback-one-code", Shows: Run,
@@ -41,8 +41,8 @@ var subscribeActionDefects = []Defect{
 			"v311/MQTT-3.8.4-5", "v311/MQTT-3.8.4-4", "v311/MQTT-3.9.3-1", "v5/MQTT-3.8.4-6", "v5/MQTT-3.8.4-5",
 			"v5/MQTT-3.9.3-1",
 		},
-		apply: func(r *server.Rules) {
-			r.SubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode { return codes[:1] }
+		apply: func(f *faults) {
+			f.subackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode { return codes[:1] }
 		},
 	},
 	{
@@ -51,8 +51,8 @@ var subscribeActionDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-3.8.4-5", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-6", "v5/MQTT-3.8.4-7", "v5/MQTT-3.8.4-8",
 		},
-		apply: func(r *server.Rules) {
-			r.GrantedQoS = func(asked, granted byte) byte {
+		apply: func(f *faults) {
+			f.GrantedQoS = func(asked, granted byte) byte {
 				if asked == 1 {
 					return 2
 				}
@@ -66,8 +66,8 @@ var subscribeActionDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-3.8.4-4", "v311/MQTT-3.9.3-1", "v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1", "v5/MQTT-4.8.2-1",
 		},
-		apply: func(r *server.Rules) {
-			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+		apply: func(f *faults) {
+			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
 				if len(asked) != 3 {
 					return asked
 				}
@@ -82,30 +82,30 @@ var subscribeActionDefects = []Defect{
 			"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4", "v311/4.7.2-dollar-explicit-filter",
 			"v5/4.7.2-dollar-explicit-filter",
 		},
-		apply: func(r *server.Rules) {
-			r.SendsRetained = func(handling byte, existed bool) bool { return handling < 2 && !existed }
+		apply: func(f *faults) {
+			f.SendsRetained = func(handling byte, existed, _ bool) bool { return handling < 2 && !existed }
 		},
 	},
 	{
 		Name: "subscription-not-replaced", Shows: Run,
 		About:  "A subscription keeps its first QoS.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-3", "v5/3.8.4-subscription-ids-removed", "v5/MQTT-4.8.2-3"},
-		apply: func(r *server.Rules) {
-			r.Replaces = func(*server.Server, *server.Subscription, *server.Subscription) bool { return false }
+		apply: func(f *faults) {
+			f.KeepsOldSubscription = func(*server.Server, *server.Subscription, *server.Subscription) bool { return true }
 		},
 	},
 	{
 		Name: "delivered-at-granted-qos", Shows: Run,
 		About:  "A message is delivered at the granted QoS.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v311/MQTT-3.1.2-9", "v5/MQTT-3.8.4-8", "v5/MQTT-3.1.2-9"},
-		apply:  func(r *server.Rules) { r.DeliveredQoS = func(_ *server.Message, granted byte) byte { return granted } },
+		apply:  func(f *faults) { f.deliveredQoS = func(_ *server.Message, granted byte) byte { return granted } },
 	},
 	{
 		Name: "retained-at-granted-qos", Shows: Run,
 		About:  "A retained message is delivered at the granted QoS.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.1-5", "v5/MQTT-3.8.4-8"},
-		apply: func(r *server.Rules) {
-			r.WelcomeQoS = func(_ *server.Message, sub *server.Subscription) byte { return sub.QoS }
+		apply: func(f *faults) {
+			f.retainedQoS = func(_ *server.Message, sub *server.Subscription) byte { return sub.QoS }
 		},
 	},
 	{
@@ -116,16 +116,19 @@ var subscribeActionDefects = []Defect{
 			"v5/MQTT-3.8.4-8", "v5/MQTT-2.2.1-2", "v5/MQTT-3.3.4-2", "v5/MQTT-3.8.4-3", "v5/MQTT-3.8.4-5",
 			"v5/MQTT-4.3.1-1", "v5/MQTT-4.8.2-3",
 		},
-		apply: func(r *server.Rules) { r.DeliveredQoS = func(m *server.Message, _ byte) byte { return m.QoS } },
+		apply: func(f *faults) { f.deliveredQoS = func(m *server.Message, _ byte) byte { return m.QoS } },
 	},
 	{
 		Name: "resubscribe-loses-message", Shows: Run,
 		About:  "The next message is lost when a subscription is replaced.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4", "v5/MQTT-3.8.4-3"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			loses := map[*server.Session]bool{}
-			r.Replaces = func(_ *server.Server, old, _ *server.Subscription) bool { loses[old.Session] = true; return true }
-			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+			f.KeepsOldSubscription = func(_ *server.Server, old, _ *server.Subscription) bool {
+				loses[old.Session] = true
+				return false
+			}
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				for se := range found {
 					if loses[se] {
 						delete(found, se)
@@ -158,9 +161,9 @@ var subscribeActionDefects = []Defect{
 		About: "A Client Identifier's Subscription Identifiers are kept by filter, and a SUBSCRIBE without one " +
 			"gets the old one.",
 		Breaks: []string{"v5/3.8.4-subscription-ids-removed"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			kept := map[string]uint32{}
-			r.KeptIdentifier = func(se *server.Session, _ int, filter string, identifier uint32) uint32 {
+			f.SubscriptionID = func(se *server.Session, _ int, filter string, identifier uint32) uint32 {
 				at := se.ID + "\x00" + filter
 				if identifier == 0 {
 					return kept[at]
@@ -180,9 +183,9 @@ var subscribeActionDefects = []Defect{
 		Name: "resent-identifier-alternates", Shows: Run,
 		About:  "A message that is sent again has the new Subscription Identifier, and then the old one.",
 		Breaks: []string{"v5/3.8.4-subscription-id-no-revert"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			times, first := map[*server.Delivery]int{}, map[*server.Delivery][]uint32{}
-			r.ResentIdentifiers = func(se *server.Session, d *server.Delivery) []uint32 {
+			f.resentIdentifiers = func(se *server.Session, d *server.Delivery) []uint32 {
 				times[d]++
 				if times[d] == 1 {
 					first[d] = d.SubIDs
@@ -198,16 +201,16 @@ var subscribeActionDefects = []Defect{
 		Name: "refused-filter-delivers", Shows: Hook,
 		About:  "A filter that a user may not subscribe to is refused in SUBACK, and its messages come.",
 		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"},
-		apply: func(r *server.Rules) {
-			r.EnforcesReading = false
+		apply: func(f *faults) {
+			f.IgnoresReadPermissions = true
 			asked := map[*server.Conn][]packet.Subscription{}
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if p, ok := p.(*packet.Subscribe); ok {
 					asked[c] = p.Subscriptions
 				}
 				return p
 			}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if p, ok := p.(*packet.Suback); ok && c.Session.User != nil {
 					for i, sub := range asked[c] {
 						if server.MatchesAny(c.Session.User.DeniedSubscribe, sub.Filter) {
@@ -223,21 +226,21 @@ var subscribeActionDefects = []Defect{
 		Name: "share-gets-retained", Shows: Run,
 		About:  "A Session that joins a group gets the retained messages.",
 		Breaks: []string{"v5/3.8.4-no-retained-for-shared-new", "v5/3.8.4-no-retained-for-shared-existing"},
-		apply:  func(r *server.Rules) { r.SharedGetsNoRetained = false },
+		apply:  func(f *faults) { f.SendsRetainedToShared = true },
 	},
 	{
 		Name: "share-refusal-undoes", Shows: Run,
 		About:  "A filter that is refused undoes the others of its SUBSCRIBE, which SUBACK grants.",
 		Breaks: []string{"v5/MQTT-3.8.4-5"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			asked := map[*server.Conn]*packet.Subscribe{}
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if p, ok := p.(*packet.Subscribe); ok {
 					asked[c] = p
 				}
 				return p
 			}
-			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if p, ok := p.(*packet.Suback); ok && slices.Max(p.Codes) >= packet.UnspecifiedError {
 					for _, one := range asked[c].Subscriptions {
 						if sub := c.Session.Subs[one.Filter]; sub != nil {
@@ -253,8 +256,8 @@ var subscribeActionDefects = []Defect{
 		Name: "largest-subacks-dropped", Shows: Run,
 		About:  "A SUBACK or UNSUBACK of exactly the client's Maximum Packet Size is not sent.",
 		Breaks: []string{"v5/MQTT-3.8.4-1", "v5/MQTT-3.10.4-4"},
-		apply: func(r *server.Rules) {
-			r.CountedSize = func(p packet.Packet, size int) int {
+		apply: func(f *faults) {
+			f.CountedSize = func(p packet.Packet, size int) int {
 				if kind := p.Type(); kind == packet.SUBACK || kind == packet.UNSUBACK {
 					return size + 1
 				}
@@ -266,7 +269,7 @@ var subscribeActionDefects = []Defect{
 		Name: "qos2-released-plain", Shows: Run,
 		About:  "A publication at QoS 2 that is released on a later connection is passed on at QoS 0, and not retained.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
 				if c.Session.Pending[p.ID] || s.DeniedPublish(c.Session.User, p.Topic) {
 					return p
@@ -282,8 +285,8 @@ var subscribeActionDefects = []Defect{
 				}
 				s.Send(c, &packet.Ack{Kind: packet.PUBREC, ID: p.ID})
 				return nil
-			})(r)
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+			})(f)
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
 				for _, m := range se.Held {
 					m.QoS, m.Retain = 0, false
 				}
@@ -294,16 +297,14 @@ var subscribeActionDefects = []Defect{
 		Name: "retained-at-stored-qos", Shows: Run,
 		About:  "A retained message is delivered at its own QoS, whatever was granted.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
-		apply: func(r *server.Rules) {
-			r.WelcomeQoS = func(m *server.Message, _ *server.Subscription) byte { return m.QoS }
-		},
+		apply:  func(f *faults) { f.retainedQoS = func(m *server.Message, _ *server.Subscription) byte { return m.QoS } },
 	},
 	{
 		Name: "retained-at-stored-qos-by-wildcard", Shows: Run,
 		About:  "A retained message is delivered at its own QoS to a filter with wildcards.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
-		apply: func(r *server.Rules) {
-			r.WelcomeQoS = func(m *server.Message, sub *server.Subscription) byte {
+		apply: func(f *faults) {
+			f.retainedQoS = func(m *server.Message, sub *server.Subscription) byte {
 				if wild(sub.Match) {
 					return m.QoS
 				}
@@ -315,17 +316,17 @@ var subscribeActionDefects = []Defect{
 		Name: "equal-filters-lowest", Shows: Run,
 		About:  "Of two equal filters in one SUBSCRIBE that with the lower QoS holds.",
 		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			times := map[string]int{}
-			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
 				clear(times)
 				for _, sub := range asked {
 					times[sub.Filter]++
 				}
 				return asked
 			}
-			r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool {
-				return times[sub.Filter] < 2 || sub.QoS < old.QoS
+			f.KeepsOldSubscription = func(_ *server.Server, old, sub *server.Subscription) bool {
+				return times[sub.Filter] >= 2 && sub.QoS >= old.QoS
 			}
 		},
 	},
@@ -333,14 +334,14 @@ var subscribeActionDefects = []Defect{
 		Name: "replacing-loses-open", Shows: Run,
 		About:  "What is open of a subscription is thrown away when one of another QoS replaces that.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
-		apply: func(r *server.Rules) {
-			r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool {
+		apply: func(f *faults) {
+			f.KeepsOldSubscription = func(_ *server.Server, old, sub *server.Subscription) bool {
 				for _, d := range slices.Clone(sub.Session.Unacked) {
 					if old.QoS != sub.QoS && !d.Finished && slices.Contains(d.Subs, old) {
 						sub.Session.Finish(d)
 					}
 				}
-				return true
+				return false
 			}
 		},
 	},
@@ -348,9 +349,9 @@ var subscribeActionDefects = []Defect{
 		Name: "same-identifier-same-qos", Shows: Run,
 		About:  "A subscription is not replaced by one with the same Subscription Identifier and a lower QoS.",
 		Breaks: []string{"v5/MQTT-3.8.4-3"},
-		apply: func(r *server.Rules) {
-			r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool {
-				return old.Identifier == 0 || old.Identifier != sub.Identifier || old.QoS <= sub.QoS
+		apply: func(f *faults) {
+			f.KeepsOldSubscription = func(_ *server.Server, old, sub *server.Subscription) bool {
+				return old.Identifier != 0 && old.Identifier == sub.Identifier && old.QoS > sub.QoS
 			}
 		},
 	},
@@ -367,8 +368,8 @@ var subscribeActionDefects = []Defect{
 		Name: "resent-at-published-qos", Shows: Run,
 		About:  "What is sent again has the QoS of its publication.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
-		apply: func(r *server.Rules) {
-			r.Formed = func(d *server.Delivery, p *packet.Publish) {
+		apply: func(f *faults) {
+			f.Publication = func(_ *server.Server, d *server.Delivery, p *packet.Publish) {
 				if d.QoS > 0 && d.Sent {
 					p.QoS = d.Message.QoS
 				}
@@ -379,10 +380,10 @@ var subscribeActionDefects = []Defect{
 		Name: "resumed-asks-in-vain", Shows: Run,
 		About:  "Who asks for a filter again after it has resumed its Session gets no retained message.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			back := map[*server.Session]bool{}
-			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) { back[se] = resumed }
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Attached = func(_ *server.Server, se *server.Session, resumed bool) { back[se] = resumed }
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if p, ok := p.(*packet.Subscribe); ok && back[c.Session] {
 					for i, asked := range p.Subscriptions {
 						if c.Session.Subs[asked.Filter] != nil {

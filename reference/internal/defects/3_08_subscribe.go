@@ -22,10 +22,10 @@ var subscribeDefects = []Defect{
 		Name: "subscribe-utf8-unchecked", Shows: Run,
 		About:  "An ill-formed Topic Filter in SUBSCRIBE is taken.",
 		Breaks: []string{"v311/MQTT-3.8.3-1", "v311/MQTT-1.5.3-1", "v5/MQTT-3.8.3-1", "v5/MQTT-1.5.4-1"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleSubscribeUTF8] = true
-			r.Tolerated[packet.RuleSubscribeSurrogate] = true
-			r.TakesBadFilter = func(_ string, err error) bool { return errors.Is(err, topic.ErrUTF8) }
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleSubscribeUTF8] = true
+			f.Tolerated[packet.RuleSubscribeSurrogate] = true
+			f.AcceptsBadFilter = func(_ string, err error) bool { return errors.Is(err, topic.ErrUTF8) }
 		},
 	},
 	{
@@ -50,21 +50,21 @@ var subscribeDefects = []Defect{
 		Name: "wildcards-granted-unsupported", Shows: Hook,
 		About:  "A server without wildcards grants them.",
 		Breaks: []string{"v311/MQTT-3.8.3-2", "v5/3.2.2.3.11-wildcard-not-supported"},
-		apply:  func(r *server.Rules) { r.EnforcesWildcards = false },
+		apply:  func(f *faults) { f.IgnoresWildcardAvailable = true },
 	},
 	{
 		Name: "retain-handling-lasting", Shows: Run,
 		About:  "A subscription with Retain Handling 2 gets no message that is retained later.",
 		Breaks: []string{"v5/3.8.3.1-retain-handling-only-at-subscribe"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			unwanted := map[string]bool{}
-			r.Subscribed = func(asked []packet.Subscription) []packet.Subscription {
+			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
 				for _, sub := range asked {
 					unwanted[sub.Filter] = sub.RetainHandling == 2
 				}
 				return asked
 			}
-			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for se, x := range found {
 					if m.Retain && slices.ContainsFunc(x.Subs, func(sub *server.Subscription) bool {
 						return unwanted[sub.Filter]
@@ -79,16 +79,16 @@ var subscribeDefects = []Defect{
 		Name: "no-local-ignored", Shows: Run,
 		About:  "No Local has no effect.",
 		Breaks: []string{"v5/MQTT-3.8.3-3", "v5/MQTT-3.8.4-3", "v5/3.8.3.1-no-local-client-id-not-connection"},
-		apply:  func(r *server.Rules) { r.Local = func(*server.Subscription, *server.Message) bool { return false } },
+		apply:  func(f *faults) { f.NoLocal = func(*server.Subscription, *server.Message, bool) bool { return false } },
 	},
 	{
 		Name: "no-local-forgotten-in-queue", Shows: Run,
 		About:  "No Local has no effect on a message that has to wait.",
 		Breaks: []string{"v5/3.8.3.1-no-local-client-id-not-connection"},
-		apply: func(r *server.Rules) {
-			r.Local = func(sub *server.Subscription, m *server.Message) bool {
+		apply: func(f *faults) {
+			f.NoLocal = func(sub *server.Subscription, _ *server.Message, own bool) bool {
 				c := sub.Session.Conn
-				return server.NoLocal(sub, m) && (c == nil || c.WindowOpen())
+				return own && (c == nil || c.WindowOpen())
 			}
 		},
 	},
@@ -108,7 +108,7 @@ var subscribeDefects = []Defect{
 		Name: "shared-no-local-accepted", Shows: Warn,
 		About:  "A shared subscription with No Local is granted.",
 		Breaks: []string{"v5/MQTT-3.8.3-4"},
-		apply:  func(r *server.Rules) { r.RefusesSharedNoLocal = false },
+		apply:  func(f *faults) { f.AcceptsSharedNoLocal = true },
 	},
 	{
 		Name: "subscribe-user-property-once", Shows: Run,
@@ -125,8 +125,8 @@ var subscribeDefects = []Defect{
 		Name: "identifier-of-first-filter", Shows: Run,
 		About:  "The Subscription Identifier holds for the first filter of a SUBSCRIBE only.",
 		Breaks: []string{"v5/3.8.2.1.2-subscription-id-all-filters"},
-		apply: func(r *server.Rules) {
-			r.KeptIdentifier = func(_ *server.Session, i int, _ string, identifier uint32) uint32 {
+		apply: func(f *faults) {
+			f.SubscriptionID = func(_ *server.Session, i int, _ string, identifier uint32) uint32 {
 				if i > 0 {
 					return 0
 				}
@@ -150,8 +150,8 @@ var subscribeDefects = []Defect{
 		Name: "wildcards-refused", Shows: Warn,
 		About:  "Filters with wildcards are refused in MQTT 3.1.1.",
 		Breaks: []string{"v311/3.8.3-wildcards"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				asked, ok := p.(*packet.Subscribe)
 				for i := 0; ok && !c.IsV5() && i < len(asked.Subscriptions); i++ {
 					if strings.ContainsAny(asked.Subscriptions[i].Filter, "+#") {
@@ -166,12 +166,12 @@ var subscribeDefects = []Defect{
 		Name: "no-local-late", Shows: Run,
 		About:  "No Local has no effect on the first message after SUBSCRIBE.",
 		Breaks: []string{"v5/MQTT-3.8.3-3", "v5/MQTT-3.8.4-3"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			seen := map[*server.Subscription]bool{}
-			r.Local = func(sub *server.Subscription, m *server.Message) bool {
+			f.NoLocal = func(sub *server.Subscription, _ *server.Message, own bool) bool {
 				later := seen[sub]
 				seen[sub] = true
-				return later && server.NoLocal(sub, m)
+				return later && own
 			}
 		},
 	},
@@ -179,9 +179,9 @@ var subscribeDefects = []Defect{
 		Name: "no-local-not-for-requests", Shows: Run,
 		About:  "No Local has no effect on a message with a Response Topic.",
 		Breaks: []string{"v5/MQTT-3.8.3-3"},
-		apply: func(r *server.Rules) {
-			r.Local = func(sub *server.Subscription, m *server.Message) bool {
-				return m.Properties.ResponseTopic == nil && server.NoLocal(sub, m)
+		apply: func(f *faults) {
+			f.NoLocal = func(_ *server.Subscription, m *server.Message, own bool) bool {
+				return m.Properties.ResponseTopic == nil && own
 			}
 		},
 	},
@@ -189,8 +189,8 @@ var subscribeDefects = []Defect{
 		Name: "largest-identifier-refused", Shows: Run,
 		About:  "The largest Subscription Identifier is refused.",
 		Breaks: []string{"v5/3.8.2.1.2-subscription-id-range"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if sub, ok := p.(*packet.Subscribe); ok &&
 					slices.Contains(sub.Properties.SubscriptionIdentifiers, 268435455) {
 					s.Fail(c, packet.ProtocolError, "the Subscription Identifier is too large")
@@ -205,21 +205,18 @@ var subscribeDefects = []Defect{
 		About: "A client with a second subscription that matches gets a copy of its own message for the " +
 			"one with No Local.",
 		Breaks: []string{"v5/MQTT-3.8.3-3"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			beside := map[uint64]bool{} // the messages
-			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for se, x := range found {
 					if se.ID == m.Publisher && len(x.Subs) > 1 {
 						beside[m.Serial] = true
 					}
 				}
 			}
-			r.Local = func(sub *server.Subscription, m *server.Message) bool {
-				return server.NoLocal(sub, m) && !beside[m.Serial]
-			}
-			r.OverlapCopies = func(each bool, subs []*server.Subscription) [][]*server.Subscription {
-				silent := slices.ContainsFunc(subs, func(sub *server.Subscription) bool { return sub.NoLocal })
-				return server.OverlapCopies(each || silent, subs)
+			f.NoLocal = func(_ *server.Subscription, m *server.Message, own bool) bool { return own && !beside[m.Serial] }
+			f.SplitsOverlap = func(subs []*server.Subscription) bool {
+				return slices.ContainsFunc(subs, func(sub *server.Subscription) bool { return sub.NoLocal })
 			}
 		},
 	},

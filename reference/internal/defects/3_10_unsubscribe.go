@@ -26,14 +26,14 @@ var unsubscribeDefects = []Defect{
 		Name: "share-ends-with-creator", Shows: Run,
 		About:  "A Shared Subscription ends when its first member leaves by UNSUBSCRIBE.",
 		Breaks: []string{"v5/3.10.4-shared-detach", "v5/4.8.2-one-member-gets-it", "v5/4.8.2-resubscribe-no-double"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			creators := map[string]*server.Session{}
-			r.SharedJoined = func(_ *server.Server, sub *server.Subscription) {
+			f.ShareJoined = func(_ *server.Server, sub *server.Subscription) {
 				if len(sub.Share.Members) == 1 {
 					creators[sub.Share.ID] = sub.Session
 				}
 			}
-			r.UnsubscribedFrom = func(se *server.Session, sub *server.Subscription) {
+			f.Unsubscribed = func(se *server.Session, sub *server.Subscription) {
 				if sub.Share != nil && creators[sub.Share.ID] == se {
 					sub.Share.Members = nil
 				}
@@ -65,20 +65,20 @@ var unsubscribeDefects = []Defect{
 			"v311/MQTT-3.10.4-4", "v311/MQTT-2.3.1-7", "v311/MQTT-3.10.4-5", "v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-4",
 			"v5/MQTT-2.2.1-6", "v5/MQTT-3.10.4-5", "v5/MQTT-3.10.4-6",
 		},
-		apply: func(r *server.Rules) { r.UnsubackID = swapBytes },
+		apply: func(f *faults) { f.unsubackID = swapBytes },
 	},
 	{
 		Name: "unsuback-only-if-removed", Shows: Run,
 		About:  "An UNSUBSCRIBE that removes nothing gets no UNSUBACK.",
 		Breaks: []string{"v311/MQTT-3.10.4-5", "v5/MQTT-3.10.4-5"},
-		apply:  func(r *server.Rules) { r.AnswersUselessUnsubscribe = false },
+		apply:  func(f *faults) { f.OmitsIdleUnsuback = true },
 	},
 	{
 		Name: "unsubscribe-first-only", Shows: Run,
 		About:  "Only the first filter of an UNSUBSCRIBE is removed.",
 		Breaks: []string{"v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-6", "v5/MQTT-3.11.3-2"},
-		apply: func(r *server.Rules) {
-			r.Unsubscribed = func(filters []string) []string { return filters[:min(1, len(filters))] }
+		apply: func(f *faults) {
+			f.UnsubscribeFilters = func(filters []string) []string { return filters[:min(1, len(filters))] }
 		},
 	},
 	{
@@ -91,16 +91,16 @@ var unsubscribeDefects = []Defect{
 			"v5/4.8.2-one-member-gets-it", "v5/4.8.2-resubscribe-no-double", "v5/4.8.2-shared-and-plain",
 			"v5/4.8.2-unsubscribe-full-filter",
 		},
-		apply: func(r *server.Rules) {
-			r.FindSubscriptions = func(*server.Session, string) []*server.Subscription { return nil }
+		apply: func(f *faults) {
+			f.UnsubscribeFinds = func(*server.Session, string, []*server.Subscription) []*server.Subscription { return nil }
 		},
 	},
 	{
 		Name: "unsubscribe-by-match", Shows: Run,
 		About:  "UNSUBSCRIBE removes every subscription that its filter covers.",
 		Breaks: []string{"v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1", "v5/4.8.2-unsubscribe-full-filter"},
-		apply: func(r *server.Rules) {
-			r.FindSubscriptions = func(se *server.Session, filter string) []*server.Subscription {
+		apply: func(f *faults) {
+			f.UnsubscribeFinds = func(se *server.Session, filter string, _ []*server.Subscription) []*server.Subscription {
 				var list []*server.Subscription
 				for _, sub := range se.Subs {
 					if sub.Filter == filter || topic.Match(filter, sub.Filter) {
@@ -115,8 +115,8 @@ var unsubscribeDefects = []Defect{
 		Name: "unsubscribe-case-blind", Shows: Run,
 		About:  "UNSUBSCRIBE does not tell upper from lower case.",
 		Breaks: []string{"v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1", "v5/4.8.2-unsubscribe-full-filter"},
-		apply: func(r *server.Rules) {
-			r.FindSubscriptions = func(se *server.Session, filter string) []*server.Subscription {
+		apply: func(f *faults) {
+			f.UnsubscribeFinds = func(se *server.Session, filter string, _ []*server.Subscription) []*server.Subscription {
 				var list []*server.Subscription
 				for _, sub := range se.Subs {
 					if strings.EqualFold(sub.Filter, filter) {
@@ -131,10 +131,10 @@ var unsubscribeDefects = []Defect{
 		Name: "unsubscribe-forgotten-on-resume", Shows: Run,
 		About:  "A Session still queues for a filter after UNSUBSCRIBE.",
 		Breaks: []string{"v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			gone := map[*server.Session][]*server.Subscription{}
-			r.UnsubscribedFrom = func(se *server.Session, sub *server.Subscription) { gone[se] = append(gone[se], sub) }
-			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+			f.Unsubscribed = func(se *server.Session, sub *server.Subscription) { gone[se] = append(gone[se], sub) }
+			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
 				for _, sub := range gone[se] {
 					s.AddSubscription(se, sub, "")
 				}
@@ -145,8 +145,8 @@ var unsubscribeDefects = []Defect{
 		Name: "unsubscribe-drops-open", Shows: Run,
 		About:  "UNSUBSCRIBE throws away deliveries that have begun.",
 		Breaks: []string{"v311/MQTT-3.10.4-3", "v5/MQTT-3.10.4-3"},
-		apply: func(r *server.Rules) {
-			r.UnsubscribedFrom = func(se *server.Session, sub *server.Subscription) {
+		apply: func(f *faults) {
+			f.Unsubscribed = func(se *server.Session, sub *server.Subscription) {
 				for _, d := range slices.Clone(se.Unacked) {
 					if topic.Match(sub.Match, d.Message.Topic) {
 						se.Finish(d)
@@ -165,15 +165,15 @@ var unsubscribeDefects = []Defect{
 		Name: "unsubscribe-ends-qos2", Shows: Run,
 		About:  "UNSUBSCRIBE ends deliveries at QoS 2 that have begun, and their PUBREC gets no answer.",
 		Breaks: []string{"v311/MQTT-3.10.4-3", "v5/MQTT-3.10.4-3"},
-		apply: func(r *server.Rules) {
-			r.UnsubscribedFrom = func(se *server.Session, sub *server.Subscription) {
+		apply: func(f *faults) {
+			f.Unsubscribed = func(se *server.Session, sub *server.Subscription) {
 				for _, d := range slices.Clone(se.Unacked) {
 					if d.QoS == 2 && topic.Match(sub.Match, d.Message.Topic) {
 						se.Finish(d)
 					}
 				}
 			}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREL && c.Session.ByID[a.ID] == nil {
 					return nil
 				}
@@ -185,8 +185,8 @@ var unsubscribeDefects = []Defect{
 		Name: "unsubscribe-closes", Shows: Run,
 		About:  "UNSUBSCRIBE ends the connection in MQTT 3.1.1.",
 		Breaks: []string{"v311/MQTT-3.10.4-4", "v311/MQTT-3.10.4-5", "v311/MQTT-3.10.4-6"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if p.Type() == packet.UNSUBSCRIBE && !c.IsV5() {
 					s.Close(c, server.Failed)
 					return nil
@@ -199,20 +199,20 @@ var unsubscribeDefects = []Defect{
 		Name: "replaced-outlives-removal", Shows: Run,
 		About:  "UNSUBSCRIBE removes a subscription, and not the one of a higher QoS that it has replaced.",
 		Breaks: []string{"v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			higher, left := map[*server.Subscription]*server.Subscription{}, []*server.Subscription{}
-			r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool {
+			f.KeepsOldSubscription = func(_ *server.Server, old, sub *server.Subscription) bool {
 				if old.QoS > sub.QoS && old.Share == nil {
 					higher[sub] = old
 				}
-				return true
+				return false
 			}
-			r.UnsubscribedFrom = func(_ *server.Session, sub *server.Subscription) {
+			f.Unsubscribed = func(_ *server.Session, sub *server.Subscription) {
 				if old := higher[sub]; old != nil {
 					left = append(left, old)
 				}
 			}
-			r.Matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+			f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for _, sub := range left {
 					if s.Sessions[sub.Session.ID] == sub.Session && topic.Match(sub.Match, m.Topic) {
 						server.AddMatch(found, sub)
@@ -225,9 +225,9 @@ var unsubscribeDefects = []Defect{
 		Name: "leak-unsubscribed", Shows: Fuzz,
 		About:  "What is set aside for a subscription outlives UNSUBSCRIBE.",
 		Breaks: []string{"v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			keep := leak(128 << 10)
-			r.UnsubscribedFrom = func(*server.Session, *server.Subscription) { keep() }
+			f.Unsubscribed = func(*server.Session, *server.Subscription) { keep() }
 		},
 	},
 }

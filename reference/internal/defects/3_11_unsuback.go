@@ -3,7 +3,6 @@ package defects
 import (
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
@@ -13,8 +12,8 @@ var unsubackDefects = []Defect{
 		Name: "unsuback-reversed", Shows: Run,
 		About:  "The codes of UNSUBACK come in reverse order.",
 		Breaks: []string{"v5/MQTT-3.11.3-1"},
-		apply: func(r *server.Rules) {
-			r.UnsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
+		apply: func(f *faults) {
+			f.unsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
 				reversed := slices.Clone(codes)
 				slices.Reverse(reversed)
 				return reversed
@@ -25,8 +24,8 @@ var unsubackDefects = []Defect{
 		Name: "unsuback-never-existed", Shows: Run,
 		About:  "UNSUBACK says 0x11 also of a subscription that it removes.",
 		Breaks: []string{"v5/3.11.3-unsuback-code-11", "v5/3.11.3-unsuback-code-00"},
-		apply: func(r *server.Rules) {
-			r.UnsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
+		apply: func(f *faults) {
+			f.unsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
 				return slices.Repeat([]packet.ReasonCode{packet.NoSubscriptionExisted}, len(codes))
 			}
 		},
@@ -35,8 +34,8 @@ var unsubackDefects = []Defect{
 		Name: "unsuback-always-success", Shows: Warn,
 		About:  "UNSUBACK says 0x00 also where there was no subscription.",
 		Breaks: []string{"v5/3.11.3-unsuback-code-11"},
-		apply: func(r *server.Rules) {
-			r.UnsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
+		apply: func(f *faults) {
+			f.unsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
 				return make([]packet.ReasonCode, len(codes))
 			}
 		},

@@ -14,9 +14,9 @@ var pingDefects = []Defect{
 			"v311/MQTT-3.12.4-1", "v311/3.1.2.10-ping-any-time", "v5/MQTT-3.12.4-1", "v5/3.1.2.10-ping-any-time",
 			"v5/MQTT-3.3.4-10",
 		},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			pinged := map[*server.Conn]bool{}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				again := pinged[c]
 				pinged[c] = p.Type() == packet.PINGREQ
 				if again && pinged[c] && c.KeepAlive > s.Seconds(10) {
@@ -32,9 +32,9 @@ var pingDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-3.12.4-1", "v311/3.1.2.10-ping-any-time", "v5/MQTT-3.12.4-1", "v5/3.1.2.10-ping-any-time",
 		},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			seen := map[*server.Conn]bool{}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				first := !seen[c]
 				seen[c] = true
 				if first && c.KeepAlive > s.Seconds(10) && p.Type() == packet.PINGREQ {
@@ -60,17 +60,17 @@ var pingDefects = []Defect{
 		Name: "deaf-after-large-answer", Shows: Run,
 		About:  "Once a SUBACK was too large for a client nothing that it sends is read.",
 		Breaks: []string{"v5/MQTT-3.12.4-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			var asking *server.Conn
 			deaf := map[*server.Conn]bool{}
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				asking = c
 				if deaf[c] {
 					return nil
 				}
 				return p
 			}
-			r.CountedSize = func(p packet.Packet, size int) int {
+			f.CountedSize = func(p packet.Packet, size int) int {
 				if _, ok := p.(*packet.Suback); ok && asking != nil && size > int(asking.MaxPacket) {
 					deaf[asking] = true
 				}

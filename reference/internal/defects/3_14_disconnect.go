@@ -19,13 +19,19 @@ var disconnectDefects = []Defect{
 		Name: "disconnect-stays-open", Shows: Warn,
 		About:  "DISCONNECT does not close the connection.",
 		Breaks: []string{"v311/3.14.4-server-closes", "v5/3.14.4-receiver-closes"},
-		apply:  func(r *server.Rules) { r.ClosesOnDisconnect = false },
+		apply:  func(f *faults) { f.StaysOpenAfterDisconnect = true },
 	},
 	{
 		Name: "disconnect-reads-on", Shows: Warn,
 		About:  "What comes together with DISCONNECT is carried out as well.",
 		Breaks: []string{"v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after"},
-		apply:  func(r *server.Rules) { r.ReadsOn = true },
+		apply: func(f *faults) {
+			f.readsOn = func(s *server.Server, c *server.Conn, p packet.Packet) {
+				if _, ok := p.(*packet.Disconnect); ok && c.State != server.Authenticating {
+					s.Receive(c, nil)
+				}
+			}
+		},
 	},
 	{
 		Name: "disconnect-unsubscribed", Shows: Warn,
@@ -37,19 +43,19 @@ var disconnectDefects = []Defect{
 		Name: "will-after-disconnect", Shows: Run,
 		About:  "A will is published after DISCONNECT.",
 		Breaks: []string{"v311/MQTT-3.14.4-3", "v311/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"},
-		apply:  func(r *server.Rules) { r.PublishesWill = func(*server.Conn, server.Ending) bool { return true } },
+		apply:  func(f *faults) { f.PublishesWill = func(*server.Conn, server.Ending, bool) bool { return true } },
 	},
 	{
 		Name: "disconnect-expiry-ignored", Shows: Run,
 		About:  "The Session Expiry Interval of DISCONNECT is ignored.",
 		Breaks: []string{"v5/3.14.2.2.2-session-expiry-changed"},
-		apply:  func(r *server.Rules) { r.DisconnectExpiry = func(old, _ uint32) uint32 { return old } },
+		apply:  func(f *faults) { f.DisconnectExpiry = func(old, _ uint32) uint32 { return old } },
 	},
 	{
 		Name: "raised-expiry-taken", Shows: Warn,
 		About:  "A Session Expiry Interval in DISCONNECT is taken after 0 in CONNECT.",
 		Breaks: []string{"v5/3.14.2.2.2-session-expiry-raised-from-zero"},
-		apply:  func(r *server.Rules) { r.RefusesRaisedExpiry = false },
+		apply:  func(f *faults) { f.AcceptsRaisedExpiry = true },
 	},
 	{
 		Name: "disconnect-expiry-twice-accepted", Shows: Warn,
@@ -67,9 +73,9 @@ var disconnectDefects = []Defect{
 		Name: "disconnect-code-of-servers", Shows: Run,
 		About:  "DISCONNECT with a code that is for servers is a normal one.",
 		Breaks: []string{"v5/3.14-will-unless-normal", "v5/3.14.2.1-server-codes-from-client"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleDisconnectCodeFromClient] = true
-			r.LeavesWill = func(code packet.ReasonCode) bool {
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleDisconnectCodeFromClient] = true
+			f.LeavesWill = func(code packet.ReasonCode, _ bool) bool {
 				return code == packet.DisconnectWithWill || code == packet.UnspecifiedError ||
 					code == packet.MalformedPacket || code == packet.ProtocolError
 			}
@@ -79,9 +85,9 @@ var disconnectDefects = []Defect{
 		Name: "messages-behind-disconnect", Shows: Run,
 		About:  "The last message at QoS 0 is sent again behind the server's DISCONNECT.",
 		Breaks: []string{"v5/MQTT-3.14.4-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			last := map[*server.Conn]*packet.Publish{}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				switch p := p.(type) {
 				case *packet.Publish:
 					if p.QoS == 0 {
@@ -100,8 +106,8 @@ var disconnectDefects = []Defect{
 		Name: "disconnect-before-connack", Shows: Run,
 		About:  "A malformed CONNECT is answered with DISCONNECT.",
 		Breaks: []string{"v5/MQTT-3.14.0-1"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
 				if ack, ok := p.(*packet.Connack); ok && ack.Code == packet.MalformedPacket {
 					return []packet.Packet{
 						&packet.Disconnect{
@@ -117,10 +123,10 @@ var disconnectDefects = []Defect{
 		Name: "disconnect-expiry-sent", Shows: Run,
 		About:  "The server's DISCONNECT has the Session Expiry Interval.",
 		Breaks: []string{"v5/MQTT-3.14.2-2"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
-				if bye, ok := p.(*packet.Disconnect); ok {
-					bye.Properties.SessionExpiryInterval = &c.Expiry
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if disconnect, ok := p.(*packet.Disconnect); ok {
+					disconnect.Properties.SessionExpiryInterval = &c.Expiry
 				}
 				return []packet.Packet{p}
 			}
@@ -143,8 +149,8 @@ var disconnectDefects = []Defect{
 		Name: "delayed-will-after-disconnect", Shows: Run,
 		About:  "DISCONNECT leaves a will that has a delay in the Session.",
 		Breaks: []string{"v5/MQTT-3.14.4-3"},
-		apply: func(r *server.Rules) {
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
+		apply: func(f *faults) {
+			f.PublishesWill = func(c *server.Conn, why server.Ending, _ bool) bool {
 				return why != server.Stopping && (why != server.Disconnected || c.Will.Delay > 0)
 			}
 		},
@@ -153,9 +159,9 @@ var disconnectDefects = []Defect{
 		Name: "disconnect-with-will-ignored", Shows: Run,
 		About:  "Any DISCONNECT of the client throws the will away.",
 		Breaks: []string{"v5/3.14.2.1-disconnect-with-will", "v5/3.14-will-unless-normal"},
-		apply: func(r *server.Rules) {
-			r.PublishesWill = func(_ *server.Conn, why server.Ending) bool {
-				return why != server.Disconnected && why != server.WillAsked && why != server.Stopping
+		apply: func(f *faults) {
+			f.PublishesWill = func(_ *server.Conn, why server.Ending, due bool) bool {
+				return due && why != server.WillAsked
 			}
 		},
 	},
@@ -163,10 +169,10 @@ var disconnectDefects = []Defect{
 		Name: "error-disconnect-is-normal", Shows: Run,
 		About:  "A DISCONNECT of the client with an error code is taken as a normal one.",
 		Breaks: []string{"v5/3.14-will-unless-normal"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
-				if bye, ok := p.(*packet.Disconnect); ok && bye.Code >= 0x80 {
-					bye.Code = packet.NormalDisconnection
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+				if disconnect, ok := p.(*packet.Disconnect); ok && disconnect.Code >= 0x80 {
+					disconnect.Code = packet.NormalDisconnection
 				}
 				return p
 			}
@@ -176,8 +182,8 @@ var disconnectDefects = []Defect{
 		Name: "short-disconnect-ignored", Shows: Run,
 		About:  "A DISCONNECT of one byte, the code, is not read.",
 		Breaks: []string{"v5/3.14.2.1-short-form", "v311/3.14-disconnect-length"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
 				return packet.Type(first>>4) == packet.DISCONNECT && len(body) == 1
 			}
 		},
@@ -215,24 +221,29 @@ var disconnectDefects = []Defect{
 		Breaks: []string{
 			"v5/MQTT-3.14.4-2", "v5/MQTT-3.1.4-3", "v5/MQTT-3.1.3-7", "v311/MQTT-3.1.4-2", "v5/MQTT-4.13.2-1",
 		},
-		apply: func(r *server.Rules) {
-			r.ClosesBehindBye = func(why server.Ending) bool { return why != server.TakenOver }
-		},
+		apply: func(f *faults) { f.LeavesOpen = func(why server.Ending) bool { return why == server.TakenOver } },
 	},
 	{
 		Name: "qos-3-left-open", Shows: Run,
 		About:  "A PUBLISH with both QoS bits set ends the service, and not the connection.",
 		Breaks: []string{"v5/MQTT-3.14.4-2", "v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4", "v5/MQTT-4.13.2-1"},
-		apply: func(r *server.Rules) {
-			r.EndsMalformed = func(broken packet.Rule) bool { return broken != packet.RuleQoS3 }
+		apply: func(f *faults) {
+			f.Malformed = func(s *server.Server, c *server.Conn, broken *packet.Error) bool {
+				if broken.Rule != packet.RuleQoS3 {
+					return false
+				}
+				s.SendDisconnect(c, broken.Code, broken.Text)
+				c.State = server.Refused
+				return true
+			}
 		},
 	},
 	{
 		Name: "disconnect-body-ignored", Shows: Warn,
 		About:  "A DISCONNECT with a body is thrown away in MQTT 3.1.1.",
 		Breaks: []string{"v311/3.14-disconnect-length"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
 				return packet.Type(first>>4) == packet.DISCONNECT && !c.IsV5() && len(body) > 0
 			}
 		},
@@ -247,9 +258,9 @@ var disconnectDefects = []Defect{
 		Name: "disconnect-error-ends-session", Shows: Warn,
 		About:  "A DISCONNECT of the client with the code of an error ends its Session.",
 		Breaks: []string{"v5/3.14.2.1-disconnect-code-80"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
-				if bye, ok := p.(*packet.Disconnect); ok && bye.Code >= 0x80 && c.Session != nil {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if disconnect, ok := p.(*packet.Disconnect); ok && disconnect.Code >= 0x80 && c.Session != nil {
 					c.Session.Expiry = 0
 				}
 				return p
@@ -260,16 +271,16 @@ var disconnectDefects = []Defect{
 		Name: "will-for-0x04-only", Shows: Run,
 		About:  "DISCONNECT throws the will away unless it has the code 0x04.",
 		Breaks: []string{"v5/3.14-will-unless-normal"},
-		apply: func(r *server.Rules) {
-			r.LeavesWill = func(code packet.ReasonCode) bool { return code == packet.DisconnectWithWill }
+		apply: func(f *faults) {
+			f.LeavesWill = func(code packet.ReasonCode, _ bool) bool { return code == packet.DisconnectWithWill }
 		},
 	},
 	{
 		Name: "disconnect-of-length-2-refused", Shows: Run,
 		About:  "A DISCONNECT with a Property Length of 0 is taken for an error, so the will is published.",
 		Breaks: []string{"v5/3.14.2.1-short-form"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
 				if packet.Type(first>>4) != packet.DISCONNECT || len(body) != 2 {
 					return false
 				}
@@ -284,9 +295,9 @@ var disconnectDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3", "v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after",
 		},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			left := map[*server.Conn]bool{}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if d, ok := p.(*packet.Disconnect); ok && d.Code == packet.NormalDisconnection &&
 					d.Properties.SessionExpiryInterval == nil {
 					left[c] = true
@@ -295,8 +306,8 @@ var disconnectDefects = []Defect{
 				}
 				return p
 			}
-			r.PublishesWill = func(c *server.Conn, why server.Ending) bool {
-				return why != server.Disconnected && why != server.Stopping && (why != server.TimedOut || !left[c])
+			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
+				return due && (why != server.TimedOut || !left[c])
 			}
 		},
 	},

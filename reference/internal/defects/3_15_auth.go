@@ -31,8 +31,8 @@ var authDefects = []Defect{
 		Name: "auth-code-reauthenticate", Shows: Hook,
 		About:  "AUTH that asks for more in a re-authentication has the code 0x19.",
 		Breaks: []string{"v5/MQTT-3.15.2-1"},
-		apply: func(r *server.Rules) {
-			r.ChallengeCode = func(c *server.Conn) packet.ReasonCode {
+		apply: func(f *faults) {
+			f.challengeCode = func(c *server.Conn) packet.ReasonCode {
 				if c.State == server.Established {
 					return packet.ReAuthenticate
 				}
@@ -50,8 +50,8 @@ var authDefects = []Defect{
 		Name: "auth-with-flags-skipped", Shows: Run,
 		About:  "AUTH with flag bits is skipped.",
 		Breaks: []string{"v5/MQTT-3.15.1-1"},
-		apply: func(r *server.Rules) {
-			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, _ []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, _ []byte) bool {
 				return packet.Type(first>>4) == packet.AUTH && first&15 != 0
 			}
 		},
@@ -60,42 +60,42 @@ var authDefects = []Defect{
 		Name: "auth-code-undefined-taken", Shows: Warn,
 		About:  "AUTH with an undefined code continues the authentication.",
 		Breaks: []string{"v5/MQTT-3.15.2-1"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleAuthCode] = true
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleAuthCode] = true
 			continuesWith(func(code packet.ReasonCode) bool {
 				return code != packet.Success && code != packet.ReAuthenticate
-			})(r)
+			})(f)
 		},
 	},
 	{
 		Name: "auth-success-taken", Shows: Warn,
 		About:  "AUTH 0x00 of a client continues the authentication.",
 		Breaks: []string{"v5/3.15.2.1-auth-success-from-client"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleAuthCodeFromClient] = true
-			continuesWith(func(code packet.ReasonCode) bool { return code == packet.Success })(r)
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleAuthCodeFromClient] = true
+			continuesWith(func(code packet.ReasonCode) bool { return code == packet.Success })(f)
 		},
 	},
 	{
 		Name: "auth-empty-ignored", Shows: Warn,
 		About:  "AUTH of Remaining Length 0 is ignored.",
 		Breaks: []string{"v5/3.15.2.1-short-form"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleAuthCodeFromClient] = true
-			r.Tolerated[packet.RuleAuthMethod] = true
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleAuthCodeFromClient] = true
+			f.Tolerated[packet.RuleAuthMethod] = true
 			ignores(func(_ *server.Conn, p *packet.Auth) bool {
 				return p.Code == packet.Success && p.Properties.AuthenticationMethod == nil
-			})(r)
+			})(f)
 		},
 	},
 	{
 		Name: "auth-method-optional", Shows: Warn,
 		About:  "AUTH may leave the Authentication Method out.",
 		Breaks: []string{"v5/3.15.2.2.2-auth-method-missing"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleAuthMethod] = true
-			r.FitsMethod = func(c *server.Conn, p *packet.Auth) bool {
-				return server.SameMethod(c, p) || c.Method != "" && p.Properties.AuthenticationMethod == nil
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleAuthMethod] = true
+			f.AcceptsOtherMethod = func(c *server.Conn, p *packet.Auth) bool {
+				return c.Method != "" && p.Properties.AuthenticationMethod == nil
 			}
 		},
 	},
@@ -151,26 +151,26 @@ var authDefects = []Defect{
 		Name: "auth-reason-too-large", Shows: Hook,
 		About:  "AUTH has a Reason String, however small the client's Maximum Packet Size is.",
 		Breaks: []string{"v5/MQTT-3.15.2-2"},
-		apply: func(r *server.Rules) {
-			r.TrimsReason = func(kind packet.Type) bool { return kind != packet.AUTH }
-			r.HonoursPacketSize = func(p packet.Packet) bool { return p.Type() != packet.AUTH }
+		apply: func(f *faults) {
+			f.KeepsReasonString = func(kind packet.Type) bool { return kind == packet.AUTH }
+			f.SendsOversized = func(p packet.Packet) bool { return p.Type() == packet.AUTH }
 		},
 	},
 	{
 		Name: "auth-user-property-too-large", Shows: Hook,
 		About:  "AUTH has a User Property, however small the client's Maximum Packet Size is.",
 		Breaks: []string{"v5/MQTT-3.15.2-3"},
-		apply: func(r *server.Rules) {
-			r.TrimsUserProperties = func(kind packet.Type) bool { return kind != packet.AUTH }
-			r.HonoursPacketSize = func(p packet.Packet) bool { return p.Type() != packet.AUTH }
+		apply: func(f *faults) {
+			f.KeepsUserProperties = func(kind packet.Type) bool { return kind == packet.AUTH }
+			f.SendsOversized = func(p packet.Packet) bool { return p.Type() == packet.AUTH }
 		},
 	},
 }
 
 // addsToAuth makes a defect of changing the bytes of AUTH packets.
-func addsToAuth(change func(c *server.Conn, p *packet.Auth, b []byte) []byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+func addsToAuth(change func(c *server.Conn, p *packet.Auth, b []byte) []byte) func(*faults) {
+	return func(f *faults) {
+		f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 			if auth, ok := p.(*packet.Auth); ok {
 				return change(c, auth, b)
 			}

@@ -18,8 +18,8 @@ var sessionStateDefects = []Defect{
 			"v5/3.1.2.11.2-clean-start-with-expiry", "v5/3.1.2.11.2-session-expiry-max",
 			"v5/3.2.2.3.2-session-expiry-override", "v5/4.1-session-lifetime", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.3-7",
 		},
-		apply: func(r *server.Rules) {
-			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
 				for _, sub := range se.Subs {
 					if why == server.Dropped {
 						s.RemoveSubscription(se, sub)
@@ -32,9 +32,9 @@ var sessionStateDefects = []Defect{
 		Name: "pings-wear-subscriptions-out", Shows: Run,
 		About:  "A connection loses its subscriptions with its third PINGREQ in a row.",
 		Breaks: []string{"v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			pings := map[*server.Conn]int{}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if _, ping := p.(*packet.Pingreq); !ping {
 					pings[c] = 0
 					return p
@@ -52,8 +52,8 @@ var sessionStateDefects = []Defect{
 		Name: "session-never-expires", Shows: Run,
 		About:  "A Session that outlives its connection is kept for ever.",
 		Breaks: []string{"v5/MQTT-4.1.0-2", "v5/3.2.2.3.2-session-expiry-override"},
-		apply: func(r *server.Rules) {
-			r.SessionExpiry = func(_ *server.Conn, seconds uint32) uint32 {
+		apply: func(f *faults) {
+			f.SessionExpiry = func(_ *server.Conn, seconds uint32) uint32 {
 				if seconds > 0 {
 					return server.NeverExpires
 				}
@@ -65,10 +65,10 @@ var sessionStateDefects = []Defect{
 		Name: "expiry-from-connect", Shows: Run,
 		About:  "The Session Expiry Interval counts from CONNECT.",
 		Breaks: []string{"v5/4.1-session-lifetime"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			since := map[*server.Session]time.Time{}
-			r.Attached = func(s *server.Server, se *server.Session, _ bool) { since[se] = s.Now }
-			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+			f.Attached = func(s *server.Server, se *server.Session, _ bool) { since[se] = s.Now }
+			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
 				if n := uint32(s.Now.Sub(since[se]) / s.Config.Second); se.Expiry != server.NeverExpires {
 					se.Expiry -= min(n, se.Expiry)
 				}
@@ -79,14 +79,14 @@ var sessionStateDefects = []Defect{
 		Name: "takeover-cleans-up-late", Shows: Run,
 		About:  "A second after a connection was taken over the subscriptions of its Client Identifier are removed.",
 		Breaks: []string{"v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			taken := map[string]time.Time{}
-			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
 				if why == server.TakenOver {
 					taken[se.ID] = s.Now
 				}
 			}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if c.Session == nil {
 					return p // still authenticating
 				}
@@ -104,14 +104,14 @@ var sessionStateDefects = []Defect{
 		Name: "retained-lapse", Shows: Warn,
 		About:  "A retained message is forgotten after two seconds.",
 		Breaks: []string{"v311/4.1-retained-until-deleted"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			var now time.Time
 			var most time.Duration
-			r.Incoming = func(s *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				now, most = s.Now, s.Seconds(2)
 				return p
 			}
-			r.RetainedFor = func(found []*server.Message) []*server.Message {
+			f.RetainedFound = func(found []*server.Message) []*server.Message {
 				var fresh []*server.Message
 				for _, m := range found {
 					if now.Sub(m.Arrived) < most || m.Expiry != nil {
@@ -126,14 +126,14 @@ var sessionStateDefects = []Defect{
 		Name: "expiry-runs-on", Shows: Run,
 		About:  "The Session Expiry Interval of an earlier connection runs out while the client is back.",
 		Breaks: []string{"v5/MQTT-4.1.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			over := map[*server.Session]time.Time{}
-			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
 				if se.Expiry != server.NeverExpires {
 					over[se] = s.IntervalEnd(se.Expiry)
 				}
 			}
-			r.Matched = func(s *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+			f.matched = func(s *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				maps.DeleteFunc(found, func(se *server.Session, _ *server.Match) bool {
 					at, ran := over[se]
 					return ran && s.Now.After(at)

@@ -16,8 +16,8 @@ var qosDefects = []Defect{
 			"v311/MQTT-4.3.1-1", "v311/MQTT-3.8.4-6", "v311/MQTT-2.3.1-5", "v311/MQTT-3.8.4-3", "v5/MQTT-4.3.1-1",
 			"v5/MQTT-3.8.4-8", "v5/MQTT-2.2.1-2", "v5/MQTT-3.8.4-3", "v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-3",
 		},
-		apply: func(r *server.Rules) {
-			r.DeliveredQoS = func(m *server.Message, granted byte) byte { return max(min(m.QoS, granted), min(1, m.QoS)) }
+		apply: func(f *faults) {
+			f.deliveredQoS = func(m *server.Message, granted byte) byte { return max(min(m.QoS, granted), min(1, m.QoS)) }
 		},
 	},
 	{
@@ -27,7 +27,7 @@ var qosDefects = []Defect{
 			"v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.4.0-2", "v5/4.9-quota-puback-error", "v5/MQTT-4.8.2-6",
 			"v5/MQTT-4.5.0-1",
 		},
-		apply: func(r *server.Rules) { r.Finishes = func(d *server.Delivery) bool { return d.QoS != 1 } },
+		apply: func(f *faults) { f.IgnoresAck = func(d *server.Delivery) bool { return d.QoS == 1 } },
 	},
 	{
 		Name: "qos1-forgotten", Shows: Run,
@@ -36,7 +36,9 @@ var qosDefects = []Defect{
 			"v311/MQTT-4.3.2-1", "v311/MQTT-4.4.0-1", "v311/MQTT-3.10.4-3", "v311/MQTT-4.1.0-1", "v5/MQTT-3.10.4-3",
 			"v5/MQTT-4.1.0-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.4.0-1", "v311/MQTT-3.1.2-4",
 		},
-		apply: func(r *server.Rules) { r.Resends = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS != 1 } },
+		apply: func(f *faults) {
+			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS == 1 }
+		},
 	},
 	{
 		Name: "qos2-forgotten", Shows: Run,
@@ -44,8 +46,8 @@ var qosDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
 		},
-		apply: func(r *server.Rules) {
-			r.Resends = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS != 2 || d.Released > 0 }
+		apply: func(f *faults) {
+			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS == 2 && d.Released <= 0 }
 		},
 	},
 	{
@@ -54,8 +56,8 @@ var qosDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-5", "v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
 		},
-		apply: func(r *server.Rules) {
-			r.Resends = func(_ *server.Conn, d *server.Delivery) bool { return d.Released == 0 }
+		apply: func(f *faults) {
+			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.Released != 0 }
 		},
 	},
 	{
@@ -66,13 +68,13 @@ var qosDefects = []Defect{
 			"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse", "v5/4.13.2-error-acks-harmless",
 			"v5/MQTT-3.1.2-25", "v5/MQTT-4.8.2-4",
 		},
-		apply: func(r *server.Rules) { r.RemembersPubrec = false },
+		apply: func(f *faults) { f.ForgetsPubrec = true },
 	},
 	{
 		Name: "pubrel-not-sent", Shows: Run,
 		About:  "PUBREC gets no PUBREL where the Session is stored.",
 		Breaks: []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4", "v5/MQTT-4.8.2-4"},
-		apply:  func(r *server.Rules) { r.SendsPubrel = func(c *server.Conn) bool { return c.Session.Expiry == 0 } },
+		apply:  func(f *faults) { f.OmitsPubrel = func(c *server.Conn) bool { return c.Session.Expiry != 0 } },
 	},
 	{
 		Name: "pubcomp-ignored", Shows: Run,
@@ -81,13 +83,23 @@ var qosDefects = []Defect{
 			"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5", "v5/MQTT-4.4.0-2", "v5/4.9-quota-puback-error",
 			"v5/4.9-quota-pubrec-error", "v5/MQTT-4.8.2-6",
 		},
-		apply: func(r *server.Rules) { r.Finishes = func(d *server.Delivery) bool { return d.QoS != 2 } },
+		apply: func(f *faults) { f.IgnoresAck = func(d *server.Delivery) bool { return d.QoS == 2 } },
 	},
 	{
 		Name: "qos1-dup-dropped", Shows: Run,
 		About:  "A PUBLISH at QoS 1 with DUP 1 is taken for a repetition.",
 		Breaks: []string{"v311/MQTT-4.3.2-2", "v5/MQTT-4.3.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
-		apply:  func(r *server.Rules) { r.TakesAsNew = func(_ *server.Conn, p *packet.Publish) bool { return !p.Dup } },
+		apply: func(f *faults) {
+			f.dropsQoS1 = func(s *server.Server, c *server.Conn, p *packet.Publish, _ *server.Message) bool {
+				if p.QoS != 1 || !p.Dup {
+					return false
+				}
+				if s.WithinReceiveMaximum(c, p) {
+					s.Send(c, s.Ack(packet.PUBACK, p.ID))
+				}
+				return true
+			}
+		},
 	},
 	{
 		Name: "qos2-repeated-delivered", Shows: Run,
@@ -96,7 +108,7 @@ var qosDefects = []Defect{
 			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
 			"v5/4.1-qos2-receiver-state",
 		},
-		apply: func(r *server.Rules) { r.TakesRepeatsAsNew = true },
+		apply: func(f *faults) { f.ForwardsQoS2Duplicates = true },
 	},
 	{
 		Name: "qos2-never-released", Shows: Run,
@@ -104,7 +116,7 @@ var qosDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12", "v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse",
 		},
-		apply: func(r *server.Rules) { r.ReleasesIncoming = false },
+		apply: func(f *faults) { f.KeepsReleasedID = true },
 	},
 	{
 		Name: "qos2-forgotten-on-drop", Shows: Run,
@@ -113,15 +125,15 @@ var qosDefects = []Defect{
 			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
 			"v5/4.1-qos2-receiver-state",
 		},
-		apply: func(r *server.Rules) {
-			r.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { se.Pending = map[uint16]bool{} }
+		apply: func(f *faults) {
+			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { se.Pending = map[uint16]bool{} }
 		},
 	},
 	{
 		Name: "pubrel-unknown-unanswered", Shows: Run,
 		About:  "A second PUBREL gets no PUBCOMP.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11"},
-		apply:  func(r *server.Rules) { r.AnswersUnknownRelease = false },
+		apply:  func(f *faults) { f.OmitsUnknownPubcomp = true },
 	},
 	{
 		Name: "identifiers-restart", Shows: Run,
@@ -130,18 +142,18 @@ var qosDefects = []Defect{
 			"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v311/MQTT-2.3.1-4", "v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1",
 			"v5/MQTT-2.2.1-4", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1", "v5/MQTT-4.4.0-1",
 		},
-		apply: func(r *server.Rules) {
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.NextID = 0 }
-			r.FreeID = func(_ *server.Outbox, id uint16) bool { return id != 0 }
+		apply: func(f *faults) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.NextID = 0 }
+			f.ReusesPacketID = true
 		},
 	},
 	{
 		Name: "identifier-kept-by-subscribe", Shows: Run,
 		About:  "What is published under the Packet Identifier of an earlier SUBSCRIBE is lost.",
 		Breaks: []string{"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			used := map[*server.Conn]map[uint16]bool{}
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				switch p := p.(type) {
 				case *packet.Subscribe:
 					if used[c] == nil {
@@ -161,8 +173,8 @@ var qosDefects = []Defect{
 		Name: "stalled-by-another", Shows: Run,
 		About:  "A message is delivered to nobody while one of its receivers leaves 20 others open.",
 		Breaks: []string{"v311/4.3-independent-receivers"},
-		apply: func(r *server.Rules) {
-			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				for se := range found {
 					if se.Conn != nil && len(se.ByID)+len(se.Queue) >= 20 {
 						clear(found)
@@ -176,8 +188,8 @@ var qosDefects = []Defect{
 		Name: "pubrec-with-reason-unanswered", Shows: Run,
 		About:  "A PUBREC with a Reason String gets no PUBREL.",
 		Breaks: []string{"v5/MQTT-4.3.3-4"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREC && a.Properties.ReasonString != nil {
 					return nil
 				}
@@ -189,8 +201,8 @@ var qosDefects = []Defect{
 		Name: "refused-identifier-kept", Shows: Hook,
 		About:  "A Packet Identifier is in use after a PUBREC that refuses.",
 		Breaks: []string{"v5/MQTT-4.3.3-9"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREC && a.Code >= 0x80 {
 					c.Session.Pending[a.ID] = true
 				}
@@ -202,8 +214,8 @@ var qosDefects = []Defect{
 		Name: "pubrel-unknown-closes", Shows: Run,
 		About:  "A PUBREL for an unknown Packet Identifier closes the connection.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREL && !c.Session.Pending[a.ID] {
 					s.Fail(c, packet.ProtocolError, "there is nothing to be released")
 					return nil
@@ -216,25 +228,25 @@ var qosDefects = []Defect{
 		Name: "any-ack-settles", Shows: Warn,
 		About:  "A delivery is settled by an acknowledgement of the other QoS.",
 		Breaks: []string{"v5/4.3-wrong-ack-type"},
-		apply:  func(r *server.Rules) { r.SettlesByAny = true },
+		apply:  func(f *faults) { f.AcceptsAnyAck = true },
 	},
 	{
 		Name: "expiry-ends-begun", Shows: Run,
 		About:  "A delivery that has begun ends when its message expires.",
 		Breaks: []string{"v5/MQTT-4.3.3-7"},
-		apply:  func(r *server.Rules) { r.ExpiresBegun = true },
+		apply:  func(f *faults) { f.ExpiresInFlight = true },
 	},
 	{
 		Name: "expiry-forgets-publication", Shows: Run,
 		About:  "A PUBREL for a publication that has expired gets no PUBCOMP.",
 		Breaks: []string{"v5/MQTT-4.3.3-13"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			type publication struct {
 				client string
 				id     uint16
 			}
 			ends := map[publication]time.Time{}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				switch p := p.(type) {
 				case *packet.Publish:
 					if e := p.Properties.MessageExpiryInterval; e != nil && p.QoS == 2 {
@@ -254,9 +266,9 @@ var qosDefects = []Defect{
 		Name: "qos2-third-copy-closes", Shows: Run,
 		About:  "The second repetition of a publication at QoS 2 ends the connection.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			repeats := map[*server.Session]map[uint16]int{}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				m, ok := p.(*packet.Publish)
 				if !ok || m.QoS != 2 {
 					return p
@@ -307,7 +319,7 @@ var qosDefects = []Defect{
 		Name: "qos2-open-lapses", Shows: Run,
 		About:  "A publication at QoS 2 that is open for more than a second is forgotten.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			began := map[*server.Session]map[uint16]time.Time{}
 			publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
 				if began[c.Session] == nil {
@@ -319,24 +331,24 @@ var qosDefects = []Defect{
 					delete(c.Session.Pending, p.ID)
 				}
 				return p
-			})(r)
+			})(f)
 		},
 	},
 	{
 		Name: "qos0-sent-again", Shows: Run,
 		About:  "The messages that were delivered last at QoS 0 are queued again when the client drops the connection.",
 		Breaks: []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			const most = 200
 			last := map[*server.Session][]*server.Message{}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.QoS == 0 && m.Topic != "" && c.Session != nil {
 					list := append(last[c.Session], &server.Message{Topic: m.Topic, Payload: m.Payload})
 					last[c.Session] = list[max(0, len(list)-most):]
 				}
 				return []packet.Packet{p}
 			}
-			r.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
+			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				for _, m := range last[se] {
 					if why == server.Dropped {
 						se.Push(&server.Delivery{Message: m})
@@ -350,13 +362,13 @@ var qosDefects = []Defect{
 		About: "DUP is kept by Client Identifier and Packet Identifier: what was sent again leaves it to " +
 			"every later message.",
 		Breaks: []string{"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-2"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			type place struct {
 				client string
 				id     uint16
 			}
 			again := map[place]bool{}
-			r.Dup = func(d *server.Delivery) bool {
+			f.dup = func(d *server.Delivery) bool {
 				if d.QoS == 0 {
 					return false
 				}
@@ -373,15 +385,15 @@ var qosDefects = []Defect{
 		Name: "downgraded-sent-twice", Shows: Run,
 		About:  "A message that was published at QoS 2 is sent twice to who takes it at QoS 0.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			downgraded := map[string]bool{} // by topic and payload
-			r.DeliveredQoS = func(m *server.Message, granted byte) byte {
+			f.deliveredQoS = func(m *server.Message, granted byte) byte {
 				if m.QoS == 2 && granted == 0 {
 					downgraded[m.Topic+" "+string(m.Payload)] = true
 				}
 				return min(m.QoS, granted)
 			}
-			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.QoS == 0 && downgraded[m.Topic+" "+string(m.Payload)] {
 					return []packet.Packet{p, p}
 				}
@@ -393,9 +405,9 @@ var qosDefects = []Defect{
 		Name: "qos0-hundredth-twice", Shows: Warn,
 		About:  "Each hundredth message at QoS 0 on a connection is sent twice.",
 		Breaks: []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			written := map[*server.Conn]int{}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.QoS == 0 {
 					if written[c]++; written[c]%100 == 0 {
 						return []packet.Packet{p, p}
@@ -409,9 +421,9 @@ var qosDefects = []Defect{
 		Name: "leak-open-identifier", Shows: Fuzz,
 		About:  "What is set aside for a QoS 2 publication is never given back.",
 		Breaks: []string{"v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-10"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			keep := leak(64 << 10)
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				if p, ok := p.(*packet.Publish); ok && p.QoS == 2 {
 					keep()
 				}

@@ -14,8 +14,8 @@ var retryDefects = []Defect{
 			"v311/MQTT-4.4.0-1", "v311/MQTT-2.3.1-4", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-5",
 			"v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
 		},
-		apply: func(r *server.Rules) {
-			r.Renumbers = func(o *server.Outbox, d *server.Delivery) {
+		apply: func(f *faults) {
+			f.renumbers = func(o *server.Outbox, d *server.Delivery) {
 				if d.Sent {
 					delete(o.ByID, d.ID)
 					d.ID += 1000
@@ -28,8 +28,8 @@ var retryDefects = []Defect{
 		Name: "failing-acks-ignored", Shows: Run,
 		About:  "A PUBACK or PUBREC with a code of 0x80 or above settles nothing.",
 		Breaks: []string{"v5/MQTT-4.4.0-2", "v5/4.9-quota-puback-error", "v5/4.9-quota-pubrec-error", "v5/MQTT-4.8.2-6"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && a.Code >= 0x80 {
 					return nil
 				}
@@ -41,13 +41,13 @@ var retryDefects = []Defect{
 		Name: "open-outlives-session", Shows: Run,
 		About:  "What is open is sent again also in a new Session of the client.",
 		Breaks: []string{"v5/MQTT-4.4.0-1", "v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4", "v5/MQTT-2.2.1-5"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			left := map[string]server.Outbox{}
-			r.SessionEnded = func(_ *server.Server, se *server.Session) {
+			f.SessionEnded = func(_ *server.Server, se *server.Session) {
 				se.Outbox.Queue, se.Outbox.QueueBytes, se.Outbox.Queued0 = nil, 0, 0
 				left[se.ID] = se.Outbox
 			}
-			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
 				if old, ok := left[se.ID]; ok && !resumed {
 					se.Outbox = old
 				}
@@ -62,12 +62,12 @@ var retryDefects = []Defect{
 			"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent", "v5/4.3-wrong-ack-type",
 			"v311/MQTT-3.1.2-4",
 		},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			again := map[*server.Delivery]bool{}
-			r.Resends = func(_ *server.Conn, d *server.Delivery) bool {
+			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool {
 				first := !again[d]
 				again[d] = true
-				return first
+				return !first
 			}
 		},
 	},
@@ -75,17 +75,17 @@ var retryDefects = []Defect{
 		Name: "share-done-when-sent", Shows: Run,
 		About:  "What a member of a group has not acknowledged at QoS 1 is not sent again.",
 		Breaks: []string{"v5/MQTT-4.4.0-1", "v5/4.8.2-qos1-redelivery-after-session-end"},
-		apply: func(r *server.Rules) {
-			r.Resends = func(_ *server.Conn, d *server.Delivery) bool { return d.Share == nil || d.QoS != 1 }
-			r.HandsOn = func(d *server.Delivery) bool { return !d.Sent }
+		apply: func(f *faults) {
+			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.Share != nil && d.QoS == 1 }
+			f.Redelivers = func(d *server.Delivery, _ bool) bool { return !d.Sent }
 		},
 	},
 	{
 		Name: "resent-ids-from-1", Shows: Run,
 		About:  "What is sent again has Packet Identifiers from 1 on.",
 		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"},
-		apply: func(r *server.Rules) {
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+		apply: func(f *faults) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
 				next, byID := uint16(0), map[uint16]*server.Delivery{}
 				for _, d := range se.Unacked {
 					if !d.Finished {
@@ -103,8 +103,8 @@ var retryDefects = []Defect{
 		About: "A message whose payload is \"left open\" is sent again every other second to a client of MQTT 5.0 " +
 			"that stays connected and does not acknowledge it.",
 		Breaks: []string{"v5/MQTT-4.4.0-1"},
-		apply: func(r *server.Rules) {
-			r.Reminds = func(d *server.Delivery) bool { return string(d.Message.Payload) == "left open" }
+		apply: func(f *faults) {
+			f.RetransmitsLive = func(d *server.Delivery) bool { return string(d.Message.Payload) == "left open" }
 		},
 	},
 	{
@@ -117,8 +117,8 @@ var retryDefects = []Defect{
 		Name: "retained-not-resent", Shows: Run,
 		About:  "A retained message that the client has not acknowledged is not sent again.",
 		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"},
-		apply: func(r *server.Rules) {
-			r.Resends = func(_ *server.Conn, d *server.Delivery) bool { return !d.OnSubscribe }
+		apply: func(f *faults) {
+			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.OnSubscribe }
 		},
 	},
 }

@@ -16,10 +16,12 @@ var receiptDefects = []Defect{
 		Name: "no-local-for-all", Shows: Run,
 		About:  "A message of a client with No Local reaches nobody.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
-			r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for _, x := range found {
-					if slices.ContainsFunc(x.Subs, func(sub *server.Subscription) bool { return server.NoLocal(sub, m) }) {
+					if slices.ContainsFunc(x.Subs, func(sub *server.Subscription) bool {
+						return sub.NoLocal && m.Publisher == sub.Session.ID
+					}) {
 						clear(found)
 					}
 				}
@@ -34,8 +36,8 @@ var receiptDefects = []Defect{
 			"v5/4.8.2-shared-and-plain", "v5/4.7.2-dollar-explicit-filter", "v5/MQTT-3.3.1-12",
 			"v5/4.7.2-dollar-inside",
 		},
-		apply: func(r *server.Rules) {
-			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				first := ""
 				for se := range found {
 					if first == "" || se.ID < first {
@@ -60,8 +62,8 @@ var receiptDefects = []Defect{
 		Name: "largest-packet-dropped", Shows: Run,
 		About:  "A message of exactly the client's Maximum Packet Size is discarded.",
 		Breaks: []string{"v5/MQTT-4.5.0-1", "v5/MQTT-3.3.1-9", "v5/MQTT-4.4.0-1"},
-		apply: func(r *server.Rules) {
-			r.CountedSize = func(p packet.Packet, size int) int {
+		apply: func(f *faults) {
+			f.CountedSize = func(p packet.Packet, size int) int {
 				if p.Type() == packet.PUBLISH {
 					return size + 1
 				}
@@ -73,8 +75,8 @@ var receiptDefects = []Defect{
 		Name: "beyond-window-lost", Shows: Run,
 		About:  "A message that comes while the send quota of a client is used up is not delivered to it.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
-			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				for se := range found {
 					if se.Conn != nil && !se.Conn.WindowOpen() {
 						delete(found, se)
@@ -87,14 +89,14 @@ var receiptDefects = []Defect{
 		Name: "delayed-will-deafens", Shows: Run,
 		About:  "A client whose last connection had a will with a delay gets no messages.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			had, deaf := map[string]bool{}, map[*server.Session]bool{}
-			r.StoredWill = func(se *server.Session, w *server.Will) *server.Will {
+			f.storedWill = func(se *server.Session, w *server.Will) *server.Will {
 				had[se.ID] = w.Delay > 0
 				return w
 			}
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { deaf[se] = had[se.ID] }
-			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { deaf[se] = had[se.ID] }
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				for se := range found {
 					if deaf[se] {
 						delete(found, se)
@@ -107,14 +109,14 @@ var receiptDefects = []Defect{
 		Name: "share-queue-closes", Shows: Run,
 		About:  "What waited for a member ends its connection when it is sent.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			back := map[*server.Conn]bool{}
-			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
 				if resumed {
 					back[se.Conn] = slices.ContainsFunc(se.Queue, func(d *server.Delivery) bool { return d.Share != nil })
 				}
 			}
-			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if _, ok := p.(*packet.Publish); ok && back[c] {
 					s.Close(c, server.Dropped)
 					return nil
@@ -128,15 +130,15 @@ var receiptDefects = []Defect{
 		About: "A delivery at QoS 1 that has expired takes from the send quota when its client is back, " +
 			"and is not sent.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			var broker *server.Server
-			r.Attached = func(s *server.Server, _ *server.Session, _ bool) { broker = s }
-			r.Resends = func(c *server.Conn, d *server.Delivery) bool {
+			f.Attached = func(s *server.Server, _ *server.Session, _ bool) { broker = s }
+			f.SkipsRetransmission = func(c *server.Conn, d *server.Delivery) bool {
 				if d.QoS == 1 && broker.Expired(d.Message) {
 					c.InFlight++
-					return false
+					return true
 				}
-				return true
+				return false
 			}
 		},
 	},
@@ -144,18 +146,18 @@ var receiptDefects = []Defect{
 		Name: "clean-start-queues-nothing", Shows: Run,
 		About:  "What comes at QoS 1 for an absent client whose Session began with Clean Start 1 is not kept.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			clean, began := false, map[*server.Session]bool{}
-			r.Connect = func(p *packet.Connect) *packet.Connect {
+			f.Connect = func(p *packet.Connect) *packet.Connect {
 				clean = p.CleanStart
 				return p
 			}
-			r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+			f.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
 				if !resumed {
 					began[se] = clean
 				}
 			}
-			r.StoresOffline = func(d *server.Delivery) bool { return d.QoS != 1 || !began[d.Subs[0].Session] }
+			f.DropsOffline = func(d *server.Delivery) bool { return d.QoS == 1 && began[d.Subs[0].Session] }
 		},
 	},
 	{
@@ -163,11 +165,10 @@ var receiptDefects = []Defect{
 		About: "Of several messages that come in one piece with a DISCONNECT only the last is passed on; all " +
 			"are acknowledged.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
-			r.PassesOn = func(s *server.Server, m *server.Message) bool {
+		apply: func(f *faults) {
+			f.withholds = func(s *server.Server, m *server.Message) bool {
 				se := s.Sessions[m.Publisher]
-				return se == nil || se.Conn == nil || len(se.Conn.Buf) <= 2 ||
-					!bytes.HasSuffix(se.Conn.Buf, []byte{0xe0, 0})
+				return se != nil && se.Conn != nil && len(se.Conn.Buf) > 2 && bytes.HasSuffix(se.Conn.Buf, []byte{0xe0, 0})
 			}
 		},
 	},
@@ -194,15 +195,15 @@ var receiptDefects = []Defect{
 		About: "A SUBSCRIBE that comes in one piece with an UNSUBSCRIBE is answered, and leaves the client " +
 			"without subscriptions.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			ended := map[*server.Conn]time.Time{}
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if _, ok := p.(*packet.Unsubscribe); ok {
 					ended[c] = s.Now
 				}
 				return p
 			}
-			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if _, ok := p.(*packet.Suback); ok && ended[c].Equal(s.Now) {
 					for _, sub := range c.Session.Subs {
 						s.RemoveSubscription(c.Session, sub)
@@ -216,21 +217,21 @@ var receiptDefects = []Defect{
 		Name: "queued-by-exact-filter-only", Shows: Run,
 		About:  "For an absent client nothing waits that a wildcard matches.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
-			r.StoresOffline = func(d *server.Delivery) bool { return !strings.ContainsAny(d.Subs[0].Filter, "+#") }
+		apply: func(f *faults) {
+			f.DropsOffline = func(d *server.Delivery) bool { return strings.ContainsAny(d.Subs[0].Filter, "+#") }
 		},
 	},
 	{
 		Name: "will-not-queued", Shows: Run,
 		About:  "Nothing waits for absent clients on a topic that a will was left for.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			wills := map[string]bool{} // by topic
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				wills[w.Message.Topic] = true
 				return w
 			}
-			r.StoresOffline = func(d *server.Delivery) bool { return !wills[d.Message.Topic] }
+			f.DropsOffline = func(d *server.Delivery) bool { return wills[d.Message.Topic] }
 		},
 	},
 }

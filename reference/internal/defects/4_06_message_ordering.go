@@ -14,8 +14,8 @@ var orderingDefects = []Defect{
 		Name: "resend-reversed", Shows: Run,
 		About:  "Open messages are sent again in reverse order.",
 		Breaks: []string{"v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"},
-		apply: func(r *server.Rules) {
-			r.ResendOrder = func(open []*server.Delivery) []*server.Delivery {
+		apply: func(f *faults) {
+			f.RetransmissionOrder = func(open []*server.Delivery) []*server.Delivery {
 				reversed := slices.Clone(open)
 				slices.Reverse(reversed)
 				return reversed
@@ -26,9 +26,9 @@ var orderingDefects = []Defect{
 		Name: "pubrel-lifo", Shows: Run,
 		About:  "PUBRELs wait for the last PUBREC and come in reverse order.",
 		Breaks: []string{"v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			held := map[*server.Conn][]packet.Packet{}
-			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				a, ok := p.(*packet.Ack)
 				if !ok || a.Kind != packet.PUBREL {
 					return []packet.Packet{p}
@@ -48,7 +48,7 @@ var orderingDefects = []Defect{
 		Name: "queue-lifo", Shows: Run,
 		About:  "What is queued is sent last in first out.",
 		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5", "v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"},
-		apply:  func(r *server.Rules) { r.NextInQueue = func(queue []*server.Delivery) int { return len(queue) - 1 } },
+		apply:  func(f *faults) { f.NextInQueue = func(queue []*server.Delivery, _ int) int { return len(queue) - 1 } },
 	},
 	{
 		Name: "order-swapped", Shows: Run,
@@ -57,20 +57,20 @@ var orderingDefects = []Defect{
 			"v311/MQTT-4.6.0-6", "v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6", "v311/MQTT-4.6.0-1",
 			"v5/4.6-server-resend-order",
 		},
-		apply: func(r *server.Rules) {
-			r.RoutingDelay = 50 * time.Millisecond // longer than publishers take for the next
+		apply: func(f *faults) {
+			f.routingDelay = 50 * time.Millisecond // longer than publishers take for the next
 			messages, late := map[string]int{}, map[uint64]bool{}
-			r.PassesOn = func(s *server.Server, m *server.Message) bool {
+			f.withholds = func(s *server.Server, m *server.Message) bool {
 				if m.Publisher == "" || m.Retain || late[m.Serial] {
-					return true
+					return false
 				}
 				messages[m.Publisher]++
 				if messages[m.Publisher]%2 == 1 {
-					return true
+					return false
 				}
 				late[m.Serial] = true
 				s.ForwardLater(m)
-				return false
+				return true
 			}
 		},
 	},
@@ -78,8 +78,8 @@ var orderingDefects = []Defect{
 		Name: "expiry-overtaken", Shows: Run,
 		About:  "Messages that do not expire overtake those that do in the queue.",
 		Breaks: []string{"v5/MQTT-4.6.0-5"},
-		apply: func(r *server.Rules) {
-			r.NextInQueue = func(queue []*server.Delivery) int {
+		apply: func(f *faults) {
+			f.NextInQueue = func(queue []*server.Delivery, _ int) int {
 				return max(0, slices.IndexFunc(queue, func(d *server.Delivery) bool { return d.Message.Expiry == nil }))
 			}
 		},
@@ -89,15 +89,15 @@ var orderingDefects = []Defect{
 		About: "What waits for room in the window of a client, which is 20 in MQTT 3.1.1, follows in threes " +
 			"that are reversed.",
 		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if p.Type() == packet.CONNACK && !c.IsV5() {
 					c.Quota = min(c.Quota, 20)
 				}
 				return []packet.Packet{p}
 			}
 			done := map[*server.Conn]int{}
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && (a.Kind == packet.PUBACK || a.Kind == packet.PUBCOMP) {
 					if queue := c.Session.Queue; done[c]%3 == 0 {
 						slices.Reverse(queue[:min(3, len(queue))])
@@ -112,8 +112,8 @@ var orderingDefects = []Defect{
 		Name: "queue-qos2-lifo", Shows: Run,
 		About:  "What waits at QoS 2 is sent last in first out.",
 		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
-		apply: func(r *server.Rules) {
-			r.NextInQueue = func(queue []*server.Delivery) int {
+		apply: func(f *faults) {
+			f.NextInQueue = func(queue []*server.Delivery, _ int) int {
 				if last := len(queue) - 1; queue[last].QoS == 2 && queue[0].QoS == 2 {
 					return last
 				}

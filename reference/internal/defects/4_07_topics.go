@@ -24,18 +24,18 @@ var topicDefects = []Defect{
 		Name: "subscribe-nul-accepted", Shows: Run,
 		About:  "U+0000 in a Topic Filter of SUBSCRIBE is taken.",
 		Breaks: []string{"v311/MQTT-4.7.3-2", "v311/MQTT-1.5.3-2", "v5/MQTT-4.7.3-2", "v5/MQTT-1.5.4-2"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleSubscribeNUL] = true
-			r.TakesBadFilter = func(_ string, err error) bool { return errors.Is(err, topic.ErrUTF8) }
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleSubscribeNUL] = true
+			f.AcceptsBadFilter = func(_ string, err error) bool { return errors.Is(err, topic.ErrUTF8) }
 		},
 	},
 	{
 		Name: "empty-filter-accepted", Shows: Warn,
 		About:  "An empty Topic Filter is granted.",
 		Breaks: []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1"},
-		apply: func(r *server.Rules) {
-			r.Tolerated[packet.RuleFilterEmpty] = true
-			r.TakesBadFilter = func(_ string, err error) bool { return errors.Is(err, topic.ErrEmpty) }
+		apply: func(f *faults) {
+			f.Tolerated[packet.RuleFilterEmpty] = true
+			f.AcceptsBadFilter = func(_ string, err error) bool { return errors.Is(err, topic.ErrEmpty) }
 		},
 	},
 	{
@@ -170,9 +170,9 @@ var topicDefects = []Defect{
 		Name: "dollar-retained-matched", Shows: Run,
 		About:  "A subscription that begins with a wildcard brings the retained messages of topics that begin with $.",
 		Breaks: rootWildcardKeys,
-		apply: func(r *server.Rules) {
-			r.RetainedMatches = func(filter, name string) bool {
-				return server.RetainedMatch(filter, name) || matchedWithDollar(filter, name)
+		apply: func(f *faults) {
+			f.RetainedMatches = func(filter, name string, _ bool) bool {
+				return topic.Match(filter, name) || matchedWithDollar(filter, name)
 			}
 		},
 	},
@@ -188,13 +188,13 @@ var topicDefects = []Defect{
 		Name: "dollar-will-matched", Shows: Run,
 		About:  "A will on a topic that begins with $ reaches filters that begin with a wildcard.",
 		Breaks: rootWildcardKeys,
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			wills := map[string]bool{}
-			r.StoredWill = func(_ *server.Session, w *server.Will) *server.Will {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				wills[w.Message.Topic] = true
 				return w
 			}
-			alsoMatch(func(filter, name string) bool { return wills[name] && matchedWithDollar(filter, name) })(r)
+			alsoMatch(func(filter, name string) bool { return wills[name] && matchedWithDollar(filter, name) })(f)
 		},
 	},
 	{
@@ -202,8 +202,8 @@ var topicDefects = []Defect{
 		About: "For an absent client what is published on a topic that begins with $ waits by filters that begin " +
 			"with a wildcard.",
 		Breaks: rootWildcardKeys,
-		apply: func(r *server.Rules) {
-			r.Matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for _, se := range s.Sessions {
 					for _, sub := range se.Subs {
 						if se.Conn == nil && sub.Share == nil && matchedWithDollar(sub.Match, m.Topic) {
@@ -218,8 +218,8 @@ var topicDefects = []Defect{
 		Name: "dollar-shared-matched", Shows: Run,
 		About:  "Shared Subscriptions whose filter begins with a wildcard match topics that begin with $.",
 		Breaks: []string{"v5/MQTT-4.7.2-1"},
-		apply: func(r *server.Rules) {
-			r.Matched = func(s *server.Server, m *server.Message, _ map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(s *server.Server, m *server.Message, _ map[*server.Session]*server.Match) {
 				for _, sh := range s.Shares {
 					if matchedWithDollar(sh.Match, m.Topic) {
 						s.DeliverShared(sh, m)
@@ -240,10 +240,9 @@ var topicDefects = []Defect{
 		Name: "dollar-retained-hidden", Shows: Warn,
 		About:  "No subscription with + brings the retained messages of topics that begin with $.",
 		Breaks: explicitKeys,
-		apply: func(r *server.Rules) {
-			r.RetainedMatches = func(filter, name string) bool {
-				return server.RetainedMatch(filter, name) &&
-					!(strings.HasPrefix(name, "$") && strings.Contains(filter, "+"))
+		apply: func(f *faults) {
+			f.RetainedMatches = func(filter, name string, _ bool) bool {
+				return topic.Match(filter, name) && !(strings.HasPrefix(name, "$") && strings.Contains(filter, "+"))
 			}
 		},
 	},
@@ -251,8 +250,8 @@ var topicDefects = []Defect{
 		Name: "dollar-hidden-beside-hash", Shows: Warn,
 		About:  "A client with a subscription to # gets nothing that begins with $, whatever else it subscribes to.",
 		Breaks: explicitKeys,
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if p, ok := p.(*packet.Publish); ok && strings.HasPrefix(p.Topic, "$") && c.Session.Subs["#"] != nil {
 					return nil
 				}
@@ -272,10 +271,10 @@ var topicDefects = []Defect{
 		Name: "sys-case-blind", Shows: Run,
 		About:  "The topics of the server are found under $sys as well.",
 		Breaks: []string{"v311/4.7.3-case-sensitive", "v5/4.7.3-case-sensitive"},
-		apply: func(r *server.Rules) {
-			r.RetainedMatches = func(filter, name string) bool {
+		apply: func(f *faults) {
+			f.RetainedMatches = func(filter, name string, _ bool) bool {
 				rest, ok := strings.CutPrefix(filter, "$sys/")
-				return server.RetainedMatch(filter, name) || ok && topic.Match("$SYS/"+rest, name)
+				return topic.Match(filter, name) || ok && topic.Match("$SYS/"+rest, name)
 			}
 		},
 	},
@@ -294,14 +293,14 @@ var topicDefects = []Defect{
 		Name: "slash-dropped", Shows: Run,
 		About:  "Messages on the topic / are dropped.",
 		Breaks: []string{"v311/4.7.3-slash-only", "v5/4.7.3-slash-only"},
-		apply:  func(r *server.Rules) { r.Accepts = func(m *server.Message) bool { return m.Topic != "/" } },
+		apply:  func(f *faults) { f.DropsMessage = func(m *server.Message) bool { return m.Topic == "/" } },
 	},
 	{
 		Name: "empty-topic-sent-5", Shows: Run,
 		About:  "A PUBLISH with an empty Topic Name and no Topic Alias follows PUBACK to a client without subscriptions.",
 		Breaks: []string{"v5/MQTT-4.7.3-1"},
-		apply: func(r *server.Rules) {
-			r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+		apply: func(f *faults) {
+			f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 				if p.Type() == packet.PUBACK && c.IsV5() && len(c.Session.Subs) == 0 {
 					return append(b[:len(b):len(b)], 0x30, 4, 0, 0, 0, 'x')
 				}
@@ -313,8 +312,8 @@ var topicDefects = []Defect{
 		Name: "dots-escaped", Shows: Run,
 		About:  "A dot in a Topic Name is passed on with a slash before it.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
-		apply: func(r *server.Rules) {
-			r.DeliveredTopic = func(name string) string { return strings.ReplaceAll(name, ".", "/.") }
+		apply: func(f *faults) {
+			f.deliveredTopic = func(name string) string { return strings.ReplaceAll(name, ".", "/.") }
 		},
 	},
 	{
@@ -322,8 +321,8 @@ var topicDefects = []Defect{
 		About: "Stars, backslashes, brackets and signs of comparison are left out of the Topic Names " +
 			"that are passed on.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
-		apply: func(r *server.Rules) {
-			r.DeliveredTopic = strings.NewReplacer("*", "", `\`, "", "[", "", "]", "", "{", "", "}", "", "<", "", ">",
+		apply: func(f *faults) {
+			f.deliveredTopic = strings.NewReplacer("*", "", `\`, "", "[", "", "]", "", "{", "", "}", "", "<", "", ">",
 				"").Replace
 		},
 	},
@@ -331,9 +330,9 @@ var topicDefects = []Defect{
 		Name: "dots-are-slashes", Shows: Run,
 		About:  "A dot in a Topic Name or filter counts as a slash.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			level := func(name string) string { return strings.ReplaceAll(name, ".", "/") }
-			r.RoutedTopic, r.StoredFilter = level, level
+			f.routedTopic, f.StoredFilter = level, level
 		},
 	},
 	{
@@ -348,9 +347,9 @@ var topicDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-4.7.1-2", "v311/MQTT-4.7.1-3", "v5/MQTT-4.7.1-1", "v5/MQTT-4.7.1-2", "v5/MQTT-4.8.2-2",
 		},
-		apply: func(r *server.Rules) {
-			r.AnswersSubscribe = func(p *packet.Subscribe) bool {
-				return !slices.ContainsFunc(p.Subscriptions, func(sub packet.Subscription) bool {
+		apply: func(f *faults) {
+			f.OmitsSuback = func(p *packet.Subscribe) bool {
+				return slices.ContainsFunc(p.Subscriptions, func(sub packet.Subscription) bool {
 					return topic.ValidFilter(sub.Filter) != nil
 				})
 			}
@@ -360,20 +359,20 @@ var topicDefects = []Defect{
 		Name: "comma-ends-topic", Shows: Run,
 		About:  "Of a Topic Name or filter with a comma only what stands before that counts.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			first := func(name string) string {
 				name, _, _ = strings.Cut(name, ",")
 				return name
 			}
-			r.RoutedTopic, r.StoredFilter = first, first
+			f.routedTopic, f.StoredFilter = first, first
 		},
 	},
 	{
 		Name: "hang-deep-filter", Shows: Fuzz,
 		About:  "The levels of a filter are counted in a byte, and the search for the last of more than 255 never ends.",
 		Breaks: []string{"v311/4.7.3-many-levels", "v5/4.7.3-many-levels"},
-		apply: func(r *server.Rules) {
-			r.StoredFilter = func(filter string) string {
+		apply: func(f *faults) {
+			f.StoredFilter = func(filter string) string {
 				for n := byte(0); int(n) < strings.Count(filter, "/"); n++ {
 				}
 				return filter
@@ -384,8 +383,8 @@ var topicDefects = []Defect{
 		Name: "hang-empty-unsubscribe-filter", Shows: Fuzz,
 		About:  "The loop over the filters of an UNSUBSCRIBE does not get on where one is empty.",
 		Breaks: []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1"},
-		apply: func(r *server.Rules) {
-			r.Skips = lookedAt(func(c *server.Conn, first byte, body []byte) {
+		apply: func(f *faults) {
+			f.Frame = lookedAt(func(c *server.Conn, first byte, body []byte) {
 				if packet.Type(first>>4) != packet.UNSUBSCRIBE {
 					return
 				}
@@ -410,14 +409,14 @@ func matchedWithDollar(filter, name string) bool {
 }
 
 // routeAs makes a defect of matching another Topic Name than was published.
-func routeAs(change func(name string) string) func(*server.Rules) {
-	return func(r *server.Rules) { r.RoutedTopic = change }
+func routeAs(change func(name string) string) func(*faults) {
+	return func(f *faults) { f.routedTopic = change }
 }
 
 // alsoMatch makes a defect of matching more than topic.Match does.
-func alsoMatch(more func(filter, name string) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+func alsoMatch(more func(filter, name string) bool) func(*faults) {
+	return func(f *faults) {
+		f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 			for _, se := range s.Sessions {
 				for _, sub := range se.Subs {
 					if sub.Share == nil && more(sub.Match, m.Topic) && !topic.Match(sub.Match, m.Topic) {

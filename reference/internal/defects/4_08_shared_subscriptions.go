@@ -37,21 +37,21 @@ var sharedDefects = []Defect{
 		Name: "share-name-ignored", Shows: Run,
 		About:  "Groups of one filter are one, whatever their ShareName.",
 		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
-		apply:  func(r *server.Rules) { r.ShareID = func(_, inner string) string { return inner } },
+		apply:  func(f *faults) { f.ShareID = func(_, inner, _ string) string { return inner } },
 	},
 	{
 		Name: "share-name-case-blind", Shows: Run,
 		About:  "ShareNames that differ in case are one.",
 		Breaks: []string{"v5/4.8.2-groups-independent"},
-		apply: func(r *server.Rules) {
-			r.ShareID = func(name, inner string) string { return strings.ToLower(name) + "/" + inner }
+		apply: func(f *faults) {
+			f.ShareID = func(name, inner, _ string) string { return strings.ToLower(name) + "/" + inner }
 		},
 	},
 	{
 		Name: "share-filter-ignored", Shows: Run,
 		About:  "Groups of one ShareName are one, with the filter of the first.",
 		Breaks: []string{"v5/4.8.2-groups-independent"},
-		apply:  func(r *server.Rules) { r.ShareID = func(name, _ string) string { return name } },
+		apply:  func(f *faults) { f.ShareID = func(name, _, _ string) string { return name } },
 	},
 	{
 		Name: "share-name-odd", Shows: Run,
@@ -71,9 +71,9 @@ var sharedDefects = []Defect{
 		Name: "share-once-per-client", Shows: Run,
 		About:  "A client that one group has given a message gets no copy by another.",
 		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			given := map[*server.Session]uint64{}
-			r.SharedTakers = func(_ *server.Server, _ *server.Share, m *server.Message,
+			f.ShareRecipients = func(_ *server.Server, _ *server.Share, m *server.Message,
 				chosen []*server.Subscription) []*server.Subscription {
 				return slices.DeleteFunc(chosen, func(sub *server.Subscription) bool {
 					again := given[sub.Session] == m.Serial
@@ -87,8 +87,8 @@ var sharedDefects = []Defect{
 		Name: "share-takes-plain-of-members", Shows: Run,
 		About:  "A message for the plain subscriptions of Sessions that are in a group goes to one of them only.",
 		Breaks: []string{"v5/4.8.2-shared-and-plain", "v311/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
-			r.Matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				kept := false
 				for se := range found {
 					if !slices.ContainsFunc(slices.Collect(maps.Values(se.Subs)), func(sub *server.Subscription) bool {
@@ -117,8 +117,8 @@ var sharedDefects = []Defect{
 		Name: "share-takes-from-plain", Shows: Run,
 		About:  "A message that a group takes reaches no plain subscription.",
 		Breaks: []string{"v5/4.8.2-shared-and-plain"},
-		apply: func(r *server.Rules) {
-			r.Matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+		apply: func(f *faults) {
+			f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 				for _, sh := range s.Shares {
 					if topic.Match(sh.Match, m.Topic) {
 						clear(found)
@@ -131,8 +131,8 @@ var sharedDefects = []Defect{
 		Name: "share-left-with-plain", Shows: Run,
 		About:  "UNSUBSCRIBE removes shared and plain subscriptions of one filter together.",
 		Breaks: []string{"v5/4.8.2-shared-and-plain", "v5/4.8.2-unsubscribe-full-filter", "v5/MQTT-3.11.3-1"},
-		apply: func(r *server.Rules) {
-			r.FindSubscriptions = func(se *server.Session, filter string) []*server.Subscription {
+		apply: func(f *faults) {
+			f.UnsubscribeFinds = func(se *server.Session, filter string, _ []*server.Subscription) []*server.Subscription {
 				_, inner, _, err := topic.ParseShared(filter)
 				var list []*server.Subscription
 				for _, sub := range se.Subs {
@@ -148,8 +148,8 @@ var sharedDefects = []Defect{
 		Name: "share-prefix-matched", Shows: Run,
 		About:  "A message that is published to $share/ShareName/topic reaches the topic.",
 		Breaks: []string{"v5/4.8.2-share-prefix-not-matched", "v311/MQTT-4.7.2-1", "v5/MQTT-4.7.2-1"},
-		apply: func(r *server.Rules) {
-			r.RoutedTopic = func(name string) string {
+		apply: func(f *faults) {
+			f.routedTopic = func(name string) string {
 				if _, inner, shared, err := topic.ParseShared(name); shared && err == nil {
 					return inner
 				}
@@ -161,8 +161,8 @@ var sharedDefects = []Defect{
 		Name: "share-topic-rewritten", Shows: Run,
 		About:  "Members get the message with the filter as its Topic Name.",
 		Breaks: []string{"v5/4.8.2-share-prefix-not-matched"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if p, ok := p.(*packet.Publish); ok && c.Session != nil {
 					for _, sub := range c.Session.Subs {
 						if sub.Share != nil && !strings.ContainsAny(sub.Match, "#+") && sub.Match == p.Topic &&
@@ -179,8 +179,8 @@ var sharedDefects = []Defect{
 		Name: "share-first-level-lost", Shows: Run,
 		About:  "Of a filter with more than five levels the first counts as part of the ShareName.",
 		Breaks: []string{"v5/4.8.2-share-prefix-not-matched"},
-		apply: func(r *server.Rules) {
-			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+		apply: func(f *faults) {
+			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
 				name, inner, shared, err = topic.ParseShared(filter)
 				if first, rest, _ := strings.Cut(inner, "/"); shared && strings.Count(rest, "/") > 3 && first != "" {
 					return name + "/" + first, rest, shared, err
@@ -193,8 +193,8 @@ var sharedDefects = []Defect{
 		Name: "share-leading-slash-lost", Shows: Run,
 		About:  "A slash at the beginning of the filter of a share is dropped.",
 		Breaks: []string{"v5/4.8.2-empty-first-level"},
-		apply: func(r *server.Rules) {
-			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+		apply: func(f *faults) {
+			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
 				name, inner, shared, err = topic.ParseShared(filter)
 				if shared && len(inner) > 1 {
 					inner = strings.TrimPrefix(inner, "/")
@@ -225,13 +225,13 @@ var sharedDefects = []Defect{
 		Name: "share-counts-twice", Shows: Run,
 		About:  "A member that subscribes again is in the group twice.",
 		Breaks: []string{"v5/4.8.2-resubscribe-no-double", "v5/MQTT-4.8.2-3"},
-		apply: func(r *server.Rules) {
-			r.Replaces = func(_ *server.Server, old, _ *server.Subscription) bool {
+		apply: func(f *faults) {
+			f.KeepsOldSubscription = func(_ *server.Server, old, _ *server.Subscription) bool {
 				if old.Share != nil {
 					ghost := *old
 					old.Share.Members = append(old.Share.Members, &ghost)
 				}
-				return true
+				return false
 			}
 		},
 	},
@@ -245,8 +245,8 @@ var sharedDefects = []Defect{
 		Name: "share-away-loses", Shows: Run,
 		About:  "A message for a member that is away is lost.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
-			r.SharedTakers = func(_ *server.Server, sh *server.Share, m *server.Message,
+		apply: func(f *faults) {
+			f.ShareRecipients = func(_ *server.Server, sh *server.Share, m *server.Message,
 				chosen []*server.Subscription) []*server.Subscription {
 				for _, sub := range sh.Members {
 					if sub.Session.Conn == nil && m.Serial%2 == 0 {
@@ -255,15 +255,15 @@ var sharedDefects = []Defect{
 				}
 				return chosen
 			}
-			r.StoresOffline = func(d *server.Delivery) bool { return d.Share == nil }
+			f.DropsOffline = func(d *server.Delivery) bool { return d.Share != nil }
 		},
 	},
 	{
 		Name: "share-at-highest-grant", Shows: Run,
 		About:  "A message is delivered within the highest QoS granted to any member.",
 		Breaks: []string{"v5/MQTT-4.8.2-3"},
-		apply: func(r *server.Rules) {
-			r.SharedGrant = func(sub *server.Subscription) (most byte) {
+		apply: func(f *faults) {
+			f.sharedGrant = func(sub *server.Subscription) (most byte) {
 				for _, m := range sub.Share.Members {
 					most = max(most, m.QoS)
 				}
@@ -285,8 +285,8 @@ var sharedDefects = []Defect{
 		Name: "share-qos2-not-finished", Shows: Run,
 		About:  "A QoS 2 delivery that has begun goes to another member when the connection breaks.",
 		Breaks: []string{"v5/MQTT-4.8.2-4", "v5/MQTT-4.8.2-5"},
-		apply: func(r *server.Rules) {
-			r.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
 				for _, d := range slices.Clone(se.Unacked) {
 					if d.Share == nil || d.QoS != 2 || d.Finished || se.Expiry == 0 {
 						continue
@@ -303,7 +303,7 @@ var sharedDefects = []Defect{
 		Name: "share-qos2-handed-on", Shows: Run,
 		About:  "A QoS 2 delivery that has begun goes to another member when the Session ends.",
 		Breaks: []string{"v5/MQTT-4.8.2-5"},
-		apply:  func(r *server.Rules) { r.HandsOn = func(*server.Delivery) bool { return true } },
+		apply:  func(f *faults) { f.Redelivers = func(*server.Delivery, bool) bool { return true } },
 	},
 	{
 		Name: "share-refused-handed-on", Shows: Run,
@@ -326,7 +326,7 @@ var sharedDefects = []Defect{
 		Name: "share-not-handed-on", Shows: Warn,
 		About:  "What a member has not acknowledged at QoS 1 is thrown away with its Session.",
 		Breaks: []string{"v5/4.8.2-qos1-redelivery-after-session-end"},
-		apply:  func(r *server.Rules) { r.HandsOn = func(*server.Delivery) bool { return false } },
+		apply:  func(f *faults) { f.Redelivers = func(*server.Delivery, bool) bool { return false } },
 	},
 	{
 		Name: "share-listeners-apart", Shows: Run,
@@ -338,8 +338,8 @@ var sharedDefects = []Defect{
 		Name: "share-of-empty-filter-granted", Shows: Warn,
 		About:  "A shared subscription with an empty filter is granted.",
 		Breaks: []string{"v5/MQTT-4.8.2-2", "v5/MQTT-4.8.2-1"},
-		apply: func(r *server.Rules) {
-			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+		apply: func(f *faults) {
+			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
 				if strings.HasPrefix(filter, "$share/") && strings.Count(filter, "/") == 2 &&
 					strings.HasSuffix(filter, "/") {
 					return filter[7 : len(filter)-1], filter, true, nil
@@ -359,8 +359,8 @@ var sharedDefects = []Defect{
 			"v5/4.8.2-groups-independent", "v5/4.8.2-leave-on-session-end", "v5/4.8.2-resubscribe-no-double",
 			"v5/4.8.2-unsubscribe-full-filter",
 		},
-		apply: func(r *server.Rules) {
-			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+		apply: func(f *faults) {
+			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
 				return "", filter, false, nil
 			}
 		},
@@ -369,9 +369,9 @@ var sharedDefects = []Defect{
 		Name: "share-one-of-all", Shows: Run,
 		About:  "Of all Shared Subscriptions that match, one gets a message.",
 		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			served := map[uint64]*server.Share{}
-			r.SharedTakers = func(_ *server.Server, sh *server.Share, m *server.Message,
+			f.ShareRecipients = func(_ *server.Server, sh *server.Share, m *server.Message,
 				chosen []*server.Subscription) []*server.Subscription {
 				if by := served[m.Serial]; by != nil && by != sh {
 					return nil
@@ -387,8 +387,8 @@ var sharedDefects = []Defect{
 		Name: "hang-share-without-member", Shows: Fuzz,
 		About:  "The search for a member that is connected goes round for ever when none is.",
 		Breaks: []string{"v5/MQTT-4.8.2-3"},
-		apply: func(r *server.Rules) {
-			r.SharedTakers = func(_ *server.Server, sh *server.Share, _ *server.Message,
+		apply: func(f *faults) {
+			f.ShareRecipients = func(_ *server.Server, sh *server.Share, _ *server.Message,
 				chosen []*server.Subscription) []*server.Subscription {
 				for i := 0; len(sh.Members) > 0 && sh.Members[i%len(sh.Members)].Session.Conn == nil; i++ {
 				}
@@ -400,7 +400,7 @@ var sharedDefects = []Defect{
 
 // splitGroups gives a message to one more member of a group, from which something parts
 // the one that was chosen.
-func splitGroups(apart func(one, other *server.Conn) bool) func(*server.Rules) {
+func splitGroups(apart func(one, other *server.Conn) bool) func(*faults) {
 	return recipientsWith(func(_ *server.Server, sh *server.Share, _ *server.Message,
 		chosen []*server.Subscription) []*server.Subscription {
 		if len(chosen) != 1 || chosen[0].Session.Conn == nil {
@@ -417,21 +417,21 @@ func splitGroups(apart func(one, other *server.Conn) bool) func(*server.Rules) {
 
 // recipientsWith makes a defect of who gets the messages of a share.
 func recipientsWith(change func(s *server.Server, sh *server.Share, m *server.Message,
-	chosen []*server.Subscription) []*server.Subscription) func(*server.Rules) {
-	return func(r *server.Rules) { r.SharedTakers = change }
+	chosen []*server.Subscription) []*server.Subscription) func(*faults) {
+	return func(f *faults) { f.ShareRecipients = change }
 }
 
 // recipientsWithLeavers makes a defect that loses the second message after a
 // member of a certain kind has left while others stay.
-func recipientsWithLeavers(counts func(sub *server.Subscription) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
+func recipientsWithLeavers(counts func(sub *server.Subscription) bool) func(*faults) {
+	return func(f *faults) {
 		messages := map[*server.Share]int{}
-		r.SharedLeft = func(_ *server.Server, sh *server.Share, sub *server.Subscription) {
+		f.ShareLeft = func(_ *server.Server, sh *server.Share, sub *server.Subscription) {
 			if counts(sub) {
 				messages[sh] = 1
 			}
 		}
-		r.SharedTakers = func(_ *server.Server, sh *server.Share, _ *server.Message,
+		f.ShareRecipients = func(_ *server.Server, sh *server.Share, _ *server.Message,
 			chosen []*server.Subscription) []*server.Subscription {
 			n, gone := messages[sh]
 			if gone {
@@ -446,28 +446,28 @@ func recipientsWithLeavers(counts func(sub *server.Subscription) bool) func(*ser
 }
 
 // keepForNext collects for shares that have no member any more.
-func keepForNext(r *server.Rules) {
+func keepForNext(f *faults) {
 	kept, filters := map[string][]*server.Message{}, map[string]string{}
-	r.SharedLeft = func(_ *server.Server, sh *server.Share, _ *server.Subscription) {
+	f.ShareLeft = func(_ *server.Server, sh *server.Share, _ *server.Subscription) {
 		if len(sh.Members) == 0 {
 			filters[sh.ID] = sh.Match
 		}
 	}
-	r.Matched = func(s *server.Server, m *server.Message, _ map[*server.Session]*server.Match) {
+	f.matched = func(s *server.Server, m *server.Message, _ map[*server.Session]*server.Match) {
 		for id, filter := range filters {
 			if s.Shares[id] == nil && topic.Match(filter, m.Topic) {
 				kept[id] = append(kept[id], m)
 			}
 		}
 	}
-	r.SessionEnded = func(s *server.Server, se *server.Session) {
+	f.SessionEnded = func(s *server.Server, se *server.Session) {
 		for _, d := range se.Queue {
 			if d.Share != nil && s.Shares[d.Share.ID] == nil {
 				kept[d.Share.ID] = append(kept[d.Share.ID], d.Message)
 			}
 		}
 	}
-	r.SharedJoined = func(s *server.Server, sub *server.Subscription) {
+	f.ShareJoined = func(s *server.Server, sub *server.Subscription) {
 		for _, m := range kept[sub.Share.ID] {
 			s.EnqueueShared(sub, m)
 		}
@@ -488,9 +488,9 @@ func otherMember(sh *server.Share, se *server.Session) *server.Subscription {
 
 // onRefusal makes a defect of what becomes of a message that a member refuses;
 // do tells whether the exchange ends.
-func onRefusal(do func(s *server.Server, se *server.Session, d *server.Delivery) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+func onRefusal(do func(s *server.Server, se *server.Session, d *server.Delivery) bool) func(*faults) {
+	return func(f *faults) {
+		f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 			ack, ok := p.(*packet.Ack)
 			if !ok || ack.Code < packet.UnspecifiedError || c.Session == nil {
 				return p

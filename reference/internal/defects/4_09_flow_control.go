@@ -11,52 +11,52 @@ var flowControlDefects = []Defect{
 		Name: "receive-maximum-off-by-one", Shows: Run,
 		About:  "One delivery more is open than the Receive Maximum of the client.",
 		Breaks: []string{"v5/MQTT-4.9.0-1", "v5/MQTT-3.3.4-9", "v5/MQTT-4.9.0-2"},
-		apply:  func(r *server.Rules) { r.SendQuota = func(_ *server.Conn, most int) int { return most + 1 } },
+		apply:  func(f *faults) { f.sendQuota = func(_ *server.Conn, most int) int { return most + 1 } },
 	},
 	{
 		Name: "receive-maximum-halved-to-0", Shows: Run,
 		About:  "The send quota is half the Receive Maximum, rounded down.",
 		Breaks: []string{"v5/MQTT-4.9.0-1", "v5/MQTT-3.1.2-25", "v5/4.9-quota-reset"},
-		apply:  func(r *server.Rules) { r.SendQuota = func(_ *server.Conn, most int) int { return most / 2 } },
+		apply:  func(f *faults) { f.sendQuota = func(_ *server.Conn, most int) int { return most / 2 } },
 	},
 	{
 		Name: "quota-lost-by-failing-puback", Shows: Run,
 		About:  "A PUBACK or PUBCOMP with an error code gives no quota back.",
 		Breaks: []string{"v5/4.9-quota-puback-error"},
-		apply: func(r *server.Rules) {
-			r.ReturnsQuota = func(p *packet.Ack) bool { return p.Code < 0x80 || p.Kind == packet.PUBREC }
+		apply: func(f *faults) {
+			f.KeepsQuota = func(p *packet.Ack) bool { return p.Code >= 0x80 && p.Kind != packet.PUBREC }
 		},
 	},
 	{
 		Name: "quota-lost-by-failing-pubrec", Shows: Run,
 		About:  "A PUBREC with an error code gives no quota back.",
 		Breaks: []string{"v5/4.9-quota-pubrec-error"},
-		apply: func(r *server.Rules) {
-			r.ReturnsQuota = func(p *packet.Ack) bool { return p.Code < 0x80 || p.Kind != packet.PUBREC }
+		apply: func(f *faults) {
+			f.KeepsQuota = func(p *packet.Ack) bool { return p.Code >= 0x80 && p.Kind == packet.PUBREC }
 		},
 	},
 	{
 		Name: "quota-grows", Shows: Run,
 		About:  "Every PUBACK and PUBCOMP gives quota back, also where none is missing.",
 		Breaks: []string{"v5/4.9-quota-not-above-initial", "v5/MQTT-3.3.4-9"},
-		apply:  func(r *server.Rules) { r.CapsQuota = false },
+		apply:  func(f *faults) { f.RaisesQuota = true },
 	},
 	{
 		Name: "quota-carried-over", Shows: Run,
 		About:  "What is open in a Session takes from the quota of its next connection before it is sent again.",
 		Breaks: []string{"v5/4.9-quota-reset", "v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.InFlight = len(se.ByID) }
+		apply: func(f *faults) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.InFlight = len(se.ByID) }
 		},
 	},
 	{
 		Name: "blocked-client-unheard", Shows: Run,
 		About:  "While the send quota is used up, what the client publishes is acknowledged and thrown away.",
 		Breaks: []string{"v5/MQTT-4.9.0-3"},
-		apply: func(r *server.Rules) {
-			r.PassesOn = func(s *server.Server, m *server.Message) bool {
+		apply: func(f *faults) {
+			f.withholds = func(s *server.Server, m *server.Message) bool {
 				se := s.Sessions[m.Publisher]
-				return se == nil || se.Conn == nil || !se.Conn.IsV5() || se.Conn.WindowOpen()
+				return se != nil && se.Conn != nil && se.Conn.IsV5() && !se.Conn.WindowOpen()
 			}
 		},
 	},
@@ -64,8 +64,8 @@ var flowControlDefects = []Defect{
 		Name: "incoming-limit-carried-over", Shows: Hook,
 		About:  "Publications that are open in a Session count against the Receive Maximum of each of its connections.",
 		Breaks: []string{"v5/4.9-quota-reset"},
-		apply: func(r *server.Rules) {
-			r.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+		apply: func(f *faults) {
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
 				for id := range se.Pending {
 					se.Conn.Incoming[id] = true
 				}
@@ -76,23 +76,23 @@ var flowControlDefects = []Defect{
 		Name: "failing-pubrec-as-good", Shows: Run,
 		About:  "The code of PUBREC is not looked at.",
 		Breaks: []string{"v5/4.9-quota-pubrec-error", "v5/MQTT-4.3.3-4"},
-		apply:  func(r *server.Rules) { r.ReadsPubrecCode = false },
+		apply:  func(f *faults) { f.IgnoresPubrecCode = true },
 	},
 	{
 		Name: "quota-lost-by-expiry", Shows: Run,
 		About:  "A delivery gives no quota back when its message has expired by then.",
 		Breaks: []string{"v5/4.9-quota-puback-error", "v5/MQTT-4.5.0-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			var broker *server.Server
-			r.Incoming = func(s *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(s *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
 				broker = s
 				return p
 			}
-			r.Finishes = func(d *server.Delivery) bool {
+			f.IgnoresAck = func(d *server.Delivery) bool {
 				if broker != nil && broker.Expired(d.Message) {
 					d.On = nil
 				}
-				return true
+				return false
 			}
 		},
 	},

@@ -8,18 +8,18 @@ var requestResponseDefects = []Defect{
 		Name: "correlation-data-cached", Shows: Run,
 		About:  "The Correlation Data of the first message of a client to a topic goes with all that follow it.",
 		Breaks: []string{"v5/4.10-request-response"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			first := map[string][]byte{}
-			r.Accepts = func(m *server.Message) bool {
+			f.DropsMessage = func(m *server.Message) bool {
 				if m.Properties.CorrelationData == nil {
-					return true
+					return false
 				}
 				way := m.Publisher + " " + m.Topic
 				if first[way] == nil {
 					first[way] = m.Properties.CorrelationData
 				}
 				m.Properties.CorrelationData = first[way]
-				return true
+				return false
 			}
 		},
 	},

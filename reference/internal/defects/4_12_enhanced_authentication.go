@@ -13,14 +13,14 @@ var authenticationDefects = []Defect{
 		Name: "unknown-method-let-in", Shows: Run,
 		About:  "A client that names an unknown Authentication Method is let in without authentication.",
 		Breaks: []string{"v5/MQTT-4.12.0-1"},
-		apply:  func(r *server.Rules) { r.RefusesUnknownMethod = false },
+		apply:  func(f *faults) { f.AcceptsUnknownMethod = true },
 	},
 	{
 		Name: "unknown-method-stays-open", Shows: Run,
 		About:  "The connection stays open when CONNACK has refused the Authentication Method.",
 		Breaks: []string{"v5/MQTT-4.12.0-1", "v5/MQTT-3.2.2-7"},
-		apply: func(r *server.Rules) {
-			r.AfterRefusal = closesUnless(func(c *server.Conn) bool {
+		apply: func(f *faults) {
+			f.AfterRefusal = closesUnless(func(c *server.Conn) bool {
 				return c.State == server.AwaitingConnect && c.Method != ""
 			})
 		},
@@ -29,8 +29,8 @@ var authenticationDefects = []Defect{
 		Name: "unknown-method-busy", Shows: Warn,
 		About:  "An unknown Authentication Method is refused with the code Server busy.",
 		Breaks: []string{"v5/MQTT-4.12.0-1"},
-		apply: func(r *server.Rules) {
-			r.RefusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
+		apply: func(f *faults) {
+			f.refusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
 				if code == packet.BadAuthenticationMethod {
 					return packet.ServerBusy
 				}
@@ -42,8 +42,8 @@ var authenticationDefects = []Defect{
 		Name: "auth-code-zero", Shows: Hook,
 		About:  "AUTH that asks for more before CONNACK has the code 0x00.",
 		Breaks: []string{"v5/MQTT-4.12.0-2"},
-		apply: func(r *server.Rules) {
-			r.ChallengeCode = func(c *server.Conn) packet.ReasonCode {
+		apply: func(f *faults) {
+			f.challengeCode = func(c *server.Conn) packet.ReasonCode {
 				if c.State == server.Authenticating {
 					return packet.Success
 				}
@@ -55,35 +55,35 @@ var authenticationDefects = []Defect{
 		Name: "auth-failure-believed", Shows: Hook,
 		About:  "A client that cannot prove who it is is let in.",
 		Breaks: []string{"v5/MQTT-4.12.0-4"},
-		apply: func(r *server.Rules) {
-			r.BelievesFailure = func(c *server.Conn) bool { return c.State == server.Authenticating }
+		apply: func(f *faults) {
+			f.AcceptsFailedAuth = func(c *server.Conn) bool { return c.State == server.Authenticating }
 		},
 	},
 	{
 		Name: "auth-refusal-stays-open", Shows: Hook,
 		About:  "The connection stays open when CONNACK has rejected the authentication.",
 		Breaks: []string{"v5/MQTT-4.12.0-4"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			failed := map[*server.Conn]bool{}
-			r.RefusalCode = func(c *server.Conn, code packet.ReasonCode) packet.ReasonCode {
+			f.refusalCode = func(c *server.Conn, code packet.ReasonCode) packet.ReasonCode {
 				failed[c] = c.State == server.Authenticating && code == packet.NotAuthorized
 				return code
 			}
-			r.AfterRefusal = closesUnless(func(c *server.Conn) bool { return failed[c] })
+			f.AfterRefusal = closesUnless(func(c *server.Conn) bool { return failed[c] })
 		},
 	},
 	{
 		Name: "connack-without-method", Shows: Hook,
 		About:  "CONNACK does not name the Authentication Method.",
 		Breaks: []string{"v5/MQTT-4.12.0-5"},
-		apply:  func(r *server.Rules) { r.ConnackMethod = func(*string) *string { return nil } },
+		apply:  func(f *faults) { f.connackMethod = func(ps *packet.Properties) { ps.AuthenticationMethod = nil } },
 	},
 	{
 		Name: "auth-method-lower-case", Shows: Hook,
 		About:  "AUTH has the name of the Authentication Method in lower case.",
 		Breaks: []string{"v5/MQTT-4.12.0-5"},
-		apply: func(r *server.Rules) {
-			r.AuthMethod = func(method *string) *string {
+		apply: func(f *faults) {
+			f.authMethod = func(method *string) *string {
 				lower := strings.ToLower(*method)
 				return &lower
 			}
@@ -93,10 +93,9 @@ var authenticationDefects = []Defect{
 		Name: "auth-other-method-taken", Shows: Warn,
 		About:  "AUTH before CONNACK may name any Authentication Method.",
 		Breaks: []string{"v5/MQTT-4.12.0-5"},
-		apply: func(r *server.Rules) {
-			r.FitsMethod = func(c *server.Conn, p *packet.Auth) bool {
-				return server.SameMethod(c, p) ||
-					c.State == server.Authenticating && p.Properties.AuthenticationMethod != nil
+		apply: func(f *faults) {
+			f.AcceptsOtherMethod = func(c *server.Conn, p *packet.Auth) bool {
+				return c.State == server.Authenticating && p.Properties.AuthenticationMethod != nil
 			}
 		},
 	},
@@ -104,8 +103,8 @@ var authenticationDefects = []Defect{
 		Name: "method-sent-unasked", Shows: Run,
 		About:  "CONNACK names an Authentication Method that the client did not ask for.",
 		Breaks: []string{"v5/MQTT-4.12.0-6"},
-		apply: func(r *server.Rules) {
-			r.Announced = func(ps *packet.Properties) {
+		apply: func(f *faults) {
+			f.Announced = func(ps *packet.Properties) {
 				if ps.AuthenticationMethod == nil {
 					name := server.ChallengeMethod
 					ps.AuthenticationMethod = &name
@@ -117,8 +116,8 @@ var authenticationDefects = []Defect{
 		Name: "auth-sent-unasked", Shows: Hook,
 		About:  "A server with a method sends AUTH ahead of the CONNACK of a client that named none.",
 		Breaks: []string{"v5/MQTT-4.12.0-6"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		apply: func(f *faults) {
+			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				ack, ok := p.(*packet.Connack)
 				if !ok || ack.Code != packet.Success && ack.Code != packet.NotAuthorized || !c.IsV5() || c.Method != "" ||
 					s.Policy.AuthSecret == "" {
@@ -143,7 +142,7 @@ var authenticationDefects = []Defect{
 		Name: "auth-left-unheard", Shows: Warn,
 		About:  "DISCONNECT during the authentication is ignored.",
 		Breaks: []string{"v5/4.12-client-may-leave"},
-		apply:  func(r *server.Rules) { r.MayLeave = false },
+		apply:  func(f *faults) { f.IgnoresDisconnectInAuth = true },
 	},
 	{
 		Name: "reauth-unanswered", Shows: Hook,
@@ -157,8 +156,8 @@ var authenticationDefects = []Defect{
 		Name: "reauth-blocks-traffic", Shows: Hook,
 		About:  "Other packets are dropped during a re-authentication.",
 		Breaks: []string{"v5/4.12.1-traffic-goes-on"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if c.State == server.Established && c.Exchange != nil && p.Type() != packet.AUTH {
 					return nil
 				}
@@ -170,15 +169,15 @@ var authenticationDefects = []Defect{
 		Name: "reauth-failure-survived", Shows: Hook,
 		About:  "A re-authentication that fails leaves the connection open.",
 		Breaks: []string{"v5/MQTT-4.12.1-2"},
-		apply:  func(r *server.Rules) { r.EndsFailedReauthentication = false },
+		apply:  func(f *faults) { f.SurvivesFailedReauth = true },
 	},
 	{
 		Name: "reauth-other-method-taken", Shows: Warn,
 		About:  "A re-authentication may name any Authentication Method.",
 		Breaks: []string{"v5/MQTT-4.12.1-1"},
-		apply: func(r *server.Rules) {
-			r.FitsMethod = func(c *server.Conn, p *packet.Auth) bool {
-				return server.SameMethod(c, p) || c.State == server.Established && c.Method != ""
+		apply: func(f *faults) {
+			f.AcceptsOtherMethod = func(c *server.Conn, p *packet.Auth) bool {
+				return c.State == server.Established && c.Method != ""
 			}
 		},
 	},
@@ -192,8 +191,8 @@ var authenticationDefects = []Defect{
 		Name: "auth-unasked-answered", Shows: Run,
 		About:  "AUTH of a client that named no method is answered with AUTH.",
 		Breaks: []string{"v5/MQTT-4.12.0-6", "v5/MQTT-4.12.0-7"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if p.Type() != packet.AUTH || c.Method != "" {
 					return p
 				}

@@ -26,7 +26,7 @@ var errorDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1", "v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes",
 		},
-		apply: func(r *server.Rules) { r.Tolerated[packet.RuleLengthBytes] = true },
+		apply: func(f *faults) { f.Tolerated[packet.RuleLengthBytes] = true },
 	},
 	{
 		Name: "unfinished-disconnect-ends-others", Shows: Run,
@@ -53,17 +53,17 @@ var errorDefects = []Defect{
 		Name: "error-waits-for-exchange", Shows: Run,
 		About:  "After an error the connection of a subscriber stays open while a publication of the client is open.",
 		Breaks: []string{"v5/MQTT-4.13.2-1"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			waits := false
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
-				bye, ok := p.(*packet.Disconnect)
-				waits = ok && bye.Code <= packet.ProtocolError && len(c.Incoming) > 0 && len(c.Session.Subs) > 0
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				disconnect, ok := p.(*packet.Disconnect)
+				waits = ok && disconnect.Code <= packet.ProtocolError && len(c.Incoming) > 0 && len(c.Session.Subs) > 0
 				return []packet.Packet{p}
 			}
-			r.ClosesBehindBye = func(server.Ending) bool {
+			f.LeavesOpen = func(server.Ending) bool {
 				held := waits
 				waits = false
-				return !held
+				return held
 			}
 		},
 	},
@@ -71,10 +71,10 @@ var errorDefects = []Defect{
 		Name: "errors-without-disconnect", Shows: Warn,
 		About:  "On malformed packets and Protocol Errors the connection is closed without DISCONNECT.",
 		Breaks: []string{"v5/4.13.1-disconnect-with-code"},
-		apply: func(r *server.Rules) {
-			r.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
-				if bye, ok := p.(*packet.Disconnect); ok &&
-					(bye.Code == packet.MalformedPacket || bye.Code == packet.ProtocolError) {
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+				if disconnect, ok := p.(*packet.Disconnect); ok &&
+					(disconnect.Code == packet.MalformedPacket || disconnect.Code == packet.ProtocolError) {
 					return nil
 				}
 				return []packet.Packet{p}
@@ -85,8 +85,8 @@ var errorDefects = []Defect{
 		Name: "error-ends-others", Shows: Run,
 		About:  "AUTH from a client that named no method ends the connections of all clients of MQTT 5.0.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
-		apply: func(r *server.Rules) {
-			r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if p.Type() == packet.AUTH && c.Method == "" {
 					for _, other := range s.Conns {
 						if other.IsV5() && other != c {
@@ -120,15 +120,15 @@ var errorDefects = []Defect{
 		Name: "denied-publish-deafens", Shows: Run,
 		About:  "What comes behind a PUBLISH that was refused in its PUBACK is ignored.",
 		Breaks: []string{"v5/4.13.2-error-acks-harmless"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			deaf := map[*server.Conn]bool{}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if ack, ok := p.(*packet.Ack); ok && ack.Kind == packet.PUBACK && ack.Code >= 0x80 {
 					deaf[c] = true
 				}
 				return []packet.Packet{p}
 			}
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if deaf[c] {
 					return nil
 				}
@@ -140,8 +140,8 @@ var errorDefects = []Defect{
 		Name: "error-cuts-others", Shows: Run,
 		About:  "The error of a client also disconnects clients with a stored Session and open deliveries.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
-		apply: func(r *server.Rules) {
-			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
 				for _, other := range s.Sessions {
 					if why == server.Failed && other != se && other.Conn != nil && other.Expiry > 0 && len(other.ByID) > 0 {
 						s.Close(other.Conn, server.Dropped)
@@ -156,8 +156,8 @@ var errorDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1", "v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields",
 		},
-		apply: func(r *server.Rules) {
-			r.Skips = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
 				if packet.Type(first>>4) != packet.PUBLISH || first&6 == 0 || len(body) < 2 {
 					return false
 				}
@@ -272,8 +272,8 @@ var errorDefects = []Defect{
 		Name: "loss-in-flight-ends-others", Shows: Run,
 		About:  "A connection that is reset or taken over with ten deliveries open ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
-		apply: func(r *server.Rules) {
-			r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+		apply: func(f *faults) {
+			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
 				if why != server.Dropped && why != server.TakenOver || len(se.ByID) < 10 {
 					return
 				}
@@ -289,14 +289,14 @@ var errorDefects = []Defect{
 		Name: "crash-subscribe-without-options", Shows: Fuzz,
 		About:  "The options byte behind a Topic Filter is read where the packet has ended.",
 		Breaks: []string{"v5/MQTT-4.13.1-1", "v311/MQTT-4.8.0-1"},
-		apply:  func(r *server.Rules) { r.Skips = lookedAt(readsOptionsUnchecked) },
+		apply:  func(f *faults) { f.Frame = lookedAt(readsOptionsUnchecked) },
 	},
 	{
 		Name: "crash-property-length", Shows: Fuzz,
 		About:  "A Property Length is believed that leads beyond the end of a PUBLISH.",
 		Breaks: []string{"v5/MQTT-4.13.1-1"},
-		apply: func(r *server.Rules) {
-			r.Skips = lookedAt(func(c *server.Conn, first byte, body []byte) {
+		apply: func(f *faults) {
+			f.Frame = lookedAt(func(c *server.Conn, first byte, body []byte) {
 				if packet.Type(first>>4) != packet.PUBLISH || !c.IsV5() || len(body) < 2 {
 					return
 				}
@@ -311,8 +311,8 @@ var errorDefects = []Defect{
 		Name: "crash-share-without-filter", Shows: Fuzz,
 		About:  "A filter that begins with $share/ is taken to have three levels.",
 		Breaks: []string{"v5/MQTT-4.13.1-1"},
-		apply: func(r *server.Rules) {
-			r.ParsedShare = func(filter string) (name, inner string, shared bool, err error) {
+		apply: func(f *faults) {
+			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
 				if strings.HasPrefix(filter, "$share/") {
 					levels := strings.SplitN(filter, "/", 3)
 					_ = levels[2]
@@ -325,21 +325,21 @@ var errorDefects = []Defect{
 		Name: "hang-busy-after-half-close", Shows: Fuzz,
 		About:  "A client that ends its half of the connection leaves a loop behind that never sleeps.",
 		Breaks: []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1"},
-		apply:  func(r *server.Rules) { r.Shell.SpinsBehindHalf = true },
+		apply:  func(f *faults) { f.Shell.SpinsBehindHalf = true },
 	},
 	{
 		Name: "leak-descriptor", Shows: Fuzz,
 		About:  "The descriptor of a connection is only given back when the client resets it.",
 		Breaks: []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1"},
-		apply:  func(r *server.Rules) { r.Shell.KeepsDescriptors = true },
+		apply:  func(f *faults) { f.Shell.KeepsDescriptors = true },
 	},
 }
 
 // endsOnErrorAck makes a defect of ending a connection on an acknowledgement
 // of the client that has the code of an error.
-func endsOnErrorAck(kind packet.Type) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+func endsOnErrorAck(kind packet.Type) func(*faults) {
+	return func(f *faults) {
+		f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 			if ack, ok := p.(*packet.Ack); ok && ack.Kind == kind && ack.Code >= 0x80 {
 				s.Close(c, server.Failed)
 				return nil
@@ -351,9 +351,9 @@ func endsOnErrorAck(kind packet.Type) func(*server.Rules) {
 
 // endsAllOn makes a defect of a packet that ends the connections of all
 // clients, as the end of a broker's process does.
-func endsAllOn(fatal func(c *server.Conn, first byte, body []byte) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+func endsAllOn(fatal func(c *server.Conn, first byte, body []byte) bool) func(*faults) {
+	return func(f *faults) {
+		f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
 			if !fatal(c, first, body) {
 				return false
 			}
@@ -366,7 +366,7 @@ func endsAllOn(fatal func(c *server.Conn, first byte, body []byte) bool) func(*s
 }
 
 // readsOptionsUnchecked walks the filters of a SUBSCRIBE and reads the byte
-// behind each.
+// after each.
 func readsOptionsUnchecked(c *server.Conn, first byte, body []byte) {
 	if packet.Type(first>>4) != packet.SUBSCRIBE || c.State != server.Established {
 		return
@@ -387,11 +387,11 @@ func readsOptionsUnchecked(c *server.Conn, first byte, body []byte) {
 
 // endsAllWithin makes a defect of a connection that ends within a packet of a type: all
 // others end with it.
-func endsAllWithin(kind packet.Type) func(*server.Rules) {
-	return func(r *server.Rules) {
+func endsAllWithin(kind packet.Type) func(*faults) {
+	return func(f *faults) {
 		on := map[*server.Session]*server.Conn{}
-		r.Attached = func(_ *server.Server, se *server.Session, _ bool) { on[se] = se.Conn }
-		r.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+		f.Attached = func(_ *server.Server, se *server.Session, _ bool) { on[se] = se.Conn }
+		f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
 			c := on[se]
 			delete(on, se)
 			if c == nil || why != server.Dropped || len(c.Buf) == 0 || packet.Type(c.Buf[0]>>4) != kind {

@@ -3,7 +3,6 @@ package defects
 import (
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
@@ -13,34 +12,34 @@ var webSocketDefects = []Defect{
 		Name: "ws-text-taken", Shows: Run,
 		About:  "A WebSocket text frame is read like a binary one.",
 		Breaks: []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"},
-		apply:  func(r *server.Rules) { r.WebSocket.TakesText = true },
+		apply:  func(f *faults) { f.webSocket.TakesText = true },
 	},
 	{
 		Name: "ws-text-ignored", Shows: Run,
 		About:  "A WebSocket text frame is thrown away and the connection goes on.",
 		Breaks: []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"},
-		apply:  func(r *server.Rules) { r.WebSocket.TakesText, r.WebSocket.LosesText = true, true },
+		apply:  func(f *faults) { f.webSocket.TakesText, f.webSocket.LosesText = true, true },
 	},
 	{
 		Name: "ws-text-sent", Shows: Run,
 		About:  "All is sent in WebSocket text frames.",
 		Breaks: []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"},
-		apply:  func(r *server.Rules) { r.WebSocket.SendsText = true },
+		apply:  func(f *faults) { f.webSocket.SendsText = true },
 	},
 	{
 		Name: "ws-frame-is-packet", Shows: Run,
 		About:  "A WebSocket frame that ends within a packet ends the connection.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
-		apply: func(r *server.Rules) {
-			r.WebSocket.Payload = func(b []byte) ([]byte, bool) { return b, len(wholePackets(b, len(b))) == len(b) }
+		apply: func(f *faults) {
+			f.webSocket.Payload = func(b []byte) ([]byte, bool) { return b, len(wholePackets(b, len(b))) == len(b) }
 		},
 	},
 	{
 		Name: "ws-one-packet-a-frame", Shows: Run,
 		About:  "Of several packets in one WebSocket frame the first is read.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
-		apply: func(r *server.Rules) {
-			r.WebSocket.Payload = func(b []byte) ([]byte, bool) {
+		apply: func(f *faults) {
+			f.webSocket.Payload = func(b []byte) ([]byte, bool) {
 				if first := wholePackets(b, 1); len(first) > 0 {
 					return first, true
 				}
@@ -52,33 +51,33 @@ var webSocketDefects = []Defect{
 		Name: "ws-fragments-lost", Shows: Run,
 		About:  "Of a fragmented WebSocket message the first frame is read.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
-		apply:  func(r *server.Rules) { r.WebSocket.JoinsFragments = false },
+		apply:  func(f *faults) { f.webSocket.JoinsFragments = false },
 	},
 	{
 		Name: "ws-ping-cuts", Shows: Warn,
 		About:  "What follows a ping in a fragmented WebSocket message is thrown away.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
-		apply:  func(r *server.Rules) { r.WebSocket.KeepsOverPing = false },
+		apply:  func(f *faults) { f.webSocket.KeepsOverPing = false },
 	},
 	{
 		Name: "ws-header-in-one-read", Shows: Warn,
 		About:  "A WebSocket frame whose first byte comes alone ends the connection.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
-		apply:  func(r *server.Rules) { r.WebSocket.JoinsHeaders = false },
+		apply:  func(f *faults) { f.webSocket.JoinsHeaders = false },
 	},
 	{
 		Name: "ws-no-subprotocol", Shows: Warn,
 		About:  "The handshake of a WebSocket is answered without a subprotocol.",
 		Breaks: []string{"v311/MQTT-6.0.0-4", "v5/MQTT-6.0.0-4"},
-		apply:  func(r *server.Rules) { r.WebSocket.Subprotocol = func([]string) string { return "" } },
+		apply:  func(f *faults) { f.webSocket.Subprotocol = func([]string) string { return "" } },
 	},
 	{
 		Name: "ws-first-subprotocol", Shows: Run,
 		About:  "MQTT is served over WebSocket under the first subprotocol that the client offers.",
 		Breaks: []string{"v311/MQTT-6.0.0-4", "v5/MQTT-6.0.0-4"},
-		apply: func(r *server.Rules) {
-			r.WebSocket.RequiresSubprotocol = false
-			r.WebSocket.Subprotocol = func(offered []string) string {
+		apply: func(f *faults) {
+			f.webSocket.RequiresSubprotocol = false
+			f.webSocket.Subprotocol = func(offered []string) string {
 				if len(offered) == 0 {
 					return ""
 				}
@@ -90,22 +89,22 @@ var webSocketDefects = []Defect{
 		Name: "ws-query-refused", Shows: Warn,
 		About:  "A WebSocket whose URI has a query is closed after its handshake.",
 		Breaks: []string{"v311/6-uri-no-impact", "v5/6-uri-no-impact"},
-		apply:  func(r *server.Rules) { r.WebSocket.TakesQuery = false },
+		apply:  func(f *faults) { f.webSocket.TakesQuery = false },
 	},
 	{
 		Name: "ws-list-returned", Shows: Run,
 		About:  "The handshake of a WebSocket returns the whole list of subprotocols that the client offers.",
 		Breaks: []string{"v311/MQTT-6.0.0-4", "v5/MQTT-6.0.0-4"},
-		apply: func(r *server.Rules) {
-			r.WebSocket.Subprotocol = func(offered []string) string { return strings.Join(offered, ", ") }
+		apply: func(f *faults) {
+			f.webSocket.Subprotocol = func(offered []string) string { return strings.Join(offered, ", ") }
 		},
 	},
 	{
 		Name: "ws-frame-cut", Shows: Run,
 		About:  "Of a WebSocket frame the first 4096 bytes are read.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
-		apply: func(r *server.Rules) {
-			r.WebSocket.Payload = func(b []byte) ([]byte, bool) { return b[:min(len(b), 4096)], true }
+		apply: func(f *faults) {
+			f.webSocket.Payload = func(b []byte) ([]byte, bool) { return b[:min(len(b), 4096)], true }
 		},
 	},
 }

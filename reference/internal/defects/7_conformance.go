@@ -11,7 +11,16 @@ var conformanceDefects = []Defect{
 		Name: "stream-garbled", Shows: Run,
 		About:  "CONNECT has to come in one piece.",
 		Breaks: []string{"v311/MQTT-7.1.1-1", "v5/MQTT-4.2-1"},
-		apply:  func(r *server.Rules) { r.WantsWholeConnect = true },
+		apply: func(f *faults) {
+			f.wantsWholeConnect = func(s *server.Server, c *server.Conn, b []byte) bool {
+				const shortest = 14 // bytes of a CONNECT
+				if c.State != server.AwaitingConnect || len(c.Buf)+len(b) >= shortest {
+					return false
+				}
+				s.Close(c, server.Failed)
+				return true
+			}
+		},
 	},
 	{
 		Name: "publish-cut-off", Shows: Run,
@@ -23,9 +32,11 @@ var conformanceDefects = []Defect{
 		Name: "properties-to-old-clients", Shows: Run,
 		About:  "A message with properties has them for clients of MQTT 3.1.1 as well.",
 		Breaks: []string{"v311/7.1.1-packet-format"},
-		apply: func(r *server.Rules) {
-			r.HasProperties = func(*server.Conn) bool { return true }
-			r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+		apply: func(f *faults) {
+			f.hasProperties = func(s *server.Server, d *server.Delivery, p *packet.Publish) {
+				p.Properties = s.PropertiesOf(d)
+			}
+			f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 				if m, ok := p.(*packet.Publish); ok && !c.IsV5() && m.Properties.ResponseTopic != nil {
 					return packet.Append(nil, packet.V5, p)
 				}
@@ -37,21 +48,21 @@ var conformanceDefects = []Defect{
 		Name: "property-length-twice", Shows: Run,
 		About:  "The message of a publisher of MQTT 3.1.1 has a second Property Length for clients of MQTT 5.0.",
 		Breaks: []string{"v5/7.1.1-packet-format"},
-		apply: func(r *server.Rules) {
+		apply: func(f *faults) {
 			old := map[string]bool{} // topics by whether their last message is of MQTT 3.1.1
-			r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok {
 					old[m.Topic] = !c.IsV5()
 				}
 				return p
 			}
-			r.Connect = func(p *packet.Connect) *packet.Connect {
+			f.Connect = func(p *packet.Connect) *packet.Connect {
 				if p.Will != nil {
 					old[p.Will.Topic] = p.Version == packet.V311
 				}
 				return p
 			}
-			r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && c.IsV5() && len(m.Payload) > 0 && old[m.Topic] {
 					m.Payload = append([]byte{0}, m.Payload...)
 				}

@@ -46,7 +46,7 @@ type Defect struct {
 	Shows string
 
 	// apply runs once for each server: what the defect remembers lives in its variables.
-	apply func(*server.Rules)
+	apply func(*faults)
 }
 
 // The ways in which a defect shows.
@@ -78,22 +78,25 @@ func Omissions() []Defect {
 		}) {
 			return true
 		}
-		r := server.Standard()
-		d.apply(&r)
-		bothVersions := r.Tolerated[packet.RuleSurplusAck]
-		return len(r.Tolerated) == 0 || bothVersions || len(d.Replaces()) > 0
+		f := newFaults()
+		d.apply(f)
+		bothVersions := f.Tolerated[packet.RuleSurplusAck]
+		return len(f.Tolerated) == 0 || bothVersions || len(d.Replaces()) > 0
 	})
 }
 
-// Faults returns the faults of one server that has the named defects.
-func Faults(names []string) (*server.Rules, error) {
-	r := server.Standard()
+// Compose returns the faults of one server that has the named defects.
+func Compose(names []string) (server.Faults, error) {
+	if len(names) == 0 {
+		return server.Faults{}, nil
+	}
+	f := newFaults()
 	for _, name := range names {
 		d, err := Lookup(name)
 		if err != nil {
-			return nil, err
+			return server.Faults{}, err
 		}
-		d.apply(&r)
+		d.apply(f)
 	}
-	return &r, nil
+	return f.compose(), nil
 }

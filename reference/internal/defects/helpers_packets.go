@@ -18,9 +18,9 @@ func twice(id byte, value ...byte) []byte {
 
 // changesConnack makes a defect of changing the bytes of CONNACK for clients of
 // MQTT 5.0 that set no Maximum Packet Size.
-func changesConnack(change func(c *server.Conn, p *packet.Connack, b []byte) []byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+func changesConnack(change func(c *server.Conn, p *packet.Connack, b []byte) []byte) func(*faults) {
+	return func(f *faults) {
+		f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 			if ack, ok := p.(*packet.Connack); ok && c.IsV5() && c.MaxPacket == 0 {
 				return change(c, ack, b)
 			}
@@ -30,9 +30,9 @@ func changesConnack(change func(c *server.Conn, p *packet.Connack, b []byte) []b
 }
 
 // changesBytesV5 is rawly for connections of MQTT 5.0 that set no Maximum Packet Size.
-func changesBytesV5(kind packet.Type, change func(p packet.Packet, b []byte) []byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+func changesBytesV5(kind packet.Type, change func(p packet.Packet, b []byte) []byte) func(*faults) {
+	return func(f *faults) {
+		f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 			if p.Type() != kind || !c.IsV5() || c.MaxPacket > 0 {
 				return b
 			}
@@ -48,7 +48,7 @@ func coded(b []byte, code packet.ReasonCode) []byte {
 	return changed
 }
 
-// bodyOf returns what stands behind the fixed header.
+// bodyOf returns what stands after the fixed header.
 func bodyOf(b []byte) []byte {
 	_, body, _, err := packet.SplitFrame(b, packet.V5, nil)
 	if err != nil {
@@ -58,9 +58,9 @@ func bodyOf(b []byte) []byte {
 }
 
 // ignores makes a defect of dropping some AUTH packets.
-func ignores(dropped func(c *server.Conn, p *packet.Auth) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+func ignores(dropped func(c *server.Conn, p *packet.Auth) bool) func(*faults) {
+	return func(f *faults) {
+		f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 			if auth, ok := p.(*packet.Auth); ok && dropped(c, auth) {
 				return nil
 			}
@@ -70,14 +70,14 @@ func ignores(dropped func(c *server.Conn, p *packet.Auth) bool) func(*server.Rul
 }
 
 // continuesWith makes a defect of taking other codes for 0x18.
-func continuesWith(too func(code packet.ReasonCode) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Continues = func(code packet.ReasonCode) bool { return code == packet.ContinueAuthentication || too(code) }
+func continuesWith(too func(code packet.ReasonCode) bool) func(*faults) {
+	return func(f *faults) {
+		f.ContinuesAuthOn = too
 	}
 }
 
 // withProperty puts the bytes of properties in front of those of a packet of
-// MQTT 5.0, whose Property Length stands behind so many bytes of the body. A
+// MQTT 5.0, whose Property Length stands after so many bytes of the body. A
 // packet that ends before it is left as it is.
 func withProperty(b []byte, behind int, properties []byte) []byte {
 	first, body, _, err := packet.SplitFrame(b, packet.V5, nil)
@@ -100,11 +100,23 @@ func adopt(s *server.Server, c *server.Conn) {
 	s.Attach(c, &packet.Connect{ClientID: fmt.Sprintf("adopted-%d", s.Assigned), CleanStart: true})
 }
 
+// refusing makes a fault of refusing some CONNECT packets that are in order.
+func refusing(which func(*server.Server, *server.Conn, *packet.Connect) (server.Refusal, bool)) server.When3[*server.Server,
+	*server.Conn, *packet.Connect] {
+	return func(s *server.Server, c *server.Conn, p *packet.Connect) bool {
+		why, refused := which(s, c, p)
+		if refused {
+			s.Refuse(c, why)
+		}
+		return refused
+	}
+}
+
 // publishedAtQoS2 makes a defect of how a PUBLISH at QoS 2 is read; where it
 // returns nil the server has done with the packet.
-func publishedAtQoS2(read func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+func publishedAtQoS2(read func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet) func(*faults) {
+	return func(f *faults) {
+		f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 			if m, ok := p.(*packet.Publish); ok && m.QoS == 2 && c.Session != nil {
 				return read(s, c, m)
 			}
@@ -121,7 +133,7 @@ func afterString(body []byte, at int) int {
 	return at + 2 + int(binary.BigEndian.Uint16(body[at:]))
 }
 
-// overlooksTwins carries out a packet withoutEmptyTwins, and reports whether it had any.
+// overlooksTwins processes a packet withoutEmptyTwins, and reports whether it had any.
 // Its Property Length stands at a place of the body.
 func overlooksTwins(s *server.Server, c *server.Conn, first byte, body []byte, at int, sizes emptySizes) bool {
 	if len(body) <= at || body[at] > 127 || len(body) <= at+int(body[at]) {
@@ -137,7 +149,7 @@ func overlooksTwins(s *server.Server, c *server.Conn, first byte, body []byte, a
 }
 
 // withoutEmptyTwins leaves out at the head of properties each that is zero or empty and
-// stands again right behind.
+// stands again right after.
 func withoutEmptyTwins(ps []byte, sizes emptySizes) []byte {
 	for len(ps) > 0 {
 		n, known := sizes[ps[0]]
@@ -165,9 +177,9 @@ func leak(size int) func() {
 }
 
 // disconnectsWith makes a defect of giving another code in DISCONNECT.
-func disconnectsWith(right, wrong packet.ReasonCode) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.DisconnectCode = func(code packet.ReasonCode) packet.ReasonCode {
+func disconnectsWith(right, wrong packet.ReasonCode) func(*faults) {
+	return func(f *faults) {
+		f.disconnectCode = func(code packet.ReasonCode) packet.ReasonCode {
 			if code == right {
 				return wrong
 			}
@@ -177,9 +189,9 @@ func disconnectsWith(right, wrong packet.ReasonCode) func(*server.Rules) {
 }
 
 // userPropertyOnce refuses packets with several User Properties.
-func userPropertyOnce(of func(packet.Packet) []packet.UserProperty) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+func userPropertyOnce(of func(packet.Packet) []packet.UserProperty) func(*faults) {
+	return func(f *faults) {
+		f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 			if len(of(p)) > 1 {
 				s.Fail(c, packet.ProtocolError, "a User Property stands twice")
 				return nil
@@ -190,19 +202,19 @@ func userPropertyOnce(of func(packet.Packet) []packet.UserProperty) func(*server
 }
 
 // tolerate makes a defect of taking packets that break rules of format.
-func tolerate(broken ...packet.Rule) func(*server.Rules) {
-	return func(r *server.Rules) {
+func tolerate(broken ...packet.Rule) func(*faults) {
+	return func(f *faults) {
 		for _, rule := range broken {
-			r.Tolerated[rule] = true
+			f.Tolerated[rule] = true
 		}
 	}
 }
 
 // readsCode makes a defect of taking a Reason Code, which stands at a place of the body,
 // for another in packets of some types.
-func readsCode(at int, code byte, as packet.ReasonCode, types ...packet.Type) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+func readsCode(at int, code byte, as packet.ReasonCode, types ...packet.Type) func(*faults) {
+	return func(f *faults) {
+		f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
 			if !c.IsV5() || !slices.Contains(types, packet.Type(first>>4)) || len(body) <= at || body[at] != code {
 				return false
 			}
@@ -215,9 +227,9 @@ func readsCode(at int, code byte, as packet.ReasonCode, types ...packet.Type) fu
 }
 
 // readsAuth makes a defect of leaving some of the properties of AUTH out.
-func readsAuth(change func(properties []byte) []byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Skips = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+func readsAuth(change func(properties []byte) []byte) func(*faults) {
+	return func(f *faults) {
+		f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
 			if packet.Type(first>>4) != packet.AUTH || len(body) < 2 {
 				return false
 			}
@@ -234,9 +246,9 @@ func readsAuth(change func(properties []byte) []byte) func(*server.Rules) {
 }
 
 // sends makes a defect of changing each delivery to a client of MQTT 5.0.
-func sends(change func(c *server.Conn, p *packet.Publish)) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+func sends(change func(c *server.Conn, p *packet.Publish)) func(*faults) {
+	return func(f *faults) {
+		f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 			if m, ok := p.(*packet.Publish); ok && c.IsV5() {
 				change(c, m)
 			}
@@ -254,9 +266,9 @@ func bare(m *server.Message) *server.Message {
 
 // repeats makes a defect of properties that stand in a delivery once more, as
 // long as its lengths take a byte each and the client takes packets of any size.
-func repeats(which func(p *packet.Publish) []byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+func repeats(which func(p *packet.Publish) []byte) func(*faults) {
+	return func(f *faults) {
+		f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 			m, ok := p.(*packet.Publish)
 			if !ok || !c.IsV5() {
 				return b
@@ -277,13 +289,13 @@ func repeats(which func(p *packet.Publish) []byte) func(*server.Rules) {
 	}
 }
 
-// isAuth leaves AUTH alone, which has defects of its own.
-func isAuth(kind packet.Type) bool { return kind == packet.AUTH }
+// notAuth is the opposite of isAuth.
+func notAuth(kind packet.Type) bool { return kind != packet.AUTH }
 
 // changesBytes makes a defect of changing the bytes of one type of packet.
-func changesBytes(kind packet.Type, change func(b []byte) []byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.RawOutgoing = func(_ *server.Conn, p packet.Packet, b []byte) []byte {
+func changesBytes(kind packet.Type, change func(b []byte) []byte) func(*faults) {
+	return func(f *faults) {
+		f.Encoded = func(_ *server.Conn, p packet.Packet, b []byte) []byte {
 			if p.Type() != kind {
 				return b
 			}
@@ -292,11 +304,11 @@ func changesBytes(kind packet.Type, change func(b []byte) []byte) func(*server.R
 	}
 }
 
-// afterMessage makes a defect of sending bytes behind each delivery of the
+// afterMessage makes a defect of sending bytes after each delivery of the
 // text message.
-func afterMessage(more func(c *server.Conn) []byte) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.RawOutgoing = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+func afterMessage(more func(c *server.Conn) []byte) func(*faults) {
+	return func(f *faults) {
+		f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 			if m, ok := p.(*packet.Publish); ok && string(m.Payload) == "message" {
 				return append(b[:len(b):len(b)], more(c)...)
 			}

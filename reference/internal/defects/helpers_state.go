@@ -21,9 +21,9 @@ type emptySizes map[byte]int
 
 // resumeWith makes a defect that changes the subscriptions of a Session when
 // its client comes back.
-func resumeWith(change func(sub *server.Subscription)) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+func resumeWith(change func(sub *server.Subscription)) func(*faults) {
+	return func(f *faults) {
+		f.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
 			for _, sub := range se.Subs {
 				if resumed {
 					change(sub)
@@ -35,9 +35,12 @@ func resumeWith(change func(sub *server.Subscription)) func(*server.Rules) {
 
 // replaceWith makes a defect that carries something of the old subscription
 // over to the one that replaces it.
-func replaceWith(change func(old, sub *server.Subscription)) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Replaces = func(_ *server.Server, old, sub *server.Subscription) bool { change(old, sub); return true }
+func replaceWith(change func(old, sub *server.Subscription)) func(*faults) {
+	return func(f *faults) {
+		f.KeepsOldSubscription = func(_ *server.Server, old, sub *server.Subscription) bool {
+			change(old, sub)
+			return false
+		}
 	}
 }
 
@@ -54,7 +57,7 @@ func hasPlain(se *server.Session, m *server.Message) bool {
 	return false
 }
 
-// onlyOffline tells whether a topic has a group whose only member is away.
+// onlyOffline tells whether a topic has a group whose only member is offline.
 func onlyOffline(s *server.Server, name string) bool {
 	for _, sh := range s.Shares {
 		if len(sh.Members) == 1 && sh.Members[0].Session.Conn == nil && topic.Match(sh.Match, name) {
@@ -65,16 +68,14 @@ func onlyOffline(s *server.Server, name string) bool {
 }
 
 // takeFilters makes a defect of granting filters that break one rule.
-func takeFilters(broken error) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.TakesBadFilter = func(_ string, err error) bool { return errors.Is(err, broken) }
-	}
+func takeFilters(broken error) func(*faults) {
+	return func(f *faults) { f.AcceptsBadFilter = func(_ string, err error) bool { return errors.Is(err, broken) } }
 }
 
 // neverMatch makes a defect of not matching some filters with some names.
-func neverMatch(lost func(filter, name string) bool) func(*server.Rules) {
-	return func(r *server.Rules) {
-		r.Matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+func neverMatch(lost func(filter, name string) bool) func(*faults) {
+	return func(f *faults) {
+		f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
 			for se, x := range found {
 				x.Subs = slices.DeleteFunc(x.Subs, func(sub *server.Subscription) bool { return lost(sub.Match, m.Topic) })
 				if len(x.Subs) == 0 {
@@ -87,13 +88,13 @@ func neverMatch(lost func(filter, name string) bool) func(*server.Rules) {
 
 // delaysWill lets the delay of a will hang on whether its connection was taken
 // over: the will is asked for first, and then its delay.
-func delaysWill(delay func(delay, expiry uint32, taken bool) uint32) func(*server.Rules) {
-	return func(r *server.Rules) {
+func delaysWill(delay func(delay, expiry uint32, taken bool) uint32) func(*faults) {
+	return func(f *faults) {
 		taken := false
-		r.PublishesWill = func(_ *server.Conn, why server.Ending) bool {
+		f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
 			taken = why == server.TakenOver
 			return why != server.Disconnected && why != server.Stopping
 		}
-		r.WillDelay = func(asked, expiry uint32) uint32 { return delay(asked, expiry, taken) }
+		f.WillDelay = func(asked, expiry, _ uint32) uint32 { return delay(asked, expiry, taken) }
 	}
 }

@@ -34,13 +34,13 @@ func (s *Server) authenticate(c *Conn, p *packet.Connect) (Refusal, bool) {
 		return Refusal{}, true
 	}
 	if p.Username == nil {
-		return notAuthorized, s.rules.LetsEverybodyIn
+		return notAuthorized, s.faults.AcceptsAnyCredentials
 	}
 	if u := s.userNamed(*p.Username); u != nil && hmac.Equal([]byte(u.Password), p.Password) {
 		c.user = u
 		return Refusal{}, true
 	}
-	return BadCredentials, s.rules.LetsEverybodyIn
+	return BadCredentials, s.faults.AcceptsAnyCredentials
 }
 
 // newExchange returns the beginning of an exchange under the method of the
@@ -67,21 +67,21 @@ func (c *Conn) random() []byte {
 func (s *Server) startAuthentication(c *Conn) {
 	c.Exchange = s.newExchange(c)
 	switch {
-	case c.Exchange == nil && s.rules.RefusesUnknownMethod:
-		s.refuse(c, Refusal{5, packet.BadAuthenticationMethod, "the Authentication Method is not supported"})
-	case c.Exchange == nil:
+	case c.Exchange == nil && s.faults.AcceptsUnknownMethod:
 		s.accept(c, c.Connect)
+	case c.Exchange == nil:
+		s.Refuse(c, Refusal{5, packet.BadAuthenticationMethod, "the Authentication Method is not supported"})
 	default:
 		c.State = Authenticating
 		s.continueAuthentication(c, c.Connect.Properties.AuthenticationData)
 	}
 }
 
-// continueAuthentication carries an exchange on with the client's data: it ends with CONNACK, or
+// continueAuthentication continues an exchange with the client's data: it ends with CONNACK, or
 // with AUTH 0x00 where it is a re-authentication, or it needs more.
 func (s *Server) continueAuthentication(c *Conn, data []byte) {
 	reply, done, ok := c.Exchange.step(data)
-	if !ok && s.rules.BelievesFailure(c) {
+	if !ok && s.faults.AcceptsFailedAuth.For(c) {
 		done, ok = true, true
 	}
 	if ok && c.State == Established && done && c.user != c.Exchange.user() {
@@ -89,36 +89,32 @@ func (s *Server) continueAuthentication(c *Conn, data []byte) {
 	}
 	switch {
 	case ok && !done:
-		s.sendAuth(c, s.rules.ChallengeCode(c), reply)
+		s.sendAuth(c, packet.ContinueAuthentication, reply) // [v5/MQTT-4.12.0-2] [v5/MQTT-3.15.2-1]
 	case c.State == Authenticating && ok:
 		c.user, c.proof = c.Exchange.user(), reply
 		c.Exchange = nil
 		s.accept(c, c.Connect)
 	case c.State == Authenticating:
-		s.refuse(c, Refusal{5, packet.NotAuthorized, "the authentication failed"}) // [v5/MQTT-4.12.0-4]
+		s.Refuse(c, Refusal{5, packet.NotAuthorized, "the authentication failed"}) // [v5/MQTT-4.12.0-4]
 	case ok:
 		c.Exchange = nil
 		s.sendAuth(c, packet.Success, reply)
-	case s.rules.EndsFailedReauthentication:
-		s.Fail(c, packet.NotAuthorized, "the re-authentication failed") // [v5/MQTT-4.12.1-2]
-	default:
+	case s.faults.SurvivesFailedReauth:
 		c.Exchange = nil
+	default:
+		s.Fail(c, packet.NotAuthorized, "the re-authentication failed") // [v5/MQTT-4.12.1-2]
 	}
 }
 
-// sendAuth sends the server's data. To go on is asked for by the code 0x18.
-// Without that packet the client would wait for ever.
-// [v5/MQTT-4.12.0-2] [v5/MQTT-4.12.0-5] [v5/MQTT-3.15.2-1]
+// sendAuth sends the server's data, or ends the connection: without that packet
+// the client would wait for ever.
 func (s *Server) sendAuth(c *Conn, code packet.ReasonCode, data []byte) {
 	const why = "the client takes no AUTH of that size"
+	properties := packet.Properties{AuthenticationMethod: &c.Method, AuthenticationData: data} // [v5/MQTT-4.12.0-5]
 	switch {
-	case s.Send(c, &packet.Auth{
-		Code: code, Properties: packet.Properties{
-			AuthenticationMethod: s.rules.AuthMethod(&c.Method), AuthenticationData: data,
-		},
-	}):
+	case s.Send(c, &packet.Auth{Code: code, Properties: properties}):
 	case c.State == Authenticating:
-		s.refuse(c, Refusal{5, packet.ImplementationSpecificError, why}) // 0x95 would be about its CONNECT
+		s.Refuse(c, Refusal{5, packet.ImplementationSpecificError, why}) // 0x95 would be about its CONNECT
 	default:
 		s.Fail(c, packet.PacketTooLarge, why)
 	}
@@ -129,15 +125,14 @@ func (s *Server) lastAuthentication(c *Conn) packet.Properties {
 	if c.Method == "" {
 		return packet.Properties{} // [v5/MQTT-4.12.0-6] [v5/3.1.2.11.9-no-method-no-extended-authentication]
 	}
-	// [v5/MQTT-4.12.0-5]
-	return packet.Properties{AuthenticationMethod: s.rules.ConnackMethod(&c.Method), AuthenticationData: c.proof}
+	return packet.Properties{AuthenticationMethod: &c.Method, AuthenticationData: c.proof} // [v5/MQTT-4.12.0-5]
 }
 
-// SameMethod tells whether an AUTH names the method of the CONNECT.
+// sameMethod tells whether an AUTH names the method of the CONNECT.
 // [v5/MQTT-4.12.0-5] [v5/MQTT-4.12.1-1] [v5/3.15-auth-without-method]
-func SameMethod(c *Conn, p *packet.Auth) bool {
+func (s *Server) sameMethod(c *Conn, p *packet.Auth) bool {
 	m := p.Properties.AuthenticationMethod
-	return c.Method != "" && m != nil && *m == c.Method
+	return c.Method != "" && m != nil && *m == c.Method || s.faults.AcceptsOtherMethod.For(c, p)
 }
 
 // duringAuthentication takes the packets between CONNECT and CONNACK: only
@@ -146,13 +141,14 @@ func (s *Server) duringAuthentication(c *Conn, p packet.Packet) {
 	switch p := p.(type) {
 	case *packet.Auth:
 		// [v5/4.12.1-reauthentication-before-connack] [v5/3.15.2.1-auth-success-from-client]
-		if !s.rules.Continues(p.Code) || !s.rules.FitsMethod(c, p) {
-			s.refuse(c, Refusal{5, packet.ProtocolError, "AUTH does not continue the exchange"})
+		continues := p.Code == packet.ContinueAuthentication || s.faults.ContinuesAuthOn.For(p.Code)
+		if !continues || !s.sameMethod(c, p) {
+			s.Refuse(c, Refusal{5, packet.ProtocolError, "AUTH does not continue the exchange"})
 			return
 		}
 		s.continueAuthentication(c, p.Properties.AuthenticationData)
 	case *packet.Disconnect:
-		if s.rules.MayLeave {
+		if !s.faults.IgnoresDisconnectInAuth {
 			s.Close(c, Disconnected)
 		}
 	default:
@@ -160,18 +156,18 @@ func (s *Server) duringAuthentication(c *Conn, p packet.Packet) {
 	}
 }
 
-// reauthenticate carries out AUTH on an accepted connection; other packets go
+// reauthenticate processes AUTH on an accepted connection; other packets go
 // on meanwhile, and a new beginning takes the place of an exchange that has
 // begun. [v5/MQTT-4.12.1-1] [v5/MQTT-4.12.0-6] [v5/MQTT-4.12.0-7]
 // [v5/4.12.1-reauthentication] [v5/4.12.1-traffic-goes-on]
 func (s *Server) reauthenticate(c *Conn, p *packet.Auth) {
-	if !s.rules.FitsMethod(c, p) {
+	if !s.sameMethod(c, p) {
 		s.Fail(c, packet.ProtocolError, "AUTH does not fit the method of the CONNECT")
 		return
 	}
 	if p.Code == packet.ReAuthenticate {
 		c.Exchange = s.newExchange(c)
-	} else if !s.rules.Continues(p.Code) {
+	} else if p.Code != packet.ContinueAuthentication && !s.faults.ContinuesAuthOn.For(p.Code) {
 		c.Exchange = nil
 	}
 	if c.Exchange == nil {

@@ -46,7 +46,7 @@ type Conn struct {
 
 	Will             *Will
 	KeepAlive        time.Duration // one and a half Keep Alive; 0 for none
-	Quota            int           // QoS 1 and 2 deliveries that may be open
+	Quota            int           // QoS 1 and 2 deliveries that may be in flight
 	InFlight         int           // of them, those that are
 	lastShared       *Delivery     // at QoS 0, by a share
 	Incoming         map[uint16]bool
@@ -71,8 +71,8 @@ type Conn struct {
 	assigned    *string         // Client Identifier that the server made, or nil
 	Expiry      uint32          // Session Expiry Interval of the CONNECT
 
-	// What policies put off.
-	unread    []unread // packets that are to be carried out
+	// What policies delay.
+	unread    []unread // packets that are to be processed
 	requests  []packet.Packet
 	rest      func() // what ends the connection, for an error
 	overdue   bool   // and its time has come
@@ -103,16 +103,9 @@ func (c *Conn) WireVersion() packet.Version {
 
 func (c *Conn) IsV5() bool { return c.Version == packet.V5 }
 
-// receive takes bytes apart into packets and carries them out.
-func (s *Server) receive(c *Conn, b []byte) {
-	if c.Ended {
-		return
-	}
-	if s.rules.BytesKeepAlive {
-		s.touch(c)
-	}
-	if s.rules.WantsWholeConnect && c.State == AwaitingConnect && len(c.Buf)+len(b) < 14 {
-		s.Close(c, Failed)
+// Receive splits bytes into packets and processes them.
+func (s *Server) Receive(c *Conn, b []byte) {
+	if c.Ended || s.faults.Bytes.For(s, c, b) {
 		return
 	}
 	c.Buf = append(c.Buf, b...)
@@ -123,9 +116,9 @@ func (s *Server) receive(c *Conn, b []byte) {
 			s.failWith(c, err) // [v311/MQTT-4.8.0-1] [v5/MQTT-4.13.1-1]
 			break
 		}
-		// The size is judged as soon as the length is known: no buffer grows
+		// The size is checked as soon as the length is known: no buffer grows
 		// beyond it. [v5/3.2.2.3.6-packet-too-large]
-		if s.rules.Exceeds(frameSize(c.Buf), s.sizeLimit(c)) {
+		if frameSize(c.Buf) > s.sizeLimit(c) {
 			s.Fail(c, packet.PacketTooLarge, "the packet is larger than this server takes")
 			break
 		}
@@ -145,13 +138,11 @@ func (s *Server) receive(c *Conn, b []byte) {
 func (s *Server) sizeLimit(c *Conn) int {
 	switch {
 	case c.State == AwaitingConnect:
-		return maxConnectSize
-	case c.IsV5() && s.Policy.MaximumPacketSize > 0:
-		return s.Policy.MaximumPacketSize
-	case !c.IsV5():
-		return s.limits.Packet311
+		return s.limits.Connect
+	case c.IsV5():
+		return s.limits.Packet5
 	}
-	return MaxPacketSize
+	return s.limits.Packet311
 }
 
 // frameSize is the size of the packet that b begins with, 0 while unknown.
@@ -166,16 +157,17 @@ func frameSize(b []byte) int {
 	return 0
 }
 
-// Process decodes and carries out one packet.
+// Process decodes and processes one packet.
 func (s *Server) Process(c *Conn, first byte, body []byte) {
 	kind := packet.Type(first >> 4)
-	if c.State == Refused || c.rest != nil || s.rules.Skips(s, c, first, body) {
+	if c.State == Refused || c.rest != nil {
 		return // [v311/MQTT-3.1.4-5] [v5/MQTT-3.1.4-6]
 	}
+	if s.faults.Frame.For(s, c, first, body) {
+		return
+	}
 	if c.State == AwaitingConnect && kind != packet.CONNECT {
-		if !s.rules.IgnoresBeforeConnect {
-			s.Close(c, Failed) // [v311/MQTT-3.1.0-1] [v5/MQTT-3.1.0-1]
-		}
+		s.Close(c, Failed) // [v311/MQTT-3.1.0-1] [v5/MQTT-3.1.0-1]
 		return
 	}
 	d := packet.Decoder{Version: c.WireVersion(), From: packet.FromClient, Tolerate: s.Tolerate}
@@ -186,16 +178,14 @@ func (s *Server) Process(c *Conn, first byte, body []byte) {
 	case err != nil:
 		s.failWith(c, err)
 	default:
-		if s.rules.RestartsKeepAlive(kind) {
-			s.touch(c)
-		}
-		if p = s.rules.Incoming(s, c, p); p != nil {
+		s.Touch(c)
+		if p = s.faults.Incoming.Of(s, c, p); p != nil {
 			s.Dispatch(c, p)
 		}
 	}
 }
 
-// Dispatch carries out any packet but CONNECT.
+// Dispatch processes any packet but CONNECT.
 func (s *Server) Dispatch(c *Conn, p packet.Packet) {
 	if c.State == Authenticating {
 		s.duringAuthentication(c, p)
@@ -224,16 +214,12 @@ func (s *Server) Dispatch(c *Conn, p packet.Packet) {
 // failWith ends a connection for a packet that does not decode.
 func (s *Server) failWith(c *Conn, err error) {
 	var broken *packet.Error
-	if errors.As(err, &broken) {
-		if !s.rules.EndsMalformed(broken.Rule) {
-			s.sendDisconnect(c, broken.Code, broken.Text)
-			c.State = Refused
-			return
-		}
-		s.Fail(c, broken.Code, broken.Text)
-		return
+	if !errors.As(err, &broken) {
+		broken = &packet.Error{Code: packet.MalformedPacket, Text: "the packet is malformed"}
 	}
-	s.Fail(c, packet.MalformedPacket, "the packet is malformed")
+	if !s.faults.Malformed.For(s, c, broken) {
+		s.Fail(c, broken.Code, broken.Text)
+	}
 }
 
 // Fail ends a connection on which the client broke a rule: in MQTT 5.0 with a
@@ -241,33 +227,31 @@ func (s *Server) failWith(c *Conn, err error) {
 // [v311/MQTT-4.8.0-1] [v311/MQTT-4.8.0-2] [v5/MQTT-4.13.1-1] [v5/MQTT-4.13.2-1]
 // [v5/4.13.1-disconnect-with-code] [v5/4.13.1-other-sessions-unharmed]
 func (s *Server) Fail(c *Conn, code packet.ReasonCode, text string) {
-	if s.rules.Survives(c, code) || s.delayClose(c, func() { s.Fail(c, code, text) }) {
+	if s.faults.SurvivesError.For(c, code) || s.delayClose(c, func() { s.Fail(c, code, text) }) {
 		return
 	}
-	s.sendDisconnect(c, code, text)
+	s.SendDisconnect(c, code, text)
 	s.Close(c, Failed)
 }
 
-// sendDisconnect sends DISCONNECT, which only MQTT 5.0 allows a server, and only after a
+// SendDisconnect sends DISCONNECT, which only MQTT 5.0 allows a server, and only after a
 // success CONNACK. It has no Session Expiry Interval. The close follows, and
 // nothing is sent between. [v5/MQTT-3.14.0-1] [v5/MQTT-3.14.2-2] [v5/MQTT-3.14.4-1] [v5/MQTT-3.14.4-2]
-func (s *Server) sendDisconnect(c *Conn, code packet.ReasonCode, text string) {
-	if !c.IsV5() || c.State != Established && !s.rules.byeBeforeConnack || s.Policy.Disconnects == policy.DisconnectsNever {
+func (s *Server) SendDisconnect(c *Conn, code packet.ReasonCode, text string) {
+	if !c.IsV5() || c.State != Established || s.Policy.Disconnects == policy.DisconnectsNever {
 		return
 	}
-	code = s.rules.DisconnectCode(code) // [v5/MQTT-3.14.2-1]
-	s.Send(c, &packet.Disconnect{
-		Code: code, Properties: packet.Properties{ReasonString: &text, ServerReference: serverReference(code)},
-	})
+	properties := packet.Properties{ReasonString: &text, ServerReference: serverReference(code)}
+	s.Send(c, &packet.Disconnect{Code: code, Properties: properties}) // [v5/MQTT-3.14.2-1]
 }
 
-// Close asks for the end of the connection and carries out what follows.
+// Close asks for the end of the connection and does what follows.
 func (s *Server) Close(c *Conn, why Ending) {
 	if c.Ended || why == Failed && s.delayClose(c, func() { s.Close(c, why) }) {
 		return
 	}
 	s.end(c, why)
-	if s.rules.ClosesBehindBye(why) {
+	if !s.faults.LeavesOpen.For(why) {
 		s.out = append(s.out, Close{Conn: c.ID})
 	}
 }
@@ -290,9 +274,9 @@ func (s *Server) shutDown() {
 		c := s.Conns[id]
 		if s.Policy.ServerReference == policy.ServerReferenceShutdown {
 			// [v5/4.11-server-reference] [v5/3.14.2.1-disconnect-code-9d]
-			s.sendDisconnect(c, packet.ServerMoved, "the server has moved")
+			s.SendDisconnect(c, packet.ServerMoved, "the server has moved")
 		} else {
-			s.sendDisconnect(c, packet.ServerShuttingDown, "the server shuts down")
+			s.SendDisconnect(c, packet.ServerShuttingDown, "the server shuts down")
 		}
 		if s.ledger != nil {
 			s.suspend(c)

@@ -2,22 +2,17 @@ package server
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
-// connectPacket carries out CONNECT, or what was meant to be one.
+// connectPacket processes CONNECT, or what was meant to be one.
 func (s *Server) connectPacket(c *Conn, decoded packet.Packet, err error) {
 	p, _ := decoded.(*packet.Connect)
 	if c.State != AwaitingConnect {
 		// [v311/MQTT-3.1.0-2] [v5/MQTT-3.1.0-2] [v5/MQTT-3.2.0-2]
-		if err == nil && s.rules.ServesSecondConnect {
-			s.Send(c, &packet.Connack{})
-			return
-		}
 		s.Fail(c, packet.ProtocolError, "CONNECT came a second time")
 		return
 	}
@@ -25,7 +20,7 @@ func (s *Server) connectPacket(c *Conn, decoded packet.Packet, err error) {
 		s.refuseBroken(c, p, err)
 		return
 	}
-	p = s.rules.Connect(p)
+	p = s.faults.Connect.Of(p)
 	c.Version = p.Version
 	if p.Version != packet.V311 && p.Version != packet.V5 {
 		c.Version = packet.V311 // a tolerated level is served as this
@@ -42,23 +37,22 @@ func (s *Server) connectPacket(c *Conn, decoded packet.Packet, err error) {
 		}
 	}
 	if why, ok := s.identify(c, p); !ok {
-		s.refuse(c, why)
+		s.Refuse(c, why)
 		return
 	}
 	if why, ok := s.servesWill(c, p); !ok {
-		s.refuse(c, why)
+		s.Refuse(c, why)
 		return
 	}
 	if why, ok := s.authenticate(c, p); !ok {
-		s.refuse(c, why) // [v311/3.1.4-checks-fail-close] [v311/3.1.4-checks-fail-connack] [v5/MQTT-3.1.4-2]
+		s.Refuse(c, why) // [v311/3.1.4-checks-fail-close] [v311/3.1.4-checks-fail-connack] [v5/MQTT-3.1.4-2]
 		return
 	}
 	if c.IsV5() && s.Policy.ServerReference == policy.ServerReferenceConnect {
-		s.refuse(c, useAnotherServer) // [v5/4.11-server-reference] [v5/3.2.2.2-connack-code-9c]
+		s.Refuse(c, useAnotherServer) // [v5/4.11-server-reference] [v5/3.2.2.2-connack-code-9c]
 		return
 	}
-	if why, refused := s.rules.Refuses(s, c, p); refused {
-		s.refuse(c, why)
+	if s.faults.Admission.For(s, c, p) {
 		return
 	}
 	c.Connect = p
@@ -74,24 +68,25 @@ func (s *Server) identify(c *Conn, p *packet.Connect) (Refusal, bool) {
 	if p.ClientID != "" {
 		// [v311/MQTT-3.1.3-5] [v5/MQTT-3.1.3-5]: any other is taken as well
 		// [v311/3.1.3.1-longer-client-id] [v5/3.1.3.1-longer-client-id]
-		if !s.rules.TakesClientID(p.ClientID) {
+		if s.faults.RejectsClientID.For(p.ClientID) {
 			return IdentifierRejected, false // [v311/MQTT-3.1.3-9] [v5/MQTT-3.1.3-8]
 		}
 		return Refusal{}, true
 	}
-	// [v311/MQTT-3.1.3-8]; in MQTT 5.0 it may stand with Clean Start 0
+	// [v311/MQTT-3.1.3-8]; in MQTT 5.0 it may come with Clean Start 0
 	// [v5/3.1.3.1-empty-client-id]
-	if !c.IsV5() && !p.CleanStart && s.rules.RefusesEmptyID {
+	if !c.IsV5() && !p.CleanStart && !s.faults.AcceptsEmptyClientID {
 		return IdentifierRejected, false
 	}
 	if s.Policy.EmptyClientID == policy.EmptyClientIDRefuse {
 		return IdentifierRejected, false // [v311/MQTT-3.1.3-9] [v5/MQTT-3.1.3-8]
 	}
 	// [v311/MQTT-3.1.3-6] [v5/MQTT-3.1.3-6] [v5/MQTT-3.2.2-16]
-	for p.ClientID == "" || s.Sessions[p.ClientID] != nil && s.rules.AssignsUnique {
+	for p.ClientID == "" || s.Sessions[p.ClientID] != nil {
 		s.Assigned++
-		p.ClientID = s.rules.AssignedID(fmt.Sprintf("auto-%d-%s", s.Assigned, hex.EncodeToString(c.entropy[:6])))
+		p.ClientID = fmt.Sprintf("auto-%d-%s", s.Assigned, hex.EncodeToString(c.entropy[:6]))
 	}
+	p.ClientID = s.faults.AssignedID.Of(p.ClientID)
 	if c.IsV5() {
 		c.assigned = &p.ClientID
 	}
@@ -106,118 +101,15 @@ func (s *Server) servesWill(c *Conn, p *packet.Connect) (Refusal, bool) {
 	case len(p.Will.Payload) == 0 && s.Policy.EmptyWill == policy.EmptyWillRefused: // [v5/MQTT-3.1.4-2]
 		return Refusal{5, packet.ImplementationSpecificError, "a will needs a payload here"}, false
 	case !c.IsV5():
-	case int(p.Will.QoS) > s.Policy.MaximumQoS && s.rules.EnforcesMaximumQoS:
+	case int(p.Will.QoS) > s.Policy.MaximumQoS && !s.faults.IgnoresMaximumQoS:
 		return Refusal{5, packet.QoSNotSupported, "the Will QoS is above the Maximum QoS"}, false
-	case p.Will.Retain && !s.Policy.Retain && s.rules.EnforcesRetainAvailable:
+	case p.Will.Retain && !s.Policy.Retain && !s.faults.IgnoresRetainAvailable:
 		return Refusal{5, packet.RetainNotSupported, "retained messages are not available"}, false
 	case s.misformatted(&p.Will.Properties, p.Will.Payload): // [v5/3.1.3.2.3-will-payload-format-check]
 		return Refusal{5, packet.PayloadFormatInvalid, "the payload of the will is not the UTF-8 that it is said to be"},
 			false
 	}
 	return Refusal{}, true
-}
-
-// Refusal is why a CONNECT is turned down, in the codes of both versions.
-type Refusal struct {
-	V311 packet.ReasonCode
-	V5   packet.ReasonCode
-	Text string
-}
-
-// [v311/3.2.2.3-code-1] [v311/3.2.2.3-code-2] [v311/3.2.2.3-code-3] [v311/3.2.2.3-code-4] [v311/3.2.2.3-code-5]
-// [v311/MQTT-3.2.2-6] [v5/MQTT-3.2.2-8]
-var (
-	badLevel           = Refusal{1, packet.UnsupportedProtocolVersion, "the protocol version is not supported"}
-	IdentifierRejected = Refusal{2, packet.ClientIdentifierNotValid, "the Client Identifier is not allowed"}
-	tooManyConnections = Refusal{3, packet.QuotaExceeded, "the server has too many clients"}
-	tooManySessions    = Refusal{3, packet.QuotaExceeded, "the server holds too many Sessions"}
-	BadCredentials     = Refusal{4, packet.BadUserNameOrPassword, "user name or password is wrong"}
-	notAuthorized      = Refusal{5, packet.NotAuthorized, "not authorized"}
-	useAnotherServer   = Refusal{3, packet.UseAnotherServer, "another server takes this client"}
-)
-
-// refuse answers CONNECT with a code and ends the connection. Session Present
-// is 0. [v311/MQTT-3.2.2-4] [v311/MQTT-3.2.2-5] [v5/MQTT-3.2.2-6] [v5/MQTT-3.2.2-7]
-// [v311/3.2.2.3-send-connack]
-func (s *Server) refuse(c *Conn, why Refusal) {
-	if s.delayClose(c, func() { s.refuse(c, why) }) {
-		return
-	}
-	ack := &packet.Connack{Code: why.V311, SessionPresent: s.rules.PresentOnRefusal}
-	if c.IsV5() {
-		ack.Code = why.V5
-		ack.Properties.ReasonString = &why.Text
-		ack.Properties.ServerReference = serverReference(why.V5)
-	}
-	ack.Code = s.rules.RefusalCode(c, ack.Code)
-	silent := c.IsV5() && s.Policy.Refusals == policy.RefusalsClose // [v5/MQTT-3.1.4-2]
-	if !silent && s.rules.AnswersRefusal(c, why) {
-		s.Send(c, ack)
-	}
-	if s.rules.AfterRefusal != nil {
-		s.rules.AfterRefusal(s, c)
-		return
-	}
-	s.Close(c, Failed) // [v311/MQTT-3.1.4-5] [v5/MQTT-3.1.4-6]: nothing behind it is read
-}
-
-// otherServer is where clients are sent by policy.
-const otherServer = "other.example:1883"
-
-// serverReference returns the Server Reference that goes with a code, nil for
-// none. [v5/3.2.2.3.16-server-reference-with-code]
-func serverReference(code packet.ReasonCode) *string {
-	if code != packet.UseAnotherServer && code != packet.ServerMoved {
-		return nil
-	}
-	other := otherServer
-	return &other
-}
-
-// refuseBroken ends a connection whose CONNECT is malformed: in MQTT 3.1.1
-// without CONNACK, in MQTT 5.0 with the code.
-// [v311/MQTT-3.1.4-1] [v5/MQTT-3.1.4-1] [v5/3.1.4-connack-for-malformed] [v5/4.13.1-connect-error-connack]
-func (s *Server) refuseBroken(c *Conn, p *packet.Connect, err error) {
-	if s.delayClose(c, func() { s.refuseBroken(c, p, err) }) {
-		return
-	}
-	var broken *packet.Error
-	if !errors.As(err, &broken) {
-		broken = &packet.Error{Code: packet.MalformedPacket, Text: "CONNECT is malformed"}
-	}
-	if p != nil && broken.Rule == packet.RuleProtocolLevel {
-		s.refuseLevel(c, byte(p.Version))
-		return
-	}
-	if broken.Rule == packet.RuleProtocolName {
-		s.Close(c, Failed) // [v311/MQTT-3.1.2-1] [v5/MQTT-3.1.2-1]
-		return
-	}
-	five := p != nil && p.Version == packet.V5 && p.ProtocolName == "MQTT"
-	switch {
-	case five && s.Policy.MalformedConnect != policy.MalformedConnectClose:
-		c.Version = packet.V5
-		s.Send(c, &packet.Connack{Code: broken.Code, Properties: packet.Properties{ReasonString: &broken.Text}})
-	case !five && s.rules.AnswersBrokenConnect(broken.Rule):
-		s.Send(c, &packet.Connack{Code: IdentifierRejected.V311})
-	}
-	if s.rules.EndsBrokenConnect(broken.Rule) {
-		s.Close(c, Failed)
-	}
-}
-
-// refuseLevel answers a CONNECT of a level that is not offered.
-// [v311/MQTT-3.1.2-2] [v5/MQTT-3.1.2-2]
-func (s *Server) refuseLevel(c *Conn, level byte) {
-	c.Version = packet.V311
-	if s.Policy.UnknownLevel == policy.UnknownLevel0x84 && level >= 5 {
-		c.Version = packet.V5
-	}
-	if s.Policy.UnknownLevel == policy.UnknownLevelClose && level >= 5 {
-		s.Close(c, Failed)
-		return
-	}
-	s.refuse(c, badLevel)
 }
 
 // offers tells whether a version is served. [v311/3.1.4-other-versions] [v5/3.1.4-other-versions]
@@ -234,7 +126,7 @@ func (s *Server) noteAnnounced(c *Conn, p *packet.Connect) {
 	if ps.ReceiveMaximum != nil {
 		most = int(*ps.ReceiveMaximum)
 	}
-	c.Quota = s.rules.SendQuota(c, min(most, s.Policy.Window)) // [v5/MQTT-4.9.0-1] [v5/4.9-quota-reset]
+	c.Quota = min(most, s.Policy.Window) // [v5/MQTT-4.9.0-1] [v5/4.9-quota-reset]
 	if ps.MaximumPacketSize != nil {
 		c.MaxPacket = *ps.MaximumPacketSize
 	}
@@ -247,6 +139,7 @@ func (s *Server) noteAnnounced(c *Conn, p *packet.Connect) {
 	if ps.AuthenticationMethod != nil {
 		c.Method = *ps.AuthenticationMethod
 	}
+	s.faults.ClientLimits.On(c)
 }
 
 // accept starts or resumes the Session and answers with CONNACK 0x00, the
@@ -254,11 +147,11 @@ func (s *Server) noteAnnounced(c *Conn, p *packet.Connect) {
 // [v311/MQTT-3.1.4-4] [v311/MQTT-3.2.0-1] [v5/MQTT-3.1.4-5] [v5/MQTT-3.2.0-1]
 func (s *Server) accept(c *Conn, p *packet.Connect) {
 	if len(s.Sessions) >= maxSessions && s.Sessions[p.ClientID] == nil {
-		s.refuse(c, tooManySessions)
+		s.Refuse(c, tooManySessions)
 		return
 	}
 	if most := s.Policy.Connections; most > 0 && len(s.Conns) > most {
-		s.refuse(c, tooManyConnections)
+		s.Refuse(c, tooManyConnections)
 		return
 	}
 	c.Expiry = s.grantedExpiry(c, p)
@@ -267,7 +160,7 @@ func (s *Server) accept(c *Conn, p *packet.Connect) {
 		s.announce(c, p, ack)
 	}
 	// Ahead of all else: a CONNECT that cannot be accepted takes no Session over, and leaves no will.
-	if s.trim(c, ack); s.tooLarge(c, ack) && s.rules.HonoursPacketSize(ack) {
+	if s.trim(c, ack); s.tooLarge(c, ack) && !s.faults.SendsOversized.For(ack) {
 		s.Close(c, Failed)
 		return
 	}
@@ -281,9 +174,9 @@ func (s *Server) accept(c *Conn, p *packet.Connect) {
 	s.startKeepAlive(c, p.KeepAlive)
 
 	// [v311/MQTT-3.2.2-1] [v311/MQTT-3.2.2-2] [v311/MQTT-3.2.2-3] [v5/MQTT-3.2.2-2] [v5/MQTT-3.2.2-3]
-	ack.SessionPresent = s.rules.SessionPresent(resumed, p.CleanStart)
+	ack.SessionPresent = s.faults.SessionPresent.Of(p.CleanStart, resumed)
 	first := len(s.out)
-	if s.rules.AnswersConnect(p) && !s.Send(c, ack) {
+	if !s.faults.OmitsConnack.For(p) && !s.Send(c, ack) {
 		s.Close(c, Failed) // a defect has made it too large
 		return
 	}
@@ -293,10 +186,7 @@ func (s *Server) accept(c *Conn, p *packet.Connect) {
 	}
 	s.resume(c.Session)
 	s.notify(c)
-	if s.rules.ConnackLast && len(s.out) > connack {
-		late := append([]Output{}, s.out[connack:]...)
-		s.out = append(append(s.out[:first:first], late...), s.out[first:connack]...)
-	}
+	s.faults.Accepted.On(s.out[first:], connack-first)
 }
 
 // grantedExpiry returns the Session Expiry Interval in force. In MQTT 3.1.1
@@ -366,8 +256,8 @@ func (s *Server) announce(c *Conn, p *packet.Connect, ack *packet.Connack) {
 	ps.SharedSubscriptionAvailable = no(s.Policy.Shared)
 	// [v5/MQTT-3.1.2-28] [v5/3.1.2.11.6-request-response-information-one]
 	asked := p.Properties.RequestResponseInformation != nil && *p.Properties.RequestResponseInformation == 1
-	if s.Policy.ResponseInformation != "" && s.rules.givesResponseInformation(asked) {
+	if s.Policy.ResponseInformation != "" && asked {
 		ps.ResponseInformation = &s.Policy.ResponseInformation
 	}
-	s.rules.Announced(ps)
+	s.faults.Announced.On(ps)
 }

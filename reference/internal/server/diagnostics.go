@@ -54,24 +54,19 @@ func (s *Server) trim(c *Conn, p packet.Packet) {
 	}
 	// CONNACK and DISCONNECT may say why in any case. [v5/MQTT-3.1.2-29]
 	kind := p.Type()
-	if !c.ProblemInfo && s.rules.HonoursProblemInfo(kind) && kind != packet.CONNACK && kind != packet.DISCONNECT {
+	if !c.ProblemInfo && kind != packet.CONNACK && kind != packet.DISCONNECT && !s.faults.IgnoresProblemInfo.For(kind) {
 		ps.ReasonString, ps.UserProperties = nil, nil
 	}
 	// [v5/MQTT-3.2.2-20] [v5/MQTT-3.4.2-3] [v5/MQTT-3.5.2-3] [v5/MQTT-3.6.2-3] [v5/MQTT-3.7.2-3]
 	// [v5/MQTT-3.9.2-2] [v5/MQTT-3.11.2-2] [v5/MQTT-3.14.2-4] [v5/MQTT-3.15.2-3]
-	if s.tooLarge(c, p) && s.rules.TrimsUserProperties(kind) {
+	if s.tooLarge(c, p) && !s.faults.KeepsUserProperties.For(kind) {
 		ps.UserProperties = nil
 	}
 	// [v5/MQTT-3.2.2-19] [v5/MQTT-3.4.2-2] [v5/MQTT-3.5.2-2] [v5/MQTT-3.6.2-2] [v5/MQTT-3.7.2-2]
 	// [v5/MQTT-3.9.2-1] [v5/MQTT-3.11.2-1] [v5/MQTT-3.14.2-3] [v5/MQTT-3.15.2-2]
-	if s.tooLarge(c, p) && s.rules.TrimsReason(kind) {
+	if s.tooLarge(c, p) && !s.faults.KeepsReasonString.For(kind) {
 		ps.ReasonString = nil
 	}
-}
-
-// tooLarge tells whether a packet is larger than the client takes.
-func (s *Server) tooLarge(c *Conn, p packet.Packet) bool {
-	return c.MaxPacket > 0 && s.rules.CountedSize(p, packet.Size(c.WireVersion(), p)) > int(c.MaxPacket)
 }
 
 // Diagnostics returns the properties of an answer, which may hold a Reason

@@ -17,7 +17,7 @@ type ledger struct {
 	messages []*savedMark // whose references have changed
 	retained map[string]*Message
 	number   uint64 // the last one given to a message or delivery
-	qos0     bool   // whether QoS 0 messages are kept for clients that are away
+	qos0     bool   // whether QoS 0 messages are kept for clients that are offline
 }
 
 // note says that a record may have changed. The Session is named because another
@@ -55,7 +55,7 @@ func (l *ledger) note(n note) {
 
 // Changes returns what has changed, since it was last asked, of all that is to
 // outlive the process: it is to be stored before the outputs that came with it
-// are carried out. It is empty unless the server is durable.
+// are acted on. It is empty unless the server is durable.
 // [v311/3.1.2.4-inbound-qos2-in-session] [v5/4.1-qos2-receiver-state]
 func (s *Server) Changes() []Record {
 	l := s.ledger

@@ -36,7 +36,7 @@ var allInUse = func() map[uint16]*Delivery {
 
 // identifiers65535 returns what is wrong, "" for nothing.
 func identifiers65535(free []uint16, next uint16, steps []int) string {
-	o, c, r := NewOutbox(), &Conn{Quota: 1 << 20}, Standard()
+	o, c, r := NewOutbox(), &Conn{Quota: 1 << 20}, Faults{}
 	o.NextID = next
 	isFree := map[uint16]bool{}
 	for _, id := range free {

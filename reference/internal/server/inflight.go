@@ -3,7 +3,6 @@ package server
 import (
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
@@ -18,7 +17,7 @@ type Delivery struct {
 	Share       *Share          // the shared subscription it came by, or nil
 	ID          uint16          // Packet Identifier once it is sent at QoS 1 or 2
 	Sent        bool
-	Released    uint64 // at QoS 2: PUBREC came, as the n-th; PUBREL is what is sent again
+	Released    uint64 // at QoS 2: PUBREC came, as the n-th; PUBREL is what is retransmitted
 	Finished    bool
 	Queued      bool
 	FirstSent   uint64     // as the n-th of its Session
@@ -31,7 +30,7 @@ type Delivery struct {
 // [v311/3.1.2.4-inbound-qos2-in-session] [v5/4.1-qos2-receiver-state]
 type Inbox struct {
 	Pending map[uint16]bool
-	Held    map[uint16]*Message // not passed on yet
+	Held    map[uint16]*Message // not forwarded yet
 	note    func(id uint16)     // of what has changed, or nil
 }
 
@@ -65,7 +64,7 @@ type Outbox struct {
 	Queued0    int                  // those at QoS 0 among them
 	Unacked    []*Delivery          // sent and not finished, in the order of their first sending
 	ByID       map[uint16]*Delivery // the same
-	Resend     []*Delivery          // those of open that are to be sent again
+	Resend     []*Delivery          // those that are to be retransmitted
 	NextID     uint16
 	releases   uint64
 	starts     uint64
@@ -115,18 +114,18 @@ func (o *Outbox) remove(i int) *Delivery {
 	return d
 }
 
-// start gives a delivery a Packet Identifier that no open one uses; it
+// start gives a delivery a Packet Identifier that none in flight uses; it
 // reports whether there was one.
 // [v311/MQTT-2.3.1-1] [v311/MQTT-2.3.1-4] [v5/MQTT-2.2.1-4] [v5/MQTT-4.3.2-1] [v5/MQTT-4.3.3-1]
-func (o *Outbox) start(d *Delivery, c *Conn, r *Rules) bool {
+func (o *Outbox) start(d *Delivery, c *Conn, f *Faults) bool {
 	if len(o.ByID) >= 65535 {
 		return false
 	}
-	for d.ID == 0 || !r.FreeID(o, d.ID) {
+	for d.ID == 0 || o.ByID[d.ID] != nil && !f.ReusesPacketID {
 		o.NextID++
 		d.ID = o.NextID
 	}
-	d.ID = r.PacketID(d.ID)
+	d.ID = f.PacketID.Of(packet.PUBLISH, d.ID)
 	d.takeQuota(c)
 	o.ByID[d.ID] = d
 	o.Unacked = append(o.Unacked, d)
@@ -187,207 +186,4 @@ func (o *Outbox) detach(keepQoS0 bool) {
 			i++
 		}
 	}
-}
-
-// publishAtLeastOnce is the receiving half of the QoS 1 exchange.
-// [v311/MQTT-4.3.2-2] [v5/MQTT-4.3.2-4] [v5/MQTT-4.3.2-5] [v5/4.3.2-ownership]
-// [v311/MQTT-2.3.1-6] [v5/MQTT-2.2.1-5]
-func (s *Server) publishAtLeastOnce(c *Conn, p *packet.Publish, m *Message) {
-	if !s.WithinReceiveMaximum(c, p) {
-		return
-	}
-	ack := &packet.Ack{Kind: packet.PUBACK, ID: s.rules.AckID(p.ID)}
-	s.acknowledging(c, ack, func() {
-		if s.rules.TakesAsNew(c, p) {
-			ack.Code = s.resultCode(c, s.Route(m))
-		}
-	})
-}
-
-// acknowledging passes a message on and acknowledges it, by policy in the other
-// order.
-func (s *Server) acknowledging(c *Conn, ack *packet.Ack, passOn func()) {
-	if s.Policy.Acknowledges == policy.AcknowledgesFirst {
-		s.Send(c, ack)
-		passOn()
-		return
-	}
-	passOn()
-	s.Send(c, ack)
-}
-
-// publishExactlyOnce is the receiving half of the QoS 2 exchange. A Packet Identifier
-// that awaits PUBREL marks a repetition, which is answered and not passed on.
-// [v311/MQTT-4.3.3-2] [v5/MQTT-4.3.3-8] [v5/MQTT-4.3.3-10]
-func (s *Server) publishExactlyOnce(c *Conn, p *packet.Publish, m *Message) {
-	se := c.Session
-	if !s.WithinReceiveMaximum(c, p) {
-		return
-	}
-	c.Incoming[p.ID] = true
-	ack := &packet.Ack{Kind: packet.PUBREC, ID: s.rules.AckID(p.ID)}
-	s.acknowledging(c, ack, func() {
-		if se.Pending[p.ID] && !s.rules.TakesRepeatsAsNew {
-			return
-		}
-		// [v311/4.3.3-onward-moment]: at PUBLISH or at PUBREL
-		if s.Policy.QoS2Onward == policy.QoS2OnwardPubrel {
-			se.await(p.ID, m)
-			return
-		}
-		se.await(p.ID, nil)
-		ack.Code = s.resultCode(c, s.Route(m))
-	})
-}
-
-// WithinReceiveMaximum holds a client to the Receive Maximum of the server. The
-// client's quota counts on each connection afresh.
-// [v5/3.3.4-receive-maximum-exceeded] [v5/MQTT-3.3.4-7] [v5/MQTT-3.3.4-8]
-// [v5/3.2.2.3.3-receive-maximum-offered]
-func (s *Server) WithinReceiveMaximum(c *Conn, p *packet.Publish) bool {
-	if !c.IsV5() || c.Incoming[p.ID] || len(c.Incoming) < s.rules.ReceiveMaximum(s.Policy.ReceiveMaximum) {
-		return true
-	}
-	s.Fail(c, packet.ReceiveMaximumExceeded, "more publications are open than this server allows")
-	return false
-}
-
-// release answers PUBREL, also when the message has expired. From then on the
-// Packet Identifier is new. [v5/MQTT-4.3.3-13]
-// [v311/MQTT-4.3.3-2] [v5/MQTT-4.3.3-11] [v5/MQTT-4.3.3-12]
-func (s *Server) release(c *Conn, id uint16) {
-	se := c.Session
-	known := se.Pending[id]
-	if m := se.Held[id]; m != nil {
-		delete(se.Held, id)
-		s.Route(m)
-	}
-	delete(c.Incoming, id)
-	if s.rules.ReleasesIncoming {
-		se.settle(id)
-	}
-	if !known && !s.rules.AnswersUnknownRelease {
-		return
-	}
-	ack := &packet.Ack{Kind: packet.PUBCOMP, ID: s.rules.ReleaseID(id)}
-	if c.IsV5() && !known {
-		ack.Code = packet.PacketIdentifierNotFound // [v5/4.4-pubrel-for-unknown] [v5/MQTT-3.7.2-1]
-	}
-	s.Send(c, ack)
-}
-
-// acknowledge carries out PUBACK, PUBREC, PUBREL and PUBCOMP.
-func (s *Server) acknowledge(c *Conn, p *packet.Ack) {
-	if p.Kind == packet.PUBREL {
-		s.release(c, p.ID)
-		return
-	}
-	se := c.Session
-	d := se.ByID[p.ID]
-	switch {
-	case d == nil:
-		switch {
-		// who is reminded may answer twice
-		case s.Policy.UnknownAcks == policy.UnknownAcksClose && (c.IsV5() || s.Policy.Reminders != policy.Reminders311):
-			s.Fail(c, packet.ProtocolError, "nothing is open under this Packet Identifier")
-		case p.Kind == packet.PUBREC:
-			s.unknownPubrec(c, p)
-		case !s.rules.CapsQuota:
-			c.InFlight--
-		} // else nothing [v5/3.4-ack-unknown-identifier]
-	case p.Kind == packet.PUBACK && d.QoS == 1, p.Kind == packet.PUBCOMP && d.Released > 0:
-		// A code of 0x80 or above settles the message as well, and it is offered
-		// to nobody else. [v311/MQTT-4.3.2-1] [v311/MQTT-4.3.3-1] [v5/MQTT-4.3.2-3]
-		// [v5/MQTT-4.3.3-5] [v5/MQTT-4.4.0-2] [v5/MQTT-4.8.2-6] [v5/4.9-quota-puback-error]
-		s.finish(se, d, p)
-	case p.Kind == packet.PUBREC && d.QoS == 2 && p.Code >= 0x80 && s.rules.ReadsPubrecCode:
-		s.finish(se, d, p) // [v5/MQTT-4.3.3-3] [v5/MQTT-4.4.0-2] [v5/MQTT-4.8.2-6] [v5/4.9-quota-pubrec-error]
-	case p.Kind == packet.PUBREC && d.QoS == 2:
-		s.pubrec(c, d)
-	case s.rules.SettlesByAny:
-		s.finish(se, d, p)
-	default:
-		// [v5/4.3-wrong-ack-type]
-		s.Fail(c, packet.ProtocolError, "this is not the acknowledgement that the exchange asks for")
-	}
-}
-
-// pubrec answers PUBREC with PUBREL, in the order of their coming.
-// [v311/MQTT-4.3.3-1] [v311/MQTT-4.6.0-4] [v311/MQTT-4.6.0-6] [v5/MQTT-4.3.3-4] [v5/MQTT-4.6.0-4]
-func (s *Server) pubrec(c *Conn, d *Delivery) {
-	if s.rules.RemembersPubrec && d.Released == 0 {
-		c.Session.releases++
-		d.Released = c.Session.releases // [v5/MQTT-4.3.3-6]
-		c.Session.changed(d)
-	}
-	if s.rules.PubrecReturnsQuota {
-		d.returnQuota()
-		defer s.flush(c.Session)
-	}
-	if s.rules.SendsPubrel(c) {
-		s.Send(c, &packet.Ack{Kind: packet.PUBREL, ID: s.rules.AckID(d.ID)})
-	}
-}
-
-// unknownPubrec answers a PUBREC whose delivery is not known.
-// [v5/4.4-pubrec-for-unknown] [v5/MQTT-3.6.2-1]
-func (s *Server) unknownPubrec(c *Conn, p *packet.Ack) {
-	if p.Code >= 0x80 {
-		return
-	}
-	rel := &packet.Ack{Kind: packet.PUBREL, ID: p.ID}
-	if c.IsV5() {
-		rel.Code = packet.PacketIdentifierNotFound
-	}
-	s.Send(c, rel)
-}
-
-// finish ends an exchange and gives its place to what waits. The send quota
-// rises with any code, and never above its first value: a PUBCOMP for a PUBREL
-// of an earlier connection gives back nothing.
-// [v5/4.9-quota-not-above-initial] [v5/4.9-quota-puback-error]
-func (s *Server) finish(se *Session, d *Delivery, p *packet.Ack) {
-	if !s.rules.Finishes(d) {
-		return
-	}
-	switch {
-	case !s.rules.ReturnsQuota(p):
-		d.On = nil
-	case d.On == nil && !s.rules.CapsQuota:
-		se.Conn.InFlight--
-	}
-	se.Finish(d)
-	s.flush(se)
-}
-
-// resume sends again what is open, each part in its first order: PUBRELs,
-// then PUBLISH packets as far as the window of the new connection allows, and
-// then what is queued. Without a stored Session there is nothing. What has
-// begun does not expire any more. [v5/MQTT-4.3.3-7]
-// [v311/MQTT-4.4.0-1] [v311/MQTT-4.6.0-1] [v311/MQTT-4.6.0-4] [v311/MQTT-4.6.0-6]
-// [v5/MQTT-4.4.0-1] [v5/MQTT-4.6.0-1] [v5/4.4-no-session-no-resend] [v5/4.6-server-resend-order]
-func (s *Server) resume(se *Session) {
-	c := se.Conn
-	var released []*Delivery
-	for _, d := range s.rules.ResendOrder(se.Unacked) {
-		switch {
-		case d.Finished || !s.rules.Resends(c, d):
-		case s.rules.ExpiresBegun && s.Expired(d.Message):
-			se.Finish(d)
-		case d.Released > 0:
-			released = append(released, d)
-		default:
-			se.Resend = append(se.Resend, d)
-		}
-	}
-	slices.SortStableFunc(released, func(a, b *Delivery) int { return int(a.Released) - int(b.Released) })
-	if s.Policy.Resumption == policy.ResumptionLater {
-		s.flush(se)
-	}
-	for _, d := range released {
-		d.On = nil // only a PUBLISH takes from the quota
-		s.rules.Renumbers(&se.Outbox, d)
-		s.Send(c, &packet.Ack{Kind: packet.PUBREL, ID: d.ID})
-	}
-	s.flush(se)
 }

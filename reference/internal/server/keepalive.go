@@ -4,23 +4,22 @@ import "github.com/mqttcheck/mqttcheck/reference/packet"
 
 // startKeepAlive sets the time after which a silent client is cut off: one and
 // a half Keep Alive, the client's or the server's. Keep Alive 0 turns it off.
-// [v311/MQTT-3.1.2-24] [v311/3.1.2.10-keep-alive-zero] [v5/MQTT-3.1.2-22]
-// [v5/MQTT-3.2.2-21] [v5/MQTT-3.2.2-22] [v5/3.1.2.10-keep-alive-zero]
 func (s *Server) startKeepAlive(c *Conn, seconds uint16) {
 	if s.Policy.ServerKeepAlive > 0 && c.IsV5() {
-		seconds = uint16(s.Policy.ServerKeepAlive)
+		seconds = uint16(s.Policy.ServerKeepAlive) // [v5/MQTT-3.2.2-21] [v5/MQTT-3.2.2-22]
 	}
-	silence := s.rules.Silence(seconds)
+	// [v311/MQTT-3.1.2-24] [v311/3.1.2.10-keep-alive-zero] [v5/MQTT-3.1.2-22] [v5/3.1.2.10-keep-alive-zero]
+	silence := s.faults.Silence.Of(seconds, 1.5*float64(seconds))
 	if silence > 0 {
 		silence += float64(s.Policy.KeepAliveSlack)
 	}
 	c.KeepAlive = s.Seconds(silence)
-	s.touch(c)
+	s.Touch(c)
 }
 
-// touch restarts the time, at any packet of the client.
+// Touch restarts the time, at any packet of the client.
 // [v5/3.1.2.10-other-packets-count] [v5/3.1.2.10-ping-any-time] [v311/3.1.2.10-ping-any-time]
-func (s *Server) touch(c *Conn) {
+func (s *Server) Touch(c *Conn) {
 	if c.KeepAlive > 0 && !c.Ended {
 		s.Timers.Set(TimerKey{Kind: KeepAliveTimer, Conn: c.ID}, s.Now.Add(c.KeepAlive))
 	}
@@ -32,6 +31,6 @@ func (s *Server) keepAliveExpired(c *Conn) {
 	if c.Ended {
 		return
 	}
-	s.sendDisconnect(c, packet.KeepAliveTimeout, "nothing came for one and a half Keep Alive")
+	s.SendDisconnect(c, packet.KeepAliveTimeout, "nothing came for one and a half Keep Alive")
 	s.Close(c, TimedOut)
 }

@@ -1,6 +1,11 @@
 package server
 
-import "github.com/mqttcheck/mqttcheck/reference/internal/policy"
+import (
+	"cmp"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
+)
 
 // Limits against hostile clients. What a connection or a Session may take is
 // bounded before anything is kept.
@@ -18,6 +23,36 @@ const (
 	BurstBytes       = 4 << 20              // bytes that one event sends a client before it counts as slow
 	maxPendingBytes  = 16 << 20             // unwritten bytes at which it is cut off
 )
+
+// Limits are what a client may take of the server.
+type Limits struct {
+	Subscriptions int
+	Topic         int    // bytes of a Topic Name or Topic Filter
+	Queue         int    // messages that wait for a Session
+	Rate          int    // packets a second; 0 for no limit
+	Payload       int    // bytes
+	Packet311     int    // bytes of a packet in MQTT 3.1.1, which cannot announce them
+	Packet5       int    // the same in MQTT 5.0
+	Connect       int    // bytes of a CONNECT
+	Receive       int    // QoS 1 and 2 publications of a client of MQTT 5.0 in flight
+	RoomInClient  uint32 // the least Maximum Packet Size that a client may have
+
+	RoutingDelay time.Duration // of a message that is acknowledged before it is forwarded
+}
+
+// limitsOf returns the limits that a policy sets.
+func limitsOf(p policy.Policy) Limits {
+	l := Limits{
+		Subscriptions: maxSubscriptions, Topic: 65535, Queue: MaxQueue, Payload: MaxPacketSize,
+		Packet311: MaxPacketSize, Packet5: cmp.Or(p.MaximumPacketSize, MaxPacketSize), Connect: maxConnectSize,
+		Receive: p.ReceiveMaximum, RoutingDelay: routingDelay,
+	}
+	if p.Limits == policy.LimitsNarrow {
+		l.Subscriptions, l.Topic, l.Queue, l.Rate = 8, 256, 100, 200
+		l.Payload, l.Packet311, l.RoomInClient = 16<<10, 128<<10, 64
+	}
+	return l
+}
 
 // pendingBytes takes note of how much waits to be written to a client. While
 // it is much, QoS 0 messages for the client are dropped, but for retained ones,

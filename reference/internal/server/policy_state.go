@@ -7,29 +7,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
-// limits are what a client may take of the server.
-type limits struct {
-	Subscriptions int
-	Topic         int    // bytes of a Topic Name or Topic Filter
-	Queue         int    // messages that wait for a Session
-	Rate          int    // packets a second; 0 for no limit
-	Payload       int    // bytes
-	Packet311     int    // bytes of a packet in MQTT 3.1.1, which cannot announce them
-	RoomInClient  uint32 // the least Maximum Packet Size that a client may have
-}
-
-// limitsOf returns the limits that a policy sets.
-func limitsOf(choice policy.Limits) limits {
-	if choice == policy.LimitsNarrow {
-		return limits{
-			Subscriptions: 8, Topic: 256, Queue: 100, Rate: 200, Payload: 16 << 10, Packet311: 128 << 10, RoomInClient: 64,
-		}
-	}
-	return limits{
-		Subscriptions: maxSubscriptions, Topic: 65535, Queue: MaxQueue, Payload: MaxPacketSize, Packet311: MaxPacketSize,
-	}
-}
-
 // IntervalEnd is when an interval that begins now is over: by a clock of whole seconds
 // when that shows one more. [v5/MQTT-3.1.2-23]
 func (s *Server) IntervalEnd(seconds uint32) time.Time {
@@ -75,26 +52,6 @@ func (s *Server) notify(c *Conn) {
 	}
 }
 
-// refusesSize answers a PUBLISH whose topic or payload is longer than the server takes;
-// it reports whether it did.
-func (s *Server) refusesSize(c *Conn, p *packet.Publish) bool {
-	var code packet.ReasonCode
-	switch {
-	case len(p.Topic) > s.limits.Topic:
-		code = packet.TopicNameInvalid // [v5/3.4.2.1-puback-pubrec-code-90]
-	case len(p.Payload) > s.limits.Payload:
-		code = packet.QuotaExceeded // [v5/3.4.2.1-puback-pubrec-code-97]
-	default:
-		return false
-	}
-	if c.IsV5() && p.QoS > 0 {
-		s.Send(c, refusalOf(p, code))
-	} else {
-		s.refusePublish(c, p)
-	}
-	return true
-}
-
 // refusedFilter returns why the server does not take a filter that is in order, or 0.
 func (s *Server) refusedFilter(filter, inner string) packet.ReasonCode {
 	switch {
@@ -122,7 +79,7 @@ func (s *Server) throttles(c *Conn) bool {
 // sweepSeconds is the time between two looks for wills that are due, by policy.
 const sweepSeconds = 1
 
-// sweeps puts a will off to the next look; it reports whether the policy is so.
+// sweeps delays a will until the next look; it reports whether the policy is so.
 func (s *Server) sweeps(will Message) bool {
 	if s.Policy.Wills != policy.WillsSwept {
 		return false

@@ -82,7 +82,7 @@ type SavedDelivery struct {
 }
 
 // SavedIncoming is a QoS 2 message from a client that awaits PUBREL, with its
-// content where that has not been passed on.
+// content where that has not been forwarded.
 type SavedIncoming struct {
 	Held *SavedMessage `json:"held,omitempty"`
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
-// Restore returns a server in the state that an earlier one has left behind.
-// Whoever was connected then is away from the moment on at which that one was
+// Restore returns a server in the state that an earlier one has left.
+// Whoever was connected then is offline from the moment on at which that one was
 // last alive: the Session waits, or ends, and the will is published as after
 // any loss of the connection.
 // [v311/3.1.2.5-will-after-restart] [v5/3.1.2.5-will-after-restart]
@@ -244,10 +244,10 @@ func (r *restorer) finish(saved Saved) {
 	s.out = nil
 }
 
-// startWaiting sets the timers of a Session whose client was away already.
+// startWaiting sets the timers of a Session whose client was offline already.
 func (s *Server) startWaiting(se *Session) {
 	if se.Will != nil {
-		delay := s.rules.WillDelay(se.Will.Delay, se.Expiry)
+		delay := s.willDelay(se)
 		s.Timers.Set(TimerKey{Kind: willTimer, ID: se.ID}, se.Ended.Add(s.Seconds(float64(delay))))
 	}
 	if se.Expiry != NeverExpires {

@@ -47,26 +47,29 @@ func (r *retainedStore) Delete(name string) {
 // updateRetained updates the retained message of a topic.
 func (s *Server) updateRetained(m *Message) {
 	switch {
+	case s.faults.Retain.For(s, m):
 	case !m.Retain:
-		// [v311/MQTT-3.3.1-12] [v311/MQTT-3.1.2-16] [v5/MQTT-3.3.1-8] [v5/MQTT-3.1.2-14]
-		s.rules.SeesPlain(s, m)
+		// It stays as it is. [v311/MQTT-3.3.1-12] [v311/MQTT-3.1.2-16] [v5/MQTT-3.3.1-8] [v5/MQTT-3.1.2-14]
 	case len(m.Payload) == 0:
 		// [v311/MQTT-3.3.1-10] [v311/MQTT-3.3.1-11] [v5/MQTT-3.3.1-6] [v5/MQTT-3.3.1-7]
-		s.rules.SeesEmpty(s, m)
+		s.Retained.Delete(m.Topic)
 	case m.QoS == 0 && s.Policy.RetainQoS0 == policy.RetainQoS0Drop:
 		s.Retained.Delete(m.Topic) // [v311/MQTT-3.3.1-7] [v5/3.3.1.3-retained-qos0-stored]
 	default:
 		// [v311/MQTT-3.3.1-5] [v311/MQTT-3.3.1-7] [v311/MQTT-3.1.2-17] [v311/3.3.1.3-qos0-retained-stored]
 		// [v5/MQTT-3.3.1-5] [v5/MQTT-3.1.2-15]
-		s.rules.Store(s, m)
+		s.Retained.Set(m)
 	}
 }
 
 // retainedDue returns a subscription if it gets retained messages because of the
-// SUBSCRIBE. [v5/MQTT-3.3.1-9] [v5/MQTT-3.3.1-10] [v5/MQTT-3.3.1-11] [v5/MQTT-3.8.4-4]
+// SUBSCRIBE.
 func (s *Server) retainedDue(sub *Subscription, handling byte, existed bool) *Subscription {
+	// Retain Handling: always, for a new subscription only, or never.
+	// [v5/MQTT-3.3.1-9] [v5/MQTT-3.3.1-10] [v5/MQTT-3.3.1-11] [v5/MQTT-3.8.4-4]
+	wanted := handling == 0 || handling == 1 && !existed
 	// MQTT 3.1.1 has no server without retained messages.
-	if !s.Policy.Retain && sub.Session.Conn.IsV5() || !s.rules.SendsRetained(handling, existed) {
+	if !s.Policy.Retain && sub.Session.Conn.IsV5() || !s.faults.SendsRetained.Of(handling, existed, wanted) {
 		return nil
 	}
 	return sub
@@ -100,7 +103,7 @@ func (s *Server) sendRetained(se *Session, fresh []*Subscription) {
 // policy has looked up later: much goes on meanwhile.
 const retainedDelay = 5 * time.Millisecond
 
-// sendRetainedLater has subscriptions greeted when the delay is over.
+// sendRetainedLater sends the retained messages when the delay is over.
 func (s *Server) sendRetainedLater(c *Conn, fresh []*Subscription) {
 	if len(c.awaitingRetained) == 0 && len(fresh) > 0 {
 		s.Timers.Set(TimerKey{Kind: retainedTimer, Conn: c.ID}, s.Now.Add(retainedDelay))
@@ -117,19 +120,17 @@ func (s *Server) sendRetainedNow(c *Conn) {
 	s.sendRetained(se, slices.DeleteFunc(waiting, func(sub *Subscription) bool { return se.Subs[sub.Filter] == nil }))
 }
 
-// RetainedFor returns the retained messages for a subscription: all that match, with
-// RETAIN 1, at the lower of their own and the granted QoS.
-// [v311/MQTT-3.3.1-6] [v311/MQTT-3.3.1-8] [v311/3.8.4-new-subscription-retained] [v5/MQTT-3.3.1-9]
-// [v5/3.8.4-retained-for-new-subscription] [v5/3.3.1.3-retained-flag-on-subscribe]
-// [v5/3.3.1.3-retained-qos-minimum] [v5/3.8.3.1-retain-handling-only-at-subscribe]
+// RetainedFor returns the retained messages for a subscription: all that match.
+// [v311/MQTT-3.3.1-6] [v311/3.8.4-new-subscription-retained] [v5/MQTT-3.3.1-9]
+// [v5/3.8.4-retained-for-new-subscription] [v5/3.8.3.1-retain-handling-only-at-subscribe]
 func (s *Server) RetainedFor(sub *Subscription) []*Delivery {
 	var found []*Message
 	for name, m := range s.Retained.ByTopic {
 		switch {
-		case !s.rules.RetainedMatches(sub.Match, name):
+		case !s.faults.RetainedMatches.Of(sub.Match, name, topic.Match(sub.Match, name)):
 		case s.Expired(m):
 			s.Retained.Delete(name) // [v5/3.3.1.3-retained-message-expiry]
-		case (s.Policy.NoLocalRetained == policy.NoLocalRetainedSent || !s.rules.Local(sub, m)) &&
+		case (s.Policy.NoLocalRetained == policy.NoLocalRetainedSent || !s.noLocalWithholds(sub, m)) &&
 			!s.deniedTopic(sub.Session.User, name):
 			found = append(found, m)
 		}
@@ -139,16 +140,13 @@ func (s *Server) RetainedFor(sub *Subscription) []*Delivery {
 		slices.Reverse(found)
 	}
 	var list []*Delivery
-	for _, m := range s.rules.RetainedFor(found) {
-		d := &Delivery{
-			Message: m, Subs: []*Subscription{sub}, QoS: s.rules.WelcomeQoS(m, sub), Retain: s.rules.WelcomeRetain(sub),
-			OnSubscribe: true,
-		}
-		d.SubIDs = s.rules.Identifiers(m, d.Subs, d.Subs) // [v5/MQTT-3.3.4-3]
+	for _, m := range s.faults.RetainedFound.Of(found) {
+		d := &Delivery{Message: m, Subs: []*Subscription{sub}, OnSubscribe: true}
+		d.Retain = true                // [v311/MQTT-3.3.1-8] [v5/3.3.1.3-retained-flag-on-subscribe]
+		d.QoS = min(m.QoS, sub.QoS)    // [v311/MQTT-3.8.4-6] [v5/MQTT-3.8.4-8] [v5/3.3.1.3-retained-qos-minimum]
+		d.SubIDs = Identifiers(d.Subs) // [v5/MQTT-3.3.4-3]
+		s.faults.Delivery.On(d, d.Subs)
 		list = append(list, d)
 	}
 	return list
 }
-
-// RetainedMatch is how retained messages are looked up.
-func RetainedMatch(filter, name string) bool { return topic.Match(filter, name) }

@@ -11,7 +11,6 @@ import (
 	"github.com/xdg-go/scram"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
-	"github.com/mqttcheck/mqttcheck/reference/packet"
 	"github.com/mqttcheck/mqttcheck/reference/topic"
 )
 
@@ -19,13 +18,13 @@ import (
 type Config struct {
 	// Policy holds the choices that the specifications leave to a server.
 	Policy policy.Policy
-	// Rules are the decisions that defects replace.
-	Rules *Rules
+	// Faults are those of the defects that the server has.
+	Faults Faults
 	// Users that may connect; nil lets everybody in.
 	Users []User
 	// Second is the length of a second of the protocol (default a real one).
 	Second time.Duration
-	// Version is what the server says of itself on $SYS/broker/version; "" is nothing.
+	// Version is what the server says of itself on $SYS/broker/version.
 	Version string
 	// Durable makes Changes tell what is to outlive the process.
 	Durable bool
@@ -40,11 +39,14 @@ type User struct {
 }
 
 // Server is the state of an MQTT Server. It is not safe for concurrent use.
+//
+// Its exported fields and methods, but for those that package core wraps, are there for
+// package defects and the tests.
 type Server struct {
 	Config Config
 	Policy policy.Policy
-	limits limits
-	rules  *Rules
+	limits Limits
+	faults Faults
 
 	Now           time.Time
 	out           []Output
@@ -53,7 +55,7 @@ type Server struct {
 	subscriptions topic.Trie[*Subscription]
 	Shares        map[string]*Share // by the full filter $share/ShareName/filter
 	Retained      retainedStore
-	early         map[string][]routed // acknowledged and not passed on, by publisher
+	early         map[string][]routed // acknowledged and not forwarded, by publisher
 	burst         map[*Conn]int       // bytes that the present event has sent
 	Timers        timers
 	wills         []Message // due and not published
@@ -75,7 +77,7 @@ func New(cfg Config) *Server {
 		cfg.Version = "mqttcheck reference"
 	}
 	s := &Server{
-		Config: cfg, Policy: cfg.Policy, rules: cfg.Rules,
+		Config: cfg, Policy: cfg.Policy, faults: cfg.Faults,
 		Conns:    map[ConnID]*Conn{},
 		Sessions: map[string]*Session{},
 		Shares:   map[string]*Share{},
@@ -86,7 +88,8 @@ func New(cfg Config) *Server {
 
 		scramKeys: map[string]scram.StoredCredentials{},
 	}
-	s.limits = limitsOf(s.Policy.Limits)
+	s.limits = limitsOf(s.Policy)
+	s.faults.Limits.On(&s.limits)
 	if cfg.Durable {
 		s.ledger = newLedger(s.Policy.QoS0Offline == policy.QoS0OfflineKeep)
 		s.Retained.note = s.ledger.topic
@@ -94,7 +97,7 @@ func New(cfg Config) *Server {
 	return s
 }
 
-// Handle carries out one event and returns what follows from it, in order.
+// Handle processes one event and returns what follows from it, in order.
 // Time must not run backwards.
 func (s *Server) Handle(now time.Time, ev Event) []Output {
 	s.Now, s.out = now, nil
@@ -109,7 +112,7 @@ func (s *Server) Handle(now time.Time, ev Event) []Output {
 		s.open(ev)
 	case Received:
 		if c := s.Conns[ev.Conn]; c != nil {
-			s.receive(c, ev.Bytes)
+			s.Receive(c, ev.Bytes)
 		}
 	case Closed:
 		if c := s.Conns[ev.Conn]; c != nil {
@@ -133,27 +136,3 @@ func (s *Server) Deadline() (at time.Time, ok bool) { return s.Timers.next() }
 
 // Seconds converts seconds of the protocol to time.
 func (s *Server) Seconds(n float64) time.Duration { return time.Duration(n * float64(s.Config.Second)) }
-
-// Send encodes a packet for the client, unless it is larger than the client
-// takes; it reports whether it went out.
-func (s *Server) Send(c *Conn, p packet.Packet) bool { return s.sendIn(c, p, s.answerStream(p)) }
-
-// sendIn is send for a packet that keeps its place in a stream only.
-func (s *Server) sendIn(c *Conn, p packet.Packet, stream string) bool {
-	if c.Ended {
-		return c.leaving // lost on the way
-	}
-	for _, q := range s.rules.Outgoing(s, c, p) {
-		s.generalize(q)
-		s.explain(c, q)
-		s.trim(c, q)
-		b := s.longForm(c, q, packet.Append(nil, c.WireVersion(), q))
-		// [v5/MQTT-3.1.2-24] [v5/MQTT-3.1.2-25]
-		if s.tooLarge(c, q) && s.rules.HonoursPacketSize(q) {
-			return false
-		}
-		s.out = append(s.out, Send{Conn: c.ID, Bytes: s.rules.RawOutgoing(c, q, b), Stream: stream})
-		s.sentBytes(c, len(b))
-	}
-	return true
-}

@@ -16,11 +16,11 @@ const NeverExpires = 0xFFFFFFFF
 // [v311/MQTT-4.1.0-1] [v311/MQTT-4.1.0-2] [v5/MQTT-4.1.0-1] [v311/3.1.2.4-session-without-content]
 type Session struct {
 	ID     string // [v311/MQTT-3.1.3-2] [v5/MQTT-3.1.3-2]
-	Conn   *Conn  // nil while the client is away
+	Conn   *Conn  // nil while the client is offline
 	Expiry uint32 // seconds after the connection's end
 	User   *User
 	Subs   map[string]*Subscription // by Topic Filter, with their identifiers [v5/3.8.4-subscription-ids-in-session]
-	Will   *Will                    // put off until its delay is over [v5/4.1-will-in-session]
+	Will   *Will                    // waiting until its delay is over [v5/4.1-will-in-session]
 	Ended  time.Time                // when the last connection did
 	saved  bool                     // there are records of it
 	over   bool                     // it has ended
@@ -32,15 +32,15 @@ type Session struct {
 // whether the client resumes one.
 // [v311/MQTT-3.1.2-4] [v311/MQTT-3.1.4-3] [v5/MQTT-3.1.2-5] [v5/MQTT-3.1.2-6] [v5/MQTT-3.1.4-4]
 func (s *Server) Attach(c *Conn, p *packet.Connect) (resumed bool) {
-	id := s.rules.sessionKey(p.ClientID)
+	id := p.ClientID
 	s.departNow(s.Sessions[id])
 	old := s.Sessions[id]
 	live := old != nil && old.Conn != nil
-	if live && s.rules.TakesOver(old.Conn) {
+	if live && !s.faults.SkipsTakeover.For(old.Conn) {
 		s.takeOver(old.Conn)
 		old = s.Sessions[id] // it may have ended with its connection
 	}
-	if old != nil && s.rules.StartsClean(p, live) {
+	if old != nil && s.faults.StartsClean.Of(p, live, p.CleanStart) {
 		s.endSession(old) // [v311/MQTT-3.1.2-6] [v5/MQTT-3.1.2-4]
 		old = nil
 	}
@@ -49,14 +49,14 @@ func (s *Server) Attach(c *Conn, p *packet.Connect) (resumed bool) {
 		se = s.newSession(id)
 	}
 	s.Timers.Stop(TimerKey{Kind: expiryTimer, ID: se.ID})
-	if s.rules.CancelsWill {
+	if !s.faults.KeepsWillOnResume {
 		s.Timers.Stop(TimerKey{Kind: willTimer, ID: se.ID})
 		se.Will = nil // [v5/MQTT-3.1.3-9] [v5/3.1.3.2.2-no-will-on-takeover-with-delay]
 	}
 	se.Conn, se.Expiry, se.User = c, c.Expiry, c.user
 	c.Session = se
 	s.ledger.session(se)
-	s.rules.Attached(s, se, old != nil)
+	s.faults.Attached.On(s, se, old != nil)
 	return old != nil
 }
 
@@ -72,13 +72,11 @@ func (s *Server) newSession(id string) *Session {
 // its will follows the usual rules. [v311/MQTT-3.1.4-2] [v5/MQTT-3.1.4-3]
 // [v311/3.1.2.5-will-on-takeover] [v5/3.1.4-takeover-will]
 func (s *Server) takeOver(other *Conn) {
-	if s.rules.saysTakenOver {
-		s.sendDisconnect(other, packet.SessionTakenOver, "the Client Identifier connected again")
-	}
+	s.SendDisconnect(other, packet.SessionTakenOver, "the Client Identifier connected again")
 	s.Close(other, TakenOver)
 }
 
-// end carries out what follows from the end of a connection.
+// end does what follows from the end of a connection.
 func (s *Server) end(c *Conn, why Ending) {
 	if c.Ended {
 		return
@@ -102,15 +100,17 @@ func (s *Server) depart(c *Conn, why Ending) {
 	s.ledger.session(se)
 	se.detach(s.Policy.QoS0Offline == policy.QoS0OfflineKeep)
 	s.sendRetainedNow(c)
-	s.rules.Detached(s, se, why)
+	s.faults.Detached.On(s, se, why)
 	s.redeliverSharedEarly(c, se, why)
-	if c.Will != nil && s.rules.PublishesWill(c, why) {
+	// Only a normal DISCONNECT discards the will. [v311/MQTT-3.1.2-8] [v5/MQTT-3.1.2-8]
+	willDue := why != Disconnected && why != Stopping
+	if c.Will != nil && s.faults.PublishesWill.Of(c, why, willDue) {
 		s.scheduleWill(se, c)
 	}
 	c.Will = nil // [v311/MQTT-3.1.2-10] [v5/MQTT-3.1.2-10] [v311/MQTT-3.14.4-3] [v5/MQTT-3.14.4-3]
 	// A Session outlives its connection by the Session Expiry Interval.
 	// [v311/MQTT-3.1.2-4] [v5/MQTT-3.1.2-23] [v5/4.1-session-lifetime] [v5/3.1.2.11.2-clean-start-with-expiry]
-	switch expiry := s.rules.SessionExpiry(c, se.Expiry); expiry {
+	switch expiry := s.faults.SessionExpiry.Of(c, se.Expiry); expiry {
 	case 0:
 		s.endSession(se)
 	case NeverExpires:
@@ -129,40 +129,37 @@ func (s *Server) endSession(se *Session) {
 	for _, sub := range se.Subs {
 		s.RemoveSubscription(se, sub) // [v5/4.8.2-leave-on-session-end] [v5/3.8.4-subscription-ids-removed]
 	}
-	// A will that is put off is due when the Session ends.
+	// A will that is delayed is due when the Session ends.
 	// [v5/3.1.3.2.2-will-at-session-end] [v5/3.1.3.2.2-will-on-takeover-clean-start]
 	s.Timers.Stop(TimerKey{Kind: willTimer, ID: se.ID})
-	if s.rules.EndsWill {
+	if !s.faults.DropsWillWithSession {
 		s.PublishWill(se)
 	}
 	s.redeliverShared(se)
 	s.ledger.ended(se)
-	s.rules.SessionEnded(s, se)
+	s.faults.SessionEnded.On(s, se)
 }
 
-// disconnect carries out DISCONNECT. Nothing that stands behind it is read.
+// disconnect processes DISCONNECT. Nothing after it is read.
 // [v311/3.14.4-nothing-after] [v5/3.14.4-nothing-processed-after]
 func (s *Server) disconnect(c *Conn, p *packet.Disconnect) {
-	if s.rules.ReadsOn {
-		s.receive(c, nil)
-	}
 	if e := p.Properties.SessionExpiryInterval; e != nil {
-		if c.Expiry == 0 && *e != 0 && s.rules.RefusesRaisedExpiry {
+		if c.Expiry == 0 && *e != 0 && !s.faults.AcceptsRaisedExpiry {
 			// [v5/3.14.2.2.2-session-expiry-raised-from-zero]
 			s.Fail(c, packet.ProtocolError, "a Session Expiry Interval of 0 cannot be raised at the end")
 			return
 		}
 		// [v5/3.14.2.2.2-session-expiry-changed]; without one the old holds
 		// [v5/3.14.2.2.2-session-expiry-kept]
-		c.Session.Expiry = s.rules.DisconnectExpiry(c.Session.Expiry, *e)
+		c.Session.Expiry = s.faults.DisconnectExpiry.Of(c.Session.Expiry, *e)
 	}
 	why := Disconnected // [v311/MQTT-3.14.4-3] [v5/MQTT-3.14.4-3]
-	if s.rules.LeavesWill(p.Code) {
+	if s.faults.LeavesWill.Of(p.Code, p.Code != packet.NormalDisconnection) {
 		why = WillAsked // [v5/3.14.2.1-disconnect-with-will] [v5/3.14-will-unless-normal]
 	}
-	if s.rules.ClosesOnDisconnect {
-		s.Close(c, why) // [v311/3.14.4-server-closes] [v5/3.14.4-receiver-closes]
+	if s.faults.StaysOpenAfterDisconnect {
+		s.end(c, why)
 		return
 	}
-	s.end(c, why)
+	s.Close(c, why) // [v311/3.14.4-server-closes] [v5/3.14.4-receiver-closes]
 }

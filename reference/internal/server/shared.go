@@ -32,11 +32,11 @@ func (s *Server) join(sub *Subscription, id string) {
 	sub.Share = sh
 	sh.Members = append(sh.Members, sub)
 	s.handToJoining(sub)
-	s.rules.SharedJoined(s, sub)
+	s.faults.ShareJoined.On(s, sub)
 }
 
 // handToJoining gives, by policy, a new member what waits for members that are
-// away. [v5/4.8.2-offline-member]
+// offline. [v5/4.8.2-offline-member]
 func (s *Server) handToJoining(sub *Subscription) {
 	for _, m := range sub.Share.Members {
 		if s.Policy.ShareJoining != policy.ShareJoiningWaiting || m.Session.Conn != nil {
@@ -67,23 +67,23 @@ func (s *Server) Leave(sub *Subscription) {
 		delete(s.Shares, sh.ID)
 		s.subscriptions.Remove(sh.Match, shareKey(sh.ID))
 	}
-	s.rules.SharedLeft(s, sh, sub)
+	s.faults.ShareLeft.On(s, sh, sub)
 }
 
 // DeliverShared gives a message to one member. [v5/4.8.2-one-member-gets-it]
 func (s *Server) DeliverShared(sh *Share, m *Message) bool {
-	var takers []*Subscription
+	var members []*Subscription
 	if sub := s.choose(sh, m); sub != nil {
-		takers = append(takers, sub)
+		members = append(members, sub)
 		if other := s.inOtherVersion(sh, sub); other != nil {
-			takers = append(takers, other)
+			members = append(members, other)
 		}
 	}
-	takers = s.rules.SharedTakers(s, sh, m, takers)
-	for _, sub := range takers {
+	members = s.faults.ShareRecipients.Of(s, sh, m, members)
+	for _, sub := range members {
 		s.EnqueueShared(sub, m)
 	}
-	return len(takers) > 0
+	return len(members) > 0
 }
 
 // inOtherVersion returns a connected member that speaks the other version of MQTT than the
@@ -107,9 +107,9 @@ func (s *Server) EnqueueShared(sub *Subscription, m *Message) {
 }
 
 func (s *Server) sharedDelivery(sub *Subscription, m *Message) *Delivery {
-	one := []*Subscription{sub}
-	d := s.liveDelivery(m, s.rules.SharedGrant(sub), one, one)
+	d := liveDelivery(m, []*Subscription{sub})
 	d.Share = sub.Share
+	s.faults.Delivery.On(d, d.Subs)
 	return d
 }
 
@@ -193,16 +193,21 @@ func sum(text string) (n uint64) {
 	return n
 }
 
-// redeliverShared gives what a Session that has ended held for shares to their other
-// members, but for QoS 2 messages whose exchange had begun: while the Session
-// is stored that waits for the client. [v5/MQTT-4.8.2-4] [v5/MQTT-4.8.2-5]
+// redeliverable tells whether another member may get a delivery: not once its QoS 2
+// exchange has begun, which waits for the client while its Session is stored.
+// [v5/MQTT-4.8.2-4] [v5/MQTT-4.8.2-5]
+func (s *Server) redeliverable(d *Delivery) bool {
+	return s.faults.Redelivers.Of(d, d.QoS != 2 || !d.Sent)
+}
+
+// redeliverShared gives what a Session that has ended held for shares to their other members.
 // [v5/4.8.2-qos1-redelivery-after-session-end]
 func (s *Server) redeliverShared(se *Session) {
 	if s.Policy.ShareRedelivery == policy.ShareRedeliveryNever {
 		return
 	}
 	for _, d := range append(slices.Clone(se.Unacked), se.Queue...) {
-		if d.Share == nil || d.Finished || s.Expired(d.Message) || !s.rules.HandsOn(d) {
+		if d.Share == nil || d.Finished || s.Expired(d.Message) || !s.redeliverable(d) {
 			continue
 		}
 		if sh := s.Shares[d.Share.ID]; sh != nil {
@@ -211,7 +216,7 @@ func (s *Server) redeliverShared(se *Session) {
 	}
 }
 
-// redeliverSharedEarly is handOn for a client that is only away, by policy: what another
+// redeliverSharedEarly is redeliverShared for a client that is only offline, by policy: what another
 // member can get now does not wait for it. [v5/4.8.2-qos1-redelivery-early]
 func (s *Server) redeliverSharedEarly(c *Conn, se *Session, why Ending) {
 	if d := c.lastShared; d != nil && why == Dropped && s.Policy.ShareQoS0Sent == policy.ShareQoS0SentRepeated {
@@ -223,7 +228,7 @@ func (s *Server) redeliverSharedEarly(c *Conn, se *Session, why Ending) {
 		return
 	}
 	for _, d := range append(slices.Clone(se.Unacked), se.Queue...) {
-		if d.Share == nil || d.Finished || !s.rules.HandsOn(d) {
+		if d.Share == nil || d.Finished || !s.redeliverable(d) {
 			continue
 		}
 		sub := s.choose(d.Share, d.Message)

@@ -21,7 +21,7 @@ type Subscription struct {
 	Share             *Share // nil for a subscription that is not shared
 }
 
-// subscribe carries out SUBSCRIBE: each filter in order, one SUBACK with one
+// subscribe processes SUBSCRIBE: each filter in order, one SUBACK with one
 // code for each. [v311/MQTT-3.8.4-1] [v311/MQTT-3.8.4-2] [v311/MQTT-3.8.4-4] [v311/MQTT-3.8.4-5]
 // [v311/MQTT-2.3.1-7] [v5/MQTT-3.8.4-1] [v5/MQTT-3.8.4-2] [v5/MQTT-3.8.4-5] [v5/MQTT-3.8.4-6] [v5/MQTT-2.2.1-6]
 func (s *Server) subscribe(c *Conn, p *packet.Subscribe) {
@@ -37,8 +37,8 @@ func (s *Server) subscribe(c *Conn, p *packet.Subscribe) {
 	}
 	codes := make([]packet.ReasonCode, 0, len(p.Subscriptions))
 	var fresh []*Subscription
-	for i, asked := range s.rules.Subscribed(p.Subscriptions) {
-		code, sub := s.subscribeOne(c, asked, s.rules.KeptIdentifier(c.Session, i, asked.Filter, identifier))
+	for i, asked := range s.faults.Subscriptions.Of(p.Subscriptions) {
+		code, sub := s.subscribeOne(c, asked, s.faults.SubscriptionID.Of(c.Session, i, asked.Filter, identifier))
 		if c.Ended {
 			return
 		}
@@ -51,9 +51,9 @@ func (s *Server) subscribe(c *Conn, p *packet.Subscribe) {
 		s.sendRetained(c.Session, fresh) // [v311/3.8.4-publish-before-suback] [v5/3.8.4-publish-before-suback]
 		fresh = nil
 	}
-	if s.rules.AnswersSubscribe(p) {
+	if !s.faults.OmitsSuback.For(p) {
 		// [v311/MQTT-3.9.3-1] [v5/MQTT-3.9.3-1]
-		s.Send(c, &packet.Suback{ID: s.rules.SubackID(p.ID), Codes: s.rules.SubackCodes(codes)})
+		s.Send(c, &packet.Suback{ID: p.ID, Codes: codes})
 	}
 	if s.Policy.Welcome == policy.WelcomeLater {
 		s.sendRetainedLater(c, fresh)
@@ -62,7 +62,7 @@ func (s *Server) subscribe(c *Conn, p *packet.Subscribe) {
 	s.sendRetained(c.Session, fresh)
 }
 
-// inUse tells whether an open publication of the client has the Packet
+// inUse tells whether a publication in flight of the client has the Packet
 // Identifier, and the server refuses a request for that.
 // [v5/2.2.1-identifier-set-shared] [v5/3.9.3-suback-code-91] [v5/3.11.3-unsuback-code-91]
 func (s *Server) inUse(c *Conn, id uint16) bool {
@@ -76,7 +76,7 @@ func (s *Server) identifierOf(c *Conn, p *packet.Subscribe) (identifier uint32, 
 	if len(ids) == 0 {
 		return 0, true // also taken away from a subscription [v5/3.8.2.1.2-subscription-id-removed-by-resubscribe]
 	}
-	if !s.Policy.SubscriptionIdentifiers && s.rules.EnforcesIdentifiers {
+	if !s.Policy.SubscriptionIdentifiers && !s.faults.IgnoresIdentifiersAvailable {
 		// [v5/3.2.2.3.12-subscription-id-not-supported]
 		s.Fail(c, packet.SubscriptionIdentifiersNotSupported, "Subscription Identifiers are not available")
 		return 0, false
@@ -88,7 +88,10 @@ func (s *Server) identifierOf(c *Conn, p *packet.Subscribe) (identifier uint32, 
 // subscription if retained messages are due to it.
 func (s *Server) subscribeOne(c *Conn, asked packet.Subscription, identifier uint32) (packet.ReasonCode, *Subscription) {
 	se := c.Session
-	name, inner, shared, err := s.rules.ParsedShare(asked.Filter)
+	name, inner, shared, err := topic.ParseShared(asked.Filter)
+	if s.faults.ParseShared != nil {
+		name, inner, shared, err = s.faults.ParseShared(asked.Filter)
+	}
 	if !c.IsV5() && (s.Policy.Share311 == policy.Share311Plain || err != nil) {
 		// MQTT 3.1.1 knows no shared subscriptions: these are plain filters.
 		inner, shared, err = asked.Filter, false, nil
@@ -102,7 +105,7 @@ func (s *Server) subscribeOne(c *Conn, asked packet.Subscription, identifier uin
 	if err == nil {
 		err = topic.ValidFilter(inner)
 	}
-	if err != nil && !s.rules.TakesBadFilter(inner, err) {
+	if err != nil && !s.faults.AcceptsBadFilter.For(inner, err) {
 		// [v311/MQTT-4.7.1-2] [v311/MQTT-4.7.1-3] [v5/MQTT-4.7.1-1] [v5/MQTT-4.7.1-2] [v5/MQTT-4.8.2-2]
 		return s.refuseFilter(c, packet.TopicFilterInvalid), nil
 	}
@@ -118,7 +121,8 @@ func (s *Server) subscribeOne(c *Conn, asked packet.Subscription, identifier uin
 	}
 	shareID := ""
 	if shared {
-		if shareID = s.rules.ShareID(name, inner); s.keepsOut(se.User, shareID) {
+		shareID = s.faults.ShareID.Of(name, inner, name+"/"+inner) // [v5/4.8.2-groups-independent]
+		if s.keepsOut(se.User, shareID) {
 			return s.refuseFilter(c, packet.NotAuthorized), nil
 		}
 	}
@@ -130,18 +134,17 @@ func (s *Server) subscribeOne(c *Conn, asked packet.Subscription, identifier uin
 		Session: se, Filter: asked.Filter, Match: inner, QoS: s.grantedQoS(c, asked.QoS),
 		NoLocal: asked.NoLocal, RetainAsPublished: asked.RetainAsPublished, Identifier: identifier,
 	}
-	// [v311/MQTT-3.8.4-3] [v5/MQTT-3.8.4-3] [v5/4.8.1-one-subscription-per-filter]
-	if old != nil && !s.rules.Replaces(s, old, sub) {
-		return packet.ReasonCode(sub.QoS), s.retainedDue(old, asked.RetainHandling, true)
-	}
 	if old != nil {
-		s.RemoveSubscription(se, old)
+		if s.faults.KeepsOldSubscription.For(s, old, sub) {
+			return packet.ReasonCode(sub.QoS), s.retainedDue(old, asked.RetainHandling, true)
+		}
+		s.RemoveSubscription(se, old) // [v311/MQTT-3.8.4-3] [v5/MQTT-3.8.4-3] [v5/4.8.1-one-subscription-per-filter]
 	}
 	s.AddSubscription(se, sub, shareID)
 	if shared && !c.IsV5() {
 		return packet.ReasonCode(sub.QoS), s.retainedDue311(sub)
 	}
-	if shared && s.rules.SharedGetsNoRetained {
+	if shared && !s.faults.SendsRetainedToShared {
 		// [v5/3.8.4-no-retained-for-shared-new] [v5/3.8.4-no-retained-for-shared-existing] [v5/4.8.2-no-retained]
 		return packet.ReasonCode(sub.QoS), nil
 	}
@@ -155,7 +158,7 @@ func (s *Server) grantedQoS(c *Conn, asked byte) byte {
 	if c.IsV5() {
 		most = min(s.Policy.MaximumQoS, s.Policy.GrantedQoS5)
 	}
-	return s.rules.GrantedQoS(asked, min(asked, byte(most)))
+	return s.faults.GrantedQoS.Of(asked, min(asked, byte(most)))
 }
 
 // offered tells whether the server offers what a filter asks for. In MQTT 5.0
@@ -163,15 +166,15 @@ func (s *Server) grantedQoS(c *Conn, asked byte) byte {
 // on a shared subscription: then the connection has ended.
 func (s *Server) offered(c *Conn, asked packet.Subscription, inner string, shared bool) bool {
 	switch {
-	case shared && !s.Policy.Shared && c.IsV5() && s.rules.EnforcesShared:
+	case shared && !s.Policy.Shared && c.IsV5() && !s.faults.IgnoresSharedAvailable:
 		// [v5/3.2.2.3.13-shared-not-supported]
 		s.Fail(c, packet.SharedSubscriptionsNotSupported, "shared subscriptions are not available")
 		return false
-	case shared && asked.NoLocal && s.rules.RefusesSharedNoLocal:
+	case shared && asked.NoLocal && !s.faults.AcceptsSharedNoLocal:
 		// [v5/MQTT-3.8.3-4] [v5/3.8.3.1-no-local-shared]
 		s.Fail(c, packet.ProtocolError, "No Local is set on a shared subscription")
 		return false
-	case strings.ContainsAny(inner, "#+") && !s.Policy.Wildcards && s.rules.EnforcesWildcards:
+	case strings.ContainsAny(inner, "#+") && !s.Policy.Wildcards && !s.faults.IgnoresWildcardAvailable:
 		if c.IsV5() {
 			// [v5/3.2.2.3.11-wildcard-not-supported]
 			s.Fail(c, packet.WildcardSubscriptionsNotSupported, "wildcard subscriptions are not available")
@@ -186,7 +189,7 @@ func (s *Server) offered(c *Conn, asked packet.Subscription, inner string, share
 func (s *Server) refuseFilter(c *Conn, code packet.ReasonCode) packet.ReasonCode {
 	switch {
 	case !c.IsV5():
-		return s.rules.failure
+		return 0x80 // Failure
 	case s.Policy.SubackRefusal == policy.SubackRefusalClose:
 		s.Fail(c, code, "this filter is not granted")
 		return code
@@ -206,7 +209,7 @@ func (s *Server) AddSubscription(se *Session, sub *Subscription, shareID string)
 		s.join(sub, shareID)
 		return
 	}
-	s.subscriptions.Add(s.rules.StoredFilter(sub.Match), se.ID, sub)
+	s.subscriptions.Add(s.faults.StoredFilter.Of(sub.Match), se.ID, sub)
 }
 
 // RemoveSubscription takes a subscription out. What is on its way already is
@@ -220,72 +223,5 @@ func (s *Server) RemoveSubscription(se *Session, sub *Subscription) {
 		s.Leave(sub)
 		return
 	}
-	s.subscriptions.Remove(s.rules.StoredFilter(sub.Match), se.ID)
-}
-
-// unsubscribe carries out UNSUBSCRIBE: each filter in order, compared
-// character by character, and one UNSUBACK in any case.
-// [v311/MQTT-3.10.4-1] [v311/MQTT-3.10.4-4] [v311/MQTT-3.10.4-5] [v311/MQTT-3.10.4-6]
-// [v5/MQTT-3.10.4-1] [v5/MQTT-3.10.4-4] [v5/MQTT-3.10.4-5] [v5/MQTT-3.10.4-6]
-func (s *Server) unsubscribe(c *Conn, p *packet.Unsubscribe) {
-	if s.inUse(c, p.ID) {
-		s.Send(c, &packet.Unsuback{
-			ID: p.ID, Codes: slices.Repeat([]packet.ReasonCode{packet.PacketIdentifierInUse}, len(p.Filters)),
-		})
-		return
-	}
-	se := c.Session
-	codes := make([]packet.ReasonCode, 0, len(p.Filters)) // [v5/MQTT-3.11.3-1] [v5/MQTT-3.11.3-2]
-	removed := false
-	for _, filter := range s.rules.Unsubscribed(p.Filters) {
-		if c.IsV5() && s.refusesUnsubscribe(se, filter) {
-			codes = append(codes, packet.NotAuthorized) // [v5/3.11.3-unsuback-code-87]
-			continue
-		}
-		code := packet.NoSubscriptionExisted
-		if s.Policy.UnsubscribeInvalid == policy.UnsubscribeInvalidRefused && topic.ValidFilter(filter) != nil {
-			code = packet.TopicFilterInvalid // [v5/3.11.3-unsuback-code-8f]
-		}
-		for _, sub := range s.rules.FindSubscriptions(se, filter) {
-			code, removed = packet.Success, true
-			s.RemoveSubscription(se, sub) // [v311/MQTT-3.10.4-2] [v5/MQTT-3.10.4-2]
-			s.rules.UnsubscribedFrom(se, sub)
-			if s.Policy.UnsubscribeBuffered == policy.UnsubscribeBufferedDrop {
-				se.dropQueued(sub)
-			}
-		}
-		codes = append(codes, code)
-	}
-	if removed || s.rules.AnswersUselessUnsubscribe {
-		s.Send(c, &packet.Unsuback{ID: s.rules.UnsubackID(p.ID), Codes: s.rules.UnsubackCodes(codes)})
-	}
-}
-
-// dropQueued takes out of the queue what came by a subscription that is gone
-// and by no other. [v311/3.10.4-buffered-messages] [v5/3.10.4-buffered-messages]
-func (se *Session) dropQueued(gone *Subscription) {
-	for i := 0; i < len(se.Queue); {
-		name := se.Queue[i].Message.Topic
-		wanted := !topic.Match(gone.Match, name)
-		for _, sub := range se.Subs {
-			wanted = wanted || topic.Match(sub.Match, name)
-		}
-		if wanted {
-			i++
-		} else {
-			se.remove(i)
-		}
-	}
-}
-
-// refusesUnsubscribe tells whether an access rule stands against ending a subscription.
-// One that was granted all the same can always be ended.
-func (s *Server) refusesUnsubscribe(se *Session, filter string) bool {
-	if s.Policy.DeniedUnsubscribe != policy.DeniedUnsubscribeRefused || se.Subs[filter] != nil {
-		return false
-	}
-	if _, inner, shared, err := topic.ParseShared(filter); shared && err == nil {
-		filter = inner
-	}
-	return s.deniedTopic(se.User, filter)
+	s.subscriptions.Remove(s.faults.StoredFilter.Of(sub.Match), se.ID)
 }

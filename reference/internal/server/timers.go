@@ -15,13 +15,13 @@ const (
 	willTimer                       // a delayed will is due
 	sysTimer                        // the next $SYS messages are due
 	retainedTimer                   // retained messages are due to subscriptions
-	routingTimer                    // messages that are acknowledged are to be passed on
+	routingTimer                    // messages that are acknowledged are to be forwarded
 	resumeTimer                     // a Session has been looked up
 	rateTimer                       // a client may send again
 	departureTimer                  // it is noticed that a client has gone
-	readingTimer                    // packets that have come are to be carried out
-	reminderTimer                   // what a client has not acknowledged is sent again
-	requestTimer                    // SUBSCRIBE and UNSUBSCRIBE are to be carried out
+	readingTimer                    // packets that have come are to be processed
+	reminderTimer                   // what a client has not acknowledged is retransmitted
+	requestTimer                    // SUBSCRIBE and UNSUBSCRIBE are to be processed
 	closeTimer                      // a connection is to be ended for an error
 	sweepTimer                      // wills that are due are to be published
 )
@@ -102,7 +102,7 @@ func (l *timerList) Pop() any {
 	return t
 }
 
-// runTimers carries out whatever is due.
+// runTimers does whatever is due.
 func (s *Server) runTimers() {
 	for {
 		key, ok := s.Timers.due(s.Now)
@@ -137,7 +137,7 @@ func (s *Server) runTimers() {
 			}
 		case rateTimer:
 			if c := s.Conns[key.Conn]; c != nil {
-				s.receive(c, nil)
+				s.Receive(c, nil)
 			}
 		case routingTimer:
 			s.forwardDue(key.ID)

@@ -9,9 +9,8 @@ import (
 // Subprotocol is the name of MQTT among the subprotocols of WebSocket.
 const Subprotocol = "mqtt"
 
-// WebSocket are the decisions of a connection over WebSocket. The shell takes
-// them; they stand here so that a Policy sets and a Defect replaces them like
-// all others.
+// WebSocket are the decisions of a connection over WebSocket. The shell acts on
+// them; they are here so that policies and defects reach them like all others.
 type WebSocket struct {
 	// Subprotocol picks one of those that a client offers, "" for none.
 	Subprotocol func(offered []string) string
@@ -33,7 +32,8 @@ type WebSocket struct {
 	TakesQuery bool
 }
 
-func standardWebSocket() WebSocket {
+// StandardWebSocket returns the decisions of a server without defects.
+func StandardWebSocket() WebSocket {
 	return WebSocket{
 		Subprotocol:         pickSubprotocol,
 		RequiresSubprotocol: true,
@@ -55,21 +55,20 @@ func pickSubprotocol(offered []string) string {
 
 // WebSocket returns what the shell has to decide by.
 func (s *Server) WebSocket() WebSocket {
-	w := s.rules.WebSocket
+	w := s.faults.WebSocket.Of(StandardWebSocket())
 	w.RequiresSubprotocol = w.RequiresSubprotocol && s.Policy.Subprotocol == policy.SubprotocolRequired
 	return w
 }
 
-// Shell are decisions about network connections, which are not the core's. They
-// stand here so that a Defect replaces them like all others.
+// Shell are the faults that concern sockets, which the shell has to act out.
 type Shell struct {
 	// KeepsDescriptors never gives back the descriptor of a connection that the
 	// server has ended.
 	KeepsDescriptors bool
-	// SpinsBehindHalf leaves a writer behind that never sleeps when a client ends
+	// SpinsBehindHalf leaves a goroutine that never sleeps when a client ends
 	// its half of the connection.
 	SpinsBehindHalf bool
 }
 
-// Shell returns the decisions about network connections.
-func (s *Server) Shell() Shell { return s.rules.Shell }
+// Shell returns the faults that concern sockets.
+func (s *Server) Shell() Shell { return s.faults.Shell }

@@ -13,21 +13,21 @@ type Will struct {
 func (s *Server) willOf(se *Session, p *packet.Connect) *Will {
 	w := p.Will
 	if w == nil {
-		return s.rules.MissingWill(se)
+		return s.faults.Will.Of(se, p, nil)
 	}
 	m := &Message{
 		Topic: w.Topic, Payload: w.Payload, QoS: w.QoS,
 		Retain:    w.Retain, // [v311/MQTT-3.1.2-16] [v311/MQTT-3.1.2-17] [v5/MQTT-3.1.2-14] [v5/MQTT-3.1.2-15]
 		Publisher: p.ClientID,
 		// [v5/3.1.3.2-will-properties-forwarded] [v5/MQTT-3.1.3-10]
-		Properties: s.rules.Forwarded(&w.Properties),
+		Properties: ForwardedProperties(&w.Properties),
 		Expiry:     w.Properties.MessageExpiryInterval, // [v5/3.1.3.2.4-will-expiry-absent]
 	}
 	var delay uint32 // [v5/3.1.3.2.2-will-delay-default]
 	if d := w.Properties.WillDelayInterval; d != nil {
 		delay = *d
 	}
-	return s.rules.StoredWill(se, &Will{Message: m, Delay: delay})
+	return s.faults.Will.Of(se, p, &Will{Message: m, Delay: delay})
 }
 
 // scheduleWill publishes the will of a connection that has ended, or keeps it
@@ -37,12 +37,18 @@ func (s *Server) willOf(se *Session, p *packet.Connect) *Will {
 // [v5/3.1.2.5-will-on-network-drop] [v5/3.1.2.5-will-on-server-close] [v5/3.1.3.2.2-will-on-takeover-no-delay]
 func (s *Server) scheduleWill(se *Session, c *Conn) {
 	se.Will = c.Will
-	delay := s.rules.WillDelay(c.Will.Delay, se.Expiry)
+	delay := s.willDelay(se)
 	if delay == 0 {
 		s.PublishWill(se)
 		return
 	}
 	s.Timers.Set(TimerKey{Kind: willTimer, ID: se.ID}, s.IntervalEnd(delay))
+}
+
+// willDelay returns the seconds that the will of a Session waits: its Will Delay Interval, or
+// until the Session ends. [v5/MQTT-3.1.2-8] [v5/3.1.3.2.2-will-at-session-end]
+func (s *Server) willDelay(se *Session) uint32 {
+	return s.faults.WillDelay.Of(se.Will.Delay, se.Expiry, min(se.Will.Delay, se.Expiry))
 }
 
 // PublishWill publishes a will as any message, once.
@@ -65,8 +71,9 @@ func (s *Server) PublishWill(se *Session) {
 }
 
 func (s *Server) routeWill(m Message) {
-	for range s.rules.WillCopies {
+	if s.faults.DuplicatesWill {
 		copied := m
 		s.Route(&copied)
 	}
+	s.Route(&m)
 }

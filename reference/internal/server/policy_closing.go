@@ -11,7 +11,7 @@ import (
 // Sessions are kept by different threads, or nodes, do so.
 const departureDelay = 15 * time.Millisecond
 
-// departsLater puts off what follows from the end of a connection; it reports whether
+// departsLater delays what follows from the end of a connection; it reports whether
 // it did. A take-over does not wait, and whoever comes back is not waited for.
 func (s *Server) departsLater(c *Conn, why Ending) bool {
 	if s.Policy.Departures != policy.DeparturesLater || s.ledger != nil || why == TakenOver || why == Stopping {
@@ -22,7 +22,7 @@ func (s *Server) departsLater(c *Conn, why Ending) bool {
 	return true
 }
 
-// departNow carries out what was put off for a Session.
+// departNow does what was delayed for a Session.
 func (s *Server) departNow(se *Session) {
 	if se == nil || se.Conn == nil || !se.Conn.leaving {
 		return
@@ -32,12 +32,12 @@ func (s *Server) departNow(se *Session) {
 	s.depart(se.Conn, se.Conn.left)
 }
 
-// closeDelay is how long the end of a connection on which the client erred is put off by
+// closeDelay is how long the end of a connection on which the client erred is delayed by
 // policy: so that clients do not all come back at once, or passwords cannot be tried in
 // numbers. No statement says how soon it has to come.
 const closeDelay = 2500 * time.Millisecond
 
-// delayClose puts the rest of what ends a connection off; it reports whether it did.
+// delayClose delays the rest of what ends a connection; it reports whether it did.
 func (s *Server) delayClose(c *Conn, rest func()) bool {
 	if s.Policy.Closes != policy.ClosesPutOff || c.overdue {
 		return false

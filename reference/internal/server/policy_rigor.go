@@ -7,7 +7,7 @@ import (
 
 // Tolerate tells whether a packet that breaks a rule of format is accepted.
 func (s *Server) Tolerate(r packet.Rule) bool {
-	return s.Policy.Rigor == policy.RigorLenient && optionalChecks[r] || s.rules.Tolerated[r]
+	return s.Policy.Rigor == policy.RigorLenient && optionalChecks[r] || s.faults.Tolerated[r]
 }
 
 // optionalChecks are the rules of format that rigor=lenient does not enforce. They exist in

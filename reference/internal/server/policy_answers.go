@@ -74,19 +74,19 @@ func (s *Server) generalize(p packet.Packet) {
 	}
 }
 
-// readingDelay is how long packets wait to be carried out where PINGREQ does not wait
-// for them: servers that answer it where they read, and have another thread carry out
+// readingDelay is how long packets wait to be processed where PINGREQ does not wait
+// for them: servers that answer it where they read, and have another thread process
 // the rest, do so.
 const readingDelay = 5 * time.Millisecond
 
-// unread is a packet that is carried out when it is due.
+// unread is a packet that is processed when it is due.
 type unread struct {
 	first byte
 	body  []byte
 	due   time.Time
 }
 
-// readsLater puts a packet off, behind those that wait; it reports whether it did.
+// readsLater delays a packet, after those that wait; it reports whether it did.
 func (s *Server) readsLater(c *Conn, first byte, body []byte) bool {
 	if s.Policy.Pings != policy.PingsAtOnce || c.State != Established ||
 		packet.Type(first>>4) == packet.PINGREQ && len(body) == 0 {
@@ -100,7 +100,7 @@ func (s *Server) readsLater(c *Conn, first byte, body []byte) bool {
 	return true
 }
 
-// readDue carries out what has waited long enough.
+// readDue processes what has waited long enough.
 func (s *Server) readDue(c *Conn) {
 	for len(c.unread) > 0 && !c.unread[0].due.After(s.Now) && !c.Ended {
 		next := c.unread[0]
@@ -112,7 +112,7 @@ func (s *Server) readDue(c *Conn) {
 	}
 }
 
-// catchUp carries out what waits, ahead of the end of the connection.
+// catchUp processes what waits, ahead of the end of the connection.
 func (s *Server) catchUp(c *Conn) {
 	for i := range c.unread {
 		c.unread[i].due = s.Now
@@ -121,14 +121,14 @@ func (s *Server) catchUp(c *Conn) {
 }
 
 // reminderSeconds is how long a delivery waits for its acknowledgement where the
-// policy has it sent again then, on the same connection.
+// policy has it retransmitted then, on the same connection.
 const reminderSeconds = 1.7
 
-// scheduleRetransmission has a client sent again what it does not acknowledge.
+// scheduleRetransmission starts the timer for what a client does not acknowledge, where the policy has one.
 func (s *Server) scheduleRetransmission(c *Conn, d *Delivery) {
 	reminds := s.Policy.Reminders == policy.Reminders311
 	if c.IsV5() {
-		reminds = s.rules.Reminds(d)
+		reminds = s.faults.RetransmitsLive.For(d) // only on a new connection [v5/MQTT-4.4.0-1]
 	}
 	if !reminds || d.QoS == 0 || c.reminding {
 		return
@@ -137,7 +137,7 @@ func (s *Server) scheduleRetransmission(c *Conn, d *Delivery) {
 	s.Timers.Set(TimerKey{Kind: reminderTimer, Conn: c.ID}, s.Now.Add(s.Seconds(reminderSeconds)))
 }
 
-// retransmitUnacked sends again what a client has not acknowledged, in the order in which
+// retransmitUnacked retransmits what a client has not acknowledged, in the order in which
 // it was first sent.
 func (s *Server) retransmitUnacked(c *Conn) {
 	c.reminding = false

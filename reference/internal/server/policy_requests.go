@@ -10,7 +10,7 @@ import (
 // requestDelay is how long SUBSCRIBE and UNSUBSCRIBE wait by policy.
 const requestDelay = 10 * time.Millisecond
 
-// request carries a SUBSCRIBE or UNSUBSCRIBE out, in turn or later: the order of
+// request processes a SUBSCRIBE or UNSUBSCRIBE, in turn or later: the order of
 // messages is all that binds a server.
 func (s *Server) request(c *Conn, p packet.Packet) {
 	if s.Policy.Requests == policy.RequestsLater {
@@ -30,7 +30,7 @@ func (s *Server) requestNow(c *Conn, p packet.Packet) {
 	}
 }
 
-// requestsDue carries out what has waited, as long as the client is there.
+// requestsDue processes what has waited, as long as the client is there.
 func (s *Server) requestsDue(c *Conn) {
 	waiting := c.requests
 	c.requests = nil
