@@ -8,7 +8,6 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
-	"github.com/mqttcheck/mqttcheck/reference/topic"
 )
 
 // publishActionDefects break sections 3.3.3 and 3.3.4, PUBLISH Payload and Actions (3.3.3 to 3.3.5 in MQTT 3.1.1).
@@ -67,171 +66,6 @@ var publishActionDefects = []Defect{
 		apply:  func(f *faults) { f.OmitsDeniedAck = true },
 	},
 	{
-		Name: "identifier-only-at-qos-1", Shows: Run,
-		About:  "A message published at QoS 0 or 2 has no Subscription Identifier.",
-		Breaks: []string{"v5/MQTT-3.3.4-3"},
-		apply: func(f *faults) {
-			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
-				if m.QoS != 1 {
-					return nil
-				}
-				return server.Identifiers(subs)
-			}
-		},
-	},
-	{
-		Name: "identifier-not-at-qos-1", Shows: Run,
-		About: "A message published at QoS 1 has no Subscription Identifier.",
-		Breaks: []string{
-			"v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-4", "v5/3.3.2.3.8-subscription-id-zero",
-			"v5/3.3.4-subscription-id-foreign", "v5/3.3.4-subscription-id-same-value",
-			"v5/3.8.2.1.2-subscription-id-all-filters", "v5/3.8.4-subscription-ids-in-session",
-			"v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-5",
-			"v5/3.3.4-subscription-id-shared",
-		},
-		apply: func(f *faults) {
-			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
-				if m.QoS == 1 {
-					return nil
-				}
-				return server.Identifiers(subs)
-			}
-		},
-	},
-	{
-		Name: "identifier-not-on-retained", Shows: Run,
-		About:  "A retained message has no Subscription Identifier.",
-		Breaks: []string{"v5/MQTT-3.3.4-3"},
-		apply: func(f *faults) {
-			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
-				if m.Retain {
-					return nil
-				}
-				return server.Identifiers(subs)
-			}
-		},
-	},
-	{
-		Name: "identifier-of-first-match", Shows: Run,
-		About:  "Of overlapping subscriptions only the first has its Subscription Identifier sent.",
-		Breaks: []string{"v5/MQTT-3.3.4-4", "v5/MQTT-3.3.4-3", "v5/3.3.4-subscription-id-same-value"},
-		apply: func(f *faults) {
-			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
-				ids := server.Identifiers(subs)
-				return ids[:min(1, len(ids))]
-			}
-		},
-	},
-	{
-		Name: "identifiers-merged", Shows: Run,
-		About:  "Equal Subscription Identifiers are sent once.",
-		Breaks: []string{"v5/3.3.4-subscription-id-same-value"},
-		apply: func(f *faults) {
-			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
-				ids := server.Identifiers(subs)
-				slices.Sort(ids)
-				return slices.Compact(ids)
-			}
-		},
-	},
-	{
-		Name: "identifiers-on-first-copy", Shows: Run,
-		About:  "Of several copies the first has the Subscription Identifiers of all.",
-		Breaks: []string{"v5/MQTT-3.3.4-5", "v5/3.3.4-subscription-id-same-value"},
-		apply: func(f *faults) {
-			f.SplitsOverlap = func([]*server.Subscription) bool { return true }
-			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
-				if subs[0] != all[0] {
-					return nil
-				}
-				return server.Identifiers(all)
-			}
-		},
-	},
-	{
-		Name: "identifier-made-up", Shows: Run,
-		About:  "A subscription without an identifier counts with one when it overlaps others.",
-		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
-		apply: func(f *faults) {
-			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
-				ids := server.Identifiers(subs)
-				if len(all) > 1 && len(ids) < len(subs) {
-					ids = append(ids, 268435455)
-				}
-				return ids
-			}
-		},
-	},
-	{
-		Name: "identifier-of-session", Shows: Run,
-		About:  "A subscription without an identifier takes the smallest that its Session has.",
-		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
-		apply: func(f *faults) {
-			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
-				ids := server.Identifiers(subs)
-				if len(all) > 1 || len(ids) > 0 {
-					return ids
-				}
-				var held []*server.Subscription
-				for _, sub := range subs[0].Session.Subs {
-					held = append(held, sub)
-				}
-				if ids = server.Identifiers(held); len(ids) > 0 {
-					ids = []uint32{slices.Min(ids)}
-				}
-				return ids
-			}
-		},
-	},
-	{
-		Name: "publish-identifier-accepted", Shows: Warn,
-		About:  "A PUBLISH of a client with a Subscription Identifier is taken, without it.",
-		Breaks: []string{"v5/MQTT-3.3.4-6"},
-		apply:  tolerate(packet.RulePublishSubscriptionID),
-	},
-	{
-		Name: "publish-identifier-passed-on", Shows: Run,
-		About:  "A Subscription Identifier in a client's PUBLISH is passed on.",
-		Breaks: []string{"v5/3.3.4-subscription-id-foreign", "v5/MQTT-3.3.4-6"},
-		apply: func(f *faults) {
-			f.Tolerated[packet.RulePublishSubscriptionID] = true
-			f.forwarded = func(ps *packet.Properties) packet.Properties {
-				kept := server.ForwardedProperties(ps)
-				kept.SubscriptionIdentifiers = ps.SubscriptionIdentifiers
-				return kept
-			}
-			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
-				return append(server.Identifiers(subs), m.Properties.SubscriptionIdentifiers...)
-			}
-		},
-	},
-	{
-		Name: "share-identifier-of-first", Shows: Run,
-		About:  "All members get the Subscription Identifier of the first.",
-		Breaks: []string{"v5/3.3.4-subscription-id-shared"},
-		apply: func(f *faults) {
-			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
-				if sh := subs[0].Share; sh != nil {
-					return server.Identifiers(sh.Members[:1])
-				}
-				return server.Identifiers(subs)
-			}
-		},
-	},
-	{
-		Name: "share-without-identifier", Shows: Run,
-		About:  "A message of a group has no Subscription Identifier.",
-		Breaks: []string{"v5/3.3.4-subscription-id-shared", "v5/MQTT-3.3.4-3"},
-		apply: func(f *faults) {
-			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
-				if subs[0].Share != nil {
-					return nil
-				}
-				return server.Identifiers(subs)
-			}
-		},
-	},
-	{
 		Name: "share-away-unacknowledged", Shows: Run,
 		About:  "A publication is not acknowledged that waits for the only member of a group.",
 		Breaks: []string{"v5/MQTT-3.3.4-1", "v311/MQTT-3.3.4-1"},
@@ -241,29 +75,6 @@ var publishActionDefects = []Defect{
 					pub.QoS = 0
 				}
 				return p
-			}
-		},
-	},
-	{
-		Name: "share-identifiers-with-plain", Shows: Run,
-		About: "A client with a plain subscription gets all identifiers with that copy, and none with " +
-			"those of its groups.",
-		Breaks: []string{"v5/MQTT-3.3.4-5"},
-		apply: func(f *faults) {
-			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
-				se := subs[0].Session
-				if !hasPlain(se, m) {
-					return server.Identifiers(subs)
-				}
-				if subs[0].Share != nil {
-					return nil
-				}
-				for _, sub := range se.Subs {
-					if sub.Share != nil && topic.Match(sub.Match, m.Topic) {
-						subs = append(slices.Clone(subs), sub)
-					}
-				}
-				return server.Identifiers(subs)
 			}
 		},
 	},
@@ -426,45 +237,6 @@ var publishActionDefects = []Defect{
 					return nil
 				}
 				return p
-			}
-		},
-	},
-	{
-		Name: "heir-gets-identifier", Shows: Run,
-		About:  "What another member of a share left open comes with the identifier of that one.",
-		Breaks: []string{"v5/3.3.4-subscription-id-shared"},
-		apply: func(f *faults) {
-			left := map[uint64][]uint32{}
-			f.Redelivers = func(d *server.Delivery, _ bool) bool {
-				if d.QoS == 2 && d.Sent {
-					return false
-				}
-				left[d.Message.Serial] = d.SubIDs
-				return true
-			}
-			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
-				if own := server.Identifiers(subs); len(own) > 0 {
-					return own
-				}
-				return left[m.Serial]
-			}
-		},
-	},
-	{
-		Name: "identifiers-for-5-only", Shows: Run,
-		About:  "A message from a client of MQTT 3.1.1 comes without Subscription Identifiers.",
-		Breaks: []string{"v5/MQTT-3.3.4-3"},
-		apply: func(f *faults) {
-			old := false
-			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
-				old = !c.IsV5()
-				return p
-			}
-			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
-				if old {
-					return nil
-				}
-				return server.Identifiers(subs)
 			}
 		},
 	},

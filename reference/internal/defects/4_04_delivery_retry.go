@@ -65,9 +65,9 @@ var retryDefects = []Defect{
 		apply: func(f *faults) {
 			again := map[*server.Delivery]bool{}
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool {
-				first := !again[d]
+				skipped := again[d]
 				again[d] = true
-				return !first
+				return skipped
 			}
 		},
 	},

@@ -6,11 +6,10 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
-	"github.com/mqttcheck/mqttcheck/reference/packet"
 	"github.com/mqttcheck/mqttcheck/reference/topic"
 )
 
-// sharedDefects break section 4.8.2, Shared Subscriptions.
+// sharedDefects break section 4.8.2, Shared Subscriptions: who gets a message.
 var sharedDefects = []Defect{
 	{
 		Name: "share-to-all", Shows: Run,
@@ -145,71 +144,6 @@ var sharedDefects = []Defect{
 		},
 	},
 	{
-		Name: "share-prefix-matched", Shows: Run,
-		About:  "A message that is published to $share/ShareName/topic reaches the topic.",
-		Breaks: []string{"v5/4.8.2-share-prefix-not-matched", "v311/MQTT-4.7.2-1", "v5/MQTT-4.7.2-1"},
-		apply: func(f *faults) {
-			f.routedTopic = func(name string) string {
-				if _, inner, shared, err := topic.ParseShared(name); shared && err == nil {
-					return inner
-				}
-				return name
-			}
-		},
-	},
-	{
-		Name: "share-topic-rewritten", Shows: Run,
-		About:  "Members get the message with the filter as its Topic Name.",
-		Breaks: []string{"v5/4.8.2-share-prefix-not-matched"},
-		apply: func(f *faults) {
-			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
-				if p, ok := p.(*packet.Publish); ok && c.Session != nil {
-					for _, sub := range c.Session.Subs {
-						if sub.Share != nil && !strings.ContainsAny(sub.Match, "#+") && sub.Match == p.Topic &&
-							strings.HasSuffix(p.Topic, "/a") {
-							p.Topic = sub.Filter
-						}
-					}
-				}
-				return []packet.Packet{p}
-			}
-		},
-	},
-	{
-		Name: "share-first-level-lost", Shows: Run,
-		About:  "Of a filter with more than five levels the first counts as part of the ShareName.",
-		Breaks: []string{"v5/4.8.2-share-prefix-not-matched"},
-		apply: func(f *faults) {
-			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
-				name, inner, shared, err = topic.ParseShared(filter)
-				if first, rest, _ := strings.Cut(inner, "/"); shared && strings.Count(rest, "/") > 3 && first != "" {
-					return name + "/" + first, rest, shared, err
-				}
-				return name, inner, shared, err
-			}
-		},
-	},
-	{
-		Name: "share-leading-slash-lost", Shows: Run,
-		About:  "A slash at the beginning of the filter of a share is dropped.",
-		Breaks: []string{"v5/4.8.2-empty-first-level"},
-		apply: func(f *faults) {
-			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
-				name, inner, shared, err = topic.ParseShared(filter)
-				if shared && len(inner) > 1 {
-					inner = strings.TrimPrefix(inner, "/")
-				}
-				return name, inner, shared, err
-			}
-		},
-	},
-	{
-		Name: "share-filter-malformed-granted", Shows: Warn,
-		About:  "A filter with $share and no ShareName, or one with wildcards, is taken as a plain one.",
-		Breaks: []string{"v5/MQTT-4.8.2-1", "v5/MQTT-4.8.2-2"},
-		apply:  takeFilters(topic.ErrShare),
-	},
-	{
 		Name: "share-remembers-leaver", Shows: Run,
 		About:  "The second message after a member has left by UNSUBSCRIBE is lost with its turn.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/3.10.4-shared-detach", "v5/4.8.2-resubscribe-no-double"},
@@ -259,111 +193,10 @@ var sharedDefects = []Defect{
 		},
 	},
 	{
-		Name: "share-at-highest-grant", Shows: Run,
-		About:  "A message is delivered within the highest QoS granted to any member.",
-		Breaks: []string{"v5/MQTT-4.8.2-3"},
-		apply: func(f *faults) {
-			f.sharedGrant = func(sub *server.Subscription) (most byte) {
-				for _, m := range sub.Share.Members {
-					most = max(most, m.QoS)
-				}
-				return most
-			}
-		},
-	},
-	{
-		Name: "share-keeps-first-grant", Shows: Run,
-		About:  "A member that subscribes again keeps its first QoS.",
-		Breaks: []string{"v5/MQTT-4.8.2-3"},
-		apply: replaceWith(func(old, sub *server.Subscription) {
-			if old.Share != nil {
-				sub.QoS = old.QoS
-			}
-		}),
-	},
-	{
-		Name: "share-qos2-not-finished", Shows: Run,
-		About:  "A QoS 2 delivery that has begun goes to another member when the connection breaks.",
-		Breaks: []string{"v5/MQTT-4.8.2-4", "v5/MQTT-4.8.2-5"},
-		apply: func(f *faults) {
-			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
-				for _, d := range slices.Clone(se.Unacked) {
-					if d.Share == nil || d.QoS != 2 || d.Finished || se.Expiry == 0 {
-						continue
-					}
-					if sub := otherMember(d.Share, se); sub != nil {
-						se.Finish(d)
-						s.EnqueueShared(sub, d.Message)
-					}
-				}
-			}
-		},
-	},
-	{
-		Name: "share-qos2-handed-on", Shows: Run,
-		About:  "A QoS 2 delivery that has begun goes to another member when the Session ends.",
-		Breaks: []string{"v5/MQTT-4.8.2-5"},
-		apply:  func(f *faults) { f.Redelivers = func(*server.Delivery, bool) bool { return true } },
-	},
-	{
-		Name: "share-refused-handed-on", Shows: Run,
-		About:  "A message that a member refuses goes to another.",
-		Breaks: []string{"v5/MQTT-4.8.2-6"},
-		apply: onRefusal(func(s *server.Server, se *server.Session, d *server.Delivery) bool {
-			if sub := otherMember(d.Share, se); sub != nil {
-				s.EnqueueShared(sub, d.Message)
-			}
-			return true
-		}),
-	},
-	{
-		Name: "share-refused-kept", Shows: Run,
-		About:  "A message that a member refuses is sent to it again.",
-		Breaks: []string{"v5/MQTT-4.8.2-6"},
-		apply:  onRefusal(func(*server.Server, *server.Session, *server.Delivery) bool { return false }),
-	},
-	{
-		Name: "share-not-handed-on", Shows: Warn,
-		About:  "What a member has not acknowledged at QoS 1 is thrown away with its Session.",
-		Breaks: []string{"v5/4.8.2-qos1-redelivery-after-session-end"},
-		apply:  func(f *faults) { f.Redelivers = func(*server.Delivery, bool) bool { return false } },
-	},
-	{
 		Name: "share-listeners-apart", Shows: Run,
 		About:  "The clients of each listener are groups of their own, and each gets every message.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
 		apply:  splitGroups(func(one, other *server.Conn) bool { return one.Address != other.Address }),
-	},
-	{
-		Name: "share-of-empty-filter-granted", Shows: Warn,
-		About:  "A shared subscription with an empty filter is granted.",
-		Breaks: []string{"v5/MQTT-4.8.2-2", "v5/MQTT-4.8.2-1"},
-		apply: func(f *faults) {
-			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
-				if strings.HasPrefix(filter, "$share/") && strings.Count(filter, "/") == 2 &&
-					strings.HasSuffix(filter, "/") {
-					return filter[7 : len(filter)-1], filter, true, nil
-				}
-				return topic.ParseShared(filter)
-			}
-		},
-	},
-	{
-		Name: "share-is-plain", Shows: Run,
-		About: "A filter that begins with $share is granted and taken as a plain one.",
-		Breaks: []string{
-			"v5/4.8.2-share-prefix-not-matched", "v5/4.8.2-one-member-gets-it", "v5/4.8.2-shared-and-plain",
-			"v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-2", "v5/MQTT-3.1.2-5", "v5/3.2.2.3.13-shared-not-supported",
-			"v5/3.4.2.1-puback-pubrec-code-10", "v5/MQTT-3.8.3-4", "v5/3.10.4-shared-detach", "v5/MQTT-4.5.0-1",
-			"v5/MQTT-4.8.2-1", "v5/MQTT-4.8.2-3", "v5/4.8.2-empty-first-level", "v5/4.8.2-ends-with-last",
-			"v5/4.8.2-groups-independent", "v5/4.8.2-leave-on-session-end", "v5/4.8.2-resubscribe-no-double",
-			"v5/4.8.2-unsubscribe-full-filter",
-		},
-		apply: func(f *faults) {
-			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
-				return "", filter, false, nil
-			}
-		},
 	},
 	{
 		Name: "share-one-of-all", Shows: Run,
@@ -378,19 +211,6 @@ var sharedDefects = []Defect{
 				}
 				if len(chosen) > 0 {
 					served[m.Serial] = sh
-				}
-				return chosen
-			}
-		},
-	},
-	{
-		Name: "hang-share-without-member", Shows: Fuzz,
-		About:  "The search for a member that is connected goes round for ever when none is.",
-		Breaks: []string{"v5/MQTT-4.8.2-3"},
-		apply: func(f *faults) {
-			f.ShareRecipients = func(_ *server.Server, sh *server.Share, _ *server.Message,
-				chosen []*server.Subscription) []*server.Subscription {
-				for i := 0; len(sh.Members) > 0 && sh.Members[i%len(sh.Members)].Session.Conn == nil; i++ {
 				}
 				return chosen
 			}
@@ -472,33 +292,5 @@ func keepForNext(f *faults) {
 			s.EnqueueShared(sub, m)
 		}
 		delete(kept, sub.Share.ID)
-	}
-}
-
-// otherMember returns a member other than a Session, nil where there is none.
-func otherMember(sh *server.Share, se *server.Session) *server.Subscription {
-	i := slices.IndexFunc(sh.Members, func(sub *server.Subscription) bool {
-		return sub.Session != se && sub.Session.Conn != nil
-	})
-	if i < 0 {
-		return nil
-	}
-	return sh.Members[i]
-}
-
-// onRefusal makes a defect of what becomes of a message that a member refuses;
-// do tells whether the exchange ends.
-func onRefusal(do func(s *server.Server, se *server.Session, d *server.Delivery) bool) func(*faults) {
-	return func(f *faults) {
-		f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
-			ack, ok := p.(*packet.Ack)
-			if !ok || ack.Code < packet.UnspecifiedError || c.Session == nil {
-				return p
-			}
-			if d := c.Session.ByID[ack.ID]; d != nil && d.Share != nil && !do(s, c.Session, d) {
-				return nil
-			}
-			return p
-		}
 	}
 }

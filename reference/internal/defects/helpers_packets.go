@@ -29,6 +29,17 @@ func changesConnack(change func(c *server.Conn, p *packet.Connack, b []byte) []b
 	}
 }
 
+// refusesWith makes a defect of properties that are too much in a CONNACK that
+// refuses.
+func refusesWith(properties []byte) func(*faults) {
+	return changesConnack(func(_ *server.Conn, p *packet.Connack, b []byte) []byte {
+		if p.Code == packet.Success {
+			return b
+		}
+		return withProperty(b, 2, properties)
+	})
+}
+
 // changesBytesV5 is rawly for connections of MQTT 5.0 that set no Maximum Packet Size.
 func changesBytesV5(kind packet.Type, change func(p packet.Packet, b []byte) []byte) func(*faults) {
 	return func(f *faults) {
@@ -124,6 +135,9 @@ func publishedAtQoS2(read func(s *server.Server, c *server.Conn, p *packet.Publi
 		}
 	}
 }
+
+// emptySizes has, by Property Identifier, the bytes of a value that is zero or empty.
+type emptySizes map[byte]int
 
 // afterString returns where the string ends that begins at a place of the body.
 func afterString(body []byte, at int) int {
@@ -287,6 +301,12 @@ func repeats(which func(p *packet.Publish) []byte) func(*faults) {
 			return slices.Insert(b, at+1, more...)
 		}
 	}
+}
+
+// propertiesAt is where the Property Length of an answer stands in its body.
+var propertiesAt = map[packet.Type]int{
+	packet.CONNACK: 2, packet.PUBACK: 3, packet.PUBREC: 3, packet.PUBREL: 3, packet.PUBCOMP: 3,
+	packet.SUBACK: 2, packet.UNSUBACK: 2, packet.DISCONNECT: 1,
 }
 
 // notAuth is the opposite of isAuth.

@@ -9,15 +9,14 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference/topic"
 )
 
+// Statements on topics that begin with $.
 var (
 	rootWildcardKeys = []string{"v311/MQTT-4.7.2-1", "v5/MQTT-4.7.2-1"}
 	explicitKeys     = []string{"v311/4.7.2-dollar-explicit-filter", "v5/4.7.2-dollar-explicit-filter"}
 )
 
+// wild tells whether a filter has a wildcard.
 func wild(filter string) bool { return strings.ContainsAny(filter, "+#") }
-
-// emptySizes has, by Property Identifier, the bytes of a value that is zero or empty.
-type emptySizes map[byte]int
 
 // resumeWith makes a defect that changes the subscriptions of a Session when
 // its client comes back.

@@ -16,7 +16,7 @@ func (s *Server) acknowledge(c *Conn, p *packet.Ack) {
 	switch {
 	case d == nil:
 		switch {
-		// who is reminded may answer twice
+		// a client that gets retransmissions may answer twice
 		case s.Policy.UnknownAcks == policy.UnknownAcksClose && (c.IsV5() || s.Policy.Reminders != policy.Reminders311):
 			s.Fail(c, packet.ProtocolError, "nothing is open under this Packet Identifier")
 		case p.Kind == packet.PUBREC:

@@ -136,6 +136,7 @@ func refusalOf(p *packet.Publish, code packet.ReasonCode) *packet.Ack {
 	return &packet.Ack{Kind: kind, ID: p.ID, Code: code}
 }
 
+// MatchesAny tells whether one of the filters is a name, or matches it.
 func MatchesAny(filters []string, name string) bool {
 	for _, f := range filters {
 		if f == name || topic.Match(f, name) {

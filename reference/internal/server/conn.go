@@ -10,8 +10,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
+// connState tells how far a connection has come.
 type connState byte
 
+// The states of a connection.
 const (
 	AwaitingConnect connState = iota // no CONNECT yet
 	Authenticating                   // CONNECT came, AUTH packets go to and fro
@@ -22,6 +24,7 @@ const (
 // Ending tells why a connection ended: that decides over the will.
 type Ending byte
 
+// The ways in which a connection ends.
 const (
 	Dropped      Ending = iota // the network connection broke or was closed
 	Disconnected               // DISCONNECT 0x00
@@ -101,6 +104,7 @@ func (c *Conn) WireVersion() packet.Version {
 	return packet.V311
 }
 
+// IsV5 tells whether the client speaks MQTT 5.0.
 func (c *Conn) IsV5() bool { return c.Version == packet.V5 }
 
 // Receive splits bytes into packets and processes them.

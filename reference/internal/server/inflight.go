@@ -53,6 +53,7 @@ func (in *Inbox) settle(id uint16) {
 	}
 }
 
+// NewInbox returns an empty inbox.
 func NewInbox() Inbox { return Inbox{Pending: map[uint16]bool{}, Held: map[uint16]*Message{}} }
 
 // Outbox is the sending half of a Session. Its Packet Identifiers have nothing
@@ -78,6 +79,7 @@ func (o *Outbox) changed(d *Delivery) {
 	}
 }
 
+// NewOutbox returns an empty outbox.
 func NewOutbox() Outbox { return Outbox{ByID: map[uint16]*Delivery{}} }
 
 // Push queues a delivery, within the bounds; it reports whether there was room.

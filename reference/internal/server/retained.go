@@ -34,6 +34,7 @@ func (r *retainedStore) Set(m *Message) {
 	}
 }
 
+// Delete removes the retained message of a topic.
 func (r *retainedStore) Delete(name string) {
 	if old := r.ByTopic[name]; old != nil {
 		r.Bytes -= len(old.Payload)

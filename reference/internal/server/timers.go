@@ -47,6 +47,7 @@ type timers struct {
 
 func newTimers() timers { return timers{byKey: map[TimerKey]*timer{}} }
 
+// Set starts a timer, or moves it.
 func (t *timers) Set(key TimerKey, at time.Time) {
 	if old := t.byKey[key]; old != nil {
 		old.at = at
@@ -58,6 +59,7 @@ func (t *timers) Set(key TimerKey, at time.Time) {
 	heap.Push(&t.list, n)
 }
 
+// Stop cancels a timer, if it runs.
 func (t *timers) Stop(key TimerKey) {
 	if old := t.byKey[key]; old != nil {
 		heap.Remove(&t.list, old.index)
