@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -186,11 +187,14 @@ func unfinished(b *probe.Broker, v version) {
 			watch.Unharmed()
 		}
 		_, whole := wholeConnect(b, "user")
+		var clients []*probe.Client
 		for n := 1; n < len(whole); n++ {
 			c := b.Open("client")
 			c.SendBytes(whole[:n])
 			c.CloseWrite()
+			clients = append(clients, c)
 		}
+		awaitEnds(b, clients)
 		watch.Unharmed()
 	})
 }
@@ -200,6 +204,7 @@ func unfinished(b *probe.Broker, v version) {
 func strangeBeginnings(b *probe.Broker, v version) {
 	It("ahead of CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-before-connect-isolation"), v.Statement(othersUnharmed...), func() {
 		watch := b.Bystander()
+		var clients []*probe.Client
 		for _, raw := range []string{
 			"40020007", "50020007", "62020007", "70020007", "c000", "e000", "f0021800",
 			"16030100", "0000", "20020000", "3000", "1000", "100100", "10020004", "100400044d51", "100700044d51545405",
@@ -208,6 +213,7 @@ func strangeBeginnings(b *probe.Broker, v version) {
 			c := b.Open("client")
 			c.SendBytes(seed(raw))
 			c.CloseWrite()
+			clients = append(clients, c)
 		}
 		// A lenient broker may act on these, so they have names of the run's own.
 		for _, frame := range []wire.Frame{
@@ -221,22 +227,36 @@ func strangeBeginnings(b *probe.Broker, v version) {
 			c := b.Open("client")
 			c.SendBytes(wire.Bytes(b.Version, frame))
 			c.CloseWrite()
+			clients = append(clients, c)
 		}
 		c := b.Open("client")
 		c.SendBytes([]byte("GET / HTTP/1.1\r\nHost: broker\r\nUser-Agent: mqttcheck\r\nAccept: text/html,application/json;q=0.9\r\nConnection: close\r\n\r\n"))
 		c.CloseWrite()
+		awaitEnds(b, append(clients, c))
 		watch.Unharmed()
 	})
 
 	It("behind CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-after-connect-isolation"), v.Statement(othersUnharmed...), func() {
 		watch := b.Bystander()
+		var clients []*probe.Client
 		for _, raw := range behindConnect(b) {
 			c := unjudged(b)
 			c.SendBytes(raw)
 			c.CloseWrite()
+			clients = append(clients, c)
 		}
+		awaitEnds(b, clients)
 		watch.Unharmed()
 	})
+}
+
+// awaitEnds gives the broker time to read what half-closed connections have sent, which
+// it shows by closing them. It need not close them soon, so nothing is judged.
+func awaitEnds(b *probe.Broker, clients []*probe.Client) {
+	deadline := time.Now().Add(b.Timeout / 4)
+	for _, c := range clients {
+		c.Within(time.Until(deadline)) // for no packet, but the end
+	}
 }
 
 // behindConnect are strange bytes for a client that is connected. In MQTT 3.1.1
