@@ -214,10 +214,13 @@ func (c *campaign) work(ctx context.Context) {
 	if c.process != nil {
 		aside.Go(func() { c.watchResources(watching) })
 	}
-	for k := range c.o.Workers {
-		workers.Go(func() { c.converse(ctx, k) })
+	// The corpus is finished first: a new test case may have the prefix of one in it.
+	for _, phase := range []func(context.Context, int){c.playCorpus, c.converse} {
+		for k := range c.o.Workers {
+			workers.Go(func() { phase(ctx, k) })
+		}
+		workers.Wait()
 	}
-	workers.Wait()
 	over()
 	aside.Wait()
 	if c.gone == nil {
@@ -228,14 +231,18 @@ func (c *campaign) work(ctx context.Context) {
 	}
 }
 
-// converse is one worker: first it repeats its share of what the corpus holds.
-func (c *campaign) converse(ctx context.Context, worker int) {
+// playCorpus plays a worker's share of the corpus.
+func (c *campaign) playCorpus(ctx context.Context, worker int) {
 	for _, k := range c.corpus.share(worker, c.o.Workers) {
 		if ctx.Err() != nil {
 			return
 		}
 		c.one(ctx, worker, k)
 	}
+}
+
+// converse plays new test cases as one worker.
+func (c *campaign) converse(ctx context.Context, worker int) {
 	for ctx.Err() == nil {
 		number := c.next.Add(1) - 1
 		if c.o.Most > 0 && number >= c.o.First+c.o.Most {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -88,7 +89,11 @@ func (c *campaign) readCorpus(k *corpus) error {
 			continue
 		}
 		k.keys[f.Key] = true
-		if speaks(f.Script, c.o.Versions) {
+		// A test case is kept once for each thing that was new in it, and played once.
+		same := func(other generate.Case) bool {
+			return other.Prefix == f.Prefix && slices.EqualFunc(other.Script, f.Script, script.Step.Equal)
+		}
+		if speaks(f.Script, c.o.Versions) && !slices.ContainsFunc(k.old, same) {
 			k.old = append(k.old, generate.Case{Script: f.Script, Prefix: f.Prefix, Broken: -1, Origin: "corpus " + filepath.Base(path)})
 		}
 	}
@@ -151,14 +156,21 @@ func speaks(s script.Script, versions []wire.Version) bool {
 	return true
 }
 
-// share is the part of what was kept that a worker has again.
+// share is the part of the corpus that a worker plays. Test cases with one prefix go to
+// one worker: side by side they would receive each other's messages.
 func (k *corpus) share(worker, workers int) []generate.Case {
 	if k == nil {
 		return nil
 	}
 	var list []generate.Case
-	for i := worker; i < len(k.old); i += workers {
-		list = append(list, k.old[i])
+	owner := map[string]int{}
+	for _, c := range k.old {
+		if _, ok := owner[c.Prefix]; !ok {
+			owner[c.Prefix] = len(owner) % workers
+		}
+		if owner[c.Prefix] == worker {
+			list = append(list, c)
+		}
 	}
 	return list
 }

@@ -9,17 +9,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
 func TestCorpusGoesOnWhereItEnded(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "[a]") // no pattern
-	o := Options{Address: start(t, reference.Options{}), Seed: 7, Most: 1, Corpus: dir}
+	o := Options{Address: start(t, reference.Options{}), Seed: 3, Most: 4, Corpus: dir}
 	first, err := run(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if first.Next != 1 || first.Conversations != 1 {
+	if first.Next != 4 || first.Conversations != 4 {
 		t.Errorf("%d conversations, the next is %d", first.Conversations, first.Next)
 	}
 	held, _ := os.ReadDir(filepath.Join(dir, "conversations"))
@@ -35,8 +36,21 @@ func TestCorpusGoesOnWhereItEnded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if second.Next != 2 || second.Conversations != 1+len(held) {
-		t.Errorf("then %d conversations, %d were kept, the next is %d", second.Conversations, len(held), second.Next)
+	if second.Next != 8 || second.Conversations != 4+4 || len(second.Findings) > 0 {
+		t.Errorf("then %d conversations, the next is %d, findings: %v", second.Conversations, second.Next, second.Findings)
+	}
+}
+
+func TestTestCasesWithOnePrefixGoToOneWorker(t *testing.T) {
+	k := &corpus{old: []generate.Case{{Prefix: "a"}, {Prefix: "a"}, {Prefix: "b"}, {Prefix: "c"}, {Prefix: "b"}}}
+	for worker, want := range []string{"aac", "bb"} {
+		got := ""
+		for _, c := range k.share(worker, 2) {
+			got += c.Prefix
+		}
+		if got != want {
+			t.Errorf("worker %d plays %q, want %q", worker, got, want)
+		}
 	}
 }
 

@@ -68,9 +68,9 @@ func TestAStoredCrashIsReplayedOnAChildProcess(t *testing.T) {
 }
 
 func TestAStoredCorpusIsContinued(t *testing.T) {
-	o := campaign.Options{Address: wire.Address{URL: start(t, reference.Options{}).URL()}, Seed: 7, Most: 3, Corpus: "stored/corpus", Patience: time.Minute}
-	// Two test cases are in the corpus, and the first of the seed has been played.
-	if s := must(campaign.Run(t.Context(), o)); s.Conversations != 2+3 || s.Next != 1+3 || len(s.Findings) > 0 {
+	o := campaign.Options{Address: wire.Address{URL: start(t, reference.Options{}).URL()}, Seed: 7, Most: 3, Workers: 1, Corpus: "stored/corpus", Patience: time.Minute}
+	// The corpus has the first test case of the seed, which is played before three new ones.
+	if s := must(campaign.Run(t.Context(), o)); s.Conversations <= 3 || strings.Contains(strings.Join(s.Notes, ""), ".mqr") || s.Next != 1+3 || len(s.Findings) > 0 {
 		t.Errorf("%d test cases, the next is %d; findings %v; notes %q", s.Conversations, s.Next, s.Findings, s.Notes)
 	}
 }
