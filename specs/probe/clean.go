@@ -51,11 +51,16 @@ func (s *spec) clean(b *Broker, deadline time.Time) []leftover {
 	return slices.Compact(left)
 }
 
-// due returns until when a packet of a type is waited for: briefly where the broker has
-// never sent one that it owed.
+// neverSends tells whether the broker has so far sent no packet of a type that it owed.
+func (k cleaner) neverSends(t wire.Type) bool {
+	name := t.String()
+	return !k.s.seen[name] && (k.b.Unseen[name] || k.s.expired[name] > 0)
+}
+
+// due returns until when a packet of a type is waited for.
 func (k cleaner) due(t wire.Type) time.Time {
 	wait := k.b.Timeout
-	if name := t.String(); !k.s.seen[name] && (k.b.Unseen[name] || k.s.expired[name] > 0) {
+	if k.neverSends(t) {
 		wait = min(wait, unseenTimeout)
 	}
 	return time.Now().Add(min(wait, time.Until(k.deadline)))
@@ -258,10 +263,13 @@ func (k cleaner) publishEmpty(c *Client, topics []string) (map[string]fate, wire
 		}
 		return answers, status
 	}
+	if k.neverSends(wire.PUBACK) {
+		packets = append(packets, wire.Pingreq{}) // its answer ends the wait, and confirms nothing
+	}
 	k.send(c, packets...)
 	for range topics {
-		r, status := c.conn.Take(k.due(wire.PUBACK), func(r wire.Received) bool { return r.Type == wire.PUBACK })
-		if status != wire.Got {
+		r, status := c.conn.Take(k.due(wire.PUBACK), func(r wire.Received) bool { return r.Type == wire.PUBACK || r.Type == wire.PINGRESP })
+		if status != wire.Got || r.Type == wire.PINGRESP {
 			return answers, status
 		}
 		if ack, ok := r.Packet.(wire.Ack); ok && open[ack.ID] != "" {

@@ -205,3 +205,17 @@ func TestCleanUpKeepsToTheMaximumQoS(t *testing.T) {
 		t.Error("the message is still there")
 	}
 }
+
+func TestAMissingPUBACKConfirmsNothing(t *testing.T) {
+	t.Parallel()
+	b := begin(t, wire.V311, func(p wire.Packet) ([]wire.Packet, bool) {
+		if _, ok := p.(wire.Publish); ok {
+			return nil, true
+		}
+		return healthy(p)
+	})
+	b.Unseen = map[string]bool{"PUBACK": true}
+	b.Connect("pub").Send(wire.Publish{Topic: "t", Retain: true, Payload: "kept"})
+
+	wantLeft(t, b, time.Minute, leftover{"retained", "t"})
+}

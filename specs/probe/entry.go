@@ -78,17 +78,28 @@ func redactTree(trace *wire.Trace, node any) any {
 	return node
 }
 
+// toolName is in every report, so as a user name it is masked in CONNECT only. The
+// reference broker calls itself and its user so.
+const toolName = "mqttcheck"
+
 // privacy returns what the reports of a run on the target must not show.
 func (t Target) privacy() wire.Privacy {
-	secrets := []string{t.Username, string(t.Password)}
+	var secrets []string
+	login := func(user, password string) {
+		if user != toolName {
+			secrets = append(secrets, user)
+		}
+		secrets = append(secrets, password)
+	}
+	login(t.Username, string(t.Password))
 	if u := t.Users; u != nil {
-		secrets = append(secrets, u.Username, u.Password)
+		login(u.Username, u.Password)
 		if u.Other != nil {
-			secrets = append(secrets, u.Other.Username, u.Other.Password)
+			login(u.Other.Username, u.Other.Password)
 		}
 	}
 	for _, m := range t.AuthMethods {
-		secrets = append(secrets, m.Username, m.Password)
+		login(m.Username, m.Password)
 		for _, step := range m.Steps {
 			secrets = append(secrets, string(step))
 		}
