@@ -41,8 +41,8 @@ func (cfg Config) resolve() (server.Config, error) {
 		return server.Config{}, err
 	}
 	return server.Config{
-		Policy: chosen, Faults: faults,
-		Users: cfg.Users, Second: cfg.Second, Version: cfg.Version, Durable: cfg.Durable,
+		Policy: chosen, Faults: faults, Users: convertAll(cfg.Users, serverUser),
+		Second: cfg.Second, Version: cfg.Version, Durable: cfg.Durable,
 	}, nil
 }
 
@@ -67,7 +67,7 @@ func Restore(cfg Config, saved Saved) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	state, err := server.Restore(resolved, saved)
+	state, err := server.Restore(resolved, server.Saved{Alive: saved.Alive, Records: convertAll(saved.Records, serverRecord)})
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,9 @@ func Restore(cfg Config, saved Saved) (*Server, error) {
 
 // Handle processes one event and returns what follows from it, in order. Time
 // must not run backwards.
-func (s *Server) Handle(now time.Time, ev Event) []Output { return s.state.Handle(now, ev) }
+func (s *Server) Handle(now time.Time, ev Event) []Output {
+	return convertAll(s.state.Handle(now, serverEvent(ev)), publicOutput)
+}
 
 // Deadline returns when the next Tick is due; ok is false when none is.
 func (s *Server) Deadline() (at time.Time, ok bool) { return s.state.Deadline() }
@@ -84,19 +86,19 @@ func (s *Server) Deadline() (at time.Time, ok bool) { return s.state.Deadline() 
 // Changes returns what has changed, since it was last called, of all that is to
 // outlive the process: store it before acting on the outputs that came with it.
 // It is empty unless the server is durable.
-func (s *Server) Changes() []Record { return s.state.Changes() }
+func (s *Server) Changes() []Record { return convertAll(s.state.Changes(), publicRecord) }
 
 // Connections returns how many connections there are.
 func (s *Server) Connections() int { return s.state.Connections() }
 
 // Holding returns what the server keeps at the moment.
-func (s *Server) Holding() Holding { return s.state.Holding() }
+func (s *Server) Holding() Holding { return Holding(s.state.Holding()) }
 
 // Policy returns the policy in force, with every field filled.
-func (s *Server) Policy() Policy { return public(s.state.Policy) }
+func (s *Server) Policy() Policy { return publicPolicy(s.state.Policy) }
 
 // WebSocket returns how the shell is to treat connections over WebSocket.
-func (s *Server) WebSocket() WebSocket { return s.state.WebSocket() }
+func (s *Server) WebSocket() WebSocket { return WebSocket(s.state.WebSocket()) }
 
 // Shell returns the defects that the shell is to have.
-func (s *Server) Shell() Shell { return s.state.Shell() }
+func (s *Server) Shell() Shell { return Shell(s.state.Shell()) }

@@ -26,32 +26,24 @@ const (
 )
 
 // Defects lists the defects.
-func Defects() []Defect { return describeAll(defects.All()) }
+func Defects() []Defect { return convertAll(defects.All(), publicDefect) }
 
 // LookupDefect returns the defect with a name.
 func LookupDefect(name string) (Defect, error) {
 	d, err := defects.Lookup(name)
-	return describeDefect(d), err
+	return publicDefect(d), err
 }
 
 // Omissions lists the defects that only leave out a check of what clients send, and
 // show as a warning: MQTT 5.0 leaves the depth of validation to the server (section
 // 4.13.1). The policy rigor=lenient leaves out the same checks.
-func Omissions() []Defect { return describeAll(defects.Omissions()) }
+func Omissions() []Defect { return convertAll(defects.Omissions(), publicDefect) }
 
 // Replaces names the decisions of the server that the defect overrides. Where a
 // server is given two defects that replace the same one, the earlier may have no
 // effect. Rules of format that are switched off add up, and are not named.
 func (d Defect) Replaces() []string { return d.source.Replaces() }
 
-func describeDefect(d defects.Defect) Defect {
+func publicDefect(d defects.Defect) Defect {
 	return Defect{Name: d.Name, Breaks: d.Breaks, About: d.About, Shows: d.Shows, source: d}
-}
-
-func describeAll(list []defects.Defect) []Defect {
-	described := make([]Defect, len(list))
-	for i, d := range list {
-		described[i] = describeDefect(d)
-	}
-	return described
 }

@@ -143,7 +143,7 @@ func Policies() []PolicyInfo {
 }
 
 // DefaultPolicy returns a Policy with the default in every field.
-func DefaultPolicy() Policy { return public(policy.Default()) }
+func DefaultPolicy() Policy { return publicPolicy(policy.Default()) }
 
 // SetPolicy sets one policy; the error says what may be set. Numbers may have
 // any value in their range, not only those listed.
@@ -179,8 +179,8 @@ func (p Policy) resolve() (policy.Policy, error) {
 	return typed, nil
 }
 
-// public is the inverse of resolve.
-func public(typed policy.Policy) Policy {
+// publicPolicy is the inverse of resolve.
+func publicPolicy(typed policy.Policy) Policy {
 	p := Policy{explicit: map[string]bool{}}
 	for _, b := range bindings {
 		b.publish(&p, &typed)

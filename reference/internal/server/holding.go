@@ -15,11 +15,6 @@ type Holding struct {
 	Retained      []string // Topic Names, but those of $SYS
 }
 
-// Empty tells whether the server keeps nothing for anybody.
-func (h Holding) Empty() bool {
-	return h.Connections == 0 && len(h.Sessions)+len(h.Subscriptions)+len(h.Retained) == 0
-}
-
 // Connections returns how many connections there are.
 func (s *Server) Connections() int { return len(s.Conns) }
 

@@ -6,6 +6,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
+// These records mirror those of package core, which fix the stored form.
+
 // RecordKind tells what a Record is of.
 type RecordKind byte
 
@@ -45,68 +47,68 @@ type Saved struct {
 
 // SavedSession is the part of a Session of which there is one.
 type SavedSession struct {
-	Expiry uint32     `json:"expiry,omitempty"` // Session Expiry Interval
-	User   string     `json:"user,omitempty"`
-	Ended  *time.Time `json:"ended,omitempty"` // nil while the client is connected
-	Will   *SavedWill `json:"will,omitempty"`
+	Expiry uint32 // Session Expiry Interval
+	User   string
+	Ended  *time.Time // nil while the client is connected
+	Will   *SavedWill
 }
 
 // SavedWill is a will that has not been published.
 type SavedWill struct {
-	Message SavedMessage `json:"message"`
-	Delay   uint32       `json:"delay,omitempty"`
+	Message SavedMessage
+	Delay   uint32
 }
 
 // SavedSubscription is one Topic Filter of a Session.
 type SavedSubscription struct {
-	Match             string `json:"match"`
-	QoS               byte   `json:"qos,omitempty"`
-	NoLocal           bool   `json:"noLocal,omitempty"`
-	RetainAsPublished bool   `json:"retainAsPublished,omitempty"`
-	Identifier        uint32 `json:"identifier,omitempty"`
-	Share             string `json:"share,omitempty"` // ShareName/filter
+	Match             string
+	QoS               byte
+	NoLocal           bool
+	RetainAsPublished bool
+	Identifier        uint32
+	Share             string // ShareName/filter
 }
 
 // SavedDelivery is a message on its way to a client: queued, or begun.
 type SavedDelivery struct {
-	Message   uint64   `json:"message"` // number of a message
-	QoS       byte     `json:"qos,omitempty"`
-	Retain    bool     `json:"retain,omitempty"`
-	Filters   []string `json:"filters,omitempty"` // because of which it is sent
-	SubIDs    []uint32 `json:"subscriptionIdentifiers,omitempty"`
-	Share     string   `json:"share,omitempty"`
-	PacketID  uint16   `json:"packetIdentifier,omitempty"` // 0 while it is queued
-	FirstSent uint64   `json:"firstSent,omitempty"`        // as the n-th of the Session
-	Released  uint64   `json:"released,omitempty"`         // PUBREC came as the n-th
-	WentOut   bool     `json:"wentOut,omitempty"`
+	Message   uint64 // number of a message
+	QoS       byte
+	Retain    bool
+	Filters   []string // because of which it is sent
+	SubIDs    []uint32
+	Share     string
+	PacketID  uint16 // 0 while it is queued
+	FirstSent uint64 // as the n-th of the Session
+	Released  uint64 // PUBREC came as the n-th
+	WentOut   bool
 }
 
 // SavedIncoming is a QoS 2 message from a client that awaits PUBREL, with its
 // content where that has not been forwarded.
 type SavedIncoming struct {
-	Held *SavedMessage `json:"held,omitempty"`
+	Held *SavedMessage
 }
 
 // SavedRetained is a retained message.
 type SavedRetained struct {
-	Message uint64 `json:"message"` // number of a message
+	Message uint64 // number of a message
 }
 
 // SavedMessage is an Application Message.
 type SavedMessage struct {
-	Topic     string    `json:"topic"`
-	Payload   []byte    `json:"payload,omitempty"`
-	QoS       byte      `json:"qos,omitempty"`
-	Retain    bool      `json:"retain,omitempty"`
-	Dup       bool      `json:"dup,omitempty"`
-	Publisher string    `json:"publisher,omitempty"`
-	Expiry    *uint32   `json:"expiry,omitempty"`
-	Arrived   time.Time `json:"arrived,omitzero"`
-	Serial    uint64    `json:"serial,omitempty"`
+	Topic     string
+	Payload   []byte
+	QoS       byte
+	Retain    bool
+	Dup       bool
+	Publisher string
+	Expiry    *uint32
+	Arrived   time.Time
+	Serial    uint64
 
-	Format          *byte                 `json:"payloadFormatIndicator,omitempty"`
-	ContentType     *string               `json:"contentType,omitempty"`
-	ResponseTopic   *string               `json:"responseTopic,omitempty"`
-	CorrelationData *[]byte               `json:"correlationData,omitempty"`
-	UserProperties  []packet.UserProperty `json:"userProperties,omitempty"`
+	Format          *byte
+	ContentType     *string
+	ResponseTopic   *string
+	CorrelationData *[]byte
+	UserProperties  []packet.UserProperty
 }
