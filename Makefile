@@ -1,29 +1,27 @@
-# Targets for developers. `make test` needs Go and make, nothing else.
+# Targets for developers; CONTRIBUTING.md says when to run which.
+# `make test` needs Go and make, nothing else.
 
 GO ?= go
-FUZZTIME ?= 30s
-# The packages of the nested module, which tests against programs of others.
+# The nested module, which tests against programs of others.
 PEERS = cd test/peers &&
+# Most tests wait more than they compute, so more run at a time than there are CPUs.
+TEST = $(GO) test -parallel 8
+# A long test: never cached, with its log.
+LONG = $(TEST) -count=1 -v -timeout 3h
 # Debian keeps servers where the PATH of a user may not lead.
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
-APT = apt-get install -y --no-install-recommends
 
-.PHONY: test skips build vet lint race fuzz proof plain policies stable planted soak bench
-.PHONY: cells scripts corpora mutants mochi
+.PHONY: test build vet lint cross race apidiff peers proof policies null stable plain
+.PHONY: fuzz planted soak cells scripts corpora mutants mochi bench
 
-# All tests. Both modules are tested, also when the first fails.
-test: skips
+# The quick tests of both modules, also when the first fails. With
+# MQTTCHECK_REQUIRE=all a test that misses its program fails instead of skipping.
+test:
+	@$(FIND) mosquitto_pub >/dev/null || echo "skipped: the tests with mosquitto_pub and mosquitto_sub (package mosquitto-clients)"
 	@status=0; \
-	$(GO) test -timeout 40m ./... || status=1; \
-	($(PEERS) $(GO) test -timeout 10m ./...) || status=1; \
+	$(TEST) ./... || status=1; \
+	($(PEERS) $(TEST) ./...) || status=1; \
 	exit $$status
-
-# What the tests leave out for want of a program, and the line that installs it.
-# With MQTTCHECK_REQUIRE=all a test that misses its program fails instead.
-skips:
-	@$(FIND) mosquitto >/dev/null || echo "without mosquitto: the suite on a real broker is skipped. $(APT) mosquitto"
-	@$(FIND) mosquitto_pub >/dev/null || echo "without mosquitto_pub and mosquitto_sub: the reference broker is not tried with them. $(APT) mosquitto-clients"
-	@$(FIND) cc >/dev/null || echo "without a C compiler: no race detector (make race). $(APT) gcc libc6-dev"
 
 build:
 	$(GO) build -o mqttcheck ./cmd/mqttcheck
@@ -33,22 +31,59 @@ vet:
 	$(GO) vet ./...
 	$(PEERS) $(GO) vet ./...
 
-# Needs the network once. Its settings are in staticcheck.conf.
+# Needs the module proxy once. Its settings are in staticcheck.conf.
 STATICCHECK = $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 lint: vet
 	$(STATICCHECK) ./...
 	$(PEERS) $(STATICCHECK) ./...
 
-# The proof, the null brokers and mosquitto meet the suite without the race
-# detector, in `make test`: they take many whole runs. A broken database makes
-# memory faults, which the instrumented runtime does not survive.
+# It builds for macOS and Windows. Nothing runs the result, so it is not optimised.
+cross:
+	GOOS=darwin GOARCH=arm64 $(GO) build -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/mqttcheck
+	GOOS=windows GOARCH=amd64 $(GO) build -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/mqttcheck
+
+# The packages that have goroutines, under the race detector. Needs a C compiler.
 race:
-	$(GO) test -race -short -timeout 20m -skip 'TestProof|TestNull|TestMosquitto|TestPolicies|TestBrokenFiles' ./...
-	$(PEERS) $(GO) test -race -short -timeout 10m ./...
+	$(TEST) -race -short ./reference ./specs/wire ./specs/probe ./specs/runner ./internal/proc ./internal/shard ./fuzz/play ./fuzz/campaign
+
+# The Go API is compatible with that of the release. Needs the module proxy once.
+apidiff:
+	GO=$(GO) test/compat/apidiff.sh
+
+# Whole runs on mosquitto and mochi-mqtt come out as docs/findings argues.
+peers:
+	$(PEERS) MQTTCHECK_PEERS=all $(TEST) -count=1 -run 'IsJudgedAsArgued' .
+
+# Each defect is caught by the statements that it declares and by no other, in the
+# whole suite. PROOF=i/n tries a share, PROOF=sample:all each on a sample of the
+# checks, DEFECT=REGEXP those with such a name; UPDATE=1 writes the kill matrix.
+PROOF ?= all
+proof:
+	MQTTCHECK_PROOF=$(PROOF) $(LONG) -run 'TestDefectsAreCaught/$(DEFECT)' ./test/proof $(if $(UPDATE),-update)
+
+# Nothing fails under any value of any policy. POLICIES=i/n tries a share.
+POLICIES ?= all
+policies:
+	MQTTCHECK_POLICIES='$(POLICIES)' $(LONG) -run 'TestPoliciesAreNoFailure|TestConnectTimeout' ./test/proof
+
+# Brokers that do next to nothing pass next to nothing.
+null:
+	MQTTCHECK_NULL=all $(LONG) -run TestNullBrokers ./test/proof
+
+# Ten runs in different orders agree: on the reference broker and mosquitto, or with
+# URL=mqtt://HOST SKIP="v5/MQTT-4.13.1-1" on that broker without those checks.
+stable:
+	MQTTCHECK_STABLE="$${URL:-all} $$SKIP" $(LONG) -run TestRunsAreStable ./test/proof
+
+# Each defect fails a run that knows only the broker's address. PLAIN=i/n tries a share.
+PLAIN ?= all
+plain:
+	MQTTCHECK_PLAIN=$(PLAIN) $(LONG) -run TestPlainRun ./test/proof
 
 # Every native fuzz target in turn, FUZZTIME each: a time, or a number of inputs
 # such as 15000x. Minimising is bounded: the engine fails a target whose time runs
 # out meanwhile.
+FUZZTIME ?= 30s
 fuzz:
 	@for p in $$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...); do \
 	  for f in $$($(GO) test -list '^Fuzz' $$p | grep '^Fuzz'); do \
@@ -56,61 +91,38 @@ fuzz:
 	  done; \
 	done
 
-# The network fuzzer on each fault that was planted for it, with a fixed seed: how
-# many conversations it takes, the smallest script, and ten playings of it.
-# PLANTED=NAME runs those whose names hold NAME.
+# The network fuzzer finds and minimises each fault that was planted for it, with a
+# fixed seed. PLANTED=NAME runs those whose names contain NAME.
 planted:
-	MQTTCHECK_PLANTED=$${PLANTED:-all} $(GO) test -timeout 1h -count=1 -run 'TestPlantedFaultsAreFound' -v ./fuzz/campaign
+	MQTTCHECK_PLANTED=$${PLANTED:-all} $(LONG) -run TestPlantedFaultsAreFound ./fuzz/campaign
 
-# The network fuzzer on the healthy reference broker, under several policies: a
-# finding is a fault of the model. SOAK is the time of all campaigns.
+# The network fuzzer finds nothing on the healthy reference broker, under several
+# policies. SOAK is the time of all campaigns.
 soak:
-	MQTTCHECK_SOAK=$${SOAK:-10m} $(GO) test -timeout 2h -count=1 -run 'TestSoak' -v ./fuzz/campaign
+	MQTTCHECK_SOAK=$${SOAK:-10m} $(LONG) -run TestSoak ./fuzz/campaign
 
-# To which share of the situations a campaign on the reference broker comes in CELLS: a
-# time, or a number of conversations such as 200000x, which are made and not played.
+# The share of protocol situations that a campaign reaches in CELLS: a time, or a
+# number of test cases such as 200000x, which are generated and not sent.
 cells:
-	MQTTCHECK_CELLS=$${CELLS:-10m} $(GO) test -timeout 2h -count=1 -run 'Cells' -v ./fuzz/campaign
+	MQTTCHECK_CELLS=$${CELLS:-10m} $(LONG) -run Cells ./fuzz/campaign
 
-# The text of SCRIPTS conversations is read back.
+# The text of SCRIPTS generated test cases is read back.
 scripts:
-	MQTTCHECK_SCRIPTS=$${SCRIPTS:-1000000} $(GO) test -timeout 1h -count=1 -run 'TestConversationsAreReadBack' -v ./fuzz/generate
+	MQTTCHECK_SCRIPTS=$${SCRIPTS:-1000000} $(LONG) -run TestConversationsAreReadBack ./fuzz/generate
 
-# How much of the decoder and the matcher the corpora of the native targets run.
+# How much of the decoder and the matcher the corpora of the native targets cover.
 corpora:
 	$(GO) test -count=1 -run '^Fuzz' -coverpkg ./reference/packet ./reference/packet
 	$(GO) test -count=1 -run '^Fuzz' -coverpkg ./reference/topic ./reference/topic
 
-# Faults made by hand in the code that a property guards: each is killed by it.
+# Each property kills a mutant of the code that it guards.
 mutants:
-	MQTTCHECK_MUTANTS=all $(GO) test -timeout 30m -count=1 -run 'TestMutantsAreKilled' -v ./fuzz
+	MQTTCHECK_MUTANTS=all $(LONG) -run TestMutantsAreKilled ./fuzz
 
-# The fuzzer on mochi-mqtt, which a SUBSCRIBE without options fells, with SEEDS seeds.
+# The fuzzer finds the known crash of mochi-mqtt, with SEEDS seeds.
 mochi:
-	$(PEERS) MQTTCHECK_MOCHI_SEEDS=$${SEEDS:-20} $(GO) test -timeout 1h -count=1 -run 'TestFuzzerFellsMochi' -v .
+	$(PEERS) MQTTCHECK_MOCHI_SEEDS=$${SEEDS:-20} $(LONG) -run TestFuzzerFellsMochi .
 
-# What the codecs, the store and the fuzzer do in a second; of the fuzzer with all its
-# oracles which share of a bare sender's packets that is, on the same broker. It is
-# printed, and fails nothing.
+# The speed of the suite, the store and the fuzzer. It is printed, and fails nothing.
 bench:
-	$(GO) test -p 1 -timeout 30m -run '^$$' -bench . ./reference/store ./fuzz/...
-
-# The defects against the whole suite, some at a time; PROOF=i/n runs a share of them.
-# What is caught by what is written to docs/proof.tsv.
-proof:
-	MQTTCHECK_PROOF=$${PROOF:-all} $(GO) test -timeout 3h -run 'TestProof' ./cmd/mqttcheck -update
-
-# The suite under every value of every policy: it fails no broker for a freedom.
-policies:
-	MQTTCHECK_POLICIES=$${POLICIES:-all} $(GO) test -timeout 1h -run 'TestPolicies' ./cmd/mqttcheck -v
-
-# Ten runs in different orders come to the same, on the broker at URL or, without
-# one, on the embedded reference and on mosquitto. SKIP leaves out what fells that at URL:
-# make stable URL=mqtt://HOST SKIP="--skip v5/MQTT-4.13.1-1".
-stable:
-	MQTTCHECK_STABLE="$${URL:-all}$${SKIP:+ $$SKIP}" $(GO) test -timeout 1h -count=1 -run 'TestRunsAreStable' ./cmd/mqttcheck -v
-
-# Each defect that a plain run shows, against `mqttcheck run URL` alone, in real
-# seconds: caught within 30. One at a time; PLAIN=i/n runs a share of them.
-plain:
-	MQTTCHECK_PLAIN=$${PLAIN:-all} $(GO) test -timeout 3h -count=1 -run 'TestPlainRun' -v ./cmd/mqttcheck
+	$(GO) test -p 1 -timeout 30m -run '^$$' -bench . ./specs/runner ./reference/store ./fuzz/...

@@ -101,6 +101,10 @@ var calls = map[string]map[string]string{
 	"reference/internal/defects": clocks,
 }
 
+// backsOff is the one file that may pause: the clean-up waits before it connects again
+// to a broker that refused it. No verdict rests on that.
+const backsOff = "specs/probe/clean.go"
+
 // What the core of the reference broker may not use.
 var (
 	impure = map[string]string{"net/...": "the core is pure", "os/...": "the core is pure", "math/rand/...": "random bytes come with the event", "crypto/rand": "random bytes come with the event", "testing": "it is a product"}
@@ -151,7 +155,7 @@ func TestPackagesImportOnlyWhatTheyMay(t *testing.T) {
 func TestPackagesUseNoClockThatTheyMayNot(t *testing.T) {
 	eachFile(t, func(dir, path string, file *ast.File) {
 		clock := nameOf(file, "time")
-		if clock == "" || calls[dir] == nil {
+		if clock == "" || calls[dir] == nil || dir+"/"+filepath.Base(path) == backsOff {
 			return
 		}
 		if clock == "." {
