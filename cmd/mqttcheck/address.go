@@ -11,7 +11,7 @@ import (
 func tlsFlags(flags *pflag.FlagSet, f *target.TLSFlags) {
 	flags.StringVar(&f.CAFile, "cafile", "", "trust the authorities in `FILE` (PEM) with mqtts:// and wss://")
 	flags.StringVar(&f.Cert, "cert", "", "show the broker the client certificate in `FILE` (PEM)")
-	flags.StringVar(&f.Key, "key", "", "the private key of --cert is in `FILE` (PEM)")
+	flags.StringVar(&f.Key, "key", "", "the private key of --cert is in `FILE` (PEM; default: the file of --cert)")
 	flags.StringVar(&f.ServerName, "server-name", "", "expect the broker's certificate to be for `NAME`, not for the host")
 	flags.BoolVar(&f.Insecure, "insecure", false, "trust any certificate of the broker")
 }

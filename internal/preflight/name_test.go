@@ -38,3 +38,15 @@ func TestBrokerSaysWhatItIs(t *testing.T) {
 		brokertest.HoldsNothing(t, broker)
 	}
 }
+
+func TestANameThatRepeatsThePasswordIsMasked(t *testing.T) {
+	t.Parallel()
+	const password = "s3cret-word"
+	broker := brokertest.Reference(t, reference.Options{Version: "acme " + password})
+
+	o, err := Run(t.Context(), probe.Target{URL: broker.URL(), Username: "ann", Password: []byte(password)}, []string{"v5"})
+
+	if err != nil || o.Name != "acme ***" {
+		t.Errorf("it is %q, %v", o.Name, err)
+	}
+}

@@ -35,6 +35,14 @@ func attach(name string, v any) {
 	ginkgo.AddReportEntry(name, asJSON{v}, ginkgo.ReportEntryVisibilityFailureOrVerbose)
 }
 
+// redactedText is the same for a message that Ginkgo prints itself.
+func redactedText(text string) string {
+	if s := current.Load(); s != nil {
+		return s.trace.Redact(text)
+	}
+	return text
+}
+
 // redacted returns an entry of any type with all its texts redacted by the trace.
 func redacted(trace *wire.Trace, entry any) any {
 	switch entry.(type) {
@@ -57,7 +65,7 @@ func redacted(trace *wire.Trace, entry any) any {
 // identifiers are the fields of entries that hold names from the catalogue, and never
 // anything that was sent.
 var identifiers = map[string]bool{
-	"verdict": true, "statement": true, "key": true, "section": true, "evidence": true, "sent": true, "kind": true,
+	"verdict": true, "statement": true, "key": true, "section": true, "evidence": true, "sent": true, "kind": true, "choice": true,
 }
 
 func redactTree(trace *wire.Trace, node any) any {

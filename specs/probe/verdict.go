@@ -41,13 +41,13 @@ func fail(verdict, statement, message string, callerSkip []int) {
 	if strings.Contains(message, "atcher expects ") {
 		// The assertion itself is wrong: that accuses nobody.
 		record(Outcome{Verdict: "error", Reason: message})
-		ginkgo.Fail(message, skip)
+		ginkgo.Fail(redactedText(message), skip)
 	}
 	record(outcome(verdict, statement, message))
 	if verdict == "fail" {
-		ginkgo.Fail(message, skip)
+		ginkgo.Fail(redactedText(message), skip)
 	}
-	ginkgo.Skip(message, skip)
+	ginkgo.Skip(redactedText(message), skip)
 }
 
 // inSpec returns how many calls above its caller, and at least skip, the first one stands
@@ -185,7 +185,7 @@ func Unsupported(format string, args ...any) {
 func Inconclusive(format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
 	record(Outcome{Verdict: "inconclusive", Reason: message})
-	ginkgo.Fail("inconclusive: "+message, inSpec(0))
+	ginkgo.Fail("inconclusive: "+redactedText(message), inSpec(0))
 }
 
 // SkipFor ends the spec: a hook, an address or a variant was not given.
@@ -196,5 +196,5 @@ func SkipFor(format string, args ...any) {
 func end(verdict, format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
 	record(Outcome{Verdict: verdict, Reason: message})
-	ginkgo.Skip(verdict+": "+message, inSpec(0))
+	ginkgo.Skip(verdict+": "+redactedText(message), inSpec(0))
 }
