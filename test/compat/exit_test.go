@@ -51,6 +51,7 @@ func listen(t *testing.T, accept func(net.Conn)) string {
 }
 
 func TestExitCodesAreKept(t *testing.T) {
+	t.Parallel()
 	names := strings.NewReplacer(
 		"HEALTHY", serve(t),
 		"FAULTY", serve(t, "--defect", "pingresp-flags"),

@@ -69,6 +69,7 @@ func describe(t *testing.T, name string) []string {
 }
 
 func TestFlagsAreKept(t *testing.T) {
+	t.Parallel()
 	if *freeze {
 		extend(t, "flags.tsv", describe(t, "mqttcheck"))
 	}
@@ -104,6 +105,7 @@ func TestFlagsAreKept(t *testing.T) {
 
 // TestListsOfValuesAreKept covers what the type of a flag does not show: commas and repetition.
 func TestListsOfValuesAreKept(t *testing.T) {
+	t.Parallel()
 	both := exits(t, 0, "list", "v311/3.12", "v5/3.12").stdout
 	for _, flags := range [][]string{{"-V", "3.1.1,5"}, {"-V", "3.1.1", "-V", "5"}} {
 		if got := exits(t, 0, append([]string{"list", "v311/3.12", "v5/3.12"}, flags...)...).stdout; got != both {

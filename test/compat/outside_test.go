@@ -11,6 +11,7 @@ import (
 // TestAnotherModule runs the tests in testdata/outside as a module of their own that
 // depends on the tree. They use the released Go API and read the stored files.
 func TestAnotherModule(t *testing.T) {
+	t.Parallel()
 	dependOnTree()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "outside"))); err != nil {

@@ -102,6 +102,7 @@ func TestAWholeRun(t *testing.T) {
 var faultyRun = []string{"run", "--defect", "dup-forwarded", "--defect", "pingresp-flags", "v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3", "v5/3.12"}
 
 func TestAStoredResultIsRendered(t *testing.T) {
+	t.Parallel()
 	path := stored(t, "result.json.gz")
 	var failed []string
 	for _, s := range decode[result](t, read(t, path)).Statements {
