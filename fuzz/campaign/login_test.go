@@ -2,6 +2,8 @@ package campaign
 
 import (
 	"bytes"
+	"encoding/base64"
+	"encoding/hex"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -61,5 +63,15 @@ func TestCredentialsAreUsedAndNotTold(t *testing.T) {
 	r.Login = nil
 	if _, err := Replay(t.Context(), f, r); err == nil {
 		t.Error("it is played without credentials")
+	}
+}
+
+func TestAnEchoedPasswordIsHiddenInAnyEncoding(t *testing.T) {
+	password := []byte("s3cret-word!")
+	c := &campaign{o: Options{Login: &play.Login{Username: "ann", Password: string(password)}}}
+	for _, form := range []string{string(password), hex.EncodeToString(password), base64.StdEncoding.EncodeToString(password)} {
+		if got := c.hide("it said " + form); got != "it said ***" {
+			t.Errorf("%s is shown as %q", form, got)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // shortest password that is looked for: a shorter one may stand anywhere.
@@ -17,6 +18,7 @@ func (c *campaign) hide(text string) string {
 		if l != nil && len(l.Password) >= shortest {
 			text = strings.ReplaceAll(text, l.Password, "***")
 			text = strings.ReplaceAll(text, fmt.Sprintf("% x", l.Password), "**")
+			text = wire.NewPrivateTrace(wire.Privacy{Secrets: []string{l.Password}}).Redact(text) // hex, base64
 		}
 	}
 	return text
