@@ -100,9 +100,9 @@ func (p prover) screen(trials []trial) {
 // from what another check has left behind under some defect.
 func (p prover) unexplained(bundle []core.Defect, result reports.Result, trials []trial) []string {
 	killed := func(r reports.Result) map[string]bool {
-		var all trial
-		all.add(r)
-		return all.kills.targets()
+		var together trial
+		together.add(p.all, r)
+		return together.kills.targets()
 	}
 	left := killed(result)
 	for _, tr := range trials {

@@ -35,6 +35,7 @@ var observedUnderDefects = []struct {
 }
 
 func TestObservationsChangeUnderDefects(t *testing.T) {
+	t.Parallel()
 	for _, tc := range observedUnderDefects {
 		t.Run(tc.defects[0], func(t *testing.T) {
 			t.Parallel()

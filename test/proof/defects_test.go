@@ -29,6 +29,7 @@ const everydayShare = "sample:1/50"
 // sample:all or sample:i/n its own checks and a few others. Single defects are chosen
 // with -run 'TestDefectsAreCaught/^(NAME|NAME)$'.
 func TestDefectsAreCaught(t *testing.T) {
+	t.Parallel()
 	share, sampled := strings.CutPrefix(cmp.Or(os.Getenv("MQTTCHECK_PROOF"), everydayShare), "sample:")
 	defects := chosenDefects(t, share)
 	var p prover

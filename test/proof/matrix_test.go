@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -14,16 +15,18 @@ import (
 // matrix is the kill matrix: which defect makes which check fail or warn.
 const matrix = "testdata/kills.tsv"
 
-const matrixHead = "defect\tstatement\tcheck\tverdict\n"
+const matrixHead = "defect\tstatement\tcheck\tverdict\tseen in\n"
 
 // kill is one check that fails or warns under a defect.
 type kill struct {
 	defect, statement, check string
 	verdict                  reports.Verdict
+	// seenIn is, for packet validation, a check that makes the broker send the packet.
+	seenIn string
 }
 
 func (k kill) line() string {
-	return strings.Join([]string{k.defect, k.statement, k.check, string(k.verdict)}, "\t")
+	return strings.Join([]string{k.defect, k.statement, k.check, string(k.verdict), cmp.Or(k.seenIn, "-")}, "\t")
 }
 
 // ofFormat tells whether the kill is one of packet validation, which runs beside
@@ -42,6 +45,11 @@ func (k kill) target() string {
 }
 
 type kills []kill
+
+// has tells whether the list has the kill, wherever it was seen.
+func (list kills) has(k kill) bool {
+	return slices.ContainsFunc(list, func(other kill) bool { other.seenIn = k.seenIn; return other == k })
+}
 
 // of tells whether a check of the statement has the verdict.
 func (list kills) of(statement string, verdict reports.Verdict) bool {
@@ -73,10 +81,10 @@ func readMatrix(t *testing.T) kills {
 	var list kills
 	for line := range strings.Lines(strings.TrimPrefix(string(b), matrixHead)) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
-		if len(f) != 4 {
+		if len(f) != 5 {
 			t.Fatalf("%s: %q", matrix, line)
 		}
-		list = append(list, kill{f[0], f[1], f[2], reports.Verdict(f[3])})
+		list = append(list, kill{f[0], f[1], f[2], reports.Verdict(f[3]), strings.TrimPrefix(f[4], "-")})
 	}
 	return list
 }
@@ -116,8 +124,8 @@ func TestMatrixIsAsDeclared(t *testing.T) {
 			t.Errorf("%s is not proven as it is declared: %s", d.Name, problem)
 		}
 		for _, k := range recorded[d.Name] {
-			if !exists[k.check] && !k.ofFormat() {
-				t.Errorf("%s: there is no check %s", matrix, k.check)
+			if id := cmp.Or(k.seenIn, k.check); !exists[id] {
+				t.Errorf("%s: there is no check %s", matrix, id)
 			}
 		}
 		delete(recorded, d.Name)

@@ -181,6 +181,7 @@ var observedEmbedded = map[string]struct {
 }
 
 func TestEmbeddedBrokerIsObserved(t *testing.T) {
+	t.Parallel()
 	for setting, want := range observedEmbedded {
 		t.Run(setting, func(t *testing.T) {
 			t.Parallel()

@@ -31,6 +31,7 @@ const everydayPolicies = "^covering-02$"
 // MQTTCHECK_POLICIES is all, a share i/n, or a regular expression for NAME=VALUE, default,
 // data or covering-NUMBER.
 func TestPoliciesAreNoFailure(t *testing.T) {
+	t.Parallel()
 	var wanted func(name string) bool
 	if asked := cmp.Or(os.Getenv("MQTTCHECK_POLICIES"), everydayPolicies); asked == "all" || strings.Contains(asked, "/") {
 		wanted = shareOf(t, asked)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +24,7 @@ type trial struct {
 }
 
 // add takes in the result of a run with the defect.
-func (tr *trial) add(result reports.Result) {
+func (tr *trial) add(all []shard.Check, result reports.Result) {
 	if len(result.Statements) == 0 {
 		tr.errors = append(tr.errors, "the run has no result")
 	}
@@ -32,9 +33,12 @@ func (tr *trial) add(result reports.Result) {
 	}
 	for _, st := range result.Statements {
 		for _, c := range st.Checks {
-			k := kill{tr.defect.Name, st.ID, c.ID, c.Verdict}
+			k := kill{tr.defect.Name, st.ID, c.ID, c.Verdict, ""}
+			if k.ofFormat() && c.Source != "" {
+				k.seenIn = seenIn(all, st.Version(), c)
+			}
 			switch {
-			case c.Elsewhere, slices.Contains(tr.kills, k):
+			case c.Elsewhere, tr.kills.has(k):
 			case c.Verdict == reports.Error:
 				tr.errors = append(tr.errors, fmt.Sprintf("%s: %s is an error: %s", st.ID, c.ID, c.Reason))
 			case c.Verdict == reports.Fail, c.Verdict == reports.Warn:
@@ -43,6 +47,18 @@ func (tr *trial) add(result reports.Result) {
 			}
 		}
 	}
+}
+
+// seenIn returns the id of the check in which packet validation has seen its first
+// violation. A result has that check's source and name.
+func seenIn(all []shard.Check, version string, validation reports.Check) (id string) {
+	for _, c := range all {
+		name := strings.TrimPrefix(c.Name, reports.VersionName(c.Version)+" ")
+		if c.Source == validation.Source && strings.Contains(validation.Reason, strconv.Quote(name)) && (id == "" || c.Version == version) {
+			id = c.ID
+		}
+	}
+	return id
 }
 
 // catches tells whether a statement that the defect declares has the verdict of the
@@ -118,17 +134,17 @@ func newProver(t *testing.T, pace runner.Config) prover {
 func (p prover) try(tr *trial, selectors []string) {
 	alone := []core.Defect{tr.defect}
 	result := p.run(alone, selectors)
-	tr.add(result)
+	tr.add(p.all, result)
 	if again := slices.DeleteFunc(inconclusive(result), func(id string) bool { return !p.awaited(*tr, id) }); len(again) > 0 {
 		p.t.Logf("%s: run again, since they were inconclusive: %q", tr.defect.Name, again)
-		tr.add(p.run(alone, again))
+		tr.add(p.all, p.run(alone, again))
 	}
 }
 
 // awaited tells whether the trial still lacks a kill that this check should give.
 func (p prover) awaited(tr trial, id string) bool {
 	for _, k := range p.recorded[tr.defect.Name] {
-		if k.check == id && !slices.Contains(tr.kills, k) {
+		if cmp.Or(k.seenIn, k.check) == id && !tr.kills.has(k) {
 			return true
 		}
 	}
@@ -136,22 +152,13 @@ func (p prover) awaited(tr trial, id string) bool {
 	return i >= 0 && slices.ContainsFunc(tr.missing(), func(key string) bool { return slices.Contains(p.all[i].Keys, key) })
 }
 
-// everyday are statements whose checks make the broker send every type of packet:
-// a fault of format shows there.
-var everyday = []string{"v311/MQTT-4.3.3-1", "v311/MQTT-4.3.2-1", "v311/MQTT-3.10.4-4", "v311/MQTT-3.12.4-1", "v311/MQTT-2.3.1-4",
-	"v5/MQTT-4.3.3-10", "v5/MQTT-3.10.4-4", "v5/MQTT-3.12.4-1", "v5/MQTT-2.2.1-5"}
-
 // own selects the checks that should catch a defect.
 func (p prover) own(d core.Defect) []string {
 	selectors := slices.Clone(d.Breaks)
-	recorded := p.recorded[d.Name]
-	for _, k := range recorded {
-		if !k.ofFormat() {
-			selectors = append(selectors, k.check)
+	for _, k := range p.recorded[d.Name] {
+		if !k.ofFormat() || k.seenIn != "" {
+			selectors = append(selectors, cmp.Or(k.seenIn, k.check))
 		}
-	}
-	if len(recorded) == 0 || slices.ContainsFunc(recorded, kill.ofFormat) {
-		selectors = append(selectors, everyday...)
 	}
 	return selectors
 }
@@ -171,16 +178,12 @@ func (p prover) trySample(d core.Defect) trial {
 	}
 	tr := trial{defect: d}
 	p.try(&tr, selectors)
-	if slices.ContainsFunc(p.lost(tr), kill.ofFormat) {
-		p.t.Logf("%s meets the whole suite: no check of the sample has the packet that it spoils", d.Name)
-		p.try(&tr, nil)
-	}
 	return tr
 }
 
 // lost returns the kills of the matrix that the trial has not shown.
 func (p prover) lost(tr trial) kills {
-	return slices.DeleteFunc(slices.Clone(p.recorded[tr.defect.Name]), func(k kill) bool { return slices.Contains(tr.kills, k) })
+	return slices.DeleteFunc(slices.Clone(p.recorded[tr.defect.Name]), tr.kills.has)
 }
 
 // A false accusation in any run of a trial stands, whatever later runs show.
