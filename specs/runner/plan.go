@@ -27,14 +27,13 @@ type plan struct {
 	selection catalog.Selection
 	all       []shard.Check   // of the suite
 	known     []reports.Known // of the baseline
-	warnings  []string        // about its lines
 }
 
 // newPlan reads a configuration. It touches no broker and writes no file.
-func newPlan(c Config, all []shard.Check) (plan, error) {
+func newPlan(c Config) (plan, error) {
 	c.Timeout = cmp.Or(c.Timeout, probe.DefaultTimeout)
-	p := plan{Config: c, all: all}
-	for _, step := range []func() error{p.checkNumbers, p.readSelection, p.readTarget, p.readFiles} {
+	p := plan{Config: c}
+	for _, step := range []func() error{p.checkNumbers, p.readSelection, p.readTarget, p.checkOutputs} {
 		if err := step(); err != nil {
 			return plan{}, err
 		}
@@ -100,14 +99,16 @@ func (p *plan) readTarget() error {
 	return nil
 }
 
-func (p *plan) readFiles() (err error) {
+func (p *plan) checkOutputs() error {
 	// The baseline may be read and then written anew; no report may replace it.
 	if err := files.Check([]string{p.Baseline}, files.Paths(p.reports())); err != nil {
 		return err
 	}
-	if err := files.Check(nil, append(files.Paths(p.reports()), p.Reports.Baseline)); err != nil {
-		return err
-	}
+	return files.Check(nil, append(files.Paths(p.reports()), p.Reports.Baseline))
+}
+
+// readBaseline reads the known failures, and warns of lines that can match no check.
+func (p *plan) readBaseline(show *progress) (err error) {
 	if p.Baseline == "" {
 		return nil
 	}
@@ -115,8 +116,11 @@ func (p *plan) readFiles() (err error) {
 	for _, c := range p.all {
 		cites[c.ID] = c.Keys
 	}
-	p.known, err = files.Read(os.Stdin, p.Baseline, func(in io.Reader) (known []reports.Known, err error) {
-		known, p.warnings, err = reports.LoadBaseline(in, cites)
+	p.known, err = files.Read(os.Stdin, p.Baseline, func(in io.Reader) ([]reports.Known, error) {
+		known, warnings, err := reports.LoadBaseline(in, cites)
+		for _, warning := range warnings {
+			show.Say("warning: %s: %s", p.Baseline, warning)
+		}
 		return known, err
 	})
 	return err

@@ -36,17 +36,16 @@ const (
 // mqttcheck. Several runs may go on at the same time.
 func Run(ctx context.Context, c Config) (reports.Result, error) {
 	started := time.Now()
-	all, err := shard.Checks()
-	if err != nil {
-		return reports.Result{}, err
-	}
-	p, err := newPlan(c, all)
+	p, err := newPlan(c)
 	if err != nil {
 		return reports.Result{}, runError{ErrConfig, err}
 	}
+	if p.all, err = shard.Checks(); err != nil {
+		return reports.Result{}, err
+	}
 	show := newProgress(c.Progress)
-	for _, warning := range p.warnings {
-		show.Say("warning: %s: %s", p.Baseline, warning)
+	if err := p.readBaseline(show); err != nil {
+		return reports.Result{}, runError{ErrConfig, err}
 	}
 	result, err := p.run(ctx, started, show)
 	switch {
