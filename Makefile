@@ -5,21 +5,23 @@ GO ?= go
 # The nested module, which tests against programs of others.
 PEERS = cd test/peers &&
 # Most tests wait more than they compute, so more run at a time than there are CPUs.
-TEST = $(GO) test -parallel 8
+# make lint does the vetting.
+TEST = $(GO) test -vet=off -parallel 8
 # A long test: never cached, with its log.
 LONG = $(TEST) -count=1 -v -timeout 3h
 # Debian keeps servers where the PATH of a user may not lead.
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
-.PHONY: test build vet lint cross race apidiff peers proof policies null stable plain
+.PHONY: test build vet lint cross race oracles apidiff peers proof policies null stable plain
 .PHONY: fuzz planted soak cells scripts corpora mutants mochi bench
 
 # The quick tests of both modules, also when the first fails. With
 # MQTTCHECK_REQUIRE=all a test that misses its program fails instead of skipping.
+# The slowest packages begin first. test/proof has the run of TestBroker, and asks more of it.
 test:
 	@$(FIND) mosquitto_pub >/dev/null || echo "skipped: the tests with mosquitto_pub and mosquitto_sub (package mosquitto-clients)"
 	@status=0; \
-	$(TEST) ./... || status=1; \
+	$(TEST) -p 3 -skip '^TestBroker$$' ./test/proof ./cmd/... ./test/compat ./... || status=1; \
 	($(PEERS) $(TEST) ./...) || status=1; \
 	exit $$status
 
@@ -45,6 +47,11 @@ cross:
 # The packages that have goroutines, under the race detector. Needs a C compiler.
 race:
 	$(TEST) -race -short ./reference ./specs/wire ./specs/probe ./specs/runner ./internal/proc ./internal/shard ./fuzz/play ./fuzz/campaign
+
+# The longer tests of the fuzzer's oracles, with fixed seeds.
+oracles:
+	MQTTCHECK_PLANTED=all $(TEST) -run TestOraclesSeeWhatTheyAreFor/leak ./fuzz/campaign
+	MQTTCHECK_SOUND_CASES=2000 $(TEST) ./fuzz/model
 
 # The Go API is compatible with that of the release. Needs the module proxy once.
 apidiff:

@@ -5,9 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/onsi/ginkgo/v2/types"
-
-	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/runner"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -29,17 +28,16 @@ func TestSharedBrokerKeepsItsOtherClients(t *testing.T) {
 		"v311/4.8/garbage-before-connect-isolation", "v311/4.8/garbage-after-connect-isolation",
 	}
 
-	ran := runChecks(t, probe.Target{URL: url}, append(ownNames, exclusiveChecks...)...)
+	ran, _ := runChecks(t, runner.Config{URL: url}, append(ownNames, exclusiveChecks...)...)
 
 	for _, id := range exclusiveChecks {
-		found := entries[probe.Outcome](t, ran[id], "verdict")
-		if len(found) != 1 || found[0].Verdict != "skip" || !strings.Contains(found[0].Reason, "--exclusive") {
+		if found := ran[id]; found.Verdict != reports.Skip || !strings.Contains(found.Reason, "--exclusive") {
 			t.Errorf("%s: got %+v, want a skip that names --exclusive", id, found)
 		}
 	}
 	for _, id := range ownNames {
-		if ran[id].State != types.SpecStatePassed {
-			t.Errorf("%s is %s: %s", id, ran[id].State, ran[id].Failure.Message)
+		if ran[id].Verdict != reports.Pass {
+			t.Errorf("%s is %s: %s", id, ran[id].Verdict, ran[id].Reason)
 		}
 	}
 	for _, c := range others {
@@ -53,9 +51,10 @@ func TestSharedBrokerKeepsItsOtherClients(t *testing.T) {
 }
 
 func TestExclusiveBrokerGetsEveryCheck(t *testing.T) {
-	for id, check := range runChecks(t, probe.Target{URL: startReference(t, nil), Exclusive: true}, exclusiveChecks...) {
-		if check.State != types.SpecStatePassed {
-			t.Errorf("%s is %s: %s", id, check.State, check.Failure.Message)
+	ran, _ := runChecks(t, runner.Config{URL: startReference(t, nil), Exclusive: true}, exclusiveChecks...)
+	for _, id := range exclusiveChecks {
+		if check := ran[id]; check.Verdict != reports.Pass && check.Verdict != reports.Info {
+			t.Errorf("%s is %s: %s", id, check.Verdict, check.Reason)
 		}
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
 func TestEveryObservationHasAChoice(t *testing.T) {
@@ -49,9 +50,10 @@ func TestChoicesFollowThePolicies(t *testing.T) {
 			"v5/4.8.2/server-choice/dispatch": "sticky",
 		}},
 	} {
-		ran := runChecks(t, probe.Target{URL: startReference(t, c.policies)}, slices.Collect(maps.Keys(c.want))...)
+		_, result := runChecks(t, runner.Config{URL: startReference(t, c.policies)}, slices.Collect(maps.Keys(c.want))...)
 		for id, want := range c.want {
-			if got := entries[probe.Observation](t, ran[id], "observation"); len(got) != 1 || got[0].Choice != want {
+			got := slices.DeleteFunc(slices.Clone(result.Observations), func(o reports.Observation) bool { return o.CheckID != id })
+			if len(got) != 1 || got[0].Choice != want {
 				t.Errorf("%s under %v: got %+v, want the choice %s", id, c.policies, got, want)
 			}
 		}

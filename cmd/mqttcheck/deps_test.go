@@ -37,7 +37,7 @@ var arrows = map[string][]string{
 	"reference/internal/policy":  {},
 	"reference/internal/server":  {"reference/internal/policy", "reference/packet", "reference/topic", "github.com/xdg-go/scram"},
 	"reference/internal/defects": {"reference/internal/policy", "reference/internal/server", "reference/packet", "reference/topic"},
-	"reference/core":             {"reference/internal/..."},
+	"reference/core":             {"reference/internal/...", "reference/packet"},
 	"reference/store":            {"reference/core", "go.etcd.io/bbolt/..."},
 	"reference":                  {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 

@@ -168,6 +168,7 @@ func (s *taker) receiving(c *wire.Conn, wait time.Duration) {
 // TestKilledBrokerLosesNothing kills the broker again and again in the middle of
 // traffic: every message arrives, and none of QoS 2 twice.
 func TestKilledBrokerLosesNothing(t *testing.T) {
+	t.Parallel()
 	b := &durable{t: t, folder: t.TempDir()}
 	b.start()
 	s := &sender{open: map[uint16]*opened{}}
@@ -219,6 +220,7 @@ func TestKilledBrokerLosesNothing(t *testing.T) {
 // TestRetainedMessagesOutliveTheBroker: with what is left of their expiry, and
 // only until it is over; and a Session no longer than its expiry.
 func TestRetainedMessagesOutliveTheBroker(t *testing.T) {
+	t.Parallel()
 	b := &durable{t: t, folder: t.TempDir()}
 	b.start()
 	c := b.dial(lasting("publisher"))

@@ -132,6 +132,9 @@ func (a *app) fuzz(ctx context.Context, f fuzzFlags, url string) error {
 		return err
 	}
 	s, err := fuzzing.Run(ctx, o)
+	if errors.Is(err, fuzzing.ErrCorpus) {
+		return exitf(exitUsage, "%s", message.Of(err))
+	}
 	if err != nil && ctx.Err() == nil {
 		return exitf(exitBroker, "cannot fuzz %s: %s", reports.MaskURL(address.URL()), message.Of(plainReason(err)))
 	}

@@ -33,6 +33,7 @@ func program(t *testing.T, args ...string) *exec.Cmd {
 }
 
 func TestCtrlCLeavesAPartialReport(t *testing.T) {
+	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(sig.String(), func(t *testing.T) {
 			connections := make(chan struct{}, 1000)
@@ -83,6 +84,7 @@ func TestCtrlCLeavesAPartialReport(t *testing.T) {
 
 // TestChildrenEndWithTheirParent kills the parent without warning.
 func TestChildrenEndWithTheirParent(t *testing.T) {
+	t.Parallel()
 	connections := make(chan struct{}, 1000)
 	url := brokertest.Listen(t, func(c net.Conn) {
 		connections <- struct{}{}

@@ -46,6 +46,7 @@ func resultIn(t *testing.T, file string) reports.Result {
 }
 
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata",
 		Setup: func(env *testscript.Env) error {

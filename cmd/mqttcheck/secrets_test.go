@@ -17,6 +17,7 @@ import (
 // TestNoArtifactHoldsThePassword searches all that a whole run writes. The broker
 // validates as little as it may, so that the traces of malformed packets are reported too.
 func TestNoArtifactHoldsThePassword(t *testing.T) {
+	t.Parallel()
 	const password = "Tr0ub4dor-and-3-horses"
 	broker := brokertest.Reference(t, reference.Options{
 		Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}, Policies: map[string]string{"rigor": "lenient"},

@@ -10,6 +10,7 @@ import (
 
 // What outlives the reference broker is what it has on the disk.
 func TestRunStartsAndRestartsItsBroker(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ data, left string }{
 		{"", "nothing of what it had"},
 		{" --data '" + t.TempDir() + "'", "what was retained at QoS 0, what was retained at QoS 1, the Session, what waited at QoS 1, what waited at QoS 2"},
