@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,9 +12,10 @@ import (
 )
 
 // One run of the whole suite for each of some eight hundred defects would take hours.
-// So defects that have nothing to do with each other meet it together. That run accuses
-// nobody, since one defect may change what another does: it only clears the checks that
-// it leaves undisturbed. Each defect then meets the other checks alone.
+// So defects that have nothing to do with each other meet it together. That run gives
+// no kills, since one defect may change what another does: it only clears the checks that
+// it leaves undisturbed. Each defect then meets the other checks alone. A failure in the
+// run that nothing explains is a false accusation.
 //
 // What that misses: a check of an undeclared statement that fails under one defect and
 // passes when another is added; and an undeclared fault of packet format that another
@@ -80,42 +82,43 @@ func (p prover) screen(trials []trial) {
 	}
 	result := p.run(bundle, nil)
 	open := uncleared(result)
+	var together trial
+	together.add(p.all, result)
+	trials[0].errors = append(trials[0].errors, together.errors...)
 	for i := range trials {
 		tr := &trials[i]
 		p.try(tr, append(p.own(tr.defect), p.selecting(open)...))
-		if len(p.lost(*tr)) > 0 || slices.ContainsFunc(tr.kills, func(k kill) bool { return !open[k.target()] }) {
+		if slices.ContainsFunc(tr.kills, func(k kill) bool { return !open[k.target()] }) {
 			p.t.Logf("%s meets the whole suite alone: its bundle hides some of it", tr.defect.Name)
 			p.try(tr, nil)
 		}
 	}
-	if left := p.unexplained(bundle, result, trials); len(left) > 0 {
-		p.t.Logf("the bundle of %s is halved, since none of it alone kills %q", bundle[0].Name, left)
-		p.screen(trials[:len(trials)/2])
-		p.screen(trials[len(trials)/2:])
+	// What no defect kills alone they may kill together.
+	left := unexplained(together.kills, trials)
+	if len(left) > 0 {
+		var again trial
+		again.add(p.all, p.run(bundle, p.selecting(open)))
+		left = unexplained(left, []trial{again})
+	}
+	if len(left) == 0 {
+		return
+	}
+	// So it suffers from what another check leaves behind under some defect.
+	p.t.Logf("the bundle of %s is halved, since none of it alone kills %q", bundle[0].Name, sortedKeys(left.targets()))
+	p.screen(trials[:len(trials)/2])
+	p.screen(trials[len(trials)/2:])
+	for _, k := range unexplained(left, trials) {
+		if !slices.ContainsFunc(bundle, func(d core.Defect) bool { return slices.Contains(d.Breaks, k.statement) }) {
+			trials[0].errors = append(trials[0].errors, fmt.Sprintf("surplus in its bundle, and with no defect of it alone: %s is %s for %s: %s", k.check, k.verdict, k.statement, together.evidence[k]))
+		}
 	}
 }
 
-// unexplained returns the checks that a bundle kills in the whole suite, and that neither
-// a defect of it alone nor all of them without the rest of the suite kill: they suffer
-// from what another check has left behind under some defect.
-func (p prover) unexplained(bundle []core.Defect, result reports.Result, trials []trial) []string {
-	killed := func(r reports.Result) map[string]bool {
-		var together trial
-		together.add(p.all, r)
-		return together.kills.targets()
-	}
-	left := killed(result)
-	for _, tr := range trials {
-		for _, k := range tr.kills {
-			delete(left, k.target())
-		}
-	}
-	if len(left) > 0 {
-		for target := range killed(p.run(bundle, p.selecting(uncleared(result)))) {
-			delete(left, target)
-		}
-	}
-	return sortedKeys(left)
+// unexplained returns the kills whose checks none of the trials has killed.
+func unexplained(list kills, trials []trial) kills {
+	return slices.DeleteFunc(slices.Clone(list), func(k kill) bool {
+		return slices.ContainsFunc(trials, func(tr trial) bool { return tr.kills.targets()[k.target()] })
+	})
 }
 
 // uncleared returns the checks, as targets of kills, on which a defect may have had an
@@ -190,6 +193,24 @@ func TestBundlesHideNothing(t *testing.T) {
 				t.Errorf("the other defect is blamed: %q", got)
 			}
 		})
+	}
+}
+
+func TestAFailureThatShowsOnceInABundleStands(t *testing.T) {
+	const one, two, innocent = "v5/MQTT-3.3.2-7", "v5/MQTT-3.1.2-25", "v5/MQTT-3.3.2-8"
+	came := map[string]reports.Verdict{innocent: reports.Fail}
+	run := func(defects []core.Defect, _ []string) reports.Result {
+		defer clear(came)
+		for _, d := range defects {
+			came[d.Breaks[0]] = reports.Fail
+		}
+		return resultOf(came)
+	}
+
+	trials := prover{t: t, all: checksOf(one, two, innocent), run: run}.tryBundle([]core.Defect{{Name: "a", Breaks: []string{one}}, {Name: "b", Breaks: []string{two}}})
+
+	if got := trials[0].problems(); len(got) != 1 || !strings.Contains(got[0], innocent) {
+		t.Errorf("problems: %q, want the failure of %s", got, innocent)
 	}
 }
 

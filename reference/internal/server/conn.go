@@ -181,6 +181,8 @@ func (s *Server) Process(c *Conn, first byte, body []byte) {
 		s.connectPacket(c, p, err)
 	case err != nil:
 		s.failWith(c, err)
+	case p == nil: // a defect tolerates a type of packet that does not exist
+		s.Touch(c)
 	default:
 		s.Touch(c)
 		if p = s.faults.Incoming.Of(s, c, p); p != nil {
