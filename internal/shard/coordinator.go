@@ -79,6 +79,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) []types.SpecRepor
 			c.liveness.abandon()
 		}
 	}
+	c.confirmAlive(ctx)
 	c.account()
 	var out []types.SpecReport
 	for _, ch := range checks {
@@ -236,7 +237,9 @@ func (c *coordinator) answer(l line) *answer {
 	switch l.Ask {
 	case askRestart:
 		if err = errors.New("there is no way to restart the broker"); c.Restart != nil && c.stop == "" {
-			err = c.Restart(l.Kill)
+			if err = c.Restart(l.Kill); err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) {
+				c.gone(fmt.Errorf("it did not start again: %w", err))
+			}
 		}
 	case askAlive:
 		ctx, cancel := context.WithTimeout(context.Background(), c.Target.Timeout+probe.DefaultTimeout)
@@ -326,10 +329,7 @@ func (c *coordinator) settle(err error) {
 		}
 		return
 	}
-	if c.stop == "" {
-		c.Progress.Say("%s: %v", StopGone, err)
-		c.end(StopGone)
-	}
+	c.gone(err)
 	for _, r := range held {
 		c.commit(overrule(r, reports.Inconclusive, StopGone))
 	}

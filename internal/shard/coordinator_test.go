@@ -264,3 +264,13 @@ func labelled(r types.SpecReport) types.SpecReport {
 	r.LeafNodeLabels = []string{"v311:MQTT-3.12.4-1"}
 	return r
 }
+
+func TestADeathThatNoCheckNoticesEndsTheRunToo(t *testing.T) {
+	c := &coordinator{Options: Options{Alive: func(context.Context) error { return errors.New("connection refused") }}}
+
+	got := conduct(t.Context(), t, c, 1, actors("passes"))
+
+	if !slices.Equal(got, []string{"passes #0: pass"}) || c.stop != StopGone {
+		t.Errorf("got %q, stopped for %q", got, c.stop)
+	}
+}

@@ -44,21 +44,21 @@ func (w *liveness) look() {
 		w.results <- nil
 		return
 	}
-	go func() {
-		var err error
-		for range livenessTries {
-			ctx, cancel := context.WithTimeout(context.Background(), preflight.AliveTimeout)
-			err = w.alive(ctx)
-			if err == nil {
-				cancel()
-				break
-			}
-			pause := time.NewTimer(200 * time.Millisecond)
-			<-pause.C
-			cancel()
+	go func() { w.results <- signOfLife(context.Background(), w.alive) }()
+}
+
+// signOfLife asks the broker a few times, until it answers.
+func signOfLife(ctx context.Context, alive func(context.Context) error) (err error) {
+	for range livenessTries {
+		limited, cancel := context.WithTimeout(ctx, preflight.AliveTimeout)
+		err = alive(limited)
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			break
 		}
-		w.results <- err
-	}()
+		time.Sleep(200 * time.Millisecond)
+	}
+	return err
 }
 
 // release ends a look and returns the reports that were waiting for it; when

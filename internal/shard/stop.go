@@ -2,11 +2,14 @@ package shard
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -61,6 +64,25 @@ func (c *coordinator) end(why string) {
 	c.stop, c.stopAt = why, time.Now()
 	for w := range c.workers {
 		w.interrupt(c.stopAt)
+	}
+}
+
+// gone ends the run because the broker has died.
+func (c *coordinator) gone(cause error) {
+	if c.stop == "" {
+		c.Progress.Say("%s: %v", StopGone, cause)
+		c.end(StopGone)
+	}
+}
+
+// confirmAlive asks the broker for a last sign of life: it may have died in a check that
+// did not notice. To reject a client may be a limit, and is no proof of that.
+func (c *coordinator) confirmAlive(ctx context.Context) {
+	if c.stop != "" || c.Alive == nil {
+		return
+	}
+	if err := signOfLife(ctx, c.Alive); err != nil && ctx.Err() == nil && !errors.Is(err, preflight.ErrRejected) {
+		c.gone(err)
 	}
 }
 
