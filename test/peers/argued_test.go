@@ -29,8 +29,8 @@ type verdicts struct {
 	choices    map[string]string // by the key of an observation
 }
 
-// judge runs the suite. A statement that is inconclusive because a check was gets a second
-// run; a failure never does.
+// judge runs the suite. A check that is inconclusive gets a second run; what is held
+// against the broker in either run stands.
 func judge(t *testing.T, c runner.Config) verdicts {
 	t.Helper()
 	v := verdicts{map[string]reports.Statement{}, map[string]string{}}
@@ -41,8 +41,7 @@ func judge(t *testing.T, c runner.Config) verdicts {
 	return v
 }
 
-// add enters a run and returns its inconclusive statements. Of the verdicts that are
-// there it replaces only those.
+// add enters a run and returns the ids of its inconclusive checks.
 func (v verdicts) add(t *testing.T, c runner.Config) (inconclusive []string) {
 	t.Helper()
 	result, err := runner.Run(t.Context(), c)
@@ -50,12 +49,15 @@ func (v verdicts) add(t *testing.T, c runner.Config) (inconclusive []string) {
 		t.Fatalf("the run ended early: %v %s", err, result.Run.PartialReason)
 	}
 	for _, st := range result.Statements {
-		if _, ok := v.statements[st.ID]; !ok || slices.Contains(c.Select, st.ID) {
-			v.statements[st.ID] = st
+		for _, check := range st.Checks {
+			if check.Verdict == reports.Inconclusive && !check.Elsewhere && !slices.Contains(inconclusive, check.ID) {
+				inconclusive = append(inconclusive, check.ID)
+			}
 		}
-		if st.Verdict == reports.Inconclusive && slices.ContainsFunc(st.Checks, func(c reports.Check) bool { return !c.Elsewhere }) {
-			inconclusive = append(inconclusive, st.ID)
+		if first, ok := v.statements[st.ID]; ok {
+			st = merged(first, st)
 		}
+		v.statements[st.ID] = st
 	}
 	choices := map[string][]string{}
 	for _, o := range result.Observations {
@@ -67,6 +69,27 @@ func (v verdicts) add(t *testing.T, c runner.Config) (inconclusive []string) {
 		}
 	}
 	return inconclusive
+}
+
+// merged returns a statement with its checks of a second run in place of the
+// inconclusive ones of the first.
+func merged(first, second reports.Statement) reports.Statement {
+	first.Checks = slices.DeleteFunc(slices.Clone(first.Checks), func(c reports.Check) bool {
+		return c.Verdict == reports.Inconclusive && slices.ContainsFunc(second.Checks, func(again reports.Check) bool { return again.ID == c.ID })
+	})
+	first.Checks = append(first.Checks, second.Checks...)
+	// A check that failed for another statement counts only where there is no other.
+	rank := func(c reports.Check) int {
+		if c.Elsewhere {
+			return len(reports.Verdicts)
+		}
+		return slices.Index(reports.Verdicts, c.Verdict)
+	}
+	if len(first.Checks) > 0 {
+		worst := slices.MinFunc(first.Checks, func(a, b reports.Check) int { return rank(a) - rank(b) })
+		first.Verdict, first.Reason = worst.Verdict, worst.Reason
+	}
+	return first
 }
 
 // arguments is what is on record of a broker: its page in docs/findings, and in testdata
