@@ -174,6 +174,8 @@ func (f *runFlags) startEmbedded() (stop func(), err error) {
 		return nil, exitf(exitUsage, "--also is for a broker at an address: the embedded one has all listeners")
 	case f.tls != (target.TLSFlags{}):
 		return nil, exitf(exitUsage, "the TLS flags are for a broker at an address: write one, such as mqtts://HOST:PORT")
+	case f.Second < 0:
+		return nil, exitf(exitUsage, "--second %s: write a time above 0", f.Second)
 	case f.Start != "":
 		return nil, exitf(exitUsage, "--start needs the address at which the broker will listen, such as mqtt://localhost:1883")
 	}

@@ -61,7 +61,7 @@ func greet(ctx context.Context, t probe.Target, v wire.Version, name string) rep
 		return reply{shape: unreachable, seen: alertError(t, alert)}
 	}
 	h := recognize(got, readErr, sent, v)
-	h.seen = redact(t, h.seen)
+	h.seen = Redact(t, h.seen)
 	switch h.shape {
 	case silent:
 		if ctx.Err() == nil && speaksHTTP(conn) {

@@ -21,7 +21,7 @@ func introduce(ctx context.Context, t probe.Target, v wire.Version) (name string
 	visit(ctx, t, v, "name", func(c visitor) {
 		for _, r := range c.answers(wire.Subscribe{ID: 1, Subscriptions: versionFilters}) {
 			if p, ok := r.Packet.(wire.Publish); ok && name == "" && strings.HasPrefix(p.Topic, "$SYS/broker") {
-				name = redact(t, p.Payload)
+				name = Redact(t, p.Payload)
 				name = strings.ToValidUTF8(name[:min(len(name), longestName)], "")
 			}
 		}
@@ -29,7 +29,7 @@ func introduce(ctx context.Context, t probe.Target, v wire.Version) (name string
 	return name
 }
 
-// redact masks the password in a text of the broker, which may repeat what it was sent.
-func redact(t probe.Target, text string) string {
+// Redact masks the password in a text of the broker, which may repeat what it was sent.
+func Redact(t probe.Target, text string) string {
 	return wire.NewPrivateTrace(wire.Privacy{Secrets: []string{string(t.Password)}}).Redact(text)
 }

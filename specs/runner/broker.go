@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -17,6 +18,7 @@ import (
 type broker struct {
 	preflight.Profile
 	target  probe.Target
+	abort   <-chan struct{}
 	process *proc.Process                              // of Config.Start, or nil
 	hook    func(ctx context.Context, kill bool) error // restarts it; nil if nothing can
 	mu      sync.RWMutex                               // held while it is restarted
@@ -31,7 +33,7 @@ const (
 
 // connect starts the broker if the plan says so, and runs the preflight.
 func (p plan) connect(ctx context.Context) (_ *broker, err error) {
-	b := &broker{target: p.target}
+	b := &broker{target: p.target, abort: p.Abort}
 	if p.Origin.Embedded {
 		b.target.Also = nil // its listeners are known to be right
 	}
@@ -48,7 +50,7 @@ func (p plan) connect(ctx context.Context) (_ *broker, err error) {
 	// The whole grace: what a broker saves when it stops is checked.
 	command := proc.Command{Args: proc.Shell(p.Start), Address: p.address.HostPort(), Grace: proc.DefaultGrace, Ready: listenTime}
 	if b.process, err = proc.Start(ctx, command); err != nil {
-		return nil, fmt.Errorf("cannot start the broker: %s", message.Of(err))
+		return nil, fmt.Errorf("cannot start the broker: %s", preflight.Redact(b.target, message.Of(err)))
 	}
 	b.hook = b.process.Restart
 	if err := b.awaitLoaded(ctx, ask); err != nil {
@@ -68,10 +70,21 @@ func (b *broker) awaitLoaded(ctx context.Context, ask func() error) error {
 	}
 }
 
-// stop ends the broker if the run has started it.
+// stop ends the broker if the run has started it; after an abort without its grace.
 func (b *broker) stop() {
-	if b.process != nil {
+	if b.process == nil {
+		return
+	}
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
 		_ = b.process.Stop() // it may have ended by itself
+	}()
+	select {
+	case <-stopped:
+	case <-b.abort:
+		_ = b.process.Kill()
+		<-stopped
 	}
 }
 
@@ -79,10 +92,14 @@ func (b *broker) stop() {
 func (b *broker) restart(ctx context.Context, kill bool) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if err := b.hook(ctx, kill); err != nil {
-		return err
+	err := b.hook(ctx, kill)
+	if err == nil {
+		err = b.awaitLoaded(ctx, func() error { return b.Alive(ctx, b.target) })
 	}
-	return b.awaitLoaded(ctx, func() error { return b.Alive(ctx, b.target) })
+	if err == nil || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return errors.New(preflight.Redact(b.target, message.Of(err)))
 }
 
 // alive asks the broker for a sign of life. If it gives none because its process has
@@ -110,7 +127,7 @@ func (b *broker) lastWords() string {
 	const most = 3
 	lines := strings.Split(strings.TrimSpace(b.process.Output()), "\n")
 	if last := strings.TrimSpace(strings.Join(lines[max(0, len(lines)-most):], " / ")); last != "" {
-		return "; it said: " + last
+		return "; it said: " + preflight.Redact(b.target, last)
 	}
 	return ""
 }

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +18,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -49,6 +52,8 @@ func (p *plan) checkNumbers() error {
 		return fmt.Errorf("--timeout %s: between 50ms and 1m", p.Timeout)
 	case p.Settle < 0 || p.Settle > time.Minute:
 		return fmt.Errorf("--settle %s: between 0 and 1m", p.Settle)
+	case p.Second < 0:
+		return fmt.Errorf("--second %s: write a time above 0", p.Second)
 	}
 	return nil
 }
@@ -80,6 +85,14 @@ func (p *plan) readTarget() error {
 	user, password := cmp.Or(p.Username, own.Username), cmp.Or(p.Password, own.Password)
 	if p.address, _, err = target.Locate([]string{p.URL}, target.Flags{Username: &user, Password: &password}, ""); err != nil {
 		return err
+	}
+	if user == "" && password != "" && slices.Contains(p.selection.Versions, normative.V311) {
+		return errors.New("a password needs a user name in MQTT 3.1.1: give one, or check 5.0 alone")
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Variants)) {
+		if _, err := target.Parse(p.Variants[name]); err != nil {
+			return fmt.Errorf("the variant %s: %w", name, err)
+		}
 	}
 	also, err := target.Also(p.Also)
 	if err != nil {

@@ -6,7 +6,7 @@
 // Checks run in parallel, in child processes. A child is the running executable
 // itself, which this package takes over while it is initialised: main and TestMain
 // do not run there and need no change, but init functions of other packages may.
-// The caller's own Ginkgo suite, flags and signal handlers are left alone.
+// The caller's own Ginkgo suite and flags are left alone.
 package runner
 
 import (
@@ -33,7 +33,8 @@ const (
 // its ExitCode is that of the command. When ctx ends, the checks clean up and the
 // result is partial; if none had begun, the error is that of ctx. Other errors wrap
 // [ErrConfig], [ErrNoBroker], [ErrNoChecks] or [ErrReport], or are a fault of
-// mqttcheck. Several runs may go on at the same time.
+// mqttcheck. With any error but ErrReport the result is empty, and its ExitCode means
+// nothing. Several runs may go on at the same time.
 func Run(ctx context.Context, c Config) (reports.Result, error) {
 	started := time.Now()
 	p, err := newPlan(c)

@@ -71,6 +71,10 @@ func TestErrorsHaveAKind(t *testing.T) {
 		{runner.Config{URL: url, Baseline: file + ".missing"}, runner.ErrConfig, "file.missing"},
 		{runner.Config{URL: url, Baseline: file, Reports: runner.Reports{JSON: file}}, runner.ErrConfig, file},
 		{runner.Config{URL: url, Start: "true", Restart: func(bool) error { return nil }}, runner.ErrConfig, "both"},
+		{runner.Config{URL: url, Password: "p"}, runner.ErrConfig, "needs a user name"},
+		{runner.Config{URL: url, Second: -1}, runner.ErrConfig, "above 0"},
+		{runner.Config{URL: url, Variants: map[string]string{"no-retain": "junk"}}, runner.ErrConfig, "the variant no-retain"},
+		{runner.Config{URL: "mqtt://ann:s3cret-word@127.0.0.1:1", Start: "echo bad option s3cret-word; exit 1"}, runner.ErrNoBroker, "bad option ***"},
 		{runner.Config{URL: brokertest.Nobody(t)}, runner.ErrNoBroker, "connection refused"},
 		{runner.Config{URL: url, Select: []string{"v311/3.99"}}, runner.ErrNoChecks, "no statement is in section"},
 		{runner.Config{URL: url, Versions: []string{"5"}}, runner.ErrNoChecks, "offers none"},
@@ -117,8 +121,8 @@ func TestABaselineIsWrittenReadAndChecked(t *testing.T) {
 
 	second, talk := judge(t, c)
 
-	if second.ExitCode() != 0 || strings.Count(talk, "warning") != 1 || !strings.Contains(talk, "no-such-check") {
-		t.Errorf("exit %d, want 0 and one warning:\n%s", second.ExitCode(), talk)
+	if second.ExitCode() != 0 || strings.Count(talk, ": line ") != 1 || !strings.Contains(talk, "selected checks alone") || !strings.Contains(talk, "no-such-check") {
+		t.Errorf("exit %d, want 0 and warnings of the line and of the selection:\n%s", second.ExitCode(), talk)
 	}
 }
 
@@ -143,6 +147,17 @@ func TestRestartHook(t *testing.T) {
 	}
 	if result.ExitCode() != 0 || !slices.ContainsFunc(result.Observations, kept) {
 		t.Errorf("exit %d, observed %+v", result.ExitCode(), result.Observations)
+	}
+}
+
+func TestABrokerThatDoesNotRestartIsGone(t *testing.T) {
+	t.Parallel()
+	url := brokertest.Reference(t, reference.Options{}).URL()
+
+	result, talk := judge(t, runner.Config{URL: url, Restart: func(bool) error { return errors.New("no disk") }, Select: []string{"v5/4.1/state-after-restart/killed"}})
+
+	if result.ExitCode() != 3 || !strings.Contains(talk, "did not start again: no disk") {
+		t.Errorf("exit %d: %s", result.ExitCode(), talk)
 	}
 }
 

@@ -3,7 +3,10 @@ package runner
 import (
 	"context"
 	"fmt"
+	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -29,6 +32,12 @@ func Test(t *testing.T, c Config) reports.Result {
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-min(cleanupTime, time.Until(deadline)/4)))
 		defer cancel()
 	}
+	if c.Start != "" {
+		// The broker has a process group of its own, and would outlive a Ctrl-C.
+		var stop context.CancelFunc
+		ctx, stop = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+		defer stop()
+	}
 	if c.Progress == nil {
 		c.Progress = t.Output()
 	}
@@ -46,7 +55,7 @@ func Test(t *testing.T, c Config) reports.Result {
 	}
 	switch code := result.Run.ExitCode; {
 	case result.Run.Interrupted:
-		t.Error("mqttcheck: the run was interrupted before its end: give go test a longer -timeout")
+		t.Error("mqttcheck: the run was interrupted, by a signal or by the -timeout of go test")
 	case result.Run.Partial:
 		t.Errorf("mqttcheck: the run ended early: %s", result.Run.PartialReason)
 	case code == exitNothingTested:
