@@ -29,12 +29,13 @@ const (
 )
 
 // bundles puts defects together that have no statement and no decision of the server in
-// common. What is not in the kill matrix is alone.
+// common. What is not in the kill matrix, or harms other clients, is alone; those come first,
+// since they take longest.
 func bundles(defects []core.Defect, recorded map[string]kills) [][]core.Defect {
 	var alone, list [][]core.Defect
 	var taken [][]string // by each bundle of the list
 	for _, d := range defects {
-		if width := len(recorded[d.Name]); width == 0 || width > widest {
+		if width := len(recorded[d.Name]); width == 0 || width > widest || crossesClients.MatchString(d.Name) {
 			alone = append(alone, []core.Defect{d})
 			continue
 		}
@@ -49,7 +50,7 @@ func bundles(defects []core.Defect, recorded map[string]kills) [][]core.Defect {
 		}
 		list[at], taken[at] = append(list[at], d), append(taken[at], own...)
 	}
-	return append(list, alone...)
+	return append(alone, list...)
 }
 
 // tryAll tries defects on the whole suite.

@@ -3,6 +3,7 @@ package proof
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +22,7 @@ type trial struct {
 	kills    kills
 	evidence map[kill]string // what the check said
 	errors   []string        // of the suite itself
+	whole    bool            // it has met the whole suite
 }
 
 // add takes in the result of a run with the defect.
@@ -103,9 +105,13 @@ type prover struct {
 	run func(defects []core.Defect, selectors []string) reports.Result
 }
 
-// trialsAtATime is how many defects or bundles are tried beside each other. Most of a
+// trialsAtATime is how many defects or bundles are tried beside each other. Much of a
 // trial is waiting.
-const trialsAtATime = 5
+const trialsAtATime = 8
+
+// crossesClients names the defects by which what one client does harms another. Under
+// them a check can fail for what the check beside it does, so they meet one at a time.
+var crossesClients = regexp.MustCompile(`-(ends?|cuts)-others$|^(aliases-of-everybody|assigned-ids-alike|sessions-mixed-up|will-of-another|will-of-the-last)$`)
 
 // fast is the pace of the whole proof: protocol seconds are shorter than real ones.
 var fast = runner.Config{Timeout: time.Second, Second: 250 * time.Millisecond}
@@ -115,8 +121,8 @@ func newProver(t *testing.T, pace runner.Config) prover {
 	wholeSuites := make(chan bool, 2) // more would starve each other of CPU
 	run := func(defects []core.Defect, selectors []string) reports.Result {
 		c := pace
-		c.Select, c.Procs = selectors, 2
-		if len(selectors) == 0 {
+		c.Select, c.Procs = selectors, 1
+		if len(selectors) == 0 && !crossesClients.MatchString(defects[0].Name) {
 			c.Procs = 8
 			wholeSuites <- true
 			defer func() { <-wholeSuites }()
@@ -132,6 +138,10 @@ func newProver(t *testing.T, pace runner.Config) prover {
 
 // try judges the reference broker with the defect of the trial alone.
 func (p prover) try(tr *trial, selectors []string) {
+	if tr.whole {
+		return
+	}
+	tr.whole = len(selectors) == 0
 	alone := []core.Defect{tr.defect}
 	result := p.run(alone, selectors)
 	tr.add(p.all, result)
