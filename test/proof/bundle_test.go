@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -86,14 +87,14 @@ func (p prover) screen(trials []trial) {
 	var together trial
 	together.add(p.all, result)
 	trials[0].errors = append(trials[0].errors, together.errors...)
-	for i := range trials {
+	inParallel(len(trials), 3, func(i int) {
 		tr := &trials[i]
 		p.try(tr, append(p.own(tr.defect), p.selecting(open)...))
 		if slices.ContainsFunc(tr.kills, func(k kill) bool { return !open[k.target()] }) {
 			p.t.Logf("%s meets the whole suite alone: its bundle hides some of it", tr.defect.Name)
 			p.try(tr, nil)
 		}
-	}
+	})
 	// What no defect kills alone they may kill together.
 	left := unexplained(together.kills, trials)
 	if len(left) > 0 {
@@ -199,8 +200,11 @@ func TestBundlesHideNothing(t *testing.T) {
 
 func TestAFailureThatShowsOnceInABundleStands(t *testing.T) {
 	const one, two, innocent = "v5/MQTT-3.3.2-7", "v5/MQTT-3.1.2-25", "v5/MQTT-3.3.2-8"
+	var mu sync.Mutex
 	came := map[string]reports.Verdict{innocent: reports.Fail}
 	run := func(defects []core.Defect, _ []string) reports.Result {
+		mu.Lock()
+		defer mu.Unlock()
 		defer clear(came)
 		for _, d := range defects {
 			came[d.Breaks[0]] = reports.Fail

@@ -107,11 +107,11 @@ type prover struct {
 
 // trialsAtATime is how many defects or bundles are tried beside each other. Much of a
 // trial is waiting.
-const trialsAtATime = 8
+const trialsAtATime = 6
 
 // crossesClients names the defects by which what one client does harms another. Under
 // them a check can fail for what the check beside it does, so they meet one at a time.
-var crossesClients = regexp.MustCompile(`-(ends?|cuts)-others$|^(aliases-of-everybody|assigned-ids-alike|sessions-mixed-up|will-of-another|will-of-the-last)$`)
+var crossesClients = regexp.MustCompile(`-(ends?|cuts)-others$|^(aliases-of-everybody|assigned-ids-alike|identifiers-for-5-only|sessions-mixed-up|will-of-another|will-of-the-last)$`)
 
 // fast is the pace of the whole proof: protocol seconds are shorter than real ones.
 var fast = runner.Config{Timeout: time.Second, Second: 250 * time.Millisecond}
