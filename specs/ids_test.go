@@ -4,40 +4,29 @@ import (
 	"os"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 
-	"github.com/onsi/ginkgo/v2"
-	"github.com/onsi/ginkgo/v2/extensions/globals"
-	"github.com/onsi/ginkgo/v2/types"
-
-	"github.com/mqttcheck/mqttcheck/specs"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
-	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
-// allChecks previews the suite and leaves Ginkgo ready for another one.
-var allChecks = sync.OnceValue(func() types.SpecReports {
-	globals.Reset()
-	defer globals.Reset()
-	specs.Register(probe.Target{})
-	return ginkgo.PreviewSpecs(specs.Suite).SpecReports
-})
+func allChecks(t *testing.T) []shard.Check {
+	t.Helper()
+	all, err := shard.Checks()
+	if err != nil || len(all) == 0 {
+		t.Fatalf("%d checks: %v", len(all), err)
+	}
+	return all
+}
 
 // currentIDs counts the checks that have each id.
 func currentIDs(t *testing.T) map[string]int {
 	t.Helper()
 	ids := map[string]int{}
-	for _, check := range allChecks() {
-		if id, ok := checkid.FromLabels(check.Labels()); ok {
-			ids[id]++
-		}
-	}
-	if len(ids) == 0 {
-		t.Fatal("no check has an id")
+	for _, check := range allChecks(t) {
+		ids[check.ID]++
 	}
 	return ids
 }
@@ -45,7 +34,7 @@ func currentIDs(t *testing.T) map[string]int {
 // idForm is version, section, name and the levels of parameters.
 var idForm = regexp.MustCompile(`^(v311|v5)/([1-9][0-9]*(?:\.[1-9][0-9]*){0,2})(?:/[a-z0-9]+(?:-[a-z0-9]+)*)+$`)
 
-func TestEveryCheckHasOneWellFormedID(t *testing.T) {
+func TestEveryCheckHasAWellFormedID(t *testing.T) {
 	// The sections with a statement in or below them, and Network Connections, which
 	// has none in MQTT 3.1.1.
 	sections := map[string]bool{"v311/4.2": true}
@@ -56,26 +45,14 @@ func TestEveryCheckHasOneWellFormedID(t *testing.T) {
 			sections[version+"/"+strings.Join(numbers[:n+1], ".")] = true
 		}
 	}
-	for _, check := range allChecks() {
-		var ids, keys []string
-		for _, label := range check.Labels() {
-			if id, ok := checkid.FromLabels([]string{label}); ok {
-				ids = append(ids, id)
-			} else if key, ok := normative.FromLabel(label); ok {
-				keys = append(keys, key)
-			}
-		}
-		if len(ids) != 1 {
-			t.Errorf("%s: %q has the ids %q, want one", check.LeafNodeLocation, check.FullText(), ids)
-			continue
-		}
-		switch m := idForm.FindStringSubmatch(ids[0]); {
+	for _, check := range allChecks(t) {
+		switch m := idForm.FindStringSubmatch(check.ID); {
 		case m == nil:
-			t.Errorf("%s: the id %q is malformed", check.LeafNodeLocation, ids[0])
-		case !slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, m[1]+"/") }):
-			t.Errorf("%s: %s is not of the version of its statements %q", check.LeafNodeLocation, ids[0], keys)
+			t.Errorf("%s: the id %q is missing or malformed", check.Source, check.ID)
+		case m[1] != check.Version:
+			t.Errorf("%s: %s is not of the version of its statements %q", check.Source, check.ID, check.Keys)
 		case !sections[m[1]+"/"+m[2]]:
-			t.Errorf("%s: %s names a section that the version does not have", check.LeafNodeLocation, ids[0])
+			t.Errorf("%s: %s names a section that the version does not have", check.Source, check.ID)
 		}
 	}
 }

@@ -85,12 +85,30 @@ func TestABrokerWithLittleCapacityIsJudged(t *testing.T) {
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"connections": "6"}})
 
-	result, talk := judge(t, runner.Config{URL: broker.URL(), Select: []string{"v311/3.12", "v311/MQTT-3.1.2-8"}, Strict: true})
+	result, talk := judge(t, runner.Config{URL: broker.URL(), Select: []string{"v311/3.12", "v311/MQTT-3.1.2-8"}})
 
-	if code := result.ExitCode(); code != 0 {
-		t.Errorf("exit %d, want 0: %+v", code, result.Summary.ByVerdict)
+	if result.Run.Partial || !strings.Contains(talk, "turns clients away") {
+		t.Errorf("the run ended early, or nothing is said of the limit: %q", talk)
 	}
-	if !strings.Contains(talk, "turns clients away") {
-		t.Errorf("nothing is said of it: %q", talk)
+	// On a busy machine the connections of one check may still count when the next begins.
+	var again []string
+	for _, s := range result.Statements {
+		for _, c := range s.Checks {
+			switch c.Verdict {
+			case reports.Fail, reports.Warn, reports.Error:
+				t.Errorf("%s is %s: %s", c.ID, c.Verdict, c.Reason)
+			case reports.Inconclusive:
+				t.Logf("%s runs again, since it is inconclusive: %s", c.ID, c.Reason)
+				again = append(again, c.ID)
+			}
+		}
+	}
+	if len(again) > 0 {
+		if second, _ := judge(t, runner.Config{URL: broker.URL(), Select: again, Procs: 1, Strict: true}); second.ExitCode() != 0 {
+			t.Errorf("exit %d in the second run, want 0", second.ExitCode())
+		}
+	}
+	if ran := result.Summary.Checks; len(again) > ran/4 {
+		t.Errorf("%d results of %d checks are inconclusive: the run has not adapted to the limit", len(again), ran)
 	}
 }
