@@ -30,11 +30,16 @@ func TestMosquittoIsJudgedAsArgued(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := runner.Config{URL: plain, Also: []string{web, secure}, TLS: wire.TLS{CA: ca}, Exclusive: true}
+	limited, small, err := proc.StartMosquitto(t.Context(), t.TempDir(), "max_packet_size 512")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = limited.Stop() })
+	c := runner.Config{URL: plain, Variants: map[string]string{"small-packets": small}, Also: []string{web, secure}, TLS: wire.TLS{CA: ca}, Exclusive: true}
 
 	tcp := judge(t, c)
 
-	argued.hold(t, tcp, map[string]int{"v311": 122, "v5": 190})
+	argued.hold(t, tcp, map[string]int{"v311": 121, "v5": 189})
 	for _, c.URL = range []string{web, secure} {
 		c.Versions = []string{"3.1.1"}
 		other := judge(t, c)
