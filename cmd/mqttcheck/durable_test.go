@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -70,6 +71,7 @@ func takes(c *wire.Conn, wait time.Duration) (wire.Received, bool) {
 // at QoS 2, and remembers what is open as a client should.
 type sender struct {
 	next int
+	sent atomic.Int64 // next, for another goroutine
 	open map[uint16]*opened
 	ids  uint16
 	lost error
@@ -105,10 +107,11 @@ func (s *sender) publishing(c *wire.Conn, stop <-chan struct{}) {
 			s.ids++
 			p := wire.Publish{Topic: "t", QoS: byte(1 + s.next%2), ID: s.ids, Payload: fmt.Sprint(s.next)}
 			s.next++
+			s.sent.Add(1)
 			s.open[p.ID] = &opened{publish: p}
 			_ = c.Send(p)
 		}
-		r, ok := takes(c, 5*time.Second)
+		r, ok := takes(c, time.Minute)
 		if !ok {
 			return
 		}
@@ -175,7 +178,7 @@ func TestKilledBrokerLosesNothing(t *testing.T) {
 	r := &taker{open: map[uint16]bool{}, count: map[string]int{}}
 	c := b.dial(lasting("taker"))
 	_ = c.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: "t", QoS: 2}, {Filter: "will", QoS: 1}}})
-	r.receiving(c, 200*time.Millisecond)
+	await(t, c, wire.SUBACK)
 	_ = c.Close()
 	kills := 6
 	if testing.Short() {
@@ -184,13 +187,16 @@ func TestKilledBrokerLosesNothing(t *testing.T) {
 	for round := range kills {
 		will := lasting("dying")
 		will.Will = &wire.Will{Topic: "will", Payload: fmt.Append(nil, round), QoS: 1}
-		b.dial(will)
+		await(t, b.dial(will), wire.CONNACK)
 		ended := make(chan struct{}, 2)
 		stop := make(chan struct{})
 		from, to := b.dial(lasting("sender")), b.dial(lasting("taker"))
+		enough := s.sent.Load() + int64(40+37*round)
 		go func() { s.publishing(from, stop); ended <- struct{}{} }()
 		go func() { r.receiving(to, time.Minute); ended <- struct{}{} }()
-		time.Sleep(50*time.Millisecond + time.Duration(round)*37*time.Millisecond)
+		for deadline := time.Now().Add(time.Minute); s.sent.Load() < enough && time.Now().Before(deadline); {
+			time.Sleep(time.Millisecond)
+		}
 		b.kill()
 		<-ended
 		<-ended
@@ -199,7 +205,10 @@ func TestKilledBrokerLosesNothing(t *testing.T) {
 	done := make(chan struct{})
 	close(done)
 	s.publishing(b.dial(lasting("sender")), done)
-	r.receiving(b.dial(lasting("taker")), time.Second)
+	last := b.dial(lasting("taker"))
+	for tries := 0; tries == 0 || tries < 30 && len(r.count) < s.next+kills; tries++ {
+		r.receiving(last, time.Second) // until all has come and a second has brought nothing more
+	}
 	if s.lost != nil || len(s.open) > 0 || s.next < 20*kills {
 		t.Errorf("%d published, %d open; %v", s.next, len(s.open), s.lost)
 	}
@@ -231,7 +240,9 @@ func TestRetainedMessagesOutliveTheBroker(t *testing.T) {
 		_ = c.Send(wire.Publish{Topic: p.topic, QoS: 1, ID: 1, Retain: true, Payload: "x", Properties: wire.Properties{{ID: wire.MessageExpiryInterval, Int: p.expiry}}})
 	}
 	_ = c.Send(wire.Publish{Topic: "r/gone", QoS: 1, ID: 2, Retain: true})
-	awaitAcks(t, c, 4)
+	for range 4 {
+		await(t, c, wire.PUBACK)
+	}
 	brief := lasting("brief")
 	brief.Properties[0].Int = 1
 	d := b.dial(brief)
@@ -265,11 +276,9 @@ func TestRetainedMessagesOutliveTheBroker(t *testing.T) {
 	b.kill()
 }
 
-func awaitAcks(t *testing.T, c *wire.Conn, n int) {
+func await(t *testing.T, c *wire.Conn, kind wire.Type) {
 	t.Helper()
-	for range n {
-		if _, status := c.Take(time.Now().Add(10*time.Second), func(r wire.Received) bool { return r.Type == wire.PUBACK }); status != wire.Got {
-			t.Fatal("no PUBACK")
-		}
+	if _, status := c.Take(time.Now().Add(time.Minute), func(r wire.Received) bool { return r.Type == kind }); status != wire.Got {
+		t.Fatalf("no %s", kind)
 	}
 }
