@@ -35,7 +35,26 @@ type RunInfo struct {
 	Broker        Broker
 	BaselineFile  string // "": there is no baseline
 	Known         []Known
+	Incidents     []Incident
 }
+
+// Incident is a broker that died or stopped serving during the run.
+type Incident struct {
+	Kind      IncidentKind
+	Checks    []string // ids of the checks that may have caused it, the most likely first
+	Observed  string   // what the control round trip saw
+	Restarted bool     // the broker was restarted, and the run went on
+}
+
+// IncidentKind is how a broker stopped serving.
+type IncidentKind string
+
+// The kinds of incidents.
+const (
+	Died           IncidentKind = "died"
+	Stalled        IncidentKind = "stalled"         // it served nobody for a time
+	StoppedRouting IncidentKind = "stopped-routing" // it accepts clients and delivers nothing
+)
 
 // Build makes the result of a run from the reports of its specs. Specs that a
 // filter kept from running are left out. What a broker sent may stand anywhere

@@ -50,6 +50,7 @@ func register(target probe.Target, v version, only []int) {
 			if offered, known := b.Offered[v.prefix]; known && !offered {
 				probe.Unsupported("the broker does not offer %s", v.name)
 			}
+			b.Require(NeedsOf(CurrentSpecReport().Labels())...)
 		})
 		// With a context an interruption lets it go on: what the spec made is
 		// taken away from the broker.

@@ -72,7 +72,8 @@ func (s *spec) enlist(c *Client) bool {
 type Standing struct {
 	Evidence   []string         `json:"evidence"`
 	Violations []wire.Violation `json:"violations"`
-	Sent       []string         `json:"sent,omitempty"` // the keys of the Reason Codes that came
+	Sent       []string         `json:"sent,omitempty"`   // the keys of the Reason Codes that came
+	Judged     []Outcome        `json:"judged,omitempty"` // what the judge found in the whole history
 }
 
 // Waits tells the parent which packets were waited for in vain, and which came, and
@@ -83,6 +84,9 @@ type Waits struct {
 	NoRoom     bool            `json:"noRoom,omitempty"`     // a client was refused, maybe for that
 	TurnedAway bool            `json:"turnedAway,omitempty"` // and one surely
 	SentAway   bool            `json:"sentAway,omitempty"`   // one that was accepted, for no fault of its own
+	// Longest is the longest wait for a packet, or a close, that did come.
+	Longest    time.Duration `json:"longest,omitempty"`
+	LongestFor string        `json:"longestFor,omitempty"`
 }
 
 // NoRoom tells whether a CONNACK refuses a client not for what it is, but because
@@ -150,8 +154,11 @@ func (b *Broker) End() {
 	if len(left) > 0 {
 		attach("leftovers", left)
 	}
+	for _, o := range slices.Concat(outcomes, standing.Judged) {
+		s.trace.Keep(o.Marks...)
+	}
 	failed := ginkgo.CurrentSpecReport().Failed()
-	if len(outcomes) > 0 || len(standing.Violations) > 0 || failed {
+	if len(outcomes) > 0 || len(standing.Violations) > 0 || len(standing.Judged) > 0 || failed {
 		attach("trace", s.trace)
 	}
 }

@@ -48,6 +48,11 @@ type Target struct {
 	// Lacks names features that the broker evidently has not, with what was
 	// seen: by "v311:retain", "v5:shared" and the like.
 	Lacks map[string]string `json:"lacks,omitempty"`
+	// Features is the measured profile: by "v311:retain", "v5:shared" and the like. What
+	// was not measured counts as working.
+	Features map[string]Support `json:"features,omitempty"`
+	// ResumeDelay is how long a resumed Session was measured to hold back what is queued.
+	ResumeDelay time.Duration `json:"resumeDelay,omitempty"`
 	// Unseen names the kinds of packet that a run has waited for in vain and
 	// never seen: the wait for them is short, and what then expires is
 	// inconclusive.

@@ -7,11 +7,13 @@ import (
 	"runtime"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/normative"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Outcome is what a spec found, as it travels in its report entry "verdict".
@@ -21,7 +23,40 @@ type Outcome struct {
 	Reason    string `json:"reason,omitempty"`
 	Expected  string `json:"expected,omitempty"`
 	Observed  string `json:"observed,omitempty"`
+	// Marks point at the events of the trace that prove it.
+	Marks []wire.Mark `json:"marks,omitempty"`
+	// Absence tells that it rests on something that did not come in time, and so needs
+	// a Confirmation. Anything else is proved by a packet.
+	Absence bool `json:"absence,omitempty"`
+	// Cause names the rule or the assertion: the same in every check that has it.
+	Cause string `json:"cause,omitempty"`
+	// BlockedBy is the statement whose violation broke the premise of the check.
+	BlockedBy string `json:"blockedBy,omitempty"`
 }
+
+// Confirmation is what a second run, with the broker otherwise idle and longer waits,
+// showed of an Outcome that rests on absence. It travels in the report entry
+// "confirmation" of the first run.
+type Confirmation struct {
+	Statement string             `json:"statement"`
+	Cause     string             `json:"cause"`
+	Result    ConfirmationResult `json:"result"`
+	// After is how long the packet took, for Late.
+	After time.Duration `json:"after,omitempty"`
+	// Reason says why there was no fair second run, for Unconfirmed.
+	Reason string `json:"reason,omitempty"`
+}
+
+// ConfirmationResult is how a second run came out.
+type ConfirmationResult string
+
+// The results of a confirmation.
+const (
+	Confirmed    ConfirmationResult = "confirmed"    // it was missing again
+	Intermittent ConfirmationResult = "intermittent" // it came in time
+	Late         ConfirmationResult = "late"         // it came, after the first run would have given up
+	Unconfirmed  ConfirmationResult = "unconfirmed"  // the second run did not get that far
+)
 
 // current is the running spec: Gomega's fail handler has no other way to it.
 var current atomic.Pointer[spec]

@@ -44,6 +44,8 @@ type Options struct {
 	// WriteTimeout bounds each write to a broker that does not read. 0 means
 	// 10 seconds.
 	WriteTimeout time.Duration
+
+	url string
 }
 
 // Status tells how a wait ended.
@@ -68,6 +70,8 @@ type Received struct {
 	Again  bool  // a message of MQTT 3.1.1 that has come on this connection before
 	// Topic is the Topic Name of a PUBLISH, also where it has only a Topic Alias.
 	Topic string
+	// Event shows the packet in the Trace of its connection.
+	Event EventID
 
 	padded bool // a Variable Byte Integer is longer than need be
 	secret bool // the trace has masked a secret in it
@@ -79,6 +83,8 @@ type Conn struct {
 	name    string
 	version Version
 	trace   *Trace
+	index   int         // in the history of the trace
+	over    atomic.Bool // the history has the end of the connection
 	nc      net.Conn
 	done    chan struct{}
 
@@ -105,6 +111,7 @@ func Dial(ctx context.Context, a Address, o Options) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.url = a.URL
 	return newConn(nc, o), nil
 }
 
@@ -115,6 +122,7 @@ func newConn(nc net.Conn, o Options) *Conn {
 		maxPacket: o.MaxPacket, writeTimeout: o.WriteTimeout,
 		checker: newChecker(o.Version),
 	}
+	c.index = c.trace.opened(ConnInfo{Name: o.Name, Version: o.Version, URL: o.url})
 	if c.maxPacket <= 0 {
 		c.maxPacket = maxPacket
 	}
@@ -167,7 +175,7 @@ func (c *Conn) SendSplit(b []byte, n int) error {
 func (c *Conn) record(raw []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.traceSent(c.checker.rest, raw)
+	c.trace.step(Step{Kind: StepSent, Conn: c.index, Event: c.traceSent(c.checker.rest, raw), Bytes: raw})
 	c.checker.sent(raw)
 }
 
@@ -185,7 +193,7 @@ func (c *Conn) write(b []byte) error {
 // TLS as they do it, before); reading goes on. On a connection that has ended it
 // does nothing.
 func (c *Conn) CloseWrite() error {
-	c.trace.Note(c.name, "the client ends its half of the connection (FIN)")
+	c.trace.step(Step{Kind: StepHalfClosed, Conn: c.index, Event: c.trace.note(c.name, "the client ends its half of the connection (FIN)")})
 	if err := closeWrite(c.nc); !errors.Is(err, net.ErrClosed) {
 		return err
 	}
@@ -195,6 +203,7 @@ func (c *Conn) CloseWrite() error {
 // Close ends the connection (FIN) and waits until its reader has stopped. On a
 // connection that has ended it does nothing.
 func (c *Conn) Close() error {
+	c.traceEnd(StepCut, 0)
 	err := c.nc.Close()
 	<-c.done
 	if errors.Is(err, net.ErrClosed) {
@@ -205,7 +214,7 @@ func (c *Conn) Close() error {
 
 // Reset ends the connection with a reset (RST) where the transport can.
 func (c *Conn) Reset() error {
-	c.trace.Note(c.name, "the client resets the connection (RST)")
+	c.traceEnd(StepCut, c.trace.note(c.name, "the client resets the connection (RST)"))
 	if tcp, ok := underlying(c.nc).(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0)
 		// Before a layer above can say goodbye.

@@ -29,7 +29,11 @@ func (c *Conn) read() {
 	if closed := (closeFrame{}); errors.As(err, &closed) {
 		c.traceText(closed.reason)
 	}
-	c.trace.Note(c.name, "%v", describe(err))
+	kind := StepEnded
+	if errors.Is(err, ErrTooMuch) || errors.Is(err, errEnough) {
+		kind = StepCut
+	}
+	c.traceEnd(kind, c.trace.note(c.name, "%v", describe(err)))
 }
 
 // counted counts the bytes that are read.
@@ -95,7 +99,7 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r.Topic = c.checker.topicOf(r)
-	r.secret = c.traceReceived(r)
+	r.Event, r.secret = c.traceReceived(r)
 	c.bytes += cost(r)
 	if c.bytes > maxReceived || len(c.history) >= maxCount {
 		return errFlood
@@ -103,6 +107,7 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	r.Seq = len(c.history) + 1
 	r.Again = c.checker.repeats(r)
 	c.checker.received(r)
+	c.trace.step(Step{Kind: StepReceived, Conn: c.index, Event: r.Event, Packet: r})
 	c.history = append(c.history, r)
 	c.taken = append(c.taken, false)
 	close(c.arrived)

@@ -16,18 +16,18 @@ func confidential(b []byte) bool {
 // traceSent records a write that follows the unfinished beginning of a packet. The
 // parts of a packet with credentials are not shown one by one: they could not be masked,
 // and their number could tell a length.
-func (c *Conn) traceSent(unfinished, raw []byte) {
+func (c *Conn) traceSent(unfinished, raw []byte) EventID {
 	if c.trace == nil {
-		return
+		return 0
 	}
 	if confidential(unfinished) {
 		raw = slices.Concat(unfinished, raw)
 		if size, ok := FrameSize(raw); !ok && len(raw) < 5 || size > len(raw) {
-			return
+			return 0
 		}
 		c.trace.Note(c.name, "the rest of the packet goes out; it is shown as a whole")
 	}
-	c.trace.packet(c.name, c.trace.redactor.sent(raw, c.version), c.version, sent)
+	return c.trace.packet(c.name, c.trace.redactor.sent(raw, c.version), c.version, sent)
 }
 
 // traceFrames records the WebSocket frames that carry the data of one write; where
@@ -63,28 +63,34 @@ func (c *Conn) traceFrames(frames []WSFrame, data []byte) {
 }
 
 // traceReceived records a packet of the broker and tells whether it holds a secret.
-func (c *Conn) traceReceived(r Received) bool {
+func (c *Conn) traceReceived(r Received) (id EventID, secret bool) {
 	if c.trace == nil {
-		return false
+		return 0, false
 	}
 	shown, foreign, secret := c.trace.redactor.received(r, c.version, c.foreign)
 	c.foreign = c.foreign || foreign
-	c.trace.packet(c.name, shown, c.version, came)
-	return secret
+	return c.trace.packet(c.name, shown, c.version, came), secret
 }
 
 // traceTorn records the beginning of a packet with which the connection ended.
-func (c *Conn) traceTorn(raw []byte) {
+func (c *Conn) traceTorn(raw []byte) EventID {
 	if c.trace == nil {
-		return
+		return 0
 	}
 	shown := c.trace.redactor.torn(raw, c.version, c.foreign)
-	c.trace.add(Event{Client: c.name, Dir: "recv", Text: fmt.Sprintf("%d bytes that are not a whole packet", len(shown)), Bytes: shown})
+	return c.trace.add(Event{Client: c.name, Dir: "recv", Text: fmt.Sprintf("%d bytes that are not a whole packet", len(shown)), Bytes: shown})
 }
 
 // traceText tells the trace of a text that the broker sent outside of MQTT packets.
 func (c *Conn) traceText(text string) {
 	if c.trace != nil {
 		c.trace.redactor.outside(text)
+	}
+}
+
+// traceEnd records which side ended the connection: the first that did.
+func (c *Conn) traceEnd(kind StepKind, event EventID) {
+	if !c.over.Swap(true) {
+		c.trace.step(Step{Kind: kind, Conn: c.index, Event: event})
 	}
 }

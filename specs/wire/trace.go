@@ -14,10 +14,11 @@ import (
 // Limits of what a trace shows: a hostile broker must not make a report grow
 // without end.
 const (
-	maxEvents     = 300  // events shown; what lies between is counted
-	maxKept       = 8000 // events kept at all
-	maxEventBytes = 1024 // bytes of one packet
-	maxEventText  = 400  // bytes of its description
+	maxEvents     = 300    // events shown of the beginning and the end; what lies between is counted
+	maxKept       = 50_000 // events kept at all
+	aroundMark    = 10     // events shown on each side of a marked one
+	maxEventBytes = 1024   // bytes of one packet
+	maxEventText  = 400    // bytes of its description
 )
 
 // Trace is the packet log of one spec, shared by all its connections. It is
@@ -26,13 +27,18 @@ type Trace struct {
 	start    time.Time
 	redactor *redactor
 
-	mu      sync.Mutex
-	events  []entry
-	dropped int
+	mu     sync.Mutex
+	events []entry
+	last   EventID
+	marked []EventID
+
+	history   History
+	sentBytes int
 }
 
 // Event is one packet, or one thing that happened, on one connection.
 type Event struct {
+	ID     EventID       // 0 for the note that stands for events left out
 	At     time.Duration // since the trace began
 	Client string
 	Dir    string // "send" to the broker, "recv" from it, "note"
@@ -54,6 +60,7 @@ func (t *Trace) Redact(text string) string { return t.redactor.text(text) }
 
 // entry is an event that is put into words only when it is shown: most traces never are.
 type entry struct {
+	id    EventID
 	at    time.Duration
 	event func() Event
 }
@@ -66,68 +73,88 @@ func (e Event) bounded() Event {
 	return e
 }
 
-func (t *Trace) add(e Event) {
+func (t *Trace) add(e Event) EventID {
 	if t == nil {
-		return
+		return 0
 	}
 	e = e.bounded()
-	t.enter(func() Event { return e })
+	return t.enter(func() Event { return e })
 }
 
 // packet adds the bytes that are shown of a packet, of which describe makes the event. A long one is
 // described at once, so that it need not be kept.
-func (t *Trace) packet(client string, raw []byte, v Version, describe func(string, []byte, Version) Event) {
+func (t *Trace) packet(client string, raw []byte, v Version, describe func(string, []byte, Version) Event) EventID {
 	switch {
 	case t == nil:
+		return 0
 	case len(raw) > maxEventBytes:
-		t.add(describe(client, raw, v))
+		return t.add(describe(client, raw, v))
 	default:
 		kept := bytes.Clone(raw)
-		t.enter(func() Event { return describe(client, kept, v).bounded() })
+		return t.enter(func() Event { return describe(client, kept, v).bounded() })
 	}
 }
 
-func (t *Trace) enter(event func() Event) {
+func (t *Trace) enter(event func() Event) EventID {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.events) >= maxKept {
-		// What is shown is the beginning and the end.
-		t.dropped += maxKept - maxEvents
-		t.events = slices.Delete(t.events, maxEvents/2, maxKept-maxEvents/2)
+		t.events = t.worthShowing()
 	}
-	t.events = append(t.events, entry{time.Since(t.start), event})
+	t.last++
+	t.events = append(t.events, entry{t.last, time.Since(t.start), event})
+	return t.last
 }
 
 // Note adds a remark, such as that nothing came for a while.
-func (t *Trace) Note(client, format string, args ...any) {
+func (t *Trace) Note(client, format string, args ...any) { t.note(client, format, args...) }
+
+func (t *Trace) note(client, format string, args ...any) EventID {
 	if t == nil {
-		return
+		return 0
 	}
 	// It is cut only when it has been redacted: a part of a secret is not recognised.
 	text := short(fmt.Sprintf(format, args...), maxEventBytes)
-	t.enter(func() Event { return Event{Client: client, Dir: "note", Text: t.Redact(text)}.bounded() })
+	return t.enter(func() Event { return Event{Client: client, Dir: "note", Text: t.Redact(text)}.bounded() })
 }
 
-// Events returns the events so far; of very many, those in the middle are
-// replaced by a note.
+// Keep has the marked events shown, with those around them, however long the trace is.
+func (t *Trace) Keep(marks ...Mark) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, m := range marks {
+		if len(t.marked) < maxEvents && !slices.Contains(t.marked, m.Event) {
+			t.marked = append(t.marked, m.Event)
+		}
+	}
+}
+
+// worthShowing returns the beginning, the end, and what is near a marked event.
+func (t *Trace) worthShowing() []entry {
+	var list []entry
+	for i, e := range t.events {
+		near := func(id EventID) bool { return id-aroundMark <= e.id && e.id <= id+aroundMark }
+		if i < maxEvents/2 || i >= len(t.events)-maxEvents/2 || slices.ContainsFunc(t.marked, near) {
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+// Events returns the events so far. Of very many, each run that is left out is replaced
+// by a note.
 func (t *Trace) Events() []Event {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	n := len(t.events)
-	if n <= maxEvents && t.dropped == 0 {
-		return t.shown(t.events)
-	}
-	half := min(maxEvents/2, n/2)
-	list := t.shown(t.events[:half])
-	list = append(list, Event{At: t.events[half].at, Dir: "note", Text: fmt.Sprintf("%d more events", n-2*half+t.dropped)})
-	return append(list, t.shown(t.events[n-half:])...)
-}
-
-func (t *Trace) shown(entries []entry) []Event {
-	list := make([]Event, len(entries))
-	for i, e := range entries {
-		list[i] = e.event()
-		list[i].At, list[i].Client = e.at, t.Redact(list[i].Client)
+	list := []Event{}
+	var before EventID
+	for _, e := range t.worthShowing() {
+		if n := e.id - before - 1; n > 0 {
+			list = append(list, Event{At: e.at, Dir: "note", Text: fmt.Sprintf("%d more events", n)})
+		}
+		shown := e.event()
+		shown.ID, shown.At, shown.Client = e.id, e.at, t.Redact(shown.Client)
+		list, before = append(list, shown), e.id
 	}
 	return list
 }
@@ -135,6 +162,7 @@ func (t *Trace) shown(entries []entry) []Event {
 // MarshalJSON writes the events as a list.
 func (t *Trace) MarshalJSON() ([]byte, error) {
 	type event struct {
+		N      EventID `json:"n"`
 		Ms     float64 `json:"ms"`
 		Client string  `json:"client"`
 		Dir    string  `json:"dir"`
@@ -146,7 +174,7 @@ func (t *Trace) MarshalJSON() ([]byte, error) {
 	list := []event{}
 	for _, e := range t.Events() {
 		list = append(list, event{
-			Ms: float64(e.At.Microseconds()) / 1000, Client: e.Client, Dir: e.Dir,
+			N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: e.Client, Dir: e.Dir,
 			Type: e.Type, Text: e.Text, Hex: hex.EncodeToString(e.Bytes), Size: e.Size,
 		})
 	}
