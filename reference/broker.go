@@ -65,6 +65,7 @@ type Broker struct {
 	closing   sync.Once
 	spinning  sync.Once // by a defect
 	delay     time.Duration
+	readCost  time.Duration // for which each read keeps the server busy
 	bytes     bool
 	closes    policy.Closes
 	dropsHalf bool
@@ -110,6 +111,9 @@ func Start(o Options) (*Broker, error) {
 	}
 	chosen = server.Policy()
 	b.delay = time.Duration(chosen.Delay) * time.Millisecond
+	if chosen.Throughput > 0 {
+		b.readCost = o.Second / time.Duration(chosen.Throughput)
+	}
 	b.bytes = policy.Segments(chosen.Segments) == policy.SegmentsBytes
 	b.closes, b.dropsHalf = policy.Closes(chosen.Closes), policy.HalfClose(chosen.HalfClose) == policy.HalfCloseEnds
 	listen := o.Listen
@@ -156,8 +160,8 @@ func (b *Broker) Holding() core.Holding {
 	}
 }
 
-// Failed tells when the broker has ended by itself, and why: it can store
-// nothing any more. It is still to be closed.
+// Failed tells when the broker has ended by itself, and why: it can store nothing any
+// more, or a defect has crashed it, and then its addresses are free. It is still to be closed.
 func (b *Broker) Failed() <-chan error { return b.failed }
 
 // CA returns the certificates, as PEM, that a client has to trust for those that
@@ -166,7 +170,10 @@ func (b *Broker) CA() []byte { return b.ca }
 
 // Close tells the clients, ends all connections and listeners and waits until
 // nothing runs any more. It takes little longer than stopTime.
-func (b *Broker) Close() error {
+func (b *Broker) Close() error { return b.stop(b.partAll) }
+
+// stop ends the broker, once; takeLeave runs when no more clients are taken.
+func (b *Broker) stop(takeLeave func()) error {
 	var err error
 	b.closing.Do(func() {
 		for _, l := range b.listeners {
@@ -178,7 +185,7 @@ func (b *Broker) Close() error {
 			close(b.empty)
 		}
 		b.mu.Unlock()
-		b.partAll()
+		takeLeave()
 		close(b.done)
 		b.mu.Lock()
 		for _, l := range b.conns {
@@ -228,6 +235,13 @@ func (b *Broker) serve(server *core.Server) {
 		outputs, handled := b.handle(server, e)
 		if !b.carryOutAll(server, outputs) {
 			return
+		}
+		if crash := server.Err(); crash != nil {
+			go func() { b.failed <- errors.Join(crash, b.stop(func() {})) }()
+			return
+		}
+		if _, read := e.ev.(core.Received); read {
+			time.Sleep(b.readCost)
 		}
 		for _, done := range handled {
 			done <- struct{}{}

@@ -88,6 +88,9 @@ func (s *Server) Deadline() (at time.Time, ok bool) { return s.state.Deadline() 
 // It is empty unless the server is durable.
 func (s *Server) Changes() []Record { return convertAll(s.state.Changes(), publicRecord) }
 
+// Err returns why a defect has crashed the server, or nil. A crashed server ignores all events.
+func (s *Server) Err() error { return s.state.Crash }
+
 // Connections returns how many connections there are.
 func (s *Server) Connections() int { return s.state.Connections() }
 

@@ -11,7 +11,7 @@ type Defect struct {
 	Breaks []string
 	// About says in one sentence what the server does wrong.
 	About string
-	// Shows tells how it shows: Run, Warn, Hook or Fuzz.
+	// Shows tells how it shows: Run, Warn, Hook, Fuzz, Incident or Rare.
 	Shows string
 
 	source defects.Defect
@@ -23,6 +23,9 @@ const (
 	Warn = defects.Warn // a plain run has one more warning
 	Hook = defects.Hook // a run with variants, hooks or a target file fails
 	Fuzz = defects.Fuzz // the fuzzer finds it
+
+	Incident = defects.Incident // the broker dies, stalls or stops routing, and a run names the check
+	Rare     = defects.Rare     // a run may miss it
 )
 
 // Defects lists the defects.

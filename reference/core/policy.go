@@ -96,14 +96,19 @@ type subscriptionPolicy struct {
 // and how much of it.
 type statePolicy struct {
 	Clock      string // exact, seconds
-	Resumption string // at-once, later
+	Resumption string // at-once, later, paced
 	Notices    string // none, each, owed
 	Everything string // granted, refused
 	Limits     string // wide, narrow
 	Wills      string // at-once, swept
 	EmptyWill  string // accepted, refused
 
+	ExpiredRetained311 string // withheld, sent
+	TopicAccess        string // all, bench, mqttcheck
+
 	MinimumSessionExpiry int // seconds
+	SessionSweep         int // seconds
+	RetainedTopics       int // 0: the limit of the implementation
 }
 
 // connectionPolicy holds the policies that are about how a server answers on a
@@ -119,10 +124,16 @@ type connectionPolicy struct {
 	HalfClose   string // answered, ends
 	Connections int    // 0: no limit
 	Refusals    string // connack, close
-	Requests    string // in-turn, later
+	Requests    string // in-turn, later, uneven
 	Rigor       string // full, lenient
 
+	FullCode       string // 3, 5
+	Reconnects     string // any, once-a-second
+	EmptySubscribe string // close, suback
+	QoS0Pace       string // at-once, slow
+
 	ConnectTimeout int // seconds
+	Throughput     int // reads a second; 0: no limit
 }
 
 // PolicyInfo describes one policy.

@@ -31,6 +31,12 @@ func TestScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Those in testdata/field show what real brokers do, each by a policy or a defect.
+	field, err := readScripts("testdata/field/*.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	maps.Copy(files, field)
 	for file, want := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			got := runScript(t, want)
@@ -48,8 +54,10 @@ func TestScripts(t *testing.T) {
 }
 
 // scriptFiles returns the scripts in testdata by their paths.
-func scriptFiles() (map[string]string, error) {
-	files, err := filepath.Glob("testdata/*.txt")
+func scriptFiles() (map[string]string, error) { return readScripts("testdata/*.txt") }
+
+func readScripts(pattern string) (map[string]string, error) {
+	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) == 0 {
 		return nil, fmt.Errorf("no scripts: %w", err)
 	}

@@ -160,6 +160,16 @@ var unobserved = map[string]string{
 	"requests":         "it shows at times only, as overtaking does",
 	"wills":            "a will that comes late is a warning where it is more than a SHOULD allows",
 
+	"session-sweep":   "a Session that ends late is a warning",
+	"retained-topics": "checks that find the store full are blocked",
+	"topic-access":    "a run does not begin where it cannot exchange a message",
+	"full-code":       "the run says so when it meets a limit",
+	"reconnects":      "the run says so when it meets a limit",
+	"empty-subscribe": "only the close counts",
+	"qos0-pace":       "what comes late is a warning",
+	"throughput":      "how fast a server is is not a matter of the protocol",
+
+	"expired-retained-311":   "neither specification covers it",
 	"minimum-session-expiry": "it shows where a client asks for less, and what is kept longer does nobody harm",
 }
 

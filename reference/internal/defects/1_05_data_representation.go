@@ -2,7 +2,9 @@ package defects
 
 import (
 	"bytes"
+	"encoding/binary"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -155,5 +157,15 @@ var dataRepresentationDefects = []Defect{
 		About:  "A length may have more bytes than it needs.",
 		Breaks: []string{"v5/1.5.5-vbi-not-minimal"},
 		apply:  tolerate(packet.RuleShortestLength, packet.RuleShortestVarint),
+	},
+	{
+		Name: "length-in-characters", Shows: Run,
+		About:  "The length of the Topic Name in a PUBLISH that the server sends counts characters, not bytes.",
+		Breaks: []string{"v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"},
+		apply: changesBytes(packet.PUBLISH, func(b []byte) []byte {
+			body := bodyOf(b)
+			binary.BigEndian.PutUint16(body, uint16(utf8.RuneCount(body[2:afterString(body, 0)])))
+			return b
+		}),
 	},
 }

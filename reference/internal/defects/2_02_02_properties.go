@@ -2,6 +2,8 @@ package defects
 
 import (
 	"bytes"
+	"encoding/binary"
+	"slices"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -135,5 +137,28 @@ var propertyDefects = []Defect{
 			}
 			return b
 		}),
+	},
+	{
+		Name: "pubrel-echoes-properties", Shows: Run,
+		About:  "PUBREL has the properties of the PUBREC that it answers, also those that neither may have.",
+		Breaks: []string{"v5/2.2.2-server-packets-properties", "v5/2.2.2-property-not-for-acks"},
+		apply: func(f *faults) {
+			tolerate(packet.RulePropertyNotForAcks)(f)
+			var echo []byte // the Property Length and properties of the packet that is being processed
+			f.Frame = lookedAt(func(c *server.Conn, first byte, body []byte) {
+				echo = nil
+				if packet.Type(first>>4) == packet.PUBREC && c.ProblemInfo && len(body) > 4 {
+					echo = body[3:]
+				}
+			})
+			changesBytesV5(packet.PUBREL, func(p packet.Packet, b []byte) []byte {
+				if echo == nil {
+					return b
+				}
+				body := slices.Concat(bodyOf(b)[:2], []byte{byte(p.(*packet.Ack).Code)}, echo)
+				echo = nil
+				return append(binary.AppendUvarint([]byte{b[0]}, uint64(len(body))), body...)
+			})(f)
+		},
 	},
 }

@@ -357,4 +357,14 @@ var willDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "will-not-with-stored-session", Shows: Run,
+		About:  "In MQTT 3.1.1 the will of a client with Clean Session 0 is not published when the network connection breaks.",
+		Breaks: []string{"v311/MQTT-3.1.2-8"},
+		apply: func(f *faults) {
+			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
+				return due && (c.IsV5() || c.Expiry == 0 || why != server.Dropped)
+			}
+		},
+	},
 }

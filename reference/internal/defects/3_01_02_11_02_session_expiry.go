@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"time"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -141,6 +143,27 @@ var sessionExpiryDefects = []Defect{
 					se.Expiry = before[se]
 				}
 				before[se] = se.Expiry
+			}
+		},
+	},
+	{
+		Name: "first-expiry-holds", Shows: Run,
+		About: "A Session whose client is offline ends when the Session Expiry Interval of an earlier connection " +
+			"runs out.",
+		Breaks: []string{"v5/MQTT-3.1.2-23"},
+		apply: func(f *faults) {
+			var state *server.Server
+			ends := map[*server.Session]time.Time{}
+			f.Attached = func(s *server.Server, _ *server.Session, _ bool) { state = s }
+			f.SessionEnded = func(_ *server.Server, se *server.Session) { delete(ends, se) }
+			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+				if left := ends[c.Session].Sub(state.Now); left > 0 {
+					return min(seconds, uint32(left/state.Config.Second)+1)
+				}
+				if seconds != server.NeverExpires {
+					ends[c.Session] = state.IntervalEnd(seconds)
+				}
+				return seconds
 			}
 		},
 	},

@@ -148,6 +148,14 @@ var packetSizeDefects = []Defect{
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply:  miscountedAlong(by311, -1),
 	},
+	{
+		Name: "pingresp-any-size", Shows: Run,
+		About:  "CONNACK and PINGRESP are sent whatever the Maximum Packet Size of the client, even 1.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply: func(f *faults) {
+			f.SendsOversized = func(p packet.Packet) bool { return p.Type() == packet.CONNACK || p.Type() == packet.PINGRESP }
+		},
+	},
 }
 
 // anySizeAlong makes a defect of sending what takes a way whatever the client's

@@ -383,6 +383,23 @@ var connectPayloadDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "empty-will-closes", Shows: Warn,
+		About:  "A CONNECT whose will has no payload is closed without CONNACK.",
+		Breaks: []string{"v5/3.1.3.4-will-payload-binary", "v311/3.1.3.3-will-message-bytes"},
+		apply:  closesOnWill(func(w *packet.Will) bool { return len(w.Payload) == 0 }),
+	},
+	{
+		Name: "will-properties-close", Shows: Warn,
+		About: "A CONNECT whose will has a Payload Format Indicator, Content Type, Response Topic or Correlation " +
+			"Data is closed without CONNACK.",
+		Breaks: []string{"v5/3.1.3.2-will-properties-forwarded"},
+		apply: closesOnWill(func(w *packet.Will) bool {
+			ps := w.Properties
+			return ps.PayloadFormatIndicator != nil || ps.ContentType != nil || ps.ResponseTopic != nil ||
+				ps.CorrelationData != nil
+		}),
+	},
 }
 
 // malformedIf is the fault of taking some CONNECT packets for malformed, which MQTT 3.1.1
@@ -394,5 +411,18 @@ func malformedIf(text string, some func(*packet.Connect) bool) func(*faults) {
 			return malformed, some(p)
 		})
 		f.omitsRefusal = func(c *server.Conn, why server.Refusal) bool { return !c.IsV5() && why == malformed }
+	}
+}
+
+// closesOnWill makes a defect of closing, without a word, on some wills that are in order.
+func closesOnWill(some func(*packet.Will) bool) func(*faults) {
+	return func(f *faults) {
+		f.Admission = func(s *server.Server, c *server.Conn, p *packet.Connect) bool {
+			if p.Will == nil || !some(p.Will) {
+				return false
+			}
+			s.Close(c, server.Failed)
+			return true
+		}
 	}
 }

@@ -262,6 +262,28 @@ var connackFeatureDefects = []Defect{
 			return s.Policy.Shared && strings.HasPrefix(filter, "$share/")
 		}),
 	},
+	{
+		Name: "identifiers-missing", Shows: Run,
+		About:  "Subscription Identifiers are ignored, and CONNACK does not say that they are not available.",
+		Breaks: []string{"v5/3.2.2.3.12-subscription-id-available-value"},
+		apply:  ignoreIdentifiers,
+	},
+	{
+		Name: "features-missing", Shows: Run,
+		About: "A filter with $share is granted as a plain one, Subscription Identifiers and No Local are " +
+			"ignored, and CONNACK says nothing of it.",
+		Breaks: []string{
+			"v5/3.2.2.3.13-shared-available-value", "v5/3.2.2.3.12-subscription-id-available-value",
+			"v5/MQTT-3.8.3-3",
+		},
+		apply: func(f *faults) {
+			ignoreIdentifiers(f)
+			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
+				return "", filter, false, nil
+			}
+			f.NoLocal = func(*server.Subscription, *server.Message, bool) bool { return false }
+		},
+	},
 }
 
 // refusesFilters makes a defect of refusing some filters of MQTT 5.0 one by one.
@@ -290,3 +312,7 @@ func refusesFilters(code packet.ReasonCode, which func(s *server.Server, filter 
 
 // isAuth leaves AUTH alone, which has defects of its own.
 func isAuth(kind packet.Type) bool { return kind == packet.AUTH }
+
+func ignoreIdentifiers(f *faults) {
+	f.SubscriptionID = func(*server.Session, int, string, uint32) uint32 { return 0 }
+}

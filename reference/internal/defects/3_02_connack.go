@@ -232,4 +232,17 @@ var connackDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "connack-race", Shows: Rare,
+		About:  "For one resumed Session in 10 that holds messages, these are sent before CONNACK.",
+		Breaks: []string{"v5/MQTT-3.2.0-1", "v311/MQTT-3.2.0-1"},
+		apply: func(f *faults) {
+			loses := everyNth(10)
+			f.Accepted = func(sent []server.Output, connack int) {
+				if len(sent) > connack && loses() {
+					copy(sent, slices.Concat(sent[connack:], sent[:connack]))
+				}
+			}
+		},
+	},
 }

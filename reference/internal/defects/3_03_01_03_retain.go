@@ -1,6 +1,7 @@
 package defects
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -410,6 +411,24 @@ var retainDefects = []Defect{
 		About:  "In a payload that is retained, bytes that are no UTF-8 become question marks.",
 		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5", "v311/7.1.1-packet-format", "v5/7.1.1-packet-format"},
 		apply:  along(retainedPath, asText),
+	},
+	{
+		Name: "retained-local-to-node", Shows: Run,
+		About: "Connections go to two nodes in turn, which forward messages to each other but keep their retained " +
+			"messages to themselves.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
+		apply: func(f *faults) {
+			var nodes []map[string]*server.Message
+			f.Event = func(s *server.Server, ev server.Event) bool {
+				if nodes == nil {
+					nodes = append(nodes, s.Retained.ByTopic, maps.Clone(s.Retained.ByTopic))
+				}
+				if id, read := readFrom(ev); read {
+					s.Retained.ByTopic = nodes[id%2]
+				}
+				return false
+			}
+		},
 	},
 }
 

@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"math"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -115,6 +117,16 @@ var messageExpiryDefects = []Defect{
 		apply: along(by311, func(_ *server.Message, p *packet.Publish) {
 			day := uint32(86400)
 			p.Properties.MessageExpiryInterval = &day
+		}),
+	},
+	{
+		Name: "retained-expiry-invented", Shows: Warn,
+		About:  "A retained message without a Message Expiry Interval is sent with one of 2147483647 seconds.",
+		Breaks: []string{"v5/3.3.2.3.3-no-expiry"},
+		apply: along(retainedPath, func(m *server.Message, p *packet.Publish) {
+			if longest := uint32(math.MaxInt32); m.Expiry == nil {
+				p.Properties.MessageExpiryInterval = &longest
+			}
 		}),
 	},
 }

@@ -230,4 +230,21 @@ var unsubscribeDefects = []Defect{
 			f.Unsubscribed = func(*server.Session, *server.Subscription) { keep() }
 		},
 	},
+	{
+		Name: "unsubscribe-undone-by-resume", Shows: Run,
+		About:  "A subscription that UNSUBSCRIBE has removed is back when the Session is resumed.",
+		Breaks: []string{"v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"},
+		apply: func(f *faults) {
+			gone := map[*server.Session][]*server.Subscription{}
+			f.Unsubscribed = func(se *server.Session, sub *server.Subscription) { gone[se] = append(gone[se], sub) }
+			f.Attached = func(s *server.Server, se *server.Session, _ bool) {
+				for _, sub := range gone[se] {
+					if sub.Share == nil && se.Subs[sub.Filter] == nil {
+						s.AddSubscription(se, sub, "")
+					}
+				}
+				delete(gone, se)
+			}
+		},
+	},
 }

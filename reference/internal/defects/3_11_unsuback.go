@@ -40,4 +40,18 @@ var unsubackDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "unsuback-code-race", Shows: Rare,
+		About:  "One UNSUBACK in 20 has the Reason Code 0x01, which is not defined for it.",
+		Breaks: []string{"v5/MQTT-3.11.3-2"},
+		apply: func(f *faults) {
+			loses := everyNth(20)
+			f.unsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
+				if loses() {
+					return slices.Repeat([]packet.ReasonCode{packet.GrantedQoS1}, len(codes))
+				}
+				return codes
+			}
+		},
+	},
 }

@@ -431,4 +431,35 @@ var qosDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "qos2-answered-by-puback", Shows: Run,
+		About:  "In MQTT 3.1.1 a PUBLISH at QoS 2 is taken for one at QoS 1, and at most QoS 1 is granted.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v311/MQTT-3.3.4-1"},
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && !c.IsV5() {
+					m.QoS = min(m.QoS, 1)
+				}
+				if request, ok := p.(*packet.Subscribe); ok && !c.IsV5() {
+					for i, asked := range request.Subscriptions {
+						request.Subscriptions[i].QoS = min(asked.QoS, 1)
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "qos2-repeat-refused", Shows: Run,
+		About: "In MQTT 5.0 a retransmitted PUBLISH at QoS 2 gets PUBREC 0x91, and so does each later message with " +
+			"its Packet Identifier.",
+		Breaks: []string{"v5/MQTT-4.3.3-10"},
+		apply: publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+			if c.IsV5() && c.Session.Pending[p.ID] {
+				s.Send(c, &packet.Ack{Kind: packet.PUBREC, ID: p.ID, Code: packet.PacketIdentifierInUse})
+				return nil
+			}
+			return p
+		}),
+	},
 }

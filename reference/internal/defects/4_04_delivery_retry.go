@@ -121,4 +121,55 @@ var retryDefects = []Defect{
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.OnSubscribe }
 		},
 	},
+	{
+		Name: "retransmitted-every-second", Shows: Run,
+		About:  "What a client of MQTT 5.0 has not acknowledged is retransmitted every second while it stays connected.",
+		Breaks: []string{"v5/MQTT-4.4.0-1"},
+		apply:  retransmitsEvery(1),
+	},
+	{
+		Name: "publish-retransmitted-after-pubrel", Shows: Run,
+		About: "PUBLISH is retransmitted in the place of PUBREL; in MQTT 5.0 every 10 seconds, also to a client " +
+			"that stays connected.",
+		Breaks: []string{"v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1"},
+		apply: func(f *faults) {
+			retransmitsEvery(10)(f)
+			answering := false // a PUBREC
+			f.OmitsPubrel = func(*server.Conn) bool {
+				answering = true
+				return false
+			}
+			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if rel, ok := p.(*packet.Ack); ok && rel.Kind == packet.PUBREL {
+					if d := c.Session.ByID[rel.ID]; d != nil && !answering {
+						p = s.Publication(c, d)
+					}
+					answering = false
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "takeover-race", Shows: Rare,
+		About:  "After one take-over in 50 in MQTT 5.0, what was in flight is not retransmitted.",
+		Breaks: []string{"v5/MQTT-4.4.0-1"},
+		apply: func(f *faults) {
+			loses := everyNth(50)
+			var raced bool
+			f.StartsClean = func(p *packet.Connect, connected, clean bool) bool {
+				raced = p.Version == packet.V5 && connected && !clean && loses()
+				return clean
+			}
+			f.SkipsRetransmission = func(*server.Conn, *server.Delivery) bool { return raced }
+		},
+	},
+}
+
+// retransmitsEvery makes a defect of retransmitting to clients of MQTT 5.0 that stay connected.
+func retransmitsEvery(seconds float64) func(*faults) {
+	return func(f *faults) {
+		f.RetransmitsLive = func(*server.Delivery) bool { return true }
+		f.Limits = func(l *server.Limits) { l.RetransmitAfter = seconds }
+	}
 }

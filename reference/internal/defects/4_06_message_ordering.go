@@ -121,4 +121,20 @@ var orderingDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "backlog-overtaken", Shows: Rare,
+		About: "What a resumed Session holds begins to come after 15 seconds, one message every 10 seconds, and " +
+			"new messages overtake it.",
+		Breaks: []string{
+			"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-6", "v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-5",
+		},
+		apply: func(f *faults) {
+			f.Limits = func(l *server.Limits) { l.BacklogDelay, l.BacklogInterval = 15, 10 }
+			f.Delivery = func(d *server.Delivery, _ []*server.Subscription) {
+				if c := d.Subs[0].Session.Conn; c != nil {
+					clear(c.BacklogTopics)
+				}
+			}
+		},
+	},
 }

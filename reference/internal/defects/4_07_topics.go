@@ -3,6 +3,7 @@ package defects
 import (
 	"encoding/binary"
 	"errors"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -398,6 +399,32 @@ var topicDefects = []Defect{
 					}
 				}
 			})
+		},
+	},
+	{
+		Name: "empty-topic-to-everybody", Shows: Run,
+		About: "A PUBLISH with an empty Topic Name is accepted and forwarded to every client that has a subscription.",
+		Breaks: []string{
+			"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1", "v5/3.3.2.1-empty-topic-no-alias",
+		},
+		apply: func(f *faults) {
+			tolerate(packet.RuleTopicEmpty)(f)
+			f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				if m.Topic != "" {
+					return
+				}
+				for _, se := range s.Sessions {
+					if filters := slices.Sorted(maps.Keys(se.Subs)); len(filters) > 0 && found[se] == nil {
+						server.AddMatch(found, se.Subs[filters[0]])
+					}
+				}
+			}
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && m.Properties.TopicAlias != nil && *m.Properties.TopicAlias == c.AliasesOut[""] {
+					m.Properties.TopicAlias = nil
+				}
+				return []packet.Packet{p}
+			}
 		},
 	},
 }

@@ -1,8 +1,12 @@
 package defects
 
 import (
+	"bytes"
 	"encoding/binary"
+	"errors"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -333,6 +337,60 @@ var errorDefects = []Defect{
 		Breaks: []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1"},
 		apply:  func(f *faults) { f.Shell.KeepsDescriptors = true },
 	},
+	{
+		Name: "half-packet-stalls-all", Shows: Incident,
+		About:  "While one client has sent part of a packet, no other is served.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
+		apply:  func(f *faults) { f.Event = new(blockingReader).handle },
+	},
+	{
+		Name: "share-without-filter-poisons", Shows: Incident,
+		About: "A filter of $share and a ShareName alone is granted, and from then on each PUBLISH of MQTT 5.0 " +
+			"closes its connection.",
+		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v5/MQTT-4.8.2-2", "v5/4.8.2-bad-share-filter"},
+		apply: func(f *faults) {
+			poisoned := false
+			f.AcceptsBadFilter = func(filter string, _ error) bool {
+				name, shared := strings.CutPrefix(filter, "$share/")
+				alone := shared && name != "" && !strings.ContainsAny(name, "/+#")
+				poisoned = poisoned || alone
+				return alone
+			}
+			f.Publish = func(s *server.Server, c *server.Conn, _ *packet.Publish, _ *server.Message) bool {
+				if poisoned && c.IsV5() {
+					s.Close(c, server.Dropped)
+				}
+				return c.Ended
+			}
+		},
+	},
+	{
+		Name: "huge-filter-kills-later", Shows: Incident,
+		About: "Six seconds after a Topic Filter of more than 10,000 levels is granted, the server exits.",
+		Breaks: []string{
+			"v311/4.7.3-many-levels", "v5/4.7.3-many-levels", "v311/4.8-transient-error-others",
+			"v5/4.13.1-other-sessions-unharmed",
+		},
+		apply: func(f *faults) {
+			var doomed bool
+			var end time.Time
+			f.StoredFilter = func(filter string) string {
+				doomed = doomed || strings.Count(filter, "/") > 10_000
+				return filter
+			}
+			f.Event = func(s *server.Server, ev server.Event) bool {
+				if !end.IsZero() && !s.Now.Before(end) {
+					s.Crash = errors.New("the defect huge-filter-kills-later has ended the broker")
+					return true
+				}
+				if s.Apply(ev); doomed && end.IsZero() {
+					end = s.Now.Add(s.Seconds(6))
+					s.Timers.Set(server.TimerKey{Kind: server.FaultTimer}, end)
+				}
+				return true
+			}
+		},
+	},
 }
 
 // endsOnErrorAck makes a defect of ending a connection on an acknowledgement
@@ -400,6 +458,37 @@ func endsAllWithin(kind packet.Type) func(*faults) {
 			for _, other := range s.Conns {
 				s.Close(other, server.Dropped)
 			}
+		}
+	}
+}
+
+// blockingReader is a server with one thread, which reads a packet to its end once it has begun.
+type blockingReader struct {
+	reading *server.Conn   // in the middle of a packet, or nil
+	waiting []server.Event // of other connections
+}
+
+func (r *blockingReader) handle(s *server.Server, ev server.Event) bool {
+	if in, ok := ev.(server.Received); ok {
+		ev = server.Received{Conn: in.Conn, Bytes: bytes.Clone(in.Bytes)}
+	}
+	r.waiting = append(r.waiting, ev)
+	for {
+		if c := r.reading; c != nil && (c.Ended || len(c.Buf) == 0) {
+			r.reading = nil
+		}
+		i := slices.IndexFunc(r.waiting, func(ev server.Event) bool {
+			id, read := readFrom(ev)
+			return r.reading == nil || !read || id == r.reading.ID
+		})
+		if i < 0 {
+			return true
+		}
+		next := r.waiting[i]
+		r.waiting = slices.Delete(r.waiting, i, i+1)
+		s.Apply(next)
+		if id, read := readFrom(next); read {
+			r.reading = s.Conns[id]
 		}
 	}
 }

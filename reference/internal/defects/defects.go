@@ -38,11 +38,11 @@ type Defect struct {
 	Name string
 	// Breaks has exactly the statements whose checks fail under it, in each version,
 	// the one it breaks most directly first. A statement whose checks only become
-	// inconclusive is not named.
+	// inconclusive is not named. Under Incident and Rare at most these fail.
 	Breaks []string
 	// About says in one sentence what the server does wrong.
 	About string
-	// Shows tells how it shows: Run, Warn, Hook or Fuzz.
+	// Shows tells how it shows: Run, Warn, Hook, Fuzz, Incident or Rare.
 	Shows string
 
 	// apply runs once for each server: what the defect remembers lives in its variables.
@@ -55,6 +55,9 @@ const (
 	Warn = "warn" // a plain run has one more warning
 	Hook = "hook" // a run with variants, hooks or a target file fails
 	Fuzz = "fuzz" // the fuzzer finds it
+
+	Incident = "incident" // the broker dies, stalls or stops routing, and a run names the check
+	Rare     = "rare"     // a run may miss it
 )
 
 // All lists the defects.

@@ -97,3 +97,23 @@ func delaysWill(delay func(delay, expiry uint32, taken bool) uint32) func(*fault
 		f.WillDelay = func(asked, expiry, _ uint32) uint32 { return delay(asked, expiry, taken) }
 	}
 }
+
+// readFrom returns the connection on which an event was read: bytes, or their end.
+func readFrom(ev server.Event) (id server.ConnID, read bool) {
+	switch ev := ev.(type) {
+	case server.Received:
+		return ev.Conn, true
+	case server.Closed:
+		return ev.Conn, true
+	}
+	return 0, false
+}
+
+// everyNth returns a function that is true at every n-th call: a race that can be repeated.
+func everyNth(n int) func() bool {
+	calls := 0
+	return func() bool {
+		calls++
+		return calls%n == 0
+	}
+}

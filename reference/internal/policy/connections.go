@@ -57,9 +57,9 @@ var connections = []Info{
 	},
 	{
 		Name: "requests", Field: "Requests", Permits: "3.1.1:4.6,5.0:4.6",
-		Values: values(RequestsInTurn, RequestsLater),
-		About: "Whether SUBSCRIBE and UNSUBSCRIBE are carried out before what the client sends behind them, or some " +
-			"milliseconds later.",
+		Values: values(RequestsInTurn, RequestsLater, RequestsUneven),
+		About: "Whether SUBSCRIBE and UNSUBSCRIBE are carried out before what the client sends after them, some " +
+			"milliseconds later, or at once except for one in 500, which takes 7 seconds.",
 	},
 	{
 		Name: "connections", Field: "Connections", Permits: "3.1.1:3.2.2.3,5.0:3.2.2.2",
@@ -75,5 +75,33 @@ var connections = []Info{
 		Name: "rigor", Field: "Rigor", Permits: "5.0:4.13.1",
 		Values: values(RigorFull, RigorLenient),
 		About:  "Whether every rule for packets of MQTT 5.0 is checked, or only those whose neglect is a violation.",
+	},
+	{
+		Name: "full-code", Field: "FullCode", Permits: "3.1.1:3.2.2.3",
+		Values: values(FullCode3, FullCode5),
+		About:  "The return code that a client of MQTT 3.1.1 gets beyond the limit of the policy connections.",
+	},
+	{
+		Name: "reconnects", Field: "Reconnects", Permits: "3.1.1:3.1.4,5.0:3.1.4",
+		Values: values(ReconnectsAny, ReconnectsOnceASecond),
+		About: "Whether a Client Identifier may connect at any time, or is closed without CONNACK within a second " +
+			"of its last accepted CONNECT.",
+	},
+	{
+		Name: "empty-subscribe", Field: "EmptySubscribe", Permits: "3.1.1:4.8,5.0:4.13.1",
+		Values: values(EmptySubscribeClose, EmptySubscribeSuback),
+		About:  "Whether a SUBSCRIBE without a Topic Filter gets a SUBACK without codes before the close.",
+	},
+	{
+		Name: "qos0-pace", Field: "QoS0Pace", Permits: "3.1.1:4.3.1,5.0:4.3.1",
+		Values: values(QoS0PaceAtOnce, QoS0PaceSlow),
+		About: "Whether messages at QoS 0 are sent at once, or after 4 seconds and a second apart, but within 8 " +
+			"seconds.",
+	},
+	{
+		Name: "throughput", Field: "Throughput", Permits: "3.1.1:4.2,5.0:4.2",
+		Values: []string{"0", "1000"}, Least: 0, Most: math.MaxInt32,
+		About: "How many reads a second the server handles for all clients together, so that each waits the " +
+			"longer the more are active; 0 sets no limit.",
 	},
 }

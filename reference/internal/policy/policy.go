@@ -92,6 +92,10 @@ type Policy struct {
 	Wills                Wills
 	EmptyWill            EmptyWill
 	MinimumSessionExpiry int
+	SessionSweep         int
+	RetainedTopics       int
+	ExpiredRetained311   ExpiredRetained311
+	TopicAccess          TopicAccess
 
 	Answers        Answers
 	AnswerForms    AnswerForms
@@ -106,6 +110,11 @@ type Policy struct {
 	Connections    int
 	ConnectTimeout int
 	Rigor          Rigor
+	FullCode       FullCode
+	Reconnects     Reconnects
+	EmptySubscribe EmptySubscribe
+	QoS0Pace       QoS0Pace
+	Throughput     int
 }
 
 // Info describes one policy.

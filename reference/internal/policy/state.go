@@ -12,9 +12,9 @@ var state = []Info{
 	},
 	{
 		Name: "resumption", Field: "Resumption", Permits: "3.1.1:4.4,3.1.1:4.6,5.0:4.4,5.0:4.6",
-		Values: values(ResumptionAtOnce, ResumptionLater),
-		About: "Whether what a Session holds follows CONNACK at once, or is looked up first, and PUBREL packets are " +
-			"sent again last.",
+		Values: values(ResumptionAtOnce, ResumptionLater, ResumptionPaced),
+		About: "Whether what a Session holds follows CONNACK at once; is looked up first, with PUBREL packets " +
+			"retransmitted last; or begins to come after 15 seconds, one message every 10 seconds.",
 	},
 	{
 		Name: "notices", Field: "Notices", Permits: "3.1.1:4.5,5.0:4.5",
@@ -49,5 +49,28 @@ var state = []Info{
 		Name: "minimum-session-expiry", Field: "MinimumSessionExpiry", Permits: "5.0:3.2.2.3.2",
 		Values: []string{"0", "60"}, Least: 0, Most: math.MaxUint32,
 		About: "The shortest Session Expiry Interval.",
+	},
+	{
+		Name: "session-sweep", Field: "SessionSweep", Permits: "5.0:3.1.2.11.2,5.0:4.1.1",
+		Values: []string{"0", "10"}, Least: 0, Most: 65535,
+		About: "Seconds between two searches for Sessions that have expired; with 0 each ends on time.",
+	},
+	{
+		Name: "retained-topics", Field: "RetainedTopics", Permits: "3.1.1:4.1,5.0:4.1.1",
+		Values: []string{"0", "16"}, Least: 0, Most: math.MaxInt32,
+		About: "How many topics of clients can have a retained message; one on a further topic is acknowledged " +
+			"and forwarded, but not stored. 0 is the limit of the implementation.",
+	},
+	{
+		Name: "expired-retained-311", Field: "ExpiredRetained311", Permits: "3.1.1:3.3.1.3,5.0:3.3.2.3.3",
+		Values: values(ExpiredRetained311Withheld, ExpiredRetained311Sent),
+		About: "Whether a client of MQTT 3.1.1, which knows no Message Expiry Interval, gets a retained message " +
+			"that has expired.",
+	},
+	{
+		Name: "topic-access", Field: "TopicAccess", Permits: "3.1.1:3.3.5,3.1.1:5.4.2,5.0:5.4.2",
+		Values: values(TopicAccessAll, TopicAccessBench, TopicAccessMqttcheck),
+		About: "Whether clients exchange messages on all topics, or only under this first level: elsewhere " +
+			"subscriptions are granted, and messages acknowledged and dropped.",
 	},
 }

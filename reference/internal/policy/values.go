@@ -70,6 +70,12 @@ type (
 	Refusals              string // refusals
 	Requests              string // requests
 	Rigor                 string // rigor
+	ExpiredRetained311    string // expired-retained-311
+	TopicAccess           string // topic-access
+	FullCode              string // full-code
+	Reconnects            string // reconnects
+	EmptySubscribe        string // empty-subscribe
+	QoS0Pace              string // qos0-pace
 )
 
 // Their values; the first of each is the default.
@@ -247,6 +253,7 @@ const (
 
 	ResumptionAtOnce Resumption = "at-once"
 	ResumptionLater  Resumption = "later"
+	ResumptionPaced  Resumption = "paced"
 
 	NoticesNone Notices = "none"
 	NoticesEach Notices = "each"
@@ -295,7 +302,27 @@ const (
 
 	RequestsInTurn Requests = "in-turn"
 	RequestsLater  Requests = "later"
+	RequestsUneven Requests = "uneven"
 
 	RigorFull    Rigor = "full"
 	RigorLenient Rigor = "lenient"
+
+	ExpiredRetained311Withheld ExpiredRetained311 = "withheld"
+	ExpiredRetained311Sent     ExpiredRetained311 = "sent"
+
+	TopicAccessAll       TopicAccess = "all"
+	TopicAccessBench     TopicAccess = "bench"
+	TopicAccessMqttcheck TopicAccess = "mqttcheck"
+
+	FullCode3 FullCode = "3"
+	FullCode5 FullCode = "5"
+
+	ReconnectsAny         Reconnects = "any"
+	ReconnectsOnceASecond Reconnects = "once-a-second"
+
+	EmptySubscribeClose  EmptySubscribe = "close"
+	EmptySubscribeSuback EmptySubscribe = "suback"
+
+	QoS0PaceAtOnce QoS0Pace = "at-once"
+	QoS0PaceSlow   QoS0Pace = "slow"
 )

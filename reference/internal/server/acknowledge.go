@@ -7,6 +7,10 @@ import (
 
 // acknowledge processes PUBACK, PUBREC, PUBREL and PUBCOMP.
 func (s *Server) acknowledge(c *Conn, p *packet.Ack) {
+	if s.hasNoQoS2(c, p) {
+		s.Fail(c, packet.ProtocolError, "there is no QoS 2 exchange below a Maximum QoS of 2") // [v5/MQTT-4.13.1-1]
+		return
+	}
 	if p.Kind == packet.PUBREL {
 		s.release(c, p.ID)
 		return
@@ -39,6 +43,18 @@ func (s *Server) acknowledge(c *Conn, p *packet.Ack) {
 		// [v5/4.3-wrong-ack-type]
 		s.Fail(c, packet.ProtocolError, "this is not the acknowledgement that the exchange asks for")
 	}
+}
+
+// hasNoQoS2 tells whether a packet belongs to an exchange at a QoS that CONNACK has ruled out.
+// One that the Session began on an earlier connection is completed.
+func (s *Server) hasNoQoS2(c *Conn, p *packet.Ack) bool {
+	if !c.IsV5() || s.Policy.MaximumQoS == 2 || p.Kind == packet.PUBACK || s.faults.IgnoresMaximumQoS {
+		return false
+	}
+	if p.Kind == packet.PUBREL {
+		return !c.Session.Pending[p.ID]
+	}
+	return c.Session.ByID[p.ID] == nil
 }
 
 // pubrec answers PUBREC with PUBREL, in the order of their coming.

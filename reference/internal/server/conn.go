@@ -82,6 +82,10 @@ type Conn struct {
 	reminding bool   // a timer runs for what is not acknowledged
 	leaving   bool   // the connection has ended, and nothing has followed from it yet
 	left      Ending // why
+
+	backlog       []*Delivery     // what the resumed Session held and has not sent yet
+	BacklogTopics map[string]bool // on which new messages wait for that
+	slowQoS0      []slowDelivery
 }
 
 // open makes the state of a new connection.
@@ -180,6 +184,7 @@ func (s *Server) Process(c *Conn, first byte, body []byte) {
 	case kind == packet.CONNECT:
 		s.connectPacket(c, p, err)
 	case err != nil:
+		s.answerEmptySubscribe(c, body, err)
 		s.failWith(c, err)
 	case p == nil: // a defect tolerates a type of packet that does not exist
 		s.Touch(c)

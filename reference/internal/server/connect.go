@@ -151,7 +151,11 @@ func (s *Server) accept(c *Conn, p *packet.Connect) {
 		return
 	}
 	if most := s.Policy.Connections; most > 0 && len(s.Conns) > most {
-		s.Refuse(c, tooManyConnections)
+		s.Refuse(c, s.full())
+		return
+	}
+	if s.reconnectsTooSoon(p.ClientID) {
+		s.Close(c, Failed) // a check of the server's own [v311/3.1.4-checks-fail-close] [v5/MQTT-3.1.4-2]
 		return
 	}
 	c.Expiry = s.grantedExpiry(c, p)
@@ -184,7 +188,9 @@ func (s *Server) accept(c *Conn, p *packet.Connect) {
 	if resumed && s.resumeLater(c) {
 		return
 	}
-	s.resume(c.Session)
+	if !s.pacesBacklog(c) {
+		s.resume(c.Session)
+	}
 	s.notify(c)
 	s.faults.Accepted.On(s.out[first:], connack-first)
 }

@@ -175,6 +175,10 @@ func (s *Server) holdsQoS0(c *Conn) bool {
 // window. [v5/MQTT-3.3.4-10] [v5/MQTT-4.9.0-3]
 func (s *Server) flush(se *Session) {
 	c := se.Conn
+	if c != nil && len(c.backlog) > 0 {
+		s.flushBesideBacklog(c)
+		return
+	}
 	for c != nil && c.State == Established && !c.Ended && !c.slow && !c.resuming && se.Conn == c {
 		open := c.WindowOpen()
 		if len(se.Resend) > 0 {
@@ -240,6 +244,10 @@ func (s *Server) discard(c *Conn, d *Delivery) {
 
 // transmit sends the PUBLISH of a delivery and reports whether it went out.
 func (s *Server) transmit(c *Conn, d *Delivery) bool {
+	return s.delaysQoS0(c, d) || s.transmitNow(c, d)
+}
+
+func (s *Server) transmitNow(c *Conn, d *Delivery) bool {
 	p := s.Publication(c, d)
 	if c.IsV5() {
 		s.applyAlias(c, p)

@@ -8,6 +8,8 @@ import "github.com/mqttcheck/mqttcheck/reference/packet"
 type Faults struct {
 	// The general seams, in the order in which a PUBLISH and its delivery pass them.
 
+	// Event sees each event, after the timers that are due, and reports whether it has dealt with it.
+	Event When2[*Server, Event]
 	// Bytes sees what comes on a connection, and reports whether it has dealt with it.
 	Bytes When3[*Server, *Conn, []byte]
 	// Frame sees the first byte and the body of a packet before it is decoded, and reports

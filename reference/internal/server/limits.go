@@ -38,6 +38,11 @@ type Limits struct {
 	RoomInClient  uint32 // the least Maximum Packet Size that a client may have
 
 	RoutingDelay time.Duration // of a message that is acknowledged before it is forwarded
+
+	// In seconds.
+	BacklogDelay    float64 // until a resumed Session sends its first message; 0 sends all at once
+	BacklogInterval float64 // between two of them
+	RetransmitAfter float64 // on the same connection, where that is done
 }
 
 // limitsOf returns the limits that a policy sets.
@@ -45,7 +50,10 @@ func limitsOf(p policy.Policy) Limits {
 	l := Limits{
 		Subscriptions: maxSubscriptions, Topic: 65535, Queue: MaxQueue, Payload: MaxPacketSize,
 		Packet311: MaxPacketSize, Packet5: cmp.Or(p.MaximumPacketSize, MaxPacketSize), Connect: maxConnectSize,
-		Receive: p.ReceiveMaximum, RoutingDelay: routingDelay,
+		Receive: p.ReceiveMaximum, RoutingDelay: routingDelay, RetransmitAfter: reminderSeconds,
+	}
+	if p.Resumption == policy.ResumptionPaced {
+		l.BacklogDelay, l.BacklogInterval = 15, 10
 	}
 	if p.Limits == policy.LimitsNarrow {
 		l.Subscriptions, l.Topic, l.Queue, l.Rate = 8, 256, 100, 200

@@ -134,7 +134,7 @@ func (s *Server) scheduleRetransmission(c *Conn, d *Delivery) {
 		return
 	}
 	c.reminding = true
-	s.Timers.Set(TimerKey{Kind: reminderTimer, Conn: c.ID}, s.Now.Add(s.Seconds(reminderSeconds)))
+	s.Timers.Set(TimerKey{Kind: reminderTimer, Conn: c.ID}, s.Now.Add(s.Seconds(s.limits.RetransmitAfter)))
 }
 
 // retransmitUnacked retransmits what a client has not acknowledged, in the order in which

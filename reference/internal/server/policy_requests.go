@@ -1,6 +1,8 @@
 package server
 
 import (
+	"encoding/binary"
+	"errors"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
@@ -10,15 +12,28 @@ import (
 // requestDelay is how long SUBSCRIBE and UNSUBSCRIBE wait by policy.
 const requestDelay = 10 * time.Millisecond
 
+// One request of so many takes so long where the policy is uneven.
+const (
+	slowRequestEvery   = 500
+	slowRequestSeconds = 7
+)
+
 // request processes a SUBSCRIBE or UNSUBSCRIBE, in turn or later: the order of
 // messages is all that binds a server.
 func (s *Server) request(c *Conn, p packet.Packet) {
-	if s.Policy.Requests == policy.RequestsLater {
-		c.requests = append(c.requests, p)
-		s.Timers.Set(TimerKey{Kind: requestTimer, Conn: c.ID}, s.Now.Add(requestDelay))
+	s.requested++
+	timer := TimerKey{Kind: requestTimer, Conn: c.ID}
+	switch {
+	case s.Policy.Requests == policy.RequestsLater:
+		s.Timers.Set(timer, s.Now.Add(requestDelay))
+	case len(c.requests) > 0:
+	case s.Policy.Requests == policy.RequestsUneven && s.requested%slowRequestEvery == 0:
+		s.Timers.Set(timer, s.Now.Add(s.Seconds(slowRequestSeconds)))
+	default:
+		s.requestNow(c, p)
 		return
 	}
-	s.requestNow(c, p)
+	c.requests = append(c.requests, p)
 }
 
 func (s *Server) requestNow(c *Conn, p packet.Packet) {
@@ -38,5 +53,15 @@ func (s *Server) requestsDue(c *Conn) {
 		if !c.Ended {
 			s.requestNow(c, p)
 		}
+	}
+}
+
+// answerEmptySubscribe acknowledges a SUBSCRIBE without a Topic Filter, where the policy
+// does so before the close.
+func (s *Server) answerEmptySubscribe(c *Conn, body []byte, err error) {
+	var broken *packet.Error
+	if s.Policy.EmptySubscribe == policy.EmptySubscribeSuback && c.State == Established &&
+		errors.As(err, &broken) && broken.Rule == packet.RuleSubscribeEmpty && len(body) >= 2 {
+		s.Send(c, &packet.Suback{ID: binary.BigEndian.Uint16(body)})
 	}
 }

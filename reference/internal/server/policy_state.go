@@ -17,6 +17,19 @@ func (s *Server) IntervalEnd(seconds uint32) time.Time {
 	return at
 }
 
+// nextSweep is when a Session that expires at some time is found to have expired.
+func (s *Server) nextSweep(at time.Time) time.Time {
+	interval := s.Seconds(float64(s.Policy.SessionSweep))
+	return at.Truncate(interval).Add(interval)
+}
+
+// withoutExpiry is a message as MQTT 3.1.1 knows it.
+func withoutExpiry(m *Message) *Message {
+	lasting := *m
+	lasting.Expiry, lasting.saved = nil, nil
+	return &lasting
+}
+
 // resumptionDelay is how long a Session is looked up by policy.
 const resumptionDelay = 50 * time.Millisecond
 

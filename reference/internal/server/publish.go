@@ -112,7 +112,7 @@ func (s *Server) resultCode(c *Conn, count int) packet.ReasonCode {
 func (s *Server) Route(m *Message) (count int) {
 	s.serial++
 	m.Serial = s.serial
-	if s.faults.DropsMessage.For(m) || m.Publisher != "" && s.reserved(m.Topic) {
+	if s.faults.DropsMessage.For(m) || m.Publisher != "" && (s.reserved(m.Topic) || s.inaccessible(m.Topic)) {
 		return 0
 	}
 	if s.routesLater() && m.Publisher != "" {

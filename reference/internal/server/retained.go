@@ -56,6 +56,7 @@ func (s *Server) updateRetained(m *Message) {
 		s.Retained.Delete(m.Topic)
 	case m.QoS == 0 && s.Policy.RetainQoS0 == policy.RetainQoS0Drop:
 		s.Retained.Delete(m.Topic) // [v311/MQTT-3.3.1-7] [v5/3.3.1.3-retained-qos0-stored]
+	case s.retainedFull(m):
 	default:
 		// [v311/MQTT-3.3.1-5] [v311/MQTT-3.3.1-7] [v311/MQTT-3.1.2-17] [v311/3.3.1.3-qos0-retained-stored]
 		// [v5/MQTT-3.3.1-5] [v5/MQTT-3.1.2-15]
@@ -126,10 +127,12 @@ func (s *Server) sendRetainedNow(c *Conn) {
 // [v5/3.8.4-retained-for-new-subscription] [v5/3.8.3.1-retain-handling-only-at-subscribe]
 func (s *Server) RetainedFor(sub *Subscription) []*Delivery {
 	var found []*Message
+	keepsExpired := s.Policy.ExpiredRetained311 == policy.ExpiredRetained311Sent
 	for name, m := range s.Retained.ByTopic {
 		switch {
 		case !s.faults.RetainedMatches.Of(sub.Match, name, topic.Match(sub.Match, name)):
-		case s.Expired(m):
+		case s.Expired(m) && keepsExpired && (sub.Session.Conn == nil || sub.Session.Conn.IsV5()):
+		case s.Expired(m) && !keepsExpired:
 			s.Retained.Delete(name) // [v5/3.3.1.3-retained-message-expiry]
 		case (s.Policy.NoLocalRetained == policy.NoLocalRetainedSent || !s.noLocalWithholds(sub, m)) &&
 			!s.deniedTopic(sub.Session.User, name):
@@ -142,6 +145,9 @@ func (s *Server) RetainedFor(sub *Subscription) []*Delivery {
 	}
 	var list []*Delivery
 	for _, m := range s.faults.RetainedFound.Of(found) {
+		if keepsExpired && s.Expired(m) {
+			m = withoutExpiry(m)
+		}
 		d := &Delivery{Message: m, Subs: []*Subscription{sub}, OnSubscribe: true}
 		d.Retain = true                // [v311/MQTT-3.3.1-8] [v5/3.3.1.3-retained-flag-on-subscribe]
 		d.QoS = min(m.QoS, sub.QoS)    // [v311/MQTT-3.8.4-6] [v5/MQTT-3.8.4-8] [v5/3.3.1.3-retained-qos-minimum]

@@ -64,6 +64,11 @@ type Server struct {
 	started       time.Time
 	received      uint64  // PUBLISH packets, for $SYS
 	ledger        *ledger // nil unless the server is durable
+	Crash         error   // why a defect has ended the server, which does nothing any more
+
+	// What policies count.
+	requested     uint64          // SUBSCRIBE and UNSUBSCRIBE packets
+	justConnected map[string]bool // by Client Identifier
 
 	scramKeys map[string]scram.StoredCredentials // by user name
 }
@@ -86,7 +91,8 @@ func New(cfg Config) *Server {
 		burst:    map[*Conn]int{},
 		Timers:   newTimers(),
 
-		scramKeys: map[string]scram.StoredCredentials{},
+		justConnected: map[string]bool{},
+		scramKeys:     map[string]scram.StoredCredentials{},
 	}
 	s.limits = limitsOf(s.Policy)
 	s.faults.Limits.On(&s.limits)
@@ -101,12 +107,23 @@ func New(cfg Config) *Server {
 // Time must not run backwards.
 func (s *Server) Handle(now time.Time, ev Event) []Output {
 	s.Now, s.out = now, nil
+	if s.Crash != nil {
+		return nil
+	}
 	clear(s.burst)
 	if s.started.IsZero() {
 		s.started = now
 		s.startSys()
 	}
 	s.runTimers()
+	if s.Crash == nil && !s.faults.Event.For(s, ev) {
+		s.Apply(ev)
+	}
+	return s.out
+}
+
+// Apply does what follows from an event.
+func (s *Server) Apply(ev Event) {
 	switch ev := ev.(type) {
 	case Opened:
 		s.open(ev)
@@ -128,11 +145,13 @@ func (s *Server) Handle(now time.Time, ev Event) []Output {
 		s.shutDown()
 	case Tick:
 	}
-	return s.out
 }
 
 // Deadline returns when the next Tick is due; ok is false when none is.
-func (s *Server) Deadline() (at time.Time, ok bool) { return s.Timers.next() }
+func (s *Server) Deadline() (at time.Time, ok bool) {
+	at, ok = s.Timers.next()
+	return at, ok && s.Crash == nil
+}
 
 // Seconds converts seconds of the protocol to time.
 func (s *Server) Seconds(n float64) time.Duration { return time.Duration(n * float64(s.Config.Second)) }

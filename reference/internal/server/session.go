@@ -115,7 +115,7 @@ func (s *Server) depart(c *Conn, why Ending) {
 		s.endSession(se)
 	case NeverExpires:
 	default:
-		s.Timers.Set(TimerKey{Kind: expiryTimer, ID: se.ID}, s.IntervalEnd(expiry)) // [v5/MQTT-4.1.0-2]
+		s.Timers.Set(TimerKey{Kind: expiryTimer, ID: se.ID}, s.nextSweep(s.IntervalEnd(expiry))) // [v5/MQTT-4.1.0-2]
 	}
 }
 

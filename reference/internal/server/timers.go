@@ -24,6 +24,10 @@ const (
 	requestTimer                    // SUBSCRIBE and UNSUBSCRIBE are to be processed
 	closeTimer                      // a connection is to be ended for an error
 	sweepTimer                      // wills that are due are to be published
+	backlogTimer                    // the next message of a resumed Session is due
+	slowQoS0Timer                   // a message at QoS 0 has waited long enough
+	reconnectTimer                  // a Client Identifier may connect again
+	FaultTimer                      // a defect wants an event at this time
 )
 
 // TimerKey names a timer: there is one of a kind for a connection or Session.
@@ -160,6 +164,17 @@ func (s *Server) runTimers() {
 				c.overdue = true
 				c.rest()
 			}
+		case backlogTimer:
+			if c := s.Conns[key.Conn]; c != nil && !c.Ended {
+				s.sendFromBacklog(c)
+			}
+		case slowQoS0Timer:
+			if c := s.Conns[key.Conn]; c != nil && !c.Ended {
+				s.sendSlowQoS0(c)
+			}
+		case reconnectTimer:
+			delete(s.justConnected, key.ID)
+		case FaultTimer:
 		case sweepTimer:
 			s.sweepWills()
 		case departureTimer:
