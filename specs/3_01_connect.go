@@ -1,25 +1,37 @@
 package specs
 
 import (
-	"bytes"
-	"slices"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// connect holds the specs of section 3.1 on when CONNECT may come and on its
-// format.
+// connect holds the checks of section 3.1, CONNECT: its place, protocol name, level and flags.
 func connect(b *probe.Broker, v version) {
 	Describe("3.1 CONNECT", func() {
 		firstPacket(b, v)
 		secondConnect(b, v)
 		protocol(b, v)
 		connectFlags(b, v)
-		connectPayload(b, v)
+	})
+
+	Describe("3.1.3.6 Password", func() {
+		if !v.is5() {
+			return
+		}
+		alone := "v5/3.1.2.9-password-without-user-name"
+		It("may come without a User Name", v.ID("3.1.2", "password-without-user-name"), v.Statement(alone), func() {
+			b.Connect("twin").Disconnect()
+			p := b.ConnectPacket()
+			p.Username, p.Password = nil, []byte("a token")
+			c := b.Open("client")
+			c.Send(p)
+
+			scenario.ExpectNotMalformed(b, alone, c.Answer(wire.CONNACK), "a password needs no User Name")
+		})
 	})
 }
 
@@ -87,7 +99,7 @@ func protocol(b *probe.Broker, v version) {
 
 			c.Send(p)
 
-			Expect(granted(c.Answer(wire.CONNACK))).To(BeFalse(), "no success CONNACK for another protocol")
+			Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), "no success CONNACK for another protocol")
 		})
 	}
 
@@ -101,29 +113,16 @@ func protocol(b *probe.Broker, v version) {
 			c.Send(p)
 
 			a := c.Answer(wire.CONNACK)
-			Expect(granted(a)).To(BeFalse(), "no success CONNACK for level 127")
+			Expect(scenario.IsSuccess(a)).To(BeFalse(), "no success CONNACK for level 127")
 			if five := b.Offered["v5"]; a.Came || !five && b.Offered != nil {
 				code := probe.For(v.key("v311/MQTT-3.1.2-2", "v5/MQTT-3.1.2-2"))
 				if v.is5() {
 					code = probe.Warns("v5/MQTT-3.1.2-2") // only the close is demanded
 				}
-				code.Expect(levelRefused(a.Raw)).To(BeTrue(), "CONNACK says that the level is not supported: %s", a.GomegaString())
+				code.Expect(scenario.LevelRefused(a.Raw)).To(BeTrue(), "CONNACK says that the level is not supported: %s", a.GomegaString())
 			}
 			Expect(c).To(probe.BeClosed(), "the server then closes the connection")
 		})
-}
-
-// levelRefused tells whether a CONNACK says, in the form of either version, that
-// the level is not supported, or in that of MQTT 5.0 that the server does not tell why.
-func levelRefused(connack []byte) bool {
-	if len(connack) < 2 {
-		return false
-	}
-	_, used, _ := wire.Varint(connack[1:])
-	body := connack[1+used:]
-	ack, _ := wire.Parse(connack[0], body, wire.V5)
-	five, ok := ack.(wire.Connack)
-	return slices.Equal(body, []byte{0, 1}) || ok && (five.Code == 0x84 || five.Code == 0x80)
 }
 
 func connectFlags(b *probe.Broker, v version) {
@@ -140,7 +139,6 @@ func connectFlags(b *probe.Broker, v version) {
 	both := func(p *wire.Connect) { p.Username, p.Password = &name, []byte("secret") }
 	will := func(p *wire.Connect) { p.Will = &wire.Will{Topic: b.Topic("will"), Payload: []byte("gone")} }
 	none := func(p *wire.Connect) { p.Username, p.Password = nil, nil }
-
 	for _, c := range []struct {
 		id     string
 		what   string
@@ -165,20 +163,20 @@ func connectFlags(b *probe.Broker, v version) {
 		}
 		It("with "+c.what+" is refused", v.ID("3.1.2", "invalid-connect-flags", c.id), v.Statement(c.keys...), func() {
 			b.Connect("twin").Disconnect()
-			refusedWithoutConnack(b, v.key(c.keys...), "CONNECT with "+c.what, raw(c.flags, c.change))
+			scenario.ExpectMalformedConnectRejected(b, v.key(c.keys...), "CONNECT with "+c.what, raw(c.flags, c.change))
 		})
 	}
 
 	if !v.is5() {
 		It("with a password but no user name is refused", v.ID("3.1.2", "password-without-user-name"), v.Statement("v311/MQTT-3.1.2-22"), func() {
 			b.Connect("twin").Disconnect()
-			refusedWithoutConnack(b, "v311/MQTT-3.1.2-22", "CONNECT with the Password Flag and without the User Name Flag",
+			scenario.ExpectMalformedConnectRejected(b, "v311/MQTT-3.1.2-22", "CONNECT with the Password Flag and without the User Name Flag",
 				raw(0x42, func(p *wire.Connect) { p.Username, p.Password = nil, []byte("secret") }))
 		})
 	}
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("with Will QoS "+digit(qos)+" is accepted and the will is sent at it", v.ID("3.1.2", "will-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
+		It("with Will QoS "+scenario.Digit(qos)+" is accepted and the will is sent at it", v.ID("3.1.2", "will-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: qos, Payload: []byte("gone")}))
@@ -187,112 +185,6 @@ func connectFlags(b *probe.Broker, v version) {
 
 			Expect(sub.Delivery()).To(And(
 				HaveField("QoS", qos), HaveField("Payload", "gone"), HaveField("Retain", false)), "the will is published as CONNECT set it")
-		})
-	}
-}
-
-// notAsStranger ends the spec where a CONNECT was refused just as one without a
-// fault is, whose user the broker does not know.
-func notAsStranger(b *probe.Broker, said probe.Answer, faultless []byte) {
-	GinkgoHelper()
-	c := b.Open("stranger")
-	c.SendBytes(faultless)
-	other := c.Answer(wire.CONNACK)
-	if !granted(other) && other.Came == said.Came && bytes.Equal(other.Raw, said.Raw) {
-		probe.Unsupported("the broker refuses user names that it does not know")
-	}
-}
-
-// connectPayload judges what stands in the payload of CONNECT.
-func connectPayload(b *probe.Broker, v version) {
-	type field struct {
-		id   string
-		what string
-		keys []string
-		set  func(p *wire.Connect, s string)
-	}
-	for _, f := range []field{
-		{"client-id", "Client Identifier", []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"}, func(p *wire.Connect, s string) { p.ClientID = s }},
-		{"will-topic", "Will Topic", []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"}, func(p *wire.Connect, s string) {
-			p.Will = &wire.Will{Topic: s, Payload: []byte("gone")}
-		}},
-		{"user-name", "User Name", []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"}, func(p *wire.Connect, s string) { p.Username = &s }},
-	} {
-		with := func(s string) []byte {
-			p := b.ConnectPacket()
-			f.set(&p, b.Topic(s))
-			return wire.Bytes(b.Version, p)
-		}
-		for _, bad := range []struct{ id, what, bytes string }{{"invalid-byte", "FF", "\xff"}, {"surrogate", "ED A0 80", "\xed\xa0\x80"}, {"null", "U+0000", "\x00"}} {
-			It("with "+bad.what+" in the "+f.what+" is refused", v.ID("3.1.3", "invalid-string", f.id, bad.id), v.Statement(f.keys...), func() {
-				b.Connect("twin").Disconnect()
-				key, why := v.key(f.keys...), "CONNECT with "+bad.what+" in the "+f.what
-				if f.what == "Will Topic" {
-					refusedWithoutConnack(b, key, why, with("x"+bad.bytes))
-					return
-				}
-				said := refusedConnect(b, key, why, with("x"+bad.bytes))
-				if f.what == "User Name" {
-					notAsStranger(b, said, with("x"))
-				}
-			})
-		}
-	}
-
-	It("without a payload is refused", v.ID("3.1.3", "missing-payload"), v.Statement("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), func() {
-		b.Connect("twin").Disconnect()
-		p := b.ConnectPacket(probe.ID(""))
-		p.Username, p.Password = nil, nil
-		whole := wire.Bytes(b.Version, p)
-		refusedWithoutConnack(b, v.key("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), "CONNECT with no Client Identifier",
-			wire.Shorten(whole, len(wire.Body(whole))-2))
-	})
-
-	It("gives each field of the payload its place", v.ID("3.1.3", "payload-field-order"), v.Statement("v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"), func() {
-		topic := b.Topic("will")
-		sub := b.Connect("sub").Subscribe(topic, 1)
-		var user []probe.Option // a server may keep the Sessions of each user by themselves
-		if b.Username == "" {
-			anyUser(b)
-			user = append(user, probe.Credentials("mqttcheck", "secret"))
-		}
-		options := append(user, probe.ID(b.ClientID()), probe.Persistent, probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("the will")}))
-		c := b.Connect("client", options...).Subscribe(b.Topic("own"), 1) // a Session that holds something
-		c.Drop()
-
-		Expect(sub.Delivery()).To(And(HaveField("Topic", topic), HaveField("Payload", "the will")), "topic and payload of the will are in their places")
-		resumed(b, "again", c.ID(), user...)
-	})
-
-	brokenConnect(b, v)
-}
-
-// brokenConnect are CONNECTs that break the format as a whole.
-func brokenConnect(b *probe.Broker, v version) {
-	keys := []string{"v311/MQTT-3.1.4-1", "v5/MQTT-3.1.4-1"}
-	name := "mqttcheck"
-	full := func() []byte {
-		p := b.ConnectPacket(probe.WithWill(wire.Will{Topic: b.Topic("will"), Payload: []byte("gone")}))
-		p.Username, p.Password = &name, []byte("secret")
-		return wire.Bytes(b.Version, p)
-	}
-	for _, c := range []struct {
-		id     string
-		what   string
-		broken func(raw []byte) []byte
-	}{
-		{"truncated-password", "a payload that is cut off in the password", func(raw []byte) []byte { return wire.Shorten(raw, len(wire.Body(raw))-3) }},
-		{"truncated-client-id", "a payload that is cut off in the Client Identifier", func(raw []byte) []byte { return wire.Shorten(raw, 16) }},
-		{"trailing-bytes", "surplus bytes at the end", func(raw []byte) []byte { return wire.Extend(raw, 0, 0) }},
-		{"string-beyond-packet", "a string longer than the packet", func(raw []byte) []byte {
-			body := wire.Body(raw)
-			body[len(body)-8] = 0xff
-			return wire.WithBody(raw, body)
-		}},
-	} {
-		It("with "+c.what+" is refused", v.ID("3.1.4", "malformed-connect", c.id), v.Statement(keys...), func() {
-			b.Connect("twin").Disconnect()
-			refusedWithoutConnack(b, v.key(keys...), "CONNECT with "+c.what, c.broken(full()))
 		})
 	}
 }

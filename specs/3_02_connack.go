@@ -1,210 +1,137 @@
 package specs
 
 import (
-	"fmt"
 	"strings"
-	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// connectAnswers holds the specs of sections 3.1.3.1, 3.1.4, 3.2.2.2 and
-// 3.2.2.3.7: what the server makes of a well-formed CONNECT.
-func connectAnswers(b *probe.Broker, v version) {
-	Describe("3.1.3.1 Client Identifier", func() {
-		if v.is5() {
-			assignedIDs(b, v)
-			refusedIDs(b, v)
-		}
-		unusualIDs(b, v)
-	})
-	Describe("3.1.4 CONNECT actions", func() {
-		credentials(b, v)
-		otherVersions(b, v)
-	})
+// connack holds the checks of section 3.2, CONNACK.
+func connack(b *probe.Broker, v version) {
+	Describe("3.2 CONNACK", func() { connackFlags(b, v) })
+	Describe("3.1.4 CONNECT actions", func() { wrongPasswordCode(b, v) })
 	if v.is5() {
 		Describe("3.2.2.2 Connect Reason Code", func() {
 			refusalsClose(b, v)
 			observedCodes(b, v)
 		})
 	}
-}
 
-// assigned connects a client with an empty Client Identifier, and returns the
-// one that CONNACK has for it.
-func assigned(b *probe.Broker, name string, options ...probe.Option) (*probe.Client, string) {
-	GinkgoHelper()
-	c := b.Open(name)
-	c.Send(b.ConnectPacket(append(options, probe.ID(""))...))
-	a := c.Answer(wire.CONNACK)
-	if !granted(a) {
-		probe.Unsupported("the broker accepts no empty Client Identifier: %s", a.GomegaString())
-	}
-	id, _ := a.Packet.(wire.Connack).Properties.First(wire.AssignedClientIdentifier)
-	return c, id.Str
-}
-
-// aMinute is the Session Expiry Interval of Sessions whose Client Identifier
-// the server chooses: they are left to end by themselves.
-const aMinute = 60
-
-func assignedIDs(b *probe.Broker, v version) {
-	unique := "v5/MQTT-3.2.2-16"
-	It("that is empty brings one in CONNACK that no other Session has", v.ID("3.2.2", "assigned-client-id-unique"), v.Statement(unique), func() {
-		c, first := assigned(b, "stored", expiry(aMinute))
-		c.Lasts() // the identifier of a Session that has ended may be used again
-		c.Drop()
-		seen := []string{first}
-		for range 3 {
-			_, id := assigned(b, "client", expiry(aMinute))
-			Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")
-			Expect(seen).NotTo(ContainElement(id), "no Session has the same")
-			seen = append(seen, id)
-		}
-	})
-
-	used := "v5/MQTT-3.1.3-7"
-	It("that the server assigned is that of the Session", v.ID("3.1.3", "assigned-client-id-resumes"), v.Statement(used), func() {
-		topic := b.Topic()
-		c, id := assigned(b, "first", expiry(aMinute), resume)
-		Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")
-		c.Lasts()
-
-		keepsOthers := lastingTwin(b)
-		c.Subscribe(topic, 1).Drop()
-
-		keepsOthers()
-		kept(b, probe.For(used), id, topic, "a client that connects with the assigned Client Identifier resumes the Session")
-	})
-
-	It("that the server assigned is that of the connection", v.ID("3.1.3", "assigned-client-id-takeover"), v.Statement(used, "v5/MQTT-3.1.4-3"), func() {
-		older, id := assigned(b, "older")
-		Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")
-
-		b.Connect("newer", probe.ID(id))
-
-		Expect(older).To(probe.BeEnded(3*b.Timeout), "a client that connects with the assigned Client Identifier takes the connection over")
-	})
-
-	only := "v5/3.2.2.3.7-assigned-id-only-for-empty"
-	It("of the client is not assigned another time", v.ID("3.2.2", "no-needless-assigned-client-id"), v.Statement(only), func() {
-		_, ack := present(b, "client", probe.ID(b.ClientID()))
-		_, given := ack.Properties.First(wire.AssignedClientIdentifier)
-		probe.Warns(only).Expect(given).To(BeFalse(), "a client that has a Client Identifier is assigned none")
-	})
-}
-
-// oddIDs are Client Identifiers that a server need not take.
-func oddIDs(b *probe.Broker) []string {
-	id := b.ClientID()
-	return []string{id + " with spaces", id + "/slash", id + "-é", id + "\x01", id + longText(300), id + longText(65000)}
-}
-
-func refusedIDs(b *probe.Broker, v version) {
-	It("that is refused ends the connection", v.ID("3.1.3", "rejected-client-id-closes"), v.Statement("v5/MQTT-3.1.3-8"), func() {
-		choosy := b.Either("no-assigned-ids")
-		refused := 0
-		for _, id := range append(oddIDs(b), "") {
-			c := choosy.Open("client")
-			c.Send(b.ConnectPacket(probe.ID(id)))
-			if granted(c.Answer(wire.CONNACK)) {
-				c.Disconnect()
-				continue
+	Describe("3.2.2 CONNACK", func() {
+		It("has Session Present 0 where only clean Sessions were before", v.ID("3.2.2", "session-present-after-clean-sessions"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
+			id := b.ClientID()
+			for range 2 {
+				c, ack := scenario.ConnectWithConnack(b, "clean", probe.ID(id))
+				scenario.RequireSessionEnded(ack)
+				c.Subscribe(b.Topic(), 1).Disconnect()
 			}
-			refused++
-			Expect(c).To(probe.BeClosed(), "the server closes the connection after the refusal")
-		}
-		if refused == 0 {
-			probe.Unsupported("the broker accepts every Client Identifier")
-		}
+			scenario.Settle(b)
+			_, ack := scenario.ConnectWithConnack(b, "later", probe.ID(id), probe.Persistent)
+			Expect(ack.SessionPresent()).To(BeFalse(), "nothing is stored")
+		})
 	})
 }
 
-func unusualIDs(b *probe.Broker, v version) {
-	longer := v.key("v311/3.1.3.1-longer-client-id", "v5/3.1.3.1-longer-client-id")
-	It("may be longer, and have other characters", v.ID("3.1.3", "unusual-client-ids"), v.Observation(longer), func() {
-		ids := oddIDs(b)
-		for i, c := range []textCase{
-			{"spaces", "spaces"},
-			{"slash", "a slash"},
-			{"non-ascii", "an é"},
-			{"control-character", "a control character"},
-			{"long", "over 300 bytes"},
-			{"very-long", "over 65000 bytes"},
-		} {
-			p := b.ConnectPacket(probe.ID(ids[i]))
-			answer := answerTo(b, wire.Bytes(b.Version, p))
-			probe.ObserveChoice(longer, c.id+"-"+answer.choice, "a Client Identifier with %s: %s", c.text, answer)
+func connackFlags(b *probe.Broker, v version) {
+	It("is the first packet, also when a queue waits and packets are pipelined", v.ID("3.2", "connack-first"), v.Statement("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "queued"})
+		again := b.Open("again")
+
+		again.Send(b.ConnectPacket(probe.ID(id), probe.Persistent), wire.Pingreq{})
+
+		if !again.Answer(wire.PINGRESP).Came {
+			probe.Inconclusive("no PINGRESP to the PINGREQ that was sent right after CONNECT")
 		}
+		Expect(again.History()[0].Type).To(Equal(wire.CONNACK), "CONNACK comes first")
+	})
+
+	It("has Session Present 0 for a clean start, with and without a stored Session", v.ID("3.2.2", "session-present-clean-connect"), v.Statement("v311/MQTT-3.2.2-1", "v5/MQTT-3.2.2-2"), func() {
+		id := b.ClientID()
+		_, ack := scenario.ConnectWithConnack(b, "new", probe.ID(id))
+		Expect(ack.SessionPresent()).To(BeFalse(), "nothing is stored")
+		b.Connect("stored", probe.ID(id), probe.Persistent).Disconnect()
+		_, ack = scenario.ConnectWithConnack(b, "clean", probe.ID(id))
+		Expect(ack.SessionPresent()).To(BeFalse(), "a clean start discards the Session")
+	})
+
+	It("has Session Present 1 for a Session that is resumed", v.ID("3.2.2", "session-present-resumed"), v.Statement("v311/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
+		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
+		if !ack.SessionPresent() {
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "stored"})
+			if !again.Answer(wire.PUBLISH).Came {
+				probe.Inconclusive("the broker has stored no Session that could be present")
+			}
+		}
+		Expect(ack.SessionPresent()).To(BeTrue(), "the Session is stored")
+	})
+
+	It("has Session Present 0 where nothing is stored", v.ID("3.2.2", "session-present-no-session"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
+		id := b.ClientID()
+		c, ack := scenario.ConnectWithConnack(b, "new", probe.ID(id), probe.Persistent)
+		Expect(ack.SessionPresent()).To(BeFalse(), "an unknown Client Identifier has no Session")
+		c.Disconnect()
+		c, ack = scenario.ConnectWithConnack(b, "clean", probe.ID(id))
+		scenario.RequireSessionEnded(ack)
+		c.Disconnect()
+		scenario.Settle(b)
+		_, ack = scenario.ConnectWithConnack(b, "after clean", probe.ID(id), probe.Persistent)
+		Expect(ack.SessionPresent()).To(BeFalse(), "a clean Session has ended with its connection")
 	})
 
 	if v.is5() {
-		empty := "v5/3.1.3.1-empty-client-id"
-		It("may be empty", v.ID("3.1.3", "empty-client-id-accepted"), v.Observation(empty), func() {
-			for _, clean := range []int{1, 0} {
-				p := b.ConnectPacket(probe.ID(""))
-				p.CleanStart = clean == 1
-				answer := answerTo(b, wire.Bytes(b.Version, p))
-				probe.ObserveChoice(empty, fmt.Sprintf("clean-start-%d-%s", clean, answer.choice), "an empty Client Identifier with Clean Start %d: %s", clean, answer)
+		return
+	}
+	for _, r := range invalidConnects311 {
+		It("that refuses, for "+r.What+", has Session Present 0", v.ID("3.2.2", "rejection-session-present", r.ID), v.Statement("v311/MQTT-3.2.2-4"), func() {
+			c := r.Refused(b)
+			a := c.Answer(wire.CONNACK)
+			if scenario.IsSuccess(a) {
+				probe.Inconclusive("the CONNECT that should be refused was accepted")
 			}
+			if !a.Came {
+				probe.Unsupported("the broker refuses without a CONNACK")
+			}
+			Expect(a).To(probe.BePacket(HaveField("Flags", byte(0))), "a refusal has Session Present 0")
+		})
+
+		It("that refuses, for "+r.What+", ends the connection", v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v311/MQTT-3.2.2-5"), func() {
+			c := r.Refused(b)
+			if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
+				probe.Inconclusive("the CONNECT that should be refused was accepted")
+			}
+			Expect(c).To(probe.BeClosed(), "the server closes the connection after a refusal")
+		})
+
+		It("that refuses, for "+r.What+", has one of the codes 1 to 5", v.ID("3.2.2", "rejection-code", r.ID), v.Statement("v311/MQTT-3.2.2-6", "v311/3.2.2.3-codes-reserved"), func() {
+			c := r.Refused(b)
+			a := c.Answer(wire.CONNACK)
+			if scenario.IsSuccess(a) {
+				probe.Inconclusive("the CONNECT that should be refused was accepted")
+			}
+			if !a.Came {
+				Expect(c).To(probe.BeClosed(), "a refusal without a code closes")
+				return
+			}
+			Expect(a).To(probe.BePacket(HaveField("Code", And(BeNumerically(">=", 1), BeNumerically("<=", 5)))), "the code is defined for CONNACK")
 		})
 	}
 }
 
-// answerTo sends a CONNECT on a new connection and says in words what came of
-// it.
-func answerTo(b *probe.Broker, raw []byte) observed {
-	GinkgoHelper()
-	c := b.Open("client")
-	c.SendBytes(raw)
-	a := c.Answer(wire.CONNACK)
-	switch {
-	case granted(a):
-		c.Disconnect()
-		return observed{"accepted", "accepted"}
-	case a.Came && len(a.Raw) > 3:
-		return observed{codesChoice(wire.CONNACK, a.Raw[3]), fmt.Sprintf("CONNACK 0x%02X", a.Raw[3])}
-	case a.Closed:
-		return observed{"closes", "closed without CONNACK"}
-	}
-	return observed{"no-answer", "no answer"}
-}
-
-func credentials(b *probe.Broker, v version) {
-	keys := []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2", "v5/3.1.4-authenticate", "v5/4.12-basic-authentication"}
-	It("whose password is wrong is not let in", v.ID("3.1.4", "wrong-password-rejected"), v.Statement(keys...), func() {
-		c := wrongPassword.refused(b)
-		Expect(granted(c.Answer(wire.CONNACK))).To(BeFalse(), "no success CONNACK for a wrong password")
-		Expect(c).To(probe.BeClosed(), "the server closes the connection")
-	})
-
-	It("that has no User Name is not let in where only users are", v.ID("3.1.4", "anonymous-rejected"), v.Statement(keys...), func() {
-		guarded := b.Variant("users")
-		c := guarded.Open("client")
-		c.Send(guarded.ConnectPacket())
-		if granted(c.Answer(wire.CONNACK)) {
-			probe.Unsupported("the broker configured with users admits others as well")
-		}
-		Expect(c).To(probe.BeClosed(), "the server closes the connection")
-	})
-
-	if !v.is5() {
-		should := "v311/3.1.4-checks-fail-connack"
-		It("whose password is wrong should be told so", v.ID("3.1.4", "wrong-password-connack"), v.Statement(should, "v311/3.2.2.3-send-connack"), func() {
-			a := wrongPassword.refused(b).Answer(wire.CONNACK)
-			probe.Warns(should).Expect(a).To(probe.BeA(wire.CONNACK), "CONNACK comes before the close")
-		})
-	}
-
+func wrongPasswordCode(b *probe.Broker, v version) {
 	code := v.key("v311/3.2.2.3-code-4", "v5/3.2.2.2-connack-code-86")
 	It("whose password is wrong is refused by a code that says so", v.ID("3.2.2", "wrong-password-code"), v.Statement(code, "v311/3.2.2.3-code-5", "v5/3.2.2.2-connack-code-87"), func() {
-		a := wrongPassword.refused(b).Answer(wire.CONNACK)
+		a := scenario.WrongPassword.Refused(b).Answer(wire.CONNACK)
 		switch {
-		case granted(a):
+		case scenario.IsSuccess(a):
 			probe.Inconclusive("the broker accepts a wrong password")
 		case !a.Came:
 			probe.Unsupported("the broker refuses without a CONNACK")
@@ -217,67 +144,14 @@ func credentials(b *probe.Broker, v version) {
 	})
 }
 
-func otherVersions(b *probe.Broker, v version) {
-	other := v.key("v311/3.1.4-other-versions", "v5/3.1.4-other-versions")
-	It("may be of another version", v.ID("3.1.4", "other-protocol-versions"), v.Observation(other), func() {
-		in311, in5 := b.In(wire.V311), b.In(wire.V5)
-		old := in311.ConnectPacket()
-		old.ProtocolName, old.Level = "MQIsdp", 3
-		at3 := answerTo(in311, wire.Bytes(wire.V311, old))
-		probe.ObserveChoice(other, "v31-"+at3.choice, "CONNECT with the protocol MQIsdp of level 3: %s", at3)
-		at4 := answerTo(in311, wire.Bytes(wire.V311, in311.ConnectPacket()))
-		probe.ObserveChoice(other, "v311-"+at4.choice, "CONNECT with the protocol MQTT of level 4: %s", at4)
-		at5 := answerTo(in5, wire.Bytes(wire.V5, in5.ConnectPacket()))
-		probe.ObserveChoice(other, "v5-"+at5.choice, "CONNECT with the protocol MQTT of level 5: %s", at5)
-	})
-
-	silent := v.key("v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout")
-	It("has to come in reasonable time", v.ID("3.1.4", "connect-timeout"), Timing, Slow, v.Observation(silent), func() {
-		mute, begun, start := b.Open("silent"), b.Open("begun"), time.Now()
-		connect := wire.Bytes(b.Version, b.ConnectPacket())
-		begun.SendBytes(connect[:len(connect)/2])
-		observe := func(c *probe.Client, id, what string) {
-			c.Within(time.Until(start.Add(b.Seconds(40)))) // for no packet, but the end
-			if at, gone := c.GoneAt(); gone {
-				probe.ObserveChoice(silent, id+"-closes", "a connection %s is closed after %.0f seconds", what, float64(at.Sub(start))/float64(b.Seconds(1)))
-			} else {
-				probe.ObserveChoice(silent, id+"-stays-open", "a connection %s is open after 40 seconds", what)
-			}
-		}
-		observe(mute, "no-connect", "without CONNECT")
-		observe(begun, "partial-connect", "with half a CONNECT")
-	})
-}
-
-// refusals5 are CONNECTs that a server of MQTT 5.0 has to refuse.
-var refusals5 = []refusal{
-	{"will-qos3", "Will QoS 3", refusing(func(p *wire.Connect) { p.Will = &wire.Will{Topic: p.ClientID, QoS: 3} })},
-	{"unknown-authentication-method", "an unknown Authentication Method", refusing(func(p *wire.Connect) {
-		p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
-	})},
-	wrongPassword,
-}
-
-// refusing sends the CONNECT of an ordinary client with something changed.
-func refusing(change func(*wire.Connect)) func(*probe.Broker) *probe.Client {
-	return func(b *probe.Broker) *probe.Client {
-		GinkgoHelper()
-		p := b.ConnectPacket()
-		change(&p)
-		c := b.Open("client")
-		c.SendBytes(wire.Bytes(b.Version, p))
-		return c
-	}
-}
-
 func refusalsClose(b *probe.Broker, v version) {
-	for _, r := range refusals5 {
-		It("that refuses, for "+r.what+", is followed by the close", v.ID("3.2.2", "rejection-closes", r.id), v.Statement("v5/MQTT-3.2.2-7"), func() {
-			c := r.refused(b)
+	for _, r := range invalidConnects5 {
+		It("that refuses, for "+r.What+", is followed by the close", v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v5/MQTT-3.2.2-7"), func() {
+			c := r.Refused(b)
 			a := c.Answer(wire.CONNACK)
 			switch {
-			case granted(a):
-				probe.Unsupported("the broker accepts a CONNECT with %s", r.what)
+			case scenario.IsSuccess(a):
+				probe.Unsupported("the broker accepts a CONNECT with %s", r.What)
 			case !a.Came:
 				probe.Unsupported("the broker refuses without a CONNACK")
 			}
@@ -301,7 +175,7 @@ func observedCodes(b *probe.Broker, v version) {
 			p.Properties = append(p.Properties, wire.Property{ID: wire.ReceiveMaximum})
 		}},
 		{"unknown-protocol-level", "v5/3.2.2.2-connack-code-84", "the protocol level 127", func(p *wire.Connect) { p.Level = 127 }},
-		{"long-client-id", "v5/3.2.2.2-connack-code-85", "a Client Identifier of 65000 bytes", func(p *wire.Connect) { p.ClientID += longText(65000) }},
+		{"long-client-id", "v5/3.2.2.2-connack-code-85", "a Client Identifier of 65000 bytes", func(p *wire.Connect) { p.ClientID += scenario.LongText(65000) }},
 		{"unknown-authentication-method", "v5/3.2.2.2-connack-code-8c", "an unknown Authentication Method", func(p *wire.Connect) {
 			p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
 		}},
@@ -309,7 +183,7 @@ func observedCodes(b *probe.Broker, v version) {
 			p.Will = &wire.Will{Topic: "$SYS/" + p.ClientID, Payload: []byte("will")}
 		}},
 		{"large-packet", "v5/3.2.2.2-connack-code-95", "User Properties of 60000 bytes", func(p *wire.Connect) {
-			p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: [2]string{"long", longText(60000)}})
+			p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: [2]string{"long", scenario.LongText(60000)}})
 		}},
 		{"invalid-will-payload-format", "v5/3.2.2.2-connack-code-99 v5/3.1.3.2.3-will-payload-format-check", "a will that is called UTF-8 and is not", func(p *wire.Connect) {
 			p.Will = &wire.Will{Topic: p.ClientID, Payload: []byte{0xff}, Properties: wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}}
@@ -319,8 +193,30 @@ func observedCodes(b *probe.Broker, v version) {
 		It("answers "+o.what, v.ID("3.2.2", "connack-code", o.id), v.Observation(keys...), func() {
 			p := b.ConnectPacket()
 			o.change(&p)
-			answer := answerTo(b, wire.Bytes(b.Version, p))
-			probe.ObserveChoice(keys[0], answer.choice, "CONNECT with %s: %s", o.what, answer)
+			answer := scenario.ConnectOutcome(b, wire.Bytes(b.Version, p))
+			probe.ObserveChoice(keys[0], answer.Choice, "CONNECT with %s: %s", o.what, answer)
 		})
 	}
+}
+
+// invalidConnects311 are CONNECTs that a server of MQTT 3.1.1 has to refuse.
+var invalidConnects311 = []scenario.InvalidConnect{
+	{ID: "empty-client-id", What: "an empty Client Identifier with Clean Session 0", Refused: func(b *probe.Broker) *probe.Client {
+		GinkgoHelper()
+		c := b.Open("client")
+		p := b.ConnectPacket(probe.ID(""))
+		p.CleanStart = false
+		c.Send(p)
+		return c
+	}},
+	scenario.WrongPassword,
+}
+
+// invalidConnects5 are CONNECTs that a server of MQTT 5.0 has to refuse.
+var invalidConnects5 = []scenario.InvalidConnect{
+	{ID: "will-qos3", What: "Will QoS 3", Refused: scenario.ChangedConnect(func(p *wire.Connect) { p.Will = &wire.Will{Topic: p.ClientID, QoS: 3} })},
+	{ID: "unknown-authentication-method", What: "an unknown Authentication Method", Refused: scenario.ChangedConnect(func(p *wire.Connect) {
+		p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
+	})},
+	scenario.WrongPassword,
 }

@@ -1,19 +1,101 @@
 package specs
 
 import (
+	"cmp"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// unsubscribe holds the specs of sections 3.10 and 3.11.
+// unsubscribe holds the checks of section 3.10, UNSUBSCRIBE.
 func unsubscribe(b *probe.Broker, v version) {
+	Describe("3.8.4 SUBSCRIBE actions", func() { queuedAfterUnsubscribe(b, v) })
 	Describe("3.10 UNSUBSCRIBE", func() {
 		brokenUnsubscribe(b, v)
-		unsuback(b, v)
+		unsubackPerRequest(b, v)
 		unsubscribed(b, v)
+
+		It("that is sent together with its SUBSCRIBE ends it", v.ID("3.10.4", "pipelined-subscribe-unsubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+			topic := b.Topic()
+			c, pub := b.Connect("client"), b.Connect("pub")
+			c.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}}, wire.Unsubscribe{ID: 2, Filters: []string{topic}})
+			made, ended := c.Awaits(wire.SUBACK), c.Awaits(wire.UNSUBACK)
+			if ended.Seq < made.Seq || scenario.RefusedFilters(ended) > 0 {
+				probe.Unsupported("the broker deals with UNSUBSCRIBE before the subscription is made, or refuses it: %s", ended.GomegaString())
+			}
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
+			Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "the subscription has ended")
+		})
+	})
+
+	if v.is5() {
+		Describe("3.11.3 UNSUBACK", func() {
+			It("comes also for an UNSUBSCRIBE with User Properties that repeat", v.ID("3.10.2", "repeated-user-property"), v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {
+				topic := b.Topic()
+				c := b.Connect("client").Subscribe(topic, 0)
+				c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}, Properties: wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"a", "1"}}}})
+				c.Awaits(wire.UNSUBACK)
+				c.Subscribe(topic, 0)
+				p := wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}}
+				for _, pair := range [][2]string{{"a", "1"}, {"a", "1"}, {"b", "2"}} {
+					p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: pair})
+				}
+				c.Send(p)
+				Expect(c.Answer(wire.UNSUBACK)).To(probe.BeA(wire.UNSUBACK))
+			})
+		})
+	}
+
+	Describe("3.8.4 A subscription that is replaced", func() {
+		It("by one of a lower QoS is not there when that is removed", v.ID("3.10.4", "unsubscribe-after-resubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+			topic := b.Topic()
+			c, pub := b.Connect("client").Subscribe(topic, 1).Subscribe(topic, 0), b.Connect("pub")
+
+			c.Unsubscribe(topic)
+			scenario.Settle(b)
+
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
+			Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "nothing is delivered after UNSUBACK")
+		})
+	})
+
+	Describe("3.8.4 A subscription", func() {
+		passing := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
+		It("that is made and ended in one write tell whether it brings the retained message", v.ID("3.10.4", "retained-on-pipelined-unsubscribe"), v.Observation(passing...), func() {
+			b.Lacking("retain")
+			const times = 5
+			came := 0
+			for range times {
+				came += scenario.SubscribeAndUnsubscribe(b)
+			}
+			what := cmp.Or(map[int]scenario.Observed{0: {Choice: "never", Text: "does not get it"}, times: {Choice: "always", Text: "gets it"}}[came], scenario.Observed{Choice: "sometimes", Text: "may get it"})
+			probe.ObserveChoice(v.prefix+"/3.10.4-in-passing", what.Choice, "who subscribes to a topic with a retained message and leaves in one write %s", what)
+		})
+	})
+}
+
+func queuedAfterUnsubscribe(b *probe.Broker, v version) {
+	buffered := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
+	It("tell whether messages that waited still come after UNSUBSCRIBE", v.ID("3.10.4", "queued-after-unsubscribe"), v.Observation(buffered...), func() {
+		c, topic, waiting := scenario.Backlogged(b)
+		c.Unsubscribe(topic)
+		begun := c.Pending()
+		for _, p := range begun {
+			c.Acknowledge(p)
+		}
+		came := len(c.DeliveredBefore(b.Connect("pub").SentinelAside(c)))
+		switch {
+		case len(begun) >= waiting:
+			probe.Unsupported("the broker sends %d messages without an acknowledgement: none waits", waiting)
+		case came == 0:
+			probe.ObserveChoice(v.key(buffered...), "discarded", "messages that waited are dropped by UNSUBSCRIBE")
+		default:
+			probe.ObserveChoice(v.key(buffered...), "delivered", "messages that waited still come after UNSUBSCRIBE")
+		}
 	})
 }
 
@@ -22,26 +104,28 @@ func brokenUnsubscribe(b *probe.Broker, v version) {
 		return wire.Bytes(b.Version, wire.Unsubscribe{ID: 9, Filters: filters})
 	}
 	keys := []string{"v311/MQTT-3.10.3-1", "v5/MQTT-3.10.3-1"}
-	for _, bad := range illFormed {
-		It("with "+bad.what+" in the filter closes the connection", v.ID("3.10.3", "ill-formed-filter", bad.id), v.Statement(keys...), func() {
-			refusedPacket(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", raw(b.Topic(bad.bytes)))
+	for _, bad := range scenario.IllFormedStrings {
+		It("with "+bad.What+" in the filter closes the connection", v.ID("3.10.3", "ill-formed-filter", bad.ID), v.Statement(keys...), func() {
+			scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", raw(b.Topic(bad.Bytes)))
 		})
 	}
+
 	It("with an ill-formed filter behind a good one closes the connection", v.ID("3.10.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
-		refusedPacket(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", raw(b.Topic(), b.Topic("\xff")))
+		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", raw(b.Topic(), b.Topic("\xff")))
 	})
+
 	It("with a filter that is cut off closes the connection", v.ID("3.10.3", "truncated-filter"), v.Statement(keys...), func() {
 		whole := raw(b.Topic())
-		refusedPacket(b, v.key(keys...), "a Topic Filter that ends with the packet closes the connection", wire.Shorten(whole, len(wire.Body(whole))-2))
+		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that ends with the packet closes the connection", wire.Shorten(whole, len(wire.Body(whole))-2))
 	})
 
 	none := []string{"v311/MQTT-3.10.3-2", "v5/MQTT-3.10.3-2", "v5/3.10.3-no-payload"}
 	It("without a filter closes the connection", v.ID("3.10.3", "no-filter"), v.Statement(none...), func() {
-		refusedPacket(b, v.key(none...), "UNSUBSCRIBE without a Topic Filter closes the connection", raw())
+		scenario.ExpectPacketRejected(b, v.key(none...), "UNSUBSCRIBE without a Topic Filter closes the connection", raw())
 	})
 }
 
-func unsuback(b *probe.Broker, v version) {
+func unsubackPerRequest(b *probe.Broker, v version) {
 	It("is answered with an UNSUBACK of its Packet Identifier", v.ID("3.10.4", "unsuback-identifier"), v.Statement("v311/MQTT-3.10.4-4", "v5/MQTT-3.10.4-4"), func() {
 		c := b.Connect("client")
 		for _, id := range []uint16{1, 0x0102, 65535} {
@@ -65,10 +149,10 @@ func unsuback(b *probe.Broker, v version) {
 		c.Send(wire.Unsubscribe{ID: 30, Filters: []string{topic + "/a", topic + "/b", topic + "/c"}})
 		a := c.Answer(wire.UNSUBACK)
 		Expect(a).To(probe.BePacket(HaveField("ID", uint16(30))))
-		if refusedFilters(a) > 0 {
+		if scenario.RefusedFilters(a) > 0 {
 			probe.Unsupported("the broker keeps a subscription: %s", a.GomegaString())
 		}
-		linger(b) // a server may still be about to tell the part that delivers
+		scenario.Settle(b) // a server may still be about to tell the part that delivers
 		for _, t := range []string{"/a", "/b", "/c"} {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 0, Payload: t})
 		}
@@ -89,7 +173,7 @@ func unsubscribed(b *probe.Broker, v version) {
 		for _, t := range []string{"/a/c", "/a/b", "/A/b"} {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
 		}
-		Expect(distinct(c, pub.SentinelAside(c), 2)).To(ConsistOf("/a/b", "/A/b"), "the other two are left")
+		Expect(scenario.Distinct(c, pub.SentinelAside(c), 2)).To(ConsistOf("/a/b", "/A/b"), "the other two are left")
 		if v.is5() {
 			probe.For("v5/3.11.3-unsuback-code-00").Expect(ack.Codes).To(HaveExactElements(byte(0)), "UNSUBACK says that it is removed")
 		}
@@ -100,17 +184,17 @@ func unsubscribed(b *probe.Broker, v version) {
 		c := b.Connect("client", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		pub := b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "before"})
-		takes(c, "before")
+		scenario.AwaitNext(c, "before")
 
 		c.Unsubscribe(topic)
-		linger(b)
+		scenario.Settle(b)
 
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-		Expect(payloads(c.DeliveredBefore(pub.SentinelAside(c)))).NotTo(ContainElement("after"), "nothing is delivered after UNSUBACK")
+		Expect(scenario.Payloads(c.DeliveredBefore(pub.SentinelAside(c)))).NotTo(ContainElement("after"), "nothing is delivered after UNSUBACK")
 		c.Disconnect()
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "away"})
-		again := resumed(b, "again", id)
-		Expect(payloads(again.DeliveredBefore(pub.SentinelAside(again)))).NotTo(ContainElement("away"), "nothing is queued after UNSUBACK")
+		again := scenario.Resume(b, "again", id)
+		Expect(scenario.Payloads(again.DeliveredBefore(pub.SentinelAside(again)))).NotTo(ContainElement("away"), "nothing is queued after UNSUBACK")
 	})
 
 	It("ends all that a filter with wildcards matches", v.ID("3.10.4", "wildcard-deliveries-stop"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
@@ -120,7 +204,7 @@ func unsubscribed(b *probe.Broker, v version) {
 
 		c.Unsubscribe(topic + "/#")
 		c.Unsubscribe(topic + "/+/x")
-		linger(b)
+		scenario.Settle(b)
 
 		for _, below := range []string{"", "/a", "/a/x"} { // # stands for its parent level, too
 			pub.Publish(wire.Publish{Topic: topic + below, QoS: 1, Payload: "after"})
@@ -143,13 +227,13 @@ func unsubscribed(b *probe.Broker, v version) {
 
 	It("lets an open delivery be sent again when the Session is resumed", v.ID("3.10.4", "in-flight-retransmitted"), v.Statement(keys...), func() {
 		client, topic := b.ClientID(), b.Topic()
-		c := resumable(b, "client", client).Subscribe(topic, 1)
+		c := scenario.Resumable(b, "client", client).Subscribe(topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "begun"})
 		c.Unacknowledged()
 		c.Unsubscribe(topic)
 		c.Drop()
 
-		again := resumed(b, "again", client)
+		again := scenario.Resume(b, "again", client)
 
 		Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "begun")), "the message is sent again")
 	})

@@ -4,13 +4,24 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// removal holds the specs of the codes that UNSUBACK has in MQTT 5.0: section
-// 3.11.3.
-func removal(b *probe.Broker, v version) {
+// unsuback holds the checks of section 3.11, UNSUBACK.
+func unsuback(b *probe.Broker, v version) {
+	Describe("3.9.3 SUBACK", func() {
+		if !v.is5() {
+			return
+		}
+		removal := []string{"v5/3.11.3-unsuback-code-80", "v5/3.11.3-unsuback-code-83", "v5/3.11.3-unsuback-code-8f"}
+		It("of UNSUBSCRIBE tells what an ill-formed filter brings", v.ID("3.11.3", "invalid-filter-code"), v.Observation(removal...), func() {
+			said, _ := scenario.RequestOutcome(b.Connect("client"), wire.Unsubscribe{ID: 9, Filters: []string{b.Topic("a#b")}})
+			probe.ObserveChoice("v5/3.11.3-unsuback-code-8f", said.Choice, "UNSUBSCRIBE for a filter with # out of place: %s", said)
+		})
+	})
+
 	if !v.is5() {
 		return
 	}
@@ -18,58 +29,29 @@ func removal(b *probe.Broker, v version) {
 		It("has its codes in the order of the filters", v.ID("3.11.3", "code-order"), v.Statement("v5/MQTT-3.11.3-1"), func() {
 			c := b.Connect("client").Subscribe(b.Topic(), 0)
 			one, two := b.Topic(), b.Topic()
-			held, unknown := removed(c.Subscribe(one, 0), one)[0], removed(c, b.Topic())[0]
+			held, unknown := scenario.UnsubackCodes(c.Subscribe(one, 0), one)[0], scenario.UnsubackCodes(c, b.Topic())[0]
 			if held == unknown {
 				probe.Unsupported("the broker answers with 0x%02x whether there was a subscription or not", held)
 			}
 			c.Subscribe(one, 0).Subscribe(two, 0)
-			Expect(removed(c, one, b.Topic(), b.Topic())).To(HaveExactElements(held, unknown, unknown), "the filter that was held stands first")
-			Expect(removed(c, b.Topic(), b.Topic(), two)).To(HaveExactElements(unknown, unknown, held), "the filter that was held stands last")
+			Expect(scenario.UnsubackCodes(c, one, b.Topic(), b.Topic())).To(HaveExactElements(held, unknown, unknown), "the filter that was held stands first")
+			Expect(scenario.UnsubackCodes(c, b.Topic(), b.Topic(), two)).To(HaveExactElements(unknown, unknown, held), "the filter that was held stands last")
 		})
 
 		key := "v5/3.11.3-unsuback-code-11"
 		It("has 0x11 where there was no subscription, and only there", v.ID("3.11.3", "no-subscription-code"), v.Statement(key), func() {
 			topic := b.Topic()
 			c := b.Connect("client").Subscribe(topic, 0)
-			Expect(removed(c, topic)).NotTo(ContainElement(byte(0x11)), "there was a subscription")
-			probe.Warns(key).Expect(removed(c, topic)).To(HaveExactElements(byte(0x11)), "it was removed before")
-			probe.Warns(key).Expect(removed(c, b.Topic())).To(HaveExactElements(byte(0x11)), "there was none")
+			Expect(scenario.UnsubackCodes(c, topic)).NotTo(ContainElement(byte(0x11)), "there was a subscription")
+			probe.Warns(key).Expect(scenario.UnsubackCodes(c, topic)).To(HaveExactElements(byte(0x11)), "it was removed before")
+			probe.Warns(key).Expect(scenario.UnsubackCodes(c, b.Topic())).To(HaveExactElements(byte(0x11)), "there was none")
 		})
 
 		const notAuthorized = "v5/3.11.3-unsuback-code-87"
 		It("tells what a filter brings that the user may not subscribe to", v.ID("3.11.3", "unauthorized-filter-code"), v.Observation(notAuthorized), func() {
-			c, _, denied := permitted(b)
-			said, _ := answered(c, wire.Unsubscribe{ID: c.NextID(), Filters: []string{denied}})
-			probe.ObserveChoice(notAuthorized, said.choice, "UNSUBSCRIBE for a filter that the user may not subscribe to: %s", said)
-		})
-
-		It("comes also for an UNSUBSCRIBE with User Properties that repeat", v.ID("3.10.2", "repeated-user-property"), v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {
-			topic := b.Topic()
-			c := b.Connect("client").Subscribe(topic, 0)
-			c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}, Properties: wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"a", "1"}}}})
-			c.Awaits(wire.UNSUBACK)
-			c.Subscribe(topic, 0)
-			p := wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}}
-			for _, pair := range [][2]string{{"a", "1"}, {"a", "1"}, {"b", "2"}} {
-				p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: pair})
-			}
-			c.Send(p)
-			Expect(c.Answer(wire.UNSUBACK)).To(probe.BeA(wire.UNSUBACK))
+			c, _, denied := scenario.UnauthorizedSubscriber(b)
+			said, _ := scenario.RequestOutcome(c, wire.Unsubscribe{ID: c.NextID(), Filters: []string{denied}})
+			probe.ObserveChoice(notAuthorized, said.Choice, "UNSUBSCRIBE for a filter that the user may not subscribe to: %s", said)
 		})
 	})
-}
-
-// removed unsubscribes and returns the codes of the UNSUBACK, one for each filter.
-func removed(c *probe.Client, filters ...string) []byte {
-	GinkgoHelper()
-	c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: filters})
-	a := c.Answer(wire.UNSUBACK)
-	ack, ok := a.Packet.(wire.Unsuback)
-	if !a.Came || !ok || len(ack.Codes) != len(filters) {
-		probe.Inconclusive("%s: the set-up needs an UNSUBACK with %d codes, but %s", c.Name(), len(filters), a.GomegaString())
-	}
-	if refusedFilters(a) > 0 {
-		probe.Unsupported("the broker refuses to unsubscribe: %s", a.GomegaString())
-	}
-	return ack.Codes
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// ping holds the specs of sections 3.12 and 3.13.
-func ping(b *probe.Broker, v version) {
+// pingreq holds the checks of section 3.12, PINGREQ.
+func pingreq(b *probe.Broker, v version) {
 	Describe("3.12 PINGREQ", func() {
 		It("is answered with PINGRESP", v.ID("3.12.4", "pingresp"),
 			v.Statement("v311/MQTT-3.12.4-1", "v5/MQTT-3.12.4-1"), func() {

@@ -4,21 +4,44 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// disconnect holds the specs of section 3.14.
+// disconnect holds the checks of section 3.14, DISCONNECT.
 func disconnect(b *probe.Broker, v version) {
+	Describe("3.1.2 Will", Patient, func() {
+		It("is thrown away on DISCONNECT", v.ID("3.14.4", "will-discarded"), v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
+			topic := b.Topic("will")
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			b.Connect("twin", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("twin")})).Drop()
+			scenario.AwaitNext(sub, "twin")
+
+			b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Disconnect()
+
+			Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
+		})
+
+		It("is thrown away on a DISCONNECT with which the client closes", v.ID("3.14.4", "will-discarded-on-immediate-close"), v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
+			topic := b.Topic("will")
+			for range 3 {
+				sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{}))
+				Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
+				sub.Disconnect()
+			}
+		})
+	})
+
 	Describe("3.14 DISCONNECT", func() {
 		keys := []string{"v311/MQTT-3.14.1-1", "v5/MQTT-3.14.1-1"}
 		It("with flag bits is no DISCONNECT: the will is published, or the server says what is wrong", v.ID("3.14.1", "reserved-flags"), v.Statement(keys...), func() {
-			willsShow(b, v)
-			probe.Reaction(v.key(keys...)).Expect(byWill(b, flipped)).To(BeEmpty(), "a malformed packet lets the will be published; these were taken for DISCONNECT")
+			scenario.RequireWills(b)
+			probe.Reaction(v.key(keys...)).Expect(scenario.ByWill(b, scenario.FlippedFlags)).To(BeEmpty(), "a malformed packet lets the will be published; these were taken for DISCONNECT")
 		})
 
 		// Nothing says how long a server may leave the close to the client.
-		wait := b.Seconds(late) + b.Timeout
+		wait := b.Seconds(scenario.LateSeconds) + b.Timeout
 		It("ends the connection from the server's side, if the client does not end it", v.ID("3.14.4", "close-after-client-disconnect"), Patient, v.Statement("v311/3.14.4-server-closes", "v5/3.14.4-receiver-closes"), func() {
 			c := b.Connect("client")
 			c.Send(wire.Disconnect{})
@@ -27,7 +50,7 @@ func disconnect(b *probe.Broker, v version) {
 
 		if !v.is5() {
 			It("with a body ends the connection", v.ID("3.14", "disconnect-with-body-closes"), Patient, v.Statement("v311/3.14-disconnect-length"), func() {
-				_, c := testator(b, "will of the clumsy")
+				_, c := scenario.WillClient(b, "will of the clumsy")
 				twin := b.Connect("valid twin")
 
 				c.SendBytes([]byte{0xe0, 1, 0})
@@ -51,23 +74,259 @@ func disconnect(b *probe.Broker, v version) {
 			probe.Reaction(v.key("v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after")).Expect(got).To(BeEmpty(), "nothing sent after DISCONNECT is carried out")
 		})
 	})
+
+	if !v.is5() {
+		Describe("3.14 DISCONNECT", func() { longDisconnect(b, v) })
+	}
+
+	if !v.is5() {
+		return
+	}
+	Describe("3.14.2.1 Disconnect Reason Code", Patient, func() {
+		codesOfClients(b, v)
+		codesOfServers(b, v)
+		observedDisconnects(b, v)
+	})
+
+	Describe("3.14.4 DISCONNECT of the server", func() { closeAfterDisconnect(b, v) })
+	Describe("3.14.2.2.2 Session Expiry Interval of DISCONNECT", func() {
+		expiryOfDisconnect(b, v)
+		expiryBroken(b, v)
+	})
+
+	Describe("4.13 DISCONNECT of the server", func() {
+		for _, x := range scenario.ServerDisconnects {
+			It("is the last packet on its connection, on "+x.What, v.ID("3.14.4", "server-disconnect-is-last", x.ID), v.Statement("v5/MQTT-3.14.4-1"), func() {
+				for range 6 { // what waits to be sent may go with the connection, and DISCONNECT be among it
+					c := scenario.EndDuringFlood(b, x.Do)
+					a := c.Answer(wire.DISCONNECT)
+					if a.Came {
+						Expect(scenario.PacketsAfter(c, a)).To(BeEmpty(), "nothing follows DISCONNECT")
+						return
+					}
+					if !a.Closed {
+						break
+					}
+				}
+				probe.Unsupported("the server ends a connection without DISCONNECT") // it need not say goodbye
+			})
+		}
+	})
 }
 
-// willsShow ends the spec where a will cannot show how a DISCONNECT was understood.
-func willsShow(b *probe.Broker, v version) {
-	GinkgoHelper()
-	watcher, breaker := testator(b, "broken")
-	breaker.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 1}))
-	if !willArrives(b, v, watcher, 0).Came {
-		probe.Inconclusive("the will cannot show how a DISCONNECT was understood: none is published after other malformed packets either")
+func longDisconnect(b *probe.Broker, v version) {
+	key := "v311/3.14-disconnect-length"
+	It("of a length above 0 ends the connection, with or without the will", v.ID("3.14", "disconnect-with-body-will"), v.Observation(key), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		c := b.Connect("client", scenario.WithWill(topic))
+		c.SendBytes([]byte{0xe0, 1, 0})
+		if closed, _ := probe.BeClosed().Match(c); !closed {
+			probe.ObserveChoice(key, "stays-open", "DISCONNECT with a body leaves the connection open")
+			return
+		}
+		if len(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))) > 0 {
+			probe.ObserveChoice(key, "will-published", "DISCONNECT with a body is an error: the will is published")
+		} else {
+			probe.ObserveChoice(key, "will-discarded", "DISCONNECT with a body is a DISCONNECT: the will is discarded")
+		}
+	})
+}
+
+func codesOfClients(b *probe.Broker, v version) {
+	unless, unspecified := "v5/3.14-will-unless-normal", "v5/3.14.2.1-disconnect-code-80"
+	for _, c := range []struct {
+		code byte
+		keys []string
+	}{
+		{0x04, []string{"v5/3.14.2.1-disconnect-with-will", "v5/3.14.2.1-disconnect-code-04", unless}},
+		{0x80, []string{unless, unspecified}},
+	} {
+		It(scenario.Hex(c.code)+" of a client lets its will be published", v.ID("3.14.2", "will-published", codeLevel(c.code)), v.Statement(c.keys...), func() {
+			topic := b.Topic("will")
+			sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{Code: c.code}))
+			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "only the code 0x00 discards the will")
+		})
+	}
+
+	It("0x80 of a client ends its connection, and not its Session", v.ID("3.14.2", "error-code-keeps-session"), v.Statement(unspecified), func() {
+		id, topic := b.ClientID(), b.Topic()
+		c := b.Connect("client", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
+		c.SendBytes(wire.Bytes(b.Version, wire.Disconnect{Code: 0x80}))
+		c.Drop()
+		keepsOthers := scenario.LongControlSession(b)
+
+		keepsOthers()
+		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
+		probe.Warns(unspecified).Expect(ack.SessionPresent()).To(BeTrue(), "the Session is stored as it would be without an error")
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
+		probe.Warns(unspecified).Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the Session goes on")
+	})
+
+	It("of an error lets the will of a client be published, whatever the error", v.ID("3.14.2", "will-on-every-error-code"), v.Statement(unless), func() {
+		for _, code := range []byte{0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99} {
+			topic := b.Topic("will")
+			sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{Code: code}))
+			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "after DISCONNECT %s the will is published", scenario.Hex(code))
+		}
+	})
+
+	short := "v5/3.14.2.1-short-form"
+	for _, form := range []struct {
+		id   string
+		what string
+		raw  []byte
+	}{
+		{"code-only", "the code 0x00 and no properties", []byte{0xe0, 1, 0}},
+		{"empty-properties", "the code 0x00 and a Property Length of 0", []byte{0xe0, 2, 0, 0}},
+	} {
+		It("0x00 may be sent as "+form.what, v.ID("3.14.2", "normal-disconnect-form", form.id), v.Statement(short, "v5/3.14.2.1-disconnect-code-00"), func() {
+			if !scenario.DiscardsWill(b, []byte{0xe0, 0}) { // the form that all other checks use
+				probe.Inconclusive("the will cannot show how a DISCONNECT was understood: it is published whatever its form")
+			}
+			Expect(scenario.DiscardsWill(b, form.raw)).To(BeTrue(), "the will is discarded")
+		})
 	}
 }
 
-// watched returns a client with a will, who watches for it, and its topic.
-func watched(b *probe.Broker) (client, sub *probe.Client, topic string) {
-	GinkgoHelper()
-	topic = b.Topic("will")
-	sub = b.Connect("sub").Subscribe(topic, 1)
-	client = b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
-	return client, sub, topic
+func codesOfServers(b *probe.Broker, v version) {
+	for _, r := range disconnectCauses {
+		It(scenario.Hex(r.codes[0])+" is what the server says to "+r.what, v.ID("3.14.2", "server-reason-code", r.id), v.Statement(r.key), func() {
+			_, bye := scenario.ProvokeDisconnect(b, r.end)
+			probe.Warns(r.key).Expect(bye.Code).To(BeElementOf(r.codes), "DISCONNECT has the code that fits the error")
+		})
+	}
+}
+
+// observedDisconnects are about codes that a server may choose to send.
+func observedDisconnects(b *probe.Broker, v version) {
+	for _, o := range []struct {
+		id        string
+		key, what string
+		raw       func(topic string) []byte
+	}{
+		{"invalid-topic-filter", "v5/3.14.2.1-disconnect-code-8f", "a SUBSCRIBE to a#b", func(topic string) []byte { return scenario.SubscribeBytes(b, topic+"/a#b", 1) }},
+		{"invalid-topic-name", "v5/3.14.2.1-disconnect-code-90", "a PUBLISH to a/#", func(topic string) []byte {
+			return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/a/#"})
+		}},
+		{"packet-type-zero", "v5/3.14-disconnect-before-close", "a packet of type 0", func(string) []byte { return []byte{0, 0} }},
+	} {
+		It("may follow on "+o.what, v.ID("3.14.2", "reaction-to-error", o.id), v.Observation(o.key), func() {
+			c := b.Connect("client")
+			c.SendBytes(o.raw(b.Topic()))
+			end := scenario.HowEnded(c)
+			probe.ObserveChoice(o.key, end.Choice, "on %s: %s", o.what, end)
+		})
+	}
+
+	timeout := "v5/3.14.2.1-disconnect-code-8d"
+	It("may follow on silence", v.ID("3.14.2", "keep-alive-timeout-code"), Timing, Patient, v.Observation(timeout), func() {
+		c := b.Connect("client", probe.KeepAlive(1))
+		if b.ServerKeepAlive(c) {
+			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
+		}
+		c.Within(scenario.KeepAliveWait(b), wire.AUTH)
+		end := scenario.HowEnded(c)
+		probe.ObserveChoice(timeout, end.Choice, "when the Keep Alive has run out: %s", end)
+	})
+}
+
+func closeAfterDisconnect(b *probe.Broker, v version) {
+	for _, r := range disconnectCauses[:2] {
+		It("is followed by the close, on "+r.what, v.ID("3.14.4", "close-after-server-disconnect", r.id), v.Statement("v5/MQTT-3.14.4-2"), func() {
+			c, _ := scenario.ProvokeDisconnect(b, r.end)
+			Expect(c).To(probe.BeClosed(), "the server closes the connection after its DISCONNECT")
+		})
+	}
+}
+
+func expiryOfDisconnect(b *probe.Broker, v version) {
+	changed := "v5/3.14.2.2.2-session-expiry-changed"
+	It("of 0 ends the Session at once", v.ID("3.14.2", "session-expiry-set-to-zero"), Patient, v.Statement(changed), func() {
+		sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
+			c := scenario.LongSession(b, s.ID, s.Topic, scenario.ResumeOption)
+			c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{scenario.SessionExpiry(0)}})
+		})
+		scenario.Settle(b)
+
+		scenario.ExpectSessionsExpire(b, changed, sessions)
+	})
+
+	It("prolongs the Session", v.ID("3.14.2", "session-expiry-extended"), Timing, v.Statement(changed), func() {
+		id, topic := b.ClientID(), b.Topic()
+		c := scenario.StoredSession(b, 1, id, topic, scenario.ResumeOption)
+
+		c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{scenario.SessionExpiry(scenario.LongExpiry)}})
+		scenario.Sleep(b, 3)
+
+		scenario.ExpectSessionKept(b, probe.For(changed), id, topic, "the interval of DISCONNECT replaces that of CONNECT")
+	})
+
+	key := "v5/3.14.2.2.2-session-expiry-kept"
+	It("that is absent leaves that of CONNECT", v.ID("3.14.2", "session-expiry-unchanged"), v.Statement(key), func() {
+		id, topic := b.ClientID(), b.Topic()
+		c := scenario.LongSession(b, id, topic, scenario.ResumeOption)
+
+		c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"a", "b"}}}})
+
+		scenario.ExpectSessionKept(b, probe.For(key), id, topic, "the interval of CONNECT holds")
+	})
+}
+
+// expiryBroken is about a DISCONNECT that is none: the will shows it.
+func expiryBroken(b *probe.Broker, v version) {
+	raised := "v5/3.14.2.2.2-session-expiry-raised-from-zero"
+	It("above 0 after 0 in CONNECT is no DISCONNECT: the will is published", v.ID("3.14.2", "expiry-raised-from-zero-will"), v.Statement(raised), func() {
+		c, sub, _, _ := scenario.RaiseExpiry(b)
+
+		probe.Reaction(raised).Expect(c).To(probe.BeClosed(), "a Protocol Error ends the connection")
+		probe.Reaction(raised).Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published, since there was no valid DISCONNECT")
+	})
+
+	It("above 0 after 0 in CONNECT keeps no Session", v.ID("3.14.2", "expiry-raised-from-zero-session"), v.Statement(raised), func() {
+		c, _, id, topic := scenario.RaiseExpiry(b)
+		if !scenario.DropNoticed(b, c) {
+			probe.Inconclusive("the server has not ended the connection")
+		}
+
+		scenario.ExpectSessionEnded(b, probe.Reaction(raised), id, topic, "the Session has ended with its connection")
+	})
+
+	for _, twice := range []wire.Property{scenario.SessionExpiry(scenario.LongExpiry), {ID: wire.ReasonString, Str: "bye"}} {
+		key := "v5/3.14.2.2.2-disconnect-session-expiry-interval-twice"
+		if twice.ID == wire.ReasonString {
+			key = "v5/3.14.2.2.3-disconnect-reason-string-twice"
+		}
+		It("is one of the properties that stand once: "+twice.ID.String()+" twice", v.ID("3.14.2", "duplicate-property", propertyLevel(twice.ID)), Patient, v.Statement(key), func() {
+			topic := b.Topic("will")
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			c := b.Connect("client", scenario.WithSessionExpiry(scenario.LongExpiry), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
+
+			c.Send(wire.Disconnect{Properties: wire.Properties{twice, twice}})
+
+			noticed := c.Answer(wire.DISCONNECT).Came || scenario.AwaitWill(b, sub, 0).Came
+			probe.Reaction(key).Expect(noticed).To(BeTrue(), "a DISCONNECT from the server, or the will, shows a Protocol Error")
+		})
+	}
+}
+
+// disconnectCauses are the ways to make the server say DISCONNECT.
+var disconnectCauses = []struct {
+	id    string
+	what  string
+	key   string
+	codes []byte // those that fit, and that of a server that does not tell
+	end   func(b *probe.Broker, c *probe.Client)
+}{
+	{"takeover", "a take-over", "v5/3.14.2.1-disconnect-code-8e", []byte{0x8e}, func(b *probe.Broker, c *probe.Client) {
+		GinkgoHelper()
+		b.Connect("newer", probe.ID(c.ID()))
+	}},
+	// QoS 3 is also above a Maximum QoS, for which there is 0x9B.
+	{"malformed-packet", "a malformed packet", "v5/3.14.2.1-disconnect-code-81", []byte{0x81, 0x9b, 0x80}, func(b *probe.Broker, c *probe.Client) {
+		c.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 1}))
+	}},
+	{"second-connect", "a second CONNECT", "v5/3.14.2.1-disconnect-code-82", []byte{0x82, 0x80}, func(b *probe.Broker, c *probe.Client) {
+		c.SendBytes(wire.Bytes(b.Version, b.ConnectPacket(probe.ID(c.ID()))))
+	}},
 }

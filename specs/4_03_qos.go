@@ -1,79 +1,97 @@
 package specs
 
 import (
+	"fmt"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	"github.com/onsi/gomega/types"
 
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// qosFlows holds the specs of section 4.3: the exchanges of the three levels,
-// with the server as sender and as receiver.
-func qosFlows(b *probe.Broker, v version) {
+// qualityOfService holds the checks of section 4.3, QoS: what all levels share, QoS 0 and QoS 1.
+func qualityOfService(b *probe.Broker, v version) {
 	Describe("4.3 QoS", func() {
 		It("0 is delivered with QoS 0 and DUP 0", v.ID("4.3.1", "qos0-delivery-flags"), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 0)
 			pub := b.Connect("pub")
 			for _, qos := range []byte{0, 1, 2} {
-				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: digit(qos)})
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.Digit(qos)})
 				// A message at QoS 1 may come twice to a subscription at QoS 0, and any not at all.
-				got := needed(sub.AnswerWhere(hasPayload(digit(qos)), wire.PUBLISH), topic)
+				got := scenario.Needed(sub.AnswerWhere(scenario.HasPayload(scenario.Digit(qos)), wire.PUBLISH), topic)
 				Expect(got).To(And(HaveField("QoS", byte(0)), HaveField("Dup", false)))
 			}
 		})
+
 		senderQoS1(b, v)
 		receiverQoS1(b, v)
-		senderQoS2(b, v)
-		receiverQoS2(b, v)
+
+		It("0 brings nothing again that the client had read before it was away", v.ID("4.3.1", "qos0-not-retransmitted"), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
+			topic := b.Topic()
+			sub, resume := scenario.Offline(b, topic, 0)
+			pub := b.Connect("pub")
+			for i := range 10 {
+				// At QoS 1 it may come twice to a subscription at QoS 0, at any time.
+				pub.Publish(wire.Publish{Topic: topic, QoS: byte(i % 2 * 2), Payload: fmt.Sprint(i)})
+				scenario.AwaitPayload(sub, fmt.Sprint(i))
+			}
+			sub.Drop()
+			again := resume("again")
+			again.Ping()
+			Expect(again.DeliveredBefore(pub.Sentinel(topic, 0))).To(BeEmpty(), "at most once")
+		})
 	})
-}
 
-// away opens a persistent subscription at a QoS and returns how to resume it.
-func away(b *probe.Broker, topic string, qos byte) (sub *probe.Client, resume func(name string) *probe.Client) {
-	GinkgoHelper()
-	id := b.ClientID()
-	sub = b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
-	return sub, func(name string) *probe.Client {
-		GinkgoHelper()
-		return resumed(b, name, id)
-	}
-}
+	Describe("4.3 Exchange", func() {
+		if v.is5() {
+			acknowledgedWhen(b)
+		}
 
-// resumable connects a client whose Session is stored, and gives it a subscription:
-// some servers forget a Session that has none, which is the matter of other checks.
-func resumable(b *probe.Broker, name, id string, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
-	return b.Connect(name, append(options, probe.ID(id), probe.Persistent)...).Subscribe(b.Topic(), 0)
-}
+		if v.is5() {
+			return
+		}
+		It("with one client does not depend on that with another", v.ID("4.3", "receivers-independent"), v.Statement("v311/4.3-independent-receivers"), func() {
+			const n = 30
+			topic := b.Topic()
+			others := []*probe.Client{b.Connect("one").Subscribe(topic, 1), b.Connect("two").Subscribe(topic, 1)}
+			pub := b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "twin"})
+			for _, c := range others {
+				c.Delivery()
+			}
+			silent := b.Connect("silent").Subscribe(topic, 2)
+			for i := range n {
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: fmt.Sprint(i)})
+				for _, c := range others {
+					a := c.Answer(wire.PUBLISH)
+					Expect(a).To(probe.BeA(wire.PUBLISH), "%s continues", c.Name())
+					c.Acknowledge(a.Publish())
+				}
+			}
+			silent.Unacknowledged()
+		})
+	})
 
-// resumed connects again under a Client Identifier whose Session is stored. A
-// Session that is not there is the matter of other checks.
-func resumed(b *probe.Broker, name, id string, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
-	c, ack := present(b, name, append(options, probe.ID(id), probe.Persistent)...)
-	if !ack.SessionPresent() {
-		probe.Inconclusive("%s: the set-up needs a Session that is resumed, but Session Present is 0", name)
-	}
-	return c
-}
-
-// firstSent succeeds for the first PUBLISH of a message at QoS 1 or 2.
-func firstSent(qos byte) types.GomegaMatcher {
-	return And(HaveField("QoS", qos), HaveField("Dup", false), HaveField("ID", Not(BeZero())))
+	qos0NoDuplicates(b, v)
+	Describe("4.4 Acknowledgement", func() {
+		if !v.is5() {
+			return
+		}
+		wrongKind(b)
+	})
 }
 
 func senderQoS1(b *probe.Broker, v version) {
 	first := v.key("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2")
 	It("1 is open until PUBACK, and finished with it", v.ID("4.3.2", "retransmitted-until-puback"), v.Statement("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.3.2-2"), func() {
 		topic := b.Topic()
-		sub, resume := away(b, topic, 1)
+		sub, resume := scenario.Offline(b, topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
-		probe.For(first).Expect(sub.Unacknowledged()).To(firstSent(1), "the first packet has QoS 1, DUP 0 and an identifier")
+		probe.For(first).Expect(sub.Unacknowledged()).To(scenario.BeFirstAttempt(1), "the first packet has QoS 1, DUP 0 and an identifier")
 		sub.Drop()
 
 		again := resume("again")
@@ -84,7 +102,7 @@ func senderQoS1(b *probe.Broker, v version) {
 		again.Drop()
 
 		var got []wire.Publish
-		inTime(b, func(wait time.Duration) bool {
+		scenario.Poll(b, func(wait time.Duration) bool {
 			last := resume("last")
 			if got = last.DeliveredBefore(b.Connect("end").SentinelAside(last)); len(got) > 0 {
 				last.Within(wait, wire.PUBLISH) // PINGRESP does not tell that PUBACK was dealt with
@@ -103,7 +121,7 @@ func receiverQoS1(b *probe.Broker, v version) {
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub := b.Connect("pub")
 		for i, dup := range []bool{false, false, true} {
-			payload := "message " + digit(byte(i))
+			payload := "message " + scenario.Digit(byte(i))
 			pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 7, Dup: dup, Payload: payload})
 			acked := probe.For(v.key("v311/MQTT-4.3.2-2", "v5/MQTT-4.3.2-4"))
 			acked.Expect(pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("ID", uint16(7))), "it is acknowledged")
@@ -114,114 +132,90 @@ func receiverQoS1(b *probe.Broker, v version) {
 	})
 }
 
-func senderQoS2(b *probe.Broker, v version) {
-	sent := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2")
-	dup := []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"}
-	It("2 comes again before PUBREC", v.ID("4.3.3", "publish-retransmitted-until-pubrec"), v.Statement(append(dup, "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-2")...), func() {
+// acknowledgedWhen observes whether PUBACK waits for the message to be passed on.
+func acknowledgedWhen(b *probe.Broker) {
+	key := "v5/4.3.2-ownership"
+	It("at QoS 1 is acknowledged before or after the message is passed on", v5.ID("4.3.2", "puback-moment"), v5.Observation(key), func() {
 		topic := b.Topic()
-		sub, resume := away(b, topic, 2)
-		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
-		first := sub.Unacknowledged()
-		probe.For(sent).Expect(first).To(firstSent(2), "the first packet has QoS 2, DUP 0 and an identifier")
-		sub.Drop()
+		c := b.Connect("client").Subscribe(topic, 0)
+		c.Send(wire.Publish{Topic: topic, QoS: 1, ID: 9, Payload: "own"})
 
-		again := resume("again")
-
-		a := again.Answer(wire.PUBLISH)
-		probe.For(v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3")).Expect(a).To(probe.BePacket(And(
-			HaveField("Payload", "open"), HaveField("QoS", byte(2)), HaveField("ID", first.ID))), "it is not settled before PUBREC")
-		probe.For(v.key(dup...)).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "what is sent again has DUP 1")
-	})
-
-	answered, open := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5")
-	keys := []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.3.3-4", "v5/MQTT-4.3.3-5"}
-	It("2 goes on with PUBREL once PUBREC has come, also after several connections", v.ID("4.3.3", "pubrel-retransmitted-until-pubcomp"), v.Statement(keys...), func() {
-		topic := b.Topic()
-		sub, resume := away(b, topic, 2)
-		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
-		id := sub.Unacknowledged().ID
-		sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
-		probe.For(answered).Expect(sub.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", id)), "PUBREC is answered with PUBREL")
-		sub.Drop()
-		for _, name := range []string{"second", "third"} {
-			c := resume(name)
-			a := c.Answer(wire.PUBLISH, wire.PUBREL)
-			Expect(a).NotTo(probe.BeA(wire.PUBLISH), "only PUBREL is sent again")
-			probe.For(open).Expect(a).To(probe.BePacket(HaveField("ID", id)), "PUBREL is sent again")
-			c.Drop()
+		a := c.Answer(wire.PUBLISH, wire.PUBACK)
+		if !a.Came || !c.Answer(wire.PUBLISH, wire.PUBACK).Came {
+			probe.Inconclusive("the message is not acknowledged or not passed on")
 		}
-		fourth := resume("fourth")
-		probe.For(open).Expect(fourth.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", id)), "PUBREL is sent again")
-		fourth.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
-		fourth.Ping()
-		fourth.Drop()
-
-		var got []wire.Received
-		inTime(b, func(wait time.Duration) bool {
-			last := resume("last")
-			if got = last.BeforePing(); len(got) > 0 {
-				last.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
-				last.Within(wait, wire.PUBREL) // nor does it tell that of PUBCOMP
-				last.Drop()
-			}
-			return len(got) == 0
-		})
-		probe.For(open).Expect(got).To(BeEmpty(), "PUBCOMP has finished it")
+		order := scenario.Either(a.Type == wire.PUBACK,
+			scenario.Observed{Choice: "acknowledged-first", Text: "acknowledged before it is passed on"},
+			scenario.Observed{Choice: "forwarded-first", Text: "passed on before it is acknowledged"})
+		probe.ObserveChoice(key, order.Choice, "a message at QoS 1 is %s", order)
 	})
 }
 
-func receiverQoS2(b *probe.Broker, v version) {
-	keys := []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v5/MQTT-4.3.3-8", "v5/MQTT-4.3.3-11"}
-	if !v.is5() {
-		// A client of MQTT 5.0 may not repeat on a live connection.
-		It("2 passes a message on once, however often it is repeated", v.ID("4.3.3", "duplicate-on-same-connection"), v.Statement(keys...), func() {
+func qos0NoDuplicates(b *probe.Broker, v version) {
+	zero := []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"}
+	Describe("4.3 QoS", func() {
+		It("0 brings no message of a thousand twice, whatever QoS is granted", v.ID("4.3.1", "qos0-no-duplicates"), v.Statement(zero...), func() {
 			topic := b.Topic()
-			sub := b.Connect("sub").Subscribe(topic, 2)
-			pub := b.Connect("pub")
-			again := wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: true, Payload: "once"}
-			// In one write: a client that has read PUBREC owes PUBREL [v311/MQTT-4.3.3-1].
-			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "once"}, again, again)
-			for range 3 {
-				Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "each is answered with PUBREC")
+			var subs []*probe.Client
+			for _, granted := range []byte{0, 1, 2} {
+				subs = append(subs, b.Connect("granted "+scenario.Digit(granted)).Subscribe(topic, granted))
 			}
-			for range 2 {
-				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
-				Expect(pub.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("ID", uint16(9))), "each PUBREL is answered with PUBCOMP")
+			scenario.PublishStream(b, topic, 1000)
+			end := b.Connect("end")
+			for _, sub := range subs {
+				got := sub.DeliveredBefore(end.SentinelAside(sub))
+				if len(got) == 0 {
+					probe.Inconclusive("%s: no message came", sub.Name())
+				}
+				probe.Warns(v.key(zero...)).Expect(scenario.Distribution{got}.Duplicates()).To(BeEmpty(), "%s: at most once", sub.Name())
 			}
+		})
 
-			Expect(collected(sub, pub.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
+		It("0 brings nothing again that the client had read when its connection broke in mid-stream", v.ID("4.3.1", "qos0-not-retransmitted-after-reset"), v.Statement(zero...), func() {
+			topic := b.Topic()
+			sub, resume := scenario.Offline(b, topic, 0)
+			pub := b.Connect("pub")
+			for i := range 100 {
+				pub.Send(wire.Publish{Topic: topic, Payload: fmt.Sprint(i)})
+				if i == 50 {
+					sub.WithinWhere(b.Timeout/4, scenario.HasPayload("50"), wire.PUBLISH) // it may be lost
+					sub.Reset()
+				}
+			}
+			read := scenario.Payloads(scenario.Delivered(sub))
+			if len(read) == 0 {
+				probe.Inconclusive("no message came before the connection broke")
+			}
+			again := resume("again")
+			again.Ping()
+			probe.Warns(v.key(zero...)).Expect(scenario.Payloads(again.DeliveredBefore(pub.SentinelAside(again)))).NotTo(ContainElement(BeElementOf(read)), "at most once")
+		})
+	})
+}
+
+// wrongKind is about acknowledgements of the other QoS than that of the
+// delivery. A broker that closes, or ignores them, is right.
+func wrongKind(b *probe.Broker) {
+	key := "v5/4.3-wrong-ack-type"
+	for _, c := range []struct {
+		qos  byte
+		kind wire.Type
+	}{{1, wire.PUBREC}, {1, wire.PUBCOMP}, {2, wire.PUBACK}, {2, wire.PUBCOMP}} {
+		It(fmt.Sprintf("by %s does not settle a delivery at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), v5.Statement(key), func() {
+			topic, watch := b.Topic(), b.Bystander()
+			sub, resume := scenario.Offline(b, topic, c.qos)
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "open"})
+
+			sub.Unacknowledged()
+			sub.Drop()
+			again := resume("again")
+
+			again.Send(wire.Ack{Type: c.kind, ID: again.Unacknowledged().ID})
+			again.BeforePing() // or the close
+			again.Drop()
+
+			probe.Warns(key).Expect(resume("last").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the delivery is still open")
+			watch.Unharmed()
 		})
 	}
-
-	It("2 knows a repetition also across a resumed Session", v.ID("4.3.3", "duplicate-after-resume"), v.Statement(keys...), func() {
-		topic, id := b.Topic(), b.ClientID()
-		sub := b.Connect("sub").Subscribe(topic, 2)
-		pub := resumable(b, "pub", id)
-		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "once"})
-		probe.For(v.key("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-8")).Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "PUBLISH is answered with PUBREC")
-		pub.Drop()
-
-		again := resumed(b, "again", id)
-		again.BeforePing() // some send PUBREC again unasked, which answers no repetition
-		again.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: true, Payload: "once"})
-		Expect(again.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "the repetition is answered with PUBREC")
-		for range map[bool]int{false: 2, true: 1}[v.is5()] { // as above
-			again.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
-			probe.For(v.key("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11")).Expect(again.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("ID", uint16(9))), "each PUBREL is answered with PUBCOMP")
-		}
-
-		Expect(collected(sub, again.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
-	})
-
-	It("2 takes the identifier as new after PUBCOMP", v.ID("4.3.3", "identifier-free-after-pubcomp"), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
-		topic := b.Topic()
-		sub := b.Connect("sub").Subscribe(topic, 2)
-		pub := b.Connect("pub")
-		for i, dup := range []bool{false, false, true} {
-			pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: dup, Payload: "message " + digit(byte(i))})
-		}
-
-		Expect(collected(sub, pub.Sentinel(topic, 2), 3)).To(ConsistOf(
-			HaveField("Payload", "message 0"), HaveField("Payload", "message 1"), HaveField("Payload", "message 2")), "three messages")
-	})
 }

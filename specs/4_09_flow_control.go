@@ -7,15 +7,16 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// flowControl holds the specs of section 4.9: how many QoS 1 and 2 messages
-// are open at a time, in either direction.
+// flowControl holds the checks of section 4.9, Flow Control.
 func flowControl(b *probe.Broker, v version) {
 	Describe("4.9 Flow control", func() {
-		howManyAreOpen(b, v)
+		inFlightWindow(b, v)
+
 		if !v.is5() {
 			return
 		}
@@ -25,157 +26,87 @@ func flowControl(b *probe.Broker, v version) {
 		whileBlocked(b, v)
 		serverReceiveMaximum(b, v)
 	})
+
+	if !v.is5() {
+		return
+	}
+	Describe("4.9 Flow control", func() {
+		acks := "v5/4.9-quota-puback-error"
+		It("gets quota back for a message that has expired meanwhile", v.ID("4.9", "quota-restored-for-expired"), Timing, v.Statement(acks), func() {
+			sub := scenario.ConnectWithQuota(b, 1)
+			sub.Pub.Publish(wire.Publish{Topic: sub.Topic, QoS: 1, Payload: "soon over", Properties: wire.Properties{scenario.MessageExpiry(1)}})
+			open := sub.Unacknowledged()
+			scenario.Sleep(b, scenario.ExpiredSeconds)
+			sub.Publish(1)
+			sub.Send(wire.Ack{Type: wire.PUBACK, ID: open.ID})
+			sub.ExpectQuotaUsed(acks, "PUBACK lets the next one come")
+		})
+
+		for _, other := range []bool{false, true} {
+			from, name := scenario.Publisher(b, other)
+			It("keeps to the Receive Maximum with retained messages as well"+name, v.ID("4.9", "receive-maximum-applies", scenario.PathRetained.ID, publisherLevel(other)), v.Statement("v5/MQTT-3.3.4-9"), func() {
+				const n, most = 8, 3
+				c := scenario.SubscribedToManyRetained(from(), b, n, scenario.WithReceiveMaximum(most))
+				scenario.ExpectWithinQuota(c, n, most)
+			})
+
+			for _, p := range scenario.Paths(b, scenario.PathRetained) {
+				if !other && (p.Name == scenario.PathLive.Name || p.Name == scenario.PathRetransmitted.Name) {
+					continue // these are sendQuota and quotaReset
+				}
+				It("keeps to the Receive Maximum with a message "+p.Name+name, v.ID("4.9", "receive-maximum-applies", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.3.4-9"), func() {
+					m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "one of two"}
+					sub := p.DeliverObserved(scenario.Transfer{From: from(), To: b, Message: m, Twice: true, ConnectOptions: []probe.Option{scenario.WithReceiveMaximum(1)}})
+
+					open := scenario.AwaitQuotaDelivery(sub)
+
+					Expect(scenario.AfterPing(sub)).NotTo(ContainElement(HaveField("QoS", Not(BeZero()))), "one is open, and the Receive Maximum is 1")
+					sub.Acknowledge(open)
+					sub.Delivery() // the other was held back, and not lost
+				})
+			}
+		}
+	})
 }
 
-// howManyAreOpen observes the window of a server that nothing limits.
-func howManyAreOpen(b *probe.Broker, v version) {
+// inFlightWindow observes the window of a server that nothing limits.
+func inFlightWindow(b *probe.Broker, v version) {
 	keys := []string{"v311/4.3-window", "v5/3.1.2.11.3-receive-maximum-default"}
 	It("leaves open what the client has announced no limit for", v.ID(v.section("4.3", "4.9"), "default-in-flight-window"), v.Observation(keys...), func() {
 		const n = 100
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.KeepsToFilters()
-		numbered(b.Connect("pub"), topic, 1, n)
+		scenario.PublishNumbered(b.Connect("pub"), topic, 1, n)
 
 		sub.Unacknowledged()
-		open := 1 + len(afterPing(sub))
+		open := 1 + len(scenario.AfterPing(sub))
 		for open < n && sub.Within(b.Timeout/8, wire.PUBLISH).Came { // PINGRESP may overtake some
 			open++
 		}
 
-		probe.ObserveChoice(v.key(keys...), either(open == 1, "one", portion(open, n)), "%d of %d deliveries are open at once", open, n)
+		probe.ObserveChoice(v.key(keys...), scenario.Either(open == 1, "one", scenario.Portion(open, n)), "%d of %d deliveries are open at once", open, n)
 	})
-}
-
-// narrow is a client with a Receive Maximum, and a witness without one whose
-// deliveries tell that the broker has got round to passing messages on.
-type narrow struct {
-	*probe.Client
-	b        *probe.Broker
-	id       string
-	topic    string
-	pub      *probe.Client
-	witness  *probe.Client
-	messages int
-	last     byte // QoS of the latest message
-}
-
-// takesAtOnce connects a client that takes n deliveries at a time, with a
-// persistent subscription at QoS 2.
-func takesAtOnce(b *probe.Broker, n uint32) *narrow {
-	GinkgoHelper()
-	c := &narrow{b: b, id: b.ClientID(), topic: b.Topic()}
-	c.Client = b.Connect("sub", probe.ID(c.id), probe.Persistent, receiveMaximum(n)).Subscribe(c.topic, 2)
-	c.witness = b.Connect("witness").Subscribe(c.topic, 2)
-	c.pub = b.Connect("pub")
-	return c
-}
-
-// takesOne is takesAtOnce for one delivery at a time, at a server that keeps to
-// that: with one that does not, nobody can see whether its quota grows.
-func takesOne(b *probe.Broker) *narrow {
-	GinkgoHelper()
-	sub := takesAtOnce(b, 1)
-	sub.publish(1, 1)
-	first := sub.Unacknowledged()
-	if n := len(afterPing(sub.Client)); n > 0 {
-		probe.Inconclusive("the set-up needs a server that keeps to the Receive Maximum of 1, but %d more came", n)
-	}
-	sub.Acknowledge(first)
-	sub.Delivery()
-	return sub
-}
-
-func receiveMaximum(n uint32) probe.Option {
-	return probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: n})
-}
-
-// publish has messages published, one at each QoS given, up to their arrival at
-// the witness.
-func (c *narrow) publish(levels ...byte) {
-	GinkgoHelper()
-	for _, qos := range levels {
-		c.pub.Publish(wire.Publish{Topic: c.topic, QoS: qos, Payload: fmt.Sprint(c.messages)})
-		c.messages, c.last = c.messages+1, qos
-		c.witness.Delivery()
-	}
-}
-
-// arrived waits for the next delivery and returns it with all that come up to a
-// PINGRESP.
-func (c *narrow) arrived() []wire.Publish {
-	GinkgoHelper()
-	return append([]wire.Publish{c.Unacknowledged()}, afterPing(c.Client)...)
-}
-
-// again drops the connection and resumes the Session with another Receive
-// Maximum.
-func (c *narrow) again(n uint32) {
-	GinkgoHelper()
-	c.Drop()
-	c.Client = resumed(c.b, "again", c.id, receiveMaximum(n))
-}
-
-// follows asserts that quota which was given back is used, if only for a new message: when
-// one that waits goes out is the server's business. A broker that ends the connection
-// instead is not judged.
-func (c *narrow) follows(key, why string) wire.Publish {
-	GinkgoHelper()
-	a := c.Answer(wire.PUBLISH)
-	if !a.Came && !a.Closed {
-		c.publish(c.last)
-		a = c.Answer(wire.PUBLISH)
-	}
-	if a.Closed {
-		probe.Inconclusive("the broker ended the connection")
-	}
-	probe.For(key).Expect(a).To(probe.BeA(wire.PUBLISH), why)
-	return a.Publish()
-}
-
-// expectWithin asserts that no more than so many deliveries are open while all
-// messages are acknowledged, one after the other.
-func (c *narrow) expectWithin(most uint32) {
-	GinkgoHelper()
-	open := []wire.Publish{}
-	for range c.messages {
-		if len(open) == 0 {
-			open = append(open, c.Unacknowledged())
-		}
-		open = append(open, afterPing(c.Client)...)
-		Expect(len(open)).To(BeNumerically("<=", most), "%d are open", len(open))
-		c.Acknowledge(open[0])
-		open = open[1:]
-	}
-}
-
-// mixed returns n levels of QoS, 1 and 2 by turns.
-func mixed(n uint32) []byte {
-	levels := make([]byte, n)
-	for i := range levels {
-		levels[i] = 1 + byte(i%2)
-	}
-	return levels
 }
 
 func sendQuota(b *probe.Broker, v version) {
 	for _, most := range []uint32{1, 3} {
 		It(fmt.Sprintf("starts each connection with a send quota of at least 1 and at most the Receive Maximum, %d", most), v.ID("4.9", "initial-quota", receiveMaximumLevel(most)),
 			v.Statement("v5/MQTT-4.9.0-1", "v5/MQTT-3.3.4-9"), func() {
-				sub := takesAtOnce(b, most)
-				sub.publish(mixed(most + 3)...)
+				sub := scenario.ConnectWithQuota(b, most)
+				sub.Publish(scenario.AlternatingQoS(most + 3)...)
 				Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the quota is not 0")
-				Expect(1+len(afterPing(sub.Client))).To(BeNumerically("<=", most), "no more come at first than the Receive Maximum")
-				sub.again(most)
+				Expect(1+len(scenario.AfterPing(sub.Client))).To(BeNumerically("<=", most), "no more come at first than the Receive Maximum")
+				sub.Reconnect(most)
 				// A server may set the quota right and pass it by with what it sends again.
-				probe.For("v5/MQTT-3.3.4-9").Expect(len(sub.arrived())).To(BeNumerically("<=", most), "nor on the next connection")
+				probe.For("v5/MQTT-3.3.4-9").Expect(len(sub.Arrived())).To(BeNumerically("<=", most), "nor on the next connection")
 			})
 	}
 
 	for _, qos := range []byte{1, 2} {
-		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), v.Statement("v5/MQTT-4.9.0-2"), func() {
-			sub := takesAtOnce(b, 1)
-			sub.publish(qos, 1, 2, qos)
+		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+scenario.Digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), v.Statement("v5/MQTT-4.9.0-2"), func() {
+			sub := scenario.ConnectWithQuota(b, 1)
+			sub.Publish(qos, 1, 2, qos)
 			for came := range 4 {
 				a := sub.Answer(wire.PUBLISH)
 				if !a.Came && came < 2 {
@@ -184,46 +115,46 @@ func sendQuota(b *probe.Broker, v version) {
 				if !a.Came {
 					break // whether quota comes back is the matter of other checks
 				}
-				Expect(afterPing(sub.Client)).To(BeEmpty(), "one is open, and the Receive Maximum is 1")
+				Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "one is open, and the Receive Maximum is 1")
 				sub.Acknowledge(a.Publish())
 			}
 		})
 	}
 
 	It("brings what waited when there is quota again", v.ID("4.9", "resumes-with-quota"), v.Statement("v5/MQTT-4.5.0-1"), func() {
-		sub := takesAtOnce(b, 1)
-		sub.publish(1, 1, 1)
-		got := readOn(sub.Client, nil, func(got []wire.Publish) bool { return len(different(got)) == 3 })
-		if len(different(got)) < 3 { // when it goes out is the server's business
-			sub.publish(1)
-			got = readOn(sub.Client, got, func(got []wire.Publish) bool { return len(different(got)) == 4 })
-			if !slices.Contains(different(got), "3") {
+		sub := scenario.ConnectWithQuota(b, 1)
+		sub.Publish(1, 1, 1)
+		got := scenario.ReadOn(sub.Client, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 3 })
+		if len(scenario.DistinctPayloads(got)) < 3 { // when it goes out is the server's business
+			sub.Publish(1)
+			got = scenario.ReadOn(sub.Client, got, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 4 })
+			if !slices.Contains(scenario.DistinctPayloads(got), "3") {
 				probe.Inconclusive("no quota came back")
 			}
 		}
-		Expect(different(got)).To(ContainElements("0", "1", "2"), "no message is lost for want of quota")
+		Expect(scenario.DistinctPayloads(got)).To(ContainElements("0", "1", "2"), "no message is lost for want of quota")
 	})
 
 	for _, most := range []uint32{1, 2, 10} {
 		It(fmt.Sprintf("has never more deliveries open than the Receive Maximum, %d", most), v.ID("4.9", "within-receive-maximum", receiveMaximumLevel(most)), v.Statement("v5/MQTT-3.3.4-9"), func() {
-			sub := takesAtOnce(b, most)
-			sub.publish(mixed(2*most + 3)...)
-			sub.expectWithin(most)
+			sub := scenario.ConnectWithQuota(b, most)
+			sub.Publish(scenario.AlternatingQoS(2*most + 3)...)
+			sub.ExpectWithin(most)
 		})
 	}
 
 	It("has never more deliveries open than the Receive Maximum of a Session that is resumed with a larger one", v.ID("4.9", "larger-receive-maximum-on-resume"), v.Statement("v5/MQTT-3.3.4-9"), func() {
-		sub := takesAtOnce(b, 2)
-		sub.publish(1, 1, 1, 1, 1, 1, 1, 1)
-		sub.arrived()
-		sub.again(3)
-		sub.expectWithin(3)
+		sub := scenario.ConnectWithQuota(b, 2)
+		sub.Publish(1, 1, 1, 1, 1, 1, 1, 1)
+		sub.Arrived()
+		sub.Reconnect(3)
+		sub.ExpectWithin(3)
 	})
 
 	It("counts a delivery at QoS 2 up to PUBCOMP", v.ID("4.9", "qos2-counts-until-pubcomp"), v.Statement("v5/MQTT-3.3.4-9", "v5/4.9-quota-pubrec-error"), func() {
-		sub := takesAtOnce(b, 2)
-		sub.publish(2, 2, 2, 2, 2)
-		open := sub.arrived()
+		sub := scenario.ConnectWithQuota(b, 2)
+		sub.Publish(2, 2, 2, 2, 2)
+		open := sub.Arrived()
 		for _, p := range open {
 			sub.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
 			if !sub.Answer(wire.PUBREL).Came {
@@ -231,7 +162,7 @@ func sendQuota(b *probe.Broker, v version) {
 			}
 		}
 
-		open = append(open, afterPing(sub.Client)...)
+		open = append(open, scenario.AfterPing(sub.Client)...)
 
 		Expect(len(open)).To(BeNumerically("<=", 2), "PUBREC with a code below 0x80 gives no quota back")
 	})
@@ -241,19 +172,19 @@ func sendQuota(b *probe.Broker, v version) {
 func quotaReturned(b *probe.Broker, v version) {
 	acks := "v5/4.9-quota-puback-error"
 	It("gets quota back by PUBACK, whatever its code", v.ID("4.9", "quota-restored-by-puback"), v.Statement(acks), func() {
-		sub := takesAtOnce(b, 1)
+		sub := scenario.ConnectWithQuota(b, 1)
 		codes := []byte{0x00, 0x80, 0x83, 0x97}
-		sub.publish(1, 1, 1, 1, 1)
+		sub.Publish(1, 1, 1, 1, 1)
 		open := sub.Unacknowledged()
 		for _, code := range codes {
 			sub.Send(wire.Ack{Type: wire.PUBACK, ID: open.ID, Code: code})
-			open = sub.follows(acks, fmt.Sprintf("PUBACK 0x%02x lets the next one come", code))
+			open = sub.ExpectQuotaUsed(acks, fmt.Sprintf("PUBACK 0x%02x lets the next one come", code))
 		}
 	})
 
 	It("gets quota back by PUBCOMP, whatever its code", v.ID("4.9", "quota-restored-by-pubcomp"), v.Statement(acks), func() {
-		sub := takesAtOnce(b, 1)
-		sub.publish(2, 2, 2)
+		sub := scenario.ConnectWithQuota(b, 1)
+		sub.Publish(2, 2, 2)
 		open := sub.Unacknowledged()
 		for _, code := range []byte{0x00, 0x92} {
 			sub.Send(wire.Ack{Type: wire.PUBREC, ID: open.ID})
@@ -261,51 +192,225 @@ func quotaReturned(b *probe.Broker, v version) {
 				probe.Inconclusive("no PUBREL in the set-up")
 			}
 			sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: open.ID, Code: code})
-			open = sub.follows(acks, fmt.Sprintf("PUBCOMP 0x%02x lets the next one come", code))
+			open = sub.ExpectQuotaUsed(acks, fmt.Sprintf("PUBCOMP 0x%02x lets the next one come", code))
 		}
 	})
 
 	recs := "v5/4.9-quota-pubrec-error"
 	It("gets quota back by a PUBREC of 0x80 or above", v.ID("4.9", "quota-restored-by-pubrec-error"), v.Statement(recs, "v5/MQTT-3.3.4-9"), func() {
-		sub := takesAtOnce(b, 1)
-		sub.publish(2, 2, 2, 2)
+		sub := scenario.ConnectWithQuota(b, 1)
+		sub.Publish(2, 2, 2, 2)
 		open := sub.Unacknowledged()
 		for _, code := range []byte{0x80, 0x83, 0x97} {
 			sub.Send(wire.Ack{Type: wire.PUBREC, ID: open.ID, Code: code})
-			open = sub.follows(recs, fmt.Sprintf("PUBREC 0x%02x lets the next one come", code))
+			open = sub.ExpectQuotaUsed(recs, fmt.Sprintf("PUBREC 0x%02x lets the next one come", code))
 		}
-		Expect(afterPing(sub.Client)).To(BeEmpty(), "one is open, and the Receive Maximum is 1")
+		Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "one is open, and the Receive Maximum is 1")
 	})
 
 	most := "v5/4.9-quota-not-above-initial"
 	It("gets no more quota by acknowledgements of what is settled", v.ID("4.9", "no-quota-from-duplicate-puback"), v.Statement(most), func() {
-		sub := takesOne(b)
-		sub.publish(1)
+		sub := scenario.ConnectWithQuotaOne(b)
+		sub.Publish(1)
 		settled := wire.Ack{Type: wire.PUBACK, ID: sub.Delivery().ID}
 		sub.Ping()
 		sub.Send(settled, settled, settled)
 		if sub.BeforePing(); sub.Gone() {
 			probe.Unsupported("the broker ends a connection with an acknowledgement of what is settled")
 		}
-		sub.publish(1, 2, 1)
+		sub.Publish(1, 2, 1)
 
-		Expect(sub.arrived()).To(HaveLen(1), "the Receive Maximum is 1")
+		Expect(sub.Arrived()).To(HaveLen(1), "the Receive Maximum is 1")
 	})
 
 	It("gets no more quota when a PUBREL that is sent again is answered", v.ID("4.9", "no-quota-from-retransmitted-pubrel"), v.Statement(most), func() {
-		sub := takesOne(b)
-		sub.publish(2)
+		sub := scenario.ConnectWithQuotaOne(b)
+		sub.Publish(2)
 		id := sub.Unacknowledged().ID
 		sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
 		sub.Answer(wire.PUBREL)
-		sub.again(1)
+		sub.Reconnect(1)
 		if !sub.Answer(wire.PUBREL).Came {
 			probe.Inconclusive("no PUBREL on the second connection")
 		}
 		sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
 		sub.Ping()
-		sub.publish(1, 2, 1)
+		sub.Publish(1, 2, 1)
 
-		Expect(sub.arrived()).To(HaveLen(1), "the Receive Maximum is 1")
+		Expect(sub.Arrived()).To(HaveLen(1), "the Receive Maximum is 1")
 	})
+}
+
+// quotaReset is about the send quota of a Session that is resumed.
+func quotaReset(b *probe.Broker, v version) {
+	const most = "v5/MQTT-3.3.4-9"
+	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection", most}
+	It("starts with a fresh quota on each connection, also for what is sent again", v.ID("4.9", "quota-reset-on-reconnect"), v.Statement(keys...), func() {
+		sub := scenario.ConnectWithQuota(b, 2)
+		sub.Publish(1, 1, 1, 1, 1)
+		n := uint32(len(sub.Arrived()))
+		sub.Reconnect(n)
+
+		a := sub.Answer(wire.PUBLISH)
+		if !a.Came {
+			scenario.RequireRetransmission(b)
+		}
+		Expect(a).To(probe.BeA(wire.PUBLISH), "the quota of the previous connection is restored")
+		got := append([]wire.Publish{a.Publish()}, scenario.AfterPing(sub.Client)...)
+		probe.For(most).Expect(len(got)).To(BeNumerically("<=", n), "no more are open than the Receive Maximum of this connection")
+		for i := 0; i < sub.Messages; i++ {
+			if i == len(got) {
+				got = append(got, sub.Unacknowledged())
+			}
+			sub.Acknowledge(got[i])
+		}
+	})
+
+	It("keeps to the Receive Maximum of the connection when it sends again", v.ID("4.9", "smaller-receive-maximum-on-resume"), v.Statement(keys...), func() {
+		sub := scenario.ConnectWithQuota(b, 10)
+		sub.Publish(scenario.AlternatingQoS(6)...)
+		if open := len(sub.Arrived()); open < 2 {
+			probe.Unsupported("the broker leaves only %d delivery open, with a Receive Maximum of 10", open)
+		}
+		sub.Reconnect(1)
+		for range 3 {
+			open := sub.Unacknowledged()
+			probe.For(most).Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "one is open, and the Receive Maximum is 1 now")
+			sub.Acknowledge(open)
+		}
+	})
+}
+
+// whileBlocked is about what goes on while the quota is used up.
+func whileBlocked(b *probe.Broker, v version) {
+	for _, qos := range []byte{1, 2} {
+		It("answers every other packet while a delivery at QoS "+scenario.Digit(qos)+" uses the quota up", v.ID("4.9", "answers-at-zero-quota", qosLevel(qos)), v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
+			b.Connect("twin").Publish(wire.Publish{Topic: b.Topic(), QoS: 2, Payload: "twin"})
+			sub, open := scenario.BlockedClient(b, qos)
+			other := b.Topic()
+			for _, c := range []request{
+				{wire.Pingreq{}, wire.PINGRESP},
+				{wire.Subscribe{ID: 11, Subscriptions: []wire.Subscription{{Filter: other}}}, wire.SUBACK},
+				{wire.Unsubscribe{ID: 12, Filters: []string{other}}, wire.UNSUBACK},
+				{wire.Publish{Topic: other, QoS: 1, ID: 13}, wire.PUBACK},
+				{wire.Publish{Topic: other, QoS: 2, ID: 14}, wire.PUBREC},
+				{wire.Ack{Type: wire.PUBREL, ID: 14}, wire.PUBCOMP},
+			} {
+				sub.Send(c.request)
+				Expect(sub.Answer(c.answer)).To(probe.BeA(c.answer), "%s is not held back", c.answer)
+			}
+			if open.QoS == 2 {
+				sub.Send(wire.Ack{Type: wire.PUBREC, ID: open.ID})
+				Expect(sub.Answer(wire.PUBREL)).To(probe.BeA(wire.PUBREL), "PUBREL is not held back")
+			}
+		})
+	}
+
+	It("carries out what a client sends whose quota is used up", v.ID("4.9", "processes-at-zero-quota"), v.Statement("v5/MQTT-4.9.0-3", "v5/MQTT-3.3.4-10"), func() {
+		b.Connect("twin").Publish(wire.Publish{Topic: b.Topic(), QoS: 2, Payload: "twin"})
+		sub, open := scenario.BlockedClient(b, 1)
+		there, back := b.Topic(), b.Topic()
+		other := b.Connect("other").Subscribe(there, 2)
+		for _, qos := range []byte{0, 1, 2} {
+			// The last one is in use until its PUBACK, which may come behind the delivery.
+			id := sub.NextID()
+			for range scenario.Tries(qos) {
+				sub.Send(wire.Publish{Topic: there, QoS: qos, ID: id, Payload: "at " + scenario.Digit(qos)})
+			}
+			if qos == 2 && sub.Answer(wire.PUBREC).Came {
+				sub.Send(wire.Ack{Type: wire.PUBREL, ID: id})
+			}
+			Expect(scenario.ArrivalOf(other, "at "+scenario.Digit(qos))).To(probe.BeA(wire.PUBLISH), "what the client publishes is passed on")
+		}
+		sub.Subscribe(back, 1)
+		other.Publish(wire.Publish{Topic: back, QoS: 1, Payload: "new"})
+		sub.Acknowledge(open)
+		got := []string{}
+		for range 3 { // two waited before
+			if a := sub.Answer(wire.PUBLISH); a.Came {
+				got = append(got, a.Publish().Payload)
+				sub.Acknowledge(a.Publish())
+			}
+		}
+		if len(got) < 3 { // at QoS 0 it needs no quota
+			other.Publish(wire.Publish{Topic: back, Payload: "light"})
+			a := sub.Answer(wire.PUBLISH)
+			if p, ok := a.Packet.(wire.Publish); ok && p.Payload == "new" {
+				got = append(got, p.Payload)
+			} else if a.Came {
+				probe.Inconclusive("the new subscription holds, but no quota came back for its message")
+			}
+		}
+		Expect(got).To(ContainElement("new"), "the new subscription holds")
+	})
+
+	It("may send or hold messages at QoS 0 while the quota is used up", v.ID("4.9", "qos0-at-zero-quota"), v.Observation("v5/4.9-qos0-while-blocked"), func() {
+		sub, _ := scenario.BlockedClient(b, 1)
+		sub.Publish(0)
+		value := scenario.Observed{Choice: "held", Text: "wait"}
+		// PINGRESP may overtake it, and a sentinel would wait with it.
+		if len(scenario.AfterPing(sub.Client)) > 0 || sub.Within(b.Timeout/4, wire.PUBLISH).Came {
+			value = scenario.Observed{Choice: "sent", Text: "are sent"}
+		}
+		probe.ObserveChoice("v5/4.9-qos0-while-blocked", value.Choice, "messages at QoS 0 %s while the send quota of the client is used up", value)
+	})
+}
+
+// serverReceiveMaximum is about clients that use up the server's window.
+func serverReceiveMaximum(b *probe.Broker, v version) {
+	exceeded, code := "v5/3.3.4-receive-maximum-exceeded", "v5/3.14.2.1-disconnect-code-93"
+	for _, qos := range []byte{1, 2} {
+		It("ends a connection with more publications open than the server takes, the last at QoS "+scenario.Digit(qos), v.ID("4.9", "server-receive-maximum-exceeded", qosLevel(qos)),
+			v.Statement("v5/MQTT-3.3.4-7", exceeded, code), func() {
+				r, watch := scenario.SmallServerQuota(b), b.Bystander()
+				pub := r.Connect("pub")
+				r.Use(pub, 1)
+
+				pub.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: r.Topic, QoS: qos, ID: r.Most + 1, Payload: "beyond"}))
+
+				judge := probe.Reaction("v5/MQTT-3.3.4-7")
+				judge.Expect(pub).To(probe.BeClosed(), "%d are open, and the Receive Maximum is %d", r.Most+1, r.Most)
+				scenario.AdviseDisconnect(pub, exceeded, 0x93)
+				before := r.Sub.DeliveredBefore(r.Connect("end").Sentinel(r.Topic, qos))
+				judge.Expect(before).NotTo(ContainElement(HaveField("Payload", "beyond")), "it is not passed on")
+				watch.Unharmed()
+			})
+	}
+
+	It("takes as many publications at a time as the server announces, time and again", v.ID("4.9", "server-receive-maximum-usable"), v.Statement(exceeded, code), func() {
+		r := scenario.SmallServerQuota(b)
+		pub := r.Connect("pub")
+		pub.Publish(wire.Publish{Topic: r.Topic, QoS: 2, Payload: "valid twin"})
+		for round := range uint16(3) {
+			for i := range r.Most {
+				pub.Send(wire.Publish{Topic: r.Topic, QoS: 2, ID: 1 + round*r.Most + i, Payload: "within"})
+				Expect(pub.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "%d are open, and the Receive Maximum is %d", i+1, r.Most)
+			}
+			for i := range r.Most {
+				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 1 + round*r.Most + i})
+				if !pub.Answer(wire.PUBCOMP).Came {
+					probe.Inconclusive("no PUBCOMP in the set-up")
+				}
+			}
+		}
+	})
+
+	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection"}
+	It("takes as many on a new connection, though others are still open in the Session", v.ID("4.9", "server-quota-reset-on-reconnect"), v.Statement(keys...), func() {
+		r, id := scenario.SmallServerQuota(b), b.ClientID()
+		pub := scenario.Resumable(r.Broker, "pub", id)
+		r.Use(pub, 1)
+		pub.Drop()
+		again := scenario.Resume(r.Broker, "again", id)
+		for i := range r.Most {
+			again.Send(wire.Publish{Topic: r.Topic, QoS: 2, ID: 1 + r.Most + i, Payload: "within"})
+			probe.Warns(keys[0]).Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "%d are open on this connection, and the Receive Maximum is %d", i+1, r.Most)
+		}
+	})
+}
+
+// request is a packet and the type of its answer.
+type request struct {
+	request wire.Packet
+	answer  wire.Type
 }

@@ -3,11 +3,11 @@ package specs
 import (
 	"fmt"
 	"strconv"
-	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -23,30 +23,24 @@ func (v version) ID(section, name string, levels ...string) Labels {
 }
 
 // section returns the number of a section that the versions number differently.
-func (v version) section(in311, in5 string) string { return either(v.is5(), in5, in311) }
+func (v version) section(in311, in5 string) string { return scenario.Either(v.is5(), in5, in311) }
 
 // A textCase is a row of a table of strings, with its level in the id.
 type textCase struct{ id, text string }
 
-// either returns yes if the condition holds, and otherwise no.
-func either[T any](condition bool, yes, no T) T {
-	if condition {
-		return yes
-	}
-	return no
-}
-
 // The levels for parameters that many tables have.
 
-func qosLevel(qos byte) string            { return "qos" + digit(qos) }
-func codeLevel(code byte) string          { return fmt.Sprintf("code-0x%02x", code) }
-func bitsLevel(bits byte) string          { return fmt.Sprintf("bits-0x%02x", bits) }
-func packetLevel(kind wire.Type) string   { return strings.ToLower(kind.String()) }
+func qosLevel(qos byte) string   { return "qos" + scenario.Digit(qos) }
+func codeLevel(code byte) string { return fmt.Sprintf("code-0x%02x", code) }
+func bitsLevel(bits byte) string { return fmt.Sprintf("bits-0x%02x", bits) }
+
 func retainHandlingLevel(n int) string    { return "retain-handling-" + strconv.Itoa(n) }
 func receiveMaximumLevel(n uint32) string { return fmt.Sprintf("receive-maximum-%d", n) }
 
 // publisherLevel says whether the publisher speaks the subscriber's version.
-func publisherLevel(other bool) string { return either(other, "cross-version", "same-version") }
+func publisherLevel(other bool) string {
+	return scenario.Either(other, "cross-version", "same-version")
+}
 
 // propertyLevel returns "" for a property without a level, which makes the id malformed.
 func propertyLevel(id wire.PropertyID) string { return propertyLevels[id] }

@@ -18,6 +18,11 @@ func TestEveryObservationHasAChoice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	steps, err := filepath.Glob("internal/scenario/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files = append(files, steps...)
 	sites := 0
 	for _, file := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
 		source, err := os.ReadFile(file)

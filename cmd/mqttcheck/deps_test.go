@@ -28,7 +28,10 @@ var arrows = map[string][]string{
 
 	// The suite knows a broker by its address only, and not how it is reported.
 	"specs/probe": {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative"},
-	"specs":       {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe"},
+	"specs":       {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario"},
+
+	// The steps that checks are written in.
+	"specs/internal/scenario": {"github.com/onsi/ginkgo/v2", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
 	// codecs, so that the bug of one shows.
@@ -83,6 +86,7 @@ var once = map[string][]string{
 // import, and why.
 var banned = map[string]map[string]string{
 	"specs":                      {"os/...": "a spec knows a broker by its address", "net/...": "a spec knows a broker by its address"},
+	"specs/internal/scenario":    {"os/...": "a spec knows a broker by its address", "net/...": "a spec knows a broker by its address"},
 	"specs/probe":                {"os/...": "the parent owns the outside", "net": "wire dials", "net/http/...": "wire dials"},
 	"reference/core":             impure,
 	"reference/internal/server":  impure,
@@ -95,6 +99,7 @@ var banned = map[string]map[string]string{
 // calls are functions of package time that some packages may not use, and why.
 var calls = map[string]map[string]string{
 	"specs":                      {"Sleep": "absence is proved by a sentinel"},
+	"specs/internal/scenario":    {"Sleep": "absence is proved by a sentinel"},
 	"specs/probe":                {"Sleep": "absence is proved by a sentinel"},
 	"reference/core":             clocks,
 	"reference/internal/server":  clocks,

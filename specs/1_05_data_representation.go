@@ -1,0 +1,190 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// dataRepresentation holds the checks of section 1.5, Data representation.
+func dataRepresentation(b *probe.Broker, v version) {
+	Describe("1.5 UTF-8 encoded strings", func() {
+		unusualStrings(b, v)
+
+		for _, bad := range scenario.IllFormedStrings[:3] {
+			It("closes the connection on a Topic Name with "+bad.What, v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-name", bad.ID),
+				v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
+					scenario.ExpectPublishRejected(b, v.key("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"), "an ill-formed string closes the connection",
+						func(topic string) []byte {
+							return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/" + bad.Bytes, QoS: 1, ID: 9})
+						})
+				})
+		}
+
+		It("closes the connection on a Topic Filter that is ill-formed", v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-filter"),
+			v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
+				scenario.ExpectSubscribeRejected(b, v.key("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"), "an ill-formed string closes the connection",
+					wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("\xed\xbf\xbf")}}}))
+			})
+
+		It("closes the connection on a Topic Name with U+0000", v.ID(v.section("1.5.3", "1.5.4"), "null-in-topic-name"),
+			v.Statement("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2", "v5/1.5.4-nul-malformed"), func() {
+				scenario.ExpectPublishRejected(b, v.key("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2"), "U+0000 closes the connection",
+					func(topic string) []byte {
+						return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/a\x00b", QoS: 1, ID: 9})
+					})
+			})
+
+		It("closes the connection on a Topic Filter with U+0000", v.ID(v.section("1.5.3", "1.5.4"), "null-in-topic-filter"),
+			v.Statement("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2", "v5/1.5.4-nul-malformed"), func() {
+				scenario.ExpectSubscribeRejected(b, v.key("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2"), "U+0000 closes the connection",
+					wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("a\x00b")}}}))
+			})
+
+		It("takes U+FEFF for a character like any other, wherever it stands", v.ID(v.section("1.5.3", "1.5.4"), "bom-inside-string"),
+			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
+				const mark = "\xef\xbb\xbf"
+				plain := b.Topic("inside")
+				marked := plain + "/" + mark
+				with := b.Connect("with").Subscribe(marked, 1)
+				without := b.Connect("without").Subscribe(plain+"/", 1)
+				pub := b.Connect("pub")
+
+				pub.Publish(wire.Publish{Topic: marked, QoS: 1, Payload: "marked"})
+
+				Expect(with.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Topic", marked)), "the Topic Name arrives with U+FEFF")
+				Expect(without.DeliveredBefore(pub.Sentinel(plain+"/", 1))).To(BeEmpty(), "a filter without U+FEFF does not match")
+			})
+
+		It("takes U+FEFF for a character like any other at the beginning", v.ID(v.section("1.5.3", "1.5.4"), "bom-at-start"),
+			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
+				plain := b.Topic()
+				marked := "\xef\xbb\xbf" + plain
+				sub := b.Connect("sub").Subscribe(marked, 1).Subscribe(plain, 1)
+
+				b.Connect("pub").Publish(wire.Publish{Topic: marked, QoS: 1, Payload: "marked"})
+
+				// To some users such a topic may not be open.
+				Expect(sub.Delivery()).To(HaveField("Topic", marked), "the Topic Name arrives with U+FEFF")
+			})
+	})
+
+	Describe("2.1 Fixed header", func() { fiveBytePropertyLength(b, v) })
+	if !v.is5() {
+		return
+	}
+	padded := "v5/1.5.5-vbi-not-minimal"
+	Describe("2.1.4 Remaining Length", func() {
+		It("is written in as few bytes as will do", v.ID("1.5.5", "non-minimal-length"), v.Statement(padded), func() {
+			watch, topic := b.Bystander(), b.Topic()
+			var clients []*probe.Client
+			for _, c := range []struct {
+				what string
+				raw  []byte
+			}{
+				{"PINGREQ", []byte{0xc0, 0x80, 0x00}},
+				{"PUBLISH", wire.Overlong(wire.Bytes(b.Version, wire.Publish{Topic: topic}))},
+				{"a Property Length of PUBLISH", wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: scenario.Concat(scenario.EncodedString(topic), []byte{0x80, 0x00})})},
+				{"a Subscription Identifier", wire.Bytes(b.Version, wire.Frame{Type: wire.SUBSCRIBE, Flags: 2, Body: scenario.Concat([]byte{0, 1, 3, 0x0b, 0x85, 0x00}, scenario.EncodedString(topic), []byte{0})})},
+				{"the Property Length of PUBREL", []byte{0x62, 5, 0, 9, 0, 0x80, 0x00}},
+				{"the Property Length of SUBSCRIBE", wire.Bytes(b.Version, wire.Frame{Type: wire.SUBSCRIBE, Flags: 2, Body: scenario.Concat([]byte{0, 1, 0x80, 0x00}, scenario.EncodedString(topic), []byte{0})})},
+			} {
+				client := b.Connect(c.what)
+				client.SendBytes(c.raw)
+				clients = append(clients, client)
+			}
+			probe.Reaction(padded).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "a length takes no more bytes than it needs; these were accepted")
+			watch.Unharmed()
+		})
+	})
+
+	Describe("1.5.7 UTF-8 String Pair", func() { brokenPairs(b, v) })
+}
+
+// unusualStrings judges strings that are legal and rarely seen.
+func unusualStrings(b *probe.Broker, v version) {
+	length := []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"}
+	It("may be empty: an empty User Name makes no broken CONNECT", v.ID(v.section("1.5.3", "1.5.4"), "empty-user-name"), v.Statement(length...), func() {
+		scenario.RequireAnyUser(b)
+
+		scenario.ExpectNotMalformed(b, v.key(length...), scenario.ConnectAs(b, "", "password"), "a User Name may be empty")
+	})
+
+	It("tell whether a User Name and a password of 65535 bytes are taken", v.ID(v.section("1.5.3", "1.5.4"), "longest-credentials"), v.Observation(length...), func() {
+		how := scenario.Observed{Choice: "no-answer", Text: "are not answered"}
+		switch a := scenario.ConnectAs(b, scenario.LongText(65535), scenario.LongText(65535)); {
+		case scenario.IsSuccess(a):
+			how = scenario.Observed{Choice: "accepted", Text: "are taken"}
+		case a.Came:
+			how = scenario.Observed{Choice: "rejected", Text: "are refused with a CONNACK"}
+		case a.Closed:
+			how = scenario.Observed{Choice: "closes", Text: "close the connection"}
+		}
+		probe.ObserveChoice(v.key(length...), how.Choice, "a User Name and a password of 65535 bytes %s", how)
+	})
+
+	control := []string{"v311/1.5.3-control-characters-receiver", "v5/1.5.4-disallowed-code-points-receiver"}
+	It("tell what becomes of a control character in a Topic Name", v.ID(v.section("1.5.3", "1.5.4"), "control-character-in-topic-name"), v.Observation(control...), func() {
+		topic := b.Topic()
+		sub, pub := b.Connect("sub").Subscribe(topic+"/#", 1), b.Connect("pub")
+		pub.Send(wire.Publish{Topic: topic + "/a\x01b", QoS: 1, ID: 1, Payload: "control"})
+		a := pub.Answer(wire.PUBACK)
+		pub.LetPassOn(b.Timeout)
+		what := scenario.Observed{Choice: "discarded", Text: "is taken, and not passed on"}
+		switch passed := sub.DeliveredBefore(b.Connect("end").Sentinel(topic+"/end", 1)); {
+		case len(passed) > 0 && passed[0].Topic == topic+"/a\x01b":
+			what = scenario.Observed{Choice: "forwarded", Text: "is passed on as it is"}
+		case len(passed) > 0:
+			what = scenario.Observed{Choice: "altered", Text: "is passed on as something else"}
+		case !a.Came:
+			what = scenario.Observed{Choice: "closes", Text: "closes the connection"}
+		}
+		probe.ObserveChoice(v.key(control...), what.Choice, "a Topic Name with U+0001 %s", what)
+	})
+}
+
+func fiveBytePropertyLength(b *probe.Broker, v version) {
+	most := []string{"v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes"}
+	if v.is5() {
+		It("closes the connection on a PUBLISH whose Property Length has five bytes", v.ID("1.5.5", "five-byte-property-length"), v.Statement(most...), func() {
+			scenario.ExpectPublishRejected(b, v.key(most...), "a Variable Byte Integer has at most four bytes", func(topic string) []byte {
+				return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: scenario.Concat(scenario.EncodedString(topic+"/long"), []byte{0x80, 0x80, 0x80, 0x80, 0x00, 'x'})})
+			})
+		})
+	}
+}
+
+func brokenPairs(b *probe.Broker, v version) {
+	const key = "v5/MQTT-1.5.7-1"
+	const why = "both parts of a User Property are legal strings"
+	for _, bad := range scenario.InvalidStrings {
+		for i, p := range []wire.Property{scenario.UserProperty(bad.Bytes, "value"), scenario.UserProperty("name", bad.Bytes)} {
+			It("with "+bad.What+" in its "+[]string{"name", "value"}[i]+" closes the connection on PUBLISH", v.ID("1.5.7", "invalid-pair-publish", []string{"name", "value"}[i], bad.ID), v.Statement(key, "v5/1.5.7-string-pair-malformed"), func() {
+				scenario.ExpectPublishRejected(b, key, why, func(topic string) []byte { return scenario.PublishBytes(b, topic, p) })
+			})
+		}
+	}
+
+	ill := wire.Properties{scenario.UserProperty("name", "a\xff")}
+	It("that is ill-formed closes the connection on SUBSCRIBE", v.ID("1.5.7", "invalid-pair-subscribe"), v.Statement(key), func() {
+		scenario.ExpectSubscribeRejected(b, key, why, wire.Bytes(b.Version,
+			wire.Subscribe{ID: 9, Properties: ill, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}}))
+	})
+
+	It("that is ill-formed closes the connection on UNSUBSCRIBE", v.ID("1.5.7", "invalid-pair-unsubscribe"), v.Statement(key), func() {
+		scenario.ExpectPacketRejected(b, key, why, wire.Bytes(b.Version, wire.Unsubscribe{ID: 9, Properties: ill, Filters: []string{b.Topic()}}))
+	})
+
+	// Of CONNECT the server has to check the format [v5/MQTT-3.1.4-1].
+	It("that is ill-formed is refused in CONNECT", v.ID("1.5.7", "invalid-pair-connect"), v.Statement(key), func() {
+		b.Connect("twin", probe.Properties(scenario.UserProperty("name", "value"))).Disconnect()
+		scenario.ExpectNotAccepted(b, probe.For(key), why, b.ConnectPacket(probe.Properties(ill...)))
+	})
+
+	It("that is ill-formed is refused in the Will Properties", v.ID("1.5.7", "invalid-pair-will"), v.Statement(key), func() {
+		scenario.ExpectWillPropertiesRejected(b, probe.For(key), why, wire.Properties{scenario.UserProperty("name", "value")}, ill)
+	})
+}

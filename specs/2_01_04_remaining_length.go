@@ -1,0 +1,125 @@
+package specs
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// remainingLengthField holds the checks of section 2.1.4, Remaining Length.
+func remainingLengthField(b *probe.Broker, v version) {
+	Describe("2.1 Fixed header", func() { remainingLength(b, v) })
+	if v.is5() {
+		surplus := "v5/2.1.4-surplus-bytes"
+		Describe("2.1.4 Remaining Length", func() {
+			It("goes to the last field and no further", v.ID("2.1.4", "trailing-bytes"), v.Statement(surplus), func() {
+				watch := b.Bystander()
+				var clients []*probe.Client
+				for _, p := range scenario.ToleratedSamples(b, scenario.SamplePackets(b)[1:]) {
+					raw := wire.Bytes(b.Version, p)
+					c := b.Connect(wire.Type(raw[0] >> 4).String())
+					c.SendBytes(wire.Extend(raw, 0x00))
+					clients = append(clients, c)
+				}
+				probe.Reaction(surplus).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "a packet ends with its last field; these were accepted with a byte more")
+				watch.Unharmed()
+			})
+		})
+	}
+
+	Describe("4.13 Broken packets", func() { truncatedPackets(b, v) })
+}
+
+func remainingLength(b *probe.Broker, v version) {
+	if !v.is5() {
+		for _, n := range []int{100, 200, 20_000, 3_000_000} {
+			It(fmt.Sprintf("takes and delivers a payload of %d bytes", n), v.ID(v.section("2.2.3", "2.1.4"), "payload-size", fmt.Sprintf("%d-bytes", n)), v.Statement("v311/2.2.3-remaining-length-large"), func() {
+				scenario.ExpectPayloadDelivered(b, n)
+			})
+		}
+	}
+
+	most := []string{"v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes"}
+	for _, c := range []struct {
+		id  string
+		raw []byte
+	}{
+		{"value-bits-set", []byte{0x30, 0xff, 0xff, 0xff, 0xff, 0x01}},
+		{"value-bits-clear", []byte{0x30, 0x80, 0x80, 0x80, 0x80, 0x01}},
+	} {
+		It(fmt.Sprintf("closes the connection on a PUBLISH whose Remaining Length is % x", c.raw[1:]), v.ID(v.section("2.2.3", "2.1.4"), "five-byte-length-publish", c.id), Patient, v.Statement(most...), func() {
+			// Some look at the length only when there is more than it.
+			scenario.ExpectPacketRejected(b, v.key(most...), "a Remaining Length has at most four bytes", scenario.Concat(c.raw, scenario.TwoPings))
+		})
+	}
+
+	// Some bound the value, and not the number of bytes.
+	It("closes the connection on a PINGREQ whose Remaining Length is 0 in five bytes", v.ID(v.section("2.2.3", "2.1.4"), "five-byte-length-pingreq"), v.Statement(most...), func() {
+		scenario.ExpectPacketRejected(b, v.key(most...), "a Remaining Length has at most four bytes", []byte{0xc0, 0x80, 0x80, 0x80, 0x80, 0x00})
+	})
+
+	if v.is5() {
+		// Without a Maximum Packet Size the limit is that of the protocol.
+		It("takes a packet whose Remaining Length has four bytes", v.ID("2.1.4", "four-byte-length"), v.Statement("v5/3.2.2.3.6-packet-too-large", "v5/MQTT-4.5.0-1"), func() {
+			scenario.ExpectLongPacketDelivered(b)
+		})
+	}
+
+	short := []string{"v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"}
+	for _, c := range []struct {
+		id     string
+		what   string
+		packet func(topic string) wire.Packet
+		left   int
+	}{
+		{"publish", "a PUBLISH that ends in its Topic Name", func(t string) wire.Packet { return wire.Publish{Topic: t} }, 5},
+		{"subscribe", "a SUBSCRIBE that ends in its Topic Filter", func(t string) wire.Packet {
+			return wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: t, QoS: 1}}}
+		}, 8},
+		{"unsubscribe", "an UNSUBSCRIBE that ends in its Topic Filter", func(t string) wire.Packet { return wire.Unsubscribe{ID: 1, Filters: []string{t}} }, 8},
+		{"puback", "a PUBACK that ends in its Packet Identifier", func(string) wire.Packet { return wire.Ack{Type: wire.PUBACK, ID: 1} }, 1},
+	} {
+		It("closes the connection on "+c.what, v.ID(v.section("2.2.3", "2.1.4"), "truncated-packet", c.id), v.Statement(short...), func() {
+			scenario.ExpectPacketRejected(b, v.key(short...), c.what+" closes the connection", wire.Shorten(wire.Bytes(b.Version, c.packet(b.Topic())), c.left))
+		})
+	}
+}
+
+func truncatedPackets(b *probe.Broker, v version) {
+	short := []string{"v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"}
+	It("close the connection wherever a packet is cut, with the length that fits", v.ID(v.section("2.2.3", "2.1.4"), "truncated-at-every-byte"), v.Statement(short...), func() {
+		watch := b.Bystander()
+		var clients []*probe.Client
+		for _, p := range scenario.ToleratedSamples(b, scenario.SamplePackets(b)) {
+			whole := wire.Bytes(b.Version, p)
+			for n := range len(wire.Body(whole)) {
+				cut := wire.Shorten(whole, n)
+				if _, err := wire.Parse(cut[0], wire.Body(cut), b.Version); err == nil {
+					continue // it is a packet all the same
+				}
+				c := b.Connect(fmt.Sprintf("%s cut to % x", wire.Type(cut[0]>>4), cut))
+				c.SendBytes(cut)
+				clients = append(clients, c)
+			}
+		}
+		probe.Reaction(v.key(short...)).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "a packet that ends before its fields do closes the connection; these were accepted")
+		watch.Unharmed()
+	})
+
+	if v.is5() { // that of MQTT 3.1.1 has no body
+		It("are noticed wherever DISCONNECT is cut, with the length that fits", v.ID("2.1.4", "truncated-disconnect"), v.Statement(short[1]), func() {
+			scenario.RequireWills(b)
+			properties := scenario.Concat(wire.Property{ID: wire.SessionExpiryInterval}.Bytes(), wire.Property{ID: wire.ReasonString, Str: "reason"}.Bytes())
+			var faults []scenario.Fault
+			for cut := 2; cut < 2+len(properties); cut++ { // a code alone is whole
+				faults = append(faults, scenario.Fault{What: fmt.Sprintf("DISCONNECT cut to %d bytes", cut), Properties: properties, Cut: cut})
+			}
+			probe.Reaction(short[1]).Expect(scenario.ByWill(b, faults)).To(BeEmpty(), "a DISCONNECT that is not whole discards no will; these did")
+		})
+	}
+}

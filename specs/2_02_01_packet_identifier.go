@@ -1,0 +1,230 @@
+package specs
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// packetIdentifier holds the checks of section 2.2.1, Packet Identifier.
+func packetIdentifier(b *probe.Broker, v version) {
+	It("2.3.1 answers QoS 1 and 2 with the Packet Identifier of the PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "publish-ack-identifier"),
+		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
+			pub := b.Connect("pub")
+			for _, id := range []uint16{1, 0x1234, 65535} {
+				pub.Send(wire.Publish{Topic: b.Topic(), QoS: 1, ID: id, Payload: "one"})
+				scenario.ExpectSameIdentifier(pub, wire.PUBACK, id)
+				pub.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: id, Payload: "two"})
+				scenario.ExpectSameIdentifier(pub, wire.PUBREC, id)
+				pub.Send(wire.Ack{Type: wire.PUBREL, ID: id})
+				scenario.ExpectSameIdentifier(pub, wire.PUBCOMP, id)
+			}
+		})
+
+	It("2.3.1 sends PUBREL with the Packet Identifier of its delivery", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"),
+		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
+			topic := b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 2)
+			pub := b.Connect("pub")
+			released := map[uint16]bool{}
+			for range 3 {
+				pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "two"})
+				id := sub.Unacknowledged().ID
+				sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
+				a := sub.AnswerWhere(func(r wire.Received) bool { // some send one again when PUBCOMP takes its time
+					ack, ok := r.Packet.(wire.Ack)
+					return !ok || ack.ID == id || !released[ack.ID]
+				}, wire.PUBREL)
+				scenario.ExpectIdentifier(a, wire.PUBREL, id)
+				sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
+				released[id] = true
+			}
+		})
+
+	It("2.3.1 answers SUBSCRIBE and UNSUBSCRIBE with their Packet Identifiers", v.ID(v.section("2.3.1", "2.2.1"), "suback-unsuback-identifier"),
+		v.Statement("v311/MQTT-2.3.1-7", "v5/MQTT-2.2.1-6"), func() {
+			c := b.Connect("client")
+			for _, id := range []uint16{1, 0x0102, 65535} {
+				filter := b.Topic()
+				c.Send(wire.Subscribe{ID: id, Subscriptions: []wire.Subscription{{Filter: filter}}})
+				scenario.ExpectSameIdentifier(c, wire.SUBACK, id)
+				c.Send(wire.Unsubscribe{ID: id, Filters: []string{filter}})
+				scenario.ExpectSameIdentifier(c, wire.UNSUBACK, id)
+			}
+		})
+
+	zeroIdentifiers(b, v)
+	ownIdentifiers(b, v)
+
+	Describe("2.2.1 Packet Identifier", func() {
+		unusedIdentifiers(b, v)
+		freedIdentifiers(b, v)
+		bothDirections(b, v)
+		if v.is5() {
+			sharedByCommands(b)
+		}
+	})
+}
+
+// zeroIdentifiers are packets whose Packet Identifier is 0. Only the client is
+// bound, so a server that takes them is lenient.
+func zeroIdentifiers(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"}
+	for _, c := range []struct {
+		id     string
+		what   string
+		packet func(topic string) wire.Packet
+	}{
+		{"publish", "PUBLISH at QoS 1", func(t string) wire.Packet { return wire.Publish{Topic: t, QoS: 1, Payload: "zero"} }},
+		{"subscribe", "SUBSCRIBE", func(t string) wire.Packet { return wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: t}}} }},
+		{"unsubscribe", "UNSUBSCRIBE", func(t string) wire.Packet { return wire.Unsubscribe{Filters: []string{t}} }},
+	} {
+		It("2.3.1 closes the connection on "+c.what+" with Packet Identifier 0", v.ID(v.section("2.3.1", "2.2.1"), "zero-identifier", c.id), v.Statement(keys...), func() {
+			scenario.ExpectPacketRejected(b, v.key(keys...), c.what+" with Packet Identifier 0 closes the connection", wire.Bytes(b.Version, c.packet(b.Topic())))
+		})
+	}
+}
+
+// ownIdentifiers are the identifiers that the server chooses.
+func ownIdentifiers(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"}
+	It("2.3.1 gives open deliveries identifiers of their own", v.ID(v.section("2.3.1", "2.2.1"), "in-flight-identifiers-unique"), v.Statement(keys...), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		pub := b.Connect("pub")
+		for range 3 {
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "at 1"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "at 2"})
+		}
+		first := sub.Unacknowledged()
+		sub.Ping()
+		seen := map[uint16]bool{first.ID: true}
+		for _, p := range sub.Pending() {
+			if p.Dup {
+				continue
+			}
+			Expect(seen).NotTo(HaveKey(p.ID), "each open delivery has an identifier of its own")
+			seen[p.ID] = true
+		}
+		Expect(seen).NotTo(HaveKey(uint16(0)), "no identifier is 0")
+	})
+
+	It("2.3.1 sends a QoS 0 PUBLISH without a Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "qos0-no-identifier"), v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 0)
+		for _, qos := range []byte{0, 1, 2} {
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "payload"})
+			Expect(sub.Unacknowledged()).To(And(HaveField("QoS", byte(0)), HaveField("Payload", "payload")), "the payload begins right after the header")
+		}
+	})
+}
+
+// unusedIdentifiers are those that the server chooses for new messages.
+func unusedIdentifiers(b *probe.Broker, v version) {
+	for _, qos := range []byte{1, 2} {
+		key := "MQTT-4.3." + scenario.Digit(1+qos) + "-1"
+		It("is not in use when a new message at QoS "+scenario.Digit(qos)+" gets it, also in a Session that is resumed", v.ID(v.section("2.3.1", "2.2.1"), "unused-identifier-after-resume", qosLevel(qos)), v.Statement("v311/"+key, "v5/"+key), func() {
+			topic, open := b.Topic(), scenario.InFlight{}
+			sub, resume := scenario.Offline(b, topic, 2)
+			pub := b.Connect("pub")
+			for i, level := range []byte{2, 1, qos, qos} {
+				pub.Publish(wire.Publish{Topic: topic, QoS: level, Payload: "before " + fmt.Sprint(i)})
+			}
+			first := sub.Unacknowledged()
+			open.ExpectUnused(append(scenario.AfterPing(sub), first)...)
+			if first.QoS == 2 {
+				sub.Send(wire.Ack{Type: wire.PUBREC, ID: first.ID}) // open until PUBCOMP
+				sub.Ping()
+			}
+			sub.Drop()
+
+			again := resume("again")
+			for i := range 4 {
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "after " + fmt.Sprint(i)})
+			}
+			open.ExpectUnused(scenario.AfterPing(again)...)
+		})
+	}
+}
+
+// freedIdentifiers are those of commands that are finished.
+func freedIdentifiers(b *probe.Broker, v version) {
+	keys := []string{"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse"}
+	It("is free again when its command is finished", v.ID(v.section("2.3.1", "2.2.1"), "identifier-reuse"), v.Statement(keys...), func() {
+		topic, filter := b.Topic(), b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		c := b.Connect("client").Subscribe(filter, 0)
+		c.Unsubscribe(filter)
+		c.Subscribe(filter, 0)
+		scenario.PublishWithIdentifier(c, topic, c.NextID(), sub)
+		for range 3 {
+			c.Send(wire.Unsubscribe{ID: 1, Filters: []string{filter}})
+			Expect(c.Answer(wire.UNSUBACK)).To(probe.BeA(wire.UNSUBACK), "UNSUBSCRIBE is answered")
+			c.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: filter}}})
+			Expect(c.Answer(wire.SUBACK)).To(probe.BePacket(HaveField("Codes", HaveExactElements(byte(0)))), "SUBSCRIBE is granted")
+			scenario.ExpectIdentifierUsable(c, topic, 1, sub)
+		}
+	})
+}
+
+// bothDirections is about equal identifiers of the client and the server.
+func bothDirections(b *probe.Broker, v version) {
+	keys := []string{"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent"}
+	for _, qos := range []byte{1, 2} {
+		It("of a delivery at QoS "+scenario.Digit(qos)+" may be that of a publication of the client", v.ID(v.section("2.3.1", "2.2.1"), "identifier-per-direction", qosLevel(qos)), v.Statement(keys...), func() {
+			topic, other := b.Topic(), b.Topic()
+			sub, resume := scenario.Offline(b, topic, qos)
+			pub := b.Connect("pub").Subscribe(other, 2)
+			scenario.PublishWithIdentifier(sub, other, 60_000, pub)
+			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "open"})
+			sub.Unacknowledged()
+			sub.Drop()
+			sub = resume("sub resumed")
+			open := sub.Unacknowledged() // it is sent again
+			id := open.ID
+			if id == 0 {
+				probe.Inconclusive("the delivery has no identifier")
+			}
+
+			scenario.ExpectIdentifierUsable(sub, other, id, pub, open)
+
+			sub.Drop()
+			Expect(resume("last").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the delivery is still open")
+		})
+	}
+}
+
+// sharedByCommands is about a client that uses an identifier for two commands
+// at once.
+func sharedByCommands(b *probe.Broker) {
+	key := "v5/2.2.1-identifier-set-shared"
+	It("of an open publication may not be that of a SUBSCRIBE, and harms it in no case", v5.ID("2.2.1", "subscribe-with-identifier-in-use"), v5.Statement(key), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		pub := b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 2, Payload: "valid twin"})
+		sub.Delivery()
+		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 1, Payload: "once"})
+		if !pub.Answer(wire.PUBREC).Came {
+			probe.Inconclusive("no PUBREC in the set-up")
+		}
+
+		pub.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}})
+
+		if pub.Answer(wire.SUBACK).Closed {
+			return
+		}
+		pub.Send(wire.Ack{Type: wire.PUBREL, ID: 1})
+		done := pub.Answer(wire.PUBCOMP)
+		if done.Closed { // for the SUBSCRIBE, whose answer came first
+			return
+		}
+		probe.Warns(key).Expect(done).To(probe.BePacket(HaveField("Code", byte(0))), "the publication is completed")
+		probe.Warns(key).Expect(scenario.Collected(sub, pub.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+	})
+}

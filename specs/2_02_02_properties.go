@@ -1,0 +1,163 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// properties holds the checks of section 2.2.2, Properties.
+func properties(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	Describe("2.2.2 Properties", func() {
+		for _, c := range scenario.PacketCases {
+			noticesAll(b, v, c, "misplaced-property", "one that does not belong there", c.Key, scenario.MisplacedProperties(c))
+			noticesAll(b, v, c, "unknown-property", "one that is not defined", "v5/2.2.2-unknown-property", scenario.UndefinedProperties)
+			noticesAll(b, v, c, "truncated-value", "a value that is cut off", "v5/2.2.2-property-value-wrong-size", scenario.TruncatedProperties(c))
+			noticesAll(b, v, c, "length-beyond-packet", "a length beyond the packet", "v5/2.2.2-property-length-beyond-packet", overlongProperties)
+		}
+
+		authMisplaced(b, v)
+		freeOrder(b, v)
+
+		for _, c := range scenario.PacketCases {
+			for _, p := range singleProperties[c.What] {
+				It("of "+c.What+" are judged: "+p.id.String()+" twice, first zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", c.ID, propertyLevel(p.id)), v.Statement(p.key), func() {
+					watch := b.Bystander()
+					none, some := wire.Property{ID: p.id}.Bytes(), scenario.ValidProperty(p.id).Bytes()
+					if p.id == wire.MaximumPacketSize { // with room for CONNACK
+						some = wire.Property{ID: p.id, Int: 100_000}.Bytes()
+					}
+					faults := []scenario.Fault{
+						{What: "nothing and then a value", Properties: scenario.Concat(none, some)},
+						{What: "nothing twice", Properties: scenario.Concat(none, none)},
+						{What: "nothing, another property and then a value", Properties: scenario.Concat(none, scenario.UserProperty("n", "v").Bytes(), some)},
+					}
+					probe.Reaction(p.key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "the property may occur only once; these were accepted")
+					watch.Unharmed()
+					switch p.id { // a server without the feature may have closed for that
+					case wire.TopicAlias:
+						scenario.AliasClient(b, "asking", 1)
+					case wire.SubscriptionIdentifier:
+						b.Lacking("subscription-ids")
+					}
+				})
+			}
+		}
+	})
+}
+
+// noticesAll asserts that the server notices each fault in the packet.
+func noticesAll(b *probe.Broker, v version, c scenario.PacketCase, id, what, key string, faults []scenario.Fault) {
+	It("of "+c.What+" are judged: "+what, v.ID("2.2.2", id, c.ID), v.Statement(key), func() {
+		watch := b.Bystander()
+		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "a malformed packet ends the connection; these were accepted")
+		watch.Unharmed()
+	})
+}
+
+// authMisplaced is about AUTH, in the middle of an exchange.
+func authMisplaced(b *probe.Broker, v version) {
+	const key = "v5/2.2.2-property-not-for-auth"
+	It("of AUTH are judged: one that does not belong there", v.ID("2.2.2", "misplaced-property", "auth"), v.Statement(key), func() {
+		var faults []scenario.AuthFault
+		for _, id := range wire.Misplaced(wire.AUTH) {
+			faults = append(faults, scenario.AuthFault{What: id.String(), In: func(p wire.Auth) []byte {
+				p.Properties = append(p.Properties, scenario.ValidProperty(id))
+				return wire.Bytes(wire.V5, p)
+			}})
+		}
+		scenario.ExpectAuthsRejected(b, key, faults)
+	})
+}
+
+// freeOrder is about the order of properties, which has no meaning.
+func freeOrder(b *probe.Broker, v version) {
+	const key = "v5/2.2.2-property-order-free"
+	It("of CONNECT may stand in any order", v.ID("2.2.2", "connect-property-order"), v.Statement(key), func() {
+		ps := wire.Properties{scenario.ValidProperty(wire.SessionExpiryInterval), {ID: wire.ReceiveMaximum, Int: 10}, scenario.ValidProperty(wire.UserProperty), {ID: wire.MaximumPacketSize, Int: 100_000}}
+		b.Connect("twin", probe.Properties(ps...)).Disconnect()
+		for _, order := range [][]int{{3, 2, 1, 0}, {2, 0, 3, 1}} {
+			c := b.Open("client")
+			c.Send(b.ConnectPacket(probe.Properties(scenario.Reordered(ps, order)...)))
+			Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeTrue(), "CONNECT is accepted in each order")
+		}
+	})
+
+	It("of PUBLISH may stand in any order", v.ID("2.2.2", "publish-property-order"), v.Statement(key), func() {
+		ps := wire.Properties{scenario.ValidProperty(wire.PayloadFormatIndicator), {ID: wire.MessageExpiryInterval, Int: 600}, scenario.ValidProperty(wire.ContentType), scenario.ValidProperty(wire.CorrelationData)}
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		pub := b.Connect("pub")
+		var first wire.Properties // which are passed on at all is the matter of other checks
+		for i, order := range [][]int{{0, 1, 2, 3}, {3, 2, 1, 0}, {2, 0, 3, 1}} {
+			pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: pub.NextID(), Payload: "payload", Properties: scenario.Reordered(ps, order)})
+			a := pub.Answer(wire.PUBACK)
+			if i == 0 && scenario.Refuses(a) {
+				probe.Unsupported("the broker refuses a message with such properties: %s", a.GomegaString())
+			}
+			Expect(a).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "PUBLISH is accepted in each order")
+			got := sub.Delivery().Properties
+			if i == 0 {
+				first = got
+			}
+			for _, id := range []wire.PropertyID{wire.PayloadFormatIndicator, wire.ContentType, wire.CorrelationData} {
+				Expect(got.Every(id)).To(Equal(first.Every(id)), "%s is passed on, whatever the order", id)
+			}
+		}
+	})
+}
+
+// singleProperties are the properties that stand once in a packet, by its place among the
+// carriers, each with the key of the statement that says so.
+var singleProperties = map[string][]struct {
+	id  wire.PropertyID
+	key string
+}{
+	"CONNECT": {
+		{wire.SessionExpiryInterval, "v5/3.1.2.11.2-connect-session-expiry-interval-twice"},
+		{wire.ReceiveMaximum, "v5/3.1.2.11.3-connect-receive-maximum-twice"},
+		{wire.MaximumPacketSize, "v5/3.1.2.11.4-connect-maximum-packet-size-twice"},
+		{wire.TopicAliasMaximum, "v5/3.1.2.11.5-connect-topic-alias-maximum-twice"},
+		{wire.RequestResponseInformation, "v5/3.1.2.11.6-connect-request-response-information-twice"},
+		{wire.RequestProblemInformation, "v5/3.1.2.11.7-connect-request-problem-information-twice"},
+	},
+	"the Will Properties": {
+		{wire.WillDelayInterval, "v5/3.1.3.2.2-will-will-delay-interval-twice"},
+		{wire.PayloadFormatIndicator, "v5/3.1.3.2.3-will-payload-format-indicator-twice"},
+		{wire.MessageExpiryInterval, "v5/3.1.3.2.4-will-message-expiry-interval-twice"},
+		{wire.ContentType, "v5/3.1.3.2.5-will-content-type-twice"},
+		{wire.ResponseTopic, "v5/3.1.3.2.6-will-response-topic-twice"},
+		{wire.CorrelationData, "v5/3.1.3.2.7-will-correlation-data-twice"},
+	},
+	"PUBLISH": {
+		{wire.PayloadFormatIndicator, "v5/3.3.2.3.2-publish-payload-format-indicator-twice"},
+		{wire.MessageExpiryInterval, "v5/3.3.2.3.3-publish-message-expiry-interval-twice"},
+		{wire.TopicAlias, "v5/3.3.2.3.4-publish-topic-alias-twice"},
+		{wire.ResponseTopic, "v5/3.3.2.3.5-publish-response-topic-twice"},
+		{wire.CorrelationData, "v5/3.3.2.3.6-publish-correlation-data-twice"},
+		{wire.ContentType, "v5/3.3.2.3.9-publish-content-type-twice"},
+	},
+	"PUBACK":    {{wire.ReasonString, "v5/3.4.2.2.2-puback-reason-string-twice"}},
+	"PUBREC":    {{wire.ReasonString, "v5/3.5.2.2.2-pubrec-reason-string-twice"}},
+	"PUBREL":    {{wire.ReasonString, "v5/3.6.2.2.2-pubrel-reason-string-twice"}},
+	"PUBCOMP":   {{wire.ReasonString, "v5/3.7.2.2.2-pubcomp-reason-string-twice"}},
+	"SUBSCRIBE": {{wire.SubscriptionIdentifier, "v5/3.8.2.1.2-subscribe-subscription-identifier-twice"}},
+	"DISCONNECT": {
+		{wire.SessionExpiryInterval, "v5/3.14.2.2.2-disconnect-session-expiry-interval-twice"},
+		{wire.ReasonString, "v5/3.14.2.2.3-disconnect-reason-string-twice"},
+	},
+}
+
+// overlongProperties are Property Lengths that go beyond the packet, by much and by
+// little.
+var overlongProperties = []scenario.Fault{
+	{What: "a Property Length of 127 more", Surplus: 127},
+	{What: "a Property Length of 16383 more", Surplus: 16383},
+	{What: "a Property Length of 100 more behind a property", Surplus: 100, Properties: []byte{0x26, 0, 1, 'a', 0, 1, 'b'}},
+}

@@ -1,0 +1,195 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// cleanStart holds the checks of section 3.1.2.4, Clean Start (Clean Session).
+func cleanStart(b *probe.Broker, v version) {
+	Describe("3.1.2.4 Session", func() {
+		resuming(b, v)
+		cleanSession(b, v)
+		newSession(b, v)
+	})
+
+	Describe("3.1 CONNECT", func() {
+		if v.is5() {
+			return
+		}
+		It("stores which QoS 2 messages have come and are not released", v.ID("3.1.2", "inbound-qos2-released-after-resume"), v.Statement("v311/3.1.2.4-inbound-qos2-in-session"), func() {
+			topic, id := b.Topic(), b.ClientID()
+			sub := b.Connect("sub").Subscribe(topic, 2) // at QoS 1 copies may come (3.8.4)
+			pub := scenario.Resumable(b, "pub", id)
+			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "once"})
+			if !pub.Answer(wire.PUBREC).Came {
+				probe.Inconclusive("no PUBREC in the set-up")
+			}
+			pub.Drop()
+
+			again := scenario.Resume(b, "again", id)
+			again.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
+
+			Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "PUBREL is answered")
+			Expect(scenario.Collected(sub, b.Connect("end").Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "the message comes, and once")
+		})
+	})
+
+	Describe("3.1.4 CONNECT", func() {
+		It("resumes a Session for which messages of each QoS wait", v.ID("3.1.2", "session-resumed-with-queue"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+			for _, qos := range []byte{0, 1, 2} {
+				topic, id := b.Topic(), b.ClientID()
+				b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos).Disconnect()
+				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "waits"})
+				c := b.Open("again")
+				c.Send(b.ConnectPacket(probe.ID(id), probe.Persistent))
+				Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "waiting messages are no reason to refuse the client")
+				if qos > 0 {
+					Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "waits")), "what waited at QoS %d comes", qos)
+				}
+			}
+		})
+	})
+}
+
+func resuming(b *probe.Broker, v version) {
+	It("is resumed under its Client Identifier, with subscriptions and queue", v.ID("3.1.2", "session-resumed"),
+		v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+			id, topic := b.ClientID(), b.Topic()
+			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "kept"})
+
+			again := b.Connect("again", probe.ID(id), probe.Persistent)
+
+			Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "what came meanwhile is delivered with no new SUBSCRIBE")
+		})
+
+	It("keeps QoS 1 and 2 messages while the client is away", v.ID("3.1.2", "messages-queued-offline"),
+		v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
+			id, topic := b.ClientID(), b.Topic()
+			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 2).Disconnect()
+			pub := b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "at 1"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "at 2"})
+
+			again := scenario.Resume(b, "again", id)
+
+			got := []string{}
+			for range 2 {
+				a := again.Answer(wire.PUBLISH)
+				Expect(a).To(probe.BeA(wire.PUBLISH), "both messages are kept")
+				p := a.Publish()
+				got = append(got, p.Payload)
+				again.Acknowledge(p)
+			}
+			Expect(got).To(ConsistOf("at 1", "at 2"))
+		})
+
+	It("is resumed with its subscription at QoS 0, beside one at QoS 1", v.ID("3.1.2", "qos0-subscription-resumed"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic+"/0", 0).Subscribe(topic+"/1", 1).Disconnect()
+		again, pub := scenario.Resume(b, "again", id), b.Connect("pub")
+
+		pub.Publish(wire.Publish{Topic: topic + "/1", QoS: 1, Payload: "at 1"})
+		scenario.AwaitPayload(again, "at 1") // what comes at QoS 0 right behind CONNACK may be dropped
+		for range 3 {                        // each comes at most once
+			pub.Publish(wire.Publish{Topic: topic + "/0", QoS: 0, Payload: "at 0"})
+		}
+
+		Expect(again.AnswerWhere(scenario.HasPayload("at 0"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "a subscription at QoS 0 is part of the Session")
+	})
+}
+
+func cleanSession(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"}
+	It("starts clean on request: no subscription and no queue are left", v.ID("3.1.2", "clean-connect-discards-session"), v.Statement(keys...), func() {
+		id, topic := b.ClientID(), b.Topic()
+		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
+		keepsOthers := scenario.ControlSession(b)
+		pub := b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "old"})
+
+		keepsOthers()
+		clean := b.Connect("clean", probe.ID(id))
+
+		end := pub.SentinelAside(clean) // by then all nodes know of the new Session
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "new"})
+		Expect(clean.DeliveredBefore(end)).To(BeEmpty(), "neither the queue nor the subscription is left")
+	})
+
+	if !v.is5() {
+		for _, how := range []struct {
+			id   string
+			what string
+			end  func(c *probe.Client)
+		}{{"disconnect", "", (*probe.Client).Disconnect}, {"tcp-close", ", also without DISCONNECT", func(c *probe.Client) { scenario.MustDrop(b, c) }}} {
+			It("that was clean ends with its connection"+how.what, v.ID("3.1.2", "clean-session-ends-on-close", how.id), Patient, v.Statement(keys...), func() {
+				id, topic := b.ClientID(), b.Topic()
+				how.end(b.Connect("clean", probe.ID(id)).Subscribe(topic, 1))
+				scenario.ControlSession(b)()
+				scenario.Settle(b)
+				pub := b.Connect("pub")
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "between"})
+
+				later := b.Connect("later", probe.ID(id), probe.Persistent)
+
+				end := pub.SentinelAside(later) // by then all nodes know of the new Session
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
+				Expect(later.DeliveredBefore(end)).To(BeEmpty(), "no subscription is left")
+			})
+		}
+	}
+}
+
+func newSession(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-6"}
+	It("is made new for a Client Identifier that has none", v.ID("3.1.2", "new-session-stored"), v.Statement(keys...), func() {
+		id, topic := b.ClientID(), b.Topic()
+		b.Connect("twin").Disconnect()
+		c := b.Open("first")
+		c.Send(b.ConnectPacket(probe.ID(id), probe.Persistent))
+		a := c.Answer(wire.CONNACK)
+		// Not everybody may have a Session that is stored; the Client Identifier is in order.
+		if ack, _ := a.Packet.(wire.Connack); !scenario.IsSuccess(a) && ack.Code != 2 && ack.Code != 0x85 {
+			probe.Unsupported("the broker stores no Session for the client: %s", a.GomegaString())
+		}
+		Expect(a).To(probe.BePacket(HaveField("Code", byte(0))), "a client that has no Session gets one")
+		c.Lasts()
+		c.Subscribe(topic, 1).Disconnect()
+
+		again, _ := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
+
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
+		Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the new Session is stored")
+	})
+
+	It("is resumed as often as its client comes", v.ID("3.1.2", "session-resumed-repeatedly"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
+		pub := b.Connect("pub")
+		for _, payload := range []string{"second", "third", "fourth"} {
+			again, _ := scenario.ConnectWithConnack(b, payload, probe.ID(id), probe.Persistent)
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: payload})
+			// A server may not have dealt with the last PUBACK, and send that message again.
+			a := again.AnswerWhere(scenario.HasPayload(payload), wire.PUBLISH)
+			Expect(a).To(probe.BeA(wire.PUBLISH), "the %s connection has the subscription of the first", payload)
+			again.Acknowledge(a.Publish())
+			again.Disconnect()
+		}
+	})
+
+	It("is there also when it holds nothing", v.ID("3.1.2", "empty-session-present"), v.Statement("v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"), func() {
+		id, full := b.ClientID(), b.ClientID()
+		b.Connect("twin", probe.ID(full), probe.Persistent).Subscribe(b.Topic(), 1).Disconnect()
+		scenario.Resume(b, "twin", full) // a broker may never say that there is a Session [v311/MQTT-3.2.2-2]
+		b.Connect("first", probe.ID(id), probe.Persistent).Disconnect()
+
+		_, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
+
+		Expect(ack.SessionPresent()).To(BeTrue(), "a Session without subscriptions and messages is a Session")
+	})
+}

@@ -1,0 +1,341 @@
+package specs
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// will holds the checks of sections 3.1.2.5 to 3.1.2.7, the Will Message.
+func will(b *probe.Broker, v version) {
+	Describe("3.1.2 Will", Patient, func() {
+		willPublished(b, v)
+		willDropped(b, v)
+		willRetain(b, v)
+		willCauses(b, v)
+		if v.is5() {
+			undefinedCodes(b, v)
+		}
+	})
+
+	Describe("3.1.2.5 Will Flag", Patient, func() {
+		willOfItsOwn(b, v)
+		willOnTakeOver(b, v)
+		willAtOnce(b, v)
+		willOfSession(b, v)
+		willRefused(b, v)
+	})
+
+	Describe("3.1 CONNECT", func() { willAfterRestart(b, v) })
+	if v.is5() {
+		Describe("3.1.2.5 Will", func() { willAtSessionErrors(b, v) })
+	}
+}
+
+func willPublished(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}
+	for _, e := range scenario.ConnectionEnds {
+		It("is published when "+e.What, v.ID("3.1.2", "will-published", e.ID), v.Statement(append(keys, e.Keys...)...), func() {
+			topic := b.Topic("will")
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
+
+			e.End(c)
+			if ended, _ := probe.BeClosed().Match(c); !ended {
+				probe.Inconclusive("the connection has not ended")
+			}
+
+			Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(And(HaveField("Topic", topic), HaveField("Payload", "gone"))), "the will is published")
+		})
+	}
+
+	It("is not published while the connection lasts", v.ID("3.1.2", "no-will-while-connected"), v.Statement(keys...), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
+		c.Ping()
+
+		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the client is still there")
+		c.Drop()
+		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published at the end")
+	})
+}
+
+func willDropped(b *probe.Broker, v version) {
+	It("is published once: the next connection of the client has none of it", v.ID("3.1.2", "will-published-once"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+		topic, id := b.Topic("will"), b.ClientID()
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		b.Connect("first", probe.ID(id), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Drop()
+		scenario.AwaitNext(sub, "gone")
+
+		b.Connect("second", probe.ID(id)).Drop()
+
+		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "no second will")
+	})
+
+	It("of a connection that ended with DISCONNECT is not left for the next one", v.ID("3.1.2", "discarded-will-not-inherited"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+		topic, id := b.Topic("will"), b.ClientID()
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		b.Connect("first", probe.ID(id), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Disconnect()
+
+		b.Connect("second", probe.ID(id)).Drop()
+
+		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the will was discarded")
+	})
+
+	if !v.is5() {
+		It("is not published for a client that has none", v.ID("3.1.2", "no-will-without-flag"), v.Statement("v311/MQTT-3.1.2-12"), func() {
+			topic := b.Topic()
+			sub := b.Connect("sub").Subscribe(topic+"/#", 1)
+			b.Connect("twin", probe.WithWill(wire.Will{Topic: topic + "/will", QoS: 1, Payload: []byte("twin")})).Drop()
+			scenario.AwaitNext(sub, "twin")
+			c := b.Connect("client").Subscribe(topic+"/own", 1)
+			c.Publish(wire.Publish{Topic: topic + "/own", QoS: 1, Payload: "own"})
+			scenario.AwaitNext(sub, "own")
+
+			c.Drop()
+
+			Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic+"/will", 1))).To(BeEmpty(), "nothing is published in its name")
+		})
+	}
+}
+
+func willRetain(b *probe.Broker, v version) {
+	It("with Will Retain 0 is not retained, and leaves the retained message alone", v.ID("3.1.2", "will-not-retained"), v.Statement("v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"), func() {
+		b.Lacking("retain")
+		topic := b.Topic("will")
+		scenario.Settled(b, b.Connect("pub"), scenario.Retained(topic, 1, "before"))
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		scenario.AwaitNext(sub, "before")
+		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Drop()
+		Expect(scenario.AwaitPayload(sub, "gone")).To(HaveField("Retain", false))
+
+		Expect(scenario.DistinctPayloads(scenario.Welcomed(b, topic, topic, 1))).To(HaveExactElements("before"), "only what was retained before")
+	})
+
+	It("with Will Retain 1 is retained", v.ID("3.1.2", "will-retained"), v.Statement("v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"), func() {
+		b.Lacking("retain")
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone")})).Drop()
+		scenario.AwaitNext(sub, "gone")
+		scenario.Findable(b, scenario.Retained(topic, 1, "gone"))
+
+		later := b.Connect("later").Subscribe(topic, 1)
+
+		Expect(later.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "gone")), "a later subscriber gets it")
+	})
+}
+
+// willCauses goes through the ends of a connection that section 3.1.2.5 lists.
+func willCauses(b *probe.Broker, v version) {
+	server := []string{"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close"}
+	for _, breach := range scenario.ClosingViolations {
+		It("is published when the server closes because of "+breach.What, v.ID("3.1.2", "will-on-protocol-error", breach.ID), v.Statement(server...), func() {
+			sub, c := scenario.WillClient(b, "will of the one that erred")
+			breach.Commit(b, c)
+			scenario.ExpectWillPublished(b, sub, c, "will of the one that erred")
+		})
+	}
+
+	if v.is5() {
+		return
+	}
+	for _, e := range scenario.ConnectionEnds[:2] {
+		It("of a client with a stored Session is published when "+e.What, v.ID("3.1.2", "will-of-persistent-session", e.ID), v.Statement("v311/3.1.2.5-will-on-network-drop"), func() {
+			sub, c := scenario.WillClient(b, "will of the stored", probe.Persistent)
+			e.End(c)
+			scenario.ExpectWillPublished(b, sub, c, "will of the stored")
+		})
+	}
+}
+
+func willOfItsOwn(b *probe.Broker, v version) {
+	It("gives each Session a will of its own", v.ID("3.1.2", "will-per-session"), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-7"), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		first := b.Connect("first", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("of the first")}))
+		second := b.Connect("second", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("of the second")}))
+
+		first.Drop()
+
+		a := scenario.AwaitWill(b, sub, 0)
+		Expect(a).To(probe.BePacket(HaveField("Payload", "of the first")), "the will of the client that has gone")
+		sub.Acknowledge(a.Publish())
+		early := sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))
+		Expect(early).NotTo(ContainElement(HaveField("Payload", "of the second")), "the other client is still there")
+		second.Drop()
+		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "of the second")), "and then that of the other")
+	})
+}
+
+// willOnTakeOver asserts that a take-over brings the will of the older
+// connection. In MQTT 5.0 a connection that is opened before the delay is over
+// stops the will, also one of no delay as the sentence reads; what says that a
+// take-over is no such case is a comment. It is a warning there.
+func willOnTakeOver(b *probe.Broker, v version) {
+	keys := []string{"v311/3.1.2.5-will-on-takeover", "v5/3.1.4-takeover-will", "v5/3.1.3.2.2-will-on-takeover-no-delay"}
+	judge := probe.For
+	if v.is5() {
+		judge = probe.Warns
+	}
+	for _, how := range []struct {
+		id     string
+		what   string
+		option probe.Option
+	}{
+		{"resume", "resumes the Session", probe.Persistent},
+		{"clean", "starts clean", func(_ *probe.Broker, p *wire.Connect) { p.CleanStart = true }},
+	} {
+		It("publishes the will of a connection that is taken over by one that "+how.what, v.ID("3.1.2", "will-on-takeover", how.id), v.Statement(keys...), func() {
+			topic, id := b.Topic("will"), b.ClientID()
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			older := b.Connect("older", probe.ID(id), probe.Persistent, scenario.WithWill(topic))
+
+			b.Connect("newer", probe.ID(id), how.option)
+
+			if closed, _ := probe.BeClosed().Match(older); !closed {
+				probe.Inconclusive("the older connection has not ended")
+			}
+			judge(v.key(keys[:2]...)).Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the older connection has ended without DISCONNECT")
+		})
+	}
+}
+
+func willAtOnce(b *probe.Broker, v version) {
+	It("publishes a will that has no delay at once, also where the Session goes on", v.ID("3.1.2", "will-without-delay"),
+		v.Statement("v311/3.1.2.5-will-promptly", "v5/3.1.3.2.2-will-delay-default", "v5/3.1.2.5-will-promptly"), func() {
+			topic := b.Topic("will")
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			c := b.Connect("client", probe.Persistent, scenario.WithWill(topic))
+
+			c.Drop()
+
+			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "a will without a delay waits for nothing")
+		})
+}
+
+func willOfSession(b *probe.Broker, v version) {
+	It("publishes the will of each connection, also the second of a Session", v.ID("3.1.2", "will-per-connection"), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"), func() {
+		topic, id := b.Topic("will"), b.ClientID()
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		for _, which := range []string{"first", "second"} {
+			b.Connect(which, probe.ID(id), probe.Persistent, scenario.WithWill(topic)).Drop()
+			a := scenario.AwaitWill(b, sub, 0)
+			Expect(a).To(scenario.BeWill(), "the will of the %s connection", which)
+			sub.Acknowledge(a.Publish())
+		}
+	})
+
+	It("leaves no will in the Session behind a DISCONNECT", v.ID("3.1.2", "discarded-will-not-in-session"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+		topic, id := b.Topic("will"), b.ClientID()
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		b.Connect("first", probe.ID(id), probe.Persistent, scenario.WithWill(topic)).Disconnect()
+
+		b.Connect("second", probe.ID(id), probe.Persistent).Drop()
+		b.Connect("third", probe.ID(id), probe.Persistent)
+
+		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the will was discarded")
+	})
+}
+
+// willRefused is about the will of a client that is not let in.
+func willRefused(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}
+	It("stores no will of a CONNECT that is refused", v.ID("3.1.2", "no-will-after-rejection"), v.Statement(keys...), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		p := b.ConnectPacket(scenario.WithWill(topic))
+		if v.is5() {
+			p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
+		} else {
+			p.ClientID, p.CleanStart = "", false
+		}
+		scenario.RejectedWithWill(b, p)
+		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "a client that is refused has no will")
+	})
+
+	It("stores no will of a client whose password is wrong", v.ID("3.1.2", "no-will-after-wrong-password"), v.Statement(keys...), func() {
+		guarded := b.Variant("users")
+		topic, known := b.Topic("will"), probe.Credentials(b.Users.Username, b.Users.Password)
+		sub := guarded.Connect("sub", known).Subscribe(topic, 1)
+		scenario.RejectedWithWill(guarded, guarded.ConnectPacket(scenario.WithWill(topic), probe.Credentials(b.Users.Username, "wrong")))
+		Expect(sub.DeliveredBefore(guarded.Connect("pub", known).Sentinel(topic, 1))).To(BeEmpty(), "a client that is refused has no will")
+	})
+}
+
+// willAfterRestart observes what a server does with wills when it goes down.
+func willAfterRestart(b *probe.Broker, v version) {
+	keys := []string{"v311/3.1.2.5-will-after-restart", "v5/3.1.2.5-will-after-restart"}
+	It("tell what becomes of a will when the broker is restarted", v.ID("3.1.2", "will-after-restart"), Serial, v.Observation(keys...), func() {
+		if b.Restart == nil {
+			probe.SkipFor("needs a way to restart the broker: --start")
+		}
+		topic, id := b.Topic("will"), b.ClientID()
+		b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
+		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
+		if err := b.Restart(false); err != nil {
+			probe.SkipFor("the broker was not restarted: %v", err)
+		}
+
+		again := b.Connect("again", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
+
+		what := scenario.Either(len(again.DeliveredBefore(b.Connect("end").Sentinel(topic, 1))) > 0, scenario.Observed{Choice: "published", Text: "is published"}, scenario.Observed{Choice: "not-published", Text: "is not published"})
+		probe.ObserveChoice(v.key(keys...), what.Choice, "the will of a client that was connected %s", what)
+	})
+}
+
+// undefinedCodes is about DISCONNECT with codes that the text does not have: the
+// will goes with the code 0x00 only.
+func undefinedCodes(b *probe.Broker, v version) {
+	It("is published after a DISCONNECT with an undefined code", v.ID("3.1.2", "will-on-undefined-disconnect-code"), Timing, v.Statement("v5/MQTT-3.1.2-8"), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		want := []string{}
+		for _, code := range []byte{0x01, 0x05, 0x7f, 0xba, 0xff} {
+			for _, raw := range [][]byte{{0xe0, 1, code}, {0xe0, 2, code, 0}} {
+				will := fmt.Sprintf("after % x", raw)
+				c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte(will)}))
+				c.SendBytes(raw)
+				c.Drop()
+				want = append(want, will)
+			}
+		}
+		got := []string{}
+		for range want {
+			a := scenario.AwaitWill(b, sub, 0)
+			will, ok := a.Packet.(wire.Publish)
+			if !ok {
+				break
+			}
+			sub.Acknowledge(will)
+			got = append(got, will.Payload)
+		}
+		Expect(got).To(ConsistOf(want), "only the code 0x00 discards the will")
+	})
+}
+
+func willAtSessionErrors(b *probe.Broker, v version) {
+	const key = "v5/3.1.2.5-will-on-server-close"
+	It("is published when the server closes because of a Topic Alias of 0", v.ID("3.1.2", "will-on-protocol-error", "topic-alias-zero"), v.Statement(key), func() {
+		sub, c := scenario.WillClient(b, "will of the one that erred")
+		c.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 9, Properties: wire.Properties{{ID: wire.TopicAlias, Int: 0}}}))
+		scenario.ExpectWillPublished(b, sub, c, "will of the one that erred")
+	})
+
+	It("is published when the server closes because more publications are open than it takes", v.ID("3.1.2", "will-on-protocol-error", "receive-maximum-exceeded"), v.Statement(key), func() {
+		r := scenario.SmallServerQuota(b)
+		sub, c := scenario.WillClient(r.Broker, "will of the one that erred")
+		r.Use(c, 1)
+		c.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: r.Topic, QoS: 2, ID: r.Most + 1, Payload: "beyond"}))
+		if ended, _ := probe.BeClosed().Match(c); !ended {
+			probe.Unsupported("the server takes more open publications than it announces")
+		}
+		scenario.ExpectWillPublished(r.Broker, sub, c, "will of the one that erred")
+	})
+}

@@ -1,0 +1,131 @@
+package specs
+
+import (
+	"fmt"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// keepAlive holds the checks of section 3.1.2.10, Keep Alive.
+func keepAlive(b *probe.Broker, v version) {
+	Describe("3.1.2.10 Keep Alive", func() {
+		keepAliveOff(b, v)
+		keepAliveCounts(b, v)
+		keepAliveTimeout(b, v)
+	})
+}
+
+func keepAliveOff(b *probe.Broker, v version) {
+	off := v.key("v311/3.1.2.10-keep-alive-zero", "v5/3.1.2.10-keep-alive-zero")
+	// A server may have other reasons to disconnect a client.
+	what, labels := "is never said to have run out", v.Statement(off, "v5/MQTT-3.2.2-22")
+	if !v.is5() {
+		// A server may disconnect a client that it takes for inactive, whatever
+		// its Keep Alive.
+		what, labels = "sets no limit to silence", v.Observation(off, "v311/3.1.2.10-inactive-disconnect")
+	}
+	It("of 0 "+what, v.ID("3.1.2", "keep-alive-zero"), Timing, labels, func() {
+		c := b.Connect("client", probe.KeepAlive(0))
+		if b.ServerKeepAlive(c) {
+			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
+		}
+		start := time.Now()
+
+		a := c.Within(b.Seconds(3), wire.DISCONNECT)
+
+		if v.is5() {
+			Expect(a).NotTo(probe.BePacket(HaveField("Code", byte(0x8d))), "there is no Keep Alive that could run out")
+		}
+		if c.Gone() {
+			probe.ObserveChoice(off, "closes", "a client with Keep Alive 0 is disconnected after %s of silence", time.Since(start).Round(time.Second/10))
+		} else if !v.is5() {
+			probe.ObserveChoice(off, "stays-open", "a client with Keep Alive 0 that is silent for three seconds stays connected")
+		}
+	})
+
+	for _, seconds := range []uint16{0, 60, 65535} {
+		It("of "+time.Duration(int64(seconds)*int64(time.Second)).String()+" lets the client ping at any time", v.ID("3.1.2", "ping-at-any-time", fmt.Sprintf("keep-alive-%d", seconds)),
+			v.Statement("v311/3.1.2.10-ping-any-time", "v5/3.1.2.10-ping-any-time"), func() {
+				c := b.Connect("client", probe.KeepAlive(seconds))
+
+				for range 2 {
+					c.Send(wire.Pingreq{})
+					Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "a PINGREQ may come at any time")
+				}
+			})
+	}
+}
+
+func keepAliveCounts(b *probe.Broker, v version) {
+	It("is prolonged by any packet of the client", v.ID("3.1.2", "keep-alive-reset-by-publish"), Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/3.1.2.10-other-packets-count"), func() {
+		scenario.ExpectStaysConnected(b, 0.4, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 1, Payload: "still there"}, wire.PUBACK)
+	})
+
+	It("is not prolonged by pieces of a packet", v.ID("3.1.2", "keep-alive-partial-packet"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
+		c := b.Connect("client", probe.KeepAlive(1))
+		if b.ServerKeepAlive(c) {
+			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
+		}
+		whole := wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), Payload: scenario.LongText(300)})
+		start := time.Now()
+		for i := 0; time.Since(start) < scenario.KeepAliveWait(b) && !c.Gone(); i++ {
+			c.SendBytes(whole[i : i+1])
+			c.Within(b.Seconds(0.25), wire.DISCONNECT)
+		}
+
+		probe.Warns(v.key("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22")).Expect(c).To(probe.BeEnded(0), "an unfinished packet does not count")
+	})
+
+	It("is that of the latest CONNECT", v.ID("3.1.2", "keep-alive-of-latest-connect"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.2.2-22"), func() {
+		id := b.ClientID()
+		b.Connect("first", probe.ID(id), probe.Persistent, probe.KeepAlive(600)).Disconnect()
+		again := b.Connect("again", probe.ID(id), probe.Persistent, probe.KeepAlive(1))
+		if b.ServerKeepAlive(again) {
+			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
+		}
+
+		Expect(again).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times its Keep Alive after the last packet")
+	})
+}
+
+func keepAliveTimeout(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}
+	It("ends the connection of a client that is silent, and its will is published", v.ID("3.1.2", "keep-alive-timeout"), Timing, Patient, v.Statement(append(keys, "v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")...), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		c := b.Connect("client", probe.KeepAlive(1), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("silent")}))
+		if b.ServerKeepAlive(c) {
+			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
+		}
+
+		Expect(c).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times the Keep Alive after the last packet")
+		published := v.key("v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")
+		probe.For(published).Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "silent")), "as after a network failure the will is published")
+	})
+
+	It("counts what the client sends, not what it gets", v.ID("3.1.2", "keep-alive-ignores-outbound"), Timing, Patient, v.Statement(keys...), func() {
+		topic := b.Topic()
+		c := b.Connect("client", probe.KeepAlive(1)).Subscribe(topic, 0)
+		pub := b.Connect("pub")
+		if b.ServerKeepAlive(c) {
+			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
+		}
+		start := time.Now()
+		for time.Since(start) < scenario.KeepAliveWait(b) && !c.Gone() {
+			pub.Send(wire.Publish{Topic: topic, Payload: "to the silent"})
+			c.Within(b.Seconds(0.25), wire.DISCONNECT)
+		}
+
+		Expect(c).To(probe.BeEnded(0), "deliveries do not prolong the time")
+	})
+
+	It("leaves a client that pings connected", v.ID("3.1.2", "keep-alive-reset-by-ping"), Timing, v.Statement(keys...), func() {
+		scenario.ExpectStaysConnected(b, 0.7, wire.Pingreq{}, wire.PINGRESP)
+	})
+}

@@ -1,0 +1,156 @@
+package specs
+
+import (
+	"slices"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// sessionExpiry holds the checks of section 3.1.2.11.2, Session Expiry Interval.
+func sessionExpiry(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	Describe("3.1.2.11.2 Session Expiry Interval", func() {
+		expiryOfConnect(b, v)
+		expiryRunsOut(b, v)
+		cleanAndLasting(b, v)
+		resumedWithAnother(b, v)
+	})
+}
+
+func expiryOfConnect(b *probe.Broker, v version) {
+	key := "v5/MQTT-3.1.2-23"
+	for _, e := range append([]scenario.ConnectionEnd{{ID: "disconnect", What: "the client disconnects", End: func(c *probe.Client) { c.Disconnect() }, Keys: nil}}, scenario.ConnectionEnds...) {
+		It("above 0 keeps the Session when "+e.What, v.ID("3.1.2", "session-kept-after-close", e.ID), v.Statement(key), func() {
+			id, topic := b.ClientID(), b.Topic()
+			c := scenario.LongSession(b, id, topic, scenario.ResumeOption)
+
+			e.End(c)
+			if closed, _ := probe.BeClosed().Match(c); !closed {
+				probe.Inconclusive("the connection has not ended")
+			}
+
+			scenario.ExpectSessionKept(b, probe.For(key), id, topic, "the subscription outlives the connection")
+		})
+	}
+
+	It("above 0 keeps also a Session that began with Clean Start 1", v.ID("3.1.2", "session-kept-with-clean-start"), v.Statement("v5/3.1.2.11.2-clean-start-with-expiry"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		scenario.LongSession(b, id, topic).Drop()
+
+		scenario.ExpectSessionKept(b, probe.For("v5/3.1.2.11.2-clean-start-with-expiry"), id, topic, "Clean Start is about the beginning only")
+	})
+
+	for _, absent := range []bool{true, false} {
+		what, options := "of 0", []probe.Option{scenario.ResumeOption, scenario.WithSessionExpiry(0)}
+		if absent {
+			what, options = "that is absent", options[:1]
+		}
+		It(what+" ends the Session with its connection", v.ID("3.1.2", "session-ends-on-close", scenario.Either(absent, "expiry-absent", "expiry-zero")), Patient, v.Statement("v5/3.1.2.11.2-session-expiry-absent", "v5/MQTT-4.1.0-2"), func() {
+			sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
+				c, ack := scenario.ConnectWithConnack(b, "first", append(slices.Clone(options), probe.ID(s.ID))...)
+				scenario.RequireSessionEnded(ack)
+				scenario.MustDrop(b, c.Subscribe(s.Topic, 1))
+			})
+			keepsOthers := scenario.LongControlSession(b)
+			b.Connect("pub").Publish(wire.Publish{Topic: sessions[0].Topic, QoS: 1, Payload: "meanwhile"})
+			scenario.Settle(b)
+
+			keepsOthers()
+			scenario.ExpectSessionsExpire(b, "v5/3.1.2.11.2-session-expiry-absent", sessions) // nothing is left of them
+		})
+	}
+
+	It("of FFFFFFFF never runs out", v.ID("3.1.2", "session-never-expires"), Timing, v.Statement("v5/3.1.2.11.2-session-expiry-max"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		scenario.StoredSession(b, 0xffffffff, id, topic, scenario.ResumeOption).Drop()
+		scenario.Sleep(b, 1.5)
+
+		scenario.ExpectSessionKept(b, probe.For("v5/3.1.2.11.2-session-expiry-max"), id, topic, "the Session does not expire")
+	})
+}
+
+func expiryRunsOut(b *probe.Broker, v version) {
+	It("runs out: the Session ends, with all it holds", v.ID("3.1.2", "session-expires"), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
+		sessions := [3]scenario.ShortSession{scenario.ExpiringSession(b), scenario.ExpiringSession(b), scenario.ExpiringSession(b)}
+		keepsOthers := scenario.LongControlSession(b)
+		scenario.Sleep(b, 3)
+
+		keepsOthers()
+		scenario.ExpectSessionsExpire(b, "v5/MQTT-4.1.0-2", sessions)
+	})
+
+	It("begins with the end of the connection", v.ID("3.1.2", "session-expiry-starts-on-close"), Timing, v.Statement("v5/4.1-session-lifetime", "v5/MQTT-4.1.0-1"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		c := scenario.StoredSession(b, 2, id, topic, scenario.ResumeOption)
+		scenario.Sleep(b, 2.5)
+		gone := time.Now()
+		c.Drop()
+
+		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), scenario.ResumeOption)
+
+		if !ack.SessionPresent() && time.Since(gone) > b.Seconds(1) {
+			probe.Inconclusive("the tester was late: the machine is too busy")
+		}
+		b.Connect("later").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
+		Expect(again.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "no time counts while the client is connected")
+	})
+}
+
+func cleanAndLasting(b *probe.Broker, v version) {
+	It("above 0 has messages kept also where the Session began with Clean Start 1", v.ID("3.1.2", "queue-kept-with-clean-start"), v.Statement("v5/MQTT-4.5.0-1"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		scenario.LongSession(b, id, topic).Disconnect()
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "meanwhile"})
+
+		again := scenario.Resume(b, "again", id)
+
+		Expect(again.AnswerWhere(scenario.HasPayload("meanwhile"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "what came meanwhile is delivered")
+	})
+
+	It("above 0 keeps also a Session that takes the place of a stored one", v.ID("3.1.2", "replacement-session-kept"), v.Statement("v5/MQTT-3.1.2-23"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		scenario.LongSession(b, id, b.Topic(), scenario.ResumeOption).Disconnect()
+		scenario.LongSession(b, id, topic).Disconnect()
+
+		scenario.ExpectSessionKept(b, probe.For("v5/MQTT-3.1.2-23"), id, topic, "the new Session outlives its connection like the old one")
+	})
+}
+
+func resumedWithAnother(b *probe.Broker, v version) {
+	absent := "v5/3.1.2.11.2-session-expiry-absent"
+	It("that is absent ends also a Session that had one before", v.ID("3.1.2", "resumed-without-session-expiry"), Patient, v.Statement(absent), func() {
+		sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
+			scenario.LongSession(b, s.ID, s.Topic, scenario.ResumeOption).Disconnect()
+			again, ack := scenario.ConnectWithConnack(b, "resumed", probe.ID(s.ID), scenario.ResumeOption)
+			scenario.RequireSessionEnded(ack)
+			if !ack.SessionPresent() {
+				probe.Inconclusive("the set-up needs a Session that is resumed, but Session Present is 0")
+			}
+			scenario.MustDrop(b, again)
+		})
+		scenario.Settle(b)
+
+		scenario.ExpectSessionsExpire(b, absent, sessions) // the interval of an earlier connection does not count
+	})
+
+	It("of an earlier connection does not run on in the next", v.ID("3.1.2", "session-expiry-cancelled-by-resume"), Timing, v.Statement("v5/MQTT-4.1.0-1"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		scenario.StoredSession(b, 1, id, topic, scenario.ResumeOption).Drop()
+		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), scenario.ResumeOption, scenario.WithSessionExpiry(scenario.LongExpiry))
+		if !ack.SessionPresent() {
+			probe.Inconclusive("the Session was over before its client was back")
+		}
+		scenario.Sleep(b, 2.5)
+
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "still there"})
+		Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")), "the Session lives as long as its connection")
+	})
+}

@@ -1,0 +1,354 @@
+package specs
+
+import (
+	"fmt"
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// maximumPacketSize holds the checks of section 3.1.2.11.4, the Maximum Packet Size of a client.
+func maximumPacketSize(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	Describe("3.1.2.11.4 Maximum Packet Size of the client", func() {
+		exactSize(b, v)
+		exactSizeStored(b, v)
+		largeMessages(b, v)
+		largeAnswers(b, v)
+		discarded(b, v)
+		sharedTooLarge(b, v)
+	})
+}
+
+func exactSize(b *probe.Broker, v version) {
+	const limited, arrives = "v5/MQTT-3.1.2-24", "v5/MQTT-4.5.0-1"
+	for _, c := range []struct {
+		qos           byte
+		shared, other bool
+	}{{qos: 0}, {qos: 1}, {qos: 2}, {qos: 1, shared: true}, {qos: 1, other: true}, {qos: 1, shared: true, other: true}} {
+		from, name := scenario.Publisher(b, c.other)
+		if c.shared {
+			name = ", for a shared subscription" + name
+		}
+		It("is the size of the largest message that comes at QoS "+scenario.Digit(c.qos)+name, v.ID("3.1.2", "packet-size-boundary", qosLevel(c.qos), scenario.Either(c.shared, "shared", "non-shared"), publisherLevel(c.other)), v.Statement(limited, arrives), func() {
+			topic, qos := b.Topic(), c.qos
+			filter := topic
+			if c.shared {
+				b.Lacking("shared")
+				filter = scenario.SharedFilter("g", topic)
+			}
+			sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(filter, qos)
+			pub := from().Connect("pub")
+			n := scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic, qos)
+			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.Filler(n + 1)})
+			for range scenario.Tries(qos) {
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.Filler(n)})
+			}
+
+			got := scenario.Collected(sub, pub.Sentinel(topic, qos), 1)
+
+			scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
+			judge := probe.For(arrives)
+			if qos == 0 {
+				judge = probe.Warns(arrives) // at QoS 0 each may be lost
+			}
+			judge.Expect(got).To(ContainElement(HaveField("Payload", HaveLen(n))), "a message of exactly that size is delivered")
+		})
+	}
+
+	It("counts the Subscription Identifier", v.ID("3.1.2", "packet-size-with-subscription-id"), v.Statement(limited), func() {
+		b.Lacking("subscription-ids")
+		topic := b.Topic()
+		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
+		sub.SubscribeWith(wire.Subscribe{
+			Properties:    wire.Properties{{ID: wire.SubscriptionIdentifier, Int: 268435454}}, // of four bytes, and not the one that some refuse
+			Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}},
+		})
+		pub := b.Connect("pub")
+		n := scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic, 1)
+		for i := range 8 {
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: scenario.Filler(n + i)})
+		}
+
+		sub.DeliveredBefore(pub.Sentinel(topic, 1))
+
+		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
+	})
+
+	It("counts the Topic Alias", v.ID("3.1.2", "packet-size-with-topic-alias"), v.Statement(limited), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit), scenario.WithTopicAliasMaximum(10)).Subscribe(topic+"/0", 1)
+		pub := b.Connect("pub")
+		n := scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic+"/0", 1)
+		// All subscriptions come first: some hold a SUBACK back behind a message that they discard.
+		end := pub.SentinelAside(sub)
+		for i := range 6 {
+			sub.Subscribe(fmt.Sprintf("%s/%d", topic, i), 1)
+		}
+		for i := range 6 {
+			pub.Publish(wire.Publish{Topic: fmt.Sprintf("%s/%d", topic, i), QoS: 1, Payload: scenario.Filler(n + i)})
+		}
+
+		sub.DeliveredBefore(end)
+
+		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
+		if !slices.ContainsFunc(scenario.Delivered(sub), func(p wire.Publish) bool { return p.Properties.Number(wire.TopicAlias, 0) > 0 }) {
+			probe.Unsupported("the server uses no Topic Alias")
+		}
+	})
+}
+
+// exactSizeStored is exactSize for the paths on which the server has kept the message.
+func exactSizeStored(b *probe.Broker, v version) {
+	for _, p := range scenario.Paths(b, scenario.PathLive, scenario.PathShared) {
+		arrives := "v5/MQTT-4.5.0-1"
+		switch p.Name {
+		case scenario.PathRetained.Name:
+			arrives = "v5/MQTT-3.3.1-9"
+		case scenario.PathRetransmitted.Name:
+			arrives = "v5/MQTT-4.4.0-1"
+		}
+		for _, other := range []bool{false, true} {
+			from, name := scenario.Publisher(b, other)
+			It("is the size of the largest message "+p.Name+name, v.ID("3.1.2", "packet-size-boundary-stored", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.1.2-24", arrives), func() {
+				r := scenario.SizedRoute{Path: p, From: from(), To: b, Topic: b.Topic()}
+				n := len(scenario.SmallPayload) + scenario.SmallPacketLimit - r.Size("/a", scenario.SmallPayload, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
+
+				exact := r.Deliver("/b", scenario.Filler(n), scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
+				a := exact.Arrival()
+				scenario.ExpectWithinPacketSize(exact, scenario.SmallPacketLimit)
+				if !a.Came && r.Size("/c", scenario.Filler(n)) != scenario.SmallPacketLimit {
+					probe.Inconclusive("what the server adds to a message is not always of one size")
+				}
+				probe.For(arrives).Expect(a).To(probe.BeA(wire.PUBLISH), "a message of exactly that size is delivered")
+
+				scenario.ExpectWithinPacketSize(r.DeliverUntilLater("/d", scenario.Filler(n+1), scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)), scenario.SmallPacketLimit)
+			})
+		}
+	}
+}
+
+// largeMessages are about messages that come to the client in other ways than
+// at once.
+func largeMessages(b *probe.Broker, v version) {
+	const limited = "v5/MQTT-3.1.2-24"
+	// A byte more than the client takes.
+	beyond := func(pub, sub *probe.Client, topic string, qos byte) string {
+		GinkgoHelper()
+		return scenario.Filler(scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic, qos) + 1)
+	}
+	It("holds for messages that were queued", v.ID("3.1.2", "oversized-queued"), v.Statement(limited), func() {
+		for _, qos := range []byte{1, 2} {
+			// One Session for each: what waits may be limited to a few messages.
+			topic, id := b.Topic(), b.ClientID()
+			first, pub := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 2), b.Connect("pub")
+			large := beyond(pub, first, topic, qos)
+			first.Disconnect()
+			for _, payload := range []string{"before", large, "behind"} {
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: payload})
+			}
+
+			again := b.Connect("again", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
+			again.LetPassOn(b.Timeout) // a server that closes for the message may still pass the sentinel on
+
+			got := scenario.Distinct(again, pub.Sentinel(topic, qos), 2)
+			scenario.ExpectWithinPacketSize(again, scenario.SmallPacketLimit)
+			got = slices.DeleteFunc(got, func(payload string) bool { return payload != "before" && payload != "behind" })
+			if len(got) == 0 {
+				probe.Inconclusive("no message at QoS %d waited for the client", qos)
+			}
+			probe.For("v5/MQTT-3.1.2-25").Expect(got).To(HaveLen(2), "at QoS %d the messages around the one that is too large come", qos)
+		}
+	})
+
+	It("holds for retained messages", v.ID("3.1.2", "oversized-retained"), v.Statement(limited), func() {
+		b.Lacking("retain")
+		topic, pub := b.Topic(), b.Connect("pub")
+		large := beyond(pub, b.Connect("measures").Subscribe(topic+"/a", 1), topic+"/a", 1)
+		scenario.Keeps(b, pub, scenario.Retained(topic+"/a", 1, large), scenario.Retained(topic+"/b", 1, scenario.SmallPayload))
+
+		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
+
+		// No order binds what is retained to a sentinel.
+		got := scenario.ReadOn(sub, nil, func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), scenario.SmallPayload) })
+		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
+		probe.For("v5/MQTT-3.1.2-25").Expect(scenario.Payloads(got)).To(ContainElement(scenario.SmallPayload), "the other one comes")
+		sub.DeliveredBefore(pub.Sentinel(topic+"/b", 1))
+		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
+	})
+
+	for _, qos := range []byte{1, 2} {
+		It("holds for messages that are sent again at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), v.Statement(limited), func() {
+			topic, id := b.Topic(), b.ClientID()
+			first := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
+			pub := b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: beyond(pub, first, topic, qos)})
+			first.Unacknowledged()
+			first.Drop()
+
+			again := b.Connect("again", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
+
+			again.DeliveredBefore(pub.Sentinel(topic, qos))
+			scenario.ExpectWithinPacketSize(again, scenario.SmallPacketLimit)
+		})
+	}
+}
+
+// largeAnswers are about answers that have nothing which could be left out.
+func largeAnswers(b *probe.Broker, v version) {
+	const limited = "v5/MQTT-3.1.2-24"
+	for _, n := range []int{1, 4} {
+		It(fmt.Sprintf("of %d leaves no room for CONNACK", n), v.ID("3.1.2", "packet-size-below-connack", fmt.Sprintf("limit-%d", n)), v.Statement(limited), func() {
+			b.Connect("twin").Disconnect()
+			c := b.Open("client")
+
+			c.Send(b.ConnectPacket(scenario.WithMaximumPacketSize(n)), wire.Pingreq{})
+
+			c.Answer(wire.PINGRESP)
+			scenario.ExpectWithinPacketSize(c, n)
+		})
+	}
+
+	for _, c := range []struct {
+		kind   wire.Type
+		key    string
+		asking func(id uint16, filters []string) wire.Packet
+	}{
+		{wire.SUBACK, "v5/MQTT-3.8.4-1", func(id uint16, filters []string) wire.Packet {
+			p := wire.Subscribe{ID: id}
+			for _, f := range filters {
+				p.Subscriptions = append(p.Subscriptions, wire.Subscription{Filter: f})
+			}
+			return p
+		}},
+		{wire.UNSUBACK, "v5/MQTT-3.10.4-4", func(id uint16, filters []string) wire.Packet {
+			return wire.Unsubscribe{ID: id, Filters: filters}
+		}},
+	} {
+		const pinged = "v5/MQTT-3.12.4-1"
+		It("is the size of the largest "+c.kind.String(), v.ID("3.1.2", "packet-size-boundary-ack", scenario.PacketName(c.kind)), v.Statement(limited, c.key, pinged), func() {
+			const header = 5    // of both, with a Property Length of 0
+			const longest = 129 // with such a header
+			asking := b.Connect("asking")
+			limit := min(max(scenario.SizeOf(asking, wire.CONNACK)+1, 64), longest) // some take no client with less
+			topic := b.Topic()
+			asking.Send(c.asking(asking.NextID(), scenario.FiltersBelow(topic, limit-header)))
+			switch a := asking.Answer(c.kind); {
+			case a.Closed:
+				probe.Unsupported("the broker ends the connection of a client that sends %d Topic Filters at once", limit-header)
+			case !a.Came:
+				probe.Inconclusive("%d Topic Filters at once get no %s in time without a limit either", limit-header, c.kind)
+			}
+			client := b.Connect("client", scenario.WithMaximumPacketSize(limit))
+
+			client.Send(c.asking(client.NextID(), scenario.FiltersBelow(topic, limit-header)))
+			probe.For(c.key).Expect(client.Answer(c.kind)).To(probe.BeA(c.kind), "one of exactly that size is sent")
+			client.Send(c.asking(client.NextID(), scenario.FiltersBelow(topic, limit-header+1)), c.asking(client.NextID(), scenario.FiltersBelow(topic, 1)))
+			client.Within(b.Timeout, c.kind) // some answer PINGREQ ahead of what came before it
+			client.Send(wire.Pingreq{})
+			if a := client.Answer(wire.PINGRESP); !a.Closed {
+				probe.For(pinged).Expect(a).To(probe.BeA(wire.PINGRESP), "a client that was not sent a %s too large for it is served on", c.kind)
+			}
+
+			scenario.ExpectWithinPacketSize(client, limit)
+		})
+	}
+}
+
+func discarded(b *probe.Broker, v version) {
+	const done = "v5/MQTT-3.1.2-25"
+	for _, qos := range []byte{1, 2} {
+		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), Patient, v.Statement(done), func() {
+			topic := b.Topic()
+			one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
+			sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit), one).Subscribe(topic, qos)
+			pub := b.Connect("pub")
+			for range 2 {
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: largePayload})
+			}
+			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.SmallPayload})
+
+			a := sub.Arrival()
+			probe.For("v5/MQTT-3.1.2-24").Expect(len(a.Raw)).To(BeNumerically("<=", scenario.SmallPacketLimit), "no larger message comes")
+			Expect(a).To(probe.BePacket(HaveField("Payload", scenario.SmallPayload)), "what is discarded counts as sent: the next message comes")
+			Expect(sub).To(probe.BeAlive(), "and the client stays connected")
+		})
+	}
+
+	for _, away := range []bool{false, true} {
+		It("drops a message that is too large for good, "+map[bool]string{false: "also for a later connection", true: "also where it was queued"}[away], v.ID("3.1.2", "oversized-stays-discarded", scenario.Either(away, "queued", "live")), v.Statement(done), func() {
+			topic, id := b.Topic(), b.ClientID()
+			first := b.Connect("first", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1)
+			pub := b.Connect("pub")
+			if away {
+				first.Drop()
+			}
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: largePayload})
+			if away {
+				first = b.Connect("second", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
+				first.Ping() // a server that closes for the message may still pass the sentinel on
+			}
+			first.DeliveredBefore(pub.Sentinel(topic, 1))
+			first.Disconnect()
+
+			again := scenario.Resume(b, "again", id)
+
+			Expect(again.DeliveredBefore(pub.Sentinel(topic, 1))).NotTo(ContainElement(HaveField("Payload", largePayload)), "what was discarded does not come on a connection without the limit")
+		})
+	}
+
+	It("keeps a message that is too large from no other client", v.ID("3.1.2", "oversized-reaches-other-clients"), v.Statement(done), func() {
+		topic := b.Topic()
+		b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1)
+		other, pub := b.Connect("other").Subscribe(topic, 1), b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: scenario.SmallPayload})
+		other.Delivery() // what is small reaches both
+
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: largePayload})
+
+		Expect(other.Arrival()).To(probe.BePacket(HaveField("Payload", largePayload)), "a client without the limit gets it")
+	})
+
+	It("leaves a retained message that is too large where it is", v.ID("3.1.2", "oversized-stays-retained"), v.Statement(done), func() {
+		b.Lacking("retain")
+		topic, pub := b.Topic(), b.Connect("pub")
+		scenario.Keeps(b, pub, scenario.Retained(topic, 1, largePayload))
+		b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1).LetPassOn(b.Timeout) // some hold PINGRESP back behind what they discard
+
+		Expect(b.Connect("other").Subscribe(topic, 1).Arrival()).To(probe.BePacket(HaveField("Payload", largePayload)), "it is discarded for one client")
+	})
+}
+
+func sharedTooLarge(b *probe.Broker, v version) {
+	const key = "v5/3.1.2.11.4-shared-too-large"
+	It("of one member of a shared subscription", v.ID("3.1.2", "oversized-shared"), v.Observation(key), func() {
+		b.Lacking("shared")
+		topic := b.Topic()
+		filter := scenario.SharedFilter("g", topic)
+		member := b.Connect("limited", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(filter, 1)
+		other, pub := b.Connect("other").Subscribe(filter, 1), b.Connect("pub")
+		const all = 30 // a server that chooses by lot gives some to each member
+		for range all {
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: largePayload})
+		}
+		got := len(other.DeliveredBefore(pub.SentinelAside(other)))
+		member.Ping()
+		switch {
+		case got == all:
+			probe.ObserveChoice(key, "other-member", "a message that is too large for a member goes to another")
+		case got == 0:
+			probe.ObserveChoice(key, "all-discarded", "a message that is too large for a member goes to nobody")
+		default:
+			probe.ObserveChoice(key, "some-discarded", "a message that is too large for the member whose turn it is goes to nobody")
+		}
+	})
+}
+
+var largePayload = scenario.Filler(scenario.SmallPacketLimit)

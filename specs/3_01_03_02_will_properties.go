@@ -1,0 +1,229 @@
+package specs
+
+import (
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// willProperties holds the checks of section 3.1.3.2, Will Properties.
+func willProperties(b *probe.Broker, v version) {
+	if v.is5() {
+		Describe("3.1.3.2.2 Will Delay Interval", Patient, func() {
+			willDelayed(b, v)
+			willCancelled(b, v)
+			willAtSessionEnd(b, v)
+		})
+
+		Describe("3.3.2.3.3 Message Expiry Interval", func() { willExpiryStartsOnPublication(b, v) })
+		Describe("3.3.2.3 PUBLISH properties", func() { willPayloadFormatValidation(b, v) })
+		Describe("3.1.3.2 Will Properties", func() { brokenWill(b, v) })
+	}
+
+	Describe("3.1.2 Will", Patient, func() {
+		if !v.is5() {
+			return
+		}
+		resumeDuringWillDelay(b)
+	})
+}
+
+func willDelayed(b *probe.Broker, v version) {
+	It("puts the will off, and then it is published", v.ID("3.1.3", "will-delayed"), Timing, v.Statement("v5/MQTT-3.1.2-8", "v5/4.1-will-in-session", "v5/MQTT-3.1.2-10"), func() {
+		id := b.ClientID()
+		c, sub, topic := scenario.DelayedWillClient(b, id, 2)
+		start := time.Now()
+
+		c.Drop()
+
+		a := scenario.AwaitWill(b, sub, 2)
+		Expect(a).To(scenario.BeWill(), "the will is published when its delay is over")
+		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), scenario.ResumeOption, scenario.WithSessionExpiry(scenario.LongExpiry))
+		if !ack.SessionPresent() {
+			probe.Inconclusive("the Session has ended, and a will waits no longer than that")
+		}
+		// A server may count in whole seconds.
+		Expect(a.At.Sub(start)).To(BeNumerically(">", b.Seconds(0.9)), "the will waits for two seconds")
+		sub.Acknowledge(a.Publish())
+		again.Drop()
+		once := sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))
+		probe.For("v5/MQTT-3.1.2-10").Expect(once).To(BeEmpty(), "a will is published once")
+	})
+
+	It("leaves nothing behind a DISCONNECT, not even when the Session ends", v.ID("3.1.3", "delayed-will-discarded-by-disconnect"), Timing, v.Statement("v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		scenario.StoredSession(b, 1, b.ClientID(), topic+"/none", scenario.WithWill(topic, scenario.WillDelay(2))).Disconnect()
+		scenario.Sleep(b, 2.7)
+
+		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "DISCONNECT has discarded the will")
+	})
+}
+
+func willCancelled(b *probe.Broker, v version) {
+	returned := "v5/MQTT-3.1.3-9"
+	It("calls the will off when the client is back before it is over", v.ID("3.1.3", "delayed-will-cancelled-by-resume"), Timing, v.Statement(returned), func() {
+		id := b.ClientID()
+		c, sub, topic := scenario.DelayedWillClient(b, id, 2)
+		start := time.Now()
+		c.Drop()
+
+		again := scenario.ResumeBeforeWill(b, id, start)
+
+		scenario.Sleep(b, 2.7)
+		pub := b.Connect("pub")
+		Expect(sub.DeliveredBefore(pub.Sentinel(topic, 1))).To(BeEmpty(), "the client has come back in time")
+		again.Disconnect()
+		scenario.Settle(b)
+		Expect(sub.DeliveredBefore(pub.Sentinel(topic, 1))).To(BeEmpty(), "nor does the will come when the client, which has no other, leaves by DISCONNECT")
+	})
+
+	taken := "v5/3.1.3.2.2-no-will-on-takeover-with-delay"
+	It("calls the will off when the client takes its connection over", v.ID("3.1.3", "delayed-will-cancelled-by-takeover"), Timing, v.Statement(taken, returned), func() {
+		id := b.ClientID()
+		_, sub, topic := scenario.DelayedWillClient(b, id, 2)
+
+		scenario.ResumeBeforeWill(b, id, time.Now())
+
+		scenario.Sleep(b, 2.7)
+		got := sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))
+		probe.Advice(taken).Expect(got).To(BeEmpty(), "the Session continues on the new connection") // only a comment in 3.1.3.2.2 says so
+		probe.For(returned).Expect(got).To(BeEmpty(), "the client is back before the delay is over")
+	})
+}
+
+func willAtSessionEnd(b *probe.Broker, v version) {
+	key := "v5/3.1.3.2.2-will-at-session-end"
+	It("is cut short by the end of a Session that ends with its connection", v.ID("3.1.3", "delayed-will-on-session-end"), v.Statement(key), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		c, ack := scenario.ConnectWithConnack(b, "client", scenario.WithWill(topic, scenario.WillDelay(scenario.LongExpiry)))
+		scenario.RequireSessionEnded(ack)
+
+		c.Drop()
+
+		Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the will comes when the Session ends")
+	})
+
+	It("is cut short by the end of the Session Expiry Interval", v.ID("3.1.3", "delayed-will-on-session-expiry"), Timing, v.Statement(key, "v5/MQTT-3.1.2-8"), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		c := scenario.StoredSession(b, 1, b.ClientID(), topic+"/none", scenario.WithWill(topic, scenario.WillDelay(scenario.LongExpiry)))
+
+		c.Drop()
+
+		Expect(scenario.AwaitWill(b, sub, 1)).To(scenario.BeWill(), "the will comes when the Session ends")
+	})
+
+	It("lets the will be retained all the same", v.ID("3.1.3", "delayed-will-retained"), Timing, v.Statement("v5/MQTT-3.1.2-15"), func() {
+		b.Lacking("retain")
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		w := wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone"), Properties: wire.Properties{scenario.WillDelay(1)}}
+		scenario.LongSession(b, b.ClientID(), topic+"/none", probe.WithWill(w)).Drop()
+		if !scenario.AwaitWill(b, sub, 1).Came {
+			probe.Inconclusive("the will does not come")
+		}
+		scenario.Findable(b, scenario.Retained(topic, 1, "gone"))
+
+		later := b.Connect("later").Subscribe(topic, 1)
+
+		Expect(later.Answer(wire.PUBLISH)).To(scenario.BeWill(), "a later subscriber gets it")
+	})
+
+	clean := "v5/3.1.3.2.2-will-on-takeover-clean-start"
+	It("is cut short by a clean start that takes the connection over", v.ID("3.1.3", "delayed-will-on-clean-start"), v.Statement(clean), func() {
+		id := b.ClientID()
+		_, sub, _ := scenario.DelayedWillClient(b, id, scenario.LongExpiry)
+
+		b.Connect("newer", probe.ID(id))
+
+		probe.Warns(clean).Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the will comes, since the Session ends")
+	})
+}
+
+func willExpiryStartsOnPublication(b *probe.Broker, v version) {
+	const sent = "v5/3.1.3.2.4-will-expiry-sent"
+	It("is counted from the publication of a will, not from the end of the connection", v.ID("3.1.3", "will-expiry-starts-on-publication"), Timing, v.Statement(sent), func() {
+		const delay = 3
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		c := b.Connect("client", probe.Persistent, probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("late"),
+			Properties: wire.Properties{scenario.MessageExpiry(60), {ID: wire.WillDelayInterval, Int: delay}}}))
+		start := time.Now()
+		c.Drop()
+		a := sub.Within(b.Seconds(delay+scenario.LateSeconds)+b.Timeout, wire.PUBLISH)
+		if !a.Came {
+			probe.Inconclusive("the will has not come: %s", a.GomegaString())
+		}
+
+		since := max(0, time.Since(start)-b.Seconds(delay))
+		Expect(scenario.ExpiryIntervals(a.Publish())).To(scenario.BeRemainderOf(b, 60, 0, since), "it is all left when the will is published")
+	})
+}
+
+func willPayloadFormatValidation(b *probe.Broker, v version) {
+	const check, checkWill = "v5/3.3.2.3.2-payload-format-check", "v5/3.1.3.2.3-will-payload-format-check"
+	format := wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}
+	It("Payload Format Indicator that is wrong may be found in a will", v.ID("3.1.3", "will-payload-format-validation"), v.Observation(checkWill), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		c := b.Open("client")
+		c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("\xff"), Properties: format})))
+		ack := c.Answer(wire.CONNACK)
+		if !scenario.IsSuccess(ack) {
+			codes := scenario.DescribeCodes(c.History())
+			probe.ObserveChoice(checkWill, "rejected-"+codes.Choice, "a will whose payload is not of its format is refused: %s", codes)
+			return
+		}
+		c.Drop()
+
+		what := scenario.DescribeFate([]wire.Publish{sub.Delivery()})
+		probe.ObserveChoice(checkWill, what.Choice, "a will whose payload is not of its format is taken, and %s", what)
+	})
+}
+
+func brokenWill(b *probe.Broker, v version) {
+	for _, s := range scenario.SingleMessageProperties {
+		It(s.ID.String()+" twice is refused", v.ID("3.1.3", "duplicate-will-property", propertyLevel(s.ID)), v.Statement(s.InAWill), func() {
+			scenario.ExpectWillPropertiesRejected(b, probe.Reaction(s.InAWill), "the property occurs only once", wire.Properties{s.Property}, wire.Properties{s.Property, s.Other})
+		})
+	}
+
+	const value = "v5/3.1.3.2.3-will-payload-format-value"
+	It("Payload Format Indicator 2 is refused", v.ID("3.1.3", "invalid-will-payload-format-indicator"), v.Statement(value), func() {
+		scenario.ExpectWillPropertiesRejected(b, probe.Reaction(value), "Payload Format Indicator is 0 or 1",
+			wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}, wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 2}})
+	})
+}
+
+func resumeDuringWillDelay(b *probe.Broker) {
+	It("that is put off takes nothing from a client that is back", v5.ID("3.1.3", "delayed-will-keeps-deliveries"), v5.Statement("v5/MQTT-4.5.0-1"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		session := probe.Properties(wire.Property{ID: wire.SessionExpiryInterval, Int: 300})
+		for _, name := range []string{"first", "second", "third"} {
+			c := b.Connect(name, probe.ID(id), session, scenario.WithWill(b.Topic("will"), scenario.WillDelay(200))).Subscribe(topic, 1)
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to the " + name})
+			scenario.ExpectNext(c, "to the "+name, "the subscription brings messages")
+			c.Drop()
+		}
+	})
+
+	It("that was put off and published is not published again when the client is back", v5.ID("3.1.3", "delayed-will-published-once"), Timing, v5.Statement("v5/MQTT-3.1.2-10"), func() {
+		id, topic := b.ClientID(), b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		scenario.Resumable(b, "first", id, scenario.WithWill(topic, scenario.WillDelay(1))).Drop()
+		a := scenario.AwaitWill(b, sub, 1)
+		if !a.Came {
+			probe.Inconclusive("the will does not come")
+		}
+		sub.Acknowledge(a.Publish())
+		scenario.Resume(b, "again", id).Disconnect()
+		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the will is published once")
+	})
+}

@@ -1,0 +1,125 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// connectPayloadFields holds the checks of section 3.1.3, CONNECT Payload.
+func connectPayloadFields(b *probe.Broker, v version) {
+	Describe("3.1 CONNECT", func() { connectPayload(b, v) })
+	Describe("3.1.3.6 Password", func() { passwords(b, v) })
+	Describe("3.1.2 Will", Patient, func() {
+		It("reaches a watcher with the whole payload, whatever its bytes", v.ID("3.1.3", "will-payload-unaltered"), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+			topic := b.Topic("will")
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			payload := "\x00\xff\xfe binary \xc0\x80"
+			b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte(payload)})).Drop()
+
+			Expect(sub.Delivery()).To(HaveField("Payload", payload))
+		})
+
+		binary := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
+		It("may have any bytes for its payload", v.ID("3.1.3", "binary-will-payload-accepted"), v.Statement(binary), func() {
+			b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte("text")})).Disconnect()
+			for _, payload := range []string{"t\x0a\x80\xff", "\x00", "\xed\xa0\x80", ""} { // the first refusal ends the check
+				c := b.Open("client")
+				c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte(payload)})))
+				a := c.Answer(wire.CONNACK)
+				if !a.Closed {
+					Expect(a).To(probe.BeA(wire.CONNACK), "the CONNECT is accepted or refused")
+				}
+				scenario.ExpectNotMalformed(b, binary, a, "the payload of a will is binary data")
+				c.Disconnect()
+			}
+		})
+	})
+
+	Describe("3.1.2.5 Will Flag", Patient, func() {
+		It("publishes a will without a payload", v.ID("3.1.3", "empty-will-payload"), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+			topic := b.Topic("will")
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			b.Connect("twin", scenario.WithWill(topic)).Drop()
+			scenario.AwaitNext(sub, "gone")
+
+			b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1})).Drop()
+
+			Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "")), "a payload may be empty")
+		})
+	})
+}
+
+func connectPayload(b *probe.Broker, v version) {
+	type field struct {
+		id   string
+		what string
+		keys []string
+		set  func(p *wire.Connect, s string)
+	}
+	for _, f := range []field{
+		{"client-id", "Client Identifier", []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"}, func(p *wire.Connect, s string) { p.ClientID = s }},
+		{"will-topic", "Will Topic", []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"}, func(p *wire.Connect, s string) {
+			p.Will = &wire.Will{Topic: s, Payload: []byte("gone")}
+		}},
+		{"user-name", "User Name", []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"}, func(p *wire.Connect, s string) { p.Username = &s }},
+	} {
+		with := func(s string) []byte {
+			p := b.ConnectPacket()
+			f.set(&p, b.Topic(s))
+			return wire.Bytes(b.Version, p)
+		}
+		for _, bad := range []struct{ id, what, bytes string }{{"invalid-byte", "FF", "\xff"}, {"surrogate", "ED A0 80", "\xed\xa0\x80"}, {"null", "U+0000", "\x00"}} {
+			It("with "+bad.what+" in the "+f.what+" is refused", v.ID("3.1.3", "invalid-string", f.id, bad.id), v.Statement(f.keys...), func() {
+				b.Connect("twin").Disconnect()
+				key, why := v.key(f.keys...), "CONNECT with "+bad.what+" in the "+f.what
+				if f.what == "Will Topic" {
+					scenario.ExpectMalformedConnectRejected(b, key, why, with("x"+bad.bytes))
+					return
+				}
+				said := scenario.ExpectConnectRejected(b, key, why, with("x"+bad.bytes))
+				if f.what == "User Name" {
+					scenario.RequireKnownUser(b, said, with("x"))
+				}
+			})
+		}
+	}
+
+	It("without a payload is refused", v.ID("3.1.3", "missing-payload"), v.Statement("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), func() {
+		b.Connect("twin").Disconnect()
+		p := b.ConnectPacket(probe.ID(""))
+		p.Username, p.Password = nil, nil
+		whole := wire.Bytes(b.Version, p)
+		scenario.ExpectMalformedConnectRejected(b, v.key("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), "CONNECT with no Client Identifier",
+			wire.Shorten(whole, len(wire.Body(whole))-2))
+	})
+
+	It("gives each field of the payload its place", v.ID("3.1.3", "payload-field-order"), v.Statement("v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"), func() {
+		topic := b.Topic("will")
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		var user []probe.Option // a server may keep the Sessions of each user by themselves
+		if b.Username == "" {
+			scenario.RequireAnyUser(b)
+			user = append(user, probe.Credentials("mqttcheck", "secret"))
+		}
+		options := append(user, probe.ID(b.ClientID()), probe.Persistent, probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("the will")}))
+		c := b.Connect("client", options...).Subscribe(b.Topic("own"), 1) // a Session that holds something
+		c.Drop()
+
+		Expect(sub.Delivery()).To(And(HaveField("Topic", topic), HaveField("Payload", "the will")), "topic and payload of the will are in their places")
+		scenario.Resume(b, "again", c.ID(), user...)
+	})
+}
+
+func passwords(b *probe.Broker, v version) {
+	binary := v.key("v311/3.1.3.5-password-binary", "v5/3.1.3.6-password-binary")
+	It("may hold any bytes", v.ID("3.1.3", "binary-password"), v.Statement(binary), func() {
+		scenario.RequireAnyUser(b)
+
+		scenario.ExpectNotMalformed(b, binary, scenario.ConnectAs(b, scenario.UnknownUser, "\xff\x00 binary"), "a password may hold any bytes")
+		scenario.ExpectNotMalformed(b, binary, scenario.ConnectAs(b, scenario.UnknownUser, ""), "a password may be empty")
+	})
+}

@@ -1,0 +1,262 @@
+package specs
+
+import (
+	"fmt"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// connectActions holds the checks of section 3.1.4, CONNECT Actions.
+func connectActions(b *probe.Broker, v version) {
+	Describe("3.1 CONNECT", func() { brokenConnect(b, v) })
+	Describe("3.1.4 CONNECT actions", func() {
+		validConnect(b, v)
+		credentials(b, v)
+		otherVersions(b, v)
+	})
+
+	Describe("4.1 Session State", func() {
+		It("serves a client whose connection is taken over again and again", v.ID("3.1.4", "repeated-takeover"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+			id, topic := b.ClientID(), b.Topic()
+			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
+			pub := b.Connect("pub")
+			for _, name := range []string{"second", "third", "fourth"} {
+				c := scenario.Resume(b, name, id)
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to the " + name})
+				scenario.ExpectNext(c, "to the "+name, "the subscription lives on the "+name+" connection")
+			}
+		})
+	})
+
+	packetsBeforeConnack(b, v)
+	Describe("4.13 Broken packets", func() { truncatedConnect(b, v) })
+}
+
+// brokenConnect are CONNECTs that break the format as a whole.
+func brokenConnect(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-3.1.4-1", "v5/MQTT-3.1.4-1"}
+	name := "mqttcheck"
+	full := func() []byte {
+		p := b.ConnectPacket(probe.WithWill(wire.Will{Topic: b.Topic("will"), Payload: []byte("gone")}))
+		p.Username, p.Password = &name, []byte("secret")
+		return wire.Bytes(b.Version, p)
+	}
+	for _, c := range []struct {
+		id     string
+		what   string
+		broken func(raw []byte) []byte
+	}{
+		{"truncated-password", "a payload that is cut off in the password", func(raw []byte) []byte { return wire.Shorten(raw, len(wire.Body(raw))-3) }},
+		{"truncated-client-id", "a payload that is cut off in the Client Identifier", func(raw []byte) []byte { return wire.Shorten(raw, 16) }},
+		{"trailing-bytes", "surplus bytes at the end", func(raw []byte) []byte { return wire.Extend(raw, 0, 0) }},
+		{"string-beyond-packet", "a string longer than the packet", func(raw []byte) []byte {
+			body := wire.Body(raw)
+			body[len(body)-8] = 0xff
+			return wire.WithBody(raw, body)
+		}},
+	} {
+		It("with "+c.what+" is refused", v.ID("3.1.4", "malformed-connect", c.id), v.Statement(keys...), func() {
+			b.Connect("twin").Disconnect()
+			scenario.ExpectMalformedConnectRejected(b, v.key(keys...), "CONNECT with "+c.what, c.broken(full()))
+		})
+	}
+}
+
+func validConnect(b *probe.Broker, v version) {
+	takeOver(b, v)
+
+	It("that is valid is answered with CONNACK code 0", v.ID("3.1.4", "valid-connect-accepted"), v.Statement("v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5"), func() {
+		empty := wire.Will{Topic: b.Topic("will")}
+		for _, options := range [][]probe.Option{{}, {probe.WithWill(empty)}, {probe.KeepAlive(65535)}} {
+			c, p := b.Open("client"), b.ConnectPacket(options...)
+			if p.Will != nil { // not everybody may leave one
+				b.Connect("twin", probe.WithWill(wire.Will{Topic: empty.Topic, Payload: []byte("text")})).Disconnect()
+			}
+			c.Send(p)
+
+			a := c.Answer(wire.CONNACK)
+			turnedDown := (a.Came || a.Closed) && !scenario.IsSuccess(a)
+			if p.Will != nil && turnedDown {
+				continue // a server may have further restrictions; how it says so is judged in 3.1.3
+			}
+			// Only in MQTT 5.0 can a server that limits the Keep Alive set another.
+			if !v.is5() && p.KeepAlive == 65535 && turnedDown {
+				probe.Unsupported("the broker takes no Keep Alive of %d: %s", p.KeepAlive, a.GomegaString())
+			}
+			Expect(a).To(probe.BePacket(HaveField("Code", byte(0))))
+			c.Disconnect()
+		}
+	})
+
+	It("that is refused ends what was sent behind it", v.ID("3.1.4", "nothing-processed-after-rejection"), v.Statement("v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		c := b.Open("client")
+		p := b.ConnectPacket()
+		p.Level = 0x7f
+		c.Send(p, wire.Publish{Topic: topic, QoS: 1, ID: 1, Retain: true, Payload: "behind a refusal"},
+			wire.Subscribe{ID: 2, Subscriptions: []wire.Subscription{{Filter: topic}}})
+
+		if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
+			probe.Inconclusive("the CONNECT that should be refused was accepted")
+		}
+		Expect(c.Answer(wire.SUBACK, wire.PUBACK)).NotTo(probe.BePacket(Not(BeNil())), "nothing sent after it is answered")
+		pub := b.Connect("pub")
+		Expect(sub.DeliveredBefore(pub.Sentinel(topic, 1))).To(BeEmpty(), "nothing sent after it is acted on")
+	})
+}
+
+// takeOver is about a CONNECT whose Client Identifier is connected already.
+func takeOver(b *probe.Broker, v version) {
+	It("ends an older connection of the same Client Identifier", v.ID("3.1.4", "takeover-closes-connection"), Patient, v.Statement("v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"), func() {
+		id := b.ClientID()
+		older := b.Connect("older", probe.ID(id))
+		older.Ping()
+
+		newer := b.Connect("newer", probe.ID(id))
+
+		Expect(older).To(probe.BeEnded(3*b.Timeout), "the older connection is ended")
+		Expect(newer).To(probe.BeAlive(), "the newer connection works")
+	})
+
+	It("resumes or cleans the Session also when it takes over a connection", v.ID("3.1.4", "takeover-resumes-or-discards"), v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
+		resumed := b.Connect("resumed", probe.ID(id), probe.Persistent)
+		pub := b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "resumed"})
+		Expect(resumed.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "resumed")), "the subscription is kept")
+
+		clean := b.Connect("clean", probe.ID(id))
+		end := pub.SentinelAside(clean) // by then all nodes know of the new Session
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
+		Expect(clean.DeliveredBefore(end)).To(BeEmpty(), "the subscription is gone")
+	})
+
+	// In MQTT 5.0 it is the order of the steps in 3.1.4 that says so.
+	ends := v.key("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2")
+	It("starts a new Session where the older connection had one that ends with it", v.ID("3.1.4", "takeover-ends-transient-session"), Patient, v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		older, ack := scenario.ConnectWithConnack(b, "older", probe.ID(id))
+		scenario.RequireSessionEnded(ack)
+		older.Subscribe(topic, 1)
+
+		newer, ack := scenario.ConnectWithConnack(b, "newer", probe.ID(id), probe.Persistent)
+
+		if ended, _ := probe.BeEnded(3 * b.Timeout).Match(older); !ended {
+			probe.Inconclusive("the older connection has not ended")
+		}
+		judge := probe.For(ends)
+		if v.is5() {
+			judge = probe.Warns(ends)
+		}
+		judge.Expect(ack.SessionPresent()).To(BeFalse(), "the older Session has ended with its connection")
+		scenario.ExpectSessionEmpty(b, judge, newer, topic, "nothing of the older Session is left")
+	})
+}
+
+func credentials(b *probe.Broker, v version) {
+	keys := []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2", "v5/3.1.4-authenticate", "v5/4.12-basic-authentication"}
+	It("whose password is wrong is not let in", v.ID("3.1.4", "wrong-password-rejected"), v.Statement(keys...), func() {
+		c := scenario.WrongPassword.Refused(b)
+		Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), "no success CONNACK for a wrong password")
+		Expect(c).To(probe.BeClosed(), "the server closes the connection")
+	})
+
+	It("that has no User Name is not let in where only users are", v.ID("3.1.4", "anonymous-rejected"), v.Statement(keys...), func() {
+		guarded := b.Variant("users")
+		c := guarded.Open("client")
+		c.Send(guarded.ConnectPacket())
+		if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
+			probe.Unsupported("the broker configured with users admits others as well")
+		}
+		Expect(c).To(probe.BeClosed(), "the server closes the connection")
+	})
+
+	if !v.is5() {
+		should := "v311/3.1.4-checks-fail-connack"
+		It("whose password is wrong should be told so", v.ID("3.1.4", "wrong-password-connack"), v.Statement(should, "v311/3.2.2.3-send-connack"), func() {
+			a := scenario.WrongPassword.Refused(b).Answer(wire.CONNACK)
+			probe.Warns(should).Expect(a).To(probe.BeA(wire.CONNACK), "CONNACK comes before the close")
+		})
+	}
+}
+
+func otherVersions(b *probe.Broker, v version) {
+	other := v.key("v311/3.1.4-other-versions", "v5/3.1.4-other-versions")
+	It("may be of another version", v.ID("3.1.4", "other-protocol-versions"), v.Observation(other), func() {
+		in311, in5 := b.In(wire.V311), b.In(wire.V5)
+		old := in311.ConnectPacket()
+		old.ProtocolName, old.Level = "MQIsdp", 3
+		at3 := scenario.ConnectOutcome(in311, wire.Bytes(wire.V311, old))
+		probe.ObserveChoice(other, "v31-"+at3.Choice, "CONNECT with the protocol MQIsdp of level 3: %s", at3)
+		at4 := scenario.ConnectOutcome(in311, wire.Bytes(wire.V311, in311.ConnectPacket()))
+		probe.ObserveChoice(other, "v311-"+at4.Choice, "CONNECT with the protocol MQTT of level 4: %s", at4)
+		at5 := scenario.ConnectOutcome(in5, wire.Bytes(wire.V5, in5.ConnectPacket()))
+		probe.ObserveChoice(other, "v5-"+at5.Choice, "CONNECT with the protocol MQTT of level 5: %s", at5)
+	})
+
+	silent := v.key("v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout")
+	It("has to come in reasonable time", v.ID("3.1.4", "connect-timeout"), Timing, Slow, v.Observation(silent), func() {
+		mute, begun, start := b.Open("silent"), b.Open("begun"), time.Now()
+		connect := wire.Bytes(b.Version, b.ConnectPacket())
+		begun.SendBytes(connect[:len(connect)/2])
+		observe := func(c *probe.Client, id, what string) {
+			c.Within(time.Until(start.Add(b.Seconds(40)))) // for no packet, but the end
+			if at, gone := c.GoneAt(); gone {
+				probe.ObserveChoice(silent, id+"-closes", "a connection %s is closed after %.0f seconds", what, float64(at.Sub(start))/float64(b.Seconds(1)))
+			} else {
+				probe.ObserveChoice(silent, id+"-stays-open", "a connection %s is open after 40 seconds", what)
+			}
+		}
+		observe(mute, "no-connect", "without CONNECT")
+		observe(begun, "partial-connect", "with half a CONNECT")
+	})
+}
+
+func packetsBeforeConnack(b *probe.Broker, v version) {
+	It("3.1.4 takes packets that are sent behind CONNECT before CONNACK has come", v.ID("3.1.4", "packets-before-connack"),
+		v.Statement("v311/3.1.4-pipelining", "v5/3.1.4-pipelining"), func() {
+			b.Lacking("qos1")
+			topic := b.Topic()
+			sub, c := b.Connect("sub").Subscribe(topic, 1), b.Open("client")
+			c.Send(b.ConnectPacket(), wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: b.Topic(), QoS: 1}}},
+				wire.Publish{Topic: topic, QoS: 1, ID: 2, Payload: "pipelined"}, wire.Pingreq{})
+			for _, kind := range []wire.Type{wire.CONNACK, wire.SUBACK, wire.PUBACK, wire.PINGRESP} {
+				Expect(c.Answer(kind)).To(probe.BeA(kind), "each packet is answered")
+			}
+			Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the message is passed on")
+		})
+}
+
+func truncatedConnect(b *probe.Broker, v version) {
+	connect := []string{"v311/MQTT-3.1.4-1", "v5/MQTT-3.1.4-1"}
+	It("are refused wherever CONNECT is cut, with the length that fits", v.ID("3.1.4", "truncated-connect"), Patient, v.Statement(connect...), func() {
+		watch := b.Bystander()
+		valid, whole := scenario.FullConnect(b, "user")
+		if !scenario.ConnectAccepted(b, valid) { // some let anybody in, but for users that they do not know
+			valid, whole = scenario.FullConnect(b, "")
+			if !scenario.ConnectAccepted(b, valid) {
+				probe.Inconclusive("the whole CONNECT is not accepted either")
+			}
+		}
+		var clients []*probe.Client
+		for n := range len(wire.Body(whole)) {
+			cut := wire.Shorten(whole, n)
+			if _, err := wire.Parse(cut[0], wire.Body(cut), b.Version); err == nil {
+				continue
+			}
+			c := b.Open(fmt.Sprintf("CONNECT cut to % x", cut))
+			c.SendBytes(cut)
+			clients = append(clients, c)
+		}
+		probe.Reaction(v.key(connect...)).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "a CONNECT that is not whole closes the connection; these were accepted, or waited for more")
+		watch.Unharmed()
+	})
+}

@@ -1,0 +1,368 @@
+package specs
+
+import (
+	"fmt"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// retain holds the checks of section 3.3.1.3, RETAIN.
+func retain(b *probe.Broker, v version) {
+	Describe("3.3.1.3 RETAIN", func() {
+		BeforeEach(func() { b.Lacking("retain") })
+		retainStored(b, v)
+		retainFlag(b, v)
+		retainRemoved(b, v)
+		found := v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription")
+		for _, c := range []textCase{
+			{"plus-name-hash", "/+/b/#"},
+			{"plus-plus-name", "/+/+/c"},
+			{"hash", "/#"},
+			{"plus-hash", "/+/#"},
+			{"name-plus-plus", "/x/+/+"},
+			{"plus-name-name", "/+/b/c"},
+		} {
+			filter := c.text
+			It("1 lets "+filter+" find all messages below", v.ID("3.3.1", "retained-wildcard-match", c.id), found, func() {
+				topic, pub := b.Topic(), b.Connect("pub")
+				want := []string{topic + "/x/b/c", topic + "/y/b/c", topic + "/z/b/c"}
+				if strings.HasPrefix(filter, "/x") {
+					want = want[:1]
+				}
+				var messages []wire.Publish
+				for _, t := range want {
+					messages = append(messages, scenario.Retained(t, 1, t))
+				}
+				scenario.Settled(b, pub, messages...)
+				c := b.Connect("later").Subscribe(topic+filter, 1)
+				Expect(scenario.FirstTaken(c, len(want))).To(ConsistOf(want), "the filter matches all of them")
+			})
+		}
+
+		It("1 lets # find a message", v.ID("3.3.1", "retained-root-wildcard"), Serial, v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
+			topic := b.Topic()
+			// The subscription is at QoS 0, where each message comes at most once.
+			stores := scenario.Settled(b, b.Connect("pub"), scenario.Retained(topic, 1, topic), scenario.Retained(topic+"/2", 1, topic), scenario.Retained(topic+"/3", 1, topic))
+			c := b.Connect("later")
+			c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: "#"}}})
+
+			a := c.WithinWhere(b.Timeout/8, scenario.HasPayload(topic), wire.PUBLISH)
+			if !a.Came && stores { // else it has had the time that it is due
+				a = c.AnswerWhere(scenario.HasPayload(topic), wire.PUBLISH)
+			}
+			Expect(scenario.AmongForeign(c, a)).To(probe.BeA(wire.PUBLISH), "# matches it")
+		})
+
+		It("1 lets a filter find 150 messages", v.ID("3.3.1", "retained-many-topics"), found, func() {
+			const n = 150
+			topic, pub := b.Topic(), b.Connect("pub")
+			last := fmt.Sprintf("%s/%d", topic, n-1)
+			looks := scenario.Observer(b, last)
+			at := min(25, int(pub.Limit(wire.ReceiveMaximum, 65535))) // in one write
+			for first := 0; first < n; first += at {
+				var packets []wire.Packet
+				for i := first; i < min(n, first+at); i++ {
+					packets = append(packets, wire.Publish{Topic: fmt.Sprintf("%s/%d", topic, i), QoS: 1, ID: pub.NextID(), Retain: true, Payload: fmt.Sprint(i)})
+				}
+				pub.Send(packets...)
+				for range packets {
+					if ack, ok := pub.Awaits(wire.PUBACK).Packet.(wire.Ack); ok && ack.Code >= 0x80 {
+						probe.Unsupported("the broker retains fewer than %d messages: PUBACK with code 0x%02x", n, ack.Code)
+					}
+				}
+			}
+			scenario.Sees(b, looks, fmt.Sprint(n-1))
+			scenario.Findable(b, scenario.Retained(last, 1, fmt.Sprint(n-1)))
+			c := b.Connect("later").Subscribe(topic+"/+", 1)
+			got := len(scenario.FirstTaken(c, n))
+			judge := probe.For
+			if got >= minimumQueue {
+				judge = probe.Warns
+			}
+			judge(v.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9")).Expect(got).To(Equal(n), "each of %d topics has its message", n)
+		})
+
+		for _, qos := range []byte{0, 1} {
+			It("1 lets a wildcard find messages at no more than the granted QoS "+scenario.Digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
+				topic, pub := b.Topic(), b.Connect("pub")
+				scenario.Settled(b, pub, scenario.Retained(topic+"/one", 1, "one"), scenario.Retained(topic+"/two", 2, "two"))
+				c := b.Connect("later").Subscribe(topic+"/+", qos)
+				for range 2 {
+					p := c.Delivery()
+					Expect(p.QoS).To(BeNumerically("<=", qos), "%q comes at the QoS granted at most", p.Payload)
+				}
+			})
+		}
+
+		It("is 0 on what an existing subscription with a wildcard gets", v.ID("3.3.1", "retain-cleared-wildcard"), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+			topic := b.Topic()
+			subs := []*probe.Client{b.Connect("plus").Subscribe(topic+"/+", 1), b.Connect("hash").Subscribe(topic+"/#", 1)}
+			scenario.PublishRetained(b.Connect("pub"), topic+"/a", 1, "live")
+			for _, c := range subs {
+				Expect(scenario.LiveDelivery(c, topic+"/a")).To(probe.BePacket(And(HaveField("Payload", "live"), HaveField("Retain", false))), "RETAIN is 0")
+			}
+		})
+
+		It("1 keeps no message from the queue of a client that is away", v.ID("3.3.1", "retained-also-queued"), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
+			topic := b.Topic()
+			sub, resume := scenario.Offline(b, topic, 1)
+			sub.Disconnect()
+			scenario.PublishRetained(b.Connect("pub"), topic, 1, "while away")
+			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "while away")), "it was queued like any other")
+		})
+
+		It("is 1 also on retained messages that wait until others are acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+			const many = 12 // more than some servers leave open with a client of MQTT 3.1.1
+			topic, messages := b.Topic(), []wire.Publish{}
+			for i := range many {
+				messages = append(messages, scenario.Retained(fmt.Sprintf("%s/%d", topic, i), 1, fmt.Sprint(i)))
+			}
+			scenario.Keeps(b, b.Connect("pub"), messages...)
+			options := []probe.Option{}
+			if v.is5() {
+				options = append(options, scenario.WithReceiveMaximum(3))
+			}
+			c := b.Connect("later", options...).Subscribe(topic+"/+", 1)
+
+			for i := range many {
+				a := c.Arrival()
+				if !a.Came && v.is5() && i > 3 {
+					return // one that had to wait has come
+				}
+				if !a.Came {
+					probe.Inconclusive("not all the retained messages come: %s", a.GomegaString())
+				}
+				Expect(a).To(probe.BePacket(HaveField("Retain", true)), "RETAIN is 1")
+			}
+		})
+
+		if v.is5() {
+			deletedByAlias(b, v)
+		}
+	})
+
+	Describe("3.3.1.3 RETAIN", func() { howLongRetained(b, v) })
+	Describe("3.8.4 A subscription", func() {
+		if v.is5() {
+			return
+		}
+		resumedRetained(b, v)
+	})
+}
+
+func retainStored(b *probe.Broker, v version) {
+	It("stores the message for later subscribers", v.ID("3.3.1", "retained-stored"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5", "v5/3.2.2.3.5-retain-available-default"), func() {
+		if v.is5() {
+			scenario.ExpectRetainAccepted(b, "v5/3.2.2.3.5-retain-available-default")
+		}
+		topic, pub := b.Topic(), b.Connect("pub")
+		for _, qos := range []byte{1, 2} {
+			scenario.Settled(b, pub, scenario.Retained(topic, qos, "kept at "+scenario.Digit(qos)))
+			got := scenario.WelcomedAt(b, topic, 2, topic, 1)
+			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept at "+scenario.Digit(qos)), "the message is stored")
+			if !v.is5() { // there it is the matter of [v5/MQTT-3.8.4-8]
+				Expect(got).To(ContainElement(HaveField("QoS", qos)), "the message comes at the QoS it was published with")
+				Expect(got).To(HaveEach(HaveField("QoS", BeNumerically("<=", qos))), "the message comes at no higher QoS")
+			}
+		}
+	})
+
+	It("gives a new subscription the last message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), func() {
+		topic, pub := b.Topic(), b.Connect("pub")
+		scenario.Settled(b, pub, scenario.Retained(topic+"/one", 1, "A"), scenario.Retained(topic+"/one", 1, "B"), scenario.Retained(topic+"/two", 1, "C"))
+
+		got := scenario.Welcomed(b, topic+"/+", topic+"/end", 2)
+
+		Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("B", "C"), "the last of each topic")
+	})
+
+	if v.is5() {
+		return
+	}
+	It("at QoS 0 displaces the message that was there", v.ID("3.3.1", "retained-replaced-by-qos0"), v.Statement("v311/MQTT-3.3.1-7"), func() {
+		topic, pub := b.Topic(), b.Connect("pub")
+		scenario.KeptRetained(b, topic)
+		scenario.Settled(b, pub, scenario.Retained(topic, 0, "new"))
+
+		Expect(scenario.Welcome(b, topic, 1, topic)).NotTo(ContainElement(HaveField("Payload", topic)), "the old message is gone")
+	})
+}
+
+func retainFlag(b *probe.Broker, v version) {
+	for _, wild := range []bool{false, true} {
+		name := map[bool]string{false: "an exact filter", true: "a wildcard"}[wild]
+		It("is 1 on what a new subscription with "+name+" brings", v.ID("3.3.1", "retain-set-on-subscribe", scenario.Either(wild, "wildcard", "exact")), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+			topic, pub := b.Topic(), b.Connect("pub")
+			scenario.Settled(b, pub, scenario.Retained(topic+"/one", 1, "A"))
+			filter := topic + "/one"
+			if wild {
+				scenario.Settled(b, pub, scenario.Retained(topic+"/two", 2, "B"))
+				filter = topic + "/+"
+			}
+
+			c := b.Connect("later").Subscribe(filter, 1)
+
+			for range map[bool]int{false: 1, true: 2}[wild] {
+				a := c.Answer(wire.PUBLISH)
+				Expect(a).To(probe.BePacket(HaveField("Retain", true)), "RETAIN is 1")
+				c.Acknowledge(a.Publish())
+			}
+		})
+	}
+
+	for _, qos := range []byte{0, 1, 2} {
+		It("is 0 on what an existing subscription gets at QoS "+scenario.Digit(qos), v.ID("3.3.1", "retain-cleared-at-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+			topic := b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 2)
+
+			scenario.PublishRetained(b.Connect("pub"), topic, qos, "live")
+
+			Expect(scenario.Needed(scenario.LiveDelivery(sub, topic), topic)).To(And(HaveField("Payload", "live"), HaveField("Retain", false)), "RETAIN is 0")
+		})
+	}
+
+	// there it is a matter of Retain Handling
+	if v.is5() {
+		return
+	}
+	It("is 1 on nothing that comes because a Session is resumed", v.ID("3.3.1", "no-retain-flag-on-resume"), v.Statement("v311/MQTT-3.3.1-9"), func() {
+		topic := b.Topic()
+		scenario.KeptRetained(b, topic)
+		c, resume := scenario.Offline(b, topic, 1)
+		scenario.AwaitNext(c, topic)
+		c.Ping() // it has PUBACK
+		c.Disconnect()
+
+		again := resume("again")
+
+		got := append(again.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1)), scenario.AfterPing(again)...)
+		Expect(got).NotTo(ContainElement(And(HaveField("Retain", true), HaveField("Dup", false))), "no SUBSCRIBE, no retained message")
+	})
+}
+
+func retainRemoved(b *probe.Broker, v version) {
+	for _, c := range []struct {
+		qos   byte
+		other bool
+	}{{0, false}, {1, false}, {2, false}, {1, true}} {
+		from, name := scenario.Publisher(b, c.other)
+		It("with an empty payload at QoS "+scenario.Digit(c.qos)+" deletes the message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"), func() {
+			topic, qos, pub := b.Topic(), c.qos, from().Connect("pub")
+			scenario.Settled(b, b.Connect("keeper"), scenario.Retained(topic, 1, "to be deleted"))
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			scenario.AwaitNext(sub, "to be deleted")
+
+			for range 3 { // at QoS 0 each comes at most once
+				scenario.PublishRetained(pub, topic, qos, "")
+			}
+			pub.Ping()
+
+			Expect(sub.AnswerWhere(scenario.HasPayload(""), wire.PUBLISH)).To(probe.BePacket(HaveField("Retain", false)), "it is forwarded as usual")
+			scenario.ExpectNotRetained(b, pub, topic)
+		})
+	}
+
+	for _, other := range []bool{false, true} {
+		from, name := scenario.Publisher(b, other)
+		It("with an empty payload deletes the message where it is that of a will"+name, v.ID("3.3.1", "retained-deleted-by-will", publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.1.2-17", "v5/MQTT-3.3.1-6", "v5/MQTT-3.1.2-15"), func() {
+			// What is there is a will, too: a server that retains none has another fault.
+			j := scenario.Transfer{From: from(), To: scenario.WithRetain(b), Message: scenario.Retained(b.Topic(), 1, "to be deleted")}
+			sub := scenario.PathRetainedWill.Deliver(j)
+			scenario.AwaitNext(sub, "to be deleted")
+
+			j.Message.Payload = ""
+			j.PublishAsWill()
+			scenario.AwaitPayload(sub, "")
+
+			left := scenario.RetainedAfterDelete(b, b.Connect("clock"), j.Message.Topic)
+			scenario.RequireWillOnce(sub, "to be deleted")
+			Expect(left).NotTo(ContainElement(Or(HaveField("Payload", "to be deleted"), HaveField("Retain", true))), "a later subscriber gets nothing that was retained")
+		})
+	}
+
+	It("with an empty payload is never stored", v.ID("3.3.1", "empty-retained-not-stored"), v.Statement("v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"), func() {
+		topic, pub := b.Topic(), b.Connect("pub")
+		scenario.PublishRetained(pub, topic+"/empty", 1, "")
+		scenario.Settled(b, pub, scenario.Retained(topic+"/other", 1, "other"))
+
+		got := scenario.WelcomedOn(b, 1, topic+"/empty", topic+"/other")
+		Expect(scenario.Payloads(got)).To(ContainElement("other"), "the other message is stored")
+		// No order binds the two topics: the empty one may still be on its way.
+		Expect(scenario.OnlyRetained(got)).NotTo(ContainElement(HaveField("Payload", "")), "no empty message is stored")
+	})
+
+	for _, qos := range []byte{0, 1, 2} {
+		It("that is 0 at QoS "+scenario.Digit(qos)+" leaves the store alone", v.ID("3.3.1", "non-retained-leaves-store", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"), func() {
+			topic, pub := b.Topic(), b.Connect("pub")
+			scenario.Settled(b, pub,
+				scenario.Retained(topic+"/one", 1, "kept"),
+				wire.Publish{Topic: topic + "/one", QoS: qos, Payload: "passing"},
+				wire.Publish{Topic: topic + "/one", QoS: qos, Payload: ""},
+				wire.Publish{Topic: topic + "/two", QoS: qos, Payload: "passing"})
+
+			Expect(scenario.DistinctPayloads(scenario.WelcomedOn(b, 1, topic+"/two", topic+"/one"))).To(HaveExactElements("kept"), "neither replaced, nor removed, nor stored")
+		})
+	}
+}
+
+func deletedByAlias(b *probe.Broker, v version) {
+	It("with an empty payload deletes the message also where a Topic Alias names the topic", v.ID("3.3.1", "retained-deleted-by-topic-alias"), v.Statement("v5/MQTT-3.3.1-6"), func() {
+		topic := b.Topic()
+		pub, _ := scenario.AliasClient(b, "pub", 1)
+		scenario.Keeps(b, pub, scenario.Retained(topic, 1, "to be deleted"))
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		scenario.AwaitNext(sub, "to be deleted")
+		pub.Publish(scenario.AliasedPublish(topic, 1, "names the topic"))
+		scenario.ArrivalOf(sub, "names the topic") // so that its place is free
+		empty := scenario.AliasedPublish("", 1, "")
+		empty.Retain = true
+
+		pub.Publish(empty)
+
+		scenario.AwaitPayload(sub, "") // else the alias is not understood, which is another matter
+		scenario.ExpectNotRetained(b, pub, topic)
+	})
+}
+
+func howLongRetained(b *probe.Broker, v version) {
+	light := []string{"v311/3.3.1.3-qos0-retained-stored", "v5/3.3.1.3-retained-qos0-stored"}
+	It("tell whether a message at QoS 0 is retained", v.ID("3.3.1", "retained-qos0-stored"), v.Observation(light...), func() {
+		b.Lacking("retain")
+		topic, pub := b.Topic(), b.Connect("pub")
+		scenario.Settled(b, pub, scenario.Retained(topic, 0, "light"))
+		kept := scenario.Either(len(scenario.Welcome(b, topic, 1, topic)) > 0, scenario.Observed{Choice: "stored", Text: "is kept"}, scenario.Observed{Choice: "discarded", Text: "is dropped"})
+		probe.ObserveChoice(v.key(light...), kept.Choice, "a retained message at QoS 0 %s", kept)
+	})
+
+	if v.is5() {
+		return
+	}
+	It("keeps a message until a client deletes it", v.ID("3.3.1", "retained-until-deleted"), Timing, v.Statement("v311/4.1-retained-until-deleted"), func() {
+		topic := b.Topic()
+		scenario.KeptRetained(b, topic)
+
+		b.Connect("clock").Within(b.Seconds(2.5), wire.PUBLISH)
+
+		probe.Warns("v311/4.1-retained-until-deleted").Expect(scenario.Welcomed(b, topic, topic, 1)).To(HaveExactElements(HaveField("Payload", topic)), "the message is still retained")
+	})
+}
+
+// resumedRetained observes whether a Session that is resumed brings retained messages:
+// MQTT 3.1.1 ties them to SUBSCRIBE and does not say that nothing else does.
+func resumedRetained(b *probe.Broker, v version) {
+	It("that is resumed tell whether it brings the retained message", v.ID("3.3.1", "retained-on-resume"), v.Observation("v311/MQTT-3.3.1-6"), func() {
+		c, topic := scenario.ResumedAfterRetained(b)
+		what := scenario.Either(len(scenario.RetainedCopies(c, b.Connect("pub"), topic)) > 0, scenario.Observed{Choice: "delivered", Text: "the retained message"}, scenario.Observed{Choice: "not-delivered", Text: "no retained message"})
+		probe.ObserveChoice("v311/3.3.1.3-resumed", what.Choice, "a client that resumes its Session gets %s", what)
+	})
+}
+
+// minimumQueue is how many messages a broker has to have room for at a client: one that
+// drops what is beyond its limit earns a warning.
+const minimumQueue = 100

@@ -1,0 +1,136 @@
+package specs
+
+import (
+	"fmt"
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// retainHandling holds the checks of section 3.3.1.3 on Retain Handling and Retain As Published.
+func retainHandling(b *probe.Broker, v version) {
+	Describe("3.3.1.3 RETAIN of a message", func() { retainAlongPaths(b, v) })
+	if !v.is5() {
+		return
+	}
+	Describe("3.8.3.1 Retain Handling", func() {
+		BeforeEach(func() { b.Lacking("retain") })
+		retainHandlingNew(b, v)
+	})
+}
+
+// retainAlongPaths is about what becomes of RETAIN in a delivery that is not
+// made because of the SUBSCRIBE.
+func retainAlongPaths(b *probe.Broker, v version) {
+	BeforeEach(func() { b.Lacking("retain") })
+	It("is 1 in one that was retained, from a publisher of the other version", v.ID("3.3.1", "retain-set-cross-version"), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+		Expect(scenario.PathRetained.DeliveryBetween(scenario.InOtherVersion(b), b, scenario.Message(b))).To(HaveField("Retain", true), "the subscription is new")
+	})
+
+	for _, p := range scenario.Paths(b, scenario.PathRetained) {
+		for _, other := range []bool{false, true} {
+			from, ends := scenario.Publisher(b, other)
+			name := p.Name + ends
+			It("is 0 in one "+name, v.ID("3.3.1", "retain-cleared", p.ID, publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+				m := scenario.Message(b)
+				m.Retain = true
+
+				got := scenario.Needed(scenario.LiveDelivery(p.Deliver(scenario.Transfer{From: scenario.WithRetain(from()), To: b, Message: m}), m.Topic), m.Topic)
+				Expect(got).To(HaveField("Retain", false), "the subscription was there before")
+			})
+
+			if !v.is5() {
+				continue
+			}
+			It("is as it was published in one "+name+", with Retain As Published", v.ID("3.3.1", "retain-as-published", p.ID, publisherLevel(other)), v.Statement("v5/MQTT-3.3.1-13"), func() {
+				for _, retain := range []bool{true, false} {
+					m := scenario.Message(b)
+					m.Retain = retain
+					sub := p.Deliver(scenario.Transfer{From: scenario.WithRetain(from()), To: b, Message: m, Subscription: wire.Subscription{RetainAsPublished: true}})
+
+					Expect(sub.Delivery()).To(HaveField("Retain", retain), "the flag of the publisher is kept")
+				}
+			})
+		}
+	}
+}
+
+func retainHandlingNew(b *probe.Broker, v version) {
+	for handling, key := range []string{"v5/MQTT-3.3.1-9", "v5/MQTT-3.3.1-10"} {
+		for i, f := range scenario.FilterForms {
+			if handling+i == 0 {
+				continue // that is what shows in each set-up that there is one
+			}
+			It(fmt.Sprintf("%d gives new subscriptions the retained messages that match, with %s", handling, f.What), v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(handling), f.ID), v.Statement(key), func() {
+				topic := b.Topic()
+				all := []string{topic + "/one", topic + "/two", topic + "/three"}
+				scenario.KeptRetained(b, all...)
+				c, filters := b.Connect("client"), []string{}
+				for _, t := range all {
+					filters = append(filters, f.Matching(t))
+				}
+				for _, filter := range slices.Compact(filters) { // the wildcard matches all
+					c.SubscribeWith(scenario.SubscribeRetainHandling(filter, byte(handling)))
+				}
+				scenario.ExpectRetained(c, key, "the subscription is new", all...)
+			})
+		}
+	}
+
+	It("1 takes an overlapping filter for a new subscription", v.ID("3.3.1", "retain-handling-1-overlap"), v.Statement("v5/MQTT-3.3.1-10"), func() {
+		topic := b.Topic()
+		scenario.KeptRetained(b, topic+"/one")
+		c := b.Connect("client")
+		scenario.AwaitNext(c.Subscribe(topic+"/+", 1), topic+"/one")
+		c.SubscribeWith(scenario.SubscribeRetainHandling(topic+"/one", 1))
+		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the filter is another one", topic+"/one")
+	})
+
+	for _, f := range scenario.FilterForms {
+		It("2 brings no retained message, and what is published later, with "+f.What, v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(2), f.ID), v.Statement("v5/MQTT-3.3.1-11"), func() {
+			topic := b.Topic("one")
+			scenario.KeptRetained(b, topic)
+			c, pub := b.Connect("client"), b.Connect("pub")
+			c.SubscribeWith(scenario.SubscribeRetainHandling(f.Matching(topic), 2))
+			scenario.ExpectNoRetained(c, pub, topic, "no retained message comes")
+			c.SubscribeWith(scenario.SubscribeRetainHandling(f.Matching(topic), 2))
+			scenario.ExpectNoRetained(c, pub, topic, "no retained message comes when it is repeated")
+		})
+	}
+
+	It("holds for each filter of a SUBSCRIBE by itself", v.ID("3.3.1", "retain-handling-per-filter"), v.Statement("v5/MQTT-3.3.1-11", "v5/MQTT-3.8.4-5"), func() {
+		topic := b.Topic()
+		scenario.KeptRetained(b, topic+"/a", topic+"/b", topic+"/c")
+		c := b.Connect("client")
+		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{
+			{Filter: topic + "/a", QoS: 1}, {Filter: topic + "/b", QoS: 1, RetainHandling: 2}, {Filter: topic + "/c", QoS: 1}}})
+		got := scenario.ExpectRetained(c, "v5/MQTT-3.8.4-5", "an entry with Retain Handling 0", topic+"/a", topic+"/c")
+		Expect(got).NotTo(ContainElement(topic+"/b"), "an entry with Retain Handling 2 brings none")
+		scenario.ExpectNoRetained(c, b.Connect("pub"), topic+"/b", "an entry with Retain Handling 2 brings none")
+	})
+
+	only := "v5/3.8.3.1-retain-handling-only-at-subscribe"
+	It("2 does not hold back what is retained later", v.ID("3.3.1", "retain-handling-2-live-message"), v.Statement(only), func() {
+		topic := b.Topic()
+		c := b.Connect("client")
+		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 2))
+		scenario.PublishRetained(b.Connect("pub"), topic, 1, "later")
+		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "a retained publication is forwarded like any other")
+	})
+
+	It("has no effect when a Session is resumed", v.ID("3.3.1", "no-retained-on-resume"), v.Statement(only), func() {
+		topic := b.Topic()
+		scenario.KeptRetained(b, topic)
+		c, resume := scenario.Offline(b, topic, 1)
+		scenario.AwaitNext(c, topic)
+		c.Disconnect()
+		again := resume("again")
+		// That none may come is only implied.
+		probe.Warns(only).Expect(scenario.RetainedCopies(again, b.Connect("pub"), topic)).To(BeEmpty(), "no SUBSCRIBE, no retained message")
+	})
+}

@@ -1,0 +1,172 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// publishFlags holds the checks of sections 3.3.1.1 and 3.3.1.2, DUP and QoS.
+func publishFlags(b *probe.Broker, v version) {
+	Describe("3.3.1 PUBLISH flags", func() {
+		dupFlag(b, v)
+		qosBits(b, v)
+
+		It("DUP is 0 also on what the publisher repeats itself", v.ID("3.3.1", "dup-publisher-retransmission"), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+			id, topic := b.ClientID(), b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 1)
+			open := wire.Publish{Topic: topic, QoS: 1, ID: 7, Payload: "repeated"}
+			first := scenario.Resumable(b, "first", id)
+			first.Send(open)
+			first.Drop()
+			open.Dup = true
+			scenario.Resume(b, "again", id).Publish(open)
+			got := scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)
+			Expect(got).NotTo(BeEmpty(), "it is delivered, once or twice")
+			Expect(got).To(HaveEach(HaveField("Dup", false)), "no delivery is a repetition of the server's")
+		})
+
+		identifierAgain(b, v)
+	})
+
+	Describe("3.3.1.1 DUP", func() {
+		keys := []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"}
+		It("1 at QoS 0 closes the connection", v.ID("3.3.1", "dup-on-qos0-closes"), v.Statement(keys...), func() {
+			topic := b.Topic()
+			watch, pub := b.Bystander(), b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, Payload: "valid twin"})
+			pub.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: topic, Dup: true, Payload: "broken"}))
+			probe.Warns(v.key(keys...)).Expect(pub).To(probe.BeClosed(), "DUP is 0 at QoS 0")
+			watch.Unharmed()
+		})
+	})
+
+	Describe("4.4 Redelivery", func() {
+		for _, qos := range []byte{1, 2} {
+			It("3.3.1.1 has DUP 1 at QoS "+scenario.Digit(qos), v.ID("3.3.1", "dup-retransmission", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+				topic := b.Topic()
+				sub, resume := scenario.Offline(b, topic, qos)
+				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "open"})
+				sub.Unacknowledged()
+				sub.Drop()
+
+				a := resume("again").Answer(wire.PUBLISH)
+				if !a.Came {
+					probe.Inconclusive("what is open does not come again")
+				}
+				Expect(a).To(probe.BePacket(And(HaveField("Payload", "open"), HaveField("Dup", true))), "what is sent again has DUP 1")
+			})
+		}
+	})
+}
+
+func dupFlag(b *probe.Broker, v version) {
+	Describe("DUP", func() {
+		for _, qos := range []byte{1, 2} {
+			It("is 0 on the first delivery at QoS "+scenario.Digit(qos)+", whatever the publisher sent", v.ID("3.3.1", "dup-first-delivery", qosLevel(qos)),
+				v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+					topic := b.Topic()
+					sub := b.Connect("sub").Subscribe(topic, qos)
+					pub := b.Connect("pub")
+
+					pub.Publish(wire.Publish{Topic: topic, QoS: qos, Dup: true, Payload: "first"})
+
+					Expect(sub.Delivery()).To(And(HaveField("Payload", "first"), HaveField("Dup", false)))
+					Expect(sub.DeliveredBefore(pub.Sentinel(topic, qos))).NotTo(ContainElement(HaveField("Dup", true)), "nothing is sent again")
+				})
+		}
+
+		for _, p := range scenario.Paths(b, scenario.PathRetransmitted, scenario.PathQueued) {
+			for _, other := range []bool{false, true} {
+				if p.Name == scenario.PathLive.Name && !other {
+					continue // as above
+				}
+				from, name := scenario.Publisher(b, other)
+				It("is 0 on a message "+p.Name+name, v.ID("3.3.1", "dup-not-propagated", p.ID, publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+					m := scenario.Message(b)
+					m.Dup = true
+					got := p.DeliveryBetween(from(), b, m)
+					Expect(got).To(HaveField("Dup", false), "it is sent for the first time")
+				})
+			}
+		}
+
+		for _, c := range []struct {
+			qos   byte
+			other bool
+		}{{qos: 1}, {qos: 2}, {qos: 1, other: true}} {
+			from, name := scenario.Publisher(b, c.other)
+			It("is 0 on what waited for an absent client at QoS "+scenario.Digit(c.qos)+name, v.ID("3.3.1", "dup-queued", qosLevel(c.qos), publisherLevel(c.other)), Timing, v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+				topic, qos := b.Topic(), c.qos
+				sub, resume := scenario.Offline(b, topic, qos)
+				sub.Disconnect()
+				scenario.Sleep(b, 1)                                           // until the server has noticed, it may send to the old connection
+				scenario.PublishNumbered(from().Connect("pub"), topic, qos, 2) // the first may have been sent ahead
+				again := resume("again")
+				again.Delivery()
+				Expect(again.Unacknowledged()).To(HaveField("Dup", false), "it is sent for the first time")
+			})
+		}
+
+		It("is 0 on every delivery at QoS 0", v.ID("3.3.1", "dup-qos0-delivery"),
+			v.Statement("v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"), func() {
+				topic := b.Topic()
+				sub := b.Connect("sub").Subscribe(topic, 0)
+				pub := b.Connect("pub")
+
+				pub.Publish(wire.Publish{Topic: topic, QoS: 0, Payload: "at 0"})
+				Expect(sub.Delivery()).To(And(HaveField("Payload", "at 0"), HaveField("Dup", false)))
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Dup: true, Payload: "at 1"})
+				Expect(sub.Delivery()).To(And(HaveField("Payload", "at 1"), HaveField("Dup", false)))
+			})
+	})
+}
+
+func qosBits(b *probe.Broker, v version) {
+	It("with both QoS bits set closes the connection and reaches nobody", v.ID("3.3.1", "qos3-closes"),
+		v.Statement("v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4", "v5/3.3.1.2-qos-3"), func() {
+			topic := b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 2)
+			pub, watch := b.Connect("pub"), b.Bystander()
+			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "valid twin"})
+			scenario.AwaitNext(sub, "valid twin")
+
+			pub.Force(wire.Publish{Topic: topic, QoS: 3, ID: 77, Payload: "at QoS 3"})
+
+			rejected := v.key("v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4")
+			probe.Reaction(rejected).Expect(pub).To(probe.BeClosed(), "QoS 3 closes the connection")
+			Expect(sub.DeliveredBefore(b.Connect("later").Sentinel(topic, 2))).To(BeEmpty(), "it is not delivered")
+			watch.Unharmed()
+		})
+}
+
+// identifierAgain is about a Packet Identifier that a delivery was sent again
+// under, and that is free after that.
+func identifierAgain(b *probe.Broker, v version) {
+	for _, c := range []struct {
+		qos  byte
+		keys []string
+	}{
+		{1, []string{"v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2"}},
+		{2, []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2"}},
+	} {
+		It("DUP is 0 on a new message under the Packet Identifier of one that came again at QoS "+scenario.Digit(c.qos), v.ID("3.3.1", "dup-reused-identifier", qosLevel(c.qos)), v.Statement(c.keys...), func() {
+			topic := b.Topic()
+			sub, resume := scenario.Offline(b, topic, c.qos)
+			pub := b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "comes again"})
+			sub.Unacknowledged()
+			sub.Drop()
+			sub = resume("again")
+			again := sub.Delivery()
+			if !again.Dup {
+				probe.Inconclusive("the set-up needs a message that is sent again with DUP 1")
+			}
+
+			Expect(scenario.AwaitIdentifierReuse(b, pub, sub, again)).To(HaveField("Dup", false), "it is sent for the first time")
+		})
+	}
+}

@@ -1,0 +1,71 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// topicName holds the checks of section 3.3.2.1, Topic Name.
+func topicName(b *probe.Broker, v version) {
+	Describe("3.3.2 PUBLISH topic", func() { publishTopic(b, v) })
+	Describe("3.3 PUBLISH", func() { namesOnTheWay(b, v) })
+}
+
+func publishTopic(b *probe.Broker, v version) {
+	utf8Keys := []string{"v311/MQTT-3.3.2-1", "v5/MQTT-3.3.2-1"}
+	It("that is ill-formed closes the connection", v.ID("3.3.2", "ill-formed-topic-name"), v.Statement(utf8Keys...), func() {
+		scenario.ExpectPublishRejected(b, v.key(utf8Keys...), "a Topic Name that is no UTF-8 closes the connection", func(topic string) []byte {
+			return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/\xff", QoS: 1, ID: 9})
+		})
+	})
+
+	It("that goes beyond the packet closes the connection", v.ID("3.3.2", "topic-name-beyond-packet"), v.Statement(utf8Keys...), func() {
+		scenario.ExpectPublishRejected(b, v.key(utf8Keys...), "a Topic Name longer than the packet closes the connection", func(topic string) []byte {
+			return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: scenario.Concat([]byte{0, 200}, []byte(topic))})
+		})
+	})
+
+	for _, c := range []textCase{{"plus", "/+"}, {"hash", "/#"}, {"plus-within-level", "/a+b"}} {
+		wild := c.text
+		keys := []string{"v311/MQTT-3.3.2-2", "v5/MQTT-3.3.2-2"}
+		It("with the wildcard '"+wild+"' closes the connection", v.ID("3.3.2", "wildcard-in-topic-name", c.id), v.Statement(keys...), func() {
+			scenario.ExpectPublishRejected(b, v.key(keys...), "a Topic Name with a wildcard closes the connection", func(topic string) []byte {
+				return wire.Bytes(b.Version, wire.Publish{Topic: topic + wild, QoS: 0, Payload: "wild"})
+			})
+		})
+	}
+
+	keys := []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"}
+	It("reaches only clients whose filter matches it", v.ID("3.3.2", "only-matching-subscribers"), v.Statement(keys...), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic+"/a/+", 1)
+		other := b.Connect("other").Subscribe(topic+"/other", 1)
+		pub := b.Connect("pub")
+		for _, t := range []string{"/a/b/c", "/A/b", "/a", "/x", "/a/b"} {
+			pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
+		}
+
+		got := scenario.Collected(sub, pub.Sentinel(topic+"/a/b", 1), 1)
+		Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("/a/b"), "only the topic that matches")
+		Expect(got).To(HaveEach(HaveField("Topic", HavePrefix(topic+"/a/"))), "the Topic Name matches the filter")
+		Expect(other.DeliveredBefore(pub.Sentinel(topic+"/other", 1))).To(BeEmpty(), "no message for another filter")
+	})
+}
+
+func namesOnTheWay(b *probe.Broker, v version) {
+	keys := []string{"v311/3.3.2.1-topic-override", "v5/3.3.2.1-topic-mapping"}
+	It("tell under which Topic Name a message is delivered", v.ID("3.3.2", "topic-name-mapping"), v.Observation(keys...), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic+"/#", 1)
+		b.Connect("pub").Publish(wire.Publish{Topic: topic + "/name", QoS: 1, Payload: "named"})
+		if got := sub.Delivery().Topic; got != topic+"/name" {
+			probe.ObserveChoice(v.key(keys...), "changed", "a message published to %q arrives on %q", topic+"/name", got)
+			return
+		}
+		probe.ObserveChoice(v.key(keys...), "unchanged", "a message arrives with the Topic Name that it was published to")
+	})
+}

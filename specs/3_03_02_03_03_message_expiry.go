@@ -1,0 +1,255 @@
+package specs
+
+import (
+	"slices"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// messageExpiry holds the checks of section 3.3.2.3.3, Message Expiry Interval.
+func messageExpiry(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	Describe("3.3.2.3.3 Message Expiry Interval", func() {
+		expirySent(b, v)
+		expiryOfWills(b, v)
+		noExpiry(b, v)
+		expired(b, v)
+		expiredFor311(b, v)
+		expiryZero(b, v)
+
+		It("comes with a message until it is over", v.ID("3.3.2", "message-expiry-sent-until-expired"), Timing, v.Statement("v5/MQTT-3.3.2-6"), func() {
+			b.Lacking("retain")
+			topic, pub := b.Topic(), b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "soon over", Properties: wire.Properties{scenario.MessageExpiry(2)}})
+			clock, came, due := b.Connect("clock"), 0, 1
+			for range 6 {
+				clock.Within(b.Seconds(0.3), wire.DISCONNECT)
+				for _, p := range scenario.Welcomed(b, topic, topic, due) {
+					came++
+					Expect(scenario.ExpiryIntervals(p)).To(HaveLen(1), "what is left of two seconds, 0 or 1 among them, comes with the message")
+				}
+				due = 0 // it may be over from now on
+			}
+			if came == 0 {
+				probe.Inconclusive("the retained message never came")
+			}
+		})
+	})
+}
+
+func expirySent(b *probe.Broker, v version) {
+	const sent = "v5/MQTT-3.3.2-6"
+	for _, p := range scenario.Paths(b, scenario.PathRetransmitted, scenario.PathWill) {
+		It("comes with a message "+p.Name, v.ID("3.3.2", "message-expiry-forwarded", p.ID), v.Statement(sent), func() {
+			start := time.Now()
+			got := p.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
+
+			Expect(scenario.ExpiryIntervals(got)).To(scenario.BeRemainderOf(b, 60, 0, time.Since(start)), "the message comes at once, and nearly all of its time is left")
+		})
+	}
+
+	for _, p := range []scenario.Path{scenario.PathRetained, scenario.PathQueued, scenario.PathRetainedWill, scenario.PathQueuedWill, scenario.PathQueuedShared} {
+		keys := []string{sent}
+		if p.Will {
+			keys = append(keys, "v5/3.1.3.2.4-will-expiry-sent")
+		}
+		It("is less by the time in the server for a message "+p.Name, v.ID("3.3.2", "message-expiry-reduced", p.ID), Timing, v.Statement(keys...), func() {
+			start := time.Now()
+			got := scenario.DeliveryAfter(b, p)
+
+			Expect(scenario.ExpiryIntervals(got)).To(scenario.BeRemainderOf(b, 60, b.Seconds(scenario.ExpiredSeconds), time.Since(start)), "what is left of 60 seconds")
+		})
+	}
+
+	It("comes with what is sent again, and is no more than before", v.ID("3.3.2", "message-expiry-forwarded", scenario.PathRetransmitted.ID), v.Statement(sent), func() {
+		start := time.Now()
+		got := scenario.PathRetransmitted.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
+
+		Expect(scenario.ExpiryIntervals(got)).To(scenario.BeRemainderOf(b, 60, 0, time.Since(start)))
+	})
+}
+
+func expiryOfWills(b *probe.Broker, v version) {
+	const sent = "v5/3.1.3.2.4-will-expiry-sent"
+	It("comes with a message that is a will", v.ID("3.3.2", "message-expiry-forwarded", scenario.PathWill.ID), v.Statement(sent, "v5/MQTT-3.3.2-6"), func() {
+		start := time.Now()
+		got := scenario.PathWill.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
+
+		Expect(scenario.ExpiryIntervals(got)).To(scenario.BeRemainderOf(b, 60, 0, time.Since(start)))
+	})
+}
+
+func noExpiry(b *probe.Broker, v version) {
+	for _, p := range scenario.SinglePaths {
+		key := "v5/3.3.2.3.3-no-expiry"
+		if p.Name == scenario.PathWill.Name {
+			key = "v5/3.1.3.2.4-will-expiry-absent"
+		}
+		for _, other := range []bool{false, true} {
+			from, name := scenario.Publisher(b, other)
+			It("is not given to a message "+p.Name+name, v.ID("3.3.2", "message-expiry-not-added", p.ID, publisherLevel(other)), v.Statement(key), func() {
+				got := p.DeliveryBetween(from(), b, scenario.Message(b))
+
+				judge := probe.For(key)
+				if other { // the text speaks of publishers of MQTT 5.0
+					judge = probe.Warns(key)
+				}
+				judge.Expect(scenario.ExpiryIntervals(got)).To(BeEmpty(), "the publisher sent none")
+			})
+		}
+	}
+}
+
+func expired(b *probe.Broker, v version) {
+	const deleted = "v5/MQTT-3.3.2-5"
+	for _, qos := range []byte{1, 2} {
+		It("that is over deletes what waits for an absent client at QoS "+scenario.Digit(qos), v.ID("3.3.2", "expired-queued", qosLevel(qos)), Timing, v.Statement(deleted), func() {
+			topic := b.Topic()
+			sub, resume := scenario.Offline(b, topic, qos)
+			sub.Disconnect()
+			pub := b.Connect("pub")
+			scenario.PublishShortAndLong(pub, wire.Publish{Topic: topic, QoS: qos})
+			scenario.Sleep(b, scenario.ExpiredSeconds)
+
+			scenario.ExpectExpired(scenario.Collected(resume("again"), pub.Sentinel(topic, qos), 1))
+		})
+	}
+
+	It("that is over deletes what waits behind a full window", v.ID("3.3.2", "expired-awaiting-quota"), Timing, v.Statement(deleted), func() {
+		scenario.ExpireAwaitingQuota(b, 4, scenario.ExpectExpired) // a server may choose at random what it sends first, and then send no more
+	})
+
+	It("that is over leaves the order of what waits behind it", v.ID("3.3.2", "expired-keeps-order"), Timing, v.Statement("v5/MQTT-4.6.0-5"), func() {
+		scenario.ExpireAwaitingQuota(b, 1, func(list []wire.Publish) {
+			got := scenario.Payloads(list)
+			for _, lasting := range []string{"long", "next", "later"} {
+				if !slices.Contains(got, lasting) {
+					probe.Inconclusive("of the messages that have not expired, only %q came", got)
+				}
+			}
+			got = slices.DeleteFunc(got, func(s string) bool { return s == "short" })
+			Expect(got).To(Equal([]string{"long", "next", "later"}), "the messages come in the order in which they were published")
+		})
+	})
+
+	It("that is over deletes what waits in a shared subscription whose member is absent", v.ID("3.3.2", "expired-queued-shared"), Timing, v.Statement(deleted), func() {
+		b.Lacking("shared")
+		topic := b.Topic()
+		sub, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
+		sub.Disconnect()
+		pub := b.Connect("pub")
+		scenario.PublishShortAndLong(pub, wire.Publish{Topic: topic, QoS: 1})
+		scenario.Sleep(b, scenario.ExpiredSeconds)
+
+		again := resume("again")
+		got := again.DeliveredBefore(pub.SentinelAside(again))
+		if len(got) == 0 {
+			probe.Unsupported("the broker keeps nothing for a shared subscription whose members are absent")
+		}
+		scenario.ExpectExpired(got)
+	})
+
+	It("that is over deletes a will that waits for an absent client", v.ID("3.3.2", "expired-queued-will"), Timing, v.Statement(deleted), func() {
+		topic := b.Topic()
+		sub, resume := scenario.Offline(b, topic, 1)
+		sub.Disconnect()
+		looks := scenario.Observer(b, topic)
+		for _, w := range []wire.Will{
+			{Payload: []byte("short"), Properties: wire.Properties{scenario.MessageExpiry(1)}},
+			{Payload: []byte("long"), Properties: wire.Properties{scenario.MessageExpiry(60)}},
+		} {
+			w.Topic, w.QoS = topic, 1
+			b.Connect("client", probe.WithWill(w)).Drop()
+			scenario.AwaitPayload(looks, string(w.Payload)) // a will lives from its publication, which may be late
+		}
+		scenario.Sleep(b, scenario.ExpiredSeconds)
+
+		scenario.ExpectExpired(scenario.Collected(resume("again"), b.Connect("end").Sentinel(topic, 1), 1))
+	})
+
+	It("that is over deletes a retained message", v.ID("3.3.2", "expired-retained"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
+		b.Lacking("retain")
+		topic, pub := b.Topic(), b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic + "/short", QoS: 1, Retain: true, Payload: "short", Properties: wire.Properties{scenario.MessageExpiry(1)}})
+		pub.Publish(wire.Publish{Topic: topic + "/long", QoS: 1, Retain: true, Payload: "long", Properties: wire.Properties{scenario.MessageExpiry(60)}})
+		scenario.Sleep(b, scenario.ExpiredSeconds)
+
+		scenario.ExpectExpired(scenario.WelcomedOn(b, 1, topic+"/short", topic+"/long"))
+	})
+
+	It("that is over deletes a will that was retained", v.ID("3.3.2", "expired-retained-will"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
+		b.Lacking("retain")
+		topic := b.Topic()
+		scenario.ExpectWillExpiry(scenario.RetainAsWill(b, wire.Publish{Topic: topic + "/long", Payload: "long", Properties: wire.Properties{scenario.MessageExpiry(60)}}))
+		scenario.RetainAsWill(b, wire.Publish{Topic: topic + "/short", Payload: "short", Properties: wire.Properties{scenario.MessageExpiry(1)}})
+		looks := scenario.Observer(b, topic+"/short")
+		scenario.Sleep(b, scenario.ExpiredSeconds)
+
+		got := scenario.WelcomedOn(b, 1, topic+"/short", topic+"/long")
+		scenario.RequireWillOnce(looks, "short")
+		scenario.ExpectExpired(got)
+	})
+}
+
+// expiredFor311 is about subscribers that know no Message Expiry Interval: the
+// publisher has set it, and the text speaks of every subscriber.
+func expiredFor311(b *probe.Broker, v version) {
+	const deleted = "v5/MQTT-3.3.2-5"
+	It("that is over deletes what waits for an absent client of MQTT 3.1.1", v.ID("3.3.2", "expired-queued-v311-subscriber"), Timing, v.Statement(deleted), func() {
+		topic := b.Topic()
+		sub, resume := scenario.Offline(scenario.InOtherVersion(b), topic, 1)
+		sub.Disconnect()
+		pub := b.Connect("pub")
+		scenario.PublishShortAndLong(pub, wire.Publish{Topic: topic, QoS: 1})
+		scenario.Sleep(b, scenario.ExpiredSeconds)
+
+		got := scenario.Collected(resume("again"), pub.Sentinel(topic, 1), 1)
+		if !slices.Contains(scenario.Payloads(got), "long") {
+			probe.Inconclusive("the message that has not expired did not come either")
+		}
+		// MQTT 3.1.1 itself knows no message that expires.
+		probe.Warns(deleted).Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "its time was over before it could be sent")
+	})
+
+	It("that is over deletes a retained message for clients of MQTT 3.1.1, too", v.ID("3.3.2", "expired-retained-v311-subscriber"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
+		old := scenario.WithRetain(scenario.InOtherVersion(b))
+		b.Lacking("retain")
+		topic, pub := b.Topic(), b.Connect("pub")
+		for payload, seconds := range map[string]uint32{"short": 1, "long": 60} {
+			pub.Publish(wire.Publish{Topic: topic + "/" + payload, QoS: 1, Retain: true, Payload: payload, Properties: wire.Properties{scenario.MessageExpiry(seconds)}})
+		}
+		scenario.Sleep(b, scenario.ExpiredSeconds)
+
+		scenario.ExpectExpired(scenario.WelcomedOn(old, 1, topic+"/short", topic+"/long"))
+	})
+}
+
+func expiryZero(b *probe.Broker, v version) {
+	const zero = "v5/3.3.2.3.3-expiry-zero"
+	It("0 leaves a message no time to wait for an absent client", v.ID("3.3.2", "message-expiry-zero-not-queued"), Timing, v.Statement(zero), func() {
+		topic := b.Topic()
+		sub, resume := scenario.Offline(b, topic, 1)
+		sub.Disconnect()
+		pub := b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "timeless", Properties: wire.Properties{scenario.MessageExpiry(0)}})
+		scenario.Sleep(b, scenario.ExpiredSeconds)
+
+		got := resume("again").DeliveredBefore(pub.Sentinel(topic, 1))
+		probe.Warns(zero).Expect(got).NotTo(ContainElement(HaveField("Dup", false)), "a message that expires at once is not kept")
+	})
+
+	It("0 is legal", v.ID("3.3.2", "message-expiry-zero-accepted"), v.Statement(zero), func() {
+		pub := b.Connect("pub")
+		pub.Send(wire.Publish{Topic: b.Topic(), QoS: 1, ID: 7, Payload: "timeless", Properties: wire.Properties{scenario.MessageExpiry(0)}})
+
+		probe.Warns(zero).Expect(pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "it is accepted like any message")
+	})
+}

@@ -1,0 +1,153 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// publishActions holds the checks of sections 3.3.3 and 3.3.4, PUBLISH Payload and Actions.
+func publishActions(b *probe.Broker, v version) {
+	for _, c := range []struct {
+		qos  byte
+		kind wire.Type
+	}{{1, wire.PUBACK}, {2, wire.PUBREC}} {
+		It("3.3.4 answers a PUBLISH at QoS "+scenario.Digit(c.qos)+" with "+c.kind.String(), v.ID("3.3.4", "publish-acknowledged", qosLevel(c.qos)), v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
+			topic := b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 1) // it is about the publisher
+			pub := b.Connect("pub")
+
+			pub.Send(wire.Publish{Topic: topic, QoS: c.qos, ID: 7, Payload: "acknowledged"})
+
+			a := pub.Answer(wire.PUBACK, wire.PUBREC)
+			if a.Closed && c.qos == 2 && !v.is5() { // as for what is not allowed [v311/MQTT-3.3.5-2]
+				probe.Unsupported("the broker ends the connection of a client that publishes at QoS 2")
+			}
+			Expect(a).To(And(probe.BeA(c.kind), probe.BePacket(HaveField("ID", uint16(7)))))
+			if scenario.Refuses(a) {
+				probe.Inconclusive("the broker refused the message: %s", a.GomegaString())
+			}
+			if c.qos == 2 {
+				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
+			}
+			Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "acknowledged")), "what was acknowledged has taken effect")
+		})
+	}
+
+	It("3.3.4 does not answer a PUBLISH at QoS 0", v.ID("3.3.4", "qos0-not-acknowledged"), v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 0)
+		pub := b.Connect("pub")
+
+		pub.Send(wire.Publish{Topic: topic, Payload: "unanswered"})
+
+		Expect(pub.BeforePing()).To(BeEmpty(), "PINGRESP is the next packet")
+		scenario.AwaitPayload(sub, "unanswered") // what is lost on the way needs no answer
+	})
+
+	overlapping(b, v)
+	deniedPublish(b, v)
+
+	Describe("3.3 PUBLISH", func() {
+		if v.is5() {
+			return
+		}
+		emptyPayloads(b, v)
+		howManyCopies(b, v)
+	})
+}
+
+func overlapping(b *probe.Broker, v version) {
+	for _, c := range []struct {
+		asked             byte
+		away, other, will bool
+	}{{asked: 2}, {asked: 1}, {asked: 2, away: true}, {asked: 2, other: true}, {asked: 2, away: true, other: true}, {asked: 2, will: true}} {
+		from, name := scenario.Publisher(b, c.other)
+		route, options := scenario.PathLive, []probe.Option{}
+		if c.away {
+			route, name, options = scenario.PathQueued, ", of a client that was away"+name, append(options, probe.Persistent)
+		}
+		if c.will {
+			route, name = scenario.PathWill, ", a message "+scenario.PathWill.Name
+		}
+		It("3.3.5 delivers at the highest QoS of overlapping subscriptions, "+scenario.Digit(c.asked)+name, v.ID(v.section("3.3.5", "3.3.4"), "overlap-highest-qos", qosLevel(c.asked), route.ID, publisherLevel(c.other)), Patient, v.Statement("v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"), func() {
+			topic, id := b.Topic(), b.ClientID()
+			sub := b.Connect("sub", append(options, probe.ID(id))...).Subscribe(topic+"/b", 0).Subscribe(topic+"/#", c.asked).Subscribe(topic+"/+", 1)
+			highest := max(sub.Granted(topic+"/#"), sub.Granted(topic+"/+"))
+			if c.away {
+				sub.Disconnect()
+			}
+			pub := scenario.PublishOrWill(from(), wire.Publish{Topic: topic + "/b", QoS: 2, Payload: "overlap"}, c.will)
+			if c.away {
+				sub = scenario.Resume(b, "again", id)
+			}
+
+			scenario.ExpectHighestQoS(scenario.QoSOfCopies(sub, pub, highest), highest, c.will)
+		})
+	}
+}
+
+func deniedPublish(b *probe.Broker, v version) {
+	if v.is5() {
+		deniedByCode(b)
+	}
+
+	if v.is5() {
+		return
+	}
+	for _, qos := range []byte{1, 2} {
+		It("3.3.5 acknowledges a PUBLISH that is not authorized at QoS "+scenario.Digit(qos)+" as usual, or closes", v.ID(v.section("3.3.5", "3.3.4"), "unauthorized-publish", qosLevel(qos)), v.Statement("v311/MQTT-3.3.5-2"), func() {
+			sub, pub, aside := scenario.UnauthorizedPublisher(b)
+			pub.Publish(wire.Publish{Topic: b.Topic(), QoS: qos, Payload: "allowed twin"})
+
+			a := scenario.PublishDenied(b, pub, qos)
+
+			kind := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]
+			Expect(a.Came && a.Type == kind || a.Closed).To(BeTrue(), "%s or a closed connection, not %s", kind, a.GomegaString())
+			Expect(sub.DeliveredBefore(aside.SentinelAside(sub))).NotTo(ContainElement(HaveField("Payload", "denied")), "nobody gets it")
+		})
+	}
+}
+
+// deniedByCode is about a PUBLISH for which MQTT 5.0 has the Reason Code 0x87. Any
+// answer will do; that nobody gets the message is what the code means, and no MUST.
+func deniedByCode(b *probe.Broker) {
+	for qos, key := range []string{"v5/3.14.2.1-disconnect-code-87", "v5/3.4.2.1-puback-pubrec-code-87", "v5/3.4.2.1-puback-pubrec-code-87"} {
+		It("3.3.4 passes on to nobody what is not authorized at QoS "+scenario.Digit(byte(qos)), v5.ID("3.3.4", "unauthorized-publish", qosLevel(byte(qos))), v5.Statement(key), func() {
+			sub, pub, aside := scenario.UnauthorizedPublisher(b)
+
+			scenario.PublishDenied(b, pub, byte(qos))
+
+			probe.Warns(key).Expect(sub.DeliveredBefore(aside.SentinelAside(sub))).NotTo(ContainElement(HaveField("Payload", "denied")), "nobody gets it")
+		})
+	}
+}
+
+func emptyPayloads(b *probe.Broker, v version) {
+	for _, qos := range []byte{0, 1, 2} {
+		It("without a payload is delivered at QoS "+scenario.Digit(qos), v.ID("3.3.3", "empty-payload", qosLevel(qos)), v.Statement("v311/3.3.3-empty-payload"), func() {
+			topic := b.Topic()
+			sub, pub := b.Connect("sub").Subscribe(topic, qos), b.Connect("pub")
+
+			for range 3 { // at QoS 0 each comes at most once
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos})
+			}
+
+			Expect(scenario.Distinct(sub, pub.Sentinel(topic, qos), 1)).To(HaveExactElements(""), "an empty payload is one as well")
+		})
+	}
+}
+
+func howManyCopies(b *probe.Broker, v version) {
+	It("tell how many copies overlapping subscriptions bring", v.ID("3.3.5", "overlap-copies"), v.Observation("v311/3.3.5-extra-copies"), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic+"/#", 1).Subscribe(topic+"/+", 1).Subscribe(topic+"/a", 1)
+		pub := b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "overlap"})
+		copies := scenario.Times(len(sub.DeliveredBefore(pub.SentinelAside(sub))))
+		probe.ObserveChoice("v311/3.3.5-extra-copies", copies.Choice, "a message for three subscriptions of a client comes %s", copies)
+	})
+}

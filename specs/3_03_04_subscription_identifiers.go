@@ -1,0 +1,154 @@
+package specs
+
+import (
+	"fmt"
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// subscriptionIdentifiers holds the checks of section 3.3.4 on Subscription Identifiers.
+func subscriptionIdentifiers(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	Describe("3.3.4 Subscription Identifier", func() {
+		BeforeEach(func() { b.Lacking("subscription-ids") })
+		identifierOfOne(b, v)
+		identifiersOfOverlap(b, v)
+		clientSubscriptionIDCloses(b, v)
+	})
+}
+
+func identifierOfOne(b *probe.Broker, v version) {
+	for _, qos := range []byte{0, 1, 2} {
+		It("comes with each message at QoS "+scenario.Digit(qos), v.ID("3.3.4", "subscription-id-at-qos", qosLevel(qos)), v.Statement("v5/MQTT-3.3.4-3"), func() {
+			b.Lacking("qos" + scenario.Digit(qos))
+			topic := b.Topic()
+			c, pub := b.Connect("client"), b.Connect("pub")
+			c.SubscribeWith(scenario.SubscribeWithID(5, topic))
+			for range 2 {
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "message"})
+				scenario.ExpectSubscriptionIDs(c.Delivery(), "the identifier of the SUBSCRIBE comes with the message", 5)
+			}
+		})
+	}
+
+	// Section 3.8.4 frees what is sent again from having the same identifiers: see resentIdentifier.
+	for _, p := range scenario.Paths(b, scenario.PathRetransmitted) {
+		for _, other := range []bool{false, true} {
+			if !other && p.Name != scenario.PathRetained.Name && p.Name != scenario.PathWill.Name {
+				continue // these have checks of their own
+			}
+			from, name := scenario.Publisher(b, other)
+			It("comes with a message "+p.Name+name, v.ID("3.3.4", "subscription-id-delivered", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.3.4-3"), func() {
+				m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "message"}
+				sub := p.DeliverObserved(scenario.Transfer{From: from(), To: b, Message: m, Identifier: 5})
+				scenario.ExpectSubscriptionIDs(scenario.Needed(sub.AnswerWhere(scenario.OnTopic(m.Topic), wire.PUBLISH), m.Topic), "the identifier of the SUBSCRIBE comes with the message", 5)
+			})
+		}
+	}
+
+	It("may be anything from 1 to 268435455", v.ID("3.3.4", "subscription-id-values"), v.Statement("v5/3.3.2.3.8-subscription-id-zero"), func() {
+		topic := b.Topic()
+		c, pub := b.Connect("client"), b.Connect("pub")
+		for _, n := range []uint32{1, 127, 128, 16383, 16384, 2097151, 2097152, 268435455} {
+			each := fmt.Sprint(topic, "/", n)
+			c.SubscribeWith(scenario.SubscribeWithID(n, each))
+			pub.Publish(wire.Publish{Topic: each, QoS: 1, Payload: each})
+			scenario.ExpectSubscriptionIDs(c.Delivery(), "the identifier comes back unchanged", n)
+		}
+	})
+
+	It("of another subscription, or of another client, does not come", v.ID("3.3.4", "no-foreign-subscription-id"), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
+		topic := b.Topic()
+		one, two, pub := b.Connect("one"), b.Connect("two"), b.Connect("pub")
+		one.SubscribeWith(scenario.SubscribeWithID(1, topic+"/a"))
+		one.SubscribeWith(scenario.SubscribeWithID(2, topic+"/b"))
+		one.SubscribeWith(scenario.SubscribeWithID(0, topic+"/none"))
+		two.SubscribeWith(scenario.SubscribeWithID(3, topic+"/#"))
+		for t, want := range map[string][]uint32{"/a": {1}, "/b": {2}, "/none": {}} {
+			pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
+			scenario.ExpectSubscriptionIDs(one.Delivery(), "only what caused the message to flow", want...)
+		}
+	})
+}
+
+func identifiersOfOverlap(b *probe.Broker, v version) {
+	It("of each overlapping subscription is seen", v.ID("3.3.4", "overlap-all-subscription-ids"), v.Statement("v5/MQTT-3.3.4-3"), func() {
+		Expect(scenario.AllSubscriptionIDs(scenario.OverlapCopies(b, 1, 2, 3))).To(ContainElements(uint32(1), uint32(2), uint32(3)), "the identifiers of all matching subscriptions")
+	})
+
+	It("of all overlapping subscriptions comes in a single copy", v.ID("3.3.4", "overlap-ids-in-single-copy"), v.Statement("v5/MQTT-3.3.4-4"), func() {
+		copies := scenario.OverlapCopies(b, 1, 2, 3)
+		if len(copies) > 1 {
+			probe.Unsupported("the broker sends a copy for each overlapping subscription")
+		}
+		Expect(scenario.SubscriptionIDs(copies[0])).To(HaveExactElements(uint32(1), uint32(2), uint32(3)), "one copy has them all")
+	})
+
+	It("is that of the matching subscription in each of several copies", v.ID("3.3.4", "overlap-id-per-copy"), v.Statement("v5/MQTT-3.3.4-5"), func() {
+		copies := scenario.OverlapCopies(b.Either("overlap-each"), 1, 2)
+		if len(copies) == 1 {
+			probe.Unsupported("the broker sends one copy for all overlapping subscriptions")
+		}
+		one, two := scenario.SubscriptionIDs(copies[0]), scenario.SubscriptionIDs(copies[1])
+		if slices.Contains(one, 2) && !slices.Contains(one, 1) {
+			one, two = two, one
+		}
+		Expect(one).To(ContainElement(uint32(1)), "a copy has the identifier of the first subscription")
+		Expect(two).To(ContainElement(uint32(2)), "the other has that of the second")
+	})
+
+	It("is not made up for an overlapping subscription without one", v.ID("3.3.4", "overlap-without-subscription-id"), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
+		Expect(scenario.AllSubscriptionIDs(scenario.OverlapCopies(b, 0, 7))).NotTo(ContainElement(Not(Equal(uint32(7)))), "no identifier but that of the one subscription that has one")
+	})
+
+	It("that is the same twice comes twice", v.ID("3.3.4", "overlap-equal-subscription-ids"), v.Statement("v5/3.3.4-subscription-id-same-value"), func() {
+		copies := scenario.OverlapCopies(b, 7, 7)
+		if len(copies) == 1 {
+			Expect(scenario.SubscriptionIDs(copies[0])).To(HaveExactElements(uint32(7), uint32(7)), "once for each subscription")
+		}
+		for _, p := range copies {
+			Expect(scenario.SubscriptionIDs(p)).To(And(Not(BeEmpty()), HaveEach(uint32(7))), "each copy has that of a subscription")
+		}
+	})
+
+	extra := "v5/3.3.4-extra-copies"
+	It("tells how many copies overlapping subscriptions bring", v.ID("3.3.4", "overlap-copies"), v.Observation(extra), func() {
+		copies := scenario.OverlapCopies(b, 1, 2, 3)
+		switch {
+		case len(copies) == 1:
+			probe.ObserveChoice(extra, "single-copy", "one copy for all overlapping subscriptions")
+		case len(scenario.AllSubscriptionIDs(copies)) == len(copies):
+			probe.ObserveChoice(extra, "copy-per-subscription", "a copy for each overlapping subscription, with the identifier of its own")
+		default:
+			probe.ObserveChoice(extra, "multiple-copies", "%d copies for three overlapping subscriptions, with %d identifiers", len(copies), len(scenario.AllSubscriptionIDs(copies)))
+		}
+	})
+}
+
+func clientSubscriptionIDCloses(b *probe.Broker, v version) {
+	fromClient := func(topic string) []byte {
+		return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/valid", QoS: 1, ID: 9, Payload: "with identifier",
+			Properties: wire.Properties{{ID: wire.SubscriptionIdentifier, Int: 99}}})
+	}
+	It("in a PUBLISH of a client closes the connection", v.ID("3.3.4", "client-subscription-id-closes"), v.Statement("v5/MQTT-3.3.4-6"), func() {
+		scenario.ExpectPublishRejected(b, "v5/MQTT-3.3.4-6", "a client puts no Subscription Identifier into a PUBLISH", fromClient)
+	})
+
+	It("in a PUBLISH of a client is not passed on", v.ID("3.3.4", "client-subscription-id-not-forwarded"), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
+		topic := b.Topic()
+		c, pub := b.Connect("client"), b.Connect("pub")
+		c.SubscribeWith(scenario.SubscribeWithID(1, topic+"/valid"))
+		pub.SendBytes(fromClient(topic))
+		for _, p := range c.DeliveredBefore(b.Connect("later").Sentinel(topic+"/valid", 1)) {
+			Expect(scenario.SubscriptionIDs(p)).To(HaveExactElements(uint32(1)), "the identifier is that of the subscription")
+		}
+	})
+}

@@ -1,0 +1,255 @@
+package specs
+
+import (
+	"fmt"
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// subscriptionOptions holds the checks of section 3.8.3.1, Subscription Options.
+func subscriptionOptions(b *probe.Broker, v version) {
+	Describe("3.8.3.1 Subscription Options", func() { keptQoS(b, v) })
+	if !v.is5() {
+		return
+	}
+	Describe("3.8.3.1 No Local", func() {
+		noLocal(b, v)
+		noLocalBeside(b, v)
+		noLocalChoices(b, v)
+
+		It("1 keeps the client's own messages away whatever their properties", v.ID("3.8.3", "no-local-with-properties"), v.Statement("v5/MQTT-3.8.3-3"), func() {
+			topic := b.Topic()
+			c, other := b.Connect("client"), b.Connect("other")
+			c.SubscribeWith(scenario.SubscribeNoLocal(topic))
+			for _, u := range scenario.ForwardedProperties {
+				c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own", Properties: wire.Properties{u.Sent}})
+			}
+			Expect(c.DeliveredBefore(other.Sentinel(topic, 1))).To(BeEmpty(), "only what others publish comes")
+		})
+	})
+
+	Describe("3.8.3.1 Subscription Options", func() {
+		keptOptions(b, v)
+		keptTogether(b)
+		brokenOptions(b, v)
+	})
+
+	key := "v5/MQTT-3.3.1-13"
+	It("3.8.3.1 Retain As Published may hold for one of the filters that match", v.ID("3.8.3", "retain-as-published-overlap"), v.Observation(key), func() {
+		b.Lacking("retain", "wildcard")
+		later, earlier := scenario.OverlapRetainFlags(b, 1), scenario.OverlapRetainFlags(b, 0)
+		if len(later) == 0 || len(earlier) == 0 {
+			probe.Inconclusive("no copy of the message came")
+		}
+		probe.ObserveChoice(key, "wildcard-"+scenario.RetainChoice(later)+"-exact-"+scenario.RetainChoice(earlier), "one of two matching filters has Retain As Published: the copies have RETAIN %v, and %v where it is the earlier filter, without a wildcard", later, earlier)
+	})
+}
+
+func keptQoS(b *probe.Broker, v version) {
+	It("are kept when the Session is resumed: the QoS", v.ID("3.8.3", "granted-qos-resumed"), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+		topic := b.Topic()
+		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1})
+		for _, name := range []string{"second", "third"} {
+			c := resume(name)
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: name})
+			Expect(scenario.AwaitPayload(c, name)).To(HaveField("QoS", byte(1)), "the QoS is the granted one on the %s connection", name)
+			c.Drop()
+		}
+	})
+}
+
+func noLocal(b *probe.Broker, v version) {
+	for _, qos := range []byte{0, 1, 2} {
+		It("1 keeps the client's own messages away at QoS "+scenario.Digit(qos), v.ID("3.8.3", "no-local", qosLevel(qos)), v.Statement("v5/MQTT-3.8.3-3"), func() {
+			b.Lacking("qos" + scenario.Digit(qos))
+			topic := b.Topic()
+			c, other := b.Connect("client").Subscribe(topic+"/plain", 1), b.Connect("other")
+			c.SubscribeWith(scenario.SubscribeNoLocal(topic + "/deaf"))
+			c.Publish(wire.Publish{Topic: topic + "/plain", QoS: 1, Payload: "own, without No Local"})
+			scenario.AwaitNext(c, "own, without No Local")
+
+			c.Publish(wire.Publish{Topic: topic + "/deaf", QoS: qos, Payload: "own"})
+			c.Ping()
+
+			Expect(c.DeliveredBefore(other.Sentinel(topic+"/deaf", qos))).To(BeEmpty(), "only what others publish comes")
+		})
+	}
+
+	It("1 comes when the subscription is replaced by one with it", v.ID("3.8.3", "no-local-set-by-resubscribe"), v.Statement("v5/MQTT-3.8.4-3"), func() {
+		topic := b.Topic()
+		c, other := b.Connect("client").Subscribe(topic, 1), b.Connect("other")
+		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own, without No Local"})
+		scenario.AwaitNext(c, "own, without No Local")
+		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
+		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
+		Expect(c.DeliveredBefore(other.Sentinel(topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the new options hold")
+	})
+
+	It("1 goes when the subscription is replaced by one without it", v.ID("3.8.3", "no-local-cleared-by-resubscribe"), Patient, v.Statement("v5/MQTT-3.8.4-3"), func() {
+		topic := b.Topic()
+		c := b.Connect("client")
+		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
+		c.Subscribe(topic, 1)
+		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
+		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "own")), "the new options hold")
+	})
+
+	It("1 leaves the other subscribers alone", v.ID("3.8.3", "no-local-other-subscribers"), v.Statement("v5/MQTT-4.5.0-1"), func() {
+		topic := b.Topic()
+		c, other := b.Connect("client"), b.Connect("other").Subscribe(topic, 1)
+		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
+		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "for others"})
+		Expect(other.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "for others")), "another client gets the message")
+	})
+
+	It("1 holds for the Client Identifier, not for the connection", v.ID("3.8.3", "no-local-by-client-id"), v.Statement("v5/3.8.3.1-no-local-client-id-not-connection"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
+		c, other := b.Connect("client", probe.ID(id), probe.Persistent, one), b.Connect("other")
+		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
+		other.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
+		open := c.Unacknowledged()
+		for i := range 3 {
+			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: fmt.Sprint("own ", i)})
+			other.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: fmt.Sprint("of others ", i)})
+		}
+		c.Drop()
+
+		again := scenario.Resume(b, "again", id)
+		got := again.DeliveredBefore(other.Sentinel(topic, 1))
+		Expect(got).NotTo(ContainElement(HaveField("Payload", HavePrefix("own "))), "what the same client published on an earlier connection does not come (%s was open)", open.Payload)
+	})
+}
+
+// noLocalBeside is about a client with a second subscription that matches: the message
+// may come for that one.
+func noLocalBeside(b *probe.Broker, v version) {
+	It("1 holds where another subscription of the client brings the message", v.ID("3.8.3", "no-local-overlap-subscription-id"), v.Statement("v5/MQTT-3.8.3-3"), func() {
+		b.Lacking("subscription-ids", "wildcard")
+		topic := b.Topic()
+		c, other := b.Connect("client"), b.Connect("other")
+		c.SubscribeWith(scenario.SubscribeWithID(8, topic+"/#"))
+		silent := scenario.SubscribeNoLocal(topic + "/a")
+		silent.Properties = scenario.SubscribeWithID(7).Properties
+		c.SubscribeWith(silent)
+		other.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "of another"})
+		both := func(got []wire.Publish) bool {
+			named := scenario.AllSubscriptionIDs(got)
+			return slices.Contains(named, 7) && slices.Contains(named, 8)
+		}
+		if got := scenario.ReadOn(c, c.DeliveredBefore(other.SentinelAside(c)), both); !both(got) {
+			probe.Inconclusive("the set-up needs a message with the identifiers of both subscriptions, but %v came", got)
+		}
+
+		c.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "own"})
+
+		Expect(c.DeliveredBefore(c.SentinelAside(c))).NotTo(ContainElement(WithTransform(scenario.SubscriptionIDs, Equal([]uint32{7}))), "no copy comes for the subscription with No Local alone")
+	})
+}
+
+// noLocalChoices observes what the text leaves open of No Local.
+func noLocalChoices(b *probe.Broker, v version) {
+	It("1 may keep the client's own retained messages away", v.ID("3.8.3", "no-local-retained"), Patient, v.Observation("v5/MQTT-3.8.3-3"), func() {
+		b.Lacking("retain")
+		topic := b.Topic()
+		c, other := b.Connect("client"), b.Connect("other")
+		scenario.Keeps(b, c, scenario.Retained(topic, 1, "own"))
+		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
+		c.Ping()
+		came := len(scenario.Collected(c, other.Sentinel(topic, 1), 1)) > 0
+		sent := scenario.Either(came, scenario.Observed{Choice: "delivered", Text: "is sent"}, scenario.Observed{Choice: "not-delivered", Text: "is not sent"})
+		probe.ObserveChoice("v5/3.8.3.1-no-local-retained", sent.Choice, "the client's own retained message %s by a SUBSCRIBE with No Local", sent)
+	})
+
+	It("1 may hold for overlapping subscriptions too", v.ID("3.8.3", "no-local-overlap-copies"), v.Observation("v5/MQTT-3.8.3-3"), func() {
+		topic := b.Topic()
+		c := b.Connect("client").Subscribe(topic+"/#", 1)
+		c.SubscribeWith(scenario.SubscribeNoLocal(topic + "/a"))
+		c.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "own"})
+		// One of another client might overtake the message.
+		came := len(c.DeliveredBefore(c.SentinelAside(c)))
+		probe.ObserveChoice("v5/3.8.3.1-no-local-overlap", scenario.Times(came).Choice, "the client's own message comes %s where one of two matching subscriptions has No Local", scenario.Times(came))
+	})
+}
+
+// keptOptions judges what of the options outlives the connection.
+func keptOptions(b *probe.Broker, v version) {
+	It("are kept when the Session is resumed: No Local", v.ID("3.8.3", "no-local-resumed"), v.Statement("v5/MQTT-3.8.3-3"), func() {
+		topic := b.Topic()
+		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true})
+		for _, name := range []string{"second", "third"} {
+			c, pub := resume(name), b.Connect("pub")
+			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
+			Expect(c.DeliveredBefore(pub.Sentinel(topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the client's own message does not come on the %s connection", name)
+			c.Drop()
+		}
+	})
+
+	It("are kept when the Session is resumed: Retain As Published", v.ID("3.8.3", "retain-as-published-resumed"), v.Statement("v5/MQTT-3.3.1-13"), func() {
+		b.Lacking("retain")
+		topic := b.Topic()
+		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, RetainAsPublished: true})
+		for _, name := range []string{"second", "third"} {
+			c := resume(name)
+			scenario.PublishRetained(b.Connect("pub"), topic, 1, name)
+			Expect(scenario.AwaitPayload(c, name)).To(HaveField("Retain", true), "RETAIN is kept on the %s connection", name)
+			c.Drop()
+		}
+	})
+}
+
+// keptTogether is about options that a server may keep one by one and not all at once.
+func keptTogether(b *probe.Broker) {
+	const noLocal, asPublished, identifier, lower = "v5/MQTT-3.8.3-3", "v5/MQTT-3.3.1-13", "v5/3.8.4-subscription-ids-in-session", "v5/MQTT-3.8.4-8"
+	It("are kept when the Session is resumed: all together", v5.ID("3.8.3", "all-options-resumed"), v5.Statement(noLocal, asPublished, identifier, lower), func() {
+		b.Lacking("retain", "subscription-ids")
+		topic, pub := b.Topic(), b.Connect("pub")
+		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true, RetainAsPublished: true}, wire.Property{ID: wire.SubscriptionIdentifier, Int: 7})
+		for _, name := range []string{"second", "third", "fourth"} {
+			c := resume(name)
+			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "plain"})
+			probe.For(identifier).Expect(scenario.SubscriptionIDs(scenario.AwaitPayload(c, "plain"))).To(HaveExactElements(uint32(7)), "the subscription has an identifier")
+			scenario.PublishRetained(pub, topic, 2, name)
+			other := scenario.AwaitPayload(c, name)
+			probe.For(lower).Expect(other.QoS).To(Equal(byte(1)), "QoS 1 was granted")
+			probe.For(asPublished).Expect(other.Retain).To(BeTrue(), "RETAIN is kept")
+			probe.For(noLocal).Expect(scenario.Payloads(c.DeliveredBefore(pub.SentinelAside(c)))).NotTo(ContainElement("own"), "the client's own message does not come")
+			c.Drop()
+		}
+	})
+}
+
+func brokenOptions(b *probe.Broker, v version) {
+	for _, bits := range []byte{0x40, 0x80, 0xc0} {
+		It(fmt.Sprintf("with the reserved bits %02x close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "first-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
+			scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", scenario.SubscribeBytes(b, b.Topic(), bits|1))
+		})
+
+		It(fmt.Sprintf("with the reserved bits %02x in the second entry close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "second-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
+			raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), scenario.Concat(scenario.EncodedString(b.Topic()), []byte{bits})...)
+			scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", raw)
+		})
+	}
+
+	It("with Retain Handling 3 close the connection", v.ID("3.8.3", "invalid-retain-handling"), v.Statement("v5/3.8.3.1-retain-handling-3"), func() {
+		scenario.ExpectSubscribeRejected(b, "v5/3.8.3.1-retain-handling-3", "Retain Handling 3 is a Protocol Error", scenario.SubscribeBytes(b, b.Topic(), 0x31))
+	})
+
+	It("with QoS 3 close the connection", v.ID("3.8.3", "invalid-maximum-qos"), v.Statement("v5/3.8.3.1-maximum-qos-3"), func() {
+		scenario.ExpectSubscribeRejected(b, "v5/3.8.3.1-maximum-qos-3", "QoS 3 is a Protocol Error", scenario.SubscribeBytes(b, b.Topic(), 3))
+	})
+
+	It("with No Local on a shared subscription close the connection", v.ID("3.8.3", "no-local-on-shared"), v.Statement("v5/MQTT-3.8.3-4", "v5/3.8.3.1-no-local-shared"), func() {
+		b.Lacking("shared")
+		topic := b.Topic()
+		b.Connect("twin").Subscribe(scenario.SharedFilter("g", topic), 1)
+		scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-4", "No Local on a shared subscription is a Protocol Error", scenario.SubscribeBytes(b, scenario.SharedFilter("g", topic), 0x05))
+	})
+}

@@ -1,0 +1,367 @@
+package specs
+
+import (
+	"fmt"
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// subscriptionReplacement holds the checks of section 3.8.4 on a SUBSCRIBE that replaces a subscription.
+func subscriptionReplacement(b *probe.Broker, v version) {
+	Describe("3.8 SUBSCRIBE", func() {
+		replacing(b, v)
+		replacingAtQoS2(b, v)
+		replacingBlocked(b, v)
+	})
+
+	if v.is5() {
+		Describe("3.8.3.1 Retain Handling", func() {
+			BeforeEach(func() { b.Lacking("retain") })
+			retainHandlingExisting(b, v)
+		})
+
+		Describe("3.3.4 Subscription Identifier", func() {
+			BeforeEach(func() { b.Lacking("subscription-ids") })
+			identifierLifetime(b, v)
+			resentIdentifier(b, v)
+		})
+	}
+
+	Describe("3.8.4 A subscription that is replaced", func() {
+		It("by one of another QoS leaves its open messages to be sent again", v.ID("3.8.4", "resubscribe-keeps-in-flight"), v.Statement("v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"), func() {
+			if !scenario.InFlightRetransmitted(b, false) {
+				probe.Inconclusive("what is open is not sent again where no subscription is replaced either")
+			}
+			Expect(scenario.InFlightRetransmitted(b, true)).To(BeTrue(), "no message is lost because a subscription is replaced")
+		})
+
+		if v.is5() {
+			sameIdentifier(b, v)
+		}
+	})
+
+	Describe("3.8.4 A subscription", func() {
+		if v.is5() {
+			return
+		}
+		retainedOnResubscribe(b, v)
+	})
+}
+
+func replacing(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-3", "v5/4.8.1-one-subscription-per-filter"}
+	It("replaces the subscription that the client has for the same filter", v.ID("3.8.4", "resubscribe-replaces"), v.Statement(keys...), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 1).Subscribe(topic, 0)
+		pub := b.Connect("pub")
+
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "downgraded"})
+		pub.Publish(wire.Publish{Topic: topic, QoS: 0, Payload: "once"})
+
+		// No order binds messages of different QoS, and one at QoS 1 may come twice
+		// to a subscription at QoS 0, and any not at all.
+		scenario.AwaitPayload(sub, "downgraded")
+		scenario.AwaitPayload(sub, "once")
+		sub.DeliveredBefore(pub.Sentinel(topic, 0))
+		Expect(scenario.Delivered(sub)).To(HaveEach(HaveField("QoS", byte(0))), "the new QoS holds")
+		got := slices.DeleteFunc(scenario.Payloads(scenario.Delivered(sub)), func(payload string) bool { return payload != "once" })
+		Expect(got).To(HaveLen(1), "there is one subscription only")
+	})
+
+	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
+	It("sends the retained messages again when it replaces a subscription", v.ID("3.8.4", "resubscribe-sends-retained"), v.Statement(flow...), func() {
+		b.Lacking("retain")
+		topic := b.Topic()
+		scenario.Settled(b, b.Connect("pub"), scenario.Retained(topic, 1, "kept"))
+		sub := b.Connect("sub").Subscribe(topic, 0)
+		scenario.AwaitNext(sub, "kept")
+
+		sub.Subscribe(topic, 1) // at QoS 0 it need not come
+
+		Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "the retained message comes again")
+	})
+
+	It("does not interrupt the flow when it replaces a subscription", v.ID("3.8.4", "resubscribe-loses-nothing"), v.Statement(flow...), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		pub := b.Connect("pub")
+		for i := range 5 {
+			sub.Send(wire.Subscribe{ID: sub.NextID(), Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}})
+			scenario.PublishBurst(pub, topic, 4*i, 4*i+4)
+		}
+		for range 5 {
+			sub.Awaits(wire.SUBACK)
+		}
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them all"})
+		Expect(scenario.Distinct(sub, pub.Sentinel(topic, 1), 21)).To(HaveLen(21), "no message is missing")
+	})
+}
+
+// replacingAtQoS2 is about copies: at QoS 1 they may come in any case.
+func replacingAtQoS2(b *probe.Broker, v version) {
+	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
+	It("neither loses nor doubles a message at QoS 2 when it replaces a subscription", v.ID("3.8.4", "resubscribe-qos2-exactly-once"), v.Statement(flow...), func() {
+		const each, times = 4, 5
+		topic := b.Topic()
+		sub, twin, pub := b.Connect("sub").Subscribe(topic, 2), b.Connect("twin").Subscribe(topic, 2), b.Connect("pub")
+		for i := range times {
+			sub.Send(wire.Subscribe{ID: uint16(50000 + i), Subscriptions: []wire.Subscription{{Filter: topic, QoS: 2}}})
+			for j := range each {
+				pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: fmt.Sprint(each*i + j)})
+			}
+		}
+		all := func(got []wire.Publish) bool {
+			whole, _ := ContainElements(scenario.Numbers(each * times)).Match(scenario.DistinctPayloads(got))
+			return whole
+		}
+		if !all(scenario.ReadOn(twin, twin.DeliveredBefore(pub.Sentinel(topic, 2)), all)) {
+			probe.Inconclusive("a client that replaces nothing does not get all messages either")
+		}
+		got := scenario.ReadOn(sub, sub.DeliveredBefore(pub.Sentinel(topic, 2)), all)
+		Expect(scenario.DistinctPayloads(got)).To(ContainElements(scenario.Numbers(each*times)), "no message is missing")
+		probe.Warns(v.key(flow...)).Expect(scenario.Distribution{got}.Duplicates()).To(BeEmpty(), "there is one subscription at any time")
+	})
+}
+
+// replacingBlocked is about messages that wait for the send quota of the client.
+func replacingBlocked(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	It("keeps what waits for the client when it replaces a subscription", v.ID("3.8.4", "resubscribe-keeps-queue"), v.Statement("v5/MQTT-3.8.4-4"), func() {
+		topic := b.Topic()
+		sub, twin := b.Connect("sub", scenario.WithReceiveMaximum(2)).Subscribe(topic, 1), b.Connect("twin", scenario.WithReceiveMaximum(2)).Subscribe(topic, 1)
+		pub := b.Connect("pub")
+		scenario.PublishBurst(pub, topic, 0, 6)
+		sub.Send(wire.Subscribe{ID: 50000, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}}) // an identifier that no delivery has
+		sub.Awaits(wire.SUBACK)
+		scenario.PublishBurst(pub, topic, 6, 8)
+
+		all := ContainElements(scenario.Numbers(8))
+		if whole, _ := all.Match(scenario.Distinct(twin, pub.Sentinel(topic, 1), 8)); !whole {
+			probe.Inconclusive("a client that replaces nothing does not get all that waits for it either")
+		}
+		Expect(scenario.Distinct(sub, pub.Sentinel(topic, 1), 9)).To(all, "no message is missing") // it has the other sentinel, too
+	})
+}
+
+func retainHandlingExisting(b *probe.Broker, v version) {
+	It("0 sends the retained messages again for an existing subscription", v.ID("3.8.4", "retained-on-resubscribe"), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
+		topic := b.Topic()
+		all := []string{topic + "/one", topic + "/two", topic + "/three"}
+		scenario.KeptRetained(b, all...)
+		c := b.Connect("client").Subscribe(topic+"/+", 1)
+		for range all {
+			c.Delivery()
+		}
+		for range 2 {
+			c.SubscribeWith(scenario.SubscribeRetainHandling(topic+"/+", 0))
+			scenario.ExpectRetained(c, "v5/MQTT-3.8.4-4", "Retain Handling 0 sends them each time", all...)
+		}
+	})
+
+	for _, f := range scenario.FilterForms {
+		It("1 brings nothing for an existing subscription, with "+f.What, v.ID("3.8.4", "retain-handling-1-resubscribe", f.ID), v.Statement("v5/MQTT-3.3.1-10"), func() {
+			c, topic, filter := scenario.SubscribedToRetained(b, f.Matching)
+			pub := b.Connect("pub")
+			c.SubscribeWith(scenario.SubscribeRetainHandling(filter, 1))
+			scenario.ExpectNoRetained(c, pub, topic, "the subscription existed")
+			c.SubscribeWith(scenario.SubscribeOtherOptions(filter, 1))
+			scenario.ExpectNoRetained(c, pub, topic, "the subscription existed, with other options")
+		})
+
+		It("0 brings the retained message for a subscription that had other options, and 2 does not, with "+f.What, v.ID("3.8.4", "retain-handling-changed-options", f.ID), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-11"), func() {
+			c, topic, filter := scenario.SubscribedToRetained(b, f.Matching)
+			pub := b.Connect("pub")
+			c.SubscribeWith(scenario.SubscribeOtherOptions(filter, 0))
+			scenario.ExpectRetained(c, "v5/MQTT-3.8.4-4", "Retain Handling 0 sends it each time", topic)
+			c.SubscribeWith(scenario.SubscribeRetainHandling(filter, 2))
+			probe.For("v5/MQTT-3.3.1-11").Expect(scenario.RetainedCopies(c, pub, topic)).To(BeEmpty(), "Retain Handling is 2")
+		})
+	}
+
+	for handling, key := range []string{"v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-10", "v5/MQTT-3.3.1-11"} {
+		for _, f := range scenario.FilterForms {
+			does := map[bool]string{true: "sends the retained message again", false: "brings nothing"}[handling == 0]
+			It(fmt.Sprintf("%d %s for a subscription of a Session that is resumed, with %s", handling, does, f.What), v.ID("3.8.4", "resubscribe-after-resume", retainHandlingLevel(handling), f.ID), v.Statement(key), func() {
+				topic := b.Topic("one")
+				scenario.KeptRetained(b, topic)
+				c, resume := scenario.Offline(b, f.Matching(topic), 1)
+				scenario.AwaitNext(c, topic)
+				c.Disconnect()
+				again, pub := resume("again"), b.Connect("pub")
+				again.DeliveredBefore(pub.SentinelAside(again)) // what resuming brings is another matter
+				again.SubscribeWith(scenario.SubscribeRetainHandling(f.Matching(topic), byte(handling)))
+				if handling == 0 {
+					scenario.ExpectRetained(again, key, "Retain Handling 0 sends it each time", topic)
+					return
+				}
+				scenario.ExpectNoRetained(again, pub, topic, "the subscription is part of the Session")
+			})
+		}
+	}
+
+	It("1 brings the retained message again after UNSUBSCRIBE", v.ID("3.8.4", "retain-handling-1-after-unsubscribe"), v.Statement("v5/MQTT-3.3.1-10"), func() {
+		topic := b.Topic()
+		scenario.KeptRetained(b, topic)
+		c, pub := b.Connect("client"), b.Connect("pub")
+		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 1))
+		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the subscription is new", topic)
+		c.Unsubscribe(topic)
+		end := pub.SentinelAside(c)
+		scenario.Settled(b, pub, wire.Publish{Topic: topic, QoS: 1, Payload: "unsubscribed"})
+		if len(c.DeliveredBefore(end)) > 0 {
+			probe.Inconclusive("the set-up needs a subscription that UNSUBSCRIBE has removed, but messages still come")
+		}
+		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 1))
+		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the subscription was removed", topic)
+	})
+}
+
+// identifierLifetime judges what sections 3.8.2.1.2 and 3.8.4 say of how long
+// a Subscription Identifier lasts.
+func identifierLifetime(b *probe.Broker, v version) {
+	// next publishes a message and asserts with which identifiers it comes.
+	next := func(c *probe.Client, topic, why string, want ...uint32) {
+		GinkgoHelper()
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: why})
+		scenario.ExpectSubscriptionIDs(c.Delivery(), "as the subscription has them", want...)
+	}
+	It("goes when the subscription is replaced by one without it", v.ID("3.8.4", "subscription-id-removed-by-resubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-removed-by-resubscribe"), func() {
+		topic := b.Topic()
+		c := b.Connect("client")
+		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
+		c.SubscribeWith(scenario.SubscribeWithID(0, topic))
+		next(c, topic, "the subscription no longer has an identifier")
+	})
+
+	It("is the new one when the subscription is replaced", v.ID("3.8.4", "subscription-id-replaced"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.3.4-subscription-id-foreign"), func() {
+		topic := b.Topic()
+		c := b.Connect("client")
+		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
+		c.SubscribeWith(scenario.SubscribeWithID(6, topic))
+		next(c, topic, "the subscription has the new identifier", 6)
+	})
+
+	It("goes with UNSUBSCRIBE", v.ID("3.8.4", "subscription-id-removed-by-unsubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
+		topic := b.Topic()
+		c := b.Connect("client")
+		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
+		c.Unsubscribe(topic)
+		c.SubscribeWith(scenario.SubscribeWithID(0, topic))
+		next(c, topic, "a new subscription has no identifier")
+	})
+
+	It("goes with the Session", v.ID("3.8.4", "subscription-id-ends-with-session"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		c := b.Connect("client", probe.ID(id), probe.Persistent)
+		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
+		c.Disconnect()
+		clean := b.Connect("clean", probe.ID(id))
+		clean.SubscribeWith(scenario.SubscribeWithID(0, topic))
+		next(clean, topic, "the subscription of a new Session has no identifier")
+	})
+
+	It("is kept with the Session, for what waited and for what comes later", v.ID("3.8.4", "subscription-id-resumed"), v.Statement("v5/3.8.4-subscription-ids-in-session"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		c := b.Connect("client", probe.ID(id), probe.Persistent)
+		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
+		c.Disconnect()
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "waited"})
+		for _, name := range []string{"second", "third"} {
+			again := scenario.Resume(b, name, id)
+			if name == "second" {
+				scenario.ExpectSubscriptionIDs(again.Delivery(), "what waited has the identifier", 5)
+			}
+			next(again, topic, "the identifier on the "+name+" connection", 5)
+			again.Disconnect()
+		}
+	})
+}
+
+// resentIdentifier judges a delivery that is sent again after its subscription
+// got another identifier: it may have the old or the new one, but not the old
+// one after the new one.
+func resentIdentifier(b *probe.Broker, v version) {
+	key := "v5/3.8.4-subscription-id-no-revert"
+	It("of what is sent again does not go back to an old one", v.ID("3.8.4", "subscription-id-retransmitted"), v.Statement(key), func() {
+		id, topic := b.ClientID(), b.Topic()
+		c := b.Connect("client", probe.ID(id), probe.Persistent)
+		c.SubscribeWith(scenario.SubscribeWithID(1, topic))
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
+		c.Unacknowledged()
+		replacing := scenario.SubscribeWithID(2, topic)
+		replacing.Subscriptions[0].RetainHandling = 2
+		c.SubscribeWith(replacing)
+		c.Drop()
+
+		second, third := scenario.RetransmittedSubscriptionIDs(b, "second", id), scenario.RetransmittedSubscriptionIDs(b, "third", id)
+
+		if second == 2 {
+			Expect(third).To(Equal(uint32(2)), "the new identifier was sent before")
+		}
+		which := scenario.Either(second == 2,
+			scenario.Observed{Choice: "new", Text: "a message that is sent again has the new identifier of its subscription"},
+			scenario.Observed{Choice: "original", Text: "a message that is sent again keeps the identifier it had"})
+		probe.ObserveChoice(key, which.Choice, "%s", which)
+	})
+}
+
+func sameIdentifier(b *probe.Broker, v version) {
+	It("by one with the same Subscription Identifier and a lower QoS goes by the new QoS", v.ID("3.8.4", "resubscribe-same-subscription-id"), v.Statement("v5/MQTT-3.8.4-3"), func() {
+		b.Lacking("subscription-ids")
+		topic := b.Topic()
+		sub, pub := b.Connect("sub"), b.Connect("pub")
+		for _, qos := range []byte{1, 0} {
+			sub.SubscribeWith(wire.Subscribe{
+				Subscriptions: []wire.Subscription{{Filter: topic, QoS: qos}},
+				Properties:    wire.Properties{{ID: wire.SubscriptionIdentifier, Int: 7}},
+			})
+		}
+		scenario.Settle(b) // SUBACK may be a little ahead of the part that delivers
+		for range 3 {      // at QoS 0 it need not come
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "lowered"})
+		}
+		scenario.AwaitPayload(sub, "lowered")
+		sub.Ping()
+
+		Expect(scenario.DeliveredQoS(sub, "lowered")).To(Equal([]byte{0}), "the QoS that SUBACK grants last holds")
+	})
+}
+
+// retainedOnResubscribe is about MQTT 3.1.1, which has no Retain Handling: each SUBSCRIBE brings the
+// retained messages.
+func retainedOnResubscribe(b *probe.Broker, v version) {
+	const again = "v311/MQTT-3.8.4-3"
+	It("with a wildcard brings all retained messages each time it is asked for", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), v.Statement(again), func() {
+		b.Lacking("retain", "wildcard")
+		topic, all := b.Topic(), []string{}
+		for i := range 20 {
+			all = append(all, fmt.Sprintf("%s/%d", topic, i))
+		}
+		scenario.KeptRetained(b, all...)
+		c := b.Connect("client").Subscribe(topic+"/+", 1)
+		if got := scenario.ReadOn(c, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == len(all) }); len(scenario.DistinctPayloads(got)) < len(all) {
+			probe.Inconclusive("a new subscription with a wildcard brings %d of %d retained messages", len(scenario.DistinctPayloads(got)), len(all))
+		}
+		for range 2 {
+			c.Subscribe(topic+"/+", 1)
+			scenario.ExpectRetained(c, again, "SUBSCRIBE brings it each time", all...)
+		}
+	})
+
+	It("that is resumed brings the retained message when it is asked for again", v.ID("3.8.4", "resubscribe-after-resume"), v.Statement(again), func() {
+		c, topic := scenario.ResumedAfterRetained(b)
+		if slices.Contains(scenario.Payloads(scenario.AfterPing(c)), topic) {
+			probe.Unsupported("the broker sends it already when the Session is resumed")
+		}
+		c.Subscribe(topic, 1)
+		scenario.ExpectRetained(c, again, "SUBSCRIBE brings it again", topic)
+	})
+}

@@ -1,0 +1,182 @@
+package specs
+
+import (
+	"cmp"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// sessionState holds the checks of section 4.1, Session State.
+func sessionState(b *probe.Broker, v version) {
+	Describe("3.1.2.4 Session", func() {
+		It("lasts through several connections, with what is open", v.ID("4.1", "session-spans-connections"), v.Statement("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+			id, topic := b.ClientID(), b.Topic()
+			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Drop()
+			scenario.Resume(b, "second", id).Drop()
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
+			third := scenario.Resume(b, "third", id)
+			Expect(third.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the subscription is still there")
+			third.Drop()
+
+			fourth := scenario.Resume(b, "fourth", id)
+
+			a := fourth.Answer(wire.PUBLISH)
+			Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the open message is still there")
+			probe.For(v.key("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1")).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "it is sent again")
+		})
+
+		It("lasts as long as its connection, also when that is quiet", v.ID("4.1", "session-kept-while-idle"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
+			topic := b.Topic()
+			c := b.Connect("client").Subscribe(topic, 1)
+			for range 4 {
+				c.Ping()
+				c.Within(b.Seconds(0.5), wire.PUBLISH)
+			}
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "still there"})
+
+			Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")))
+		})
+	})
+
+	Describe("3.1 CONNECT", func() {
+		storedState(b, v)
+		stateAfterRestart(b, v)
+	})
+
+	Describe("4.1 Session State", func() {
+		incomingState(b, v)
+		retainedState(b, v)
+		takenOverState(b, v)
+	})
+}
+
+func storedState(b *probe.Broker, v version) {
+	offline := []string{"v311/3.1.2.4-qos0-offline", "v5/4.1-qos0-offline-optional"}
+	It("tell whether messages at QoS 0 wait for an absent client", v.ID(v.section("3.1.2", "4.1"), "qos0-queued-offline"), v.Observation(offline...), func() {
+		topic := b.Topic()
+		sub, resume := scenario.Offline(b, topic, 1)
+		sub.Disconnect()
+		pub := b.Connect("pub")
+		scenario.Settled(b, pub, wire.Publish{Topic: topic, Payload: "at QoS 0"})
+
+		again := resume("again")
+
+		kept := scenario.Either(len(again.DeliveredBefore(pub.Sentinel(topic, 1))) > 0, scenario.Observed{Choice: "queued", Text: "are kept"}, scenario.Observed{Choice: "discarded", Text: "are dropped"})
+		probe.ObserveChoice(v.key(offline...), kept.Choice, "messages at QoS 0 for an absent client %s", kept)
+	})
+}
+
+// stateAfterRestart observes what a server still has when it has been down.
+func stateAfterRestart(b *probe.Broker, v version) {
+	for _, kill := range []bool{false, true} {
+		how := map[bool]string{false: "stopped", true: "killed"}[kill]
+		It("tell what outlives a broker that is "+how, v.ID("4.1", "state-after-restart", scenario.Either(kill, "killed", "stopped")), Serial, Patient, v.Observation("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1"), func() {
+			if b.Restart == nil {
+				probe.SkipFor("needs a way to restart the broker: --start")
+			}
+			topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
+			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic+"/waits", 2).Disconnect()
+			for _, qos := range []byte{1, 2} {
+				scenario.Settled(b, pub, wire.Publish{Topic: topic + "/waits", QoS: qos, Payload: "what waited at QoS " + scenario.Digit(qos)})
+			}
+			before := []string{}
+			if b.Lacks[v.prefix+":retain"] == "" {
+				for _, qos := range []byte{0, 1} {
+					scenario.Settled(b, pub, scenario.Retained(topic+"/kept/"+scenario.Digit(qos), qos, "what was retained at QoS "+scenario.Digit(qos)))
+				}
+				before = scenario.DistinctPayloads(scenario.WelcomedOn(b, 2, topic+"/kept/0", topic+"/kept/1"))
+			}
+			if err := b.Restart(kill); err != nil {
+				probe.SkipFor("the broker was not restarted: %v", err)
+			}
+
+			left := []string{}
+			if len(before) > 0 {
+				left = scenario.DistinctPayloads(scenario.WelcomedOn(b, len(before), topic+"/kept/0", topic+"/kept/1"))
+			}
+			var kinds []string
+			if len(left) > 0 {
+				kinds = append(kinds, scenario.Portion(len(left), len(before))+"-retained")
+			}
+			again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
+			if ack.SessionPresent() {
+				queued := scenario.DistinctPayloads(scenario.ReadOn(again, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 2 }))
+				left = append(append(left, "the Session"), queued...)
+				kinds = append(kinds, scenario.Either(len(queued) > 0, scenario.Portion(len(queued), 2)+"-queued", "empty-session"))
+			}
+			probe.ObserveChoice(v.prefix+"/4.1-"+how, cmp.Or(strings.Join(kinds, "-"), "none"), "a server that was %s and started again has %s", how, cmp.Or(strings.Join(left, ", "), "nothing of what it had"))
+		})
+	}
+}
+
+func incomingState(b *probe.Broker, v version) {
+	keys := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
+	It("has the QoS 2 messages that are not completed", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-in-session"), v.Statement(keys...), func() {
+		id, topic := b.ClientID(), b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
+		scenario.DropBeforePubrel(b, id, open)
+		again := scenario.Resume(b, "again", id)
+		open.Dup = true
+
+		again.Send(open)
+
+		Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the broker knows the message")
+		again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
+		Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "the exchange is completed")
+		got := scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)
+		Expect(got).To(HaveExactElements(HaveField("Payload", "once")), "a message is passed on once")
+	})
+
+	It("loses them with a clean start", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-discarded-with-session"), v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: b.Topic(), QoS: 2, ID: 7, Payload: "of the old Session"})
+
+		b.Connect("clean", probe.ID(id)).Publish(wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "of the new Session"})
+
+		got := scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)
+		Expect(got).To(HaveExactElements(HaveField("Payload", "of the new Session")), "the identifier is free in the new Session")
+	})
+}
+
+func retainedState(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-3.1.2-7", "v5/4.1-retained-not-session", "v311/4.1-retained-until-deleted"}
+	It("does not have the retained messages", v.ID(v.section("3.1.2", "4.1"), "retained-outlives-session"), v.Statement(keys...), func() {
+		b.Lacking("retain")
+		id, topic := b.ClientID(), b.Topic()
+		clean := b.Connect("clean")
+		scenario.Keeps(b, clean, scenario.Retained(topic+"/clean", 1, "of clean"))
+		clean.Disconnect()
+		stored := b.Connect("stored", probe.ID(id), probe.Persistent)
+		scenario.Keeps(b, stored, scenario.Retained(topic+"/stored", 1, "of stored"))
+		stored.Disconnect()
+		b.Connect("over", probe.ID(id)).Disconnect()
+
+		got := scenario.DistinctPayloads(scenario.WelcomedOn(b, 2, topic+"/clean", topic+"/stored"))
+		Expect(got).To(HaveExactElements("of clean", "of stored"), "both outlive the Sessions")
+	})
+}
+
+func takenOverState(b *probe.Broker, v version) {
+	It("is not touched by the end of a connection that was taken over", v.ID("4.1", "session-survives-takeover"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		older := b.Connect("older", probe.ID(id)).Subscribe(b.Topic(), 1)
+		newer := b.Connect("newer", probe.ID(id)).Subscribe(topic, 1)
+		if closed, _ := probe.BeClosed().Match(older); !closed {
+			probe.Inconclusive("the older connection has not ended")
+		}
+		scenario.Sleep(b, 2)
+		newer.Ping()
+
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "still there"})
+
+		Expect(newer.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")), "the Session of the newer connection lives")
+	})
+}

@@ -1,0 +1,377 @@
+package specs
+
+import (
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// exactlyOnce holds the checks of section 4.3.3, QoS 2.
+func exactlyOnce(b *probe.Broker, v version) {
+	Describe("4.3 QoS", func() {
+		senderQoS2(b, v)
+		receiverQoS2(b, v)
+		once := []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"}
+		It("2 knows a repetition on every later connection of the Session", v.ID("4.3.3", "duplicate-on-every-resume"), v.Statement(once...), func() {
+			id, topic := b.ClientID(), b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 2)
+			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
+			scenario.DropBeforePubrel(b, id, open)
+			open.Dup = true
+			for _, name := range []string{"second", "third", "fourth"} {
+				c := scenario.Resume(b, name, id)
+				c.Send(open)
+				Expect(c.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", open.ID)), "each repetition is answered with PUBREC")
+				if name == "fourth" {
+					c.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
+					c.Awaits(wire.PUBCOMP)
+				}
+				c.Drop()
+			}
+			Expect(scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+		})
+
+		It("2 knows a repetition also after a while", v.ID("4.3.3", "duplicate-after-delay"), Timing, v.Statement(once...), func() {
+			id, topic := b.ClientID(), b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 2)
+			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
+			scenario.DropBeforePubrel(b, id, open)
+			scenario.Sleep(b, 2)
+			again := scenario.Resume(b, "again", id)
+			open.Dup = true
+			again.Send(open)
+			Expect(again.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", open.ID)), "the broker knows the message")
+			again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
+			again.Awaits(wire.PUBCOMP)
+			Expect(scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+		})
+
+		if v.is5() {
+			repeatedLive(b)
+			manyInFlight(b)
+		}
+
+		releasedLater(b, v)
+
+		It("2 brings a message once to who takes it at QoS 0, however often it is repeated", v.ID("4.3.3", "duplicate-to-qos0-subscriber"), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), func() {
+			id, topic := b.ClientID(), b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 0)
+			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
+			scenario.DropBeforePubrel(b, id, open)
+			open.Dup = true
+			scenario.Resume(b, "again", id).Publish(open)
+			scenario.AwaitPayload(sub, "once") // at QoS 0 it need not come
+			Expect(sub.DeliveredBefore(b.Connect("pub").SentinelAside(sub))).To(BeEmpty(), "it is passed on once")
+		})
+	})
+
+	Describe("4.3 Exchange", func() {
+		forwardingMoment(b, v)
+		if v.is5() {
+			pubrecCodes(b)
+			refusedIdentifier(b)
+		}
+	})
+
+	if !v.is5() {
+		return
+	}
+	const sender, receiver = "v5/MQTT-4.3.3-7", "v5/MQTT-4.3.3-13"
+	Describe("4.3.3 Message Expiry Interval", func() {
+		for _, kind := range []wire.Type{wire.PUBLISH, wire.PUBREL} {
+			It("is nothing to what was sent once: "+kind.String()+" is sent again", v.ID("4.3.3", "expired-in-flight-retransmitted", scenario.PacketName(kind)), Timing, Patient, v.Statement(sender), func() {
+				twin := scenario.ExpiringDelivery(b, 60, kind)
+				brief := scenario.ExpiringDelivery(b, 1, kind)
+				scenario.Sleep(b, scenario.ExpiredSeconds)
+				if a := twin().Answer(wire.PUBLISH, wire.PUBREL); a.Type != kind {
+					probe.Inconclusive("what has not expired is not sent again either: %s", a.GomegaString())
+				}
+
+				Expect(brief().Answer(wire.PUBLISH, wire.PUBREL)).To(probe.BeA(kind), "the exchange had begun")
+			})
+		}
+
+		for _, drops := range []bool{false, true} {
+			name := map[bool]string{false: "on one connection", true: "in a resumed Session"}[drops]
+			It("is nothing to the answers of the server: PUBREL gets PUBCOMP "+name, v.ID("4.3.3", "expired-inbound-completed", scenario.Either(drops, "resumed", "same-connection")), Timing, v.Statement(receiver), func() {
+				twin := scenario.ExpiringPublication(b, 60)
+				brief := scenario.ExpiringPublication(b, 1)
+				scenario.Sleep(b, scenario.ExpiredSeconds)
+				if ok, _ := probe.BePacket(HaveField("Code", byte(0))).Match(twin(drops)); !ok {
+					probe.Inconclusive("the exchange of what has not expired is not completed either")
+				}
+
+				a := brief(drops)
+				Expect(a).To(probe.BeA(wire.PUBCOMP), "the exchange is completed")
+				probe.Warns(receiver).Expect(a).To(probe.BePacket(HaveField("Code", byte(0))), "the identifier is still known")
+			})
+		}
+	})
+}
+
+func senderQoS2(b *probe.Broker, v version) {
+	sent := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2")
+	dup := []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"}
+	It("2 comes again before PUBREC", v.ID("4.3.3", "publish-retransmitted-until-pubrec"), v.Statement(append(dup, "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-2")...), func() {
+		topic := b.Topic()
+		sub, resume := scenario.Offline(b, topic, 2)
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
+		first := sub.Unacknowledged()
+		probe.For(sent).Expect(first).To(scenario.BeFirstAttempt(2), "the first packet has QoS 2, DUP 0 and an identifier")
+		sub.Drop()
+
+		again := resume("again")
+
+		a := again.Answer(wire.PUBLISH)
+		probe.For(v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3")).Expect(a).To(probe.BePacket(And(
+			HaveField("Payload", "open"), HaveField("QoS", byte(2)), HaveField("ID", first.ID))), "it is not settled before PUBREC")
+		probe.For(v.key(dup...)).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "what is sent again has DUP 1")
+	})
+
+	answered, open := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5")
+	keys := []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.3.3-4", "v5/MQTT-4.3.3-5"}
+	It("2 goes on with PUBREL once PUBREC has come, also after several connections", v.ID("4.3.3", "pubrel-retransmitted-until-pubcomp"), v.Statement(keys...), func() {
+		topic := b.Topic()
+		sub, resume := scenario.Offline(b, topic, 2)
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
+		id := sub.Unacknowledged().ID
+		sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
+		probe.For(answered).Expect(sub.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", id)), "PUBREC is answered with PUBREL")
+		sub.Drop()
+		for _, name := range []string{"second", "third"} {
+			c := resume(name)
+			a := c.Answer(wire.PUBLISH, wire.PUBREL)
+			Expect(a).NotTo(probe.BeA(wire.PUBLISH), "only PUBREL is sent again")
+			probe.For(open).Expect(a).To(probe.BePacket(HaveField("ID", id)), "PUBREL is sent again")
+			c.Drop()
+		}
+		fourth := resume("fourth")
+		probe.For(open).Expect(fourth.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", id)), "PUBREL is sent again")
+		fourth.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
+		fourth.Ping()
+		fourth.Drop()
+
+		var got []wire.Received
+		scenario.Poll(b, func(wait time.Duration) bool {
+			last := resume("last")
+			if got = last.BeforePing(); len(got) > 0 {
+				last.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
+				last.Within(wait, wire.PUBREL) // nor does it tell that of PUBCOMP
+				last.Drop()
+			}
+			return len(got) == 0
+		})
+		probe.For(open).Expect(got).To(BeEmpty(), "PUBCOMP has finished it")
+	})
+}
+
+func receiverQoS2(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v5/MQTT-4.3.3-8", "v5/MQTT-4.3.3-11"}
+	if !v.is5() {
+		// A client of MQTT 5.0 may not repeat on a live connection.
+		It("2 passes a message on once, however often it is repeated", v.ID("4.3.3", "duplicate-on-same-connection"), v.Statement(keys...), func() {
+			topic := b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 2)
+			pub := b.Connect("pub")
+			again := wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: true, Payload: "once"}
+			// In one write: a client that has read PUBREC owes PUBREL [v311/MQTT-4.3.3-1].
+			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "once"}, again, again)
+			for range 3 {
+				Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "each is answered with PUBREC")
+			}
+			for range 2 {
+				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
+				Expect(pub.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("ID", uint16(9))), "each PUBREL is answered with PUBCOMP")
+			}
+
+			Expect(scenario.Collected(sub, pub.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
+		})
+	}
+
+	It("2 knows a repetition also across a resumed Session", v.ID("4.3.3", "duplicate-after-resume"), v.Statement(keys...), func() {
+		topic, id := b.Topic(), b.ClientID()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		pub := scenario.Resumable(b, "pub", id)
+		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "once"})
+		probe.For(v.key("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-8")).Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "PUBLISH is answered with PUBREC")
+		pub.Drop()
+
+		again := scenario.Resume(b, "again", id)
+		again.BeforePing() // some send PUBREC again unasked, which answers no repetition
+		again.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: true, Payload: "once"})
+		Expect(again.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "the repetition is answered with PUBREC")
+		for range map[bool]int{false: 2, true: 1}[v.is5()] { // as above
+			again.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
+			probe.For(v.key("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11")).Expect(again.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("ID", uint16(9))), "each PUBREL is answered with PUBCOMP")
+		}
+
+		Expect(scenario.Collected(sub, again.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
+	})
+
+	It("2 takes the identifier as new after PUBCOMP", v.ID("4.3.3", "identifier-free-after-pubcomp"), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		pub := b.Connect("pub")
+		for i, dup := range []bool{false, false, true} {
+			pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: dup, Payload: "message " + scenario.Digit(byte(i))})
+		}
+
+		Expect(scenario.Collected(sub, pub.Sentinel(topic, 2), 3)).To(ConsistOf(
+			HaveField("Payload", "message 0"), HaveField("Payload", "message 1"), HaveField("Payload", "message 2")), "three messages")
+	})
+}
+
+// forwardingMoment observes when a message at QoS 2 is passed on.
+func forwardingMoment(b *probe.Broker, v version) {
+	It("at QoS 2 passes the message on at PUBLISH or at PUBREL", v.ID("4.3.3", "forwarding-moment"), v.Observation("v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-8"), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 1)
+		pub, aside := b.Connect("pub"), b.Connect("aside")
+		at := wire.PUBREL
+		for id := range uint16(3) {
+			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 1 + id, Payload: "onward"})
+			if !pub.Answer(wire.PUBREC).Came {
+				probe.Inconclusive("no PUBREC in the set-up")
+			}
+			early := len(sub.DeliveredBefore(aside.Sentinel(topic, 2))) > 0
+			pub.Send(wire.Ack{Type: wire.PUBREL, ID: 1 + id})
+			if early {
+				at = wire.PUBLISH // once is enough: the sentinel may have overtaken the others
+			} else {
+				sub.Delivery()
+			}
+		}
+		probe.ObserveChoice(v.prefix+"/4.3.3-onward-moment", "on-"+scenario.PacketName(at), "a message at QoS 2 is passed on at %s", at)
+	})
+}
+
+// pubrecCodes is about the forms of a PUBREC that the server as sender gets.
+func pubrecCodes(b *probe.Broker) {
+	key := "v5/MQTT-4.3.3-4"
+	It("at QoS 2 goes on with PUBREL after a PUBREC in each of its forms", v5.ID("4.3.3", "pubrel-after-every-pubrec-form"), v5.Statement(key), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		pub := b.Connect("pub")
+		for _, form := range [][]byte{{}, {0x00}, {0x00, 0}, {0x00, 5, 0x1f, 0, 2, 'o', 'k'}, {0x00, 7, 0x26, 0, 1, 'a', 0, 1, 'b'}} {
+			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
+			id := sub.Unacknowledged().ID
+
+			sub.Send(wire.Frame{Type: wire.PUBREC, Body: append([]byte{byte(id >> 8), byte(id)}, form...)})
+
+			Expect(sub.Answer(wire.PUBREL)).To(probe.BePacket(And(HaveField("ID", id), HaveField("Code", byte(0)))), "PUBREL follows, with the identifier")
+			sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
+			sub.Ping()
+		}
+	})
+
+	It("at QoS 2 ends with a PUBREC of 0x80 or above", v5.ID("4.3.3", "no-pubrel-after-pubrec-error"), v5.Statement(key), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
+
+		sub.Send(wire.Ack{Type: wire.PUBREC, ID: sub.Unacknowledged().ID, Code: 0x83})
+
+		probe.Warns(key).Expect(sub.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.PUBREL)), "no PUBREL follows")
+	})
+}
+
+// refusedIdentifier is about the identifier of a publication that the server
+// has refused.
+func refusedIdentifier(b *probe.Broker) {
+	key := "v5/MQTT-4.3.3-9"
+	It("at QoS 2 leaves the identifier free when the server refuses the message", v5.ID("4.3.3", "identifier-free-after-rejection"), v5.Statement(key), func() {
+		sub, pub, _ := scenario.UnauthorizedPublisher(b)
+		topic := b.Topic()
+		sub.Subscribe(topic, 2)
+		pub.Send(wire.Publish{Topic: b.Users.DeniedPublish[0], QoS: 2, ID: 9, Payload: "denied"})
+		a := pub.Answer(wire.PUBREC)
+		if rec, ok := a.Packet.(wire.Ack); !a.Came || !ok || rec.Code < 0x80 {
+			probe.Unsupported("the broker refuses no publication with a PUBREC: %s", a.GomegaString())
+		}
+
+		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "allowed"})
+
+		Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "it is taken as a new message")
+		pub.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
+		Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "allowed")), "it is passed on")
+	})
+}
+
+// repeatedLive observes repetitions on a live connection, which MQTT 5.0
+// forbids the client.
+func repeatedLive(b *probe.Broker) {
+	key := "v5/MQTT-4.3.3-10"
+	It("2 may bear a client that repeats on a live connection", v5.ID("4.3.3", "duplicate-on-same-connection"), v5.Observation(key), func() {
+		pub, topic := b.Connect("pub"), b.Topic()
+		answered := 0
+		for range 4 {
+			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 7, Dup: answered > 0, Payload: "once"})
+			if a := pub.Answer(wire.PUBREC); !a.Came {
+				break
+			}
+			answered++
+		}
+		probe.ObserveChoice(key, scenario.Portion(max(0, answered-1), 3), "of three repetitions on a live connection, which the client may not send, %d are answered", max(0, answered-1))
+	})
+}
+
+// manyInFlight opens many publications, within what the broker announced. Whether
+// it takes so many is its own affair, but it may not say that they are more than
+// that; the standing check of PUBREC judges with what code it refuses.
+func manyInFlight(b *probe.Broker) {
+	offered := "v5/3.2.2.3.3-receive-maximum-offered"
+	It("2 that is open 150 times is answered as section 3.5 has it", v5.ID("4.3.3", "many-inbound-in-flight"), v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
+		b.Lacking("qos2")
+		pub := b.Connect("pub")
+		most := pub.Limit(wire.ReceiveMaximum, 65535)
+		open := scenario.QoS2Publications(b.Topic(), 1, uint16(min(150, most)))
+		b.KeepsToFilters()
+		pub.Send(open...)
+		for range open {
+			a := pub.Answer(wire.PUBREC)
+			if !a.Came {
+				bye, _ := scenario.ServerDisconnect(pub)
+				probe.For(offered).Expect(scenario.Hex(bye.Code)).NotTo(Equal("0x93"), "%d publications do not exceed a Receive Maximum of %d", len(open), most)
+				probe.Unsupported("the broker accepts fewer than %d open publications: %s", len(open), a.GomegaString())
+			}
+			Expect(a.Ack().Code).NotTo(BeElementOf(byte(0x93), byte(0x96)), "a code of DISCONNECT has no place in PUBREC")
+		}
+	})
+}
+
+// releasedLater is about a message that is released on another connection than
+// it was published on: some servers pass it on only then.
+func releasedLater(b *probe.Broker, v version) {
+	state := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
+	It("2 is kept when the client releases a message on its next connection", v.ID("4.3.3", "released-after-resume"), v.Statement(append(state, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")...), func() {
+		id, topic := b.ClientID(), b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "released later"})
+		again := scenario.Resume(b, "again", id)
+		again.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
+		scenario.AwaitReleased(again)
+
+		a := sub.Answer(wire.PUBLISH)
+		Expect(a).To(probe.BePacket(HaveField("Payload", "released later")), "it is passed on")
+		probe.For(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")).Expect(a).To(probe.BePacket(HaveField("QoS", byte(2))), "published at QoS 2, granted QoS 2")
+	})
+
+	It("2 leaves RETAIN 1 to a message that the client releases on its next connection", v.ID("4.3.3", "retained-when-released-after-resume"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
+		b.Lacking("retain")
+		id, topic := b.ClientID(), b.Topic()
+		looks := scenario.Observer(b, topic)
+		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Retain: true, Payload: "retained later"})
+		again := scenario.Resume(b, "again", id)
+		again.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
+		scenario.AwaitReleased(again)
+		scenario.Sees(b, looks, "retained later")
+		scenario.Findable(b, scenario.Retained(topic, 2, "retained later"))
+
+		Expect(b.Connect("later").Subscribe(topic, 1).Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "retained later")), "it is retained")
+	})
+}

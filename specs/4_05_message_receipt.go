@@ -1,0 +1,193 @@
+package specs
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// messageReceipt holds the checks of section 4.5, Message receipt.
+func messageReceipt(b *probe.Broker, v version) {
+	Describe("3.3 PUBLISH", func() {
+		if v.is5() {
+			return
+		}
+		unsolicitedMessages(b, v)
+	})
+
+	Describe("4.5 Message receipt", func() {
+		It("holds for all that is acknowledged, also where a DISCONNECT comes right behind", v.ID("4.5", "delivered-despite-disconnect"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+			topic := b.Topic()
+			sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "valid twin"})
+			scenario.AwaitNext(sub, "valid twin")
+			burst := []wire.Packet{}
+			for i := range min(5, pub.Limit(wire.ReceiveMaximum, 5)) {
+				burst = append(burst, wire.Publish{Topic: topic, QoS: 1, ID: uint16(101 + i), Payload: fmt.Sprint(101 + i)})
+			}
+
+			pub.Send(append(burst, wire.Disconnect{})...)
+
+			acknowledged := scenario.AcknowledgedBeforeClose(b, pub)
+			if len(acknowledged) == 0 {
+				probe.Unsupported("the broker acknowledges nothing that a DISCONNECT follows")
+			}
+			got := scenario.ReadOn(sub, sub.DeliveredBefore(b.Connect("end").Sentinel(topic, 1)), func(got []wire.Publish) bool {
+				come := scenario.DistinctPayloads(got)
+				return !slices.ContainsFunc(acknowledged, func(payload string) bool { return !slices.Contains(come, payload) })
+			})
+			Expect(scenario.DistinctPayloads(got)).To(ContainElements(acknowledged), "what is acknowledged is passed on")
+		})
+
+		everyClient(b, v)
+		wildcardReceived(b, v)
+		willReceived(b, v)
+		wholePayload(b, v)
+		offlineQueueLimit(b, v)
+	})
+
+	Describe("4.3 QoS", func() { interrupted(b, v) })
+	if !v.is5() {
+		return
+	}
+	Describe("4.3.3 Message Expiry Interval", func() {
+		It("keeps nothing from a client that is back: what has expired does not hold up what has not", v.ID("4.5", "expired-does-not-block-queue"), Timing, Patient, v.Statement("v5/MQTT-4.5.0-1"), func() {
+			id, topic, pub := b.ClientID(), b.Topic(), b.Connect("pub")
+			sub := b.Connect("sub", probe.ID(id), probe.Persistent, scenario.WithReceiveMaximum(1)).Subscribe(topic, 1)
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "brief", Properties: wire.Properties{scenario.MessageExpiry(1)}})
+			sub.Unacknowledged()
+			sub.Drop()
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind it"})
+			scenario.Sleep(b, scenario.ExpiredSeconds)
+
+			again := scenario.Resume(b, "again", id, scenario.WithReceiveMaximum(1))
+
+			behind := func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), "behind it") }
+			got := scenario.ReadOn(again, nil, behind) // "brief" had begun, and may be sent again
+			if !behind(got) {                          // the statement has it stored, and names no time
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them"})
+				got = scenario.ReadOn(again, got, behind)
+			}
+			Expect(scenario.Payloads(got)).To(ContainElement("behind it"), "a message that has not expired is delivered")
+		})
+	})
+}
+
+func unsolicitedMessages(b *probe.Broker, v version) {
+	It("tell whether a client gets messages that it has not subscribed to", v.ID("4.5", "unsolicited-messages"), v.Observation("v311/4.5-server-made-subscription"), func() {
+		c, pub := b.Connect("client"), b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "for others"})
+		names := []string{}
+		for _, r := range append(c.BeforePing(), c.Unasked()...) {
+			if p, ok := r.Packet.(wire.Publish); ok {
+				names = append(names, p.Topic)
+			}
+		}
+		if len(names) > 0 {
+			probe.ObserveChoice("v311/4.5-server-made-subscription", "some", "a client without subscriptions gets messages on %s", strings.Join(names, ", "))
+			return
+		}
+		probe.ObserveChoice("v311/4.5-server-made-subscription", "none", "a client without subscriptions gets nothing")
+	})
+}
+
+func everyClient(b *probe.Broker, v version) {
+	It("adds a message to the Session of every matching client, present or away", v.ID("4.5", "every-matching-session"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
+		topic := b.Topic()
+		present := []*probe.Client{b.Connect("one").Subscribe(topic, 1), b.Connect("two").Subscribe(topic, 2)}
+		sub1, resume1 := scenario.Offline(b, topic, 1)
+		sub1.Disconnect()
+		sub2, resume2 := scenario.Offline(b, topic, 2)
+		sub2.Drop()
+
+		pub := b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "at 1"})
+		pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "at 2"})
+
+		for _, c := range append(present, resume1("three"), resume2("four")) {
+			// No order binds messages of different QoS, and one delivery may be open at a time.
+			got := scenario.ReadOn(c, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 2 })
+			Expect(scenario.DistinctPayloads(got)).To(ConsistOf("at 1", "at 2"), "%s gets both messages", c.Name())
+		}
+	})
+}
+
+// wildcardReceived judges what waits because of a wildcard.
+func wildcardReceived(b *probe.Broker, v version) {
+	It("adds a message to the Session of a client that is away and asked for it by a wildcard", v.ID("4.5", "queued-by-wildcard"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		b.Lacking("wildcard")
+		for _, wild := range []string{"/+", "/#"} {
+			topic := b.Topic()
+			sub, resume := scenario.Offline(b, topic+wild, 1)
+			sub.Disconnect()
+			b.Connect("pub").Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "waits"})
+			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "waits")), "%s matches", wild)
+		}
+	})
+}
+
+// willReceived judges a will for a client that is not there.
+func willReceived(b *probe.Broker, v version) {
+	It("brings a message "+scenario.PathQueuedWill.Name, v.ID("4.5", "will-queued"), Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		if scenario.PathWill.Delivery(b, scenario.Message(b)).QoS == 0 {
+			probe.Inconclusive("a will comes at QoS 0, and need not wait")
+		}
+		m := scenario.Message(b)
+		sub := scenario.PathQueuedWill.Deliver(scenario.Transfer{From: b, To: b, Message: m})
+		Expect(sub.AnswerWhere(scenario.OnTopic(m.Topic), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", m.Payload)), "a will is a message like any other")
+	})
+}
+
+// wholePayload is about messages that a server keeps for a time.
+func wholePayload(b *probe.Broker, v version) {
+	for _, c := range []struct {
+		path scenario.Path
+		keys []string
+	}{
+		{scenario.PathRetained, []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"}},
+		{scenario.PathQueued, []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}},
+	} {
+		It("brings a message with any bytes whole "+c.path.Name, v.ID("4.5", "binary-payload-unaltered", c.path.ID), v.Statement(c.keys...), func() {
+			m := scenario.Message(b)
+			m.Payload = scenario.BinaryPayload
+			Expect(c.path.Delivery(b, m).Payload).To(Equal(m.Payload), "the payload is what was published")
+		})
+	}
+}
+
+// offlineQueueLimit observes how much a server keeps for a client that is away.
+func offlineQueueLimit(b *probe.Broker, v version) {
+	It("tell how many messages wait for an absent client", v.ID("4.5", "offline-queue-limit"), Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		const published = 1200 // more than many servers let wait
+		which := scenario.DescribeNumbers(scenario.QueuedNumbers(b, published), published)
+		probe.ObserveChoice(v.prefix+"/4.5-waiting", which.Choice, "%s at QoS 1 wait for an absent client", which)
+	})
+}
+
+// interrupted is about a PUBLISH of which the server got but a part: the client
+// sends it again, with DUP 1.
+func interrupted(b *probe.Broker, v version) {
+	for _, qos := range []byte{1, 2} {
+		It(scenario.Digit(qos)+" takes a message with DUP 1 that had not come whole before", v.ID("4.5", "interrupted-publish-retransmitted", qosLevel(qos)), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+			id, topic := b.ClientID(), b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, qos)
+			pub := scenario.Resumable(b, "first", id)
+			open := wire.Publish{Topic: topic, QoS: qos, ID: 7, Payload: "cut off at first"}
+			whole := wire.Bytes(b.Version, open)
+			pub.SendBytes(whole[:len(whole)-1])
+			pub.Drop()
+
+			open.Dup = true
+			scenario.Resume(b, "again", id).Publish(open)
+
+			Expect(scenario.Distinct(sub, b.Connect("pub").SentinelAside(sub), 1)).To(HaveExactElements(open.Payload), "it is passed on")
+		})
+	}
+}

@@ -1,0 +1,150 @@
+package specs
+
+import (
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// messageOrdering holds the checks of section 4.6, Message ordering.
+func messageOrdering(b *probe.Broker, v version) {
+	Describe("4.6 Message ordering", func() {
+		ordering(b, v)
+		key := v.key("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order")
+		It("has what was open before what came later", v.ID("4.6", "in-flight-before-queued"), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
+			topic := b.Topic()
+			sub, resume := scenario.Offline(b, topic, 1)
+			pub := b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "0"})
+			sub.Unacknowledged()
+			sub.Drop()
+			for _, later := range scenario.Numbers(orderedMessages)[1:] {
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: later})
+			}
+
+			got := scenario.Payloads(scenario.Collected(resume("again"), pub.Sentinel(topic, 1), orderedMessages))
+			if len(got) < orderedMessages {
+				probe.Inconclusive("of %d messages %d came", orderedMessages, len(got))
+			}
+			probe.Warns(key).Expect(got).To(Equal(scenario.Numbers(orderedMessages)), "in the order of their publication")
+		})
+	})
+}
+
+func ordering(b *probe.Broker, v version) {
+	for _, c := range []struct {
+		qos   byte
+		other bool
+	}{{0, false}, {1, false}, {2, false}, {1, true}} {
+		from, name := scenario.Publisher(b, c.other)
+		It("of messages of one client, topic and QoS "+scenario.Digit(c.qos)+" is kept"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+			const n = 30
+			topic, qos := b.Topic(), c.qos
+			sub := b.Connect("sub").Subscribe(topic, qos)
+			pub := from().Connect("pub")
+			scenario.PublishNumbered(pub, topic, qos, n)
+
+			scenario.ExpectAllInOrder(scenario.Collected(sub, pub.Sentinel(topic, qos), n), n)
+		})
+	}
+
+	for _, c := range []struct {
+		qos   byte
+		other bool
+	}{{1, false}, {2, false}, {1, true}} {
+		from, name := scenario.Publisher(b, c.other)
+		It("of what waits for a client that is away is kept at QoS "+scenario.Digit(c.qos)+name, v.ID("4.6", "queued-order", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+			topic, qos := b.Topic(), c.qos
+			sub, resume := scenario.Offline(b, topic, qos)
+			sub.Disconnect()
+			pub := from().Connect("pub")
+			scenario.PublishNumbered(pub, topic, qos, orderedMessages)
+
+			again := resume("again")
+			scenario.ExpectAllInOrder(scenario.Collected(again, pub.Sentinel(topic, qos), orderedMessages), orderedMessages)
+		})
+	}
+
+	It("of what waits is kept where the window of a client that is back holds a part of it", v.ID("4.6", "queued-order-beyond-window"), Patient, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		n, window := 100, []probe.Option{} // in MQTT 3.1.1 the window is that of the server
+		if v.is5() {
+			n, window = 12, append(window, scenario.WithReceiveMaximum(3))
+		}
+		topic, id := b.Topic(), b.ClientID()
+		b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
+		scenario.PublishNumbered(b.Connect("pub"), topic, 1, n)
+
+		got := scenario.ReadOn(scenario.Resume(b, "again", id, window...), nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) >= n })
+		if came := scenario.ExpectInOrder(got, n); came < min(n, orderedMessages) { // a server may drop what is beyond its limit
+			probe.Inconclusive("only %d of %d messages came", came, n)
+		}
+	})
+
+	It("is kept on any topic, also through wildcards", v.ID("4.6", "wildcard-order"), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
+		const n = 20
+		base := b.Topic()
+		sub := b.Connect("sub").Subscribe(base+"/#", 1)
+		pub := b.Connect("pub")
+		for _, topic := range []string{base, base + "/one", base + "/a/ b/$c"} {
+			scenario.PublishNumbered(pub, topic, 1, n)
+			scenario.ExpectAllInOrder(scenario.Collected(sub, pub.Sentinel(topic, 1), n), n)
+		}
+	})
+
+	It("of open messages is kept when they are sent again", v.ID("4.6", "retransmission-order"), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
+		topic := b.Topic()
+		sub, resume := scenario.Offline(b, topic, 1)
+		scenario.PublishNumbered(b.Connect("pub"), topic, 1, orderedMessages)
+		sub.Unacknowledged()
+		sub.Ping()
+		sub.Drop()
+		open := scenario.Payloads(scenario.Delivered(sub)) // what was not sent yet is another matter
+		if len(open) < 2 {
+			probe.Unsupported("the broker has one delivery open at a time")
+		}
+
+		second := resume("second") // their order may hold once only
+		second.Unacknowledged()
+		second.Ping()
+		second.Drop()
+		again := resume("third")
+		got := []string{}
+		for len(got) < len(open) {
+			p := again.Unacknowledged()
+			if slices.Contains(open, p.Payload) && !slices.Contains(got, p.Payload) {
+				got = append(got, p.Payload)
+			}
+			again.Acknowledge(p)
+		}
+		scenario.OrderAssertions(b, "v311/MQTT-4.6.0-1").Expect(got).To(Equal(open), "in their first order")
+	})
+
+	It("of PUBREL is that of PUBREC", v.ID("4.6", "pubrel-order"), v.Statement("v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"), func() {
+		topic := b.Topic()
+		sub := b.Connect("sub").Subscribe(topic, 2)
+		scenario.PublishNumbered(b.Connect("pub"), topic, 2, 4)
+		open := append([]wire.Publish{sub.Unacknowledged()}, scenario.AfterPing(sub)...)
+		recs, ids := []wire.Packet{}, []uint16{}
+		for _, p := range open {
+			recs, ids = append(recs, wire.Ack{Type: wire.PUBREC, ID: p.ID}), append(ids, p.ID)
+		}
+
+		sub.Send(recs...)
+
+		got := []uint16{}
+		for range ids {
+			got = append(got, sub.Awaits(wire.PUBREL).Ack().ID)
+		}
+		scenario.OrderAssertions(b, "v311/MQTT-4.6.0-4").Expect(got).To(Equal(ids), "in the order of the PUBRECs")
+	})
+}
+
+// orderedMessages is a number of messages that a server without an order of its own, such
+// as one that keeps them in a hash table, does not bring in theirs by chance: five
+// it does half the time.
+const orderedMessages = 20

@@ -1,0 +1,180 @@
+package specs
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// sysTopics holds the checks of section 4.7.2 on the topics below $SYS.
+func sysTopics(b *probe.Broker, v version) {
+	Describe("4.7 Topics", func() {
+		serverTopics(b, v)
+		sysTopicChoices(b, v)
+	})
+}
+
+// serverTopics judges the topics that the server itself publishes on.
+func serverTopics(b *probe.Broker, v version) {
+	It("of the server on $SYS do not match #, +/# and +/...", v.ID("4.7.2", "sys-root-wildcard"), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+		list := scenario.RetainedSysTopics(b)
+		joins := b.Connect("joins").Subscribe("#", 0).Subscribe("+/#", 0)
+		for _, p := range scenario.SampleSysTopics(list) {
+			joins.Subscribe(scenario.FirstLevelWildcard(p.Topic), 0)
+		}
+		scenario.ExpectNoDollarTopics(joins.DeliveredBefore(b.Connect("end").SentinelAside(joins)), "#, +/# or +/...", scenario.Topics(list)...)
+	})
+
+	It("of the server on $SYS match filters that name it", v.ID("4.7.2", "sys-explicit-filter"), v.Statement(scenario.DollarFilterKeys...), func() {
+		for _, p := range scenario.SampleSysTopics(scenario.RetainedSysTopics(b)) {
+			above := p.Topic[:strings.LastIndex(p.Topic, "/")]
+			for _, filter := range []string{p.Topic, above + "/+", above + "/#"} {
+				sub := b.Connect("sub").Subscribe(filter, 0)
+				came := sub.AnswerWhere(scenario.OnTopic(p.Topic), wire.PUBLISH)
+				if !came.Came && !slices.Contains(scenario.Topics(scenario.SysMessages(b)), p.Topic) {
+					continue // the server has taken it away, such as that of a client that has left
+				}
+				probe.Warns(v.key(scenario.DollarFilterKeys...)).Expect(came).To(probe.BeA(wire.PUBLISH), "%s brings the message of %s", filter, p.Topic)
+			}
+		}
+	})
+
+	It("of the server on $SYS come to a client that subscribes to $SYS/# beside #", v.ID("4.7.2", "sys-filter-with-root-wildcard"), Serial, v.Statement(append(scenario.DollarFilterKeys, scenario.RootWildcardKeys...)...), func() {
+		list := scenario.Topics(scenario.RetainedSysTopics(b))
+		want, id := list[0], b.ClientID()
+		both := b.Connect("both", probe.ID(id), probe.Persistent).Subscribe("#", 0)
+		topics := func() []string { return scenario.Topics(both.DeliveredBefore(b.Connect("end").SentinelAside(both))) }
+		probe.For(v.key(scenario.RootWildcardKeys...)).Expect(topics()).NotTo(ContainElement(BeElementOf(list)), "# alone brings nothing that begins with $")
+		both.Subscribe("$SYS/#", 0)
+		brings := func(why string) {
+			GinkgoHelper()
+			probe.Warns(v.key(scenario.DollarFilterKeys...)).Expect(both.AnswerWhere(scenario.OnTopic(want), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), why)
+		}
+		brings("$SYS/# brings it beside #")
+		topics()
+		both.Unsubscribe("#")
+		both.Subscribe("$SYS/#", 0)
+		brings("$SYS/# brings it without #")
+		both.Unsubscribe("$SYS/#")
+		topics()          // the server may keep for the Session what it had for the client before
+		both.Disconnect() // what is on its way is lost with the connection, or comes again
+		both = scenario.Resume(b, "both again", id).Subscribe("#", 0)
+		got := both.DeliveredBefore(b.Connect("end").SentinelAside(both))
+		probe.For(v.key(scenario.RootWildcardKeys...)).Expect(got).NotTo(
+			ContainElement(And(HaveField("Topic", BeElementOf(list)), HaveField("Dup", false))), "without $SYS/# nothing that begins with $ comes")
+	})
+
+	matter := []string{"v311/4.7.3-case-sensitive", "v5/4.7.3-case-sensitive"}
+	It("of the server on $SYS do not match $sys/#", v.ID("4.7.2", "sys-case-sensitive"), v.Statement(matter...), func() {
+		list := scenario.Topics(scenario.RetainedSysTopics(b))
+		sub := b.Connect("sub").Subscribe("$sys/#", 0)
+		got := scenario.Topics(sub.DeliveredBefore(b.Connect("end").SentinelAside(sub)))
+		Expect(got).NotTo(ContainElement(BeElementOf(list)), "$sys is another name")
+	})
+
+	if !v.is5() { // there a server may have something for a new subscriber that is not retained
+		const first = "v311/MQTT-3.3.1-8"
+		It("of the server on $SYS have RETAIN 1 for a new subscription", v.ID("4.7.2", "sys-retain-set-on-subscribe"), v.Statement(first), func() {
+			b.Lacking("retain")
+			there := b.Connect("there").Subscribe("$SYS/#", 0)
+			scenario.Settle(b)
+			scenario.AfterPing(there)
+			list := scenario.SysMessages(b)
+			scenario.Settle(b)
+			live := scenario.Topics(scenario.AfterPing(there)) // these may have come because they are new
+			second := scenario.SysMessages(b)                  // what the server makes up for each SUBSCRIBE may differ
+			list = slices.DeleteFunc(list, func(p wire.Publish) bool {
+				same := func(q wire.Publish) bool { return q.Topic == p.Topic && q.Payload == p.Payload }
+				return !p.Retain && (slices.Contains(live, p.Topic) || !slices.ContainsFunc(second, same))
+			})
+			if len(list) == 0 {
+				probe.Unsupported("all messages on $SYS are new")
+			}
+			probe.Warns(first).Expect(list).To(HaveEach(HaveField("Retain", true)), "who was there before did not get them: they were retained")
+		})
+	}
+
+	live := []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"}
+	It("of the server on $SYS have RETAIN 0 when their value changes", v.ID("4.7.2", "sys-retain-cleared-on-update"), Timing, v.Statement(live...), func() {
+		b.Lacking("retain")
+		scenario.SysMessages(b)
+		sub := b.Connect("sub").Subscribe("$SYS/#", 0)
+		scenario.Sleep(b, 2.9)
+		sub.Ping()
+		changes := map[string][]wire.Publish{} // what came behind the retained message of a topic
+		often := false
+		for _, p := range sub.Pending() {
+			if _, stored := changes[p.Topic]; stored {
+				changes[p.Topic] = append(changes[p.Topic], p)
+			} else if p.Retain {
+				changes[p.Topic] = nil
+			}
+			often = often || len(changes[p.Topic]) > 1
+		}
+		// Whether one change falls into the time is chance, and a verdict is none.
+		if !often {
+			probe.Unsupported("nothing that is retained on $SYS changes each second")
+		}
+		for _, topic := range slices.Sorted(maps.Keys(changes)) {
+			Expect(changes[topic]).NotTo(ContainElement(HaveField("Retain", true)), "the subscription was there before the new values of %s", topic)
+		}
+	})
+}
+
+// sysTopicChoices looks at what the server publishes on $SYS, and at what
+// becomes of clients' messages there. They get no root wildcard to see
+// [dollarHidden].
+func sysTopicChoices(b *probe.Broker, v version) {
+	other := []string{"v311/4.7.2-dollar-other-use", "v5/4.7.2-dollar-other-use"}
+	It("tell whether the server publishes on $SYS", v.ID("4.7.2", "sys-topics-published"), v.Observation(other...), func() {
+		c := b.Connect("client")
+		if said, granted := scenario.RequestOutcome(c, scenario.SubscribePacket(c, "$SYS/#", 2)); !granted {
+			probe.ObserveChoice(v.key(other...), "rejected-"+said.Choice, "the filter $SYS/# is refused: %s", said)
+			return
+		}
+		first, ok := c.Within(b.Timeout/2, wire.PUBLISH).Packet.(wire.Publish)
+		if !ok {
+			probe.ObserveChoice(v.key(other...), "none", "no message comes on $SYS/# at once")
+			return
+		}
+		probe.ObserveChoice(v.key(other...), "published-"+qosLevel(first.QoS), "on $SYS/# there are messages at once, at QoS %d, on %s", first.QoS, scenario.DescribeTopicCount(scenario.SysMessages(b)))
+	})
+
+	It("tell what becomes of a client's message on $SYS", v.ID("4.7.2", "sys-client-publish"), v.Observation(scenario.DollarExchangeKeys...), func() {
+		topic := "$SYS/" + b.Topic()
+		sub := scenario.ExactSubscribers(b, topic)[0]
+		said, _ := scenario.TryPublish(b, wire.Publish{Topic: topic, QoS: 1, Payload: "stranger"})
+		passed := scenario.Gather(b, b.Connect("end"), 0, sub).Total() > 0
+		what := scenario.Either(passed, scenario.Observed{Choice: "forwarded", Text: "passed on"}, scenario.Observed{Choice: "not-forwarded", Text: "not passed on"})
+		probe.ObserveChoice(v.prefix+"/4.7.2-sys-publish", said.Choice+"-"+what.Choice, "a client's message on a $SYS topic of its own is %s, and %s", said, what)
+	})
+
+	It("tell whether a client can pose as the server on $SYS", v.ID("4.7.2", "sys-impersonation"), Serial, v.Observation(scenario.DollarExchangeKeys...), func() {
+		scenario.RequireExclusive(b, "would publish a false value on one of the broker's $SYS topics")
+		b.Lacking("retain")
+		own := scenario.RetainedSysTopics(b)[0]
+		sub := scenario.ExactSubscribers(b, own.Topic)[0]
+		said, _ := scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Payload: "posed"})
+		passed := scenario.ImpersonationDelivered(scenario.Gather(b, b.Connect("end"), 0, sub)[0])
+		if len(b.Variants) == 0 {
+			// What the server has retained is not ours to replace.
+			effect := scenario.DescribeSysAccess(passed, false, false)
+			probe.ObserveChoice(v.prefix+"/4.7.2-sys-pose", said.Choice+"-"+effect.Choice, "a client's message on a $SYS topic of the server is %s, and %s", said, effect)
+			return
+		}
+		defer scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Retain: true, Payload: own.Payload})
+		scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Retain: true, Payload: "posed"})
+		replaced := scenario.ImpersonationDelivered(scenario.OnlyRetained(scenario.Gather(b, b.Connect("end"), 0, scenario.ExactSubscribers(b, own.Topic)[0])[0]))
+		scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Retain: true})
+		deleted := len(scenario.OnlyRetained(scenario.Gather(b, b.Connect("end"), 0, scenario.ExactSubscribers(b, own.Topic)[0])[0])) == 0
+		effect := scenario.DescribeSysAccess(passed, replaced, deleted)
+		probe.ObserveChoice(v.prefix+"/4.7.2-sys-pose", said.Choice+"-"+effect.Choice, "a client's message on a $SYS topic of the server is %s, and %s", said, effect)
+	})
+}

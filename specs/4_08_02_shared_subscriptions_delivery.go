@@ -1,0 +1,281 @@
+package specs
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// sharedDelivery holds the checks of section 4.8.2 on QoS flows and the choice of a member.
+func sharedDelivery(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	Describe("4.8.2 Shared Subscriptions", func() {
+		BeforeEach(func() { b.Lacking("shared") })
+		sharedQoS(b, v)
+		begunShared(b, v)
+		refusedByMember(b, v)
+		offlineMembers(b, v)
+		sharedChoices(b, v)
+	})
+}
+
+// sharedQoS judges with what QoS, identifiers and RETAIN flag members get
+// their messages, and that joining brings none that are retained.
+func sharedQoS(b *probe.Broker, v version) {
+	It("deliver at no more than the QoS granted to the member", v.ID("4.8.2", "granted-qos-per-member"), v.Statement("v5/MQTT-4.8.2-3"), func() {
+		topic := b.Topic()
+		low, high := b.Connect("at QoS 0").Subscribe(scenario.SharedFilter("g", topic), 0), b.Connect("at QoS 1")
+		for _, p := range scenario.Distribute(b, topic, 4, 2, low).RequireSome()[0] {
+			Expect(p.QoS).To(Equal(byte(0)), "the only member was granted QoS 0")
+		}
+		high.Subscribe(scenario.SharedFilter("g", topic), 1)
+		granted := []byte{0, high.Granted(scenario.SharedFilter("g", topic))}
+		for i, list := range scenario.Distribute(b, topic, 10, 2, low, high).RequireSome() {
+			for _, p := range list {
+				Expect(p.QoS).To(Equal(granted[i]), "the member was granted QoS %d", granted[i])
+			}
+		}
+	})
+
+	It("deliver at the new QoS when a member subscribes again", v.ID("4.8.2", "granted-qos-after-resubscribe"), v.Statement("v5/MQTT-4.8.2-3"), func() {
+		topic := b.Topic()
+		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), 2).Subscribe(scenario.SharedFilter("g", topic), 0)
+		pub := b.Connect("pub")
+		for range 3 { // at QoS 0 one may be lost
+			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "message"})
+		}
+		Expect(c.Arrival()).To(probe.BePacket(HaveField("QoS", byte(0))), "the QoS granted last holds")
+	})
+
+	different := "v5/4.8.2-different-qos"
+	It("tell which QoS members of one group are granted", v.ID("4.8.2", "different-qos-granted"), v.Observation(different), func() {
+		filter := scenario.SharedFilter("g", b.Topic())
+		var codes []byte
+		for _, qos := range []byte{0, 1, 2} {
+			codes = append(codes, scenario.SubackCode(b.Connect("member"), filter, qos))
+		}
+		probe.ObserveChoice(different, scenario.CodesChoice(wire.SUBACK, codes...), scenario.GroupPrefix+"members that ask for QoS 0, 1 and 2 get the SUBACK codes %s", scenario.CodeList(codes, ", "))
+	})
+
+	for _, c := range []struct{ id, what, key string }{
+		{"new-group", "that is new brings no retained messages", "v5/3.8.4-no-retained-for-shared-new"},
+		{"existing-group", "that exists brings no retained messages", "v5/3.8.4-no-retained-for-shared-existing"},
+	} {
+		for _, handling := range []byte{0, 1} {
+			It(c.what+" with Retain Handling "+scenario.Digit(handling), v.ID("4.8.2", "no-retained", c.id, retainHandlingLevel(int(handling))), v.Statement(c.key, "v5/4.8.2-no-retained"), func() {
+				b.Lacking("retain")
+				topic := b.Topic()
+				scenario.KeptRetained(b, topic)
+				joins := b.Connect("joins")
+				members := []*probe.Client{joins}
+				if c.key == "v5/3.8.4-no-retained-for-shared-existing" {
+					members = append(members, scenario.Member(b, "first", scenario.SharedFilter("g", topic)))
+				}
+				joins.SubscribeWith(scenario.SubscribeRetainHandling(scenario.SharedFilter("g", topic), handling))
+				got := joins.DeliveredBefore(b.Connect("pub").SentinelAside(joins))
+				scenario.Distribute(b, topic, 2, 1, members...).RequireSome()
+				Expect(got).To(BeEmpty(), "no retained message comes")
+			})
+		}
+	}
+
+	id := "v5/3.3.4-subscription-id-shared"
+	It("carry the Subscription Identifier of the member", v.ID("4.8.2", "subscription-id-per-member"), v.Statement(id), func() {
+		b.Lacking("subscription-ids")
+		topic := b.Topic()
+		list := []*probe.Client{b.Connect("one"), b.Connect("two"), b.Connect("none")}
+		for i, c := range list {
+			c.SubscribeWith(scenario.SubscribeWithID(uint32((i+1)%3), scenario.SharedFilter("g", topic)))
+		}
+		for i, deliveries := range scenario.Distribute(b, topic, 12, 1, list...).RequireSome() {
+			for _, p := range deliveries {
+				Expect(scenario.SubscriptionIDs(p)).To(Equal([][]uint32{{1}, {2}, {}}[i]), "only the identifier of the client that gets the message")
+			}
+		}
+	})
+
+	It("carry each its own Subscription Identifier, beside a plain one", v.ID("4.8.2", "subscription-id-per-subscription"), v.Statement("v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-5", id), func() {
+		b.Lacking("subscription-ids")
+		topic := b.Topic()
+		c := b.Connect("client")
+		for i, filter := range []string{topic, scenario.SharedFilter("g", topic), scenario.SharedFilter("h", topic)} {
+			c.SubscribeWith(scenario.SubscribeWithID(uint32(i+1), filter))
+		}
+		got := scenario.DistributeCopies(b, topic, 1, 1, 3, c)
+		if got.Total() != 3 {
+			probe.Inconclusive("the set-up needs three copies, but %d came", got.Total())
+		}
+		// Whether a copy has those of the other subscriptions as well can be read either way.
+		Expect(scenario.AllSubscriptionIDs(got[0])).To(And(ContainElements(uint32(1), uint32(2), uint32(3)), HaveEach(BeNumerically("<=", 3))), "each identifier comes, and no other")
+		copies := [][]uint32{}
+		for _, p := range got[0] {
+			copies = append(copies, scenario.SubscriptionIDs(p))
+		}
+		own, err := ConsistOf(ContainElement(uint32(1)), ContainElement(uint32(2)), ContainElement(uint32(3))).Match(copies)
+		Expect(err).NotTo(HaveOccurred())
+		probe.For("v5/MQTT-3.3.4-5").Expect(own).To(BeTrue(), "each copy has the identifier of its own subscription, but the three have %v", copies)
+	})
+}
+
+// begunShared judges QoS 2 deliveries to a member that have begun.
+func begunShared(b *probe.Broker, v version) {
+	for _, pubrec := range []bool{false, true} {
+		stage := map[bool]string{false: "before PUBREC", true: "behind PUBREC"}[pubrec]
+		It("finish a QoS 2 delivery with the member that comes back, "+stage, v.ID("4.8.2", "qos2-completed-by-same-member", scenario.Either(pubrec, "after-pubrec", "before-pubrec")), v.Statement("v5/MQTT-4.8.2-4"), func() {
+			topic := b.Topic()
+			one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2)
+			taker, other, p := scenario.BegunByOne(b, one, two, topic, pubrec)
+			taker.Drop()
+			Expect(other.DeliveredBefore(b.Connect("pub").SentinelAside(other))).To(BeEmpty(), "the other member does not get the message")
+			again := scenario.Resume(b, "again", taker.ID())
+			if !pubrec {
+				a := again.Answer(wire.PUBLISH)
+				Expect(a).To(probe.BePacket(HaveField("Payload", "begun")), "the delivery continues with the member")
+				p = a.Publish()
+				again.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
+			}
+			Expect(again.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", p.ID)), "the delivery is completed")
+			again.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
+			Expect(other.DeliveredBefore(b.Connect("pub").SentinelAside(other))).To(BeEmpty(), "the other member does not get the message")
+		})
+
+		for _, e := range scenario.SessionEnds {
+			It("give a QoS 2 delivery that has begun, "+stage+", to nobody else when the Session ends "+e.Name, v.ID("4.8.2", "qos2-not-reassigned", scenario.Either(pubrec, "after-pubrec", "before-pubrec"), e.ID), timingOf(e, v.Statement("v5/MQTT-4.8.2-5")), func() {
+				topic := b.Topic()
+				one, two := e.Member(b, "one", scenario.SharedFilter("g", topic), 2), e.Member(b, "two", scenario.SharedFilter("g", topic), 2)
+				taker, other, _ := scenario.BegunByOne(b, one, two, topic, pubrec)
+				e.Happens(b, taker)
+				scenario.RequireSessionOver(b, taker)
+				Expect(other.DeliveredBefore(b.Connect("pub").SentinelAside(other))).To(BeEmpty(), "the other member does not get the message")
+			})
+		}
+	}
+}
+
+// refusedByMember judges messages that a member answers with an error.
+func refusedByMember(b *probe.Broker, v version) {
+	for _, qos := range []byte{1, 2} {
+		ack := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]
+		for _, code := range []byte{0x80, 0x83, 0x97} {
+			It("offer a message to nobody else that "+ack.String()+" refused with "+fmt.Sprintf("0x%02x", code), v.ID("4.8.2", "rejected-message-not-reassigned", scenario.PacketName(ack), codeLevel(code)), v.Statement("v5/MQTT-4.8.2-6"), func() {
+				topic := b.Topic()
+				one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), qos), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), qos)
+				pub := b.Connect("pub")
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "refused"})
+				taker, other, p := scenario.ReceivedByOne(b, one, two)
+				scenario.RequireSingleReceiver(b, other)
+				taker.Send(wire.Ack{Type: ack, ID: p.ID, Code: code})
+				taker.Ping()
+
+				Expect(scenario.Gather(b, pub, 0, taker, other).Total()).To(BeZero(), "neither member gets the message again")
+				taker.Drop()
+				again := scenario.Resume(b, "again", taker.ID())
+				Expect(scenario.Gather(b, pub, 0, again, other).Total()).To(BeZero(), "nor when the first comes back")
+			})
+		}
+	}
+}
+
+// offlineMembers judges what holds of members that are away, busy or gone,
+// whatever freedom the server uses.
+func offlineMembers(b *probe.Broker, v version) {
+	one := "v5/4.8.2-one-member-gets-it"
+	It("lose nothing while a member is away", v.ID("4.8.2", "no-loss-with-offline-member"), v.Statement(one), func() {
+		scenario.PublishWithOfflineMember(b, b.Topic(), 20).ExpectOnceEach(probe.For(one), 20, "one of two members was away")
+	})
+
+	It("lose nothing while the only member is away and another joins", v.ID("4.8.2", "no-loss-when-member-joins-offline-group"), v.Statement(one), func() {
+		scenario.PublishWithLateJoiner(b, b.Topic(), 10).ExpectOnceEach(probe.For(one), 10, "the only member was away")
+	})
+
+	It("send a busy member no more than its Receive Maximum", v.ID("4.8.2", "member-receive-maximum"), v.Statement("v5/MQTT-4.9.0-2"), func() {
+		open, rest := scenario.PublishWithBusyMember(b, b.Topic(), 20)
+		if rest == 0 {
+			probe.Unsupported("the member that takes one delivery at a time gets none at all")
+		}
+		Expect(open).To(BeNumerically("<=", 1), "the member takes one delivery at a time")
+	})
+
+	It("keep an unacknowledged QoS 1 message for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
+		Expect(scenario.InFlightReceiver(b)).NotTo(BeEmpty(), "the Session is stored: the message comes to one of the members")
+	})
+
+	after := "v5/4.8.2-qos1-redelivery-after-session-end"
+	for _, e := range scenario.SessionEnds {
+		It("give an unacknowledged QoS 1 message to another member when the Session ends "+e.Name, v.ID("4.8.2", "qos1-reassigned", e.ID), Patient, timingOf(e, v.Statement(after)), func() {
+			topic := b.Topic()
+			one, two := e.Member(b, "one", scenario.SharedFilter("g", topic), 1), e.Member(b, "two", scenario.SharedFilter("g", topic), 1)
+			gone, stays := scenario.EndSessionInFlight(b, one, two, topic, e)
+			a := stays.Within(e.Patience(b), wire.PUBLISH)
+			scenario.RequireSessionOver(b, gone)
+			if !a.Came { // some servers look whether a Session has expired when its client comes back
+				a = stays.Answer(wire.PUBLISH)
+			}
+			probe.Warns(after).Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "another member gets the message")
+		})
+	}
+
+	It("send what another member left open with DUP 0, and with its own identifiers", v.ID("4.8.2", "reassigned-dup-and-subscription-id"), Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
+		b.Lacking("subscription-ids")
+		topic := b.Topic()
+		one, two := b.Connect("one"), b.Connect("two")
+		one.SubscribeWith(scenario.SubscribeWithID(1, scenario.SharedFilter("g", topic)))
+		two.SubscribeWith(scenario.SubscribeWithID(2, scenario.SharedFilter("g", topic)))
+		_, stays := scenario.EndSessionInFlight(b, one, two, topic, scenario.SessionEnds[0])
+		got := scenario.Gather(b, b.Connect("pub"), 1, stays)[0]
+		if len(got) == 0 {
+			probe.Unsupported("nobody gets what a departed member left unacknowledged")
+		}
+		probe.Warns("v5/MQTT-3.3.1-3").Expect(got[0]).To(HaveField("Dup", false), "this member gets it for the first time")
+		probe.For("v5/3.3.4-subscription-id-shared").Expect(scenario.SubscriptionIDs(got[0])).To(
+			HaveExactElements(map[*probe.Client]uint32{one: 1, two: 2}[stays]), "the identifier of the member that gets it")
+	})
+
+	It("send what another member left open without its identifier", v.ID("4.8.2", "reassigned-without-subscription-id"), Patient, v.Statement("v5/3.3.4-subscription-id-shared"), func() {
+		b.Lacking("subscription-ids")
+		topic, pub := b.Topic(), b.Connect("pub")
+		one, _ := scenario.ConnectWithConnack(b, "one", probe.ID(b.ClientID()))
+		one.SubscribeWith(scenario.SubscribeWithID(7, scenario.SharedFilter("g", topic)))
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "1"})
+		one.Unacknowledged()
+		two := scenario.Member(b, "two", scenario.SharedFilter("g", topic))
+		scenario.SessionEnds[0].Happens(b, one)
+		got := scenario.Gather(b, pub, 1, two)[0]
+		if len(got) == 0 {
+			probe.Unsupported("nobody gets what a departed member left unacknowledged")
+		}
+		Expect(scenario.SubscriptionIDs(got[0])).To(BeEmpty(), "the member that gets it has subscribed without an identifier")
+	})
+
+	It("are nothing to the publisher: each message is acknowledged", v.ID("4.8.2", "publisher-acknowledged"), v.Statement("v5/MQTT-3.3.4-1"), func() { scenario.ExpectAlwaysAcknowledged(b) })
+	nobody := "v5/3.4.2.1-puback-pubrec-code-10"
+	It("are not said to be without a subscriber while the only member is away", v.ID("4.8.2", "offline-member-counts-as-subscriber"), v.Statement(nobody), func() {
+		topic := b.Topic()
+		away := scenario.Member(b, "away", scenario.SharedFilter("g", topic), probe.Persistent)
+		away.Disconnect()
+		pub := b.Connect("pub")
+		pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 9, Payload: "waits"})
+		a := pub.Answer(wire.PUBACK)
+		if !a.Came {
+			probe.Inconclusive("the publisher gets no PUBACK that could say so: %s", a.GomegaString())
+		}
+		scenario.Resume(b, "back", away.ID())
+		probe.Warns(nobody).Expect(a).To(probe.BePacket(HaveField("Code", Not(Equal(byte(0x10))))), "a member will get the message")
+	})
+}
+
+func sharedChoices(b *probe.Broker, v version) {
+	for _, f := range scenario.ShareChoices {
+		It("tell "+f.What, v.ID("4.8.2", "server-choice", f.ID), Patient, v.Observation(f.Key), func() {
+			seen := f.Look(b)
+			probe.ObserveChoice("v5/4.8.2-"+f.Name, seen.Choice, scenario.GroupPrefix+"%s", seen)
+		})
+	}
+}

@@ -1,0 +1,272 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// sharedMembership holds the checks of section 4.8.2 on joining and leaving a group.
+func sharedMembership(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	Describe("4.8.2 Shared Subscriptions", func() {
+		BeforeEach(func() { b.Lacking("shared") })
+		joining(b, v)
+		leaving(b, v)
+		members(b, v)
+
+		It("still have a member that comes back without subscribing", v.ID("4.8.2", "membership-resumed"), v.Statement("v5/MQTT-3.1.2-5", "v5/4.8.2-survives-creator"), func() {
+			topic := b.Topic()
+			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
+			for _, name := range []string{"second", "third"} {
+				c.Drop()
+				c = resume(name)
+				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to the " + name})
+				scenario.ExpectNext(c, "to the "+name, "the subscription is part of the Session")
+			}
+		})
+
+		It("send what waited for the only member, all of it", v.ID("4.8.2", "queued-for-only-member"), v.Statement("v5/MQTT-4.5.0-1"), func() {
+			topic := b.Topic()
+			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
+			c.Disconnect()
+			pub := b.Connect("pub")
+			scenario.PublishNumbered(pub, topic, 1, 3)
+			c = resume("again")
+			got := map[string]bool{}
+			for range 3 {
+				a := c.Answer(wire.PUBLISH)
+				Expect(a).To(probe.BeA(wire.PUBLISH), "each of the three comes")
+				p := a.Publish()
+				c.Acknowledge(p)
+				got[p.Payload] = true
+			}
+			Expect(got).To(HaveLen(3))
+			Expect(c).To(probe.BeAlive(), "the connection lasts")
+		})
+
+		It("send again what the only member has not acknowledged", v.ID("4.8.2", "retransmitted-to-only-member"), v.Statement("v5/MQTT-4.4.0-1"), func() {
+			topic := b.Topic()
+			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
+			c.Unacknowledged()
+			c.Drop()
+			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "sending it does not settle it")
+		})
+	})
+}
+
+// joining judges how Sessions become members of a Shared Subscription, and
+// that each is one only once.
+func joining(b *probe.Broker, v version) {
+	one := "v5/4.8.2-one-member-gets-it"
+	for _, qos := range []byte{1, 2} {
+		It("lose and double nothing at QoS "+scenario.Digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), v.Statement(one), func() {
+			topic := b.Topic()
+			filter := scenario.SharedFilter("g", topic)
+			names := []string{"one", "two", "three", "four"}
+			now := []*probe.Client{b.Connect("zero").Subscribe(filter, qos)}
+			for _, name := range names {
+				now = append(now, b.Connect(name).Subscribe(filter, qos))
+				scenario.Distribute(b, topic, 4, qos, now...).ExpectOnceEach(probe.For(one), 4, name+" has come")
+			}
+			for len(now) > 1 {
+				gone := now[0]
+				now = now[1:]
+				gone.Unsubscribe(filter)
+				scenario.Distribute(b, topic, 4, qos, append([]*probe.Client{gone}, now...)...).ExpectOnceEach(probe.For(one), 4, gone.Name()+" has gone")
+			}
+		})
+	}
+
+	It("lose and double nothing when members join while messages flow", v.ID("4.8.2", "join-during-traffic"), v.Statement(one), func() {
+		topic := b.Topic()
+		now, pub := []*probe.Client{}, b.Connect("pub")
+		for i, name := range []string{"one", "two", "three", "four"} {
+			now = append(now, scenario.Member(b, name, scenario.SharedFilter("g", topic)))
+			scenario.PublishBurst(pub, topic, 10*i+1, 10*i+11)
+		}
+		scenario.Gather(b, pub, 40, now...).ExpectOnceEach(probe.For(one), 40, "nobody has left")
+	})
+
+	twice := "v5/4.8.2-resubscribe-no-double"
+	It("count a member once that subscribes again", v.ID("4.8.2", "resubscribe-counts-once"), v.Statement(twice), func() {
+		topic := b.Topic()
+		filter := scenario.SharedFilter("g", topic)
+		c := scenario.Member(b, "client", filter).Subscribe(filter, 1).Subscribe(filter, 1)
+		scenario.Distribute(b, topic, 5, 1, c).ExpectOnceEach(probe.For(twice), 5, "three SUBSCRIBE, one member")
+		c.Unsubscribe(filter)
+		scenario.ExpectNobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", c)
+	})
+
+	It("keep a member that is away, and count it once when it subscribes again", v.ID("4.8.2", "resubscribe-after-resume"), v.Statement(twice, "v5/MQTT-3.1.2-5"), func() {
+		topic := b.Topic()
+		filter := scenario.SharedFilter("g", topic)
+		first := scenario.Member(b, "first", filter, probe.Persistent)
+		first.Disconnect()
+		again := scenario.Resume(b, "again", first.ID())
+		scenario.Distribute(b, topic, 3, 1, again).ExpectOnceEach(probe.For("v5/MQTT-3.1.2-5"), 3, "the member is back")
+		again.Subscribe(filter, 1)
+		scenario.Distribute(b, topic, 3, 1, again).ExpectOnceEach(probe.For(twice), 3, "the member subscribed again")
+		again.Unsubscribe(filter)
+		scenario.ExpectNobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", again)
+	})
+
+	It("keep a member one member when its connection is taken over", v.ID("4.8.2", "takeover-counts-once"), v.Statement(twice, one), func() {
+		topic := b.Topic()
+		filter := scenario.SharedFilter("g", topic)
+		first, other := scenario.Member(b, "first", filter, probe.Persistent), scenario.Member(b, "other", filter)
+		scenario.Distribute(b, topic, 4, 1, first, other)
+		again := scenario.Resume(b, "again", first.ID())
+		scenario.Gather(b, b.Connect("end"), 0, again) // what the last PUBACKs were for may come again
+		scenario.Distribute(b, topic, 10, 1, again, other).ExpectOnceEach(probe.For(one), 10, "two members")
+		again.Unsubscribe(filter)
+		got := scenario.Distribute(b, topic, 10, 1, again, other)
+		Expect(got.Payloads(0)).To(BeEmpty(), "the client is no longer a member")
+		got[1:].ExpectOnceEach(probe.For(twice), 10, "one member is left")
+	})
+
+	detach, survives := "v5/3.10.4-shared-detach", "v5/4.8.2-survives-creator"
+	It("outlive the member that made them", v.ID("4.8.2", "group-outlives-creator"), v.Statement(detach, survives), func() {
+		topic := b.Topic()
+		creator, heir := scenario.Member(b, "creator", scenario.SharedFilter("g", topic)), scenario.Member(b, "heir", scenario.SharedFilter("g", topic))
+		creator.Unsubscribe(scenario.SharedFilter("g", topic))
+		got := scenario.Distribute(b, topic, 10, 1, creator, heir)
+		Expect(got.Payloads(0)).To(BeEmpty(), "the client has left")
+		got[1:].ExpectOnceEach(probe.For(detach), 10, "the other member gets all")
+		heir.Unsubscribe(scenario.SharedFilter("g", topic))
+		scenario.ExpectNobodyGets(b, topic, "the last member has left", creator, heir)
+	})
+}
+
+// leaving judges how Sessions cease to be members, and what is left behind.
+func leaving(b *probe.Broker, v version) {
+	full, codes := "v5/4.8.2-unsubscribe-full-filter", "v5/3.11.3-unsuback-code-11"
+	It("are left by UNSUBSCRIBE with the whole filter, and no other", v.ID("4.8.2", "unsubscribe-needs-full-filter"), v.Statement(full, codes), func() {
+		topic := b.Topic()
+		c := scenario.Member(b, "client", scenario.SharedFilter("g", topic))
+		others := scenario.UnsubackCodes(c, topic, scenario.SharedFilter("h", topic), scenario.SharedFilter("g", topic+"/#"), scenario.SharedFilter("G", topic))
+		scenario.Distribute(b, topic, 3, 1, c).ExpectOnceEach(probe.For(full), 3, "the client is still a member")
+		code := scenario.UnsubackCodes(c, scenario.SharedFilter("g", topic))
+		scenario.ExpectNobodyGets(b, topic, "the member has left", c)
+		probe.Warns(codes).Expect(code).To(HaveExactElements(byte(0)), "there was a subscription")
+		probe.Warns(codes).Expect(others).To(HaveEach(byte(0x11)), "there was no such subscription")
+	})
+
+	end := "v5/4.8.2-leave-on-session-end"
+	for _, e := range scenario.SessionEnds {
+		It("are left by a Session that ends "+e.Name, v.ID("4.8.2", "membership-ends-with-session", e.ID), Patient, timingOf(e, v.Statement(end)), func() {
+			topic := b.Topic()
+			gone, stays := e.Member(b, "gone", scenario.SharedFilter("g", topic), 1), scenario.Member(b, "stays", scenario.SharedFilter("g", topic))
+			scenario.Distribute(b, topic, 4, 1, gone, stays)
+			e.Happens(b, gone)
+			got := e.PublishToRemaining(b, topic, 10, stays)
+			back := scenario.RequireSessionOver(b, gone)
+			if len(got.Lost(10)) > 0 && e.Late() { // it may have ended only just before the client came back
+				got = scenario.Distribute(b, topic, 10, 1, stays)
+			}
+			got.ExpectOnceEach(probe.For(end), 10, "one member is left")
+			came := scenario.Distribute(b, topic, 10, 1, back, stays)[0]
+			if len(came) > 0 { // that the member is gone may come round a little later
+				scenario.Settle(b)
+				came = scenario.Distribute(b, topic, 10, 1, back, stays)[0]
+			}
+			Expect(came).To(BeEmpty(), "the client is no longer a member when it comes back")
+		})
+	}
+
+	last := "v5/4.8.2-ends-with-last"
+	It("end with the last member, and take no more messages", v.ID("4.8.2", "group-ends-with-last-member"), v.Statement(last), func() {
+		topic := b.Topic()
+		filter := scenario.SharedFilter("g", topic)
+		one, two := scenario.Member(b, "one", filter), scenario.Member(b, "two", filter, probe.Persistent)
+		scenario.Distribute(b, topic, 4, 1, one, two)
+		one.Unsubscribe(filter)
+		two.Unsubscribe(filter)
+		scenario.Distribute(b, topic, 4, 1)
+		got := scenario.Gather(b, b.Connect("pub"), 0, one.Subscribe(filter, 1), two.Subscribe(filter, 1))
+		Expect(got.Total()).To(BeZero(), "what was published without a member comes to nobody")
+		Expect(scenario.Distribute(b, topic, 4, 1, one, two).Lost(4)).To(BeEmpty(), "the group is created anew")
+	})
+
+	It("end with the last Session, and what waited for it is deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), v.Statement(last), func() {
+		topic := b.Topic()
+		filter := scenario.SharedFilter("g", topic)
+		sole := scenario.Member(b, "sole", filter, probe.Persistent)
+		sole.Disconnect()
+		scenario.Distribute(b, topic, 4, 1)
+		b.Connect("clean", probe.ID(sole.ID())).Subscribe(b.Topic(), 0).Disconnect() // by then all nodes know of the end
+		joins := scenario.Member(b, "joins", filter)
+		Expect(scenario.Gather(b, b.Connect("pub"), 0, joins).Total()).To(BeZero(), "what waited for the last member is deleted")
+		scenario.Distribute(b, topic, 4, 1, joins).ExpectOnceEach(probe.For(last), 4, "the new group")
+	})
+}
+
+// members judges requests that name several filters, shared and plain.
+func members(b *probe.Broker, v version) {
+	It("and plain filters stand in one SUBSCRIBE, each with an outcome of its own", v.ID("4.8.2", "mixed-subscribe"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1"), func() {
+		topic := b.Topic()
+		c := b.Connect("client")
+		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{
+			{Filter: scenario.SharedFilter("g", topic+"/a"), QoS: 0}, {Filter: topic + "/b", QoS: 1}, {Filter: scenario.SharedFilter("h", topic+"/c"), QoS: 0}}})
+		pub := b.Connect("pub")
+		for i, t := range []string{"/a", "/b", "/c"} {
+			for range scenario.Tries(byte(i % 2)) {
+				pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
+			}
+			// A message at QoS 1 may come twice to a subscription at QoS 0.
+			a := c.AnswerWhere(scenario.HasPayload(t), wire.PUBLISH)
+			Expect(a).To(probe.BePacket(HaveField("QoS", byte(i%2))), "%s is subscribed to", t)
+			c.Acknowledge(a.Publish())
+		}
+	})
+
+	It("and plain filters are made beside one that is refused", v.ID("4.8.2", "mixed-subscribe-with-invalid-filter"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"), func() {
+		topic := b.Topic()
+		c := b.Connect("client")
+		c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{
+			{Filter: scenario.SharedFilter("g", topic+"/a"), QoS: 1}, {Filter: topic + "/b", QoS: 1}, {Filter: "$share//" + topic, QoS: 1}}})
+		a := c.Answer(wire.SUBACK)
+		ack, _ := a.Packet.(wire.Suback)
+		switch {
+		case a.Closed:
+			probe.Unsupported("the broker closes the connection because of one of the filters")
+		case len(ack.Codes) != 3:
+			probe.Inconclusive("the set-up needs a SUBACK with three codes, but %s", a.GomegaString())
+		case max(ack.Codes[0], ack.Codes[1]) >= 0x80:
+			probe.Unsupported("the broker does not grant the other filters: SUBACK 0x%02x", ack.Codes)
+		}
+		pub := b.Connect("pub")
+		for _, t := range []string{"/a", "/b"} {
+			for range scenario.Tries(min(ack.Codes[0], ack.Codes[1])) {
+				pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
+			}
+			came := c.AnswerWhere(scenario.HasPayload(t), wire.PUBLISH)
+			if came.Closed {
+				probe.Unsupported("the broker closes the connection because of one of the filters")
+			}
+			Expect(came).To(probe.BeA(wire.PUBLISH), "%s is subscribed to: SUBACK says so", t)
+			c.Acknowledge(came.Publish())
+		}
+		probe.Reaction("v5/MQTT-4.8.2-1").Expect(ack.Codes[2]).To(BeNumerically(">=", 0x80), "a ShareName has at least one character")
+	})
+
+	It("and plain filters stand in one UNSUBSCRIBE, each with a code of its own", v.ID("4.8.2", "mixed-unsubscribe"), v.Statement("v5/MQTT-3.11.3-1", "v5/3.11.3-unsuback-code-11"), func() {
+		topic := b.Topic()
+		c := scenario.Member(b, "client", scenario.SharedFilter("g", topic)).Subscribe(topic+"/plain", 1)
+		held, absent := scenario.UnsubackCodes(c, topic+"/plain")[0], scenario.UnsubackCodes(c, topic+"/plain")[0]
+		if held == absent {
+			probe.Unsupported("the broker answers with 0x%02x whether there was a subscription or not", held)
+		}
+		c.Subscribe(topic+"/plain", 1)
+		got := scenario.UnsubackCodes(c, scenario.SharedFilter("h", topic), scenario.SharedFilter("g", topic), topic, topic+"/plain")
+		probe.Warns("v5/3.11.3-unsuback-code-11").Expect(got).To(ConsistOf(absent, held, absent, held), "two of the filters were not held")
+		Expect(got).To(HaveExactElements(absent, held, absent, held), "a code for each filter in its place")
+		scenario.ExpectNobodyGets(b, topic, "the group is left", c)
+	})
+}

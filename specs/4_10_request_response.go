@@ -1,0 +1,33 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// requestResponse holds the checks of section 4.10, Request / Response.
+func requestResponse(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	It("4.10 brings a request to who answers, and the answer back", v.ID("4.10", "request-response"), v.Statement("v5/4.10-request-response"), func() {
+		request, answers := b.Topic("request"), b.Topic("answers")
+		asks := b.Connect("asks").Subscribe(answers, 1)
+		replies := b.Connect("replies").Subscribe(request, 1)
+		for _, data := range []string{"first", "second"} {
+			asks.Publish(wire.Publish{Topic: request, QoS: 1, Payload: "what?", Properties: wire.Properties{
+				{ID: wire.ResponseTopic, Str: answers}, {ID: wire.CorrelationData, Bin: []byte(data)}}})
+			got := replies.Delivery().Properties
+			to, _ := got.First(wire.ResponseTopic)
+			about, _ := got.First(wire.CorrelationData)
+			Expect(to.Str).To(Equal(answers), "the request says where the response goes")
+			replies.Publish(wire.Publish{Topic: to.Str, QoS: 1, Payload: "that", Properties: wire.Properties{about}})
+
+			Expect(scenario.PropertyValues(asks.Delivery().Properties, wire.CorrelationData)).To(Equal(scenario.PropertyValues(wire.Properties{{ID: wire.CorrelationData, Bin: []byte(data)}}, wire.CorrelationData)), "the response says which request it belongs to")
+		}
+	})
+}

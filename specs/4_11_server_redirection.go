@@ -1,0 +1,45 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// serverRedirection holds the checks of section 4.11, Server redirection.
+func serverRedirection(b *probe.Broker, v version) {
+	if !v.is5() {
+		return
+	}
+	Describe("4.11 Server redirection", func() {
+		It("may turn clients away that connect", v.ID("4.11", "redirect-on-connect"), v.Observation("v5/4.11-server-reference", "v5/3.2.2.2-connack-code-9c"), func() {
+			moved := b.Either("redirects")
+			c := moved.Open("client")
+			c.Send(moved.ConnectPacket())
+			a := c.Answer(wire.CONNACK)
+			ack, ok := a.Packet.(wire.Connack)
+			if !ok {
+				probe.Inconclusive("no CONNACK in the set-up")
+			}
+			to := scenario.DescribeRedirect(ack.Code, ack.Properties)
+			probe.ObserveChoice("v5/4.11-server-reference", to.Choice, "a client that connects is %s", to)
+		})
+
+		It("may send clients away when the server goes down", v.ID("4.11", "redirect-on-shutdown"), Serial, v.Observation("v5/3.14.2.1-disconnect-code-9d", "v5/3.14.2.1-disconnect-code-8b"), func() {
+			if b.Restart == nil {
+				probe.SkipFor("needs a way to restart the broker: --start")
+			}
+			c := b.Connect("client")
+			if err := b.Restart(false); err != nil {
+				probe.SkipFor("the broker was not restarted: %v", err)
+			}
+			bye, _ := c.Answer(wire.DISCONNECT).Packet.(wire.Disconnect)
+			to := scenario.DescribeRedirect(bye.Code, bye.Properties)
+			probe.ObserveChoice("v5/3.14.2.1-disconnect-code-9d", to.Choice, "a client that is connected is %s", to)
+			end := scenario.HowEnded(c)
+			probe.ObserveChoice("v5/3.14.2.1-disconnect-code-8b", end.Choice, "when the server goes down: %s", end)
+		})
+	})
+}

@@ -1,0 +1,237 @@
+package specs
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// webSocket holds the checks of section 6, WebSocket.
+func webSocket(b *probe.Broker, v version) {
+	Describe("6 WebSocket", func() {
+		textFrames(b, v)
+		frameBorders(b, v)
+		subprotocols(b, v)
+		uri := []string{"v311/6-uri-no-impact", "v5/6-uri-no-impact"}
+		It("serves a client whose URI has a query like any other", v.ID("6", "uri-query"), v.Statement(uri...), func() {
+			ws := b.OverWebSocket()
+			topic := b.Topic()
+			ws.Connect("twin").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "without"})
+			c, refused := ws.WithQuery("mqttcheck=1").OpenOrRefused("client")
+			if c == nil {
+				probe.Unsupported("the broker offers no WebSocket at a URI with a query: %s", refused)
+			}
+
+			c.Send(ws.ConnectPacket())
+
+			probe.Warns(v.key(uri...)).Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "the query of the URI means nothing to MQTT")
+		})
+
+		keys := []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"}
+		It("takes a packet in one frame, whatever its size", v.ID("6", "frame-sizes"), v.Statement(keys...), func() {
+			ws := b.OverWebSocket()
+			topic := b.Topic()
+			sub, pub := ws.Connect("sub").Subscribe(topic, 0), ws.Connect("pub")
+			most := int(pub.Limit(wire.MaximumPacketSize, 1<<20))
+			for _, n := range []int{124, 125, 126, 127, 128, 1023, 1024, 4095, 4096, 4097, 10_240, 65_534, 65_535, 65_536, 65_537, 70_000} {
+				if n <= most {
+					scenario.ExpectFrameAccepted(ws, pub, sub, scenario.SizedPublish(b, topic, n))
+				}
+			}
+		})
+
+		It("takes frames whose headers arrive in pieces", v.ID("6", "split-frame-header"), v.Statement(keys...), func() {
+			slow := func(packet []byte) wire.WSFrame { return wire.WSFrame{Op: wire.OpBinary, Slow: true, Payload: packet} }
+			judge := probe.Warns(v.key(keys...)) // what a frame is, RFC 6455 says, and not MQTT
+			ws := b.OverWebSocket()
+			twin, c := ws.Connect("twin"), ws.Open("client")
+			c.SendFrames(slow(wire.Bytes(b.Version, ws.ConnectPacket())))
+			judge.Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeTrue(), "CONNECT is accepted")
+			ping, pingreq := wire.WSFrame{Op: wire.OpPing, Payload: []byte("ping")}, scenario.BinaryFrame(wire.Bytes(b.Version, wire.Pingreq{}))
+			pinging := ws.Connect("twin with PING")
+			pinging.SendFrames(ping, pingreq)
+			if pinging.Answer(wire.PINGRESP).Came { // else it is the matter of another check
+				ping.Slow = true
+				c.SendFrames(ping, pingreq)
+				judge.Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "what follows a PING frame is read")
+			}
+			for _, n := range []int{100, 200, 65_600} { // headers of 6, 8 and 14 bytes
+				if n > int(twin.Limit(wire.MaximumPacketSize, 1<<20)) {
+					break
+				}
+				packets := scenario.Concat(scenario.SizedPublish(b, b.Topic(), n), wire.Bytes(b.Version, wire.Pingreq{}))
+				twin.SendFrames(scenario.BinaryFrame(packets))
+				if !twin.Answer(wire.PINGRESP).Came {
+					break // a server need not take frames of any size
+				}
+				c.SendFrames(slow(packets))
+				judge.Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "a frame of %d bytes is read", len(packets))
+			}
+		})
+	})
+}
+
+// textFrames are about what travels in text frames: packets whose bytes are all
+// ASCII, so that nothing else is wrong with the frame.
+func textFrames(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"}
+	It("closes the connection on CONNECT in a text frame", v.ID("6", "connect-in-text-frame"), v.Statement(keys...), func() {
+		ws := b.OverWebSocket()
+		ws.Connect("twin")
+		packet := ws.ConnectPacket()
+		packet.Username, packet.Password = nil, nil
+		c := ws.Open("client")
+
+		c.SendFrames(wire.WSFrame{Op: wire.OpText, Payload: wire.Bytes(v.Version, packet)})
+
+		judge := probe.Reaction(v.key(keys...))
+		judge.Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), "it is not read as MQTT: no success CONNACK")
+		judge.Expect(c).To(probe.BeClosed(), "a text frame closes the connection")
+	})
+
+	It("closes the connection on a later text frame", v.ID("6", "publish-in-text-frame"), v.Statement(keys...), func() {
+		ws := b.OverWebSocket()
+		topic := b.Topic()
+		sub := ws.Connect("sub").Subscribe(topic, 0)
+		c := ws.Connect("client")
+		c.Publish(wire.Publish{Topic: topic, Payload: "binary"})
+		Expect(sub.Delivery()).To(HaveField("Payload", "binary"))
+
+		c.SendFrames(wire.WSFrame{Op: wire.OpText, Payload: wire.Bytes(v.Version, wire.Publish{Topic: topic, Payload: "text"})})
+
+		probe.Reaction(v.key(keys...)).Expect(c).To(probe.BeClosed(), "a text frame closes the connection")
+		Expect(sub.DeliveredBefore(ws.Connect("later").Sentinel(topic, 0))).NotTo(ContainElement(HaveField("Payload", "text")), "it is not read as MQTT")
+	})
+}
+
+// frameBorders are about packets that do not end where frames do.
+func frameBorders(b *probe.Broker, v version) {
+	keys := v.Statement("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2")
+	It("takes packets in frames of one byte each", v.ID("6", "one-byte-frames"), Timing, keys, func() {
+		ws := b.OverWebSocket()
+		topic := b.Topic()
+		c := ws.Connect("client")
+
+		c.SendSplit(scenario.SubscribeBytes(b, topic, 1), 1)
+		Expect(c.Answer(wire.SUBACK)).To(probe.BeA(wire.SUBACK), "SUBSCRIBE is accepted")
+		for range 3 { // at QoS 0 one may be lost
+			c.SendSplit(wire.Bytes(v.Version, wire.Publish{Topic: topic, Payload: "in pieces"}), 1)
+		}
+		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "in pieces")), "PUBLISH is accepted")
+	})
+
+	It("takes several packets in one frame", v.ID("6", "multiple-packets-per-frame"), keys, func() {
+		ws := b.OverWebSocket()
+		topic := b.Topic()
+		c := ws.Connect("client").Subscribe(topic, 0)
+
+		// A server may take longer to subscribe than to pass a message on: that has a
+		// subscription of its own. At QoS 0 one message may be lost.
+		second := wire.Publish{Topic: topic, Payload: "second"}
+		c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: b.Topic()}}}, second, second, second, wire.Pingreq{})
+
+		Expect(c.Answer(wire.SUBACK)).To(probe.BeA(wire.SUBACK), "the first packet of the frame is accepted")
+		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "second")), "the second is accepted")
+		Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the last is accepted")
+	})
+
+	It("takes the end of a packet and the beginning of the next in one frame", v.ID("6", "packets-across-frames"), keys, func() {
+		c, topic, packets := scenario.ThreeMessages(b)
+		third := len(packets) / 3
+
+		scenario.ExpectAllDelivered(Default, c, topic, scenario.BinaryFrame(packets[:third-2]), scenario.BinaryFrame(packets[third-2:2*third+2]), scenario.BinaryFrame(packets[2*third+2:]))
+	})
+
+	// That a message may have several frames is said by RFC 6455 (5.4), and not by MQTT.
+	fragmented := probe.Warns(v.key("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"))
+	It("takes a packet from a message of several frames", v.ID("6", "fragmented-message"), keys, func() {
+		c, topic, packets := scenario.ThreeMessages(b)
+
+		scenario.ExpectAllDelivered(fragmented, c, topic, scenario.Fragments(packets, 5)...)
+	})
+
+	It("takes a packet with control frames between its parts", v.ID("6", "control-frames-within-packet"), keys, func() {
+		ping, pong := wire.WSFrame{Op: wire.OpPing, Payload: []byte("p")}, wire.WSFrame{Op: wire.OpPong}
+		c, topic, packets := scenario.ThreeMessages(b)
+		c.SendFrames(ping, pong)
+		c.Ping() // control frames between packets are borne
+		third := len(packets) / 3
+
+		scenario.ExpectAllDelivered(Default, c, topic, scenario.BinaryFrame(packets[:4]), ping, pong, scenario.BinaryFrame(packets[4:third+4]), ping, scenario.BinaryFrame(packets[third+4:]))
+	})
+
+	It("takes a packet from a message of several frames with control frames between them", v.ID("6", "control-frames-between-fragments"), keys, func() {
+		c, topic, packets := scenario.ThreeMessages(b)
+		parts := scenario.Fragments(packets, 5)
+		begun := []wire.WSFrame{parts[0], {Op: wire.OpPing, Payload: []byte("p")}, parts[1], {Op: wire.OpPong}}
+
+		scenario.ExpectAllDelivered(fragmented, c, topic, append(begun, parts[2:]...)...)
+	})
+}
+
+// subprotocols are about the handshake.
+func subprotocols(b *probe.Broker, v version) {
+	keys := []string{"v311/MQTT-6.0.0-4", "v5/MQTT-6.0.0-4"}
+	for _, c := range []struct {
+		id      string
+		what    string
+		offered []string
+	}{
+		{"only", "mqtt", []string{"mqtt"}},
+		{"last", "mqtt behind another name", []string{"x-other", "mqtt"}},
+		{"first", "mqtt before another name", []string{"mqtt", "x-other"}},
+	} {
+		It("answers a client that offers "+c.what+" with the subprotocol mqtt", v.ID("6", "subprotocol-selected", c.id), v.Statement(keys...), func() {
+			ws := b.OverWebSocket()
+			client, refused := ws.Offering(c.offered...).OpenOrRefused("client")
+			judge := probe.For(v.key(keys...))
+			if len(c.offered) > 1 {
+				judge = probe.Warns(v.key(keys...)) // then no name is picked at all
+			}
+			judge.Expect(refused).To(BeEmpty(), "the handshake succeeds")
+			judge = probe.For(v.key(keys...))
+			if client.Subprotocol() == "" {
+				judge = probe.Warns(v.key(keys...)) // the statement speaks of the name that is returned
+			}
+			judge.Expect(client.Subprotocol()).To(Equal("mqtt"), "the subprotocol is mqtt")
+
+			client.Send(ws.ConnectPacket())
+
+			Expect(client.Answer(wire.CONNACK)).To(probe.BeA(wire.CONNACK), "the connection carries MQTT")
+		})
+	}
+
+	It("picks no name that is not mqtt", v.ID("6", "unknown-subprotocol"), v.Statement(keys...), func() {
+		ws := b.OverWebSocket()
+		ws.Connect("twin")
+		client, refused := ws.Offering("x-other").OpenOrRefused("client")
+		if refused != "" {
+			return
+		}
+		if name := client.Subprotocol(); name != "" && name != "mqtt" {
+			client.Send(ws.ConnectPacket())
+			if !client.Within(b.Timeout, wire.CONNACK).Came {
+				probe.Unsupported("a client that does not offer mqtt is given another protocol, %s", name)
+			}
+			Expect(name).To(Equal("mqtt"), "MQTT is served under no other name")
+		}
+	})
+
+	It("does as it likes with a client that offers no subprotocol", v.ID("6", "no-subprotocol"), v.Observation(keys...), func() {
+		ws := b.OverWebSocket()
+		client, refused := ws.Offering().OpenOrRefused("client")
+		if refused != "" {
+			probe.ObserveChoice(v.key(keys...), "rejected", "a WebSocket without the subprotocol mqtt is refused")
+			return
+		}
+		client.Send(ws.ConnectPacket())
+		if client.Within(b.Timeout, wire.CONNACK).Came {
+			probe.ObserveChoice(v.key(keys...), "accepted", "a WebSocket without the subprotocol mqtt is served")
+		} else {
+			probe.ObserveChoice(v.key(keys...), "no-answer", "a WebSocket without the subprotocol mqtt is opened and not served")
+		}
+	})
+}

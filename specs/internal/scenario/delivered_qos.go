@@ -1,0 +1,59 @@
+package scenario
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// QoSPair are the QoS of a publication and of a subscription.
+type QoSPair struct{ Published, Granted byte }
+
+// ExpectIfDelivered judges a message that need not come.
+func (l QoSPair) ExpectIfDelivered(b *probe.Broker, got []wire.Publish) {
+	GinkgoHelper()
+	for _, p := range got {
+		Expect(p.QoS).To(Equal(min(l.Published, l.Granted)), "published at QoS %d, granted QoS %d", l.Published, l.Granted)
+	}
+	if len(got) > 0 {
+		l.expectNoRepeat(b, got[1:], false)
+	}
+}
+
+// ExpectOnce judges whether a message that a client has got comes to it again,
+// though nothing was lost: not when the delivery is at QoS 2, nor by way of being
+// sent again in MQTT 5.0. One that was published at QoS 2 should not, and one at
+// QoS 0 comes at most once. Of QoS 1 more is not said, and of a retained message
+// a copy may come because it was published as well.
+func (l QoSPair) ExpectOnce(b *probe.Broker, sub *probe.Client, first probe.Answer, from *probe.Broker, retained bool) {
+	GinkgoHelper()
+	p := first.Publish()
+	sub.Acknowledge(p)
+	l.expectNoRepeat(b, Rest(sub, from, p.Topic), retained)
+}
+
+// expectNoRepeat is ExpectOnce for what has come behind the first copy.
+func (l QoSPair) expectNoRepeat(b *probe.Broker, more []wire.Publish, retained bool) {
+	GinkgoHelper()
+	key := keyOf(b, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")
+	switch delivered := min(l.Published, l.Granted); {
+	case delivered == 2 && !retained:
+		Expect(more).To(BeEmpty(), "a message at QoS 2 comes once")
+	case delivered == 2, delivered == 0 && l.Published != 1:
+		probe.Warns(key).Expect(more).To(BeEmpty(), "published at QoS %d, granted QoS %d: it comes once", l.Published, l.Granted)
+	case b.V5():
+		probe.For("v5/MQTT-4.4.0-1").Expect(more).NotTo(ContainElement(HaveField("Dup", true)), "nothing is sent again while the connection lasts")
+	}
+}
+
+// QoSPairs returns all pairs.
+func QoSPairs() (list []QoSPair) {
+	for _, published := range []byte{0, 1, 2} {
+		for _, granted := range []byte{0, 1, 2} {
+			list = append(list, QoSPair{published, granted})
+		}
+	}
+	return list
+}

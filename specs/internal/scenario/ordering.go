@@ -1,0 +1,94 @@
+package scenario
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// ExpectAllInOrder asserts that n numbered messages came in their order. That some are lost is
+// the matter of other checks.
+func ExpectAllInOrder(list []wire.Publish, n int) {
+	GinkgoHelper()
+	if came := ExpectInOrder(list, n); came < n {
+		probe.Inconclusive("only %d of %d messages came", came, n)
+	}
+}
+
+// ExpectInOrder asserts that those of n numbered messages that came did so in their order,
+// and returns how many there are.
+func ExpectInOrder(list []wire.Publish, n int) int {
+	GinkgoHelper()
+	got := Payloads(list)
+	came := slices.DeleteFunc(Numbers(n), func(number string) bool { return !slices.Contains(got, number) })
+	Expect(got).To(Equal(came), "the messages come in their order")
+	return len(came)
+}
+
+// OrderAssertions grades the order of what a server sends again: MQTT 3.1.1 binds the
+// server, MQTT 5.0 names the client only and is read as advice.
+func OrderAssertions(b *probe.Broker, key311 string) Gomega {
+	if b.V5() {
+		return probe.Warns("v5/4.6-server-resend-order")
+	}
+	return probe.For(key311)
+}
+
+// QueuedNumbers publishes n messages while a subscriber is away and returns the numbers of
+// those that it gets on its return. A server may also end the Session.
+func QueuedNumbers(b *probe.Broker, n int) []int {
+	GinkgoHelper()
+	topic, id := b.Topic(), b.ClientID()
+	b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
+	for from := 0; from < n; from += 100 {
+		b.KeepsToFilters()
+		PublishBurst(b.Connect("pub"), topic, from, from+100) // each client may send so many in a second
+	}
+	again, start := b.Connect("again", probe.ID(id), probe.Persistent), time.Now()
+	came := map[int]bool{} // at QoS 1 a message may come twice
+	// Some look only now and then for what waits. A sentinel may overtake it, or find the
+	// queue full.
+	for wait := 3 * b.Timeout; len(came) < n; wait = b.Timeout / 4 {
+		a := again.Within(wait, wire.PUBLISH)
+		if !a.Came && !a.Closed { // a round trip tells a broker that stood still from one that has no more
+			again.LetPassOn(b.Timeout)
+			a = again.Within(b.Timeout/8, wire.PUBLISH)
+		}
+		if !a.Came {
+			break
+		}
+		again.Acknowledge(a.Publish())
+		came[numberOf(a.Publish())] = true
+		if time.Since(start) > 5*b.Timeout {
+			probe.Unsupported("the broker takes longer than %s to send what waited", 5*b.Timeout)
+		}
+	}
+	return slices.Sorted(maps.Keys(came))
+}
+
+// DescribeNumbers tells in words which of so many numbered messages came, by round numbers: one
+// more or less may have been on its way.
+func DescribeNumbers(came []int, published int) Observed {
+	const about = 50
+	n := (len(came) + about/2) / about * about
+	// A few that are lost are no limit of the queue.
+	choice := func(part string) string { return Either(n >= published, "all", part) }
+	switch {
+	case len(came) == published:
+		return Observed{"all", fmt.Sprintf("all of %d messages", published)}
+	case len(came) < about/2:
+		return Observed{"none", fmt.Sprintf("next to none of %d messages", published)}
+	case came[len(came)-1] < len(came)+about:
+		return Observed{choice("oldest"), fmt.Sprintf("the first %d or so of %d messages", n, published)}
+	case came[0] >= published-len(came)-about:
+		return Observed{choice("newest"), fmt.Sprintf("the last %d or so of %d messages", n, published)}
+	}
+	return Observed{choice("some"), fmt.Sprintf("some %d of %d messages", n, published)}
+}

@@ -1,0 +1,159 @@
+package scenario
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// SmallPacketLimit is a Maximum Packet Size that leaves room for CONNACK and for the
+// topics of the suite, and whose packets have a Remaining Length of one byte.
+const SmallPacketLimit = 120
+
+// WithMaximumPacketSize announces a Maximum Packet Size in CONNECT.
+func WithMaximumPacketSize(n int) probe.Option {
+	return probe.Properties(wire.Property{ID: wire.MaximumPacketSize, Int: uint32(n)})
+}
+
+// SmallPayload and large are payloads below and above SmallPacketLimit.
+const SmallPayload = "small"
+
+// ExpectWithinPacketSize asserts that no packet on a connection is larger than a limit.
+func ExpectWithinPacketSize(c *probe.Client, limit int) {
+	GinkgoHelper()
+	for _, r := range c.History() {
+		Expect(len(r.Raw)).To(BeNumerically("<=", limit), "%s is not larger than the Maximum Packet Size", r.Type)
+	}
+}
+
+// SizeOf returns the size of the first packet of a kind on a connection.
+func SizeOf(c *probe.Client, kind wire.Type) int {
+	GinkgoHelper()
+	for _, r := range c.History() {
+		if r.Type == kind {
+			return len(r.Raw)
+		}
+	}
+	probe.Inconclusive("there is no %s", kind)
+	return 0
+}
+
+// PayloadLengthFor publishes a message and returns the length of the payload with
+// which its delivery would have a certain size.
+func PayloadLengthFor(size int, pub, sub *probe.Client, topic string, qos byte) int {
+	GinkgoHelper()
+	pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: SmallPayload})
+	a := sub.Arrival()
+	if !a.Came {
+		probe.Inconclusive("the set-up needs a small message, but %s", a.GomegaString())
+	}
+	return len(SmallPayload) + size - len(a.Raw)
+}
+
+// A SizedRoute brings messages along one path, each on a level of its own below one topic.
+// They are measured on that path: a server may add on one what it does not on another.
+type SizedRoute struct {
+	Path     Path
+	From, To *probe.Broker
+	Topic    string
+}
+
+func (r SizedRoute) Deliver(level, payload string, announces ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	m := wire.Publish{Topic: r.Topic + level, QoS: 1, Payload: payload}
+	return r.Path.DeliverObserved(Transfer{From: r.From, To: r.To, Message: m, ConnectOptions: announces})
+}
+
+// DeliverUntilLater is Deliver up to where the message or a later one has come. That a server ends the
+// connection instead is the matter of other checks.
+func (r SizedRoute) DeliverUntilLater(level, payload string, announces ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	sub := r.Deliver(level, payload, announces...)
+	r.To.Connect("end").Publish(wire.Publish{Topic: r.Topic + level, QoS: 1, Payload: SmallPayload})
+	if a := sub.Arrival(); !a.Closed {
+		Needed(a, r.Topic+level)
+	}
+	return sub
+}
+
+// Size returns the size of the packet in which a payload comes.
+func (r SizedRoute) Size(level, payload string, announces ...probe.Option) int {
+	GinkgoHelper()
+	a := r.Deliver(level, payload, announces...).Arrival()
+	if got := Needed(a, r.Topic+level); got.Payload != payload {
+		probe.Inconclusive("the set-up needs the message %q, but %s came", payload, got)
+	}
+	return len(a.Raw)
+}
+
+// WithPacketLimit returns a broker with a Maximum Packet Size in CONNACK that is soon
+// reached: the one under test, or a variant.
+func WithPacketLimit(b *probe.Broker) (*probe.Broker, int) {
+	GinkgoHelper()
+	for _, candidate := range []func() *probe.Broker{
+		func() *probe.Broker { return b },
+		func() *probe.Broker { return b.Variant("small-packets") },
+	} {
+		small := candidate()
+		if n := small.Connect("asking").Limit(wire.MaximumPacketSize, 0); n > 0 && n <= 1<<20 {
+			return small, int(n)
+		}
+	}
+	probe.Unsupported("CONNACK has no Maximum Packet Size of at most a megabyte")
+	return nil, 0
+}
+
+// PublishOfSize returns a PUBLISH at QoS 1 of a certain size.
+func PublishOfSize(size int, v wire.Version, topic string) wire.Publish {
+	p := wire.Publish{Topic: topic, QoS: 1, ID: 99}
+	for n := max(0, size-len(topic)-16); len(wire.Bytes(v, p)) < size; n++ {
+		p.Payload = Filler(n)
+	}
+	return p
+}
+
+// ExpectOversizedRejected asserts that a packet above the limit of the server ends the
+// connection and reaches nobody.
+func ExpectOversizedRejected(b *probe.Broker, key string, codes []byte, broken func(topic string, limit int) wire.Packet) {
+	GinkgoHelper()
+	small, limit := WithPacketLimit(b)
+	topic := b.Topic()
+	watch, sub, pub := small.Bystander(), small.Connect("sub").Subscribe(topic, 1), small.Connect("pub")
+	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "valid twin"})
+	AwaitNext(sub, "valid twin")
+
+	pub.SendBytes(wire.Bytes(b.Version, broken(topic, limit)))
+
+	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "the server ends the connection")
+	probe.Reaction(key).Expect(sub.DeliveredBefore(small.Connect("later").Sentinel(topic, 1))).To(BeEmpty(), "it is not delivered")
+	adviseCode(pub, key, codes...)
+	watch.Unharmed()
+}
+
+// MinimalPacketSize returns the size of the largest packet that a client got, counted
+// without the properties that may be left out.
+func MinimalPacketSize(c *probe.Client) int {
+	largest := 0
+	for _, r := range c.History() {
+		size := len(r.Raw)
+		for _, p := range wire.PropertiesOf(r.Packet) {
+			if p.ID == wire.ReasonString || p.ID == wire.UserProperty {
+				size -= p.Size()
+			}
+		}
+		largest = max(largest, size)
+	}
+	return largest
+}
+
+// SizedPublish is a PUBLISH of n bytes, n being more than its topic takes.
+func SizedPublish(b *probe.Broker, topic string, n int) []byte {
+	for payload := n - len(topic); ; payload-- {
+		raw := wire.Bytes(b.Version, wire.Publish{Topic: topic, Payload: LongText(payload-3) + "end"})
+		if len(raw) <= n {
+			return raw
+		}
+	}
+}

@@ -1,0 +1,285 @@
+package scenario
+
+import (
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// A Path is a way in which a message comes to a subscriber. What the text says
+// of deliveries holds along all of them: the spec of such a rule is written
+// once and run along each path to which it applies.
+type Path struct {
+	ID          string // its level in the id of a check
+	Name        string // ends the name of a spec
+	only5       bool   // subscribers of MQTT 3.1.1 have no such path
+	Will        bool   // the message is a will, which may come late
+	deliverFunc func(j Transfer) *probe.Client
+}
+
+// MayLose tells whether a message need not come along a path: what is retained at
+// QoS 0 may be dropped [section 3.3.1.3], and what is to be delivered at QoS 0 need
+// not wait for an absent client [sections 3.1.2.4, 4.1].
+func (p Path) MayLose(l QoSPair) bool {
+	return p.Name == PathRetained.Name && l.Published == 0 || p.Name == PathQueued.Name && min(l.Published, l.Granted) == 0
+}
+
+// Deliver brings a message on its way and returns the subscriber: the next
+// PUBLISH that it gets is the delivery.
+func (p Path) Deliver(j Transfer) *probe.Client {
+	GinkgoHelper()
+	if j.Message.QoS > 0 {
+		j.From.Lacking("qos" + Digit(j.Message.QoS))
+	}
+	return p.deliverFunc(j)
+}
+
+// DeliverObserved is Deliver up to where an onlooker has got the message: for rules by which the
+// subscriber may get nothing, or not yet.
+func (p Path) DeliverObserved(j Transfer) *probe.Client {
+	GinkgoHelper()
+	looks := Observer(j.To, j.Message.Topic)
+	sub := p.Deliver(j)
+	if !p.Will {
+		Sees(j.To, looks, slices.Repeat([]string{j.Message.Payload}, j.messages())...)
+		return sub
+	}
+	for range j.messages() { // that a will comes promptly is only advised
+		Needed(looks.WithinWhere(j.To.Seconds(LateSeconds)+j.To.Timeout, HasPayload(j.Message.Payload), wire.PUBLISH), j.Message.Topic)
+	}
+	looks.Drop()
+	return sub
+}
+
+// Delivery is Deliver for a publisher and a subscriber of one version, and returns
+// the delivery: it is known by its topic, which no other message has.
+func (p Path) Delivery(b *probe.Broker, message wire.Publish) wire.Publish {
+	GinkgoHelper()
+	return p.DeliveryBetween(b, b, message)
+}
+
+// DeliveryBetween is Delivery for a publisher and a subscriber of any versions.
+func (p Path) DeliveryBetween(from, to *probe.Broker, message wire.Publish) wire.Publish {
+	GinkgoHelper()
+	sub := p.Deliver(Transfer{From: from, To: to, Message: message})
+	a := sub.WithinWhere(to.Timeout/8, OnTopic(message.Topic), wire.PUBLISH)
+	if !a.Came {
+		to.KeepsToFilters()
+		a = sub.AnswerWhere(OnTopic(message.Topic), wire.PUBLISH)
+	}
+	got := Needed(a, message.Topic)
+	sub.Acknowledge(got)
+	return got
+}
+
+// A Transfer is a message and the two sides between which it goes.
+type Transfer struct {
+	From, To       *probe.Broker     // the broker in the version of each side
+	Message        wire.Publish      // with a Topic Name of its own, at QoS 1 or 2
+	Subscription   wire.Subscription // its options; the path has the filter
+	RequestedQoS   *byte             // the QoS of the subscription; nil for that of the message
+	Identifier     uint32            // the Subscription Identifier; 0 for none
+	ConnectOptions []probe.Option    // of the connection on which the delivery comes
+	Twice          bool              // a second such message follows; not where it replaces the first
+	meanwhile      func()            // runs while the message lies in the server, on the paths where it does
+}
+
+// subscribe connects the subscriber and subscribes.
+func (j Transfer) subscribe(filter string, options ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	s := j.Subscription
+	s.Filter, s.QoS = filter, j.Message.QoS
+	if j.RequestedQoS != nil {
+		s.QoS = *j.RequestedQoS
+	}
+	c := j.To.Connect("sub", options...)
+	request := SubscribeWithID(j.Identifier)
+	request.Subscriptions = []wire.Subscription{s}
+	c.SubscribeWith(request)
+	return c
+}
+
+// publish connects the publisher and publishes the message.
+func (j Transfer) publish() {
+	GinkgoHelper()
+	pub := j.From.Connect("pub")
+	for range j.messages() {
+		pub.Publish(j.Message)
+	}
+}
+
+// messages is how often the message is published.
+func (j Transfer) messages() int {
+	if j.Twice {
+		return 2
+	}
+	return 1
+}
+
+func (j Transfer) whileStored() {
+	if j.meanwhile != nil {
+		j.meanwhile()
+	}
+}
+
+// queuedFor has the message published while the subscriber of a filter is away.
+func (j Transfer) queuedFor(filter string) *probe.Client {
+	GinkgoHelper()
+	id := j.To.ClientID()
+	j.subscribe(filter, probe.ID(id), probe.Persistent).Disconnect()
+	j.publish()
+	j.whileStored()
+	return Resume(j.To, "again", id, j.ConnectOptions...)
+}
+
+// PublishAsWill has the message published as the will of a client.
+func (j Transfer) PublishAsWill() {
+	GinkgoHelper()
+	m := j.Message
+	for range j.messages() {
+		j.From.Connect("client", probe.WithWill(wire.Will{
+			Topic: m.Topic, Payload: []byte(m.Payload), QoS: m.QoS, Retain: m.Retain, Properties: m.Properties,
+		})).Drop()
+	}
+}
+
+// The paths by name, for rules that hold along some of them only.
+var (
+	PathLive          = Path{ID: "live", Name: "that is delivered at once", deliverFunc: deliverLive}
+	PathRetained      = Path{ID: "retained", Name: "that was retained", deliverFunc: deliverRetained}
+	PathQueued        = Path{ID: "queued", Name: "that waited for an absent client", deliverFunc: deliverQueued}
+	PathRetransmitted = Path{ID: "retransmitted", Name: "that is sent again", deliverFunc: deliverRetransmitted}
+	PathWill          = Path{ID: "will", Name: "that is a will", deliverFunc: deliverWill, Will: true}
+	PathShared        = Path{ID: "shared", Name: "for a shared subscription", deliverFunc: deliverShared, only5: true}
+)
+
+// These are two ways one behind the other, for rules that may hold on each and not on both.
+var (
+	PathRetainedWill = Path{ID: "retained-will", Name: "that is a will and was retained", deliverFunc: deliverRetainedWill, Will: true}
+	PathQueuedWill   = Path{ID: "queued-will", Name: "that is a will and waited for an absent client", deliverFunc: deliverQueuedWill, Will: true}
+)
+
+// PathQueuedShared may bring nothing: a server need not keep messages for a group of
+// which nobody is there.
+var PathQueuedShared = Path{ID: "queued-shared", Name: "that waited in a shared subscription whose member was absent", deliverFunc: deliverQueuedShared, only5: true}
+
+// SinglePaths are the single ways.
+var SinglePaths = []Path{PathLive, PathRetained, PathQueued, PathRetransmitted, PathWill, PathShared}
+
+// Paths returns the paths to a subscriber of a version, but for some.
+func Paths(b *probe.Broker, but ...Path) []Path {
+	var list []Path
+	for _, p := range SinglePaths {
+		left := p.only5 && !b.V5() || slices.ContainsFunc(but, func(x Path) bool { return x.Name == p.Name })
+		if !left {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+func deliverLive(j Transfer) *probe.Client {
+	GinkgoHelper()
+	sub := j.subscribe(j.Message.Topic, j.ConnectOptions...)
+	j.publish()
+	return sub
+}
+
+func deliverRetained(j Transfer) *probe.Client {
+	GinkgoHelper()
+	j.From.Lacking("retain")
+	j.To.Lacking("retain")
+	j.Message.Retain = true
+	Settled(j.From, j.From.Connect("pub"), j.Message)
+	j.whileStored()
+	return j.subscribe(j.Message.Topic, j.ConnectOptions...)
+}
+
+func deliverQueued(j Transfer) *probe.Client {
+	GinkgoHelper()
+	return j.queuedFor(j.Message.Topic)
+}
+
+func deliverRetransmitted(j Transfer) *probe.Client {
+	GinkgoHelper()
+	id := j.To.ClientID()
+	sub := j.subscribe(j.Message.Topic, probe.ID(id), probe.Persistent)
+	j.publish()
+	sub.Unacknowledged()
+	if j.Twice {
+		sub.Ping() // time for the second, which a server may as well hold back behind the first
+	}
+	sub.Drop()
+	j.whileStored()
+	return Resume(j.To, "again", id, j.ConnectOptions...)
+}
+
+func deliverWill(j Transfer) *probe.Client {
+	GinkgoHelper()
+	sub := j.subscribe(j.Message.Topic, j.ConnectOptions...)
+	j.PublishAsWill()
+	return sub
+}
+
+func deliverRetainedWill(j Transfer) *probe.Client {
+	GinkgoHelper()
+	j.From.Lacking("retain")
+	j.Message.Retain = true
+	looks := Observer(j.From, j.Message.Topic)
+	j.PublishAsWill()
+	Sees(j.From, looks, j.Message.Payload)
+	Findable(j.From, j.Message)
+	j.whileStored()
+	return j.subscribe(j.Message.Topic, j.ConnectOptions...)
+}
+
+func deliverQueuedWill(j Transfer) *probe.Client {
+	GinkgoHelper()
+	id := j.To.ClientID()
+	j.subscribe(j.Message.Topic, probe.ID(id), probe.Persistent).Disconnect()
+	looks := Observer(j.From, j.Message.Topic)
+	j.PublishAsWill()
+	Sees(j.From, looks, j.Message.Payload)
+	j.whileStored()
+	return Resume(j.To, "again", id, j.ConnectOptions...)
+}
+
+func deliverShared(j Transfer) *probe.Client {
+	GinkgoHelper()
+	j.To.Lacking("shared")
+	sub := j.subscribe(SharedFilter("g", j.Message.Topic), j.ConnectOptions...)
+	j.publish()
+	return sub
+}
+
+func deliverQueuedShared(j Transfer) *probe.Client {
+	GinkgoHelper()
+	j.To.Lacking("shared")
+	return j.queuedFor(SharedFilter("g", j.Message.Topic))
+}
+
+// InOtherVersion returns the broker spoken to in the other version; the spec is
+// unsupported where the broker does not offer that.
+func InOtherVersion(b *probe.Broker) *probe.Broker {
+	GinkgoHelper()
+	other := b.In(wire.V5)
+	if b.V5() {
+		other = b.In(wire.V311)
+	}
+	if b.Offered != nil && !b.Offered[probe.Prefix(other.Version)] {
+		probe.Unsupported("the broker does not offer the other version of MQTT")
+	}
+	return other
+}
+
+// Publisher returns the broker as a publisher of its own or the other version speaks to it, to
+// be called in a spec, and what then ends the name of the spec.
+func Publisher(b *probe.Broker, other bool) (from func() *probe.Broker, name string) {
+	if other {
+		return func() *probe.Broker { return InOtherVersion(b) }, ", from a publisher of the other version"
+	}
+	return func() *probe.Broker { return b }, ""
+}

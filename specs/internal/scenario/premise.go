@@ -1,0 +1,17 @@
+package scenario
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// RequireExclusive skips the check where other clients may be using the broker. It comes
+// first in a check that needs a Client Identifier, or publishes on a topic, that
+// is not the run's own; harm says what that would do to them.
+func RequireExclusive(b *probe.Broker, harm string) {
+	GinkgoHelper()
+	if !b.Exclusive {
+		probe.SkipFor("%s: give --exclusive if nobody else uses the broker", harm)
+	}
+}

@@ -1,0 +1,112 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// ExpectPropertyAtQoS asserts that a property comes with a message at a QoS.
+func ExpectPropertyAtQoS(b *probe.Broker, qos byte, sent wire.Property) {
+	GinkgoHelper()
+	m := Message(b, sent)
+	m.QoS = qos
+	got := PathLive.Delivery(b, m)
+	Expect(PropertyValues(got.Properties, sent.ID)).To(ContainElements(PropertyValues(wire.Properties{sent}, sent.ID)), "published at QoS %d", qos)
+}
+
+// PropertyValues returns the values of every property with the identifier, for
+// comparison.
+func PropertyValues(ps wire.Properties, id wire.PropertyID) []string {
+	list := []string{}
+	for _, p := range ps.Every(id) {
+		switch id {
+		case wire.CorrelationData:
+			list = append(list, string(p.Bin))
+		case wire.ContentType, wire.ResponseTopic:
+			list = append(list, p.Str)
+		case wire.UserProperty:
+			list = append(list, fmt.Sprintf("%q=%q", p.Pair[0], p.Pair[1]))
+		default:
+			list = append(list, fmt.Sprint(p.Int))
+		}
+	}
+	return list
+}
+
+// UserProperties returns those User Properties of a delivery that the publisher sent
+// as well: nothing forbids a server to add some of its own.
+func UserProperties(delivered, sent wire.Properties) []string {
+	known := PropertyValues(sent, wire.UserProperty)
+	return slices.DeleteFunc(PropertyValues(delivered, wire.UserProperty), func(s string) bool { return !slices.Contains(known, s) })
+}
+
+// ForwardedProperties are properties that have to reach every subscriber as they are.
+var ForwardedProperties = []struct {
+	What, Key string
+	Sent      wire.Property
+}{
+	{"Payload Format Indicator", "v5/MQTT-3.3.2-4", wire.Property{ID: wire.PayloadFormatIndicator, Int: 1}},
+	{"Response Topic", "v5/MQTT-3.3.2-15", wire.Property{ID: wire.ResponseTopic, Str: "mqttcheck/réponse//1 "}},
+	{"Correlation Data", "v5/MQTT-3.3.2-16", wire.Property{ID: wire.CorrelationData, Bin: []byte("\x00\xff\x80 \xc0\x80\xed\xa0\x80")}},
+	{"Content Type", "v5/MQTT-3.3.2-20", wire.Property{ID: wire.ContentType, Str: "Text/X-Test; charset=\"utf-8\" ✓"}},
+}
+
+// UnsortedUserProperties are User Properties in an order that is neither that of their names
+// nor that of their values, and does not keep equal names together.
+var UnsortedUserProperties = wire.Properties{
+	UserProperty("b", "2"), UserProperty("a", "1"), UserProperty("c", "9"), UserProperty("b", "1"), UserProperty("A", "5"), UserProperty("c", "0"), UserProperty("aa", "3"), UserProperty("a", "0"),
+}
+
+// PropertiesLostOn sends a message with every property along a path and names those that do not
+// come, or not as they were.
+func PropertiesLostOn(b *probe.Broker, p Path) (lost []string) {
+	GinkgoHelper()
+	sent := slices.Concat(UnsortedUserProperties, wire.Properties{{ID: wire.MessageExpiryInterval, Int: 3600}})
+	for _, u := range ForwardedProperties {
+		sent = append(sent, u.Sent)
+	}
+	got := p.Delivery(b, Message(b, sent...)).Properties
+	for _, u := range ForwardedProperties {
+		if !slices.Equal(PropertyValues(got, u.Sent.ID), PropertyValues(sent, u.Sent.ID)) {
+			lost = append(lost, u.What)
+		}
+	}
+	if len(PropertyValues(got, wire.MessageExpiryInterval)) != 1 {
+		lost = append(lost, "Message Expiry Interval")
+	}
+	if whole, _ := ConsistOf(PropertyValues(sent, wire.UserProperty)).Match(UserProperties(got, sent)); !whole {
+		lost = append(lost, "User Properties")
+	}
+	return lost
+}
+
+// PublishBytes is a PUBLISH to a topic below the given one, as bytes.
+func PublishBytes(b *probe.Broker, topic string, properties ...wire.Property) []byte {
+	return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/broken", QoS: 1, ID: 9, Payload: "broken", Properties: properties})
+}
+
+// SingleMessageProperties are the properties that a message has at most once, with two values.
+var SingleMessageProperties = []struct {
+	wire.Property
+	Other              wire.Property
+	InPublish, InAWill string
+}{
+	{wire.Property{ID: wire.PayloadFormatIndicator, Int: 1}, wire.Property{ID: wire.PayloadFormatIndicator, Int: 0},
+		"v5/3.3.2.3.2-publish-payload-format-indicator-twice", "v5/3.1.3.2.3-will-payload-format-indicator-twice"},
+	{MessageExpiry(60), MessageExpiry(70),
+		"v5/3.3.2.3.3-publish-message-expiry-interval-twice", "v5/3.1.3.2.4-will-message-expiry-interval-twice"},
+	{wire.Property{ID: wire.ResponseTopic, Str: "mqttcheck/one"}, wire.Property{ID: wire.ResponseTopic, Str: "mqttcheck/two"},
+		"v5/3.3.2.3.5-publish-response-topic-twice", "v5/3.1.3.2.6-will-response-topic-twice"},
+	{wire.Property{ID: wire.CorrelationData, Bin: []byte("one")}, wire.Property{ID: wire.CorrelationData, Bin: []byte("two")},
+		"v5/3.3.2.3.6-publish-correlation-data-twice", "v5/3.1.3.2.7-will-correlation-data-twice"},
+	{wire.Property{ID: wire.ContentType, Str: "one"}, wire.Property{ID: wire.ContentType, Str: "two"},
+		"v5/3.3.2.3.9-publish-content-type-twice", "v5/3.1.3.2.5-will-content-type-twice"},
+	{wire.Property{ID: wire.WillDelayInterval, Int: 60}, wire.Property{ID: wire.WillDelayInterval, Int: 70},
+		"", "v5/3.1.3.2.2-will-will-delay-interval-twice"},
+}

@@ -1,0 +1,126 @@
+package scenario
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// ExpectMalformedConnectRejected asserts that a broken CONNECT, sent as raw bytes on a
+// new connection, ends it: in MQTT 3.1.1 with no CONNACK at all
+// [v311/MQTT-3.1.4-1], in MQTT 5.0 after one that refuses or none.
+func ExpectMalformedConnectRejected(b *probe.Broker, key, why string, raw []byte) {
+	GinkgoHelper()
+	ack := ExpectConnectRejected(b, key, why, raw)
+	if !b.V5() {
+		probe.Reaction("v311/MQTT-3.1.4-1").Expect(ack).NotTo(probe.BeA(wire.CONNACK), why+": the connection ends without a CONNACK")
+	}
+}
+
+// ExpectConnectRejected asserts that a CONNECT is not accepted, in whatever form, and
+// returns the answer.
+func ExpectConnectRejected(b *probe.Broker, key, why string, raw []byte) probe.Answer {
+	GinkgoHelper()
+	c := b.Open("client")
+	c.SendBytes(raw)
+	ack := c.Answer(wire.CONNACK)
+	probe.Reaction(key).Expect(ack).NotTo(probe.BeSuccess(), why+": no success CONNACK")
+	probe.Reaction(key).Expect(c).To(probe.BeClosed(), why+": the server closes")
+	probe.Reaction(key).Expect(c.Within(0, wire.CONNACK)).NotTo(probe.BeSuccess(), why+": no success CONNACK")
+	return ack
+}
+
+// ExpectPublishRejected publishes a valid message and then the bytes of a broken one
+// to a topic, and asserts that the broken one ends the connection and reaches
+// nobody.
+func ExpectPublishRejected(b *probe.Broker, key, why string, broken func(topic string) []byte) {
+	GinkgoHelper()
+	expectMessageRejected(b, key, why, broken, false)
+}
+
+// ExpectTopicRejected is ExpectPublishRejected for a topic that is a legal string and no legal topic: in
+// MQTT 5.0 an acknowledgement with the code of an error says so as well.
+func ExpectTopicRejected(b *probe.Broker, key, why string, broken func(topic string) []byte) {
+	GinkgoHelper()
+	expectMessageRejected(b, key, why, broken, b.V5())
+}
+
+func expectMessageRejected(b *probe.Broker, key, why string, broken func(topic string) []byte, orInWords bool) {
+	GinkgoHelper()
+	topic := b.Topic()
+	sub := b.Connect("sub").Subscribe(topic+"/#", 1)
+	pub, watch := b.Connect("pub"), b.Bystander()
+	pub.Publish(wire.Publish{Topic: topic + "/valid", QoS: 1, Payload: "valid twin"})
+	AwaitNext(sub, "valid twin")
+
+	pub.SendBytes(broken(topic))
+
+	said, ok := wire.Ack{}, false
+	if orInWords {
+		said, ok = pub.Within(b.Timeout, wire.PUBACK, wire.PUBREC).Packet.(wire.Ack)
+	}
+	if !ok || said.Code < 0x80 {
+		probe.Reaction(key).Expect(pub).To(probe.BeClosed(), why)
+	}
+	probe.Reaction(key).Expect(sub.DeliveredBefore(b.Connect("later").Sentinel(topic+"/valid", 1))).To(BeEmpty(), "it is not delivered")
+	watch.Unharmed()
+}
+
+// ExpectSubscribeRejected asserts that the bytes of a broken SUBSCRIBE end the
+// connection and that nothing is granted; a SUBACK of nothing but failures
+// ahead of the close is let pass.
+func ExpectSubscribeRejected(b *probe.Broker, key, why string, broken []byte) {
+	GinkgoHelper()
+	watch := b.Bystander()
+	c := b.Connect("client").Subscribe(b.Topic("valid"), 1)
+
+	c.SendBytes(broken)
+
+	probe.Reaction(key).Expect(c).To(probe.BeClosed(), why)
+	twin := true
+	for _, r := range c.History() {
+		if ack, ok := r.Packet.(wire.Suback); ok && twin {
+			twin = false // its SUBACK comes first
+		} else if ok {
+			probe.Reaction(key).Expect(ack.Codes).To(HaveEach(BeNumerically(">=", 0x80)), "nothing is granted")
+		}
+	}
+	watch.Unharmed()
+}
+
+// ExpectPacketRejected asserts that broken bytes end the connection of an ordinary
+// client, on which a PINGREQ was answered before, and leave a bystander
+// unharmed; what binds the server grades it.
+func ExpectPacketRejected(b *probe.Broker, key, why string, broken []byte) {
+	GinkgoHelper()
+	watch := b.Bystander()
+	c := b.Connect("client")
+	c.Ping()
+
+	c.SendBytes(broken)
+
+	probe.Reaction(key).Expect(c).To(probe.BeClosed(), why)
+	watch.Unharmed()
+}
+
+// ExpectNotAccepted asserts that a broken CONNECT is refused or not answered, and
+// ends the connection.
+func ExpectNotAccepted(b *probe.Broker, judge Gomega, why string, p wire.Connect) {
+	GinkgoHelper()
+	c := b.Open("client")
+	c.Send(p)
+	judge.Expect(IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), why+": no success CONNACK")
+	judge.Expect(c).To(probe.BeClosed(), why+": the server closes")
+}
+
+// ExpectWillPropertiesRejected asserts that a CONNECT with broken Will Properties is not
+// accepted, where one with proper ones is.
+func ExpectWillPropertiesRejected(b *probe.Broker, judge Gomega, why string, proper, broken wire.Properties) {
+	GinkgoHelper()
+	w := wire.Will{Topic: b.Topic("will"), Payload: []byte("gone"), Properties: proper}
+	b.Connect("twin", probe.WithWill(w)).Disconnect()
+	w.Properties = broken
+	ExpectNotAccepted(b, judge, why, b.ConnectPacket(probe.WithWill(w)))
+}

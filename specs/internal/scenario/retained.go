@@ -1,0 +1,246 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// PublishRetained publishes a message with RETAIN 1.
+func PublishRetained(c *probe.Client, topic string, qos byte, payload string) {
+	GinkgoHelper()
+	c.Publish(Retained(topic, qos, payload))
+}
+
+// Welcome subscribes a new client and returns what the retained store has for
+// the filter, up to a sentinel on a topic that the filter matches.
+func Welcome(b *probe.Broker, filter string, qos byte, sentinel string) []wire.Publish {
+	GinkgoHelper()
+	c := b.Connect("later").Subscribe(filter, qos)
+	c.Ping() // the sentinel has another publisher: it could overtake
+	return c.DeliveredBefore(b.Connect("end").Sentinel(sentinel, 1))
+}
+
+// ExpectNotRetained asserts that nothing is retained on a topic, or soon will be.
+func ExpectNotRetained(b *probe.Broker, pub *probe.Client, topic string) {
+	GinkgoHelper()
+	Expect(RetainedAfterDelete(b, pub, topic)).To(BeEmpty(), "a later subscriber gets nothing")
+}
+
+// RetainedAfterDelete returns what a new subscription gets on a topic when the server has had time to
+// delete what was retained there.
+func RetainedAfterDelete(b *probe.Broker, pub *probe.Client, topic string) []wire.Publish {
+	GinkgoHelper()
+	left := func() []wire.Publish { return Welcome(b, topic, 1, topic) }
+	Poll(b, func(wait time.Duration) bool {
+		deleted := len(left()) == 0
+		if !deleted {
+			pub.Within(wait, wire.PUBLISH) // it may be deleted later than forwarded
+		}
+		return deleted
+	})
+	return left()
+}
+
+// RequireWillOnce ends the spec where a subscriber sees that a will is published once more: it is
+// then retained, and lives, anew.
+func RequireWillOnce(looks *probe.Client, payload string) {
+	GinkgoHelper()
+	if slices.ContainsFunc(AfterPing(looks), func(p wire.Publish) bool { return p.Payload == payload && !p.Retain }) {
+		probe.Inconclusive("the set-up needs a will that is published once, but %q came again", payload)
+	}
+}
+
+// Welcomed is Welcome where some messages have to come. No order binds them to
+// the sentinel, so those that it has overtaken are waited for.
+func Welcomed(b *probe.Broker, filter, sentinel string, messages int) []wire.Publish {
+	GinkgoHelper()
+	return WelcomedAt(b, filter, 1, sentinel, messages)
+}
+
+// WelcomedAt is Welcomed for a subscription at another QoS.
+func WelcomedAt(b *probe.Broker, filter string, qos byte, sentinel string, messages int) []wire.Publish {
+	GinkgoHelper()
+	return greeted(b, sentinel, messages, wire.Subscription{Filter: filter, QoS: qos})
+}
+
+// greeted is Welcomed for subscriptions that are made with one SUBSCRIBE.
+func greeted(b *probe.Broker, sentinel string, messages int, asked ...wire.Subscription) []wire.Publish {
+	GinkgoHelper()
+	c := b.Connect("later")
+	c.SubscribeWith(wire.Subscribe{Subscriptions: asked})
+	c.Ping()
+	got := c.DeliveredBefore(b.Connect("end").Sentinel(sentinel, 1))
+	return ReadOn(c, got, func(got []wire.Publish) bool { return len(DistinctPayloads(got)) >= messages }) // one may come twice
+}
+
+// WelcomedOn is Welcomed for several topics, each by a filter of its own: brokers
+// that find nothing retained by a wildcard are the matter of few checks.
+func WelcomedOn(b *probe.Broker, messages int, topics ...string) []wire.Publish {
+	GinkgoHelper()
+	var asked []wire.Subscription
+	for _, topic := range topics {
+		asked = append(asked, wire.Subscription{Filter: topic, QoS: 1})
+	}
+	return greeted(b, topics[0], messages, asked...)
+}
+
+// ExpectRetainAccepted asserts that a message is not refused for its RETAIN flag: CONNACK has
+// not said that there are no retained messages.
+func ExpectRetainAccepted(b *probe.Broker, key string) {
+	GinkgoHelper()
+	pub, p := b.Connect("asks"), Retained(b.Topic(), 1, "kept")
+	p.ID = pub.NextID()
+	pub.Send(p)
+	answer := wire.Codes(pub.Answer(wire.PUBACK, wire.DISCONNECT).Packet)
+	probe.For(key).Expect(answer).NotTo(Equal([]byte{0x9a}), "CONNACK did not say that retained messages are not supported")
+}
+
+// WithRetain returns a broker that has retained messages.
+func WithRetain(b *probe.Broker) *probe.Broker {
+	GinkgoHelper()
+	b.Lacking("retain")
+	return b
+}
+
+// ExpectRetained asserts that a client gets the retained messages that KeptRetained made
+// on the topics, in any order, and returns the payloads of all that came by then. Each
+// is acknowledged as it comes: a server may keep to one open delivery.
+func ExpectRetained(c *probe.Client, key, why string, topics ...string) []string {
+	GinkgoHelper()
+	got := Payloads(ReadOn(c, nil, func(got []wire.Publish) bool {
+		return !slices.ContainsFunc(topics, func(topic string) bool { return !slices.Contains(Payloads(got), topic) })
+	}))
+	for _, topic := range topics {
+		probe.For(key).Expect(got).To(ContainElement(topic), "%s: the retained message of %s comes", why, topic)
+	}
+	return got
+}
+
+// ExpectNoRetained asserts that the retained message that KeptRetained made on a topic
+// has not come up to a sentinel, nor up to a PINGRESP behind it: no order binds
+// what is retained to what is published. What is sent again, with DUP 1, is the
+// matter of other checks.
+func ExpectNoRetained(c, pub *probe.Client, topic, why string) {
+	GinkgoHelper()
+	Expect(RetainedCopies(c, pub, topic)).To(BeEmpty(), why)
+}
+
+// RetainedCopies returns what ExpectNoRetained looks for.
+func RetainedCopies(c, pub *probe.Client, topic string) []wire.Publish {
+	GinkgoHelper()
+	got := append(c.DeliveredBefore(pub.Sentinel(topic, 1)), AfterPing(c)...)
+	return slices.DeleteFunc(got, func(p wire.Publish) bool { return p.Payload != topic || p.Dup })
+}
+
+// FilterForms are the ways to subscribe to a topic.
+var FilterForms = []struct {
+	ID       string
+	What     string
+	Matching func(topic string) string
+}{
+	{"exact", "an exact filter", func(topic string) string { return topic }},
+	{"wildcard", "a wildcard", func(topic string) string { return topic[:strings.LastIndex(topic, "/")] + "/+" }},
+}
+
+// SubscribedToRetained returns a client that has subscribed by a filter for a topic, and got the
+// message that is retained there.
+func SubscribedToRetained(b *probe.Broker, matching func(topic string) string) (c *probe.Client, topic, filter string) {
+	GinkgoHelper()
+	topic = b.Topic("one")
+	filter = matching(topic)
+	KeptRetained(b, topic)
+	c = b.Connect("client").Subscribe(filter, 1)
+	AwaitNext(c, topic)
+	return c, topic, filter
+}
+
+// SubscribeAndUnsubscribe subscribes to a topic with a retained message, unsubscribes in the same write,
+// and returns how many messages come.
+func SubscribeAndUnsubscribe(b *probe.Broker) int {
+	GinkgoHelper()
+	topic := b.Topic()
+	KeptRetained(b, topic)
+	c := b.Connect("client")
+	c.Send(wire.Subscribe{ID: 11, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}}, wire.Unsubscribe{ID: 12, Filters: []string{topic}})
+	c.Awaits(wire.SUBACK)
+	c.Awaits(wire.UNSUBACK)
+	return len(DistinctPayloads(c.DeliveredBefore(b.Connect("end").SentinelAside(c))))
+}
+
+// ResumedAfterRetained returns a client that is back, and the topic of a retained message that
+// it got when it subscribed.
+func ResumedAfterRetained(b *probe.Broker) (*probe.Client, string) {
+	GinkgoHelper()
+	b.Lacking("retain")
+	topic := b.Topic()
+	KeptRetained(b, topic)
+	c, resume := Offline(b, topic, 1)
+	AwaitNext(c, topic)
+	c.Disconnect()
+	return resume("again"), topic
+}
+
+// RetainChoice is the choice for the sorted flags of OverlapRetainFlags.
+func RetainChoice(flags []string) string {
+	if flags[0] != flags[len(flags)-1] {
+		return "mixed"
+	}
+	return Either(len(flags) > 1, "all-", "") + Either(flags[0] == "true", "set", "cleared")
+}
+
+// OverlapRetainFlags returns, sorted, the RETAIN flags of what a client gets of a message
+// that matches two of its filters, one of them with Retain As Published: that without a
+// wildcard, which is subscribed to first, or the other.
+func OverlapRetainFlags(b *probe.Broker, which int) []string {
+	GinkgoHelper()
+	topic, pub, c := b.Topic(), b.Connect("pub"), b.Connect("client")
+	for i, filter := range []string{topic + "/a", topic + "/#"} {
+		// Retain Handling 2: a server that looks up what is retained behind SUBACK would find the message.
+		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1, RetainHandling: 2, RetainAsPublished: i == which}}})
+	}
+	PublishRetained(pub, topic+"/a", 1, "kept")
+	flags := []string{}
+	// The publisher sends the sentinel, too: one of another client may overtake
+	// a message that is acknowledged before it is passed on.
+	seen := map[uint16]bool{}
+	for _, p := range Collected(c, pub.SentinelAside(c), 1) {
+		if p.ID == 0 || !seen[p.ID] { // under its identifier a copy is one that is sent again
+			flags = append(flags, fmt.Sprint(p.Retain))
+		}
+		seen[p.ID] = true
+	}
+	slices.Sort(flags)
+	return flags
+}
+
+// manyForeignMessages is how many messages of others may come ahead of one at QoS 0
+// before its absence says nothing.
+const manyForeignMessages = 100
+
+// AmongForeign returns the answer that a subscriber of # at QoS 0 has got, and ends the spec
+// where a message may be missing for all the others that came.
+func AmongForeign(c *probe.Client, a probe.Answer) probe.Answer {
+	GinkgoHelper()
+	if others := len(c.Unasked()); !a.Came && others > manyForeignMessages {
+		probe.Inconclusive("%d messages of other clients came for the filter #, and a broker may drop some at QoS 0: %s", others, a.GomegaString())
+	}
+	return a
+}
+
+// RetainAsWill leaves a message as a will with Will Retain 1, and returns it as an
+// onlooker has got it: a will lives from its publication, which may be late.
+func RetainAsWill(b *probe.Broker, m wire.Publish) wire.Publish {
+	GinkgoHelper()
+	m.QoS, m.Retain = 1, true
+	looks := Observer(b, m.Topic)
+	Transfer{From: b, Message: m}.PublishAsWill()
+	return AwaitPayload(looks, m.Payload)
+}

@@ -1,0 +1,256 @@
+package scenario
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// ResumeOption asks for the Session that is stored, in MQTT 5.0 without a Session
+// Expiry Interval, so that it ends with the connection.
+func ResumeOption(_ *probe.Broker, p *wire.Connect) { p.CleanStart = false }
+
+// WithSessionExpiry sets the Session Expiry Interval in seconds.
+func WithSessionExpiry(seconds uint32) probe.Option { return probe.Properties(SessionExpiry(seconds)) }
+
+func SessionExpiry(seconds uint32) wire.Property {
+	return wire.Property{ID: wire.SessionExpiryInterval, Int: seconds}
+}
+
+// ExpiryInForce returns the Session Expiry Interval that a CONNACK leaves of the one
+// that was asked for.
+func ExpiryInForce(ack wire.Connack, asked uint32) uint32 {
+	return ack.Properties.Number(wire.SessionExpiryInterval, asked)
+}
+
+// RequireSessionEnded ends the spec where a Session for which the client asks no time outlives
+// its connection: a server may have it so, and says so in CONNACK.
+func RequireSessionEnded(ack wire.Connack) {
+	GinkgoHelper()
+	if ExpiryInForce(ack, 0) > 0 {
+		probe.Unsupported("the server keeps the Session without being asked to, and says so in CONNACK")
+	}
+}
+
+// LongExpiry is a Session Expiry Interval that no check outlasts. What a server
+// leaves of it has to be more than what the longest check waits.
+const (
+	LongExpiry        = 7200
+	LongExpiryMinimum = 10
+)
+
+// LongSession connects a client whose Session is to outlive its connection by the
+// long interval, and subscribes it.
+func LongSession(b *probe.Broker, id, topic string, options ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	return StoredSession(b, LongExpiry, id, topic, options...)
+}
+
+// StoredSession connects a client with a Session Expiry Interval and subscribes it. A
+// server may choose another interval: the premise is lost then.
+func StoredSession(b *probe.Broker, seconds uint32, id, topic string, options ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	c, ack := ConnectWithConnack(b, "first", append([]probe.Option{probe.ID(id), WithSessionExpiry(seconds)}, options...)...)
+	if got := ExpiryInForce(ack, seconds); got != seconds && min(got, seconds) < LongExpiryMinimum {
+		probe.Unsupported("the server replaces the Session Expiry Interval %d by %d in CONNACK", seconds, got)
+	}
+	return c.Subscribe(topic, 1)
+}
+
+// ExpectSessionKept asserts that a Session is still there: its subscription delivers to the
+// connection that resumes it.
+func ExpectSessionKept(b *probe.Broker, judge Gomega, id, topic, why string) {
+	GinkgoHelper()
+	again, _ := ConnectWithConnack(b, "again", probe.ID(id), ResumeOption)
+	b.Connect("later").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
+	judge.Expect(again.AnswerWhere(HasPayload("later"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), why)
+}
+
+// ExpectSessionEnded asserts that nothing is left of a Session: neither the subscription
+// nor what came for it meanwhile.
+func ExpectSessionEnded(b *probe.Broker, judge Gomega, id, topic, why string) {
+	GinkgoHelper()
+	Settle(b)
+	again, _ := ConnectWithConnack(b, "again", probe.ID(id), ResumeOption)
+	ExpectSessionEmpty(b, judge, again, topic, why)
+}
+
+// ExpectSessionEmpty is ExpectSessionEnded for a client that has come back.
+func ExpectSessionEmpty(b *probe.Broker, judge Gomega, again *probe.Client, topic, why string) {
+	GinkgoHelper()
+	pub := b.Connect("later")
+	end := pub.SentinelAside(again) // by then all nodes know of the new Session
+	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
+	judge.Expect(again.DeliveredBefore(end)).To(BeEmpty(), why)
+}
+
+// DropNoticed drops a connection, gives the server time to know of it, since how
+// soon it does is left to it, and tells whether it has shown that it does.
+func DropNoticed(b *probe.Broker, c *probe.Client) bool {
+	c.CloseWrite()
+	ended, _ := probe.BeEnded(b.Timeout).Match(c)
+	c.Drop()
+	return ended
+}
+
+// MustDrop is DropNoticed where a server that does not notice cannot be judged.
+func MustDrop(b *probe.Broker, c *probe.Client) {
+	GinkgoHelper()
+	if !DropNoticed(b, c) {
+		probe.Inconclusive("the server does not notice that the connection was dropped")
+	}
+}
+
+// LongControlSession stores a Session that has long to live. The function that it
+// returns ends the spec as inconclusive when the broker has not kept that one:
+// then the end of another proves nothing.
+func LongControlSession(b *probe.Broker) func() {
+	GinkgoHelper()
+	id := b.ClientID()
+	StoredSession(b, 3600, id, b.Topic(), ResumeOption).Drop()
+	return func() {
+		GinkgoHelper()
+		if _, ack := ConnectWithConnack(b, "twin", probe.ID(id), ResumeOption); !ack.SessionPresent() {
+			probe.Inconclusive("the broker keeps no Session, not even one with an interval of an hour")
+		}
+	}
+}
+
+// A ShortSession Session is one that is over, or soon will be.
+type ShortSession struct{ ID, Topic string }
+
+// ShortSessions returns three brief Sessions, each of which make is to store and end.
+func ShortSessions(b *probe.Broker, make func(s ShortSession)) (sessions [3]ShortSession) {
+	GinkgoHelper()
+	for i := range sessions {
+		sessions[i] = ShortSession{b.ClientID(), b.Topic()}
+		make(sessions[i])
+	}
+	return sessions
+}
+
+// ExpiringSession stores a brief Session whose client has gone.
+func ExpiringSession(b *probe.Broker) ShortSession {
+	GinkgoHelper()
+	s := ShortSession{b.ClientID(), b.Topic()}
+	DropNoticed(b, StoredSession(b, 1, s.ID, s.Topic, ResumeOption))
+	b.Connect("pub").Publish(wire.Publish{Topic: s.Topic, QoS: 1, Payload: "meanwhile"})
+	return s
+}
+
+// ExpectSessionsExpire asserts that brief Sessions are gone. A server may look only now and
+// then for what has expired: one that still has the first Session is given more
+// time for the next, and a warning.
+func ExpectSessionsExpire(b *probe.Broker, key string, sessions [3]ShortSession) {
+	GinkgoHelper()
+	for i, more := range []float64{LateSeconds, veryLateSeconds - LateSeconds, 0} {
+		again, ack := ConnectWithConnack(b, "again", probe.ID(sessions[i].ID), ResumeOption)
+		if ack.SessionPresent() && more > 0 {
+			Sleep(b, more)
+			continue
+		}
+		judge := probe.For(key)
+		if !ack.SessionPresent() { // the interval was kept, whatever is left behind
+			judge = probe.For("v5/MQTT-4.1.0-2")
+		}
+		ExpectSessionEmpty(b, judge, again, sessions[i].Topic, "nothing is left of a Session whose interval is long over")
+		probe.Warns(key).Expect(i).To(BeZero(), "the Session is gone soon after its interval")
+		return
+	}
+}
+
+// ConnectWithConnack returns the Session Present flag of the CONNACK that a new
+// connection gets, together with the client.
+func ConnectWithConnack(b *probe.Broker, name string, options ...probe.Option) (*probe.Client, wire.Connack) {
+	GinkgoHelper()
+	c := b.Open(name)
+	c.Send(b.ConnectPacket(options...))
+	ack := c.Connack()
+	if ack.Code != 0 {
+		probe.Inconclusive("%s: the set-up needs an accepted CONNECT, but CONNACK has code 0x%02x", name, ack.Code)
+	}
+	return c, ack
+}
+
+// ControlSession stores a Session that holds something, since some brokers keep no
+// other. The function that it returns ends the spec as inconclusive when the broker
+// has not kept it: then nothing is shown by another that is gone.
+func ControlSession(b *probe.Broker) func() {
+	GinkgoHelper()
+	id := b.ClientID()
+	b.Connect("stored", probe.ID(id), probe.Persistent).Subscribe(b.Topic("twin"), 1).Disconnect()
+	return func() {
+		GinkgoHelper()
+		Resume(b, "stored twin", id)
+	}
+}
+
+// Offline opens a persistent subscription at a QoS and returns how to resume it.
+func Offline(b *probe.Broker, topic string, qos byte) (sub *probe.Client, resume func(name string) *probe.Client) {
+	GinkgoHelper()
+	id := b.ClientID()
+	sub = b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
+	return sub, func(name string) *probe.Client {
+		GinkgoHelper()
+		return Resume(b, name, id)
+	}
+}
+
+// Resumable connects a client whose Session is stored, and gives it a subscription:
+// some servers forget a Session that has none, which is the matter of other checks.
+func Resumable(b *probe.Broker, name, id string, options ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	return b.Connect(name, append(options, probe.ID(id), probe.Persistent)...).Subscribe(b.Topic(), 0)
+}
+
+// Resume connects again under a Client Identifier whose Session is stored. A
+// Session that is not there is the matter of other checks.
+func Resume(b *probe.Broker, name, id string, options ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	c, ack := ConnectWithConnack(b, name, append(options, probe.ID(id), probe.Persistent)...)
+	if !ack.SessionPresent() {
+		probe.Inconclusive("%s: the set-up needs a Session that is resumed, but Session Present is 0", name)
+	}
+	return c
+}
+
+// DropBeforePubrel publishes at QoS 2 in a Session that is stored, and drops the
+// connection before PUBREL.
+func DropBeforePubrel(b *probe.Broker, id string, p wire.Publish) {
+	GinkgoHelper()
+	c := Resumable(b, "first", id)
+	c.Send(p)
+	a := c.Answer(wire.PUBREC)
+	if rec, ok := a.Packet.(wire.Ack); !a.Came || ok && rec.Code >= 0x80 {
+		probe.Inconclusive("the set-up needs PUBREC without an error, but %s", a.GomegaString())
+	}
+	c.Drop()
+}
+
+// RaiseExpiry sends a DISCONNECT with a Session Expiry Interval for a client
+// that had none in its CONNECT. It returns the client, who watches its will,
+// its Client Identifier and the topic it is subscribed to.
+func RaiseExpiry(b *probe.Broker) (c, sub *probe.Client, id, topic string) {
+	GinkgoHelper()
+	id, topic = b.ClientID(), b.Topic()
+	sub = b.Connect("sub").Subscribe(topic+"/will", 1)
+	c, ack := ConnectWithConnack(b, "client", probe.ID(id), ResumeOption, probe.WithWill(wire.Will{Topic: topic + "/will", QoS: 1, Payload: []byte("gone")}))
+	RequireSessionEnded(ack)
+	c.Subscribe(topic, 1)
+	c.Send(wire.Disconnect{Properties: wire.Properties{SessionExpiry(LongExpiry)}})
+	return c, sub, id, topic
+}
+
+// RequireSessionOver makes sure that the Session of a client has ended, which is the matter
+// of other checks, and returns the client with a new one.
+func RequireSessionOver(b *probe.Broker, gone *probe.Client) *probe.Client {
+	GinkgoHelper()
+	Settle(b)
+	back, ack := ConnectWithConnack(b, "back", probe.ID(gone.ID()), ResumeOption)
+	if ack.SessionPresent() {
+		probe.Inconclusive("the set-up needs a Session that has ended, but Session Present is 1")
+	}
+	return back
+}

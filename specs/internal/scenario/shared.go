@@ -1,0 +1,323 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Distribution is what the members of a group got, each in its order.
+type Distribution [][]wire.Publish
+
+// DuplicatesWithin returns the payloads that one member got more than once.
+func (s Distribution) DuplicatesWithin(member int) []string { return s[member : member+1].Duplicates() }
+
+// since leaves of numbered messages those from one on, and counts them from 1.
+func (s Distribution) since(first int) Distribution {
+	later := make(Distribution, len(s))
+	for i, list := range s {
+		for _, p := range list {
+			if n, err := strconv.Atoi(p.Payload); err == nil && n >= first {
+				p.Payload = fmt.Sprint(n - first + 1)
+				later[i] = append(later[i], p)
+			}
+		}
+	}
+	return later
+}
+
+func (s Distribution) Total() (n int) {
+	for _, list := range s {
+		n += len(list)
+	}
+	return n
+}
+
+// RequireSome returns what the members got, and ends the spec where that is nothing:
+// then there is nothing to judge.
+func (s Distribution) RequireSome() Distribution {
+	GinkgoHelper()
+	if s.Total() == 0 {
+		probe.Inconclusive("no message comes to a member of the group")
+	}
+	return s
+}
+
+// Payloads returns the payloads that one member got.
+func (s Distribution) Payloads(member int) []string {
+	list := []string{}
+	for _, p := range s[member] {
+		list = append(list, p.Payload)
+	}
+	return list
+}
+
+// All returns the payloads that the members got, sorted as text.
+func (s Distribution) All() []string {
+	list := []string{}
+	for i := range s {
+		list = append(list, s.Payloads(i)...)
+	}
+	slices.Sort(list)
+	return list
+}
+
+// Lost returns which of the messages 1 to n no member got.
+func (s Distribution) Lost(n int) []string {
+	missing, all := []string{}, s.All()
+	for i := range n {
+		if name := fmt.Sprint(i + 1); !slices.Contains(all, name) {
+			missing = append(missing, name)
+		}
+	}
+	return missing
+}
+
+// Duplicates returns which messages came more than once.
+func (s Distribution) Duplicates() []string {
+	list, all := []string{}, s.All()
+	for i, name := range all {
+		if i > 0 && all[i-1] == name && !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	return list
+}
+
+// ExpectOnceEach asserts that each of the messages 1 to n came to exactly one member.
+func (s Distribution) ExpectOnceEach(judge Gomega, n int, why string) {
+	GinkgoHelper()
+	judge.Expect(s.Duplicates()).To(BeEmpty(), "%s: no message comes to two members, nor twice", why)
+	judge.Expect(s.Lost(n)).To(BeEmpty(), "%s: no message is lost", why)
+}
+
+// Distribute publishes n messages, each acknowledged before the next, and
+// returns what the members of a group get of them.
+func Distribute(b *probe.Broker, topic string, n int, qos byte, members ...*probe.Client) Distribution {
+	GinkgoHelper()
+	return DistributeCopies(b, topic, n, qos, 1, members...)
+}
+
+// fewMessages is how many messages a group gets also from a broker that copies each to everybody.
+const fewMessages = 6
+
+// DistributeCopies is Distribute for messages of which several copies come.
+func DistributeCopies(b *probe.Broker, topic string, n int, qos byte, copies int, members ...*probe.Client) Distribution {
+	GinkgoHelper()
+	pub := b.Connect("pub")
+	for i := range n {
+		if i >= fewMessages {
+			b.KeepsToFilters()
+		}
+		p := wire.Publish{Topic: topic, QoS: qos, Payload: fmt.Sprint(i + 1)}
+		if len(members) == 0 && i == n-1 {
+			Settled(b, pub, p) // and those before it: who comes next is not to get them
+		} else {
+			pub.Publish(p)
+		}
+	}
+	return Gather(b, pub, n*copies, members...)
+}
+
+// ExpectNobodyGets asserts that no message published to a topic comes to the clients.
+func ExpectNobodyGets(b *probe.Broker, topic, why string, clients ...*probe.Client) {
+	GinkgoHelper()
+	Expect(DistributeCopies(b, topic, 3, 1, 0, clients...).Total()).To(BeZero(), why)
+}
+
+// ReceivedByOne waits until one of two members has a message, and returns the client
+// that has it, the other one and the message, which is open.
+func ReceivedByOne(b *probe.Broker, one, two *probe.Client) (taker, other *probe.Client, p wire.Publish) {
+	GinkgoHelper()
+	const turns = 50
+	for range turns {
+		if i, p, ok := nextOf(b, turns, one, two); ok {
+			return [...]*probe.Client{one, two}[i], [...]*probe.Client{two, one}[i], p
+		}
+	}
+	probe.Inconclusive("no member of the group gets the message")
+	return nil, nil, p
+}
+
+// SharedFilter returns the filter of a Shared Subscription. Behind the ShareName it puts the
+// number of the batch, which the topics of the suite have, in letters: batches run at the
+// same time, and a broker that confuses groups of one name would fail all their checks.
+func SharedFilter(name, filter string) string {
+	if _, own, found := strings.Cut(filter, "mqttcheck/"); found {
+		_, own, _ = strings.Cut(own, "/") // behind that of the run
+		batch, _, _ := strings.Cut(own, "-")
+		name += strings.Map(func(digit rune) rune { return digit - '0' + 'a' }, batch)
+	}
+	return "$share/" + name + "/" + filter
+}
+
+// Member connects a client that is a member of a group at QoS 1.
+func Member(b *probe.Broker, name, filter string, options ...probe.Option) *probe.Client {
+	GinkgoHelper()
+	return b.Connect(name, options...).Subscribe(filter, 1)
+}
+
+// RequireForwarding ends the spec where nothing came, and nothing comes to a plain filter either:
+// a user may have no topics but those of the suite.
+func RequireForwarding(b *probe.Broker, topic string, got []string) {
+	GinkgoHelper()
+	if len(got) == 0 && !RoundTrips(b, topic) {
+		probe.Unsupported("the broker passes no message on outside mqttcheck/")
+	}
+}
+
+// PublishAnywhere publishes a message at QoS 1 whose payload is its topic. A
+// topic with $ may be refused in any way: for that there is a client by itself.
+func PublishAnywhere(b *probe.Broker, pub *probe.Client, topic string) {
+	GinkgoHelper()
+	message := wire.Publish{Topic: topic, QoS: 1, Payload: topic}
+	if topic[0] != '$' {
+		pub.Publish(message)
+		return
+	}
+	message.ID = 1
+	stranger := b.Connect("stranger")
+	stranger.Send(message)
+	if stranger.Within(b.Timeout/4, wire.PUBACK, wire.DISCONNECT).Type == wire.PUBACK {
+		stranger.LetPassOn(b.Timeout / 4)
+	}
+}
+
+// BegunByOne lets two members at QoS 2 take one message, up to PUBREC where that is
+// wanted, and returns the one that has it and the other.
+func BegunByOne(b *probe.Broker, one, two *probe.Client, topic string, pubrec bool) (taker, other *probe.Client, p wire.Publish) {
+	GinkgoHelper()
+	b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "begun"})
+	taker, other, p = ReceivedByOne(b, one, two)
+	if p.QoS != 2 {
+		probe.Inconclusive("the set-up needs a delivery at QoS 2, but %s came", p)
+	}
+	RequireSingleReceiver(b, other)
+	if pubrec {
+		taker.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
+		if !taker.Answer(wire.PUBREL).Came {
+			probe.Inconclusive("no PUBREL in the set-up")
+		}
+	}
+	return taker, other, p
+}
+
+// RequireSingleReceiver ends the spec where the other member has the message as well.
+func RequireSingleReceiver(b *probe.Broker, other *probe.Client) {
+	GinkgoHelper()
+	if Gather(b, b.Connect("pub"), 0, other).Total() > 0 {
+		probe.Inconclusive("the set-up needs a message at one member, but both have it")
+	}
+}
+
+// FilterFor puts a topic into a filter in which T stands for it.
+func FilterFor(filter, topic string) string { return strings.ReplaceAll(filter, "T", topic) }
+
+// ExpectNotGranted asserts that a filter is refused in SUBACK or ends the
+// connection, where its legal twin is granted, and that others are unharmed, also by a
+// message that is published then.
+func ExpectNotGranted(b *probe.Broker, key, filter, why, twin, topic string) {
+	GinkgoHelper()
+	c, watch := b.Connect("client").Subscribe(twin, 1), b.Bystander()
+	c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1}}})
+	a := c.Answer(wire.SUBACK)
+	pub := b.Connect("pub")
+	pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 1, Payload: "harm"}) // where the filter was granted, the first message may do it
+	pub.Within(b.Timeout, wire.PUBACK)
+	watch.Unharmed()
+	if a.Came {
+		probe.Reaction(key).Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), "%s: %q is not granted", why, filter)
+		return
+	}
+	probe.Reaction(key).Expect(c).To(probe.BeClosed(), "%s: a failure code in SUBACK, or a closed connection", why)
+}
+
+// meansShared is what meaning says of a shared subscription.
+var meansShared = Observed{"shared", "a shared subscription to what stands behind"}
+
+// FilterMeaning subscribes two clients to a filter with $, publishes to the filter
+// that is meant by it, if anything is, and to its own text, and tells in words
+// what it means to the broker.
+func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
+	GinkgoHelper()
+	pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
+	for _, c := range pair {
+		said, granted := RequestOutcome(c, wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1}}})
+		if !granted {
+			return Observed{"rejected-" + said.Choice, "refused (" + said.Text + ")"}
+		}
+	}
+	pub := b.Connect("pub")
+	for range 4 {
+		PublishAnywhere(b, pub, inner)
+		PublishAnywhere(b, pub, filter)
+	}
+	copies := map[string]int{}
+	for _, name := range Gather(b, pub, 0, pair...).All() {
+		copies[name]++
+	}
+	switch {
+	case copies[inner] == 4:
+		return meansShared
+	case copies[inner] == 8:
+		return Observed{"non-shared", "a plain subscription to what stands behind"}
+	case copies[filter] == 8:
+		return Observed{"literal", "a plain filter for the topic of that name"}
+	case copies[filter] == 4:
+		return Observed{"literal-shared", "a shared subscription to the topic of that name"}
+	case len(copies) == 0:
+		return Observed{"no-messages", "granted, and no message comes"}
+	}
+	return Observed{"some-messages", "granted, and some messages come"}
+}
+
+// RequireShared311 ends the spec where the broker does not group clients of MQTT 3.1.1
+// by $share.
+func RequireShared311(b *probe.Broker) {
+	GinkgoHelper()
+	topic := b.Topic()
+	if means := FilterMeaning(b, SharedFilter("first", topic), topic); means != meansShared {
+		probe.Unsupported("$share in MQTT 3.1.1 is %s", means)
+	}
+}
+
+// CopyPerGroup tells whether a group and another, whose name or filter is a different one,
+// both get what is published.
+func CopyPerGroup(what, name, tail string) func(b *probe.Broker) Observed {
+	return func(b *probe.Broker) Observed {
+		topic := b.Topic()
+		got := DistributeCopies(b, topic, 4, 1, 2, Member(b, "one", SharedFilter("g", topic)), Member(b, "other", SharedFilter(name, topic+tail)))
+		if len(got[0]) == 4 && len(got[1]) == 4 {
+			return Observed{"separate-groups", what + " get a copy each"}
+		}
+		return Observed{"not-separate", what + " do not get a copy each"}
+	}
+}
+
+// RetainedForGroup tells which of two members that join one after the other get
+// the retained message of the topic.
+func RetainedForGroup(b *probe.Broker) Observed {
+	b.Lacking("retain")
+	topic := b.Topic()
+	KeptRetained(b, topic)
+	got := [2]int{}
+	for i, name := range []string{"creator", "second"} {
+		got[i] = Gather(b, b.Connect("pub"), 0, Member(b, name, SharedFilter("g", topic))).Total()
+	}
+	switch got {
+	case [2]int{0, 0}:
+		return Observed{"none", "no member gets retained messages when it joins"}
+	case [2]int{1, 0}:
+		return Observed{"first-member", "only the member that creates the group gets retained messages"}
+	case [2]int{1, 1}:
+		return Observed{"all", "each member gets retained messages when it joins"}
+	}
+	return Observed{"some", "some members get retained messages when they join"}
+}

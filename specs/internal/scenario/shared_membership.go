@@ -1,0 +1,259 @@
+package scenario
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// EndSessionInFlight gives one of two members a message at QoS 1 that it does not
+// acknowledge, ends its Session, and returns both.
+func EndSessionInFlight(b *probe.Broker, one, two *probe.Client, topic string, e SessionEnd) (gone, stays *probe.Client) {
+	GinkgoHelper()
+	b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
+	gone, stays, _ = ReceivedByOne(b, one, two)
+	e.Happens(b, gone)
+	return gone, stays
+}
+
+// ExpectAlwaysAcknowledged asserts that publications are answered whether the group
+// that they are for has a member or not.
+func ExpectAlwaysAcknowledged(b *probe.Broker) {
+	GinkgoHelper()
+	topic := b.Topic()
+	pub := b.Connect("pub")
+	expectAcknowledged(pub, topic, "without a member")
+	member := Member(b, "member", SharedFilter("g", topic), probe.Persistent)
+	expectAcknowledged(pub, topic, "with a member")
+	member.Drop()
+	expectAcknowledged(pub, topic, "with a member that is away")
+}
+
+// expectAcknowledged asserts that publications at QoS 1 and 2 are answered.
+func expectAcknowledged(pub *probe.Client, topic, when string) {
+	GinkgoHelper()
+	for qos, answers := range [][]wire.Type{1: {wire.PUBACK}, 2: {wire.PUBREC, wire.PUBCOMP}} {
+		if qos == 0 {
+			continue
+		}
+		id := pub.NextID()
+		pub.Send(wire.Publish{Topic: topic, QoS: byte(qos), ID: id, Payload: when})
+		for i, want := range answers {
+			if i > 0 {
+				pub.Send(wire.Ack{Type: wire.PUBREL, ID: id})
+			}
+			Expect(pub.Answer(want)).To(probe.BeA(want), "%s, at QoS %d", when, qos)
+		}
+	}
+}
+
+// dropInFlight gives one of two members of stored Sessions a message at QoS 1, and
+// breaks its connection.
+func dropInFlight(b *probe.Broker) (pub, taker, other *probe.Client) {
+	GinkgoHelper()
+	topic := b.Topic()
+	one, two := Member(b, "one", SharedFilter("g", topic), probe.Persistent), Member(b, "two", SharedFilter("g", topic), probe.Persistent)
+	pub = b.Connect("pub")
+	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
+	taker, other, _ = ReceivedByOne(b, one, two)
+	taker.Drop()
+	return pub, taker, other
+}
+
+// InFlightReceiver returns who got the message of dropInFlight again: "the other member",
+// "the same member", or both.
+func InFlightReceiver(b *probe.Broker) (came []string) {
+	GinkgoHelper()
+	pub, taker, other := dropInFlight(b)
+	if got := Gather(b, pub, 0, other); got.Total() > 0 {
+		came = append(came, "the other member")
+	}
+	again := Resume(b, "again", taker.ID())
+	if got := Gather(b, pub, 1-len(came), again, other); len(got[0]) > 0 {
+		came = append(came, "the same member")
+	} else if len(got[1]) > 0 {
+		came = append(came, "the other member")
+	} else if len(came) == 0 && again.Within(b.Seconds(veryLateSeconds)+b.Timeout, wire.PUBLISH).Came { // some look every fifteen seconds for what waits
+		came = append(came, "the same member")
+	} else if len(came) == 0 && other.WithinWhere(0, HasPayload("open"), wire.PUBLISH).Came {
+		came = append(came, "the other member")
+	}
+	return came
+}
+
+// describeRedelivery tells who gets an unacknowledged message again: when the connection has
+// broken, and where the other member does not get it then, when the Session ends.
+func describeRedelivery(b *probe.Broker) Observed {
+	came := InFlightReceiver(b)
+	same, other := slices.Contains(came, "the same member"), slices.Contains(came, "the other member")
+	what := Observed{
+		Either(same, Either(other, "both-members", "same-member"), Either(other, "other-member", "nobody")),
+		"an unacknowledged message at QoS 1 is sent again to " + cmp.Or(strings.Join(came, " and to "), "nobody"),
+	}
+	if other {
+		return what
+	}
+	pub, taker, stays := dropInFlight(b)
+	b.Connect("clean", probe.ID(taker.ID())).Disconnect()
+	if Gather(b, pub, 1, stays).Total() > 0 {
+		return what.Then(Observed{"then-reassigned", "to another when the Session ends"})
+	}
+	return what.Then(Observed{"then-discarded", "to no other when the Session ends"})
+}
+
+// describeQueuedQoS2 tells what becomes of a QoS 2 message that waited for a member
+// whose Session ended: its delivery had not begun.
+func describeQueuedQoS2(b *probe.Broker) Observed {
+	topic := b.Topic()
+	sole := b.Connect("sole", probe.Persistent).Subscribe(SharedFilter("g", topic), 2)
+	sole.Disconnect()
+	pub := b.Connect("pub")
+	Settled(b, pub, wire.Publish{Topic: topic, QoS: 2, Payload: "waits"})
+	heir := b.Connect("heir").Subscribe(SharedFilter("g", topic), 2)
+	if Gather(b, pub, 0, heir).Total() > 0 {
+		return Observed{"new-member", "a QoS 2 message that waits for a member goes to one that joins"}
+	}
+	b.Connect("clean", probe.ID(sole.ID())).Disconnect()
+	if Gather(b, pub, 0, heir).Total() > 0 {
+		return Observed{"reassigned", "a QoS 2 message that had not begun goes to another member when the Session ends"}
+	}
+	return Observed{"discarded", "a QoS 2 message that had not begun is lost with the Session"}
+}
+
+// describeOfflineQoS0 tells whether messages at QoS 0 are given to a member that is away.
+func describeOfflineQoS0(b *probe.Broker) Observed {
+	topic := b.Topic()
+	away, here := Member(b, "away", SharedFilter("g", topic), probe.Persistent), Member(b, "here", SharedFilter("g", topic))
+	away.Disconnect()
+	pub := b.Connect("pub")
+	for i := range 20 {
+		pub.Publish(wire.Publish{Topic: topic, QoS: 0, Payload: fmt.Sprint(i)})
+	}
+	pub.Ping()
+	switch n := Gather(b, pub, 0, here).Total(); n {
+	case 20:
+		return Observed{"all", "all messages at QoS 0 go to the member that is connected"}
+	case 0:
+		return Observed{"none", "no message at QoS 0 goes to the member that is connected"}
+	}
+	return Observed{"some", "some messages at QoS 0 do not go to the member that is connected"}
+}
+
+// describeOtherUser tells whether a user gets messages of a group that another user has made.
+func describeOtherUser(b *probe.Broker) Observed {
+	guarded := b.Variant("users")
+	if b.Users == nil || b.Users.Other == nil {
+		probe.SkipFor("needs a broker with two users")
+	}
+	owner := probe.Credentials(b.Users.Username, b.Users.Password)
+	topic := b.Topic()
+	filter := SharedFilter("g", topic)
+	owns, joins := Member(guarded, "owner", filter, owner, probe.Persistent), guarded.Connect("stranger", probe.Credentials(b.Users.Other.Username, b.Users.Other.Password))
+	if said, granted := RequestOutcome(joins, SubscribePacket(joins, filter, 1)); !granted {
+		return Observed{"rejected-" + said.Choice, "a user may not join the group of another: " + said.Text}
+	}
+	owns.Disconnect()   // away: the group is still the owner's, and who of two gets a message is another matter
+	for i := range 10 { // who gets a message may depend on its publisher
+		PublishBurst(guarded.Connect("pub", owner), topic, 2*i, 2*i+2)
+	}
+	if Gather(b, guarded.Connect("end", owner), 20, joins).Total() == 0 {
+		return Observed{"not-delivered", "a user that joins the group of another gets no messages"}
+	}
+	return Observed{"delivered", "a user that joins the group of another gets messages of it"}
+}
+
+// describeSentQoS0 tells whether another member gets a message at QoS 0 that was sent
+// to one that is gone.
+func describeSentQoS0(b *probe.Broker) Observed {
+	topic := b.Topic()
+	one, two := Member(b, "one", SharedFilter("g", topic)), Member(b, "two", SharedFilter("g", topic))
+	pub := b.Connect("pub")
+	pub.Publish(wire.Publish{Topic: topic, QoS: 0, Payload: "once"})
+	gone, stays, _ := ReceivedByOne(b, one, two)
+	gone.Reset()
+	pub.Ping()
+	if Gather(b, pub, 0, stays).Total() > 0 {
+		return Observed{"reassigned", "a message at QoS 0 that was sent to a member comes to another as well"}
+	}
+	return Observed{"not-reassigned", "a message at QoS 0 that was sent to a member comes to no other"}
+}
+
+// ending is a way in which the Session of a client ends.
+type SessionEnd struct {
+	ID      string
+	Name    string
+	expiry  uint32 // of the Session while it lasts
+	Waits   bool
+	shown   bool // the server has said that it is over
+	Happens func(b *probe.Broker, c *probe.Client)
+}
+
+// Member connects a client whose Session is to end so.
+func (e SessionEnd) Member(b *probe.Broker, name, filter string, qos byte) *probe.Client {
+	GinkgoHelper()
+	c, ack := ConnectWithConnack(b, name, probe.ID(b.ClientID()), WithSessionExpiry(e.expiry))
+	if got := ExpiryInForce(ack, e.expiry); got != e.expiry && e.expiry < 3600 || got == 0 && e.expiry > 0 {
+		probe.Unsupported("the server replaces the Session Expiry Interval %d by %d in CONNACK", e.expiry, got)
+	}
+	return c.Subscribe(filter, qos)
+}
+
+// Late tells whether a server that looks now and then for Sessions that are over may see
+// the end of this one later than the spec does.
+func (e SessionEnd) Late() bool { return e.expiry > 0 && !e.Waits && !e.shown }
+
+// Patience is how long what the end of the Session brings about may take.
+func (e SessionEnd) Patience(b *probe.Broker) time.Duration {
+	if e.Waits {
+		return b.Timeout + b.Seconds(LateSeconds)
+	}
+	return b.Timeout
+}
+
+// PublishToRemaining publishes n messages to a group one of whose members is gone, and
+// returns what the member that is left gets of them. A server may notice late
+// that a connection was dropped, or look only now and then for Sessions that
+// have expired: if messages are missing there will be others, until some were
+// published after it has had the time for that. Only the last n count.
+func (e SessionEnd) PublishToRemaining(b *probe.Broker, topic string, n int, stays *probe.Client) Distribution {
+	GinkgoHelper()
+	pub, start := b.Connect("pub"), time.Now()
+	for first := n + 1; ; first += n {
+		last := e.shown && b.Settle == 0 || time.Since(start) > e.Patience(b)
+		PublishBurst(pub, topic, first, first+n)
+		got := Gather(b, pub, n, stays).since(first)
+		if len(got.Lost(n)) == 0 || last {
+			return got
+		}
+	}
+}
+
+var SessionEnds = []SessionEnd{
+	{"connection-close", "with its connection", 0, false, false, func(b *probe.Broker, c *probe.Client) { DropNoticed(b, c) }},
+	{"disconnect-expiry-zero", "by DISCONNECT with Session Expiry Interval 0", 3600, false, false, func(_ *probe.Broker, c *probe.Client) {
+		c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{SessionExpiry(0)}})
+	}},
+	{"clean-start", "by a CONNECT with Clean Start", 3600, false, true, func(b *probe.Broker, c *probe.Client) {
+		DropNoticed(b, c)
+		clean, ack := ConnectWithConnack(b, "clean", probe.ID(c.ID()))
+		RequireSessionEnded(ack)
+		clean.Disconnect()
+		Settle(b) // a server may still be about to tell the group
+	}},
+	{"expiry", "when it expires", 1, true, false, func(b *probe.Broker, c *probe.Client) {
+		DropNoticed(b, c)
+		twin := ExpiringSession(b) // ends behind it
+		Sleep(b, 2.9)
+		if _, ack := ConnectWithConnack(b, "twin", probe.ID(twin.ID), ResumeOption); ack.SessionPresent() {
+			Sleep(b, LateSeconds) // a server may look only now and then for what has expired
+		}
+	}},
+}

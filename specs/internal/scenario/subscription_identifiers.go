@@ -1,0 +1,91 @@
+package scenario
+
+import (
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// SubscribeWithID returns a SUBSCRIBE for filters at QoS 1 with a Subscription
+// Identifier, or none for 0.
+func SubscribeWithID(n uint32, filters ...string) wire.Subscribe {
+	p := wire.Subscribe{}
+	if n > 0 {
+		p.Properties = wire.Properties{{ID: wire.SubscriptionIdentifier, Int: n}}
+	}
+	for _, f := range filters {
+		p.Subscriptions = append(p.Subscriptions, wire.Subscription{Filter: f, QoS: 1})
+	}
+	return p
+}
+
+// SubscriptionIDs returns the Subscription Identifiers of a delivery, sorted.
+func SubscriptionIDs(p wire.Publish) []uint32 {
+	ids := []uint32{}
+	for _, prop := range p.Properties.Every(wire.SubscriptionIdentifier) {
+		ids = append(ids, prop.Int)
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// ExpectSubscriptionIDs asserts that a delivery has these Subscription Identifiers and
+// no other. That it comes at all is the matter of other checks.
+func ExpectSubscriptionIDs(p wire.Publish, why string, ids ...uint32) {
+	GinkgoHelper()
+	Expect(SubscriptionIDs(p)).To(Equal(append([]uint32{}, ids...)), "%s: %s", p.Payload, why)
+}
+
+// OverlapCopies subscribes one client with the identifiers to t/+, t/b and t/#
+// in turn, publishes to t/b, and returns the copies that come.
+func OverlapCopies(b *probe.Broker, ids ...uint32) (copies []wire.Publish) {
+	GinkgoHelper()
+	topic := b.Topic()
+	c, pub := b.Connect("client"), b.Connect("pub")
+	for i, id := range ids {
+		c.SubscribeWith(SubscribeWithID(id, topic+[]string{"/+", "/b", "/#"}[i]))
+	}
+	pub.Publish(wire.Publish{Topic: topic + "/b", QoS: 1, Payload: "overlap"})
+	copies = c.DeliveredBefore(pub.SentinelAside(c))
+	named := len(ids) - len(slices.DeleteFunc(slices.Clone(ids), func(id uint32) bool { return id > 0 }))
+	for len(copies) < len(ids) && len(AllSubscriptionIDs(copies)) < named {
+		a := c.Within(b.Timeout, wire.PUBLISH)
+		p, ok := a.Packet.(wire.Publish)
+		if !a.Came || !ok {
+			break
+		}
+		c.Acknowledge(p)
+		copies = append(copies, p)
+	}
+	if len(copies) == 0 {
+		probe.Inconclusive("no copy of the message came")
+	}
+	return copies
+}
+
+// AllSubscriptionIDs returns the Subscription Identifiers of all copies.
+func AllSubscriptionIDs(copies []wire.Publish) []uint32 {
+	ids := []uint32{}
+	for _, p := range copies {
+		ids = append(ids, SubscriptionIDs(p)...)
+	}
+	return ids
+}
+
+// RetransmittedSubscriptionIDs resumes a Session, reads the open message, leaves it open and
+// returns its Subscription Identifier, 1 or 2.
+func RetransmittedSubscriptionIDs(b *probe.Broker, name, id string) uint32 {
+	GinkgoHelper()
+	c := Resume(b, name, id)
+	defer c.Drop()
+	p := c.Unacknowledged()
+	ids := SubscriptionIDs(p)
+	if p.Payload != "open" || len(ids) != 1 || ids[0] > 2 {
+		probe.Inconclusive("the set-up needs the open message with its old or its new identifier, but %s came", p)
+	}
+	return ids[0]
+}

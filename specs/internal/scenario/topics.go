@@ -1,0 +1,82 @@
+package scenario
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// RoundTrips tells whether a message on a topic reaches who subscribes to it.
+func RoundTrips(b *probe.Broker, topic string) bool {
+	GinkgoHelper()
+	sub, pub := b.Connect("sub"), b.Connect("pub")
+	sub.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}})
+	if ack, ok := sub.Answer(wire.SUBACK).Packet.(wire.Suback); !ok || len(ack.Codes) != 1 || ack.Codes[0] >= 0x80 {
+		return false
+	}
+	// The client gives the filter back itself: what the broker does when it leaves
+	// could hold up the checks behind this one.
+	defer func() {
+		sub.Send(wire.Unsubscribe{ID: 2, Filters: []string{topic}})
+		sub.Within(b.Timeout, wire.UNSUBACK)
+	}()
+	pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 1, Payload: "deep"})
+	if !pub.Answer(wire.PUBACK).Came {
+		return false
+	}
+	return sub.Within(b.Timeout, wire.PUBLISH).Came
+}
+
+// SubscribesQuickly tells whether a broker subscribes to a filter of so many levels in no
+// time. One that needs n² steps for n of them serves nobody else for seconds when
+// there are 65536, and again when the client leaves.
+func SubscribesQuickly(b *probe.Broker, levels int) bool {
+	GinkgoHelper()
+	c := b.Connect("first")
+	for range 3 { // the machine may be busy
+		asked := time.Now()
+		c.Ping()
+		way := time.Since(asked)
+		asked = time.Now()
+		c.SendBytes(SubscribeBytes(b, strings.Repeat("/", levels-1), 0))
+		if !c.Within(b.Timeout, wire.SUBACK).Came {
+			return false
+		}
+		if time.Since(asked) < way+b.Timeout/100 {
+			return true
+		}
+	}
+	return false
+}
+
+// ExpectMatches asserts which of the topics below a base reach a filter.
+func ExpectMatches(b *probe.Broker, filter string, want, not []string) {
+	GinkgoHelper()
+	sub := b.Connect("sub").Subscribe(filter, 1)
+	pub := b.Connect("pub")
+	for _, t := range append(append([]string{}, not...), want...) {
+		pub.Publish(wire.Publish{Topic: t, QoS: 1, Payload: t})
+	}
+	got := Topics(ReadOn(sub, sub.DeliveredBefore(pub.SentinelAside(sub)), func(got []wire.Publish) bool { return len(DistinctPayloads(got)) >= len(want) }))
+	slices.Sort(got) // at QoS 1 one may come twice
+	Expect(slices.Compact(got)).To(ConsistOf(want), "%q matches these topics and no other", filter)
+}
+
+// PublishTopicNames publishes each Topic Name as a payload on itself, so often that a
+// subscription at QoS 0 gets it, and returns when an onlooker has got each.
+func PublishTopicNames(b *probe.Broker, names []string) {
+	GinkgoHelper()
+	looks, pub := Observer(b, slices.Clone(names)...), b.Connect("pub")
+	for _, name := range names {
+		for range Tries(0) {
+			pub.Publish(wire.Publish{Topic: name, QoS: 1, Payload: name})
+		}
+	}
+	Sees(b, looks, names...)
+}
