@@ -3,6 +3,7 @@ package probe
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -20,6 +21,9 @@ func (c *Client) next(deadline time.Time, match func(wire.Received) bool) (wire.
 		if status != wire.Got || !c.owes(r) {
 			if p, ok := r.Packet.(wire.Publish); ok && p.QoS == 2 {
 				c.b.spec.borne.Delete(c.exchange(p.ID)) // the identifier is that of this one now
+			}
+			if status == wire.Got {
+				c.b.spec.noteRead(read{client: c, packet: r})
 			}
 			return r, status
 		}
@@ -75,13 +79,21 @@ type exchange struct {
 
 func (c *Client) exchange(id uint16) exchange { return exchange{cmp.Or(c.ID(), c.name), id} }
 
-// unasked tells whether a packet is a message that has nothing to do with the batch of the
-// spec: a server may subscribe its clients to topics of its own, or to those of others
-// (4.5). One that begins with $ is left to the specs whose clients ask for such topics, or
-// for all.
+// unasked tells whether a packet is a message that is not the spec's own: a server
+// may subscribe its clients to topics of its own, or to those of others (4.5), and a faulty
+// one delivers what other checks publish. One that begins with $ is left to the specs whose
+// clients ask for such topics, or for all. One without a topic is known by its payload.
 func (c *Client) unasked(r wire.Received) bool {
-	if r.Type != wire.PUBLISH || r.Topic == "" || strings.Contains(r.Topic, c.b.topics) {
+	if r.Type != wire.PUBLISH {
 		return false
+	}
+	if r.Topic == "" {
+		p, readable := r.Packet.(wire.Publish)
+		_, own := c.b.spec.payloads.Load(p.Payload)
+		return readable && !own
+	}
+	if _, number, ours := strings.Cut(r.Topic, c.b.topics); ours {
+		return c.b.spec.earlier.has(number)
 	}
 	return !slices.ContainsFunc(c.filters, func(filter string) bool {
 		return filter == r.Topic || strings.HasPrefix(filter, "$share/") && strings.HasSuffix(filter, "/"+r.Topic) ||
@@ -89,15 +101,24 @@ func (c *Client) unasked(r wire.Received) bool {
 	})
 }
 
-// Unasked returns the packets that have nothing to do with the batch of the
-// spec.
+// span is the numbers after one, up to another.
+type span struct{ after, upTo int }
+
+// has tells whether the first level of a topic is a number of the span.
+func (s span) has(topic string) bool {
+	level, _, _ := strings.Cut(topic, "/")
+	n, err := strconv.Atoi(level)
+	return err == nil && s.after < n && n <= s.upTo
+}
+
+// Unasked returns the messages that are not the spec's own.
 func (c *Client) Unasked() []wire.Received {
-	return slices.DeleteFunc(c.conn.All(), func(r wire.Received) bool { return !c.unasked(r) })
+	return c.lookedAt(slices.DeleteFunc(c.conn.All(), func(r wire.Received) bool { return !c.unasked(r) }))
 }
 
 // Repetition waits for a message that the client has got on this connection already,
 // which all other reads leave out.
 func (c *Client) Repetition(wait time.Duration) Answer {
 	got, status := c.conn.Take(time.Now().Add(wait), func(r wire.Received) bool { return r.Again })
-	return Answer{Received: got, Came: status == wire.Got, Closed: status == wire.Ended, waited: wait}
+	return Answer{Received: got, Came: status == wire.Got, Closed: status == wire.Ended, waited: wait, client: c, kinds: []wire.Type{wire.PUBLISH}}
 }

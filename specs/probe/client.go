@@ -14,19 +14,20 @@ type Client struct {
 	url  string
 	conn *wire.Conn
 
-	connect  wire.Connect // as sent
-	accepted bool         // a CONNACK with code 0 came
-	resumed  bool         // and it said Session Present
-	second   wire.Connect // for a broker that answers nothing
-	pushed   bool         // and was sent
-	ended    bool         // the tester ended the connection
-	tail     []byte       // what was sent of a packet that is not complete
-	nextID   uint16
-	asides   uint16            // subscriptions made for sentinels
-	unheard  bool              // no PINGRESP came since it published at QoS 1 or 2
-	filters  []string          // asked for, granted or not
-	granted  map[string]byte   // by Topic Filter
-	aliases  map[uint32]string // Topic Names
+	connect   wire.Connect // as sent
+	accepted  bool         // a CONNACK with code 0 came
+	resumed   bool         // and it said Session Present
+	second    wire.Connect // for a broker that answers nothing
+	pushed    bool         // and was sent
+	ended     bool         // the tester ended the connection
+	tail      []byte       // what was sent of a packet that is not complete
+	nextID    uint16
+	asides    uint16            // subscriptions made for sentinels
+	sentinels []uint16          // Packet Identifiers of those that it has published
+	unheard   bool              // no PINGRESP came since it published at QoS 1 or 2
+	filters   []string          // asked for, granted or not
+	granted   map[string]byte   // by Topic Filter
+	aliases   map[uint32]string // Topic Names
 
 	roundTrip time.Duration // until the CONNACK, for a client of the clean-up
 }

@@ -48,7 +48,7 @@ func TestNoEntryShowsASecretOfTheTarget(t *testing.T) {
 }
 
 func TestNoAssertionShowsAnotherClientsMessage(t *testing.T) {
-	foreign := wire.Publish{Topic: "$plant/private/1", Payload: "{\n  \"private\": true\n}", Retain: true,
+	foreign := wire.Publish{Topic: "$plant/private/1", Payload: "{\n  \"private\": true\n}" + strings.Repeat(" ", longestShown), Retain: true,
 		Properties: wire.Properties{{ID: wire.CorrelationData, Bin: []byte{0, 201, 202, 203}}, {ID: wire.ContentType, Str: "private/type"}}}
 	b := begin(t, wire.V5, func(p wire.Packet) ([]wire.Packet, bool) {
 		if s, ok := p.(wire.Subscribe); ok {
@@ -61,8 +61,8 @@ func TestNoAssertionShowsAnotherClientsMessage(t *testing.T) {
 	if got := a.Publish(); got.Topic != foreign.Topic || got.Payload != foreign.Payload {
 		t.Fatalf("the check gets %s", got)
 	}
-	for _, actual := range []any{a, a.Packet, c.History(), []string{foreign.Topic}, foreign.Topic, foreign.Payload, a.Publish().Properties} {
-		o := said(func(g gomega.Gomega) { g.Expect(actual).To(gomega.BeNil(), "nothing on %s", foreign.Topic) })
+	for _, actual := range []any{a, a.Packet, c.History(), []string{foreign.Topic}, foreign.Topic, foreign.Payload, a.Publish().Properties, foreign.Properties[0]} {
+		o := b.spec.explain(claim{gomega.BeEmpty(), true, "nothing on " + foreign.Topic}, actual)
 		got := fmt.Sprint(asJSON{redacted(b.spec.trace, o)}, asJSON{redacted(b.spec.trace, b.spec.trace)})
 		if strings.Contains(got, "private") || strings.Contains(got, hex.EncodeToString([]byte("private"))) || strings.Contains(got, "201, 202") ||
 			!strings.Contains(got, "nothing on $plant/***") {

@@ -35,17 +35,35 @@ const (
 // on until all its fields are there, and notice only then that its length is wrong.
 const filler = 1 << 16
 
-// The messages of the matchers; their data is what was expected.
-var (
-	ofClient = template.Must(gcustom.ParseTemplate("Expected\n    the connection {{.Actual.Name}} {{if .Failure}}{{.Actual.State}}{{end}}\n{{.To}} {{.Data}}"))
-	ofAnswer = template.Must(gcustom.ParseTemplate("Expected\n    {{.Actual.GomegaString}}\n{{.To}} {{.Data}}"))
-)
+// worded is a matcher that can say what it asks for.
+type worded struct {
+	types.GomegaMatcher
+	words string
+	ends  bool // it asks for the end of a connection
+}
+
+// Matcher returns a matcher for values of which something is true. words say what it asks
+// for, such as "a Topic Alias", and stand in the report where it fails.
+func Matcher[T any](words string, is func(T) bool) types.GomegaMatcher { return wordedAs(words, is) }
+
+func wordedAs[T any](words string, is func(T) bool) worded {
+	m := gcustom.MakeMatcher(func(v T) (bool, error) { return is(v), nil })
+	return worded{GomegaMatcher: m.WithPrecompiledTemplate(plainMessage, words), words: words}
+}
+
+// plainMessage is for matchers that are used outside a check.
+var plainMessage = template.Must(gcustom.ParseTemplate("Expected\n{{.FormattedActual}}\n{{.To}} be {{.Data}}"))
+
+func ending(is func(*Client) bool) worded {
+	m := wordedAs("a connection that the broker closes", is)
+	m.ends = true
+	return m
+}
 
 // BeClosed succeeds for a Client whose network connection the broker ends; a
 // reset counts. A broker that still answers a PINGREQ has not closed.
 func BeClosed() types.GomegaMatcher {
-	return gcustom.MakeMatcher(func(c *Client) (bool, error) { return len(StillOpen(c)) == 0, nil }).
-		WithPrecompiledTemplate(ofClient, "be closed by the broker")
+	return ending(func(c *Client) bool { return len(StillOpen(c)) == 0 })
 }
 
 // State tells in words whether the connection is open.
@@ -98,17 +116,19 @@ func (c *Client) closes() bool {
 	if status == wire.Ended {
 		return true
 	}
-	return c.awaitEnd(min(closeRest, c.b.Timeout))
+	return c.awaitEnd(max(min(closeRest, c.b.Timeout), c.b.Timeout/4))
 }
 
 // behind is what is sent behind a packet whose end the broker may not have seen: no more
 // than it says to take.
 func (c *Client) behind() wire.Packet {
 	const rest = 8 // of the packet
-	topic := "mqttcheck/" + c.b.RunID + "/behind"
+	topic := c.fillerTopic()
 	room := int(c.Limit(wire.MaximumPacketSize, 2*filler)) - len(topic) - rest
 	return wire.Publish{Topic: topic, Payload: string(make([]byte, max(0, min(filler, room))))}
 }
+
+func (c *Client) fillerTopic() string { return "mqttcheck/" + c.b.RunID + "/filler" }
 
 // thrown tells whether the broker threw the first packet away: it has accepted the second.
 func (c *Client) thrown() bool { return c.pushed && c.served() }
@@ -129,6 +149,7 @@ func StillOpen(clients ...*Client) []*Client {
 	for _, c := range clients {
 		c.second = c.b.ConnectPacket()
 	}
+	began := time.Now()
 	open := those(clients, func(c *Client) bool { return !c.closes() })
 	if len(open) > 0 {
 		open[0].lookRound()
@@ -138,6 +159,12 @@ func StillOpen(clients ...*Client) []*Client {
 		if _, why, _ := c.conn.Ended(); errors.Is(why, wire.ErrTooMuch) {
 			Inconclusive("%s: %v", c.name, why)
 		}
+		if at, gone := c.GoneAt(); gone {
+			c.b.spec.took("the close", at.Sub(began))
+		}
+	}
+	if len(open) > 0 {
+		open[0].b.spec.noteRead(read{client: open[0], open: true})
 	}
 	return open
 }
@@ -161,38 +188,40 @@ func those(clients []*Client, is func(*Client) bool) []*Client {
 
 // BeAlive succeeds for a Client that the broker still answers.
 func BeAlive() types.GomegaMatcher {
-	return gcustom.MakeMatcher(func(c *Client) (bool, error) {
+	return Matcher("a connection on which PINGREQ is answered", func(c *Client) bool {
 		c.Send(wire.Pingreq{})
-		return c.Answer(wire.PINGRESP).Came, nil
-	}).WithPrecompiledTemplate(ofClient, "answer a PINGREQ")
+		return c.Answer(wire.PINGRESP).Came
+	})
 }
 
 // BeA succeeds for an Answer that is a packet of the type.
 func BeA(kind wire.Type) types.GomegaMatcher {
-	return gcustom.MakeMatcher(func(a Answer) (bool, error) { return a.Came && a.Type == kind, nil }).
-		WithPrecompiledTemplate(ofAnswer, "be a "+kind.String())
+	return Matcher("a packet of type "+kind.String(), func(a Answer) bool { return a.Came && a.Type == kind })
+}
+
+// packetMatcher is BePacket.
+type packetMatcher struct {
+	types.GomegaMatcher
+	packet types.GomegaMatcher
 }
 
 // BePacket succeeds for an Answer whose packet satisfies the matcher.
 func BePacket(m types.GomegaMatcher) types.GomegaMatcher {
-	return gomega.And(
-		gcustom.MakeMatcher(func(a Answer) (bool, error) { return a.Came, nil }).
-			WithPrecompiledTemplate(ofAnswer, "be a packet"),
-		gomega.WithTransform(func(a Answer) wire.Packet { return a.Packet }, m))
+	came := Matcher("a packet", func(a Answer) bool { return a.Came })
+	return packetMatcher{gomega.And(came, gomega.WithTransform(func(a Answer) wire.Packet { return a.Packet }, m)), m}
 }
 
 // BeSuccess succeeds for an Answer that is a CONNACK of success. What does not parse as
 // one, such as a refusal in the format of the other version, is none.
 func BeSuccess() types.GomegaMatcher {
-	return gcustom.MakeMatcher(func(a Answer) (bool, error) {
+	return Matcher("a CONNACK with code 0x00", func(a Answer) bool {
 		ack, ok := a.Packet.(wire.Connack)
-		return a.Came && ok && ack.Code == 0, nil
-	}).WithPrecompiledTemplate(ofAnswer, "be a CONNACK with the code 0x00")
+		return a.Came && ok && ack.Code == 0
+	})
 }
 
 // BeEnded succeeds for a Client whose connection has ended, or ends within the
 // wait, without asking the broker by a PINGREQ.
 func BeEnded(wait time.Duration) types.GomegaMatcher {
-	return gcustom.MakeMatcher(func(c *Client) (bool, error) { return c.awaitEnd(wait) || c.endsLate(), nil }).
-		WithPrecompiledTemplate(ofClient, "have ended")
+	return ending(func(c *Client) bool { return c.awaitEnd(wait) || c.endsLate() })
 }

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,21 @@ type Answer struct {
 	Came   bool // a packet of the kind that was waited for
 	Closed bool // the broker ended the connection first
 	waited time.Duration
+	full   bool // the wait was all that the broker is due
+	client *Client
+	kinds  []wire.Type
+}
+
+// answer is what came of a wait. One that brought nothing enters the history.
+func (c *Client) answer(got wire.Received, status wire.Status, wait time.Duration, full bool, kinds []wire.Type) Answer {
+	a := Answer{Received: got, Came: status == wire.Got, Closed: status == wire.Ended, waited: wait, full: full, client: c, kinds: kinds}
+	if status == wire.TimedOut && wait > 0 {
+		c.conn.Waited(wait, kinds...)
+	}
+	if !a.Came {
+		c.b.spec.noteRead(read{client: c, missed: &a})
+	}
+	return a
 }
 
 // GomegaString is how an Answer is shown in a failure.
@@ -24,9 +40,9 @@ func (a Answer) GomegaString() string {
 	case a.Came:
 		return fmt.Sprint(a.Packet)
 	case a.Closed:
-		return "the connection was closed"
+		return "the broker closed the connection"
 	default:
-		return fmt.Sprintf("no such packet within %s", a.waited)
+		return fmt.Sprintf("no %s came within %s", cmp.Or(kindNames(a.kinds), "such packet"), a.waited.Round(time.Millisecond))
 	}
 }
 
@@ -64,15 +80,15 @@ func (c *Client) AnswerWhere(match func(wire.Received) bool, kinds ...wire.Type)
 		wait = min(wait, unseenTimeout)
 	}
 	wanted := func(r wire.Received) bool { return slices.Contains(kinds, r.Type) && match(r) }
-	got, status := c.next(time.Now().Add(wait), wanted)
+	began := time.Now()
+	got, status := c.next(began.Add(wait), wanted)
 	if status == wire.TimedOut && !short {
 		c.lookRound()
-		more := max(0, specBudget-time.Since(c.b.spec.started))
-		for _, k := range kinds {
-			more = min(more, c.leisure(k))
-		}
-		got, status = c.next(time.Now().Add(more), wanted)
-		wait += more
+		got, status = c.waitOn(wanted, kinds)
+		wait = time.Since(began)
+	}
+	if status == wire.Got && !c.heldBack(got.Type) {
+		c.b.spec.took(got.Type.String(), time.Since(began))
 	}
 	if status == wire.TimedOut {
 		c.b.spec.expire(kinds)
@@ -90,7 +106,50 @@ func (c *Client) AnswerWhere(match func(wire.Received) bool, kinds ...wire.Type)
 	if got.Type == wire.SUBACK || got.Type == wire.UNSUBACK {
 		c.settle() // other nodes learn of it behind that
 	}
-	return Answer{Received: got, Came: status == wire.Got, Closed: status == wire.Ended, waited: wait}
+	return c.answer(got, status, wait, true, kinds)
+}
+
+// extensions is how often a wait is extended while other packets of the check arrive.
+const extensions = 3
+
+// waitOn goes on with a wait whose timeout is over, for as long as the packet may take,
+// and longer while the broker is still working through what the check has sent. A wait for
+// which the spec has no time left proves nothing.
+func (c *Client) waitOn(wanted func(wire.Received) bool, kinds []wire.Type) (got wire.Received, status wire.Status) {
+	more := specBudget
+	for _, k := range kinds {
+		more = min(more, c.leisure(k))
+	}
+	deadline, limit := time.Now().Add(more), c.b.spec.started.Add(specBudget)
+	for range 1 + extensions {
+		if deadline.After(limit) {
+			if got, status = c.next(limit, wanted); status == wire.TimedOut {
+				c.b.spec.overdue()
+			}
+			break
+		}
+		got, status = c.next(deadline, wanted)
+		if deadline = c.b.spec.lastArrival().Add(c.b.Timeout); status != wire.TimedOut || deadline.Before(time.Now()) {
+			break
+		}
+	}
+	return got, status
+}
+
+// lastArrival is when the broker last sent the spec something other than PINGRESP.
+func (s *spec) lastArrival() time.Time {
+	for _, step := range slices.Backward(s.trace.History().Steps) {
+		if step.Kind == wire.StepReceived && step.Packet.Type != wire.PINGRESP {
+			return step.Packet.At
+		}
+	}
+	return time.Time{}
+}
+
+// heldBack tells whether a packet is one that the broker is known to send late on a
+// resumed Session.
+func (c *Client) heldBack(k wire.Type) bool {
+	return c.b.ResumeDelay > 0 && c.resumed && (k == wire.PUBLISH || k == wire.PUBREL)
 }
 
 // leisure is how much longer than the timeout a packet may take.
@@ -99,7 +158,7 @@ func (c *Client) leisure(k wire.Type) time.Duration {
 	case k == wire.CONNACK: // some refuse late on purpose
 		return 2 * c.b.Timeout
 	case c.resumed && (k == wire.PUBLISH || k == wire.PUBREL): // some look only now and then for what waits
-		return 2 * c.b.Timeout
+		return 2*c.b.Timeout + c.b.ResumeDelay*5/4
 	case k >= wire.PUBACK && k <= wire.PUBCOMP: // the disk may be busy
 		return c.b.Timeout
 	}
@@ -116,7 +175,7 @@ func (c *Client) Within(wait time.Duration, kinds ...wire.Type) Answer {
 func (c *Client) WithinWhere(wait time.Duration, match func(wire.Received) bool, kinds ...wire.Type) Answer {
 	c.b.spec.overdue()
 	got, status := c.next(time.Now().Add(wait), func(r wire.Received) bool { return slices.Contains(kinds, r.Type) && match(r) })
-	return Answer{Received: got, Came: status == wire.Got, Closed: status == wire.Ended, waited: wait}
+	return c.answer(got, status, wait, false, kinds)
 }
 
 // take is Within for connections that belong to no spec.
@@ -252,7 +311,17 @@ func (c *Client) BeforePing() []wire.Received {
 
 // History returns every packet that the broker has sent on the connection, but for
 // those that are Unasked.
-func (c *Client) History() []wire.Received { return slices.DeleteFunc(c.conn.All(), c.unasked) }
+func (c *Client) History() []wire.Received {
+	return c.lookedAt(slices.DeleteFunc(c.conn.All(), c.unasked))
+}
+
+// lookedAt notes packets that the check reads without taking them.
+func (c *Client) lookedAt(packets []wire.Received) []wire.Received {
+	for _, r := range packets {
+		c.b.spec.noteRead(read{client: c, packet: r})
+	}
+	return packets
+}
 
 func (c *Client) settle() {
 	if c.b.Settle > 0 {
@@ -277,15 +346,21 @@ type Sentinel struct {
 // arrives last [v5/MQTT-4.6.0-5] [v311/MQTT-4.6.0-6].
 func (c *Client) Sentinel(topic string, qos byte) Sentinel {
 	*c.b.count++ // clients of one name have different ones
-	payload := fmt.Sprintf("sentinel-%s-%d", c.name, *c.b.count)
+	payload := fmt.Sprintf("%s%s-%d", sentinelPayload, c.name, *c.b.count)
 	return Sentinel{payload: payload, send: func() {
 		c.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: payload})
+		if qos > 0 {
+			c.sentinels = append(c.sentinels, c.nextID)
+		}
 	}}
 }
 
 // asideIdentifiers is above the Packet Identifiers that deliveries to the client
 // commonly have: some brokers refuse a SUBSCRIBE that has the identifier of one.
 const asideIdentifiers = 60000
+
+// sentinelPayload begins the payload of each sentinel.
+const sentinelPayload = "sentinel-"
 
 // sentinelLevel ends the topics that only sentinels have.
 const sentinelLevel = "sentinel"

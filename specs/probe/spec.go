@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/onsi/ginkgo/v2"
@@ -22,16 +23,22 @@ const specBudget = 45 * time.Second
 type spec struct {
 	trace   *wire.Trace
 	started time.Time
+	ended   atomic.Bool // End is through
+	earlier span        // the numbers of the topics of the specs before it
 
-	mu       sync.Mutex
-	over     bool // End has begun: no connection is opened any more
-	outcomes []Outcome
-	clients  []*Client
-	sessions map[stored][]*Client // with the clients that asked for them
-	retained map[place][]retention
-	expired  map[string]int // waits that ran out, by kind of packet
-	seen     map[string]bool
-	borne    borne
+	mu         sync.Mutex
+	over       bool // End has begun: no connection is opened any more
+	outcomes   []Outcome
+	clients    []*Client
+	sessions   map[stored][]*Client // with the clients that asked for them
+	retained   map[place][]retention
+	expired    map[string]int // waits that ran out, by kind of packet
+	seen       map[string]bool
+	borne      borne
+	reads      []read
+	payloads   sync.Map      // of the messages and wills that it has sent
+	longest    time.Duration // as in Waits
+	longestFor string
 
 	noRoom, turnedAway, sentAway bool // as in Waits
 }
@@ -117,7 +124,13 @@ func newSpec(t Target) *spec {
 
 // Begin starts the bookkeeping of a spec. Call it in a BeforeEach.
 func (b *Broker) Begin() {
+	install()
+	earlier := span{*b.count, *b.count}
+	if b.spec != nil {
+		earlier.after = b.spec.earlier.after
+	}
 	b.spec = newSpec(b.Target)
+	b.spec.earlier = earlier
 	current.Store(b.spec)
 	b.witness.attend(b)
 }
@@ -127,6 +140,7 @@ func (b *Broker) Begin() {
 // found to the report. Call it in an AfterEach.
 func (b *Broker) End() {
 	s := b.spec
+	defer s.ended.Store(true)
 	s.mu.Lock()
 	s.over = true
 	clients, outcomes := slices.Clone(s.clients), slices.Clone(s.outcomes)
@@ -139,7 +153,7 @@ func (b *Broker) End() {
 		outcomes = append(outcomes, Outcome{Verdict: "inconclusive", Reason: "the broker delivers messages to a client that did not subscribe to them (such as " +
 			topic + "): what it delivers proves nothing"})
 	}
-	waits := Waits{Expired: s.expired, Seen: s.seen, NoRoom: s.noRoom, TurnedAway: s.turnedAway, SentAway: s.sentAway}
+	waits := Waits{Expired: s.expired, Seen: s.seen, NoRoom: s.noRoom, TurnedAway: s.turnedAway, SentAway: s.sentAway, Longest: s.longest, LongestFor: s.longestFor}
 	for _, c := range clients {
 		c.farewell()
 		c.noteAssigned()
@@ -237,6 +251,15 @@ func (s *spec) expire(kinds []wire.Type) {
 	defer s.mu.Unlock()
 	for _, k := range kinds {
 		s.expired[k.String()]++
+	}
+}
+
+// took notes how long something that had to come has taken.
+func (s *spec) took(what string, wait time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if wait > s.longest {
+		s.longest, s.longestFor = wait, what
 	}
 }
 

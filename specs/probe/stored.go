@@ -34,6 +34,9 @@ func (c *Client) note(p wire.Packet) {
 	switch p := p.(type) {
 	case wire.Connect:
 		c.connect = p
+		if p.Will != nil {
+			c.b.spec.payloads.Store(string(p.Will.Payload), true)
+		}
 		if outlasts(c.b.Version, p) {
 			c.noteSession(p.ClientID)
 		}
@@ -41,6 +44,7 @@ func (c *Client) note(p wire.Packet) {
 			c.noteRetained(p.Will.Topic, retention{by: c, empty: len(p.Will.Payload) == 0})
 		}
 	case wire.Publish:
+		c.b.spec.payloads.Store(p.Payload, true)
 		c.noteRetain(p)
 	case wire.Subscribe:
 		for _, s := range p.Subscriptions {

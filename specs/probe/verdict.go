@@ -3,7 +3,6 @@ package probe
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -61,37 +60,44 @@ const (
 // current is the running spec: Gomega's fail handler has no other way to it.
 var current atomic.Pointer[spec]
 
-// Fail is the fail handler for Gomega: an assertion that does not hold is a
-// failure of the first statement that the spec cites.
-func Fail(message string, callerSkip ...int) {
-	fail("fail", "", message, callerSkip)
+// Fail is the fail handler for Gomega. Inside a check Expect does not need it, and
+// says more: it is left with failures that are only a message.
+func Fail(message string, _ ...int) { grade{verdict: "fail"}.report(unexplained(message)) }
+
+// report records the outcome of an assertion that does not hold, and ends the spec
+// unless that is to go on.
+func (g grade) report(o Outcome) {
+	o.Verdict, o.Statement = g.verdict, g.statement
+	if g.lenient {
+		o.Reason = "lenient: " + o.Reason
+	}
+	record(o)
+	message := o.Reason
+	if o.Observed != "" {
+		message = fmt.Sprintf("expected: %s\nobserved: %s", o.Expected, o.Observed)
+	}
+	switch {
+	case g.goesOn:
+	case g.verdict == "fail":
+		ginkgo.Fail(redactedText(message), inSpec(0))
+	default:
+		ginkgo.Skip(redactedText(message), inSpec(0))
+	}
 }
 
-func fail(verdict, statement, message string, callerSkip []int) {
-	skip := 1
-	if len(callerSkip) > 0 {
-		skip += callerSkip[0]
-	}
-	skip = inSpec(skip + 1)
-	if strings.Contains(message, "atcher expects ") {
-		// The assertion itself is wrong: that accuses nobody.
-		record(Outcome{Verdict: "error", Reason: message})
-		ginkgo.Fail(redactedText(message), skip)
-	}
-	record(outcome(verdict, statement, message))
-	if verdict == "fail" {
-		ginkgo.Fail(redactedText(message), skip)
-	}
-	ginkgo.Skip(redactedText(message), skip)
+// broken ends the spec for a fault of its own, which accuses nobody.
+func broken(message string) {
+	record(Outcome{Verdict: "error", Reason: message})
+	ginkgo.Fail(redactedText(message), inSpec(0))
 }
 
 // inSpec returns how many calls above its caller, and at least skip, the first one stands
-// that is not of this package: the line at which Ginkgo is to say that a spec has ended.
+// that is not of this package or Gomega: the line at which Ginkgo is to say that a spec has ended.
 // GinkgoHelper would do the same, but walks the stack for each packet.
 func inSpec(skip int) int {
 	_, self, _, _ := runtime.Caller(0)
 	for ; ; skip++ {
-		if _, file, _, ok := runtime.Caller(skip + 1); !ok || path.Dir(file) != path.Dir(self) {
+		if _, file, _, ok := runtime.Caller(skip + 1); !ok || path.Dir(file) != path.Dir(self) && !strings.Contains(file, "/onsi/gomega") {
 			return skip
 		}
 	}
@@ -103,65 +109,11 @@ func record(o Outcome) {
 	}
 }
 
-// What Gomega writes around the values, which says nothing to the reader.
-var (
-	typePrefix = regexp.MustCompile(`<[^<>\n]*>: ?`)
-	fieldNote  = regexp.MustCompile(`Value for field '([^']*)' failed to satisfy matcher\.\s*`)
-	verb       = regexp.MustCompile(`(?m)^(not t|[tT])o `)
-	idle       = regexp.MustCompile(`^be (true|false|a packet)$`) // says nothing beside a note
-	internals  = regexp.MustCompile(`[mM]atcher|Field: |0x[0-9a-f]{8,}`)
-)
-
-// outcome splits a message of Gomega into what was expected and what was seen.
-// The annotation of an assertion says best what was expected.
-func outcome(verdict, statement, message string) Outcome {
-	o := Outcome{Verdict: verdict, Statement: statement, Reason: message}
-	note, rest, ok := strings.Cut(message, "Expected\n")
-	if !ok {
-		return o
-	}
-	field := ""
-	if m := fieldNote.FindStringSubmatch(note); m != nil {
-		field = m[1] + " "
-		note = fieldNote.ReplaceAllString(note, "")
-	}
-	observed, expected := typePrefix.ReplaceAllString(rest, ""), ""
-	if at := verb.FindStringIndex(observed); at != nil {
-		observed, expected = observed[:at[0]], observed[at[0]:]
-	}
-	note = strings.TrimSpace(note)
-	detail := strings.TrimPrefix(strings.Join(trimmed(expected), " "), "to ")
-	if internals.MatchString(detail) || note != "" && idle.MatchString(detail) {
-		detail = ""
-	} else if detail != "" {
-		detail = field + detail
-	}
-	o.Observed = strings.TrimSpace(field + strings.Join(trimmed(observed), "\n"))
-	switch {
-	case note == "":
-		o.Expected, o.Reason = detail, strings.Join(strings.Fields(detail+", but "+o.Observed), " ")
-	case detail == "":
-		o.Expected, o.Reason = note, note
-	default:
-		o.Expected, o.Reason = note+" ("+detail+")", note
-	}
-	return o
-}
-
-// trimmed returns the lines of a text without their indentation.
-func trimmed(text string) []string {
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
-		lines[i] = strings.TrimSpace(line)
-	}
-	return lines
-}
-
 // For returns assertions whose failure is one of the statement with this key,
 // for a spec that cites several.
 func For(key string) gomega.Gomega {
 	known(key)
-	return gomega.NewGomega(func(message string, callerSkip ...int) { fail("fail", key, message, callerSkip) })
+	return graded(grade{verdict: "fail", statement: key})
 }
 
 // Reaction returns assertions on how the broker reacts to a breach of the
@@ -172,12 +124,7 @@ func For(key string) gomega.Gomega {
 // depth of checking free).
 func Reaction(key string) gomega.Gomega {
 	verdict := reaction(known(key))
-	return gomega.NewGomega(func(message string, callerSkip ...int) {
-		if verdict == "warn" {
-			message = "lenient: " + message
-		}
-		fail(verdict, key, message, callerSkip)
-	})
+	return graded(grade{verdict: verdict, statement: key, lenient: verdict == "warn"})
 }
 
 // reaction returns the verdict on a breach that the broker does not detect.
@@ -193,13 +140,13 @@ func reaction(st normative.Statement) string {
 // and the spec goes on.
 func Advice(key string) gomega.Gomega {
 	known(key)
-	return gomega.NewGomega(func(message string, _ ...int) { record(outcome("warn", key, message)) })
+	return graded(grade{verdict: "warn", statement: key, goesOn: true})
 }
 
 // Warns returns assertions whose failure is a warning and ends the spec.
 func Warns(key string) gomega.Gomega {
 	known(key)
-	return gomega.NewGomega(func(message string, callerSkip ...int) { fail("warn", key, message, callerSkip) })
+	return graded(grade{verdict: "warn", statement: key})
 }
 
 func known(key string) normative.Statement {

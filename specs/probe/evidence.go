@@ -1,0 +1,211 @@
+package probe
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// read is a packet that the check has looked at, a wait that brought none, or a wait for
+// a close that did not come.
+type read struct {
+	client *Client
+	packet wire.Received
+	missed *Answer
+	open   bool
+}
+
+func (s *spec) noteRead(r read) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reads = append(s.reads, r)
+}
+
+// evidence is what a check has done and read up to a failed assertion. It finds the events
+// to mark.
+type evidence struct {
+	steps   []wire.Step
+	reads   []read
+	clients []*Client
+}
+
+func (s *spec) evidence() evidence {
+	steps := s.trace.History().Steps
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return evidence{steps, slices.Clone(s.reads), slices.Clone(s.clients)}
+}
+
+// proof is what was observed, and where the trace shows it.
+type proof struct {
+	observed string
+	marks    []wire.Mark
+	absence  bool
+	awaited  bool // what is absent was given all the time that the broker is due
+}
+
+// violation is the proof by packets that the broker should not have sent so.
+func (e evidence) violation(reads ...read) proof {
+	first := reads[0]
+	payload := ""
+	if p, ok := first.packet.Packet.(wire.Publish); ok {
+		payload = p.Payload
+	}
+	p := proof{marks: e.trigger(first.client, first.packet.Type, payload, first.packet.Event)}
+	var packets []any
+	for _, r := range reads {
+		p.marks = append(p.marks, wire.Mark{Event: r.packet.Event, Role: wire.RoleViolation})
+		packets = append(packets, r.packet)
+	}
+	p.observed = first.client.name + " received " + phrases(packets, "", "; ")
+	return p
+}
+
+// missing is the proof that a packet has not come to a client. payload is that of a
+// message, where it is known.
+func (e evidence) missing(c *Client, kinds []wire.Type, payload string) proof {
+	what := kindNames(kinds)
+	if payload != "" {
+		what += " with payload " + show(payload)
+	}
+	p := proof{observed: fmt.Sprintf("%s received no %s", c.name, what), absence: true}
+	at := e.now()
+	if end, ok := e.last(at+1, func(s wire.Step) bool { return s.Kind == wire.StepEnded && s.Conn == c.conn.Index() }); ok {
+		p.observed = fmt.Sprintf("the broker closed the connection of %s without %s", c.name, what)
+		p.marks, at = append(p.marks, wire.Mark{Event: end.Event, Role: wire.RoleViolation}), end.Event
+	}
+	if len(kinds) > 0 {
+		p.marks = append(e.trigger(c, kinds[0], payload, at+1), p.marks...)
+	}
+	p.marks = append(p.marks, wire.Mark{Event: at, Role: wire.RoleMissing, Client: c.name, Text: what})
+	return p
+}
+
+// stillOpen is the proof that the broker has not closed a connection.
+func (e evidence) stillOpen(c *Client) proof {
+	p := proof{observed: "the connection of " + c.name + " stays open", absence: true, awaited: true}
+	p.marks = e.trigger(c, wire.DISCONNECT, "", e.now()+1)
+	answer, answered := e.last(e.now()+1, func(s wire.Step) bool { return s.Kind == wire.StepReceived && s.Conn == c.conn.Index() })
+	if answered && len(p.marks) > 0 && answer.Event > p.marks[0].Event {
+		p.observed += ", and the broker goes on to send " + answer.Packet.GomegaString()
+	}
+	p.marks = append(p.marks, wire.Mark{Event: e.now(), Role: wire.RoleMissing, Client: c.name, Text: "the broker closes the connection"})
+	return p
+}
+
+// latest is the proof by what the check has read last, sentinels and round trips apart.
+func (e evidence) latest() proof {
+	for _, r := range slices.Backward(e.reads) {
+		if r.open {
+			return e.stillOpen(r.client)
+		}
+		if a := r.missed; a != nil && a.waited > 0 {
+			p := e.missing(r.client, a.kinds, "")
+			p.awaited = a.full
+			return p
+		}
+		if r.missed == nil && !e.incidental(r) {
+			p := e.violation(r)
+			p.absence = true
+			return p
+		}
+	}
+	p := proof{observed: "the broker sent nothing", absence: true}
+	if len(e.clients) > 0 {
+		c := e.clients[len(e.clients)-1]
+		p.marks = append(e.trigger(c, wire.DISCONNECT, "", e.now()+1), wire.Mark{Event: e.now(), Role: wire.RoleMissing, Client: c.name, Text: "an answer"})
+	}
+	return p
+}
+
+// incidental tells whether a packet only serves the check to go on: a PINGRESP, a
+// sentinel, or the answer to one.
+func (e evidence) incidental(r read) bool {
+	switch p := r.packet.Packet.(type) {
+	case wire.Pingresp:
+		return true
+	case wire.Publish:
+		return isSentinel(p)
+	case wire.Suback:
+		return p.ID > asideIdentifiers && p.ID <= asideIdentifiers+r.client.asides
+	case wire.Ack:
+		return p.Type == wire.PUBREL || slices.Contains(r.client.sentinels, p.ID)
+	}
+	return false
+}
+
+// lastReceiver returns the client that has looked for messages last.
+func (e evidence) lastReceiver() *Client {
+	for _, r := range slices.Backward(e.reads) {
+		if r.packet.Type == wire.PUBLISH || r.missed != nil && slices.Contains(r.missed.kinds, wire.PUBLISH) {
+			return r.client
+		}
+	}
+	return nil
+}
+
+// holdsBack tells whether a client has resumed a Session on a broker that is known to
+// deliver to those late.
+func (e evidence) holdsBack() bool {
+	return slices.ContainsFunc(e.clients, func(c *Client) bool { return c.resumed && c.b.ResumeDelay > c.b.Timeout/2 })
+}
+
+// requests are the packets that oblige a server to send one of another type.
+var requests = map[wire.Type]wire.Type{
+	wire.CONNACK: wire.CONNECT, wire.PUBACK: wire.PUBLISH, wire.PUBREC: wire.PUBLISH, wire.PUBREL: wire.PUBREC,
+	wire.PUBCOMP: wire.PUBREL, wire.SUBACK: wire.SUBSCRIBE, wire.UNSUBACK: wire.UNSUBSCRIBE, wire.PINGRESP: wire.PINGREQ,
+}
+
+// trigger marks what a client sent before an event to bring about a packet of a type: the
+// request; for a message its publication, by any client; otherwise the latest packet of c.
+func (e evidence) trigger(c *Client, kind wire.Type, payload string, before wire.EventID) []wire.Mark {
+	own := func(s wire.Step) bool { return s.Conn == c.conn.Index() }
+	is := func(s wire.Step, t wire.Type) bool { return wire.Type(s.Bytes[0]>>4) == t }
+	tries := []func(wire.Step) bool{
+		func(s wire.Step) bool {
+			return kind == wire.PUBLISH && payload != "" && (is(s, wire.PUBLISH) || is(s, wire.CONNECT)) && bytes.Contains(s.Bytes, []byte(payload))
+		},
+		func(s wire.Step) bool { return kind == wire.PUBLISH && is(s, wire.PUBLISH) && !c.isAid(s.Bytes) },
+		func(s wire.Step) bool {
+			return own(s) && requests[kind] != 0 && is(s, requests[kind]) && !c.isAid(s.Bytes)
+		},
+		func(s wire.Step) bool { return own(s) && !c.isAid(s.Bytes) },
+	}
+	for _, try := range tries {
+		if s, ok := e.last(before, func(s wire.Step) bool { return s.Kind == wire.StepSent && len(s.Bytes) > 0 && try(s) }); ok {
+			return []wire.Mark{{Event: s.Event, Role: wire.RoleTrigger}}
+		}
+	}
+	return nil
+}
+
+// isAid tells whether bytes were sent only to see what the broker does next.
+func (c *Client) isAid(sent []byte) bool {
+	has := func(text string) bool {
+		return text != "" && bytes.Contains(sent[:min(len(sent), 1<<10)], []byte(text))
+	}
+	return bytes.Equal(sent, wire.Bytes(c.b.Version, wire.Pingreq{})) || has(sentinelPayload) || has(c.fillerTopic()) || has(c.second.ClientID)
+}
+
+func isSentinel(p wire.Publish) bool { return strings.HasPrefix(p.Payload, sentinelPayload) }
+
+// last returns the latest step before an event of which something is true.
+func (e evidence) last(before wire.EventID, is func(wire.Step) bool) (wire.Step, bool) {
+	for _, s := range slices.Backward(e.steps) {
+		if s.Event < before && is(s) {
+			return s, true
+		}
+	}
+	return wire.Step{}, false
+}
+
+// now is the latest event.
+func (e evidence) now() (latest wire.EventID) {
+	for _, s := range e.steps {
+		latest = max(latest, s.Event)
+	}
+	return latest
+}

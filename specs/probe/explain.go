@@ -1,0 +1,288 @@
+package probe
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/onsi/gomega/matchers"
+	"github.com/onsi/gomega/types"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// claim is an assertion without its value.
+type claim struct {
+	matcher types.GomegaMatcher
+	want    bool // false for NotTo
+	note    string
+}
+
+// expected says what the claim asks for: its note, and the values.
+func (c claim) expected() string {
+	values := phrase(c.matcher, "")
+	if contains, ok := c.matcher.(*matchers.ContainElementMatcher); ok && !c.want {
+		values = joined("none with ", phrase(contains.Element, ""))
+	} else if !c.want {
+		values = joined("not ", values)
+	}
+	_, plain := c.matcher.(worded)
+	switch {
+	case c.note == "":
+		return cmp.Or(values, "what the statement requires")
+	case values == "" || plain:
+		return c.note
+	}
+	return c.note + " (" + values + ")"
+}
+
+// explain makes the outcome of a claim that does not hold for a value. What cannot be
+// pinned on a packet of the broker counts as an absence, and so is confirmed.
+func (s *spec) explain(c claim, actual any) Outcome {
+	e := s.evidence()
+	var p proof
+	switch v := actual.(type) {
+	case Answer:
+		p = e.ofAnswer(c, v)
+	case *Client:
+		p = e.ofClient(c, v)
+	case wire.Received, wire.Packet, string:
+		p = e.ofPacket(c, v)
+	default:
+		if list, ok := elements(v); ok {
+			p = e.ofList(c, list)
+		} else {
+			p = e.ofValue(v)
+		}
+	}
+	if p.absence && !p.awaited && e.holdsBack() {
+		Inconclusive("%s, but the broker is late to deliver to a resumed Session, and the check cannot wait for that", p.observed)
+	}
+	return Outcome{
+		Reason: cmp.Or(c.note, c.expected()), Expected: c.expected(), Observed: p.observed, Marks: p.marks, Absence: p.absence,
+	}
+}
+
+func (e evidence) ofAnswer(c claim, a Answer) proof {
+	switch {
+	case a.client == nil: // the check has made it up
+		return e.latest()
+	case a.Came:
+		return e.ofRead(c, read{client: a.client, packet: a.Received})
+	}
+	p := e.missing(a.client, a.kinds, wantedPayload(c.matcher))
+	p.observed, p.awaited = a.client.name+": "+a.GomegaString(), a.full
+	return p
+}
+
+func (e evidence) ofClient(c claim, client *Client) proof {
+	if w, _ := c.matcher.(worded); w.ends != c.want { // it should have been served
+		return e.missing(client, []wire.Type{wire.PINGRESP}, "")
+	}
+	return e.stillOpen(client)
+}
+
+func (e evidence) ofPacket(c claim, v any) proof {
+	if r, ok := e.find(v); ok && v != "" {
+		return e.ofRead(c, r)
+	}
+	return e.ofValue(v)
+}
+
+// ofRead explains a packet that is not as claimed. Another message than the one that was
+// due shows only that this one has not come yet.
+func (e evidence) ofRead(c claim, r read) proof {
+	p := e.violation(r)
+	field, words := decidingField(c.matcher, r.packet.Packet)
+	if field != "" {
+		p.observed = fmt.Sprintf("%s received %s with %s: %s", r.client.name, r.packet.Type, words, r.packet.GomegaString())
+	}
+	p.absence = field == "Payload" && c.want
+	return p
+}
+
+// ofList explains a list of packets, of their payloads, or of anything else.
+func (e evidence) ofList(c claim, list []any) proof {
+	surplus, lacking := c.differences(list)
+	if len(lacking) == 0 {
+		var reads []read
+		for _, v := range surplus {
+			if client := e.named(v); client != nil && !client.Gone() {
+				p := e.stillOpen(client)
+				p.observed = "the broker does not close " + show(surplus)
+				return p
+			}
+			if r, ok := e.find(v); ok && len(reads) < mostShown {
+				reads = append(reads, r)
+			}
+		}
+		if len(reads) > 0 {
+			p := e.violation(reads...)
+			if _, payloads := surplus[0].(string); payloads && len(list) > 1 {
+				p.observed = reads[0].client.name + " received " + show(list)
+			}
+			return p
+		}
+	}
+	p := e.latest()
+	if client := e.lastReceiver(); client != nil && (len(lacking) > 0 || len(list) == 0) && ofMessages(list, lacking) {
+		payload := ""
+		if len(lacking) > 0 {
+			payload = wantedPayload(lacking[0])
+		}
+		awaited := p.awaited
+		p = e.missing(client, []wire.Type{wire.PUBLISH}, payload)
+		p.observed, p.awaited = client.name+" received no such message", awaited
+		if len(list) > 0 {
+			p.observed = client.name + " received only " + show(list)
+		}
+		return p
+	}
+	p.observed = fmt.Sprintf("the check found %s; %s", show(list), p.observed)
+	return p
+}
+
+// ofMessages tells whether the elements of lists are messages or their payloads.
+func ofMessages(lists ...[]any) bool {
+	return !slices.ContainsFunc(slices.Concat(lists...), func(v any) bool {
+		switch v.(type) {
+		case string, wire.Publish, types.GomegaMatcher:
+			return false
+		}
+		return true
+	})
+}
+
+// ofValue explains a value that the check has taken from what it read last.
+func (e evidence) ofValue(v any) proof {
+	p := e.latest()
+	switch v.(type) {
+	case bool:
+		return p
+	case byte, uint16, uint32, string: // a field of that packet, and no count
+		p.absence = p.marks == nil || slices.ContainsFunc(p.marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing })
+	}
+	p.observed = fmt.Sprintf("the check found %s; %s", show(v), p.observed)
+	return p
+}
+
+// differences returns the elements of a list that contradict the claim, and what it asks
+// for that the list lacks.
+func (c claim) differences(list []any) (surplus, lacking []any) {
+	those := func(expected any, is bool) []any {
+		return slices.DeleteFunc(slices.Clone(list), func(v any) bool { return matches(expected, v) != is })
+	}
+	var wanted []any
+	switch m := c.matcher.(type) {
+	case *matchers.HaveEachMatcher:
+		return those(m.Element, false), nil
+	case *matchers.ContainElementMatcher:
+		if !c.want {
+			return those(m.Element, true), nil
+		}
+		return nil, []any{m.Element}
+	case *matchers.BeEmptyMatcher:
+		return list, nil
+	case *matchers.HaveLenMatcher:
+		return list[min(m.Count, len(list)):], nil
+	case *matchers.ContainElementsMatcher:
+		wanted = flat(m.Elements)
+	case *matchers.ConsistOfMatcher:
+		wanted = flat(m.Elements)
+	case *matchers.HaveExactElementsMatcher:
+		wanted = flat(m.Elements)
+	case *matchers.EqualMatcher:
+		wanted = flat([]any{m.Expected})
+	default:
+		return nil, nil
+	}
+	surplus = slices.Clone(list)
+	for _, w := range wanted {
+		if i := slices.IndexFunc(surplus, func(v any) bool { return matches(w, v) }); i >= 0 {
+			surplus = slices.Delete(surplus, i, i+1)
+		} else {
+			lacking = append(lacking, w)
+		}
+	}
+	if len(surplus)+len(lacking) == 0 { // the first that is out of order
+		for i, w := range wanted {
+			if !matches(w, list[i]) {
+				return list[i : i+1], nil
+			}
+		}
+	}
+	return surplus, lacking
+}
+
+// wantedPayload returns the payload that a matcher, or a plain value, asks for; "" where
+// it names none.
+func wantedPayload(expected any) string {
+	switch m := expected.(type) {
+	case string:
+		return m
+	case packetMatcher:
+		return wantedPayload(m.packet)
+	case *matchers.HaveFieldMatcher:
+		if payload, ok := m.Expected.(string); ok && m.Field == "Payload" {
+			return payload
+		}
+	case *matchers.AndMatcher:
+		for _, part := range m.Matchers {
+			if payload := wantedPayload(part); payload != "" {
+				return payload
+			}
+		}
+	}
+	return ""
+}
+
+// noElements tells whether a matcher asks something of each element of a list that has
+// none. That holds, but Gomega takes it for a mistake.
+func noElements(m types.GomegaMatcher, actual any) bool {
+	_, each := m.(*matchers.HaveEachMatcher)
+	list, isList := elements(actual)
+	return each && isList && len(list) == 0
+}
+
+// unreadable tells whether a value is a packet that does not parse, and so has no fields.
+// The rules of packet format judge it.
+func unreadable(v any) bool {
+	if a, ok := v.(Answer); ok {
+		v = a.Packet
+	}
+	_, frame := v.(wire.Frame)
+	return frame
+}
+
+// find returns the latest packet that the check has read and that is the value, or has it
+// for its payload or the end of its Topic Name.
+func (e evidence) find(v any) (read, bool) {
+	if r, ok := v.(wire.Received); ok {
+		v = r.Packet
+	}
+	text, isText := v.(string)
+	is := func(r read) bool {
+		if p, ok := r.packet.Packet.(wire.Publish); ok && isText {
+			return p.Payload == text || strings.Contains(text, "/") && strings.HasSuffix(r.packet.Topic, text)
+		}
+		return reflect.DeepEqual(r.packet.Packet, v)
+	}
+	for _, r := range slices.Backward(e.reads) {
+		if is(r) {
+			return r, true
+		}
+	}
+	return read{}, false
+}
+
+// named returns the client that a value is, or is the name of.
+func (e evidence) named(v any) *Client {
+	for _, c := range slices.Backward(e.clients) {
+		if v == any(c) || v == any(c.name) {
+			return c
+		}
+	}
+	return nil
+}
