@@ -20,7 +20,7 @@ var ErrRejected = errors.New("the broker turns clients away")
 // Alive asks the broker for a sign of life: a CONNECT of a version that it offers.
 func (o Profile) Alive(ctx context.Context, t probe.Target) error {
 	t.Timeout = max(t.Timeout, AliveTimeout)
-	switch h := greet(ctx, t, o.latest(), "alive"); h.shape {
+	switch h := greet(ctx, t, o.latest()); h.shape {
 	case accepted, refused, unavailable: // a refusal is a sign of life as well
 		return nil
 	case closed:

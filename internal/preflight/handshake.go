@@ -41,7 +41,7 @@ type reply struct {
 
 // greet connects, sends a CONNECT of the version, and tells what came. It
 // bounds the time and the bytes that it reads.
-func greet(ctx context.Context, t probe.Target, v wire.Version, name string) reply {
+func greet(ctx context.Context, t probe.Target, v wire.Version) reply {
 	limited, cancel := context.WithTimeout(ctx, max(t.Timeout, probe.DefaultTimeout))
 	defer cancel()
 	conn, err := wire.Open(limited, wire.Address{URL: t.URL, TLS: t.TLS})
@@ -52,7 +52,7 @@ func greet(ctx context.Context, t probe.Target, v wire.Version, name string) rep
 	stop := context.AfterFunc(limited, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 
-	sent := connectTo(t, name).Append(nil, v)
+	sent := plainConnect(t).Append(nil, v)
 	if _, err := conn.Write(sent); err != nil {
 		return reply{shape: closed, seen: "it closes the connection without an answer to CONNECT"}
 	}
@@ -71,18 +71,6 @@ func greet(ctx context.Context, t probe.Target, v wire.Version, name string) rep
 		_, _ = conn.Write(wire.Disconnect{}.Append(nil, v))
 	}
 	return h
-}
-
-// connectTo returns the CONNECT of a client of the preflight.
-func connectTo(t probe.Target, name string) wire.Connect {
-	p := wire.Connect{CleanStart: true, KeepAlive: 60, ClientID: "mc" + t.RunID + name}
-	if t.Username != "" {
-		p.Username = &t.Username
-	}
-	if len(t.Password) > 0 {
-		p.Password = t.Password
-	}
-	return p
 }
 
 // errNoPacket says that what was read does not begin a CONNACK.

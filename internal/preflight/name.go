@@ -17,16 +17,21 @@ const longestName = 200
 
 // introduce asks the broker what it is. One that does not say so, or not at
 // once, has no name in the reports.
-func introduce(ctx context.Context, t probe.Target, v wire.Version) (name string) {
-	visit(ctx, t, v, "name", func(c visitor) {
-		for _, r := range c.answers(wire.Subscribe{ID: 1, Subscriptions: versionFilters}) {
-			if p, ok := r.Packet.(wire.Publish); ok && name == "" && strings.HasPrefix(p.Topic, "$SYS/broker") {
-				name = Redact(t, p.Payload)
-				name = strings.ToValidUTF8(name[:min(len(name), longestName)], "")
-			}
+func introduce(ctx context.Context, t probe.Target, v wire.Version) string {
+	c := admit(ctx, t, v, plainConnect(t))
+	if c == nil {
+		return ""
+	}
+	defer c.leave()
+	c.send(wire.Subscribe{ID: 1, Subscriptions: versionFilters})
+	c.ping(max(t.Timeout, probe.DefaultTimeout))
+	for _, r := range c.conn.All() {
+		if p, ok := r.Packet.(wire.Publish); ok && p.Payload != "" && strings.HasPrefix(p.Topic, "$SYS/broker") {
+			name := Redact(t, p.Payload)
+			return strings.ToValidUTF8(name[:min(len(name), longestName)], "")
 		}
-	})
-	return name
+	}
+	return ""
 }
 
 // Redact masks the password in a text of the broker, which may repeat what it was sent.

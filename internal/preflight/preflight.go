@@ -1,5 +1,5 @@
 // Package preflight finds out, before any check runs, whether there is an MQTT
-// broker at an address, which versions it offers and what it lacks.
+// broker at an address, which versions it offers and which features it has.
 package preflight
 
 import (
@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
@@ -19,17 +18,28 @@ import (
 
 // Profile is what the preflight found out about a broker.
 type Profile struct {
-	Offered        map[string]bool   // by the key of a version
-	NotOffered     map[string]string // version → what was seen
-	Announced      map[string]string // property of the 5.0 CONNACK → value
-	Lacks          map[string]string // as in probe.Target
-	Name           string            // its name and version, where it publishes them
-	DropsPublishes bool              // it acknowledges messages and does not deliver them
+	Offered    map[string]bool   // by the key of a version
+	NotOffered map[string]string // version → what was seen
+	Announced  map[string]string // property of the 5.0 CONNACK → value
+	Lacks      map[string]string // as in probe.Target
+	Name       string            // its name and version, where it publishes them
+
+	Features       map[string]probe.Support // as in probe.Target
+	RoundTrip      time.Duration            // the shortest wait for a SUBACK
+	ResumeDelay    time.Duration            // as in probe.Target
+	ReconnectPause time.Duration            // as in probe.Target
 }
 
 // ErrNoVersion is wrapped by the error about a broker that offers none of the
 // versions asked for.
 var ErrNoVersion = errors.New("offers none of the versions asked for")
+
+// Apply returns the target with what the checks have to know of the profile.
+func (o Profile) Apply(t probe.Target) probe.Target {
+	t.Offered, t.Lacks, t.Features = o.Offered, o.Lacks, o.Features
+	t.ResumeDelay, t.ReconnectPause = o.ResumeDelay, o.ReconnectPause
+	return t
+}
 
 // latest returns the latest version that the broker offers.
 func (o Profile) latest() wire.Version {
@@ -42,7 +52,7 @@ func (o Profile) latest() wire.Version {
 	return latest
 }
 
-// Run finds out what there is at an address, and what the broker lacks. asked are
+// Run finds out what there is at an address, and measures the broker. asked are
 // the keys of the versions to check. The error is that of ctx, wraps ErrNoVersion,
 // or says why there is no broker to judge.
 func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
@@ -50,25 +60,17 @@ func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
 	if err != nil {
 		return o, err
 	}
-	var (
-		asking sync.WaitGroup
-		latest = o.latest()
-		name   string
-		drops  bool
-	)
-	asking.Go(func() { name = introduce(ctx, t, latest) })
-	if o.Offered["v311"] {
-		asking.Go(func() { drops = dropsPublishes(ctx, t) })
+	if err := o.further(ctx, t); err != nil {
+		return o, err
 	}
-	if o.Offered["v311"] && slices.Contains(asked, "v311") {
-		o.inquire(ctx, t)
+	err = o.measure(ctx, t)
+	if err == nil {
+		o.Name = introduce(ctx, t, o.latest())
 	}
-	asking.Wait()
-	o.Name, o.DropsPublishes = name, drops
 	if ctx.Err() != nil {
 		return Profile{}, ctx.Err()
 	}
-	return o, o.further(ctx, t)
+	return o, err
 }
 
 // Reach finds out whether there is an MQTT broker, which versions it offers, and what
@@ -79,7 +81,7 @@ func Reach(ctx context.Context, t probe.Target, asked []string) (Profile, error)
 	done := make(chan int)
 	for i, v := range protocol.All {
 		go func() {
-			results[i] = greet(ctx, t, v.Wire, "pre"+v.Key)
+			results[i] = greet(ctx, t, v.Wire)
 			done <- i
 		}()
 	}
@@ -92,7 +94,7 @@ func Reach(ctx context.Context, t probe.Target, asked []string) (Profile, error)
 	greets := slices.ContainsFunc(results, func(h reply) bool { return h.shape == accepted })
 	for i, v := range protocol.All {
 		if !greets && results[i].shape == silent {
-			results[i] = slowHandshake(ctx, t, v.Wire, "pre"+v.Key)
+			results[i] = slowHandshake(ctx, t, v.Wire)
 			greets = results[i].shape == accepted
 		}
 	}
@@ -102,10 +104,10 @@ func Reach(ctx context.Context, t probe.Target, asked []string) (Profile, error)
 	for i, v := range protocol.All {
 		// It may have been busy, or take one client at a time.
 		if greets && results[i].shape != accepted && results[i].shape != unoffered && slices.Contains(asked, v.Key) {
-			results[i] = greet(ctx, t, v.Wire, "pre"+v.Key)
+			results[i] = greet(ctx, t, v.Wire)
 		}
 	}
-	o := Profile{Offered: map[string]bool{}, NotOffered: map[string]string{}, Announced: map[string]string{}, Lacks: map[string]string{}}
+	o := Profile{Offered: map[string]bool{}, NotOffered: map[string]string{}, Announced: map[string]string{}, Lacks: map[string]string{}, Features: map[string]probe.Support{}}
 	for i, v := range protocol.All {
 		if results[i].shape == accepted {
 			o.Offered[v.Key] = true
@@ -124,9 +126,9 @@ func Reach(ctx context.Context, t probe.Target, asked []string) (Profile, error)
 // nobody can try many passwords.
 const refusalWait = 6 * time.Second
 
-func slowHandshake(ctx context.Context, t probe.Target, v wire.Version, name string) reply {
+func slowHandshake(ctx context.Context, t probe.Target, v wire.Version) reply {
 	t.Timeout = max(t.Timeout, refusalWait)
-	return greet(ctx, t, v, name)
+	return greet(ctx, t, v)
 }
 
 // further greets the other listeners of the broker, in the versions that it
@@ -138,11 +140,11 @@ func (o Profile) further(ctx context.Context, t probe.Target) error {
 		h := reply{shape: unreachable}
 		for _, v := range protocol.All {
 			if o.Offered[v.Key] && h.shape != accepted {
-				h = greet(ctx, at, v.Wire, "also"+v.Key)
+				h = greet(ctx, at, v.Wire)
 			}
 		}
 		if h.shape == silent {
-			h = slowHandshake(ctx, at, o.latest(), "also")
+			h = slowHandshake(ctx, at, o.latest())
 		}
 		if h.shape != accepted {
 			found := []reply{h}

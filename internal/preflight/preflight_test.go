@@ -59,7 +59,7 @@ func TestAVersionThatIsNotOfferedHasFiveShapes(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			target := probe.Target{URL: brokertest.Listen(t, byVersion(tc.answers)), Timeout: 100 * time.Millisecond}
-			o, err := Run(context.Background(), target, []string{"v311", "v5"})
+			o, err := Reach(context.Background(), target, []string{"v311", "v5"})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -98,7 +98,7 @@ func TestAnnouncementsAreLearned(t *testing.T) {
 		wire.V311: ok311, wire.V5: string(ack.Append(nil, wire.V5)),
 	}))}
 
-	o, err := Run(context.Background(), target, []string{"v5"})
+	o, err := Reach(context.Background(), target, []string{"v5"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,8 +23,9 @@ type Broker struct {
 
 	spec    *spec
 	witness *witness
-	topics  string   // how the Topic Names of the batch begin
-	count   *int     // numbers topics and Client Identifiers
+	topics  string // how the Topic Names of the batch begin
+	count   *int   // numbers topics and Client Identifiers
+	pacer   *pacer
 	offer   []string // subprotocols of WebSocket; nil stands for mqtt
 }
 
@@ -32,7 +33,7 @@ type Broker struct {
 func New(t Target, v wire.Version) *Broker {
 	t = t.withDefaults()
 	topics := fmt.Sprintf("mqttcheck/%s/%d-", t.RunID, t.Shard)
-	return &Broker{Target: t, Version: v, witness: witnessAt(t.URL, v), topics: topics, count: new(int)}
+	return &Broker{Target: t, Version: v, witness: witnessAt(t.URL, v), topics: topics, count: new(int), pacer: new(pacer)}
 }
 
 // Key returns the key of a statement in the version of the broker, for specs
@@ -59,7 +60,7 @@ func (b *Broker) Variant(name string) *Broker {
 	other := *b
 	other.URL = url
 	other.Username, other.Password = "", nil
-	other.Lacks = nil // another configuration
+	other.Lacks, other.Features = nil, nil // another configuration
 	return &other
 }
 
@@ -80,12 +81,16 @@ func (b *Broker) At(url string) *Broker {
 }
 
 // Lacking ends the spec as unsupported when the broker has not the feature
-// ("retain", "wildcard", "shared", "subscription-ids", "qos1", "qos2", "sys").
+// ("retain", "wildcard", "shared", "subscription-ids", "qos1", "qos2", "sys"), and as
+// Require does when the profile has it as absent or broken.
 func (b *Broker) Lacking(features ...string) {
 	for _, f := range features {
 		if why, ok := b.Lacks[Prefix(b.Version)+":"+f]; ok {
 			Unsupported("%s", why)
 		}
+	}
+	for _, f := range features {
+		b.Require(Feature(f))
 	}
 }
 
@@ -115,8 +120,14 @@ func (b *Broker) DollarTopic(parts ...string) string { return "$" + b.Topic(part
 // letters and digits, which every server has to take [v311/MQTT-3.1.3-5].
 func (b *Broker) ClientID() string {
 	*b.count++
-	return fmt.Sprintf("mc%sx%dx%d", b.RunID, b.Shard, *b.count)
+	return fmt.Sprintf("%s%d", b.clientIDs(), *b.count)
 }
+
+// longestID is the length up to which every server takes a Client Identifier.
+const longestID = 23
+
+// clientIDs returns how the Client Identifiers of the batch begin.
+func (b *Broker) clientIDs() string { return fmt.Sprintf("mc%sx%dx", b.RunID, b.Shard) }
 
 // Option changes the CONNECT of an ordinary client.
 type Option func(b *Broker, p *wire.Connect)
@@ -155,18 +166,23 @@ func Credentials(user, password string) Option {
 // send it themselves: a new clean session, a Keep Alive that no spec outlasts. One
 // that asks for a stored Session first lets the broker pass on what was published.
 func (b *Broker) ConnectPacket(options ...Option) wire.Connect {
-	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: b.ClientID()}
-	if b.Username != "" {
-		p.Username = &b.Username
-	}
-	if len(b.Password) > 0 {
-		p.Password = slices.Clone(b.Password)
-	}
+	p := b.plainConnect(b.ClientID())
 	for _, o := range options {
 		o(b, &p)
 	}
 	if !p.CleanStart {
 		b.spec.passedOn()
+	}
+	return p
+}
+
+func (b *Broker) plainConnect(id string) wire.Connect {
+	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: id}
+	if b.Username != "" {
+		p.Username = &b.Username
+	}
+	if len(b.Password) > 0 {
+		p.Password = slices.Clone(b.Password)
 	}
 	return p
 }
@@ -180,7 +196,7 @@ func (b *Broker) Connect(name string, options ...Option) *Client {
 	if answer.Closed || ok && ack.Code != 0 {
 		b.takesSize(name, c.connect)
 	}
-	if answer.Closed || ok && NoRoom(b.Version, ack.Code) {
+	if answer.Closed || ok && (NoRoom(b.Version, ack.Code) || ack.Code != 0 && b.tookPlainConnect()) {
 		b.spec.turnAway(len(options) == 0) // else it may be for what the CONNECT asks
 	}
 	if !ok {
@@ -197,6 +213,13 @@ func (b *Broker) Connect(name string, options ...Option) *Client {
 	}
 	c.Lasts()
 	return c
+}
+
+// tookPlainConnect tells whether the profile was measured in this version, and so with
+// CONNECT packets that the broker accepted.
+func (b *Broker) tookPlainConnect() bool {
+	_, measured := b.Features[QoS1.Key(b.Version)]
+	return measured
 }
 
 // takesSize ends the spec where a client is turned away for its Maximum Packet Size: a

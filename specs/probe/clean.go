@@ -114,6 +114,7 @@ func (k cleaner) connect(at stored, owner *Client) *Client {
 	case k.b.Username != "":
 		p.Username, p.Password = &k.b.Username, k.b.Password
 	}
+	k.b.pacer.wait(at.id, k.b.ReconnectPause)
 	due := k.due(wire.CONNACK)
 	for pause := firstBackoff; ; pause *= 2 {
 		c, err := k.attempt(at, p, due)

@@ -15,6 +15,7 @@ type Client struct {
 	conn *wire.Conn
 
 	connect   wire.Connect // as sent
+	plain     bool         // and is that of an ordinary client
 	accepted  bool         // a CONNACK with code 0 came
 	resumed   bool         // and it said Session Present
 	second    wire.Connect // for a broker that answers nothing

@@ -1,13 +1,22 @@
 package probe
 
+import (
+	"fmt"
+
+	"github.com/onsi/ginkgo/v2"
+
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
 // Feature is something that a check may need of the broker.
 type Feature string
 
 // The features of a broker's profile.
 const (
-	QoS1              Feature = "qos1"
-	QoS2              Feature = "qos2"
-	Sessions          Feature = "sessions" // they outlive their connection, and queue messages
+	QoS1              Feature = "qos1"     // a client can publish at QoS 1
+	QoS2              Feature = "qos2"     // a client can publish at QoS 2
+	Sessions          Feature = "sessions" // they outlive their connection
 	Retain            Feature = "retain"
 	Wills             Feature = "wills"
 	Wildcards         Feature = "wildcard"
@@ -15,14 +24,42 @@ const (
 	SubscriptionIDs   Feature = "subscription-ids"
 	NoLocal           Feature = "no-local"
 	RetainAsPublished Feature = "retain-as-published"
-	RetainHandling    Feature = "retain-handling"
+	RetainHandling1   Feature = "retain-handling-1"
+	RetainHandling2   Feature = "retain-handling-2"
 	TopicAliases      Feature = "topic-aliases" // set by the client
 )
+
+var featureTitles = map[Feature]string{
+	QoS1:              "QoS 1",
+	QoS2:              "QoS 2",
+	Sessions:          "persistent Sessions",
+	Retain:            "retained messages",
+	Wills:             "Will Messages",
+	Wildcards:         "wildcards",
+	Shared:            "Shared Subscriptions",
+	SubscriptionIDs:   "Subscription Identifiers",
+	NoLocal:           "No Local",
+	RetainAsPublished: "Retain As Published",
+	RetainHandling1:   "Retain Handling 1",
+	RetainHandling2:   "Retain Handling 2",
+	TopicAliases:      "Topic Aliases",
+}
+
+// Title returns the name of the feature in a sentence.
+func (f Feature) Title() string {
+	if title, ok := featureTitles[f]; ok {
+		return title
+	}
+	return string(f)
+}
+
+// Key returns the key of the feature in Target.Features and Target.Lacks.
+func (f Feature) Key(v wire.Version) string { return Prefix(v) + ":" + string(f) }
 
 // Support is how a broker has a Feature.
 type Support struct {
 	State SupportState `json:"state"`
-	// Seen says what showed that it is absent or broken.
+	// Seen says what showed that, where there is more to say than that it works.
 	Seen string `json:"seen,omitempty"`
 	// Statement is the one that a broken feature violates.
 	Statement string `json:"statement,omitempty"`
@@ -33,14 +70,62 @@ type SupportState string
 
 // The states of a Feature.
 const (
-	Works  SupportState = "works"
-	Absent SupportState = "absent" // as the specification permits
-	Broken SupportState = "broken" // missing without being announced so
+	Works   SupportState = "works"
+	Absent  SupportState = "absent"  // as the specification permits
+	Broken  SupportState = "broken"  // missing without being announced so
+	Unknown SupportState = "unknown" // the measurement did not get that far; the checks run
 )
 
-// Require ends the check unless the broker has the features.
+// Require ends the check unless the broker has the features: as unsupported where one
+// is absent, and otherwise as inconclusive where one is broken.
 func (b *Broker) Require(features ...Feature) {
 	for _, f := range features {
-		b.Lacking(string(f))
+		if s := b.support(f); s.State == Absent {
+			Unsupported("%s", s.Seen)
+		}
 	}
+	b.requireUnbroken(features...)
+}
+
+// requireUnbroken ends the check where one of the features is broken.
+func (b *Broker) requireUnbroken(features ...Feature) {
+	for _, f := range features {
+		s := b.support(f)
+		if s.State != Broken {
+			continue
+		}
+		if why, ok := b.Lacks[f.Key(b.Version)]; ok { // a QoS that is not granted either
+			Unsupported("%s, and %s (%s)", why, s.Seen, s.Statement)
+		}
+		reason := fmt.Sprintf("blocked by %s: the check needs %s, but %s", s.Statement, f.Title(), s.Seen)
+		record(Outcome{Verdict: "inconclusive", Reason: reason, BlockedBy: s.Statement})
+		ginkgo.Fail("inconclusive: "+redactedText(reason), inSpec(0))
+	}
+}
+
+// support returns what the profile says of a feature to the running check. It says
+// nothing to a check of the statement that the feature violates: that one has to show
+// the violation in a trace of its own.
+func (b *Broker) support(f Feature) Support {
+	s := b.Features[f.Key(b.Version)]
+	if s.State == Broken && s.Statement == subject() {
+		return Support{State: Unknown}
+	}
+	return s
+}
+
+// missing tells whether a feature is absent or broken.
+func (b *Broker) missing(f Feature) bool {
+	state := b.support(f).State
+	return state == Absent || state == Broken
+}
+
+// subject returns the first statement that the running check cites.
+func subject() string {
+	for _, label := range ginkgo.CurrentSpecReport().Labels() {
+		if key, ok := normative.FromLabel(label); ok {
+			return key
+		}
+	}
+	return ""
 }

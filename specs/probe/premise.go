@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"reflect"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -33,12 +34,24 @@ func (c *Client) Limit(id wire.PropertyID, absent uint32) uint32 {
 }
 
 // MaximumQoS returns the highest QoS at which the client may publish
-// [v5/MQTT-3.2.2-11]. In MQTT 3.1.1 no server can limit it.
+// [v5/MQTT-3.2.2-11], and can according to the profile.
 func (c *Client) MaximumQoS() byte {
-	if most, given := c.Announced(wire.MaximumQoS); given && most < 2 {
-		return byte(most)
+	most := c.announcedQoS()
+	for most > 0 && c.b.missing(qosFeature(most)) {
+		most--
 	}
-	return 2
+	return most
+}
+
+// announcedQoS returns the Maximum QoS of the CONNACK. MQTT 3.1.1 has none.
+func (c *Client) announcedQoS() byte { return byte(min(2, c.Limit(wire.MaximumQoS, 2))) }
+
+// qosFeature returns the feature of QoS 1 or 2.
+func qosFeature(qos byte) Feature {
+	if qos == 1 {
+		return QoS1
+	}
+	return QoS2
 }
 
 // leastExpiry is the shortest Session Expiry Interval, in seconds, that no check outlasts.
@@ -55,9 +68,18 @@ func (c *Client) Lasts() {
 }
 
 // honour ends the spec as unsupported where a packet asks for what the broker
-// said in CONNACK that it does not offer.
+// said in CONNACK that it does not offer, or showed in MQTT 3.1.1.
 func (c *Client) honour(p wire.Packet) {
+	switch p := p.(type) {
+	case wire.Connect:
+		c.plain = c.connect.ClientID == "" && c.b.isPlain(p)
+	case wire.Ack:
+		c.honourAck(p)
+	}
 	if !c.b.V5() {
+		if p, ok := p.(wire.Publish); ok {
+			c.b.Require(publishFeatures(p)...)
+		}
 		return
 	}
 	lacks := func(id wire.PropertyID, name string) {
@@ -79,7 +101,7 @@ func (c *Client) honour(p wire.Packet) {
 			}
 		}
 	case wire.Publish:
-		if most := c.MaximumQoS(); p.QoS > most {
+		if most := c.announcedQoS(); p.QoS > most {
 			Unsupported("CONNACK says Maximum QoS = %d", most)
 		}
 		if p.Retain {
@@ -102,6 +124,39 @@ func (c *Client) honour(p wire.Packet) {
 	case wire.Unsubscribe:
 		c.fits(p)
 	}
+}
+
+// honourAck ends the spec where a packet of a QoS 2 flow goes to a broker without that
+// QoS, which may close the connection for it (4.13.1), unless the broker has itself sent
+// packets of such a flow.
+func (c *Client) honourAck(p wire.Ack) {
+	if p.Type == wire.PUBACK || c.MaximumQoS() == 2 {
+		return
+	}
+	if _, inFlow := c.conn.Find(func(r wire.Received) bool {
+		p, _ := r.Packet.(wire.Publish)
+		return p.QoS == 2 || r.Type == wire.PUBREC || r.Type == wire.PUBREL
+	}); inFlow {
+		return
+	}
+	if most := c.announcedQoS(); most < 2 {
+		Unsupported("the check sends %s, and CONNACK says Maximum QoS = %d", p.Type, most)
+	}
+	c.b.Require(QoS2)
+}
+
+// isPlain tells whether a CONNECT is that of an ordinary client with a new Client
+// Identifier.
+func (b *Broker) isPlain(p wire.Connect) bool {
+	return strings.HasPrefix(p.ClientID, b.clientIDs()) && len(p.ClientID) <= longestID &&
+		strings.Trim(p.ClientID[len(b.clientIDs()):], "0123456789") == "" &&
+		!b.spec.connectedAs(p.ClientID) && reflect.DeepEqual(p, b.plainConnect(p.ClientID))
+}
+
+// refusedPlain tells whether the broker has refused a CONNECT like those that it has
+// accepted before. Whatever the code, it is then full.
+func (c *Client) refusedPlain() bool {
+	return c.plain && c.b.tookPlainConnect() && c.welcome().Code != 0
 }
 
 // fits ends the spec as unsupported where a packet is larger than the broker
@@ -127,11 +182,11 @@ func (c *Client) grantable(p wire.Subscribe, lower bool) {
 		if strings.ContainsAny(s.Filter, "#+") {
 			c.b.Lacking("wildcard")
 		}
-		if s.QoS == 1 && !lower {
-			c.b.Lacking("qos1")
+		if s.QoS == 0 || lower {
+			continue
 		}
-		if s.QoS == 2 && !lower {
-			c.b.Lacking("qos2")
+		if why, ok := c.b.Lacks[qosFeature(s.QoS).Key(c.b.Version)]; ok {
+			Unsupported("%s", why)
 		}
 	}
 }

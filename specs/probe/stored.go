@@ -29,6 +29,7 @@ type retention struct {
 // note remembers what has to be taken away from the broker afterwards, and what the
 // client asks for.
 func (c *Client) note(p wire.Packet) {
+	c.gate(p)
 	c.b.spec.enter()
 	defer c.b.spec.mu.Unlock()
 	switch p := p.(type) {

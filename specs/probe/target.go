@@ -53,6 +53,9 @@ type Target struct {
 	Features map[string]Support `json:"features,omitempty"`
 	// ResumeDelay is how long a resumed Session was measured to hold back what is queued.
 	ResumeDelay time.Duration `json:"resumeDelay,omitempty"`
+	// ReconnectPause is how long after a CONNECT the broker refuses another one with the
+	// same Client Identifier.
+	ReconnectPause time.Duration `json:"reconnectPause,omitempty"`
 	// Unseen names the kinds of packet that a run has waited for in vain and
 	// never seen: the wait for them is short, and what then expires is
 	// inconclusive.

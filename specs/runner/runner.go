@@ -76,16 +76,11 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	if len(checks) == 0 {
 		return reports.Result{}, runError{ErrNoChecks, errors.New("the broker offers none of the versions that the selected checks are about")}
 	}
-	if b.DropsPublishes {
-		show.Say("the broker acknowledges messages on mqttcheck/... and does not deliver them: " +
-			"if this user may not publish there, most failures are no fault of the broker")
-	}
 
 	o := shard.Options{
-		Target: p.target, Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle, Strict: p.Strict,
+		Target: b.Apply(p.target), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle, Strict: p.Strict,
 		Bound: runBound, Alive: b.alive, Abort: p.Abort, Progress: show,
 	}
-	o.Target.Offered, o.Target.Lacks = b.Offered, b.Lacks
 	if p.Slow {
 		o.Bound = slowBound
 	}

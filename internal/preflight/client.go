@@ -1,0 +1,191 @@
+package preflight
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// client is an accepted connection of the preflight. It acknowledges all that it gets and
+// judges nothing: a packet counts whatever is wrong with its form.
+type client struct {
+	conn    *wire.Conn
+	connack wire.Connack
+	timeout time.Duration // for an answer
+	lastID  uint16
+	release func() bool
+}
+
+// serial numbers the Client Identifiers and topics of the preflight.
+var serial atomic.Uint32
+
+// newID returns a Client Identifier that the broker has not seen: some refuse one that
+// comes back too soon.
+func newID(t probe.Target) string { return fmt.Sprintf("mc%sp%d", t.RunID, serial.Add(1)) }
+
+// plainConnect returns the CONNECT of an ordinary client.
+func plainConnect(t probe.Target) wire.Connect {
+	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: newID(t)}
+	if t.Username != "" {
+		p.Username = &t.Username
+	}
+	if len(t.Password) > 0 {
+		p.Password = t.Password
+	}
+	return p
+}
+
+// admit returns a client that the broker has accepted, or nil. The end of ctx closes its
+// connection.
+func admit(ctx context.Context, t probe.Target, v wire.Version, p wire.Connect) *client {
+	wait := max(t.Timeout, probe.DefaultTimeout)
+	dialing, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	conn, err := wire.Dial(dialing, wire.Address{URL: t.URL, TLS: t.TLS}, wire.Options{Name: "preflight", Version: v, MaxPacket: replyLimit, WriteTimeout: wait})
+	if err != nil {
+		return nil
+	}
+	c := &client{conn: conn, timeout: t.Timeout, release: context.AfterFunc(ctx, func() { _ = conn.Close() })}
+	c.send(p)
+	r, came := c.await(wait, ofType(wire.CONNACK))
+	c.connack, _ = r.Packet.(wire.Connack)
+	if !came || !succeeds(r) {
+		c.close()
+		return nil
+	}
+	go c.acknowledge()
+	return c
+}
+
+// succeeds tells whether a CONNACK has the code 0, whatever else is wrong with it.
+func succeeds(connack wire.Received) bool {
+	body := wire.Body(connack.Raw)
+	return len(body) > 1 && body[1] == 0
+}
+
+// acknowledge carries on each flow of the broker until the connection ends.
+func (c *client) acknowledge() {
+	for n := 0; ; {
+		list, arrived := c.conn.From(n)
+		n += len(list)
+		for _, r := range list {
+			switch p := r.Packet.(type) {
+			case wire.Publish:
+				if p.QoS == 1 {
+					c.send(wire.Ack{Type: wire.PUBACK, ID: p.ID})
+				} else if p.QoS == 2 {
+					c.send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
+				}
+			case wire.Ack:
+				if p.Type == wire.PUBREL {
+					c.send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
+				}
+			}
+		}
+		select {
+		case <-arrived:
+		case <-c.conn.Done():
+			return
+		}
+	}
+}
+
+// send writes packets. That a write fails shows in what does not come.
+func (c *client) send(packets ...wire.Packet) { _ = c.conn.Send(packets...) }
+
+func (c *client) await(wait time.Duration, match func(wire.Received) bool) (wire.Received, bool) {
+	r, status := c.conn.Take(time.Now().Add(wait), match)
+	return r, status == wire.Got
+}
+
+func ofType(kind wire.Type) func(wire.Received) bool {
+	return func(r wire.Received) bool { return r.Type == kind }
+}
+
+// carrying matches a message with a text anywhere in it.
+func carrying(text string) func(wire.Received) bool {
+	return func(r wire.Received) bool { return r.Type == wire.PUBLISH && bytes.Contains(r.Raw, []byte(text)) }
+}
+
+func (c *client) nextID() uint16 {
+	c.lastID++
+	return c.lastID
+}
+
+// subscribe returns the code of the SUBACK, and whether one came.
+func (c *client) subscribe(s wire.Subscription, properties ...wire.Property) (code byte, answered bool) {
+	c.send(wire.Subscribe{ID: c.nextID(), Properties: properties, Subscriptions: []wire.Subscription{s}})
+	r, came := c.await(c.timeout, ofType(wire.SUBACK))
+	if codes := wire.Codes(r.Packet); len(codes) > 0 {
+		code = codes[0]
+	}
+	return code, came
+}
+
+// publish returns the PUBACK or PUBREC, if one comes within the wait, and completes the flow.
+func (c *client) publish(p wire.Publish, wait time.Duration) (ack wire.Received, answered bool) {
+	if p.QoS == 0 {
+		c.send(p)
+		return ack, false
+	}
+	p.ID = c.nextID()
+	c.send(p)
+	ack, answered = c.await(wait, func(r wire.Received) bool { return r.Type == wire.PUBACK || r.Type == wire.PUBREC })
+	if ack.Type == wire.PUBREC && !refuses(ack) {
+		c.send(wire.Ack{Type: wire.PUBREL, ID: p.ID})
+	}
+	return ack, answered
+}
+
+// refuses tells whether a packet has a Reason Code of failure.
+func refuses(r wire.Received) bool {
+	codes := wire.Codes(r.Packet)
+	return len(codes) > 0 && codes[0] >= 0x80
+}
+
+// ping gives the broker a round trip in which to handle what was sent before.
+func (c *client) ping(wait time.Duration) bool {
+	c.send(wire.Pingreq{})
+	_, came := c.await(wait, ofType(wire.PINGRESP))
+	return came
+}
+
+// closed tells whether the connection has ended, or the broker has said that it will.
+func (c *client) closed() bool {
+	ended, _, _ := c.conn.Ended()
+	_, told := c.conn.Find(ofType(wire.DISCONNECT))
+	return ended || told
+}
+
+// overloaded tells whether the broker has ended the connection for a reason of its own.
+func (c *client) overloaded() bool {
+	r, _ := c.conn.Find(ofType(wire.DISCONNECT))
+	codes := wire.Codes(r.Packet)
+	// Not authorized, busy, shutting down, rate too high, quota exceeded, administrative
+	// action, use another server, server moved, connection rate exceeded.
+	return len(codes) > 0 && bytes.IndexByte([]byte("\x87\x89\x8b\x96\x97\x98\x9c\x9d\x9f"), codes[0]) >= 0
+}
+
+// leave disconnects and waits a moment for the close, so that the next client does not
+// find the broker full.
+func (c *client) leave() {
+	c.send(wire.Disconnect{})
+	c.drop()
+}
+
+// drop ends the connection without DISCONNECT.
+func (c *client) drop() {
+	_ = c.conn.CloseWrite()
+	c.await(c.timeout/8, func(wire.Received) bool { return false })
+	c.close()
+}
+
+func (c *client) close() {
+	c.release()
+	_ = c.conn.Close()
+}

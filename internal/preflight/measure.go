@@ -1,0 +1,229 @@
+package preflight
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// An experiment tries the plainest form of one feature.
+type experiment struct {
+	feature probe.Feature
+	only5   bool
+	try     func(*trial) probe.Support
+}
+
+// qos0 is measured and shown, but is no premise: a server may lose such messages.
+const qos0 probe.Feature = "qos0"
+
+// roundTrips come first: the other experiments publish at a QoS that these have shown
+// to work.
+var roundTrips = []experiment{
+	{qos0, false, func(t *trial) probe.Support { return t.roundTrip(0) }},
+	{probe.QoS1, false, func(t *trial) probe.Support { return t.roundTrip(1) }},
+	{probe.QoS2, false, func(t *trial) probe.Support { return t.roundTrip(2) }},
+}
+
+var experiments = []experiment{
+	{probe.Sessions, false, (*trial).sessions},
+	{probe.Retain, false, (*trial).retain},
+	{probe.Wills, false, (*trial).wills},
+	{probe.Wildcards, false, (*trial).wildcards},
+	{probe.Shared, true, (*trial).shared},
+	{probe.SubscriptionIDs, true, (*trial).subscriptionIDs},
+	{probe.NoLocal, true, (*trial).noLocal},
+	{probe.RetainAsPublished, true, (*trial).retainAsPublished},
+	{probe.RetainHandling1, true, func(t *trial) probe.Support { return t.retainHandling(1, "v5/MQTT-3.3.1-10") }},
+	{probe.RetainHandling2, true, func(t *trial) probe.Support { return t.retainHandling(2, "v5/MQTT-3.3.1-11") }},
+	{probe.TopicAliases, true, (*trial).topicAliases},
+}
+
+// survey is one measurement of a profile.
+type survey struct {
+	ctx    context.Context
+	target probe.Target
+
+	// turn is held by each trial: shared at first, and alone by one that found the
+	// broker full.
+	turn sync.RWMutex
+	// dialing is held alone while connections are opened that are to be consecutive.
+	dialing sync.RWMutex
+
+	mu       sync.Mutex
+	profile  *Profile
+	delivers map[wire.Version]bool   // a message came through, at any QoS
+	grants   map[byte]byte           // SUBACK codes of MQTT 3.1.1, by requested QoS
+	stored   map[string]wire.Version // Sessions to be discarded, by Client Identifier
+	retained map[wire.Version][]string
+}
+
+// measure fills in the features of the versions that are offered. The error says that no
+// message comes through.
+func (o *Profile) measure(ctx context.Context, t probe.Target) error {
+	t.Timeout, t.Second = cmp.Or(t.Timeout, probe.DefaultTimeout), cmp.Or(t.Second, time.Second)
+	s := &survey{
+		ctx: ctx, target: t, profile: o, delivers: map[wire.Version]bool{}, grants: map[byte]byte{},
+		stored: map[string]wire.Version{}, retained: map[wire.Version][]string{},
+	}
+	s.run(roundTrips)
+	if len(s.delivers) == 0 {
+		return fmt.Errorf("%s delivers no message on mqttcheck/# (%s): its access rules probably deny these topics; let this user publish and subscribe to mqttcheck/#",
+			target.Mask(t.URL), o.Features[qos0.Key(o.latest())].Seen)
+	}
+	o.noteGrants(s.grants)
+	s.run(experiments)
+	s.cleanUp()
+	if w := o.Features[probe.Wildcards.Key(wire.V311)]; w.State == probe.Absent {
+		o.Lacks[probe.Wildcards.Key(wire.V311)] = w.Seen
+	}
+	return nil
+}
+
+// run makes the experiments in each offered version, all at the same time.
+func (s *survey) run(list []experiment) {
+	var wg sync.WaitGroup
+	for _, v := range protocol.All {
+		for _, e := range list {
+			if s.profile.Offered[v.Key] && (v.Wire == wire.V5 || !e.only5) {
+				wg.Go(func() {
+					support := s.decide(e, v.Wire)
+					s.note(func() { s.profile.Features[e.feature.Key(v.Wire)] = support })
+				})
+			}
+		}
+	}
+	wg.Wait()
+}
+
+// note changes what the trials share.
+func (s *survey) note(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+}
+
+// decide returns the state of a feature. One trial shows that it works; that it is broken
+// or absent has to be announced, or come out twice.
+func (s *survey) decide(e experiment, v wire.Version) probe.Support {
+	if why, announced := s.announcedAbsent(e.feature, v); announced {
+		return absent("%s", why)
+	}
+	var delivers bool
+	s.note(func() { delivers = s.delivers[v] })
+	if !delivers && !slices.ContainsFunc(roundTrips, func(r experiment) bool { return r.feature == e.feature }) {
+		return notDelivered
+	}
+	first := s.attempt(e, v, false)
+	if first.State == probe.Works {
+		return first
+	}
+	second := s.attempt(e, v, true)
+	if second.State != probe.Works && (first.State != second.State || first.Statement != second.Statement) {
+		return unknown("%s; in a second trial %s", first.Seen, second.Seen)
+	}
+	return second
+}
+
+// announcedAbsent tells whether CONNACK has ruled a feature out.
+func (s *survey) announcedAbsent(f probe.Feature, v wire.Version) (why string, announced bool) {
+	if v != wire.V5 {
+		return "", false
+	}
+	if f == probe.RetainAsPublished || f == probe.RetainHandling1 || f == probe.RetainHandling2 {
+		f = probe.Retain
+	}
+	s.note(func() { why, announced = s.profile.Lacks[f.Key(v)] })
+	return why, announced
+}
+
+// attempt makes one trial, and once more with the broker to itself if that had no room.
+func (s *survey) attempt(e experiment, v wire.Version, second bool) probe.Support {
+	try := func(turn sync.Locker, alone bool) (probe.Support, bool) {
+		turn.Lock()
+		defer turn.Unlock()
+		t := &trial{survey: s, version: v, second: second, alone: alone}
+		defer t.end()
+		return e.try(t), t.turnedAway
+	}
+	support, turnedAway := try(s.turn.RLocker(), false)
+	if turnedAway && support.State != probe.Works && s.ctx.Err() == nil {
+		support, _ = try(&s.turn, true)
+	}
+	return support
+}
+
+// noteGrants takes in which QoS a broker does not grant in MQTT 3.1.1, where it cannot
+// announce that [v311/MQTT-3.8.4-5]. Unless QoS 0 is granted, the answers are about the
+// topic and not about the QoS.
+func (o *Profile) noteGrants(codes map[byte]byte) {
+	if code, answered := codes[0]; !answered || code != 0 {
+		return
+	}
+	for qos, f := range map[byte]probe.Feature{1: probe.QoS1, 2: probe.QoS2} {
+		switch code, answered := codes[qos]; {
+		case !answered:
+		case code >= 0x80:
+			o.Lacks[f.Key(wire.V311)] = fmt.Sprintf("SUBACK refuses QoS %d with 0x%02x", qos, code)
+		case code < qos:
+			o.Lacks[f.Key(wire.V311)] = fmt.Sprintf("SUBACK grants QoS %d where QoS %d is asked for", code, qos)
+		}
+	}
+}
+
+// cleanUp removes what the trials have stored on the broker, also after an interruption.
+func (s *survey) cleanUp() {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), s.profile.ReconnectPause+cleanUpTime)
+	defer cancel()
+	s.ctx = ctx
+	var wg sync.WaitGroup
+	visit := func(v wire.Version, do func(*trial)) {
+		wg.Go(func() {
+			t := &trial{survey: s, version: v, alone: true}
+			defer t.end()
+			do(t)
+		})
+	}
+	for id, v := range s.stored {
+		visit(v, func(t *trial) {
+			t.pause(s.profile.ReconnectPause)
+			t.connect(func(p *wire.Connect) { p.ClientID = id })
+		})
+	}
+	for v, topics := range s.retained {
+		visit(v, func(t *trial) { t.clearRetained(topics) })
+	}
+	wg.Wait()
+}
+
+// cleanUpTime bounds the clean-up.
+const cleanUpTime = 5 * time.Second
+
+// Measurement is one feature in one version.
+type Measurement struct {
+	Version string // "v311" or "v5"
+	Feature probe.Feature
+	Title   string
+	probe.Support
+}
+
+// Measurements returns the features in the order in which they are shown.
+func (o Profile) Measurements() []Measurement {
+	var list []Measurement
+	for _, v := range protocol.All {
+		for _, e := range slices.Concat(roundTrips, experiments) {
+			if support, measured := o.Features[e.feature.Key(v.Wire)]; measured {
+				list = append(list, Measurement{v.Key, e.feature, strings.Replace(e.feature.Title(), string(qos0), "QoS 0", 1), support})
+			}
+		}
+	}
+	return list
+}

@@ -1,0 +1,241 @@
+package preflight
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/reference"
+	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// measured returns the profile of a reference broker whose clock runs fast.
+func measured(t *testing.T, o reference.Options) (Profile, *reference.Broker, error) {
+	o.Second = 200 * time.Millisecond
+	broker := brokertest.Reference(t, o)
+	target := probe.Target{URL: broker.URL(), RunID: "probe", Timeout: 500 * time.Millisecond, Second: o.Second}
+	profile, err := Run(t.Context(), target, []string{"v311", "v5"})
+	return profile, broker, err
+}
+
+// inState returns the keys of the features that have a state, and what those violate.
+func inState(p Profile, state probe.SupportState) string {
+	var list []string
+	for _, key := range slices.Sorted(maps.Keys(p.Features)) {
+		if s := p.Features[key]; s.State == state {
+			list = append(list, strings.TrimSuffix(key+"="+s.Statement, "="))
+		}
+	}
+	return strings.Join(list, " ")
+}
+
+// each runs subtests beside each other, more than -parallel allows: they mostly wait.
+func each[T any](t *testing.T, cases []T, name func(T) string, test func(*testing.T, T)) {
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, 8)
+	for _, c := range cases {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			t.Run(name(c), func(t *testing.T) { test(t, c) })
+		})
+	}
+	wg.Wait()
+}
+
+func TestAHealthyBrokerHasEveryFeature(t *testing.T) {
+	t.Parallel()
+	broker := brokertest.Reference(t, reference.Options{})
+
+	p, err := Run(t.Context(), probe.Target{URL: broker.URL(), RunID: "probe"}, []string{"v5"})
+
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := p.Measurements()
+	for _, m := range list {
+		if m.State != probe.Works {
+			t.Errorf("%s %s is %s: %s", m.Version, m.Title, m.State, m.Seen)
+		}
+	}
+	if len(list) != 21 || p.RoundTrip <= 0 || p.ReconnectPause != 0 || len(p.Lacks) > 0 {
+		t.Errorf("%d features in %+v", len(list), p)
+	}
+	brokertest.HoldsNothing(t, broker)
+}
+
+func TestPermittedChoicesAreMeasured(t *testing.T) {
+	t.Parallel()
+	type row struct{ policy, absent, lacks string }
+	each(t, []row{
+		{"granted-qos-311=1", "", "v311:qos2"},
+		{"granted-qos-311=0", "", "v311:qos1 v311:qos2"},
+		{"maximum-qos=1", "v5:qos2", "v5:qos2"},
+		{"wildcards=no", "v311:wildcard v5:wildcard", "v311:wildcard v5:wildcard"},
+		{"retain=no", "v5:retain v5:retain-as-published v5:retain-handling-1 v5:retain-handling-2", "v5:retain"},
+		{"shared=no", "v5:shared", "v5:shared"},
+		{"topic-alias-maximum=0", "v5:topic-aliases", ""},
+		{"maximum-session-expiry=1", "v5:sessions", ""},
+		{"connections=2", "", ""},
+		{"reconnects=once-a-second", "", ""},
+		{"resumption=paced", "", ""},
+	}, func(r row) string { return r.policy }, func(t *testing.T, r row) {
+		name, value, _ := strings.Cut(r.policy, "=")
+
+		p, broker, err := measured(t, reference.Options{Policies: map[string]string{name: value}})
+
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := inState(p, probe.Absent); got != r.absent {
+			t.Errorf("absent: %q, want %q", got, r.absent)
+		}
+		if got := strings.Join(slices.Sorted(maps.Keys(p.Lacks)), " "); got != r.lacks {
+			t.Errorf("it lacks %q, want %q", got, r.lacks)
+		}
+		if got := inState(p, probe.Broken); got != "" {
+			t.Errorf("broken: %s", got)
+		}
+		if name == "reconnects" && p.ReconnectPause == 0 || name == "resumption" && p.ResumeDelay == 0 {
+			t.Errorf("no delay is measured: %+v", p)
+		}
+		brokertest.HoldsNothing(t, broker)
+	})
+}
+
+func TestMissingFeaturesAreMeasured(t *testing.T) {
+	t.Parallel()
+	type row struct{ defect, broken string }
+	each(t, []row{
+		{"retained-local-to-node", "v311:retain=v311/MQTT-3.3.1-6 v5:retain=v5/MQTT-3.3.1-9"},
+		{"qos2-answered-by-puback", "v311:qos2=v311/MQTT-3.3.4-1"},
+		{"will-never-published", "v311:wills=v311/MQTT-3.1.2-8 v5:wills=v5/MQTT-3.1.2-8"},
+		{"share-is-plain", "v5:shared=v5/3.2.2.3.13-shared-available-value"},
+		{"no-local-ignored", "v5:no-local=v5/MQTT-3.8.3-3"},
+		{"will-not-on-drop", ""},      // it works in another plain way
+		{"session-present-never", ""}, // the Session is there
+	}, func(r row) string { return r.defect }, func(t *testing.T, r row) {
+		p, broker, err := measured(t, reference.Options{Defects: []string{r.defect}})
+
+		if got := inState(p, probe.Broken); err != nil || got != r.broken {
+			t.Errorf("broken: %q, %v; want %q", got, err, r.broken)
+		}
+		brokertest.HoldsNothing(t, broker)
+	})
+}
+
+// sampled tells whether a name is among those that go test tries. MQTTCHECK_PROFILES=all
+// has them all.
+func sampled(name string, oneIn uint32) bool {
+	h := fnv.New32a()
+	h.Write([]byte(name))
+	return os.Getenv("MQTTCHECK_PROFILES") == "all" || h.Sum32()>>8%oneIn == 0
+}
+
+// deniedTopics is the policy value under which nothing can be judged.
+const deniedTopics = "topic-access=bench"
+
+func TestNoPolicyBreaksAFeature(t *testing.T) {
+	t.Parallel()
+	var values []string
+	for _, p := range core.Policies() {
+		for _, value := range p.Values[1:] {
+			if v := p.Name + "=" + value; sampled(v, 8) && v != deniedTopics && v != "server-reference=connect" {
+				values = append(values, v)
+			}
+		}
+	}
+	each(t, values, func(v string) string { return v }, func(t *testing.T, v string) {
+		name, value, _ := strings.Cut(v, "=")
+
+		p, _, err := measured(t, reference.Options{Policies: map[string]string{name: value}})
+
+		if got := inState(p, probe.Broken); err != nil || got != "" {
+			t.Errorf("broken: %q, %v", got, err)
+		}
+		logChanges(t, p)
+	})
+}
+
+// A defect leaves a broker that can be judged, and breaks a feature only by a statement
+// that it declares.
+func TestADefectBreaksOnlyWhatItDeclares(t *testing.T) {
+	t.Parallel()
+	defects := slices.DeleteFunc(core.Defects(), func(d core.Defect) bool { return !sampled(d.Name, 40) })
+	each(t, defects, func(d core.Defect) string { return d.Name }, func(t *testing.T, d core.Defect) {
+		p, _, err := measured(t, reference.Options{Defects: []string{d.Name}})
+
+		if err != nil {
+			t.Fatal(err)
+		}
+		for key, s := range p.Features {
+			if s.State == probe.Broken && !slices.Contains(d.Breaks, s.Statement) {
+				t.Errorf("%s is broken, and %s is not declared: %s", key, s.Statement, s.Seen)
+			}
+		}
+		logChanges(t, p)
+	})
+}
+
+// logChanges shows with -v how a profile differs from that of the healthy broker.
+func logChanges(t *testing.T, p Profile) {
+	for _, state := range []probe.SupportState{probe.Broken, probe.Absent, probe.Unknown} {
+		if list := inState(p, state); list != "" {
+			t.Log(fmt.Sprintf("%s is %s:", t.Name(), state), list)
+		}
+	}
+}
+
+func TestDeniedTopicsEndThePreflight(t *testing.T) {
+	t.Parallel()
+	_, broker, err := measured(t, reference.Options{Policies: map[string]string{"topic-access": "bench"}})
+
+	if err == nil || !strings.Contains(err.Error(), "access rules") || !strings.Contains(err.Error(), "mqttcheck/#") {
+		t.Errorf("got %v, want the access rules as the cause", err)
+	}
+	brokertest.HoldsNothing(t, broker)
+}
+
+// Where the broker refuses the topic itself, or does not answer, nothing follows.
+func TestGrantsAreAboutTheQoS(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		codes map[byte]byte
+		lacks int
+	}{
+		{map[byte]byte{}, 0},
+		{map[byte]byte{0: 0x80, 1: 0x80, 2: 0x80}, 0},
+		{map[byte]byte{0: 0}, 0},
+		{map[byte]byte{0: 0, 1: 1, 2: 1}, 1},
+		{map[byte]byte{0: 0, 1: 0x80, 2: 0x80}, 2},
+	} {
+		o := Profile{Lacks: map[string]string{}}
+		if o.noteGrants(tc.codes); len(o.Lacks) != tc.lacks {
+			t.Errorf("%v: it lacks %v, want %d", tc.codes, o.Lacks, tc.lacks)
+		}
+	}
+}
+
+// The broker holds a resumed Session's message back for longer than the test runs.
+func TestAnInterruptedMeasurementLeavesNothing(t *testing.T) {
+	t.Parallel()
+	broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"resumption": "paced"}, Second: time.Hour})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+
+	_, err := Run(ctx, probe.Target{URL: broker.URL(), RunID: "probe"}, []string{"v311", "v5"})
+
+	if err == nil {
+		t.Error("the measurement has ended")
+	}
+	brokertest.HoldsNothing(t, broker)
+}

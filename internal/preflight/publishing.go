@@ -1,0 +1,194 @@
+package preflight
+
+import (
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// roundTrip sends a message at a QoS from one client to another. The QoS is broken only
+// if the broker evidently does not have it: what else is wrong with the flow is for the
+// checks to find.
+func (t *trial) roundTrip(qos byte) probe.Support {
+	sub, pub, ok := t.pair()
+	if !ok {
+		return notAccepted
+	}
+	topic, start := t.topic(), time.Now()
+	granted, answered := sub.subscribe(wire.Subscription{Filter: topic, QoS: qos})
+	if answered {
+		t.noteSuback(qos, granted, time.Since(start))
+	}
+	if granted >= 0x80 && qos > 0 {
+		sub.subscribe(wire.Subscription{Filter: topic})
+	}
+	t.pause(t.target.Settle)
+
+	p := wire.Publish{Topic: topic, QoS: qos, Payload: topic}
+	ack, acknowledged := pub.publish(p, t.target.Timeout)
+	_, came := sub.await(t.glance(), carrying(topic))
+	if !came && !pub.closed() {
+		_, came = t.deliver(pub, sub, p)
+	}
+	if !came && t.second && !pub.closed() {
+		_, came = sub.await(t.target.Timeout, carrying(topic))
+	}
+	// A delivery with a wrong length is a delivery.
+	if came = came || sub.conn.Partial() > 0; came {
+		t.note(func() { t.delivers[t.version] = true })
+	}
+
+	switch closed := qos > 0 && !acknowledged && pub.closed() && !pub.overloaded(); {
+	case closed && !t.servedAtQoS0():
+		return unknown("the broker closes the connection of a client that publishes")
+	case closed && qos == 2 && !t.is5(): // as for what is not authorized [v311/MQTT-3.3.5-2]
+		return absent("the broker closes the connection of a client that publishes at QoS 2")
+	case closed:
+		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.2.2-9"), "the broker closes the connection of a client that publishes at QoS %d", qos)
+	case qos == 2 && ack.Type == wire.PUBACK:
+		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS 2 is answered with PUBACK")
+	case !came && granted >= 0x80:
+		return unknown("SUBACK refuses the filter with 0x%02x", granted)
+	case !came && refuses(ack):
+		return unknown("%s refuses the message with 0x%02x", ack.Type, wire.Codes(ack.Packet)[0])
+	case !came && pub.closed():
+		return unknown("the broker closes the connection of a client that publishes")
+	case !came:
+		return unknown("a subscriber does not get what is published")
+	case granted >= 0x80:
+		return worksBut("SUBACK refuses this QoS with 0x%02x", granted)
+	case answered && granted < qos:
+		return worksBut("a subscription is granted QoS %d", granted)
+	}
+	return works()
+}
+
+// noteSuback takes in how a SUBSCRIBE was answered, and how soon.
+func (t *trial) noteSuback(requested, granted byte, took time.Duration) {
+	t.note(func() {
+		if t.profile.RoundTrip == 0 || took < t.profile.RoundTrip {
+			t.profile.RoundTrip = took
+		}
+		if !t.is5() {
+			t.grants[requested] = granted
+		}
+	})
+}
+
+// servedAtQoS0 tells whether a new client gets a message at QoS 0 through to the first
+// client of the trial.
+func (t *trial) servedAtQoS0() bool {
+	sub, pub, topic := t.clients[0], t.connect(), t.topic()
+	if pub == nil {
+		return false
+	}
+	t.subscribe(sub, wire.Subscription{Filter: topic})
+	_, came := t.deliver(pub, sub, wire.Publish{Topic: topic})
+	return came
+}
+
+// nodes is how many consecutive connections have to get a retained message.
+const nodes = 4
+
+// retain has new connections subscribe to a retained message.
+func (t *trial) retain() probe.Support {
+	pub := t.connect()
+	if pub == nil {
+		return notAccepted
+	}
+	// A server may discard what is retained at QoS 0 (3.3.1.3), so both trials take QoS 1.
+	topic, qos := t.retainedTopic(), t.reliableQoS()
+	ack, _ := pub.publish(wire.Publish{Topic: topic, QoS: qos, Retain: true, Payload: topic}, t.target.Timeout)
+	pub.ping(t.glance())
+	if refusal, refused := t.refusedRetain(pub, ack); refused {
+		return refusal
+	}
+	pub.leave()
+
+	clients := t.consecutive(nodes)
+	if t.turnedAway = len(clients) < nodes; t.turnedAway && !t.alone || len(clients) == 0 {
+		return notAccepted
+	}
+	subscribe := func(c *client) {
+		c.send(wire.Subscribe{ID: c.nextID(), Subscriptions: []wire.Subscription{{Filter: topic, QoS: qos}}})
+	}
+	results := make(chan probe.SupportState)
+	for _, c := range clients {
+		go func() {
+			if _, came := t.repeat(func() { subscribe(c) }, c, carrying(topic)); came {
+				results <- probe.Works
+			} else if t.lacks(c, c, topic) {
+				results <- probe.Broken
+			} else {
+				results <- probe.Unknown
+			}
+		}()
+	}
+	var states []probe.SupportState
+	for range clients {
+		states = append(states, <-results)
+	}
+	switch some := slices.Contains(states, probe.Works); {
+	case !slices.Contains(states, probe.Broken) && some:
+		return works()
+	case slices.Contains(states, probe.Unknown):
+		return notDelivered
+	case qos == 0:
+		return unknown("a message that is retained at QoS 0 is discarded")
+	case some:
+		return broken(t.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), "only some new connections get a retained message")
+	}
+	return broken(t.key("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), "a new subscription does not get a retained message")
+}
+
+// refusedRetain tells whether the broker has turned a retained message down, and what
+// that means.
+func (t *trial) refusedRetain(pub *client, ack wire.Received) (probe.Support, bool) {
+	const retainNotSupported = 0x9a
+	code := wire.Codes(ack.Packet)
+	switch {
+	case refuses(ack) && code[0] != retainNotSupported:
+		return absent("PUBACK refuses a retained message with 0x%02x", code[0]), true
+	case !refuses(ack) && !pub.closed():
+		return probe.Support{}, false
+	case pub.overloaded():
+		return unknown("the broker sends the client away"), true
+	}
+	if other := t.connect(); other == nil || !t.control(other, other) {
+		return notDelivered, true
+	}
+	if !t.is5() { // as for what is not authorized [v311/MQTT-3.3.5-2]
+		return absent("the broker closes the connection of a client that publishes with RETAIN 1"), true
+	}
+	return broken("v5/3.2.2.3.5-retain-available-default", "the broker refuses a PUBLISH with RETAIN 1, and CONNACK does not say Retain Available = 0"), true
+}
+
+// topicAliases sets an alias and publishes under it.
+func (t *trial) topicAliases() probe.Support {
+	sub, pub, ok := t.pair()
+	if !ok {
+		return notAccepted
+	}
+	if pub.connack.Properties.Number(wire.TopicAliasMaximum, 0) == 0 {
+		return absent("CONNACK allows no Topic Aliases")
+	}
+	topic, payload, alias := t.topic(), t.topic(), wire.Properties{{ID: wire.TopicAlias, Int: 1}}
+	t.subscribe(sub, wire.Subscription{Filter: topic, QoS: t.qos()})
+	_, came := t.repeat(func() {
+		pub.publish(wire.Publish{Topic: topic, QoS: t.qos(), Properties: alias, Payload: "set"}, t.glance())
+		pub.publish(wire.Publish{QoS: t.qos(), Properties: alias, Payload: payload}, t.glance())
+	}, sub, carrying(payload))
+	if came {
+		return works()
+	}
+	if pub.overloaded() {
+		return unknown("the broker sends the client away")
+	}
+	pub.leave()
+	if other := t.connect(); other == nil || !t.lacks(other, sub, payload) {
+		return notDelivered
+	}
+	return broken("v5/3.3.2.3.4-alias-set-and-use", "a message that is published under a Topic Alias is not delivered")
+}

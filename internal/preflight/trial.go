@@ -1,0 +1,231 @@
+package preflight
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// A trial is one run of an experiment. It has at most two connections at a time that it
+// cannot do without.
+type trial struct {
+	*survey
+	version wire.Version
+	second  bool // the first trial did not show that the feature works: try another way
+	alone   bool // no other trial is running
+
+	clients    []*client
+	turnedAway bool
+}
+
+func works() probe.Support { return probe.Support{State: probe.Works} }
+
+func worksBut(format string, args ...any) probe.Support {
+	return probe.Support{State: probe.Works, Seen: fmt.Sprintf(format, args...)}
+}
+
+func absent(format string, args ...any) probe.Support {
+	return probe.Support{State: probe.Absent, Seen: fmt.Sprintf(format, args...)}
+}
+
+func unknown(format string, args ...any) probe.Support {
+	return probe.Support{State: probe.Unknown, Seen: fmt.Sprintf(format, args...)}
+}
+
+func broken(statement, format string, args ...any) probe.Support {
+	return probe.Support{State: probe.Broken, Statement: statement, Seen: fmt.Sprintf(format, args...)}
+}
+
+// The trials that did not get as far as their feature.
+var (
+	notAccepted  = unknown("the broker does not accept the CONNECT")
+	notDelivered = unknown("an ordinary message is not delivered")
+)
+
+func (t *trial) is5() bool { return t.version == wire.V5 }
+
+// key returns the statement of the version.
+func (t *trial) key(in311, in5 string) string {
+	if t.is5() {
+		return in5
+	}
+	return in311
+}
+
+// topic returns a Topic Name that nobody else uses. None is the beginning of another.
+func (t *trial) topic() string {
+	return fmt.Sprintf("mqttcheck/%s/profile/%dt", t.target.RunID, serial.Add(1))
+}
+
+// reliableQoS returns 1 where that QoS works, and else 0.
+func (t *trial) reliableQoS() (qos byte) {
+	t.note(func() {
+		key := probe.QoS1.Key(t.version)
+		if _, notGranted := t.profile.Lacks[key]; !notGranted && t.profile.Features[key].State == probe.Works {
+			qos = 1
+		}
+	})
+	return qos
+}
+
+// qos returns the QoS for ordinary messages. A second trial takes 0 where that works.
+func (t *trial) qos() byte {
+	qos := t.reliableQoS()
+	t.note(func() {
+		if t.second && t.profile.Features[qos0.Key(t.version)] == works() {
+			qos = 0
+		}
+	})
+	return qos
+}
+
+// connect returns an accepted client, or nil. A trial that is alone asks again for a
+// while: the broker may not have noticed yet that other connections have ended.
+func (t *trial) connect(options ...func(*wire.Connect)) *client {
+	deadline := time.Now().Add(t.target.Timeout)
+	for pause := 20 * time.Millisecond; ; pause *= 2 {
+		if c := t.connectOnce(options...); c != nil {
+			return c
+		}
+		if !t.alone || time.Until(deadline) < pause || !t.pause(pause) {
+			t.turnedAway = true
+			return nil
+		}
+	}
+}
+
+func (t *trial) connectOnce(options ...func(*wire.Connect)) *client {
+	p := plainConnect(t.target)
+	for _, o := range options {
+		o(&p)
+	}
+	t.dialing.RLock()
+	defer t.dialing.RUnlock()
+	c := admit(t.ctx, t.target, t.version, p)
+	if c != nil {
+		t.clients = append(t.clients, c)
+	}
+	return c
+}
+
+// pair returns two clients; false if the broker does not accept both.
+func (t *trial) pair() (sub, pub *client, ok bool) {
+	if sub = t.connect(); sub != nil {
+		pub = t.connect()
+	}
+	return sub, pub, pub != nil
+}
+
+// consecutive opens n connections with no other between them, so that a load balancer
+// spreads them over its nodes. It returns those that are accepted.
+func (t *trial) consecutive(n int) []*client {
+	t.dialing.Lock()
+	defer t.dialing.Unlock()
+	clients := make([]*client, n)
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { clients[i] = admit(t.ctx, t.target, t.version, plainConnect(t.target)) })
+	}
+	wg.Wait()
+	clients = slices.DeleteFunc(clients, func(c *client) bool { return c == nil })
+	t.clients = append(t.clients, clients...)
+	return clients
+}
+
+// end closes the connections of the trial.
+func (t *trial) end() {
+	var wg sync.WaitGroup
+	for _, c := range t.clients {
+		wg.Go(c.leave)
+	}
+	wg.Wait()
+}
+
+// pause waits; false if the preflight was interrupted.
+func (t *trial) pause(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-t.ctx.Done():
+		return false
+	}
+}
+
+// glance is the wait for what a trial can do without, and between repetitions.
+func (t *trial) glance() time.Duration { return t.target.Timeout / 8 }
+
+// subscribe is that of the client, with the time that a cluster is given to spread it.
+func (t *trial) subscribe(c *client, s wire.Subscription, properties ...wire.Property) (code byte, answered bool) {
+	code, answered = c.subscribe(s, properties...)
+	t.pause(t.target.Settle)
+	return code, answered
+}
+
+// repeat does something a few times within a timeout, until a client has got a packet:
+// a subscription may take effect late, and a message at QoS 0 may be lost.
+func (t *trial) repeat(do func(), c *client, match func(wire.Received) bool) (wire.Received, bool) {
+	for _, glances := range []time.Duration{1, 2, 5} {
+		do()
+		if r, came := c.await(glances*t.glance(), match); came {
+			return r, true
+		}
+	}
+	return wire.Received{}, false
+}
+
+// deliver publishes a message until the subscriber has it. Its payload is its topic
+// unless it has one.
+func (t *trial) deliver(pub, sub *client, p wire.Publish) (wire.Received, bool) {
+	if p.Payload == "" {
+		p.Payload = p.Topic
+	}
+	return t.repeat(func() { pub.publish(p, t.glance()) }, sub, carrying(p.Payload))
+}
+
+// control tells whether an ordinary message goes from one client to another. Only then
+// does it mean something that another message has not.
+func (t *trial) control(pub, sub *client) bool {
+	topic := t.topic()
+	t.subscribe(sub, wire.Subscription{Filter: topic, QoS: t.qos()})
+	_, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: t.qos()})
+	return came
+}
+
+// lacks tells whether a client has still not got a message after a control message.
+func (t *trial) lacks(pub, sub *client, payload string) bool {
+	if !t.control(pub, sub) {
+		return false
+	}
+	_, late := sub.await(t.glance(), carrying(payload))
+	return !late
+}
+
+// retainedTopic returns a topic that the clean-up clears.
+func (t *trial) retainedTopic() string {
+	topic := t.topic()
+	t.note(func() { t.retained[t.version] = append(t.retained[t.version], topic) })
+	return topic
+}
+
+// clearRetained deletes retained messages, in each node where they are local to one.
+func (t *trial) clearRetained(topics []string) {
+	var clients []*client
+	if t.profile.Features[probe.Retain.Key(t.version)].State == probe.Broken {
+		clients = t.consecutive(nodes)
+	}
+	if len(clients) == 0 {
+		if c := t.connect(); c != nil {
+			clients = append(clients, c)
+		}
+	}
+	for _, c := range clients {
+		for _, topic := range topics {
+			c.publish(wire.Publish{Topic: topic, QoS: t.qos(), Retain: true}, t.glance())
+		}
+		c.ping(t.glance())
+	}
+}
