@@ -13,6 +13,9 @@ type Defect struct {
 	About string
 	// Shows tells how it shows: Run, Warn, Hook, Fuzz, Incident or Rare.
 	Shows string
+	// HarmsOthers says that under it a client can disturb others by what checks do
+	// side by side, so that a run blames the right check only with one at a time.
+	HarmsOthers bool
 
 	source defects.Defect
 }
@@ -44,9 +47,9 @@ func Omissions() []Defect { return convertAll(defects.Omissions(), publicDefect)
 
 // Replaces names the decisions of the server that the defect overrides. Where a
 // server is given two defects that replace the same one, the earlier may have no
-// effect. Rules of format that are switched off add up, and are not named.
+// effect; those that replace "incoming" act one after the other. Rules of format that are switched off add up, and are not named.
 func (d Defect) Replaces() []string { return d.source.Replaces() }
 
 func publicDefect(d defects.Defect) Defect {
-	return Defect{Name: d.Name, Breaks: d.Breaks, About: d.About, Shows: d.Shows, source: d}
+	return Defect{Name: d.Name, Breaks: d.Breaks, About: d.About, Shows: d.Shows, HarmsOthers: d.HarmsOthers, source: d}
 }

@@ -67,3 +67,18 @@ a publish x.y m q1
 		}
 	}
 }
+
+func TestDefectsOfIncomingPacketsActInTurn(t *testing.T) {
+	got := runScript(t, `defect qos2-answered-by-puback
+defect retain-refused
+a connect clean
+a publish t m q2
+b connect v5 clean
+b publish t m retain
+`)
+	for _, want := range []string{"a < PUBACK 1", "b < DISCONNECT 0x9a"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%s is missing in\n%s", want, got)
+		}
+	}
+}

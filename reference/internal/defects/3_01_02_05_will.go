@@ -128,7 +128,7 @@ var willDefects = []Defect{
 		},
 	},
 	{
-		Name: "will-of-another", Shows: Run,
+		Name: "will-of-another", Shows: Run, HarmsOthers: true,
 		About:  "A client without a will gets the last one of another client.",
 		Breaks: []string{"v311/MQTT-3.1.2-12"},
 		apply: func(f *faults) {
@@ -173,7 +173,7 @@ var willDefects = []Defect{
 		},
 	},
 	{
-		Name: "will-of-the-last", Shows: Run,
+		Name: "will-of-the-last", Shows: Run, HarmsOthers: true,
 		About:  "The server has room for one will: that of the last CONNECT is published for every client.",
 		Breaks: []string{"v5/MQTT-3.1.2-7", "v311/MQTT-3.1.2-8"},
 		apply: func(f *faults) {

@@ -74,7 +74,7 @@ var connectPayloadDefects = []Defect{
 		},
 	},
 	{
-		Name: "assigned-ids-alike", Shows: Run,
+		Name: "assigned-ids-alike", Shows: Run, HarmsOthers: true,
 		About:  "Every client without a Client Identifier gets the same one.",
 		Breaks: []string{"v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6", "v5/MQTT-3.2.2-16"},
 		apply:  func(f *faults) { f.AssignedID = func(string) string { return "anonymous" } },
@@ -130,7 +130,7 @@ var connectPayloadDefects = []Defect{
 		apply:  tolerate(packet.RuleWillTopicSurrogate),
 	},
 	{
-		Name: "sessions-mixed-up", Shows: Run,
+		Name: "sessions-mixed-up", Shows: Run, HarmsOthers: true,
 		About:  "What is stored for one Session is given to another with a subscription beside it.",
 		Breaks: []string{"v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"},
 		apply: func(f *faults) {

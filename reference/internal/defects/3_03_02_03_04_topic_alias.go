@@ -95,7 +95,7 @@ var topicAliasDefects = []Defect{
 		},
 	},
 	{
-		Name: "aliases-of-everybody", Shows: Run,
+		Name: "aliases-of-everybody", Shows: Run, HarmsOthers: true,
 		About:  "Topic Alias 1, where a client has not set it, is taken as another client has set it.",
 		Breaks: []string{"v5/MQTT-3.3.2-7"},
 		apply: func(f *faults) {

@@ -220,7 +220,7 @@ var subscriptionIdentifierDefects = []Defect{
 		},
 	},
 	{
-		Name: "identifiers-for-5-only", Shows: Run,
+		Name: "identifiers-for-5-only", Shows: Run, HarmsOthers: true,
 		About:  "A message from a client of MQTT 3.1.1 comes without Subscription Identifiers.",
 		Breaks: []string{"v5/MQTT-3.3.4-3"},
 		apply: func(f *faults) {

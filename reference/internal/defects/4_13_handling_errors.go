@@ -33,13 +33,13 @@ var errorDefects = []Defect{
 		apply: func(f *faults) { f.Tolerated[packet.RuleLengthBytes] = true },
 	},
 	{
-		Name: "unfinished-disconnect-ends-others", Shows: Run,
+		Name: "unfinished-disconnect-ends-others", Shows: Run, HarmsOthers: true,
 		About:  "A connection that breaks in the middle of a DISCONNECT takes all others with it.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply:  endsAllWithin(packet.DISCONNECT),
 	},
 	{
-		Name: "unfinished-auth-ends-others", Shows: Run,
+		Name: "unfinished-auth-ends-others", Shows: Run, HarmsOthers: true,
 		About:  "A connection that breaks in the middle of an AUTH takes all others with it.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
 		apply:  endsAllWithin(packet.AUTH),
@@ -86,7 +86,7 @@ var errorDefects = []Defect{
 		},
 	},
 	{
-		Name: "error-ends-others", Shows: Run,
+		Name: "error-ends-others", Shows: Run, HarmsOthers: true,
 		About:  "AUTH from a client that named no method ends the connections of all clients of MQTT 5.0.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
 		apply: func(f *faults) {
@@ -103,7 +103,7 @@ var errorDefects = []Defect{
 		},
 	},
 	{
-		Name: "unfinished-subscribe-ends-others", Shows: Run,
+		Name: "unfinished-subscribe-ends-others", Shows: Run, HarmsOthers: true,
 		About:  "A connection that breaks in the middle of a SUBSCRIBE takes all others with it.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply:  endsAllWithin(packet.SUBSCRIBE),
@@ -141,7 +141,7 @@ var errorDefects = []Defect{
 		},
 	},
 	{
-		Name: "error-cuts-others", Shows: Run,
+		Name: "error-cuts-others", Shows: Run, HarmsOthers: true,
 		About:  "The error of a client also disconnects clients with a stored Session and open deliveries.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: func(f *faults) {
@@ -171,7 +171,7 @@ var errorDefects = []Defect{
 		},
 	},
 	{
-		Name: "stray-acks-end-others", Shows: Run,
+		Name: "stray-acks-end-others", Shows: Run, HarmsOthers: true,
 		About:  "An acknowledgement ahead of CONNECT ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(c *server.Conn, first byte, _ []byte) bool {
@@ -180,7 +180,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "other-protocols-end-others", Shows: Run,
+		Name: "other-protocols-end-others", Shows: Run, HarmsOthers: true,
 		About:  "A request of HTTP ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(c *server.Conn, first byte, _ []byte) bool {
@@ -188,7 +188,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "broken-connect-ends-others", Shows: Run,
+		Name: "broken-connect-ends-others", Shows: Run, HarmsOthers: true,
 		About:  "A CONNECT that ends before its Keep Alive does ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
@@ -196,7 +196,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "server-packets-end-others", Shows: Run,
+		Name: "server-packets-end-others", Shows: Run, HarmsOthers: true,
 		About:  "A CONNACK of a client ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, _ []byte) bool {
@@ -204,7 +204,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "short-acks-end-others", Shows: Run,
+		Name: "short-acks-end-others", Shows: Run, HarmsOthers: true,
 		About:  "An acknowledgement that ends before its Packet Identifier does ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
@@ -213,7 +213,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "short-publish-ends-others", Shows: Run,
+		Name: "short-publish-ends-others", Shows: Run, HarmsOthers: true,
 		About:  "A PUBLISH that ends behind its Topic Name ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
@@ -222,7 +222,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "short-subscribe-ends-others", Shows: Run,
+		Name: "short-subscribe-ends-others", Shows: Run, HarmsOthers: true,
 		About: "A SUBSCRIBE that ends behind its Packet Identifier ends the connections of all.",
 		Breaks: []string{
 			"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others", "v5/4.13.1-disconnect-with-code",
@@ -232,7 +232,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "short-properties-end-others", Shows: Run,
+		Name: "short-properties-end-others", Shows: Run, HarmsOthers: true,
 		About:  "A PUBLISH whose properties end within one ends the connections of all of MQTT 5.0.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
 		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
@@ -244,7 +244,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "unknown-properties-end-others", Shows: Run,
+		Name: "unknown-properties-end-others", Shows: Run, HarmsOthers: true,
 		About:  "A PUBLISH with a property that is not defined ends the connections of all of MQTT 5.0.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
 		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
@@ -256,7 +256,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "deep-filters-end-others", Shows: Run,
+		Name: "deep-filters-end-others", Shows: Run, HarmsOthers: true,
 		About:  "A filter or a Topic Name of more than 10,000 levels ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
@@ -265,7 +265,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "empty-topic-ends-others", Shows: Run,
+		Name: "empty-topic-ends-others", Shows: Run, HarmsOthers: true,
 		About:  "A PUBLISH with nothing but an empty Topic Name ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
@@ -273,7 +273,7 @@ var errorDefects = []Defect{
 		}),
 	},
 	{
-		Name: "loss-in-flight-ends-others", Shows: Run,
+		Name: "loss-in-flight-ends-others", Shows: Run, HarmsOthers: true,
 		About:  "A connection that is reset or taken over with ten deliveries open ends the connections of all.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: func(f *faults) {

@@ -44,6 +44,9 @@ type Defect struct {
 	About string
 	// Shows tells how it shows: Run, Warn, Hook, Fuzz, Incident or Rare.
 	Shows string
+	// HarmsOthers says that under it a client can disturb others by what checks do
+	// side by side, so that a run blames the right check only with one at a time.
+	HarmsOthers bool
 
 	// apply runs once for each server: what the defect remembers lives in its variables.
 	apply func(*faults)
@@ -99,7 +102,26 @@ func Compose(names []string) (server.Faults, error) {
 		if err != nil {
 			return server.Faults{}, err
 		}
+		earlier := f.Incoming
+		f.Incoming = nil
 		d.apply(f)
+		f.Incoming = inTurn(earlier, f.Incoming)
 	}
 	return f.compose(), nil
+}
+
+// incoming is the seam that more defects use than any other.
+type incoming = server.Override2[*server.Server, *server.Conn, packet.Packet]
+
+// inTurn hands to the second what the first leaves of a packet.
+func inTurn(first, second incoming) incoming {
+	if first == nil {
+		return second
+	}
+	return func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+		if p = first(s, c, p); p == nil || c.Ended {
+			return nil
+		}
+		return second.Of(s, c, p)
+	}
 }
