@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,7 +23,28 @@ var keptSwitches = []string{"--strict", "--slow", "--shuffle", "--insecure", "--
 
 // Again returns the command that checks only the given statement, as this run
 // did it.
-func (r Result) Again(key string) string { return r.rerun().Of(key) }
+func (r Result) Again(key string) string {
+	if i := slices.IndexFunc(r.Statements, func(s Statement) bool { return s.ID == key }); i >= 0 {
+		key = r.Statements[i].selector()
+	}
+	return r.rerun().Of(key)
+}
+
+// selector picks the checks that show the verdict of a statement again: its own,
+// unless it was violated only in a check of something else.
+func (s Statement) selector() string {
+	var seenIn string
+	for _, c := range s.Checks {
+		if c.Verdict != s.Verdict {
+			continue
+		}
+		if c.SeenIn == "" {
+			return s.ID
+		}
+		seenIn = cmp.Or(seenIn, clip(c.SeenIn, maxKeyBytes))
+	}
+	return cmp.Or(seenIn, s.ID)
+}
 
 // rerun is the command of a run, before and after the place of a selector.
 type rerun struct{ before, after string }

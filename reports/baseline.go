@@ -4,14 +4,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 )
 
 // Known is one line of a baseline: what a check may say of a statement without
 // a run failing for it.
 type Known struct {
 	Verdict   Verdict // Fail, which covers Inconclusive, or Inconclusive alone
-	Statement string
-	Check     string // its id, or its name in a released version; "": every check of the statement
+	Statement string  // or the kind of a [Finding]
+	Check     string  // its id, or its name in a released version; "": every check of the statement
 }
 
 func (k Known) String() string {
@@ -81,42 +83,97 @@ func (r *Result) compareWith(file string, list []Known) {
 		}
 	}
 	whole := !r.Run.Partial && len(r.Run.Selectors) == 0
+	for _, kind := range acceptable {
+		r.compareFindings(of[kind], whole)
+	}
 	for _, s := range r.Statements {
-		checks := checksByKey(s)
-		for _, k := range of[s.ID] {
-			ran, well := false, true
-			for _, c := range k.covered(checks) {
-				bad := c.Verdict == Fail || c.Verdict == Inconclusive
-				ran, well = true, well && !bad && c.Verdict != Error && c.Verdict != Skip
-				if c.Name == StandingCheck && !whole {
-					well = false // the packets that break it may not have been asked for
-				}
-				c.Known = c.Known || bad && k.expects(c.Verdict)
+		r.compareChecks(s, of[s.ID], whole)
+	}
+	r.markRestatements()
+}
+
+// compareFindings is compareWith for the lines on one kind of finding.
+func (r *Result) compareFindings(lines []Known, whole bool) {
+	for _, k := range lines {
+		recurred := false
+		for i, f := range r.Findings {
+			if f.Kind == k.Statement && (k.Check == "" || slices.Contains(f.Checks, k.Check)) {
+				r.Findings[i].Known, recurred = true, true
 			}
-			if ran && well {
-				r.Baseline.Fixed = append(r.Baseline.Fixed, k.String())
+		}
+		if whole && !recurred {
+			r.Baseline.Fixed = append(r.Baseline.Fixed, k.String())
+		}
+	}
+}
+
+// compareChecks is compareWith for the lines on one statement. Any of them accepts what
+// the judge finds of it: in which check a violation shows is a matter of chance.
+func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
+	checks := checksByKey(s)
+	historyID := checkid.History(s.Version())
+	history := checks[historyID]
+	var fixed []string
+	for _, k := range lines {
+		for _, c := range history {
+			c.Known = c.Verdict != Warn
+		}
+		// What the packets of all checks show may not have been asked for in a part of them.
+		ran, well := k.id() == historyID && whole && !s.Verdict.accuses(), true
+		for _, c := range k.covered(checks) {
+			bad := c.Verdict == Fail || c.Verdict == Inconclusive
+			ran, well = true, well && !bad && c.Verdict != Error && c.Verdict != Skip && c.Confirmation != intermittent && (whole || !c.sumsUp())
+			c.Known = c.Known || bad && k.expects(c.Verdict)
+		}
+		if ran && well {
+			fixed = append(fixed, k.String())
+		}
+	}
+	if stillNeeded := len(history) > 0 && history[0].Known && len(fixed) == len(lines); !stillNeeded {
+		r.Baseline.Fixed = append(r.Baseline.Fixed, fixed...)
+	}
+}
+
+// markRestatements makes a failure that is known under its subject known wherever
+// else it shows.
+func (r *Result) markRestatements() {
+	known := map[[2]string]bool{}
+	for _, s := range r.Statements {
+		for _, c := range s.Checks {
+			known[[2]string{s.ID, c.ID}] = c.Known
+		}
+	}
+	for _, s := range r.Statements {
+		for i, c := range s.Checks {
+			if c.Elsewhere && c.Verdict == Fail {
+				s.Checks[i].Known = known[[2]string{c.Subject, c.ID}]
 			}
 		}
 	}
 }
 
-// counts tells whether the check can make a run fail. One that failed or warned
-// for another statement is not inconclusive itself, though it leaves this one
-// undecided.
-func (c Check) counts() bool {
-	return c.Verdict == Fail || c.Verdict == Error || c.Verdict == Inconclusive && !c.Elsewhere
-}
-
 // since tells how a statement stands to the baseline: "new", "known", or "" when
 // nothing is held against it or there was no baseline.
 func (r Result) since(s Statement) string {
+	held := func(c Check) bool { return s.counts(c) || c.Verdict == Fail }
 	switch {
-	case r.Baseline == nil || !slices.ContainsFunc(s.Checks, Check.counts):
+	case r.Baseline == nil || !slices.ContainsFunc(s.Checks, held):
 		return ""
-	case slices.ContainsFunc(s.Checks, func(c Check) bool { return c.counts() && !c.Known }):
+	case slices.ContainsFunc(s.Checks, func(c Check) bool { return held(c) && !c.Known }):
 		return "new"
 	}
 	return "known"
+}
+
+// sinceFinding is since for a finding.
+func (r Result) sinceFinding(f Finding) string {
+	switch {
+	case r.Baseline == nil || f.verdict() != Fail:
+		return ""
+	case f.Known:
+		return "known"
+	}
+	return "new"
 }
 
 // sinceBaseline says in a sentence what has changed since the baseline.
@@ -127,6 +184,9 @@ func (r Result) sinceBaseline() string {
 	n := map[string]int{}
 	for _, s := range r.Statements {
 		n[r.since(s)]++
+	}
+	for _, f := range r.Findings {
+		n[r.sinceFinding(f)]++
 	}
 	return fmt.Sprintf("Since the baseline: %d new, %d known, %d fixed.", n["new"], n["known"], len(r.Baseline.Fixed))
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -33,9 +34,14 @@ func WriteBaseline(w io.Writer, r Result) error {
 	if len(r.Run.Selectors) > 0 {
 		fmt.Fprintf(b, "# Only of what was selected: %s\n", oneLine(strings.Join(r.Run.Selectors, " ")))
 	}
+	for _, f := range r.Findings {
+		for _, k := range f.lines() {
+			fmt.Fprintf(b, "%s  # %s\n", k, oneLine(clip(f.Title, 300)))
+		}
+	}
 	for _, s := range r.Statements {
 		for _, c := range s.Checks {
-			if c.Verdict != Fail && (c.Verdict != Inconclusive || c.Elsewhere) {
+			if c.Elsewhere || c.Verdict != Fail && c.Verdict != Inconclusive {
 				continue
 			}
 			line := Known{c.Verdict, oneLine(s.ID), oneLine(cmp.Or(c.ID, c.Name))}.String()
@@ -102,13 +108,18 @@ func parseKnown(line string) (Known, error) {
 		return Known{}, fmt.Errorf("write fail or inconclusive, a statement and a check id, not %s", quote(line))
 	}
 	statement, _, commented := strings.Cut(words[1], "#")
-	if _, ok := normative.Lookup(statement); !ok {
+	if _, ok := normative.Lookup(statement); !ok && !slices.Contains(acceptable, statement) {
 		return Known{}, fmt.Errorf("no statement is called %s: mqttcheck list shows them", quote(words[1]))
 	}
-	if commented {
+	rest := strings.Join(words[2:], " ")
+	switch {
+	case commented:
 		return Known{verdict, statement, ""}, nil
+	case slices.Contains(acceptable, statement):
+		id, _, _ := strings.Cut(rest, "#")
+		return Known{verdict, statement, strings.TrimSpace(id)}, nil
 	}
-	return Known{verdict, statement, withoutComment(versionOf(statement), strings.Join(words[2:], " "))}, nil
+	return Known{verdict, statement, withoutComment(versionOf(statement), rest)}, nil
 }
 
 // withoutComment returns the check that the rest of a line names. An id has no
@@ -145,14 +156,14 @@ func CheckBaseline(known []Known, cites map[string][]string) (warnings []string)
 func (k Known) problem(cites map[string][]string) string {
 	const remedy = "correct or remove the line, or write the baseline again with --write-baseline"
 	id := k.id()
-	if cites == nil || id == "" || synthetic(versionOf(k.Statement), id) {
+	if cites == nil || id == "" || checkid.SumsUp(id) {
 		return ""
 	}
 	keys, exists := cites[id]
 	switch {
 	case !exists:
 		return fmt.Sprintf("%s has no check %q: %s", Visible(k.Statement), Visible(clip(k.Check, maxKeyBytes)), remedy)
-	case !slices.Contains(keys, k.Statement):
+	case !slices.Contains(keys, k.Statement) && !slices.Contains(acceptable, k.Statement):
 		return fmt.Sprintf("the check %s does not cite %s: %s", Visible(id), Visible(k.Statement), remedy)
 	}
 	return ""

@@ -88,7 +88,7 @@ func TestBaselineReadsEveryReleasedName(t *testing.T) {
 
 func TestReleasedBaselineMatchesARewordedCheck(t *testing.T) {
 	failing := func(name, id string) types.SpecReport {
-		return spec(t, name, "1", types.SpecStateFailed, []string{"v5:MQTT-4.7.2-1", checkid.Label(id)}, verdict(finding{Verdict: Fail}))
+		return spec(t, name, "1", types.SpecStateFailed, []string{"v5:MQTT-4.7.2-1", checkid.Label(id)}, verdict(judgement{Verdict: Fail}))
 	}
 	r := against(t, "fail "+hashKey+" "+hashName+" # why", failing("a reworded", hashID), failing("b new", "v5/4.7.2/new"))
 	if checks := statement(t, r, hashKey).Checks; !checks[0].Known || checks[1].Known {
@@ -147,7 +147,7 @@ func TestIncompleteRunKeepsTheOldBaseline(t *testing.T) {
 		t.Fatal(err)
 	}
 	only := func(v Verdict) []types.SpecReport {
-		return []types.SpecReport{spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, verdict(finding{Verdict: v}))}
+		return []types.SpecReport{spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, verdict(judgement{Verdict: v}))}
 	}
 	for name, r := range map[string]Result{
 		"interrupted":      Build(RunInfo{Interrupted: true}, only(Fail)),

@@ -38,13 +38,13 @@ func TestBaselineOfARunCoversIt(t *testing.T) {
 		t.Errorf("exit %d, conformant %v, fixed %q", second.Run.ExitCode, second.Summary.Conformant, second.Baseline.Fixed)
 	}
 	out := string(render(t, second, text(false)))
-	if !strings.Contains(out, "NOT CONFORMANT") || !strings.Contains(out, "Since the baseline: 0 new, 3 known, 0 fixed.") || strings.Contains(out, "✗ FAIL") {
+	if !strings.Contains(out, "NOT CONFORMANT") || !strings.Contains(out, "Since the baseline: 0 new, 5 known, 0 fixed.") || strings.Contains(out, "✗ FAIL") {
 		t.Errorf("text:\n%s", out)
 	}
 	if out := render(t, second, JUnit); bytes.Contains(out, []byte("<failure")) || !bytes.Contains(out, []byte("known failure: ")) {
 		t.Errorf("JUnit:\n%s", out)
 	}
-	other := spec(t, "is another check", "1", types.SpecStateFailed, []string{"v5:MQTT-3.3.1-4"}, verdict(finding{Verdict: Fail, Observed: "worse"}))
+	other := spec(t, "is another check", "1", types.SpecStateFailed, []string{"v5:MQTT-3.3.1-4"}, verdict(judgement{Verdict: Fail, Observed: "worse"}))
 	third := against(t, lines, other)
 	if third.Run.ExitCode != exitFail || third.since(statement(t, third, "v5/MQTT-3.3.1-4")) != "new" {
 		t.Errorf("exit %d for a new failure of a statement with a known one", third.Run.ExitCode)
@@ -70,6 +70,9 @@ func TestBaselineLines(t *testing.T) {
 		"another check":                   {"fail " + fails + " 3.3 PUBLISH does something else", "", nil},
 		"a failure that stays open":       {"fail " + open, "", []string{open}},
 		"what was open and fails":         {"inconclusive " + fails, "", nil},
+		"what the judge found":            {"inconclusive v5/MQTT-3.2.0-1 a check of a release", "", []string{"v5/MQTT-3.2.0-1"}},
+		"what the judge no longer finds":  {"fail v5/MQTT-3.8.4-1 v5/all/history", "fail v5/MQTT-3.8.4-1 v5/all/history", nil},
+		"a finding that is gone":          {"fail stalled v5/3.3/other # why", "fail stalled v5/3.3/other", nil},
 		"what is fixed":                   {"fail v5/MQTT-3.3.1-3", "fail v5/MQTT-3.3.1-3", nil},
 		"what did not run":                {"fail v5/MQTT-3.8.3-1\nfail v5/MQTT-6.0.0-1", "", nil},
 	} {

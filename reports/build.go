@@ -38,24 +38,6 @@ type RunInfo struct {
 	Incidents     []Incident
 }
 
-// Incident is a broker that died or stopped serving during the run.
-type Incident struct {
-	Kind      IncidentKind
-	Checks    []string // ids of the checks that may have caused it, the most likely first
-	Observed  string   // what the control round trip saw
-	Restarted bool     // the broker was restarted, and the run went on
-}
-
-// IncidentKind is how a broker stopped serving.
-type IncidentKind string
-
-// The kinds of incidents.
-const (
-	Died           IncidentKind = "died"
-	Stalled        IncidentKind = "stalled"         // it served nobody for a time
-	StoppedRouting IncidentKind = "stopped-routing" // it accepts clients and delivers nothing
-)
-
 // Build makes the result of a run from the reports of its specs. Specs that a
 // filter kept from running are left out. What a broker sent may stand anywhere
 // in the texts.
@@ -63,7 +45,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	if len(info.Versions) == 0 {
 		info.Versions = []string{normative.V311, normative.V5}
 	}
-	l := ledger{own: map[string][]Check{}, foreign: map[string][]Check{}, cited: map[string]bool{}}
+	l := ledger{own: map[string][]Check{}, foreign: map[string][]Check{}, cited: map[string]bool{}, strict: info.Strict}
 	for _, key := range info.Cited {
 		l.cited[key] = true
 	}
@@ -78,7 +60,8 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 			l.add(o)
 		}
 	}
-	l.addStanding(outcomes, info.Strict)
+	l.addFormat(outcomes)
+	l.addHistory(outcomes)
 	l.addSent(outcomes)
 	r := Result{
 		SchemaVersion: SchemaVersion,
@@ -91,6 +74,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 			PartialReason: info.PartialReason, Interrupted: info.Interrupted, BrokerGone: info.BrokerGone,
 		},
 		Target: info.Target, Broker: info.Broker,
+		Findings:     findings(info, outcomes),
 		Statements:   statements(info, l),
 		Observations: observations(outcomes),
 	}
@@ -115,7 +99,9 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 // Judge returns the verdict of one spec as soon as it has ended. It reads the verdicts
 // alone, a small part of a report: a fault in the other entries is left to [Build].
 func Judge(spec types.SpecReport, strict bool) Verdict {
-	spec.ReportEntries = slices.DeleteFunc(slices.Clone(spec.ReportEntries), func(e types.ReportEntry) bool { return e.Name != "verdict" })
+	spec.ReportEntries = slices.DeleteFunc(slices.Clone(spec.ReportEntries), func(e types.ReportEntry) bool {
+		return e.Name != "verdict" && e.Name != "confirmation"
+	})
 	o, _ := read(spec, strict)
 	v, _ := o.verdict()
 	return v
@@ -151,35 +137,44 @@ func read(spec types.SpecReport, strict bool) (outcome, bool) {
 	}
 	for _, entry := range spec.ReportEntries {
 		if err := o.readEntry(entry.Name, entryJSON(entry.Value)); err != nil {
-			o.findings = append(o.findings, finding{Verdict: Error, Reason: fmt.Sprintf("report entry %q: %v", entry.Name, err)})
+			o.judgements = append(o.judgements, judgement{Verdict: Error, Reason: fmt.Sprintf("report entry %q: %v", entry.Name, err)})
 		}
 	}
 	ran := o.readState(spec)
-	o.vet(strict)
+	o.vet()
+	o.grade(strict)
 	return o, ran
 }
 
-// vet turns what cannot be filed into errors, so that nothing is lost, and
-// warnings into failures if strict.
-func (o *outcome) vet(strict bool) {
-	fault := func(format string, args ...any) finding {
-		return finding{Verdict: Error, Reason: fmt.Sprintf(format, args...)}
+// vet turns what cannot be filed into errors, so that nothing is lost.
+func (o *outcome) vet() {
+	fault := func(format string, args ...any) judgement {
+		return judgement{Verdict: Error, Reason: fmt.Sprintf(format, args...)}
 	}
-	for i, f := range o.findings {
+	for i, f := range o.judgements {
 		switch {
 		case !f.Verdict.known() || f.Verdict == Untested:
-			o.findings[i] = fault("unknown verdict %q", f.Verdict)
+			o.judgements[i] = fault("unknown verdict %q", f.Verdict)
 		case f.Statement != "" && !o.mayAccuse(f.Statement):
-			o.findings[i] = fault("%s for %q, which is no statement of this version: %s", f.Verdict, f.Statement, f.Reason)
-		case strict && f.Verdict == Warn:
-			o.findings[i].Verdict = Fail
+			o.judgements[i] = fault("%s for %q, which is no statement of this version: %s", f.Verdict, f.Statement, f.Reason)
 		}
 	}
-	for _, s := range o.standing {
-		for _, v := range s.Violations {
-			if _, ok := normative.Lookup(v.Key); !ok { // a check may have clients of both versions
-				o.findings = append(o.findings, fault("packet breaks %q, which is no statement: %s", v.Key, visibleLines(v.Text)))
-			}
+	// A check may have clients of both versions.
+	for _, v := range o.standing.Violations {
+		if _, ok := normative.Lookup(v.Key); !ok {
+			o.judgements = append(o.judgements, fault("packet breaks %q, which is no statement: %s", v.Key, visibleLines(v.Text)))
+		}
+	}
+	o.standing.Judged = slices.DeleteFunc(o.standing.Judged, func(f judgement) bool {
+		_, ok := normative.Lookup(f.Statement)
+		if ok = ok && f.Verdict.accuses(); !ok {
+			o.judgements = append(o.judgements, fault("the judge gave %q for %q: %s", f.Verdict, f.Statement, f.Observed))
+		}
+		return !ok
+	})
+	for _, c := range o.confirmations {
+		if !slices.Contains([]string{confirmed, intermittent, late, unconfirmed}, c.Result) {
+			o.judgements = append(o.judgements, fault("unknown result of a confirmation: %q", c.Result))
 		}
 	}
 }
@@ -201,13 +196,13 @@ func (o *outcome) readState(spec types.SpecReport) bool {
 		return what + " at " + SourceOf(spec.Failure.Location) + ": " + visibleLines(text)
 	}
 	add := func(v Verdict, reason string) {
-		o.findings = append(o.findings, finding{Verdict: v, Reason: reason})
+		o.judgements = append(o.judgements, judgement{Verdict: v, Reason: reason})
 	}
-	judged := slices.ContainsFunc(o.findings, func(f finding) bool { return f.Verdict != Info && f.Verdict != Pass })
+	judged := slices.ContainsFunc(o.judgements, func(f judgement) bool { return f.Verdict != Info && f.Verdict != Pass })
 	switch spec.State {
 	case types.SpecStatePassed:
 	case types.SpecStateSkipped, types.SpecStatePending, types.SpecStateInvalid:
-		if len(o.findings) == 0 {
+		if len(o.judgements) == 0 {
 			return false
 		}
 	case types.SpecStatePanicked:
@@ -219,9 +214,9 @@ func (o *outcome) readState(spec types.SpecReport) bool {
 			add(Inconclusive, "stopped before it ended")
 		}
 	default:
-		// A spec that fails for the format of a packet says so in its entry "standing".
+		// A spec that fails for a packet's format or for its history says so in its entry "standing".
 		cause, _, _ := strings.Cut(spec.Failure.Message, "\n")
-		if !judged && cause != checkid.Format(versionOf(cause)) {
+		if !judged && !checkid.SumsUp(cause) {
 			add(Error, place("ended without a verdict"))
 		}
 	}
@@ -231,12 +226,17 @@ func (o *outcome) readState(spec types.SpecReport) bool {
 func (o *outcome) readEntry(name string, data []byte) error {
 	switch name {
 	case "verdict":
-		var f finding
+		var f judgement
 		if err := json.Unmarshal(data, &f); err != nil {
 			return err
 		}
-		f.Reason, f.Expected, f.Observed = visibleLines(f.Reason), visibleLines(f.Expected), visibleLines(f.Observed)
-		o.findings = append(o.findings, f)
+		o.judgements = append(o.judgements, f.visible())
+	case "confirmation":
+		var c confirmation
+		if err := json.Unmarshal(data, &c); err != nil {
+			return err
+		}
+		o.confirmations = append(o.confirmations, c)
 	case "observation":
 		var obs Observation
 		if err := json.Unmarshal(data, &obs); err != nil {
@@ -248,7 +248,12 @@ func (o *outcome) readEntry(name string, data []byte) error {
 		if err := json.Unmarshal(data, &s); err != nil {
 			return err
 		}
-		o.standing = append(o.standing, s)
+		o.standing.Evidence = append(o.standing.Evidence, s.Evidence...)
+		o.standing.Violations = append(o.standing.Violations, s.Violations...)
+		o.standing.Sent = append(o.standing.Sent, s.Sent...)
+		for _, f := range s.Judged {
+			o.standing.Judged = append(o.standing.Judged, f.visible())
+		}
 	case "leftovers":
 		var list []Leftover
 		if err := json.Unmarshal(data, &list); err != nil {
@@ -256,7 +261,7 @@ func (o *outcome) readEntry(name string, data []byte) error {
 		}
 		o.leftovers = append(o.leftovers, list...)
 	case "trace":
-		var events []Event
+		var events []numberedEvent
 		if err := json.Unmarshal(data, &events); err != nil {
 			return err
 		}

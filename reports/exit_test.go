@@ -11,7 +11,7 @@ func TestExitCode(t *testing.T) {
 	check := func(v Verdict) types.SpecReport {
 		// The set-up of every check has packets that are well formed.
 		packets := entry{"standing", standing{Evidence: []string{"v5/MQTT-2.1.3-1"}, Sent: []string{"v5/3.2.2.2-connack-code-00"}}}
-		return spec(t, string(v), "1", types.SpecStatePassed, []string{labelA, labelB}, verdict(finding{Verdict: v}), packets)
+		return spec(t, string(v), "1", types.SpecStatePassed, []string{labelA, labelB}, verdict(judgement{Verdict: v}), packets)
 	}
 	known := func(v Verdict) RunInfo {
 		return RunInfo{BaselineFile: "known.txt", Known: []Known{{v, keyA, ""}, {v, keyB, ""}}}
@@ -29,7 +29,8 @@ func TestExitCode(t *testing.T) {
 		{"a failure", RunInfo{}, []Verdict{Pass, Fail}, 1, false},
 		{"failure before error", RunInfo{}, []Verdict{Error, Fail, Inconclusive}, 1, false},
 		{"an error", RunInfo{}, []Verdict{Pass, Error}, 4, false},
-		{"inconclusive", RunInfo{}, []Verdict{Pass, Inconclusive}, 4, false},
+		{"inconclusive", RunInfo{}, []Verdict{Info, Inconclusive}, 4, false},
+		{"a blocked check beside one that passed", RunInfo{}, []Verdict{Pass, Inconclusive}, 0, true},
 		{"a warning leaves another statement open, no check", RunInfo{}, []Verdict{Warn}, 0, true},
 		{"a warning", RunInfo{}, []Verdict{Pass, Warn}, 0, true},
 		{"a strict warning", RunInfo{Strict: true}, []Verdict{Pass, Warn}, 1, false},
@@ -37,7 +38,7 @@ func TestExitCode(t *testing.T) {
 		{"only info", RunInfo{}, []Verdict{Info}, 0, false},
 		{"skipped and unsupported", RunInfo{}, []Verdict{Skip, Unsupported}, 0, false},
 		{"a known failure", known(Fail), []Verdict{Fail}, 0, false},
-		{"known to be inconclusive", known(Inconclusive), []Verdict{Pass, Inconclusive}, 0, false},
+		{"known to be inconclusive", known(Inconclusive), []Verdict{Info, Inconclusive}, 0, false},
 		{"nothing but known inconclusive", known(Inconclusive), []Verdict{Inconclusive}, 5, false},
 		{"broker gone", RunInfo{BrokerGone: true}, []Verdict{Pass, Inconclusive}, 3, false},
 		{"interrupted", RunInfo{Interrupted: true}, []Verdict{Pass}, 130, false},

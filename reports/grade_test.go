@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/onsi/ginkgo/v2/types"
 )
@@ -33,7 +34,7 @@ func wantVerdict(t *testing.T, r Result, key string, want Verdict) Statement {
 func TestFailureBelongsToOneStatement(t *testing.T) {
 	for _, v := range []Verdict{Fail, Warn} {
 		t.Run(string(v), func(t *testing.T) {
-			broken := spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB}, verdict(finding{Verdict: v, Observed: "x"}))
+			broken := spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB}, verdict(judgement{Verdict: v, Observed: "x"}))
 			r := build(t, broken)
 			wantVerdict(t, r, keyA, v)
 			s := wantVerdict(t, r, keyB, Inconclusive)
@@ -51,25 +52,25 @@ func TestFailureBelongsToOneStatement(t *testing.T) {
 }
 
 func TestFailureOfTheNamedStatement(t *testing.T) {
-	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB}, verdict(finding{Verdict: Fail, Statement: keyB})))
+	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB}, verdict(judgement{Verdict: Fail, Statement: keyB})))
 	wantVerdict(t, r, keyA, Inconclusive)
 	wantVerdict(t, r, keyB, Fail)
 	// also one that the check does not cite
-	r = build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA}, verdict(finding{Verdict: Fail, Statement: keyC})))
+	r = build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA}, verdict(judgement{Verdict: Fail, Statement: keyC})))
 	wantVerdict(t, r, keyA, Inconclusive)
 	wantVerdict(t, r, keyC, Fail)
 }
 
 func TestEachFailureIsKept(t *testing.T) {
 	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB},
-		verdict(finding{Verdict: Warn, Statement: keyB}), verdict(finding{Verdict: Fail})))
+		verdict(judgement{Verdict: Warn, Statement: keyB}), verdict(judgement{Verdict: Fail})))
 	wantVerdict(t, r, keyA, Fail)
 	wantVerdict(t, r, keyB, Warn)
 }
 
 func TestOtherVerdictsCountForAllCited(t *testing.T) {
 	for _, v := range []Verdict{Pass, Info, Unsupported, Inconclusive, Skip, Error} {
-		r := build(t, spec(t, "one", "1", types.SpecStateSkipped, []string{labelA, labelB}, verdict(finding{Verdict: v, Reason: "why"})))
+		r := build(t, spec(t, "one", "1", types.SpecStateSkipped, []string{labelA, labelB}, verdict(judgement{Verdict: v, Reason: "why"})))
 		wantVerdict(t, r, keyA, v)
 		wantVerdict(t, r, keyB, v)
 	}
@@ -80,7 +81,7 @@ func TestOtherVerdictsCountForAllCited(t *testing.T) {
 
 func TestDoubtAccusesNobody(t *testing.T) {
 	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB},
-		verdict(finding{Verdict: Warn}), verdict(finding{Verdict: Inconclusive, Reason: "lost"})))
+		verdict(judgement{Verdict: Warn}), verdict(judgement{Verdict: Inconclusive, Reason: "lost"})))
 	wantVerdict(t, r, keyA, Inconclusive)
 	wantVerdict(t, r, keyB, Inconclusive)
 }
@@ -90,8 +91,8 @@ func TestWorstEntryCounts(t *testing.T) {
 	for i, worse := range order {
 		for _, better := range order[i:] {
 			for _, entries := range [][]entry{
-				{verdict(finding{Verdict: worse}), verdict(finding{Verdict: better})},
-				{verdict(finding{Verdict: better}), verdict(finding{Verdict: worse})},
+				{verdict(judgement{Verdict: worse}), verdict(judgement{Verdict: better})},
+				{verdict(judgement{Verdict: better}), verdict(judgement{Verdict: worse})},
 			} {
 				v := Judge(spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, entries...), false)
 				if v != worse {
@@ -103,12 +104,12 @@ func TestWorstEntryCounts(t *testing.T) {
 }
 
 func TestStatementTakesTheFirstOfItsChecks(t *testing.T) {
-	order := []Verdict{Fail, Error, Inconclusive, Warn, Pass, Info, Unsupported, Skip}
+	order := []Verdict{Fail, Error, Warn, Pass, Inconclusive, Info, Unsupported, Skip}
 	for i, before := range order {
 		for _, after := range order[i:] {
 			r := build(t,
-				spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, verdict(finding{Verdict: after})),
-				spec(t, "two", "2", types.SpecStatePassed, []string{labelA}, verdict(finding{Verdict: before})))
+				spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, verdict(judgement{Verdict: after})),
+				spec(t, "two", "2", types.SpecStatePassed, []string{labelA}, verdict(judgement{Verdict: before})))
 			wantVerdict(t, r, keyA, before)
 		}
 	}
@@ -124,19 +125,19 @@ func TestStateOfGinkgo(t *testing.T) {
 		{types.SpecStatePassed, nil, Pass, true},
 		{types.SpecStateSkipped, nil, "", false},
 		{types.SpecStatePending, nil, "", false},
-		{types.SpecStateSkipped, []entry{verdict(finding{Verdict: Skip})}, Skip, true},
+		{types.SpecStateSkipped, []entry{verdict(judgement{Verdict: Skip})}, Skip, true},
 		{types.SpecStatePanicked, nil, Error, true},
-		{types.SpecStatePanicked, []entry{verdict(finding{Verdict: Warn})}, Error, true},
+		{types.SpecStatePanicked, []entry{verdict(judgement{Verdict: Warn})}, Error, true},
 		{types.SpecStateTimedout, nil, Error, true},
 		{types.SpecStateFailed, nil, Error, true}, // a verdict is never guessed
-		{types.SpecStateFailed, []entry{verdict(finding{Verdict: Info})}, Error, true},
+		{types.SpecStateFailed, []entry{verdict(judgement{Verdict: Info})}, Error, true},
 		{types.SpecStateInterrupted, nil, Inconclusive, true},
-		{types.SpecStateAborted, []entry{verdict(finding{Verdict: Fail})}, Fail, true},
-		{types.SpecStatePassed, []entry{verdict(finding{Verdict: "splendid"})}, Error, true},
+		{types.SpecStateAborted, []entry{verdict(judgement{Verdict: Fail})}, Fail, true},
+		{types.SpecStatePassed, []entry{verdict(judgement{Verdict: "splendid"})}, Error, true},
 		{types.SpecStatePassed, []entry{{"verdict", "no object"}}, Error, true},
-		{types.SpecStatePassed, []entry{verdict(finding{Verdict: Fail, Statement: "v5/MQTT-9.9.9-9"})}, Error, true},
-		{types.SpecStatePassed, []entry{verdict(finding{Verdict: Fail, Statement: "v311/MQTT-3.3.1-3"})}, Error, true},
-		{types.SpecStatePassed, []entry{{"standing", standing{Violations: []violation{{"v5/MQTT-9.9.9-9", "x"}}}}}, Error, true},
+		{types.SpecStatePassed, []entry{verdict(judgement{Verdict: Fail, Statement: "v5/MQTT-9.9.9-9"})}, Error, true},
+		{types.SpecStatePassed, []entry{verdict(judgement{Verdict: Fail, Statement: "v311/MQTT-3.3.1-3"})}, Error, true},
+		{types.SpecStatePassed, []entry{{"standing", standing{Violations: []violation{{Key: "v5/MQTT-9.9.9-9", Text: "x"}}}}}, Error, true},
 	} {
 		o, ran := read(spec(t, "one", "1", c.state, []string{labelA}, c.entries...), false)
 		v, _ := o.verdict()
@@ -154,7 +155,7 @@ func TestPanicNamesThePlace(t *testing.T) {
 }
 
 func TestStrict(t *testing.T) {
-	broken := spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, verdict(finding{Verdict: Warn}))
+	broken := spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, verdict(judgement{Verdict: Warn}))
 	r := Build(RunInfo{Versions: []string{"v5"}, Strict: true}, []types.SpecReport{broken})
 	wantVerdict(t, r, keyA, Fail)
 	if r.Run.ExitCode != 1 {
@@ -184,7 +185,7 @@ func TestThroughJSON(t *testing.T) {
 func TestStandingChecks(t *testing.T) {
 	see := func(key string) entry { return entry{"standing", standing{Evidence: []string{key}}} }
 	breach := func(key, text string) entry {
-		return entry{"standing", standing{Violations: []violation{{key, text}, {key, text}}}}
+		return entry{"standing", standing{Violations: []violation{{Key: key, Text: text}, {Key: key, Text: text}}}}
 	}
 	r := build(t, spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, see(keyC)))
 	if s := wantVerdict(t, r, keyC, Pass); s.Checks[0].Name != StandingCheck {
@@ -193,7 +194,7 @@ func TestStandingChecks(t *testing.T) {
 	r = build(t,
 		spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, see(keyC)),
 		spec(t, "two", "2", types.SpecStatePassed, []string{labelB}, breach(keyC, "flags are 3"), qos3()),
-		spec(t, "three", "3", types.SpecStatePassed, []string{labelB}, breach(keyC, "flags are 5")))
+		spec(t, "three", "3", types.SpecStatePassed, []string{labelB}, breach(keyC, "flags are 5"), qos3(), qos3()))
 	s := wantVerdict(t, r, keyC, Fail)
 	wantVerdict(t, r, keyB, Pass) // the spec is judged on its own matter
 	c := s.Checks[0]
@@ -222,7 +223,7 @@ func TestSentCodes(t *testing.T) {
 
 func TestTracesOnlyWhereNotPassed(t *testing.T) {
 	r := build(t, spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, qos3()),
-		spec(t, "two", "2", types.SpecStateFailed, []string{labelC}, verdict(finding{Verdict: Fail}), qos3()))
+		spec(t, "two", "2", types.SpecStateFailed, []string{labelC}, verdict(judgement{Verdict: Fail}), qos3()))
 	if n := len(statement(t, r, keyA).Checks[0].Trace); n != 0 {
 		t.Errorf("a passing check has %d events", n)
 	}
@@ -264,5 +265,68 @@ func TestOrderDoesNotMatter(t *testing.T) {
 	slices.Reverse(specs)
 	if string(render(t, Build(sampleInfo(), specs), JSON)) != string(want) {
 		t.Error("the result depends on the order in which the specs ended")
+	}
+}
+
+func TestARecommendationFailsOnlyIfStrict(t *testing.T) {
+	const key, label = "v5/3.1.2.5-will-promptly", "v5:3.1.2.5-will-promptly"
+	for _, e := range []entry{
+		verdict(judgement{Verdict: Fail}),
+		judged(judgement{Verdict: Fail, Statement: key}),
+		{"standing", standing{Violations: []violation{{Key: key}}}},
+	} {
+		specs := []types.SpecReport{spec(t, "one", "1", types.SpecStatePassed, []string{label}, e)}
+		wantVerdict(t, Build(RunInfo{}, specs), key, Warn)
+		wantVerdict(t, Build(RunInfo{Strict: true}, specs), key, Fail)
+	}
+}
+
+func TestOnlyAPassedCheckOutweighsBlockedOnes(t *testing.T) {
+	blocked := spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB, labelC},
+		verdict(judgement{Verdict: Inconclusive}), entry{"standing", standing{Evidence: []string{keyC}}})
+	r := build(t, blocked, spec(t, "two", "2", types.SpecStatePassed, []string{labelA, labelB}))
+	if s := wantVerdict(t, r, keyA, Pass); s.Blocked != 1 || r.Summary.Blocked != 1 {
+		t.Errorf("%d blocked checks of the statement, %d of the run, want 1", s.Blocked, r.Summary.Blocked)
+	}
+	if s := wantVerdict(t, r, keyC, Inconclusive); s.Blocked != 0 || r.ExitCode() != exitUnsure {
+		t.Errorf("%d blocked checks, exit %d", s.Blocked, r.ExitCode())
+	}
+}
+
+func TestConfirmation(t *testing.T) {
+	absent := judgement{Verdict: Fail, Statement: keyA, Observed: "nothing", Absence: true, Cause: "delivery"}
+	proved := absent
+	proved.Absence = false
+	second := func(result string) confirmation {
+		return confirmation{Statement: keyA, Cause: "delivery", Result: result}
+	}
+	for _, c := range []struct {
+		first        judgement
+		second       confirmation
+		want, strict Verdict
+		field, says  string
+	}{
+		{absent, second(confirmed), Fail, Fail, confirmed, "missing again"},
+		{absent, second(intermittent), Warn, Fail, intermittent, "SUBSCRIBE id=1"},
+		{absent, confirmation{keyA, "delivery", late, 7 * time.Second, ""}, Warn, Fail, late, "it came after 7.0 s"},
+		{absent, confirmation{keyA, "delivery", unconfirmed, 0, "it is gone"}, Inconclusive, Inconclusive, unconfirmed, "not confirmed: it is gone"},
+		{absent, confirmation{Statement: keyA, Cause: "another", Result: intermittent}, Fail, Fail, "", ""},
+		{absent, confirmation{Statement: keyB, Cause: "delivery", Result: intermittent}, Fail, Fail, "", ""},
+		{proved, second(intermittent), Fail, Fail, "", ""},
+	} {
+		for label, e := range map[string]entry{labelA: verdict(c.first), labelC: judged(c.first)} {
+			one := spec(t, "one", "1", types.SpecStatePassed, []string{label}, e, entry{"confirmation", c.second}, qos3())
+			r := build(t, one)
+			if got := wantVerdict(t, r, keyA, c.want).Checks[0]; got.Confirmation != c.field {
+				t.Errorf("%+v: confirmation %q", c.second, got.Confirmation)
+			}
+			if out := strings.Join(strings.Fields(string(render(t, r, text(false)))), " "); !strings.Contains(out, c.says) {
+				t.Errorf("%+v: the text lacks %q", c.second, c.says)
+			}
+			wantVerdict(t, Build(RunInfo{Strict: true}, []types.SpecReport{one}), keyA, c.strict)
+			if v := Judge(one, false); label == labelA && v != c.want {
+				t.Errorf("%+v: Judge says %s", c.second, v)
+			}
+		}
 	}
 }

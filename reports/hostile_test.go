@@ -182,13 +182,13 @@ func TestJUnitIsWellFormed(t *testing.T) {
 		}
 		names[name] = true
 	}
-	for element, want := range map[string]int{"testcase": 15, "failure": 2, "error": 1, "skipped": 6, "script": 0} {
+	for element, want := range map[string]int{"testcase": 17, "failure": 4, "error": 1, "skipped": 6, "script": 0} {
 		if counts[element] != want {
 			t.Errorf("%d elements %s, want %d", counts[element], element, want)
 		}
 	}
 	var root junitSuites
-	if err := xml.Unmarshal(data, &root); err != nil || root.Tests != 15 || root.Failures != 2 || root.Errors != 1 || root.Skipped != 6 {
+	if err := xml.Unmarshal(data, &root); err != nil || root.Tests != 17 || root.Failures != 4 || root.Errors != 1 || root.Skipped != 6 {
 		t.Errorf("totals %+v, %v", root, err)
 	}
 }

@@ -58,6 +58,7 @@ type htmlPage struct {
 	Attention []Statement
 	More      int // statements that need attention and are not listed
 	Announced []pair
+	Profile   []pair
 	Verdicts  []Verdict
 	Levels    []string
 	Command   string
@@ -69,8 +70,6 @@ type htmlPage struct {
 	traces    map[string]template.HTML // by traceKey
 	leftOut   map[string]bool
 }
-
-type pair struct{ Name, Value string }
 
 // tile is one of the boxes under the verdict.
 type tile struct {
@@ -85,7 +84,7 @@ func newPage(r Result) *htmlPage {
 	p := &htmlPage{
 		Result: r, Head: r.headline(), Versions: r.versions(" and "), Broker: r.broker(), Footer: r.footer(), Groups: groups(r),
 		Attention: attention(r), Verdicts: Verdicts, Levels: levels(r.Summary), Command: shellJoin(r.Run.Command),
-		Rerun: r.rerun(), Left: r.leftoverNote(),
+		Rerun: r.rerun(), Left: r.leftoverNote(), Profile: r.profile(),
 		CSS: template.CSS(pageCSS), JS: template.JS(pageJS), CSP: contentPolicy(),
 		traces: map[string]template.HTML{}, leftOut: map[string]bool{},
 	}
@@ -126,32 +125,53 @@ func contentPolicy() string {
 
 func traceKey(statement string, check int) string { return fmt.Sprint(statement, "#", check) }
 
-// addTraces renders the traces of the checks that did not pass, worst first,
-// as long as there is room. It tells whether there was any.
+// findingsKey stands for the findings in a traceKey.
+const findingsKey = ""
+
+// addTraces renders traces as long as there is room: those of the findings, one of
+// each statement that needs attention, then all others. It tells whether there was any.
 func (p *htmlPage) addTraces(r Result, room int) bool {
-	for _, s := range r.Statements {
-		for _, c := range s.Checks {
-			if c.Verdict != Pass && len(c.Trace) > 0 {
-				room -= leftOutSize // at least that for each
-			}
-		}
+	type keyed struct {
+		key    string
+		events []Event
 	}
-	for _, s := range append(attention(r), r.Statements...) {
+	var ahead, others []keyed
+	for i, f := range r.Findings {
+		ahead = append(ahead, keyed{traceKey(findingsKey, i), f.Trace})
+	}
+	urgent := attention(r)
+	for n, s := range slices.Concat(urgent, r.Statements) {
+		decisive := slices.IndexFunc(s.Checks, func(c Check) bool { return c.Verdict == s.Verdict })
 		for i, c := range s.Checks {
-			key := traceKey(s.ID, i)
-			if c.Verdict == Pass || len(c.Trace) == 0 || p.traces[key] != "" || p.leftOut[key] {
-				continue
+			switch t := (keyed{traceKey(s.ID, i), c.Trace}); {
+			case c.Verdict == Pass:
+			case n < len(urgent) && i == decisive:
+				ahead = append(ahead, t)
+			default:
+				others = append(others, t)
 			}
-			rows := fittingRows(c.Trace, min(room-tableSize, maxTrace))
-			if rows == "" {
-				p.leftOut[key] = true
-				continue
-			}
-			room -= len(rows) + tableSize
-			p.traces[key] = template.HTML(rows)
 		}
 	}
-	return len(p.traces)+len(p.leftOut) > 0
+	all := slices.Concat(ahead, others)
+	for _, t := range all {
+		if len(t.events) > 0 {
+			p.leftOut[t.key] = true
+		}
+	}
+	room -= len(p.leftOut) * leftOutSize
+	tried := map[string]bool{}
+	for _, t := range all {
+		if !p.leftOut[t.key] || tried[t.key] {
+			continue
+		}
+		tried[t.key] = true
+		if rows := fittingRows(t.events, min(room-tableSize, maxTrace)); rows != "" {
+			room -= len(rows) + tableSize
+			p.traces[t.key] = template.HTML(rows)
+			delete(p.leftOut, t.key)
+		}
+	}
+	return len(tried) > 0
 }
 
 // Sizes in bytes of HTML: the largest trace, the table around one, and the
@@ -174,32 +194,36 @@ func fittingRows(events []Event, room int) string {
 }
 
 // traceRows are the rows of the table of packets. They are built here and not
-// by the template, so that their size is known; every text is escaped. Of a
-// long trace the middle is left out; rows of more than room bytes are none.
+// by the template, so that their size is known; every text is escaped. Rows of
+// more than room bytes are none.
 func traceRows(events []Event, most, mostBytes, room int) string {
 	var b strings.Builder
-	esc := func(s string) string { return html.EscapeString(s) }
-	for i, e := range events {
-		if b.Len() > room {
-			return ""
+	esc := html.EscapeString
+	for gap, e := range excerpt(events, most) {
+		if gap > 0 {
+			fmt.Fprintf(&b, "<tr class=gap><td colspan=5>%s left out; result.json has all</td></tr>", plural(gap, "event", "events"))
 		}
-		if n := len(events) - most; n > 0 && i >= most/3 && i < most/3+n {
-			if i == most/3 {
-				fmt.Fprintf(&b, "<tr class=gap><td colspan=5>%d events left out; result.json has them</td></tr>", n)
-			}
+		if e == nil || b.Len() > room {
+			break
+		}
+		class, way := "gap", ""
+		switch e.Dir {
+		case "send":
+			class, way = e.Dir, "→ broker"
+		case "recv":
+			class, way = e.Dir, "← broker"
+		}
+		text := esc(clip(eventText(*e), 600))
+		if e.marked() {
+			class = fmt.Sprintf(`"%s %s"`, class, e.Role)
+			text = fmt.Sprintf("<b class=role>%s</b> %s", e.Role, text)
+		}
+		fmt.Fprintf(&b, "<tr class=%s><td>%.1f</td><td>%s</td>", class, e.Ms, esc(Visible(e.Client)))
+		if way == "" {
+			fmt.Fprintf(&b, "<td colspan=3>%s</td></tr>", text)
 			continue
 		}
-		text := clip(eventText(e), 600)
-		if e.Dir != "send" && e.Dir != "recv" {
-			fmt.Fprintf(&b, "<tr class=gap><td>%.1f</td><td>%s</td><td colspan=3>%s</td></tr>", e.Ms, esc(Visible(e.Client)), esc(text))
-			continue
-		}
-		way := "→ broker"
-		if e.Dir == "recv" {
-			way = "← broker"
-		}
-		fmt.Fprintf(&b, "<tr class=%s><td>%.1f</td><td>%s</td><td>%s</td><td>%s</td><td><pre>%s</pre></td></tr>\n",
-			e.Dir, e.Ms, esc(Visible(e.Client)), way, esc(text), esc(strings.Join(e.hexdump(mostBytes), "\n")))
+		fmt.Fprintf(&b, "<td>%s</td><td>%s</td><td><pre>%s</pre></td></tr>\n", way, text, esc(strings.Join(e.hexdump(mostBytes), "\n")))
 	}
 	if b.Len() > room {
 		return ""
@@ -214,24 +238,28 @@ func parsedOnDemand(name, text string, funcs template.FuncMap) func() *template.
 }
 
 var page = parsedOnDemand("report", pageTemplate, template.FuncMap{
-	"see":      Visible,
-	"lines":    visibleLines,
-	"clip":     func(n int, s string) string { return clip(s, n) },
-	"one":      oneLine,
-	"glyph":    func(v Verdict) string { return v.glyph() },
-	"slug":     func(id string) string { return "s-" + strings.ReplaceAll(Visible(id), "/", "-") },
-	"bare":     bareID,
-	"version":  VersionName,
-	"duration": duration,
-	"bar":      bar,
-	"line":     firstLine,
-	"good":     func(v Verdict) bool { return v == Pass || v == Info },
-	"since":    func(r Result, s Statement) string { return r.since(s) },
-	"reason":   Check.ownReason,
-	"trace":    func(p *htmlPage, id string, i int) template.HTML { return p.traces[traceKey(id, i)] },
-	"leftOut":  func(p *htmlPage, id string, i int) bool { return p.leftOut[traceKey(id, i)] },
-	"maskURL":  MaskURL,
-	"testable": testable,
+	"see":       Visible,
+	"lines":     visibleLines,
+	"clip":      func(n int, s string) string { return clip(s, n) },
+	"one":       oneLine,
+	"glyph":     func(v Verdict) string { return v.glyph() },
+	"slug":      func(id string) string { return "s-" + strings.ReplaceAll(Visible(id), "/", "-") },
+	"bare":      bareID,
+	"version":   VersionName,
+	"duration":  duration,
+	"bar":       bar,
+	"line":      firstLine,
+	"good":      func(v Verdict) bool { return v == Pass || v == Info },
+	"since":     func(r Result, s Statement) string { return r.since(s) },
+	"reason":    Check.ownReason,
+	"trace":     func(p *htmlPage, id string, i int) template.HTML { return p.traces[traceKey(id, i)] },
+	"leftOut":   func(p *htmlPage, id string, i int) bool { return p.leftOut[traceKey(id, i)] },
+	"details":   func(of interface{ details() []pair }) []pair { return of.details() },
+	"verdictOf": Finding.verdict,
+	"command":   Finding.command,
+	"selector":  Statement.selector,
+	"maskURL":   MaskURL,
+	"testable":  testable,
 })
 
 // testable puts the words of the catalogue into those of a reader.

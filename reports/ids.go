@@ -18,12 +18,6 @@ func successor(version, name string) (id string, released bool) {
 	return id, released
 }
 
-// synthetic tells whether id is one of the two checks that are no specs: they
-// sum up the packets of all checks that ran.
-func synthetic(version, id string) bool {
-	return id == checkid.Format(version) || id == checkid.ReasonCodes(version)
-}
-
 // fillIDs adds the ids of checks to a result that has only their names.
 func (r *Result) fillIDs() {
 	for _, s := range r.Statements {

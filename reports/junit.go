@@ -56,7 +56,8 @@ type (
 )
 
 // JUnit writes the result for CI systems: a suite for each chapter, a case for
-// each check of each statement, and the case "the run finished". It has a failure
+// each check of each statement, a case for each finding, and the case
+// "the run finished". It has a failure
 // or an error exactly when the exit code is not 0. Names depend on ids only, since
 // CI systems find the history of a test by them.
 //
@@ -117,7 +118,7 @@ func junitRun(r Result) *junitSuite {
 	code := r.ExitCode()
 	var message string
 	switch {
-	case code == exitInterrupted || code == exitBroker || r.Run.Partial:
+	case r.Run.Interrupted || r.Run.BrokerGone || r.Run.Partial:
 		message = "the run ended early: " + r.whyPartial()
 	case code == exitUnsure:
 		message = "checks were inconclusive or ended in an error"
@@ -132,8 +133,43 @@ func junitRun(r Result) *junitSuite {
 		c.Error = &junitOutcome{Message: message, Type: fmt.Sprintf("exit code %d", code), Body: undecided(r)}
 	}
 	s := &junitSuite{Name: "mqttcheck", Package: "mqttcheck.run", Time: seconds(0)}
+	for _, f := range r.Findings {
+		s.add(junitFinding(f), 0)
+	}
 	s.add(c, 0)
+	s.numberTwins()
 	return s
+}
+
+func junitFinding(f Finding) junitCase {
+	name := f.Kind
+	if len(f.Checks) > 0 {
+		name += " " + f.Checks[0]
+	}
+	c := junitCase{Name: oneLine(clip(name, maxTitle))}
+	title := oneLine(clip(f.Title, maxTitle))
+	outcome := &junitOutcome{Message: title, Type: Visible(clip(string(f.Severity), 12)), Body: "\n" + f.evidence()}
+	switch {
+	case f.Severity == Critical:
+		c.Error = outcome
+	case f.Severity != Failure:
+		c.Out = "warning: " + title
+	case f.Known:
+		c.Skipped = &junitOutcome{Message: "known failure: " + title}
+	default:
+		c.Failure = outcome
+	}
+	return c
+}
+
+// numberTwins tells cases of the same name apart: GitLab drops the second.
+func (s *junitSuite) numberTwins() {
+	used := map[string]int{}
+	for i, c := range s.Cases {
+		if used[c.Name]++; used[c.Name] > 1 {
+			s.Cases[i].Name = fmt.Sprintf("%s (%d)", c.Name, used[c.Name])
+		}
+	}
 }
 
 // undecided lists the first checks that were inconclusive or ended in an error,
@@ -144,7 +180,7 @@ func undecided(r Result) string {
 	n := 0
 	for _, s := range r.Statements {
 		for _, c := range s.Checks {
-			if !c.counts() || c.Known || c.Verdict == Fail {
+			if !s.counts(c) || c.Known || c.Verdict == Fail {
 				continue
 			}
 			if n++; n <= most {
@@ -162,15 +198,10 @@ func junitGroup(g *group) *junitSuite {
 	// GitLab takes the class name for the suite, Jenkins splits it at dots.
 	class := "mqtt" + strings.TrimPrefix(g.Version, "v") + "." + strings.ReplaceAll(g.Number+" "+g.Title, ".", "_")
 	s := &junitSuite{Name: VersionName(g.Version) + " · " + g.Number + " " + g.Title, Package: strings.ReplaceAll(class, " ", "_")}
-	used := map[string]int{} // GitLab drops the second of two equal names
 	var total float64
 	for _, st := range g.Statements {
 		for _, c := range st.Checks {
-			jc := junitCheck(st, c)
-			if used[jc.Name]++; used[jc.Name] > 1 {
-				jc.Name = fmt.Sprintf("%s (%d)", jc.Name, used[jc.Name])
-			}
-			s.add(jc, c.DurationMs)
+			s.add(junitCheck(st, c), c.DurationMs)
 			total += c.DurationMs
 		}
 		if len(st.Checks) == 0 && st.Verdict == Unsupported {
@@ -181,6 +212,7 @@ func junitGroup(g *group) *junitSuite {
 		}
 	}
 	s.Time = seconds(total)
+	s.numberTwins()
 	return s
 }
 
@@ -192,6 +224,8 @@ func junitCheck(st Statement, c Check) junitCase {
 	switch {
 	case c.Known && (c.Verdict == Fail || c.Verdict == Error):
 		jc.Skipped = &junitOutcome{Message: clip("known failure: "+line, 500)}
+	case c.Elsewhere && c.Verdict == Fail:
+		jc.Skipped = &junitOutcome{Message: clip(oneLine(c.Reason), 500)}
 	case c.Verdict == Fail:
 		outcome.Body = "\n" + name + evidence(st, c)
 		jc.Failure = outcome
@@ -202,53 +236,11 @@ func junitCheck(st Statement, c Check) junitCase {
 		jc.Skipped = &junitOutcome{Message: clip(string(c.Verdict)+": "+line, 500)}
 	case c.Verdict == Warn:
 		jc.Out += "\nwarning: " + clip(line, 500)
+		if c.Confirmation == intermittent {
+			jc.Out += evidence(st, c)
+		}
 	}
 	return jc
-}
-
-// maxEvents bounds the packets of one check in JUnit and Markdown.
-const maxEvents = 60
-
-// evidence is everything that proves a failure, as plain text.
-func evidence(st Statement, c Check) string {
-	var b strings.Builder
-	part := func(name, body string) {
-		if body != "" {
-			fmt.Fprintf(&b, "%s: %s\n", name, strings.ReplaceAll(clip(visibleLines(body), 4000), "\n", "\n  "))
-		}
-	}
-	b.WriteString("\n")
-	part("check id", c.ID)
-	part("requirement", st.Summary)
-	part("reason", c.ownReason())
-	part("expected", c.Expected)
-	part("observed", c.Observed)
-	part("source", c.Source)
-	b.WriteString(packets(c.Trace, maxEvents))
-	return b.String()
-}
-
-// packets is a trace as plain text, one line a packet with its bytes beneath;
-// the middle of a long one is left out.
-func packets(events []Event, limit int) string {
-	var b strings.Builder
-	for i, e := range events {
-		if n := len(events) - limit; n > 0 && i >= limit/3 && i < limit/3+n {
-			if i == limit/3 {
-				fmt.Fprintf(&b, "            … %d events left out …\n", n)
-			}
-			continue
-		}
-		arrow := map[string]string{"send": "──▶ broker ", "recv": "◀── broker "}[e.Dir]
-		if arrow == "" {
-			arrow = "┈┈"
-		}
-		fmt.Fprintf(&b, "%8.1f ms  %s %s %s\n", e.Ms, Visible(e.Client), arrow, clip(eventText(e), 400))
-		for _, line := range e.hexdump(256) {
-			fmt.Fprintf(&b, "              %s\n", line)
-		}
-	}
-	return b.String()
 }
 
 func seconds(ms float64) string { return strconv.FormatFloat(ms/1000, 'f', 3, 64) }

@@ -21,7 +21,12 @@ func Markdown(w io.Writer, r Result) error {
 		fmt.Fprintf(&b, " %s", markdownText(h.Rest))
 	}
 	fmt.Fprintf(&b, "\n\n%s · seed `%d`\n\n", r.footer(), r.Run.Seed)
+	again := r.rerun()
+	markdownFindings(&b, r, again)
 	markdownLevels(&b, r)
+	for _, p := range r.profile() {
+		fmt.Fprintf(&b, "%s: %s\n\n", p.Name, markdownText(p.Value))
+	}
 	markdownLeftovers(&b, r)
 	list := attention(r)
 	if len(list) > 0 {
@@ -32,10 +37,9 @@ func Markdown(w io.Writer, r Result) error {
 		}
 		b.WriteString("\n")
 	}
-	again := r.rerun()
 	for i, s := range list {
 		var one bytes.Buffer
-		markdownStatement(&one, s, again.Of(s.ID))
+		markdownStatement(&one, s, again.Of(s.selector()))
 		if b.Len()+one.Len() > maxMarkdown {
 			fmt.Fprintf(&b, "The packets of %s are left out here; the HTML report has them.\n\n", plural(len(list)-i, "statement", "statements"))
 			break
@@ -51,6 +55,28 @@ func Markdown(w io.Writer, r Result) error {
 	}
 	_, err := w.Write(b.Bytes())
 	return err
+}
+
+func markdownFindings(b *bytes.Buffer, r Result, again rerun) {
+	for i, f := range r.Findings {
+		if b.Len() > maxMarkdown/4 {
+			fmt.Fprintf(b, "%s left out here; result.json has all.\n\n", plural(len(r.Findings)-i, "finding is", "findings are"))
+			return
+		}
+		severity := strings.TrimSpace(clip(string(f.Severity), 12) + " " + r.sinceFinding(f))
+		fmt.Fprintf(b, "<details><summary>%s <b>%s</b> (%s)</summary>\n\n", f.verdict().glyph(), markdownText(clip(f.Title, maxTitle)), markdownText(severity))
+		fenced(b, "text", f.evidence())
+		fenced(b, "sh", f.command(again))
+		b.WriteString("</details>\n\n")
+	}
+}
+
+// fenced writes a block of code, unless it is empty.
+func fenced(b *bytes.Buffer, language, body string) {
+	if body != "" {
+		fence := fenceFor(body)
+		fmt.Fprintf(b, "%s%s\n%s\n%s\n\n", fence, language, strings.TrimRight(body, "\n"), fence)
+	}
 }
 
 func markdownLevels(b *bytes.Buffer, r Result) {
@@ -92,12 +118,10 @@ func markdownStatement(b *bytes.Buffer, s Statement, command string) {
 		if c.Verdict == Pass || c.Verdict == Info {
 			continue
 		}
-		body := "check: " + visibleLines(c.Name) + " (" + string(c.Verdict) + ")" + evidence(s, c)
-		fence := fenceFor(body)
-		fmt.Fprintf(b, "%stext\n%s\n%s\n\n", fence, strings.TrimRight(body, "\n"), fence)
+		fenced(b, "text", "check: "+visibleLines(c.Name)+" ("+string(c.Verdict)+")"+evidence(s, c))
 	}
-	fence := fenceFor(command)
-	fmt.Fprintf(b, "%ssh\n%s\n%s\n\n</details>\n\n", fence, command, fence)
+	fenced(b, "sh", command)
+	b.WriteString("</details>\n\n")
 }
 
 // fenceFor returns a fence of backticks longer than any in the text.

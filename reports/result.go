@@ -17,6 +17,7 @@ type Result struct {
 	Target        Target        `json:"target"`
 	Broker        Broker        `json:"broker"`
 	Summary       Summary       `json:"summary"`
+	Findings      []Finding     `json:"findings,omitempty"` // the most serious first
 	Statements    []Statement   `json:"statements"`
 	Observations  []Observation `json:"observations"`
 	Baseline      *Baseline     `json:"baseline,omitempty"` // of --baseline
@@ -63,12 +64,25 @@ type Target struct {
 	TimeoutMs float64  `json:"timeoutMs"`
 }
 
-// Broker is what the broker said of itself.
+// Broker is what the broker said of itself, and what was measured before the suite.
 type Broker struct {
 	Name      string            `json:"name"`
 	Version   string            `json:"version"`
 	Announced map[string]string `json:"announced"` // property of CONNACK → value
 	Offered   map[string]bool   `json:"offered"`   // "v311", "v5" → accepted
+	Features  []Feature         `json:"features,omitempty"`
+	// ResumeDelayMs is how long a resumed Session held back its queued messages, if
+	// that was late.
+	ResumeDelayMs float64 `json:"resumeDelayMs,omitempty"`
+}
+
+// Feature is what came of trying the plainest form of a feature once.
+type Feature struct {
+	Version   string `json:"version"`             // "v311" or "v5"
+	Name      string `json:"name"`                // "retain"
+	State     string `json:"state"`               // "works", "absent" as the specification permits, or "broken"
+	Detail    string `json:"detail,omitempty"`    // what showed that it does not work
+	Statement string `json:"statement,omitempty"` // the one that a broken feature violates
 }
 
 // Counts is the number of statements by verdict.
@@ -88,7 +102,8 @@ type Counts struct {
 // "v5/3.3".
 type Summary struct {
 	Conformant bool              `json:"conformant"`
-	Checks     int               `json:"checks"` // checks that ran
+	Checks     int               `json:"checks"`            // checks that ran
+	Blocked    int               `json:"blocked,omitempty"` // inconclusive checks of statements that others decided
 	ByVerdict  Counts            `json:"byVerdict"`
 	ByLevel    map[string]Counts `json:"byLevel"`
 	BySection  map[string]Counts `json:"bySection"`
@@ -105,6 +120,7 @@ type Statement struct {
 	Summary     string  `json:"summary"`
 	Verdict     Verdict `json:"verdict"`
 	Reason      string  `json:"reason"`
+	Blocked     int     `json:"blocked,omitempty"` // its inconclusive checks, where others decided it
 	Checks      []Check `json:"checks"`
 }
 
@@ -123,10 +139,17 @@ type Check struct {
 	Observed   string  `json:"observed"`
 	DurationMs float64 `json:"durationMs"`
 	Subject    string  `json:"subject"`
-	Elsewhere  bool    `json:"elsewhere"`       // it failed or warned for Subject and leaves this statement open
+	Elsewhere  bool    `json:"elsewhere"`       // it failed or warned for Subject, and counts only there
 	Known      bool    `json:"known,omitempty"` // the baseline has it: no reason for a run to fail
 	Trace      []Event `json:"trace"`           // of checks that did not pass
 	Source     string  `json:"source"`
+
+	SeenIn    string `json:"seenIn,omitempty"`    // of a check that sums up all others: the id of the one whose trace it has
+	BlockedBy string `json:"blockedBy,omitempty"` // the statement whose violation kept it from a verdict
+	// Confirmation is how a second run came out, where the verdict rests on something
+	// that did not come: "confirmed", "intermittent", "late" or "unconfirmed".
+	Confirmation string  `json:"confirmation,omitempty"`
+	LateMs       float64 `json:"lateMs,omitempty"` // how long it took in that run, if it was late
 }
 
 // ownReason returns the reason unless it only repeats what was expected and
@@ -151,6 +174,7 @@ type Event struct {
 	Text   string  `json:"text"`
 	Hex    string  `json:"hex"`  // credentials masked; of a long packet the beginning
 	Size   int     `json:"size"` // bytes of the whole packet
+	Role   Role    `json:"role,omitempty"`
 }
 
 // Observation is how the broker used a freedom that the text leaves it.

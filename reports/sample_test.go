@@ -41,13 +41,15 @@ func spec(t testing.TB, name, line string, state types.SpecState, labels []strin
 	return r
 }
 
-func verdict(f finding) entry { return entry{"verdict", f} }
+func verdict(f judgement) entry { return entry{"verdict", f} }
 
-func trace(events ...Event) entry { return entry{"trace", events} }
-
-type violation = struct {
-	Key  string `json:"key"`
-	Text string `json:"text"`
+// trace numbers the events from 1.
+func trace(events ...Event) entry {
+	numbered := make([]numberedEvent, len(events))
+	for i, e := range events {
+		numbered[i] = numberedEvent{e, i + 1}
+	}
+	return entry{"trace", numbered}
 }
 
 func ev(ms float64, client, dir, kind, text, hex string) Event {
@@ -64,7 +66,7 @@ func qos3() entry {
 		ev(2.1, "sub", "recv", "SUBACK", "SUBACK id=1 0x02", "900400010002"),
 		ev(4.2, "pub", "send", "PUBLISH", "PUBLISH q3 d0 r0 id=1 t=t/1 2 bytes \"hi\"", "360a0003742f310001006869"),
 		ev(5.1, "pub", "recv", "PUBREC", "PUBREC id=1", "50020001"),
-		Event{5.4, "sub", "recv", "PUBLISH", "PUBLISH q2 " + hostile, "34c71f0003742f3100010068690123456789abcdef0123456789abcdef", 4042},
+		Event{5.4, "sub", "recv", "PUBLISH", "PUBLISH q2 " + hostile, "34c71f0003742f3100010068690123456789abcdef0123456789abcdef", 4042, ""},
 		ev(1005, "pub", "note", "", "still open after 1000 ms", ""),
 	)
 }
@@ -83,20 +85,27 @@ func sampleSpecs(t testing.TB) []types.SpecReport {
 		spec(t, "is 0 on the first delivery, whatever the publisher sent", "1", pass, cite("v5:MQTT-3.3.1-3", "v5:MQTT-3.3.1-1"),
 			entry{"standing", standing{Evidence: []string{"v5/MQTT-2.1.3-1", "v5/MQTT-1.5.4-1"}}}),
 		spec(t, "of 3 closes the connection and is not forwarded", "12", fail, cite("v5:MQTT-3.3.1-4", "v5:MQTT-4.13.1-1"),
-			verdict(finding{Fail, "", "", "connection pub closed within 1000 ms\n(a DISCONNECT may come first); sub gets nothing", "pub still open after 1000 ms;\nsub got PUBLISH " + hostile}),
-			qos3(),
-			entry{"standing", standing{Evidence: []string{"v5/MQTT-1.5.4-1"}, Violations: []violation{{"v5/MQTT-1.5.4-1", "sub: Topic Name is ill-formed: " + hostile}}}}),
+			verdict(judgement{
+				Verdict: Fail, Expected: "connection pub closed within 1000 ms\n(a DISCONNECT may come first); sub gets nothing",
+				Observed: "pub still open after 1000 ms;\nsub got PUBLISH " + hostile, Absence: true, Cause: "close",
+				Marks: []mark{{Event: 5, Role: RoleTrigger}, {Event: 7, Role: RoleViolation}, {Event: 8, Role: RoleMissing, Client: "pub", Text: "a close " + hostile}},
+			}),
+			qos3(), entry{"confirmation", confirmation{Statement: "v5/MQTT-3.3.1-4", Cause: "close", Result: confirmed}},
+			entry{"standing", standing{Evidence: []string{"v5/MQTT-1.5.4-1"}, Violations: []violation{{Key: "v5/MQTT-1.5.4-1", Text: "sub: Topic Name is ill-formed: " + hostile, Event: 7}}}}),
 		spec(t, "answers with 0x90", "123", pass, cite("v5:MQTT-3.3.1-8", "v5:MQTT-3.3.1-9"),
-			verdict(finding{Warn, "v5/MQTT-3.3.1-9", "the recommended code is 0x90", "0x90", "0x80 " + hostile}), qos3()),
+			verdict(judgement{Verdict: Warn, Statement: "v5/MQTT-3.3.1-9", Reason: "the recommended code is 0x90", Expected: "0x90", Observed: "0x80 " + hostile}), qos3()),
 		spec(t, "is lost", "1234", fail, cite("v5:MQTT-3.3.2-1"),
-			verdict(finding{Inconclusive, "", "CONNECT of sub got no CONNACK: " + hostile, "", ""}), qos3()),
+			verdict(judgement{Verdict: Inconclusive, Reason: "CONNECT of sub got no CONNACK: " + hostile}), qos3(),
+			entry{"standing", standing{Judged: []judgement{{
+				Verdict: Fail, Statement: "v5/MQTT-3.2.0-1", Expected: "a CONNACK", Observed: "a PUBLISH " + hostile, Marks: []mark{{Event: 2, Role: RoleViolation}},
+			}}}}),
 		panicked,
 		spec(t, "uses shared subscriptions", "1234567", skipped, cite("v5:MQTT-4.8.2-1"),
-			verdict(finding{Unsupported, "", "CONNACK says: Shared Subscription Available 0", "", ""})),
+			verdict(judgement{Verdict: Unsupported, Reason: "CONNACK says: Shared Subscription Available 0"})),
 		spec(t, "comes in a binary frame", "12345678", skipped, cite("v5:MQTT-6.0.0-1", "v5:MQTT-6.0.0-2"),
-			verdict(finding{Skip, "", "needs a WebSocket listener", "", ""})),
+			verdict(judgement{Verdict: Skip, Reason: "needs a WebSocket listener"})),
 		spec(t, "delivers overlapping subscriptions", "123456789", pass, cite("v5:MQTT-3.3.4-2"),
-			verdict(finding{Info, "", "", "", ""}), entry{"observation", Observation{Key: "v5/3.3.4-extra-copies", Value: "one copy each " + hostile, Section: "3.3.4", Choice: "one-each"}},
+			verdict(judgement{Verdict: Info}), entry{"observation", Observation{Key: "v5/3.3.4-extra-copies", Value: "one copy each " + hostile, Section: "3.3.4", Choice: "one-each"}},
 			entry{"leftovers", []Leftover{{"session", "mqttcheck-1"}, {"retained", "t/" + strings.ToValidUTF8(hostile, "?")}}}),
 		spec(t, "is not selected", "1234567890", skipped, cite("v5:MQTT-3.8.3-1")),
 	}
@@ -112,7 +121,12 @@ func sampleInfo() RunInfo {
 		Broker: Broker{
 			Name: "acme", Version: "2.4.1 " + hostile, Offered: map[string]bool{"v5": true},
 			Announced: map[string]string{"Maximum QoS": "2", "Retain Available": "1", "Reason String": hostile},
+			Features: []Feature{
+				{Version: "v5", Name: "retain", State: "works"},
+				{Version: "v5", Name: "shared", State: "absent", Detail: "CONNACK says " + strings.ToValidUTF8(hostile, "?")},
+			},
 		},
+		Incidents: []Incident{{Kind: Stalled, Checks: []string{"v5/3.3/is-lost"}, Observed: "no CONNACK " + hostile, Restarted: true}},
 	}
 }
 

@@ -28,17 +28,22 @@ func (r Result) headline() headline {
 			}
 		}
 		h.Detail += "."
+	case r.has(Critical) || r.has(Failure):
+		h = headline{Mood: "bad", Head: "The broker failed", Detail: fmt.Sprintf("No violation was found besides, in %s.", plural(all.Judged(), "statement", "statements"))}
+		if r.has(Critical) {
+			h.Head = "The broker died"
+		}
 	case r.Run.BrokerGone:
 		h = headline{Mood: "bad", Head: "The broker died", Detail: fmt.Sprintf("No violation was found before that, in %s.", plural(all.Judged(), "statement", "statements"))}
 	case r.Summary.Checks == 0:
 		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "No check ran."}
 	case r.Run.Partial:
 		h = headline{Mood: "open", Head: "Partial run", Detail: fmt.Sprintf("No violation was found in the %s that %s tested.", plural(all.Judged(), "statement", "statements"), wasWere(all.Judged()))}
-	case r.exitCode(Check.counts) == exitNothing:
+	case r.exitCode(false) == exitNothing:
 		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "Every check was skipped; the reasons say what each needs."}
 	case r.ExitCode() == exitNothing:
 		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "Every check was skipped or inconclusive."}
-	case r.exitCode(Check.counts) != 0:
+	case r.exitCode(false) != 0:
 		h = headline{Mood: "open", Head: "Undecided", Detail: fmt.Sprintf("No violation was found, but %s not be decided.", plural(all.Inconclusive+all.Error, "statement could", "statements could"))}
 	case !r.judged():
 		h = headline{Mood: "good", Head: "No violation", Detail: "the checks found only optional features that the broker lacks, or choices that are left to it."}
@@ -52,6 +57,13 @@ func (r Result) headline() headline {
 	var sentences, counts []string
 	if since := r.sinceBaseline(); since != "" {
 		sentences = append(sentences, since)
+	}
+	if len(r.Findings) > 0 {
+		sentence := oneLine(clip(r.Findings[0].Title, maxTitle))
+		if more := len(r.Findings) - 1; more > 0 {
+			sentence += fmt.Sprintf(" (and %s)", plural(more, "more finding", "more findings"))
+		}
+		sentences = append(sentences, sentence+".")
 	}
 	if r.Run.Partial && r.Run.PartialReason != "" {
 		sentences = append(sentences, "The run ended early: "+Visible(r.Run.PartialReason)+".")
@@ -69,6 +81,9 @@ func (r Result) headline() headline {
 	}
 	if len(counts) > 0 {
 		sentences = append(sentences, strings.Join(counts, ", ")+".")
+	}
+	if n := r.Summary.Blocked; n > 0 {
+		sentences = append(sentences, fmt.Sprintf("%s inconclusive where other checks decided the statement.", plural(n, "check was", "checks were")))
 	}
 	h.Rest = strings.Join(sentences, " ")
 	return h

@@ -19,8 +19,7 @@ func statements(info RunInfo, l ledger) []Statement {
 			ID: n.Key, Section: n.Section, Title: n.Title, Level: n.Level(),
 			Actor: n.Actor, Testability: n.Testable, Summary: n.Summary,
 		}
-		s.Checks, s.Verdict, s.Reason = l.settle(n.Key)
-		if s.Verdict == Untested {
+		if l.settle(&s, n); len(s.Checks) == 0 {
 			s.Verdict, s.Reason = untested(info, l, n)
 		}
 		list = append(list, s)
@@ -132,7 +131,13 @@ func (c *Counts) add(v Verdict) {
 // summarize adds the statements up.
 func summarize(r Result, checks int) Summary {
 	s := Summary{Checks: checks, ByLevel: map[string]Counts{}, BySection: map[string]Counts{}}
+	blocked := map[[2]string]bool{} // a check may stand under several statements
 	for _, st := range r.Statements {
+		for _, c := range st.Checks {
+			if st.blocked(c) {
+				blocked[[2]string{c.ID, c.Name}] = true
+			}
+		}
 		s.ByVerdict.add(st.Verdict)
 		level := s.ByLevel[st.Level]
 		level.add(st.Verdict)
@@ -142,6 +147,7 @@ func summarize(r Result, checks int) Summary {
 		section.add(st.Verdict)
 		s.BySection[key] = section
 	}
+	s.Blocked = len(blocked)
 	return s
 }
 
@@ -155,19 +161,20 @@ const (
 	exitInterrupted = 130
 )
 
-// ExitCode returns the exit code of the run: 130 interrupted, 3 the broker is
-// gone, 1 a failure, 4 an error or an inconclusive check, 5 nothing was tested,
+// ExitCode returns the exit code of the run: 130 interrupted, 3 the broker died,
+// 1 a failure, 4 an error or an inconclusive statement, 5 nothing was tested,
 // else 0. What the baseline has does not count.
-func (r Result) ExitCode() int {
-	return r.exitCode(func(c Check) bool { return c.counts() && !c.Known })
-}
+func (r Result) ExitCode() int { return r.exitCode(true) }
 
-// exitCode is ExitCode when only some checks count.
-func (r Result) exitCode(counts func(Check) bool) int {
+// exitCode is ExitCode with or without the baseline.
+func (r Result) exitCode(baseline bool) int {
 	var failed, unsure bool
+	for _, f := range r.Findings {
+		failed = failed || f.Severity == Failure && !(baseline && f.Known)
+	}
 	for _, s := range r.Statements {
 		for _, c := range s.Checks {
-			if counts(c) {
+			if s.counts(c) && !(baseline && c.Known) {
 				failed = failed || c.Verdict == Fail
 				unsure = unsure || c.Verdict != Fail
 			}
@@ -176,7 +183,7 @@ func (r Result) exitCode(counts func(Check) bool) int {
 	switch {
 	case r.Run.Interrupted:
 		return exitInterrupted
-	case r.Run.BrokerGone:
+	case r.Run.BrokerGone || r.has(Critical):
 		return exitBroker
 	case failed:
 		return exitFail
@@ -196,12 +203,12 @@ func (r Result) tested() bool { return r.anyCheck(Pass, Info, Unsupported) }
 // judged tells whether some check passed, failed or warned.
 func (r Result) judged() bool { return r.anyCheck(Pass) }
 
-// anyCheck tells whether a check failed or warned, or one that is not synthetic
+// anyCheck tells whether a check failed or warned, or one that is a spec
 // has one of the verdicts.
 func (r Result) anyCheck(verdicts ...Verdict) bool {
 	for _, s := range r.Statements {
 		for _, c := range s.Checks {
-			if c.Verdict.accuses() || slices.Contains(verdicts, c.Verdict) && c.Name != StandingCheck && c.Name != SentCheck {
+			if c.Verdict.accuses() || slices.Contains(verdicts, c.Verdict) && !c.sumsUp() {
 				return true
 			}
 		}
@@ -212,7 +219,7 @@ func (r Result) anyCheck(verdicts ...Verdict) bool {
 // conformant tells whether the whole suite ran to its end and found nothing
 // that the broker breaks or that stayed open, known or not.
 func (r Result) conformant() bool {
-	return r.exitCode(Check.counts) == 0 && !r.Run.Partial && len(r.Run.Selectors) == 0 && r.Summary.ByVerdict.Pass > 0 && r.judged()
+	return r.exitCode(false) == 0 && !r.Run.Partial && len(r.Run.Selectors) == 0 && r.Summary.ByVerdict.Pass > 0 && r.judged()
 }
 
 // fillLists makes every list and map of r non-nil, so that none is null in
@@ -232,6 +239,10 @@ func fillLists(r *Result) {
 	}
 	if r.Broker.Offered == nil {
 		r.Broker.Offered = map[string]bool{}
+	}
+	for i := range r.Findings {
+		list(&r.Findings[i].Statements)
+		list(&r.Findings[i].Checks)
 	}
 	if r.Statements == nil {
 		r.Statements = []Statement{}

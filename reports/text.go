@@ -29,11 +29,16 @@ func IsTerminal(w io.Writer) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// Text writes the report for a terminal: the failures with their packets, but
-// for those that the baseline has, what was observed, then the summary.
+// Text writes the report for a terminal: the findings and failures with their packets,
+// but for those that the baseline has, what was observed, then the summary.
 func Text(w io.Writer, r Result, o TextOptions) error {
 	t := &textReport{b: bufio.NewWriter(w), r: r, again: r.rerun(), width: cmp.Or(o.Width, 98), color: o.Color}
 	t.header()
+	for _, f := range r.Findings {
+		if !f.Known {
+			t.finding(f)
+		}
+	}
 	t.sections()
 	for _, s := range attention(r) {
 		if r.since(s) != "known" {
@@ -126,7 +131,32 @@ func (t *textReport) header() {
 		}
 		t.field("announced ", 10, strings.Join(list, " · "), "")
 	}
+	name := "profile   "
+	for _, p := range t.r.profile() {
+		t.field(name, 10, p.Name+": "+p.Value, "")
+		name = strings.Repeat(" ", 10)
+	}
 	t.printf("\n")
+}
+
+func (t *textReport) finding(f Finding) {
+	label := f.verdict().glyph() + " " + strings.ToUpper(Visible(clip(string(f.Severity), 12)))
+	t.field(t.verdict(f.verdict(), fmt.Sprintf("%-15s", label)), 15, oneLine(clip(f.Title, maxTitle)), bold)
+	t.printf("\n")
+	details := f.details()
+	if t.details(details); len(details) > 0 {
+		t.printf("\n")
+	}
+	t.trace(f.Trace)
+	if command := f.command(t.again); command != "" {
+		t.printf("  Run it       %s\n\n", command)
+	}
+}
+
+func (t *textReport) details(list []pair) {
+	for _, p := range list {
+		t.field(fmt.Sprintf("  %-13s", p.Name), 15, p.Value, "")
+	}
 }
 
 // sections prints a line for each chapter, and what its signs mean. Chapters that
@@ -182,7 +212,7 @@ func (t *textReport) statement(s Statement) {
 		shown++
 		t.check(s, c)
 	}
-	t.printf("  Run it       %s\n", t.again.Of(s.ID)) // not wrapped: it is to be pasted
+	t.printf("  Run it       %s\n", t.again.Of(s.selector())) // not wrapped: it is to be pasted
 	t.field("  More         ", 15, "mqttcheck explain "+s.ID, "")
 	t.printf("\n")
 }
@@ -191,7 +221,7 @@ func (t *textReport) statement(s Statement) {
 // their statement.
 func worstFirst(checks []Check) []Check {
 	return slices.SortedStableFunc(slices.Values(checks), func(a, b Check) int {
-		return cmp.Compare(slices.Index(Verdicts, a.Verdict), slices.Index(Verdicts, b.Verdict))
+		return cmp.Compare(slices.Index(ofStatement, a.Verdict), slices.Index(ofStatement, b.Verdict))
 	})
 }
 
@@ -216,12 +246,14 @@ func (t *textReport) check(s Statement, c Check) {
 	if c.Observed != "" {
 		t.field("  Observed     ", 15, visibleLines(c.Observed), red)
 	}
+	t.details(c.details())
 	if c.Source != "" {
 		t.field("  Source       ", 15, Visible(c.Source), dim)
 	}
 	t.printf("\n")
 	// What was said last before the broker went is what there is to go on.
-	if c.Verdict == Fail || c.Verdict == Error || c.Verdict == Inconclusive && t.r.Run.BrokerGone {
+	lastWords := c.Verdict == Inconclusive && t.r.Run.BrokerGone
+	if !c.Elsewhere && (c.Verdict == Fail || c.Verdict == Error || c.Confirmation == intermittent || lastWords) {
 		t.trace(c.Trace)
 	}
 }

@@ -20,10 +20,17 @@ func (t *textReport) summary() {
 	}
 	t.counts("all", t.r.Summary.ByVerdict, columnsOf)
 	t.line()
+	for _, f := range t.r.Findings {
+		line := oneLine(clip(f.Title, maxTitle))
+		if since := t.r.sinceFinding(f); since != "" {
+			line = since + ": " + line
+		}
+		t.printf("  %s %s\n", t.verdict(f.verdict(), f.verdict().glyph()), clipColumns(line, t.width-4))
+	}
 	for _, s := range attention(t.r) {
 		line := firstLine(s)
 		if s.Verdict.accuses() {
-			line = oneLine(s.Summary) // there is no room for what was expected and observed
+			line = s.decisive().qualified(oneLine(s.Summary)) // there is no room for what was expected and observed
 		}
 		if since := t.r.since(s); since != "" {
 			line = since + ": " + line
@@ -106,6 +113,16 @@ func (t *textReport) grouped(v Verdict) {
 	}
 }
 
+// decisive returns the first check that has the verdict of the statement.
+func (s Statement) decisive() Check {
+	for _, c := range s.Checks {
+		if c.Verdict == s.Verdict {
+			return c
+		}
+	}
+	return Check{}
+}
+
 // firstLine says in one line what happened to a statement.
 func firstLine(s Statement) string {
 	for _, c := range s.Checks {
@@ -122,12 +139,12 @@ func firstLine(s Statement) string {
 // line says in one line what came of a check.
 func (c Check) line() string {
 	switch {
-	case c.Observed == "":
-		return oneLine(c.Reason)
+	case c.Observed == "" || c.Confirmation == unconfirmed:
+		return c.qualified(oneLine(c.Reason))
 	case c.Expected == "":
-		return oneLine(c.Observed)
+		return c.qualified(oneLine(c.Observed))
 	}
-	return "expected: " + oneLine(c.Expected) + "; observed: " + oneLine(c.Observed)
+	return c.qualified("expected: " + oneLine(c.Expected) + "; observed: " + oneLine(c.Observed))
 }
 
 // oneLine returns text of several lines as one.

@@ -8,9 +8,8 @@ import (
 // Limits of what the text report shows of one trace; the other formats show
 // more.
 const (
-	textHead  = 8  // events from the start
-	textTail  = 24 // events up to the end
-	textBytes = 96 // bytes of a packet
+	textEvents = 32
+	textBytes  = 96 // bytes of a packet
 )
 
 // trace prints the packets of all clients of a check with their bytes, as a
@@ -23,34 +22,46 @@ func (t *textReport) trace(events []Event) {
 	for _, e := range events {
 		width = min(max(width, columns(Visible(e.Client))), 16)
 	}
-	cut := len(events) - textTail
-	for i, e := range events {
-		if cut > textHead && i >= textHead && i < cut {
-			if i == textHead {
-				t.printf("            %s\n", t.paint(dim, fmt.Sprintf("… %d events left out; the HTML and JSON reports have them …", cut-textHead)))
-			}
-			continue
+	for gap, e := range excerpt(events, textEvents) {
+		if gap > 0 {
+			t.printf("            %s\n", t.paint(dim, fmt.Sprintf("… %s left out; the JSON report has all …", plural(gap, "event", "events"))))
 		}
-		t.event(e, width)
+		if e != nil {
+			t.event(*e, width)
+		}
 	}
 	t.printf("\n")
 }
 
+// event prints one event. A marked one has a sign in the margin, and is not cut short.
 func (t *textReport) event(e Event, width int) {
-	client := fmt.Sprintf("%-*s", width, Visible(e.Client))
-	room := t.width - 24 - width
-	body := eventText(e)
+	way, sgr, indent := "┈┈ ", dim, width+16
 	switch e.Dir {
 	case "send":
-		t.printf("  %8.1f  %s %s broker  %s\n", e.Ms, client, t.paint(blue, "──▶"), clipColumns(body, room))
+		way, sgr, indent = t.paint(blue, "──▶")+" broker  ", "", width+25
 	case "recv":
-		t.printf("  %8.1f  %s %s broker  %s\n", e.Ms, client, t.paint(purple, "◀──"), clipColumns(body, room))
-	default:
-		t.printf("  %8.1f  %s %s\n", e.Ms, client, t.paint(dim, "┈┈ "+clipColumns(body, room+11)))
+		way, sgr, indent = t.paint(purple, "◀──")+" broker  ", "", width+25
+	}
+	head := fmt.Sprintf(" %8.1f  %-*s %s", e.Ms, width, Visible(e.Client), way)
+	if e.marked() {
+		if sgr = bold + ";" + red; e.Role == RoleTrigger {
+			sgr = bold
+		}
+		t.field(t.paint(sgr, ">")+head, indent, e.label()+eventText(e), sgr)
+	} else {
+		t.printf(" %s%s\n", head, t.paint(sgr, clipColumns(eventText(e), t.width-indent)))
 	}
 	for _, line := range e.hexdump(textBytes) {
 		t.printf("  %8s  %s\n", "", t.paint(dim, "    "+clipColumns(line, t.width-16)))
 	}
+}
+
+// label stands before the text of a marked event in plain text.
+func (e Event) label() string {
+	if !e.marked() {
+		return ""
+	}
+	return "[" + strings.ToUpper(string(e.Role)) + "] "
 }
 
 // maxText bounds what is shown of the text of one event, in bytes.

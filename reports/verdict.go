@@ -19,15 +19,17 @@ const (
 	Untested     Verdict = "untested"     // no check ran; the reason says why
 )
 
-// Verdicts is every verdict in the order of tables and filters. It also ranks the
-// verdicts of the checks of one statement: the first that occurs is that of the
-// statement.
+// Verdicts is every verdict in the order of tables and filters.
 var Verdicts = []Verdict{Fail, Error, Inconclusive, Warn, Pass, Info, Unsupported, Skip, Untested}
 
 // ofCheck ranks the entries of one check: the first that occurs is the verdict
 // of the check. A check that is unsupported or skipped half-way has not passed,
 // so pass stands last.
 var ofCheck = []Verdict{Fail, Error, Inconclusive, Warn, Unsupported, Skip, Info, Pass}
+
+// ofStatement ranks the checks of one statement: the first that occurs is the verdict
+// of the statement.
+var ofStatement = []Verdict{Fail, Error, Warn, Pass, Inconclusive, Info, Unsupported, Skip}
 
 // first returns the verdict of the two that stands first in the order.
 func first(order []Verdict, a, b Verdict) Verdict {

@@ -64,7 +64,7 @@ func matches(s target.Selector, st normative.Statement) bool {
 // unknown is the error for a selector that names nothing.
 func unknown(s target.Selector, all []shard.Check) error {
 	switch {
-	case s.Text == checkid.Format(s.Version), s.Text == checkid.ReasonCodes(s.Version):
+	case checkid.SumsUp(s.Text):
 		return fmt.Errorf("%s looks at the packets of the other checks and cannot be selected: name a section or a statement", s.Text)
 	case s.NamesChecks():
 		ids := make([]string, len(all))

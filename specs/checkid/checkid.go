@@ -31,3 +31,14 @@ func Format(version string) string { return version + "/all/packet-format" }
 // ReasonCodes returns the id under which the Reason Codes that the broker sent
 // are recorded.
 func ReasonCodes(version string) string { return version + "/all/reason-codes" }
+
+// History returns the id under which the history of every check is judged for a
+// statement of the version.
+func History(version string) string { return version + "/all/history" }
+
+// SumsUp tells whether id is [Format], [History] or [ReasonCodes] of a version: no
+// spec, but a sum over all the checks that ran.
+func SumsUp(id string) bool {
+	version, _, _ := strings.Cut(id, "/")
+	return id == Format(version) || id == History(version) || id == ReasonCodes(version)
+}

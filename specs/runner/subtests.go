@@ -50,6 +50,13 @@ func Test(t *testing.T, c Config) reports.Result {
 			t.Run(s.ID, func(t *testing.T) { report(t, s) })
 		}
 	}
+	for _, f := range result.Findings {
+		say := t.Errorf
+		if f.Known || f.Severity == reports.Warning {
+			say = t.Logf
+		}
+		say("mqttcheck: %s: %s", reports.Visible(f.Title), reports.Visible(f.Observed))
+	}
 	for _, left := range result.Leftovers {
 		t.Logf("mqttcheck: left on the broker: %s %q", left.Kind, left.Name)
 	}
@@ -73,6 +80,8 @@ func report(t *testing.T, s reports.Statement) {
 	for _, c := range s.Checks {
 		switch {
 		case c.Elsewhere:
+		case c.Verdict == reports.Inconclusive && s.Blocked > 0:
+			fmt.Fprint(t.Output(), describeCheck(s, c))
 		case c.Known:
 			known = true
 		case c.Verdict == reports.Fail, c.Verdict == reports.Error, c.Verdict == reports.Inconclusive:
@@ -86,7 +95,7 @@ func report(t *testing.T, s reports.Statement) {
 	case t.Failed():
 	case known:
 		t.Skip("known: the baseline has it")
-	case s.Verdict == reports.Unsupported, s.Verdict == reports.Skip, s.Verdict == reports.Inconclusive:
+	case s.Verdict == reports.Unsupported, s.Verdict == reports.Skip, s.Verdict == reports.Inconclusive, s.Verdict == reports.Fail:
 		t.Skipf("%s: %s", s.Verdict, reports.Visible(s.Reason))
 	}
 }
@@ -100,6 +109,7 @@ func describeCheck(s reports.Statement, c reports.Check) string {
 	}
 	for _, field := range [][2]string{
 		{"Requirement", s.Summary}, {"Check", c.Name}, {"Reason", reason}, {"Expected", c.Expected}, {"Observed", c.Observed},
+		{"Seen in", c.SeenIn}, {"Blocked by", c.BlockedBy}, {"Second run", c.Confirmation},
 	} {
 		name := field[0]
 		for line := range strings.Lines(field[1]) {
@@ -114,7 +124,11 @@ func describeTrace(trace []reports.Event) string {
 	arrows := map[string]string{"send": "-> broker", "recv": "<- broker"}
 	var text strings.Builder
 	for _, e := range trace {
-		fmt.Fprintf(&text, "  %8.1f ms  %s %s  %s\n", e.Ms, reports.Visible(e.Client), arrows[e.Dir], reports.Visible(e.Text))
+		role := ""
+		if e.Role != "" {
+			role = "[" + strings.ToUpper(string(e.Role)) + "] "
+		}
+		fmt.Fprintf(&text, "  %8.1f ms  %s %s  %s\n", e.Ms, reports.Visible(e.Client), arrows[e.Dir], reports.Visible(role+e.Text))
 	}
 	return text.String()
 }

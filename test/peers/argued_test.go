@@ -78,12 +78,13 @@ func merged(first, second reports.Statement) reports.Statement {
 		return c.Verdict == reports.Inconclusive && slices.ContainsFunc(second.Checks, func(again reports.Check) bool { return again.ID == c.ID })
 	})
 	first.Checks = append(first.Checks, second.Checks...)
+	order := []reports.Verdict{reports.Fail, reports.Error, reports.Warn, reports.Pass, reports.Inconclusive, reports.Info, reports.Unsupported, reports.Skip}
 	// A check that failed for another statement counts only where there is no other.
 	rank := func(c reports.Check) int {
 		if c.Elsewhere {
-			return len(reports.Verdicts)
+			return len(order)
 		}
-		return slices.Index(reports.Verdicts, c.Verdict)
+		return slices.Index(order, c.Verdict)
 	}
 	if len(first.Checks) > 0 {
 		worst := slices.MinFunc(first.Checks, func(a, b reports.Check) int { return rank(a) - rank(b) })
@@ -153,12 +154,12 @@ func (a arguments) hold(t *testing.T, v verdicts, passes map[string]int) {
 			passed[st.Version()]++
 		}
 		switch want, argued := a.verdicts[key]; {
-		case st.Verdict == reports.Error, st.Verdict == reports.Untested && numbered:
+		case st.Verdict == reports.Error, st.Verdict == reports.Untested && numbered && len(st.Checks) == 0:
 			t.Errorf("%s is %s: %s%s", key, st.Verdict, st.Reason, evidence(st))
 		case a.races[key]:
 		case argued && st.Verdict != want:
 			t.Errorf("%s is %s, and %s argues that it is %s: %s", key, st.Verdict, a.page, want, st.Reason)
-		case !argued && (st.Verdict == reports.Fail || st.Verdict == reports.Warn):
+		case !argued && slices.ContainsFunc(st.Checks, accuses):
 			t.Errorf("%s is %s, which %s does not argue%s", key, st.Verdict, a.page, evidence(st))
 		}
 	}
@@ -172,6 +173,11 @@ func (a arguments) hold(t *testing.T, v verdicts, passes map[string]int) {
 			t.Errorf("%s is observed as %q, want %q", key, got, a.choices[key])
 		}
 	}
+}
+
+// accuses tells whether a check fails or warns for the statement that it stands under.
+func accuses(c reports.Check) bool {
+	return !c.Elsewhere && (c.Verdict == reports.Fail || c.Verdict == reports.Warn)
 }
 
 // evidence shows the checks of a statement that did not hold, with their packets.

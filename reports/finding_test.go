@@ -1,0 +1,66 @@
+package reports
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/onsi/ginkgo/v2/types"
+)
+
+func TestFindingsDecideTheExitCode(t *testing.T) {
+	after := func(kind IncidentKind, checks ...string) RunInfo {
+		return RunInfo{Incidents: []Incident{{Kind: kind, Checks: checks, Restarted: true}}}
+	}
+	specs := []types.SpecReport{spec(t, "one", "1", types.SpecStatePassed, []string{labelA})}
+	for _, c := range []struct {
+		info           RunInfo
+		title          string
+		code, accepted int // without and with the baseline that the run writes
+	}{
+		{after(Died, "v5/3.3/one"), "The broker died after the check v5/3.3/one, and was restarted", 3, 3},
+		{after(Stalled, "v5/3.3/one", "v5/3.3/two"), "The broker stopped answering its clients after one of 2 checks, most likely v5/3.3/one", 1, 0},
+		{after(StoppedRouting), "The broker stopped delivering messages", 1, 0},
+		{RunInfo{Broker: Broker{ResumeDelayMs: 15_000}}, "only after 15.0 s", 0, 0},
+		{RunInfo{Broker: Broker{ResumeDelayMs: 15_000}, Strict: true}, "only after 15.0 s", 1, 0},
+	} {
+		r := Build(c.info, specs)
+		if r.Run.ExitCode != c.code || r.Summary.Conformant != (c.code == 0) || (r.headline().Mood == "good") != (c.code == 0) {
+			t.Errorf("%s: exit %d, conformant %v, %+v", c.title, r.Run.ExitCode, r.Summary.Conformant, r.headline())
+		}
+		for name, f := range renderings {
+			out := strings.Join(strings.Fields(string(render(t, r, f))), " ")
+			if !strings.Contains(out, c.title) {
+				t.Errorf("%s lacks %q", name, c.title)
+			}
+		}
+		known, warnings, err := LoadBaseline(bytes.NewReader(render(t, r, WriteBaseline)), map[string][]string{"v5/3.3/one": {keyA}, "v5/3.3/two": {keyA}})
+		if err != nil || warnings != nil {
+			t.Fatal(err, warnings)
+		}
+		c.info.BaselineFile, c.info.Known = "known.txt", known
+		again := Build(c.info, specs)
+		if again.Run.ExitCode != c.accepted || again.Summary.Conformant != r.Summary.Conformant || len(again.Baseline.Fixed) > 0 {
+			t.Errorf("%s, with its baseline: exit %d, conformant %v, fixed %q", c.title, again.Run.ExitCode, again.Summary.Conformant, again.Baseline.Fixed)
+		}
+		for _, r := range []Result{r, again} {
+			junit := string(render(t, r, JUnit))
+			if red := strings.Contains(junit, "<failure") || strings.Contains(junit, "<error"); red != (r.Run.ExitCode != 0) {
+				t.Errorf("%s: exit %d, and JUnit is\n%s", c.title, r.Run.ExitCode, junit)
+			}
+		}
+	}
+}
+
+func TestABaselineAcceptsOnlyItsOwnStall(t *testing.T) {
+	info := RunInfo{
+		Incidents:    []Incident{{Kind: Stalled, Checks: []string{"v5/3.3/one"}}},
+		BaselineFile: "known.txt", Known: []Known{{Fail, "stalled", "v5/3.3/two"}, {Fail, "stopped-routing", ""}},
+	}
+	if r := Build(info, nil); r.ExitCode() != exitFail {
+		t.Errorf("exit %d", r.ExitCode())
+	}
+	if _, err := ReadBaseline(strings.NewReader("fail died")); err == nil {
+		t.Error("a baseline accepts a death")
+	}
+}

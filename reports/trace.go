@@ -1,0 +1,122 @@
+package reports
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+)
+
+// Role is what a marked event has to do with a violation.
+type Role string
+
+// The roles of marked events.
+const (
+	RoleTrigger   Role = "trigger"   // it obliged the broker
+	RoleViolation Role = "violation" // the broker should not have done it
+	RoleMissing   Role = "missing"   // it stands in the place of what did not come
+)
+
+// marked tells whether the event has a role that this version knows. Only such a
+// role is ever shown.
+func (e Event) marked() bool {
+	return e.Role == RoleTrigger || e.Role == RoleViolation || e.Role == RoleMissing
+}
+
+// mark points at an event of the report entry "trace" by its number.
+type mark struct {
+	Event  int    `json:"event"`
+	Role   Role   `json:"role"`
+	Client string `json:"client"` // for RoleMissing: who did not get what
+	Text   string `json:"text"`
+}
+
+// numberedEvent is an element of the report entry "trace". Numbers begin at 1.
+type numberedEvent struct {
+	Event
+	N int `json:"n"`
+}
+
+// applyMarks returns a copy of the trace with the roles of the marks. What is missing
+// becomes an event of its own after the marked one, or at the end.
+func applyMarks(trace []numberedEvent, marks []mark) []Event {
+	roles := map[int]Role{}
+	var missing []mark
+	for _, m := range marks {
+		switch {
+		case m.Role == RoleMissing && !slices.Contains(missing, m):
+			missing = append(missing, m)
+		case m.Role != RoleMissing && m.Event > 0 && roles[m.Event] != RoleViolation:
+			roles[m.Event] = m.Role
+		}
+	}
+	events := make([]Event, 0, len(trace)+len(missing))
+	ms, previous := 0.0, 0
+	place := func(due func(mark) bool) {
+		missing = slices.DeleteFunc(missing, func(m mark) bool {
+			if due(m) {
+				events = append(events, Event{Ms: ms, Client: m.Client, Dir: "note", Text: m.Text, Role: RoleMissing})
+			}
+			return due(m)
+		})
+	}
+	for _, e := range trace {
+		place(func(m mark) bool { return m.Event > 0 && (m.Event < e.N || m.Event == previous) })
+		e.Role, ms, previous = roles[e.N], e.Ms, e.N
+		events = append(events, e.Event)
+	}
+	place(func(mark) bool { return true })
+	return events
+}
+
+// excerpt yields the events to show of a trace that may have most of them, each with
+// the number of those left out before it; a gap at the end comes with a nil event.
+// Marked events are always shown, even beyond most.
+func excerpt(events []Event, most int) iter.Seq2[int, *Event] {
+	return func(yield func(int, *Event) bool) {
+		gap := 0
+		for i, shown := range toShow(events, most) {
+			if !shown {
+				gap++
+				continue
+			}
+			if !yield(gap, &events[i]) {
+				return
+			}
+			gap = 0
+		}
+		if gap > 0 {
+			yield(gap, nil)
+		}
+	}
+}
+
+// toShow picks the marked events and those nearest to them, or without marks the
+// beginning and the end.
+func toShow(events []Event, most int) []bool {
+	n := len(events)
+	shown := make([]bool, n)
+	if n <= most || !slices.ContainsFunc(events, Event.marked) {
+		for i := range shown {
+			shown[i] = i < most/3 || i >= n-(most-most/3)
+		}
+		return shown
+	}
+	// What leads up to a mark explains more than what follows it.
+	const stepBefore, stepAfter = 1, 3
+	distance, order := make([]int, n), make([]int, n)
+	d := stepAfter * n
+	for i, e := range events {
+		if d += stepAfter; e.marked() {
+			d = 0
+		}
+		distance[i], order[i] = d, i
+	}
+	for i := n - 2; i >= 0; i-- {
+		distance[i] = min(distance[i], distance[i+1]+stepBefore)
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(distance[a], distance[b]) })
+	for rank, i := range order {
+		shown[i] = rank < most || events[i].marked()
+	}
+	return shown
+}

@@ -1,0 +1,88 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/onsi/ginkgo/v2/types"
+)
+
+func TestApplyMarks(t *testing.T) {
+	// Events 3 to 8 were cut, and a note without a number says so.
+	var cut []numberedEvent
+	for _, n := range []int{1, 2, 0, 9} {
+		cut = append(cut, numberedEvent{Event{Text: fmt.Sprint(n)}, n})
+	}
+	missing := func(after int) mark { return mark{after, RoleMissing, "sub", "x"} }
+	for want, marks := range map[string][]mark{
+		"1 2 0 9":                   nil,
+		"trigger:1 2 0 violation:9": {{Event: 9, Role: RoleViolation}, {Event: 9, Role: RoleTrigger}, {Event: 1, Role: RoleTrigger}, {Role: RoleViolation}},
+		"1 trigger:2 missing:x 0 9": {missing(2), {Event: 2, Role: RoleTrigger}, missing(2)},
+		"1 2 0 missing:x 9":         {missing(5)},
+		"1 2 0 9 missing:x":         {missing(0)},
+	} {
+		var got []string
+		for _, e := range applyMarks(cut, marks) {
+			got = append(got, strings.TrimPrefix(string(e.Role)+":"+e.Text, ":"))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%v: %q, want %q", marks, got, want)
+		}
+	}
+}
+
+func TestEachStatementHasItsOwnMarks(t *testing.T) {
+	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB}, qos3(),
+		verdict(judgement{Verdict: Fail, Marks: []mark{{Event: 2, Role: RoleViolation}}}),
+		verdict(judgement{Verdict: Warn, Statement: keyB, Marks: []mark{{Event: 4, Role: RoleViolation}}}),
+		entry{"standing", standing{Violations: []violation{{Key: keyC, Event: 6}}}}))
+	for key, want := range map[string]int{keyA: 1, keyB: 3, keyC: 5} {
+		events := statement(t, r, key).Checks[0].Trace
+		if i := slices.IndexFunc(events, Event.marked); i != want || slices.ContainsFunc(events[i+1:], Event.marked) {
+			t.Errorf("%s: want only event %d marked: %v", key, want, events)
+		}
+	}
+}
+
+func TestEveryFormatCutsAroundMarks(t *testing.T) {
+	events := make([]Event, 300)
+	for i := range events {
+		events[i] = ev(float64(i), "c", "recv", "PUBLISH", fmt.Sprintf("PUBLISH no%d.", i+1), strings.Repeat("30", 500))
+	}
+	marks := []mark{{Event: 110, Role: RoleTrigger}, {Event: 170, Role: RoleViolation}, {200, RoleMissing, "c", "PUBACK id=7"}}
+	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA}, trace(events...), verdict(judgement{Verdict: Fail, Marks: marks})))
+	for name, f := range renderings {
+		if name == "JSON" {
+			continue
+		}
+		out := strings.NewReplacer("</b>", "", "]", "").Replace(strings.ToLower(string(render(t, r, f))))
+		for _, want := range []string{"trigger publish no110.", "violation publish no170.", "missing puback id=7", "no169.", "events left out"} {
+			if !strings.Contains(out, want) {
+				t.Errorf("%s lacks %q", name, want)
+			}
+		}
+	}
+}
+
+func TestExcerptAccountsForEveryEvent(t *testing.T) {
+	for _, every := range []int{1, 7, 60, 1000} {
+		events, marked := make([]Event, 100), 0
+		for i := every - 1; i < len(events); i += every {
+			events[i].Role = RoleViolation
+			marked++
+		}
+		shown, left, shownMarked := 0, 0, 0
+		for gap, e := range excerpt(events, 20) {
+			if left += gap; e != nil {
+				if shown++; e.marked() {
+					shownMarked++
+				}
+			}
+		}
+		if shown != max(20, marked) || shown+left != len(events) || shownMarked != marked {
+			t.Errorf("%d marked: %d shown, %d of them marked, %d left out", marked, shown, shownMarked, left)
+		}
+	}
+}
