@@ -40,7 +40,7 @@ func (c Check) qualified(text string) string {
 		return "intermittent: " + text
 	case c.Confirmation == late:
 		return fmt.Sprintf("late, after %s: %s", duration(c.LateMs), text)
-	case c.BlockedBy != "":
+	case !strings.Contains(text, c.BlockedBy): // it may say so itself
 		return fmt.Sprintf("blocked by %s: %s", Visible(clip(c.BlockedBy, maxKeyBytes)), text)
 	}
 	return text
