@@ -12,7 +12,7 @@ LONG = $(TEST) -count=1 -v -timeout 3h
 # Debian keeps servers where the PATH of a user may not lead.
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
-.PHONY: test build vet lint cross race oracles apidiff peers proof policies null stable plain
+.PHONY: test build vet lint cross race oracles apidiff peers proof policies pairs null stable plain
 .PHONY: fuzz planted soak cells scripts corpora mutants mochi bench
 
 # The quick tests of both modules, also when the first fails. With
@@ -73,14 +73,22 @@ POLICIES ?= all
 policies:
 	MQTTCHECK_POLICIES='$(POLICIES)' $(LONG) -run 'TestPoliciesAreNoFailure|TestConnectTimeout' ./test/proof
 
+# With two policy values or defects at random, nothing fails but what the defects
+# declare. PAIRS is how many are drawn, from SEED.
+PAIRS ?= 60
+SEED ?= 1
+pairs:
+	MQTTCHECK_PAIRS='$(PAIRS) $(SEED)' $(LONG) -run TestPairsFail ./test/proof
+
 # Brokers that do next to nothing pass next to nothing.
 null:
 	MQTTCHECK_NULL=all $(LONG) -run TestNullBrokers ./test/proof
 
 # Ten runs in different orders agree: on the reference broker and mosquitto, or with
-# URL=mqtt://HOST SKIP="v5/MQTT-4.13.1-1" on that broker without those checks.
+# URL=mqtt://HOST SKIP="v5/MQTT-4.13.1-1" on that broker without those checks. Ten more
+# give the same failures while all processors are busy; ONLY=quiet or busy leaves those.
 stable:
-	MQTTCHECK_STABLE="$${URL:-all} $$SKIP" $(LONG) -run TestRunsAreStable ./test/proof
+	MQTTCHECK_STABLE="$${URL:-all} $$SKIP" $(LONG) -run "TestRunsAreStable/$(if $(URL),,/)$(ONLY)" ./test/proof
 
 # Each defect fails a run that knows only the broker's address. PLAIN=i/n tries a share.
 PLAIN ?= all

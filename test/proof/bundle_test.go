@@ -1,11 +1,14 @@
 package proof
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -15,128 +18,208 @@ import (
 // One run of the whole suite for each of some eight hundred defects would take hours.
 // So defects that have nothing to do with each other meet it together. That run gives
 // no kills, since one defect may change what another does: it only clears the checks that
-// it leaves undisturbed. Each defect then meets the other checks alone. A failure in the
-// run that nothing explains is a false accusation.
+// it leaves undisturbed. Where many are left, each half of the bundle clears more of them.
+// Each defect then meets the rest alone. A failure that nothing explains is a false accusation.
 //
 // What that misses: a check of an undeclared statement that fails under one defect and
-// passes when another is added; and an undeclared fault of packet format that another
-// defect of the bundle causes in an earlier check, since a result names only the first.
+// passes when another is added; and an undeclared violation that packet validation or the
+// judge would see, if another defect of the bundle causes it in an earlier check, since a
+// result names only the first.
 
-// bundleSize is how many defects are tried in one run, and widest the most checks
-// that one of them may kill: all of its bundle would have to meet them again.
+// bundleSize is the most defects in one run, and worthHalving the number of checks, summed
+// over its defects, from which two more runs of a bundle save time.
 const (
-	bundleSize = 8
-	widest     = 20
+	bundleSize   = 20
+	worthHalving = 600
 )
 
-// bundles puts defects together that have no statement and no decision of the server in
-// common. What is not in the kill matrix, or harms other clients, is alone; those come first,
-// since they take longest.
-func bundles(defects []core.Defect, recorded map[string]kills) [][]core.Defect {
+// claims returns what no other defect of a bundle may have: its statements, and the
+// decisions of the server in which it would take another's place.
+func claims(d core.Defect) []string {
+	return slices.DeleteFunc(slices.Concat(d.Breaks, d.Replaces()), func(name string) bool { return name == "incoming" })
+}
+
+// bundles puts defects together that have no claim in common. Those that are not certain
+// to show are alone. What takes longest comes first: they, and the bundles that have to meet
+// one check at a time.
+func bundles(defects []core.Defect) [][]core.Defect {
+	contested := map[string]int{}
+	own := map[string][]string{}
+	for _, d := range defects {
+		own[d.Name] = claims(d)
+		for _, name := range own[d.Name] {
+			contested[name]++
+		}
+	}
+	// The hardest to place go first, and the others fill the gaps.
+	hardness := func(d core.Defect) (most int) {
+		if d.HarmsOthers {
+			return len(defects) + 1
+		}
+		for _, name := range own[d.Name] {
+			most = max(most, contested[name])
+		}
+		return most
+	}
+	defects = slices.Clone(defects)
+	slices.SortStableFunc(defects, func(a, b core.Defect) int { return hardness(b) - hardness(a) })
 	var alone, list [][]core.Defect
 	var taken [][]string // by each bundle of the list
 	for _, d := range defects {
-		if width := len(recorded[d.Name]); width == 0 || width > widest || crossesClients.MatchString(d.Name) {
+		if !certain(d) {
 			alone = append(alone, []core.Defect{d})
 			continue
 		}
-		own := slices.Concat(d.Breaks, d.Replaces())
-		shared := func(name string) bool { return slices.Contains(own, name) }
-		at := 0
-		for at < len(list) && (len(list[at]) == bundleSize || slices.ContainsFunc(taken[at], shared)) {
-			at++
+		shared := func(name string) bool { return slices.Contains(own[d.Name], name) }
+		at := -1 // the smallest bundle that it fits
+		for i, b := range list {
+			if len(b) < bundleSize && !slices.ContainsFunc(taken[i], shared) && (at < 0 || len(b) < len(list[at])) {
+				at = i
+			}
 		}
-		if at == len(list) {
-			list, taken = append(list, nil), append(taken, nil)
+		if at < 0 {
+			at, list, taken = len(list), append(list, nil), append(taken, nil)
 		}
-		list[at], taken[at] = append(list[at], d), append(taken[at], own...)
+		list[at], taken[at] = append(list[at], d), append(taken[at], own[d.Name]...)
 	}
 	return append(alone, list...)
 }
 
-// tryAll tries defects on the whole suite.
-func (p prover) tryAll(defects []core.Defect) []trial {
-	list := bundles(defects, p.recorded)
-	tried := make([][]trial, len(list))
-	inParallel(len(list), trialsAtATime, func(i int) { tried[i] = p.tryBundle(list[i]) })
-	return slices.Concat(tried...)
+// tryAll tries defects on the whole suite, and hands over the trials of each bundle as soon
+// as they are finished.
+func (p prover) tryAll(defects []core.Defect, finished func([]trial)) {
+	list := bundles(defects)
+	inParallel(len(list), int(largeRuns.most), func(i int) { finished(p.tryBundle(list[i])) })
 }
 
 // tryBundle runs the whole suite with all defects of a bundle, and with each alone the
 // checks of its statements and those that this run has not cleared.
 func (p prover) tryBundle(bundle []core.Defect) []trial {
-	trials := make([]trial, len(bundle))
+	trials := make([]*trial, len(bundle))
 	for i, d := range bundle {
-		trials[i].defect = d
+		trials[i] = &trial{defect: d}
 	}
-	p.screen(trials)
-	return trials
+	p.screen(trials, nil)
+	tried := make([]trial, len(trials))
+	for i, tr := range trials {
+		tried[i] = *tr
+	}
+	return tried
 }
 
-func (p prover) screen(trials []trial) {
+// screen tries defects on the checks of a scope, which is nil for the whole suite.
+func (p prover) screen(trials []*trial, scope map[string]bool) {
+	switch {
+	case len(trials) == 0:
+		return
+	case len(trials) == 1 && scope == nil:
+		p.try(trials[0], nil)
+		return
+	case scope != nil && (len(trials) <= 2 || len(trials)*len(scope) < worthHalving):
+		inParallel(len(trials), len(trials), func(i int) { p.try(trials[i], append(p.own(trials[i].defect), p.selecting(scope)...)) })
+		return
+	case scope != nil:
+		p.halves(trials, func(half []*trial) { p.narrow(half, scope) })
+		return
+	}
+	p.narrow(trials, nil)
+}
+
+func (p prover) halves(trials []*trial, do func([]*trial)) {
+	halves := [][]*trial{trials[:len(trials)/2], trials[len(trials)/2:]}
+	inParallel(2, 2, func(i int) { do(halves[i]) })
+}
+
+// narrow runs a bundle on a scope, and screens its defects on what that run has not cleared.
+func (p prover) narrow(trials []*trial, scope map[string]bool) {
 	if len(trials) == 1 {
-		p.try(&trials[0], nil)
+		p.screen(trials, scope)
 		return
 	}
 	var bundle []core.Defect
 	for _, tr := range trials {
 		bundle = append(bundle, tr.defect)
 	}
-	result := p.run(bundle, nil)
-	open := uncleared(result)
+	result, err := p.run(bundle, p.selecting(scope))
+	if err != nil {
+		p.screenApart(trials, scope)
+		return
+	}
+	open := p.uncleared(result, scope)
 	var together trial
-	together.add(p.all, result)
+	together.add(result, nil)
 	trials[0].errors = append(trials[0].errors, together.errors...)
-	inParallel(len(trials), 3, func(i int) {
-		tr := &trials[i]
-		p.try(tr, append(p.own(tr.defect), p.selecting(open)...))
-		if slices.ContainsFunc(tr.kills, func(k kill) bool { return !open[k.target()] }) {
-			p.t.Logf("%s meets the whole suite alone: its bundle hides some of it", tr.defect.Name)
-			p.try(tr, nil)
+	p.screen(trials, open)
+	inParallel(len(trials), len(trials), func(i int) {
+		tr := trials[i]
+		// What lies outside the scope is left to the run that set it.
+		hidden := func(k kill) bool { return !open[k.target()] && (scope == nil || scope[k.target()]) }
+		if at := slices.IndexFunc(tr.kills, hidden); at >= 0 && !tr.whole {
+			p.t.Logf("%s is tried on more checks: its bundle hides %s", tr.defect.Name, tr.kills[at].target())
+			p.try(tr, p.selecting(scope))
 		}
 	})
 	// What no defect kills alone they may kill together.
 	left := unexplained(together.kills, trials)
 	if len(left) > 0 {
 		var again trial
-		again.add(p.all, p.run(bundle, p.selecting(open)))
-		left = unexplained(left, []trial{again})
+		again.add(p.run(bundle, p.selecting(open)))
+		left = unexplained(left, []*trial{&again})
 	}
 	if len(left) == 0 {
 		return
 	}
 	// So it suffers from what another check leaves behind under some defect.
 	p.t.Logf("the bundle of %s is halved, since none of it alone kills %q", bundle[0].Name, sortedKeys(left.targets()))
-	p.screen(trials[:len(trials)/2])
-	p.screen(trials[len(trials)/2:])
+	p.halves(trials, func(half []*trial) { p.narrow(half, scope) })
 	for _, k := range unexplained(left, trials) {
-		if !slices.ContainsFunc(bundle, func(d core.Defect) bool { return slices.Contains(d.Breaks, k.statement) }) {
+		if !slices.ContainsFunc(bundle, func(d core.Defect) bool { return violates(d, k.statement) }) {
 			trials[0].errors = append(trials[0].errors, fmt.Sprintf("surplus in its bundle, and with no defect of it alone: %s is %s for %s: %s", k.check, k.verdict, k.statement, together.evidence[k]))
 		}
 	}
 }
 
+// screenApart screens a bundle that the suite declines to test: without the defects under
+// which it declines as well, or else in halves.
+func (p prover) screenApart(trials []*trial, scope map[string]bool) {
+	inParallel(len(trials), len(trials), func(i int) { p.try(trials[i], p.own(trials[i].defect)) })
+	rest := slices.DeleteFunc(slices.Clone(trials), func(tr *trial) bool { return tr.declined })
+	if len(rest) < len(trials) {
+		p.screen(rest, scope)
+		return
+	}
+	p.halves(trials, func(half []*trial) { p.narrow(half, scope) })
+}
+
 // unexplained returns the kills whose checks none of the trials has killed.
-func unexplained(list kills, trials []trial) kills {
+func unexplained(list kills, trials []*trial) kills {
 	return slices.DeleteFunc(slices.Clone(list), func(k kill) bool {
-		return slices.ContainsFunc(trials, func(tr trial) bool { return tr.kills.targets()[k.target()] })
+		return slices.ContainsFunc(trials, func(tr *trial) bool { return tr.kills.targets()[k.target()] })
 	})
 }
 
 // uncleared returns the checks, as targets of kills, on which a defect may have had an
-// effect. For packet validation it also has the source of the check that saw the packet.
-func uncleared(result reports.Result) map[string]bool {
-	open := map[string]bool{}
+// effect: those of the scope that did not come out as on a healthy broker, and those in which
+// packet validation or the judge saw something.
+func (p prover) uncleared(result reports.Result, scope map[string]bool) map[string]bool {
+	open, ran := map[string]bool{}, map[string]bool{}
 	for _, st := range result.Statements {
 		for _, c := range st.Checks {
-			if c.Verdict == reports.Pass || c.Verdict == reports.Info || c.Verdict == reports.Skip {
-				continue
+			ran[c.ID] = true
+			if c.Verdict != reports.Pass && c.Verdict != reports.Info && c.Verdict != reports.Skip {
+				open[kill{statement: st.ID, check: c.ID}.target()] = true
+				open[cmp.Or(c.SeenIn, c.ID)] = true
 			}
-			k := kill{statement: st.ID, check: c.ID}
-			open[k.target()] = true
-			if k.ofFormat() {
-				open[c.Source] = true
-			}
+		}
+	}
+	for _, f := range incidents(result) {
+		for _, id := range f.Checks {
+			open[id] = true
+		}
+	}
+	for _, c := range p.all {
+		if result.Run.Partial && !ran[c.ID] && (scope == nil || scope[c.ID]) {
+			open[c.ID] = true
 		}
 	}
 	return open
@@ -145,7 +228,7 @@ func uncleared(result reports.Result) map[string]bool {
 // selecting returns the ids of the checks that are open.
 func (p prover) selecting(open map[string]bool) (ids []string) {
 	for _, c := range p.all {
-		if open[c.ID] || open[c.Source] {
+		if open[c.ID] {
 			ids = append(ids, c.ID)
 		}
 	}
@@ -169,7 +252,7 @@ func TestBundlesHideNothing(t *testing.T) {
 		{name: "it shows only after other checks", hidden: third, wholeOnly: true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			run := func(defects []core.Defect, selectors []string) reports.Result {
+			run := func(defects []core.Defect, selectors []string) (reports.Result, error) {
 				came := verdicts{own: reports.Pass, others: reports.Pass, third: reports.Pass}
 				for _, d := range defects {
 					came[d.Breaks[0]] = reports.Fail
@@ -183,7 +266,7 @@ func TestBundlesHideNothing(t *testing.T) {
 				maps.DeleteFunc(came, func(key string, _ reports.Verdict) bool {
 					return selectors != nil && !slices.Contains(selectors, key) && !slices.Contains(selectors, idOf(key))
 				})
-				return resultOf(came)
+				return resultOf(came), nil
 			}
 
 			trials := prover{t: t, all: checksOf(own, others, third), run: run}.tryBundle(bundle)
@@ -202,14 +285,14 @@ func TestAFailureThatShowsOnceInABundleStands(t *testing.T) {
 	const one, two, innocent = "v5/MQTT-3.3.2-7", "v5/MQTT-3.1.2-25", "v5/MQTT-3.3.2-8"
 	var mu sync.Mutex
 	came := map[string]reports.Verdict{innocent: reports.Fail}
-	run := func(defects []core.Defect, _ []string) reports.Result {
+	run := func(defects []core.Defect, _ []string) (reports.Result, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		defer clear(came)
 		for _, d := range defects {
 			came[d.Breaks[0]] = reports.Fail
 		}
-		return resultOf(came)
+		return resultOf(came), nil
 	}
 
 	trials := prover{t: t, all: checksOf(one, two, innocent), run: run}.tryBundle([]core.Defect{{Name: "a", Breaks: []string{one}}, {Name: "b", Breaks: []string{two}}})
@@ -219,16 +302,65 @@ func TestAFailureThatShowsOnceInABundleStands(t *testing.T) {
 	}
 }
 
+// In a large bundle one defect keeps the suite from running, and another disturbs so many
+// checks that the bundle is narrowed down. An undeclared failure is found all the same.
+func TestALargeBundleIsNarrowedDown(t *testing.T) {
+	var keys []string
+	var bundle []core.Defect
+	for i := range 200 {
+		keys = append(keys, fmt.Sprintf("v5/%d", i))
+	}
+	for _, key := range keys[:bundleSize] {
+		bundle = append(bundle, core.Defect{Name: key, Breaks: []string{key}})
+	}
+	const fatal, wide, sly, innocent = "v5/3", "v5/5", "v5/17", "v5/199"
+	var ran atomic.Int64
+	run := func(defects []core.Defect, selectors []string) (reports.Result, error) {
+		came := map[string]reports.Verdict{}
+		has := func(name string) bool {
+			return slices.ContainsFunc(defects, func(d core.Defect) bool { return d.Name == name })
+		}
+		if has(fatal) {
+			return reports.Result{}, errors.New("no round trip")
+		}
+		for i, key := range keys {
+			switch {
+			case selectors != nil && !slices.Contains(selectors, key) && !slices.Contains(selectors, idOf(key)):
+			case i >= 50 && has(wide):
+				came[key] = reports.Inconclusive
+			case has(key), key == innocent && has(sly):
+				came[key] = reports.Fail
+			default:
+				came[key] = reports.Pass
+			}
+		}
+		ran.Add(int64(len(came)))
+		return resultOf(came), nil
+	}
+
+	trials := prover{t: t, all: checksOf(keys...), run: run}.tryBundle(bundle)
+
+	for _, tr := range trials {
+		want := map[string]string{fatal: "the run has no result", sly: "surplus: " + innocent}[tr.defect.Name]
+		if got := strings.Join(tr.problems(), ""); !strings.HasPrefix(got, want) || want == "" && got != "" {
+			t.Errorf("%s: problems %q, want %q", tr.defect.Name, got, want)
+		}
+	}
+	if each := int64(150 * len(bundle)); ran.Load() > each*2/3 {
+		t.Errorf("%d checks ran; without narrowing it would be %d", ran.Load(), each)
+	}
+}
+
 // TestBundlesAreDisjoint holds what bundles promises on the defects there are.
 func TestBundlesAreDisjoint(t *testing.T) {
 	total := 0
-	for _, b := range bundles(core.Defects(), readMatrix(t).byDefect()) {
+	for _, b := range bundles(core.Defects()) {
 		if total += len(b); len(b) > bundleSize {
 			t.Errorf("%d defects in a bundle", len(b))
 		}
 		owner := map[string]string{}
 		for _, d := range b {
-			for _, name := range slices.Concat(d.Breaks, d.Replaces()) {
+			for _, name := range claims(d) {
 				if other, ok := owner[name]; ok {
 					t.Errorf("%s and %s have %s in common", d.Name, other, name)
 				}

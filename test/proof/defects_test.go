@@ -7,7 +7,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
@@ -32,30 +34,38 @@ func TestDefectsAreCaught(t *testing.T) {
 	t.Parallel()
 	share, sampled := strings.CutPrefix(cmp.Or(os.Getenv("MQTTCHECK_PROOF"), everydayShare), "sample:")
 	defects := chosenDefects(t, share)
-	var p prover
-	var trials []trial
 	if sampled {
-		p, trials = newProver(t, runner.Config{}), make([]trial, len(defects))
-		inParallel(len(defects), trialsAtATime, func(i int) { trials[i] = p.trySample(defects[i]) })
-	} else {
-		p = newProver(t, fast)
-		trials = p.tryAll(defects)
+		p := newProver(t, runner.Config{})
+		defects = slices.DeleteFunc(defects, func(d core.Defect) bool { return !certain(d) })
+		inParallel(len(defects), int(smallRuns.most), func(i int) { p.report(p.trySample(defects[i])) })
+		return
 	}
-	for _, tr := range trials {
-		t.Run(tr.defect.Name, func(t *testing.T) {
-			for _, problem := range tr.problems() {
-				t.Error(problem)
+	p, began := newProver(t, fast), time.Now()
+	var tried atomic.Int64
+	p.tryAll(defects, func(trials []trial) {
+		for _, tr := range trials {
+			p.report(tr)
+		}
+		if *update {
+			writeMatrix(t, trials)
+		}
+		t.Logf("%d of %d defects after %v, in %d runs of %d checks in all", tried.Add(int64(len(trials))), len(defects),
+			time.Since(began).Round(time.Second), runsMade.Load(), checksRun.Load())
+	})
+}
+
+// report makes a subtest of a trial that is finished.
+func (p prover) report(tr trial) {
+	p.t.Run(tr.defect.Name, func(t *testing.T) {
+		for _, problem := range tr.problems() {
+			t.Error(problem)
+		}
+		for _, k := range p.lost(tr) {
+			if !*update {
+				t.Errorf("%s is no longer %s for %s; if that is meant, prove the defect with -update", k.check, k.verdict, k.statement)
 			}
-			for _, k := range p.lost(tr) {
-				if !*update {
-					t.Errorf("%s is no longer %s for %s; if that is meant, prove the defect with -update", k.check, k.verdict, k.statement)
-				}
-			}
-		})
-	}
-	if *update && !sampled {
-		writeMatrix(t, trials)
-	}
+		}
+	})
 }
 
 // TestReferenceConforms is one whole run on the healthy reference broker. Every
@@ -69,7 +79,7 @@ func TestReferenceConforms(t *testing.T) {
 	}
 	defer fleet.Close()
 
-	result := soundRun(t, c, nil)
+	result := soundRun(t, c, nil, allowance{})
 
 	killed := readMatrix(t).targets()
 	for _, st := range result.Statements {
@@ -93,8 +103,8 @@ func provable() []core.Defect {
 	return slices.DeleteFunc(slices.Clone(core.Defects()), func(d core.Defect) bool { return d.Shows == core.Fuzz })
 }
 
-// chosenDefects returns a share of the provable defects, as far as -run leaves them: all
-// are tried before their subtests begin.
+// chosenDefects returns a share of the provable defects, as far as -run leaves them: each
+// is tried before its subtest begins.
 func chosenDefects(t *testing.T, share string) []core.Defect {
 	t.Helper()
 	mine := shareOf(t, share)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -21,7 +22,7 @@ const matrixHead = "defect\tstatement\tcheck\tverdict\tseen in\n"
 type kill struct {
 	defect, statement, check string
 	verdict                  reports.Verdict
-	// seenIn is, for packet validation, a check that makes the broker send the packet.
+	// seenIn is, where ofAll, a check in which the broker shows it.
 	seenIn string
 }
 
@@ -29,16 +30,13 @@ func (k kill) line() string {
 	return strings.Join([]string{k.defect, k.statement, k.check, string(k.verdict), cmp.Or(k.seenIn, "-")}, "\t")
 }
 
-// ofFormat tells whether the kill is one of packet validation, which runs beside
-// every check.
-func (k kill) ofFormat() bool {
-	version, _, _ := strings.Cut(k.statement, "/")
-	return k.check == checkid.Format(version)
-}
+// ofAll tells whether the kill is one of packet validation or of the judge, which look
+// at every check.
+func (k kill) ofAll() bool { return checkid.SumsUp(k.check) }
 
-// target names what was killed: a check, or the packet validation of one statement.
+// target names what was killed: a check, or what looks at all checks for one statement.
 func (k kill) target() string {
-	if k.ofFormat() {
+	if k.ofAll() {
 		return k.check + " of " + k.statement
 	}
 	return k.check
@@ -89,14 +87,19 @@ func readMatrix(t *testing.T) kills {
 	return list
 }
 
-// writeMatrix enters the trials that came out as declared. The rows of other
+var writingMatrix sync.Mutex
+
+// writeMatrix enters what trials have seen, also where that is not what their defects declare:
+// TestMatrixIsAsDeclared then fails until one of the two is corrected. The rows of other
 // defects stay, as long as those exist.
 func writeMatrix(t *testing.T, trials []trial) {
 	t.Helper()
+	writingMatrix.Lock()
+	defer writingMatrix.Unlock()
 	rows := readMatrix(t).byDefect()
 	for _, tr := range trials {
-		if len(tr.problems()) == 0 {
-			rows[tr.defect.Name] = tr.kills
+		if len(tr.kills) > 0 && certain(tr.defect) {
+			rows[tr.defect.Name] = slices.DeleteFunc(slices.Clone(tr.kills), tr.incidental)
 		}
 	}
 	var lines []string
@@ -120,6 +123,9 @@ func TestMatrixIsAsDeclared(t *testing.T) {
 		exists[c.ID] = true
 	}
 	for _, d := range provable() {
+		if !certain(d) {
+			continue
+		}
 		for _, problem := range (trial{defect: d, kills: recorded[d.Name]}).problems() {
 			t.Errorf("%s is not proven as it is declared: %s", d.Name, problem)
 		}

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -88,6 +89,15 @@ var floodPasses5 = map[string]string{
 	"v5/MQTT-4.6.0-6": "it copies each message as it comes, hence in order",
 }
 
+// A broker that acknowledges everything and delivers nothing is not tested at all.
+func TestNullBrokersThatDeliverNothingAreDeclined(t *testing.T) {
+	t.Parallel()
+	_, err := attempt(t, runner.Config{URL: brokertest.Yes(t), Timeout: 250 * time.Millisecond})
+	if !errors.Is(err, runner.ErrNoBroker) {
+		t.Errorf("the error of the run is %v", err)
+	}
+}
+
 // TestNullBrokers runs the suite on brokers that do next to nothing: no run succeeds, and
 // a numbered statement passes only for a known reason. Without MQTTCHECK_NULL=all the
 // checks are those of one section, since nearly each of them waits for its timeout.
@@ -99,20 +109,18 @@ func TestNullBrokers(t *testing.T) {
 		ceiling       int
 		passes        []map[string]string
 	}{
-		{"yes", "v311", brokertest.Yes, 20, []map[string]string{nullPasses}},
 		{"flood", "v311", brokertest.Flood, 25, []map[string]string{nullPasses, floodPasses}},
-		{"yes", "v5", brokertest.Yes, 20, []map[string]string{nullPasses5}},
 		{"flood", "v5", brokertest.Flood, 25, []map[string]string{nullPasses5, floodPasses5}},
 	} {
 		whole := os.Getenv("MQTTCHECK_NULL") != ""
-		if !whole && (tc.name != "yes" || tc.version != "v311") {
+		if !whole && tc.version != "v311" {
 			continue
 		}
 		t.Run(tc.name+"-"+tc.version, func(t *testing.T) {
 			t.Parallel()
 			c := runner.Config{URL: tc.start(t), Versions: []string{tc.version}, Exclusive: true}
 			if !whole {
-				c.Select, c.Timeout = []string{"v311/4.7.1"}, 250*time.Millisecond
+				c.Select, c.Timeout = []string{"v311/4.7.1.2"}, 250*time.Millisecond
 			}
 
 			result := judge(t, c)

@@ -7,10 +7,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/reference"
+	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
@@ -18,11 +21,32 @@ import (
 // judge runs the suite. It may be called from any goroutine.
 func judge(t *testing.T, c runner.Config) reports.Result {
 	t.Helper()
-	result, err := runner.Run(t.Context(), c)
+	result, err := attempt(t, c)
 	if err != nil {
 		t.Errorf("run %q: %v", c.Select, err)
 	}
 	return result
+}
+
+// What all runs so far have had.
+var (
+	flawsSeen           sync.Map
+	runsMade, checksRun atomic.Int64
+)
+
+// attempt is judge for a broker that the suite may decline to test.
+func attempt(t *testing.T, c runner.Config) (reports.Result, error) {
+	t.Helper()
+	result, err := runner.Run(t.Context(), c)
+	for _, flaw := range unclear(result) {
+		head, _, _ := strings.Cut(flaw, "\n")
+		if _, told := flawsSeen.LoadOrStore(head, true); !told {
+			t.Error(flaw)
+		}
+	}
+	checksRun.Add(int64(result.Summary.Checks))
+	runsMade.Add(1)
+	return result, err
 }
 
 // judgeEmbedded runs the suite on the reference broker with all its variants.
@@ -35,6 +59,61 @@ func judgeEmbedded(t *testing.T, c runner.Config, defects []string, policies map
 	}
 	defer fleet.Close()
 	return judge(t, c)
+}
+
+// attemptRestarting runs the suite on a reference broker that it may restart.
+func attemptRestarting(t *testing.T, c runner.Config, defects []string, policies map[string]string) (reports.Result, error) {
+	t.Helper()
+	o := reference.Options{Defects: defects, Policies: policies, Second: c.Second}
+	broker, err := reference.Start(o)
+	if err != nil {
+		return reports.Result{}, err
+	}
+	defer func() { _ = broker.Close() }()
+	c.URL, o.Listen = broker.URL(), broker.URLs()
+	c.Restart = func(bool) error {
+		_ = broker.Close()
+		again, err := reference.Start(o)
+		if err == nil {
+			broker = again
+		}
+		return err
+	}
+	return attempt(t, c)
+}
+
+// attemptWith runs the suite on the reference broker: with a restart hook where a defect
+// needs one, and else with all variants.
+func attemptWith(t *testing.T, c runner.Config, defects []core.Defect, policies map[string]string) (reports.Result, error) {
+	t.Helper()
+	var names []string
+	for _, d := range defects {
+		names = append(names, d.Name)
+	}
+	if slices.ContainsFunc(defects, causesIncident) {
+		return attemptRestarting(t, c, names, policies)
+	}
+	fleet, err := embedded.Start(&c, names, policies)
+	if err != nil {
+		return reports.Result{}, err
+	}
+	defer fleet.Close()
+	return attempt(t, c)
+}
+
+func causesIncident(d core.Defect) bool { return d.Shows == core.Incident }
+func harmsOthers(d core.Defect) bool    { return d.HarmsOthers }
+
+// incidents returns the findings of deaths and stalls.
+func incidents(result reports.Result) []reports.Finding {
+	return slices.DeleteFunc(slices.Clone(result.Findings), func(f reports.Finding) bool { return f.Severity == reports.Warning })
+}
+
+// late and intermittent tell the warnings that say nothing against the statement: what
+// was missing came in a second run.
+func late(c reports.Check) bool { return c.Verdict == reports.Warn && c.Confirmation == "late" }
+func intermittent(c reports.Check) bool {
+	return c.Verdict == reports.Warn && c.Confirmation == "intermittent"
 }
 
 func allChecks(t *testing.T) []shard.Check {

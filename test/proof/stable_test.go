@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +22,8 @@ const stableRuns = 10
 
 // TestRunsAreStable judges a broker ten times, each time in another order: no verdict
 // and no observed choice may differ. MQTTCHECK_STABLE is all, for the reference broker and
-// mosquitto, or an address followed by the selectors to skip.
+// mosquitto, or an address followed by the selectors to skip. Ten more runs, while other
+// processes keep all processors busy, have to come to the same failures.
 func TestRunsAreStable(t *testing.T) {
 	asked := strings.Fields(os.Getenv("MQTTCHECK_STABLE"))
 	switch {
@@ -50,18 +53,55 @@ func TestRunsAreStable(t *testing.T) {
 	})
 }
 
-// sameEachTime runs the suite again and again and compares what it comes to.
+// sameEachTime runs the suite again and again, on a quiet machine and on a busy one.
 func sameEachTime(t *testing.T, c runner.Config) {
+	t.Helper()
+	t.Run("quiet", func(t *testing.T) { compareRuns(t, c, findingsOf, func(int) {}) })
+	t.Run("busy", func(t *testing.T) {
+		compareRuns(t, c, failuresOf, func(run int) {
+			if run == 1 { // the first is quiet, for the others to be compared with
+				keepProcessorsBusy(t)
+			}
+		})
+	})
+}
+
+// keepProcessorsBusy has a process spin on each, until the test or its process ends.
+func keepProcessorsBusy(t *testing.T) {
+	t.Helper()
+	for range runtime.NumCPU() {
+		spinner := exec.CommandContext(t.Context(), "sh", "-c", "while kill -0 $PPID; do :; done")
+		if err := spinner.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = spinner.Wait() }) // it is killed
+	}
+}
+
+// failuresOf returns the statements that fail.
+func failuresOf(result reports.Result) map[string]string {
+	found := map[string]string{}
+	for _, st := range result.Statements {
+		if st.Verdict == reports.Fail {
+			found["statement "+st.ID] = string(st.Verdict)
+		}
+	}
+	return found
+}
+
+// compareRuns compares something of the results of shuffled runs.
+func compareRuns(t *testing.T, c runner.Config, of func(reports.Result) map[string]string, before func(run int)) {
 	t.Helper()
 	seen := map[string]map[string][]string{} // what is compared, what it came to, in which runs
 	for i := range stableRuns {
 		run := strconv.Itoa(i + 1)
 		c.Shuffle, c.Seed = true, int64(i+1)
+		before(i)
 		result := judge(t, c)
 		if code := result.ExitCode(); code > 1 {
 			t.Fatalf("run %s: exit %d; inconclusive: %q", run, code, inconclusive(result))
 		}
-		for what, came := range findingsOf(result) {
+		for what, came := range of(result) {
 			if seen[what] == nil {
 				seen[what] = map[string][]string{}
 			}

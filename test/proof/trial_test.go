@@ -3,9 +3,7 @@ package proof
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,44 +21,57 @@ type trial struct {
 	evidence map[kill]string // what the check said
 	errors   []string        // of the suite itself
 	whole    bool            // it has met the whole suite
+
+	declined  bool // a run had no result
+	incidents []reports.Finding
 }
 
+// alsoViolated are statements that a defect does violate, and that a run charges or not as
+// its connections happen to fall. The matrix leaves them out.
+var alsoViolated = map[string][]string{
+	"retained-local-to-node": {
+		"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v311/MQTT-3.3.1-10", "v311/3.8.4-new-subscription-retained",
+		"v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-10", "v5/3.8.4-retained-for-new-subscription",
+	},
+	"empty-topic-to-everybody": {"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v5/4.13.1-other-sessions-unharmed"},
+}
+
+// violates tells whether a run may hold a statement against a defect.
+func violates(d core.Defect, key string) bool {
+	return slices.Contains(d.Breaks, key) || slices.Contains(alsoViolated[d.Name], key)
+}
+
+func (tr trial) incidental(k kill) bool {
+	return slices.Contains(alsoViolated[tr.defect.Name], k.statement)
+}
+
+// certain tells whether a run has to catch all that the defect declares.
+func certain(d core.Defect) bool { return d.Shows != core.Incident && d.Shows != core.Rare }
+
 // add takes in the result of a run with the defect.
-func (tr *trial) add(all []shard.Check, result reports.Result) {
-	if len(result.Statements) == 0 {
-		tr.errors = append(tr.errors, "the run has no result")
+func (tr *trial) add(result reports.Result, err error) {
+	if err != nil {
+		tr.declined = true
+		tr.errors = append(tr.errors, fmt.Sprintf("the run has no result: %v", err))
 	}
 	if tr.evidence == nil {
 		tr.evidence = map[kill]string{}
 	}
+	tr.incidents = append(tr.incidents, incidents(result)...)
 	for _, st := range result.Statements {
 		for _, c := range st.Checks {
-			k := kill{tr.defect.Name, st.ID, c.ID, c.Verdict, ""}
-			if k.ofFormat() && c.Source != "" {
-				k.seenIn = seenIn(all, st.Version(), c)
-			}
+			k := kill{tr.defect.Name, st.ID, c.ID, c.Verdict, c.SeenIn}
 			switch {
-			case c.Elsewhere, tr.kills.has(k):
+			case c.Elsewhere, tr.kills.has(k), intermittent(c):
+			case late(c) && !slices.Contains(tr.defect.Breaks, st.ID):
 			case c.Verdict == reports.Error:
 				tr.errors = append(tr.errors, fmt.Sprintf("%s: %s is an error: %s", st.ID, c.ID, c.Reason))
 			case c.Verdict == reports.Fail, c.Verdict == reports.Warn:
 				tr.kills = append(tr.kills, k)
-				tr.evidence[k] = fmt.Sprintf("%s (observed: %.200s)", c.Reason, c.Observed)
+				tr.evidence[k] = fmt.Sprintf("expected %.200s; observed %.200s", cmp.Or(c.Expected, c.Reason), c.Observed)
 			}
 		}
 	}
-}
-
-// seenIn returns the id of the check in which packet validation has seen its first
-// violation. A result has that check's source and name.
-func seenIn(all []shard.Check, version string, validation reports.Check) (id string) {
-	for _, c := range all {
-		name := strings.TrimPrefix(c.Name, reports.VersionName(c.Version)+" ")
-		if c.Source == validation.Source && strings.Contains(validation.Reason, strconv.Quote(name)) && (id == "" || c.Version == version) {
-			id = c.ID
-		}
-	}
-	return id
 }
 
 // catches tells whether a statement that the defect declares has the verdict of the
@@ -79,6 +90,9 @@ func (tr trial) catches(key string) bool {
 
 // missing returns the declared statements that were not caught.
 func (tr trial) missing() []string {
+	if !certain(tr.defect) {
+		return nil
+	}
 	return slices.DeleteFunc(slices.Clone(tr.defect.Breaks), tr.catches)
 }
 
@@ -89,9 +103,16 @@ func (tr trial) problems() []string {
 		problems = append(problems, fmt.Sprintf("missing: the checks of %s do not come out as declared", key))
 	}
 	for _, k := range tr.kills {
-		if !slices.Contains(tr.defect.Breaks, k.statement) {
-			problems = append(problems, fmt.Sprintf("surplus: %s is not declared, and %s is %s: %s", k.statement, k.check, k.verdict, tr.evidence[k]))
+		if !violates(tr.defect, k.statement) {
+			problems = append(problems, fmt.Sprintf("surplus: %s is not declared, and %s is %s: %s", k.statement, cmp.Or(k.seenIn, k.check), k.verdict, tr.evidence[k]))
 		}
+	}
+	named := slices.ContainsFunc(tr.incidents, func(f reports.Finding) bool { return len(f.Checks) > 0 })
+	switch {
+	case causesIncident(tr.defect) && !named:
+		problems = append(problems, "missing: no finding names a check after which the broker died or stalled")
+	case !causesIncident(tr.defect) && !tr.defect.HarmsOthers && len(tr.incidents) > 0:
+		problems = append(problems, "surplus: "+tr.incidents[0].Title)
 	}
 	return problems
 }
@@ -102,36 +123,22 @@ type prover struct {
 	all      []shard.Check
 	recorded map[string]kills // by defect
 	// run judges the reference broker with defects; without selectors by the whole suite.
-	run func(defects []core.Defect, selectors []string) reports.Result
+	run func(defects []core.Defect, selectors []string) (reports.Result, error)
 }
-
-// trialsAtATime is how many defects or bundles are tried beside each other. Much of a
-// trial is waiting.
-const trialsAtATime = 6
-
-// crossesClients names the defects by which what one client does harms another. Under
-// them a check can fail for what the check beside it does, so they meet one at a time.
-var crossesClients = regexp.MustCompile(`-(ends?|cuts)-others$|^(aliases-of-everybody|assigned-ids-alike|identifiers-for-5-only|sessions-mixed-up|will-of-another|will-of-the-last)$`)
 
 // fast is the pace of the whole proof: protocol seconds are shorter than real ones.
 var fast = runner.Config{Timeout: time.Second, Second: 250 * time.Millisecond}
 
 // newProver returns a prover whose runs have the timeout and second of pace.
 func newProver(t *testing.T, pace runner.Config) prover {
-	wholeSuites := make(chan bool, 2) // more would starve each other of CPU
-	run := func(defects []core.Defect, selectors []string) reports.Result {
+	run := func(defects []core.Defect, selectors []string) (reports.Result, error) {
+		defer admit(selectors)()
 		c := pace
-		c.Select, c.Procs = selectors, 1
-		if len(selectors) == 0 && !crossesClients.MatchString(defects[0].Name) {
-			c.Procs = 8
-			wholeSuites <- true
-			defer func() { <-wholeSuites }()
+		c.Select, c.Procs = selectors, procsFor(selectors)
+		if slices.ContainsFunc(defects, harmsOthers) {
+			c.Procs = 1
 		}
-		var names []string
-		for _, d := range defects {
-			names = append(names, d.Name)
-		}
-		return judgeEmbedded(t, c, names, nil)
+		return attemptWith(t, c, defects, nil)
 	}
 	return prover{t, allChecks(t), readMatrix(t).byDefect(), run}
 }
@@ -143,11 +150,11 @@ func (p prover) try(tr *trial, selectors []string) {
 	}
 	tr.whole = len(selectors) == 0
 	alone := []core.Defect{tr.defect}
-	result := p.run(alone, selectors)
-	tr.add(p.all, result)
+	result, err := p.run(alone, selectors)
+	tr.add(result, err)
 	if again := slices.DeleteFunc(inconclusive(result), func(id string) bool { return !p.awaited(*tr, id) }); len(again) > 0 {
 		p.t.Logf("%s: run again, since they were inconclusive: %q", tr.defect.Name, again)
-		tr.add(p.all, p.run(alone, again))
+		tr.add(p.run(alone, again))
 	}
 }
 
@@ -166,8 +173,8 @@ func (p prover) awaited(tr trial, id string) bool {
 func (p prover) own(d core.Defect) []string {
 	selectors := slices.Clone(d.Breaks)
 	for _, k := range p.recorded[d.Name] {
-		if !k.ofFormat() || k.seenIn != "" {
-			selectors = append(selectors, cmp.Or(k.seenIn, k.check))
+		if id := cmp.Or(k.seenIn, k.check); slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.ID == id }) {
+			selectors = append(selectors, id)
 		}
 	}
 	return selectors
@@ -200,11 +207,11 @@ func (p prover) lost(tr trial) kills {
 func TestASurplusFailureIsNotRetriedAway(t *testing.T) {
 	const own, other = "v5/MQTT-3.12.4-1", "v5/MQTT-3.3.1-1"
 	var runs [][]string
-	run := func(_ []core.Defect, selectors []string) reports.Result {
+	run := func(_ []core.Defect, selectors []string) (reports.Result, error) {
 		if runs = append(runs, selectors); len(runs) > 1 {
-			return resultOf(map[string]reports.Verdict{own: reports.Fail, other: reports.Pass})
+			return resultOf(map[string]reports.Verdict{own: reports.Fail, other: reports.Pass}), nil
 		}
-		return resultOf(map[string]reports.Verdict{own: reports.Inconclusive, other: reports.Fail})
+		return resultOf(map[string]reports.Verdict{own: reports.Inconclusive, other: reports.Fail}), nil
 	}
 	p := prover{t: t, all: checksOf(own, other), run: run}
 	tr := trial{defect: core.Defect{Name: "d", Breaks: []string{own}}}
@@ -216,6 +223,39 @@ func TestASurplusFailureIsNotRetriedAway(t *testing.T) {
 	}
 	if got := tr.problems(); len(got) != 1 || !strings.HasPrefix(got[0], "surplus: "+other) {
 		t.Errorf("problems: %q, want the failure of %s", got, other)
+	}
+}
+
+func TestWhatATrialCounts(t *testing.T) {
+	const own, other = "v5/MQTT-3.12.4-1", "v5/MQTT-3.3.1-1"
+	warning := func(key, confirmation string) reports.Result {
+		r := resultOf(map[string]reports.Verdict{key: reports.Warn})
+		r.Statements[0].Checks[0].Confirmation = confirmation
+		return r
+	}
+	death := func(checks ...string) reports.Result {
+		return reports.Result{Findings: []reports.Finding{{Title: "died", Severity: reports.Critical, Checks: checks}}}
+	}
+	for _, tc := range []struct {
+		name, shows string
+		result      reports.Result
+		want        string
+	}{
+		{"an intermittent warning kills nothing", core.Warn, warning(own, "intermittent"), "missing"},
+		{"a late one of the declared statement does", core.Warn, warning(own, "late"), ""},
+		{"a late one of another accuses nobody", core.Rare, warning(other, "late"), ""},
+		{"a confirmed one does", core.Rare, warning(other, "confirmed"), "surplus"},
+		{"a death names its check", core.Incident, death(idOf(own)), ""},
+		{"a death without a check is not enough", core.Incident, death(), "missing"},
+		{"other defects cause no death", core.Rare, death(idOf(own)), "surplus"},
+	} {
+		tr := trial{defect: core.Defect{Name: "d", Breaks: []string{own}, Shows: tc.shows}}
+
+		tr.add(tc.result, nil)
+
+		if got, _, _ := strings.Cut(strings.Join(tr.problems(), ""), ":"); got != tc.want {
+			t.Errorf("%s: problems %q, want %q", tc.name, tr.problems(), tc.want)
+		}
 	}
 }
 
