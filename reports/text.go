@@ -206,7 +206,7 @@ func (t *textReport) statement(s Statement) {
 	t.field("  Requirement  ", 15, visibleLines(s.Summary), "")
 	shown := 0
 	for _, c := range worstFirst(s.Checks) {
-		if c.Verdict == Pass || c.Verdict == Info || c.Known || shown == maxChecks {
+		if c.Verdict == Pass || c.Verdict == Info || c.Known || shown == maxChecks || c.Elsewhere && shown > 0 {
 			continue
 		}
 		shown++
