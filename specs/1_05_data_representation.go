@@ -56,7 +56,7 @@ func dataRepresentation(b *probe.Broker, v version) {
 				pub.Publish(wire.Publish{Topic: marked, QoS: 1, Payload: "marked"})
 
 				Expect(with.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Topic", marked)), "the Topic Name arrives with U+FEFF")
-				Expect(without.DeliveredBefore(pub.Sentinel(plain+"/", 1))).To(BeEmpty(), "a filter without U+FEFF does not match")
+				Expect(scenario.Collect(without, scenario.After(pub, plain+"/", 1))).To(BeEmpty(), "a filter without U+FEFF does not match")
 			})
 
 		It("takes U+FEFF for a character like any other at the beginning", v.ID(v.section("1.5.3", "1.5.4"), "bom-at-start"),
@@ -134,7 +134,7 @@ func unusualStrings(b *probe.Broker, v version) {
 		a := pub.Answer(wire.PUBACK)
 		pub.LetPassOn(b.Timeout)
 		what := scenario.Observed{Choice: "discarded", Text: "is taken, and not passed on"}
-		switch passed := sub.DeliveredBefore(b.Connect("end").Sentinel(topic+"/end", 1)); {
+		switch passed := scenario.Collect(sub, scenario.After(b.Connect("end"), topic+"/end", 1)); {
 		case len(passed) > 0 && passed[0].Topic == topic+"/a\x01b":
 			what = scenario.Observed{Choice: "forwarded", Text: "is passed on as it is"}
 		case len(passed) > 0:

@@ -225,6 +225,6 @@ func sharedByCommands(b *probe.Broker) {
 			return
 		}
 		probe.Warns(key).Expect(done).To(probe.BePacket(HaveField("Code", byte(0))), "the publication is completed")
-		probe.Warns(key).Expect(scenario.Collected(sub, pub.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+		probe.Warns(key).Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
 	})
 }

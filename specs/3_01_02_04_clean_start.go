@@ -35,7 +35,7 @@ func cleanStart(b *probe.Broker, v version) {
 			again.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
 
 			Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "PUBREL is answered")
-			Expect(scenario.Collected(sub, b.Connect("end").Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "the message comes, and once")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("end"), topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the message comes, and once")
 		})
 	})
 
@@ -118,7 +118,7 @@ func cleanSession(b *probe.Broker, v version) {
 
 		end := pub.SentinelAside(clean) // by then all nodes know of the new Session
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "new"})
-		Expect(clean.DeliveredBefore(end)).To(BeEmpty(), "neither the queue nor the subscription is left")
+		Expect(scenario.Collect(clean, scenario.UpTo(end))).To(BeEmpty(), "neither the queue nor the subscription is left")
 	})
 
 	if !v.is5() {
@@ -139,7 +139,7 @@ func cleanSession(b *probe.Broker, v version) {
 
 				end := pub.SentinelAside(later) // by then all nodes know of the new Session
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-				Expect(later.DeliveredBefore(end)).To(BeEmpty(), "no subscription is left")
+				Expect(scenario.Collect(later, scenario.UpTo(end))).To(BeEmpty(), "no subscription is left")
 			})
 		}
 	}

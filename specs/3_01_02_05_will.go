@@ -60,7 +60,7 @@ func willPublished(b *probe.Broker, v version) {
 		c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
 		c.Ping()
 
-		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the client is still there")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the client is still there")
 		c.Drop()
 		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published at the end")
 	})
@@ -75,7 +75,7 @@ func willDropped(b *probe.Broker, v version) {
 
 		b.Connect("second", probe.ID(id)).Drop()
 
-		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "no second will")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "no second will")
 	})
 
 	It("of a connection that ended with DISCONNECT is not left for the next one", v.ID("3.1.2", "discarded-will-not-inherited"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
@@ -85,7 +85,7 @@ func willDropped(b *probe.Broker, v version) {
 
 		b.Connect("second", probe.ID(id)).Drop()
 
-		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the will was discarded")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the will was discarded")
 	})
 
 	if !v.is5() {
@@ -100,7 +100,7 @@ func willDropped(b *probe.Broker, v version) {
 
 			c.Drop()
 
-			Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic+"/will", 1))).To(BeEmpty(), "nothing is published in its name")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic+"/will", 1))).To(BeEmpty(), "nothing is published in its name")
 		})
 	}
 }
@@ -109,13 +109,13 @@ func willRetain(b *probe.Broker, v version) {
 	It("with Will Retain 0 is not retained, and leaves the retained message alone", v.ID("3.1.2", "will-not-retained"), v.Statement("v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"), func() {
 		b.Lacking("retain")
 		topic := b.Topic("will")
-		scenario.Settled(b, b.Connect("pub"), scenario.Retained(topic, 1, "before"))
+		scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, "before"))
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		scenario.AwaitNext(sub, "before")
 		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Drop()
 		Expect(scenario.AwaitPayload(sub, "gone")).To(HaveField("Retain", false))
 
-		Expect(scenario.DistinctPayloads(scenario.Welcomed(b, topic, topic, 1))).To(HaveExactElements("before"), "only what was retained before")
+		Expect(scenario.DistinctPayloads(scenario.RetainedOn(b, 1, topic))).To(HaveExactElements("before"), "only what was retained before")
 	})
 
 	It("with Will Retain 1 is retained", v.ID("3.1.2", "will-retained"), v.Statement("v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"), func() {
@@ -124,7 +124,7 @@ func willRetain(b *probe.Broker, v version) {
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone")})).Drop()
 		scenario.AwaitNext(sub, "gone")
-		scenario.Findable(b, scenario.Retained(topic, 1, "gone"))
+		scenario.AwaitStored(b, scenario.Retained(topic, 1, "gone"))
 
 		later := b.Connect("later").Subscribe(topic, 1)
 
@@ -167,7 +167,7 @@ func willOfItsOwn(b *probe.Broker, v version) {
 		a := scenario.AwaitWill(b, sub, 0)
 		Expect(a).To(probe.BePacket(HaveField("Payload", "of the first")), "the will of the client that has gone")
 		sub.Acknowledge(a.Publish())
-		early := sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))
+		early := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
 		Expect(early).NotTo(ContainElement(HaveField("Payload", "of the second")), "the other client is still there")
 		second.Drop()
 		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "of the second")), "and then that of the other")
@@ -240,7 +240,7 @@ func willOfSession(b *probe.Broker, v version) {
 		b.Connect("second", probe.ID(id), probe.Persistent).Drop()
 		b.Connect("third", probe.ID(id), probe.Persistent)
 
-		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the will was discarded")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the will was discarded")
 	})
 }
 
@@ -257,7 +257,7 @@ func willRefused(b *probe.Broker, v version) {
 			p.ClientID, p.CleanStart = "", false
 		}
 		scenario.RejectedWithWill(b, p)
-		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "a client that is refused has no will")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "a client that is refused has no will")
 	})
 
 	It("stores no will of a client whose password is wrong", v.ID("3.1.2", "no-will-after-wrong-password"), v.Statement(keys...), func() {
@@ -265,7 +265,7 @@ func willRefused(b *probe.Broker, v version) {
 		topic, known := b.Topic("will"), probe.Credentials(b.Users.Username, b.Users.Password)
 		sub := guarded.Connect("sub", known).Subscribe(topic, 1)
 		scenario.RejectedWithWill(guarded, guarded.ConnectPacket(scenario.WithWill(topic), probe.Credentials(b.Users.Username, "wrong")))
-		Expect(sub.DeliveredBefore(guarded.Connect("pub", known).Sentinel(topic, 1))).To(BeEmpty(), "a client that is refused has no will")
+		Expect(scenario.Collect(sub, scenario.After(guarded.Connect("pub", known), topic, 1))).To(BeEmpty(), "a client that is refused has no will")
 	})
 }
 
@@ -285,7 +285,7 @@ func willAfterRestart(b *probe.Broker, v version) {
 
 		again := b.Connect("again", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 
-		what := scenario.Either(len(again.DeliveredBefore(b.Connect("end").Sentinel(topic, 1))) > 0, scenario.Observed{Choice: "published", Text: "is published"}, scenario.Observed{Choice: "not-published", Text: "is not published"})
+		what := scenario.Either(len(scenario.Collect(again, scenario.After(b.Connect("end"), topic, 1))) > 0, scenario.Observed{Choice: "published", Text: "is published"}, scenario.Observed{Choice: "not-published", Text: "is not published"})
 		probe.ObserveChoice(v.key(keys...), what.Choice, "the will of a client that was connected %s", what)
 	})
 }

@@ -52,7 +52,7 @@ func exactSize(b *probe.Broker, v version) {
 				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.Filler(n)})
 			}
 
-			got := scenario.Collected(sub, pub.Sentinel(topic, qos), 1)
+			got := scenario.Collect(sub, scenario.After(pub, topic, qos), scenario.AtLeast(1))
 
 			scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
 			judge := probe.For(arrives)
@@ -77,7 +77,7 @@ func exactSize(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: scenario.Filler(n + i)})
 		}
 
-		sub.DeliveredBefore(pub.Sentinel(topic, 1))
+		scenario.Collect(sub, scenario.After(pub, topic, 1))
 
 		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
 	})
@@ -96,7 +96,7 @@ func exactSize(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: fmt.Sprintf("%s/%d", topic, i), QoS: 1, Payload: scenario.Filler(n + i)})
 		}
 
-		sub.DeliveredBefore(end)
+		scenario.Collect(sub, scenario.UpTo(end))
 
 		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
 		if !slices.ContainsFunc(scenario.Delivered(sub), func(p wire.Publish) bool { return p.Properties.Number(wire.TopicAlias, 0) > 0 }) {
@@ -158,7 +158,7 @@ func largeMessages(b *probe.Broker, v version) {
 			again := b.Connect("again", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
 			again.LetPassOn(b.Timeout) // a server that closes for the message may still pass the sentinel on
 
-			got := scenario.Distinct(again, pub.Sentinel(topic, qos), 2)
+			got := scenario.DistinctPayloads(scenario.Collect(again, scenario.After(pub, topic, qos), scenario.Distinct(2)))
 			scenario.ExpectWithinPacketSize(again, scenario.SmallPacketLimit)
 			got = slices.DeleteFunc(got, func(payload string) bool { return payload != "before" && payload != "behind" })
 			if len(got) == 0 {
@@ -172,15 +172,15 @@ func largeMessages(b *probe.Broker, v version) {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		large := beyond(pub, b.Connect("measures").Subscribe(topic+"/a", 1), topic+"/a", 1)
-		scenario.Keeps(b, pub, scenario.Retained(topic+"/a", 1, large), scenario.Retained(topic+"/b", 1, scenario.SmallPayload))
+		scenario.Barrier(b, pub, scenario.Retained(topic+"/a", 1, large), scenario.Retained(topic+"/b", 1, scenario.SmallPayload))
 
 		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
 
 		// No order binds what is retained to a sentinel.
-		got := scenario.ReadOn(sub, nil, func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), scenario.SmallPayload) })
+		got := scenario.Collect(sub, scenario.Until(func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), scenario.SmallPayload) }))
 		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
 		probe.For("v5/MQTT-3.1.2-25").Expect(scenario.Payloads(got)).To(ContainElement(scenario.SmallPayload), "the other one comes")
-		sub.DeliveredBefore(pub.Sentinel(topic+"/b", 1))
+		scenario.Collect(sub, scenario.After(pub, topic+"/b", 1))
 		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
 	})
 
@@ -195,7 +195,7 @@ func largeMessages(b *probe.Broker, v version) {
 
 			again := b.Connect("again", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
 
-			again.DeliveredBefore(pub.Sentinel(topic, qos))
+			scenario.Collect(again, scenario.After(pub, topic, qos))
 			scenario.ExpectWithinPacketSize(again, scenario.SmallPacketLimit)
 		})
 	}
@@ -295,12 +295,12 @@ func discarded(b *probe.Broker, v version) {
 				first = b.Connect("second", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
 				first.Ping() // a server that closes for the message may still pass the sentinel on
 			}
-			first.DeliveredBefore(pub.Sentinel(topic, 1))
+			scenario.Collect(first, scenario.After(pub, topic, 1))
 			first.Disconnect()
 
 			again := scenario.Resume(b, "again", id)
 
-			Expect(again.DeliveredBefore(pub.Sentinel(topic, 1))).NotTo(ContainElement(HaveField("Payload", largePayload)), "what was discarded does not come on a connection without the limit")
+			Expect(scenario.Collect(again, scenario.After(pub, topic, 1))).NotTo(ContainElement(HaveField("Payload", largePayload)), "what was discarded does not come on a connection without the limit")
 		})
 	}
 
@@ -319,7 +319,7 @@ func discarded(b *probe.Broker, v version) {
 	It("leaves a retained message that is too large where it is", v.ID("3.1.2", "oversized-stays-retained"), v.Statement(done), func() {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
-		scenario.Keeps(b, pub, scenario.Retained(topic, 1, largePayload))
+		scenario.Barrier(b, pub, scenario.Retained(topic, 1, largePayload))
 		b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1).LetPassOn(b.Timeout) // some hold PINGRESP back behind what they discard
 
 		Expect(b.Connect("other").Subscribe(topic, 1).Arrival()).To(probe.BePacket(HaveField("Payload", largePayload)), "it is discarded for one client")
@@ -338,7 +338,7 @@ func sharedTooLarge(b *probe.Broker, v version) {
 		for range all {
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: largePayload})
 		}
-		got := len(other.DeliveredBefore(pub.SentinelAside(other)))
+		got := len(scenario.Collect(other, scenario.Aside(pub)))
 		member.Ping()
 		switch {
 		case got == all:

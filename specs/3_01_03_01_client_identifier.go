@@ -26,7 +26,7 @@ func clientIdentifier(b *probe.Broker, v version) {
 			whole := true
 			for _, session := range []struct{ id, want string }{{one, "for one"}, {two, "for two"}} {
 				again := scenario.Resume(b, session.want, session.id)
-				got := scenario.Collected(again, pub.SentinelAside(again), 1)
+				got := scenario.Collect(again, scenario.Aside(pub), scenario.AtLeast(1))
 				Expect(got).NotTo(ContainElement(HaveField("Payload", Not(Equal(session.want)))), "nothing of another Session comes")
 				whole = whole && len(got) > 0
 			}
@@ -151,7 +151,7 @@ func assignedIDs(b *probe.Broker, v version) {
 
 		b.Connect("newer", probe.ID(id))
 
-		Expect(older).To(probe.BeEnded(3*b.Timeout), "a client that connects with the assigned Client Identifier takes the connection over")
+		Expect(older).To(probe.BeEnded(scenario.TakeoverWait(b)), "a client that connects with the assigned Client Identifier takes the connection over")
 	})
 }
 

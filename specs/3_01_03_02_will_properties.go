@@ -51,7 +51,7 @@ func willDelayed(b *probe.Broker, v version) {
 		Expect(a.At.Sub(start)).To(BeNumerically(">", b.Seconds(0.9)), "the will waits for two seconds")
 		sub.Acknowledge(a.Publish())
 		again.Drop()
-		once := sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))
+		once := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
 		probe.For("v5/MQTT-3.1.2-10").Expect(once).To(BeEmpty(), "a will is published once")
 	})
 
@@ -61,7 +61,7 @@ func willDelayed(b *probe.Broker, v version) {
 		scenario.StoredSession(b, 1, b.ClientID(), topic+"/none", scenario.WithWill(topic, scenario.WillDelay(2))).Disconnect()
 		scenario.Sleep(b, 2.7)
 
-		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "DISCONNECT has discarded the will")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "DISCONNECT has discarded the will")
 	})
 }
 
@@ -77,10 +77,10 @@ func willCancelled(b *probe.Broker, v version) {
 
 		scenario.Sleep(b, 2.7)
 		pub := b.Connect("pub")
-		Expect(sub.DeliveredBefore(pub.Sentinel(topic, 1))).To(BeEmpty(), "the client has come back in time")
+		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "the client has come back in time")
 		again.Disconnect()
 		scenario.Settle(b)
-		Expect(sub.DeliveredBefore(pub.Sentinel(topic, 1))).To(BeEmpty(), "nor does the will come when the client, which has no other, leaves by DISCONNECT")
+		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "nor does the will come when the client, which has no other, leaves by DISCONNECT")
 	})
 
 	taken := "v5/3.1.3.2.2-no-will-on-takeover-with-delay"
@@ -91,7 +91,7 @@ func willCancelled(b *probe.Broker, v version) {
 		scenario.ResumeBeforeWill(b, id, time.Now())
 
 		scenario.Sleep(b, 2.7)
-		got := sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))
+		got := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
 		probe.Advice(taken).Expect(got).To(BeEmpty(), "the Session continues on the new connection") // only a comment in 3.1.3.2.2 says so
 		probe.For(returned).Expect(got).To(BeEmpty(), "the client is back before the delay is over")
 	})
@@ -129,7 +129,7 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 		if !scenario.AwaitWill(b, sub, 1).Came {
 			probe.Inconclusive("the will does not come")
 		}
-		scenario.Findable(b, scenario.Retained(topic, 1, "gone"))
+		scenario.AwaitStored(b, scenario.Retained(topic, 1, "gone"))
 
 		later := b.Connect("later").Subscribe(topic, 1)
 
@@ -157,7 +157,7 @@ func willExpiryStartsOnPublication(b *probe.Broker, v version) {
 			Properties: wire.Properties{scenario.MessageExpiry(60), {ID: wire.WillDelayInterval, Int: delay}}}))
 		start := time.Now()
 		c.Drop()
-		a := sub.Within(b.Seconds(delay+scenario.LateSeconds)+b.Timeout, wire.PUBLISH)
+		a := sub.Within(scenario.LateWait(b, delay), wire.PUBLISH)
 		if !a.Came {
 			probe.Inconclusive("the will has not come: %s", a.GomegaString())
 		}
@@ -224,6 +224,6 @@ func resumeDuringWillDelay(b *probe.Broker) {
 		}
 		sub.Acknowledge(a.Publish())
 		scenario.Resume(b, "again", id).Disconnect()
-		Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "the will is published once")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the will is published once")
 	})
 }

@@ -108,7 +108,7 @@ func validConnect(b *probe.Broker, v version) {
 		}
 		Expect(c.Answer(wire.SUBACK, wire.PUBACK)).NotTo(probe.BePacket(Not(BeNil())), "nothing sent after it is answered")
 		pub := b.Connect("pub")
-		Expect(sub.DeliveredBefore(pub.Sentinel(topic, 1))).To(BeEmpty(), "nothing sent after it is acted on")
+		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "nothing sent after it is acted on")
 	})
 }
 
@@ -121,7 +121,7 @@ func takeOver(b *probe.Broker, v version) {
 
 		newer := b.Connect("newer", probe.ID(id))
 
-		Expect(older).To(probe.BeEnded(3*b.Timeout), "the older connection is ended")
+		Expect(older).To(probe.BeEnded(scenario.TakeoverWait(b)), "the older connection is ended")
 		Expect(newer).To(probe.BeAlive(), "the newer connection works")
 	})
 
@@ -136,7 +136,7 @@ func takeOver(b *probe.Broker, v version) {
 		clean := b.Connect("clean", probe.ID(id))
 		end := pub.SentinelAside(clean) // by then all nodes know of the new Session
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-		Expect(clean.DeliveredBefore(end)).To(BeEmpty(), "the subscription is gone")
+		Expect(scenario.Collect(clean, scenario.UpTo(end))).To(BeEmpty(), "the subscription is gone")
 	})
 
 	// In MQTT 5.0 it is the order of the steps in 3.1.4 that says so.
@@ -149,7 +149,7 @@ func takeOver(b *probe.Broker, v version) {
 
 		newer, ack := scenario.ConnectWithConnack(b, "newer", probe.ID(id), probe.Persistent)
 
-		if ended, _ := probe.BeEnded(3 * b.Timeout).Match(older); !ended {
+		if ended, _ := probe.BeEnded(scenario.TakeoverWait(b)).Match(older); !ended {
 			probe.Inconclusive("the older connection has not ended")
 		}
 		judge := probe.For(ends)

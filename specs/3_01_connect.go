@@ -59,7 +59,7 @@ func firstPacket(b *probe.Broker, v version) {
 			detected.Expect(early).To(probe.BeClosed(), c.what+" before CONNECT closes the connection")
 			probe.For(v.key("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1")).Expect(early.History()).NotTo(
 				ContainElement(HaveField("Type", BeElementOf(wire.PUBACK, wire.SUBACK, wire.PINGRESP))), "it is not answered")
-			detected.Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "it is not acted on")
+			detected.Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "it is not acted on")
 		})
 	}
 }

@@ -39,23 +39,20 @@ func retain(b *probe.Broker, v version) {
 				for _, t := range want {
 					messages = append(messages, scenario.Retained(t, 1, t))
 				}
-				scenario.Settled(b, pub, messages...)
+				scenario.Barrier(b, pub, messages...)
 				c := b.Connect("later").Subscribe(topic+filter, 1)
-				Expect(scenario.FirstTaken(c, len(want))).To(ConsistOf(want), "the filter matches all of them")
+				Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.Distinct(len(want))))).To(ConsistOf(want), "the filter matches all of them")
 			})
 		}
 
 		It("1 lets # find a message", v.ID("3.3.1", "retained-root-wildcard"), Serial, v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
 			topic := b.Topic()
 			// The subscription is at QoS 0, where each message comes at most once.
-			stores := scenario.Settled(b, b.Connect("pub"), scenario.Retained(topic, 1, topic), scenario.Retained(topic+"/2", 1, topic), scenario.Retained(topic+"/3", 1, topic))
+			scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, topic), scenario.Retained(topic+"/2", 1, topic), scenario.Retained(topic+"/3", 1, topic))
 			c := b.Connect("later")
 			c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: "#"}}})
 
-			a := c.WithinWhere(b.Timeout/8, scenario.HasPayload(topic), wire.PUBLISH)
-			if !a.Came && stores { // else it has had the time that it is due
-				a = c.AnswerWhere(scenario.HasPayload(topic), wire.PUBLISH)
-			}
+			a := c.AnswerWhere(scenario.HasPayload(topic), wire.PUBLISH)
 			Expect(scenario.AmongForeign(c, a)).To(probe.BeA(wire.PUBLISH), "# matches it")
 		})
 
@@ -63,7 +60,7 @@ func retain(b *probe.Broker, v version) {
 			const n = 150
 			topic, pub := b.Topic(), b.Connect("pub")
 			last := fmt.Sprintf("%s/%d", topic, n-1)
-			looks := scenario.Observer(b, last)
+			observer := scenario.Observer(b, last)
 			at := min(25, int(pub.Limit(wire.ReceiveMaximum, 65535))) // in one write
 			for first := 0; first < n; first += at {
 				var packets []wire.Packet
@@ -77,10 +74,10 @@ func retain(b *probe.Broker, v version) {
 					}
 				}
 			}
-			scenario.Sees(b, looks, fmt.Sprint(n-1))
-			scenario.Findable(b, scenario.Retained(last, 1, fmt.Sprint(n-1)))
+			scenario.AwaitRouted(b, observer, fmt.Sprint(n-1))
+			scenario.RequireStored(b, scenario.Retained(last, 1, fmt.Sprint(n-1)))
 			c := b.Connect("later").Subscribe(topic+"/+", 1)
-			got := len(scenario.FirstTaken(c, n))
+			got := len(scenario.DistinctPayloads(scenario.Collect(c, scenario.Distinct(n))))
 			judge := probe.For
 			if got >= minimumQueue {
 				judge = probe.Warns
@@ -91,7 +88,7 @@ func retain(b *probe.Broker, v version) {
 		for _, qos := range []byte{0, 1} {
 			It("1 lets a wildcard find messages at no more than the granted QoS "+scenario.Digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
 				topic, pub := b.Topic(), b.Connect("pub")
-				scenario.Settled(b, pub, scenario.Retained(topic+"/one", 1, "one"), scenario.Retained(topic+"/two", 2, "two"))
+				scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "one"), scenario.Retained(topic+"/two", 2, "two"))
 				c := b.Connect("later").Subscribe(topic+"/+", qos)
 				for range 2 {
 					p := c.Delivery()
@@ -123,7 +120,7 @@ func retain(b *probe.Broker, v version) {
 			for i := range many {
 				messages = append(messages, scenario.Retained(fmt.Sprintf("%s/%d", topic, i), 1, fmt.Sprint(i)))
 			}
-			scenario.Keeps(b, b.Connect("pub"), messages...)
+			scenario.Barrier(b, b.Connect("pub"), messages...)
 			options := []probe.Option{}
 			if v.is5() {
 				options = append(options, scenario.WithReceiveMaximum(3))
@@ -163,8 +160,8 @@ func retainStored(b *probe.Broker, v version) {
 		}
 		topic, pub := b.Topic(), b.Connect("pub")
 		for _, qos := range []byte{1, 2} {
-			scenario.Settled(b, pub, scenario.Retained(topic, qos, "kept at "+scenario.Digit(qos)))
-			got := scenario.WelcomedAt(b, topic, 2, topic, 1)
+			scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, qos, "kept at "+scenario.Digit(qos)))
+			got := scenario.RetainedFor(b, 1, topic, wire.Subscription{Filter: topic, QoS: 2})
 			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept at "+scenario.Digit(qos)), "the message is stored")
 			if !v.is5() { // there it is the matter of [v5/MQTT-3.8.4-8]
 				Expect(got).To(ContainElement(HaveField("QoS", qos)), "the message comes at the QoS it was published with")
@@ -175,9 +172,9 @@ func retainStored(b *probe.Broker, v version) {
 
 	It("gives a new subscription the last message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
-		scenario.Settled(b, pub, scenario.Retained(topic+"/one", 1, "A"), scenario.Retained(topic+"/one", 1, "B"), scenario.Retained(topic+"/two", 1, "C"))
+		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic+"/one", 1, "A"), scenario.Retained(topic+"/one", 1, "B"), scenario.Retained(topic+"/two", 1, "C"))
 
-		got := scenario.Welcomed(b, topic+"/+", topic+"/end", 2)
+		got := scenario.RetainedFor(b, 2, topic+"/end", wire.Subscription{Filter: topic + "/+", QoS: 1})
 
 		Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("B", "C"), "the last of each topic")
 	})
@@ -187,10 +184,10 @@ func retainStored(b *probe.Broker, v version) {
 	}
 	It("at QoS 0 displaces the message that was there", v.ID("3.3.1", "retained-replaced-by-qos0"), v.Statement("v311/MQTT-3.3.1-7"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
-		scenario.KeptRetained(b, topic)
-		scenario.Settled(b, pub, scenario.Retained(topic, 0, "new"))
+		scenario.StoreRetained(b, topic)
+		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, 0, "new"))
 
-		Expect(scenario.Welcome(b, topic, 1, topic)).NotTo(ContainElement(HaveField("Payload", topic)), "the old message is gone")
+		Expect(scenario.RetainedOn(b, 0, topic)).NotTo(ContainElement(HaveField("Payload", topic)), "the old message is gone")
 	})
 }
 
@@ -199,10 +196,10 @@ func retainFlag(b *probe.Broker, v version) {
 		name := map[bool]string{false: "an exact filter", true: "a wildcard"}[wild]
 		It("is 1 on what a new subscription with "+name+" brings", v.ID("3.3.1", "retain-set-on-subscribe", scenario.Either(wild, "wildcard", "exact")), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
-			scenario.Settled(b, pub, scenario.Retained(topic+"/one", 1, "A"))
+			scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "A"))
 			filter := topic + "/one"
 			if wild {
-				scenario.Settled(b, pub, scenario.Retained(topic+"/two", 2, "B"))
+				scenario.Barrier(b, pub, scenario.Retained(topic+"/two", 2, "B"))
 				filter = topic + "/+"
 			}
 
@@ -233,7 +230,7 @@ func retainFlag(b *probe.Broker, v version) {
 	}
 	It("is 1 on nothing that comes because a Session is resumed", v.ID("3.3.1", "no-retain-flag-on-resume"), v.Statement("v311/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
-		scenario.KeptRetained(b, topic)
+		scenario.StoreRetained(b, topic)
 		c, resume := scenario.Offline(b, topic, 1)
 		scenario.AwaitNext(c, topic)
 		c.Ping() // it has PUBACK
@@ -241,7 +238,7 @@ func retainFlag(b *probe.Broker, v version) {
 
 		again := resume("again")
 
-		got := append(again.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1)), scenario.AfterPing(again)...)
+		got := append(scenario.Collect(again, scenario.After(b.Connect("pub"), topic, 1)), scenario.AfterPing(again)...)
 		Expect(got).NotTo(ContainElement(And(HaveField("Retain", true), HaveField("Dup", false))), "no SUBSCRIBE, no retained message")
 	})
 }
@@ -254,7 +251,7 @@ func retainRemoved(b *probe.Broker, v version) {
 		from, name := scenario.Publisher(b, c.other)
 		It("with an empty payload at QoS "+scenario.Digit(c.qos)+" deletes the message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"), func() {
 			topic, qos, pub := b.Topic(), c.qos, from().Connect("pub")
-			scenario.Settled(b, b.Connect("keeper"), scenario.Retained(topic, 1, "to be deleted"))
+			scenario.Barrier(b, b.Connect("keeper"), scenario.Retained(topic, 1, "to be deleted"))
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			scenario.AwaitNext(sub, "to be deleted")
 
@@ -289,9 +286,9 @@ func retainRemoved(b *probe.Broker, v version) {
 	It("with an empty payload is never stored", v.ID("3.3.1", "empty-retained-not-stored"), v.Statement("v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.PublishRetained(pub, topic+"/empty", 1, "")
-		scenario.Settled(b, pub, scenario.Retained(topic+"/other", 1, "other"))
+		scenario.Barrier(b, pub, scenario.Retained(topic+"/other", 1, "other"))
 
-		got := scenario.WelcomedOn(b, 1, topic+"/empty", topic+"/other")
+		got := scenario.RetainedOn(b, 1, topic+"/empty", topic+"/other")
 		Expect(scenario.Payloads(got)).To(ContainElement("other"), "the other message is stored")
 		// No order binds the two topics: the empty one may still be on its way.
 		Expect(scenario.OnlyRetained(got)).NotTo(ContainElement(HaveField("Payload", "")), "no empty message is stored")
@@ -300,13 +297,13 @@ func retainRemoved(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
 		It("that is 0 at QoS "+scenario.Digit(qos)+" leaves the store alone", v.ID("3.3.1", "non-retained-leaves-store", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
-			scenario.Settled(b, pub,
-				scenario.Retained(topic+"/one", 1, "kept"),
+			scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "kept"))
+			scenario.Barrier(b, pub,
 				wire.Publish{Topic: topic + "/one", QoS: qos, Payload: "passing"},
 				wire.Publish{Topic: topic + "/one", QoS: qos, Payload: ""},
 				wire.Publish{Topic: topic + "/two", QoS: qos, Payload: "passing"})
 
-			Expect(scenario.DistinctPayloads(scenario.WelcomedOn(b, 1, topic+"/two", topic+"/one"))).To(HaveExactElements("kept"), "neither replaced, nor removed, nor stored")
+			Expect(scenario.DistinctPayloads(scenario.RetainedOn(b, 1, topic+"/two", topic+"/one"))).To(HaveExactElements("kept"), "neither replaced, nor removed, nor stored")
 		})
 	}
 }
@@ -315,7 +312,7 @@ func deletedByAlias(b *probe.Broker, v version) {
 	It("with an empty payload deletes the message also where a Topic Alias names the topic", v.ID("3.3.1", "retained-deleted-by-topic-alias"), v.Statement("v5/MQTT-3.3.1-6"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
-		scenario.Keeps(b, pub, scenario.Retained(topic, 1, "to be deleted"))
+		scenario.Barrier(b, pub, scenario.Retained(topic, 1, "to be deleted"))
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		scenario.AwaitNext(sub, "to be deleted")
 		pub.Publish(scenario.AliasedPublish(topic, 1, "names the topic"))
@@ -335,8 +332,8 @@ func howLongRetained(b *probe.Broker, v version) {
 	It("tell whether a message at QoS 0 is retained", v.ID("3.3.1", "retained-qos0-stored"), v.Observation(light...), func() {
 		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
-		scenario.Settled(b, pub, scenario.Retained(topic, 0, "light"))
-		kept := scenario.Either(len(scenario.Welcome(b, topic, 1, topic)) > 0, scenario.Observed{Choice: "stored", Text: "is kept"}, scenario.Observed{Choice: "discarded", Text: "is dropped"})
+		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, 0, "light"))
+		kept := scenario.Either(len(scenario.RetainedOn(b, 0, topic)) > 0, scenario.Observed{Choice: "stored", Text: "is kept"}, scenario.Observed{Choice: "discarded", Text: "is dropped"})
 		probe.ObserveChoice(v.key(light...), kept.Choice, "a retained message at QoS 0 %s", kept)
 	})
 
@@ -345,11 +342,11 @@ func howLongRetained(b *probe.Broker, v version) {
 	}
 	It("keeps a message until a client deletes it", v.ID("3.3.1", "retained-until-deleted"), Timing, v.Statement("v311/4.1-retained-until-deleted"), func() {
 		topic := b.Topic()
-		scenario.KeptRetained(b, topic)
+		scenario.StoreRetained(b, topic)
 
 		b.Connect("clock").Within(b.Seconds(2.5), wire.PUBLISH)
 
-		probe.Warns("v311/4.1-retained-until-deleted").Expect(scenario.Welcomed(b, topic, topic, 1)).To(HaveExactElements(HaveField("Payload", topic)), "the message is still retained")
+		probe.Warns("v311/4.1-retained-until-deleted").Expect(scenario.RetainedOn(b, 1, topic)).To(HaveExactElements(HaveField("Payload", topic)), "the message is still retained")
 	})
 }
 

@@ -69,7 +69,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 			It(fmt.Sprintf("%d gives new subscriptions the retained messages that match, with %s", handling, f.What), v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(handling), f.ID), v.Statement(key), func() {
 				topic := b.Topic()
 				all := []string{topic + "/one", topic + "/two", topic + "/three"}
-				scenario.KeptRetained(b, all...)
+				scenario.StoreRetained(b, all...)
 				c, filters := b.Connect("client"), []string{}
 				for _, t := range all {
 					filters = append(filters, f.Matching(t))
@@ -84,7 +84,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 
 	It("1 takes an overlapping filter for a new subscription", v.ID("3.3.1", "retain-handling-1-overlap"), v.Statement("v5/MQTT-3.3.1-10"), func() {
 		topic := b.Topic()
-		scenario.KeptRetained(b, topic+"/one")
+		scenario.StoreRetained(b, topic+"/one")
 		c := b.Connect("client")
 		scenario.AwaitNext(c.Subscribe(topic+"/+", 1), topic+"/one")
 		c.SubscribeWith(scenario.SubscribeRetainHandling(topic+"/one", 1))
@@ -94,7 +94,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 	for _, f := range scenario.FilterForms {
 		It("2 brings no retained message, and what is published later, with "+f.What, v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(2), f.ID), v.Statement("v5/MQTT-3.3.1-11"), func() {
 			topic := b.Topic("one")
-			scenario.KeptRetained(b, topic)
+			scenario.StoreRetained(b, topic)
 			c, pub := b.Connect("client"), b.Connect("pub")
 			c.SubscribeWith(scenario.SubscribeRetainHandling(f.Matching(topic), 2))
 			scenario.ExpectNoRetained(c, pub, topic, "no retained message comes")
@@ -105,7 +105,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 
 	It("holds for each filter of a SUBSCRIBE by itself", v.ID("3.3.1", "retain-handling-per-filter"), v.Statement("v5/MQTT-3.3.1-11", "v5/MQTT-3.8.4-5"), func() {
 		topic := b.Topic()
-		scenario.KeptRetained(b, topic+"/a", topic+"/b", topic+"/c")
+		scenario.StoreRetained(b, topic+"/a", topic+"/b", topic+"/c")
 		c := b.Connect("client")
 		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{
 			{Filter: topic + "/a", QoS: 1}, {Filter: topic + "/b", QoS: 1, RetainHandling: 2}, {Filter: topic + "/c", QoS: 1}}})
@@ -125,7 +125,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 
 	It("has no effect when a Session is resumed", v.ID("3.3.1", "no-retained-on-resume"), v.Statement(only), func() {
 		topic := b.Topic()
-		scenario.KeptRetained(b, topic)
+		scenario.StoreRetained(b, topic)
 		c, resume := scenario.Offline(b, topic, 1)
 		scenario.AwaitNext(c, topic)
 		c.Disconnect()

@@ -24,7 +24,7 @@ func publishFlags(b *probe.Broker, v version) {
 			first.Drop()
 			open.Dup = true
 			scenario.Resume(b, "again", id).Publish(open)
-			got := scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)
+			got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
 			Expect(got).NotTo(BeEmpty(), "it is delivered, once or twice")
 			Expect(got).To(HaveEach(HaveField("Dup", false)), "no delivery is a repetition of the server's")
 		})
@@ -75,7 +75,7 @@ func dupFlag(b *probe.Broker, v version) {
 					pub.Publish(wire.Publish{Topic: topic, QoS: qos, Dup: true, Payload: "first"})
 
 					Expect(sub.Delivery()).To(And(HaveField("Payload", "first"), HaveField("Dup", false)))
-					Expect(sub.DeliveredBefore(pub.Sentinel(topic, qos))).NotTo(ContainElement(HaveField("Dup", true)), "nothing is sent again")
+					Expect(scenario.Collect(sub, scenario.After(pub, topic, qos))).NotTo(ContainElement(HaveField("Dup", true)), "nothing is sent again")
 				})
 		}
 
@@ -138,7 +138,7 @@ func qosBits(b *probe.Broker, v version) {
 
 			rejected := v.key("v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4")
 			probe.Reaction(rejected).Expect(pub).To(probe.BeClosed(), "QoS 3 closes the connection")
-			Expect(sub.DeliveredBefore(b.Connect("later").Sentinel(topic, 2))).To(BeEmpty(), "it is not delivered")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("later"), topic, 2))).To(BeEmpty(), "it is not delivered")
 			watch.Unharmed()
 		})
 }

@@ -49,10 +49,10 @@ func publishTopic(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
 		}
 
-		got := scenario.Collected(sub, pub.Sentinel(topic+"/a/b", 1), 1)
+		got := scenario.Collect(sub, scenario.After(pub, topic+"/a/b", 1), scenario.AtLeast(1))
 		Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("/a/b"), "only the topic that matches")
 		Expect(got).To(HaveEach(HaveField("Topic", HavePrefix(topic+"/a/"))), "the Topic Name matches the filter")
-		Expect(other.DeliveredBefore(pub.Sentinel(topic+"/other", 1))).To(BeEmpty(), "no message for another filter")
+		Expect(scenario.Collect(other, scenario.After(pub, topic+"/other", 1))).To(BeEmpty(), "no message for another filter")
 	})
 }
 

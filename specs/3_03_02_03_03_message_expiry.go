@@ -32,7 +32,7 @@ func messageExpiry(b *probe.Broker, v version) {
 			clock, came, due := b.Connect("clock"), 0, 1
 			for range 6 {
 				clock.Within(b.Seconds(0.3), wire.DISCONNECT)
-				for _, p := range scenario.Welcomed(b, topic, topic, due) {
+				for _, p := range scenario.RetainedOn(b, due, topic) {
 					came++
 					Expect(scenario.ExpiryIntervals(p)).To(HaveLen(1), "what is left of two seconds, 0 or 1 among them, comes with the message")
 				}
@@ -119,7 +119,7 @@ func expired(b *probe.Broker, v version) {
 			scenario.PublishShortAndLong(pub, wire.Publish{Topic: topic, QoS: qos})
 			scenario.Sleep(b, scenario.ExpiredSeconds)
 
-			scenario.ExpectExpired(scenario.Collected(resume("again"), pub.Sentinel(topic, qos), 1))
+			scenario.ExpectExpired(scenario.Collect(resume("again"), scenario.After(pub, topic, qos), scenario.AtLeast(1)))
 		})
 	}
 
@@ -150,7 +150,7 @@ func expired(b *probe.Broker, v version) {
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
 		again := resume("again")
-		got := again.DeliveredBefore(pub.SentinelAside(again))
+		got := scenario.Collect(again, scenario.Aside(pub))
 		if len(got) == 0 {
 			probe.Unsupported("the broker keeps nothing for a shared subscription whose members are absent")
 		}
@@ -161,18 +161,18 @@ func expired(b *probe.Broker, v version) {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()
-		looks := scenario.Observer(b, topic)
+		observer := scenario.Observer(b, topic)
 		for _, w := range []wire.Will{
 			{Payload: []byte("short"), Properties: wire.Properties{scenario.MessageExpiry(1)}},
 			{Payload: []byte("long"), Properties: wire.Properties{scenario.MessageExpiry(60)}},
 		} {
 			w.Topic, w.QoS = topic, 1
 			b.Connect("client", probe.WithWill(w)).Drop()
-			scenario.AwaitPayload(looks, string(w.Payload)) // a will lives from its publication, which may be late
+			scenario.AwaitPayload(observer, string(w.Payload)) // a will lives from its publication, which may be late
 		}
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
-		scenario.ExpectExpired(scenario.Collected(resume("again"), b.Connect("end").Sentinel(topic, 1), 1))
+		scenario.ExpectExpired(scenario.Collect(resume("again"), scenario.After(b.Connect("end"), topic, 1), scenario.AtLeast(1)))
 	})
 
 	It("that is over deletes a retained message", v.ID("3.3.2", "expired-retained"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
@@ -182,7 +182,7 @@ func expired(b *probe.Broker, v version) {
 		pub.Publish(wire.Publish{Topic: topic + "/long", QoS: 1, Retain: true, Payload: "long", Properties: wire.Properties{scenario.MessageExpiry(60)}})
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
-		scenario.ExpectExpired(scenario.WelcomedOn(b, 1, topic+"/short", topic+"/long"))
+		scenario.ExpectExpired(scenario.RetainedOn(b, 1, topic+"/short", topic+"/long"))
 	})
 
 	It("that is over deletes a will that was retained", v.ID("3.3.2", "expired-retained-will"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
@@ -190,11 +190,11 @@ func expired(b *probe.Broker, v version) {
 		topic := b.Topic()
 		scenario.ExpectWillExpiry(scenario.RetainAsWill(b, wire.Publish{Topic: topic + "/long", Payload: "long", Properties: wire.Properties{scenario.MessageExpiry(60)}}))
 		scenario.RetainAsWill(b, wire.Publish{Topic: topic + "/short", Payload: "short", Properties: wire.Properties{scenario.MessageExpiry(1)}})
-		looks := scenario.Observer(b, topic+"/short")
+		observer := scenario.Observer(b, topic+"/short")
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
-		got := scenario.WelcomedOn(b, 1, topic+"/short", topic+"/long")
-		scenario.RequireWillOnce(looks, "short")
+		got := scenario.RetainedOn(b, 1, topic+"/short", topic+"/long")
+		scenario.RequireWillOnce(observer, "short")
 		scenario.ExpectExpired(got)
 	})
 }
@@ -211,7 +211,7 @@ func expiredFor311(b *probe.Broker, v version) {
 		scenario.PublishShortAndLong(pub, wire.Publish{Topic: topic, QoS: 1})
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
-		got := scenario.Collected(resume("again"), pub.Sentinel(topic, 1), 1)
+		got := scenario.Collect(resume("again"), scenario.After(pub, topic, 1), scenario.AtLeast(1))
 		if !slices.Contains(scenario.Payloads(got), "long") {
 			probe.Inconclusive("the message that has not expired did not come either")
 		}
@@ -228,7 +228,7 @@ func expiredFor311(b *probe.Broker, v version) {
 		}
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
-		scenario.ExpectExpired(scenario.WelcomedOn(old, 1, topic+"/short", topic+"/long"))
+		scenario.ExpectExpired(scenario.RetainedOn(old, 1, topic+"/short", topic+"/long"))
 	})
 }
 
@@ -242,7 +242,7 @@ func expiryZero(b *probe.Broker, v version) {
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "timeless", Properties: wire.Properties{scenario.MessageExpiry(0)}})
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
-		got := resume("again").DeliveredBefore(pub.Sentinel(topic, 1))
+		got := scenario.Collect(resume("again"), scenario.After(pub, topic, 1))
 		probe.Warns(zero).Expect(got).NotTo(ContainElement(HaveField("Dup", false)), "a message that expires at once is not kept")
 	})
 

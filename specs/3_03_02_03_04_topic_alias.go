@@ -82,17 +82,17 @@ func usedAliases(b *probe.Broker, v version) {
 		b.Lacking("retain")
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
-		scenario.Settled(b, pub, scenario.Retained(topic, 1, "old"), scenario.AliasedPublish(topic, 1, "set"))
-		looks := scenario.Observer(b, topic)
+		scenario.Barrier(b, pub, scenario.Retained(topic, 1, "old"), scenario.AliasedPublish(topic, 1, "set"))
+		observer := scenario.Observer(b, topic)
 
 		p := scenario.AliasedPublish("", 1, "kept")
 		p.Retain = true
 		pub.Publish(p)
 
-		scenario.Sees(b, looks, "kept")
-		scenario.Findable(b, scenario.Retained(topic, 1, "kept"))
+		scenario.AwaitRouted(b, observer, "kept")
+		scenario.AwaitStored(b, scenario.Retained(topic, 1, "kept"))
 
-		Expect(scenario.DistinctPayloads(scenario.Welcomed(b, topic, topic, 1))).To(HaveExactElements("kept"), "it replaces the message of that topic")
+		Expect(scenario.DistinctPayloads(scenario.RetainedOn(b, 1, topic))).To(HaveExactElements("kept"), "it replaces the message of that topic")
 	})
 
 	for _, r := range aliasReceivers {
@@ -163,7 +163,7 @@ func endedAliases(b *probe.Broker, v version) {
 			next.Send(p)
 			next.BeforePing()
 
-			Expect(sub.DeliveredBefore(b.Connect("later").Sentinel(topic, 1))).To(BeEmpty(), "the alias was set on another connection")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("later"), topic, 1))).To(BeEmpty(), "the alias was set on another connection")
 		})
 	}
 }
@@ -266,7 +266,7 @@ func givenAliases(b *probe.Broker, v version) {
 			scenario.ExpectAccepted(client, "v5/3.3.2.3.4-alias-directions-independent", scenario.AliasedPublish("", 1, fmt.Sprint("used ", i)))
 		}
 
-		Expect(scenario.Distinct(own, client.Sentinel(topic+"/own", 1), 4)).To(HaveLen(4), "the alias of the client stands for the topic of the client")
+		Expect(scenario.DistinctPayloads(scenario.Collect(own, scenario.After(client, topic+"/own", 1), scenario.Distinct(4)))).To(HaveLen(4), "the alias of the client stands for the topic of the client")
 		theirs.RequireUse()
 	})
 }

@@ -217,7 +217,7 @@ func wrongFormat(b *probe.Broker, v version) {
 				pub.LetPassOn(b.Timeout)
 			}
 
-			got := sub.DeliveredBefore(b.Connect("end").Sentinel(topic, qos))
+			got := scenario.Collect(sub, scenario.After(b.Connect("end"), topic, qos))
 			what := scenario.DescribeFate(got)
 			codes := scenario.DescribeCodes(answers)
 			probe.ObserveChoice(check, qosLevel(qos)+"-"+what.Choice+"-"+codes.Choice, "a payload that is not of its format is %s at QoS %d: %s", what, qos, codes)

@@ -107,7 +107,7 @@ func deniedPublish(b *probe.Broker, v version) {
 
 			kind := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]
 			Expect(a.Came && a.Type == kind || a.Closed).To(BeTrue(), "%s or a closed connection, not %s", kind, a.GomegaString())
-			Expect(sub.DeliveredBefore(aside.SentinelAside(sub))).NotTo(ContainElement(HaveField("Payload", "denied")), "nobody gets it")
+			Expect(scenario.Collect(sub, scenario.Aside(aside))).NotTo(ContainElement(HaveField("Payload", "denied")), "nobody gets it")
 		})
 	}
 }
@@ -121,7 +121,7 @@ func deniedByCode(b *probe.Broker) {
 
 			scenario.PublishDenied(b, pub, byte(qos))
 
-			probe.Warns(key).Expect(sub.DeliveredBefore(aside.SentinelAside(sub))).NotTo(ContainElement(HaveField("Payload", "denied")), "nobody gets it")
+			probe.Warns(key).Expect(scenario.Collect(sub, scenario.Aside(aside))).NotTo(ContainElement(HaveField("Payload", "denied")), "nobody gets it")
 		})
 	}
 }
@@ -136,7 +136,7 @@ func emptyPayloads(b *probe.Broker, v version) {
 				pub.Publish(wire.Publish{Topic: topic, QoS: qos})
 			}
 
-			Expect(scenario.Distinct(sub, pub.Sentinel(topic, qos), 1)).To(HaveExactElements(""), "an empty payload is one as well")
+			Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, qos), scenario.Distinct(1)))).To(HaveExactElements(""), "an empty payload is one as well")
 		})
 	}
 }
@@ -147,7 +147,7 @@ func howManyCopies(b *probe.Broker, v version) {
 		sub := b.Connect("sub").Subscribe(topic+"/#", 1).Subscribe(topic+"/+", 1).Subscribe(topic+"/a", 1)
 		pub := b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "overlap"})
-		copies := scenario.Times(len(sub.DeliveredBefore(pub.SentinelAside(sub))))
+		copies := scenario.Times(len(scenario.Collect(sub, scenario.Aside(pub))))
 		probe.ObserveChoice("v311/3.3.5-extra-copies", copies.Choice, "a message for three subscriptions of a client comes %s", copies)
 	})
 }

@@ -147,7 +147,7 @@ func clientSubscriptionIDCloses(b *probe.Broker, v version) {
 		c, pub := b.Connect("client"), b.Connect("pub")
 		c.SubscribeWith(scenario.SubscribeWithID(1, topic+"/valid"))
 		pub.SendBytes(fromClient(topic))
-		for _, p := range c.DeliveredBefore(b.Connect("later").Sentinel(topic+"/valid", 1)) {
+		for _, p := range scenario.Collect(c, scenario.After(b.Connect("later"), topic+"/valid", 1)) {
 			Expect(scenario.SubscriptionIDs(p)).To(HaveExactElements(uint32(1)), "the identifier is that of the subscription")
 		}
 	})

@@ -30,7 +30,7 @@ func subscriptionOptions(b *probe.Broker, v version) {
 			for _, u := range scenario.ForwardedProperties {
 				c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own", Properties: wire.Properties{u.Sent}})
 			}
-			Expect(c.DeliveredBefore(other.Sentinel(topic, 1))).To(BeEmpty(), "only what others publish comes")
+			Expect(scenario.Collect(c, scenario.After(other, topic, 1))).To(BeEmpty(), "only what others publish comes")
 		})
 	})
 
@@ -77,7 +77,7 @@ func noLocal(b *probe.Broker, v version) {
 			c.Publish(wire.Publish{Topic: topic + "/deaf", QoS: qos, Payload: "own"})
 			c.Ping()
 
-			Expect(c.DeliveredBefore(other.Sentinel(topic+"/deaf", qos))).To(BeEmpty(), "only what others publish comes")
+			Expect(scenario.Collect(c, scenario.After(other, topic+"/deaf", qos))).To(BeEmpty(), "only what others publish comes")
 		})
 	}
 
@@ -88,7 +88,7 @@ func noLocal(b *probe.Broker, v version) {
 		scenario.AwaitNext(c, "own, without No Local")
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
 		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
-		Expect(c.DeliveredBefore(other.Sentinel(topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the new options hold")
+		Expect(scenario.Collect(c, scenario.After(other, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the new options hold")
 	})
 
 	It("1 goes when the subscription is replaced by one without it", v.ID("3.8.3", "no-local-cleared-by-resubscribe"), Patient, v.Statement("v5/MQTT-3.8.4-3"), func() {
@@ -122,7 +122,7 @@ func noLocal(b *probe.Broker, v version) {
 		c.Drop()
 
 		again := scenario.Resume(b, "again", id)
-		got := again.DeliveredBefore(other.Sentinel(topic, 1))
+		got := scenario.Collect(again, scenario.After(other, topic, 1))
 		Expect(got).NotTo(ContainElement(HaveField("Payload", HavePrefix("own "))), "what the same client published on an earlier connection does not come (%s was open)", open.Payload)
 	})
 }
@@ -143,13 +143,13 @@ func noLocalBeside(b *probe.Broker, v version) {
 			named := scenario.AllSubscriptionIDs(got)
 			return slices.Contains(named, 7) && slices.Contains(named, 8)
 		}
-		if got := scenario.ReadOn(c, c.DeliveredBefore(other.SentinelAside(c)), both); !both(got) {
+		if got := scenario.Collect(c, scenario.Aside(other), scenario.Until(both)); !both(got) {
 			probe.Inconclusive("the set-up needs a message with the identifiers of both subscriptions, but %v came", got)
 		}
 
 		c.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "own"})
 
-		Expect(c.DeliveredBefore(c.SentinelAside(c))).NotTo(ContainElement(WithTransform(scenario.SubscriptionIDs, Equal([]uint32{7}))), "no copy comes for the subscription with No Local alone")
+		Expect(scenario.Collect(c, scenario.Aside(c))).NotTo(ContainElement(WithTransform(scenario.SubscriptionIDs, Equal([]uint32{7}))), "no copy comes for the subscription with No Local alone")
 	})
 }
 
@@ -159,10 +159,10 @@ func noLocalChoices(b *probe.Broker, v version) {
 		b.Lacking("retain")
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other")
-		scenario.Keeps(b, c, scenario.Retained(topic, 1, "own"))
+		scenario.Barrier(b, c, scenario.Retained(topic, 1, "own"))
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
 		c.Ping()
-		came := len(scenario.Collected(c, other.Sentinel(topic, 1), 1)) > 0
+		came := len(scenario.Collect(c, scenario.After(other, topic, 1), scenario.AtLeast(1))) > 0
 		sent := scenario.Either(came, scenario.Observed{Choice: "delivered", Text: "is sent"}, scenario.Observed{Choice: "not-delivered", Text: "is not sent"})
 		probe.ObserveChoice("v5/3.8.3.1-no-local-retained", sent.Choice, "the client's own retained message %s by a SUBSCRIBE with No Local", sent)
 	})
@@ -173,7 +173,7 @@ func noLocalChoices(b *probe.Broker, v version) {
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic + "/a"))
 		c.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "own"})
 		// One of another client might overtake the message.
-		came := len(c.DeliveredBefore(c.SentinelAside(c)))
+		came := len(scenario.Collect(c, scenario.Aside(c)))
 		probe.ObserveChoice("v5/3.8.3.1-no-local-overlap", scenario.Times(came).Choice, "the client's own message comes %s where one of two matching subscriptions has No Local", scenario.Times(came))
 	})
 }
@@ -186,7 +186,7 @@ func keptOptions(b *probe.Broker, v version) {
 		for _, name := range []string{"second", "third"} {
 			c, pub := resume(name), b.Connect("pub")
 			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
-			Expect(c.DeliveredBefore(pub.Sentinel(topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the client's own message does not come on the %s connection", name)
+			Expect(scenario.Collect(c, scenario.After(pub, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the client's own message does not come on the %s connection", name)
 			c.Drop()
 		}
 	})
@@ -220,7 +220,7 @@ func keptTogether(b *probe.Broker) {
 			other := scenario.AwaitPayload(c, name)
 			probe.For(lower).Expect(other.QoS).To(Equal(byte(1)), "QoS 1 was granted")
 			probe.For(asPublished).Expect(other.Retain).To(BeTrue(), "RETAIN is kept")
-			probe.For(noLocal).Expect(scenario.Payloads(c.DeliveredBefore(pub.SentinelAside(c)))).NotTo(ContainElement("own"), "the client's own message does not come")
+			probe.For(noLocal).Expect(scenario.Payloads(scenario.Collect(c, scenario.Aside(pub)))).NotTo(ContainElement("own"), "the client's own message does not come")
 			c.Drop()
 		}
 	})

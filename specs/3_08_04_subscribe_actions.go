@@ -20,12 +20,12 @@ func subscribeActions(b *probe.Broker, v version) {
 		}
 		It("brings a new subscription all messages that match it", v.ID("3.8.4", "retained-for-each-filter"), v.Statement("v311/3.8.4-new-subscription-retained"), func() {
 			topic := b.Topic()
-			scenario.KeptRetained(b, topic+"/a", topic+"/a/b", topic+"/c", topic+"/other/c")
+			scenario.StoreRetained(b, topic+"/a", topic+"/a/b", topic+"/c", topic+"/other/c")
 
 			c := b.Connect("later")
 			c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: topic + "/a/#", QoS: 1}, {Filter: topic + "/c", QoS: 1}}})
 
-			Expect(scenario.Distinct(c, b.Connect("end").Sentinel(topic+"/c", 1), 3)).To(
+			Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.After(b.Connect("end"), topic+"/c", 1), scenario.Distinct(3)))).To(
 				ConsistOf(topic+"/a", topic+"/a/b", topic+"/c"), "those of both filters, and no other")
 		})
 	})
@@ -49,7 +49,7 @@ func subscribeActions(b *probe.Broker, v version) {
 						m.QoS = l.Published
 						sub := p.Deliver(scenario.Transfer{From: from, To: b, Message: m, RequestedQoS: &l.Granted})
 						if p.MayLose(l) {
-							l.ExpectIfDelivered(b, scenario.Rest(sub, from, m.Topic))
+							l.ExpectIfDelivered(b, scenario.FurtherCopies(sub, from, m.Topic))
 							continue
 						}
 
@@ -224,7 +224,7 @@ func subscribeChoices(b *probe.Broker, v version) {
 	It("tell whether retained messages come ahead of SUBACK", v.ID("3.8.4", "retained-before-suback"), v.Observation(early...), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
-		scenario.KeptRetained(b, topic)
+		scenario.StoreRetained(b, topic)
 		c := b.Connect("client").Subscribe(topic, 1)
 		scenario.AwaitNext(c, topic)
 		at := map[wire.Type]int{}
@@ -240,7 +240,7 @@ func subscribeChoices(b *probe.Broker, v version) {
 		topic := b.Topic()
 		c, pub := b.Connect("client").Subscribe(topic, 0), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "downgraded"})
-		copies := scenario.Times(len(c.DeliveredBefore(pub.SentinelAside(c))))
+		copies := scenario.Times(len(scenario.Collect(c, scenario.Aside(pub))))
 		probe.ObserveChoice(v.key(twice...), copies.Choice, "a message at QoS 1 comes %s to a subscription at QoS 0", copies)
 	})
 
@@ -255,7 +255,7 @@ func subscribeChoices(b *probe.Broker, v version) {
 		open.Dup = true
 		again := scenario.Resume(b, "again", id)
 		again.Publish(open)
-		copies := scenario.Times(len(sub.DeliveredBefore(again.SentinelAside(sub))))
+		copies := scenario.Times(len(scenario.Collect(sub, scenario.Aside(again))))
 		probe.ObserveChoice(v.prefix+"/3.8.4-repeated-when-downgraded", copies.Choice, "a message at QoS 1 that its publisher sends again comes %s to a subscription at QoS 0", copies)
 	})
 }

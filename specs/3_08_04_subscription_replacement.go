@@ -68,7 +68,7 @@ func replacing(b *probe.Broker, v version) {
 		// to a subscription at QoS 0, and any not at all.
 		scenario.AwaitPayload(sub, "downgraded")
 		scenario.AwaitPayload(sub, "once")
-		sub.DeliveredBefore(pub.Sentinel(topic, 0))
+		scenario.Collect(sub, scenario.After(pub, topic, 0))
 		Expect(scenario.Delivered(sub)).To(HaveEach(HaveField("QoS", byte(0))), "the new QoS holds")
 		got := slices.DeleteFunc(scenario.Payloads(scenario.Delivered(sub)), func(payload string) bool { return payload != "once" })
 		Expect(got).To(HaveLen(1), "there is one subscription only")
@@ -78,7 +78,7 @@ func replacing(b *probe.Broker, v version) {
 	It("sends the retained messages again when it replaces a subscription", v.ID("3.8.4", "resubscribe-sends-retained"), v.Statement(flow...), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
-		scenario.Settled(b, b.Connect("pub"), scenario.Retained(topic, 1, "kept"))
+		scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, "kept"))
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		scenario.AwaitNext(sub, "kept")
 
@@ -99,7 +99,7 @@ func replacing(b *probe.Broker, v version) {
 			sub.Awaits(wire.SUBACK)
 		}
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them all"})
-		Expect(scenario.Distinct(sub, pub.Sentinel(topic, 1), 21)).To(HaveLen(21), "no message is missing")
+		Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, 1), scenario.Distinct(21)))).To(HaveLen(21), "no message is missing")
 	})
 }
 
@@ -120,10 +120,10 @@ func replacingAtQoS2(b *probe.Broker, v version) {
 			whole, _ := ContainElements(scenario.Numbers(each * times)).Match(scenario.DistinctPayloads(got))
 			return whole
 		}
-		if !all(scenario.ReadOn(twin, twin.DeliveredBefore(pub.Sentinel(topic, 2)), all)) {
+		if !all(scenario.Collect(twin, scenario.After(pub, topic, 2), scenario.Until(all))) {
 			probe.Inconclusive("a client that replaces nothing does not get all messages either")
 		}
-		got := scenario.ReadOn(sub, sub.DeliveredBefore(pub.Sentinel(topic, 2)), all)
+		got := scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.Until(all))
 		Expect(scenario.DistinctPayloads(got)).To(ContainElements(scenario.Numbers(each*times)), "no message is missing")
 		probe.Warns(v.key(flow...)).Expect(scenario.Distribution{got}.Duplicates()).To(BeEmpty(), "there is one subscription at any time")
 	})
@@ -144,10 +144,10 @@ func replacingBlocked(b *probe.Broker, v version) {
 		scenario.PublishBurst(pub, topic, 6, 8)
 
 		all := ContainElements(scenario.Numbers(8))
-		if whole, _ := all.Match(scenario.Distinct(twin, pub.Sentinel(topic, 1), 8)); !whole {
+		if whole, _ := all.Match(scenario.DistinctPayloads(scenario.Collect(twin, scenario.After(pub, topic, 1), scenario.Distinct(8)))); !whole {
 			probe.Inconclusive("a client that replaces nothing does not get all that waits for it either")
 		}
-		Expect(scenario.Distinct(sub, pub.Sentinel(topic, 1), 9)).To(all, "no message is missing") // it has the other sentinel, too
+		Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, 1), scenario.Distinct(9)))).To(all, "no message is missing") // it has the other sentinel, too
 	})
 }
 
@@ -155,7 +155,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 	It("0 sends the retained messages again for an existing subscription", v.ID("3.8.4", "retained-on-resubscribe"), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
 		all := []string{topic + "/one", topic + "/two", topic + "/three"}
-		scenario.KeptRetained(b, all...)
+		scenario.StoreRetained(b, all...)
 		c := b.Connect("client").Subscribe(topic+"/+", 1)
 		for range all {
 			c.Delivery()
@@ -191,12 +191,12 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 			does := map[bool]string{true: "sends the retained message again", false: "brings nothing"}[handling == 0]
 			It(fmt.Sprintf("%d %s for a subscription of a Session that is resumed, with %s", handling, does, f.What), v.ID("3.8.4", "resubscribe-after-resume", retainHandlingLevel(handling), f.ID), v.Statement(key), func() {
 				topic := b.Topic("one")
-				scenario.KeptRetained(b, topic)
+				scenario.StoreRetained(b, topic)
 				c, resume := scenario.Offline(b, f.Matching(topic), 1)
 				scenario.AwaitNext(c, topic)
 				c.Disconnect()
 				again, pub := resume("again"), b.Connect("pub")
-				again.DeliveredBefore(pub.SentinelAside(again)) // what resuming brings is another matter
+				scenario.Collect(again, scenario.Aside(pub)) // what resuming brings is another matter
 				again.SubscribeWith(scenario.SubscribeRetainHandling(f.Matching(topic), byte(handling)))
 				if handling == 0 {
 					scenario.ExpectRetained(again, key, "Retain Handling 0 sends it each time", topic)
@@ -209,14 +209,14 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 
 	It("1 brings the retained message again after UNSUBSCRIBE", v.ID("3.8.4", "retain-handling-1-after-unsubscribe"), v.Statement("v5/MQTT-3.3.1-10"), func() {
 		topic := b.Topic()
-		scenario.KeptRetained(b, topic)
+		scenario.StoreRetained(b, topic)
 		c, pub := b.Connect("client"), b.Connect("pub")
 		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 1))
 		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the subscription is new", topic)
 		c.Unsubscribe(topic)
 		end := pub.SentinelAside(c)
-		scenario.Settled(b, pub, wire.Publish{Topic: topic, QoS: 1, Payload: "unsubscribed"})
-		if len(c.DeliveredBefore(end)) > 0 {
+		scenario.Barrier(b, pub, wire.Publish{Topic: topic, QoS: 1, Payload: "unsubscribed"})
+		if len(scenario.Collect(c, scenario.UpTo(end))) > 0 {
 			probe.Inconclusive("the set-up needs a subscription that UNSUBSCRIBE has removed, but messages still come")
 		}
 		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 1))
@@ -345,9 +345,9 @@ func retainedOnResubscribe(b *probe.Broker, v version) {
 		for i := range 20 {
 			all = append(all, fmt.Sprintf("%s/%d", topic, i))
 		}
-		scenario.KeptRetained(b, all...)
+		scenario.StoreRetained(b, all...)
 		c := b.Connect("client").Subscribe(topic+"/+", 1)
-		if got := scenario.ReadOn(c, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == len(all) }); len(scenario.DistinctPayloads(got)) < len(all) {
+		if got := scenario.Collect(c, scenario.Distinct(len(all))); len(scenario.DistinctPayloads(got)) < len(all) {
 			probe.Inconclusive("a new subscription with a wildcard brings %d of %d retained messages", len(scenario.DistinctPayloads(got)), len(all))
 		}
 		for range 2 {

@@ -102,7 +102,7 @@ func trueCodes(b *probe.Broker, v version) {
 			if code < 0x80 {
 				Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "message")), "a filter that is granted brings messages")
 			} else {
-				Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "a filter that is refused brings nothing")
+				Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "a filter that is refused brings nothing")
 			}
 		}
 	})
@@ -118,7 +118,7 @@ func trueCodes(b *probe.Broker, v version) {
 			probe.Unsupported("the broker does not refuse the filter %q alone: %s", denied, said)
 		}
 		pub.Publish(wire.Publish{Topic: denied, QoS: 1, Payload: "secret"})
-		Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "a filter that is refused brings nothing")
+		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "a filter that is refused brings nothing")
 	})
 
 	if v.is5() {

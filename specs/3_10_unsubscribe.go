@@ -28,7 +28,7 @@ func unsubscribe(b *probe.Broker, v version) {
 				probe.Unsupported("the broker deals with UNSUBSCRIBE before the subscription is made, or refuses it: %s", ended.GomegaString())
 			}
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
-			Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "the subscription has ended")
+			Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the subscription has ended")
 		})
 	})
 
@@ -59,7 +59,7 @@ func unsubscribe(b *probe.Broker, v version) {
 			scenario.Settle(b)
 
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-			Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "nothing is delivered after UNSUBACK")
+			Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "nothing is delivered after UNSUBACK")
 		})
 	})
 
@@ -87,7 +87,7 @@ func queuedAfterUnsubscribe(b *probe.Broker, v version) {
 		for _, p := range begun {
 			c.Acknowledge(p)
 		}
-		came := len(c.DeliveredBefore(b.Connect("pub").SentinelAside(c)))
+		came := len(scenario.Collect(c, scenario.Aside(b.Connect("pub"))))
 		switch {
 		case len(begun) >= waiting:
 			probe.Unsupported("the broker sends %d messages without an acknowledgement: none waits", waiting)
@@ -156,7 +156,7 @@ func unsubackPerRequest(b *probe.Broker, v version) {
 		for _, t := range []string{"/a", "/b", "/c"} {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 0, Payload: t})
 		}
-		Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "all three are gone")
+		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "all three are gone")
 		Expect(c.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.UNSUBACK)), "there is one UNSUBACK")
 	})
 }
@@ -173,7 +173,7 @@ func unsubscribed(b *probe.Broker, v version) {
 		for _, t := range []string{"/a/c", "/a/b", "/A/b"} {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
 		}
-		Expect(scenario.Distinct(c, pub.SentinelAside(c), 2)).To(ConsistOf("/a/b", "/A/b"), "the other two are left")
+		Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.Aside(pub), scenario.Distinct(2)))).To(ConsistOf("/a/b", "/A/b"), "the other two are left")
 		if v.is5() {
 			probe.For("v5/3.11.3-unsuback-code-00").Expect(ack.Codes).To(HaveExactElements(byte(0)), "UNSUBACK says that it is removed")
 		}
@@ -190,11 +190,11 @@ func unsubscribed(b *probe.Broker, v version) {
 		scenario.Settle(b)
 
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-		Expect(scenario.Payloads(c.DeliveredBefore(pub.SentinelAside(c)))).NotTo(ContainElement("after"), "nothing is delivered after UNSUBACK")
+		Expect(scenario.Payloads(scenario.Collect(c, scenario.Aside(pub)))).NotTo(ContainElement("after"), "nothing is delivered after UNSUBACK")
 		c.Disconnect()
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "away"})
 		again := scenario.Resume(b, "again", id)
-		Expect(scenario.Payloads(again.DeliveredBefore(pub.SentinelAside(again)))).NotTo(ContainElement("away"), "nothing is queued after UNSUBACK")
+		Expect(scenario.Payloads(scenario.Collect(again, scenario.Aside(pub)))).NotTo(ContainElement("away"), "nothing is queued after UNSUBACK")
 	})
 
 	It("ends all that a filter with wildcards matches", v.ID("3.10.4", "wildcard-deliveries-stop"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
@@ -209,7 +209,7 @@ func unsubscribed(b *probe.Broker, v version) {
 		for _, below := range []string{"", "/a", "/a/x"} { // # stands for its parent level, too
 			pub.Publish(wire.Publish{Topic: topic + below, QoS: 1, Payload: "after"})
 		}
-		Expect(c.DeliveredBefore(pub.SentinelAside(c))).To(BeEmpty(), "nothing is delivered after UNSUBACK")
+		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "nothing is delivered after UNSUBACK")
 	})
 
 	keys := []string{"v311/MQTT-3.10.4-3", "v5/MQTT-3.10.4-3"}

@@ -20,14 +20,14 @@ func disconnect(b *probe.Broker, v version) {
 
 			b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Disconnect()
 
-			Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
 		})
 
 		It("is thrown away on a DISCONNECT with which the client closes", v.ID("3.14.4", "will-discarded-on-immediate-close"), v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
 			topic := b.Topic("will")
 			for range 3 {
 				sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{}))
-				Expect(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
+				Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
 				sub.Disconnect()
 			}
 		})
@@ -41,7 +41,7 @@ func disconnect(b *probe.Broker, v version) {
 		})
 
 		// Nothing says how long a server may leave the close to the client.
-		wait := b.Seconds(scenario.LateSeconds) + b.Timeout
+		wait := scenario.LateWait(b, 0)
 		It("ends the connection from the server's side, if the client does not end it", v.ID("3.14.4", "close-after-client-disconnect"), Patient, v.Statement("v311/3.14.4-server-closes", "v5/3.14.4-receiver-closes"), func() {
 			c := b.Connect("client")
 			c.Send(wire.Disconnect{})
@@ -70,7 +70,7 @@ func disconnect(b *probe.Broker, v version) {
 			c.Send(wire.Disconnect{}, wire.Publish{Topic: topic, QoS: 1, ID: 1, Payload: "behind DISCONNECT"})
 			c.Within(b.Timeout, wire.PUBACK)
 
-			got := sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))
+			got := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
 			probe.Reaction(v.key("v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after")).Expect(got).To(BeEmpty(), "nothing sent after DISCONNECT is carried out")
 		})
 	})
@@ -125,7 +125,7 @@ func longDisconnect(b *probe.Broker, v version) {
 			probe.ObserveChoice(key, "stays-open", "DISCONNECT with a body leaves the connection open")
 			return
 		}
-		if len(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))) > 0 {
+		if len(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))) > 0 {
 			probe.ObserveChoice(key, "will-published", "DISCONNECT with a body is an error: the will is published")
 		} else {
 			probe.ObserveChoice(key, "will-discarded", "DISCONNECT with a body is a DISCONNECT: the will is discarded")

@@ -63,11 +63,11 @@ func storedState(b *probe.Broker, v version) {
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()
 		pub := b.Connect("pub")
-		scenario.Settled(b, pub, wire.Publish{Topic: topic, Payload: "at QoS 0"})
+		scenario.Barrier(b, pub, wire.Publish{Topic: topic, Payload: "at QoS 0"})
 
 		again := resume("again")
 
-		kept := scenario.Either(len(again.DeliveredBefore(pub.Sentinel(topic, 1))) > 0, scenario.Observed{Choice: "queued", Text: "are kept"}, scenario.Observed{Choice: "discarded", Text: "are dropped"})
+		kept := scenario.Either(len(scenario.Collect(again, scenario.After(pub, topic, 1))) > 0, scenario.Observed{Choice: "queued", Text: "are kept"}, scenario.Observed{Choice: "discarded", Text: "are dropped"})
 		probe.ObserveChoice(v.key(offline...), kept.Choice, "messages at QoS 0 for an absent client %s", kept)
 	})
 }
@@ -83,14 +83,14 @@ func stateAfterRestart(b *probe.Broker, v version) {
 			topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
 			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic+"/waits", 2).Disconnect()
 			for _, qos := range []byte{1, 2} {
-				scenario.Settled(b, pub, wire.Publish{Topic: topic + "/waits", QoS: qos, Payload: "what waited at QoS " + scenario.Digit(qos)})
+				scenario.Barrier(b, pub, wire.Publish{Topic: topic + "/waits", QoS: qos, Payload: "what waited at QoS " + scenario.Digit(qos)})
 			}
 			before := []string{}
 			if b.Lacks[v.prefix+":retain"] == "" {
 				for _, qos := range []byte{0, 1} {
-					scenario.Settled(b, pub, scenario.Retained(topic+"/kept/"+scenario.Digit(qos), qos, "what was retained at QoS "+scenario.Digit(qos)))
+					scenario.BarrierUnderTest(b, pub, scenario.Retained(topic+"/kept/"+scenario.Digit(qos), qos, "what was retained at QoS "+scenario.Digit(qos)))
 				}
-				before = scenario.DistinctPayloads(scenario.WelcomedOn(b, 2, topic+"/kept/0", topic+"/kept/1"))
+				before = scenario.DistinctPayloads(scenario.RetainedOn(b, 2, topic+"/kept/0", topic+"/kept/1"))
 			}
 			if err := b.Restart(kill); err != nil {
 				probe.SkipFor("the broker was not restarted: %v", err)
@@ -98,7 +98,7 @@ func stateAfterRestart(b *probe.Broker, v version) {
 
 			left := []string{}
 			if len(before) > 0 {
-				left = scenario.DistinctPayloads(scenario.WelcomedOn(b, len(before), topic+"/kept/0", topic+"/kept/1"))
+				left = scenario.DistinctPayloads(scenario.RetainedOn(b, len(before), topic+"/kept/0", topic+"/kept/1"))
 			}
 			var kinds []string
 			if len(left) > 0 {
@@ -106,7 +106,7 @@ func stateAfterRestart(b *probe.Broker, v version) {
 			}
 			again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
 			if ack.SessionPresent() {
-				queued := scenario.DistinctPayloads(scenario.ReadOn(again, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 2 }))
+				queued := scenario.DistinctPayloads(scenario.Collect(again, scenario.Distinct(2)))
 				left = append(append(left, "the Session"), queued...)
 				kinds = append(kinds, scenario.Either(len(queued) > 0, scenario.Portion(len(queued), 2)+"-queued", "empty-session"))
 			}
@@ -130,7 +130,7 @@ func incomingState(b *probe.Broker, v version) {
 		Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the broker knows the message")
 		again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 		Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "the exchange is completed")
-		got := scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)
+		got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
 		Expect(got).To(HaveExactElements(HaveField("Payload", "once")), "a message is passed on once")
 	})
 
@@ -141,7 +141,7 @@ func incomingState(b *probe.Broker, v version) {
 
 		b.Connect("clean", probe.ID(id)).Publish(wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "of the new Session"})
 
-		got := scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)
+		got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
 		Expect(got).To(HaveExactElements(HaveField("Payload", "of the new Session")), "the identifier is free in the new Session")
 	})
 }
@@ -152,14 +152,14 @@ func retainedState(b *probe.Broker, v version) {
 		b.Lacking("retain")
 		id, topic := b.ClientID(), b.Topic()
 		clean := b.Connect("clean")
-		scenario.Keeps(b, clean, scenario.Retained(topic+"/clean", 1, "of clean"))
+		scenario.Barrier(b, clean, scenario.Retained(topic+"/clean", 1, "of clean"))
 		clean.Disconnect()
 		stored := b.Connect("stored", probe.ID(id), probe.Persistent)
-		scenario.Keeps(b, stored, scenario.Retained(topic+"/stored", 1, "of stored"))
+		scenario.Barrier(b, stored, scenario.Retained(topic+"/stored", 1, "of stored"))
 		stored.Disconnect()
 		b.Connect("over", probe.ID(id)).Disconnect()
 
-		got := scenario.DistinctPayloads(scenario.WelcomedOn(b, 2, topic+"/clean", topic+"/stored"))
+		got := scenario.DistinctPayloads(scenario.RetainedOn(b, 2, topic+"/clean", topic+"/stored"))
 		Expect(got).To(HaveExactElements("of clean", "of stored"), "both outlive the Sessions")
 	})
 }

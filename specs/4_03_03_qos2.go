@@ -33,7 +33,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 				}
 				c.Drop()
 			}
-			Expect(scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
 		})
 
 		It("2 knows a repetition also after a while", v.ID("4.3.3", "duplicate-after-delay"), Timing, v.Statement(once...), func() {
@@ -48,7 +48,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 			Expect(again.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", open.ID)), "the broker knows the message")
 			again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 			again.Awaits(wire.PUBCOMP)
-			Expect(scenario.Collected(sub, b.Connect("pub").SentinelAside(sub), 1)).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
 		})
 
 		if v.is5() {
@@ -66,7 +66,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 			open.Dup = true
 			scenario.Resume(b, "again", id).Publish(open)
 			scenario.AwaitPayload(sub, "once") // at QoS 0 it need not come
-			Expect(sub.DeliveredBefore(b.Connect("pub").SentinelAside(sub))).To(BeEmpty(), "it is passed on once")
+			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "it is passed on once")
 		})
 	})
 
@@ -189,7 +189,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 				Expect(pub.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("ID", uint16(9))), "each PUBREL is answered with PUBCOMP")
 			}
 
-			Expect(scenario.Collected(sub, pub.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
+			Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
 		})
 	}
 
@@ -210,7 +210,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 			probe.For(v.key("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11")).Expect(again.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("ID", uint16(9))), "each PUBREL is answered with PUBCOMP")
 		}
 
-		Expect(scenario.Collected(sub, again.Sentinel(topic, 2), 1)).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
+		Expect(scenario.Collect(sub, scenario.After(again, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
 	})
 
 	It("2 takes the identifier as new after PUBCOMP", v.ID("4.3.3", "identifier-free-after-pubcomp"), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
@@ -221,7 +221,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: dup, Payload: "message " + scenario.Digit(byte(i))})
 		}
 
-		Expect(scenario.Collected(sub, pub.Sentinel(topic, 2), 3)).To(ConsistOf(
+		Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(3))).To(ConsistOf(
 			HaveField("Payload", "message 0"), HaveField("Payload", "message 1"), HaveField("Payload", "message 2")), "three messages")
 	})
 }
@@ -238,7 +238,7 @@ func forwardingMoment(b *probe.Broker, v version) {
 			if !pub.Answer(wire.PUBREC).Came {
 				probe.Inconclusive("no PUBREC in the set-up")
 			}
-			early := len(sub.DeliveredBefore(aside.Sentinel(topic, 2))) > 0
+			early := len(scenario.Collect(sub, scenario.After(aside, topic, 2))) > 0
 			pub.Send(wire.Ack{Type: wire.PUBREL, ID: 1 + id})
 			if early {
 				at = wire.PUBLISH // once is enough: the sentinel may have overtaken the others
@@ -364,13 +364,13 @@ func releasedLater(b *probe.Broker, v version) {
 	It("2 leaves RETAIN 1 to a message that the client releases on its next connection", v.ID("4.3.3", "retained-when-released-after-resume"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
 		b.Lacking("retain")
 		id, topic := b.ClientID(), b.Topic()
-		looks := scenario.Observer(b, topic)
+		observer := scenario.Observer(b, topic)
 		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Retain: true, Payload: "retained later"})
 		again := scenario.Resume(b, "again", id)
 		again.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
 		scenario.AwaitReleased(again)
-		scenario.Sees(b, looks, "retained later")
-		scenario.Findable(b, scenario.Retained(topic, 2, "retained later"))
+		scenario.AwaitRouted(b, observer, "retained later")
+		scenario.AwaitStored(b, scenario.Retained(topic, 2, "retained later"))
 
 		Expect(b.Connect("later").Subscribe(topic, 1).Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "retained later")), "it is retained")
 	})

@@ -42,7 +42,7 @@ func qualityOfService(b *probe.Broker, v version) {
 			sub.Drop()
 			again := resume("again")
 			again.Ping()
-			Expect(again.DeliveredBefore(pub.Sentinel(topic, 0))).To(BeEmpty(), "at most once")
+			Expect(scenario.Collect(again, scenario.After(pub, topic, 0))).To(BeEmpty(), "at most once")
 		})
 	})
 
@@ -104,7 +104,7 @@ func senderQoS1(b *probe.Broker, v version) {
 		var got []wire.Publish
 		scenario.Poll(b, func(wait time.Duration) bool {
 			last := resume("last")
-			if got = last.DeliveredBefore(b.Connect("end").SentinelAside(last)); len(got) > 0 {
+			if got = scenario.Collect(last, scenario.Aside(b.Connect("end"))); len(got) > 0 {
 				last.Within(wait, wire.PUBLISH) // PINGRESP does not tell that PUBACK was dealt with
 				last.Drop()
 			}
@@ -163,7 +163,7 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 			scenario.PublishStream(b, topic, 1000)
 			end := b.Connect("end")
 			for _, sub := range subs {
-				got := sub.DeliveredBefore(end.SentinelAside(sub))
+				got := scenario.Collect(sub, scenario.Aside(end))
 				if len(got) == 0 {
 					probe.Inconclusive("%s: no message came", sub.Name())
 				}
@@ -178,7 +178,7 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 			for i := range 100 {
 				pub.Send(wire.Publish{Topic: topic, Payload: fmt.Sprint(i)})
 				if i == 50 {
-					sub.WithinWhere(b.Timeout/4, scenario.HasPayload("50"), wire.PUBLISH) // it may be lost
+					sub.WithinWhere(scenario.ShortWait(b), scenario.HasPayload("50"), wire.PUBLISH) // it may be lost
 					sub.Reset()
 				}
 			}
@@ -188,7 +188,7 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 			}
 			again := resume("again")
 			again.Ping()
-			probe.Warns(v.key(zero...)).Expect(scenario.Payloads(again.DeliveredBefore(pub.SentinelAside(again)))).NotTo(ContainElement(BeElementOf(read)), "at most once")
+			probe.Warns(v.key(zero...)).Expect(scenario.Payloads(scenario.Collect(again, scenario.Aside(pub)))).NotTo(ContainElement(BeElementOf(read)), "at most once")
 		})
 	})
 }

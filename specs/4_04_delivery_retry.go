@@ -54,7 +54,7 @@ func deliveryRetry(b *probe.Broker, v version) {
 				Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "what is open comes on the %s connection", name)
 			}
 			sub.Drop()
-			got := scenario.ReadOn(resume("fourth"), nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 3 })
+			got := scenario.Collect(resume("fourth"), scenario.Distinct(3))
 			Expect(scenario.DistinctPayloads(got)).To(ContainElements(open), "all that is open comes on the fourth connection")
 		})
 
@@ -68,7 +68,7 @@ func deliveryRetry(b *probe.Broker, v version) {
 			scenario.PublishNumbered(pub, topic, 1, 5)
 			over := scenario.Resume(b, "over again", id)
 
-			Expect(scenario.Distinct(over, pub.Sentinel(topic, 1), 20)).To(HaveLen(20), "each message comes to the connection that took over")
+			Expect(scenario.DistinctPayloads(scenario.Collect(over, scenario.After(pub, topic, 1), scenario.Distinct(20)))).To(HaveLen(20), "each message comes to the connection that took over")
 		})
 	})
 
@@ -138,7 +138,7 @@ func retransmissions(b *probe.Broker, v version) {
 	It("has the old Packet Identifier also for a retained message", v.ID("4.4", "original-identifier-retained"), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 		b.Lacking("retain")
 		topic := b.Topic()
-		scenario.KeptRetained(b, topic)
+		scenario.StoreRetained(b, topic)
 		sub, resume := scenario.Offline(b, topic, 1)
 		id := sub.Unacknowledged().ID
 		if id == 0 {
@@ -195,7 +195,7 @@ func retransmissions(b *probe.Broker, v version) {
 			}
 
 			again := resume("again")
-			for _, p := range scenario.ReadOn(again, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) >= n }) {
+			for _, p := range scenario.Collect(again, scenario.Distinct(n)) {
 				if id, sent := ids[p.Payload]; sent {
 					Expect(p.ID).To(Equal(id), "the identifier of %q is the old one", p.Payload)
 					delete(ids, p.Payload)
@@ -315,14 +315,14 @@ func withoutSession(b *probe.Broker) {
 	It("that is missing is forgotten with the Session", v5.ID("4.4", "no-retransmission-after-clean-start"), v5.Statement("v5/MQTT-4.4.0-1", "v5/4.4-no-session-no-resend"), func() {
 		topic, id := b.Topic(), b.ClientID()
 		sub := b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 2)
-		scenario.Settled(b, b.Connect("pub"), wire.Publish{Topic: topic, QoS: 1, Payload: "1"}, wire.Publish{Topic: topic, QoS: 1, Payload: "2"})
-		scenario.Settled(b, b.Connect("pub"), wire.Publish{Topic: topic, QoS: 2, Payload: "3"}, wire.Publish{Topic: topic, QoS: 2, Payload: "4"})
+		scenario.Barrier(b, b.Connect("pub"), wire.Publish{Topic: topic, QoS: 1, Payload: "1"}, wire.Publish{Topic: topic, QoS: 1, Payload: "2"})
+		scenario.Barrier(b, b.Connect("pub"), wire.Publish{Topic: topic, QoS: 2, Payload: "3"}, wire.Publish{Topic: topic, QoS: 2, Payload: "4"})
 		sub.Unacknowledged()
 		sub.Ping()
 		sub.Drop()
 
 		clean := b.Connect("clean", probe.ID(id)).Subscribe(topic, 2)
 
-		Expect(clean.DeliveredBefore(b.Connect("end").Sentinel(topic, 2))).To(BeEmpty(), "nothing is sent again with Clean Start 1")
+		Expect(scenario.Collect(clean, scenario.After(b.Connect("end"), topic, 2))).To(BeEmpty(), "nothing is sent again with Clean Start 1")
 	})
 }

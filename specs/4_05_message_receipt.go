@@ -39,10 +39,10 @@ func messageReceipt(b *probe.Broker, v version) {
 			if len(acknowledged) == 0 {
 				probe.Unsupported("the broker acknowledges nothing that a DISCONNECT follows")
 			}
-			got := scenario.ReadOn(sub, sub.DeliveredBefore(b.Connect("end").Sentinel(topic, 1)), func(got []wire.Publish) bool {
+			got := scenario.Collect(sub, scenario.After(b.Connect("end"), topic, 1), scenario.Until(func(got []wire.Publish) bool {
 				come := scenario.DistinctPayloads(got)
 				return !slices.ContainsFunc(acknowledged, func(payload string) bool { return !slices.Contains(come, payload) })
-			})
+			}))
 			Expect(scenario.DistinctPayloads(got)).To(ContainElements(acknowledged), "what is acknowledged is passed on")
 		})
 
@@ -70,10 +70,10 @@ func messageReceipt(b *probe.Broker, v version) {
 			again := scenario.Resume(b, "again", id, scenario.WithReceiveMaximum(1))
 
 			behind := func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), "behind it") }
-			got := scenario.ReadOn(again, nil, behind) // "brief" had begun, and may be sent again
-			if !behind(got) {                          // the statement has it stored, and names no time
+			got := scenario.Collect(again, scenario.Until(behind)) // "brief" had begun, and may be sent again
+			if !behind(got) {                                      // the statement has it stored, and names no time
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them"})
-				got = scenario.ReadOn(again, got, behind)
+				got = scenario.Collect(again, scenario.Continuing(got), scenario.Until(behind))
 			}
 			Expect(scenario.Payloads(got)).To(ContainElement("behind it"), "a message that has not expired is delivered")
 		})
@@ -113,7 +113,7 @@ func everyClient(b *probe.Broker, v version) {
 
 		for _, c := range append(present, resume1("three"), resume2("four")) {
 			// No order binds messages of different QoS, and one delivery may be open at a time.
-			got := scenario.ReadOn(c, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 2 })
+			got := scenario.Collect(c, scenario.Distinct(2))
 			Expect(scenario.DistinctPayloads(got)).To(ConsistOf("at 1", "at 2"), "%s gets both messages", c.Name())
 		}
 	})
@@ -187,7 +187,7 @@ func interrupted(b *probe.Broker, v version) {
 			open.Dup = true
 			scenario.Resume(b, "again", id).Publish(open)
 
-			Expect(scenario.Distinct(sub, b.Connect("pub").SentinelAside(sub), 1)).To(HaveExactElements(open.Payload), "it is passed on")
+			Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.Distinct(1)))).To(HaveExactElements(open.Payload), "it is passed on")
 		})
 	}
 }

@@ -27,7 +27,7 @@ func messageOrdering(b *probe.Broker, v version) {
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: later})
 			}
 
-			got := scenario.Payloads(scenario.Collected(resume("again"), pub.Sentinel(topic, 1), orderedMessages))
+			got := scenario.Payloads(scenario.Collect(resume("again"), scenario.After(pub, topic, 1), scenario.AtLeast(orderedMessages)))
 			if len(got) < orderedMessages {
 				probe.Inconclusive("of %d messages %d came", orderedMessages, len(got))
 			}
@@ -49,7 +49,7 @@ func ordering(b *probe.Broker, v version) {
 			pub := from().Connect("pub")
 			scenario.PublishNumbered(pub, topic, qos, n)
 
-			scenario.ExpectAllInOrder(scenario.Collected(sub, pub.Sentinel(topic, qos), n), n)
+			scenario.ExpectAllInOrder(scenario.Collect(sub, scenario.After(pub, topic, qos), scenario.AtLeast(n)), n)
 		})
 	}
 
@@ -66,7 +66,7 @@ func ordering(b *probe.Broker, v version) {
 			scenario.PublishNumbered(pub, topic, qos, orderedMessages)
 
 			again := resume("again")
-			scenario.ExpectAllInOrder(scenario.Collected(again, pub.Sentinel(topic, qos), orderedMessages), orderedMessages)
+			scenario.ExpectAllInOrder(scenario.Collect(again, scenario.After(pub, topic, qos), scenario.AtLeast(orderedMessages)), orderedMessages)
 		})
 	}
 
@@ -79,7 +79,7 @@ func ordering(b *probe.Broker, v version) {
 		b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		scenario.PublishNumbered(b.Connect("pub"), topic, 1, n)
 
-		got := scenario.ReadOn(scenario.Resume(b, "again", id, window...), nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) >= n })
+		got := scenario.Collect(scenario.Resume(b, "again", id, window...), scenario.Distinct(n))
 		if came := scenario.ExpectInOrder(got, n); came < min(n, orderedMessages) { // a server may drop what is beyond its limit
 			probe.Inconclusive("only %d of %d messages came", came, n)
 		}
@@ -92,7 +92,7 @@ func ordering(b *probe.Broker, v version) {
 		pub := b.Connect("pub")
 		for _, topic := range []string{base, base + "/one", base + "/a/ b/$c"} {
 			scenario.PublishNumbered(pub, topic, 1, n)
-			scenario.ExpectAllInOrder(scenario.Collected(sub, pub.Sentinel(topic, 1), n), n)
+			scenario.ExpectAllInOrder(scenario.Collect(sub, scenario.After(pub, topic, 1), scenario.AtLeast(n)), n)
 		}
 	})
 

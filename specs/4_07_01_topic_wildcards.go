@@ -56,7 +56,7 @@ func wildcards(b *probe.Broker, v version) {
 			accepted := scenario.IsSuccess(c.Answer(wire.CONNACK))
 			c.Drop()
 
-			got := sub.DeliveredBefore(b.Connect("end").Sentinel(topic+"/w", 1))
+			got := scenario.Collect(sub, scenario.After(b.Connect("end"), topic+"/w", 1))
 			Expect(got).NotTo(ContainElement(HaveField("Payload", "wild")), "no such message is delivered")
 			probe.Reaction(v.key(keys...)).Expect(accepted).To(BeFalse(), "a Will Topic with a wildcard is refused")
 		})

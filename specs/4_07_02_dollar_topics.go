@@ -62,8 +62,8 @@ func dollarHidden(b *probe.Broker, v version) {
 			for _, t := range topics {
 				scenario.PublishAnywhere(b, pub, t)
 			}
-			scenario.ExpectNoDollarTopics(root.DeliveredBefore(pub.SentinelAside(root)), filter, topics...)
-			scenario.RequireDollarMessage(scenario.Gather(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
+			scenario.ExpectNoDollarTopics(scenario.Collect(root, scenario.Aside(pub)), filter, topics...)
+			scenario.RequireDollarMessage(scenario.CollectEach(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
 		})
 	}
 
@@ -78,7 +78,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		scenario.RequireDollarMessage(stored, "gives a new subscriber no message of clients as a retained one")
 		for _, filter := range scenario.RootFilters(topic) {
 			joins := b.Connect("joins").Subscribe(filter, 0)
-			scenario.ExpectNoDollarTopics(joins.DeliveredBefore(b.Connect("end").SentinelAside(joins)), filter, topic)
+			scenario.ExpectNoDollarTopics(scenario.Collect(joins, scenario.Aside(b.Connect("end"))), filter, topic)
 		}
 	})
 
@@ -95,9 +95,9 @@ func dollarHidden(b *probe.Broker, v version) {
 		root.Disconnect()
 		pub := b.Connect("pub")
 		scenario.PublishAnywhere(b, pub, topic)
-		scenario.RequireDollarMessage(scenario.Gather(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
+		scenario.RequireDollarMessage(scenario.CollectEach(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
 		again := scenario.Resume(b, "again", root.ID())
-		scenario.ExpectNoDollarTopics(again.DeliveredBefore(pub.SentinelAside(again)), "#, +/# or +/...", topic)
+		scenario.ExpectNoDollarTopics(scenario.Collect(again, scenario.Aside(pub)), "#, +/# or +/...", topic)
 	})
 
 	It("that begin with $ do not match #, +/# and +/... when a will is published", v.ID("4.7.2", "root-wildcard-will"), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
@@ -107,7 +107,7 @@ func dollarHidden(b *probe.Broker, v version) {
 			root.Subscribe(filter, 0)
 		}
 		scenario.RequireDollarMessage(scenario.WillDelivered(b, topic, exact), "publishes no will of clients")
-		scenario.ExpectNoDollarTopics(root.DeliveredBefore(b.Connect("end").SentinelAside(root)), "#, +/# or +/...", topic)
+		scenario.ExpectNoDollarTopics(scenario.Collect(root, scenario.Aside(b.Connect("end"))), "#, +/# or +/...", topic)
 	})
 
 	for _, qos := range []byte{1, 2} {
@@ -132,8 +132,8 @@ func dollarHidden(b *probe.Broker, v version) {
 			}
 			pub := b.Connect("pub")
 			scenario.PublishAnywhere(b, pub, topic)
-			scenario.ExpectNoDollarTopics(root.DeliveredBefore(pub.SentinelAside(root)), "a shared #, +/# or +/...", topic)
-			scenario.RequireDollarMessage(scenario.Gather(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
+			scenario.ExpectNoDollarTopics(scenario.Collect(root, scenario.Aside(pub)), "a shared #, +/# or +/...", topic)
+			scenario.RequireDollarMessage(scenario.CollectEach(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
 		})
 	}
 }
@@ -169,7 +169,7 @@ func dollarNamed(b *probe.Broker, v version) {
 		both.Subscribe(explicit, 1)
 
 		came := at("# and "+explicit, 1, 1)
-		scenario.RequireDollarMessage(scenario.Gather(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
+		scenario.RequireDollarMessage(scenario.CollectEach(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
 		Expect(came[0]).To(BeNumerically("<=", 1), "a message comes once, for the filter that names its $")
 		probe.Warns(v.key(scenario.DollarFilterKeys...)).Expect(came).To(Equal([]int{1, 1}), "both filters bring what they match")
 		both.Unsubscribe("#")
@@ -198,7 +198,7 @@ func dollarChoices(b *probe.Broker, v version) {
 		sub := scenario.ExactSubscribers(b, topic)[0]
 		said, _ := scenario.TryPublish(b, wire.Publish{Topic: topic, QoS: 1, Payload: "dollar"})
 		what := said.Then(scenario.Observed{Choice: "not-forwarded", Text: "not passed on"})
-		if scenario.Gather(b, b.Connect("end"), 0, sub).Total() > 0 {
+		if len(scenario.Collect(sub, scenario.Aside(b.Connect("end")))) > 0 {
 			what = scenario.Observed{Choice: "forwarded", Text: "passed on"}
 		}
 		probe.ObserveChoice(v.key(scenario.DollarExchangeKeys...), what.Choice, "a client's message on a topic that begins with $ is %s", what)
@@ -209,7 +209,7 @@ func dollarChoices(b *probe.Broker, v version) {
 		topic := b.DollarTopic("r")
 		said, _ := scenario.TryPublish(b, wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "dollar"})
 		what := said.Then(scenario.Observed{Choice: "not-stored", Text: "not kept"})
-		if len(scenario.OnlyRetained(scenario.Gather(b, b.Connect("end"), 0, scenario.ExactSubscribers(b, topic)[0])[0])) > 0 {
+		if len(scenario.OnlyRetained(scenario.Collect(scenario.ExactSubscribers(b, topic)[0], scenario.Aside(b.Connect("end"))))) > 0 {
 			what = scenario.Observed{Choice: "stored", Text: "kept"}
 		}
 		probe.ObserveChoice(v.prefix+"/4.7.2-dollar-retained", what.Choice, "a client's retained message on a topic that begins with $ is %s", what)
@@ -313,8 +313,8 @@ var share311Choices = []scenario.ShareChoice{
 		exact := scenario.ExactSubscribers(b, topic)
 		pub := b.Connect("pub")
 		scenario.PublishAnywhere(b, pub, topic)
-		came := scenario.Gather(b, pub, 0, c).Total() > 0
-		scenario.RequireDollarMessage(scenario.Gather(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
+		came := len(scenario.Collect(c, scenario.Aside(pub))) > 0
+		scenario.RequireDollarMessage(scenario.CollectEach(b, pub, 0, exact...).Total() > 0, "delivers no message of clients")
 		return scenario.Either(came, scenario.Observed{Choice: "matches", Text: "$share/g/+/t matches $x/t"}, scenario.Observed{Choice: "no-match", Text: "$share/g/+/t does not match $x/t"})
 	}},
 	{ID: "retained", Name: "retained", What: "who gets retained messages", Look: scenario.RetainedForGroup},
@@ -344,7 +344,7 @@ var share311Choices = []scenario.ShareChoice{
 		sole.Disconnect()
 		scenario.Distribute(b, topic, 4, 1)
 		b.Connect("clean", probe.ID(sole.ID())).Disconnect()
-		if scenario.Gather(b, b.Connect("pub"), 0, scenario.Member(b, "joins", scenario.SharedFilter("g", topic))).Total() > 0 {
+		if len(scenario.Collect(scenario.Member(b, "joins", scenario.SharedFilter("g", topic)), scenario.Aside(b.Connect("pub")))) > 0 {
 			return scenario.Observed{Choice: "kept", Text: "messages that wait outlive the last member"}
 		}
 		return scenario.Observed{Choice: "discarded", Text: "messages that wait are deleted with the last member"}
@@ -354,7 +354,7 @@ var share311Choices = []scenario.ShareChoice{
 		one, two := b.Connect("one").Subscribe(scenario.SharedFilter("g", topic), 2), b.Connect("two").Subscribe(scenario.SharedFilter("g", topic), 2)
 		taker, other, _ := scenario.BegunByOne(b, one, two, topic, true)
 		taker.Drop()
-		if scenario.Gather(b, b.Connect("pub"), 0, other).Total() > 0 {
+		if len(scenario.Collect(other, scenario.Aside(b.Connect("pub")))) > 0 {
 			return scenario.Observed{Choice: "reassigned", Text: "a QoS 2 delivery that has begun goes to another member when the Session ends"}
 		}
 		return scenario.Observed{Choice: "not-reassigned", Text: "a QoS 2 delivery that has begun goes to nobody else"}
@@ -365,7 +365,7 @@ var share311Choices = []scenario.ShareChoice{
 		pub := b.Connect("pub")
 		scenario.PublishAnywhere(b, pub, topic)
 		scenario.PublishAnywhere(b, pub, "/"+topic)
-		switch got := scenario.Gather(b, pub, 0, c).All(); {
+		switch got := scenario.CollectEach(b, pub, 0, c).All(); {
 		case len(got) == 2:
 			return scenario.Observed{Choice: "both", Text: "$share/g//t matches t and /t"}
 		case len(got) == 1:

@@ -29,7 +29,7 @@ func serverTopics(b *probe.Broker, v version) {
 		for _, p := range scenario.SampleSysTopics(list) {
 			joins.Subscribe(scenario.FirstLevelWildcard(p.Topic), 0)
 		}
-		scenario.ExpectNoDollarTopics(joins.DeliveredBefore(b.Connect("end").SentinelAside(joins)), "#, +/# or +/...", scenario.Topics(list)...)
+		scenario.ExpectNoDollarTopics(scenario.Collect(joins, scenario.Aside(b.Connect("end"))), "#, +/# or +/...", scenario.Topics(list)...)
 	})
 
 	It("of the server on $SYS match filters that name it", v.ID("4.7.2", "sys-explicit-filter"), v.Statement(scenario.DollarFilterKeys...), func() {
@@ -50,7 +50,7 @@ func serverTopics(b *probe.Broker, v version) {
 		list := scenario.Topics(scenario.RetainedSysTopics(b))
 		want, id := list[0], b.ClientID()
 		both := b.Connect("both", probe.ID(id), probe.Persistent).Subscribe("#", 0)
-		topics := func() []string { return scenario.Topics(both.DeliveredBefore(b.Connect("end").SentinelAside(both))) }
+		topics := func() []string { return scenario.Topics(scenario.Collect(both, scenario.Aside(b.Connect("end")))) }
 		probe.For(v.key(scenario.RootWildcardKeys...)).Expect(topics()).NotTo(ContainElement(BeElementOf(list)), "# alone brings nothing that begins with $")
 		both.Subscribe("$SYS/#", 0)
 		brings := func(why string) {
@@ -66,7 +66,7 @@ func serverTopics(b *probe.Broker, v version) {
 		topics()          // the server may keep for the Session what it had for the client before
 		both.Disconnect() // what is on its way is lost with the connection, or comes again
 		both = scenario.Resume(b, "both again", id).Subscribe("#", 0)
-		got := both.DeliveredBefore(b.Connect("end").SentinelAside(both))
+		got := scenario.Collect(both, scenario.Aside(b.Connect("end")))
 		probe.For(v.key(scenario.RootWildcardKeys...)).Expect(got).NotTo(
 			ContainElement(And(HaveField("Topic", BeElementOf(list)), HaveField("Dup", false))), "without $SYS/# nothing that begins with $ comes")
 	})
@@ -75,7 +75,7 @@ func serverTopics(b *probe.Broker, v version) {
 	It("of the server on $SYS do not match $sys/#", v.ID("4.7.2", "sys-case-sensitive"), v.Statement(matter...), func() {
 		list := scenario.Topics(scenario.RetainedSysTopics(b))
 		sub := b.Connect("sub").Subscribe("$sys/#", 0)
-		got := scenario.Topics(sub.DeliveredBefore(b.Connect("end").SentinelAside(sub)))
+		got := scenario.Topics(scenario.Collect(sub, scenario.Aside(b.Connect("end"))))
 		Expect(got).NotTo(ContainElement(BeElementOf(list)), "$sys is another name")
 	})
 
@@ -139,7 +139,7 @@ func sysTopicChoices(b *probe.Broker, v version) {
 			probe.ObserveChoice(v.key(other...), "rejected-"+said.Choice, "the filter $SYS/# is refused: %s", said)
 			return
 		}
-		first, ok := c.Within(b.Timeout/2, wire.PUBLISH).Packet.(wire.Publish)
+		first, ok := c.Within(scenario.OptionalWait(b), wire.PUBLISH).Packet.(wire.Publish)
 		if !ok {
 			probe.ObserveChoice(v.key(other...), "none", "no message comes on $SYS/# at once")
 			return
@@ -151,7 +151,7 @@ func sysTopicChoices(b *probe.Broker, v version) {
 		topic := "$SYS/" + b.Topic()
 		sub := scenario.ExactSubscribers(b, topic)[0]
 		said, _ := scenario.TryPublish(b, wire.Publish{Topic: topic, QoS: 1, Payload: "stranger"})
-		passed := scenario.Gather(b, b.Connect("end"), 0, sub).Total() > 0
+		passed := len(scenario.Collect(sub, scenario.Aside(b.Connect("end")))) > 0
 		what := scenario.Either(passed, scenario.Observed{Choice: "forwarded", Text: "passed on"}, scenario.Observed{Choice: "not-forwarded", Text: "not passed on"})
 		probe.ObserveChoice(v.prefix+"/4.7.2-sys-publish", said.Choice+"-"+what.Choice, "a client's message on a $SYS topic of its own is %s, and %s", said, what)
 	})
@@ -162,7 +162,7 @@ func sysTopicChoices(b *probe.Broker, v version) {
 		own := scenario.RetainedSysTopics(b)[0]
 		sub := scenario.ExactSubscribers(b, own.Topic)[0]
 		said, _ := scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Payload: "posed"})
-		passed := scenario.ImpersonationDelivered(scenario.Gather(b, b.Connect("end"), 0, sub)[0])
+		passed := scenario.ImpersonationDelivered(scenario.Collect(sub, scenario.Aside(b.Connect("end"))))
 		if len(b.Variants) == 0 {
 			// What the server has retained is not ours to replace.
 			effect := scenario.DescribeSysAccess(passed, false, false)
@@ -171,9 +171,9 @@ func sysTopicChoices(b *probe.Broker, v version) {
 		}
 		defer scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Retain: true, Payload: own.Payload})
 		scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Retain: true, Payload: "posed"})
-		replaced := scenario.ImpersonationDelivered(scenario.OnlyRetained(scenario.Gather(b, b.Connect("end"), 0, scenario.ExactSubscribers(b, own.Topic)[0])[0]))
+		replaced := scenario.ImpersonationDelivered(scenario.OnlyRetained(scenario.Collect(scenario.ExactSubscribers(b, own.Topic)[0], scenario.Aside(b.Connect("end")))))
 		scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Retain: true})
-		deleted := len(scenario.OnlyRetained(scenario.Gather(b, b.Connect("end"), 0, scenario.ExactSubscribers(b, own.Topic)[0])[0])) == 0
+		deleted := len(scenario.OnlyRetained(scenario.Collect(scenario.ExactSubscribers(b, own.Topic)[0], scenario.Aside(b.Connect("end"))))) == 0
 		effect := scenario.DescribeSysAccess(passed, replaced, deleted)
 		probe.ObserveChoice(v.prefix+"/4.7.2-sys-pose", said.Choice+"-"+effect.Choice, "a client's message on a $SYS topic of the server is %s, and %s", said, effect)
 	})

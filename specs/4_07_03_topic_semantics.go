@@ -179,7 +179,7 @@ func slash(b *probe.Broker, v version) {
 		}
 		Expect(a).To(probe.BeA(wire.PUBACK), "it is a Topic Name like any other")
 		mine := func(p wire.Publish) bool { return p.Payload == own } // others publish there too
-		got := scenario.ReadOn(sub, nil, func(got []wire.Publish) bool { return slices.ContainsFunc(got, mine) })
+		got := scenario.Collect(sub, scenario.Until(func(got []wire.Publish) bool { return slices.ContainsFunc(got, mine) }))
 		if !slices.ContainsFunc(got, mine) && barred() {
 			probe.Unsupported("the broker passes no message on outside mqttcheck/")
 		}

@@ -64,7 +64,7 @@ func oneMember(b *probe.Broker, v version) {
 			// What $share means to a client of MQTT 3.1.1 is left to the server.
 			Expect(got[:2].Duplicates()).To(BeEmpty(), "no message comes to two members of MQTT 5.0")
 			if five := got[:2]; five.Total() > 0 && len(got[2:].Lost(20)) == 0 { // it has copies of its own
-				got = append(five, scenario.Gather(b, b.Connect("end"), 20-five.Total(), list[:2]...)...)
+				got = append(five, scenario.CollectEach(b, b.Connect("end"), 20-five.Total(), list[:2]...)...)
 			}
 			Expect(got.Lost(20)).To(BeEmpty(), "no message is lost")
 		}
@@ -263,7 +263,7 @@ func shareMatching(b *probe.Broker, v version) {
 			for _, t := range []string{topic + "/a", scenario.SharedFilter("g", topic+"/a"), topic + "x/a", topic + "/a"} {
 				scenario.PublishAnywhere(b, pub, t)
 			}
-			got := scenario.Gather(b, pub, 2, list...)
+			got := scenario.CollectEach(b, pub, 2, list...)
 			Expect(got.All()).To(And(ContainElement(topic+"/a"), HaveEach(topic+"/a")), "what the filter matches comes, and nothing else")
 			for _, p := range append(got[0], got[1]...) {
 				Expect(p.Topic).To(Equal(topic+"/a"), "the Topic Name is the one that was published to")
@@ -277,7 +277,7 @@ func shareMatching(b *probe.Broker, v version) {
 		pub := b.Connect("pub")
 		scenario.PublishAnywhere(b, pub, topic)
 		scenario.PublishAnywhere(b, pub, "h/i/j/"+topic)
-		got := scenario.Gather(b, pub, 1, c).All()
+		got := scenario.CollectEach(b, pub, 1, c).All()
 		scenario.RequireForwarding(b, "h/i/j/"+topic, got)
 		Expect(got).To(ConsistOf("h/i/j/"+topic), "what follows the first slash is the filter")
 	})
@@ -294,7 +294,7 @@ func shareMatching(b *probe.Broker, v version) {
 		c, pub := scenario.Member(b, "client", scenario.SharedFilter("g", "/"+topic)), b.Connect("pub")
 		scenario.PublishAnywhere(b, pub, topic)
 		scenario.PublishAnywhere(b, pub, "/"+topic)
-		got := scenario.Gather(b, pub, 1, c).All()
+		got := scenario.CollectEach(b, pub, 1, c).All()
 		scenario.RequireForwarding(b, "/"+topic, got)
 		Expect(got).To(ConsistOf("/"+topic), "only the topic with the slash comes")
 	})

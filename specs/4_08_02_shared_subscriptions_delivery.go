@@ -72,14 +72,14 @@ func sharedQoS(b *probe.Broker, v version) {
 			It(c.what+" with Retain Handling "+scenario.Digit(handling), v.ID("4.8.2", "no-retained", c.id, retainHandlingLevel(int(handling))), v.Statement(c.key, "v5/4.8.2-no-retained"), func() {
 				b.Lacking("retain")
 				topic := b.Topic()
-				scenario.KeptRetained(b, topic)
+				scenario.StoreRetained(b, topic)
 				joins := b.Connect("joins")
 				members := []*probe.Client{joins}
 				if c.key == "v5/3.8.4-no-retained-for-shared-existing" {
 					members = append(members, scenario.Member(b, "first", scenario.SharedFilter("g", topic)))
 				}
 				joins.SubscribeWith(scenario.SubscribeRetainHandling(scenario.SharedFilter("g", topic), handling))
-				got := joins.DeliveredBefore(b.Connect("pub").SentinelAside(joins))
+				got := scenario.Collect(joins, scenario.Aside(b.Connect("pub")))
 				scenario.Distribute(b, topic, 2, 1, members...).RequireSome()
 				Expect(got).To(BeEmpty(), "no retained message comes")
 			})
@@ -133,7 +133,7 @@ func begunShared(b *probe.Broker, v version) {
 			one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2)
 			taker, other, p := scenario.BegunByOne(b, one, two, topic, pubrec)
 			taker.Drop()
-			Expect(other.DeliveredBefore(b.Connect("pub").SentinelAside(other))).To(BeEmpty(), "the other member does not get the message")
+			Expect(scenario.Collect(other, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the other member does not get the message")
 			again := scenario.Resume(b, "again", taker.ID())
 			if !pubrec {
 				a := again.Answer(wire.PUBLISH)
@@ -143,7 +143,7 @@ func begunShared(b *probe.Broker, v version) {
 			}
 			Expect(again.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", p.ID)), "the delivery is completed")
 			again.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
-			Expect(other.DeliveredBefore(b.Connect("pub").SentinelAside(other))).To(BeEmpty(), "the other member does not get the message")
+			Expect(scenario.Collect(other, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the other member does not get the message")
 		})
 
 		for _, e := range scenario.SessionEnds {
@@ -153,7 +153,7 @@ func begunShared(b *probe.Broker, v version) {
 				taker, other, _ := scenario.BegunByOne(b, one, two, topic, pubrec)
 				e.Happens(b, taker)
 				scenario.RequireSessionOver(b, taker)
-				Expect(other.DeliveredBefore(b.Connect("pub").SentinelAside(other))).To(BeEmpty(), "the other member does not get the message")
+				Expect(scenario.Collect(other, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the other member does not get the message")
 			})
 		}
 	}
@@ -174,10 +174,10 @@ func refusedByMember(b *probe.Broker, v version) {
 				taker.Send(wire.Ack{Type: ack, ID: p.ID, Code: code})
 				taker.Ping()
 
-				Expect(scenario.Gather(b, pub, 0, taker, other).Total()).To(BeZero(), "neither member gets the message again")
+				Expect(scenario.CollectEach(b, pub, 0, taker, other).Total()).To(BeZero(), "neither member gets the message again")
 				taker.Drop()
 				again := scenario.Resume(b, "again", taker.ID())
-				Expect(scenario.Gather(b, pub, 0, again, other).Total()).To(BeZero(), "nor when the first comes back")
+				Expect(scenario.CollectEach(b, pub, 0, again, other).Total()).To(BeZero(), "nor when the first comes back")
 			})
 		}
 	}
@@ -229,7 +229,7 @@ func offlineMembers(b *probe.Broker, v version) {
 		one.SubscribeWith(scenario.SubscribeWithID(1, scenario.SharedFilter("g", topic)))
 		two.SubscribeWith(scenario.SubscribeWithID(2, scenario.SharedFilter("g", topic)))
 		_, stays := scenario.EndSessionInFlight(b, one, two, topic, scenario.SessionEnds[0])
-		got := scenario.Gather(b, b.Connect("pub"), 1, stays)[0]
+		got := scenario.CollectEach(b, b.Connect("pub"), 1, stays)[0]
 		if len(got) == 0 {
 			probe.Unsupported("nobody gets what a departed member left unacknowledged")
 		}
@@ -247,7 +247,7 @@ func offlineMembers(b *probe.Broker, v version) {
 		one.Unacknowledged()
 		two := scenario.Member(b, "two", scenario.SharedFilter("g", topic))
 		scenario.SessionEnds[0].Happens(b, one)
-		got := scenario.Gather(b, pub, 1, two)[0]
+		got := scenario.CollectEach(b, pub, 1, two)[0]
 		if len(got) == 0 {
 			probe.Unsupported("nobody gets what a departed member left unacknowledged")
 		}

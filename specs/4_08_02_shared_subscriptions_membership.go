@@ -91,7 +91,7 @@ func joining(b *probe.Broker, v version) {
 			now = append(now, scenario.Member(b, name, scenario.SharedFilter("g", topic)))
 			scenario.PublishBurst(pub, topic, 10*i+1, 10*i+11)
 		}
-		scenario.Gather(b, pub, 40, now...).ExpectOnceEach(probe.For(one), 40, "nobody has left")
+		scenario.CollectEach(b, pub, 40, now...).ExpectOnceEach(probe.For(one), 40, "nobody has left")
 	})
 
 	twice := "v5/4.8.2-resubscribe-no-double"
@@ -123,7 +123,7 @@ func joining(b *probe.Broker, v version) {
 		first, other := scenario.Member(b, "first", filter, probe.Persistent), scenario.Member(b, "other", filter)
 		scenario.Distribute(b, topic, 4, 1, first, other)
 		again := scenario.Resume(b, "again", first.ID())
-		scenario.Gather(b, b.Connect("end"), 0, again) // what the last PUBACKs were for may come again
+		scenario.CollectEach(b, b.Connect("end"), 0, again) // what the last PUBACKs were for may come again
 		scenario.Distribute(b, topic, 10, 1, again, other).ExpectOnceEach(probe.For(one), 10, "two members")
 		again.Unsubscribe(filter)
 		got := scenario.Distribute(b, topic, 10, 1, again, other)
@@ -189,7 +189,7 @@ func leaving(b *probe.Broker, v version) {
 		one.Unsubscribe(filter)
 		two.Unsubscribe(filter)
 		scenario.Distribute(b, topic, 4, 1)
-		got := scenario.Gather(b, b.Connect("pub"), 0, one.Subscribe(filter, 1), two.Subscribe(filter, 1))
+		got := scenario.CollectEach(b, b.Connect("pub"), 0, one.Subscribe(filter, 1), two.Subscribe(filter, 1))
 		Expect(got.Total()).To(BeZero(), "what was published without a member comes to nobody")
 		Expect(scenario.Distribute(b, topic, 4, 1, one, two).Lost(4)).To(BeEmpty(), "the group is created anew")
 	})
@@ -202,7 +202,7 @@ func leaving(b *probe.Broker, v version) {
 		scenario.Distribute(b, topic, 4, 1)
 		b.Connect("clean", probe.ID(sole.ID())).Subscribe(b.Topic(), 0).Disconnect() // by then all nodes know of the end
 		joins := scenario.Member(b, "joins", filter)
-		Expect(scenario.Gather(b, b.Connect("pub"), 0, joins).Total()).To(BeZero(), "what waited for the last member is deleted")
+		Expect(len(scenario.Collect(joins, scenario.Aside(b.Connect("pub"))))).To(BeZero(), "what waited for the last member is deleted")
 		scenario.Distribute(b, topic, 4, 1, joins).ExpectOnceEach(probe.For(last), 4, "the new group")
 	})
 }

@@ -81,7 +81,7 @@ func inFlightWindow(b *probe.Broker, v version) {
 
 		sub.Unacknowledged()
 		open := 1 + len(scenario.AfterPing(sub))
-		for open < n && sub.Within(b.Timeout/8, wire.PUBLISH).Came { // PINGRESP may overtake some
+		for open < n && sub.Within(scenario.GlanceWait(b), wire.PUBLISH).Came { // PINGRESP may overtake some
 			open++
 		}
 
@@ -124,10 +124,10 @@ func sendQuota(b *probe.Broker, v version) {
 	It("brings what waited when there is quota again", v.ID("4.9", "resumes-with-quota"), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		sub := scenario.ConnectWithQuota(b, 1)
 		sub.Publish(1, 1, 1)
-		got := scenario.ReadOn(sub.Client, nil, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 3 })
+		got := scenario.Collect(sub.Client, scenario.Distinct(3))
 		if len(scenario.DistinctPayloads(got)) < 3 { // when it goes out is the server's business
 			sub.Publish(1)
-			got = scenario.ReadOn(sub.Client, got, func(got []wire.Publish) bool { return len(scenario.DistinctPayloads(got)) == 4 })
+			got = scenario.Collect(sub.Client, scenario.Continuing(got), scenario.Distinct(4))
 			if !slices.Contains(scenario.DistinctPayloads(got), "3") {
 				probe.Inconclusive("no quota came back")
 			}
@@ -349,7 +349,7 @@ func whileBlocked(b *probe.Broker, v version) {
 		sub.Publish(0)
 		value := scenario.Observed{Choice: "held", Text: "wait"}
 		// PINGRESP may overtake it, and a sentinel would wait with it.
-		if len(scenario.AfterPing(sub.Client)) > 0 || sub.Within(b.Timeout/4, wire.PUBLISH).Came {
+		if len(scenario.AfterPing(sub.Client)) > 0 || sub.Within(scenario.ShortWait(b), wire.PUBLISH).Came {
 			value = scenario.Observed{Choice: "sent", Text: "are sent"}
 		}
 		probe.ObserveChoice("v5/4.9-qos0-while-blocked", value.Choice, "messages at QoS 0 %s while the send quota of the client is used up", value)
@@ -371,7 +371,7 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 				judge := probe.Reaction("v5/MQTT-3.3.4-7")
 				judge.Expect(pub).To(probe.BeClosed(), "%d are open, and the Receive Maximum is %d", r.Most+1, r.Most)
 				scenario.AdviseDisconnect(pub, exceeded, 0x93)
-				before := r.Sub.DeliveredBefore(r.Connect("end").Sentinel(r.Topic, qos))
+				before := scenario.Collect(r.Sub, scenario.After(r.Connect("end"), r.Topic, qos))
 				judge.Expect(before).NotTo(ContainElement(HaveField("Payload", "beyond")), "it is not passed on")
 				watch.Unharmed()
 			})

@@ -103,7 +103,7 @@ func textFrames(b *probe.Broker, v version) {
 		c.SendFrames(wire.WSFrame{Op: wire.OpText, Payload: wire.Bytes(v.Version, wire.Publish{Topic: topic, Payload: "text"})})
 
 		probe.Reaction(v.key(keys...)).Expect(c).To(probe.BeClosed(), "a text frame closes the connection")
-		Expect(sub.DeliveredBefore(ws.Connect("later").Sentinel(topic, 0))).NotTo(ContainElement(HaveField("Payload", "text")), "it is not read as MQTT")
+		Expect(scenario.Collect(sub, scenario.After(ws.Connect("later"), topic, 0))).NotTo(ContainElement(HaveField("Payload", "text")), "it is not read as MQTT")
 	})
 }
 

@@ -22,10 +22,8 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-qos2-not-stored", Shows: Run,
-		About: "A message at QoS 2 is not retained.",
-		Breaks: []string{
-			"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-8", "v5/MQTT-3.3.1-5", "v5/3.3.1.3-retained-flag-on-subscribe",
-		},
+		About:  "A message at QoS 2 is not retained.",
+		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"},
 		apply: func(f *faults) {
 			f.store = func(s *server.Server, m *server.Message) {
 				if m.QoS < 2 {
@@ -268,13 +266,8 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retained-at-qos-1-not-sent", Shows: Run,
-		About: "Messages that were retained at QoS 1 are not sent to new subscriptions.",
-		Breaks: []string{
-			"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/MQTT-3.1.2-17", "v311/MQTT-3.3.1-11", "v311/MQTT-3.3.1-12",
-			"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe",
-			"v5/3.3.2.3.4-alias-set-and-use", "v5/MQTT-3.1.2-15", "v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-7",
-			"v5/MQTT-3.3.1-8",
-		},
+		About:  "Messages that were retained at QoS 1 are not sent to new subscriptions.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"},
 		apply: func(f *faults) {
 			f.RetainedFound = func(found []*server.Message) []*server.Message {
 				return slices.DeleteFunc(found, func(m *server.Message) bool { return m.QoS == 1 })

@@ -63,11 +63,19 @@ func AckBytes(kind wire.Type, id uint16, tail []byte) wire.Frame {
 // for, from 101 on, up to the end of its connection.
 func AcknowledgedBeforeClose(b *probe.Broker, c *probe.Client) (list []string) {
 	GinkgoHelper()
-	_, _ = probe.BeEnded(b.Timeout / 4).Match(c) // the server may leave it to the client
+	_, _ = probe.BeEnded(ShortWait(b)).Match(c) // the server may leave it to the client
 	for _, r := range c.History() {
 		if ack, ok := r.Packet.(wire.Ack); ok && ack.Type == wire.PUBACK && ack.Code < 0x80 && ack.ID > 100 {
 			list = append(list, fmt.Sprint(ack.ID))
 		}
 	}
 	return list
+}
+
+// AwaitReleased waits until the server has taken note that a message is released.
+func AwaitReleased(c *probe.Client) {
+	GinkgoHelper()
+	if comp, ok := c.Awaits(wire.PUBCOMP).Packet.(wire.Ack); ok && comp.Code >= 0x80 {
+		probe.Inconclusive("the set-up needs a message that the server knows, but PUBCOMP has code 0x%02x", comp.Code)
+	}
 }

@@ -11,87 +11,54 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// Settled publishes messages and returns when an onlooker has got each, and a new
-// subscription what is to be retained; it tells whether one has. A server may
-// acknowledge a message before it looks up who gets it, and one that subscribes
-// meanwhile gets it, too.
-func Settled(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) (stores bool) {
+// Barrier publishes messages and returns when the broker has routed each and stored
+// those that are retained. An acknowledgement shows neither: a server may send it before
+// it looks up the subscribers, and store a message later still. If the broker does not
+// get that far, the check is inconclusive.
+func Barrier(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
 	GinkgoHelper()
-	publishSeen(b, pub, messages)
-	return Findable(b, messages...)
+	publishRouted(b, pub, messages)
+	RequireStored(b, messages...)
 }
 
-// publishSeen publishes messages and returns when an onlooker has got each.
-func publishSeen(b *probe.Broker, pub *probe.Client, messages []wire.Publish) {
+// BarrierUnderTest is Barrier for the checks that are about storing these messages: it
+// gives the broker time to store them, and the check goes on to judge whether it has.
+func BarrierUnderTest(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
+	GinkgoHelper()
+	publishRouted(b, pub, messages)
+	becomesStored(b, messages)
+}
+
+// StoreRetained is Barrier for a retained message on each topic, whose payload is its topic.
+func StoreRetained(b *probe.Broker, topics ...string) {
+	GinkgoHelper()
+	var messages []wire.Publish
+	for _, topic := range topics {
+		messages = append(messages, Retained(topic, 1, topic))
+	}
+	Barrier(b, b.Connect("keeper"), messages...)
+}
+
+func publishRouted(b *probe.Broker, pub *probe.Client, messages []wire.Publish) {
 	GinkgoHelper()
 	var topics, payloads []string
 	for _, p := range messages {
 		topics, payloads = append(topics, p.Topic), append(payloads, p.Payload)
 	}
-	looks := Observer(b, topics...)
+	observer := Observer(b, topics...)
 	for _, p := range messages {
 		pub.Publish(p)
 	}
-	Sees(b, looks, payloads...)
+	AwaitRouted(b, observer, payloads...)
 }
 
-// Keeps is Settled for retained messages without which there is nothing to judge.
-func Keeps(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
-	GinkgoHelper()
-	publishSeen(b, pub, messages)
-	stores := Poll(b, func(wait time.Duration) bool {
-		if foundWithin(b, wait, messages) {
-			return true
-		}
-		b.KeepsToFilters()
-		return false
-	})
-	if !stores {
-		probe.Inconclusive("the set-up needs messages that are retained, but a new subscription does not get them")
-	}
-}
-
-// Findable waits until a new subscription gets what published messages leave
-// retained, tells whether one does, and accuses nobody: a server may store a message
-// some time after it has passed it on.
-func Findable(b *probe.Broker, messages ...wire.Publish) bool {
-	GinkgoHelper()
-	return Poll(b, func(wait time.Duration) bool { return foundWithin(b, wait, messages) })
-}
-
-// foundWithin is one try of findable.
-func foundWithin(b *probe.Broker, wait time.Duration, messages []wire.Publish) bool {
-	GinkgoHelper()
-	last := map[string]string{}
-	for _, p := range messages {
-		if p.Retain {
-			last[p.Topic] = p.Payload
-		}
-	}
-	maps.DeleteFunc(last, func(_, payload string) bool { return payload == "" })
-	if len(last) == 0 {
-		return true
-	}
-	finder := b.Connect("finder")
-	defer finder.Drop()
-	for _, topic := range slices.Sorted(maps.Keys(last)) {
-		finder.Subscribe(topic, 0)
-	}
-	for _, payload := range last {
-		if !finder.WithinWhere(wait, HasPayload(payload), wire.PUBLISH).Came {
-			return false
-		}
-	}
-	return true
-}
-
-// Observer is a client that gets the messages on some topics for sees, and nothing
-// that is retained where it can say so. At QoS 0 it uses no quota up.
+// Observer is the first step of Barrier, for messages that a check publishes in a way of
+// its own: a client that gets what is published on the topics from now on, at QoS 0, so
+// that it uses no quota.
 func Observer(b *probe.Broker, topics ...string) *probe.Client {
 	GinkgoHelper()
-	c := b.Connect("onlooker")
-	slices.Sort(topics)
-	for _, topic := range slices.Compact(topics) {
+	c := b.Connect("observer")
+	for _, topic := range slices.Compact(slices.Sorted(slices.Values(topics))) {
 		s := wire.Subscription{Filter: topic}
 		if b.V5() {
 			s.RetainHandling = 2
@@ -101,34 +68,81 @@ func Observer(b *probe.Broker, topics ...string) *probe.Client {
 	return c
 }
 
-// Sees waits until an onlooker has got messages because they were published. In MQTT
-// 3.1.1 one with RETAIN 1 may have come because the subscription is new, ahead of it
-// (see live), or it has that bit by another fault, and no more comes.
-func Sees(b *probe.Broker, looks *probe.Client, payloads ...string) {
+// AwaitRouted is the second step of Barrier: it waits until the observer has got the
+// payloads, and drops it. In MQTT 3.1.1 a copy with RETAIN 1 may be from the retained
+// store, ahead of the routed one.
+func AwaitRouted(b *probe.Broker, observer *probe.Client, payloads ...string) {
 	GinkgoHelper()
 	for _, payload := range payloads {
-		if AwaitPayload(looks, payload).Retain && !b.V5() {
-			looks.WithinWhere(b.Timeout/4, HasPayload(payload), wire.PUBLISH)
+		if AwaitPayload(observer, payload).Retain && !b.V5() {
+			observer.WithinWhere(ShortWait(b), HasPayload(payload), wire.PUBLISH)
 		}
 	}
-	looks.Drop()
+	observer.Drop()
 }
 
-// AwaitReleased waits until the server has taken note that a message is released.
-func AwaitReleased(c *probe.Client) {
+// RequireStored is the last step of Barrier: the check is inconclusive unless a new
+// subscription gets a message on each topic where one was retained. That it is altered
+// is left to the check, and one at QoS 0 may be discarded (section 3.3.1.3).
+func RequireStored(b *probe.Broker, messages ...wire.Publish) {
 	GinkgoHelper()
-	if comp, ok := c.Awaits(wire.PUBCOMP).Packet.(wire.Ack); ok && comp.Code >= 0x80 {
-		probe.Inconclusive("the set-up needs a message that the server knows, but PUBCOMP has code 0x%02x", comp.Code)
+	var missing []wire.Publish
+	var finder *probe.Client
+	Poll(b, func(wait time.Duration) bool {
+		if missing, finder = lookUp(b, wait, messages); len(missing) > 0 {
+			b.KeepsToFilters()
+		}
+		return len(missing) == 0
+	})
+	for _, p := range missing {
+		if p.QoS > 0 && !slices.ContainsFunc(finder.History(), OnTopic(p.Topic)) {
+			probe.Inconclusive("the set-up needs a retained message on %q, but a new subscription does not get it", p.Topic)
+		}
 	}
 }
 
-// KeptRetained publishes retained messages and makes sure that a client that asks for
-// one gets it: without that nothing can be said of one that does not.
-func KeptRetained(b *probe.Broker, topics ...string) {
+// AwaitStored is the last step for a check on whether a message is retained that came in
+// a special way, such as a will. The check goes on to judge that, unless the broker does
+// not retain an ordinary message either.
+func AwaitStored(b *probe.Broker, message wire.Publish) {
 	GinkgoHelper()
-	var messages []wire.Publish
+	if !becomesStored(b, []wire.Publish{message}) {
+		StoreRetained(b, b.Topic("control"))
+	}
+}
+
+func becomesStored(b *probe.Broker, messages []wire.Publish) bool {
+	GinkgoHelper()
+	return Poll(b, func(wait time.Duration) bool {
+		missing, _ := lookUp(b, wait, messages)
+		return len(missing) == 0
+	})
+}
+
+// lookUp subscribes a new client to the topics on which the messages leave one retained,
+// and returns those that it does not get within the wait, and the client.
+func lookUp(b *probe.Broker, wait time.Duration, messages []wire.Publish) (missing []wire.Publish, finder *probe.Client) {
+	GinkgoHelper()
+	last := map[string]wire.Publish{}
+	for _, p := range messages {
+		if p.Retain {
+			last[p.Topic] = p
+		}
+	}
+	maps.DeleteFunc(last, func(_ string, p wire.Publish) bool { return p.Payload == "" })
+	if len(last) == 0 {
+		return nil, nil
+	}
+	finder = b.Connect("finder")
+	defer finder.Drop()
+	topics := slices.Sorted(maps.Keys(last))
 	for _, topic := range topics {
-		messages = append(messages, Retained(topic, 1, topic))
+		finder.Subscribe(topic, 0)
 	}
-	Keeps(b, b.Connect("keeper"), messages...)
+	for _, topic := range topics {
+		if !finder.WithinWhere(wait, HasPayload(last[topic].Payload), wire.PUBLISH).Came {
+			missing, wait = append(missing, last[topic]), 0
+		}
+	}
+	return missing, finder
 }

@@ -57,7 +57,7 @@ func ExpectRejectedAboveLimit(b *probe.Broker, key string, within, beyond wire.P
 	pub.Force(beyond)
 
 	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "CONNACK said that the server does not accept it")
-	probe.Reaction(key).Expect(sub.DeliveredBefore(b.Connect("end").Sentinel(topic, 0))).NotTo(ContainElement(HaveField("Payload", "beyond")), "it is not passed on")
+	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("end"), topic, 0))).NotTo(ContainElement(HaveField("Payload", "beyond")), "it is not passed on")
 	watch.Unharmed()
 	return pub
 }

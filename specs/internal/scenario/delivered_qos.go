@@ -1,6 +1,8 @@
 package scenario
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -31,7 +33,7 @@ func (l QoSPair) ExpectOnce(b *probe.Broker, sub *probe.Client, first probe.Answ
 	GinkgoHelper()
 	p := first.Publish()
 	sub.Acknowledge(p)
-	l.expectNoRepeat(b, Rest(sub, from, p.Topic), retained)
+	l.expectNoRepeat(b, FurtherCopies(sub, from, p.Topic), retained)
 }
 
 // expectNoRepeat is ExpectOnce for what has come behind the first copy.
@@ -56,4 +58,10 @@ func QoSPairs() (list []QoSPair) {
 		}
 	}
 	return list
+}
+
+// FurtherCopies returns what else comes to a client on a topic.
+func FurtherCopies(sub *probe.Client, from *probe.Broker, topic string) []wire.Publish {
+	GinkgoHelper()
+	return slices.DeleteFunc(Collect(sub, Aside(from.Connect("end"))), func(p wire.Publish) bool { return p.Topic != topic })
 }

@@ -114,7 +114,7 @@ func TryPublish(b *probe.Broker, p wire.Publish) (said Observed, taken bool) {
 			stranger.Send(wire.Ack{Type: wire.PUBREL, ID: 1})
 			stranger.Answer(wire.PUBCOMP)
 		}
-		stranger.LetPassOn(b.Timeout / 4)
+		stranger.LetPassOn(ShortWait(b))
 		return Observed{"acknowledged", "acknowledged"}, true
 	}
 	if a.Closed {
@@ -133,7 +133,7 @@ func WillDelivered(b *probe.Broker, topic string, exact *probe.Client) bool {
 		probe.Unsupported("the broker refuses a Will Topic that begins with $")
 	}
 	c.Drop()
-	return exact.Within(b.Timeout/2, wire.PUBLISH).Came
+	return exact.Within(OptionalWait(b), wire.PUBLISH).Came
 }
 
 // PublishDollarAndPlain publishes to a topic with $ and to one without, and returns how
@@ -154,10 +154,10 @@ func PublishDollarAndPlain(b *probe.Broker, pub, c *probe.Client, topic, plain, 
 		}
 		return came
 	}
-	return count(ReadOn(c, c.DeliveredBefore(pub.SentinelAside(c)), func(got []wire.Publish) bool {
+	return count(Collect(c, Aside(pub), Until(func(got []wire.Publish) bool {
 		came := count(got)
 		return came[0] >= want[0] && came[1] >= want[1]
-	}))
+	})))
 }
 
 // SampleSysTopics returns some of the topics of the server, for a spec that has to look at each by itself.
@@ -173,7 +173,7 @@ func SysMessages(b *probe.Broker) []wire.Publish {
 	if !granted {
 		requireGranted("filter $SYS/#", said)
 	}
-	a := c.Within(b.Timeout/2, wire.PUBLISH)
+	a := c.Within(OptionalWait(b), wire.PUBLISH)
 	if !a.Came && !a.Closed {
 		b.Lack("sys", "the server has no message on $SYS/# for a client that subscribes")
 	}

@@ -167,7 +167,7 @@ func SubscribedToManyRetained(from, to *probe.Broker, n int, options ...probe.Op
 		messages = append(messages, m)
 		all.Subscriptions = append(all.Subscriptions, wire.Subscription{Filter: m.Topic, QoS: 1})
 	}
-	Settled(from, from.Connect("pub"), messages...)
+	Barrier(from, from.Connect("pub"), messages...)
 	c := to.Connect("later", options...)
 	c.SubscribeWith(all)
 	return c

@@ -40,10 +40,10 @@ func ExpiryIntervals(p wire.Publish) []uint32 {
 func DeliveryAfter(b *probe.Broker, p Path) wire.Publish {
 	GinkgoHelper()
 	m := Message(b, MessageExpiry(60))
-	var looks *probe.Client
+	var observer *probe.Client
 	sub := p.Deliver(Transfer{From: b, To: b, Message: m, meanwhile: func() {
 		if p.Will {
-			looks = Observer(b, m.Topic)
+			observer = Observer(b, m.Topic)
 		}
 		Sleep(b, ExpiredSeconds)
 	}})
@@ -53,7 +53,7 @@ func DeliveryAfter(b *probe.Broker, p Path) wire.Publish {
 	}
 	got := Needed(a, m.Topic)
 	if p.Will {
-		RequireWillOnce(looks, m.Payload)
+		RequireWillOnce(observer, m.Payload)
 		ExpectWillExpiry(got)
 	}
 	return got
@@ -106,7 +106,7 @@ func ExpireAwaitingQuota(b *probe.Broker, clients int, judge func(got []wire.Pub
 	}
 	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
 	for _, sub := range subs {
-		judge(allOf(sub, 3))
+		judge(collectLasting(sub, 3))
 	}
 }
 
@@ -158,4 +158,20 @@ func ExpiringPublication(b *probe.Broker, seconds uint32) (release func(drops bo
 		pub.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
 		return pub.Answer(wire.PUBCOMP)
 	}
+}
+
+// collectLasting takes and acknowledges what the broker has for a client, however few
+// messages it sends at a time and in whatever order, until so many have come that
+// do not expire, or no more comes.
+func collectLasting(c *probe.Client, lasting int) []wire.Publish {
+	GinkgoHelper()
+	return Collect(c, Until(func(got []wire.Publish) bool {
+		n := 0
+		for _, p := range got {
+			if p.Payload != "short" {
+				n++
+			}
+		}
+		return n >= lasting
+	}))
 }

@@ -107,7 +107,7 @@ func SubscribeOutcome(c, pub *probe.Client, filter, topic string) Observed {
 		return said
 	}
 	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "secret"})
-	if len(c.DeliveredBefore(pub.SentinelAside(c))) > 0 {
+	if len(Collect(c, Aside(pub))) > 0 {
 		return said.Then(Observed{"delivered", "its messages come"})
 	}
 	return said.Then(Observed{"not-delivered", "no message comes"})

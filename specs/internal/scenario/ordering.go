@@ -55,19 +55,19 @@ func QueuedNumbers(b *probe.Broker, n int) []int {
 	came := map[int]bool{} // at QoS 1 a message may come twice
 	// Some look only now and then for what waits. A sentinel may overtake it, or find the
 	// queue full.
-	for wait := 3 * b.Timeout; len(came) < n; wait = b.Timeout / 4 {
+	for wait := resumeWait(b); len(came) < n; wait = ShortWait(b) {
 		a := again.Within(wait, wire.PUBLISH)
 		if !a.Came && !a.Closed { // a round trip tells a broker that stood still from one that has no more
 			again.LetPassOn(b.Timeout)
-			a = again.Within(b.Timeout/8, wire.PUBLISH)
+			a = again.Within(GlanceWait(b), wire.PUBLISH)
 		}
 		if !a.Came {
 			break
 		}
 		again.Acknowledge(a.Publish())
 		came[numberOf(a.Publish())] = true
-		if time.Since(start) > 5*b.Timeout {
-			probe.Unsupported("the broker takes longer than %s to send what waited", 5*b.Timeout)
+		if time.Since(start) > drainLimit(b) {
+			probe.Unsupported("the broker takes longer than %s to send what waited", drainLimit(b))
 		}
 	}
 	return slices.Sorted(maps.Keys(came))

@@ -164,7 +164,7 @@ func byConnack(make func(b *probe.Broker, f Fault) []byte) func(*probe.Broker, [
 		for _, f := range faults {
 			c := b.Open(f.What)
 			c.SendBytes(make(b, f))
-			a := c.Within(b.Timeout/8, wire.CONNACK)
+			a := c.Within(GlanceWait(b), wire.CONNACK)
 			if IsSuccess(a) {
 				passed = append(passed, f.What)
 			} else if !a.Came && !a.Closed {
@@ -202,7 +202,7 @@ func ByWill(b *probe.Broker, faults []Fault) []string {
 	twin, sub, topic := watchedWill(b)
 	twin.SendBytes(Fault{}.In(wire.Bytes(b.Version, wire.Disconnect{Properties: wire.Properties{}})))
 	probe.StillOpen(twin)
-	if len(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))) > 0 {
+	if len(Collect(sub, After(b.Connect("pub"), topic, 1))) > 0 {
 		probe.Inconclusive("the will of the valid twin is published")
 	}
 	passed := []string{}
@@ -238,7 +238,7 @@ func faultyDisconnects(b *probe.Broker, faults []Fault) (clients []*probe.Client
 	// case tells when it has.
 	b.Connect("client", WithWill(topic)).Drop()
 	wills = map[string]bool{}
-	for wait, came := b.Seconds(LateSeconds)+b.Timeout, 0; !all; {
+	for wait, came := LateWait(b, 0), 0; !all; {
 		will, ok := sub.Within(wait, wire.PUBLISH).Packet.(wire.Publish)
 		if !ok {
 			break

@@ -127,7 +127,7 @@ func ExpectOversizedRejected(b *probe.Broker, key string, codes []byte, broken f
 	pub.SendBytes(wire.Bytes(b.Version, broken(topic, limit)))
 
 	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "the server ends the connection")
-	probe.Reaction(key).Expect(sub.DeliveredBefore(small.Connect("later").Sentinel(topic, 1))).To(BeEmpty(), "it is not delivered")
+	probe.Reaction(key).Expect(Collect(sub, After(small.Connect("later"), topic, 1))).To(BeEmpty(), "it is not delivered")
 	adviseCode(pub, key, codes...)
 	watch.Unharmed()
 }

@@ -37,20 +37,20 @@ func (p Path) Deliver(j Transfer) *probe.Client {
 	return p.deliverFunc(j)
 }
 
-// DeliverObserved is Deliver up to where an onlooker has got the message: for rules by which the
+// DeliverObserved is Deliver up to where an observer has got the message: for rules by which the
 // subscriber may get nothing, or not yet.
 func (p Path) DeliverObserved(j Transfer) *probe.Client {
 	GinkgoHelper()
-	looks := Observer(j.To, j.Message.Topic)
+	observer := Observer(j.To, j.Message.Topic)
 	sub := p.Deliver(j)
 	if !p.Will {
-		Sees(j.To, looks, slices.Repeat([]string{j.Message.Payload}, j.messages())...)
+		AwaitRouted(j.To, observer, slices.Repeat([]string{j.Message.Payload}, j.messages())...)
 		return sub
 	}
 	for range j.messages() { // that a will comes promptly is only advised
-		Needed(looks.WithinWhere(j.To.Seconds(LateSeconds)+j.To.Timeout, HasPayload(j.Message.Payload), wire.PUBLISH), j.Message.Topic)
+		Needed(observer.WithinWhere(LateWait(j.To, 0), HasPayload(j.Message.Payload), wire.PUBLISH), j.Message.Topic)
 	}
-	looks.Drop()
+	observer.Drop()
 	return sub
 }
 
@@ -65,7 +65,7 @@ func (p Path) Delivery(b *probe.Broker, message wire.Publish) wire.Publish {
 func (p Path) DeliveryBetween(from, to *probe.Broker, message wire.Publish) wire.Publish {
 	GinkgoHelper()
 	sub := p.Deliver(Transfer{From: from, To: to, Message: message})
-	a := sub.WithinWhere(to.Timeout/8, OnTopic(message.Topic), wire.PUBLISH)
+	a := sub.WithinWhere(GlanceWait(to), OnTopic(message.Topic), wire.PUBLISH)
 	if !a.Came {
 		to.KeepsToFilters()
 		a = sub.AnswerWhere(OnTopic(message.Topic), wire.PUBLISH)
@@ -193,7 +193,7 @@ func deliverRetained(j Transfer) *probe.Client {
 	j.From.Lacking("retain")
 	j.To.Lacking("retain")
 	j.Message.Retain = true
-	Settled(j.From, j.From.Connect("pub"), j.Message)
+	Barrier(j.From, j.From.Connect("pub"), j.Message)
 	j.whileStored()
 	return j.subscribe(j.Message.Topic, j.ConnectOptions...)
 }
@@ -228,10 +228,10 @@ func deliverRetainedWill(j Transfer) *probe.Client {
 	GinkgoHelper()
 	j.From.Lacking("retain")
 	j.Message.Retain = true
-	looks := Observer(j.From, j.Message.Topic)
+	observer := Observer(j.From, j.Message.Topic)
 	j.PublishAsWill()
-	Sees(j.From, looks, j.Message.Payload)
-	Findable(j.From, j.Message)
+	AwaitRouted(j.From, observer, j.Message.Payload)
+	RequireStored(j.From, j.Message)
 	j.whileStored()
 	return j.subscribe(j.Message.Topic, j.ConnectOptions...)
 }
@@ -240,9 +240,9 @@ func deliverQueuedWill(j Transfer) *probe.Client {
 	GinkgoHelper()
 	id := j.To.ClientID()
 	j.subscribe(j.Message.Topic, probe.ID(id), probe.Persistent).Disconnect()
-	looks := Observer(j.From, j.Message.Topic)
+	observer := Observer(j.From, j.Message.Topic)
 	j.PublishAsWill()
-	Sees(j.From, looks, j.Message.Payload)
+	AwaitRouted(j.From, observer, j.Message.Payload)
 	j.whileStored()
 	return Resume(j.To, "again", id, j.ConnectOptions...)
 }

@@ -47,7 +47,7 @@ func QoSOfCopies(sub, pub *probe.Client, highest byte) []byte {
 		probe.Inconclusive("no copy of the message comes: %s", first.GomegaString())
 	}
 	qos := []byte{first.Publish().QoS}
-	for _, p := range sub.DeliveredBefore(pub.SentinelAside(sub)) {
+	for _, p := range Collect(sub, Aside(pub)) {
 		qos = append(qos, p.QoS)
 	}
 	for slices.Max(qos) < highest { // no order binds the copies to the sentinel

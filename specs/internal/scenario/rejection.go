@@ -64,7 +64,7 @@ func expectMessageRejected(b *probe.Broker, key, why string, broken func(topic s
 	if !ok || said.Code < 0x80 {
 		probe.Reaction(key).Expect(pub).To(probe.BeClosed(), why)
 	}
-	probe.Reaction(key).Expect(sub.DeliveredBefore(b.Connect("later").Sentinel(topic+"/valid", 1))).To(BeEmpty(), "it is not delivered")
+	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("later"), topic+"/valid", 1))).To(BeEmpty(), "it is not delivered")
 	watch.Unharmed()
 }
 

@@ -19,13 +19,24 @@ func PublishRetained(c *probe.Client, topic string, qos byte, payload string) {
 	c.Publish(Retained(topic, qos, payload))
 }
 
-// Welcome subscribes a new client and returns what the retained store has for
-// the filter, up to a sentinel on a topic that the filter matches.
-func Welcome(b *probe.Broker, filter string, qos byte, sentinel string) []wire.Publish {
+// RetainedOn returns what a new client gets that subscribes to each topic at QoS 1,
+// and waits for so many distinct messages. It uses no wildcard: few checks are about that.
+func RetainedOn(b *probe.Broker, messages int, topics ...string) []wire.Publish {
 	GinkgoHelper()
-	c := b.Connect("later").Subscribe(filter, qos)
+	var subscriptions []wire.Subscription
+	for _, topic := range topics {
+		subscriptions = append(subscriptions, wire.Subscription{Filter: topic, QoS: 1})
+	}
+	return RetainedFor(b, messages, topics[0], subscriptions...)
+}
+
+// RetainedFor is RetainedOn for any subscriptions, one of which matches sentinelTopic.
+func RetainedFor(b *probe.Broker, messages int, sentinelTopic string, subscriptions ...wire.Subscription) []wire.Publish {
+	GinkgoHelper()
+	c := b.Connect("later")
+	c.SubscribeWith(wire.Subscribe{Subscriptions: subscriptions})
 	c.Ping() // the sentinel has another publisher: it could overtake
-	return c.DeliveredBefore(b.Connect("end").Sentinel(sentinel, 1))
+	return Collect(c, After(b.Connect("end"), sentinelTopic, 1), Distinct(messages))
 }
 
 // ExpectNotRetained asserts that nothing is retained on a topic, or soon will be.
@@ -38,7 +49,7 @@ func ExpectNotRetained(b *probe.Broker, pub *probe.Client, topic string) {
 // delete what was retained there.
 func RetainedAfterDelete(b *probe.Broker, pub *probe.Client, topic string) []wire.Publish {
 	GinkgoHelper()
-	left := func() []wire.Publish { return Welcome(b, topic, 1, topic) }
+	left := func() []wire.Publish { return RetainedOn(b, 0, topic) }
 	Poll(b, func(wait time.Duration) bool {
 		deleted := len(left()) == 0
 		if !deleted {
@@ -51,45 +62,11 @@ func RetainedAfterDelete(b *probe.Broker, pub *probe.Client, topic string) []wir
 
 // RequireWillOnce ends the spec where a subscriber sees that a will is published once more: it is
 // then retained, and lives, anew.
-func RequireWillOnce(looks *probe.Client, payload string) {
+func RequireWillOnce(observer *probe.Client, payload string) {
 	GinkgoHelper()
-	if slices.ContainsFunc(AfterPing(looks), func(p wire.Publish) bool { return p.Payload == payload && !p.Retain }) {
+	if slices.ContainsFunc(AfterPing(observer), func(p wire.Publish) bool { return p.Payload == payload && !p.Retain }) {
 		probe.Inconclusive("the set-up needs a will that is published once, but %q came again", payload)
 	}
-}
-
-// Welcomed is Welcome where some messages have to come. No order binds them to
-// the sentinel, so those that it has overtaken are waited for.
-func Welcomed(b *probe.Broker, filter, sentinel string, messages int) []wire.Publish {
-	GinkgoHelper()
-	return WelcomedAt(b, filter, 1, sentinel, messages)
-}
-
-// WelcomedAt is Welcomed for a subscription at another QoS.
-func WelcomedAt(b *probe.Broker, filter string, qos byte, sentinel string, messages int) []wire.Publish {
-	GinkgoHelper()
-	return greeted(b, sentinel, messages, wire.Subscription{Filter: filter, QoS: qos})
-}
-
-// greeted is Welcomed for subscriptions that are made with one SUBSCRIBE.
-func greeted(b *probe.Broker, sentinel string, messages int, asked ...wire.Subscription) []wire.Publish {
-	GinkgoHelper()
-	c := b.Connect("later")
-	c.SubscribeWith(wire.Subscribe{Subscriptions: asked})
-	c.Ping()
-	got := c.DeliveredBefore(b.Connect("end").Sentinel(sentinel, 1))
-	return ReadOn(c, got, func(got []wire.Publish) bool { return len(DistinctPayloads(got)) >= messages }) // one may come twice
-}
-
-// WelcomedOn is Welcomed for several topics, each by a filter of its own: brokers
-// that find nothing retained by a wildcard are the matter of few checks.
-func WelcomedOn(b *probe.Broker, messages int, topics ...string) []wire.Publish {
-	GinkgoHelper()
-	var asked []wire.Subscription
-	for _, topic := range topics {
-		asked = append(asked, wire.Subscription{Filter: topic, QoS: 1})
-	}
-	return greeted(b, topics[0], messages, asked...)
 }
 
 // ExpectRetainAccepted asserts that a message is not refused for its RETAIN flag: CONNACK has
@@ -110,21 +87,21 @@ func WithRetain(b *probe.Broker) *probe.Broker {
 	return b
 }
 
-// ExpectRetained asserts that a client gets the retained messages that KeptRetained made
+// ExpectRetained asserts that a client gets the retained messages that StoreRetained made
 // on the topics, in any order, and returns the payloads of all that came by then. Each
 // is acknowledged as it comes: a server may keep to one open delivery.
 func ExpectRetained(c *probe.Client, key, why string, topics ...string) []string {
 	GinkgoHelper()
-	got := Payloads(ReadOn(c, nil, func(got []wire.Publish) bool {
+	got := Payloads(Collect(c, Until(func(got []wire.Publish) bool {
 		return !slices.ContainsFunc(topics, func(topic string) bool { return !slices.Contains(Payloads(got), topic) })
-	}))
+	})))
 	for _, topic := range topics {
 		probe.For(key).Expect(got).To(ContainElement(topic), "%s: the retained message of %s comes", why, topic)
 	}
 	return got
 }
 
-// ExpectNoRetained asserts that the retained message that KeptRetained made on a topic
+// ExpectNoRetained asserts that the retained message that StoreRetained made on a topic
 // has not come up to a sentinel, nor up to a PINGRESP behind it: no order binds
 // what is retained to what is published. What is sent again, with DUP 1, is the
 // matter of other checks.
@@ -136,7 +113,7 @@ func ExpectNoRetained(c, pub *probe.Client, topic, why string) {
 // RetainedCopies returns what ExpectNoRetained looks for.
 func RetainedCopies(c, pub *probe.Client, topic string) []wire.Publish {
 	GinkgoHelper()
-	got := append(c.DeliveredBefore(pub.Sentinel(topic, 1)), AfterPing(c)...)
+	got := append(Collect(c, After(pub, topic, 1)), AfterPing(c)...)
 	return slices.DeleteFunc(got, func(p wire.Publish) bool { return p.Payload != topic || p.Dup })
 }
 
@@ -156,7 +133,7 @@ func SubscribedToRetained(b *probe.Broker, matching func(topic string) string) (
 	GinkgoHelper()
 	topic = b.Topic("one")
 	filter = matching(topic)
-	KeptRetained(b, topic)
+	StoreRetained(b, topic)
 	c = b.Connect("client").Subscribe(filter, 1)
 	AwaitNext(c, topic)
 	return c, topic, filter
@@ -167,12 +144,12 @@ func SubscribedToRetained(b *probe.Broker, matching func(topic string) string) (
 func SubscribeAndUnsubscribe(b *probe.Broker) int {
 	GinkgoHelper()
 	topic := b.Topic()
-	KeptRetained(b, topic)
+	StoreRetained(b, topic)
 	c := b.Connect("client")
 	c.Send(wire.Subscribe{ID: 11, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}}, wire.Unsubscribe{ID: 12, Filters: []string{topic}})
 	c.Awaits(wire.SUBACK)
 	c.Awaits(wire.UNSUBACK)
-	return len(DistinctPayloads(c.DeliveredBefore(b.Connect("end").SentinelAside(c))))
+	return len(DistinctPayloads(Collect(c, Aside(b.Connect("end")))))
 }
 
 // ResumedAfterRetained returns a client that is back, and the topic of a retained message that
@@ -181,7 +158,7 @@ func ResumedAfterRetained(b *probe.Broker) (*probe.Client, string) {
 	GinkgoHelper()
 	b.Lacking("retain")
 	topic := b.Topic()
-	KeptRetained(b, topic)
+	StoreRetained(b, topic)
 	c, resume := Offline(b, topic, 1)
 	AwaitNext(c, topic)
 	c.Disconnect()
@@ -211,7 +188,7 @@ func OverlapRetainFlags(b *probe.Broker, which int) []string {
 	// The publisher sends the sentinel, too: one of another client may overtake
 	// a message that is acknowledged before it is passed on.
 	seen := map[uint16]bool{}
-	for _, p := range Collected(c, pub.SentinelAside(c), 1) {
+	for _, p := range Collect(c, Aside(pub), AtLeast(1)) {
 		if p.ID == 0 || !seen[p.ID] { // under its identifier a copy is one that is sent again
 			flags = append(flags, fmt.Sprint(p.Retain))
 		}
@@ -240,7 +217,22 @@ func AmongForeign(c *probe.Client, a probe.Answer) probe.Answer {
 func RetainAsWill(b *probe.Broker, m wire.Publish) wire.Publish {
 	GinkgoHelper()
 	m.QoS, m.Retain = 1, true
-	looks := Observer(b, m.Topic)
+	observer := Observer(b, m.Topic)
 	Transfer{From: b, Message: m}.PublishAsWill()
-	return AwaitPayload(looks, m.Payload)
+	return AwaitPayload(observer, m.Payload)
+}
+
+// LiveDelivery is Answer for a message on a topic that was retained while a subscription
+// was there. A server that looks retained messages up behind SUBACK may have found it
+// there, too, and sends it twice: with RETAIN 1, and with RETAIN 0.
+func LiveDelivery(c *probe.Client, topic string) probe.Answer {
+	GinkgoHelper()
+	first := c.AnswerWhere(OnTopic(topic), wire.PUBLISH)
+	if p, ok := first.Packet.(wire.Publish); ok && p.Retain {
+		c.Acknowledge(p)
+		if next := c.AnswerWhere(OnTopic(topic), wire.PUBLISH); next.Came {
+			return next
+		}
+	}
+	return first
 }

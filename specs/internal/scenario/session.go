@@ -83,7 +83,7 @@ func ExpectSessionEmpty(b *probe.Broker, judge Gomega, again *probe.Client, topi
 	pub := b.Connect("later")
 	end := pub.SentinelAside(again) // by then all nodes know of the new Session
 	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
-	judge.Expect(again.DeliveredBefore(end)).To(BeEmpty(), why)
+	judge.Expect(Collect(again, UpTo(end))).To(BeEmpty(), why)
 }
 
 // DropNoticed drops a connection, gives the server time to know of it, since how

@@ -118,12 +118,12 @@ func DistributeCopies(b *probe.Broker, topic string, n int, qos byte, copies int
 		}
 		p := wire.Publish{Topic: topic, QoS: qos, Payload: fmt.Sprint(i + 1)}
 		if len(members) == 0 && i == n-1 {
-			Settled(b, pub, p) // and those before it: who comes next is not to get them
+			Barrier(b, pub, p) // and those before it: who comes next is not to get them
 		} else {
 			pub.Publish(p)
 		}
 	}
-	return Gather(b, pub, n*copies, members...)
+	return CollectEach(b, pub, n*copies, members...)
 }
 
 // ExpectNobodyGets asserts that no message published to a topic comes to the clients.
@@ -185,8 +185,8 @@ func PublishAnywhere(b *probe.Broker, pub *probe.Client, topic string) {
 	message.ID = 1
 	stranger := b.Connect("stranger")
 	stranger.Send(message)
-	if stranger.Within(b.Timeout/4, wire.PUBACK, wire.DISCONNECT).Type == wire.PUBACK {
-		stranger.LetPassOn(b.Timeout / 4)
+	if stranger.Within(ShortWait(b), wire.PUBACK, wire.DISCONNECT).Type == wire.PUBACK {
+		stranger.LetPassOn(ShortWait(b))
 	}
 }
 
@@ -212,7 +212,7 @@ func BegunByOne(b *probe.Broker, one, two *probe.Client, topic string, pubrec bo
 // RequireSingleReceiver ends the spec where the other member has the message as well.
 func RequireSingleReceiver(b *probe.Broker, other *probe.Client) {
 	GinkgoHelper()
-	if Gather(b, b.Connect("pub"), 0, other).Total() > 0 {
+	if len(Collect(other, Aside(b.Connect("pub")))) > 0 {
 		probe.Inconclusive("the set-up needs a message at one member, but both have it")
 	}
 }
@@ -260,7 +260,7 @@ func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
 		PublishAnywhere(b, pub, filter)
 	}
 	copies := map[string]int{}
-	for _, name := range Gather(b, pub, 0, pair...).All() {
+	for _, name := range CollectEach(b, pub, 0, pair...).All() {
 		copies[name]++
 	}
 	switch {
@@ -306,10 +306,10 @@ func CopyPerGroup(what, name, tail string) func(b *probe.Broker) Observed {
 func RetainedForGroup(b *probe.Broker) Observed {
 	b.Lacking("retain")
 	topic := b.Topic()
-	KeptRetained(b, topic)
+	StoreRetained(b, topic)
 	got := [2]int{}
 	for i, name := range []string{"creator", "second"} {
-		got[i] = Gather(b, b.Connect("pub"), 0, Member(b, name, SharedFilter("g", topic))).Total()
+		got[i] = len(Collect(Member(b, name, SharedFilter("g", topic)), Aside(b.Connect("pub"))))
 	}
 	switch got {
 	case [2]int{0, 0}:

@@ -92,7 +92,7 @@ func PublishInBatches(b *probe.Broker, topic string, n int, members ...*probe.Cl
 		add(arrivals(b, next-sent, members...))
 		sent = next
 	}
-	add(Gather(b, b.Connect("end"), sent-got.Total(), members...))
+	add(CollectEach(b, b.Connect("end"), sent-got.Total(), members...))
 	return got, sent
 }
 
@@ -141,7 +141,7 @@ func describeGroupOrder(b *probe.Broker) Observed {
 	two.Disconnect()
 	pub := b.Connect("pub")
 	PublishBurst(pub, topic, 1, 41)
-	for _, list := range Gather(b, pub, 40, Resume(b, "one again", one.ID()), Resume(b, "two again", two.ID())) {
+	for _, list := range CollectEach(b, pub, 40, Resume(b, "one again", one.ID()), Resume(b, "two again", two.ID())) {
 		if !slices.IsSortedFunc(list, func(x, y wire.Publish) int { return numberOf(x) - numberOf(y) }) {
 			return Observed{"unordered", "a member does not get its messages in the order of publication"}
 		}
@@ -192,9 +192,9 @@ func PublishWithLateJoiner(b *probe.Broker, topic string, n int) Distribution {
 	GinkgoHelper()
 	keeper := Member(b, "keeper", SharedFilter("g", topic), probe.Persistent)
 	keeper.Disconnect()
-	pub, looks := b.Connect("pub"), Observer(b, topic)
+	pub, observer := b.Connect("pub"), Observer(b, topic)
 	PublishBurst(pub, topic, 1, n+1)
-	Sees(b, looks, fmt.Sprint(n))
+	AwaitRouted(b, observer, fmt.Sprint(n))
 	worker := Member(b, "worker", SharedFilter("g", topic))
 	return collectWithResumed(b, pub, n, worker, keeper)
 }
@@ -203,8 +203,8 @@ func PublishWithLateJoiner(b *probe.Broker, topic string, n int) Distribution {
 // to one that comes back when the other has got what it gets at once.
 func collectWithResumed(b *probe.Broker, pub *probe.Client, n int, here, away *probe.Client) Distribution {
 	GinkgoHelper()
-	got := Gather(b, pub, 0, here)
-	more := Gather(b, pub, n-got.Total(), here, Resume(b, "back", away.ID()))
+	got := CollectEach(b, pub, 0, here)
+	more := CollectEach(b, pub, n-got.Total(), here, Resume(b, "back", away.ID()))
 	return Distribution{append(got[0], more[0]...), more[1]}
 }
 
@@ -230,11 +230,37 @@ func PublishWithBusyMember(b *probe.Broker, topic string, n int) (open, rest int
 	busy, free := Member(b, "busy", SharedFilter("g", topic), oneAtATime), Member(b, "free", SharedFilter("g", topic))
 	pub := b.Connect("pub")
 	PublishBurst(pub, topic, 1, n+1)
-	got := Gather(b, pub, 0, free)
+	got := CollectEach(b, pub, 0, free)
 	busy.Ping()
 	held := busy.Pending()
 	for _, p := range held {
 		busy.Acknowledge(p)
 	}
-	return len(held), len(held) + len(Gather(b, pub, n-got.Total()-len(held), busy, free)[0])
+	return len(held), len(held) + len(CollectEach(b, pub, n-got.Total()-len(held), busy, free)[0])
+}
+
+// arrivals acknowledges and returns what the members get until n messages have
+// come in all, or as many as do in time.
+func arrivals(b *probe.Broker, n int, members ...*probe.Client) Distribution {
+	GinkgoHelper()
+	got := make(Distribution, len(members))
+	take := func(i int, list ...wire.Publish) {
+		for _, p := range list {
+			members[i].Acknowledge(p)
+		}
+		got[i] = append(got[i], list...)
+	}
+	const turns = 50
+	for turn := 0; turn < turns && got.Total() < n; turn++ {
+		for i, m := range members {
+			m.Ping()
+			take(i, m.Pending()...)
+		}
+		if got.Total() < n {
+			if i, p, ok := nextOf(b, turns, members...); ok {
+				take(i, p)
+			}
+		}
+	}
+	return got
 }

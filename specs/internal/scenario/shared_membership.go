@@ -73,15 +73,15 @@ func dropInFlight(b *probe.Broker) (pub, taker, other *probe.Client) {
 func InFlightReceiver(b *probe.Broker) (came []string) {
 	GinkgoHelper()
 	pub, taker, other := dropInFlight(b)
-	if got := Gather(b, pub, 0, other); got.Total() > 0 {
+	if got := CollectEach(b, pub, 0, other); got.Total() > 0 {
 		came = append(came, "the other member")
 	}
 	again := Resume(b, "again", taker.ID())
-	if got := Gather(b, pub, 1-len(came), again, other); len(got[0]) > 0 {
+	if got := CollectEach(b, pub, 1-len(came), again, other); len(got[0]) > 0 {
 		came = append(came, "the same member")
 	} else if len(got[1]) > 0 {
 		came = append(came, "the other member")
-	} else if len(came) == 0 && again.Within(b.Seconds(veryLateSeconds)+b.Timeout, wire.PUBLISH).Came { // some look every fifteen seconds for what waits
+	} else if len(came) == 0 && again.Within(sweepWait(b, 0), wire.PUBLISH).Came { // some look every fifteen seconds for what waits
 		came = append(came, "the same member")
 	} else if len(came) == 0 && other.WithinWhere(0, HasPayload("open"), wire.PUBLISH).Came {
 		came = append(came, "the other member")
@@ -103,7 +103,7 @@ func describeRedelivery(b *probe.Broker) Observed {
 	}
 	pub, taker, stays := dropInFlight(b)
 	b.Connect("clean", probe.ID(taker.ID())).Disconnect()
-	if Gather(b, pub, 1, stays).Total() > 0 {
+	if CollectEach(b, pub, 1, stays).Total() > 0 {
 		return what.Then(Observed{"then-reassigned", "to another when the Session ends"})
 	}
 	return what.Then(Observed{"then-discarded", "to no other when the Session ends"})
@@ -116,13 +116,13 @@ func describeQueuedQoS2(b *probe.Broker) Observed {
 	sole := b.Connect("sole", probe.Persistent).Subscribe(SharedFilter("g", topic), 2)
 	sole.Disconnect()
 	pub := b.Connect("pub")
-	Settled(b, pub, wire.Publish{Topic: topic, QoS: 2, Payload: "waits"})
+	Barrier(b, pub, wire.Publish{Topic: topic, QoS: 2, Payload: "waits"})
 	heir := b.Connect("heir").Subscribe(SharedFilter("g", topic), 2)
-	if Gather(b, pub, 0, heir).Total() > 0 {
+	if len(Collect(heir, Aside(pub))) > 0 {
 		return Observed{"new-member", "a QoS 2 message that waits for a member goes to one that joins"}
 	}
 	b.Connect("clean", probe.ID(sole.ID())).Disconnect()
-	if Gather(b, pub, 0, heir).Total() > 0 {
+	if len(Collect(heir, Aside(pub))) > 0 {
 		return Observed{"reassigned", "a QoS 2 message that had not begun goes to another member when the Session ends"}
 	}
 	return Observed{"discarded", "a QoS 2 message that had not begun is lost with the Session"}
@@ -138,7 +138,7 @@ func describeOfflineQoS0(b *probe.Broker) Observed {
 		pub.Publish(wire.Publish{Topic: topic, QoS: 0, Payload: fmt.Sprint(i)})
 	}
 	pub.Ping()
-	switch n := Gather(b, pub, 0, here).Total(); n {
+	switch n := len(Collect(here, Aside(pub))); n {
 	case 20:
 		return Observed{"all", "all messages at QoS 0 go to the member that is connected"}
 	case 0:
@@ -164,7 +164,7 @@ func describeOtherUser(b *probe.Broker) Observed {
 	for i := range 10 { // who gets a message may depend on its publisher
 		PublishBurst(guarded.Connect("pub", owner), topic, 2*i, 2*i+2)
 	}
-	if Gather(b, guarded.Connect("end", owner), 20, joins).Total() == 0 {
+	if CollectEach(b, guarded.Connect("end", owner), 20, joins).Total() == 0 {
 		return Observed{"not-delivered", "a user that joins the group of another gets no messages"}
 	}
 	return Observed{"delivered", "a user that joins the group of another gets messages of it"}
@@ -180,7 +180,7 @@ func describeSentQoS0(b *probe.Broker) Observed {
 	gone, stays, _ := ReceivedByOne(b, one, two)
 	gone.Reset()
 	pub.Ping()
-	if Gather(b, pub, 0, stays).Total() > 0 {
+	if len(Collect(stays, Aside(pub))) > 0 {
 		return Observed{"reassigned", "a message at QoS 0 that was sent to a member comes to another as well"}
 	}
 	return Observed{"not-reassigned", "a message at QoS 0 that was sent to a member comes to no other"}
@@ -213,7 +213,7 @@ func (e SessionEnd) Late() bool { return e.expiry > 0 && !e.Waits && !e.shown }
 // Patience is how long what the end of the Session brings about may take.
 func (e SessionEnd) Patience(b *probe.Broker) time.Duration {
 	if e.Waits {
-		return b.Timeout + b.Seconds(LateSeconds)
+		return LateWait(b, 0)
 	}
 	return b.Timeout
 }
@@ -229,7 +229,7 @@ func (e SessionEnd) PublishToRemaining(b *probe.Broker, topic string, n int, sta
 	for first := n + 1; ; first += n {
 		last := e.shown && b.Settle == 0 || time.Since(start) > e.Patience(b)
 		PublishBurst(pub, topic, first, first+n)
-		got := Gather(b, pub, n, stays).since(first)
+		got := CollectEach(b, pub, n, stays).since(first)
 		if len(got.Lost(n)) == 0 || last {
 			return got
 		}

@@ -75,7 +75,7 @@ func InFlightRetransmitted(b *probe.Broker, replace bool) bool {
 	sub, resume := Offline(b, topic, 1)
 	pub := b.Connect("pub")
 	PublishBurst(pub, topic, 0, 3)
-	pub.LetPassOn(b.Timeout / 4)
+	pub.LetPassOn(ShortWait(b))
 	sub.Unacknowledged()
 	if replace {
 		// Some brokers refuse a SUBSCRIBE that has the Packet Identifier of an open delivery.
@@ -83,7 +83,7 @@ func InFlightRetransmitted(b *probe.Broker, replace bool) bool {
 	}
 	sub.Drop()
 	again := resume("again")
-	return len(Distinct(again, pub.Sentinel(topic, 1), 3)) >= 3
+	return len(DistinctPayloads(Collect(again, After(pub, topic, 1), Distinct(3)))) >= 3
 }
 
 // SubscribeBytes is a SUBSCRIBE for one filter as bytes.

@@ -50,7 +50,7 @@ func OverlapCopies(b *probe.Broker, ids ...uint32) (copies []wire.Publish) {
 		c.SubscribeWith(SubscribeWithID(id, topic+[]string{"/+", "/b", "/#"}[i]))
 	}
 	pub.Publish(wire.Publish{Topic: topic + "/b", QoS: 1, Payload: "overlap"})
-	copies = c.DeliveredBefore(pub.SentinelAside(c))
+	copies = Collect(c, Aside(pub))
 	named := len(ids) - len(slices.DeleteFunc(slices.Clone(ids), func(id uint32) bool { return id > 0 }))
 	for len(copies) < len(ids) && len(AllSubscriptionIDs(copies)) < named {
 		a := c.Within(b.Timeout, wire.PUBLISH)

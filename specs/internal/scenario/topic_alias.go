@@ -155,7 +155,7 @@ func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes [
 	pub.Send(p)
 
 	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "the server ends the connection")
-	probe.Reaction(key).Expect(sub.DeliveredBefore(b.Connect("later").Sentinel(topic, 1))).To(BeEmpty(), "it is not delivered")
+	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("later"), topic, 1))).To(BeEmpty(), "it is not delivered")
 	adviseCode(pub, key, codes...)
 	watch.Unharmed()
 }

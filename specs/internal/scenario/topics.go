@@ -48,7 +48,7 @@ func SubscribesQuickly(b *probe.Broker, levels int) bool {
 		if !c.Within(b.Timeout, wire.SUBACK).Came {
 			return false
 		}
-		if time.Since(asked) < way+b.Timeout/100 {
+		if time.Since(asked) < way+instant(b) {
 			return true
 		}
 	}
@@ -63,20 +63,20 @@ func ExpectMatches(b *probe.Broker, filter string, want, not []string) {
 	for _, t := range append(append([]string{}, not...), want...) {
 		pub.Publish(wire.Publish{Topic: t, QoS: 1, Payload: t})
 	}
-	got := Topics(ReadOn(sub, sub.DeliveredBefore(pub.SentinelAside(sub)), func(got []wire.Publish) bool { return len(DistinctPayloads(got)) >= len(want) }))
+	got := Topics(Collect(sub, Aside(pub), Distinct(len(want))))
 	slices.Sort(got) // at QoS 1 one may come twice
 	Expect(slices.Compact(got)).To(ConsistOf(want), "%q matches these topics and no other", filter)
 }
 
 // PublishTopicNames publishes each Topic Name as a payload on itself, so often that a
-// subscription at QoS 0 gets it, and returns when an onlooker has got each.
+// subscription at QoS 0 gets it, and returns when an observer has got each.
 func PublishTopicNames(b *probe.Broker, names []string) {
 	GinkgoHelper()
-	looks, pub := Observer(b, slices.Clone(names)...), b.Connect("pub")
+	observer, pub := Observer(b, slices.Clone(names)...), b.Connect("pub")
 	for _, name := range names {
 		for range Tries(0) {
 			pub.Publish(wire.Publish{Topic: name, QoS: 1, Payload: name})
 		}
 	}
-	Sees(b, looks, names...)
+	AwaitRouted(b, observer, names...)
 }

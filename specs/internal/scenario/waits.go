@@ -9,6 +9,45 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
+// The named waits. A packet that has to come needs none: Answer waits for it.
+
+// GlanceWait is for a packet that is on its way already, if it comes at all.
+func GlanceWait(b *probe.Broker) time.Duration { return b.Timeout / 8 }
+
+// ShortWait is for something that need not happen, and happens at once if it does.
+func ShortWait(b *probe.Broker) time.Duration { return b.Timeout / 4 }
+
+// OptionalWait is for a message that a broker need not have or forward, such as one below $SYS.
+func OptionalWait(b *probe.Broker) time.Duration { return b.Timeout / 2 }
+
+// TakeoverWait is for the end of a connection that was taken over.
+func TakeoverWait(b *probe.Broker) time.Duration { return 3 * b.Timeout }
+
+// LateWait is for something that is due in so many seconds and may be LateSeconds late.
+func LateWait(b *probe.Broker, due float64) time.Duration {
+	return b.Seconds(due+LateSeconds) + b.Timeout
+}
+
+// sweepWait is LateWait for what some brokers look for only every fifteen seconds.
+func sweepWait(b *probe.Broker, due float64) time.Duration {
+	return b.Seconds(due+veryLateSeconds) + b.Timeout
+}
+
+// promptWait is how long a will that is due in so many seconds counts as prompt.
+func promptWait(b *probe.Broker, due float64) time.Duration { return b.Seconds(due+2) + b.Timeout/2 }
+
+// resumeWait is for the first queued message of a resumed Session.
+func resumeWait(b *probe.Broker) time.Duration { return 3*b.Timeout + b.ResumeDelay*5/4 }
+
+// drainLimit is how long a check reads a long queue.
+func drainLimit(b *probe.Broker) time.Duration { return resumeWait(b) + 2*b.Timeout }
+
+// busyWait is for an answer of a broker that was given much work.
+func busyWait(b *probe.Broker) time.Duration { return 10 * b.Timeout }
+
+// instant is a delay that shows no work of the broker.
+func instant(b *probe.Broker) time.Duration { return b.Timeout / 100 }
+
 // Sleep lets seconds of the protocol pass on a connection that has nothing to
 // say.
 func Sleep(b *probe.Broker, seconds float64) {
@@ -25,7 +64,7 @@ func Sleep(b *probe.Broker, seconds float64) {
 func Settle(b *probe.Broker) {
 	GinkgoHelper()
 	c := b.Connect("meanwhile")
-	for n, start := 0, time.Now(); n < 20 && time.Since(start) < b.Timeout/8; n++ {
+	for n, start := 0, time.Now(); n < 20 && time.Since(start) < GlanceWait(b); n++ {
 		c.Ping()
 	}
 	c.Disconnect()
@@ -56,12 +95,7 @@ const ExpiredSeconds = 3
 // patience that a broker is due, the second a quarter, and the last all: a broker that
 // takes long to look is not kept busy with looking.
 func Poll(b *probe.Broker, so func(wait time.Duration) bool) bool {
-	for _, part := range []time.Duration{8, 4, 1} {
-		if so(b.Timeout / part) {
-			return true
-		}
-	}
-	return false
+	return so(GlanceWait(b)) || so(ShortWait(b)) || so(b.Timeout)
 }
 
 // AwaitIdle waits, within bounds, until the broker is done with what was sent: an
@@ -71,13 +105,13 @@ func AwaitIdle(b *probe.Broker) {
 	GinkgoHelper()
 	c := b.Connect("free")
 	c.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: b.Topic("free"), QoS: 0}}})
-	c.Within(10*b.Timeout, wire.SUBACK)
+	c.Within(busyWait(b), wire.SUBACK)
 }
 
 // AwaitClosed gives the broker time to read what half-closed connections have sent, which
 // it shows by closing them. It need not close them soon, so nothing is judged.
 func AwaitClosed(b *probe.Broker, clients []*probe.Client) {
-	deadline := time.Now().Add(b.Timeout / 4)
+	deadline := time.Now().Add(ShortWait(b))
 	for _, c := range clients {
 		c.Within(time.Until(deadline)) // for no packet, but the end
 	}

@@ -51,7 +51,7 @@ func ExpectAllDelivered(judge Gomega, c *probe.Client, topic string, frames ...w
 	for range 3 { // at QoS 0 one may be lost
 		c.SendFrames(frames...)
 	}
-	got := ReadOn(c, nil, func(got []wire.Publish) bool { return len(DistinctPayloads(got)) == 3 })
+	got := Collect(c, Distinct(3))
 	judge.Expect(DistinctPayloads(got)).To(ConsistOf("one..", "two..", "three"), "each packet is accepted")
 	judge.Expect(got).To(HaveEach(HaveField("Topic", topic)), "each packet is read as it was sent")
 }

@@ -43,20 +43,16 @@ func WillDelay(seconds uint32) wire.Property {
 func AwaitWill(b *probe.Broker, sub *probe.Client, due float64) probe.Answer {
 	GinkgoHelper()
 	start, rang := time.Now(), make(chan time.Duration, 1)
-	alarm := time.AfterFunc(b.Seconds(due+2)+b.Timeout/2, func() { rang <- time.Since(start) })
-	patience := due + LateSeconds
-	if due > 0 {
-		patience = due + veryLateSeconds
-	}
-	a := sub.Within(b.Seconds(patience)+b.Timeout, wire.PUBLISH)
+	alarm := time.AfterFunc(promptWait(b, due), func() { rang <- time.Since(start) })
+	a := sub.Within(Either(due > 0, sweepWait(b, due), LateWait(b, 0)), wire.PUBLISH)
 	if a.Came && !alarm.Stop() {
 		promptly := keyOf(b, "v311/3.1.2.5-will-promptly", "v5/3.1.2.5-will-promptly")
-		probe.Advice(promptly).Expect(a.At.Sub(start)).To(BeNumerically("<", <-rang+b.Timeout/8), "the will comes promptly")
+		probe.Advice(promptly).Expect(a.At.Sub(start)).To(BeNumerically("<", <-rang+GlanceWait(b)), "the will comes promptly")
 	}
 	return a
 }
 
-// BeWill succeeds for an Answer that is the will of gone.
+// BeWill succeeds for an Answer that is the will of WithWill.
 func BeWill() OmegaMatcher { return probe.BePacket(HaveField("Payload", "gone")) }
 
 // RejectedWithWill sends a CONNECT that has to be refused and ends its connection.
@@ -170,10 +166,10 @@ func DiscardsWill(b *probe.Broker, raw []byte) bool {
 	topic := b.Topic("will")
 	sub := DisconnectWithBytes(b, topic, raw)
 	b.Connect("control", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("control")})).Drop()
-	control, ok := sub.WithinWhere(b.Seconds(LateSeconds)+b.Timeout, HasPayload("control"), wire.PUBLISH).Packet.(wire.Publish)
+	control, ok := sub.WithinWhere(LateWait(b, 0), HasPayload("control"), wire.PUBLISH).Packet.(wire.Publish)
 	if !ok {
 		probe.Inconclusive("the will of a client that leaves without DISCONNECT is not published")
 	}
 	sub.Acknowledge(control)
-	return len(sub.DeliveredBefore(b.Connect("pub").Sentinel(topic, 1))) == 0
+	return len(Collect(sub, After(b.Connect("pub"), topic, 1))) == 0
 }
