@@ -108,6 +108,7 @@ var sections = []func(b *probe.Broker, v version){
 	enhancedAuthentication,
 	handlingErrors,
 	webSocket,
+	features,
 }
 
 // Statement ties a spec to the statements it checks: of the keys given, those

@@ -60,7 +60,7 @@ var arrows = map[string][]string{
 	"specs/runner":       {"internal/catalog", "internal/files", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs/checkid", "specs/normative"},
 	"internal/shard":     {"internal/preflight", "internal/proc", "internal/protocol", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "github.com/onsi/ginkgo/v2/..."},
-	"internal/preflight": {"internal/protocol", "internal/target", "specs/probe", "specs/wire"},
+	"internal/preflight": {"internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
 	"internal/files":     {"internal/message", "reports"},
 	"internal/message":   {"reports"},
 	"internal/protocol":  {"specs/wire"},

@@ -22,7 +22,8 @@ const exitHelp = `Exit codes:
   0    no statement failed
   1    at least one statement failed that --baseline does not have
   2    wrong usage, configuration, file or output path
-  3    the broker cannot be reached, is not an MQTT broker, refuses the credentials or died
+  3    the broker cannot be reached, is not an MQTT broker, refuses the credentials, delivers
+       nothing on mqttcheck/#, or died
   4    a check ended in an error, or checks were inconclusive and none failed
   5    nothing was tested: no check matches, all are skipped, or no version asked for is offered
   130  interrupted; what was done by then is reported`

@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 func (a *app) explainCommand() *cobra.Command {
@@ -87,6 +88,9 @@ func explain(w io.Writer, st normative.Statement, checks []shard.Check) {
 	for _, c := range checks {
 		field(name, c.ID)
 		field("", c.Name+" ("+c.Source+")"+marks(c))
+		if len(c.Needs) > 0 {
+			field("", "needs "+titles(c.Needs))
+		}
 		name = ""
 	}
 	if id, check, ok := everywhere(st, len(checks)); ok {
@@ -144,6 +148,17 @@ func marks(c shard.Check) string {
 		return ""
 	}
 	return " [" + strings.Join(out, ", ") + "]"
+}
+
+// titles lists features in words.
+func titles(features []probe.Feature) string {
+	var list []string
+	for _, f := range features {
+		if !slices.Contains(list, f.Title()) {
+			list = append(list, f.Title())
+		}
+	}
+	return strings.Join(list, ", ")
 }
 
 // wrapText breaks a text into lines of at most width bytes, at spaces.

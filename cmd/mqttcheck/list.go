@@ -146,26 +146,32 @@ func listedOf(st normative.Statement, all []shard.Check) listed {
 	return row
 }
 
-func (a *app) printList(cmd *cobra.Command, rows []listed, path string) error {
-	asJSON := func(w io.Writer) error {
+// writeJSON writes a value to a file, or to stdout for "-".
+func (a *app) writeJSON(path string, v any) error {
+	encode := func(w io.Writer) error {
 		enc := json.NewEncoder(w)
 		enc.SetEscapeHTML(false)
 		enc.SetIndent("", " ")
-		return enc.Encode(rows)
+		return enc.Encode(v)
 	}
-	switch {
-	case cmd.Flags().Changed("json") && path == "":
-		return exitf(exitUsage, "--json needs the path of a file")
-	case path == "-":
-		return asJSON(a.stdout)
-	case path != "":
-		if err := reports.CheckOutput(path); err != nil {
-			return exitf(exitUsage, "%s", message.Of(err))
-		}
-		if err := reports.WriteFile(path, asJSON); err != nil {
-			return exitf(exitUsage, "%s", message.Of(err))
-		}
-		return nil
+	if path == "-" {
+		return encode(a.stdout)
+	}
+	if err := reports.CheckOutput(path); err != nil {
+		return exitf(exitUsage, "%s", message.Of(err))
+	}
+	if err := reports.WriteFile(path, encode); err != nil {
+		return exitf(exitUsage, "%s", message.Of(err))
+	}
+	return nil
+}
+
+func (a *app) printList(cmd *cobra.Command, rows []listed, path string) error {
+	if err := needPaths(cmd); err != nil {
+		return err
+	}
+	if path != "" {
+		return a.writeJSON(path, rows)
 	}
 	if err := written(a.stdout, func(w io.Writer) { printRows(w, rows) }); err != nil {
 		return err

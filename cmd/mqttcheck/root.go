@@ -68,6 +68,7 @@ func (a *app) root() *cobra.Command {
 func (a *app) commands() []*cobra.Command {
 	return []*cobra.Command{
 		a.runCommand(),
+		a.probeCommand(),
 		a.fuzzCommand(),
 		a.replayCommand(),
 		a.listCommand(),

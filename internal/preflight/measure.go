@@ -11,6 +11,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -207,23 +208,24 @@ func (s *survey) cleanUp() {
 // cleanUpTime bounds the clean-up.
 const cleanUpTime = 5 * time.Second
 
-// Measurement is one feature in one version.
-type Measurement struct {
-	Version string // "v311" or "v5"
-	Feature probe.Feature
-	Title   string
-	probe.Support
-}
-
-// Measurements returns the features in the order in which they are shown.
-func (o Profile) Measurements() []Measurement {
-	var list []Measurement
-	for _, v := range protocol.All {
+// Report returns the features of some versions, in the order in which they are shown.
+func (o Profile) Report(versions []string) []reports.Feature {
+	var list []reports.Feature
+	for _, v := range versions {
 		for _, e := range slices.Concat(roundTrips, experiments) {
-			if support, measured := o.Features[e.feature.Key(v.Wire)]; measured {
-				list = append(list, Measurement{v.Key, e.feature, strings.Replace(e.feature.Title(), string(qos0), "QoS 0", 1), support})
+			if s, measured := o.Features[e.feature.Key(protocol.Of(v).Wire)]; measured {
+				list = append(list, reports.Feature{Version: v, Name: string(e.feature), State: string(s.State), Detail: s.Seen, Statement: s.Statement})
 			}
 		}
 	}
 	return list
+}
+
+// Title returns the heading for the name of a feature in a report.
+func Title(name string) string {
+	if name == string(qos0) {
+		return "QoS 0"
+	}
+	title := probe.Feature(name).Title()
+	return strings.ToUpper(title[:1]) + title[1:]
 }

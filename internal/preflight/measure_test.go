@@ -61,10 +61,10 @@ func TestAHealthyBrokerHasEveryFeature(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list := p.Measurements()
+	list := p.Report([]string{"v311", "v5"})
 	for _, m := range list {
-		if m.State != probe.Works {
-			t.Errorf("%s %s is %s: %s", m.Version, m.Title, m.State, m.Seen)
+		if m.State != string(probe.Works) {
+			t.Errorf("%s %s is %s: %s", m.Version, m.Name, m.State, m.Detail)
 		}
 	}
 	if len(list) != 21 || p.RoundTrip <= 0 || p.ReconnectPause != 0 || len(p.Lacks) > 0 {

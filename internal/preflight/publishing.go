@@ -98,21 +98,29 @@ func (t *trial) retain() probe.Support {
 	if pub == nil {
 		return notAccepted
 	}
-	// A server may discard what is retained at QoS 0 (3.3.1.3), so both trials take QoS 1.
+	// A server may discard what is retained at QoS 0 (3.3.1.3), so that alone proves nothing.
 	topic, qos := t.retainedTopic(), t.reliableQoS()
 	ack, _ := pub.publish(wire.Publish{Topic: topic, QoS: qos, Retain: true, Payload: topic}, t.target.Timeout)
 	pub.ping(t.glance())
 	if refusal, refused := t.refusedRetain(pub, ack); refused {
 		return refusal
 	}
-	pub.leave()
+	filters := []wire.Subscription{{Filter: topic, QoS: qos}}
+	if t.second { // also at QoS 0, and the publisher stays
+		other := t.retainedTopic()
+		pub.publish(wire.Publish{Topic: other, Retain: true, Payload: topic}, 0)
+		pub.ping(t.glance())
+		filters = append(filters, wire.Subscription{Filter: other})
+	} else {
+		pub.leave()
+	}
 
 	clients := t.consecutive(nodes)
 	if t.turnedAway = len(clients) < nodes; t.turnedAway && !t.alone || len(clients) == 0 {
 		return notAccepted
 	}
 	subscribe := func(c *client) {
-		c.send(wire.Subscribe{ID: c.nextID(), Subscriptions: []wire.Subscription{{Filter: topic, QoS: qos}}})
+		c.send(wire.Subscribe{ID: c.nextID(), Subscriptions: filters})
 	}
 	results := make(chan probe.SupportState)
 	for _, c := range clients {

@@ -98,7 +98,9 @@ func (t *trial) noLocal() probe.Support {
 	}
 	topic, own := t.topic(), t.topic()
 	t.subscribe(sub, wire.Subscription{Filter: topic, QoS: t.qos(), NoLocal: true})
-	sub.publish(wire.Publish{Topic: topic, QoS: t.qos(), Payload: own}, t.glance())
+	for _, payload := range []string{"first", own} { // the option may take effect late
+		sub.publish(wire.Publish{Topic: topic, QoS: t.qos(), Payload: payload}, t.glance())
+	}
 	sub.ping(t.glance())
 	if _, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: t.qos()}); !came {
 		return notDelivered

@@ -38,7 +38,8 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 // describe is what the reports say of the broker. The user's name for it goes
 // first; the embedded one has its own there.
 func (p plan) describe(profile preflight.Profile) reports.Broker {
-	b := reports.Broker{Announced: profile.Announced, Offered: profile.Offered}
+	b := reports.Broker{Announced: profile.Announced, Offered: profile.Offered, Features: profile.Report(p.selection.Versions)}
+	b.ResumeDelayMs = float64(profile.ResumeDelay.Milliseconds())
 	first, _ := utf8.DecodeRuneInString(profile.Name)
 	switch {
 	case p.Name != "":

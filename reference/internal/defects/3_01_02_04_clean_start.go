@@ -9,14 +9,9 @@ import (
 var cleanStartDefects = []Defect{
 	{
 		Name: "session-not-stored", Shows: Run,
-		About: "A Session ends with its connection.",
-		Breaks: []string{
-			"v311/MQTT-3.1.2-4", "v311/MQTT-3.1.4-3", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.4-4", "v5/MQTT-3.1.2-6",
-			"v5/MQTT-3.1.2-23", "v5/3.1.2.11.2-clean-start-with-expiry", "v5/3.1.2.11.2-session-expiry-max",
-			"v5/3.2.2.3.2-session-expiry-override", "v5/3.14.2.2.2-session-expiry-changed",
-			"v5/3.14.2.2.2-session-expiry-kept", "v5/4.1-session-lifetime",
-		},
-		apply: func(f *faults) { f.SessionExpiry = func(*server.Conn, uint32) uint32 { return 0 } },
+		About:  "A Session ends with its connection.",
+		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"},
+		apply:  func(f *faults) { f.SessionExpiry = func(*server.Conn, uint32) uint32 { return 0 } },
 	},
 	{
 		Name: "clean-session-stored", Shows: Run,
@@ -42,14 +37,9 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "always-clean", Shows: Run,
-		About: "A stored Session is never resumed.",
-		Breaks: []string{
-			"v311/MQTT-3.1.2-4", "v311/MQTT-3.1.4-3", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.4-4", "v5/MQTT-3.1.2-6",
-			"v5/MQTT-3.1.2-23", "v5/3.1.2.11.2-clean-start-with-expiry", "v5/3.1.2.11.2-session-expiry-max",
-			"v5/3.2.2.3.2-session-expiry-override", "v5/3.14.2.2.2-session-expiry-changed",
-			"v5/3.14.2.2.2-session-expiry-kept", "v5/4.1-session-lifetime",
-		},
-		apply: func(f *faults) { f.StartsClean = func(*packet.Connect, bool, bool) bool { return true } },
+		About:  "A stored Session is never resumed.",
+		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"},
+		apply:  func(f *faults) { f.StartsClean = func(*packet.Connect, bool, bool) bool { return true } },
 	},
 	{
 		Name: "clean-session-takes-retained", Shows: Run,

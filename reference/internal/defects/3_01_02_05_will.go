@@ -35,17 +35,9 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-never-published", Shows: Run,
-		About: "No will is published.",
-		Breaks: []string{
-			"v311/MQTT-3.1.2-8", "v311/3.1.2.5-will-on-takeover", "v311/3.1.2.5-will-promptly", "v5/MQTT-3.1.2-8",
-			"v5/3.1.3.2.2-will-at-session-end", "v5/3.1.3.2.2-will-delay-default",
-			"v5/3.1.3.2.2-will-on-takeover-clean-start", "v5/3.1.4-takeover-will",
-			"v5/3.14.2.2.2-session-expiry-raised-from-zero", "v5/MQTT-3.1.2-7", "v5/3.14-will-unless-normal",
-			"v5/3.14.2.1-disconnect-with-will", "v311/3.1.2.5-will-on-network-drop",
-			"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close",
-			"v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout",
-		},
-		apply: func(f *faults) { f.PublishesWill = func(*server.Conn, server.Ending, bool) bool { return false } },
+		About:  "No will is published.",
+		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"},
+		apply:  func(f *faults) { f.PublishesWill = func(*server.Conn, server.Ending, bool) bool { return false } },
 	},
 	{
 		Name: "will-not-on-drop", Shows: Run,

@@ -96,12 +96,8 @@ var sessionExpiryDefects = []Defect{
 	},
 	{
 		Name: "expiry-of-connect-ignored", Shows: Run,
-		About: "The Session Expiry Interval is taken from DISCONNECT only.",
-		Breaks: []string{
-			"v5/MQTT-3.1.2-23", "v5/MQTT-3.1.2-5", "v5/3.1.2.11.2-clean-start-with-expiry",
-			"v5/3.1.2.11.2-session-expiry-max", "v5/3.2.2.3.2-session-expiry-override", "v5/4.1-session-lifetime",
-			"v5/MQTT-3.1.2-6", "v5/3.14.2.2.2-session-expiry-kept", "v5/MQTT-3.1.4-4",
-		},
+		About:  "The Session Expiry Interval is taken from DISCONNECT only.",
+		Breaks: []string{"v5/MQTT-3.1.2-5"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if c.IsV5() && seconds == c.Expiry {

@@ -24,7 +24,7 @@ var connackLimitDefects = []Defect{
 	{
 		Name: "qos2-not-taken", Shows: Run,
 		About:  "A PUBLISH at QoS 2 ends the connection though no Maximum QoS is announced.",
-		Breaks: []string{"v5/MQTT-3.2.2-9", "v5/MQTT-3.3.4-1", "v5/MQTT-4.3.3-8", "v5/3.3.2.3.4-alias-set-and-use"},
+		Breaks: []string{"v5/MQTT-3.2.2-9"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && c.IsV5() && m.QoS == 2 {

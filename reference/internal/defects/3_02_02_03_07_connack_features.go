@@ -39,8 +39,7 @@ var connackFeatureDefects = []Defect{
 		Name: "features-refused", Shows: Run,
 		About: "Wildcards, Subscription Identifiers and shared subscriptions are refused as not available.",
 		Breaks: []string{
-			"v5/3.2.2.3.11-wildcard-available-value", "v5/3.2.2.3.12-subscription-id-available-value",
-			"v5/3.2.2.3.13-shared-available-value", "v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.8.4-1",
+			"v5/3.2.2.3.11-wildcard-available-value", "v5/3.2.2.3.12-subscription-id-available-value", "v5/3.2.2.3.13-shared-available-value",
 		},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -62,6 +61,12 @@ var connackFeatureDefects = []Defect{
 				return nil
 			}
 		},
+	},
+	{
+		Name: "wildcards-match-nothing", Shows: Run,
+		About:  "A filter with a wildcard is granted, and matches no message that is published.",
+		Breaks: []string{"v311/MQTT-3.8.3-2", "v5/3.2.2.3.11-wildcard-available-value"},
+		apply:  func(f *faults) { f.StoredFilter = strings.NewReplacer("+", "(plus)", "#", "(hash)").Replace },
 	},
 	{
 		Name: "connack-assigned-twice", Shows: Run,
@@ -265,17 +270,14 @@ var connackFeatureDefects = []Defect{
 	{
 		Name: "identifiers-missing", Shows: Run,
 		About:  "Subscription Identifiers are ignored, and CONNACK does not say that they are not available.",
-		Breaks: []string{"v5/3.2.2.3.12-subscription-id-available-value"},
+		Breaks: []string{"v5/MQTT-3.3.4-3"},
 		apply:  ignoreIdentifiers,
 	},
 	{
 		Name: "features-missing", Shows: Run,
 		About: "A filter with $share is granted as a plain one, Subscription Identifiers and No Local are " +
 			"ignored, and CONNACK says nothing of it.",
-		Breaks: []string{
-			"v5/3.2.2.3.13-shared-available-value", "v5/3.2.2.3.12-subscription-id-available-value",
-			"v5/MQTT-3.8.3-3",
-		},
+		Breaks: []string{"v5/3.2.2.3.13-shared-available-value", "v5/MQTT-3.3.4-3", "v5/MQTT-3.8.3-3"},
 		apply: func(f *faults) {
 			ignoreIdentifiers(f)
 			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {

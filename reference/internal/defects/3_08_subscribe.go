@@ -78,7 +78,7 @@ var subscribeDefects = []Defect{
 	{
 		Name: "no-local-ignored", Shows: Run,
 		About:  "No Local has no effect.",
-		Breaks: []string{"v5/MQTT-3.8.3-3", "v5/MQTT-3.8.4-3", "v5/3.8.3.1-no-local-client-id-not-connection"},
+		Breaks: []string{"v5/MQTT-3.8.3-3"},
 		apply:  func(f *faults) { f.NoLocal = func(*server.Subscription, *server.Message, bool) bool { return false } },
 	},
 	{

@@ -162,18 +162,52 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-is-plain", Shows: Run,
-		About: "A filter that begins with $share is granted and taken as a plain one.",
-		Breaks: []string{
-			"v5/4.8.2-share-prefix-not-matched", "v5/4.8.2-one-member-gets-it", "v5/4.8.2-shared-and-plain",
-			"v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-2", "v5/MQTT-3.1.2-5", "v5/3.2.2.3.13-shared-not-supported",
-			"v5/3.4.2.1-puback-pubrec-code-10", "v5/MQTT-3.8.3-4", "v5/3.10.4-shared-detach", "v5/MQTT-4.5.0-1",
-			"v5/MQTT-4.8.2-1", "v5/MQTT-4.8.2-3", "v5/4.8.2-empty-first-level", "v5/4.8.2-ends-with-last",
-			"v5/4.8.2-groups-independent", "v5/4.8.2-leave-on-session-end", "v5/4.8.2-resubscribe-no-double",
-			"v5/4.8.2-unsubscribe-full-filter",
-		},
+		About:  "A filter that begins with $share is granted and taken as a plain one.",
+		Breaks: []string{"v5/3.2.2.3.13-shared-available-value"},
 		apply: func(f *faults) {
 			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
 				return "", filter, false, nil
+			}
+		},
+	},
+	{
+		Name: "share-leading-slash-closes", Shows: Run,
+		About:  "A SUBSCRIBE to a Shared Subscription whose filter begins with a slash ends the connection.",
+		Breaks: []string{"v5/MQTT-3.8.4-1"},
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if m, ok := p.(*packet.Subscribe); ok && c.IsV5() {
+					for _, asked := range m.Subscriptions {
+						if _, inner, shared, err := topic.ParseShared(asked.Filter); shared && err == nil && strings.HasPrefix(inner, "/") {
+							s.Fail(c, packet.TopicFilterInvalid, "the filter begins with a slash")
+							return nil
+						}
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "share-keeps-ended-session", Shows: Run,
+		About:  "A Session that has ended keeps its turn in a Shared Subscription, and its messages are lost.",
+		Breaks: []string{"v5/4.8.2-leave-on-session-end"},
+		apply: func(f *faults) {
+			turns := map[*server.Share]int{} // of the shares that have such a member
+			f.ShareLeft = func(s *server.Server, sh *server.Share, sub *server.Subscription) {
+				if len(sh.Members) == 0 {
+					delete(turns, sh)
+				} else if s.Sessions[sub.Session.ID] != sub.Session {
+					turns[sh] = 0
+				}
+			}
+			f.ShareRecipients = func(_ *server.Server, sh *server.Share, _ *server.Message, chosen []*server.Subscription) []*server.Subscription {
+				if n, has := turns[sh]; has {
+					if turns[sh]++; n%4 == 3 {
+						return nil
+					}
+				}
+				return chosen
 			}
 		},
 	},

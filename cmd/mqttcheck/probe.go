@@ -1,0 +1,157 @@
+package main
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+const probeExitHelp = `Exit codes:
+  0    no feature is broken
+  1    a feature is broken: mqttcheck run shows the packets
+  2    wrong usage, file or output path
+  3    the broker cannot be reached, refuses the credentials or delivers nothing on mqttcheck/#
+  5    it offers no version that is asked for
+  130  interrupted`
+
+func (a *app) probeCommand() *cobra.Command {
+	var f runFlags
+	cmd := &cobra.Command{
+		Use:     "probe [URL]",
+		Short:   "Show which features a broker has",
+		GroupID: "check",
+		Long: "Tries the plainest form of each feature, as run does before its checks. A feature works, is\n" +
+			"absent as the specification permits, or is broken: missing without being announced so. It is\n" +
+			"unknown where the trial did not get that far. Without a URL, -h and MQTTCHECK_URL it tries\n" +
+			"the embedded reference broker.\n\n" + urlHelp + "\n\n" + probeExitHelp,
+		Example: "  mqttcheck probe mqtt://localhost:1883\n  mqttcheck probe mqtts://localhost --cafile ca.pem --json -",
+		Args:    arguments(0, 1, "probe takes one address, such as mqtt://localhost:1883"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.probe(cmd, f, args) },
+	}
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	flags.StringVarP(&f.host, "host", "h", "", "`HOST` of the broker, instead of a URL")
+	flags.IntVarP(&f.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
+	f.login.add(flags)
+	tlsFlags(flags, &f.tls)
+	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to show: 3.1.1, 5 (default: both)")
+	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for a packet that must come")
+	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK, for clusters")
+	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
+	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
+	flags.StringVar(&f.Reports.JSON, "json", "", "write the profile to `FILE` as JSON, or - for stdout")
+	return cmd
+}
+
+// profile is what probe prints.
+type profile struct {
+	URL              string            `json:"url"`
+	Name             string            `json:"name"`
+	Offered          map[string]bool   `json:"offered"`
+	Announced        map[string]string `json:"announced"`
+	RoundTripMs      float64           `json:"roundTripMs"`
+	ResumeDelayMs    float64           `json:"resumeDelayMs,omitempty"`
+	ReconnectPauseMs float64           `json:"reconnectPauseMs,omitempty"`
+	Features         []reports.Feature `json:"features"`
+}
+
+// probe is the command probe.
+func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
+	versions, err := protocol.Parse(f.Versions)
+	if err = errors.Join(err, needPaths(cmd), files.Check([]string{f.tls.CAFile, f.tls.Cert, f.tls.Key}, []string{f.Reports.JSON})); err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
+	switch {
+	case f.Timeout < 50*time.Millisecond || f.Timeout > time.Minute:
+		return exitf(exitUsage, "--timeout %s: between 50ms and 1m", f.Timeout)
+	case f.Settle < 0 || f.Settle > time.Minute:
+		return exitf(exitUsage, "--settle %s: between 0 and 1m", f.Settle)
+	}
+	stop, err := f.aim(cmd.Flags(), urls)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	ctx, _, release := interruptible(cmd.Context())
+	defer release()
+
+	measured, err := preflight.Run(ctx, probe.Target{
+		URL: f.URL, TLS: f.TLS, Username: f.Username, Password: []byte(f.Password),
+		Timeout: f.Timeout, Settle: f.Settle, RunID: strings.ToLower(rand.Text()[:6]),
+	}, versions)
+	switch {
+	case ctx.Err() != nil:
+		return exitWith(exitInterrupted)
+	case errors.Is(err, preflight.ErrNoVersion):
+		return exitf(exitNothing, "%w", err)
+	case err != nil:
+		return exitf(exitBroker, "%w", err)
+	}
+
+	p := profileOf(f.URL, measured, versions)
+	if f.Reports.JSON != "" {
+		err = a.writeJSON(f.Reports.JSON, p)
+	}
+	if err == nil && f.Reports.JSON != "-" {
+		err = written(a.stdout, func(w io.Writer) { p.print(w, versions, measured.NotOffered) })
+	}
+	if err == nil && slices.ContainsFunc(p.Features, func(f reports.Feature) bool { return f.State == string(probe.Broken) }) {
+		return exitWith(exitFail)
+	}
+	return err
+}
+
+func profileOf(url string, m preflight.Profile, versions []string) profile {
+	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+	return profile{
+		URL: reports.MaskURL(url), Name: m.Name, Offered: m.Offered, Announced: m.Announced,
+		RoundTripMs: ms(m.RoundTrip), ResumeDelayMs: ms(m.ResumeDelay), ReconnectPauseMs: ms(m.ReconnectPause),
+		Features: m.Report(versions),
+	}
+}
+
+func (p profile) print(w io.Writer, versions []string, notOffered map[string]string) {
+	head := slices.DeleteFunc([]string{p.URL, p.Name, fmt.Sprintf("round trip %.1f ms", p.RoundTripMs)}, func(s string) bool { return s == "" })
+	fmt.Fprintln(w, message.OneLine(strings.Join(head, " · ")))
+	if p.ReconnectPauseMs > 0 {
+		fmt.Fprintf(w, "A Client Identifier can connect again after %.1f s.\n", p.ReconnectPauseMs/1000)
+	}
+	for _, v := range versions {
+		if !p.Offered[v] {
+			fmt.Fprintf(w, "\nMQTT %s is not offered: %s\n", protocol.Of(v).Number, message.OneLine(notOffered[v]))
+			continue
+		}
+		fmt.Fprintf(w, "\nMQTT %s\n", protocol.Of(v).Number)
+		for _, f := range p.Features {
+			if f.Version != v {
+				continue
+			}
+			if f.Statement != "" {
+				f.Detail += " (violates " + f.Statement + ")"
+			}
+			line := fmt.Sprintf("  %-26s%-9s%s", preflight.Title(f.Name), f.State, message.OneLine(f.Detail))
+			fmt.Fprintln(w, strings.TrimRight(line, " "))
+		}
+	}
+	if len(p.Announced) > 0 && slices.Contains(versions, "v5") {
+		fmt.Fprintln(w, "\nCONNACK announces")
+		for _, name := range slices.Sorted(maps.Keys(p.Announced)) {
+			fmt.Fprintf(w, "  %-35s %s\n", name, p.Announced[name])
+		}
+	}
+}

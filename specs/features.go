@@ -1,0 +1,136 @@
+package specs
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// features holds the checks that show that a feature is missing altogether, where no
+// check of its section is plain enough. When the profile has the feature as broken, they
+// fail its statement and the other checks that use it are blocked.
+func features(b *probe.Broker, v version) {
+	Describe("A feature that the server has not ruled out", func() {
+		filterFeatures(b, v)
+		retainFeature(b, v)
+	})
+}
+
+func filterFeatures(b *probe.Broker, v version) {
+	// matched has a client subscribe to each form of a filter, and expects a message by one.
+	matched := func(forms ...string) {
+		GinkgoHelper()
+		topic, control := b.Topic(), b.Topic()
+		sub, pub := b.Connect("sub"), b.Connect("pub")
+		qos := min(1, pub.MaximumQoS())
+		sub.Subscribe(control, 0)
+		for _, form := range forms {
+			sub.Send(wire.Subscribe{ID: sub.NextID(), Subscriptions: []wire.Subscription{{Filter: fmt.Sprintf(form, topic), QoS: qos}}})
+			expectGranted(b, sub, fmt.Sprintf(form, topic))
+		}
+
+		for range 3 { // QoS 0 may have been granted
+			pub.Publish(wire.Publish{Topic: topic + "/x", QoS: qos, Payload: "matched"})
+			pub.Publish(wire.Publish{Topic: control, QoS: qos, Payload: "control"})
+		}
+
+		scenario.AwaitPayload(sub, "control")
+		Expect(sub.AnswerWhere(scenario.HasPayload("matched"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "a filter that is granted matches a message")
+	}
+
+	It("works: wildcards", v.ID(v.section("3.8.3", "3.2.2"), "feature-works", "wildcard"),
+		v.Statement("v311/MQTT-3.8.3-2", "v5/3.2.2.3.11-wildcard-available-value"), Needs(probe.Wildcards), func() {
+			matched("%s/+", "%s/#")
+		})
+	if !v.is5() {
+		return
+	}
+	It("works: Shared Subscriptions", v.ID("3.2.2", "feature-works", "shared"),
+		v.Statement("v5/3.2.2.3.13-shared-available-value"), Needs(probe.Shared), func() {
+			matched("$share/g/%s/x")
+		})
+
+	It("works: Subscription Identifiers", v.ID("3.2.2", "feature-works", "subscription-id"),
+		v.Statement("v5/3.2.2.3.12-subscription-id-available-value"), Needs(probe.SubscriptionIDs), func() {
+			topic := b.Topic()
+			sub := b.Connect("sub").Subscribe(b.Topic(), 0)
+
+			sub.Send(wire.Subscribe{ID: sub.NextID(), Properties: wire.Properties{{ID: wire.SubscriptionIdentifier, Int: 7}}, Subscriptions: []wire.Subscription{{Filter: topic}}})
+
+			expectGranted(b, sub, topic)
+		})
+}
+
+// expectGranted reads the answer to a SUBSCRIBE that uses a feature. The server may refuse
+// a filter in SUBACK, but in MQTT 5.0 not end the connection for it.
+func expectGranted(b *probe.Broker, sub *probe.Client, filter string) {
+	GinkgoHelper()
+	a := sub.Answer(wire.SUBACK)
+	if a.Closed && b.V5() {
+		Expect(a).To(probe.BeA(wire.SUBACK), "the SUBSCRIBE is answered, since CONNACK does not rule the feature out")
+	}
+	switch codes := wire.Codes(a.Packet); {
+	case len(codes) != 1:
+		probe.Inconclusive("the check needs a SUBACK with one code, but %s", a.GomegaString())
+	case codes[0] >= 0x80:
+		probe.Unsupported("the broker refused the filter %q with SUBACK code 0x%02x", filter, codes[0])
+	}
+}
+
+func retainFeature(b *probe.Broker, v version) {
+	It("works: a retained message, for every new connection", v.ID("3.3.1", "retained-for-every-connection"),
+		v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), Needs(probe.Retain, probe.QoS1), func() {
+			topic := b.Topic()
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "retained"})
+
+			// Behind one address there may be several nodes. The connections before the first
+			// that gets the message do not count: it may not have been stored yet.
+			var missed probe.Answer
+			found, misses := 0, 0
+			for i := 0; i < 12 && misses == 0; i++ {
+				c := b.Connect(fmt.Sprintf("sub %d", i+1)).Subscribe(topic, 1)
+				if found == 0 {
+					if c.WithinWhere(b.Timeout/4, scenario.HasPayload("retained"), wire.PUBLISH).Came {
+						found++
+					}
+				} else if missed = c.AnswerWhere(scenario.HasPayload("retained"), wire.PUBLISH); !missed.Came {
+					misses++
+				}
+				c.Disconnect()
+			}
+
+			if found == 0 {
+				probe.Inconclusive("the check needs a retained message, but no new subscription gets it")
+			}
+			if misses > 0 {
+				Expect(missed).To(probe.BeA(wire.PUBLISH), "a new subscription gets the retained message that an earlier one got")
+			}
+		})
+	if !v.is5() {
+		return
+	}
+	It("works: a PUBLISH with RETAIN 1", v.ID("3.2.2", "feature-works", "retain"),
+		v.Statement("v5/3.2.2.3.5-retain-available-default"), Needs(probe.Retain), func() {
+			const notSupported = 0x9a
+			pub := b.Connect("pub")
+			p := wire.Publish{Topic: b.Topic(), QoS: min(1, pub.MaximumQoS()), Payload: "message"}
+			pub.Publish(p)
+			p.Retain, p.ID = true, pub.NextID()
+
+			pub.Send(p)
+
+			why := "the message is accepted, since CONNACK does not say Retain Available = 0"
+			if p.QoS > 0 {
+				Expect(pub.Answer(wire.PUBACK)).NotTo(probe.BePacket(HaveField("Code", BeEquivalentTo(notSupported))), why)
+			}
+			pub.Send(wire.Pingreq{})
+			if a := pub.Answer(wire.PINGRESP); a.Closed {
+				Expect(a).To(probe.BeA(wire.PINGRESP), why)
+			}
+		})
+}
