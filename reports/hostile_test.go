@@ -50,7 +50,7 @@ func TestEveryTextOfAResultIsHostile(t *testing.T) {
 	var spoil func(v reflect.Value)
 	spoil = func(v reflect.Value) {
 		switch {
-		case v.Type() == reflect.TypeFor[string]():
+		case v.Kind() == reflect.String && v.Type() != reflect.TypeFor[Verdict]():
 			v.SetString(hostile)
 		case v.Kind() == reflect.Pointer:
 			spoil(v.Elem())
