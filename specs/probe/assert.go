@@ -90,7 +90,7 @@ func (a assertion) holds(m types.GomegaMatcher, want bool, note []any) bool {
 	case matches == want:
 		return true
 	}
-	o := a.spec.explain(claim{m, want, noteOf(note)}, a.actual)
+	o := a.spec.explain(claim{m, want, noteOf(note), a.verdict == "fail"}, a.actual)
 	o.Cause = site()
 	a.report(o)
 	return false

@@ -62,7 +62,7 @@ func TestNoAssertionShowsAnotherClientsMessage(t *testing.T) {
 		t.Fatalf("the check gets %s", got)
 	}
 	for _, actual := range []any{a, a.Packet, c.History(), []string{foreign.Topic}, foreign.Topic, foreign.Payload, a.Publish().Properties, foreign.Properties[0]} {
-		o := b.spec.explain(claim{gomega.BeEmpty(), true, "nothing on " + foreign.Topic}, actual)
+		o := b.spec.explain(claim{gomega.BeEmpty(), true, "nothing on " + foreign.Topic, true}, actual)
 		got := fmt.Sprint(asJSON{redacted(b.spec.trace, o)}, asJSON{redacted(b.spec.trace, b.spec.trace)})
 		if strings.Contains(got, "private") || strings.Contains(got, hex.EncodeToString([]byte("private"))) || strings.Contains(got, "201, 202") ||
 			!strings.Contains(got, "nothing on $plant/***") {

@@ -45,6 +45,7 @@ type proof struct {
 	marks    []wire.Mark
 	absence  bool
 	awaited  bool // what is absent was given all the time that the broker is due
+	served   bool // only a close is absent, and the broker has answered instead
 }
 
 // violation is the proof by packets that the broker should not have sent so.
@@ -91,6 +92,8 @@ func (e evidence) stillOpen(c *Client) proof {
 	answer, answered := e.last(e.now()+1, func(s wire.Step) bool { return s.Kind == wire.StepReceived && s.Conn == c.conn.Index() })
 	if answered && len(p.marks) > 0 && answer.Event > p.marks[0].Event {
 		p.observed += ", and the broker goes on to send " + answer.Packet.GomegaString()
+		p.marks = append(p.marks, wire.Mark{Event: answer.Event, Role: wire.RoleViolation})
+		p.served = true
 	}
 	p.marks = append(p.marks, wire.Mark{Event: e.now(), Role: wire.RoleMissing, Client: c.name, Text: "the broker closes the connection"})
 	return p

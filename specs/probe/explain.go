@@ -18,6 +18,7 @@ type claim struct {
 	matcher types.GomegaMatcher
 	want    bool // false for NotTo
 	note    string
+	fails   bool // it is more than a warning
 }
 
 // expected says what the claim asks for: its note, and the values.
@@ -59,6 +60,9 @@ func (s *spec) explain(c claim, actual any) Outcome {
 	}
 	if p.absence && !p.awaited && e.holdsBack() {
 		Inconclusive("%s, but the broker is late to deliver to a resumed Session, and the check cannot wait for that", p.observed)
+	}
+	if p.served && !c.fails { // a late close is worth a second run only where the check fails
+		p.absence = false
 	}
 	return Outcome{
 		Reason: cmp.Or(c.note, c.expected()), Expected: c.expected(), Observed: p.observed, Marks: p.marks, Absence: p.absence,

@@ -26,7 +26,10 @@ func marked(b *Broker, marks []wire.Mark) (list []string) {
 		text := m.Text
 		if m.Role != wire.RoleMissing {
 			e := events[slices.IndexFunc(events, func(e wire.Event) bool { return e.ID == m.Event })]
-			text = e.Dir + " " + e.Type + e.Text[strings.LastIndex(e.Text, " "):]
+			text = e.Dir + " " + e.Type
+			if i := strings.LastIndex(e.Text, " "); i >= 0 {
+				text += e.Text[i:]
+			}
 		}
 		list = append(list, fmt.Sprintf("%s %s", m.Role, text))
 	}
@@ -47,40 +50,40 @@ func TestAFailureHasValuesAndMarkedEvents(t *testing.T) {
 		absence            bool
 	}{
 		"a field of an answer": {
-			next, claim{BePacket(g.And(g.HaveField("Payload", "a"), g.HaveField("Dup", true))), true, "it is retransmitted"},
+			next, claim{BePacket(g.And(g.HaveField("Payload", "a"), g.HaveField("Dup", true))), true, "it is retransmitted", true},
 			`it is retransmitted (a packet with payload "a" and DUP 1)`, "sub received PUBLISH with DUP 0", first, false,
 		},
 		"another message than the one that is due": {
-			next, claim{BePacket(g.HaveField("Payload", "b")), true, ""}, `a packet with payload "b"`, `with payload "a"`, first, true,
+			next, claim{BePacket(g.HaveField("Payload", "b")), true, "", true}, `a packet with payload "b"`, `with payload "a"`, first, true,
 		},
 		"a packet that does not come": {
-			func(c *Client) any { return c.Within(1, wire.PUBREL) }, claim{BeA(wire.PUBREL), true, "PUBREL follows"},
+			func(c *Client) any { return c.Within(1, wire.PUBREL) }, claim{BeA(wire.PUBREL), true, "PUBREL follows", true},
 			"PUBREL follows", "sub: no PUBREL came within", []string{`trigger send PUBLISH "b"`, "missing PUBREL"}, true,
 		},
 		"a message that must not come": {
-			func(c *Client) any { return two(c) }, claim{g.ContainElement(g.HaveField("Payload", "a")), false, "it is discarded"},
+			func(c *Client) any { return two(c) }, claim{g.ContainElement(g.HaveField("Payload", "a")), false, "it is discarded", true},
 			`it is discarded (none with payload "a")`, `sub received PUBLISH q0`, first, false,
 		},
 		"payloads out of order": {
-			payloads, claim{g.Equal([]string{"b", "a"}), true, "in order"}, `in order ("b", "a")`, `sub received "a", "b"`, first, false,
+			payloads, claim{g.Equal([]string{"b", "a"}), true, "in order", true}, `in order ("b", "a")`, `sub received "a", "b"`, first, false,
 		},
 		"a payload too many": {
-			payloads, claim{g.ConsistOf("a"), true, "one"}, `one (in any order: "a")`, `sub received "a", "b"`, second, false,
+			payloads, claim{g.ConsistOf("a"), true, "one", true}, `one (in any order: "a")`, `sub received "a", "b"`, second, false,
 		},
 		"a payload that is missing": {
-			payloads, claim{g.ContainElements("a", "c"), true, "both"}, `both (including "a", "c")`, `sub received only "a", "b"`,
+			payloads, claim{g.ContainElements("a", "c"), true, "both", true}, `both (including "a", "c")`, `sub received only "a", "b"`,
 			[]string{`trigger send PUBLISH "b"`, `missing PUBLISH with payload "c"`}, true,
 		},
 		"a value taken from a packet": {
-			func(c *Client) any { return two(c)[1].QoS }, claim{g.BeNumerically(">=", 1), true, "QoS is kept"},
+			func(c *Client) any { return two(c)[1].QoS }, claim{g.BeNumerically(">=", 1), true, "QoS is kept", true},
 			"QoS is kept (at least 1)", `the check found 0; sub received PUBLISH q0`, second, false,
 		},
 		"a truth": {
-			func(c *Client) any { return c.Delivery().Retain }, claim{g.BeTrue(), true, "RETAIN is 1"}, "RETAIN is 1", `sub received PUBLISH q0`, first, true,
+			func(c *Client) any { return c.Delivery().Retain }, claim{g.BeTrue(), true, "RETAIN is 1", true}, "RETAIN is 1", `sub received PUBLISH q0`, first, true,
 		},
 		"a connection that stays open": {
-			func(c *Client) any { c.Ping(); return c }, claim{BeClosed(), true, "the server closes"}, "the server closes",
-			"the connection of sub stays open, and the broker goes on to send PINGRESP", []string{`trigger send PUBLISH "b"`, "missing the broker closes the connection"}, true,
+			func(c *Client) any { c.Ping(); return c }, claim{BeClosed(), true, "the server closes", true}, "the server closes",
+			"the connection of sub stays open, and the broker goes on to send PINGRESP", []string{`trigger send PUBLISH "b"`, "violation recv PINGRESP", "missing the broker closes the connection"}, true,
 		},
 	} {
 		b := begin(t, wire.V311, echoing)
