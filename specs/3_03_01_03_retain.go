@@ -56,7 +56,7 @@ func retain(b *probe.Broker, v version) {
 			Expect(scenario.AmongForeign(c, a)).To(probe.BeA(wire.PUBLISH), "# matches it")
 		})
 
-		It("1 lets a filter find 150 messages", v.ID("3.3.1", "retained-many-topics"), found, func() {
+		It("1 lets a filter find 150 messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, found, func() {
 			const n = 150
 			topic, pub := b.Topic(), b.Connect("pub")
 			last := fmt.Sprintf("%s/%d", topic, n-1)

@@ -148,7 +148,7 @@ func endedAliases(b *probe.Broker, v version) {
 		}},
 		{"other-client", "for another client", func(*probe.Client) *probe.Client { return b.Connect("next") }},
 	} {
-		It("means nothing "+how.what, v.ID("3.3.2", "alias-per-connection", how.id), v.Statement("v5/MQTT-3.3.2-7"), func() {
+		It("means nothing "+how.what, v.ID("3.3.2", "alias-per-connection", how.id), Disruptive, v.Statement("v5/MQTT-3.3.2-7"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			pub, _ := scenario.AliasClient(b, "pub", 1, probe.Persistent)
@@ -196,13 +196,13 @@ func brokenAliases(b *probe.Broker, v version) {
 		scenario.ExpectAliasRejected(plain, plain.Connect("pub"), "v5/MQTT-3.2.2-18", []byte{0x94}, func(topic string) wire.Publish { return scenario.AliasedPublish(topic, 1, "aliased") })
 	})
 
-	It("that is not set, with an empty Topic Name, ends the connection", v.ID("3.3.2", "unknown-alias-closes"), v.Statement("v5/3.3.2.3.4-alias-unknown"), func() {
+	It("that is not set, with an empty Topic Name, ends the connection", v.ID("3.3.2", "unknown-alias-closes"), Disruptive, v.Statement("v5/3.3.2.3.4-alias-unknown"), func() {
 		const key = "v5/3.3.2.3.4-alias-unknown"
 		pub, most := scenario.AliasClient(b, "pub", 1)
 		scenario.ExpectAliasRejected(b, pub, key, []byte{0x82, 0x94}, func(string) wire.Publish { return scenario.AliasedPublish("", most, "aliased") })
 	})
 
-	It("that is left out, with an empty Topic Name, ends the connection", v.ID("3.3.2", "empty-topic-without-alias"), v.Statement("v5/3.3.2.1-empty-topic-no-alias"), func() {
+	It("that is left out, with an empty Topic Name, ends the connection", v.ID("3.3.2", "empty-topic-without-alias"), Disruptive, v.Statement("v5/3.3.2.1-empty-topic-no-alias"), func() {
 		const key = "v5/3.3.2.1-empty-topic-no-alias"
 		scenario.ExpectAliasRejected(b, b.Connect("pub"), key, []byte{0x82, 0x81, 0x90}, func(string) wire.Publish { return wire.Publish{QoS: 1, Payload: "nowhere"} })
 	})

@@ -339,7 +339,7 @@ func sameIdentifier(b *probe.Broker, v version) {
 // retained messages.
 func retainedOnResubscribe(b *probe.Broker, v version) {
 	const again = "v311/MQTT-3.8.4-3"
-	It("with a wildcard brings all retained messages each time it is asked for", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), v.Statement(again), func() {
+	It("with a wildcard brings all retained messages each time it is asked for", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), Disruptive, v.Statement(again), func() {
 		b.Lacking("retain", "wildcard")
 		topic, all := b.Topic(), []string{}
 		for i := range 20 {
