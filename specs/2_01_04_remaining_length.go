@@ -38,7 +38,7 @@ func remainingLengthField(b *probe.Broker, v version) {
 func remainingLength(b *probe.Broker, v version) {
 	if !v.is5() {
 		for _, n := range []int{100, 200, 20_000, 3_000_000} {
-			It(fmt.Sprintf("takes and delivers a payload of %d bytes", n), v.ID(v.section("2.2.3", "2.1.4"), "payload-size", fmt.Sprintf("%d-bytes", n)), v.Statement("v311/2.2.3-remaining-length-large"), func() {
+			It(fmt.Sprintf("takes and delivers a payload of %d bytes", n), v.ID(v.section("2.2.3", "2.1.4"), "payload-size", fmt.Sprintf("%d-bytes", n)), disruptiveIf(n > 1<<20), v.Statement("v311/2.2.3-remaining-length-large"), func() {
 				scenario.ExpectPayloadDelivered(b, n)
 			})
 		}
@@ -52,7 +52,7 @@ func remainingLength(b *probe.Broker, v version) {
 		{"value-bits-set", []byte{0x30, 0xff, 0xff, 0xff, 0xff, 0x01}},
 		{"value-bits-clear", []byte{0x30, 0x80, 0x80, 0x80, 0x80, 0x01}},
 	} {
-		It(fmt.Sprintf("closes the connection on a PUBLISH whose Remaining Length is % x", c.raw[1:]), v.ID(v.section("2.2.3", "2.1.4"), "five-byte-length-publish", c.id), Patient, v.Statement(most...), func() {
+		It(fmt.Sprintf("closes the connection on a PUBLISH whose Remaining Length is % x", c.raw[1:]), v.ID(v.section("2.2.3", "2.1.4"), "five-byte-length-publish", c.id), Disruptive, Patient, v.Statement(most...), func() {
 			// Some look at the length only when there is more than it.
 			scenario.ExpectPacketRejected(b, v.key(most...), "a Remaining Length has at most four bytes", scenario.Concat(c.raw, scenario.TwoPings))
 		})
@@ -65,7 +65,7 @@ func remainingLength(b *probe.Broker, v version) {
 
 	if v.is5() {
 		// Without a Maximum Packet Size the limit is that of the protocol.
-		It("takes a packet whose Remaining Length has four bytes", v.ID("2.1.4", "four-byte-length"), v.Statement("v5/3.2.2.3.6-packet-too-large", "v5/MQTT-4.5.0-1"), func() {
+		It("takes a packet whose Remaining Length has four bytes", v.ID("2.1.4", "four-byte-length"), Disruptive, v.Statement("v5/3.2.2.3.6-packet-too-large", "v5/MQTT-4.5.0-1"), func() {
 			scenario.ExpectLongPacketDelivered(b)
 		})
 	}
@@ -92,7 +92,7 @@ func remainingLength(b *probe.Broker, v version) {
 
 func truncatedPackets(b *probe.Broker, v version) {
 	short := []string{"v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"}
-	It("close the connection wherever a packet is cut, with the length that fits", v.ID(v.section("2.2.3", "2.1.4"), "truncated-at-every-byte"), v.Statement(short...), func() {
+	It("close the connection wherever a packet is cut, with the length that fits", v.ID(v.section("2.2.3", "2.1.4"), "truncated-at-every-byte"), Disruptive, v.Statement(short...), func() {
 		watch := b.Bystander()
 		var clients []*probe.Client
 		for _, p := range scenario.ToleratedSamples(b, scenario.SamplePackets(b)) {

@@ -136,7 +136,7 @@ func willRetain(b *probe.Broker, v version) {
 func willCauses(b *probe.Broker, v version) {
 	server := []string{"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close"}
 	for _, breach := range scenario.ClosingViolations {
-		It("is published when the server closes because of "+breach.What, v.ID("3.1.2", "will-on-protocol-error", breach.ID), v.Statement(server...), func() {
+		It("is published when the server closes because of "+breach.What, v.ID("3.1.2", "will-on-protocol-error", breach.ID), disruptiveIf(breach.ID == "five-byte-length"), v.Statement(server...), func() {
 			sub, c := scenario.WillClient(b, "will of the one that erred")
 			breach.Commit(b, c)
 			scenario.ExpectWillPublished(b, sub, c, "will of the one that erred")

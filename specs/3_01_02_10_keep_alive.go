@@ -67,19 +67,29 @@ func keepAliveCounts(b *probe.Broker, v version) {
 		scenario.ExpectStaysConnected(b, 0.4, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 1, Payload: "still there"}, wire.PUBACK)
 	})
 
-	It("is not prolonged by pieces of a packet", v.ID("3.1.2", "keep-alive-partial-packet"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
+	It("is not prolonged by pieces of a packet", v.ID("3.1.2", "keep-alive-partial-packet"), Disruptive, Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
 		c := b.Connect("client", probe.KeepAlive(1))
 		if b.ServerKeepAlive(c) {
 			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
 		}
-		whole := wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), Payload: scenario.LongText(300)})
-		start := time.Now()
-		for i := 0; time.Since(start) < scenario.KeepAliveWait(b) && !c.Gone(); i++ {
-			c.SendBytes(whole[i : i+1])
-			c.Within(b.Seconds(0.25), wire.DISCONNECT)
+		defer c.Drop() // an unfinished packet stalls some brokers
+		// Its time runs out later than that of c, and shows when the server acts on that.
+		silent := b.Connect("silent", probe.KeepAlive(1))
+		rest := wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), Payload: scenario.LongText(300)})
+		trickle := func(seconds float64, until *probe.Client) {
+			for start := time.Now(); time.Since(start) < b.Seconds(seconds) && !c.Gone() && !until.Gone(); rest = rest[1:] {
+				c.SendBytes(rest[:1])
+				c.Within(b.Seconds(0.25)) // for no packet, but the end
+			}
 		}
 
-		probe.Warns(v.key("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22")).Expect(c).To(probe.BeEnded(0), "an unfinished packet does not count")
+		trickle(3.5, silent)
+		if !c.Gone() && !silent.Gone() {
+			probe.Unsupported("the server takes more than 3.5 seconds to close a silent connection with Keep Alive 1: too long to leave a packet unfinished")
+		}
+		trickle(2, c)
+
+		probe.Warns(v.key("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22")).Expect(c).To(probe.BeEnded(0), "the server closes a connection on which no complete packet arrives within one and a half times the Keep Alive")
 	})
 
 	It("is that of the latest CONNECT", v.ID("3.1.2", "keep-alive-of-latest-connect"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.2.2-22"), func() {

@@ -203,7 +203,7 @@ func otherVersions(b *probe.Broker, v version) {
 	})
 
 	silent := v.key("v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout")
-	It("has to come in reasonable time", v.ID("3.1.4", "connect-timeout"), Timing, Slow, v.Observation(silent), func() {
+	It("has to come in reasonable time", v.ID("3.1.4", "connect-timeout"), Disruptive, Timing, Slow, v.Observation(silent), func() {
 		mute, begun, start := b.Open("silent"), b.Open("begun"), time.Now()
 		connect := wire.Bytes(b.Version, b.ConnectPacket())
 		begun.SendBytes(connect[:len(connect)/2])

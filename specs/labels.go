@@ -21,3 +21,8 @@ func timingOf(e scenario.SessionEnd, labels Labels) Labels {
 	}
 	return labels
 }
+
+// disruptiveIf labels those cases of a table Disruptive for which the condition holds.
+func disruptiveIf(condition bool) Labels {
+	return scenario.Either(condition, Disruptive, Labels{})
+}
