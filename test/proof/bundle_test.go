@@ -26,10 +26,12 @@ import (
 // judge would see, if another defect of the bundle causes it in an earlier check, since a
 // result names only the first.
 
-// bundleSize is the most defects in one run, and worthHalving the number of checks, summed
-// over its defects, from which two more runs of a bundle save time.
 const (
-	bundleSize   = 20
+	bundleSize = 20 // the most defects in one run
+	// serialBundleSize is the same where checks run one at a time, so that their waits add up.
+	serialBundleSize = 4
+	// worthHalving is the number of checks, summed over the defects of a bundle, from which
+	// two more runs save time.
 	worthHalving = 600
 )
 
@@ -73,7 +75,8 @@ func bundles(defects []core.Defect) [][]core.Defect {
 		shared := func(name string) bool { return slices.Contains(own[d.Name], name) }
 		at := -1 // the smallest bundle that it fits
 		for i, b := range list {
-			if len(b) < bundleSize && !slices.ContainsFunc(taken[i], shared) && (at < 0 || len(b) < len(list[at])) {
+			full := len(b) == bundleSize || b[0].HarmsOthers && len(b) == serialBundleSize
+			if !full && !d.HarmsOthers && !slices.ContainsFunc(taken[i], shared) && (at < 0 || len(b) < len(list[at])) {
 				at = i
 			}
 		}
@@ -89,7 +92,7 @@ func bundles(defects []core.Defect) [][]core.Defect {
 // as they are finished.
 func (p prover) tryAll(defects []core.Defect, finished func([]trial)) {
 	list := bundles(defects)
-	inParallel(len(list), int(largeRuns.most), func(i int) { finished(p.tryBundle(list[i])) })
+	inParallel(len(list), 2*int(largeRuns.most), func(i int) { finished(p.tryBundle(list[i])) })
 }
 
 // tryBundle runs the whole suite with all defects of a bundle, and with each alone the

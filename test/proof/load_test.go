@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
 // A run computes at times and waits at others, so no fixed number of runs both fills the
@@ -22,15 +24,18 @@ type lane struct {
 }
 
 var (
-	largeRuns = &lane{always: 2, most: int32(8 * runtime.NumCPU()), rampUp: 2 * time.Second}
-	smallRuns = &lane{always: 6, most: int32(24 * runtime.NumCPU()), rampUp: 50 * time.Millisecond}
+	largeRuns  = &lane{always: 2, most: int32(8 * runtime.NumCPU()), rampUp: 2 * time.Second}
+	serialRuns = &lane{always: 6, most: int32(8 * runtime.NumCPU()), rampUp: time.Second}
+	smallRuns  = &lane{always: 6, most: int32(24 * runtime.NumCPU()), rampUp: 50 * time.Millisecond}
 )
 
-// admit waits until a run with these selectors may begin; without any it is the whole suite.
-func admit(selectors []string) (done func()) {
-	l := smallRuns
-	if len(selectors) == 0 || len(selectors) > 300 {
-		l = largeRuns
+// admit waits until a run may begin.
+func admit(c runner.Config) (done func()) {
+	l := largeRuns
+	if len(c.Select) > 0 && len(c.Select) <= 300 {
+		l = smallRuns
+	} else if c.Procs == 1 {
+		l = serialRuns
 	}
 	l.door.Lock()
 	defer l.door.Unlock()

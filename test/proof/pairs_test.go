@@ -71,12 +71,12 @@ func TestPairsFailOnlyWhatTheyViolate(t *testing.T) {
 }
 
 func tryPair(t *testing.T, p pair, selectors []string) reports.Result {
-	defer admit(selectors)()
 	c := runner.Config{Select: selectors}
 	harms := slices.ContainsFunc(p.defects, harmsOthers)
 	if harms {
 		c.Procs, c.Timeout, c.Second = 1, fast.Timeout, fast.Second
 	}
+	defer admit(c)()
 	result, err := attemptWith(t, c, p.defects, p.policies)
 	if err != nil {
 		t.Error(err)

@@ -207,7 +207,7 @@ const (
 // what is observed is what was set.
 func soundUnder(t *testing.T, name string, policies map[string]string, selectors []string) reports.Result {
 	t.Helper()
-	defer admit(selectors)()
+	defer admit(runner.Config{Select: selectors})()
 	c := underPolicies(t, name, policies)
 	if c.Select = selectors; len(selectors) > 0 {
 		c.Procs = procsFor(selectors)

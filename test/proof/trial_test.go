@@ -132,12 +132,12 @@ var fast = runner.Config{Timeout: time.Second, Second: 250 * time.Millisecond}
 // newProver returns a prover whose runs have the timeout and second of pace.
 func newProver(t *testing.T, pace runner.Config) prover {
 	run := func(defects []core.Defect, selectors []string) (reports.Result, error) {
-		defer admit(selectors)()
 		c := pace
 		c.Select, c.Procs = selectors, procsFor(selectors)
 		if slices.ContainsFunc(defects, harmsOthers) {
 			c.Procs = 1
 		}
+		defer admit(c)()
 		return attemptWith(t, c, defects, nil)
 	}
 	return prover{t, allChecks(t), readMatrix(t).byDefect(), run}
