@@ -2,7 +2,9 @@ package runner_test
 
 import (
 	"testing"
+	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -26,13 +28,19 @@ func BenchmarkRun(b *testing.B) {
 		defer fleet.Close()
 		run(b, c)
 	})
-	b.Run("mosquitto", func(b *testing.B) {
+	mosquitto := func(b *testing.B) string {
 		proc.Need(b, "mosquitto")
 		broker, url, err := proc.StartMosquitto(b.Context(), b.TempDir())
 		if err != nil {
 			b.Fatal(err)
 		}
 		b.Cleanup(func() { _ = broker.Stop() })
-		run(b, runner.Config{URL: url, Exclusive: true})
+		return url
+	}
+	b.Run("mosquitto", func(b *testing.B) {
+		run(b, runner.Config{URL: mosquitto(b), Exclusive: true})
+	})
+	b.Run("mosquitto-100ms", func(b *testing.B) {
+		run(b, runner.Config{URL: brokertest.Distant(b, mosquitto(b), 100*time.Millisecond), Exclusive: true})
 	})
 }
