@@ -57,10 +57,11 @@ var arrows = map[string][]string{
 	"fuzz/campaign": {"fuzz/...", "internal/proc", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":       {"internal/catalog", "internal/files", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":       {"internal/catalog", "internal/control", "internal/files", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs/checkid", "specs/normative"},
-	"internal/shard":     {"internal/preflight", "internal/proc", "internal/protocol", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "github.com/onsi/ginkgo/v2/..."},
+	"internal/shard":     {"internal/control", "internal/proc", "internal/protocol", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/preflight": {"internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
+	"internal/control":   {"internal/protocol", "specs/probe", "specs/wire"},
 	"internal/files":     {"internal/message", "reports"},
 	"internal/message":   {"reports"},
 	"internal/protocol":  {"specs/wire"},

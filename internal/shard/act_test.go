@@ -37,6 +37,13 @@ func TestMain(m *testing.M) {
 //	garbles          prints what is no line of the protocol
 //	misses KIND      waited in vain for a kind of packet, briefly where told to
 //	sees KIND        got one
+//	lacks CAUSE      fails for absence
+//	flaky CAUSE      the same, but passes with the longer timeout of a second run
+//	late CAUSE       the same, and then has waited for longer than the first timeout
+//	blocked CAUSE    the same, but is inconclusive in a second run
+//	unserved CAUSE   is inconclusive, and the judge misses something; passes in a second run
+//	harms FILE       makes FILE, which a test's broker takes as the cause of a fault
+//	holds FILE       makes FILE until it is interrupted
 func act(stdin io.Reader, stdout io.Writer) {
 	ended := make(chan struct{})
 	fmt.Fprint(stdout, "what another package prints", ready)
@@ -99,6 +106,15 @@ func act(stdin io.Reader, stdout io.Writer) {
 					verdict = "inconclusive"
 				}
 				r = entered(r, "verdict", probe.Outcome{Verdict: verdict, Reason: verdict})
+			case "lacks", "flaky", "late", "blocked", "unserved":
+				r = absent(r, what, argument, o.Batch.Target.Timeout > actTimeout)
+			case "harms":
+				touch(argument)
+			case "holds":
+				touch(argument)
+				<-ended
+				_ = os.Remove(argument)
+				r.State = types.SpecStateInterrupted
 			case "sees":
 				r = entered(r, "waits", probe.Waits{Seen: map[string]bool{argument: true}})
 			}
@@ -109,6 +125,27 @@ func act(stdin io.Reader, stdout io.Writer) {
 		}
 		_ = out.Encode(line{Done: true})
 	}
+}
+
+// actTimeout is the timeout of a first run.
+const actTimeout = 2 * time.Second
+
+// absent plays a check in which something does not come.
+func absent(r types.SpecReport, what, cause string, second bool) types.SpecReport {
+	missing := probe.Outcome{Verdict: "fail", Absence: true, Cause: cause}
+	setUp := probe.Outcome{Verdict: "inconclusive", Reason: "no SUBACK"}
+	switch {
+	case what == "unserved" && !second:
+		missing.Statement = "v311/MQTT-3.8.4-1"
+		return entered(entered(r, "verdict", setUp), "standing", probe.Standing{Judged: []probe.Outcome{missing}})
+	case what == "lacks" || !second:
+		return entered(r, "verdict", missing)
+	case what == "late":
+		return entered(r, "waits", probe.Waits{Longest: actTimeout + time.Second})
+	case what == "blocked":
+		return entered(r, "verdict", setUp)
+	}
+	return r
 }
 
 // touch makes a file, if there is a name for it.
@@ -126,7 +163,7 @@ func actors(parts ...string) []Check {
 	for i, part := range parts {
 		text := fmt.Sprintf("%s #%d", part, i)
 		out[i] = Check{
-			Name: "MQTT 3.1.1 acts " + text, Version: "v311",
+			ID: fmt.Sprint("#", i), Name: "MQTT 3.1.1 acts " + text, Version: "v311", Keys: []string{"v311/MQTT-3.12.4-1"},
 			preview: &types.SpecReport{
 				ContainerHierarchyTexts: []string{"MQTT 3.1.1", "acts"}, LeafNodeText: text, LeafNodeType: types.NodeTypeIt,
 			},

@@ -1,54 +1,107 @@
 package shard
 
 import (
-	"github.com/onsi/ginkgo/v2/types"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
-// A broker may limit how many clients it takes, or how fast they come. What a check
-// sees of that is nobody's fault: it runs again, with fewer beside it.
-
-// maxRejections is how often a check runs again although no fewer run beside it.
-const maxRejections = 3
-
-// overCapacity tells whether a check that does not speak for the broker is to run again
-// because that had no room for a client. Where that stays so with one check at a time
-// the check is inconclusive. What accuses the broker, or cannot be decided, runs again
-// also where it is not known yet that there is too little room: the first client that it
-// turns away may be the one that is judged, or one of the set-up.
-func (c *coordinator) overCapacity(r types.SpecReport) (types.SpecReport, bool) {
-	waits, name := waitsOf(r), r.FullText()
-	fewer := waits.TurnedAway && c.throttle()
-	verdict := reports.Judge(r, c.Strict)
-	open := verdict == reports.Fail || verdict == reports.Warn || verdict == reports.Inconclusive
-	full := waits.TurnedAway || waits.NoRoom && c.crowded
-	if !full && !(open && (waits.NoRoom || waits.SentAway && !c.checks[name].Serial)) {
-		return r, false
-	}
-	if !fewer {
-		c.rejections[name]++
-	}
-	if c.rejections[name] <= maxRejections && c.stop == "" {
-		return r, true
-	}
-	if !full {
-		return r, false // all others are taken: it is for what the client asks, or does
-	}
-	return overrule(r, reports.Inconclusive, "the broker has no room for the clients of the check"), false
+// capacity is what is known of the broker's limits. A broker may limit how many clients
+// it takes, or be slow under load: that is no fault, and fewer checks run at a time.
+type capacity struct {
+	crowded    bool // it has turned away a CONNECT that it accepts otherwise
+	slow       bool
+	rejections map[string]int // how often a check was turned away although no fewer can run
 }
 
-// throttle has fewer checks run at a time from now on; it reports whether that is
-// possible.
-func (c *coordinator) throttle() bool {
-	before := c.scheduler.slots()
-	fewer := c.scheduler.halve()
-	if now := c.scheduler.slots(); now < before {
-		c.crowded = true
-		c.Progress.Say("the broker turns clients away: from now on %d of the checks run at a time", now)
+const (
+	// maxRejections is how often a check runs again although no fewer run beside it.
+	maxRejections = 3
+	// leastPace is how many checks run at a time however slow the broker is.
+	leastPace = 4
+	// farAway is the control round trip from which the link counts as long.
+	farAway = 90 * time.Millisecond
+)
+
+// room is how many children the run begins with.
+func (c *coordinator) room() int {
+	switch {
+	case c.Procs > 0:
+		return min(c.Procs, MaxProcs)
+	case c.Idle >= farAway:
+		return farProcs
 	}
-	return fewer
+	return MaxProcs
+}
+
+// hasRoom tells whether the broker can take another check now.
+func (c *coordinator) hasRoom(now time.Time) bool {
+	if c.capacity.crowded && c.scheduler.slots() == 1 && len(c.watch.held) > 0 {
+		return false // the control round trip is next
+	}
+	return !c.watch.full && !c.leaving() && c.lag(now) <= c.Target.Timeout/2 && c.scheduler.busy() < c.scheduler.slots()
 }
 
 // leaving tells whether children that are too many have yet to end: each has clients.
-func (c *coordinator) leaving() bool { return c.crowded && len(c.workers) > c.scheduler.slots() }
+func (c *coordinator) leaving() bool { return c.capacity.crowded && len(c.workers) > c.scheduler.room }
+
+// throttle halves the number of checks for a broker that is full; it reports whether
+// there are fewer, or will be.
+func (c *coordinator) throttle() bool {
+	d := c.scheduler
+	switch {
+	case d.busy() > d.room:
+		return true // what was decided before has yet to take effect
+	case d.room == 1:
+		return false
+	}
+	d.room, c.capacity.crowded, c.doubts.changed = max(1, d.busy()/2), true, true
+	c.Progress.Say("the broker turns clients away: from now on %d of the checks run at a time", d.room)
+	return true
+}
+
+// turnedAway runs a check again that the broker had no room for. Where that stays so
+// with one check at a time, the check is inconclusive.
+func (c *coordinator) turnedAway(a attempt) {
+	if !a.throttled {
+		c.capacity.rejections[a.Name]++
+	}
+	if c.capacity.rejections[a.Name] > maxRejections {
+		c.giveUp(a, reports.Inconclusive, noRoom)
+		return
+	}
+	c.scheduler.again(a.kind, a.Check)
+}
+
+const noRoom = "the broker has no room for the clients of the check"
+
+// limited tells whether a result may come from a limit of the broker: a client was
+// refused by one that is known to be full, or was disconnected for the load.
+func (c *coordinator) limited(r *result) bool {
+	return !r.repeated && (r.waits.NoRoom && c.capacity.crowded ||
+		r.waits.SentAway && r.shared && (accuses(r.verdict) || r.verdict == reports.Inconclusive))
+}
+
+// adapt follows the lag of the control round trips with the number of checks. The lag
+// also grows when this machine's CPUs are busy, and then fewer checks are right as well.
+func (c *coordinator) adapt(lag time.Duration) {
+	switch d := c.scheduler; {
+	case lag > c.Target.Timeout/2:
+		c.slowDown(d.busy())
+	case lag < c.Target.Timeout/8:
+		d.pace = min(d.pace+1+d.pace/8, c.room())
+	}
+}
+
+// slowDown halves the number of checks for a broker that did not keep up with so many.
+func (c *coordinator) slowDown(running int) {
+	d := c.scheduler
+	if running > d.pace || running <= leastPace {
+		return // what was decided before has yet to take effect, or load is not the cause
+	}
+	d.pace = max(leastPace, running/2)
+	if !c.capacity.slow {
+		c.capacity.slow = true
+		c.Progress.Say("answers come slowly under load: fewer checks run at a time while that lasts")
+	}
+}

@@ -18,16 +18,17 @@ import (
 
 // Check is one spec of the suite as it is known without running it.
 type Check struct {
-	ID      string
-	Name    string          // Ginkgo's full text, which begins with the version
-	Version string          // "v311" or "v5"
-	Keys    []string        // the statements it cites; a failure belongs to the first
-	Timing  bool            // it waits for time to pass
-	Patient bool            // where it fails it waits for several times the timeout
-	Slow    bool            // it waits for longer than a default run may
-	Serial  bool            // nothing else may use the broker meanwhile
-	Needs   []probe.Feature // its declared premises
-	Source  string          // file:line
+	ID         string
+	Name       string          // Ginkgo's full text, which begins with the version
+	Version    string          // "v311" or "v5"
+	Keys       []string        // the statements it cites; a failure belongs to the first
+	Timing     bool            // it waits for time to pass
+	Patient    bool            // where it fails it waits for several times the timeout
+	Slow       bool            // it waits for longer than a default run may
+	Serial     bool            // nothing else may use the broker meanwhile
+	Disruptive bool            // it can stall, poison, fill or kill a broker
+	Needs      []probe.Feature // its declared premises
+	Source     string          // file:line
 
 	section int // the function of package specs that registers it
 	preview *types.SpecReport
@@ -73,6 +74,7 @@ func checkOf(r types.SpecReport) Check {
 	c := Check{
 		Name: r.FullText(), Source: reports.SourceOf(r.LeafNodeLocation), preview: &r,
 		Timing: has(specs.Timing), Patient: has(specs.Patient), Slow: has(specs.Slow), Serial: r.IsSerial,
+		Disruptive: has(specs.Disruptive),
 	}
 	c.Needs = specs.NeedsOf(labels)
 	c.ID, _ = checkid.FromLabels(labels)

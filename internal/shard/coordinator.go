@@ -12,106 +12,140 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
-	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // coordinator runs checks in children and collects their reports. One goroutine
-// owns all of it; workers and the liveness probe send it events.
+// owns all of it; workers and the control round trip send it events.
 type coordinator struct {
 	Options
 	limit    time.Duration // of one check without a sign of life; 0 is specLimit
 	childArg string        // of a child; "" is runArg
 
-	checks     map[string]Check
-	scheduler  *scheduler
-	seenTypes  *seenTypes
-	liveness   *liveness
-	workers    map[*worker]bool
-	events     chan event
-	batches    int
-	crowded    bool            // the broker takes fewer clients than there were
-	rejections map[string]int  // how often a check was rejected for want of capacity
-	died       map[string]bool // checks that run alone because a child died
-	repeated   map[string]bool
-	results    map[string]types.SpecReport
-	stop       string // why it ends early
-	stopAt     time.Time
+	checks    map[string]Check
+	results   map[string]*result
+	scheduler *scheduler
+	seenTypes *seenTypes
+	workers   map[*worker]bool
+	batches   int
+	died      map[string]bool // checks that run in a child of their own because one died
+	shared    time.Time       // when several checks last ran at a time
+	stop      string          // why it ends early
+
+	watch     watch
+	capacity  capacity
+	turns     turns
+	doubts    doubts
+	incidents incidents
+
+	events           chan event
+	tick, bound      <-chan time.Time
+	interrupt, abort <-chan struct{}
 }
 
-// run runs all checks, or as many as it gets to, and returns their reports.
-func (c *coordinator) run(ctx context.Context, checks []Check) []types.SpecReport {
+// run runs all checks, or as many as it gets to.
+func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.checks = make(map[string]Check, len(checks))
 	for _, ch := range checks {
 		c.checks[ch.Name] = ch
 	}
-	c.scheduler = newScheduler(checks, c.Procs, c.Shuffle, c.Seed)
+	c.scheduler = newScheduler(checks, c.room(), c.Shuffle, c.Seed)
 	c.seenTypes = newSeenTypes()
-	c.liveness = newLiveness(c.Alive)
-	c.workers = map[*worker]bool{}
-	c.events = make(chan event, MaxProcs)
-	c.died, c.repeated, c.rejections = map[string]bool{}, map[string]bool{}, map[string]int{}
-	c.results = map[string]types.SpecReport{}
+	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
+	c.watch.results = make(chan look, 1)
+	c.capacity.rejections = map[string]int{}
+	c.doubts.known = map[claim]belief{}
+	c.incidents.isolation = map[string]isolation{}
 
-	tick := time.NewTicker(silentAfter / 2)
+	tick, bound := time.NewTicker(silentAfter/2), time.NewTimer(c.Bound)
 	defer tick.Stop()
-	bound := time.NewTimer(c.Bound)
 	defer bound.Stop()
-	interrupt, abort := ctx.Done(), c.Abort
-	for c.dispatch(); len(c.workers) > 0 || c.liveness.busy(); c.dispatch() {
-		select {
-		case ev := <-c.events:
-			c.handle(ev)
-		case err := <-c.liveness.results:
-			c.settle(err)
-		case now := <-tick.C:
-			c.supervise(now)
-		case <-bound.C:
-			c.end(fmt.Sprintf("the run reached its limit of %s", c.Bound))
-		case <-interrupt:
-			interrupt = nil
-			c.end(StopInterrupted)
-		case <-abort:
-			abort = nil
-			c.end(StopInterrupted)
-			c.killAll()
-			c.liveness.abandon()
-		}
+	c.events, c.tick, c.bound = make(chan event, MaxProcs), tick.C, bound.C
+	c.interrupt, c.abort = ctx.Done(), c.Abort
+
+	for c.drive(); c.watch.fault != nil && c.stop == ""; c.drive() {
+		c.recover(ctx)
 	}
-	c.confirmAlive(ctx)
+	c.hunt(ctx)
+	c.closeAll()
 	c.account()
-	var out []types.SpecReport
+
+	out := Outcome{Incidents: c.incidents.report(), Stopped: c.stop}
 	for _, ch := range checks {
 		if r, ok := c.results[ch.Name]; ok {
-			out = append(out, r)
+			out.Specs = append(out.Specs, r.report)
 		}
 	}
 	return out
 }
 
-// dispatch gives work to workers, and lets those go for which there is none.
-func (c *coordinator) dispatch() {
-	c.scheduler.silent, c.scheduler.resting = c.silent(time.Now()), c.resting()
-	for c.stop == "" && !c.leaving() {
+// drive runs what is queued until all of it has its verdict, the broker fails a control
+// round trip, or the run is ended.
+func (c *coordinator) drive() {
+	for {
+		c.dispatch(time.Now())
+		waiting := c.proceeds() && c.scheduler.left(plain, timing, lone, second, last) > 0
+		if !waiting && c.scheduler.busy() == 0 && !c.watch.looking {
+			return
+		}
+		c.wait()
+	}
+}
+
+// proceeds tells whether further checks are to begin.
+func (c *coordinator) proceeds() bool { return c.stop == "" && c.watch.fault == nil }
+
+// wait handles one event.
+func (c *coordinator) wait() {
+	select {
+	case ev := <-c.events:
+		c.handle(ev)
+	case l := <-c.watch.results:
+		c.looked(l)
+	case now := <-c.tick:
+		c.supervise(now)
+	case <-c.bound:
+		c.end(fmt.Sprintf("the run reached its limit of %s", c.Bound))
+	case <-c.interrupt:
+		c.interrupt = nil
+		c.end(StopInterrupted)
+	case <-c.abort:
+		c.abort = nil
+		c.end(StopInterrupted)
+		c.killAll()
+		c.watch.abandon()
+	}
+}
+
+// dispatch gives work to workers, and lets those go whose clients are in the way.
+func (c *coordinator) dispatch(now time.Time) {
+	c.scheduler.silent = c.silent(now)
+	if c.proceeds() && c.quiet(now) {
+		c.plan()
+	}
+	for c.proceeds() && c.hasRoom(now) {
 		k, checks, ok := c.scheduler.next()
+		if !ok {
+			k, checks, ok = c.nextTurn(now)
+		}
 		if !ok {
 			break
 		}
 		w, err := c.idle(k)
 		if err != nil {
-			c.scheduler.again(k, checks...)
 			c.end(err.Error())
 			break
 		}
 		c.give(w, k, checks)
 	}
-	last := c.scheduler.running[serial] > 0 || c.scheduler.left() == 0 && c.scheduler.busy() == 0
-	if c.stop != "" || last || c.leaving() {
-		for w := range c.workers {
-			if !w.busy {
-				w.finish()
-			}
+	if c.scheduler.busy() > 1 {
+		c.shared = now
+	}
+	c.look(now)
+	leaving := c.leaving()
+	for w := range c.workers {
+		if !w.busy && !w.finished && (leaving || c.scheduler.running[last] > 0 && w.kind != last) {
+			w.finish()
 		}
 	}
 }
@@ -135,22 +169,6 @@ func (c *coordinator) silent(now time.Time) int {
 	n := 0
 	for w := range c.workers {
 		if w.busy && w.kind == plain && w.current != "" && now.Sub(w.heard) > after {
-			n++
-		}
-	}
-	return n
-}
-
-// longestTimer is the longest timer that an ordinary check sets.
-const longestTimer = 3 * time.Second
-
-// resting counts the children whose check waits for what does not come, such as the end
-// of a connection: no timer takes so long, nor does a server that answers late. Beside
-// them another has the broker nearly for itself. None may wait while the broker is restarted.
-func (c *coordinator) resting() int {
-	n := 0
-	for w := range c.workers {
-		if w.busy && w.kind != serial && c.Restart == nil && time.Since(w.heard) > max(longestTimer, 3*c.Target.Timeout) {
 			n++
 		}
 	}
@@ -195,6 +213,9 @@ func (c *coordinator) give(w *worker, k kind, checks []Check) {
 	// occur nowhere else in the run.
 	target.Shard, w.shard = c.batches, c.batches
 	w.unseen = c.seenTypes.unseen()
+	if c.results[checks[0].Name] != nil { // a second run
+		w.unseen, target.Timeout = nil, target.Timeout*3/2
+	}
 	target.Unseen = w.unseen
 	w.send(order{Batch: &batch{
 		Target: target, Names: names(checks), Version: checks[0].Version, Sections: sectionsOf(checks),
@@ -212,7 +233,9 @@ func (c *coordinator) handle(ev event) {
 	case ev.line.Spec != nil:
 		c.reported(w, ev.line.Spec.report())
 	case ev.line.Start != "":
-		w.current = ev.line.Start
+		if w.stopped.IsZero() { // else it is left out
+			w.current = ev.line.Start
+		}
 	case ev.line.Gave != 0:
 		if ev.line.Gave == w.shard {
 			c.takeBack(w, w.current)
@@ -223,30 +246,28 @@ func (c *coordinator) handle(ev event) {
 		w.cause = ev.line.Fault
 	}
 	if ev.line.Done {
-		if w.asked {
+		if w.asked && c.proceeds() {
 			c.takeBack(w, "")
 		}
 		c.release(w, "the process ended without running it")
 	}
 }
 
-// answer does what a child asks for. The broker is gone meanwhile by request,
-// so nothing else goes on: the check is a serial one.
+// answer does what a child asks for.
 func (c *coordinator) answer(l line) *answer {
-	err := errors.New("unknown request " + l.Ask)
+	var err error
 	switch l.Ask {
 	case askRestart:
-		if err = errors.New("there is no way to restart the broker"); c.Restart != nil && c.stop == "" {
-			if err = c.Restart(l.Kill); err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) {
-				c.gone(fmt.Errorf("it did not start again: %w", err))
-			}
+		err = errors.New("there is no way to restart the broker")
+		if c.Restart != nil && c.proceeds() {
+			err = c.restart(l.Kill) // the check runs alone
 		}
 	case askAlive:
-		ctx, cancel := context.WithTimeout(context.Background(), c.Target.Timeout+probe.DefaultTimeout)
-		defer cancel()
-		if err = nil; c.Alive != nil {
-			err = c.Alive(ctx)
+		if fault := c.Control(context.Background(), c.patience()); fault != nil {
+			err = errors.New(fault.Seen)
 		}
+	default:
+		err = errors.New("unknown request " + l.Ask)
 	}
 	if err != nil {
 		return &answer{Error: err.Error()}
@@ -254,8 +275,7 @@ func (c *coordinator) answer(l line) *answer {
 	return &answer{}
 }
 
-// reported takes in the report of a check. One that does not speak for the
-// broker waits until the broker is known to be alive.
+// reported takes in the report of a check, which counts only after a control round trip.
 func (c *coordinator) reported(w *worker, r types.SpecReport) {
 	name := r.FullText()
 	if !w.pending[name] {
@@ -264,80 +284,22 @@ func (c *coordinator) reported(w *worker, r types.SpecReport) {
 	delete(w.pending, name)
 	w.current = ""
 	c.scheduler.took(w.kind, r.RunTime)
-	if c.stop != "" && (r.State.Is(types.SpecStateInterrupted|types.SpecStateAborted) || c.stop == StopGone) {
-		if c.stop != StopInterrupted {
-			c.commit(overrule(r, reports.Inconclusive, c.stop))
-		}
-		return
-	}
-	if w.cause != "" && r.State.Is(types.SpecStateInterrupted) {
-		c.commit(overrule(r, reports.Error, w.cause))
-		return
-	}
-	again := c.seenTypes.add(name, waitsOf(r), w.unseen)
-	switch reports.Judge(r, c.Strict) {
-	case reports.Fail, reports.Warn, reports.Error, reports.Inconclusive:
-		r, turned := c.overCapacity(r)
-		if turned {
-			c.retract(name)
-			again = slices.DeleteFunc(again, func(other string) bool { return other == name })
-			c.seenTypes.forget(name)
-		} else {
-			c.liveness.hold(r)
-		}
+	a := attemptOf(c.checks[name], r)
+	a.kind, a.unseen, a.began = w.kind, w.unseen, time.Now().Add(-r.RunTime)
+	a.shared = c.shared.After(a.began)
+	cut := r.State.Is(types.SpecStateInterrupted | types.SpecStateAborted)
+	switch {
+	case c.stop == StopInterrupted && cut:
+	case c.stop != "" && cut:
+		c.giveUp(a, reports.Inconclusive, c.stop)
+	case w.cause != "" && cut:
+		c.giveUp(a, reports.Error, w.cause)
 	default:
-		c.commit(r)
-	}
-	for _, name := range again {
-		if !c.repeated[name] && c.stop == "" {
-			c.repeated[name] = true
-			c.retract(name)
+		if a.waits.TurnedAway && c.proceeds() {
+			a.throttled = c.throttle()
 		}
+		c.watch.held = append(c.watch.held, a)
 	}
-}
-
-// retract takes a result back and runs its check again.
-func (c *coordinator) retract(name string) {
-	c.liveness.drop(name)
-	if r, ok := c.results[name]; ok {
-		delete(c.results, name)
-		c.Progress.Undone(c.checks[name], reports.Judge(r, c.Strict))
-	}
-	c.again(plain, c.checks[name])
-}
-
-// again has a check run once more: a serial one stays serial.
-func (c *coordinator) again(k kind, ch Check) {
-	if ch.Serial {
-		k = serial
-	}
-	c.scheduler.again(k, ch)
-}
-
-// settle takes in whether the broker is alive.
-func (c *coordinator) settle(err error) {
-	held := c.liveness.release(err == nil)
-	if err == nil {
-		for _, r := range held {
-			c.commit(r)
-		}
-		return
-	}
-	if errors.Is(err, preflight.ErrRejected) && c.stop == "" && c.throttle() {
-		for _, r := range held {
-			c.retract(r.FullText())
-		}
-		return
-	}
-	c.gone(err)
-	for _, r := range held {
-		c.commit(overrule(r, reports.Inconclusive, StopGone))
-	}
-}
-
-func (c *coordinator) commit(r types.SpecReport) {
-	c.results[r.FullText()] = r
-	c.Progress.Done(c.checks[r.FullText()], reports.Judge(r, c.Strict))
 }
 
 // release ends the batch of a worker. What it has not reported is run again,
@@ -348,26 +310,31 @@ func (c *coordinator) release(w *worker, how string) {
 	}
 	w.busy = false
 	c.scheduler.running[w.kind]--
-	left := slices.Sorted(maps.Keys(w.pending))
-	w.pending = nil
-	if c.stop != "" {
-		return // accounted for at the end
-	}
-	for _, name := range left {
-		ch := c.checks[name]
-		hung := w.cause != "" && name == w.current
-		if c.died[name] || hung {
-			if hung {
-				how = w.cause
+	for _, name := range slices.Sorted(maps.Keys(w.pending)) {
+		a := unreported(c.checks[name])
+		a.kind, a.began = w.kind, w.began
+		switch {
+		case c.stop != "": // accounted for at the end
+		case w.cause != "" && name == w.current:
+			c.giveUp(a, reports.Error, w.cause)
+		case c.watch.fault != nil && name == w.current:
+			c.watch.held = append(c.watch.held, a)
+		case c.watch.fault != nil:
+			c.requeue(a)
+		case c.died[name]:
+			c.giveUp(a, reports.Error, how)
+		default:
+			if c.died[name] = true; a.kind.ordinary() {
+				a.kind = lone
 			}
-			c.commit(placeholder(ch, reports.Error, how))
-			continue
+			c.requeue(a)
 		}
-		c.died[name] = true
-		c.again(lone, ch)
 	}
-	w.current = ""
+	w.pending, w.current = nil, ""
 }
+
+// requeue has a check whose run does not count run again, before the others of its kind.
+func (c *coordinator) requeue(a attempt) { c.scheduler.first(a.kind, a.Check) }
 
 // takeBack puts what a worker has not begun into the queue again, all but the check
 // that it may be running.

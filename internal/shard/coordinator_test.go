@@ -3,19 +3,18 @@ package shard
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/onsi/ginkgo/v2/types"
 	"go.uber.org/goleak"
 
+	"github.com/mqttcheck/mqttcheck/internal/control"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -33,8 +32,12 @@ func conduct(ctx context.Context, t *testing.T, c *coordinator, procs int, check
 	progress := &recorder{}
 	c.Procs, c.Seed, c.Progress, c.childArg = procs, 1, progress, actArg
 	c.Bound = cmp.Or(c.Bound, time.Minute)
+	c.Target.Timeout = actTimeout
+	if c.Control == nil {
+		c.Control = func(context.Context, time.Duration) *control.Fault { return nil }
+	}
 	before := goleak.IgnoreCurrent()
-	specs := c.run(ctx, checks)
+	specs := c.run(ctx, checks).Specs
 	if progress.done != len(specs) {
 		t.Errorf("the progress counts %d checks, and %d have a result", progress.done, len(specs))
 	}
@@ -75,7 +78,7 @@ func TestEveryCheckReports(t *testing.T) {
 func TestDeathOfAChildCostsOnlyTheCulprit(t *testing.T) {
 	once := filepath.Join(t.TempDir(), "been-here")
 	checks := actors("passes", "dies", "passes", "fails", "dies-once:"+once, "passes", "garbles", "passes")
-	c := &coordinator{Options: Options{Alive: func(context.Context) error { return nil }}}
+	c := &coordinator{}
 
 	got := conduct(t.Context(), t, c, 1, checks)
 
@@ -86,7 +89,7 @@ func TestDeathOfAChildCostsOnlyTheCulprit(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if reason := reasonIn(c.results[checks[1].Name]); !strings.Contains(reason, "exit status 7") || !strings.Contains(reason, "last words") {
+	if reason := reasonIn(c.results[checks[1].Name].report); !strings.Contains(reason, "exit status 7") || !strings.Contains(reason, "last words") {
 		t.Errorf("the reason does not say how the process ended: %q", reason)
 	}
 }
@@ -98,47 +101,6 @@ func TestAHungCheckIsAnError(t *testing.T) {
 
 	want := []string{"passes #0: pass", "hangs #1: error", "passes #2: pass"}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestWhatFollowsTheDeathOfTheBrokerAccusesNobody(t *testing.T) {
-	checks := actors("passes", "fails", "passes", "hangs", "passes")
-	checks[3].Timing = true // runs from the start, beside the others
-	checks[4].Serial = true // never gets its turn
-	c := &coordinator{Options: Options{Alive: func(context.Context) error { return errors.New("connection refused") }}}
-
-	got := conduct(t.Context(), t, c, 2, checks)
-
-	if c.stop != StopGone {
-		t.Errorf("the coordinator stopped for %q, want %q", c.stop, StopGone)
-	}
-	for _, i := range []int{1, 3, 4} {
-		if !strings.HasSuffix(got[i], ": inconclusive") {
-			t.Errorf("%s, want inconclusive", got[i])
-		}
-		if reason := reasonIn(c.results[checks[i].Name]); reason != StopGone {
-			t.Errorf("%s says %q, want %q", checks[i].Name, reason, StopGone)
-		}
-	}
-	if got[0] != "passes #0: pass" {
-		t.Errorf("what passed before must stay: %s", got[0])
-	}
-}
-
-func TestTheBrokerIsAskedThreeTimesBeforeItIsGone(t *testing.T) {
-	var asked atomic.Int32
-	c := &coordinator{}
-	c.Alive = func(context.Context) error {
-		if asked.Add(1) < 3 {
-			return errors.New("no answer in time")
-		}
-		return nil
-	}
-
-	got := conduct(t.Context(), t, c, 1, actors("fails", "passes"))
-
-	if want := []string{"fails #0: fail", "passes #1: pass"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -175,8 +137,10 @@ func TestAbortKillsAChildThatDoesNotStop(t *testing.T) {
 	abort := make(chan struct{})
 	whenMade(t, deaf, func() { close(abort) })
 	c := &coordinator{Options: Options{Abort: abort}}
+	checks := actors("passes", "deaf:"+deaf, "passes")
+	checks[1].Serial, checks[2].Serial, checks[2].Disruptive = true, true, true
 
-	got := conduct(t.Context(), t, c, 1, actors("passes", "deaf:"+deaf, "passes"))
+	got := conduct(t.Context(), t, c, 1, checks)
 
 	if want := []string{"passes #0: pass"}; !slices.Equal(got, want) || c.stop != StopInterrupted {
 		t.Errorf("got %q (%s), want %q", got, c.stop, want)
@@ -194,8 +158,8 @@ func TestARunEndsAtItsBound(t *testing.T) {
 }
 
 func TestAKindThatComesLateChangesNoVerdict(t *testing.T) {
-	parts := slices.Repeat([]string{"misses:PUBREL"}, 30)
-	parts = append(parts, "misses:PUBCOMP", "sees:PUBREL")
+	misses := slices.Repeat([]string{"misses:PUBREL"}, 15)
+	parts := slices.Concat(misses, []string{"dawdles"}, misses, []string{"misses:PUBCOMP", "sees:PUBREL"})
 
 	got := conduct(t.Context(), t, &coordinator{}, 1, actors(parts...))
 
@@ -210,7 +174,9 @@ func TestAKindThatComesLateChangesNoVerdict(t *testing.T) {
 }
 
 func TestAKindThatNeverComesIsWaitedForBriefly(t *testing.T) {
-	got := conduct(t.Context(), t, &coordinator{}, 1, actors(slices.Repeat([]string{"misses:PUBREL"}, 60)...))
+	misses := slices.Repeat([]string{"misses:PUBREL"}, 30)
+
+	got := conduct(t.Context(), t, &coordinator{}, 1, actors(slices.Concat(misses, []string{"dawdles"}, misses)...))
 
 	n := 0
 	for _, line := range got {
@@ -263,14 +229,4 @@ func reasonIn(r types.SpecReport) string {
 func labelled(r types.SpecReport) types.SpecReport {
 	r.LeafNodeLabels = []string{"v311:MQTT-3.12.4-1"}
 	return r
-}
-
-func TestADeathThatNoCheckNoticesEndsTheRunToo(t *testing.T) {
-	c := &coordinator{Options: Options{Alive: func(context.Context) error { return errors.New("connection refused") }}}
-
-	got := conduct(t.Context(), t, c, 1, actors("passes"))
-
-	if !slices.Equal(got, []string{"passes #0: pass"}) || c.stop != StopGone {
-		t.Errorf("got %q, stopped for %q", got, c.stop)
-	}
 }

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"runtime"
 	"slices"
@@ -14,13 +15,20 @@ const (
 	plain  kind = iota
 	timing      // checks that wait, or may: they cost no CPU
 	lone        // one check again, in a child of its own, after a child died
-	serial      // checks that need the broker for themselves, but for who only waits
+	second      // an ordinary check once more, when the broker is quiet
+	last        // a check that disturbs others or is disturbed by them
 )
+
+// ordinary tells whether batches of a kind run beside each other at will.
+func (k kind) ordinary() bool { return k < second }
 
 // MaxProcs is how many children a run has: most of them only wait. With so many, the
 // checks that wait are done when two processors are done with the others. Each takes
 // some 7 MB and seven threads, and more of them would not fit into a small container.
 const MaxProcs = 64
+
+// farProcs is MaxProcs over a long link, where every check mostly waits.
+const farProcs = 160
 
 // batchAim is how long a batch of ordinary checks should take. Setting Ginkgo
 // up for one costs some 10 ms of CPU, so much shorter ones are waste, and much
@@ -30,18 +38,18 @@ const batchAim = 400 * time.Millisecond
 // scheduler decides which checks run next, and how many at a time.
 type scheduler struct {
 	queues  map[kind][]Check
-	procs   int           // --procs; 0 leaves the number to the scheduler
+	room    int           // for children: by --procs, the link, and a broker that is full
+	pace    int           // how many of them a slow broker keeps up with
 	mean    time.Duration // of the ordinary checks so far
 	running map[kind]int  // workers
 	silent  int           // workers with ordinary checks that wait for the broker
-	resting int           // workers whose check has waited for long, and does nothing else
 }
 
 // newScheduler sorts the checks into queues. With shuffle the seed decides the
 // order in each. What waits goes ahead, since begun last it would be a tail: first what
 // waits on every broker, then what waits only where it fails.
-func newScheduler(checks []Check, procs int, shuffle bool, seed int64) *scheduler {
-	d := &scheduler{queues: map[kind][]Check{}, running: map[kind]int{}, procs: procs, mean: guess}
+func newScheduler(checks []Check, room int, shuffle bool, seed int64) *scheduler {
+	d := &scheduler{queues: map[kind][]Check{}, running: map[kind]int{}, room: room, pace: room, mean: guess}
 	checks = slices.Clone(checks)
 	if shuffle {
 		r := rand.New(rand.NewPCG(uint64(seed), 0))
@@ -50,8 +58,8 @@ func newScheduler(checks []Check, procs int, shuffle bool, seed int64) *schedule
 	var longest, patient []Check
 	for _, c := range checks {
 		switch {
-		case c.Serial:
-			d.again(serial, c)
+		case c.Serial || c.Disruptive:
+			d.again(last, c)
 		case c.Patient && c.Timing:
 			longest = append(longest, c)
 		case c.Patient:
@@ -63,28 +71,26 @@ func newScheduler(checks []Check, procs int, shuffle bool, seed int64) *schedule
 		}
 	}
 	d.queues[timing] = slices.Concat(longest, d.queues[timing], patient)
+	slices.SortStableFunc(d.queues[last], func(a, b Check) int {
+		return cmp.Or(cmp.Compare(a.danger(), b.danger()), cmp.Compare(a.Version, b.Version))
+	})
 	return d
 }
 
-// slots is how many children there may be at a time.
-func (d *scheduler) slots() int {
-	if d.procs > 0 {
-		return min(d.procs, MaxProcs)
+// danger orders the last checks, so that a broker which does not survive one has been
+// judged by as many others as possible.
+func (c Check) danger() int {
+	switch {
+	case c.Disruptive && c.Serial:
+		return 2
+	case c.Disruptive:
+		return 1
 	}
-	return MaxProcs
+	return 0
 }
 
-// halve halves the number of children; it reports whether there are fewer, or will be.
-func (d *scheduler) halve() bool {
-	if d.procs > 0 && d.busy() > d.slots() {
-		return true // what was decided before has yet to take effect
-	}
-	if d.slots() == 1 {
-		return false
-	}
-	d.procs = max(1, min(d.slots(), d.busy())/2)
-	return true
-}
+// slots is how many children there may be at a time.
+func (d *scheduler) slots() int { return min(d.room, d.pace) }
 
 // guess is the mean by which the first batches are cut.
 const guess = 100 * time.Millisecond
@@ -105,11 +111,11 @@ func (d *scheduler) timingSlots() int {
 // idle tells whether a child could begin an ordinary check, and there is none.
 func (d *scheduler) idle() bool { return len(d.queues[plain]) == 0 && d.busy() < d.slots() }
 
-// left is the number of checks that have not been dealt.
-func (d *scheduler) left() int {
+// left is the number of checks of some kinds that have not been dealt.
+func (d *scheduler) left(kinds ...kind) int {
 	n := 0
-	for _, q := range d.queues {
-		n += len(q)
+	for _, k := range kinds {
+		n += len(d.queues[k])
 	}
 	return n
 }
@@ -123,10 +129,10 @@ func (d *scheduler) busy() int {
 	return n
 }
 
-// next takes the checks of the next batch out of their queue; ok is false when
+// next takes the checks of the next ordinary batch out of their queue; ok is false when
 // nothing may start now. A batch holds checks of one version.
 func (d *scheduler) next() (k kind, batch []Check, ok bool) {
-	if d.running[serial] > 0 || d.busy() >= d.slots() {
+	if d.busy() >= d.slots() {
 		return 0, nil, false
 	}
 	switch {
@@ -138,8 +144,6 @@ func (d *scheduler) next() (k kind, batch []Check, ok bool) {
 		return plain, d.take(plain, d.size()), true
 	case len(d.queues[plain]) == 0 && len(d.queues[lone]) > 0 && d.running[lone] < d.plainSlots():
 		return lone, d.take(lone, 1), true
-	case d.busy() == d.resting && len(d.queues[serial]) > 0:
-		return serial, d.take(serial, len(d.queues[serial])), true
 	}
 	return 0, nil, false
 }
@@ -178,4 +182,9 @@ func (d *scheduler) took(k kind, t time.Duration) {
 // again puts checks into a queue once more.
 func (d *scheduler) again(k kind, checks ...Check) {
 	d.queues[k] = append(d.queues[k], checks...)
+}
+
+// first puts checks at the head of a queue.
+func (d *scheduler) first(k kind, checks ...Check) {
+	d.queues[k] = slices.Concat(checks, d.queues[k])
 }

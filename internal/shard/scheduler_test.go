@@ -10,7 +10,7 @@ import (
 // ends. It returns the kinds of the batches in order and the checks of each.
 func dealt(d *scheduler) (kinds []kind, batches [][]Check, most int) {
 	var running []kind
-	for d.left() > 0 || len(running) > 0 {
+	for d.left(plain, timing) > 0 || len(running) > 0 {
 		for {
 			k, batch, ok := d.next()
 			if !ok {
@@ -43,8 +43,8 @@ func dealing(waiting, ordinary, alone int) []Check {
 }
 
 func TestEachCheckIsDealtOnce(t *testing.T) {
-	for _, procs := range []int{0, 1, 2, 7, 32} {
-		checks := dealing(20, 300, 4)
+	for _, procs := range []int{1, 2, 7, MaxProcs} {
+		checks := dealing(20, 300, 0)
 		_, batches, most := dealt(newScheduler(checks, procs, true, 42))
 		seen := map[string]int{}
 		for _, batch := range batches {
@@ -57,23 +57,20 @@ func TestEachCheckIsDealtOnce(t *testing.T) {
 				t.Errorf("--procs %d: %q is dealt %d times", procs, c.Name, seen[c.Name])
 			}
 		}
-		if limit := newScheduler(nil, procs, false, 0).slots(); most > limit {
+		if most > procs {
 			t.Errorf("--procs %d: %d children at a time", procs, most)
 		}
 	}
 }
 
-func TestWaitingChecksComeFirstAndSerialOnesLast(t *testing.T) {
-	kinds, batches, _ := dealt(newScheduler(dealing(20, 300, 4), 0, false, 1))
+func TestWaitingChecksComeFirst(t *testing.T) {
+	kinds, batches, _ := dealt(newScheduler(dealing(20, 300, 0), MaxProcs, false, 1))
 	if kinds[0] != timing {
 		t.Errorf("the first batch is of kind %d, want %d", kinds[0], timing)
 	}
 	for i, k := range kinds {
 		if k == timing && len(batches[i]) > 2 {
 			t.Errorf("a child has %d checks that wait", len(batches[i]))
-		}
-		if k == serial && i != len(kinds)-1 {
-			t.Errorf("the serial checks are batch %d of %d", i, len(kinds))
 		}
 	}
 }
@@ -84,26 +81,21 @@ func TestWhatAlwaysWaitsGoesAheadOfWhatMay(t *testing.T) {
 	checks[1].Timing = true
 	checks[2].Timing, checks[2].Patient = true, true
 
-	got := names(newScheduler(checks, 0, false, 1).queues[timing])
+	got := names(newScheduler(checks, MaxProcs, false, 1).queues[timing])
 
 	if want := []string{checks[2].Name, checks[1].Name, checks[0].Name}; !slices.Equal(got, want) {
 		t.Errorf("dealt as %q, want %q", got, want)
 	}
 }
 
-func TestASerialCheckWaitsForAllButThoseThatRest(t *testing.T) {
-	d := newScheduler(dealing(2, 0, 1), 0, false, 1)
-	for range 2 {
-		k, _, _ := d.next()
-		d.running[k]++
-	}
-	d.resting = 1
-	if k, _, ok := d.next(); ok {
-		t.Errorf("a batch of kind %d begins while a check is at work", k)
-	}
-	d.resting = 2
-	if k, _, ok := d.next(); !ok || k != serial {
-		t.Errorf("kind %d, %v: want the serial check beside those that only wait", k, ok)
+func TestTheMostDangerousChecksComeLast(t *testing.T) {
+	checks := dealing(0, 4, 2)
+	checks[0].Disruptive, checks[2].Disruptive = true, true
+
+	got := names(newScheduler(checks, 1, false, 1).queues[last])
+
+	if want := []string{checks[1].Name, checks[2].Name, checks[0].Name}; !slices.Equal(got, want) {
+		t.Errorf("dealt as %q, want %q", got, want)
 	}
 }
 
@@ -123,7 +115,7 @@ func TestABatchHoldsOneVersion(t *testing.T) {
 }
 
 func TestWhereChecksWaitForNothingMoreChildrenTakeOneEach(t *testing.T) {
-	d := newScheduler(dealing(0, 300, 0), 0, false, 1)
+	d := newScheduler(dealing(0, 300, 0), MaxProcs, false, 1)
 	for range 50 {
 		d.took(plain, 2*time.Second)
 	}
@@ -144,7 +136,7 @@ func TestWhereChecksWaitForNothingMoreChildrenTakeOneEach(t *testing.T) {
 }
 
 func TestAChildThatWaitsLeavesItsPlaceToAnother(t *testing.T) {
-	d := newScheduler(dealing(0, 300, 0), 0, false, 1)
+	d := newScheduler(dealing(0, 300, 0), MaxProcs, false, 1)
 	for d.running[plain] < d.plainSlots() {
 		if _, _, ok := d.next(); !ok {
 			t.Fatalf("%d children at work, want %d", d.running[plain], d.plainSlots())

@@ -1,13 +1,6 @@
 package shard
 
-import (
-	"encoding/json"
-	"slices"
-
-	"github.com/onsi/ginkgo/v2/types"
-
-	"github.com/mqttcheck/mqttcheck/specs/probe"
-)
+import "github.com/mqttcheck/mqttcheck/specs/probe"
 
 // unseenAfter is the number of waits for a kind of packet that must have
 // expired, without one such packet in the whole run, before the wait for it is
@@ -59,13 +52,6 @@ func (s *seenTypes) expiredWaits() int {
 	return sum
 }
 
-// forget drops a check that runs again in any case.
-func (s *seenTypes) forget(name string) {
-	for kind, names := range s.shortened {
-		s.shortened[kind] = slices.DeleteFunc(names, func(other string) bool { return other == name })
-	}
-}
-
 // unseen returns the kinds that the next batch need not wait for at length.
 func (s *seenTypes) unseen() map[string]bool {
 	out := map[string]bool{}
@@ -75,17 +61,4 @@ func (s *seenTypes) unseen() map[string]bool {
 		}
 	}
 	return out
-}
-
-// waitsOf reads the entry of a report in which the check says what it waited
-// for.
-func waitsOf(r types.SpecReport) probe.Waits {
-	var sum probe.Waits
-	for _, e := range r.ReportEntries {
-		if e.Name == "waits" {
-			// An entry that does not parse says nothing.
-			_ = json.Unmarshal([]byte(e.Value.AsJSON), &sum)
-		}
-	}
-	return sum
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/control"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -25,8 +26,10 @@ type Options struct {
 	Strict  bool
 	// Bound ends the whole run.
 	Bound time.Duration
-	// Alive returns an error when the broker gives no sign of life.
-	Alive func(context.Context) error
+	// Control makes a control round trip, of at most wait for one client. Idle is how
+	// long that takes on the idle broker.
+	Control func(ctx context.Context, wait time.Duration) *control.Fault
+	Idle    time.Duration
 	// Restart stops or kills the broker and starts it again; nil if it cannot.
 	Restart func(kill bool) error
 	// Abort, once closed, kills children that are still cleaning up.
@@ -38,17 +41,20 @@ type Options struct {
 type Progress interface {
 	// Done counts a check that has its verdict.
 	Done(Check, reports.Verdict)
-	// Undone takes a verdict back: the check runs again.
+	// Undone takes a verdict back: a second run has changed it.
 	Undone(Check, reports.Verdict)
 	// Say passes on a remark for the user.
 	Say(format string, args ...any)
 }
 
-// Run runs the checks and returns their reports in the order given. When ctx
-// ends, the children clean up and stop. stopped says why the run ended early,
-// and is empty if it did not.
-func Run(ctx context.Context, o Options, checks []Check) (specs []types.SpecReport, stopped string) {
-	c := &coordinator{Options: o}
-	specs = c.run(ctx, checks)
-	return specs, c.stop
+// Outcome is what came of a run.
+type Outcome struct {
+	Specs     []types.SpecReport // in the order of the checks
+	Incidents []reports.Incident
+	Stopped   string // why the run ended early; empty if it did not
+}
+
+// Run runs the checks. When ctx ends, the children clean up and stop.
+func Run(ctx context.Context, o Options, checks []Check) Outcome {
+	return (&coordinator{Options: o}).run(ctx, checks)
 }

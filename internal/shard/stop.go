@@ -2,14 +2,9 @@ package shard
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"time"
 
-	"github.com/onsi/ginkgo/v2/types"
-
-	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -17,6 +12,7 @@ import (
 // Why a run ends before its checks do.
 const (
 	StopGone        = "the broker is gone"
+	StopNotRouting  = "the broker has stopped routing messages"
 	StopInterrupted = "interrupted"
 )
 
@@ -61,28 +57,21 @@ func (c *coordinator) end(why string) {
 	if c.stop != "" {
 		return
 	}
-	c.stop, c.stopAt = why, time.Now()
+	c.stop = why
+	c.interruptAll()
+}
+
+func (c *coordinator) interruptAll() {
 	for w := range c.workers {
-		w.interrupt(c.stopAt)
+		w.interrupt(time.Now())
 	}
 }
 
-// gone ends the run because the broker has died.
-func (c *coordinator) gone(cause error) {
-	if c.stop == "" {
-		c.Progress.Say("%s: %v", StopGone, cause)
-		c.end(StopGone)
-	}
-}
-
-// confirmAlive asks the broker for a last sign of life: it may have died in a check that
-// did not notice. To reject a client may be a limit, and is no proof of that.
-func (c *coordinator) confirmAlive(ctx context.Context) {
-	if c.stop != "" || c.Alive == nil {
-		return
-	}
-	if err := signOfLife(ctx, c.Alive); err != nil && ctx.Err() == nil && !errors.Is(err, preflight.ErrRejected) {
-		c.gone(err)
+// closeAll returns when every child has ended, and with it every connection of the run.
+func (c *coordinator) closeAll() {
+	c.interruptAll()
+	for len(c.workers) > 0 || c.watch.looking {
+		c.wait()
 	}
 }
 
@@ -92,38 +81,15 @@ func (c *coordinator) killAll() {
 	}
 }
 
-// account gives each check that an early end kept from running its verdict. An
-// interruption is nobody's fault and leaves them out.
+// account settles what the run has left open. A check that an early end kept from
+// running is inconclusive; an interruption is nobody's fault and leaves it out.
 func (c *coordinator) account() {
-	if c.stop == "" || c.stop == StopInterrupted {
-		return
-	}
 	for name, ch := range c.checks {
-		if _, ok := c.results[name]; !ok {
-			c.commit(placeholder(ch, reports.Inconclusive, c.stop))
+		if r, ok := c.results[name]; ok {
+			c.cover(r)
+			c.settleAll(r, probe.Confirmation{Result: probe.Unconfirmed, Reason: cmp.Or(c.stop, "the run had no time left for it")})
+		} else if c.stop != "" && c.stop != StopInterrupted {
+			c.giveUp(unreported(ch), reports.Inconclusive, c.stop)
 		}
 	}
-}
-
-// placeholder returns a report for a check that has made none.
-func placeholder(ch Check, v reports.Verdict, reason string) types.SpecReport {
-	return overrule(*ch.preview, v, reason)
-}
-
-// overrule returns a report with the verdict replaced; the trace stays.
-func overrule(r types.SpecReport, v reports.Verdict, reason string) types.SpecReport {
-	entries := types.ReportEntries{{
-		Visibility: types.ReportEntryVisibilityFailureOrVerbose,
-		Name:       "verdict",
-		Value:      types.WrapEntryValue(probe.Outcome{Verdict: string(v), Reason: reason}),
-	}}
-	for _, e := range r.ReportEntries {
-		if e.Name == "trace" {
-			entries = append(entries, e)
-		}
-	}
-	r.ReportEntries = entries
-	r.State = types.SpecStateFailed
-	r.Failure = types.Failure{Message: reason}
-	return r
 }

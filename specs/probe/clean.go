@@ -16,12 +16,12 @@ const (
 	// cleanBudget bounds the clean-up of one spec. An interrupted spec has eight seconds
 	// for all of End.
 	cleanBudget = 7 * time.Second
-	// cleaners is how many Sessions are ended at a time: each takes three round trips.
-	cleaners = 4
+	// cleaners is how many Sessions are ended at a time: each takes two round trips.
+	cleaners = 8
 	// firstBackoff is the first pause before a broker that is full is asked again.
 	firstBackoff = 20 * time.Millisecond
-	// leastClose is how long even the fastest broker is given to close a connection.
-	leastClose = 50 * time.Millisecond
+	// closeWait is how long a broker is given to close a connection.
+	closeWait = 50 * time.Millisecond
 	// clearBatch is how many retained messages are cleared in one write.
 	clearBatch = 50
 )
@@ -118,10 +118,11 @@ func (k cleaner) connect(at stored, owner *Client) *Client {
 	due := k.due(wire.CONNACK)
 	for pause := firstBackoff; ; pause *= 2 {
 		c, err := k.attempt(at, p, due)
-		if !errors.Is(err, errRefused) || owner == nil || time.Until(due) < pause {
+		if !errors.Is(err, errRefused) || owner == nil || time.Until(due) < max(pause, k.b.ReconnectPause) {
 			return c
 		}
 		time.Sleep(pause)
+		k.b.pacer.wait(at.id, k.b.ReconnectPause)
 	}
 }
 
@@ -133,7 +134,6 @@ var (
 func (k cleaner) attempt(at stored, p wire.Connect, due time.Time) (*Client, error) {
 	ctx, cancel := context.WithDeadline(context.Background(), due)
 	defer cancel()
-	start := time.Now()
 	c, err := k.b.In(at.version).dialContext(ctx, at.url, "cleaner", nil)
 	if err != nil {
 		return nil, err
@@ -141,7 +141,6 @@ func (k cleaner) attempt(at stored, p wire.Connect, due time.Time) (*Client, err
 	k.send(c, p)
 	r, status := c.conn.Take(due, func(r wire.Received) bool { return r.Type == wire.CONNACK })
 	if status == wire.Got && success(r) {
-		c.roundTrip = time.Since(start)
 		return c, nil
 	}
 	_ = c.conn.Close()
@@ -167,11 +166,11 @@ func (k cleaner) send(c *Client, packets ...wire.Packet) {
 // leave disconnects and waits until the broker has closed, so that the next spec does not
 // find it full. The server may leave the first step of the close to the client (3.14.4).
 // Nothing is stored for this connection, so a server that never closes is given only a
-// few of its round trips.
+// moment. Over a long link that is enough too: the next CONNECT takes as long to arrive.
 func (k cleaner) leave(c *Client) {
 	k.send(c, wire.Disconnect{})
 	_ = c.conn.CloseWrite()
-	c.awaitEnd(min(max(leastClose, 4*c.roundTrip), time.Until(k.due(wire.CONNACK))))
+	c.awaitEnd(min(closeWait, time.Until(k.due(wire.CONNACK))))
 	_ = c.conn.Close()
 }
 

@@ -29,8 +29,6 @@ type Client struct {
 	filters   []string          // asked for, granted or not
 	granted   map[string]byte   // by Topic Filter
 	aliases   map[uint32]string // Topic Names
-
-	roundTrip time.Duration // until the CONNACK, for a client of the clean-up
 }
 
 // Name returns the name that the client has in traces.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/control"
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
@@ -21,7 +21,7 @@ type broker struct {
 	abort   <-chan struct{}
 	process *proc.Process                              // of Config.Start, or nil
 	hook    func(ctx context.Context, kill bool) error // restarts it; nil if nothing can
-	mu      sync.RWMutex                               // held while it is restarted
+	control *control.Control
 }
 
 // A started broker has listenTime to open its port, and then loadTime to serve clients.
@@ -90,11 +90,14 @@ func (b *broker) stop() {
 
 // restart returns when the broker serves clients again.
 func (b *broker) restart(ctx context.Context, kill bool) error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
 	err := b.hook(ctx, kill)
 	if err == nil {
-		err = b.awaitLoaded(ctx, func() error { return b.Alive(ctx, b.target) })
+		err = b.awaitLoaded(ctx, func() error {
+			if fault := b.roundTrip(ctx, loadTime); fault != nil {
+				return errors.New(fault.Seen)
+			}
+			return nil
+		})
 	}
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
@@ -102,16 +105,14 @@ func (b *broker) restart(ctx context.Context, kill bool) error {
 	return errors.New(preflight.Redact(b.target, message.Of(err)))
 }
 
-// alive asks the broker for a sign of life. If it gives none because its process has
-// ended, the error says how.
-func (b *broker) alive(ctx context.Context) error {
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	err := b.Alive(ctx, b.target)
-	if exit := b.exited(); err != nil && exit != nil {
-		return fmt.Errorf("%s%s", message.Of(exit), b.lastWords())
+// roundTrip makes a control round trip. If that fails because the broker's process has
+// ended, the fault says how.
+func (b *broker) roundTrip(ctx context.Context, wait time.Duration) *control.Fault {
+	fault := b.control.RoundTrip(ctx, wait)
+	if exit := b.exited(); fault != nil && exit != nil {
+		return &control.Fault{State: control.Dead, Seen: message.Of(exit) + b.lastWords()}
 	}
-	return err
+	return fault
 }
 
 // exited says how the process of a started broker has ended, if it has.

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/control"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -79,8 +80,10 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 
 	o := shard.Options{
 		Target: b.Apply(p.target), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle, Strict: p.Strict,
-		Bound: runBound, Alive: b.alive, Abort: p.Abort, Progress: show,
+		Bound: runBound, Control: b.roundTrip, Abort: p.Abort, Progress: show,
 	}
+	b.control = control.Calibrate(ctx, o.Target)
+	o.Idle = b.control.Idle
 	if p.Slow {
 		o.Bound = slowBound
 	}
@@ -88,11 +91,12 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 		o.Restart = func(kill bool) error { return b.restart(ctx, kill) }
 	}
 	show.begin(checks)
-	specs, stopped := shard.Run(ctx, o, checks)
+	out := shard.Run(ctx, o, checks)
 	show.finish()
 
 	info := p.info(b.Profile)
 	info.Started, info.Duration = started, time.Since(started)
-	info.PartialReason, info.Interrupted, info.BrokerGone = stopped, stopped == shard.StopInterrupted, stopped == shard.StopGone
-	return reports.Build(info, specs), nil
+	info.PartialReason, info.Incidents = out.Stopped, out.Incidents
+	info.Interrupted, info.BrokerGone = out.Stopped == shard.StopInterrupted, out.Stopped == shard.StopGone
+	return reports.Build(info, out.Specs), nil
 }

@@ -1,0 +1,127 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// client is an accepted connection with a clean Session.
+type client struct {
+	conn     *wire.Conn
+	topic    string
+	qos      byte // the highest that it may use
+	wait     time.Duration
+	deadline time.Time
+	release  func() bool
+}
+
+// clients numbers the clients: each has a Client Identifier of its own, since a broker
+// may limit how often one connects.
+var clients atomic.Int64
+
+// connect sends a plain CONNECT. wait bounds all that the client does.
+func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Duration) (*client, *Fault) {
+	n := clients.Add(1)
+	c := &client{topic: fmt.Sprintf("mqttcheck/%s/c%d", t.RunID, n), qos: 1, wait: wait, deadline: time.Now().Add(wait)}
+	dialing, cancel := context.WithDeadline(ctx, c.deadline)
+	defer cancel()
+	conn, err := wire.Dial(dialing, wire.Address{URL: t.URL, TLS: t.TLS}, wire.Options{Name: "control", Version: v})
+	if err != nil {
+		return nil, unreachable(err, wait)
+	}
+	c.conn, c.release = conn, context.AfterFunc(ctx, func() { _ = conn.Close() })
+
+	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: fmt.Sprintf("mc%sxc%d", t.RunID, n)}
+	if t.Username != "" {
+		p.Username = &t.Username
+	}
+	if len(t.Password) > 0 {
+		p.Password = t.Password
+	}
+	_ = conn.Send(p) // the read tells
+	r, status := conn.Take(c.deadline, func(r wire.Received) bool { return r.Type == wire.CONNACK })
+	var fault *Fault
+	switch {
+	case status == wire.TimedOut:
+		fault = &Fault{Stalled, fmt.Sprintf("no CONNACK within %s", wait)}
+	case status == wire.Ended:
+		fault = &Fault{Closing, "the connection is closed without CONNACK"}
+	default: // whatever else is wrong with the CONNACK is for the checks
+		if body := wire.Body(r.Raw); len(body) > 1 && body[1] != 0 {
+			fault = &Fault{Refusing, fmt.Sprintf("CONNACK refuses the client with code 0x%02x", body[1])}
+		}
+	}
+	if fault != nil {
+		c.close()
+		return nil, fault
+	}
+	if ack, ok := r.Packet.(wire.Connack); ok {
+		if most, given := ack.Properties.First(wire.MaximumQoS); given && most.Int == 0 {
+			c.qos = 0
+		}
+	}
+	return c, nil
+}
+
+// unreachable tells why there is no connection. It leaves the error's text out, which
+// may hold the credentials of a URL.
+func unreachable(err error, wait time.Duration) *Fault {
+	var late net.Error
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return &Fault{Dead, "the connection is refused"}
+	case errors.As(err, &late) && late.Timeout():
+		return &Fault{Stalled, fmt.Sprintf("no connection within %s", wait)}
+	}
+	return &Fault{Closing, "no connection can be opened"}
+}
+
+// echo has the client send itself a message: at QoS 0, which a loaded server may drop,
+// and also at QoS 1 where that is granted.
+func (c *client) echo() *Fault {
+	_ = c.conn.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: c.topic, QoS: c.qos}}})
+	r, fault := c.await("SUBACK", func(r wire.Received) bool { return r.Type == wire.SUBACK })
+	if fault != nil {
+		return fault
+	}
+	ack, _ := r.Packet.(wire.Suback)
+	if len(ack.Codes) > 0 && ack.Codes[0] >= 0x80 {
+		return &Fault{NotRouting, fmt.Sprintf("SUBACK refuses the subscription with code 0x%02x", ack.Codes[0])}
+	}
+	messages := []wire.Packet{wire.Publish{Topic: c.topic, Payload: "control"}}
+	if c.qos > 0 && len(ack.Codes) > 0 && ack.Codes[0] > 0 {
+		messages = append(messages, wire.Publish{Topic: c.topic, QoS: 1, ID: 2, Payload: "control"})
+	}
+	_ = c.conn.Send(messages...)
+	_, fault = c.await("delivery of the client's own message", func(r wire.Received) bool { return r.Type == wire.PUBLISH && r.Topic == c.topic })
+	return fault
+}
+
+func (c *client) await(what string, match func(wire.Received) bool) (wire.Received, *Fault) {
+	r, status := c.conn.Take(c.deadline, match)
+	switch status {
+	case wire.TimedOut:
+		return r, &Fault{NotRouting, fmt.Sprintf("no %s within %s", what, c.wait)}
+	case wire.Ended:
+		return r, &Fault{NotRouting, "the connection is closed before the " + what}
+	}
+	return r, nil
+}
+
+func (c *client) leave() {
+	_ = c.conn.Send(wire.Disconnect{})
+	c.close()
+}
+
+func (c *client) close() {
+	c.release()
+	_ = c.conn.Close()
+}

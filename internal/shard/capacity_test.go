@@ -1,0 +1,41 @@
+package shard
+
+import (
+	"testing"
+	"time"
+)
+
+func TestFewerChecksRunWhileTheBrokerIsSlow(t *testing.T) {
+	c := &coordinator{Options: Options{Progress: &recorder{}}}
+	c.Target.Timeout = actTimeout
+	c.scheduler = newScheduler(nil, c.room(), false, 1)
+	slotsAfter := func(lag time.Duration, times int) int {
+		for range times {
+			c.scheduler.running[plain] = c.scheduler.slots()
+			c.adapt(lag)
+		}
+		return c.scheduler.slots()
+	}
+
+	if got := slotsAfter(actTimeout, 1); got != MaxProcs/2 {
+		t.Errorf("%d at a time after one slow round trip, want %d", got, MaxProcs/2)
+	}
+	if got := slotsAfter(actTimeout, 10); got != leastPace {
+		t.Errorf("%d at a time after many, want %d", got, leastPace)
+	}
+	if got := slotsAfter(0, 50); got != MaxProcs {
+		t.Errorf("%d at a time when the broker is prompt again, want %d", got, MaxProcs)
+	}
+}
+
+func TestALongLinkGetsMoreChecksAtATimeUnlessProcsIsGiven(t *testing.T) {
+	for _, tc := range []struct {
+		idle        time.Duration
+		procs, want int
+	}{{time.Millisecond, 0, MaxProcs}, {300 * time.Millisecond, 0, farProcs}, {300 * time.Millisecond, 5, 5}} {
+		c := &coordinator{Options: Options{Idle: tc.idle, Procs: tc.procs}}
+		if got := c.room(); got != tc.want {
+			t.Errorf("round trip %s, --procs %d: %d at a time, want %d", tc.idle, tc.procs, got, tc.want)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package shard
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// huntLimit is for how many timeouts the culprits of late deaths are looked for.
+const huntLimit = 30
+
+// hunt looks for the culprit of each death that came some time after its cause, when all
+// checks have their verdicts. It halves the suspects by running them again.
+func (c *coordinator) hunt(ctx context.Context) {
+	c.incidents.hunting = true
+	defer func() { c.incidents.hunting = false }()
+	deadline := time.Now().Add(huntLimit * max(c.Target.Timeout, time.Second))
+	for _, in := range slices.Clone(c.incidents.list) {
+		if in.kind != reports.Died || !in.restarted || len(in.suspects) < 2 || c.stop != "" || !slices.Contains(c.incidents.list, in) {
+			continue
+		}
+		c.Progress.Say("running %d checks again to find the one that the broker dies of", len(in.suspects))
+		for left := in.suspects; len(left) > 0 && c.stop == "" && time.Now().Before(deadline); {
+			half := left[:(len(left)+1)/2]
+			if !c.kills(ctx, half, in.at) {
+				left = left[len(half):]
+				continue
+			}
+			if left, in.suspects = half, half; len(half) == 1 {
+				c.record(in)
+				break
+			}
+		}
+	}
+}
+
+// kills runs checks, and waits for as long as the broker lived after the first of them
+// when it died at that time. It restarts a broker that has died again.
+func (c *coordinator) kills(ctx context.Context, suspects []attempt, died time.Time) bool {
+	var delay time.Duration
+	for _, a := range suspects {
+		c.scheduler.again(last, a.Check)
+		delay = max(delay, died.Sub(a.began))
+	}
+	c.drive()
+	for until := time.Now().Add(min(delay, suspectFor) + c.Target.Timeout/4); c.proceeds() && time.Now().Before(until); c.wait() {
+		if now := time.Now(); !c.watch.looking && now.Sub(c.watch.began) >= lookPause {
+			c.beginLook(now)
+		}
+	}
+	if c.watch.fault == nil || c.stop != "" {
+		return false
+	}
+	c.closeAll()
+	c.watch.void()
+	c.scheduler.queues[last] = nil
+	if c.probe(ctx) == nil || ctx.Err() != nil {
+		return false
+	}
+	_ = c.restart(true) // a failure ends the run
+	return true
+}

@@ -1,0 +1,145 @@
+package shard
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/control"
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// frail returns the options of a broker that fails its control round trips from some
+// time after an actor has made the file, until that is removed.
+func frail(t *testing.T, state control.State, delay time.Duration, restarts bool) (o Options, file string) {
+	file = filepath.Join(t.TempDir(), "harm")
+	o.Control = func(context.Context, time.Duration) *control.Fault {
+		if info, err := os.Stat(file); err == nil && time.Since(info.ModTime()) >= delay {
+			return &control.Fault{State: state, Seen: "seen"}
+		}
+		return nil
+	}
+	if restarts {
+		o.Restart = func(bool) error { return os.Remove(file) }
+	}
+	return o, file
+}
+
+// strictly has the checks run last and strictly one after the other.
+func strictly(checks []Check) []Check {
+	for i := range checks {
+		checks[i].Serial, checks[i].Disruptive = true, true
+	}
+	return checks
+}
+
+func wantVerdicts(t *testing.T, got []string, want ...string) {
+	t.Helper()
+	for i, line := range got {
+		got[i] = line[strings.LastIndex(line, " ")+1:]
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the verdicts are %q, want %q", got, want)
+	}
+}
+
+func wantIncident(t *testing.T, c *coordinator, kind reports.IncidentKind, restarted bool, checks ...string) {
+	t.Helper()
+	got := c.incidents.report()
+	if len(got) != 1 || got[0].Kind != kind || got[0].Restarted != restarted || !slices.Equal(got[0].Checks, checks) {
+		t.Errorf("the incidents are %+v, want one: %s, restarted %v, by %q", got, kind, restarted, checks)
+	}
+}
+
+func TestNoVerdictOutlivesTheBroker(t *testing.T) {
+	o, file := frail(t, control.Dead, 0, false)
+	c := &coordinator{Options: o}
+
+	got := conduct(t.Context(), t, c, 0, strictly(actors("passes", "lacks:a", "harms:"+file, "passes")))
+
+	wantVerdicts(t, got, "pass", "fail", "inconclusive", "inconclusive")
+	wantIncident(t, c, reports.Died, false, "#2", "#1", "#0")
+	if c.stop != StopGone {
+		t.Errorf("stopped for %q", c.stop)
+	}
+}
+
+func TestPoisoningIsNoDeath(t *testing.T) {
+	o, file := frail(t, control.NotRouting, 0, false)
+	c := &coordinator{Options: o}
+
+	got := conduct(t.Context(), t, c, 0, strictly(actors("passes", "harms:"+file, "passes")))
+
+	wantVerdicts(t, got, "pass", "inconclusive", "inconclusive")
+	wantIncident(t, c, reports.StoppedRouting, false, "#1")
+	if c.stop != StopNotRouting {
+		t.Errorf("stopped for %q", c.stop)
+	}
+}
+
+func TestAfterARestartTheRunGoesOnAndNamesTheCulprit(t *testing.T) {
+	for name, label := range map[string]func([]Check) []Check{"last": strictly, "ordinary": slices.Clone[[]Check]} {
+		t.Run(name, func(t *testing.T) {
+			o, file := frail(t, control.Dead, 0, true)
+			c := &coordinator{Options: o}
+
+			got := conduct(t.Context(), t, c, 0, label(actors("passes", "harms:"+file, "fails", "passes")))
+
+			wantVerdicts(t, got, "pass", "inconclusive", "fail", "pass")
+			wantIncident(t, c, reports.Died, true, "#1")
+			if c.stop != "" {
+				t.Errorf("stopped for %q", c.stop)
+			}
+		})
+	}
+}
+
+func TestTheCulpritOfALateDeathIsFound(t *testing.T) {
+	o, file := frail(t, control.Dead, 250*time.Millisecond, true)
+	c := &coordinator{Options: o}
+
+	got := conduct(t.Context(), t, c, 0, strictly(actors("harms:"+file, "dawdles")))
+
+	if !strings.HasSuffix(got[1], ": pass") {
+		t.Errorf("the check that ran at the time of the death: %s", got[1])
+	}
+	wantIncident(t, c, reports.Died, true, "#0")
+}
+
+func TestAStallThatEndsWithItsCheckIsNoDeath(t *testing.T) {
+	o, file := frail(t, control.Stalled, 0, false)
+	c := &coordinator{Options: o}
+
+	got := conduct(t.Context(), t, c, 0, actors("passes", "holds:"+file, "fails"))
+
+	wantVerdicts(t, got, "pass", "inconclusive", "fail")
+	wantIncident(t, c, reports.Stalled, false, "#1")
+	if c.stop != "" {
+		t.Errorf("stopped for %q", c.stop)
+	}
+}
+
+func TestAFaultThatDoesNotRecurIsNoIncident(t *testing.T) {
+	for _, state := range []control.State{control.Dead, control.Stalled, control.NotRouting, control.Refusing} {
+		var asked atomic.Int32
+		c := &coordinator{}
+		c.Control = func(context.Context, time.Duration) *control.Fault {
+			if asked.Add(1) == 2 {
+				return &control.Fault{State: state}
+			}
+			return nil
+		}
+
+		got := conduct(t.Context(), t, c, 1, actors("fails", "dawdles", "passes"))
+
+		wantVerdicts(t, got, "fail", "pass", "pass")
+		if len(c.incidents.list) > 0 || c.stop != "" {
+			t.Errorf("state %d: stopped for %q with %+v", state, c.stop, c.incidents.report())
+		}
+	}
+}

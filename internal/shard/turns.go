@@ -1,0 +1,100 @@
+package shard
+
+import (
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// turns lets second runs and the last checks have the broker one after the other. The
+// next begins when one has ended and a control round trip has followed. Most end within
+// their turn; one that does not is waiting, and goes on doing so beside the next, since
+// the waits of a broken broker would add up to many minutes.
+type turns struct {
+	ends  time.Time     // of the current turn
+	alone bool          // the current check shares the broker with nobody, however long it takes
+	since time.Time     // when the first of the last checks began
+	spent time.Duration // expected of the second runs that were given the broker alone
+}
+
+const (
+	// secondTurn is enough for the packets of a check on a broker nearby.
+	secondTurn = 25 * time.Millisecond
+	// secondWidth is how many second runs may wait at a time.
+	secondWidth = 32
+	// overdue is the lag of a control round trip at which no turn begins.
+	overdue = 100 * time.Millisecond
+)
+
+// Budgets, in timeouts.
+const (
+	lastNear   = 20 // for the turns of all last checks
+	lastFar    = 4  // the same over a long link, where nearly none ends within its turn
+	aloneLimit = 20 // for second runs of last checks that are strictly alone
+)
+
+// quiet tells whether the ordinary checks are done, but for those in a long wait.
+func (c *coordinator) quiet(now time.Time) bool {
+	if c.scheduler.left(plain, timing, lone) > 0 {
+		return false
+	}
+	for w := range c.workers {
+		if w.busy && w.kind.ordinary() && (len(w.pending) > 1 || now.Sub(w.heard) < c.Target.Timeout/2) {
+			return false
+		}
+	}
+	return true
+}
+
+// nextTurn takes the check whose turn it is out of its queue.
+func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
+	d, t := c.scheduler, &c.turns
+	idle := d.busy() == 0 && len(c.watch.held) == 0
+	if !c.quiet(now) || c.lag(now) > overdue+c.Idle || !idle && (t.alone || now.Before(t.ends)) {
+		return 0, nil, false
+	}
+	c.dropOptional(now)
+	if d.left(second) > 0 {
+		if d.running[second] >= secondWidth || d.running[last] > 0 {
+			return 0, nil, false
+		}
+		t.ends, t.alone = now.Add(secondTurn), false
+		return second, d.take(second, 1), true
+	}
+	others := d.busy() > d.running[last] || slices.ContainsFunc(c.watch.held, func(a attempt) bool { return a.kind != last })
+	if d.left(last) == 0 || others {
+		return 0, nil, false
+	}
+	next := d.queues[last][0]
+	alone := c.needsAlone(next)
+	if alone && !idle {
+		return 0, nil, false
+	}
+	if r := c.results[next.Name]; alone && r != nil {
+		t.spent += r.report.RunTime * 3 / 2
+	}
+	if t.since.IsZero() {
+		t.since = now
+	}
+	budget := lastNear * c.Target.Timeout
+	if c.Idle >= farAway {
+		budget = lastFar * c.Target.Timeout
+	}
+	share := max(budget-now.Sub(t.since), 0) / time.Duration(d.left(last))
+	t.ends, t.alone = now.Add(min(max(share, 2*secondTurn), c.Target.Timeout/4)), alone
+	return last, d.take(last, 1), true
+}
+
+// needsAlone tells whether a last check must not run beside one that waits.
+func (c *coordinator) needsAlone(ch Check) bool {
+	switch {
+	case c.incidents.isolation[ch.Name] >= solitary, ch.Serial && ch.Disruptive:
+		return true
+	case ch.Serial && c.Restart != nil: // it may restart the broker
+		return true
+	}
+	// The second run of a failure: the check beside it may be what failed the first.
+	r := c.results[ch.Name]
+	return r != nil && (r.verdict == reports.Fail || len(r.judged) > 0) && !c.incidents.hunting && c.turns.spent < aloneLimit*c.Target.Timeout
+}
