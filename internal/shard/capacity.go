@@ -12,6 +12,10 @@ type capacity struct {
 	crowded    bool // it has turned away a CONNECT that it accepts otherwise
 	slow       bool
 	rejections map[string]int // how often a check was turned away although no fewer can run
+
+	// At the last good control round trip: a dying broker turns clients away too.
+	lastRoom    int
+	lastCrowded bool
 }
 
 const (
@@ -85,6 +89,7 @@ func (c *coordinator) limited(r *result) bool {
 // adapt follows the lag of the control round trips with the number of checks. The lag
 // also grows when this machine's CPUs are busy, and then fewer checks are right as well.
 func (c *coordinator) adapt(lag time.Duration) {
+	c.capacity.lastRoom, c.capacity.lastCrowded = c.scheduler.room, c.capacity.crowded
 	switch d := c.scheduler; {
 	case lag > c.Target.Timeout/2:
 		c.slowDown(d.busy())

@@ -53,7 +53,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.seenTypes = newSeenTypes()
 	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
 	c.watch.results = make(chan look, 1)
-	c.capacity.rejections = map[string]int{}
+	c.capacity = capacity{rejections: map[string]int{}, lastRoom: c.scheduler.room}
 	c.doubts.known = map[claim]belief{}
 	c.incidents.isolation = map[string]isolation{}
 

@@ -116,6 +116,7 @@ func (c *coordinator) recovered(fault *control.Fault, at time.Time, void []attem
 
 // failed deals with a broker that does not serve although it is left alone.
 func (c *coordinator) failed(fault *control.Fault, at time.Time, void []attempt) {
+	c.scheduler.room, c.capacity.crowded = c.capacity.lastRoom, c.capacity.lastCrowded
 	in := &incident{kind: kindOf(fault), observed: fault.Seen, at: at}
 	in.suspects = c.incidents.suspects(in, void)
 	c.record(in)
@@ -175,9 +176,6 @@ func (c *coordinator) restart(kill bool) error {
 		c.end(StopInterrupted)
 	case err != nil:
 		c.gone("it did not start again: " + err.Error())
-	case kill:
-		// A broker that is dying turns clients away too.
-		c.scheduler.room, c.capacity.crowded = c.room(), false
 	}
 	return err
 }
@@ -231,6 +229,9 @@ func (c *coordinator) record(in *incident) {
 		c.incidents.list = slices.DeleteFunc(c.incidents.list, func(old *incident) bool {
 			return old.kind == in.kind && among(old.suspects, in.suspects[0].Name)
 		})
+		if r := c.results[in.suspects[0].Name]; r != nil && r.verdict == reports.Pass {
+			c.keep(r.with(probe.Outcome{Verdict: string(reports.Inconclusive), Reason: deeds[in.kind] + " after this check"}))
+		}
 		c.Progress.Say("%s with the check %s: %s", deeds[in.kind], in.suspects[0].ID, in.observed)
 	} else if c.Restart != nil {
 		c.Progress.Say("%s: %s", deeds[in.kind], in.observed)

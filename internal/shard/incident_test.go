@@ -105,9 +105,7 @@ func TestTheCulpritOfALateDeathIsFound(t *testing.T) {
 
 	got := conduct(t.Context(), t, c, 0, strictly(actors("harms:"+file, "dawdles")))
 
-	if !strings.HasSuffix(got[1], ": pass") {
-		t.Errorf("the check that ran at the time of the death: %s", got[1])
-	}
+	wantVerdicts(t, got, "inconclusive", "pass")
 	wantIncident(t, c, reports.Died, true, "#0")
 }
 

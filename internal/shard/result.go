@@ -1,6 +1,8 @@
 package shard
 
 import (
+	"time"
+
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -18,6 +20,9 @@ type result struct {
 // accept takes in an attempt after which the broker has passed a control round trip.
 func (c *coordinator) accept(a attempt) {
 	c.incidents.ran(a)
+	if a.Name == c.turns.whose {
+		c.turns.ends = time.Time{}
+	}
 	switch first := c.results[a.Name]; {
 	case c.incidents.hunting:
 	case a.waits.TurnedAway:

@@ -12,6 +12,7 @@ import (
 // their turn; one that does not is waiting, and goes on doing so beside the next, since
 // the waits of a broken broker would add up to many minutes.
 type turns struct {
+	whose string        // the last check whose turn it is
 	ends  time.Time     // of the current turn
 	alone bool          // the current check shares the broker with nobody, however long it takes
 	since time.Time     // when the first of the last checks began
@@ -83,6 +84,7 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 	}
 	share := max(budget-now.Sub(t.since), 0) / time.Duration(d.left(last))
 	t.ends, t.alone = now.Add(min(max(share, 2*secondTurn), c.Target.Timeout/4)), alone
+	t.whose = next.Name
 	return last, d.take(last, 1), true
 }
 

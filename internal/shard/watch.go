@@ -47,7 +47,7 @@ func (c *coordinator) look(now time.Time) {
 	case busy > 0 && c.capacity.crowded && c.scheduler.slots() == 1: // it would take a check's place
 		return
 	case busy > 0:
-		due = now.Sub(w.began) >= lookPause
+		due = now.Sub(w.began) >= lookPause || !w.full && len(w.held) > 0 && w.held[len(w.held)-1].kind == last
 	}
 	if due {
 		c.beginLook(now)

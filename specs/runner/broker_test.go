@@ -1,54 +1,133 @@
 package runner_test
 
 import (
+	"bytes"
+	"fmt"
+	"io"
 	"net"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
-// mortal starts a brokertest.Yes that dies with the nth connection: it closes all and
-// listens no more.
-func mortal(t testing.TB, n int) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+// Checks that a faulty broker does not survive, and one that harms nobody.
+const (
+	deepest  = "v5/4.7.3/deepest-topic-isolation"
+	noFilter = "v5/4.8.2/invalid-shared-filter/no-filter"
+	harmless = "v311/3.12.4/pingresp"
+)
+
+// restartable starts a broker at a fixed address, and returns a hook that starts it anew.
+func restartable(t *testing.T, start func(address string) io.Closer) (url string, restart func(bool) error) {
+	port, err := proc.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { l.Close() })
-	go func() {
-		var mu sync.Mutex
-		var conns []net.Conn
-		for range n {
-			c, err := l.Accept()
+	address := fmt.Sprintf("127.0.0.1:%d", port)
+	broker := start(address)
+	return "mqtt://" + address, func(bool) error {
+		_ = broker.Close() // it may have died
+		broker = start(address)
+		return nil
+	}
+}
+
+// mortal starts a broker that dies the moment that it reads a topic of many levels.
+func mortal(t *testing.T) (url string, restart func(bool) error) {
+	return restartable(t, func(address string) io.Closer {
+		broker := brokertest.Reference(t, reference.Options{})
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { l.Close() })
+		serve := func(client net.Conn) {
+			defer client.Close()
+			back, err := net.Dial("tcp", strings.TrimPrefix(broker.URL(), "mqtt://"))
 			if err != nil {
 				return
 			}
-			mu.Lock()
-			conns = append(conns, c)
-			mu.Unlock()
-			go brokertest.ServeYes(c)
+			defer back.Close()
+			go func() { _, _ = io.Copy(client, back); client.Close() }()
+			for buf := make([]byte, 1<<16); ; {
+				n, err := client.Read(buf)
+				if bytes.Count(buf[:n], []byte("/")) > 1000 {
+					l.Close()
+					_ = broker.Close()
+				}
+				if _, werr := back.Write(buf[:n]); err != nil || werr != nil {
+					return
+				}
+			}
 		}
-		l.Close()
-		for _, c := range conns {
-			c.Close()
+		go func() {
+			for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+				go serve(client)
+			}
+		}()
+		return l
+	})
+}
+
+// wantFinding demands that the only finding is of a kind, and names the check first.
+func wantFinding(t *testing.T, result reports.Result, kind reports.IncidentKind, check string) {
+	t.Helper()
+	if f := result.Findings; len(f) != 1 || f[0].Kind != string(kind) || len(f[0].Checks) == 0 || f[0].Checks[0] != check {
+		t.Errorf("want the finding %s by %s, got %+v", kind, check, f)
+	}
+}
+
+func verdictOf(result reports.Result, check string) reports.Verdict {
+	for _, s := range result.Statements {
+		for _, c := range s.Checks {
+			if c.ID == check && !c.Elsewhere {
+				return c.Verdict
+			}
 		}
-	}()
-	return "mqtt://" + l.Addr().String()
+	}
+	return reports.Untested
+}
+
+func TestAPoisonedBrokerIsRestartedAndTheCulpritNamed(t *testing.T) {
+	t.Parallel()
+	url, restart := restartable(t, func(address string) io.Closer {
+		return brokertest.Reference(t, reference.Options{Listen: []string{"mqtt://" + address}, Defects: []string{"share-without-filter-poisons"}})
+	})
+
+	result, _ := judge(t, runner.Config{URL: url, Restart: restart, Select: []string{noFilter, harmless, ping}})
+
+	wantFinding(t, result, reports.StoppedRouting, noFilter)
+	if result.Run.Partial || result.ExitCode() != 1 || verdictOf(result, harmless) != reports.Pass {
+		t.Errorf("partial %v, exit %d, %s is %s", result.Run.Partial, result.ExitCode(), harmless, verdictOf(result, harmless))
+	}
+}
+
+func TestADeathThatWasRestartedStillFailsTheRun(t *testing.T) {
+	t.Parallel()
+	url, restart := mortal(t)
+
+	result, _ := judge(t, runner.Config{URL: url, Restart: restart, Select: []string{deepest, harmless}})
+
+	wantFinding(t, result, reports.Died, deepest)
+	if result.Run.BrokerGone || result.ExitCode() == 0 || verdictOf(result, harmless) != reports.Pass {
+		t.Errorf("broker gone %v, exit %d, %s is %s", result.Run.BrokerGone, result.ExitCode(), harmless, verdictOf(result, harmless))
+	}
 }
 
 func TestABrokerThatDiesEndsTheRun(t *testing.T) {
 	t.Parallel()
 	baseline := write(t, "# as it was\n")
 	junit := filepath.Join(t.TempDir(), "junit.xml")
+	url, _ := mortal(t)
 
-	result, talk := judge(t, runner.Config{URL: mortal(t, 5), Versions: []string{"3.1.1"}, Procs: 2, Reports: runner.Reports{Baseline: baseline, JUnit: junit}})
+	result, talk := judge(t, runner.Config{URL: url, Select: []string{deepest, harmless}, Reports: runner.Reports{Baseline: baseline, JUnit: junit}})
 
 	if got := read(t, baseline); got != "# as it was\n" || !strings.Contains(talk, "is not written") {
 		t.Errorf("the baseline is now %q, and the run says %q", got, talk)
@@ -63,19 +142,9 @@ func TestABrokerThatDiesEndsTheRun(t *testing.T) {
 	if !strings.Contains(talk, shard.StopGone) {
 		t.Errorf("nothing is said of it: %q", talk)
 	}
-	n := 0
-	for _, s := range result.Statements {
-		for _, c := range s.Checks {
-			if c.Verdict == reports.Fail || c.Verdict == reports.Warn {
-				t.Errorf("%s accuses the dead of %s: %s", c.Name, s.ID, c.Reason)
-			}
-			if c.Verdict == reports.Inconclusive && c.Reason == shard.StopGone {
-				n++
-			}
-		}
-	}
-	if n == 0 {
-		t.Error("no check is inconclusive because the broker is gone")
+	wantFinding(t, result, reports.Died, deepest)
+	if dead, before := verdictOf(result, deepest), verdictOf(result, harmless); dead != reports.Inconclusive || before != reports.Pass {
+		t.Errorf("the check that it died in is %s, and the one before %s", dead, before)
 	}
 }
 
@@ -83,7 +152,7 @@ func TestABrokerThatDiesEndsTheRun(t *testing.T) {
 // has not died, and what it rejected is not held against it.
 func TestABrokerWithLittleCapacityIsJudged(t *testing.T) {
 	t.Parallel()
-	broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"connections": "6"}})
+	broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"connections": "6", "full-code": "5"}})
 
 	result, talk := judge(t, runner.Config{URL: broker.URL(), Select: []string{"v311/3.12", "v311/MQTT-3.1.2-8"}})
 
