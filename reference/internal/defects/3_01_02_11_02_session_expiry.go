@@ -153,6 +153,9 @@ var sessionExpiryDefects = []Defect{
 			f.Attached = func(s *server.Server, _ *server.Session, _ bool) { state = s }
 			f.SessionEnded = func(_ *server.Server, se *server.Session) { delete(ends, se) }
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
+				if state == nil { // the server is being restored
+					return seconds
+				}
 				if left := ends[c.Session].Sub(state.Now); left > 0 {
 					return min(seconds, uint32(left/state.Config.Second)+1)
 				}
