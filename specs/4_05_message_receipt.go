@@ -164,7 +164,7 @@ func wholePayload(b *probe.Broker, v version) {
 
 // offlineQueueLimit observes how much a server keeps for a client that is away.
 func offlineQueueLimit(b *probe.Broker, v version) {
-	It("tell how many messages wait for an absent client", v.ID("4.5", "offline-queue-limit"), Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("tell how many messages wait for an absent client", v.ID("4.5", "offline-queue-limit"), Disruptive, Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		const published = 1200 // more than many servers let wait
 		which := scenario.DescribeNumbers(scenario.QueuedNumbers(b, published), published)
 		probe.ObserveChoice(v.prefix+"/4.5-waiting", which.Choice, "%s at QoS 1 wait for an absent client", which)

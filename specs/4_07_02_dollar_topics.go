@@ -235,7 +235,7 @@ func shared311(b *probe.Broker, v version) {
 	})
 
 	for _, form := range []struct{ name, filter string }{{"no-name", "$share//T"}, {"no-filter", "$share/T"}, {"empty-filter", "$share/T/"}} {
-		It("may mean anything where MQTT 5.0 knows no such filter: "+form.filter, v.ID("4.7.2", "incomplete-share-filter", form.name), use, func() {
+		It("may mean anything where MQTT 5.0 knows no such filter: "+form.filter, v.ID("4.7.2", "incomplete-share-filter", form.name), Disruptive, use, func() {
 			inner := b.Topic()
 			behind := inner
 			if form.name != "no-name" { // one level, so that no filter stands behind a ShareName

@@ -66,7 +66,7 @@ func topicSemantics(b *probe.Broker, v version) {
 		})
 
 		// By itself, as all that takes a broker long: others would wait meanwhile.
-		It("of as many levels as there is room for do nothing to other clients", v.ID("4.7.3", "deepest-topic-isolation"), Serial, v.Statement(scenario.IsolationKeys...), func() {
+		It("of as many levels as there is room for do nothing to other clients", v.ID("4.7.3", "deepest-topic-isolation"), Disruptive, Serial, v.Statement(scenario.IsolationKeys...), func() {
 			defer scenario.AwaitIdle(b)
 			watch := b.Bystander()
 			unharmed := func(c *probe.Client) {
@@ -122,13 +122,13 @@ func noNormalization(b *probe.Broker, v version) {
 
 func emptyTopics(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1"}
-	It("of a PUBLISH have at least one character", v.ID("4.7.3", "empty-topic-name"), v.Statement(keys...), func() {
+	It("of a PUBLISH have at least one character", v.ID("4.7.3", "empty-topic-name"), Disruptive, v.Statement(keys...), func() {
 		scenario.ExpectPublishRejected(b, v.key(keys...), "an empty Topic Name closes the connection", func(string) []byte {
 			return wire.Bytes(b.Version, wire.Publish{Topic: "", QoS: 1, ID: 9, Payload: "empty"})
 		})
 	})
 
-	It("of a SUBSCRIBE have at least one character", v.ID("4.7.3", "empty-topic-filter"), v.Statement(keys...), func() {
+	It("of a SUBSCRIBE have at least one character", v.ID("4.7.3", "empty-topic-filter"), Disruptive, v.Statement(keys...), func() {
 		c := b.Connect("client").Subscribe(b.Topic(), 0)
 		c.SendBytes(scenario.SubscribeBytes(b, "", 0))
 		a := c.Answer(wire.SUBACK)
@@ -139,7 +139,7 @@ func emptyTopics(b *probe.Broker, v version) {
 		probe.Reaction(v.key(keys...)).Expect(c).To(probe.BeClosed(), "a failure code in SUBACK, or a closed connection")
 	})
 
-	It("of a will have at least one character", v.ID("4.7.3", "empty-will-topic"), v.Statement(keys...), func() {
+	It("of a will have at least one character", v.ID("4.7.3", "empty-will-topic"), Disruptive, v.Statement(keys...), func() {
 		b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("will"), Payload: []byte("gone")})).Disconnect()
 		scenario.ExpectConnectRejected(b, v.key(keys...), "an empty Will Topic", wire.Bytes(b.Version, b.ConnectPacket(probe.WithWill(wire.Will{Topic: "", Payload: []byte("gone")}))))
 	})
@@ -189,7 +189,7 @@ func slash(b *probe.Broker, v version) {
 
 func manyLevels(b *probe.Broker, v version) {
 	keys := []string{"v311/4.7.3-many-levels", "v5/4.7.3-many-levels"}
-	It("tell how many levels a Topic Name may have", v.ID("4.7.3", "topic-level-limit"), Serial, v.Observation(keys...), func() {
+	It("tell how many levels a Topic Name may have", v.ID("4.7.3", "topic-level-limit"), Disruptive, Serial, v.Observation(keys...), func() {
 		defer scenario.AwaitIdle(b)
 		most := "none"
 		for _, n := range []string{"100", "300", "1000", "10000"} {

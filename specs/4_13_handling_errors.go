@@ -246,7 +246,7 @@ func errorIsolation(b *probe.Broker, v version) {
 // churn lets clients come and go, in every way, while messages are on their way
 // to them. What becomes of those is not judged.
 func churn(b *probe.Broker, v version) {
-	It("4.13 leaves other clients alone when clients come and go under traffic", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), v.Statement(scenario.IsolationKeys...), func() {
+	It("4.13 leaves other clients alone when clients come and go under traffic", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
 		topic, id := b.Topic(), b.ClientID()
 		pub := b.Connect("pub")
@@ -288,20 +288,18 @@ func churn(b *probe.Broker, v version) {
 // then with a reset too, which may overtake what was sent. Nothing says how soon a server
 // has to end its half.
 func unfinished(b *probe.Broker, v version) {
-	It("that do not end are nothing to other clients, wherever the connection breaks", v.ID(v.section("4.8", "4.13"), "partial-packet-isolation"), v.Statement(scenario.IsolationKeys...), func() {
+	It("that do not end are nothing to other clients, wherever the connection breaks", v.ID(v.section("4.8", "4.13"), "partial-packet-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
 		for _, p := range append(append(scenario.SamplePackets(b), scenario.ClosingSamples(b)...), wire.Pingreq{}) {
 			whole := wire.Bytes(b.Version, p)
-			for n := 1; n < len(whole); n++ {
-				c := scenario.UnjudgedClient(b)
-				c.SendBytes(whole[:n])
+			scenario.WithUnjudgedClients(b, len(whole)-1, func(i int, c *probe.Client) {
+				c.SendBytes(whole[:i+1])
 				c.CloseWrite()
-				if n%4 == 1 {
-					c := scenario.UnjudgedClient(b)
-					c.SendBytes(whole[:n])
-					c.Reset()
-				}
-			}
+			})
+			scenario.WithUnjudgedClients(b, (len(whole)+2)/4, func(i int, c *probe.Client) {
+				c.SendBytes(whole[:4*i+1])
+				c.Reset()
+			})
 			watch.Unharmed()
 		}
 		_, whole := scenario.FullConnect(b, "user")
@@ -320,7 +318,7 @@ func unfinished(b *probe.Broker, v version) {
 // garbageIsolation sends what has crashed brokers: as the first bytes on a
 // connection, and behind CONNECT.
 func garbageIsolation(b *probe.Broker, v version) {
-	It("ahead of CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-before-connect-isolation"), v.Statement(scenario.IsolationKeys...), func() {
+	It("ahead of CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-before-connect-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
 		var clients []*probe.Client
 		for _, raw := range []string{
@@ -354,15 +352,13 @@ func garbageIsolation(b *probe.Broker, v version) {
 		watch.Unharmed()
 	})
 
-	It("behind CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-after-connect-isolation"), v.Statement(scenario.IsolationKeys...), func() {
+	It("behind CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-after-connect-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
-		var clients []*probe.Client
-		for _, raw := range scenario.GarbageAfterConnect(b) {
-			c := scenario.UnjudgedClient(b)
-			c.SendBytes(raw)
+		garbage := scenario.GarbageAfterConnect(b)
+		clients := scenario.WithUnjudgedClients(b, len(garbage), func(i int, c *probe.Client) {
+			c.SendBytes(garbage[i])
 			c.CloseWrite()
-			clients = append(clients, c)
-		}
+		})
 		scenario.AwaitClosed(b, clients)
 		watch.Unharmed()
 	})

@@ -160,3 +160,23 @@ func UnjudgedClient(b *probe.Broker) *probe.Client {
 	c.Answer(wire.CONNACK)
 	return c
 }
+
+// WithUnjudgedClients calls use for each of n clients like UnjudgedClient, and returns
+// them. They connect several at a time, so that their round trips overlap.
+func WithUnjudgedClients(b *probe.Broker, n int, use func(i int, c *probe.Client)) []*probe.Client {
+	GinkgoHelper()
+	const atOnce = 16
+	var clients []*probe.Client
+	for first := 0; first < n; first += atOnce {
+		for range min(atOnce, n-first) {
+			c := b.Open("client")
+			c.Send(b.ConnectPacket())
+			clients = append(clients, c)
+		}
+		for i, c := range clients[first:] {
+			c.Answer(wire.CONNACK)
+			use(first+i, c)
+		}
+	}
+	return clients
+}

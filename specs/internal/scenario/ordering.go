@@ -55,7 +55,7 @@ func QueuedNumbers(b *probe.Broker, n int) []int {
 	came := map[int]bool{} // at QoS 1 a message may come twice
 	// Some look only now and then for what waits. A sentinel may overtake it, or find the
 	// queue full.
-	for wait := resumeWait(b); len(came) < n; wait = ShortWait(b) {
+	for wait := resumeWait(b); len(came) < n; wait = GlanceWait(b) {
 		a := again.Within(wait, wire.PUBLISH)
 		if !a.Came && !a.Closed { // a round trip tells a broker that stood still from one that has no more
 			again.LetPassOn(b.Timeout)

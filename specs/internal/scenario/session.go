@@ -112,7 +112,7 @@ func LongControlSession(b *probe.Broker) func() {
 	StoredSession(b, 3600, id, b.Topic(), ResumeOption).Drop()
 	return func() {
 		GinkgoHelper()
-		if _, ack := ConnectWithConnack(b, "twin", probe.ID(id), ResumeOption); !ack.SessionPresent() {
+		if _, ack := ConnectWithConnack(b, "twin", probe.ID(id), ResumeOption); !ack.SessionPresent() && !resumesUnannounced(b) {
 			probe.Inconclusive("the broker keeps no Session, not even one with an interval of an hour")
 		}
 	}
@@ -210,10 +210,30 @@ func Resumable(b *probe.Broker, name, id string, options ...probe.Option) *probe
 func Resume(b *probe.Broker, name, id string, options ...probe.Option) *probe.Client {
 	GinkgoHelper()
 	c, ack := ConnectWithConnack(b, name, append(options, probe.ID(id), probe.Persistent)...)
-	if !ack.SessionPresent() {
+	if !ack.SessionPresent() && !resumesUnannounced(b) {
 		probe.Inconclusive("%s: the set-up needs a Session that is resumed, but Session Present is 0", name)
 	}
 	return c
+}
+
+// resumesUnannounced tells whether the broker says Session Present 0 also for a Session
+// that it does resume. The flag then says nothing, and checks that need only the Session
+// go on.
+func resumesUnannounced(b *probe.Broker) bool {
+	GinkgoHelper()
+	b.Require(probe.Sessions)
+	id, topic := b.ClientID(), b.Topic("control")
+	b.Connect("control", probe.ID(id), probe.Persistent).Subscribe(topic, 0).Disconnect()
+	again, ack := ConnectWithConnack(b, "control again", probe.ID(id), probe.Persistent)
+	defer again.Disconnect()
+	if ack.SessionPresent() {
+		return false
+	}
+	pub := b.Connect("control pub")
+	for range Tries(0) {
+		pub.Publish(wire.Publish{Topic: topic, Payload: "control"})
+	}
+	return again.Within(b.Timeout, wire.PUBLISH).Came
 }
 
 // DropBeforePubrel publishes at QoS 2 in a Session that is stored, and drops the
