@@ -43,6 +43,7 @@ func TestMain(m *testing.M) {
 //	blocked CAUSE    the same, but is inconclusive in a second run
 //	unserved CAUSE   is inconclusive, and the judge misses something; passes in a second run
 //	harms FILE       makes FILE, which a test's broker takes as the cause of a fault
+//	dooms FILE       the same, and says that the fault may come later
 //	holds FILE       makes FILE until it is interrupted
 func act(stdin io.Reader, stdout io.Writer) {
 	ended := make(chan struct{})
@@ -110,6 +111,9 @@ func act(stdin io.Reader, stdout io.Writer) {
 				r = absent(r, what, argument, o.Batch.Target.Timeout > actTimeout)
 			case "harms":
 				touch(argument)
+			case "dooms":
+				touch(argument)
+				r = entered(r, "waits", probe.Waits{Aftermath: time.Minute})
 			case "holds":
 				touch(argument)
 				<-ended

@@ -63,7 +63,12 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.events, c.tick, c.bound = make(chan event, MaxProcs), tick.C, bound.C
 	c.interrupt, c.abort = ctx.Done(), c.Abort
 
-	for c.drive(); c.watch.fault != nil && c.stop == ""; c.drive() {
+	for c.stop == "" {
+		c.drive()
+		c.linger(c.incidents.aftermath)
+		if c.watch.fault == nil || c.stop != "" {
+			break
+		}
 		c.recover(ctx)
 	}
 	c.hunt(ctx)

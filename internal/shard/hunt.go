@@ -24,6 +24,10 @@ func (c *coordinator) hunt(ctx context.Context) {
 		c.Progress.Say("running %d checks again to find the one that the broker dies of", len(in.suspects))
 		for left := in.suspects; len(left) > 0 && c.stop == "" && time.Now().Before(deadline); {
 			half := left[:(len(left)+1)/2]
+			if i := slices.IndexFunc(left, func(a attempt) bool { return a.waits.Aftermath > 0 }); i >= 0 {
+				left = slices.Concat(left[i:i+1], left[:i], left[i+1:]) // the likeliest is worth a run of its own
+				half = left[:1]
+			}
 			if !c.kills(ctx, half, in.at) {
 				left = left[len(half):]
 				continue
@@ -45,11 +49,7 @@ func (c *coordinator) kills(ctx context.Context, suspects []attempt, died time.T
 		delay = max(delay, died.Sub(a.began))
 	}
 	c.drive()
-	for until := time.Now().Add(min(delay, suspectFor) + c.Target.Timeout/4); c.proceeds() && time.Now().Before(until); c.wait() {
-		if now := time.Now(); !c.watch.looking && now.Sub(c.watch.began) >= lookPause {
-			c.beginLook(now)
-		}
-	}
+	c.linger(time.Now().Add(min(delay, suspectFor) + c.Target.Timeout/4))
 	if c.watch.fault == nil || c.stop != "" {
 		return false
 	}

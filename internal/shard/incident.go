@@ -18,6 +18,7 @@ type incidents struct {
 	list      []*incident
 	faults    int       // control round trips that stopped the checks
 	recent    []attempt // the last checks that have run since the broker started
+	aftermath time.Time // until when the broker may yet die of one of them
 	isolation map[string]isolation
 	hunting   bool // checks run only to see whether the broker survives them
 }
@@ -46,16 +47,17 @@ const (
 	maxFaults = 64
 	// suspectFor is how long after a check a death may still be its doing.
 	suspectFor = 15 * time.Second
-	// maxNamed is how many suspects an incident names.
-	maxNamed = 10
 	// probePause is the time between two control round trips on the idle broker.
 	probePause = 200 * time.Millisecond
 )
 
 // ran notes a check that the broker has survived so far.
 func (in *incidents) ran(a attempt) {
-	if a.kind == last && a.verdict != reports.Skip {
+	if a.kind == last && a.verdict != reports.Skip || a.waits.Aftermath > 0 {
 		in.recent = append(in.recent, a)
+	}
+	if until := a.began.Add(a.report.RunTime + a.waits.Aftermath); a.waits.Aftermath > 0 && until.After(in.aftermath) {
+		in.aftermath = until
 	}
 }
 
@@ -169,7 +171,7 @@ func (c *coordinator) gone(cause string) {
 // restart restarts the broker, and ends the run if it does not come back.
 func (c *coordinator) restart(kill bool) error {
 	c.watch.forget()
-	c.incidents.recent = nil
+	c.incidents.recent, c.incidents.aftermath = nil, time.Time{}
 	err := c.Restart(kill)
 	switch {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
@@ -208,11 +210,21 @@ func (in *incidents) suspects(of *incident, void []attempt) []attempt {
 	if of.kind != reports.Died && len(void) > 0 {
 		return list
 	}
-	for _, passed := range []bool{false, true} {
-		for _, a := range slices.Backward(in.recent) {
-			if (a.verdict == reports.Pass) == passed && of.at.Sub(a.began) < suspectFor+a.report.RunTime && !among(list, a.Name) {
-				list = append(list, a)
-			}
+	recent := slices.DeleteFunc(slices.Clone(in.recent), func(a attempt) bool {
+		return of.at.Sub(a.began) > suspectFor+a.report.RunTime
+	})
+	passed := func(a attempt) int {
+		if a.verdict == reports.Pass {
+			return 1
+		}
+		return 0
+	}
+	slices.SortFunc(recent, func(a, b attempt) int {
+		return cmp.Or(cmp.Compare(b.waits.Aftermath, a.waits.Aftermath), passed(a)-passed(b), b.began.Compare(a.began))
+	})
+	for _, a := range recent {
+		if !among(list, a.Name) {
+			list = append(list, a)
 		}
 	}
 	return list
@@ -277,7 +289,7 @@ func (in *incidents) report() []reports.Incident {
 	var list []reports.Incident
 	for _, i := range in.list {
 		out := reports.Incident{Kind: i.kind, Observed: i.observed, Restarted: i.restarted}
-		for _, a := range i.suspects[:min(len(i.suspects), maxNamed)] {
+		for _, a := range i.suspects {
 			out.Checks = append(out.Checks, a.ID)
 		}
 		list = append(list, out)

@@ -109,6 +109,18 @@ func TestTheCulpritOfALateDeathIsFound(t *testing.T) {
 	wantIncident(t, c, reports.Died, true, "#0")
 }
 
+func TestADeathAfterTheLastCheckIsWaitedForWhereOneIsLikely(t *testing.T) {
+	o, file := frail(t, control.Dead, 500*time.Millisecond, false)
+	c := &coordinator{Options: o}
+
+	conduct(t.Context(), t, c, 0, actors("dooms:"+file))
+
+	wantIncident(t, c, reports.Died, false, "#0")
+	if c.stop != StopGone {
+		t.Errorf("stopped for %q", c.stop)
+	}
+}
+
 func TestAStallThatEndsWithItsCheckIsNoDeath(t *testing.T) {
 	o, file := frail(t, control.Stalled, 0, false)
 	c := &coordinator{Options: o}

@@ -68,6 +68,15 @@ func (c *coordinator) beginLook(now time.Time) {
 	}()
 }
 
+// linger goes on making control round trips until a time, or until one fails.
+func (c *coordinator) linger(until time.Time) {
+	for ; c.proceeds() && (time.Now().Before(until) || c.watch.looking); c.wait() {
+		if now := time.Now(); !c.watch.looking && now.Sub(c.watch.began) >= lookPause {
+			c.beginLook(now)
+		}
+	}
+}
+
 // looked takes in a control round trip.
 func (c *coordinator) looked(l look) {
 	w := &c.watch

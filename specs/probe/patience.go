@@ -3,6 +3,9 @@ package probe
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -80,4 +83,25 @@ func (b *Broker) greet(url string, v wire.Version, id string) (*Client, error) {
 	}
 	c.take(b.Timeout, wire.CONNACK)
 	return c, nil
+}
+
+// hugeFilter is the length in levels from which a Topic Filter has made brokers exit
+// some seconds after they granted it, when they came to store it.
+const hugeFilter = 1000
+
+// aftermath returns Waits.Aftermath for the clients of a spec.
+func (b *Broker) aftermath(clients []*Client) time.Duration {
+	for _, c := range clients {
+		if !slices.ContainsFunc(c.filters, func(f string) bool { return strings.Count(f, "/") >= hugeFilter }) {
+			continue
+		}
+		_, granted := c.conn.Find(func(r wire.Received) bool {
+			ack, ok := r.Packet.(wire.Suback)
+			return ok && len(ack.Codes) > 0 && ack.Codes[0] < 0x80
+		})
+		if granted {
+			return b.Seconds(7)
+		}
+	}
+	return 0
 }

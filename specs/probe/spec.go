@@ -91,6 +91,8 @@ type Waits struct {
 	NoRoom     bool            `json:"noRoom,omitempty"`     // a client was refused, maybe for that
 	TurnedAway bool            `json:"turnedAway,omitempty"` // and one surely
 	SentAway   bool            `json:"sentAway,omitempty"`   // one that was accepted, for no fault of its own
+	// Aftermath is for how long the broker may yet die of what it has accepted.
+	Aftermath time.Duration `json:"aftermath,omitempty"`
 	// Longest is the longest wait for a packet, or a close, that did come.
 	Longest    time.Duration `json:"longest,omitempty"`
 	LongestFor string        `json:"longestFor,omitempty"`
@@ -164,6 +166,7 @@ func (b *Broker) End() {
 		attach("verdict", o)
 	}
 	attach("standing", standing)
+	waits.Aftermath = b.aftermath(clients)
 	attach("waits", waits)
 	if len(left) > 0 {
 		attach("leftovers", left)
