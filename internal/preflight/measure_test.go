@@ -2,7 +2,6 @@ package preflight
 
 import (
 	"context"
-	"fmt"
 	"hash/fnv"
 	"maps"
 	"os"
@@ -121,6 +120,9 @@ func TestMissingFeaturesAreMeasured(t *testing.T) {
 		{"will-never-published", "v311:wills=v311/MQTT-3.1.2-8 v5:wills=v5/MQTT-3.1.2-8"},
 		{"share-is-plain", "v5:shared=v5/3.2.2.3.13-shared-available-value"},
 		{"no-local-ignored", "v5:no-local=v5/MQTT-3.8.3-3"},
+		{"wildcards-match-nothing", "v311:wildcard=v311/MQTT-3.8.3-2 v5:wildcard=v5/3.2.2.3.11-wildcard-available-value"},
+		{"session-not-stored", "v311:sessions=v311/MQTT-3.1.2-4 v5:sessions=v5/MQTT-3.1.2-5"},
+		{"clean-session-takes-retained", ""},
 		{"will-not-on-drop", ""},      // it works in another plain way
 		{"session-present-never", ""}, // the Session is there
 	}, func(r row) string { return r.defect }, func(t *testing.T, r row) {
@@ -190,7 +192,7 @@ func TestADefectBreaksOnlyWhatItDeclares(t *testing.T) {
 func logChanges(t *testing.T, p Profile) {
 	for _, state := range []probe.SupportState{probe.Broken, probe.Absent, probe.Unknown} {
 		if list := inState(p, state); list != "" {
-			t.Log(fmt.Sprintf("%s is %s:", t.Name(), state), list)
+			t.Logf("%s is %s: %s", t.Name(), state, list)
 		}
 	}
 }
@@ -203,6 +205,18 @@ func TestDeniedTopicsEndThePreflight(t *testing.T) {
 		t.Errorf("got %v, want the access rules as the cause", err)
 	}
 	brokertest.HoldsNothing(t, broker)
+}
+
+func TestABrokerForOneClientEndsThePreflight(t *testing.T) {
+	t.Parallel()
+	broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"connections": "1"}})
+	o := Profile{Offered: map[string]bool{"v5": true}, Features: map[string]probe.Support{}}
+
+	err := o.measure(t.Context(), probe.Target{URL: broker.URL(), Timeout: 100 * time.Millisecond})
+
+	if err == nil || !strings.Contains(err.Error(), "limit on connections") {
+		t.Errorf("got %v, want the limit as the cause", err)
+	}
 }
 
 // Where the broker refuses the topic itself, or does not answer, nothing follows.

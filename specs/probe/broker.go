@@ -9,6 +9,7 @@ package probe
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,7 @@ type Broker struct {
 	topics  string // how the Topic Names of the batch begin
 	count   *int   // numbers topics and Client Identifiers
 	pacer   *pacer
+	variant bool     // the profile is that of another configuration
 	offer   []string // subprotocols of WebSocket; nil stands for mqtt
 }
 
@@ -60,7 +62,9 @@ func (b *Broker) Variant(name string) *Broker {
 	other := *b
 	other.URL = url
 	other.Username, other.Password = "", nil
-	other.Lacks, other.Features = nil, nil // another configuration
+	// Another configuration may have what this one lacks, but fixes nothing that is broken.
+	other.Lacks, other.Features, other.variant = nil, maps.Clone(b.Features), true
+	maps.DeleteFunc(other.Features, func(_ string, s Support) bool { return s.State != Broken })
 	return &other
 }
 
@@ -219,7 +223,7 @@ func (b *Broker) Connect(name string, options ...Option) *Client {
 // CONNECT packets that the broker accepted.
 func (b *Broker) tookPlainConnect() bool {
 	_, measured := b.Features[QoS1.Key(b.Version)]
-	return measured
+	return measured && !b.variant
 }
 
 // takesSize ends the spec where a client is turned away for its Maximum Packet Size: a

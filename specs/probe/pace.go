@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/onsi/ginkgo/v2"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // A pacer keeps CONNECT packets with one Client Identifier apart, for a broker that
@@ -35,12 +37,22 @@ func (p *pacer) wait(id string, pause time.Duration) {
 // pace delays a CONNECT as the broker asks. A check that measures time cannot bear that.
 func (c *Client) pace(id string) {
 	pause := c.b.ReconnectPause
-	if c.connect.ClientID != "" { // a second CONNECT is refused anyway
+	if pause == 0 || c.connect.ClientID != "" { // a second CONNECT is refused anyway
 		return
+	}
+	for _, other := range c.b.spec.enlisted() {
+		other.paceAssigned()
 	}
 	timed := func(label string) bool { return label == "timing" || label == "slow" }
 	if c.b.pacer.due(id, pause) > 0 && slices.ContainsFunc(ginkgo.CurrentSpecReport().Labels(), timed) {
 		Unsupported("the check measures time, and the broker refuses a Client Identifier that connects again within %s", pause)
 	}
 	c.b.pacer.wait(id, pause)
+}
+
+// paceAssigned counts a Client Identifier that the server has assigned as used.
+func (c *Client) paceAssigned() {
+	if id, given := c.welcome().Properties.First(wire.AssignedClientIdentifier); given && c.b.ReconnectPause > 0 {
+		c.b.pacer.last.LoadOrStore(id.Str, time.Now())
+	}
 }

@@ -123,6 +123,7 @@ func outlasts(v wire.Version, p wire.Connect) bool {
 // noteAssigned notes the Session of a client whose Client Identifier the server
 // has made.
 func (c *Client) noteAssigned() {
+	c.paceAssigned()
 	if c.connect.ClientID != "" || !outlasts(c.b.Version, c.connect) {
 		return
 	}

@@ -158,6 +158,14 @@ var retainDefects = []Defect{
 		},
 	},
 	{
+		Name: "retain-handling-2-on-resubscribe", Shows: Run,
+		About:  "Retain Handling 2 brings the retained messages to a subscription that it replaces.",
+		Breaks: []string{"v5/MQTT-3.3.1-11"},
+		apply: func(f *faults) {
+			f.SendsRetained = func(handling byte, existed, sends bool) bool { return sends || handling == 2 && existed }
+		},
+	},
+	{
 		Name: "retain-handling-of-first", Shows: Run,
 		About:  "The Retain Handling of the first filter of a SUBSCRIBE holds for all.",
 		Breaks: []string{"v5/MQTT-3.3.1-11"},
