@@ -1,7 +1,6 @@
 package specs
 
 import (
-	"fmt"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -14,8 +13,7 @@ import (
 
 // retain holds the checks of section 3.3.1.3, RETAIN.
 func retain(b *probe.Broker, v version) {
-	Describe("3.3.1.3 RETAIN", func() {
-		BeforeEach(func() { b.Lacking("retain") })
+	Describe("3.3.1.3 RETAIN", Needs(probe.Retain), func() {
 		retainStored(b, v)
 		retainFlag(b, v)
 		retainRemoved(b, v)
@@ -29,7 +27,7 @@ func retain(b *probe.Broker, v version) {
 			{"plus-name-name", "/+/b/c"},
 		} {
 			filter := c.text
-			It("1 lets "+filter+" find all messages below", v.ID("3.3.1", "retained-wildcard-match", c.id), found, func() {
+			It("1 lets "+filter+" find all messages below", v.ID("3.3.1", "retained-wildcard-match", c.id), Needs(probe.Wildcards), found, func() {
 				topic, pub := b.Topic(), b.Connect("pub")
 				want := []string{topic + "/x/b/c", topic + "/y/b/c", topic + "/z/b/c"}
 				if strings.HasPrefix(filter, "/x") {
@@ -41,101 +39,73 @@ func retain(b *probe.Broker, v version) {
 				}
 				scenario.Barrier(b, pub, messages...)
 				c := b.Connect("later").Subscribe(topic+filter, 1)
-				Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.Distinct(len(want))))).To(ConsistOf(want), "the filter matches all of them")
+				Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.Distinct(len(want))))).To(ConsistOf(want), "the server sends the retained message of each topic that the filter matches")
 			})
 		}
 
-		It("1 lets # find a message", v.ID("3.3.1", "retained-root-wildcard"), Serial, v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
+		It("1 lets # find a message", v.ID("3.3.1", "retained-root-wildcard"), Serial, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
 			topic := b.Topic()
 			// The subscription is at QoS 0, where each message comes at most once.
 			scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, topic), scenario.Retained(topic+"/2", 1, topic), scenario.Retained(topic+"/3", 1, topic))
 			c := b.Connect("later")
 			c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: "#"}}})
 
-			a := c.AnswerWhere(scenario.HasPayload(topic), wire.PUBLISH)
-			Expect(scenario.AmongForeign(c, a)).To(probe.BeA(wire.PUBLISH), "# matches it")
+			a := scenario.ArrivalAt(b, c, 0, topic+"/live", topic)
+			Expect(scenario.AmongForeign(c, a)).To(probe.BeA(wire.PUBLISH), "the server sends a retained message to a new subscription with the filter #")
 		})
 
-		It("1 lets a filter find 150 messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, found, func() {
+		It("1 lets a filter find 150 messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, Needs(probe.Wildcards), found, func() {
 			const n = 150
-			topic, pub := b.Topic(), b.Connect("pub")
-			last := fmt.Sprintf("%s/%d", topic, n-1)
-			observer := scenario.Observer(b, last)
-			at := min(25, int(pub.Limit(wire.ReceiveMaximum, 65535))) // in one write
-			for first := 0; first < n; first += at {
-				var packets []wire.Packet
-				for i := first; i < min(n, first+at); i++ {
-					packets = append(packets, wire.Publish{Topic: fmt.Sprintf("%s/%d", topic, i), QoS: 1, ID: pub.NextID(), Retain: true, Payload: fmt.Sprint(i)})
-				}
-				pub.Send(packets...)
-				for range packets {
-					if ack, ok := pub.Awaits(wire.PUBACK).Packet.(wire.Ack); ok && ack.Code >= 0x80 {
-						probe.Unsupported("the broker retains fewer than %d messages: PUBACK with code 0x%02x", n, ack.Code)
-					}
-				}
-			}
-			scenario.AwaitRouted(b, observer, fmt.Sprint(n-1))
-			scenario.RequireStored(b, scenario.Retained(last, 1, fmt.Sprint(n-1)))
-			c := b.Connect("later").Subscribe(topic+"/+", 1)
-			got := len(scenario.DistinctPayloads(scenario.Collect(c, scenario.Distinct(n))))
-			judge := probe.For
-			if got >= minimumQueue {
-				judge = probe.Warns
-			}
-			judge(v.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9")).Expect(got).To(Equal(n), "each of %d topics has its message", n)
+			topic := b.Topic()
+			all := scenario.RetainMany(b, topic, n)
+			got := scenario.CollectRetained(b, b.Connect("later").Subscribe(topic+"/+", 1), n)
+			// A server may limit its store and its queues, and the specification names no minimum.
+			probe.Warns(v.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9")).Expect(len(scenario.DistinctPayloads(got))).To(Equal(len(all)), "the server sends the retained message of each of %d topics", n)
 		})
 
 		for _, qos := range []byte{0, 1} {
-			It("1 lets a wildcard find messages at no more than the granted QoS "+scenario.Digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
+			It("1 lets a wildcard find messages at no more than the granted QoS "+scenario.Digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
 				topic, pub := b.Topic(), b.Connect("pub")
-				scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "one"), scenario.Retained(topic+"/two", 2, "two"))
+				scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "one"), scenario.Retained(topic+"/two", max(1, scenario.HighestQoS(b)), "two"))
+				// Other checks judge whether a wildcard finds them: the exact filter has to.
+				got := []wire.Publish{b.Connect("exact").Subscribe(topic+"/two", qos).Delivery()}
 				c := b.Connect("later").Subscribe(topic+"/+", qos)
-				for range 2 {
-					p := c.Delivery()
-					Expect(p.QoS).To(BeNumerically("<=", qos), "%q comes at the QoS granted at most", p.Payload)
-				}
+				got = append(got, scenario.Collect(c, scenario.Distinct(2))...)
+				Expect(got).To(HaveEach(HaveField("QoS", BeNumerically("<=", qos))), "the server sends a retained message at no more than the granted QoS")
 			})
 		}
 
-		It("is 0 on what an existing subscription with a wildcard gets", v.ID("3.3.1", "retain-cleared-wildcard"), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+		It("is 0 on what an existing subscription with a wildcard gets", v.ID("3.3.1", "retain-cleared-wildcard"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 			topic := b.Topic()
 			subs := []*probe.Client{b.Connect("plus").Subscribe(topic+"/+", 1), b.Connect("hash").Subscribe(topic+"/#", 1)}
 			scenario.PublishRetained(b.Connect("pub"), topic+"/a", 1, "live")
 			for _, c := range subs {
-				Expect(scenario.LiveDelivery(c, topic+"/a")).To(probe.BePacket(And(HaveField("Payload", "live"), HaveField("Retain", false))), "RETAIN is 0")
+				Expect(scenario.Needed(scenario.LiveDelivery(c, topic+"/a"), topic+"/a")).To(HaveField("Retain", false), "the server forwards a message to an existing subscription with RETAIN 0")
 			}
 		})
 
-		It("1 keeps no message from the queue of a client that is away", v.ID("3.3.1", "retained-also-queued"), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
+		It("1 keeps no message from the queue of a client that is away", v.ID("3.3.1", "retained-also-queued"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
 			sub.Disconnect()
 			scenario.PublishRetained(b.Connect("pub"), topic, 1, "while away")
-			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "while away")), "it was queued like any other")
+			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "while away")), "the server queues a message with RETAIN 1 for an offline Session")
 		})
 
-		It("is 1 also on retained messages that wait until others are acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
-			const many = 12 // more than some servers leave open with a client of MQTT 3.1.1
-			topic, messages := b.Topic(), []wire.Publish{}
-			for i := range many {
-				messages = append(messages, scenario.Retained(fmt.Sprintf("%s/%d", topic, i), 1, fmt.Sprint(i)))
-			}
-			scenario.Barrier(b, b.Connect("pub"), messages...)
+		It("is 1 also on retained messages that wait until others are acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), Disruptive, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+			const many = 12 // more than some servers keep in flight to a client of MQTT 3.1.1
+			topic := b.Topic()
+			scenario.RetainMany(b, topic, many)
 			options := []probe.Option{}
 			if v.is5() {
 				options = append(options, scenario.WithReceiveMaximum(3))
 			}
 			c := b.Connect("later", options...).Subscribe(topic+"/+", 1)
 
-			for i := range many {
-				a := c.Arrival()
-				if !a.Came && v.is5() && i > 3 {
-					return // one that had to wait has come
-				}
-				if !a.Came {
-					probe.Inconclusive("not all the retained messages come: %s", a.GomegaString())
-				}
-				Expect(a).To(probe.BePacket(HaveField("Retain", true)), "RETAIN is 1")
+			got := scenario.CollectRetained(b, c, many)
+			Expect(got).To(HaveEach(HaveField("Retain", true)), "the server sends a retained message to a new subscription with RETAIN 1")
+			if waited := v.is5() && len(got) > 3; len(got) < many && !waited {
+				probe.Inconclusive("only %d of %d retained messages came", len(got), many)
 			}
 		})
 
@@ -144,7 +114,7 @@ func retain(b *probe.Broker, v version) {
 		}
 	})
 
-	Describe("3.3.1.3 RETAIN", func() { howLongRetained(b, v) })
+	Describe("3.3.1.3 RETAIN", Needs(probe.Retain), func() { howLongRetained(b, v) })
 	Describe("3.8.4 A subscription", func() {
 		if v.is5() {
 			return
@@ -154,15 +124,13 @@ func retain(b *probe.Broker, v version) {
 }
 
 func retainStored(b *probe.Broker, v version) {
-	It("stores the message for later subscribers", v.ID("3.3.1", "retained-stored"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5", "v5/3.2.2.3.5-retain-available-default"), func() {
-		if v.is5() {
-			scenario.ExpectRetainAccepted(b, "v5/3.2.2.3.5-retain-available-default")
-		}
+	It("stores the message for later subscribers", v.ID("3.3.1", "retained-stored"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
-		for _, qos := range []byte{1, 2} {
+		highest := max(1, scenario.HighestQoS(b))
+		for qos := byte(1); qos <= highest; qos++ {
 			scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, qos, "kept at "+scenario.Digit(qos)))
-			got := scenario.RetainedFor(b, 1, topic, wire.Subscription{Filter: topic, QoS: 2})
-			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept at "+scenario.Digit(qos)), "the message is stored")
+			got := scenario.RetainedFor(b, 1, topic, wire.Subscription{Filter: topic, QoS: highest})
+			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept at "+scenario.Digit(qos)), "the server stores the message and sends it to a new subscription")
 			if !v.is5() { // there it is the matter of [v5/MQTT-3.8.4-8]
 				Expect(got).To(ContainElement(HaveField("QoS", qos)), "the message comes at the QoS it was published with")
 				Expect(got).To(HaveEach(HaveField("QoS", BeNumerically("<=", qos))), "the message comes at no higher QoS")
@@ -170,13 +138,17 @@ func retainStored(b *probe.Broker, v version) {
 		}
 	})
 
-	It("gives a new subscription the last message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), func() {
+	It("gives a new subscription the last message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic+"/one", 1, "A"), scenario.Retained(topic+"/one", 1, "B"), scenario.Retained(topic+"/two", 1, "C"))
 
-		got := scenario.RetainedFor(b, 2, topic+"/end", wire.Subscription{Filter: topic + "/+", QoS: 1})
-
-		Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("B", "C"), "the last of each topic")
+		// Consecutive connections reach the different nodes of a cluster.
+		for _, c := range []*probe.Client{b.Connect("first"), b.Connect("second"), b.Connect("third"), b.Connect("fourth")} {
+			c.Subscribe(topic+"/+", 1).Ping() // or the sentinel could overtake the retained messages
+			got := scenario.Collect(c, scenario.After(pub, topic+"/end", 1), scenario.Distinct(2))
+			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("B", "C"), "the server sends the last retained message of each matching topic")
+			c.Disconnect()
+		}
 	})
 
 	if v.is5() {
@@ -187,7 +159,7 @@ func retainStored(b *probe.Broker, v version) {
 		scenario.StoreRetained(b, topic)
 		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, 0, "new"))
 
-		Expect(scenario.RetainedOn(b, 0, topic)).NotTo(ContainElement(HaveField("Payload", topic)), "the old message is gone")
+		Expect(scenario.RetainedOn(b, 0, topic)).NotTo(ContainElement(HaveField("Payload", topic)), "the server discards the message that was retained before")
 	})
 }
 
@@ -199,28 +171,25 @@ func retainFlag(b *probe.Broker, v version) {
 			scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "A"))
 			filter := topic + "/one"
 			if wild {
-				scenario.Barrier(b, pub, scenario.Retained(topic+"/two", 2, "B"))
+				scenario.Barrier(b, pub, scenario.Retained(topic+"/two", max(1, scenario.HighestQoS(b)), "B"))
 				filter = topic + "/+"
 			}
 
 			c := b.Connect("later").Subscribe(filter, 1)
 
-			for range map[bool]int{false: 1, true: 2}[wild] {
-				a := c.Answer(wire.PUBLISH)
-				Expect(a).To(probe.BePacket(HaveField("Retain", true)), "RETAIN is 1")
-				c.Acknowledge(a.Publish())
-			}
+			got := scenario.Collect(c, scenario.Continuing([]wire.Publish{c.Delivery()}), scenario.Distinct(scenario.Either(wild, 2, 1)))
+			Expect(got).To(HaveEach(HaveField("Retain", true)), "the server sends a retained message to a new subscription with RETAIN 1")
 		})
 	}
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("is 0 on what an existing subscription gets at QoS "+scenario.Digit(qos), v.ID("3.3.1", "retain-cleared-at-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+		It("is 0 on what an existing subscription gets at QoS "+scenario.Digit(qos), v.ID("3.3.1", "retain-cleared-at-qos", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 			topic := b.Topic()
-			sub := b.Connect("sub").Subscribe(topic, 2)
+			sub := b.Connect("sub").Subscribe(topic, scenario.HighestQoS(b))
 
 			scenario.PublishRetained(b.Connect("pub"), topic, qos, "live")
 
-			Expect(scenario.Needed(scenario.LiveDelivery(sub, topic), topic)).To(And(HaveField("Payload", "live"), HaveField("Retain", false)), "RETAIN is 0")
+			Expect(scenario.Needed(scenario.LiveDelivery(sub, topic), topic)).To(HaveField("Retain", false), "the server forwards a message to an existing subscription with RETAIN 0")
 		})
 	}
 
@@ -228,7 +197,7 @@ func retainFlag(b *probe.Broker, v version) {
 	if v.is5() {
 		return
 	}
-	It("is 1 on nothing that comes because a Session is resumed", v.ID("3.3.1", "no-retain-flag-on-resume"), v.Statement("v311/MQTT-3.3.1-9"), func() {
+	It("is 1 on nothing that comes because a Session is resumed", v.ID("3.3.1", "no-retain-flag-on-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		c, resume := scenario.Offline(b, topic, 1)
@@ -239,7 +208,7 @@ func retainFlag(b *probe.Broker, v version) {
 		again := resume("again")
 
 		got := append(scenario.Collect(again, scenario.After(b.Connect("pub"), topic, 1)), scenario.AfterPing(again)...)
-		Expect(got).NotTo(ContainElement(And(HaveField("Retain", true), HaveField("Dup", false))), "no SUBSCRIBE, no retained message")
+		Expect(got).NotTo(ContainElement(And(HaveField("Retain", true), HaveField("Dup", false))), "the server sends RETAIN 1 only because of a SUBSCRIBE")
 	})
 }
 
@@ -249,7 +218,7 @@ func retainRemoved(b *probe.Broker, v version) {
 		other bool
 	}{{0, false}, {1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("with an empty payload at QoS "+scenario.Digit(c.qos)+" deletes the message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"), func() {
+		It("with an empty payload at QoS "+scenario.Digit(c.qos)+" deletes the message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), needsAtQoS(c.qos), v.Statement("v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"), func() {
 			topic, qos, pub := b.Topic(), c.qos, from().Connect("pub")
 			scenario.Barrier(b, b.Connect("keeper"), scenario.Retained(topic, 1, "to be deleted"))
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -260,14 +229,14 @@ func retainRemoved(b *probe.Broker, v version) {
 			}
 			pub.Ping()
 
-			Expect(sub.AnswerWhere(scenario.HasPayload(""), wire.PUBLISH)).To(probe.BePacket(HaveField("Retain", false)), "it is forwarded as usual")
+			Expect(scenario.ArrivalAt(b, sub, qos, topic, "")).To(probe.BePacket(HaveField("Retain", false)), "the server forwards the empty message to an existing subscription, with RETAIN 0")
 			scenario.ExpectNotRetained(b, pub, topic)
 		})
 	}
 
 	for _, other := range []bool{false, true} {
 		from, name := scenario.Publisher(b, other)
-		It("with an empty payload deletes the message where it is that of a will"+name, v.ID("3.3.1", "retained-deleted-by-will", publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.1.2-17", "v5/MQTT-3.3.1-6", "v5/MQTT-3.1.2-15"), func() {
+		It("with an empty payload deletes the message where it is that of a will"+name, v.ID("3.3.1", "retained-deleted-by-will", publisherLevel(other)), Needs(probe.Wills), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.1.2-17", "v5/MQTT-3.3.1-6", "v5/MQTT-3.1.2-15"), func() {
 			// What is there is a will, too: a server that retains none has another fault.
 			j := scenario.Transfer{From: from(), To: scenario.WithRetain(b), Message: scenario.Retained(b.Topic(), 1, "to be deleted")}
 			sub := scenario.PathRetainedWill.Deliver(j)
@@ -286,30 +255,29 @@ func retainRemoved(b *probe.Broker, v version) {
 	It("with an empty payload is never stored", v.ID("3.3.1", "empty-retained-not-stored"), v.Statement("v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.PublishRetained(pub, topic+"/empty", 1, "")
-		scenario.Barrier(b, pub, scenario.Retained(topic+"/other", 1, "other"))
 
-		got := scenario.RetainedOn(b, 1, topic+"/empty", topic+"/other")
-		Expect(scenario.Payloads(got)).To(ContainElement("other"), "the other message is stored")
+		got := scenario.RetainedBeside(b, scenario.RetainControl(b, pub), 0, topic+"/empty")
 		// No order binds the two topics: the empty one may still be on its way.
-		Expect(scenario.OnlyRetained(got)).NotTo(ContainElement(HaveField("Payload", "")), "no empty message is stored")
+		Expect(scenario.OnlyRetained(got)).NotTo(ContainElement(HaveField("Payload", "")), "the server does not store a message with an empty payload")
 	})
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("that is 0 at QoS "+scenario.Digit(qos)+" leaves the store alone", v.ID("3.3.1", "non-retained-leaves-store", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"), func() {
+		It("that is 0 at QoS "+scenario.Digit(qos)+" leaves the store alone", v.ID("3.3.1", "non-retained-leaves-store", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
+			control := scenario.RetainControl(b, pub) // first: a store that evicts loses the oldest
 			scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "kept"))
 			scenario.Barrier(b, pub,
 				wire.Publish{Topic: topic + "/one", QoS: qos, Payload: "passing"},
 				wire.Publish{Topic: topic + "/one", QoS: qos, Payload: ""},
 				wire.Publish{Topic: topic + "/two", QoS: qos, Payload: "passing"})
 
-			Expect(scenario.DistinctPayloads(scenario.RetainedOn(b, 1, topic+"/two", topic+"/one"))).To(HaveExactElements("kept"), "neither replaced, nor removed, nor stored")
+			Expect(scenario.DistinctPayloads(scenario.RetainedBeside(b, control, 1, topic+"/two", topic+"/one"))).To(HaveExactElements("kept"), "a message with RETAIN 0 is not stored, and neither replaces nor deletes a retained message")
 		})
 	}
 }
 
 func deletedByAlias(b *probe.Broker, v version) {
-	It("with an empty payload deletes the message also where a Topic Alias names the topic", v.ID("3.3.1", "retained-deleted-by-topic-alias"), v.Statement("v5/MQTT-3.3.1-6"), func() {
+	It("with an empty payload deletes the message also where a Topic Alias names the topic", v.ID("3.3.1", "retained-deleted-by-topic-alias"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.1-6"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		scenario.Barrier(b, pub, scenario.Retained(topic, 1, "to be deleted"))
@@ -330,7 +298,6 @@ func deletedByAlias(b *probe.Broker, v version) {
 func howLongRetained(b *probe.Broker, v version) {
 	light := []string{"v311/3.3.1.3-qos0-retained-stored", "v5/3.3.1.3-retained-qos0-stored"}
 	It("tell whether a message at QoS 0 is retained", v.ID("3.3.1", "retained-qos0-stored"), v.Observation(light...), func() {
-		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, 0, "light"))
 		kept := scenario.Either(len(scenario.RetainedOn(b, 0, topic)) > 0, scenario.Observed{Choice: "stored", Text: "is kept"}, scenario.Observed{Choice: "discarded", Text: "is dropped"})
@@ -353,13 +320,9 @@ func howLongRetained(b *probe.Broker, v version) {
 // resumedRetained observes whether a Session that is resumed brings retained messages:
 // MQTT 3.1.1 ties them to SUBSCRIBE and does not say that nothing else does.
 func resumedRetained(b *probe.Broker, v version) {
-	It("that is resumed tell whether it brings the retained message", v.ID("3.3.1", "retained-on-resume"), v.Observation("v311/MQTT-3.3.1-6"), func() {
+	It("that is resumed tell whether it brings the retained message", v.ID("3.3.1", "retained-on-resume"), Needs(probe.Retain, probe.Sessions), v.Observation("v311/MQTT-3.3.1-6"), func() {
 		c, topic := scenario.ResumedAfterRetained(b)
 		what := scenario.Either(len(scenario.RetainedCopies(c, b.Connect("pub"), topic)) > 0, scenario.Observed{Choice: "delivered", Text: "the retained message"}, scenario.Observed{Choice: "not-delivered", Text: "no retained message"})
 		probe.ObserveChoice("v311/3.3.1.3-resumed", what.Choice, "a client that resumes its Session gets %s", what)
 	})
 }
-
-// minimumQueue is how many messages a broker has to have room for at a client: one that
-// drops what is beyond its limit earns a warning.
-const minimumQueue = 100

@@ -14,12 +14,11 @@ import (
 
 // retainHandling holds the checks of section 3.3.1.3 on Retain Handling and Retain As Published.
 func retainHandling(b *probe.Broker, v version) {
-	Describe("3.3.1.3 RETAIN of a message", func() { retainAlongPaths(b, v) })
+	Describe("3.3.1.3 RETAIN of a message", Needs(probe.Retain), func() { retainAlongPaths(b, v) })
 	if !v.is5() {
 		return
 	}
-	Describe("3.8.3.1 Retain Handling", func() {
-		BeforeEach(func() { b.Lacking("retain") })
+	Describe("3.8.3.1 Retain Handling", Needs(probe.Retain), func() {
 		retainHandlingNew(b, v)
 	})
 }
@@ -27,33 +26,32 @@ func retainHandling(b *probe.Broker, v version) {
 // retainAlongPaths is about what becomes of RETAIN in a delivery that is not
 // made because of the SUBSCRIBE.
 func retainAlongPaths(b *probe.Broker, v version) {
-	BeforeEach(func() { b.Lacking("retain") })
 	It("is 1 in one that was retained, from a publisher of the other version", v.ID("3.3.1", "retain-set-cross-version"), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
-		Expect(scenario.PathRetained.DeliveryBetween(scenario.InOtherVersion(b), b, scenario.Message(b))).To(HaveField("Retain", true), "the subscription is new")
+		Expect(scenario.PathRetained.DeliveryBetween(scenario.InOtherVersion(b), b, scenario.Message(b))).To(HaveField("Retain", true), "the server sends a retained message to a new subscription with RETAIN 1")
 	})
 
 	for _, p := range scenario.Paths(b, scenario.PathRetained) {
 		for _, other := range []bool{false, true} {
 			from, ends := scenario.Publisher(b, other)
 			name := p.Name + ends
-			It("is 0 in one "+name, v.ID("3.3.1", "retain-cleared", p.ID, publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+			It("is 0 in one "+name, v.ID("3.3.1", "retain-cleared", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 				m := scenario.Message(b)
 				m.Retain = true
 
 				got := scenario.Needed(scenario.LiveDelivery(p.Deliver(scenario.Transfer{From: scenario.WithRetain(from()), To: b, Message: m}), m.Topic), m.Topic)
-				Expect(got).To(HaveField("Retain", false), "the subscription was there before")
+				Expect(got).To(HaveField("Retain", false), "the server forwards a message to an existing subscription with RETAIN 0")
 			})
 
 			if !v.is5() {
 				continue
 			}
-			It("is as it was published in one "+name+", with Retain As Published", v.ID("3.3.1", "retain-as-published", p.ID, publisherLevel(other)), v.Statement("v5/MQTT-3.3.1-13"), func() {
+			It("is as it was published in one "+name+", with Retain As Published", v.ID("3.3.1", "retain-as-published", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.1-13"), func() {
 				for _, retain := range []bool{true, false} {
 					m := scenario.Message(b)
 					m.Retain = retain
 					sub := p.Deliver(scenario.Transfer{From: scenario.WithRetain(from()), To: b, Message: m, Subscription: wire.Subscription{RetainAsPublished: true}})
 
-					Expect(sub.Delivery()).To(HaveField("Retain", retain), "the flag of the publisher is kept")
+					Expect(sub.Delivery()).To(HaveField("Retain", retain), "with Retain As Published the server forwards RETAIN unchanged")
 				}
 			})
 		}
@@ -77,12 +75,13 @@ func retainHandlingNew(b *probe.Broker, v version) {
 				for _, filter := range slices.Compact(filters) { // the wildcard matches all
 					c.SubscribeWith(scenario.SubscribeRetainHandling(filter, byte(handling)))
 				}
-				scenario.ExpectRetained(c, key, "the subscription is new", all...)
+				expect := scenario.Either(handling == 0, scenario.ExpectRetained, scenario.ExpectRetainedByOption)
+				expect(c, key, "the subscription is new", all...)
 			})
 		}
 	}
 
-	It("1 takes an overlapping filter for a new subscription", v.ID("3.3.1", "retain-handling-1-overlap"), v.Statement("v5/MQTT-3.3.1-10"), func() {
+	It("1 takes an overlapping filter for a new subscription", v.ID("3.3.1", "retain-handling-1-overlap"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.3.1-10"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic+"/one")
 		c := b.Connect("client")
@@ -97,9 +96,9 @@ func retainHandlingNew(b *probe.Broker, v version) {
 			scenario.StoreRetained(b, topic)
 			c, pub := b.Connect("client"), b.Connect("pub")
 			c.SubscribeWith(scenario.SubscribeRetainHandling(f.Matching(topic), 2))
-			scenario.ExpectNoRetained(c, pub, topic, "no retained message comes")
+			scenario.ExpectNoRetained(c, pub, topic, "Retain Handling is 2")
 			c.SubscribeWith(scenario.SubscribeRetainHandling(f.Matching(topic), 2))
-			scenario.ExpectNoRetained(c, pub, topic, "no retained message comes when it is repeated")
+			scenario.ExpectNoRetained(c, pub, topic, "Retain Handling is 2 in the repeated SUBSCRIBE too")
 		})
 	}
 
@@ -109,9 +108,9 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		c := b.Connect("client")
 		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{
 			{Filter: topic + "/a", QoS: 1}, {Filter: topic + "/b", QoS: 1, RetainHandling: 2}, {Filter: topic + "/c", QoS: 1}}})
-		got := scenario.ExpectRetained(c, "v5/MQTT-3.8.4-5", "an entry with Retain Handling 0", topic+"/a", topic+"/c")
-		Expect(got).NotTo(ContainElement(topic+"/b"), "an entry with Retain Handling 2 brings none")
-		scenario.ExpectNoRetained(c, b.Connect("pub"), topic+"/b", "an entry with Retain Handling 2 brings none")
+		got := scenario.ExpectRetainedByOption(c, "v5/MQTT-3.8.4-5", "these filters have Retain Handling 0", topic+"/a", topic+"/c")
+		Expect(got).NotTo(ContainElement(topic+"/b"), "the server sends no retained message for the filter with Retain Handling 2")
+		scenario.ExpectNoRetained(c, b.Connect("pub"), topic+"/b", "the filter has Retain Handling 2")
 	})
 
 	only := "v5/3.8.3.1-retain-handling-only-at-subscribe"
@@ -123,7 +122,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "a retained publication is forwarded like any other")
 	})
 
-	It("has no effect when a Session is resumed", v.ID("3.3.1", "no-retained-on-resume"), v.Statement(only), func() {
+	It("has no effect when a Session is resumed", v.ID("3.3.1", "no-retained-on-resume"), Needs(probe.Sessions), v.Statement(only), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		c, resume := scenario.Offline(b, topic, 1)
@@ -131,6 +130,6 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		c.Disconnect()
 		again := resume("again")
 		// That none may come is only implied.
-		probe.Warns(only).Expect(scenario.RetainedCopies(again, b.Connect("pub"), topic)).To(BeEmpty(), "no SUBSCRIBE, no retained message")
+		probe.Warns(only).Expect(scenario.RetainedCopies(again, b.Connect("pub"), topic)).To(BeEmpty(), "the server sends retained messages only because of a SUBSCRIBE")
 	})
 }

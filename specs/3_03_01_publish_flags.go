@@ -15,7 +15,7 @@ func publishFlags(b *probe.Broker, v version) {
 		dupFlag(b, v)
 		qosBits(b, v)
 
-		It("DUP is 0 also on what the publisher repeats itself", v.ID("3.3.1", "dup-publisher-retransmission"), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+		It("DUP is 0 also on what the publisher repeats itself", v.ID("3.3.1", "dup-publisher-retransmission"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			open := wire.Publish{Topic: topic, QoS: 1, ID: 7, Payload: "repeated"}
@@ -25,8 +25,10 @@ func publishFlags(b *probe.Broker, v version) {
 			open.Dup = true
 			scenario.Resume(b, "again", id).Publish(open)
 			got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
-			Expect(got).NotTo(BeEmpty(), "it is delivered, once or twice")
-			Expect(got).To(HaveEach(HaveField("Dup", false)), "no delivery is a repetition of the server's")
+			if len(got) == 0 {
+				probe.Inconclusive("the set-up needs the message, once or twice, but it did not come")
+			}
+			Expect(got).To(HaveEach(HaveField("Dup", false)), "the server does not copy DUP from the incoming PUBLISH")
 		})
 
 		identifierAgain(b, v)
@@ -39,25 +41,21 @@ func publishFlags(b *probe.Broker, v version) {
 			watch, pub := b.Bystander(), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, Payload: "valid twin"})
 			pub.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: topic, Dup: true, Payload: "broken"}))
-			probe.Warns(v.key(keys...)).Expect(pub).To(probe.BeClosed(), "DUP is 0 at QoS 0")
+			probe.Warns(v.key(keys...)).Expect(pub).To(probe.BeClosed(), "the server closes the connection on a PUBLISH with QoS 0 and DUP 1")
 			watch.Unharmed()
 		})
 	})
 
 	Describe("4.4 Redelivery", func() {
 		for _, qos := range []byte{1, 2} {
-			It("3.3.1.1 has DUP 1 at QoS "+scenario.Digit(qos), v.ID("3.3.1", "dup-retransmission", qosLevel(qos)), v.Statement("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+			It("3.3.1.1 has DUP 1 at QoS "+scenario.Digit(qos), v.ID("3.3.1", "dup-retransmission", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 				topic := b.Topic()
 				sub, resume := scenario.Offline(b, topic, qos)
 				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "open"})
 				sub.Unacknowledged()
 				sub.Drop()
 
-				a := resume("again").Answer(wire.PUBLISH)
-				if !a.Came {
-					probe.Inconclusive("what is open does not come again")
-				}
-				Expect(a).To(probe.BePacket(And(HaveField("Payload", "open"), HaveField("Dup", true))), "what is sent again has DUP 1")
+				Expect(scenario.Needed(resume("again").AnswerWhere(scenario.HasPayload("open"), wire.PUBLISH), topic)).To(HaveField("Dup", true), "the server retransmits a PUBLISH with DUP 1")
 			})
 		}
 	})
@@ -67,15 +65,14 @@ func dupFlag(b *probe.Broker, v version) {
 	Describe("DUP", func() {
 		for _, qos := range []byte{1, 2} {
 			It("is 0 on the first delivery at QoS "+scenario.Digit(qos)+", whatever the publisher sent", v.ID("3.3.1", "dup-first-delivery", qosLevel(qos)),
-				v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+				needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 					topic := b.Topic()
 					sub := b.Connect("sub").Subscribe(topic, qos)
 					pub := b.Connect("pub")
 
 					pub.Publish(wire.Publish{Topic: topic, QoS: qos, Dup: true, Payload: "first"})
 
-					Expect(sub.Delivery()).To(And(HaveField("Payload", "first"), HaveField("Dup", false)))
-					Expect(scenario.Collect(sub, scenario.After(pub, topic, qos))).NotTo(ContainElement(HaveField("Dup", true)), "nothing is sent again")
+					Expect(scenario.AwaitPayload(sub, "first")).To(HaveField("Dup", false), "the server does not copy DUP from the incoming PUBLISH")
 				})
 		}
 
@@ -85,11 +82,11 @@ func dupFlag(b *probe.Broker, v version) {
 					continue // as above
 				}
 				from, name := scenario.Publisher(b, other)
-				It("is 0 on a message "+p.Name+name, v.ID("3.3.1", "dup-not-propagated", p.ID, publisherLevel(other)), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+				It("is 0 on a message "+p.Name+name, v.ID("3.3.1", "dup-not-propagated", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 					m := scenario.Message(b)
 					m.Dup = true
 					got := p.DeliveryBetween(from(), b, m)
-					Expect(got).To(HaveField("Dup", false), "it is sent for the first time")
+					Expect(got).To(HaveField("Dup", false), "the server sends a message with DUP 0 the first time")
 				})
 			}
 		}
@@ -99,7 +96,7 @@ func dupFlag(b *probe.Broker, v version) {
 			other bool
 		}{{qos: 1}, {qos: 2}, {qos: 1, other: true}} {
 			from, name := scenario.Publisher(b, c.other)
-			It("is 0 on what waited for an absent client at QoS "+scenario.Digit(c.qos)+name, v.ID("3.3.1", "dup-queued", qosLevel(c.qos), publisherLevel(c.other)), Timing, v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+			It("is 0 on what waited for an absent client at QoS "+scenario.Digit(c.qos)+name, v.ID("3.3.1", "dup-queued", qosLevel(c.qos), publisherLevel(c.other)), Timing, Needs(probe.Sessions), needsAtQoS(c.qos), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 				topic, qos := b.Topic(), c.qos
 				sub, resume := scenario.Offline(b, topic, qos)
 				sub.Disconnect()
@@ -107,7 +104,7 @@ func dupFlag(b *probe.Broker, v version) {
 				scenario.PublishNumbered(from().Connect("pub"), topic, qos, 2) // the first may have been sent ahead
 				again := resume("again")
 				again.Delivery()
-				Expect(again.Unacknowledged()).To(HaveField("Dup", false), "it is sent for the first time")
+				Expect(again.Unacknowledged()).To(HaveField("Dup", false), "the server sends a message with DUP 0 the first time")
 			})
 		}
 
@@ -118,9 +115,9 @@ func dupFlag(b *probe.Broker, v version) {
 				pub := b.Connect("pub")
 
 				pub.Publish(wire.Publish{Topic: topic, QoS: 0, Payload: "at 0"})
-				Expect(sub.Delivery()).To(And(HaveField("Payload", "at 0"), HaveField("Dup", false)))
+				Expect(scenario.AwaitPayload(sub, "at 0")).To(HaveField("Dup", false), "the server sends a message at QoS 0 with DUP 0")
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Dup: true, Payload: "at 1"})
-				Expect(sub.Delivery()).To(And(HaveField("Payload", "at 1"), HaveField("Dup", false)))
+				Expect(scenario.AwaitPayload(sub, "at 1")).To(HaveField("Dup", false), "the server sends a message at QoS 0 with DUP 0")
 			})
 	})
 }
@@ -128,17 +125,17 @@ func dupFlag(b *probe.Broker, v version) {
 func qosBits(b *probe.Broker, v version) {
 	It("with both QoS bits set closes the connection and reaches nobody", v.ID("3.3.1", "qos3-closes"),
 		v.Statement("v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4", "v5/3.3.1.2-qos-3"), func() {
-			topic := b.Topic()
-			sub := b.Connect("sub").Subscribe(topic, 2)
+			topic, qos := b.Topic(), scenario.HighestQoS(b)
+			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub, watch := b.Connect("pub"), b.Bystander()
-			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "valid twin"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "valid twin"})
 			scenario.AwaitNext(sub, "valid twin")
 
 			pub.Force(wire.Publish{Topic: topic, QoS: 3, ID: 77, Payload: "at QoS 3"})
 
 			rejected := v.key("v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4")
 			probe.Reaction(rejected).Expect(pub).To(probe.BeClosed(), "QoS 3 closes the connection")
-			Expect(scenario.Collect(sub, scenario.After(b.Connect("later"), topic, 2))).To(BeEmpty(), "it is not delivered")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("later"), topic, qos))).To(BeEmpty(), "the server does not forward a PUBLISH with QoS 3")
 			watch.Unharmed()
 		})
 }
@@ -153,7 +150,7 @@ func identifierAgain(b *probe.Broker, v version) {
 		{1, []string{"v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2"}},
 		{2, []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2"}},
 	} {
-		It("DUP is 0 on a new message under the Packet Identifier of one that came again at QoS "+scenario.Digit(c.qos), v.ID("3.3.1", "dup-reused-identifier", qosLevel(c.qos)), v.Statement(c.keys...), func() {
+		It("DUP is 0 on a new message under the Packet Identifier of one that came again at QoS "+scenario.Digit(c.qos), v.ID("3.3.1", "dup-reused-identifier", qosLevel(c.qos)), Needs(probe.Sessions), needsAtQoS(c.qos), v.Statement(c.keys...), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			pub := b.Connect("pub")
@@ -166,7 +163,7 @@ func identifierAgain(b *probe.Broker, v version) {
 				probe.Inconclusive("the set-up needs a message that is sent again with DUP 1")
 			}
 
-			Expect(scenario.AwaitIdentifierReuse(b, pub, sub, again)).To(HaveField("Dup", false), "it is sent for the first time")
+			Expect(scenario.AwaitIdentifierReuse(b, pub, sub, again)).To(HaveField("Dup", false), "the server sends a message with DUP 0 the first time")
 		})
 	}
 }

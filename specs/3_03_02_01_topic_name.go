@@ -40,7 +40,7 @@ func publishTopic(b *probe.Broker, v version) {
 	}
 
 	keys := []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"}
-	It("reaches only clients whose filter matches it", v.ID("3.3.2", "only-matching-subscribers"), v.Statement(keys...), func() {
+	It("reaches only clients whose filter matches it", v.ID("3.3.2", "only-matching-subscribers"), Needs(probe.Wildcards), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic+"/a/+", 1)
 		other := b.Connect("other").Subscribe(topic+"/other", 1)
@@ -58,7 +58,7 @@ func publishTopic(b *probe.Broker, v version) {
 
 func namesOnTheWay(b *probe.Broker, v version) {
 	keys := []string{"v311/3.3.2.1-topic-override", "v5/3.3.2.1-topic-mapping"}
-	It("tell under which Topic Name a message is delivered", v.ID("3.3.2", "topic-name-mapping"), v.Observation(keys...), func() {
+	It("tell under which Topic Name a message is delivered", v.ID("3.3.2", "topic-name-mapping"), Needs(probe.Wildcards), v.Observation(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic + "/name", QoS: 1, Payload: "named"})

@@ -1,6 +1,7 @@
 package specs
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -25,8 +26,7 @@ func messageExpiry(b *probe.Broker, v version) {
 		expiredFor311(b, v)
 		expiryZero(b, v)
 
-		It("comes with a message until it is over", v.ID("3.3.2", "message-expiry-sent-until-expired"), Timing, v.Statement("v5/MQTT-3.3.2-6"), func() {
-			b.Lacking("retain")
+		It("comes with a message until it is over", v.ID("3.3.2", "message-expiry-sent-until-expired"), Timing, Needs(probe.Retain), v.Statement("v5/MQTT-3.3.2-6"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "soon over", Properties: wire.Properties{scenario.MessageExpiry(2)}})
 			clock, came, due := b.Connect("clock"), 0, 1
@@ -34,7 +34,7 @@ func messageExpiry(b *probe.Broker, v version) {
 				clock.Within(b.Seconds(0.3), wire.DISCONNECT)
 				for _, p := range scenario.RetainedOn(b, due, topic) {
 					came++
-					Expect(scenario.ExpiryIntervals(p)).To(HaveLen(1), "what is left of two seconds, 0 or 1 among them, comes with the message")
+					Expect(p).To(scenario.HaveExpiry(0, math.MaxUint32), "PUBLISH has a Message Expiry Interval, even if little or nothing is left of it")
 				}
 				due = 0 // it may be over from now on
 			}
@@ -48,11 +48,11 @@ func messageExpiry(b *probe.Broker, v version) {
 func expirySent(b *probe.Broker, v version) {
 	const sent = "v5/MQTT-3.3.2-6"
 	for _, p := range scenario.Paths(b, scenario.PathRetransmitted, scenario.PathWill) {
-		It("comes with a message "+p.Name, v.ID("3.3.2", "message-expiry-forwarded", p.ID), v.Statement(sent), func() {
+		It("comes with a message "+p.Name, v.ID("3.3.2", "message-expiry-forwarded", p.ID), Needs(p.Needs...), v.Statement(sent), func() {
 			start := time.Now()
 			got := p.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
 
-			Expect(scenario.ExpiryIntervals(got)).To(scenario.BeRemainderOf(b, 60, 0, time.Since(start)), "the message comes at once, and nearly all of its time is left")
+			scenario.ExpectRemainder(b, got, 0, time.Since(start))
 		})
 	}
 
@@ -61,11 +61,11 @@ func expirySent(b *probe.Broker, v version) {
 		if p.Will {
 			keys = append(keys, "v5/3.1.3.2.4-will-expiry-sent")
 		}
-		It("is less by the time in the server for a message "+p.Name, v.ID("3.3.2", "message-expiry-reduced", p.ID), Timing, v.Statement(keys...), func() {
+		It("is less by the time in the server for a message "+p.Name, v.ID("3.3.2", "message-expiry-reduced", p.ID), Timing, Needs(p.Needs...), v.Statement(keys...), func() {
 			start := time.Now()
 			got := scenario.DeliveryAfter(b, p)
 
-			Expect(scenario.ExpiryIntervals(got)).To(scenario.BeRemainderOf(b, 60, b.Seconds(scenario.ExpiredSeconds), time.Since(start)), "what is left of 60 seconds")
+			scenario.ExpectRemainder(b, got, b.Seconds(scenario.ExpiredSeconds), time.Since(start))
 		})
 	}
 
@@ -73,7 +73,7 @@ func expirySent(b *probe.Broker, v version) {
 		start := time.Now()
 		got := scenario.PathRetransmitted.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
 
-		Expect(scenario.ExpiryIntervals(got)).To(scenario.BeRemainderOf(b, 60, 0, time.Since(start)))
+		scenario.ExpectRemainder(b, got, 0, time.Since(start))
 	})
 }
 
@@ -83,7 +83,7 @@ func expiryOfWills(b *probe.Broker, v version) {
 		start := time.Now()
 		got := scenario.PathWill.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
 
-		Expect(scenario.ExpiryIntervals(got)).To(scenario.BeRemainderOf(b, 60, 0, time.Since(start)))
+		scenario.ExpectRemainder(b, got, 0, time.Since(start))
 	})
 }
 
@@ -95,14 +95,12 @@ func noExpiry(b *probe.Broker, v version) {
 		}
 		for _, other := range []bool{false, true} {
 			from, name := scenario.Publisher(b, other)
-			It("is not given to a message "+p.Name+name, v.ID("3.3.2", "message-expiry-not-added", p.ID, publisherLevel(other)), v.Statement(key), func() {
+			It("is not given to a message "+p.Name+name, v.ID("3.3.2", "message-expiry-not-added", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement(key), func() {
 				got := p.DeliveryBetween(from(), b, scenario.Message(b))
 
-				judge := probe.For(key)
-				if other { // the text speaks of publishers of MQTT 5.0
-					judge = probe.Warns(key)
-				}
-				judge.Expect(scenario.ExpiryIntervals(got)).To(BeEmpty(), "the publisher sent none")
+				// The specification forbids it only for a Will Message of MQTT 5.0.
+				judge := scenario.Either(p.Will && !other, probe.For, probe.Warns)
+				judge(key).Expect(got).NotTo(scenario.HaveExpiry(0, math.MaxUint32), "the server adds no Message Expiry Interval to a message that has none")
 			})
 		}
 	}
@@ -111,7 +109,7 @@ func noExpiry(b *probe.Broker, v version) {
 func expired(b *probe.Broker, v version) {
 	const deleted = "v5/MQTT-3.3.2-5"
 	for _, qos := range []byte{1, 2} {
-		It("that is over deletes what waits for an absent client at QoS "+scenario.Digit(qos), v.ID("3.3.2", "expired-queued", qosLevel(qos)), Timing, v.Statement(deleted), func() {
+		It("that is over deletes what waits for an absent client at QoS "+scenario.Digit(qos), v.ID("3.3.2", "expired-queued", qosLevel(qos)), Timing, Needs(probe.Sessions), needsAtQoS(qos), v.Statement(deleted), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, qos)
 			sub.Disconnect()
@@ -140,8 +138,7 @@ func expired(b *probe.Broker, v version) {
 		})
 	})
 
-	It("that is over deletes what waits in a shared subscription whose member is absent", v.ID("3.3.2", "expired-queued-shared"), Timing, v.Statement(deleted), func() {
-		b.Lacking("shared")
+	It("that is over deletes what waits in a shared subscription whose member is absent", v.ID("3.3.2", "expired-queued-shared"), Timing, Needs(probe.Sessions, probe.Shared), v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 		sub.Disconnect()
@@ -157,7 +154,7 @@ func expired(b *probe.Broker, v version) {
 		scenario.ExpectExpired(got)
 	})
 
-	It("that is over deletes a will that waits for an absent client", v.ID("3.3.2", "expired-queued-will"), Timing, v.Statement(deleted), func() {
+	It("that is over deletes a will that waits for an absent client", v.ID("3.3.2", "expired-queued-will"), Timing, Needs(probe.Sessions, probe.Wills), v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()
@@ -175,8 +172,7 @@ func expired(b *probe.Broker, v version) {
 		scenario.ExpectExpired(scenario.Collect(resume("again"), scenario.After(b.Connect("end"), topic, 1), scenario.AtLeast(1)))
 	})
 
-	It("that is over deletes a retained message", v.ID("3.3.2", "expired-retained"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
-		b.Lacking("retain")
+	It("that is over deletes a retained message", v.ID("3.3.2", "expired-retained"), Timing, Needs(probe.Retain), v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic + "/short", QoS: 1, Retain: true, Payload: "short", Properties: wire.Properties{scenario.MessageExpiry(1)}})
 		pub.Publish(wire.Publish{Topic: topic + "/long", QoS: 1, Retain: true, Payload: "long", Properties: wire.Properties{scenario.MessageExpiry(60)}})
@@ -185,8 +181,7 @@ func expired(b *probe.Broker, v version) {
 		scenario.ExpectExpired(scenario.RetainedOn(b, 1, topic+"/short", topic+"/long"))
 	})
 
-	It("that is over deletes a will that was retained", v.ID("3.3.2", "expired-retained-will"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
-		b.Lacking("retain")
+	It("that is over deletes a will that was retained", v.ID("3.3.2", "expired-retained-will"), Timing, Needs(probe.Retain, probe.Wills), v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
 		topic := b.Topic()
 		scenario.ExpectWillExpiry(scenario.RetainAsWill(b, wire.Publish{Topic: topic + "/long", Payload: "long", Properties: wire.Properties{scenario.MessageExpiry(60)}}))
 		scenario.RetainAsWill(b, wire.Publish{Topic: topic + "/short", Payload: "short", Properties: wire.Properties{scenario.MessageExpiry(1)}})
@@ -199,10 +194,17 @@ func expired(b *probe.Broker, v version) {
 	})
 }
 
-// expiredFor311 is about subscribers that know no Message Expiry Interval: the
-// publisher has set it, and the text speaks of every subscriber.
+// expiredFor311 is about subscribers that know no Message Expiry Interval. Neither
+// specification covers a message that crosses versions, so these checks only warn.
 func expiredFor311(b *probe.Broker, v version) {
 	const deleted = "v5/MQTT-3.3.2-5"
+	adviseExpired := func(key string, got []wire.Publish) {
+		GinkgoHelper()
+		if !slices.Contains(scenario.Payloads(got), "long") {
+			probe.Inconclusive("the message that has not expired did not come either")
+		}
+		probe.Warns(key).Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "the server sends no expired message to a client of MQTT 3.1.1")
+	}
 	It("that is over deletes what waits for an absent client of MQTT 3.1.1", v.ID("3.3.2", "expired-queued-v311-subscriber"), Timing, v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(scenario.InOtherVersion(b), topic, 1)
@@ -211,30 +213,24 @@ func expiredFor311(b *probe.Broker, v version) {
 		scenario.PublishShortAndLong(pub, wire.Publish{Topic: topic, QoS: 1})
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
-		got := scenario.Collect(resume("again"), scenario.After(pub, topic, 1), scenario.AtLeast(1))
-		if !slices.Contains(scenario.Payloads(got), "long") {
-			probe.Inconclusive("the message that has not expired did not come either")
-		}
-		// MQTT 3.1.1 itself knows no message that expires.
-		probe.Warns(deleted).Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "its time was over before it could be sent")
+		adviseExpired(deleted, scenario.Collect(resume("again"), scenario.After(pub, topic, 1), scenario.AtLeast(1)))
 	})
 
-	It("that is over deletes a retained message for clients of MQTT 3.1.1, too", v.ID("3.3.2", "expired-retained-v311-subscriber"), Timing, v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
+	It("that is over deletes a retained message for clients of MQTT 3.1.1, too", v.ID("3.3.2", "expired-retained-v311-subscriber"), Timing, Needs(probe.Retain), v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
 		old := scenario.WithRetain(scenario.InOtherVersion(b))
-		b.Lacking("retain")
 		topic, pub := b.Topic(), b.Connect("pub")
 		for payload, seconds := range map[string]uint32{"short": 1, "long": 60} {
 			pub.Publish(wire.Publish{Topic: topic + "/" + payload, QoS: 1, Retain: true, Payload: payload, Properties: wire.Properties{scenario.MessageExpiry(seconds)}})
 		}
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 
-		scenario.ExpectExpired(scenario.RetainedOn(old, 1, topic+"/short", topic+"/long"))
+		adviseExpired("v5/3.3.1.3-retained-message-expiry", scenario.RetainedOn(old, 1, topic+"/short", topic+"/long"))
 	})
 }
 
 func expiryZero(b *probe.Broker, v version) {
 	const zero = "v5/3.3.2.3.3-expiry-zero"
-	It("0 leaves a message no time to wait for an absent client", v.ID("3.3.2", "message-expiry-zero-not-queued"), Timing, v.Statement(zero), func() {
+	It("0 leaves a message no time to wait for an absent client", v.ID("3.3.2", "message-expiry-zero-not-queued"), Timing, Needs(probe.Sessions), v.Statement(zero), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()

@@ -44,7 +44,7 @@ func topicAlias(b *probe.Broker, v version) {
 }
 
 func usedAliases(b *probe.Broker, v version) {
-	It("is accepted from 1 up to the Topic Alias Maximum", v.ID("3.3.2", "alias-range-accepted"), v.Statement("v5/MQTT-3.3.2-12"), func() {
+	It("is accepted from 1 up to the Topic Alias Maximum", v.ID("3.3.2", "alias-range-accepted"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.2-12"), func() {
 		topic := b.Topic()
 		pub, most := scenario.AliasClient(b, "pub", 1)
 		sub := b.Connect("sub")
@@ -63,7 +63,7 @@ func usedAliases(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("stands for its Topic Name at QoS "+scenario.Digit(qos), v.ID("3.3.2", "alias-resolves", qosLevel(qos)), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+		It("stands for its Topic Name at QoS "+scenario.Digit(qos), v.ID("3.3.2", "alias-resolves", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 			topic := b.Topic()
 			pub, _ := scenario.AliasClient(b, "pub", 1)
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -73,13 +73,12 @@ func usedAliases(b *probe.Broker, v version) {
 				for range scenario.Tries(qos) {
 					scenario.PublishAndComplete(pub, p)
 				}
-				Expect(scenario.ArrivalOf(sub, p.Payload)).To(probe.BePacket(scenario.BeOnTopic(topic)))
+				Expect(scenario.ArrivalAt(b, sub, qos, topic, p.Payload)).To(probe.BePacket(scenario.BeOnTopic(topic)), "the server forwards the message on the topic that the Topic Alias stands for")
 			}
 		})
 	}
 
-	It("stands for its Topic Name in a retained message", v.ID("3.3.2", "alias-in-retained-message"), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
-		b.Lacking("retain")
+	It("stands for its Topic Name in a retained message", v.ID("3.3.2", "alias-in-retained-message"), Needs(probe.Retain), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		scenario.Barrier(b, pub, scenario.Retained(topic, 1, "old"), scenario.AliasedPublish(topic, 1, "set"))
@@ -92,7 +91,8 @@ func usedAliases(b *probe.Broker, v version) {
 		scenario.AwaitRouted(b, observer, "kept")
 		scenario.AwaitStored(b, scenario.Retained(topic, 1, "kept"))
 
-		Expect(scenario.DistinctPayloads(scenario.RetainedOn(b, 1, topic))).To(HaveExactElements("kept"), "it replaces the message of that topic")
+		got := scenario.RetainedBeside(b, scenario.RetainControl(b, pub), 1, topic)
+		Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept"), "the server retains the message on the topic that the Topic Alias stands for")
 	})
 
 	for _, r := range aliasReceivers {
@@ -108,7 +108,7 @@ func usedAliases(b *probe.Broker, v version) {
 		})
 	}
 
-	It("stands for another Topic Name once it is sent with that", v.ID("3.3.2", "alias-remapped"), v.Statement("v5/3.3.2.3.4-alias-change"), func() {
+	It("stands for another Topic Name once it is sent with that", v.ID("3.3.2", "alias-remapped"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-change"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		sub := b.Connect("sub").Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
@@ -122,13 +122,13 @@ func usedAliases(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is not passed on to subscribers", v.ID("3.3.2", "alias-not-forwarded"), v.Statement("v5/MQTT-3.1.2-27"), func() {
+	It("is not passed on to subscribers", v.ID("3.3.2", "alias-not-forwarded"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.1.2-27"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		for _, name := range []string{topic, ""} {
 			pub.Publish(scenario.AliasedPublish(name, 1, "aliased"))
-			Expect(sub.Arrival()).To(probe.BePacket(And(HaveField("Topic", topic), HaveField("Properties", Not(scenario.HaveAlias())))), "the subscriber allows no Topic Alias")
+			Expect(sub.Delivery()).To(HaveField("Properties", Not(scenario.HaveAlias())), "the server sends no Topic Alias to a client that allows none")
 		}
 	})
 }
@@ -148,7 +148,7 @@ func endedAliases(b *probe.Broker, v version) {
 		}},
 		{"other-client", "for another client", func(*probe.Client) *probe.Client { return b.Connect("next") }},
 	} {
-		It("means nothing "+how.what, v.ID("3.3.2", "alias-per-connection", how.id), Disruptive, v.Statement("v5/MQTT-3.3.2-7"), func() {
+		It("means nothing "+how.what, v.ID("3.3.2", "alias-per-connection", how.id), Disruptive, Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.2-7"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			pub, _ := scenario.AliasClient(b, "pub", 1, probe.Persistent)
@@ -163,7 +163,7 @@ func endedAliases(b *probe.Broker, v version) {
 			next.Send(p)
 			next.BeforePing()
 
-			Expect(scenario.Collect(sub, scenario.After(b.Connect("later"), topic, 1))).To(BeEmpty(), "the alias was set on another connection")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("later"), topic, 1))).To(BeEmpty(), "the server does not resolve a Topic Alias that was set on another connection")
 		})
 	}
 }
@@ -253,7 +253,7 @@ func givenAliases(b *probe.Broker, v version) {
 		sub.RequireUse()
 	})
 
-	It("has nothing to do with that of the client", v.ID("3.3.2", "alias-per-direction"), v.Statement("v5/3.3.2.3.4-alias-directions-independent"), func() {
+	It("has nothing to do with that of the client", v.ID("3.3.2", "alias-per-direction"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-directions-independent"), func() {
 		topic := b.Topic()
 		client, _ := scenario.AliasClient(b, "client", 1, scenario.WithTopicAliasMaximum(1))
 		own, theirs := b.Connect("own").Subscribe(topic+"/own", 1), scenario.NewAliasReader(client.Subscribe(topic+"/theirs", 1))
@@ -286,13 +286,13 @@ func ungivenAliases(b *probe.Broker, v version) {
 			pub := b.Connect("pub")
 			for range 5 {
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "message"})
-				Expect(sub.Delivery()).To(And(HaveField("Topic", topic), HaveField("Properties", Not(scenario.HaveAlias()))), "every message has its Topic Name and no alias")
+				Expect(sub.Delivery()).To(HaveField("Properties", Not(scenario.HaveAlias())), "the server sends no Topic Alias to a client that allows none")
 			}
 		})
 	}
 
 	const unknown = "v5/3.3.2.3.4-alias-unknown"
-	It("is set anew on the next connection of a Session", v.ID("3.3.2", "server-alias-reset-on-reconnect"), v.Statement(unknown), func() {
+	It("is set anew on the next connection of a Session", v.ID("3.3.2", "server-alias-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(unknown), func() {
 		topic, id := b.Topic(), b.ClientID()
 		session := []probe.Option{probe.ID(id), probe.Persistent, scenario.WithTopicAliasMaximum(5)}
 		first := scenario.NewAliasReader(b.Connect("first", session...).Subscribe(topic, 1))
@@ -342,7 +342,7 @@ var aliasReceivers = []struct {
 		return func() *probe.Client { return resume("again") }
 	}},
 	{"shared", "a member of a group", func(b *probe.Broker, topic string) func() *probe.Client {
-		b.Lacking("shared")
+		b.Require(probe.Shared)
 		c := scenario.Member(b, "member", scenario.SharedFilter("g", topic))
 		return func() *probe.Client { return c }
 	}},

@@ -34,12 +34,12 @@ func publishProperties(b *probe.Broker, v version) {
 	Describe("3.3.2.3 PUBLISH Properties", func() {
 		for _, qos := range []byte{0, 2} {
 			for _, u := range scenario.ForwardedProperties {
-				It(u.What+" comes unaltered at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(u.Sent.ID), qosLevel(qos)), v.Statement(u.Key), func() {
+				It(u.What+" comes unaltered at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(u.Sent.ID), qosLevel(qos)), needsAtQoS(qos), v.Statement(u.Key), func() {
 					scenario.ExpectPropertyAtQoS(b, qos, u.Sent)
 				})
 			}
 
-			It("User Properties all come at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(wire.UserProperty), qosLevel(qos)), v.Statement("v5/MQTT-3.3.2-17"), func() {
+			It("User Properties all come at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(wire.UserProperty), qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.3.2-17"), func() {
 				scenario.ExpectPropertyAtQoS(b, qos, scenario.UserProperty("name", "value"))
 			})
 		}
@@ -57,7 +57,7 @@ func publishProperties(b *probe.Broker, v version) {
 // side has its own format, and MQTT 3.1.1 has no properties.
 func otherVersion(b *probe.Broker, v version) {
 	for _, p := range scenario.Paths(b) {
-		It("from a publisher of the other version comes in this one's format "+p.Name, v.ID("3.3.2", "cross-version-message", p.ID), v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
+		It("from a publisher of the other version comes in this one's format "+p.Name, v.ID("3.3.2", "cross-version-message", p.ID), Needs(p.Needs...), v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
 			m := scenario.Message(b, slices.Concat(scenario.UnsortedUserProperties, wire.Properties{scenario.ForwardedProperties[1].Sent})...)
 			m.Payload = scenario.BinaryPayload
 			sub := p.Deliver(scenario.Transfer{From: scenario.InOtherVersion(b), To: b, Message: m})
@@ -74,10 +74,10 @@ func otherVersion(b *probe.Broker, v version) {
 func unalteredProperties(b *probe.Broker, v version) {
 	for _, u := range scenario.ForwardedProperties {
 		for _, p := range scenario.SinglePaths {
-			It(u.What+" comes unaltered with a message "+p.Name, v.ID("3.3.2", "property-forwarded", propertyLevel(u.Sent.ID), p.ID), v.Statement(u.Key), func() {
+			It(u.What+" comes unaltered with a message "+p.Name, v.ID("3.3.2", "property-forwarded", propertyLevel(u.Sent.ID), p.ID), Needs(p.Needs...), v.Statement(u.Key), func() {
 				got := p.Delivery(b, scenario.Message(b, u.Sent))
 
-				Expect(scenario.PropertyValues(got.Properties, u.Sent.ID)).To(Equal(scenario.PropertyValues(wire.Properties{u.Sent}, u.Sent.ID)))
+				scenario.ExpectProperty(got, u.Sent)
 			})
 		}
 	}
@@ -87,18 +87,18 @@ func unalteredProperties(b *probe.Broker, v version) {
 			empty := wire.Property{ID: u.Sent.ID}
 			got := scenario.PathLive.Delivery(b, scenario.Message(b, empty))
 
-			Expect(scenario.PropertyValues(got.Properties, empty.ID)).To(Equal([]string{""}), "an empty value is not the same as none")
+			scenario.ExpectProperty(got, empty) // an empty value is not the same as none
 		})
 	}
 }
 
 func payloadFormat(b *probe.Broker, v version) {
 	for _, p := range scenario.SinglePaths {
-		It("Payload Format Indicator is not set on the way for a message "+p.Name, v.ID("3.3.2", "payload-format-not-added", p.ID), v.Statement("v5/MQTT-3.3.2-4"), func() {
+		It("Payload Format Indicator is not set on the way for a message "+p.Name, v.ID("3.3.2", "payload-format-not-added", p.ID), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.2-4"), func() {
 			for _, sent := range []wire.Properties{nil, {{ID: wire.PayloadFormatIndicator, Int: 0}}} {
 				got := p.Delivery(b, scenario.Message(b, sent...))
 
-				Expect(got.Properties.Number(wire.PayloadFormatIndicator, 0)).To(BeZero(), "0 means the same as no value, 1 does not")
+				Expect(got.Properties.Number(wire.PayloadFormatIndicator, 0)).To(BeZero(), "the server forwards a Payload Format Indicator that is 0 or absent as 0 or absent")
 			}
 		})
 	}
@@ -106,10 +106,10 @@ func payloadFormat(b *probe.Broker, v version) {
 
 func userProperties(b *probe.Broker, v version) {
 	for _, p := range scenario.SinglePaths {
-		It("User Properties all come with a message "+p.Name, v.ID("3.3.2", "property-forwarded", propertyLevel(wire.UserProperty), p.ID), v.Statement("v5/MQTT-3.3.2-17", "v5/3.3.2.3.7-user-property-repeats"), func() {
+		It("User Properties all come with a message "+p.Name, v.ID("3.3.2", "property-forwarded", propertyLevel(wire.UserProperty), p.ID), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.2-17", "v5/3.3.2.3.7-user-property-repeats"), func() {
 			got := p.Delivery(b, scenario.Message(b, unusualUserProperties...))
 
-			Expect(scenario.UserProperties(got.Properties, unusualUserProperties)).To(ConsistOf(scenario.PropertyValues(unusualUserProperties, wire.UserProperty)), "every pair as often as it was sent")
+			Expect(got).To(scenario.HaveUserProperties(unusualUserProperties, false), "the server forwards each User Property as often as it was sent")
 		})
 
 		all, order, repeats := "v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-18", "v5/3.3.2.3.7-user-property-repeats"
@@ -117,12 +117,12 @@ func userProperties(b *probe.Broker, v version) {
 			all, order = "v5/3.1.3.2-will-properties-forwarded", "v5/MQTT-3.1.3-10"
 			repeats = "v5/3.1.3.2.8-will-user-property-repeats"
 		}
-		It("User Properties keep their order in a message "+p.Name, v.ID("3.3.2", "user-property-order", p.ID), v.Statement(order, all, repeats), func() {
-			got := scenario.UserProperties(p.Delivery(b, scenario.Message(b, scenario.UnsortedUserProperties...)).Properties, scenario.UnsortedUserProperties)
+		It("User Properties keep their order in a message "+p.Name, v.ID("3.3.2", "user-property-order", p.ID), Needs(p.Needs...), v.Statement(order, all, repeats), func() {
+			sent := scenario.UnsortedUserProperties
+			got := p.Delivery(b, scenario.Message(b, sent...))
 
-			sent := scenario.PropertyValues(scenario.UnsortedUserProperties, wire.UserProperty)
-			probe.For(all).Expect(got).To(ConsistOf(sent), "every pair comes")
-			Expect(got).To(Equal(sent), "the pairs come in the order in which they were sent")
+			probe.For(all).Expect(got).To(scenario.HaveUserProperties(sent, false), "the server forwards each User Property")
+			Expect(got).To(scenario.HaveUserProperties(sent, true), "the server forwards the User Properties in the order in which they were sent")
 		})
 	}
 }
@@ -139,11 +139,14 @@ func wholeMessages(b *probe.Broker, v version) {
 		{scenario.PathRetainedWill, "v5/3.3.1.3-retained-properties-kept", &scenario.PathWill},
 		{scenario.PathQueuedWill, "v5/3.1.3.2-will-properties-forwarded", &scenario.PathQueued},
 	} {
-		It("properties all come together with a message "+w.path.Name, v.ID("3.3.2", "all-properties-forwarded", w.path.ID), v.Statement(w.key), func() {
-			if w.twin != nil && len(scenario.PropertiesLostOn(b, *w.twin)) > 0 {
-				probe.Inconclusive("a message %s loses properties as well", w.twin.Name)
+		It("properties all come together with a message "+w.path.Name, v.ID("3.3.2", "all-properties-forwarded", w.path.ID), Needs(w.path.Needs...), v.Statement(w.key), func() {
+			if w.twin != nil {
+				if _, lost := scenario.PropertiesLostOn(b, *w.twin); len(lost) > 0 {
+					probe.Inconclusive("a message %s loses properties as well", w.twin.Name)
+				}
 			}
-			Expect(scenario.PropertiesLostOn(b, w.path)).To(BeEmpty(), "each property is there")
+			got, lost := scenario.PropertiesLostOn(b, w.path)
+			Expect(got).To(probe.Matcher("every property", func(wire.Publish) bool { return len(lost) == 0 }), "the server forwards every property, also %s", strings.Join(lost, ", "))
 		})
 	}
 }
@@ -201,7 +204,7 @@ func wrongFormat(b *probe.Broker, v version) {
 	const check, checkWill = "v5/3.3.2.3.2-payload-format-check", "v5/3.1.3.2.3-will-payload-format-check"
 	format := wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}
 	for _, qos := range []byte{0, 1, 2} {
-		It("Payload Format Indicator that is wrong may be found at QoS "+scenario.Digit(qos), v.ID("3.3.2", "payload-format-validation", qosLevel(qos)), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99", "v5/3.14.2.1-disconnect-code-99"), func() {
+		It("Payload Format Indicator that is wrong may be found at QoS "+scenario.Digit(qos), v.ID("3.3.2", "payload-format-validation", qosLevel(qos)), needsAtQoS(qos), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99", "v5/3.14.2.1-disconnect-code-99"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub := b.Connect("pub")

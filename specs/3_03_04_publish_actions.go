@@ -26,14 +26,14 @@ func publishActions(b *probe.Broker, v version) {
 			if a.Closed && c.qos == 2 && !v.is5() { // as for what is not allowed [v311/MQTT-3.3.5-2]
 				probe.Unsupported("the broker ends the connection of a client that publishes at QoS 2")
 			}
-			Expect(a).To(And(probe.BeA(c.kind), probe.BePacket(HaveField("ID", uint16(7)))))
+			Expect(a).To(And(probe.BeA(c.kind), probe.BePacket(HaveField("ID", uint16(7)))), "the server answers a PUBLISH at QoS %d with %s", c.qos, c.kind)
 			if scenario.Refuses(a) {
 				probe.Inconclusive("the broker refused the message: %s", a.GomegaString())
 			}
 			if c.qos == 2 {
 				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
 			}
-			Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "acknowledged")), "what was acknowledged has taken effect")
+			Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "acknowledged")), "the server forwards a message that it has acknowledged")
 		})
 	}
 
@@ -44,7 +44,7 @@ func publishActions(b *probe.Broker, v version) {
 
 		pub.Send(wire.Publish{Topic: topic, Payload: "unanswered"})
 
-		Expect(pub.BeforePing()).To(BeEmpty(), "PINGRESP is the next packet")
+		Expect(pub.BeforePing()).To(BeEmpty(), "the server does not answer a PUBLISH at QoS 0")
 		scenario.AwaitPayload(sub, "unanswered") // what is lost on the way needs no answer
 	})
 
@@ -73,14 +73,14 @@ func overlapping(b *probe.Broker, v version) {
 		if c.will {
 			route, name = scenario.PathWill, ", a message "+scenario.PathWill.Name
 		}
-		It("3.3.5 delivers at the highest QoS of overlapping subscriptions, "+scenario.Digit(c.asked)+name, v.ID(v.section("3.3.5", "3.3.4"), "overlap-highest-qos", qosLevel(c.asked), route.ID, publisherLevel(c.other)), Patient, v.Statement("v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"), func() {
+		It("3.3.5 delivers at the highest QoS of overlapping subscriptions, "+scenario.Digit(c.asked)+name, v.ID(v.section("3.3.5", "3.3.4"), "overlap-highest-qos", qosLevel(c.asked), route.ID, publisherLevel(c.other)), Patient, Needs(probe.Wildcards), needsAtQoS(c.asked), Needs(route.Needs...), v.Statement("v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"), func() {
 			topic, id := b.Topic(), b.ClientID()
 			sub := b.Connect("sub", append(options, probe.ID(id))...).Subscribe(topic+"/b", 0).Subscribe(topic+"/#", c.asked).Subscribe(topic+"/+", 1)
 			highest := max(sub.Granted(topic+"/#"), sub.Granted(topic+"/+"))
 			if c.away {
 				sub.Disconnect()
 			}
-			pub := scenario.PublishOrWill(from(), wire.Publish{Topic: topic + "/b", QoS: 2, Payload: "overlap"}, c.will)
+			pub := scenario.PublishOrWill(from(), wire.Publish{Topic: topic + "/b", QoS: max(c.asked, scenario.HighestQoS(b)), Payload: "overlap"}, c.will)
 			if c.away {
 				sub = scenario.Resume(b, "again", id)
 			}
@@ -106,8 +106,10 @@ func deniedPublish(b *probe.Broker, v version) {
 			a := scenario.PublishDenied(b, pub, qos)
 
 			kind := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]
-			Expect(a.Came && a.Type == kind || a.Closed).To(BeTrue(), "%s or a closed connection, not %s", kind, a.GomegaString())
-			Expect(scenario.Collect(sub, scenario.Aside(aside))).NotTo(ContainElement(HaveField("Payload", "denied")), "nobody gets it")
+			if !a.Closed {
+				Expect(a).To(probe.BeA(kind), "the server answers with %s or closes the connection", kind)
+			}
+			Expect(scenario.Collect(sub, scenario.Aside(aside))).NotTo(ContainElement(HaveField("Payload", "denied")), "the server does not forward a PUBLISH that is not authorized")
 		})
 	}
 }
@@ -121,14 +123,14 @@ func deniedByCode(b *probe.Broker) {
 
 			scenario.PublishDenied(b, pub, byte(qos))
 
-			probe.Warns(key).Expect(scenario.Collect(sub, scenario.Aside(aside))).NotTo(ContainElement(HaveField("Payload", "denied")), "nobody gets it")
+			probe.Warns(key).Expect(scenario.Collect(sub, scenario.Aside(aside))).NotTo(ContainElement(HaveField("Payload", "denied")), "the server does not forward a PUBLISH that is not authorized")
 		})
 	}
 }
 
 func emptyPayloads(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
-		It("without a payload is delivered at QoS "+scenario.Digit(qos), v.ID("3.3.3", "empty-payload", qosLevel(qos)), v.Statement("v311/3.3.3-empty-payload"), func() {
+		It("without a payload is delivered at QoS "+scenario.Digit(qos), v.ID("3.3.3", "empty-payload", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/3.3.3-empty-payload"), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, qos), b.Connect("pub")
 
@@ -142,7 +144,7 @@ func emptyPayloads(b *probe.Broker, v version) {
 }
 
 func howManyCopies(b *probe.Broker, v version) {
-	It("tell how many copies overlapping subscriptions bring", v.ID("3.3.5", "overlap-copies"), v.Observation("v311/3.3.5-extra-copies"), func() {
+	It("tell how many copies overlapping subscriptions bring", v.ID("3.3.5", "overlap-copies"), Needs(probe.Wildcards), v.Observation("v311/3.3.5-extra-copies"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic+"/#", 1).Subscribe(topic+"/+", 1).Subscribe(topic+"/a", 1)
 		pub := b.Connect("pub")

@@ -17,8 +17,7 @@ func subscriptionIdentifiers(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("3.3.4 Subscription Identifier", func() {
-		BeforeEach(func() { b.Lacking("subscription-ids") })
+	Describe("3.3.4 Subscription Identifier", Needs(probe.SubscriptionIDs), func() {
 		identifierOfOne(b, v)
 		identifiersOfOverlap(b, v)
 		clientSubscriptionIDCloses(b, v)
@@ -27,8 +26,7 @@ func subscriptionIdentifiers(b *probe.Broker, v version) {
 
 func identifierOfOne(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
-		It("comes with each message at QoS "+scenario.Digit(qos), v.ID("3.3.4", "subscription-id-at-qos", qosLevel(qos)), v.Statement("v5/MQTT-3.3.4-3"), func() {
-			b.Lacking("qos" + scenario.Digit(qos))
+		It("comes with each message at QoS "+scenario.Digit(qos), v.ID("3.3.4", "subscription-id-at-qos", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.3.4-3"), func() {
 			topic := b.Topic()
 			c, pub := b.Connect("client"), b.Connect("pub")
 			c.SubscribeWith(scenario.SubscribeWithID(5, topic))
@@ -46,7 +44,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 				continue // these have checks of their own
 			}
 			from, name := scenario.Publisher(b, other)
-			It("comes with a message "+p.Name+name, v.ID("3.3.4", "subscription-id-delivered", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.3.4-3"), func() {
+			It("comes with a message "+p.Name+name, v.ID("3.3.4", "subscription-id-delivered", p.ID, publisherLevel(other)), patience(p), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.4-3"), func() {
 				m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "message"}
 				sub := p.DeliverObserved(scenario.Transfer{From: from(), To: b, Message: m, Identifier: 5})
 				scenario.ExpectSubscriptionIDs(scenario.Needed(sub.AnswerWhere(scenario.OnTopic(m.Topic), wire.PUBLISH), m.Topic), "the identifier of the SUBSCRIBE comes with the message", 5)
@@ -65,7 +63,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of another subscription, or of another client, does not come", v.ID("3.3.4", "no-foreign-subscription-id"), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
+	It("of another subscription, or of another client, does not come", v.ID("3.3.4", "no-foreign-subscription-id"), Needs(probe.Wildcards), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
 		topic := b.Topic()
 		one, two, pub := b.Connect("one"), b.Connect("two"), b.Connect("pub")
 		one.SubscribeWith(scenario.SubscribeWithID(1, topic+"/a"))
@@ -74,25 +72,25 @@ func identifierOfOne(b *probe.Broker, v version) {
 		two.SubscribeWith(scenario.SubscribeWithID(3, topic+"/#"))
 		for t, want := range map[string][]uint32{"/a": {1}, "/b": {2}, "/none": {}} {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
-			scenario.ExpectSubscriptionIDs(one.Delivery(), "only what caused the message to flow", want...)
+			scenario.ExpectNoOtherSubscriptionID(scenario.AwaitPayload(one, t), want...)
 		}
 	})
 }
 
 func identifiersOfOverlap(b *probe.Broker, v version) {
-	It("of each overlapping subscription is seen", v.ID("3.3.4", "overlap-all-subscription-ids"), v.Statement("v5/MQTT-3.3.4-3"), func() {
+	It("of each overlapping subscription is seen", v.ID("3.3.4", "overlap-all-subscription-ids"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.3.4-3"), func() {
 		Expect(scenario.AllSubscriptionIDs(scenario.OverlapCopies(b, 1, 2, 3))).To(ContainElements(uint32(1), uint32(2), uint32(3)), "the identifiers of all matching subscriptions")
 	})
 
-	It("of all overlapping subscriptions comes in a single copy", v.ID("3.3.4", "overlap-ids-in-single-copy"), v.Statement("v5/MQTT-3.3.4-4"), func() {
+	It("of all overlapping subscriptions comes in a single copy", v.ID("3.3.4", "overlap-ids-in-single-copy"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.3.4-4"), func() {
 		copies := scenario.OverlapCopies(b, 1, 2, 3)
 		if len(copies) > 1 {
 			probe.Unsupported("the broker sends a copy for each overlapping subscription")
 		}
-		Expect(scenario.SubscriptionIDs(copies[0])).To(HaveExactElements(uint32(1), uint32(2), uint32(3)), "one copy has them all")
+		scenario.ExpectSubscriptionIDs(copies[0], "a single copy has those of all matching subscriptions", 1, 2, 3)
 	})
 
-	It("is that of the matching subscription in each of several copies", v.ID("3.3.4", "overlap-id-per-copy"), v.Statement("v5/MQTT-3.3.4-5"), func() {
+	It("is that of the matching subscription in each of several copies", v.ID("3.3.4", "overlap-id-per-copy"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.3.4-5"), func() {
 		copies := scenario.OverlapCopies(b.Either("overlap-each"), 1, 2)
 		if len(copies) == 1 {
 			probe.Unsupported("the broker sends one copy for all overlapping subscriptions")
@@ -105,14 +103,16 @@ func identifiersOfOverlap(b *probe.Broker, v version) {
 		Expect(two).To(ContainElement(uint32(2)), "the other has that of the second")
 	})
 
-	It("is not made up for an overlapping subscription without one", v.ID("3.3.4", "overlap-without-subscription-id"), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
-		Expect(scenario.AllSubscriptionIDs(scenario.OverlapCopies(b, 0, 7))).NotTo(ContainElement(Not(Equal(uint32(7)))), "no identifier but that of the one subscription that has one")
+	It("is not made up for an overlapping subscription without one", v.ID("3.3.4", "overlap-without-subscription-id"), Needs(probe.Wildcards), v.Statement("v5/3.3.4-subscription-id-foreign"), func() {
+		for _, p := range scenario.OverlapCopies(b, 0, 7) {
+			scenario.ExpectNoOtherSubscriptionID(p, 7)
+		}
 	})
 
-	It("that is the same twice comes twice", v.ID("3.3.4", "overlap-equal-subscription-ids"), v.Statement("v5/3.3.4-subscription-id-same-value"), func() {
+	It("that is the same twice comes twice", v.ID("3.3.4", "overlap-equal-subscription-ids"), Needs(probe.Wildcards), v.Statement("v5/3.3.4-subscription-id-same-value"), func() {
 		copies := scenario.OverlapCopies(b, 7, 7)
 		if len(copies) == 1 {
-			Expect(scenario.SubscriptionIDs(copies[0])).To(HaveExactElements(uint32(7), uint32(7)), "once for each subscription")
+			scenario.ExpectSubscriptionIDs(copies[0], "one for each matching subscription", 7, 7)
 		}
 		for _, p := range copies {
 			Expect(scenario.SubscriptionIDs(p)).To(And(Not(BeEmpty()), HaveEach(uint32(7))), "each copy has that of a subscription")
@@ -120,7 +120,7 @@ func identifiersOfOverlap(b *probe.Broker, v version) {
 	})
 
 	extra := "v5/3.3.4-extra-copies"
-	It("tells how many copies overlapping subscriptions bring", v.ID("3.3.4", "overlap-copies"), v.Observation(extra), func() {
+	It("tells how many copies overlapping subscriptions bring", v.ID("3.3.4", "overlap-copies"), Needs(probe.Wildcards), v.Observation(extra), func() {
 		copies := scenario.OverlapCopies(b, 1, 2, 3)
 		switch {
 		case len(copies) == 1:
@@ -148,7 +148,7 @@ func clientSubscriptionIDCloses(b *probe.Broker, v version) {
 		c.SubscribeWith(scenario.SubscribeWithID(1, topic+"/valid"))
 		pub.SendBytes(fromClient(topic))
 		for _, p := range scenario.Collect(c, scenario.After(b.Connect("later"), topic+"/valid", 1)) {
-			Expect(scenario.SubscriptionIDs(p)).To(HaveExactElements(uint32(1)), "the identifier is that of the subscription")
+			scenario.ExpectNoOtherSubscriptionID(p, 1)
 		}
 	})
 }

@@ -2,6 +2,8 @@ package specs
 
 import (
 	"cmp"
+	"fmt"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -18,21 +20,21 @@ func acknowledgements(b *probe.Broker, v version) {
 		nobody := "v5/3.4.2.1-puback-pubrec-code-10"
 		It("3.4.2.1 PUBACK and PUBREC may tell that there is no subscriber", v.ID("3.4.2", "no-matching-subscribers-code"), v.Observation(nobody), func() {
 			pub := b.Connect("pub")
-			pub.Send(wire.Publish{Topic: b.Topic(), QoS: 1, ID: 1, Payload: "unheard"})
-			at1, ok1 := pub.Answer(wire.PUBACK).Packet.(wire.Ack)
-			pub.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 2, Payload: "unheard"})
-			at2, ok2 := pub.Answer(wire.PUBREC).Packet.(wire.Ack)
-			if !ok1 || !ok2 {
-				probe.Inconclusive("a publication that nobody subscribes to is not acknowledged")
+			var choices, words []string
+			for i, kind := range []wire.Type{wire.PUBACK, wire.PUBREC}[:max(1, pub.MaximumQoS())] {
+				qos := byte(i + 1)
+				pub.Send(wire.Publish{Topic: b.Topic(), QoS: qos, ID: uint16(qos), Payload: "unheard"})
+				code := pub.Awaits(kind).Ack().Code
+				choices, words = append(choices, scenario.CodesChoice(kind, code)), append(words, fmt.Sprintf("%s 0x%02x at QoS %d", kind, code, qos))
 			}
-			probe.ObserveChoice(nobody, scenario.CodesChoice(wire.PUBACK, at1.Code)+"-"+scenario.CodesChoice(wire.PUBREC, at2.Code), "a publication that nobody subscribes to: PUBACK 0x%02x at QoS 1, PUBREC 0x%02x at QoS 2", at1.Code, at2.Code)
+			probe.ObserveChoice(nobody, strings.Join(choices, "-"), "a publication that nobody subscribes to: %s", strings.Join(words, ", "))
 		})
 
 		for _, a := range scenario.ProblemCases {
 			Describe(a.Section+" "+a.Name(), func() { reasonsLeftOut(b, v, a) })
 		}
 
-		Describe("3.6.2.1 PUBREL Reason Code", func() { pubrelCode(b, v) })
+		Describe("3.6.2.1 PUBREL Reason Code", Needs(probe.QoS2), func() { pubrelCode(b, v) })
 		one := wire.AppendString([]byte{byte(wire.ReasonString)}, "why")
 		for _, c := range []struct {
 			section, name, key string
@@ -61,7 +63,7 @@ func acknowledgements(b *probe.Broker, v version) {
 			})
 		})
 
-		Describe("3.5 PUBREC", func() {
+		Describe("3.5 PUBREC", Needs(probe.QoS2), func() {
 			const short, answered = "v5/3.5.2.1-pubrec-short-form", "v5/MQTT-4.3.3-4"
 			It("may come in each of its forms", v.ID("3.5.2", "pubrec-forms"), v.Statement(short, scenario.AckRepeats, answered), func() {
 				topic := b.Topic()
@@ -81,7 +83,7 @@ func acknowledgements(b *probe.Broker, v version) {
 			})
 		})
 
-		Describe("3.6 PUBREL", func() {
+		Describe("3.6 PUBREL", Needs(probe.QoS2), func() {
 			const short = "v5/3.6.2.1-pubrel-short-form"
 			It("may come in each of its forms", v.ID("3.6.2", "pubrel-forms"), v.Statement(short, scenario.AckRepeats), func() {
 				topic := b.Topic()
@@ -98,7 +100,7 @@ func acknowledgements(b *probe.Broker, v version) {
 			})
 		})
 
-		Describe("3.7 PUBCOMP", func() {
+		Describe("3.7 PUBCOMP", Needs(probe.QoS2), func() {
 			const short = "v5/3.7.2.1-pubcomp-short-form"
 			It("may come in each of its forms", v.ID("3.7.2", "pubcomp-forms"), v.Statement(short, scenario.AckRepeats), func() {
 				scenario.ExpectEachAckFormAccepted(b, short, 2, wire.PUBCOMP)
@@ -111,7 +113,7 @@ func acknowledgements(b *probe.Broker, v version) {
 			return
 		}
 		const published = "v5/3.4.2.1-puback-pubrec-code-91"
-		It("tells how a PUBLISH at QoS 1 is taken under the Packet Identifier of one at QoS 2", v.ID("3.4.2", "identifier-in-use-code"), v.Observation(published), func() {
+		It("tells how a PUBLISH at QoS 1 is taken under the Packet Identifier of one at QoS 2", v.ID("3.4.2", "identifier-in-use-code"), Needs(probe.QoS2), v.Observation(published), func() {
 			c := b.Connect("client")
 			if c.Limit(wire.ReceiveMaximum, 2) < 2 {
 				probe.Unsupported("CONNACK says Receive Maximum = 1")
@@ -177,7 +179,7 @@ func pubrelCode(b *probe.Broker, v version) {
 		if !rel.Came {
 			probe.Inconclusive("no PUBREL: %s", rel.GomegaString())
 		}
-		Expect(rel).To(legal)
+		Expect(rel).To(legal, "PUBREL has a Reason Code that is defined for it")
 		sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
 	})
 
@@ -190,6 +192,6 @@ func pubrelCode(b *probe.Broker, v version) {
 		if !rel.Came {
 			probe.Unsupported("the broker sends no PUBREL for an identifier that is not known: %s", rel.GomegaString())
 		}
-		Expect(rel).To(legal)
+		Expect(rel).To(legal, "PUBREL has a Reason Code that is defined for it")
 	})
 }

@@ -30,7 +30,7 @@ func subscriptionOptions(b *probe.Broker, v version) {
 			for _, u := range scenario.ForwardedProperties {
 				c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own", Properties: wire.Properties{u.Sent}})
 			}
-			Expect(scenario.Collect(c, scenario.After(other, topic, 1))).To(BeEmpty(), "only what others publish comes")
+			Expect(scenario.Collect(c, scenario.After(other, topic, 1))).To(BeEmpty(), "with No Local the server does not forward a message to the client that published it")
 		})
 	})
 
@@ -41,8 +41,7 @@ func subscriptionOptions(b *probe.Broker, v version) {
 	})
 
 	key := "v5/MQTT-3.3.1-13"
-	It("3.8.3.1 Retain As Published may hold for one of the filters that match", v.ID("3.8.3", "retain-as-published-overlap"), v.Observation(key), func() {
-		b.Lacking("retain", "wildcard")
+	It("3.8.3.1 Retain As Published may hold for one of the filters that match", v.ID("3.8.3", "retain-as-published-overlap"), Needs(probe.Retain, probe.Wildcards), v.Observation(key), func() {
 		later, earlier := scenario.OverlapRetainFlags(b, 1), scenario.OverlapRetainFlags(b, 0)
 		if len(later) == 0 || len(earlier) == 0 {
 			probe.Inconclusive("no copy of the message came")
@@ -52,13 +51,13 @@ func subscriptionOptions(b *probe.Broker, v version) {
 }
 
 func keptQoS(b *probe.Broker, v version) {
-	It("are kept when the Session is resumed: the QoS", v.ID("3.8.3", "granted-qos-resumed"), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
-		topic := b.Topic()
-		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1})
+	It("are kept when the Session is resumed: the QoS", v.ID("3.8.3", "granted-qos-resumed"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+		topic, published := b.Topic(), max(1, scenario.HighestQoS(b))
+		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: published - 1})
 		for _, name := range []string{"second", "third"} {
 			c := resume(name)
-			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: name})
-			Expect(scenario.AwaitPayload(c, name)).To(HaveField("QoS", byte(1)), "the QoS is the granted one on the %s connection", name)
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: published, Payload: name})
+			Expect(scenario.AwaitPayload(c, name)).To(HaveField("QoS", published-1), "the server sends at the granted QoS on the %s connection", name)
 			c.Drop()
 		}
 	})
@@ -66,8 +65,7 @@ func keptQoS(b *probe.Broker, v version) {
 
 func noLocal(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
-		It("1 keeps the client's own messages away at QoS "+scenario.Digit(qos), v.ID("3.8.3", "no-local", qosLevel(qos)), v.Statement("v5/MQTT-3.8.3-3"), func() {
-			b.Lacking("qos" + scenario.Digit(qos))
+		It("1 keeps the client's own messages away at QoS "+scenario.Digit(qos), v.ID("3.8.3", "no-local", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.8.3-3"), func() {
 			topic := b.Topic()
 			c, other := b.Connect("client").Subscribe(topic+"/plain", 1), b.Connect("other")
 			c.SubscribeWith(scenario.SubscribeNoLocal(topic + "/deaf"))
@@ -77,30 +75,30 @@ func noLocal(b *probe.Broker, v version) {
 			c.Publish(wire.Publish{Topic: topic + "/deaf", QoS: qos, Payload: "own"})
 			c.Ping()
 
-			Expect(scenario.Collect(c, scenario.After(other, topic+"/deaf", qos))).To(BeEmpty(), "only what others publish comes")
+			Expect(scenario.Collect(c, scenario.After(other, topic+"/deaf", qos))).To(BeEmpty(), "with No Local the server does not forward a message to the client that published it")
 		})
 	}
 
-	It("1 comes when the subscription is replaced by one with it", v.ID("3.8.3", "no-local-set-by-resubscribe"), v.Statement("v5/MQTT-3.8.4-3"), func() {
+	It("1 comes when the subscription is replaced by one with it", v.ID("3.8.3", "no-local-set-by-resubscribe"), Needs(probe.NoLocal), v.Statement("v5/MQTT-3.8.4-3"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client").Subscribe(topic, 1), b.Connect("other")
 		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own, without No Local"})
 		scenario.AwaitNext(c, "own, without No Local")
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
 		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
-		Expect(scenario.Collect(c, scenario.After(other, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the new options hold")
+		Expect(scenario.Collect(c, scenario.After(other, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the server applies the options of the new subscription")
 	})
 
-	It("1 goes when the subscription is replaced by one without it", v.ID("3.8.3", "no-local-cleared-by-resubscribe"), Patient, v.Statement("v5/MQTT-3.8.4-3"), func() {
+	It("1 goes when the subscription is replaced by one without it", v.ID("3.8.3", "no-local-cleared-by-resubscribe"), Patient, Needs(probe.NoLocal), v.Statement("v5/MQTT-3.8.4-3"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
 		c.Subscribe(topic, 1)
 		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
-		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "own")), "the new options hold")
+		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "own")), "the server applies the options of the new subscription")
 	})
 
-	It("1 leaves the other subscribers alone", v.ID("3.8.3", "no-local-other-subscribers"), v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("1 leaves the other subscribers alone", v.ID("3.8.3", "no-local-other-subscribers"), Needs(probe.NoLocal), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other").Subscribe(topic, 1)
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
@@ -108,7 +106,7 @@ func noLocal(b *probe.Broker, v version) {
 		Expect(other.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "for others")), "another client gets the message")
 	})
 
-	It("1 holds for the Client Identifier, not for the connection", v.ID("3.8.3", "no-local-by-client-id"), v.Statement("v5/3.8.3.1-no-local-client-id-not-connection"), func() {
+	It("1 holds for the Client Identifier, not for the connection", v.ID("3.8.3", "no-local-by-client-id"), Needs(probe.Sessions, probe.NoLocal), v.Statement("v5/3.8.3.1-no-local-client-id-not-connection"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
 		c, other := b.Connect("client", probe.ID(id), probe.Persistent, one), b.Connect("other")
@@ -130,8 +128,7 @@ func noLocal(b *probe.Broker, v version) {
 // noLocalBeside is about a client with a second subscription that matches: the message
 // may come for that one.
 func noLocalBeside(b *probe.Broker, v version) {
-	It("1 holds where another subscription of the client brings the message", v.ID("3.8.3", "no-local-overlap-subscription-id"), v.Statement("v5/MQTT-3.8.3-3"), func() {
-		b.Lacking("subscription-ids", "wildcard")
+	It("1 holds where another subscription of the client brings the message", v.ID("3.8.3", "no-local-overlap-subscription-id"), Needs(probe.Wildcards, probe.SubscriptionIDs), v.Statement("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other")
 		c.SubscribeWith(scenario.SubscribeWithID(8, topic+"/#"))
@@ -155,8 +152,7 @@ func noLocalBeside(b *probe.Broker, v version) {
 
 // noLocalChoices observes what the text leaves open of No Local.
 func noLocalChoices(b *probe.Broker, v version) {
-	It("1 may keep the client's own retained messages away", v.ID("3.8.3", "no-local-retained"), Patient, v.Observation("v5/MQTT-3.8.3-3"), func() {
-		b.Lacking("retain")
+	It("1 may keep the client's own retained messages away", v.ID("3.8.3", "no-local-retained"), Patient, Needs(probe.Retain), v.Observation("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other")
 		scenario.Barrier(b, c, scenario.Retained(topic, 1, "own"))
@@ -167,7 +163,7 @@ func noLocalChoices(b *probe.Broker, v version) {
 		probe.ObserveChoice("v5/3.8.3.1-no-local-retained", sent.Choice, "the client's own retained message %s by a SUBSCRIBE with No Local", sent)
 	})
 
-	It("1 may hold for overlapping subscriptions too", v.ID("3.8.3", "no-local-overlap-copies"), v.Observation("v5/MQTT-3.8.3-3"), func() {
+	It("1 may hold for overlapping subscriptions too", v.ID("3.8.3", "no-local-overlap-copies"), Needs(probe.Wildcards), v.Observation("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/#", 1)
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic + "/a"))
@@ -180,7 +176,7 @@ func noLocalChoices(b *probe.Broker, v version) {
 
 // keptOptions judges what of the options outlives the connection.
 func keptOptions(b *probe.Broker, v version) {
-	It("are kept when the Session is resumed: No Local", v.ID("3.8.3", "no-local-resumed"), v.Statement("v5/MQTT-3.8.3-3"), func() {
+	It("are kept when the Session is resumed: No Local", v.ID("3.8.3", "no-local-resumed"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true})
 		for _, name := range []string{"second", "third"} {
@@ -191,8 +187,7 @@ func keptOptions(b *probe.Broker, v version) {
 		}
 	})
 
-	It("are kept when the Session is resumed: Retain As Published", v.ID("3.8.3", "retain-as-published-resumed"), v.Statement("v5/MQTT-3.3.1-13"), func() {
-		b.Lacking("retain")
+	It("are kept when the Session is resumed: Retain As Published", v.ID("3.8.3", "retain-as-published-resumed"), Needs(probe.Retain, probe.Sessions), v.Statement("v5/MQTT-3.3.1-13"), func() {
 		topic := b.Topic()
 		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, RetainAsPublished: true})
 		for _, name := range []string{"second", "third"} {
@@ -207,8 +202,7 @@ func keptOptions(b *probe.Broker, v version) {
 // keptTogether is about options that a server may keep one by one and not all at once.
 func keptTogether(b *probe.Broker) {
 	const noLocal, asPublished, identifier, lower = "v5/MQTT-3.8.3-3", "v5/MQTT-3.3.1-13", "v5/3.8.4-subscription-ids-in-session", "v5/MQTT-3.8.4-8"
-	It("are kept when the Session is resumed: all together", v5.ID("3.8.3", "all-options-resumed"), v5.Statement(noLocal, asPublished, identifier, lower), func() {
-		b.Lacking("retain", "subscription-ids")
+	It("are kept when the Session is resumed: all together", v5.ID("3.8.3", "all-options-resumed"), Needs(probe.Retain, probe.Sessions, probe.SubscriptionIDs), v5.Statement(noLocal, asPublished, identifier, lower), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true, RetainAsPublished: true}, wire.Property{ID: wire.SubscriptionIdentifier, Int: 7})
 		for _, name := range []string{"second", "third", "fourth"} {
@@ -216,10 +210,10 @@ func keptTogether(b *probe.Broker) {
 			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "plain"})
 			probe.For(identifier).Expect(scenario.SubscriptionIDs(scenario.AwaitPayload(c, "plain"))).To(HaveExactElements(uint32(7)), "the subscription has an identifier")
-			scenario.PublishRetained(pub, topic, 2, name)
+			scenario.PublishRetained(pub, topic, scenario.HighestQoS(b), name)
 			other := scenario.AwaitPayload(c, name)
-			probe.For(lower).Expect(other.QoS).To(Equal(byte(1)), "QoS 1 was granted")
-			probe.For(asPublished).Expect(other.Retain).To(BeTrue(), "RETAIN is kept")
+			probe.For(lower).Expect(other).To(HaveField("QoS", byte(1)), "the server sends at the granted QoS")
+			probe.For(asPublished).Expect(other).To(HaveField("Retain", true), "with Retain As Published the server forwards RETAIN unchanged")
 			probe.For(noLocal).Expect(scenario.Payloads(scenario.Collect(c, scenario.Aside(pub)))).NotTo(ContainElement("own"), "the client's own message does not come")
 			c.Drop()
 		}
@@ -246,8 +240,7 @@ func brokenOptions(b *probe.Broker, v version) {
 		scenario.ExpectSubscribeRejected(b, "v5/3.8.3.1-maximum-qos-3", "QoS 3 is a Protocol Error", scenario.SubscribeBytes(b, b.Topic(), 3))
 	})
 
-	It("with No Local on a shared subscription close the connection", v.ID("3.8.3", "no-local-on-shared"), v.Statement("v5/MQTT-3.8.3-4", "v5/3.8.3.1-no-local-shared"), func() {
-		b.Lacking("shared")
+	It("with No Local on a shared subscription close the connection", v.ID("3.8.3", "no-local-on-shared"), Needs(probe.Shared), v.Statement("v5/MQTT-3.8.3-4", "v5/3.8.3.1-no-local-shared"), func() {
 		topic := b.Topic()
 		b.Connect("twin").Subscribe(scenario.SharedFilter("g", topic), 1)
 		scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-4", "No Local on a shared subscription is a Protocol Error", scenario.SubscribeBytes(b, scenario.SharedFilter("g", topic), 0x05))

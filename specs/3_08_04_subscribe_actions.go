@@ -18,7 +18,7 @@ func subscribeActions(b *probe.Broker, v version) {
 		if v.is5() {
 			return
 		}
-		It("brings a new subscription all messages that match it", v.ID("3.8.4", "retained-for-each-filter"), v.Statement("v311/3.8.4-new-subscription-retained"), func() {
+		It("brings a new subscription all messages that match it", v.ID("3.8.4", "retained-for-each-filter"), Needs(probe.Retain, probe.Wildcards), v.Statement("v311/3.8.4-new-subscription-retained"), func() {
 			topic := b.Topic()
 			scenario.StoreRetained(b, topic+"/a", topic+"/a/b", topic+"/c", topic+"/other/c")
 
@@ -42,9 +42,9 @@ func subscribeActions(b *probe.Broker, v version) {
 					continue // section 3.8 has them one by one
 				}
 				publisher, name := scenario.Publisher(b, other)
-				It("is the lower of the published and the granted for a message "+p.Name+name, v.ID("3.8.4", "delivered-qos", p.ID, publisherLevel(other)), Patient, v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+				It("is the lower of the published and the granted for a message "+p.Name+name, v.ID("3.8.4", "delivered-qos", p.ID, publisherLevel(other)), Patient, Needs(p.Needs...), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 					from := publisher()
-					for _, l := range scenario.QoSPairs() {
+					for _, l := range scenario.QoSPairs(min(scenario.HighestQoS(b), scenario.HighestQoS(from))) {
 						m := scenario.Message(b)
 						m.QoS = l.Published
 						sub := p.Deliver(scenario.Transfer{From: from, To: b, Message: m, RequestedQoS: &l.Granted})
@@ -94,7 +94,7 @@ func subackPerRequest(b *probe.Broker, v version) {
 		)
 		for range 3 {
 			a := c.Answer(wire.SUBACK)
-			Expect(a).To(probe.BeA(wire.SUBACK))
+			Expect(a).To(probe.BeA(wire.SUBACK), "the server answers each SUBSCRIBE with SUBACK")
 			if scenario.RefusedFilters(a) > 0 {
 				probe.Unsupported("the broker refuses a filter: %s", a.GomegaString())
 			}
@@ -111,7 +111,7 @@ func subackPerRequest(b *probe.Broker, v version) {
 		c := b.Connect("client")
 		for _, id := range []uint16{1, 0x0102, 65535} {
 			c.Send(wire.Subscribe{ID: id, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}})
-			Expect(c.Answer(wire.SUBACK)).To(probe.BePacket(HaveField("ID", id)))
+			Expect(c.Awaits(wire.SUBACK)).To(probe.BePacket(HaveField("ID", id)), "SUBACK has the Packet Identifier of the SUBSCRIBE")
 		}
 	})
 
@@ -196,13 +196,13 @@ func deliveredQoS(b *probe.Broker, v version) {
 	for _, granted := range []byte{0, 1, 2} {
 		for _, published := range []byte{0, 1, 2} {
 			It(fmt.Sprintf("for QoS %d gets a message published at QoS %d at the lower of them", granted, published), v.ID("3.8.4", "minimum-qos", "granted-"+qosLevel(granted), "published-"+qosLevel(published)),
-				v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+				needsAtQoS(max(granted, published)), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 					topic := b.Topic()
 					sub := b.Connect("sub").Subscribe(topic, granted)
 					b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: published, Payload: "message"})
 
 					a := sub.Answer(wire.PUBLISH)
-					Expect(scenario.Needed(a, topic)).To(And(HaveField("Payload", "message"), HaveField("QoS", min(granted, published))))
+					Expect(scenario.Needed(a, topic)).To(And(HaveField("Payload", "message"), HaveField("QoS", min(granted, published))), "the server sends at the lower of the published and the granted QoS")
 					scenario.QoSPair{Published: published, Granted: granted}.ExpectOnce(b, sub, a, b, false)
 				})
 		}
@@ -221,8 +221,7 @@ func subscribeChoices(b *probe.Broker, v version) {
 	})
 
 	early := []string{"v311/3.8.4-publish-before-suback", "v5/3.8.4-publish-before-suback"}
-	It("tell whether retained messages come ahead of SUBACK", v.ID("3.8.4", "retained-before-suback"), v.Observation(early...), func() {
-		b.Lacking("retain")
+	It("tell whether retained messages come ahead of SUBACK", v.ID("3.8.4", "retained-before-suback"), Needs(probe.Retain), v.Observation(early...), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		c := b.Connect("client").Subscribe(topic, 1)
@@ -244,7 +243,7 @@ func subscribeChoices(b *probe.Broker, v version) {
 		probe.ObserveChoice(v.key(twice...), copies.Choice, "a message at QoS 1 comes %s to a subscription at QoS 0", copies)
 	})
 
-	It("tell how often a message at QoS 1 that its publisher sends again comes to a subscription at QoS 0", v.ID("3.8.4", "downgraded-retransmission-copies"), v.Observation(twice...), func() {
+	It("tell how often a message at QoS 1 that its publisher sends again comes to a subscription at QoS 0", v.ID("3.8.4", "downgraded-retransmission-copies"), Needs(probe.Sessions), v.Observation(twice...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		open := wire.Publish{Topic: topic, QoS: 1, ID: 7, Payload: "repeated"}

@@ -21,20 +21,18 @@ func subscriptionReplacement(b *probe.Broker, v version) {
 	})
 
 	if v.is5() {
-		Describe("3.8.3.1 Retain Handling", func() {
-			BeforeEach(func() { b.Lacking("retain") })
+		Describe("3.8.3.1 Retain Handling", Needs(probe.Retain), func() {
 			retainHandlingExisting(b, v)
 		})
 
-		Describe("3.3.4 Subscription Identifier", func() {
-			BeforeEach(func() { b.Lacking("subscription-ids") })
+		Describe("3.3.4 Subscription Identifier", Needs(probe.SubscriptionIDs), func() {
 			identifierLifetime(b, v)
 			resentIdentifier(b, v)
 		})
 	}
 
 	Describe("3.8.4 A subscription that is replaced", func() {
-		It("by one of another QoS leaves its open messages to be sent again", v.ID("3.8.4", "resubscribe-keeps-in-flight"), v.Statement("v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"), func() {
+		It("by one of another QoS leaves its open messages to be sent again", v.ID("3.8.4", "resubscribe-keeps-in-flight"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"), func() {
 			if !scenario.InFlightRetransmitted(b, false) {
 				probe.Inconclusive("what is open is not sent again where no subscription is replaced either")
 			}
@@ -75,8 +73,7 @@ func replacing(b *probe.Broker, v version) {
 	})
 
 	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
-	It("sends the retained messages again when it replaces a subscription", v.ID("3.8.4", "resubscribe-sends-retained"), v.Statement(flow...), func() {
-		b.Lacking("retain")
+	It("sends the retained messages again when it replaces a subscription", v.ID("3.8.4", "resubscribe-sends-retained"), Needs(probe.Retain), v.Statement(flow...), func() {
 		topic := b.Topic()
 		scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, "kept"))
 		sub := b.Connect("sub").Subscribe(topic, 0)
@@ -99,14 +96,14 @@ func replacing(b *probe.Broker, v version) {
 			sub.Awaits(wire.SUBACK)
 		}
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them all"})
-		Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, 1), scenario.Distinct(21)))).To(HaveLen(21), "no message is missing")
+		Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, 1), scenario.Distinct(21)))).To(ContainElements(scenario.Numbers(20)), "the server loses no message when a subscription is replaced")
 	})
 }
 
 // replacingAtQoS2 is about copies: at QoS 1 they may come in any case.
 func replacingAtQoS2(b *probe.Broker, v version) {
 	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
-	It("neither loses nor doubles a message at QoS 2 when it replaces a subscription", v.ID("3.8.4", "resubscribe-qos2-exactly-once"), v.Statement(flow...), func() {
+	It("neither loses nor doubles a message at QoS 2 when it replaces a subscription", v.ID("3.8.4", "resubscribe-qos2-exactly-once"), Needs(probe.QoS2), v.Statement(flow...), func() {
 		const each, times = 4, 5
 		topic := b.Topic()
 		sub, twin, pub := b.Connect("sub").Subscribe(topic, 2), b.Connect("twin").Subscribe(topic, 2), b.Connect("pub")
@@ -152,7 +149,7 @@ func replacingBlocked(b *probe.Broker, v version) {
 }
 
 func retainHandlingExisting(b *probe.Broker, v version) {
-	It("0 sends the retained messages again for an existing subscription", v.ID("3.8.4", "retained-on-resubscribe"), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
+	It("0 sends the retained messages again for an existing subscription", v.ID("3.8.4", "retained-on-resubscribe"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
 		all := []string{topic + "/one", topic + "/two", topic + "/three"}
 		scenario.StoreRetained(b, all...)
@@ -189,7 +186,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 	for handling, key := range []string{"v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-10", "v5/MQTT-3.3.1-11"} {
 		for _, f := range scenario.FilterForms {
 			does := map[bool]string{true: "sends the retained message again", false: "brings nothing"}[handling == 0]
-			It(fmt.Sprintf("%d %s for a subscription of a Session that is resumed, with %s", handling, does, f.What), v.ID("3.8.4", "resubscribe-after-resume", retainHandlingLevel(handling), f.ID), v.Statement(key), func() {
+			It(fmt.Sprintf("%d %s for a subscription of a Session that is resumed, with %s", handling, does, f.What), v.ID("3.8.4", "resubscribe-after-resume", retainHandlingLevel(handling), f.ID), Needs(probe.Sessions), v.Statement(key), func() {
 				topic := b.Topic("one")
 				scenario.StoreRetained(b, topic)
 				c, resume := scenario.Offline(b, f.Matching(topic), 1)
@@ -268,7 +265,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(clean, topic, "the subscription of a new Session has no identifier")
 	})
 
-	It("is kept with the Session, for what waited and for what comes later", v.ID("3.8.4", "subscription-id-resumed"), v.Statement("v5/3.8.4-subscription-ids-in-session"), func() {
+	It("is kept with the Session, for what waited and for what comes later", v.ID("3.8.4", "subscription-id-resumed"), Needs(probe.Sessions), v.Statement("v5/3.8.4-subscription-ids-in-session"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
@@ -290,7 +287,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 // one after the new one.
 func resentIdentifier(b *probe.Broker, v version) {
 	key := "v5/3.8.4-subscription-id-no-revert"
-	It("of what is sent again does not go back to an old one", v.ID("3.8.4", "subscription-id-retransmitted"), v.Statement(key), func() {
+	It("of what is sent again does not go back to an old one", v.ID("3.8.4", "subscription-id-retransmitted"), Needs(probe.Sessions), v.Statement(key), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(scenario.SubscribeWithID(1, topic))
@@ -314,8 +311,7 @@ func resentIdentifier(b *probe.Broker, v version) {
 }
 
 func sameIdentifier(b *probe.Broker, v version) {
-	It("by one with the same Subscription Identifier and a lower QoS goes by the new QoS", v.ID("3.8.4", "resubscribe-same-subscription-id"), v.Statement("v5/MQTT-3.8.4-3"), func() {
-		b.Lacking("subscription-ids")
+	It("by one with the same Subscription Identifier and a lower QoS goes by the new QoS", v.ID("3.8.4", "resubscribe-same-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement("v5/MQTT-3.8.4-3"), func() {
 		topic := b.Topic()
 		sub, pub := b.Connect("sub"), b.Connect("pub")
 		for _, qos := range []byte{1, 0} {
@@ -339,29 +335,25 @@ func sameIdentifier(b *probe.Broker, v version) {
 // retained messages.
 func retainedOnResubscribe(b *probe.Broker, v version) {
 	const again = "v311/MQTT-3.8.4-3"
-	It("with a wildcard brings all retained messages each time it is asked for", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), Disruptive, v.Statement(again), func() {
-		b.Lacking("retain", "wildcard")
-		topic, all := b.Topic(), []string{}
-		for i := range 20 {
-			all = append(all, fmt.Sprintf("%s/%d", topic, i))
-		}
-		scenario.StoreRetained(b, all...)
+	It("with a wildcard brings all retained messages each time it is asked for", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), Disruptive, Needs(probe.Retain, probe.Wildcards), v.Statement(again), func() {
+		topic := b.Topic()
+		all := scenario.RetainMany(b, topic, 20)
 		c := b.Connect("client").Subscribe(topic+"/+", 1)
-		if got := scenario.Collect(c, scenario.Distinct(len(all))); len(scenario.DistinctPayloads(got)) < len(all) {
+		if got := scenario.CollectRetained(b, c, len(all)); len(scenario.DistinctPayloads(got)) < len(all) {
 			probe.Inconclusive("a new subscription with a wildcard brings %d of %d retained messages", len(scenario.DistinctPayloads(got)), len(all))
 		}
 		for range 2 {
 			c.Subscribe(topic+"/+", 1)
-			scenario.ExpectRetained(c, again, "SUBSCRIBE brings it each time", all...)
+			scenario.ExpectRetained(c, again, "each SUBSCRIBE gets them", all...)
 		}
 	})
 
-	It("that is resumed brings the retained message when it is asked for again", v.ID("3.8.4", "resubscribe-after-resume"), v.Statement(again), func() {
+	It("that is resumed brings the retained message when it is asked for again", v.ID("3.8.4", "resubscribe-after-resume"), Needs(probe.Sessions), v.Statement(again), func() {
 		c, topic := scenario.ResumedAfterRetained(b)
 		if slices.Contains(scenario.Payloads(scenario.AfterPing(c)), topic) {
 			probe.Unsupported("the broker sends it already when the Session is resumed")
 		}
 		c.Subscribe(topic, 1)
-		scenario.ExpectRetained(c, again, "SUBSCRIBE brings it again", topic)
+		scenario.ExpectRetained(c, again, "each SUBSCRIBE gets them", topic)
 	})
 }

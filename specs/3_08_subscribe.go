@@ -37,8 +37,7 @@ func subscribe(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("3.3.4 Subscription Identifier", func() {
-		BeforeEach(func() { b.Lacking("subscription-ids") })
+	Describe("3.3.4 Subscription Identifier", Needs(probe.SubscriptionIDs), func() {
 		It("holds for all filters of the SUBSCRIBE", v.ID("3.8.2", "subscription-id-all-filters"), v.Statement("v5/3.8.2.1.2-subscription-id-all-filters"), func() {
 			topic := b.Topic()
 			c, pub := b.Connect("client"), b.Connect("pub")
@@ -53,8 +52,7 @@ func subscribe(b *probe.Broker, v version) {
 	})
 
 	Describe("3.8.2.1.2 Subscription Identifier", func() {
-		It("is any from 1 to 268435455", v.ID("3.8.2", "subscription-id-range"), v.Statement("v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-3"), func() {
-			b.Lacking("subscription-ids")
+		It("is any from 1 to 268435455", v.ID("3.8.2", "subscription-id-range"), Needs(probe.SubscriptionIDs), v.Statement("v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-3"), func() {
 			b.Connect("twin").Subscribe(b.Topic(), 1)
 			for _, id := range []uint32{1, 127, 128, 16383, 16384, 2097151, 2097152, 268435454, 268435455} {
 				topic := b.Topic()
@@ -66,7 +64,7 @@ func subscribe(b *probe.Broker, v version) {
 				}
 				Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(BeNumerically("<", 0x80)))), "the identifier %d is taken", id)
 				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to it"})
-				Expect(scenario.PropertyValues(c.Delivery().Properties, wire.SubscriptionIdentifier)).To(Equal([]string{fmt.Sprint(id)}), "it comes back with a message")
+				scenario.ExpectSubscriptionIDs(c.Delivery(), "that of the SUBSCRIBE", id)
 			}
 		})
 	})

@@ -99,9 +99,11 @@ func trueCodes(b *probe.Broker, v version) {
 			for range 3 { // at QoS 0 each comes at most once
 				pub.Publish(wire.Publish{Topic: topic, QoS: min(1, pub.MaximumQoS()), Payload: "message"})
 			}
-			if code < 0x80 {
-				Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "message")), "a filter that is granted brings messages")
-			} else {
+			switch {
+			case code == 0 && qos < scenario.HighestQoS(b): // it may be lost or late: a higher QoS is judged
+			case code < 0x80:
+				Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "message")), "the server forwards messages for a filter that it has granted")
+			default:
 				Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "a filter that is refused brings nothing")
 			}
 		}
@@ -145,7 +147,7 @@ func refusalCodes(b *probe.Broker, v version) {
 	})
 
 	inUse := []string{"v5/3.9.3-suback-code-91", "v5/3.11.3-unsuback-code-91"}
-	It("tells how a Packet Identifier is taken that an open publication has", v.ID("3.9.3", "identifier-in-use-code"), v.Observation(inUse...), func() {
+	It("tells how a Packet Identifier is taken that an open publication has", v.ID("3.9.3", "identifier-in-use-code"), Needs(probe.QoS2), v.Observation(inUse...), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1)
 		id := scenario.PublishWithoutPubrel(b, c)

@@ -59,14 +59,13 @@ func unsubscribe(b *probe.Broker, v version) {
 			scenario.Settle(b)
 
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-			Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "nothing is delivered after UNSUBACK")
+			Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the server forwards no new message after UNSUBACK")
 		})
 	})
 
 	Describe("3.8.4 A subscription", func() {
 		passing := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
-		It("that is made and ended in one write tell whether it brings the retained message", v.ID("3.10.4", "retained-on-pipelined-unsubscribe"), v.Observation(passing...), func() {
-			b.Lacking("retain")
+		It("that is made and ended in one write tell whether it brings the retained message", v.ID("3.10.4", "retained-on-pipelined-unsubscribe"), Needs(probe.Retain), v.Observation(passing...), func() {
 			const times = 5
 			came := 0
 			for range times {
@@ -132,14 +131,14 @@ func unsubackPerRequest(b *probe.Broker, v version) {
 			filter := b.Topic()
 			c.Subscribe(filter, 0)
 			c.Send(wire.Unsubscribe{ID: id, Filters: []string{filter}})
-			Expect(c.Answer(wire.UNSUBACK)).To(probe.BePacket(HaveField("ID", id)))
+			Expect(c.Answer(wire.UNSUBACK)).To(probe.BePacket(HaveField("ID", id)), "the server answers with an UNSUBACK that has the Packet Identifier of the UNSUBSCRIBE")
 		}
 	})
 
 	It("is answered also when no subscription is removed", v.ID("3.10.4", "unknown-filter-acknowledged"), v.Statement("v311/MQTT-3.10.4-5", "v5/MQTT-3.10.4-5"), func() {
 		c := b.Connect("client")
 		c.Send(wire.Unsubscribe{ID: 5, Filters: []string{b.Topic()}})
-		Expect(c.Answer(wire.UNSUBACK)).To(probe.BePacket(HaveField("ID", uint16(5))))
+		Expect(c.Answer(wire.UNSUBACK)).To(probe.BePacket(HaveField("ID", uint16(5))), "the server sends UNSUBACK even if it removes no subscription")
 	})
 
 	It("with several filters works as several single ones, with one UNSUBACK", v.ID("3.10.4", "multiple-filters"), v.Statement("v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-6"), func() {
@@ -162,7 +161,7 @@ func unsubackPerRequest(b *probe.Broker, v version) {
 }
 
 func unsubscribed(b *probe.Broker, v version) {
-	It("removes the subscription whose filter is the same, and only that", v.ID("3.10.4", "exact-filter-only"), v.Statement("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1", "v5/3.11.3-unsuback-code-00", "v5/3.11.3-one-code-each"), func() {
+	It("removes the subscription whose filter is the same, and only that", v.ID("3.10.4", "exact-filter-only"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1", "v5/3.11.3-unsuback-code-00", "v5/3.11.3-one-code-each"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/a/+", 1).Subscribe(topic+"/a/b", 1).Subscribe(topic+"/A/b", 1)
 		pub := b.Connect("pub")
@@ -190,14 +189,16 @@ func unsubscribed(b *probe.Broker, v version) {
 		scenario.Settle(b)
 
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-		Expect(scenario.Payloads(scenario.Collect(c, scenario.Aside(pub)))).NotTo(ContainElement("after"), "nothing is delivered after UNSUBACK")
+		Expect(scenario.Payloads(scenario.Collect(c, scenario.Aside(pub)))).NotTo(ContainElement("after"), "the server forwards no new message after UNSUBACK")
 		c.Disconnect()
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "away"})
 		again := scenario.Resume(b, "again", id)
-		Expect(scenario.Payloads(scenario.Collect(again, scenario.Aside(pub)))).NotTo(ContainElement("away"), "nothing is queued after UNSUBACK")
+		Expect(scenario.Payloads(scenario.Collect(again, scenario.Aside(pub)))).NotTo(ContainElement("away"), "the server queues no message for a subscription that is removed")
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "resumed"})
+		Expect(scenario.Payloads(scenario.Collect(again, scenario.Aside(pub)))).NotTo(ContainElement("resumed"), "the subscription stays removed when the Session is resumed")
 	})
 
-	It("ends all that a filter with wildcards matches", v.ID("3.10.4", "wildcard-deliveries-stop"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+	It("ends all that a filter with wildcards matches", v.ID("3.10.4", "wildcard-deliveries-stop"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/#", 0).Subscribe(topic+"/+/x", 1)
 		pub := b.Connect("pub")
@@ -209,11 +210,11 @@ func unsubscribed(b *probe.Broker, v version) {
 		for _, below := range []string{"", "/a", "/a/x"} { // # stands for its parent level, too
 			pub.Publish(wire.Publish{Topic: topic + below, QoS: 1, Payload: "after"})
 		}
-		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "nothing is delivered after UNSUBACK")
+		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the server forwards no new message after UNSUBACK")
 	})
 
 	keys := []string{"v311/MQTT-3.10.4-3", "v5/MQTT-3.10.4-3"}
-	It("lets a QoS 2 delivery that has begun be completed", v.ID("3.10.4", "in-flight-qos2-completed"), v.Statement(keys...), func() {
+	It("lets a QoS 2 delivery that has begun be completed", v.ID("3.10.4", "in-flight-qos2-completed"), Needs(probe.QoS2), v.Statement(keys...), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "begun"})
@@ -225,7 +226,7 @@ func unsubscribed(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PUBREL)).To(probe.BePacket(And(HaveField("ID", id), HaveField("Code", BeNumerically("<", 0x80)))), "the exchange continues")
 	})
 
-	It("lets an open delivery be sent again when the Session is resumed", v.ID("3.10.4", "in-flight-retransmitted"), v.Statement(keys...), func() {
+	It("lets an open delivery be sent again when the Session is resumed", v.ID("3.10.4", "in-flight-retransmitted"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		client, topic := b.ClientID(), b.Topic()
 		c := scenario.Resumable(b, "client", client).Subscribe(topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "begun"})

@@ -2,7 +2,6 @@ package specs
 
 import (
 	. "github.com/onsi/ginkgo/v2"
-	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -21,13 +20,13 @@ func requestResponse(b *probe.Broker, v version) {
 		for _, data := range []string{"first", "second"} {
 			asks.Publish(wire.Publish{Topic: request, QoS: 1, Payload: "what?", Properties: wire.Properties{
 				{ID: wire.ResponseTopic, Str: answers}, {ID: wire.CorrelationData, Bin: []byte(data)}}})
-			got := replies.Delivery().Properties
-			to, _ := got.First(wire.ResponseTopic)
-			about, _ := got.First(wire.CorrelationData)
-			Expect(to.Str).To(Equal(answers), "the request says where the response goes")
-			replies.Publish(wire.Publish{Topic: to.Str, QoS: 1, Payload: "that", Properties: wire.Properties{about}})
+			got := replies.Delivery()
+			scenario.ExpectProperty(got, wire.Property{ID: wire.ResponseTopic, Str: answers})
+			about := wire.Property{ID: wire.CorrelationData, Bin: []byte(data)}
+			scenario.ExpectProperty(got, about)
+			replies.Publish(wire.Publish{Topic: answers, QoS: 1, Payload: "that", Properties: wire.Properties{about}})
 
-			Expect(scenario.PropertyValues(asks.Delivery().Properties, wire.CorrelationData)).To(Equal(scenario.PropertyValues(wire.Properties{{ID: wire.CorrelationData, Bin: []byte(data)}}, wire.CorrelationData)), "the response says which request it belongs to")
+			scenario.ExpectProperty(asks.Delivery(), about)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // patience returns the labels of a check that waits for a message on the path.
@@ -12,6 +13,11 @@ func patience(p scenario.Path) Labels {
 		return Patient
 	}
 	return Labels{}
+}
+
+// needsAtQoS returns the premise of a check whose messages travel at a QoS.
+func needsAtQoS(qos byte) Labels {
+	return [...]Labels{Needs(), Needs(probe.QoS1), Needs(probe.QoS2)}[qos]
 }
 
 // timingOf adds Timing to the labels of a check if it has to wait for the Session to end.

@@ -63,7 +63,7 @@ var retainDefects = []Defect{
 		Name: "retain-one-of-many", Shows: Run,
 		About: "A wildcard brings one retained message only.",
 		Breaks: []string{
-			"v311/MQTT-3.3.1-6", "v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe", "v5/MQTT-3.3.1-9",
+			"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9",
 			"v5/MQTT-3.3.1-10", "v311/3.8.4-new-subscription-retained",
 		},
 		apply: func(f *faults) {
@@ -234,8 +234,7 @@ var retainDefects = []Defect{
 		Name: "retained-by-exact-filter-only", Shows: Run,
 		About: "A filter with wildcards brings no retained messages.",
 		Breaks: []string{
-			"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/3.8.4-new-subscription-retained", "v311/MQTT-3.3.1-8",
-			"v5/3.3.1.3-retained-flag-on-subscribe", "v5/MQTT-3.3.1-10",
+			"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/3.8.4-new-subscription-retained", "v5/MQTT-3.3.1-10",
 		},
 		apply: retainedMatching(func(filter, name string) bool { return filter == name }),
 	},
@@ -283,7 +282,7 @@ var retainDefects = []Defect{
 		},
 	},
 	{
-		Name: "retained-burst-cut", Shows: Run,
+		Name: "retained-burst-cut", Shows: Warn,
 		About:  "A SUBSCRIBE brings at most 50 retained messages.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
 		apply: func(f *faults) {

@@ -23,10 +23,14 @@ func Barrier(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
 
 // BarrierUnderTest is Barrier for the checks that are about storing these messages: it
 // gives the broker time to store them, and the check goes on to judge whether it has.
+// A broker that stored a message for the profile and now stores no ordinary one either
+// may be out of room: the check is then inconclusive.
 func BarrierUnderTest(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
 	GinkgoHelper()
 	publishRouted(b, pub, messages)
-	becomesStored(b, messages)
+	if !becomesStored(b, messages) && b.Features[probe.Retain.Key(b.Version)].State == probe.Works {
+		StoreRetained(b, b.Topic("control"))
+	}
 }
 
 // StoreRetained is Barrier for a retained message on each topic, whose payload is its topic.
@@ -74,7 +78,12 @@ func Observer(b *probe.Broker, topics ...string) *probe.Client {
 func AwaitRouted(b *probe.Broker, observer *probe.Client, payloads ...string) {
 	GinkgoHelper()
 	for _, payload := range payloads {
-		if AwaitPayload(observer, payload).Retain && !b.V5() {
+		a := observer.WithinWhere(LateWait(b, 0), HasPayload(payload), wire.PUBLISH) // some brokers serve QoS 0 last
+		if !a.Came {
+			probe.Inconclusive("%s: the set-up needs the message %q, but %s", observer.Name(), payload, a.GomegaString())
+		}
+		observer.Acknowledge(a.Publish())
+		if a.Publish().Retain && !b.V5() {
 			observer.WithinWhere(ShortWait(b), HasPayload(payload), wire.PUBLISH)
 		}
 	}
@@ -136,12 +145,19 @@ func lookUp(b *probe.Broker, wait time.Duration, messages []wire.Publish) (missi
 	finder = b.Connect("finder")
 	defer finder.Drop()
 	topics := slices.Sorted(maps.Keys(last))
-	for _, topic := range topics {
-		finder.Subscribe(topic, 0)
+	var qos byte
+	if wait >= b.Timeout { // the last attempt: QoS 0 may be lost or late
+		qos = min(1, HighestQoS(b))
 	}
 	for _, topic := range topics {
-		if !finder.WithinWhere(wait, HasPayload(last[topic].Payload), wire.PUBLISH).Came {
-			missing, wait = append(missing, last[topic]), 0
+		finder.Send(SubscribePacket(finder, topic, qos)) // any grant will do
+		if a := finder.Awaits(wire.SUBACK); RefusedFilters(a) > 0 {
+			probe.Unsupported("the broker refused the filter %q: %s", topic, a.GomegaString())
+		}
+		if a := finder.WithinWhere(wait, HasPayload(last[topic].Payload), wire.PUBLISH); a.Came {
+			finder.Acknowledge(a.Publish())
+		} else {
+			missing, wait = append(missing, last[topic]), GlanceWait(b)
 		}
 	}
 	return missing, finder

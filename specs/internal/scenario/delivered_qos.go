@@ -10,6 +10,18 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
+// HighestQoS returns the highest QoS at which, by the profile, a client can both publish
+// and subscribe.
+func HighestQoS(b *probe.Broker) byte {
+	for i, f := range []probe.Feature{probe.QoS1, probe.QoS2} {
+		key := f.Key(b.Version)
+		if _, lacks := b.Lacks[key]; lacks || b.Features[key].State == probe.Absent || b.Features[key].State == probe.Broken {
+			return byte(i)
+		}
+	}
+	return 2
+}
+
 // QoSPair are the QoS of a publication and of a subscription.
 type QoSPair struct{ Published, Granted byte }
 
@@ -50,10 +62,10 @@ func (l QoSPair) expectNoRepeat(b *probe.Broker, more []wire.Publish, retained b
 	}
 }
 
-// QoSPairs returns all pairs.
-func QoSPairs() (list []QoSPair) {
-	for _, published := range []byte{0, 1, 2} {
-		for _, granted := range []byte{0, 1, 2} {
+// QoSPairs returns all pairs up to a QoS.
+func QoSPairs(highest byte) (list []QoSPair) {
+	for published := range highest + 1 {
+		for granted := range highest + 1 {
 			list = append(list, QoSPair{published, granted})
 		}
 	}

@@ -18,12 +18,14 @@
 //	  AtLeast, Distinct, Until then on until enough has come, or no more does
 //	CollectEach              the same for the members of a Shared Subscription
 //	RetainedOn, RetainedFor  the same for a new subscription
+//	RetainedBeside           the same with a control message, where retaining is a premise
 //	AwaitNext, AwaitPayload  one message that the set-up needs
 //
 // Knowing that the broker is done with a message (barrier.go):
 //
 //	Barrier(b, pub, messages...)  publishes; routed and, if retained, stored, or inconclusive
 //	StoreRetained(b, topics...)   Barrier for a retained message on each topic
+//	RetainMany                    the same for many topics, in a Disruptive check
 //	BarrierUnderTest              for checks about storing, which go on to judge
 //	Observer, AwaitRouted, and RequireStored or AwaitStored
 //	                              its steps, for wills and other ways to publish

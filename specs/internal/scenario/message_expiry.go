@@ -17,13 +17,34 @@ func MessageExpiry(seconds uint32) wire.Property {
 	return wire.Property{ID: wire.MessageExpiryInterval, Int: seconds}
 }
 
-// BeRemainderOf matches the Message Expiry Interval of a delivery that was sent
-// with one, and then lay in the server for some time between two bounds. A
-// server may count whole seconds, so that the value is off by one.
+// remainder returns the bounds of what is left of a Message Expiry Interval after a time
+// in the server that lies between two bounds. A server may count whole seconds, so that
+// the value is off by one.
+func remainder(b *probe.Broker, sent uint32, least, most time.Duration) (lower, upper uint32) {
+	left := func(seconds float64) uint32 { return uint32(max(0, float64(sent)-seconds)) }
+	return left(math.Ceil(most.Seconds()/b.Second.Seconds()) + 1), left(math.Floor(least.Seconds() / b.Second.Seconds()))
+}
+
+// BeRemainderOf matches the ExpiryIntervals of a delivery that waited in the server for
+// a time between two bounds.
 func BeRemainderOf(b *probe.Broker, sent uint32, least, most time.Duration) types.GomegaMatcher {
-	upper := float64(sent) - math.Floor(least.Seconds()/b.Second.Seconds())
-	lower := float64(sent) - math.Ceil(most.Seconds()/b.Second.Seconds()) - 1
+	lower, upper := remainder(b, sent, least, most)
 	return And(HaveLen(1), HaveEach(And(BeNumerically("<=", upper), BeNumerically(">=", lower))))
+}
+
+// ExpectRemainder asserts the same of a delivery that was published with 60 seconds.
+func ExpectRemainder(b *probe.Broker, got wire.Publish, least, most time.Duration) {
+	GinkgoHelper()
+	lower, upper := remainder(b, 60, least, most)
+	Expect(got).To(HaveExpiry(lower, upper), "PUBLISH has what is left of a Message Expiry Interval of 60 seconds: %d to %d", lower, upper)
+}
+
+// HaveExpiry matches a PUBLISH with one Message Expiry Interval, between two bounds.
+func HaveExpiry(least, most uint32) types.GomegaMatcher {
+	return probe.Matcher("a Message Expiry Interval", func(p wire.Publish) bool {
+		left := ExpiryIntervals(p)
+		return len(left) == 1 && least <= left[0] && left[0] <= most
+	})
 }
 
 // ExpiryIntervals returns the Message Expiry Intervals of a delivery.
@@ -63,7 +84,7 @@ func DeliveryAfter(b *probe.Broker, p Path) wire.Publish {
 // another fault than what becomes of the interval while the will waits.
 func ExpectWillExpiry(got wire.Publish) {
 	GinkgoHelper()
-	probe.For("v5/3.1.3.2.4-will-expiry-sent").Expect(ExpiryIntervals(got)).To(HaveExactElements(BeNumerically("<=", 60)), "the will was left with an interval of 60 seconds")
+	probe.For("v5/3.1.3.2.4-will-expiry-sent").Expect(got).To(HaveExpiry(0, 60), "the Will Message is published with its Message Expiry Interval of at most 60 seconds")
 }
 
 // ExpectExpired asserts that of a message with a short life and one with a long
@@ -71,7 +92,7 @@ func ExpectWillExpiry(got wire.Publish) {
 // sent ahead, to a client that the server took for connected: it does not expire.
 func ExpectExpired(got []wire.Publish) {
 	GinkgoHelper()
-	Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "its time was over before it could be sent")
+	Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "the server deletes a message that expires before its delivery begins")
 	if ok, _ := ContainElement(HaveField("Payload", "long")).Match(got); !ok {
 		probe.Inconclusive("the message that has not expired did not come either")
 	}

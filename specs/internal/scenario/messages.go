@@ -167,6 +167,19 @@ func Tries(qos byte) int {
 	return 1
 }
 
+// ArrivalAt is ArrivalOf for a message that travels at any QoS. At QoS 0 it may be lost
+// or late: its absence counts only if an ordinary message at QoS 0, published later on
+// the topic, does come. Otherwise the check is inconclusive.
+func ArrivalAt(b *probe.Broker, sub *probe.Client, qos byte, topic, payload string) probe.Answer {
+	GinkgoHelper()
+	if a := ArrivalOf(sub, payload); a.Came || a.Closed || qos > 0 {
+		return a
+	}
+	b.Connect("control").Publish(wire.Publish{Topic: topic, Payload: topic + " control"})
+	AwaitPayload(sub, topic+" control")
+	return sub.WithinWhere(ShortWait(b), HasPayload(payload), wire.PUBLISH)
+}
+
 // Delivered returns every PUBLISH that a client got.
 func Delivered(c *probe.Client) (list []wire.Publish) {
 	for _, r := range c.History() {

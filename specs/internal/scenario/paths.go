@@ -13,10 +13,11 @@ import (
 // of deliveries holds along all of them: the spec of such a rule is written
 // once and run along each path to which it applies.
 type Path struct {
-	ID          string // its level in the id of a check
-	Name        string // ends the name of a spec
-	only5       bool   // subscribers of MQTT 3.1.1 have no such path
-	Will        bool   // the message is a will, which may come late
+	ID          string          // its level in the id of a check
+	Name        string          // ends the name of a spec
+	only5       bool            // subscribers of MQTT 3.1.1 have no such path
+	Will        bool            // the message is a will, which may come late
+	Needs       []probe.Feature // the premises of a check along it
 	deliverFunc func(j Transfer) *probe.Client
 }
 
@@ -32,7 +33,7 @@ func (p Path) MayLose(l QoSPair) bool {
 func (p Path) Deliver(j Transfer) *probe.Client {
 	GinkgoHelper()
 	if j.Message.QoS > 0 {
-		j.From.Lacking("qos" + Digit(j.Message.QoS))
+		j.From.Require(probe.Feature("qos" + Digit(j.Message.QoS)))
 	}
 	return p.deliverFunc(j)
 }
@@ -149,22 +150,22 @@ func (j Transfer) PublishAsWill() {
 // The paths by name, for rules that hold along some of them only.
 var (
 	PathLive          = Path{ID: "live", Name: "that is delivered at once", deliverFunc: deliverLive}
-	PathRetained      = Path{ID: "retained", Name: "that was retained", deliverFunc: deliverRetained}
-	PathQueued        = Path{ID: "queued", Name: "that waited for an absent client", deliverFunc: deliverQueued}
-	PathRetransmitted = Path{ID: "retransmitted", Name: "that is sent again", deliverFunc: deliverRetransmitted}
-	PathWill          = Path{ID: "will", Name: "that is a will", deliverFunc: deliverWill, Will: true}
-	PathShared        = Path{ID: "shared", Name: "for a shared subscription", deliverFunc: deliverShared, only5: true}
+	PathRetained      = Path{ID: "retained", Name: "that was retained", Needs: []probe.Feature{probe.Retain}, deliverFunc: deliverRetained}
+	PathQueued        = Path{ID: "queued", Name: "that waited for an absent client", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverQueued}
+	PathRetransmitted = Path{ID: "retransmitted", Name: "that is sent again", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverRetransmitted}
+	PathWill          = Path{ID: "will", Name: "that is a will", Needs: []probe.Feature{probe.Wills}, deliverFunc: deliverWill, Will: true}
+	PathShared        = Path{ID: "shared", Name: "for a shared subscription", Needs: []probe.Feature{probe.Shared}, deliverFunc: deliverShared, only5: true}
 )
 
 // These are two ways one behind the other, for rules that may hold on each and not on both.
 var (
-	PathRetainedWill = Path{ID: "retained-will", Name: "that is a will and was retained", deliverFunc: deliverRetainedWill, Will: true}
-	PathQueuedWill   = Path{ID: "queued-will", Name: "that is a will and waited for an absent client", deliverFunc: deliverQueuedWill, Will: true}
+	PathRetainedWill = Path{ID: "retained-will", Name: "that is a will and was retained", Needs: []probe.Feature{probe.Wills, probe.Retain}, deliverFunc: deliverRetainedWill, Will: true}
+	PathQueuedWill   = Path{ID: "queued-will", Name: "that is a will and waited for an absent client", Needs: []probe.Feature{probe.Wills, probe.Sessions}, deliverFunc: deliverQueuedWill, Will: true}
 )
 
 // PathQueuedShared may bring nothing: a server need not keep messages for a group of
 // which nobody is there.
-var PathQueuedShared = Path{ID: "queued-shared", Name: "that waited in a shared subscription whose member was absent", deliverFunc: deliverQueuedShared, only5: true}
+var PathQueuedShared = Path{ID: "queued-shared", Name: "that waited in a shared subscription whose member was absent", Needs: []probe.Feature{probe.Shared, probe.Sessions}, deliverFunc: deliverQueuedShared, only5: true}
 
 // SinglePaths are the single ways.
 var SinglePaths = []Path{PathLive, PathRetained, PathQueued, PathRetransmitted, PathWill, PathShared}
@@ -190,8 +191,8 @@ func deliverLive(j Transfer) *probe.Client {
 
 func deliverRetained(j Transfer) *probe.Client {
 	GinkgoHelper()
-	j.From.Lacking("retain")
-	j.To.Lacking("retain")
+	j.From.Require(probe.Retain)
+	j.To.Require(probe.Retain)
 	j.Message.Retain = true
 	Barrier(j.From, j.From.Connect("pub"), j.Message)
 	j.whileStored()
@@ -226,7 +227,7 @@ func deliverWill(j Transfer) *probe.Client {
 
 func deliverRetainedWill(j Transfer) *probe.Client {
 	GinkgoHelper()
-	j.From.Lacking("retain")
+	j.From.Require(probe.Retain)
 	j.Message.Retain = true
 	observer := Observer(j.From, j.Message.Topic)
 	j.PublishAsWill()
@@ -249,7 +250,7 @@ func deliverQueuedWill(j Transfer) *probe.Client {
 
 func deliverShared(j Transfer) *probe.Client {
 	GinkgoHelper()
-	j.To.Lacking("shared")
+	j.To.Require(probe.Shared)
 	sub := j.subscribe(SharedFilter("g", j.Message.Topic), j.ConnectOptions...)
 	j.publish()
 	return sub
@@ -257,7 +258,7 @@ func deliverShared(j Transfer) *probe.Client {
 
 func deliverQueuedShared(j Transfer) *probe.Client {
 	GinkgoHelper()
-	j.To.Lacking("shared")
+	j.To.Require(probe.Shared)
 	return j.queuedFor(SharedFilter("g", j.Message.Topic))
 }
 

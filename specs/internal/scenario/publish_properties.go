@@ -6,6 +6,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/types"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -16,8 +17,35 @@ func ExpectPropertyAtQoS(b *probe.Broker, qos byte, sent wire.Property) {
 	GinkgoHelper()
 	m := Message(b, sent)
 	m.QoS = qos
-	got := PathLive.Delivery(b, m)
-	Expect(PropertyValues(got.Properties, sent.ID)).To(ContainElements(PropertyValues(wire.Properties{sent}, sent.ID)), "published at QoS %d", qos)
+	want := PropertyValues(wire.Properties{sent}, sent.ID)[0]
+	Expect(PathLive.Delivery(b, m)).To(withValues(sent.ID, func(got []string) bool { return slices.Contains(got, want) }),
+		"the server forwards %s %q of a message at QoS %d", sent.ID, want, qos)
+}
+
+// ExpectProperty asserts that a delivery has a property once, and as it was sent.
+func ExpectProperty(got wire.Publish, sent wire.Property) {
+	GinkgoHelper()
+	want := PropertyValues(wire.Properties{sent}, sent.ID)
+	Expect(got).To(withValues(sent.ID, func(got []string) bool { return slices.Equal(got, want) }),
+		"the server forwards %s %q unaltered", sent.ID, want[0])
+}
+
+// HaveUserProperties matches a PUBLISH with each of the User Properties as often as it
+// was sent and, if ordered, in that order. A server may add others.
+func HaveUserProperties(sent wire.Properties, ordered bool) types.GomegaMatcher {
+	return probe.Matcher("the User Properties that were sent", func(p wire.Publish) bool {
+		want := PropertyValues(sent, wire.UserProperty)
+		got := slices.DeleteFunc(PropertyValues(p.Properties, wire.UserProperty), func(s string) bool { return !slices.Contains(want, s) })
+		if !ordered {
+			slices.Sort(got)
+			slices.Sort(want)
+		}
+		return slices.Equal(got, want)
+	})
+}
+
+func withValues(id wire.PropertyID, hold func(values []string) bool) types.GomegaMatcher {
+	return probe.Matcher(id.String(), func(p wire.Publish) bool { return hold(PropertyValues(p.Properties, id)) })
 }
 
 // PropertyValues returns the values of every property with the identifier, for
@@ -39,13 +67,6 @@ func PropertyValues(ps wire.Properties, id wire.PropertyID) []string {
 	return list
 }
 
-// UserProperties returns those User Properties of a delivery that the publisher sent
-// as well: nothing forbids a server to add some of its own.
-func UserProperties(delivered, sent wire.Properties) []string {
-	known := PropertyValues(sent, wire.UserProperty)
-	return slices.DeleteFunc(PropertyValues(delivered, wire.UserProperty), func(s string) bool { return !slices.Contains(known, s) })
-}
-
 // ForwardedProperties are properties that have to reach every subscriber as they are.
 var ForwardedProperties = []struct {
 	What, Key string
@@ -63,15 +84,16 @@ var UnsortedUserProperties = wire.Properties{
 	UserProperty("b", "2"), UserProperty("a", "1"), UserProperty("c", "9"), UserProperty("b", "1"), UserProperty("A", "5"), UserProperty("c", "0"), UserProperty("aa", "3"), UserProperty("a", "0"),
 }
 
-// PropertiesLostOn sends a message with every property along a path and names those that do not
-// come, or not as they were.
-func PropertiesLostOn(b *probe.Broker, p Path) (lost []string) {
+// PropertiesLostOn sends a message with every property along a path and returns the
+// delivery with the names of the properties that it lacks or has altered.
+func PropertiesLostOn(b *probe.Broker, p Path) (delivery wire.Publish, lost []string) {
 	GinkgoHelper()
 	sent := slices.Concat(UnsortedUserProperties, wire.Properties{{ID: wire.MessageExpiryInterval, Int: 3600}})
 	for _, u := range ForwardedProperties {
 		sent = append(sent, u.Sent)
 	}
-	got := p.Delivery(b, Message(b, sent...)).Properties
+	delivery = p.Delivery(b, Message(b, sent...))
+	got := delivery.Properties
 	for _, u := range ForwardedProperties {
 		if !slices.Equal(PropertyValues(got, u.Sent.ID), PropertyValues(sent, u.Sent.ID)) {
 			lost = append(lost, u.What)
@@ -80,10 +102,10 @@ func PropertiesLostOn(b *probe.Broker, p Path) (lost []string) {
 	if len(PropertyValues(got, wire.MessageExpiryInterval)) != 1 {
 		lost = append(lost, "Message Expiry Interval")
 	}
-	if whole, _ := ConsistOf(PropertyValues(sent, wire.UserProperty)).Match(UserProperties(got, sent)); !whole {
+	if whole, _ := HaveUserProperties(sent, false).Match(delivery); !whole {
 		lost = append(lost, "User Properties")
 	}
-	return lost
+	return delivery, lost
 }
 
 // PublishBytes is a PUBLISH to a topic below the given one, as bytes.

@@ -39,10 +39,83 @@ func RetainedFor(b *probe.Broker, messages int, sentinelTopic string, subscripti
 	return Collect(c, After(b.Connect("end"), sentinelTopic, 1), Distinct(messages))
 }
 
+// RetainControl retains an ordinary message beside those under test, and returns its
+// topic for RetainedBeside.
+func RetainControl(b *probe.Broker, pub *probe.Client) (control string) {
+	GinkgoHelper()
+	control = b.Topic("control")
+	Barrier(b, pub, Retained(control, 1, control))
+	return control
+}
+
+// RetainedBeside is RetainedOn for a check in which retaining is only the premise: it is
+// inconclusive unless the same client gets the control message, which is left out of
+// the result. That client may have reached another node than the publisher did.
+func RetainedBeside(b *probe.Broker, control string, messages int, topics ...string) []wire.Publish {
+	GinkgoHelper()
+	got := RetainedOn(b, messages+1, append(slices.Clone(topics), control)...)
+	isControl := func(p wire.Publish) bool { return p.Topic == control }
+	if !slices.ContainsFunc(got, isControl) {
+		probe.Inconclusive("the set-up needs a retained message on %q, but a new subscription does not get it", control)
+	}
+	return slices.DeleteFunc(got, isControl)
+}
+
+// RetainMany is StoreRetained for n topics below one, in few round trips. It returns
+// the topics. A broker may limit its store: the check is then unsupported.
+func RetainMany(b *probe.Broker, below string, n int) []string {
+	GinkgoHelper()
+	topics, pub := FiltersBelow(below, n), b.Connect("pub")
+	first, last := Retained(topics[0], 1, topics[0]), Retained(topics[n-1], 1, topics[n-1])
+	observer := Observer(b, last.Topic)
+	for batch := range slices.Chunk(topics, max(1, min(25, int(pub.Limit(wire.ReceiveMaximum, 65535))))) {
+		var packets []wire.Packet
+		for _, topic := range batch {
+			packets = append(packets, wire.Publish{Topic: topic, QoS: 1, ID: pub.NextID(), Retain: true, Payload: topic})
+		}
+		pub.Send(packets...)
+		for range packets {
+			if a := pub.Awaits(wire.PUBACK); Refuses(a) {
+				probe.Unsupported("the broker retains fewer than %d messages: %s", n, a.GomegaString())
+			}
+		}
+	}
+	AwaitRouted(b, observer, last.Payload)
+	for _, wait := range []time.Duration{GlanceWait(b), ShortWait(b)} {
+		if missing, _ := lookUp(b, wait, []wire.Publish{last}); len(missing) == 0 {
+			return topics
+		}
+	}
+	RequireStored(b, first)
+	if missing, _ := lookUp(b, GlanceWait(b), []wire.Publish{last}); len(missing) > 0 {
+		probe.Unsupported("the broker retains the first of %d messages, but not the last", n)
+	}
+	return topics
+}
+
+// CollectRetained reads and acknowledges the retained messages for a wildcard filter
+// until n different ones have come or there is a pause. If none comes, the check is
+// inconclusive: other checks judge whether such a filter finds retained messages.
+func CollectRetained(b *probe.Broker, c *probe.Client, n int) (got []wire.Publish) {
+	GinkgoHelper()
+	for seen := map[string]bool{}; len(seen) < n && len(got) < maxCollected; {
+		p, ok := c.Within(OptionalWait(b), wire.PUBLISH).Packet.(wire.Publish)
+		if !ok {
+			break
+		}
+		c.Acknowledge(p)
+		got, seen[p.Payload] = append(got, p), true
+	}
+	if len(got) == 0 {
+		probe.Inconclusive("the set-up needs retained messages for a filter with a wildcard, but none came")
+	}
+	return got
+}
+
 // ExpectNotRetained asserts that nothing is retained on a topic, or soon will be.
 func ExpectNotRetained(b *probe.Broker, pub *probe.Client, topic string) {
 	GinkgoHelper()
-	Expect(RetainedAfterDelete(b, pub, topic)).To(BeEmpty(), "a later subscriber gets nothing")
+	Expect(RetainedAfterDelete(b, pub, topic)).To(BeEmpty(), "the server deletes the retained message, so that a new subscription gets none")
 }
 
 // RetainedAfterDelete returns what a new subscription gets on a topic when the server has had time to
@@ -69,21 +142,10 @@ func RequireWillOnce(observer *probe.Client, payload string) {
 	}
 }
 
-// ExpectRetainAccepted asserts that a message is not refused for its RETAIN flag: CONNACK has
-// not said that there are no retained messages.
-func ExpectRetainAccepted(b *probe.Broker, key string) {
-	GinkgoHelper()
-	pub, p := b.Connect("asks"), Retained(b.Topic(), 1, "kept")
-	p.ID = pub.NextID()
-	pub.Send(p)
-	answer := wire.Codes(pub.Answer(wire.PUBACK, wire.DISCONNECT).Packet)
-	probe.For(key).Expect(answer).NotTo(Equal([]byte{0x9a}), "CONNACK did not say that retained messages are not supported")
-}
-
 // WithRetain returns a broker that has retained messages.
 func WithRetain(b *probe.Broker) *probe.Broker {
 	GinkgoHelper()
-	b.Lacking("retain")
+	b.Require(probe.Retain)
 	return b
 }
 
@@ -92,13 +154,29 @@ func WithRetain(b *probe.Broker) *probe.Broker {
 // is acknowledged as it comes: a server may keep to one open delivery.
 func ExpectRetained(c *probe.Client, key, why string, topics ...string) []string {
 	GinkgoHelper()
-	got := Payloads(Collect(c, Until(func(got []wire.Publish) bool {
-		return !slices.ContainsFunc(topics, func(topic string) bool { return !slices.Contains(Payloads(got), topic) })
-	})))
-	for _, topic := range topics {
-		probe.For(key).Expect(got).To(ContainElement(topic), "%s: the retained message of %s comes", why, topic)
-	}
+	got := Payloads(Collect(c, untilAll(topics)))
+	probe.For(key).Expect(got).To(ContainElements(topics), "the server sends the retained messages: %s", why)
 	return got
+}
+
+// ExpectRetainedByOption is ExpectRetained for a client's first SUBSCRIBE, in a check
+// about its options: it is inconclusive if a plain SUBSCRIBE of the same client does not
+// get the missing message either.
+func ExpectRetainedByOption(c *probe.Client, key, why string, topics ...string) []string {
+	GinkgoHelper()
+	got := Payloads(Collect(c, untilAll(topics)))
+	if i := slices.IndexFunc(topics, func(topic string) bool { return !slices.Contains(got, topic) }); i >= 0 {
+		AwaitPayload(c.Subscribe(topics[i], 1), topics[i])
+	}
+	probe.For(key).Expect(got).To(ContainElements(topics), "the server sends the retained messages: %s", why)
+	return got
+}
+
+func untilAll(payloads []string) Bound {
+	return Until(func(got []wire.Publish) bool {
+		came := Payloads(got)
+		return !slices.ContainsFunc(payloads, func(payload string) bool { return !slices.Contains(came, payload) })
+	})
 }
 
 // ExpectNoRetained asserts that the retained message that StoreRetained made on a topic
@@ -107,7 +185,7 @@ func ExpectRetained(c *probe.Client, key, why string, topics ...string) []string
 // matter of other checks.
 func ExpectNoRetained(c, pub *probe.Client, topic, why string) {
 	GinkgoHelper()
-	Expect(RetainedCopies(c, pub, topic)).To(BeEmpty(), why)
+	Expect(RetainedCopies(c, pub, topic)).To(BeEmpty(), "the server sends no retained message: %s", why)
 }
 
 // RetainedCopies returns what ExpectNoRetained looks for.
@@ -156,7 +234,6 @@ func SubscribeAndUnsubscribe(b *probe.Broker) int {
 // it got when it subscribed.
 func ResumedAfterRetained(b *probe.Broker) (*probe.Client, string) {
 	GinkgoHelper()
-	b.Lacking("retain")
 	topic := b.Topic()
 	StoreRetained(b, topic)
 	c, resume := Offline(b, topic, 1)

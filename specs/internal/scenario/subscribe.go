@@ -30,9 +30,7 @@ func Backlogged(b *probe.Broker) (c *probe.Client, topic string, published int) 
 	}
 	c = b.Connect("client", options...).Subscribe(topic, 1)
 	pub := b.Connect("pub")
-	for i := range published {
-		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: fmt.Sprint(i)})
-	}
+	PublishBurst(pub, topic, 0, published)
 	pub.LetPassOn(b.Timeout) // else the last one may seem to have waited
 	c.Ping()
 	return c, topic, published
@@ -79,7 +77,7 @@ func InFlightRetransmitted(b *probe.Broker, replace bool) bool {
 	sub.Unacknowledged()
 	if replace {
 		// Some brokers refuse a SUBSCRIBE that has the Packet Identifier of an open delivery.
-		sub.SubscribeWith(wire.Subscribe{ID: 50000, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 2}}})
+		sub.SubscribeWith(wire.Subscribe{ID: 50000, Subscriptions: []wire.Subscription{{Filter: topic, QoS: HighestQoS(b)}}})
 	}
 	sub.Drop()
 	again := resume("again")

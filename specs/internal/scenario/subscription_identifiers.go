@@ -37,7 +37,17 @@ func SubscriptionIDs(p wire.Publish) []uint32 {
 // no other. That it comes at all is the matter of other checks.
 func ExpectSubscriptionIDs(p wire.Publish, why string, ids ...uint32) {
 	GinkgoHelper()
-	Expect(SubscriptionIDs(p)).To(Equal(append([]uint32{}, ids...)), "%s: %s", p.Payload, why)
+	Expect(p).To(probe.Matcher("these identifiers", func(p wire.Publish) bool { return slices.Equal(SubscriptionIDs(p), ids) }),
+		"PUBLISH has the Subscription Identifiers %v: %s", ids, why)
+}
+
+// ExpectNoOtherSubscriptionID asserts that a delivery has no Subscription Identifier but
+// these. Other checks judge one that is missing.
+func ExpectNoOtherSubscriptionID(p wire.Publish, own ...uint32) {
+	GinkgoHelper()
+	Expect(p).To(probe.Matcher("no other identifier", func(p wire.Publish) bool {
+		return !slices.ContainsFunc(SubscriptionIDs(p), func(id uint32) bool { return !slices.Contains(own, id) })
+	}), "PUBLISH has no Subscription Identifier but those of the matching subscriptions, %v", own)
 }
 
 // OverlapCopies subscribes one client with the identifiers to t/+, t/b and t/#

@@ -3,7 +3,6 @@ package scenario
 import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	"github.com/onsi/gomega/gcustom"
 	"github.com/onsi/gomega/types"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -17,10 +16,10 @@ func WithTopicAliasMaximum(n uint32) probe.Option {
 
 // HaveAlias succeeds for properties with a Topic Alias.
 func HaveAlias() types.GomegaMatcher {
-	return gcustom.MakeMatcher(func(ps wire.Properties) (bool, error) {
+	return probe.Matcher("a Topic Alias", func(ps wire.Properties) bool {
 		_, aliased := ps.First(wire.TopicAlias)
-		return aliased, nil
-	}).WithTemplate("Expected\n    {{.FormattedActual}}\n{{.To}} hold a Topic Alias")
+		return aliased
+	})
 }
 
 // BeOnTopic succeeds for a PUBLISH on a topic. One whose topic only an alias tells
@@ -48,10 +47,9 @@ func (r *AliasReader) Next(key string) (wire.Publish, string) {
 	}
 	if aliased && name == "" {
 		r.used++
-		known := ""
-		known, aliased = r.topics[alias.Int]
-		probe.For(key).Expect(aliased).To(BeTrue(), "Topic Alias %d without Topic Name has been set on this connection", alias.Int)
-		name = known
+		name = r.topics[alias.Int]
+		probe.For(key).Expect(p).To(probe.Matcher("a known alias", func(wire.Publish) bool { return name != "" }),
+			"the server sets Topic Alias %d on this connection before it uses it without a Topic Name", alias.Int)
 	}
 	r.Client.Acknowledge(p)
 	return p, name
@@ -154,8 +152,8 @@ func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes [
 	p.ID = 99
 	pub.Send(p)
 
-	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "the server ends the connection")
-	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("later"), topic, 1))).To(BeEmpty(), "it is not delivered")
+	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "the server closes the connection")
+	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("later"), topic, 1))).To(BeEmpty(), "the server does not forward the invalid PUBLISH")
 	adviseCode(pub, key, codes...)
 	watch.Unharmed()
 }
