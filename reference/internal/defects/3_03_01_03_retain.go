@@ -393,7 +393,7 @@ var retainDefects = []Defect{
 		apply:  along(queuedPath, func(m *server.Message, p *packet.Publish) { p.Retain = m.Retain }),
 	},
 	{
-		Name: "expiry-for-5-only", Shows: Run,
+		Name: "expiry-for-5-only", Shows: Warn,
 		About:  "Messages do not expire for clients of MQTT 3.1.1.",
 		Breaks: []string{"v5/3.3.1.3-retained-message-expiry", "v5/MQTT-3.3.2-5"},
 		apply: func(f *faults) {
