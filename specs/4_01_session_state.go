@@ -15,20 +15,20 @@ import (
 // sessionState holds the checks of section 4.1, Session State.
 func sessionState(b *probe.Broker, v version) {
 	Describe("3.1.2.4 Session", func() {
-		It("lasts through several connections, with what is open", v.ID("4.1", "session-spans-connections"), v.Statement("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+		It("lasts through several connections, with what is open", v.ID("4.1", "session-spans-connections"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.1.0-1", "v5/MQTT-3.1.2-23", "v5/MQTT-4.1.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Drop()
 			scenario.Resume(b, "second", id).Drop()
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
 			third := scenario.Resume(b, "third", id)
-			Expect(third.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the subscription is still there")
+			Expect(third.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server keeps the subscription after the connection has ended")
 			third.Drop()
 
 			fourth := scenario.Resume(b, "fourth", id)
 
 			a := fourth.Answer(wire.PUBLISH)
-			Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the open message is still there")
-			probe.For(v.key("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1")).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "it is sent again")
+			Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the server keeps the unacknowledged message after the connection has ended")
+			probe.For(v.key("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1")).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "the server sets DUP to 1 on a retransmission")
 		})
 
 		It("lasts as long as its connection, also when that is quiet", v.ID("4.1", "session-kept-while-idle"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
@@ -40,7 +40,7 @@ func sessionState(b *probe.Broker, v version) {
 			}
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "still there"})
 
-			Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")))
+			Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")), "the server keeps the subscription of an idle connection")
 		})
 	})
 
@@ -58,7 +58,7 @@ func sessionState(b *probe.Broker, v version) {
 
 func storedState(b *probe.Broker, v version) {
 	offline := []string{"v311/3.1.2.4-qos0-offline", "v5/4.1-qos0-offline-optional"}
-	It("tell whether messages at QoS 0 wait for an absent client", v.ID(v.section("3.1.2", "4.1"), "qos0-queued-offline"), v.Observation(offline...), func() {
+	It("tell whether messages at QoS 0 wait for an absent client", v.ID(v.section("3.1.2", "4.1"), "qos0-queued-offline"), Needs(probe.Sessions), v.Observation(offline...), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()
@@ -81,8 +81,9 @@ func stateAfterRestart(b *probe.Broker, v version) {
 				probe.SkipFor("needs a way to restart the broker: --start")
 			}
 			topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
-			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic+"/waits", 2).Disconnect()
-			for _, qos := range []byte{1, 2} {
+			levels := scenario.AcknowledgedLevels(pub)
+			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic+"/waits", scenario.TopQoS(pub)).Disconnect()
+			for _, qos := range levels {
 				scenario.Barrier(b, pub, wire.Publish{Topic: topic + "/waits", QoS: qos, Payload: "what waited at QoS " + scenario.Digit(qos)})
 			}
 			before := []string{}
@@ -106,9 +107,9 @@ func stateAfterRestart(b *probe.Broker, v version) {
 			}
 			again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
 			if ack.SessionPresent() {
-				queued := scenario.DistinctPayloads(scenario.Collect(again, scenario.Distinct(2)))
+				queued := scenario.DistinctPayloads(scenario.Collect(again, scenario.Distinct(len(levels))))
 				left = append(append(left, "the Session"), queued...)
-				kinds = append(kinds, scenario.Either(len(queued) > 0, scenario.Portion(len(queued), 2)+"-queued", "empty-session"))
+				kinds = append(kinds, scenario.Either(len(queued) > 0, scenario.Portion(len(queued), len(levels))+"-queued", "empty-session"))
 			}
 			probe.ObserveChoice(v.prefix+"/4.1-"+how, cmp.Or(strings.Join(kinds, "-"), "none"), "a server that was %s and started again has %s", how, cmp.Or(strings.Join(left, ", "), "nothing of what it had"))
 		})
@@ -117,7 +118,7 @@ func stateAfterRestart(b *probe.Broker, v version) {
 
 func incomingState(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
-	It("has the QoS 2 messages that are not completed", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-in-session"), v.Statement(keys...), func() {
+	It("has the QoS 2 messages that are not completed", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-in-session"), Needs(probe.QoS2, probe.Sessions), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -127,14 +128,14 @@ func incomingState(b *probe.Broker, v version) {
 
 		again.Send(open)
 
-		Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the broker knows the message")
+		Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the server answers a retransmitted PUBLISH with PUBREC")
 		again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 		Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "the exchange is completed")
 		got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
 		Expect(got).To(HaveExactElements(HaveField("Payload", "once")), "a message is passed on once")
 	})
 
-	It("loses them with a clean start", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-discarded-with-session"), v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"), func() {
+	It("loses them with a clean start", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-discarded-with-session"), Needs(probe.QoS2), v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: b.Topic(), QoS: 2, ID: 7, Payload: "of the old Session"})
@@ -148,19 +149,28 @@ func incomingState(b *probe.Broker, v version) {
 
 func retainedState(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-7", "v5/4.1-retained-not-session", "v311/4.1-retained-until-deleted"}
-	It("does not have the retained messages", v.ID(v.section("3.1.2", "4.1"), "retained-outlives-session"), v.Statement(keys...), func() {
-		b.Lacking("retain")
+	It("does not have the retained messages", v.ID(v.section("3.1.2", "4.1"), "retained-outlives-session"), Needs(probe.Retain), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		clean := b.Connect("clean")
 		scenario.Barrier(b, clean, scenario.Retained(topic+"/clean", 1, "of clean"))
-		clean.Disconnect()
 		stored := b.Connect("stored", probe.ID(id), probe.Persistent)
 		scenario.Barrier(b, stored, scenario.Retained(topic+"/stored", 1, "of stored"))
+		// One connection looks before and after: another may reach a node that never had them.
+		finder := b.Connect("finder")
+		retained := func() []string {
+			GinkgoHelper()
+			finder.Subscribe(topic+"/clean", 1).Subscribe(topic+"/stored", 1)
+			return scenario.DistinctPayloads(scenario.Collect(finder, scenario.Distinct(2)))
+		}
+		if before := retained(); len(before) < 2 {
+			probe.Inconclusive("the set-up needs two retained messages, but a new subscription gets %d", len(before))
+		}
+		finder.Unsubscribe(topic+"/clean", topic+"/stored")
+		clean.Disconnect()
 		stored.Disconnect()
 		b.Connect("over", probe.ID(id)).Disconnect()
-
-		got := scenario.DistinctPayloads(scenario.RetainedOn(b, 2, topic+"/clean", topic+"/stored"))
-		Expect(got).To(HaveExactElements("of clean", "of stored"), "both outlive the Sessions")
+		scenario.Settle(b)
+		Expect(retained()).To(HaveExactElements("of clean", "of stored"), "the server keeps retained messages when the Session of their publisher ends")
 	})
 }
 

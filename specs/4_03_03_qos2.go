@@ -11,13 +11,16 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
+// identifierInUse is the Reason Code Packet Identifier in use.
+const identifierInUse byte = 0x91
+
 // exactlyOnce holds the checks of section 4.3.3, QoS 2.
 func exactlyOnce(b *probe.Broker, v version) {
 	Describe("4.3 QoS", func() {
 		senderQoS2(b, v)
 		receiverQoS2(b, v)
 		once := []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"}
-		It("2 knows a repetition on every later connection of the Session", v.ID("4.3.3", "duplicate-on-every-resume"), v.Statement(once...), func() {
+		It("2 knows a repetition on every later connection of the Session", v.ID("4.3.3", "duplicate-on-every-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(once...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -26,17 +29,18 @@ func exactlyOnce(b *probe.Broker, v version) {
 			for _, name := range []string{"second", "third", "fourth"} {
 				c := scenario.Resume(b, name, id)
 				c.Send(open)
-				Expect(c.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", open.ID)), "each repetition is answered with PUBREC")
+				Expect(c.Answer(wire.PUBREC)).To(probe.BePacket(And(HaveField("ID", open.ID), HaveField("Code", Not(Equal(identifierInUse))))),
+					"the server acknowledges each retransmission with PUBREC, and does not take it for another message")
 				if name == "fourth" {
 					c.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 					c.Awaits(wire.PUBCOMP)
 				}
 				c.Drop()
 			}
-			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 		})
 
-		It("2 knows a repetition also after a while", v.ID("4.3.3", "duplicate-after-delay"), Timing, v.Statement(once...), func() {
+		It("2 knows a repetition also after a while", v.ID("4.3.3", "duplicate-after-delay"), Needs(probe.QoS2, probe.Sessions), Timing, v.Statement(once...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -45,10 +49,10 @@ func exactlyOnce(b *probe.Broker, v version) {
 			again := scenario.Resume(b, "again", id)
 			open.Dup = true
 			again.Send(open)
-			Expect(again.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", open.ID)), "the broker knows the message")
+			Expect(again.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", open.ID)), "the server answers a retransmitted PUBLISH with PUBREC")
 			again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 			again.Awaits(wire.PUBCOMP)
-			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 		})
 
 		if v.is5() {
@@ -58,7 +62,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 
 		releasedLater(b, v)
 
-		It("2 brings a message once to who takes it at QoS 0, however often it is repeated", v.ID("4.3.3", "duplicate-to-qos0-subscriber"), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), func() {
+		It("2 brings a message once to who takes it at QoS 0, however often it is repeated", v.ID("4.3.3", "duplicate-to-qos0-subscriber"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 0)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -66,7 +70,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 			open.Dup = true
 			scenario.Resume(b, "again", id).Publish(open)
 			scenario.AwaitPayload(sub, "once") // at QoS 0 it need not come
-			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "it is passed on once")
+			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the server forwards the message exactly once")
 		})
 	})
 
@@ -84,21 +88,23 @@ func exactlyOnce(b *probe.Broker, v version) {
 	const sender, receiver = "v5/MQTT-4.3.3-7", "v5/MQTT-4.3.3-13"
 	Describe("4.3.3 Message Expiry Interval", func() {
 		for _, kind := range []wire.Type{wire.PUBLISH, wire.PUBREL} {
-			It("is nothing to what was sent once: "+kind.String()+" is sent again", v.ID("4.3.3", "expired-in-flight-retransmitted", scenario.PacketName(kind)), Timing, Patient, v.Statement(sender), func() {
-				twin := scenario.ExpiringDelivery(b, 60, kind)
-				brief := scenario.ExpiringDelivery(b, 1, kind)
+			It("is nothing to what was sent once: "+kind.String()+" is sent again", v.ID("4.3.3", "expired-in-flight-retransmitted", scenario.PacketName(kind)), Needs(probe.QoS2, probe.Sessions), Timing, Patient, v.Statement(sender), func() {
+				resumeControl := scenario.ExpiringDelivery(b, 60, kind)
+				resumeExpired := scenario.ExpiringDelivery(b, 1, kind)
 				scenario.Sleep(b, scenario.ExpiredSeconds)
-				if a := twin().Answer(wire.PUBLISH, wire.PUBREL); a.Type != kind {
-					probe.Inconclusive("what has not expired is not sent again either: %s", a.GomegaString())
+				// The control resumes later: once it is served, the other one is due.
+				expired := resumeExpired()
+				if a := resumeControl().Answer(wire.PUBLISH, wire.PUBREL); a.Type != kind {
+					probe.Inconclusive("a message that has not expired is not retransmitted either: %s", a.GomegaString())
 				}
-
-				Expect(brief().Answer(wire.PUBLISH, wire.PUBREL)).To(probe.BeA(kind), "the exchange had begun")
+				expired.Ping()
+				Expect(expired.Within(scenario.OptionalWait(b), wire.PUBLISH, wire.PUBREL)).To(probe.BeA(kind), "the server retransmits %s for a message that expired after it was sent", kind)
 			})
 		}
 
 		for _, drops := range []bool{false, true} {
 			name := map[bool]string{false: "on one connection", true: "in a resumed Session"}[drops]
-			It("is nothing to the answers of the server: PUBREL gets PUBCOMP "+name, v.ID("4.3.3", "expired-inbound-completed", scenario.Either(drops, "resumed", "same-connection")), Timing, v.Statement(receiver), func() {
+			It("is nothing to the answers of the server: PUBREL gets PUBCOMP "+name, v.ID("4.3.3", "expired-inbound-completed", scenario.Either(drops, "resumed", "same-connection")), Needs(probe.QoS2), Timing, v.Statement(receiver), func() {
 				twin := scenario.ExpiringPublication(b, 60)
 				brief := scenario.ExpiringPublication(b, 1)
 				scenario.Sleep(b, scenario.ExpiredSeconds)
@@ -117,7 +123,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 func senderQoS2(b *probe.Broker, v version) {
 	sent := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2")
 	dup := []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"}
-	It("2 comes again before PUBREC", v.ID("4.3.3", "publish-retransmitted-until-pubrec"), v.Statement(append(dup, "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-2")...), func() {
+	It("2 comes again before PUBREC", v.ID("4.3.3", "publish-retransmitted-until-pubrec"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(dup, "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-2")...), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -129,13 +135,13 @@ func senderQoS2(b *probe.Broker, v version) {
 
 		a := again.Answer(wire.PUBLISH)
 		probe.For(v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3")).Expect(a).To(probe.BePacket(And(
-			HaveField("Payload", "open"), HaveField("QoS", byte(2)), HaveField("ID", first.ID))), "it is not settled before PUBREC")
+			HaveField("Payload", "open"), HaveField("QoS", byte(2)), HaveField("ID", first.ID))), "the server retransmits a QoS 2 message until it gets PUBREC")
 		probe.For(v.key(dup...)).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "what is sent again has DUP 1")
 	})
 
 	answered, open := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5")
 	keys := []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.3.3-4", "v5/MQTT-4.3.3-5"}
-	It("2 goes on with PUBREL once PUBREC has come, also after several connections", v.ID("4.3.3", "pubrel-retransmitted-until-pubcomp"), v.Statement(keys...), func() {
+	It("2 goes on with PUBREL once PUBREC has come, also after several connections", v.ID("4.3.3", "pubrel-retransmitted-until-pubcomp"), Needs(probe.QoS2, probe.Sessions), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -146,12 +152,12 @@ func senderQoS2(b *probe.Broker, v version) {
 		for _, name := range []string{"second", "third"} {
 			c := resume(name)
 			a := c.Answer(wire.PUBLISH, wire.PUBREL)
-			Expect(a).NotTo(probe.BeA(wire.PUBLISH), "only PUBREL is sent again")
-			probe.For(open).Expect(a).To(probe.BePacket(HaveField("ID", id)), "PUBREL is sent again")
+			Expect(a).NotTo(probe.BeA(wire.PUBLISH), "the server does not retransmit PUBLISH once it has sent PUBREL")
+			probe.For(open).Expect(a).To(probe.BePacket(HaveField("ID", id)), "the server retransmits PUBREL when the Session is resumed")
 			c.Drop()
 		}
 		fourth := resume("fourth")
-		probe.For(open).Expect(fourth.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", id)), "PUBREL is sent again")
+		probe.For(open).Expect(fourth.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", id)), "the server retransmits PUBREL when the Session is resumed")
 		fourth.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
 		fourth.Ping()
 		fourth.Drop()
@@ -166,7 +172,7 @@ func senderQoS2(b *probe.Broker, v version) {
 			}
 			return len(got) == 0
 		})
-		probe.For(open).Expect(got).To(BeEmpty(), "PUBCOMP has finished it")
+		probe.For(open).Expect(got).To(BeEmpty(), "the server retransmits nothing after PUBCOMP")
 	})
 }
 
@@ -175,6 +181,11 @@ func receiverQoS2(b *probe.Broker, v version) {
 	if !v.is5() {
 		// A client of MQTT 5.0 may not repeat on a live connection.
 		It("2 passes a message on once, however often it is repeated", v.ID("4.3.3", "duplicate-on-same-connection"), v.Statement(keys...), func() {
+			// A server without QoS 2 may close the connection, but not take the message for QoS 1.
+			first := b.Connect("first")
+			first.Force(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 9, Payload: "first"})
+			Expect(first.Within(scenario.ShortWait(b), wire.PUBACK, wire.PUBREC)).NotTo(probe.BeA(wire.PUBACK), "the server answers a PUBLISH at QoS 2 with PUBREC")
+			b.Require(probe.QoS2)
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			pub := b.Connect("pub")
@@ -189,11 +200,11 @@ func receiverQoS2(b *probe.Broker, v version) {
 				Expect(pub.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("ID", uint16(9))), "each PUBREL is answered with PUBCOMP")
 			}
 
-			Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
+			Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 		})
 	}
 
-	It("2 knows a repetition also across a resumed Session", v.ID("4.3.3", "duplicate-after-resume"), v.Statement(keys...), func() {
+	It("2 knows a repetition also across a resumed Session", v.ID("4.3.3", "duplicate-after-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(keys, "v5/MQTT-4.3.3-9")...), func() {
 		topic, id := b.Topic(), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := scenario.Resumable(b, "pub", id)
@@ -204,16 +215,22 @@ func receiverQoS2(b *probe.Broker, v version) {
 		again := scenario.Resume(b, "again", id)
 		again.BeforePing() // some send PUBREC again unasked, which answers no repetition
 		again.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Dup: true, Payload: "once"})
-		Expect(again.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "the repetition is answered with PUBREC")
+		a := again.Answer(wire.PUBREC)
+		Expect(a).To(probe.BePacket(HaveField("ID", uint16(9))), "the server answers a retransmitted PUBLISH with PUBREC")
+		if a.Ack().Code == identifierInUse {
+			again.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "new"})
+			probe.For("v5/MQTT-4.3.3-9").Expect(again.Answer(wire.PUBREC)).NotTo(probe.BePacket(HaveField("Code", identifierInUse)), "after a PUBREC with an error code the server treats the Packet Identifier as free")
+			probe.Inconclusive("the broker refuses the retransmission, which ends the exchange")
+		}
 		for range map[bool]int{false: 2, true: 1}[v.is5()] { // as above
 			again.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
 			probe.For(v.key("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11")).Expect(again.Answer(wire.PUBCOMP)).To(probe.BePacket(HaveField("ID", uint16(9))), "each PUBREL is answered with PUBCOMP")
 		}
 
-		Expect(scenario.Collect(sub, scenario.After(again, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "one delivery")
+		Expect(scenario.Collect(sub, scenario.After(again, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 	})
 
-	It("2 takes the identifier as new after PUBCOMP", v.ID("4.3.3", "identifier-free-after-pubcomp"), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
+	It("2 takes the identifier as new after PUBCOMP", v.ID("4.3.3", "identifier-free-after-pubcomp"), Needs(probe.QoS2), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
@@ -222,22 +239,20 @@ func receiverQoS2(b *probe.Broker, v version) {
 		}
 
 		Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(3))).To(ConsistOf(
-			HaveField("Payload", "message 0"), HaveField("Payload", "message 1"), HaveField("Payload", "message 2")), "three messages")
+			HaveField("Payload", "message 0"), HaveField("Payload", "message 1"), HaveField("Payload", "message 2")), "after PUBCOMP the server takes the same Packet Identifier for a new message")
 	})
 }
 
 // forwardingMoment observes when a message at QoS 2 is passed on.
 func forwardingMoment(b *probe.Broker, v version) {
-	It("at QoS 2 passes the message on at PUBLISH or at PUBREL", v.ID("4.3.3", "forwarding-moment"), v.Observation("v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-8"), func() {
+	It("at QoS 2 passes the message on at PUBLISH or at PUBREL", v.ID("4.3.3", "forwarding-moment"), Needs(probe.QoS2), v.Observation("v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-8"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub, aside := b.Connect("pub"), b.Connect("aside")
 		at := wire.PUBREL
 		for id := range uint16(3) {
 			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 1 + id, Payload: "onward"})
-			if !pub.Answer(wire.PUBREC).Came {
-				probe.Inconclusive("no PUBREC in the set-up")
-			}
+			pub.Awaits(wire.PUBREC)
 			early := len(scenario.Collect(sub, scenario.After(aside, topic, 2))) > 0
 			pub.Send(wire.Ack{Type: wire.PUBREL, ID: 1 + id})
 			if early {
@@ -253,7 +268,7 @@ func forwardingMoment(b *probe.Broker, v version) {
 // pubrecCodes is about the forms of a PUBREC that the server as sender gets.
 func pubrecCodes(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-4"
-	It("at QoS 2 goes on with PUBREL after a PUBREC in each of its forms", v5.ID("4.3.3", "pubrel-after-every-pubrec-form"), v5.Statement(key), func() {
+	It("at QoS 2 goes on with PUBREL after a PUBREC in each of its forms", v5.ID("4.3.3", "pubrel-after-every-pubrec-form"), Needs(probe.QoS2), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
@@ -269,7 +284,7 @@ func pubrecCodes(b *probe.Broker) {
 		}
 	})
 
-	It("at QoS 2 ends with a PUBREC of 0x80 or above", v5.ID("4.3.3", "no-pubrel-after-pubrec-error"), v5.Statement(key), func() {
+	It("at QoS 2 ends with a PUBREC of 0x80 or above", v5.ID("4.3.3", "no-pubrel-after-pubrec-error"), Needs(probe.QoS2), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -284,7 +299,7 @@ func pubrecCodes(b *probe.Broker) {
 // has refused.
 func refusedIdentifier(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-9"
-	It("at QoS 2 leaves the identifier free when the server refuses the message", v5.ID("4.3.3", "identifier-free-after-rejection"), v5.Statement(key), func() {
+	It("at QoS 2 leaves the identifier free when the server refuses the message", v5.ID("4.3.3", "identifier-free-after-rejection"), Needs(probe.QoS2), v5.Statement(key), func() {
 		sub, pub, _ := scenario.UnauthorizedPublisher(b)
 		topic := b.Topic()
 		sub.Subscribe(topic, 2)
@@ -306,7 +321,7 @@ func refusedIdentifier(b *probe.Broker) {
 // forbids the client.
 func repeatedLive(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-10"
-	It("2 may bear a client that repeats on a live connection", v5.ID("4.3.3", "duplicate-on-same-connection"), v5.Observation(key), func() {
+	It("2 may bear a client that repeats on a live connection", v5.ID("4.3.3", "duplicate-on-same-connection"), Needs(probe.QoS2), v5.Observation(key), func() {
 		pub, topic := b.Connect("pub"), b.Topic()
 		answered := 0
 		for range 4 {
@@ -325,8 +340,7 @@ func repeatedLive(b *probe.Broker) {
 // that; the standing check of PUBREC judges with what code it refuses.
 func manyInFlight(b *probe.Broker) {
 	offered := "v5/3.2.2.3.3-receive-maximum-offered"
-	It("2 that is open 150 times is answered as section 3.5 has it", v5.ID("4.3.3", "many-inbound-in-flight"), v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
-		b.Lacking("qos2")
+	It("2 that is open 150 times is answered as section 3.5 has it", v5.ID("4.3.3", "many-inbound-in-flight"), Needs(probe.QoS2), v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
 		pub := b.Connect("pub")
 		most := pub.Limit(wire.ReceiveMaximum, 65535)
 		open := scenario.QoS2Publications(b.Topic(), 1, uint16(min(150, most)))
@@ -339,7 +353,7 @@ func manyInFlight(b *probe.Broker) {
 				probe.For(offered).Expect(scenario.Hex(bye.Code)).NotTo(Equal("0x93"), "%d publications do not exceed a Receive Maximum of %d", len(open), most)
 				probe.Unsupported("the broker accepts fewer than %d open publications: %s", len(open), a.GomegaString())
 			}
-			Expect(a.Ack().Code).NotTo(BeElementOf(byte(0x93), byte(0x96)), "a code of DISCONNECT has no place in PUBREC")
+			Expect(a.Ack()).NotTo(HaveField("Code", BeElementOf(byte(0x93), byte(0x96))), "a code of DISCONNECT has no place in PUBREC")
 		}
 	})
 }
@@ -348,7 +362,7 @@ func manyInFlight(b *probe.Broker) {
 // it was published on: some servers pass it on only then.
 func releasedLater(b *probe.Broker, v version) {
 	state := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
-	It("2 is kept when the client releases a message on its next connection", v.ID("4.3.3", "released-after-resume"), v.Statement(append(state, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")...), func() {
+	It("2 is kept when the client releases a message on its next connection", v.ID("4.3.3", "released-after-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(state, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "released later"})
@@ -361,8 +375,7 @@ func releasedLater(b *probe.Broker, v version) {
 		probe.For(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")).Expect(a).To(probe.BePacket(HaveField("QoS", byte(2))), "published at QoS 2, granted QoS 2")
 	})
 
-	It("2 leaves RETAIN 1 to a message that the client releases on its next connection", v.ID("4.3.3", "retained-when-released-after-resume"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
-		b.Lacking("retain")
+	It("2 leaves RETAIN 1 to a message that the client releases on its next connection", v.ID("4.3.3", "retained-when-released-after-resume"), Needs(probe.QoS2, probe.Sessions, probe.Retain), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		observer := scenario.Observer(b, topic)
 		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Retain: true, Payload: "retained later"})

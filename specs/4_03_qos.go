@@ -19,30 +19,31 @@ func qualityOfService(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 0)
 			pub := b.Connect("pub")
-			for _, qos := range []byte{0, 1, 2} {
+			for qos := range pub.MaximumQoS() + 1 {
 				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.Digit(qos)})
 				// A message at QoS 1 may come twice to a subscription at QoS 0, and any not at all.
 				got := scenario.Needed(sub.AnswerWhere(scenario.HasPayload(scenario.Digit(qos)), wire.PUBLISH), topic)
-				Expect(got).To(And(HaveField("QoS", byte(0)), HaveField("Dup", false)))
+				Expect(got).To(And(HaveField("QoS", byte(0)), HaveField("Dup", false)), "the server sends a message to a QoS 0 subscription with QoS 0 and DUP 0")
 			}
 		})
 
 		senderQoS1(b, v)
 		receiverQoS1(b, v)
 
-		It("0 brings nothing again that the client had read before it was away", v.ID("4.3.1", "qos0-not-retransmitted"), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
+		It("0 brings nothing again that the client had read before it was away", v.ID("4.3.1", "qos0-not-retransmitted"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 0)
 			pub := b.Connect("pub")
 			for i := range 10 {
 				// At QoS 1 it may come twice to a subscription at QoS 0, at any time.
-				pub.Publish(wire.Publish{Topic: topic, QoS: byte(i % 2 * 2), Payload: fmt.Sprint(i)})
+				qos := scenario.Either[byte](i%2 == 1 && pub.MaximumQoS() == 2, 2, 0)
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: fmt.Sprint(i)})
 				scenario.AwaitPayload(sub, fmt.Sprint(i))
 			}
 			sub.Drop()
 			again := resume("again")
 			again.Ping()
-			Expect(scenario.Collect(again, scenario.After(pub, topic, 0))).To(BeEmpty(), "at most once")
+			Expect(scenario.Collect(again, scenario.After(pub, topic, 0))).To(BeEmpty(), "the server does not retransmit a message that it sent at QoS 0")
 		})
 	})
 
@@ -63,7 +64,7 @@ func qualityOfService(b *probe.Broker, v version) {
 			for _, c := range others {
 				c.Delivery()
 			}
-			silent := b.Connect("silent").Subscribe(topic, 2)
+			silent := b.Connect("silent").Subscribe(topic, 1)
 			for i := range n {
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: fmt.Sprint(i)})
 				for _, c := range others {
@@ -87,7 +88,7 @@ func qualityOfService(b *probe.Broker, v version) {
 
 func senderQoS1(b *probe.Broker, v version) {
 	first := v.key("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2")
-	It("1 is open until PUBACK, and finished with it", v.ID("4.3.2", "retransmitted-until-puback"), v.Statement("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.3.2-2"), func() {
+	It("1 is open until PUBACK, and finished with it", v.ID("4.3.2", "retransmitted-until-puback"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.3.2-2"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
@@ -96,7 +97,7 @@ func senderQoS1(b *probe.Broker, v version) {
 
 		again := resume("again")
 		a := again.Answer(wire.PUBLISH)
-		Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the message is open, so it comes again")
+		Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits an unacknowledged message when the Session is resumed")
 		again.Acknowledge(a.Publish())
 		again.Ping()
 		again.Drop()
@@ -110,7 +111,7 @@ func senderQoS1(b *probe.Broker, v version) {
 			}
 			return len(got) == 0
 		})
-		Expect(got).To(BeEmpty(), "PUBACK has finished it")
+		Expect(got).To(BeEmpty(), "the server does not retransmit a message after its PUBACK")
 	})
 }
 
@@ -156,12 +157,12 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 	Describe("4.3 QoS", func() {
 		It("0 brings no message of a thousand twice, whatever QoS is granted", v.ID("4.3.1", "qos0-no-duplicates"), v.Statement(zero...), func() {
 			topic := b.Topic()
+			end := b.Connect("end")
 			var subs []*probe.Client
-			for _, granted := range []byte{0, 1, 2} {
+			for granted := range end.MaximumQoS() + 1 {
 				subs = append(subs, b.Connect("granted "+scenario.Digit(granted)).Subscribe(topic, granted))
 			}
 			scenario.PublishStream(b, topic, 1000)
-			end := b.Connect("end")
 			for _, sub := range subs {
 				got := scenario.Collect(sub, scenario.Aside(end))
 				if len(got) == 0 {
@@ -171,7 +172,7 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 			}
 		})
 
-		It("0 brings nothing again that the client had read when its connection broke in mid-stream", v.ID("4.3.1", "qos0-not-retransmitted-after-reset"), v.Statement(zero...), func() {
+		It("0 brings nothing again that the client had read when its connection broke in mid-stream", v.ID("4.3.1", "qos0-not-retransmitted-after-reset"), Needs(probe.Sessions), v.Statement(zero...), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 0)
 			pub := b.Connect("pub")
@@ -201,7 +202,7 @@ func wrongKind(b *probe.Broker) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBREC}, {1, wire.PUBCOMP}, {2, wire.PUBACK}, {2, wire.PUBCOMP}} {
-		It(fmt.Sprintf("by %s does not settle a delivery at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), v5.Statement(key), func() {
+		It(fmt.Sprintf("by %s does not settle a delivery at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), needsLevel(c.qos), Needs(probe.Sessions), v5.Statement(key), func() {
 			topic, watch := b.Topic(), b.Bystander()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "open"})
@@ -214,8 +215,13 @@ func wrongKind(b *probe.Broker) {
 			again.BeforePing() // or the close
 			again.Drop()
 
-			probe.Warns(key).Expect(resume("last").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the delivery is still open")
+			probe.Warns(key).Expect(resume("last").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits a message that was answered with the wrong type of acknowledgement")
 			watch.Unharmed()
 		})
 	}
+}
+
+// needsLevel declares that a check publishes at a QoS.
+func needsLevel(qos byte) Labels {
+	return Needs([][]probe.Feature{nil, {probe.QoS1}, {probe.QoS2}}[qos]...)
 }

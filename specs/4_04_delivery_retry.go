@@ -39,11 +39,11 @@ func deliveryRetry(b *probe.Broker, v version) {
 	Describe("4.4 Redelivery", func() {
 		retransmissions(b, v)
 
-		It("of all that is open happens on each connection", v.ID("4.4", "retransmitted-on-every-resume"), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
+		It("of all that is open happens on each connection", v.ID("4.4", "retransmitted-on-every-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
-			sub, resume := scenario.Offline(b, topic, 2)
 			pub := b.Connect("pub")
-			for i, qos := range []byte{1, 2, 1} {
+			sub, resume := scenario.Offline(b, topic, scenario.TopQoS(pub))
+			for i, qos := range []byte{1, scenario.TopQoS(pub), 1} {
 				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: fmt.Sprint(i)})
 			}
 			open := scenario.Payloads(append([]wire.Publish{sub.Unacknowledged()}, scenario.AfterPing(sub)...))
@@ -51,15 +51,15 @@ func deliveryRetry(b *probe.Broker, v version) {
 				sub.Drop()
 				sub = resume(name)
 				// The broker may keep the others back until this one is acknowledged.
-				Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "what is open comes on the %s connection", name)
+				Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the server retransmits unacknowledged messages on the %s connection", name)
 			}
 			sub.Drop()
 			got := scenario.Collect(resume("fourth"), scenario.Distinct(3))
-			Expect(scenario.DistinctPayloads(got)).To(ContainElements(open), "all that is open comes on the fourth connection")
+			Expect(scenario.DistinctPayloads(got)).To(ContainElements(open), "the server retransmits every unacknowledged message on the fourth connection")
 		})
 
 		taken := []string{"v311/MQTT-3.1.2-4", "v5/MQTT-4.4.0-1"}
-		It("happens when a connection is taken over, and nothing that waited is lost", v.ID("4.4", "retransmitted-on-takeover"), v.Statement(taken...), func() {
+		It("happens when a connection is taken over, and nothing that waited is lost", v.ID("4.4", "retransmitted-on-takeover"), Needs(probe.Sessions), v.Statement(taken...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -68,7 +68,7 @@ func deliveryRetry(b *probe.Broker, v version) {
 			scenario.PublishNumbered(pub, topic, 1, 5)
 			over := scenario.Resume(b, "over again", id)
 
-			Expect(scenario.DistinctPayloads(scenario.Collect(over, scenario.After(pub, topic, 1), scenario.Distinct(20)))).To(HaveLen(20), "each message comes to the connection that took over")
+			Expect(scenario.DistinctPayloads(scenario.Collect(over, scenario.After(pub, topic, 1), scenario.Distinct(20)))).To(ContainElements(scenario.Numbers(20)), "the server sends every unacknowledged message to the connection that took over")
 		})
 	})
 
@@ -88,7 +88,7 @@ func noRetransmissionWhileConnected(b *probe.Broker) {
 		qos  byte
 		open wire.Type
 	}{{1, wire.PUBLISH}, {2, wire.PUBLISH}, {2, wire.PUBREL}} {
-		It("4.4 does not repeat an open "+c.open.String()+" at QoS "+scenario.Digit(c.qos)+" while the connection lasts", v5.ID("4.4", "no-retransmission-while-connected", scenario.PacketName(c.open), qosLevel(c.qos)), Timing, v5.Statement("v5/MQTT-4.4.0-1"), func() {
+		It("4.4 does not repeat an open "+c.open.String()+" at QoS "+scenario.Digit(c.qos)+" while the connection lasts", v5.ID("4.4", "no-retransmission-while-connected", scenario.PacketName(c.open), qosLevel(c.qos)), needsLevel(c.qos), Timing, v5.Statement("v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "left open"})
@@ -103,14 +103,14 @@ func noRetransmissionWhileConnected(b *probe.Broker) {
 			if a.Closed {
 				probe.Inconclusive("the broker ended the connection of a client that does not acknowledge")
 			}
-			Expect(a.Came).To(BeFalse(), "%s comes once, not again: %s", c.open, a.GomegaString())
+			Expect(a).NotTo(probe.BeA(c.open), "the server does not retransmit %s while the connection lasts", c.open)
 		})
 	}
 }
 
 func retransmissions(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It("has the old Packet Identifier at QoS "+scenario.Digit(qos)+", also at a second resume", v.ID("4.4", "original-identifier", qosLevel(qos)), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+		It("has the old Packet Identifier at QoS "+scenario.Digit(qos)+", also at a second resume", v.ID("4.4", "original-identifier", qosLevel(qos)), needsLevel(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, qos)
 			pub := b.Connect("pub")
@@ -135,8 +135,7 @@ func retransmissions(b *probe.Broker, v version) {
 		})
 	}
 
-	It("has the old Packet Identifier also for a retained message", v.ID("4.4", "original-identifier-retained"), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
-		b.Lacking("retain")
+	It("has the old Packet Identifier also for a retained message", v.ID("4.4", "original-identifier-retained"), Needs(probe.Sessions, probe.Retain), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		sub, resume := scenario.Offline(b, topic, 1)
@@ -146,10 +145,10 @@ func retransmissions(b *probe.Broker, v version) {
 		}
 		sub.Drop()
 		// Beside it the server may send another copy.
-		Expect(resume("again").AnswerWhere(scenario.HasID(id), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", topic)), "what is open comes again, whatever brought it")
+		Expect(resume("again").AnswerWhere(scenario.HasID(id), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", topic)), "the server retransmits an unacknowledged retained message with its Packet Identifier")
 	})
 
-	It("has the QoS of the first sending where less was granted than published", v.ID("4.4", "retransmitted-at-granted-qos"), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+	It("has the QoS of the first sending where less was granted than published", v.ID("4.4", "retransmitted-at-granted-qos"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -158,15 +157,13 @@ func retransmissions(b *probe.Broker, v version) {
 		Expect(scenario.Needed(resume("again").Answer(wire.PUBLISH), topic)).To(HaveField("QoS", byte(1)), "QoS 1 was granted")
 	})
 
-	It("of PUBREL has the old Packet Identifier", v.ID("4.4", "original-identifier-pubrel"), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
+	It("of PUBREL has the old Packet Identifier", v.ID("4.4", "original-identifier-pubrel"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
 		id := sub.Unacknowledged().ID
 		sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
-		if !sub.Answer(wire.PUBREL).Came {
-			probe.Inconclusive("no PUBREL in the set-up")
-		}
+		sub.Awaits(wire.PUBREL)
 		sub.Drop()
 		for _, name := range []string{"second", "third"} {
 			c := resume(name)
@@ -176,7 +173,7 @@ func retransmissions(b *probe.Broker, v version) {
 	})
 
 	if !v.is5() {
-		It("keeps the identifiers of open deliveries", v.ID("4.4", "original-identifier-multiple"), v.Statement("v311/MQTT-2.3.1-4"), func() {
+		It("keeps the identifiers of open deliveries", v.ID("4.4", "original-identifier-multiple"), Needs(probe.Sessions), v.Statement("v311/MQTT-2.3.1-4"), func() {
 			const n = 3
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
@@ -197,7 +194,7 @@ func retransmissions(b *probe.Broker, v version) {
 			again := resume("again")
 			for _, p := range scenario.Collect(again, scenario.Distinct(n)) {
 				if id, sent := ids[p.Payload]; sent {
-					Expect(p.ID).To(Equal(id), "the identifier of %q is the old one", p.Payload)
+					Expect(p).To(HaveField("ID", id), "the server retransmits %q with its original Packet Identifier", p.Payload)
 					delete(ids, p.Payload)
 				}
 			}
@@ -217,7 +214,7 @@ func lateRelease(b *probe.Broker, v version) {
 			continue
 		}
 		what := map[bool]string{true: "whose exchange is complete", false: "that was never used"}[used]
-		It("of PUBREL comes in the next connection also for an identifier "+what, v.ID("4.4", "pubrel-after-resume", scenario.Either(used, "completed-identifier", "unused-identifier")), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11", "v5/MQTT-3.7.2-1", "v5/4.4-pubrel-for-unknown", "v5/3.6.2.1-pubrel-pubcomp-code-92"), func() {
+		It("of PUBREL comes in the next connection also for an identifier "+what, v.ID("4.4", "pubrel-after-resume", scenario.Either(used, "completed-identifier", "unused-identifier")), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11", "v5/MQTT-3.7.2-1", "v5/4.4-pubrel-for-unknown", "v5/3.6.2.1-pubrel-pubcomp-code-92"), func() {
 			id := b.ClientID()
 			pub := scenario.Resumable(b, "pub", id)
 			if used {
@@ -274,7 +271,7 @@ func settledByError(b *probe.Broker) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBACK}, {2, wire.PUBREC}} {
-		It("with a code of 0x80 or above settles a delivery at QoS "+scenario.Digit(c.qos), v5.ID("4.4", "error-ack-ends-delivery", qosLevel(c.qos)), v5.Statement("v5/MQTT-4.4.0-2"), func() {
+		It("with a code of 0x80 or above settles a delivery at QoS "+scenario.Digit(c.qos), v5.ID("4.4", "error-ack-ends-delivery", qosLevel(c.qos)), needsLevel(c.qos), Needs(probe.Sessions), v5.Statement("v5/MQTT-4.4.0-2"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			pub := b.Connect("pub")
@@ -306,23 +303,23 @@ func settledByError(b *probe.Broker) {
 			if !slices.Contains(got, "open") {
 				probe.Inconclusive("what is open is not sent again either")
 			}
-			Expect(got).To(HaveExactElements("open"), "what is settled is not sent again")
+			Expect(got).To(HaveExactElements("open"), "the server does not retransmit a message that was acknowledged with an error code")
 		})
 	}
 }
 
 func withoutSession(b *probe.Broker) {
 	It("that is missing is forgotten with the Session", v5.ID("4.4", "no-retransmission-after-clean-start"), v5.Statement("v5/MQTT-4.4.0-1", "v5/4.4-no-session-no-resend"), func() {
-		topic, id := b.Topic(), b.ClientID()
-		sub := b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 2)
-		scenario.Barrier(b, b.Connect("pub"), wire.Publish{Topic: topic, QoS: 1, Payload: "1"}, wire.Publish{Topic: topic, QoS: 1, Payload: "2"})
-		scenario.Barrier(b, b.Connect("pub"), wire.Publish{Topic: topic, QoS: 2, Payload: "3"}, wire.Publish{Topic: topic, QoS: 2, Payload: "4"})
+		topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
+		top := scenario.TopQoS(pub)
+		sub := b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, top)
+		scenario.Barrier(b, pub, wire.Publish{Topic: topic, QoS: 1, Payload: "1"}, wire.Publish{Topic: topic, QoS: 1, Payload: "2"})
+		scenario.Barrier(b, pub, wire.Publish{Topic: topic, QoS: top, Payload: "3"}, wire.Publish{Topic: topic, QoS: top, Payload: "4"})
 		sub.Unacknowledged()
 		sub.Ping()
 		sub.Drop()
 
-		clean := b.Connect("clean", probe.ID(id)).Subscribe(topic, 2)
-
-		Expect(scenario.Collect(clean, scenario.After(b.Connect("end"), topic, 2))).To(BeEmpty(), "nothing is sent again with Clean Start 1")
+		clean := b.Connect("clean", probe.ID(id)).Subscribe(topic, top)
+		Expect(scenario.Collect(clean, scenario.After(pub, topic, top))).To(BeEmpty(), "nothing is sent again with Clean Start 1")
 	})
 }

@@ -58,7 +58,7 @@ func messageReceipt(b *probe.Broker, v version) {
 		return
 	}
 	Describe("4.3.3 Message Expiry Interval", func() {
-		It("keeps nothing from a client that is back: what has expired does not hold up what has not", v.ID("4.5", "expired-does-not-block-queue"), Timing, Patient, v.Statement("v5/MQTT-4.5.0-1"), func() {
+		It("keeps nothing from a client that is back: what has expired does not hold up what has not", v.ID("4.5", "expired-does-not-block-queue"), Needs(probe.Sessions), Timing, Patient, v.Statement("v5/MQTT-4.5.0-1"), func() {
 			id, topic, pub := b.ClientID(), b.Topic(), b.Connect("pub")
 			sub := b.Connect("sub", probe.ID(id), probe.Persistent, scenario.WithReceiveMaximum(1)).Subscribe(topic, 1)
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "brief", Properties: wire.Properties{scenario.MessageExpiry(1)}})
@@ -99,43 +99,41 @@ func unsolicitedMessages(b *probe.Broker, v version) {
 }
 
 func everyClient(b *probe.Broker, v version) {
-	It("adds a message to the Session of every matching client, present or away", v.ID("4.5", "every-matching-session"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
+	It("adds a message to the Session of every matching client, present or away", v.ID("4.5", "every-matching-session"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
 		topic := b.Topic()
-		present := []*probe.Client{b.Connect("one").Subscribe(topic, 1), b.Connect("two").Subscribe(topic, 2)}
+		pub := b.Connect("pub")
+		top := scenario.TopQoS(pub)
+		present := []*probe.Client{b.Connect("one").Subscribe(topic, 1), b.Connect("two").Subscribe(topic, top)}
 		sub1, resume1 := scenario.Offline(b, topic, 1)
 		sub1.Disconnect()
-		sub2, resume2 := scenario.Offline(b, topic, 2)
+		sub2, resume2 := scenario.Offline(b, topic, top)
 		sub2.Drop()
-
-		pub := b.Connect("pub")
-		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "at 1"})
-		pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "at 2"})
-
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "first"})
+		pub.Publish(wire.Publish{Topic: topic, QoS: top, Payload: "second"})
 		for _, c := range append(present, resume1("three"), resume2("four")) {
 			// No order binds messages of different QoS, and one delivery may be open at a time.
 			got := scenario.Collect(c, scenario.Distinct(2))
-			Expect(scenario.DistinctPayloads(got)).To(ConsistOf("at 1", "at 2"), "%s gets both messages", c.Name())
+			Expect(scenario.DistinctPayloads(got)).To(ConsistOf("first", "second"), "%s gets both messages", c.Name())
 		}
 	})
 }
 
 // wildcardReceived judges what waits because of a wildcard.
 func wildcardReceived(b *probe.Broker, v version) {
-	It("adds a message to the Session of a client that is away and asked for it by a wildcard", v.ID("4.5", "queued-by-wildcard"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
-		b.Lacking("wildcard")
+	It("adds a message to the Session of a client that is away and asked for it by a wildcard", v.ID("4.5", "queued-by-wildcard"), Needs(probe.Sessions, probe.Wildcards), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		for _, wild := range []string{"/+", "/#"} {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic+wild, 1)
 			sub.Disconnect()
 			b.Connect("pub").Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "waits"})
-			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "waits")), "%s matches", wild)
+			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "waits")), "the server queues a message that matches %s for an offline client", wild)
 		}
 	})
 }
 
 // willReceived judges a will for a client that is not there.
 func willReceived(b *probe.Broker, v version) {
-	It("brings a message "+scenario.PathQueuedWill.Name, v.ID("4.5", "will-queued"), Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("brings a message "+scenario.PathQueuedWill.Name, v.ID("4.5", "will-queued"), Needs(probe.Sessions, probe.Wills), Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		if scenario.PathWill.Delivery(b, scenario.Message(b)).QoS == 0 {
 			probe.Inconclusive("a will comes at QoS 0, and need not wait")
 		}
@@ -157,14 +155,14 @@ func wholePayload(b *probe.Broker, v version) {
 		It("brings a message with any bytes whole "+c.path.Name, v.ID("4.5", "binary-payload-unaltered", c.path.ID), v.Statement(c.keys...), func() {
 			m := scenario.Message(b)
 			m.Payload = scenario.BinaryPayload
-			Expect(c.path.Delivery(b, m).Payload).To(Equal(m.Payload), "the payload is what was published")
+			Expect(c.path.Delivery(b, m).Payload).To(Equal(m.Payload), "the server forwards the payload unaltered")
 		})
 	}
 }
 
 // offlineQueueLimit observes how much a server keeps for a client that is away.
 func offlineQueueLimit(b *probe.Broker, v version) {
-	It("tell how many messages wait for an absent client", v.ID("4.5", "offline-queue-limit"), Disruptive, Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("tell how many messages wait for an absent client", v.ID("4.5", "offline-queue-limit"), Needs(probe.Sessions), Disruptive, Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		const published = 1200 // more than many servers let wait
 		which := scenario.DescribeNumbers(scenario.QueuedNumbers(b, published), published)
 		probe.ObserveChoice(v.prefix+"/4.5-waiting", which.Choice, "%s at QoS 1 wait for an absent client", which)
@@ -175,7 +173,7 @@ func offlineQueueLimit(b *probe.Broker, v version) {
 // sends it again, with DUP 1.
 func interrupted(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It(scenario.Digit(qos)+" takes a message with DUP 1 that had not come whole before", v.ID("4.5", "interrupted-publish-retransmitted", qosLevel(qos)), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		It(scenario.Digit(qos)+" takes a message with DUP 1 that had not come whole before", v.ID("4.5", "interrupted-publish-retransmitted", qosLevel(qos)), needsLevel(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub := scenario.Resumable(b, "first", id)

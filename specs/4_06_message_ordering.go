@@ -16,7 +16,7 @@ func messageOrdering(b *probe.Broker, v version) {
 	Describe("4.6 Message ordering", func() {
 		ordering(b, v)
 		key := v.key("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order")
-		It("has what was open before what came later", v.ID("4.6", "in-flight-before-queued"), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
+		It("has what was open before what came later", v.ID("4.6", "in-flight-before-queued"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
 			pub := b.Connect("pub")
@@ -42,7 +42,7 @@ func ordering(b *probe.Broker, v version) {
 		other bool
 	}{{0, false}, {1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("of messages of one client, topic and QoS "+scenario.Digit(c.qos)+" is kept"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		It("of messages of one client, topic and QoS "+scenario.Digit(c.qos)+" is kept"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), needsLevel(c.qos), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			const n = 30
 			topic, qos := b.Topic(), c.qos
 			sub := b.Connect("sub").Subscribe(topic, qos)
@@ -58,7 +58,7 @@ func ordering(b *probe.Broker, v version) {
 		other bool
 	}{{1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("of what waits for a client that is away is kept at QoS "+scenario.Digit(c.qos)+name, v.ID("4.6", "queued-order", qosLevel(c.qos), publisherLevel(c.other)), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		It("of what waits for a client that is away is kept at QoS "+scenario.Digit(c.qos)+name, v.ID("4.6", "queued-order", qosLevel(c.qos), publisherLevel(c.other)), needsLevel(c.qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			topic, qos := b.Topic(), c.qos
 			sub, resume := scenario.Offline(b, topic, qos)
 			sub.Disconnect()
@@ -70,7 +70,7 @@ func ordering(b *probe.Broker, v version) {
 		})
 	}
 
-	It("of what waits is kept where the window of a client that is back holds a part of it", v.ID("4.6", "queued-order-beyond-window"), Patient, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+	It("of what waits is kept where the window of a client that is back holds a part of it", v.ID("4.6", "queued-order-beyond-window"), Needs(probe.Sessions), Patient, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 		n, window := 100, []probe.Option{} // in MQTT 3.1.1 the window is that of the server
 		if v.is5() {
 			n, window = 12, append(window, scenario.WithReceiveMaximum(3))
@@ -85,7 +85,7 @@ func ordering(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is kept on any topic, also through wildcards", v.ID("4.6", "wildcard-order"), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
+	It("is kept on any topic, also through wildcards", v.ID("4.6", "wildcard-order"), Needs(probe.Wildcards), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
 		const n = 20
 		base := b.Topic()
 		sub := b.Connect("sub").Subscribe(base+"/#", 1)
@@ -96,7 +96,7 @@ func ordering(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of open messages is kept when they are sent again", v.ID("4.6", "retransmission-order"), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
+	It("of open messages is kept when they are sent again", v.ID("4.6", "retransmission-order"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		scenario.PublishNumbered(b.Connect("pub"), topic, 1, orderedMessages)
@@ -124,7 +124,7 @@ func ordering(b *probe.Broker, v version) {
 		scenario.OrderAssertions(b, "v311/MQTT-4.6.0-1").Expect(got).To(Equal(open), "in their first order")
 	})
 
-	It("of PUBREL is that of PUBREC", v.ID("4.6", "pubrel-order"), v.Statement("v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"), func() {
+	It("of PUBREL is that of PUBREC", v.ID("4.6", "pubrel-order"), Needs(probe.QoS2), v.Statement("v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		scenario.PublishNumbered(b.Connect("pub"), topic, 2, 4)

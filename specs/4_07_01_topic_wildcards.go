@@ -46,19 +46,19 @@ func wildcards(b *probe.Broker, v version) {
 			})
 		})
 
-		It("may not have "+wild+" in a Will Topic", v.ID("4.7.1", "wildcard-in-will-topic", c.id), v.Statement(keys...), func() {
+		It("may not have "+wild+" in a Will Topic", v.ID("4.7.1", "wildcard-in-will-topic", c.id), Needs(probe.Wildcards, probe.Wills), v.Statement(keys...), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 			b.Connect("twin", probe.WithWill(wire.Will{Topic: topic + "/w", QoS: 1, Payload: []byte("twin")})).Drop()
 			scenario.AwaitNext(sub, "twin")
 			c := b.Open("client")
 			c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: topic + "/" + wild, QoS: 1, Payload: []byte("wild")})))
-			accepted := scenario.IsSuccess(c.Answer(wire.CONNACK))
+			connack := c.Answer(wire.CONNACK)
 			c.Drop()
 
 			got := scenario.Collect(sub, scenario.After(b.Connect("end"), topic+"/w", 1))
 			Expect(got).NotTo(ContainElement(HaveField("Payload", "wild")), "no such message is delivered")
-			probe.Reaction(v.key(keys...)).Expect(accepted).To(BeFalse(), "a Will Topic with a wildcard is refused")
+			probe.Reaction(v.key(keys...)).Expect(connack).NotTo(probe.BeSuccess(), "the server refuses a CONNECT whose Will Topic has a wildcard")
 		})
 	}
 }

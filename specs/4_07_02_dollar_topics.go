@@ -49,7 +49,7 @@ func dollarTopics(b *probe.Broker, v version) {
 func dollarHidden(b *probe.Broker, v version) {
 	for i, c := range []textCase{{"hash", "#"}, {"plus-hash", "+/#"}, {"plus-name", "+/..."}, {"plus", "+"}} {
 		filter := c.text
-		It("that begin with $ do not match "+filter, v.ID("4.7.2", "root-wildcard-live", c.id), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+		It("that begin with $ do not match "+filter, v.ID("4.7.2", "root-wildcard-live", c.id), Needs(probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
 			topics := scenario.DollarTopics(b)
 			root := b.Connect("root").Subscribe(append(scenario.RootFilters(topics[0]), "+")[i], 0)
 			if filter == "+" {
@@ -67,8 +67,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		})
 	}
 
-	It("that begin with $ do not match #, +/# and +/... when a message is retained", v.ID("4.7.2", "root-wildcard-retained"), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
-		b.Lacking("retain")
+	It("that begin with $ do not match #, +/# and +/... when a message is retained", v.ID("4.7.2", "root-wildcard-retained"), Needs(probe.Retain, probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
 		topic := b.DollarTopic("r")
 		scenario.TryPublish(b, wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "kept"})
 		// Without RETAIN 1 it may have been on its way when the subscription was made.
@@ -82,7 +81,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		}
 	})
 
-	It("that begin with $ do not match #, +/# and +/... for a client that is away", v.ID("4.7.2", "root-wildcard-queued"), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+	It("that begin with $ do not match #, +/# and +/... for a client that is away", v.ID("4.7.2", "root-wildcard-queued"), Needs(probe.Sessions, probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
 		topic := b.DollarTopic("q")
 		exact, root := scenario.ExactSubscribers(b, topic), b.Connect("root", probe.Persistent)
 		if v.is5() {
@@ -100,7 +99,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		scenario.ExpectNoDollarTopics(scenario.Collect(again, scenario.Aside(pub)), "#, +/# or +/...", topic)
 	})
 
-	It("that begin with $ do not match #, +/# and +/... when a will is published", v.ID("4.7.2", "root-wildcard-will"), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+	It("that begin with $ do not match #, +/# and +/... when a will is published", v.ID("4.7.2", "root-wildcard-will"), Needs(probe.Wildcards, probe.Wills), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
 		topic := b.DollarTopic("w")
 		exact, root := scenario.ExactSubscribers(b, topic)[0], b.Connect("root")
 		for _, filter := range scenario.RootFilters(topic) {
@@ -111,8 +110,7 @@ func dollarHidden(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{1, 2} {
-		It("that begin with $ are no reason to leave a PUBLISH without an answer at QoS "+scenario.Digit(qos), v.ID("4.7.2", "dollar-publish-answered", qosLevel(qos)), v.Statement("v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"), func() {
-			b.Lacking("qos" + scenario.Digit(qos))
+		It("that begin with $ are no reason to leave a PUBLISH without an answer at QoS "+scenario.Digit(qos), v.ID("4.7.2", "dollar-publish-answered", qosLevel(qos)), needsLevel(qos), v.Statement("v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"), func() {
 			c := b.Connect("client")
 			c.Send(wire.Publish{Topic: b.DollarTopic("x"), QoS: qos, ID: 9, Payload: "dollar"})
 			if !c.Answer(wire.PUBACK, wire.PUBREC).Came {
@@ -122,8 +120,7 @@ func dollarHidden(b *probe.Broker, v version) {
 	}
 
 	if v.is5() {
-		It("that begin with $ do not match a shared #, +/# or +/...", v.ID("4.7.2", "root-wildcard-shared"), Serial, v.Statement("v5/MQTT-4.7.2-1"), func() {
-			b.Lacking("shared")
+		It("that begin with $ do not match a shared #, +/# or +/...", v.ID("4.7.2", "root-wildcard-shared"), Needs(probe.Wildcards, probe.Shared), Serial, v.Statement("v5/MQTT-4.7.2-1"), func() {
 			topic := b.DollarTopic("s")
 			exact := scenario.ExactSubscribers(b, topic)
 			root, name := b.Connect("root"), b.ClientID()
@@ -155,7 +152,7 @@ func dollarNamed(b *probe.Broker, v version) {
 		}
 	})
 
-	It("that begin with $ come once to a client that subscribes to them beside #, which is left by itself", v.ID("4.7.2", "dollar-filter-with-root-wildcard"), Serial, v.Statement(append(scenario.RootWildcardKeys, scenario.DollarFilterKeys...)...), func() {
+	It("that begin with $ come once to a client that subscribes to them beside #, which is left by itself", v.ID("4.7.2", "dollar-filter-with-root-wildcard"), Needs(probe.Wildcards), Serial, v.Statement(append(scenario.RootWildcardKeys, scenario.DollarFilterKeys...)...), func() {
 		topic, plain := b.DollarTopic("x"), b.Topic("plain")
 		explicit := strings.TrimSuffix(topic, "x") + "#"
 		exact, both := scenario.ExactSubscribers(b, topic), b.Connect("both").Subscribe("#", 1)
@@ -174,7 +171,11 @@ func dollarNamed(b *probe.Broker, v version) {
 		probe.Warns(v.key(scenario.DollarFilterKeys...)).Expect(came).To(Equal([]int{1, 1}), "both filters bring what they match")
 		both.Unsubscribe("#")
 		probe.Warns(v.key(scenario.DollarFilterKeys...)).Expect(at(explicit, 1, 0)).To(Equal([]int{1, 0}), "without #, what begins with $ still comes")
-		both.Subscribe("#", 1).Unsubscribe(explicit)
+		both.Unsubscribe(explicit)
+		if at("no filter", 0, 0)[0] > 0 {
+			probe.Inconclusive("the set-up needs UNSUBSCRIBE to end the subscription to %s, but a message still comes", explicit)
+		}
+		both.Subscribe("#", 1)
 		Expect(at("#", 0, 1)[0]).To(BeZero(), "# alone brings nothing that begins with $")
 	})
 
@@ -204,8 +205,7 @@ func dollarChoices(b *probe.Broker, v version) {
 		probe.ObserveChoice(v.key(scenario.DollarExchangeKeys...), what.Choice, "a client's message on a topic that begins with $ is %s", what)
 	})
 
-	It("tell whether clients' messages on topics that begin with $ are retained", v.ID("4.7.2", "dollar-topic-retained"), v.Observation(scenario.DollarExchangeKeys...), func() {
-		b.Lacking("retain")
+	It("tell whether clients' messages on topics that begin with $ are retained", v.ID("4.7.2", "dollar-topic-retained"), Needs(probe.Retain), v.Observation(scenario.DollarExchangeKeys...), func() {
 		topic := b.DollarTopic("r")
 		said, _ := scenario.TryPublish(b, wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "dollar"})
 		what := said.Then(scenario.Observed{Choice: "not-stored", Text: "not kept"})
@@ -215,7 +215,7 @@ func dollarChoices(b *probe.Broker, v version) {
 		probe.ObserveChoice(v.prefix+"/4.7.2-dollar-retained", what.Choice, "a client's retained message on a topic that begins with $ is %s", what)
 	})
 
-	It("tell whether a will on a topic that begins with $ is published", v.ID("4.7.2", "dollar-topic-will"), v.Observation(scenario.DollarExchangeKeys...), func() {
+	It("tell whether a will on a topic that begins with $ is published", v.ID("4.7.2", "dollar-topic-will"), Needs(probe.Wills), v.Observation(scenario.DollarExchangeKeys...), func() {
 		topic := b.DollarTopic("w")
 		what := scenario.Either(scenario.WillDelivered(b, topic, scenario.ExactSubscribers(b, topic)[0]), scenario.Observed{Choice: "published", Text: "published"}, scenario.Observed{Choice: "not-published", Text: "taken and not published"})
 		probe.ObserveChoice(v.prefix+"/4.7.2-dollar-will", what.Choice, "a will on a topic that begins with $ is %s", what)

@@ -23,7 +23,7 @@ func sysTopics(b *probe.Broker, v version) {
 
 // serverTopics judges the topics that the server itself publishes on.
 func serverTopics(b *probe.Broker, v version) {
-	It("of the server on $SYS do not match #, +/# and +/...", v.ID("4.7.2", "sys-root-wildcard"), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+	It("of the server on $SYS do not match #, +/# and +/...", v.ID("4.7.2", "sys-root-wildcard"), Needs(probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
 		list := scenario.RetainedSysTopics(b)
 		joins := b.Connect("joins").Subscribe("#", 0).Subscribe("+/#", 0)
 		for _, p := range scenario.SampleSysTopics(list) {
@@ -46,7 +46,7 @@ func serverTopics(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of the server on $SYS come to a client that subscribes to $SYS/# beside #", v.ID("4.7.2", "sys-filter-with-root-wildcard"), Serial, v.Statement(append(scenario.DollarFilterKeys, scenario.RootWildcardKeys...)...), func() {
+	It("of the server on $SYS come to a client that subscribes to $SYS/# beside #", v.ID("4.7.2", "sys-filter-with-root-wildcard"), Needs(probe.Sessions, probe.Wildcards), Serial, v.Statement(append(scenario.DollarFilterKeys, scenario.RootWildcardKeys...)...), func() {
 		list := scenario.Topics(scenario.RetainedSysTopics(b))
 		want, id := list[0], b.ClientID()
 		both := b.Connect("both", probe.ID(id), probe.Persistent).Subscribe("#", 0)
@@ -65,10 +65,13 @@ func serverTopics(b *probe.Broker, v version) {
 		both.Unsubscribe("$SYS/#")
 		topics()          // the server may keep for the Session what it had for the client before
 		both.Disconnect() // what is on its way is lost with the connection, or comes again
-		both = scenario.Resume(b, "both again", id).Subscribe("#", 0)
+		both = scenario.Resume(b, "both again", id)
+		topics()
+		both.Subscribe("#", 0)
 		got := scenario.Collect(both, scenario.Aside(b.Connect("end")))
-		probe.For(v.key(scenario.RootWildcardKeys...)).Expect(got).NotTo(
-			ContainElement(And(HaveField("Topic", BeElementOf(list)), HaveField("Dup", false))), "without $SYS/# nothing that begins with $ comes")
+		// A live message may be for $SYS/#, if the server has not removed that subscription.
+		probe.For(v.key(scenario.RootWildcardKeys...)).Expect(scenario.OnlyRetained(got)).NotTo(
+			ContainElement(And(HaveField("Topic", BeElementOf(list)), HaveField("Dup", false))), "the server does not match # with a topic that begins with $")
 	})
 
 	matter := []string{"v311/4.7.3-case-sensitive", "v5/4.7.3-case-sensitive"}
@@ -81,8 +84,7 @@ func serverTopics(b *probe.Broker, v version) {
 
 	if !v.is5() { // there a server may have something for a new subscriber that is not retained
 		const first = "v311/MQTT-3.3.1-8"
-		It("of the server on $SYS have RETAIN 1 for a new subscription", v.ID("4.7.2", "sys-retain-set-on-subscribe"), v.Statement(first), func() {
-			b.Lacking("retain")
+		It("of the server on $SYS have RETAIN 1 for a new subscription", v.ID("4.7.2", "sys-retain-set-on-subscribe"), Needs(probe.Retain), v.Statement(first), func() {
 			there := b.Connect("there").Subscribe("$SYS/#", 0)
 			scenario.Settle(b)
 			scenario.AfterPing(there)
@@ -102,8 +104,7 @@ func serverTopics(b *probe.Broker, v version) {
 	}
 
 	live := []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"}
-	It("of the server on $SYS have RETAIN 0 when their value changes", v.ID("4.7.2", "sys-retain-cleared-on-update"), Timing, v.Statement(live...), func() {
-		b.Lacking("retain")
+	It("of the server on $SYS have RETAIN 0 when their value changes", v.ID("4.7.2", "sys-retain-cleared-on-update"), Needs(probe.Retain), Timing, v.Statement(live...), func() {
 		scenario.SysMessages(b)
 		sub := b.Connect("sub").Subscribe("$SYS/#", 0)
 		scenario.Sleep(b, 2.9)
@@ -156,9 +157,8 @@ func sysTopicChoices(b *probe.Broker, v version) {
 		probe.ObserveChoice(v.prefix+"/4.7.2-sys-publish", said.Choice+"-"+what.Choice, "a client's message on a $SYS topic of its own is %s, and %s", said, what)
 	})
 
-	It("tell whether a client can pose as the server on $SYS", v.ID("4.7.2", "sys-impersonation"), Serial, v.Observation(scenario.DollarExchangeKeys...), func() {
+	It("tell whether a client can pose as the server on $SYS", v.ID("4.7.2", "sys-impersonation"), Needs(probe.Retain), Serial, v.Observation(scenario.DollarExchangeKeys...), func() {
 		scenario.RequireExclusive(b, "would publish a false value on one of the broker's $SYS topics")
-		b.Lacking("retain")
 		own := scenario.RetainedSysTopics(b)[0]
 		sub := scenario.ExactSubscribers(b, own.Topic)[0]
 		said, _ := scenario.TryPublish(b, wire.Publish{Topic: own.Topic, QoS: 1, Payload: "posed"})

@@ -48,7 +48,7 @@ func topicSemantics(b *probe.Broker, v version) {
 		}
 
 		length := []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"}
-		It("may have 300 characters", v.ID("4.7.3", "long-topic-name"), v.Statement(length...), func() {
+		It("may have 300 characters", v.ID("4.7.3", "long-topic-name"), Needs(probe.Wildcards), v.Statement(length...), func() {
 			first := b.Topic()
 			topic := first + "/" + strings.Repeat("characters", 29) // in one level: of those a server may allow few
 			sub, pub := b.Connect("sub").Subscribe(first+"/+", 1), b.Connect("pub")

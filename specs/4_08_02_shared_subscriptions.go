@@ -17,8 +17,7 @@ func sharedSubscriptions(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.8.2 Shared Subscriptions", func() {
-		BeforeEach(func() { b.Lacking("shared") })
+	Describe("4.8.2 Shared Subscriptions", Needs(probe.Shared), func() {
 		oneMember(b, v)
 		groups(b, v)
 		sharedAndNonShared(b, v)
@@ -44,7 +43,7 @@ func oneMember(b *probe.Broker, v version) {
 		got.ExpectOnceEach(probe.For(one), sent, "three members")
 	})
 
-	It("give each message at QoS 2 to one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(2)), v.Statement(one), func() {
+	It("give each message at QoS 2 to one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(2)), Needs(probe.QoS2), v.Statement(one), func() {
 		topic := b.Topic()
 		scenario.Distribute(b, topic, 30, 2, three(topic, 2)...).ExpectOnceEach(probe.For(one), 30, "three members")
 	})
@@ -123,7 +122,7 @@ func groups(b *probe.Broker, v version) {
 		got[3:].ExpectOnceEach(probe.For(key), 10, "the group G")
 	})
 
-	It("of one ShareName and several filters get a copy each", v.ID("4.8.2", "copy-per-filter"), v.Statement(key), func() {
+	It("of one ShareName and several filters get a copy each", v.ID("4.8.2", "copy-per-filter"), Needs(probe.Wildcards), v.Statement(key), func() {
 		topic := b.Topic()
 		exact, plus, hash := scenario.Member(b, "exact", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "plus", scenario.SharedFilter("g", topic+"/+")), scenario.Member(b, "hash", scenario.SharedFilter("g", topic+"/#"))
 		slash := scenario.Member(b, "slash", scenario.SharedFilter("g", topic+"/a/"))
@@ -141,7 +140,7 @@ func groups(b *probe.Broker, v version) {
 		Expect(got.All()).To(ConsistOf("1", "1", "2", "2", "3", "3"), "one copy for each of the two groups")
 	})
 
-	It("with the same members and overlapping filters get a copy each", v.ID("4.8.2", "copy-per-overlapping-group"), v.Statement(key), func() {
+	It("with the same members and overlapping filters get a copy each", v.ID("4.8.2", "copy-per-overlapping-group"), Needs(probe.Wildcards), v.Statement(key), func() {
 		topic := b.Topic()
 		pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
 		for _, c := range pair {
@@ -154,7 +153,7 @@ func groups(b *probe.Broker, v version) {
 		Expect(got.All()).To(ConsistOf(slices.Concat(each, each)), "each message is handed out twice")
 	})
 
-	It("share a message out among their own members", v.ID("4.8.2", "groups-distribute-independently"), v.Statement(key), func() {
+	It("share a message out among their own members", v.ID("4.8.2", "groups-distribute-independently"), Needs(probe.Wildcards), v.Statement(key), func() {
 		topic := b.Topic()
 		list := []*probe.Client{scenario.Member(b, "one", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "two", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "three", scenario.SharedFilter("g", topic+"/+")), scenario.Member(b, "four", scenario.SharedFilter("g", topic+"/+"))}
 		got := scenario.DistributeCopies(b, topic+"/a", 10, 1, 2, list...)
@@ -197,7 +196,7 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 		})
 	}
 
-	It("and an overlapping plain subscription of a member do not disturb each other", v.ID("4.8.2", "overlapping-non-shared"), v.Statement(key), func() {
+	It("and an overlapping plain subscription of a member do not disturb each other", v.ID("4.8.2", "overlapping-non-shared"), Needs(probe.Wildcards), v.Statement(key), func() {
 		topic := b.Topic()
 		both := scenario.Member(b, "both", scenario.SharedFilter("g", topic+"/a")).Subscribe(topic+"/#", 1)
 		other := scenario.Member(b, "other", scenario.SharedFilter("g", topic+"/a"))

@@ -16,8 +16,7 @@ func sharedDelivery(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.8.2 Shared Subscriptions", func() {
-		BeforeEach(func() { b.Lacking("shared") })
+	Describe("4.8.2 Shared Subscriptions", Needs(probe.Shared), func() {
 		sharedQoS(b, v)
 		begunShared(b, v)
 		refusedByMember(b, v)
@@ -32,24 +31,21 @@ func sharedQoS(b *probe.Broker, v version) {
 	It("deliver at no more than the QoS granted to the member", v.ID("4.8.2", "granted-qos-per-member"), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		low, high := b.Connect("at QoS 0").Subscribe(scenario.SharedFilter("g", topic), 0), b.Connect("at QoS 1")
-		for _, p := range scenario.Distribute(b, topic, 4, 2, low).RequireSome()[0] {
-			Expect(p.QoS).To(Equal(byte(0)), "the only member was granted QoS 0")
-		}
+		top := scenario.TopQoS(low)
+		Expect(scenario.Distribute(b, topic, 4, top, low).RequireSome()[0]).To(HaveEach(HaveField("QoS", byte(0))), "the server delivers at QoS 0 to a member that was granted QoS 0")
 		high.Subscribe(scenario.SharedFilter("g", topic), 1)
 		granted := []byte{0, high.Granted(scenario.SharedFilter("g", topic))}
-		for i, list := range scenario.Distribute(b, topic, 10, 2, low, high).RequireSome() {
-			for _, p := range list {
-				Expect(p.QoS).To(Equal(granted[i]), "the member was granted QoS %d", granted[i])
-			}
+		for i, list := range scenario.Distribute(b, topic, 10, top, low, high).RequireSome() {
+			Expect(list).To(HaveEach(HaveField("QoS", granted[i])), "the server delivers at QoS %d to a member that was granted that", granted[i])
 		}
 	})
 
 	It("deliver at the new QoS when a member subscribes again", v.ID("4.8.2", "granted-qos-after-resubscribe"), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
-		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), 2).Subscribe(scenario.SharedFilter("g", topic), 0)
 		pub := b.Connect("pub")
+		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), scenario.TopQoS(pub)).Subscribe(scenario.SharedFilter("g", topic), 0)
 		for range 3 { // at QoS 0 one may be lost
-			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "message"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: scenario.TopQoS(pub), Payload: "message"})
 		}
 		Expect(c.Arrival()).To(probe.BePacket(HaveField("QoS", byte(0))), "the QoS granted last holds")
 	})
@@ -69,8 +65,7 @@ func sharedQoS(b *probe.Broker, v version) {
 		{"existing-group", "that exists brings no retained messages", "v5/3.8.4-no-retained-for-shared-existing"},
 	} {
 		for _, handling := range []byte{0, 1} {
-			It(c.what+" with Retain Handling "+scenario.Digit(handling), v.ID("4.8.2", "no-retained", c.id, retainHandlingLevel(int(handling))), v.Statement(c.key, "v5/4.8.2-no-retained"), func() {
-				b.Lacking("retain")
+			It(c.what+" with Retain Handling "+scenario.Digit(handling), v.ID("4.8.2", "no-retained", c.id, retainHandlingLevel(int(handling))), Needs(probe.Retain), v.Statement(c.key, "v5/4.8.2-no-retained"), func() {
 				topic := b.Topic()
 				scenario.StoreRetained(b, topic)
 				joins := b.Connect("joins")
@@ -87,8 +82,7 @@ func sharedQoS(b *probe.Broker, v version) {
 	}
 
 	id := "v5/3.3.4-subscription-id-shared"
-	It("carry the Subscription Identifier of the member", v.ID("4.8.2", "subscription-id-per-member"), v.Statement(id), func() {
-		b.Lacking("subscription-ids")
+	It("carry the Subscription Identifier of the member", v.ID("4.8.2", "subscription-id-per-member"), Needs(probe.SubscriptionIDs), v.Statement(id), func() {
 		topic := b.Topic()
 		list := []*probe.Client{b.Connect("one"), b.Connect("two"), b.Connect("none")}
 		for i, c := range list {
@@ -101,8 +95,7 @@ func sharedQoS(b *probe.Broker, v version) {
 		}
 	})
 
-	It("carry each its own Subscription Identifier, beside a plain one", v.ID("4.8.2", "subscription-id-per-subscription"), v.Statement("v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-5", id), func() {
-		b.Lacking("subscription-ids")
+	It("carry each its own Subscription Identifier, beside a plain one", v.ID("4.8.2", "subscription-id-per-subscription"), Needs(probe.SubscriptionIDs), v.Statement("v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-5", id), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		for i, filter := range []string{topic, scenario.SharedFilter("g", topic), scenario.SharedFilter("h", topic)} {
@@ -128,7 +121,7 @@ func sharedQoS(b *probe.Broker, v version) {
 func begunShared(b *probe.Broker, v version) {
 	for _, pubrec := range []bool{false, true} {
 		stage := map[bool]string{false: "before PUBREC", true: "behind PUBREC"}[pubrec]
-		It("finish a QoS 2 delivery with the member that comes back, "+stage, v.ID("4.8.2", "qos2-completed-by-same-member", scenario.Either(pubrec, "after-pubrec", "before-pubrec")), v.Statement("v5/MQTT-4.8.2-4"), func() {
+		It("finish a QoS 2 delivery with the member that comes back, "+stage, v.ID("4.8.2", "qos2-completed-by-same-member", scenario.Either(pubrec, "after-pubrec", "before-pubrec")), Needs(probe.QoS2, probe.Sessions), v.Statement("v5/MQTT-4.8.2-4"), func() {
 			topic := b.Topic()
 			one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2)
 			taker, other, p := scenario.BegunByOne(b, one, two, topic, pubrec)
@@ -147,7 +140,7 @@ func begunShared(b *probe.Broker, v version) {
 		})
 
 		for _, e := range scenario.SessionEnds {
-			It("give a QoS 2 delivery that has begun, "+stage+", to nobody else when the Session ends "+e.Name, v.ID("4.8.2", "qos2-not-reassigned", scenario.Either(pubrec, "after-pubrec", "before-pubrec"), e.ID), timingOf(e, v.Statement("v5/MQTT-4.8.2-5")), func() {
+			It("give a QoS 2 delivery that has begun, "+stage+", to nobody else when the Session ends "+e.Name, v.ID("4.8.2", "qos2-not-reassigned", scenario.Either(pubrec, "after-pubrec", "before-pubrec"), e.ID), Needs(probe.QoS2), timingOf(e, v.Statement("v5/MQTT-4.8.2-5")), func() {
 				topic := b.Topic()
 				one, two := e.Member(b, "one", scenario.SharedFilter("g", topic), 2), e.Member(b, "two", scenario.SharedFilter("g", topic), 2)
 				taker, other, _ := scenario.BegunByOne(b, one, two, topic, pubrec)
@@ -164,7 +157,7 @@ func refusedByMember(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		ack := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]
 		for _, code := range []byte{0x80, 0x83, 0x97} {
-			It("offer a message to nobody else that "+ack.String()+" refused with "+fmt.Sprintf("0x%02x", code), v.ID("4.8.2", "rejected-message-not-reassigned", scenario.PacketName(ack), codeLevel(code)), v.Statement("v5/MQTT-4.8.2-6"), func() {
+			It("offer a message to nobody else that "+ack.String()+" refused with "+fmt.Sprintf("0x%02x", code), v.ID("4.8.2", "rejected-message-not-reassigned", scenario.PacketName(ack), codeLevel(code)), needsLevel(qos), Needs(probe.Sessions), v.Statement("v5/MQTT-4.8.2-6"), func() {
 				topic := b.Topic()
 				one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), qos), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), qos)
 				pub := b.Connect("pub")
@@ -174,10 +167,10 @@ func refusedByMember(b *probe.Broker, v version) {
 				taker.Send(wire.Ack{Type: ack, ID: p.ID, Code: code})
 				taker.Ping()
 
-				Expect(scenario.CollectEach(b, pub, 0, taker, other).Total()).To(BeZero(), "neither member gets the message again")
+				Expect(scenario.CollectEach(b, pub, 0, taker, other).All()).To(BeEmpty(), "the server discards a message that a member has refused")
 				taker.Drop()
 				again := scenario.Resume(b, "again", taker.ID())
-				Expect(scenario.CollectEach(b, pub, 0, again, other).Total()).To(BeZero(), "nor when the first comes back")
+				Expect(scenario.CollectEach(b, pub, 0, again, other).All()).To(BeEmpty(), "the server does not retransmit a refused message when the member resumes its Session")
 			})
 		}
 	}
@@ -187,11 +180,11 @@ func refusedByMember(b *probe.Broker, v version) {
 // whatever freedom the server uses.
 func offlineMembers(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
-	It("lose nothing while a member is away", v.ID("4.8.2", "no-loss-with-offline-member"), v.Statement(one), func() {
+	It("lose nothing while a member is away", v.ID("4.8.2", "no-loss-with-offline-member"), Needs(probe.Sessions), v.Statement(one), func() {
 		scenario.PublishWithOfflineMember(b, b.Topic(), 20).ExpectOnceEach(probe.For(one), 20, "one of two members was away")
 	})
 
-	It("lose nothing while the only member is away and another joins", v.ID("4.8.2", "no-loss-when-member-joins-offline-group"), v.Statement(one), func() {
+	It("lose nothing while the only member is away and another joins", v.ID("4.8.2", "no-loss-when-member-joins-offline-group"), Needs(probe.Sessions), v.Statement(one), func() {
 		scenario.PublishWithLateJoiner(b, b.Topic(), 10).ExpectOnceEach(probe.For(one), 10, "the only member was away")
 	})
 
@@ -200,10 +193,10 @@ func offlineMembers(b *probe.Broker, v version) {
 		if rest == 0 {
 			probe.Unsupported("the member that takes one delivery at a time gets none at all")
 		}
-		Expect(open).To(BeNumerically("<=", 1), "the member takes one delivery at a time")
+		scenario.ExpectInFlightAtMost(Default, open, 1)
 	})
 
-	It("keep an unacknowledged QoS 1 message for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
+	It("keep an unacknowledged QoS 1 message for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Needs(probe.Sessions), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
 		Expect(scenario.InFlightReceiver(b)).NotTo(BeEmpty(), "the Session is stored: the message comes to one of the members")
 	})
 
@@ -213,7 +206,8 @@ func offlineMembers(b *probe.Broker, v version) {
 			topic := b.Topic()
 			one, two := e.Member(b, "one", scenario.SharedFilter("g", topic), 1), e.Member(b, "two", scenario.SharedFilter("g", topic), 1)
 			gone, stays := scenario.EndSessionInFlight(b, one, two, topic, e)
-			a := stays.Within(e.Patience(b), wire.PUBLISH)
+			// An expiry has been waited for already.
+			a := stays.Within(scenario.Either(e.Waits, 0, b.Timeout), wire.PUBLISH)
 			scenario.RequireSessionOver(b, gone)
 			if !a.Came { // some servers look whether a Session has expired when its client comes back
 				a = stays.Answer(wire.PUBLISH)
@@ -222,8 +216,7 @@ func offlineMembers(b *probe.Broker, v version) {
 		})
 	}
 
-	It("send what another member left open with DUP 0, and with its own identifiers", v.ID("4.8.2", "reassigned-dup-and-subscription-id"), Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
-		b.Lacking("subscription-ids")
+	It("send what another member left open with DUP 0, and with its own identifiers", v.ID("4.8.2", "reassigned-dup-and-subscription-id"), Needs(probe.SubscriptionIDs), Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
 		topic := b.Topic()
 		one, two := b.Connect("one"), b.Connect("two")
 		one.SubscribeWith(scenario.SubscribeWithID(1, scenario.SharedFilter("g", topic)))
@@ -238,8 +231,7 @@ func offlineMembers(b *probe.Broker, v version) {
 			HaveExactElements(map[*probe.Client]uint32{one: 1, two: 2}[stays]), "the identifier of the member that gets it")
 	})
 
-	It("send what another member left open without its identifier", v.ID("4.8.2", "reassigned-without-subscription-id"), Patient, v.Statement("v5/3.3.4-subscription-id-shared"), func() {
-		b.Lacking("subscription-ids")
+	It("send what another member left open without its identifier", v.ID("4.8.2", "reassigned-without-subscription-id"), Needs(probe.SubscriptionIDs), Patient, v.Statement("v5/3.3.4-subscription-id-shared"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		one, _ := scenario.ConnectWithConnack(b, "one", probe.ID(b.ClientID()))
 		one.SubscribeWith(scenario.SubscribeWithID(7, scenario.SharedFilter("g", topic)))
@@ -256,7 +248,7 @@ func offlineMembers(b *probe.Broker, v version) {
 
 	It("are nothing to the publisher: each message is acknowledged", v.ID("4.8.2", "publisher-acknowledged"), v.Statement("v5/MQTT-3.3.4-1"), func() { scenario.ExpectAlwaysAcknowledged(b) })
 	nobody := "v5/3.4.2.1-puback-pubrec-code-10"
-	It("are not said to be without a subscriber while the only member is away", v.ID("4.8.2", "offline-member-counts-as-subscriber"), v.Statement(nobody), func() {
+	It("are not said to be without a subscriber while the only member is away", v.ID("4.8.2", "offline-member-counts-as-subscriber"), Needs(probe.Sessions), v.Statement(nobody), func() {
 		topic := b.Topic()
 		away := scenario.Member(b, "away", scenario.SharedFilter("g", topic), probe.Persistent)
 		away.Disconnect()

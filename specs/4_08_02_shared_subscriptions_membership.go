@@ -14,13 +14,12 @@ func sharedMembership(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.8.2 Shared Subscriptions", func() {
-		BeforeEach(func() { b.Lacking("shared") })
+	Describe("4.8.2 Shared Subscriptions", Needs(probe.Shared), func() {
 		joining(b, v)
 		leaving(b, v)
 		members(b, v)
 
-		It("still have a member that comes back without subscribing", v.ID("4.8.2", "membership-resumed"), v.Statement("v5/MQTT-3.1.2-5", "v5/4.8.2-survives-creator"), func() {
+		It("still have a member that comes back without subscribing", v.ID("4.8.2", "membership-resumed"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.1.2-5", "v5/4.8.2-survives-creator"), func() {
 			topic := b.Topic()
 			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 			for _, name := range []string{"second", "third"} {
@@ -31,32 +30,24 @@ func sharedMembership(b *probe.Broker, v version) {
 			}
 		})
 
-		It("send what waited for the only member, all of it", v.ID("4.8.2", "queued-for-only-member"), v.Statement("v5/MQTT-4.5.0-1"), func() {
+		It("send what waited for the only member, all of it", v.ID("4.8.2", "queued-for-only-member"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 			c.Disconnect()
 			pub := b.Connect("pub")
 			scenario.PublishNumbered(pub, topic, 1, 3)
 			c = resume("again")
-			got := map[string]bool{}
-			for range 3 {
-				a := c.Answer(wire.PUBLISH)
-				Expect(a).To(probe.BeA(wire.PUBLISH), "each of the three comes")
-				p := a.Publish()
-				c.Acknowledge(p)
-				got[p.Payload] = true
-			}
-			Expect(got).To(HaveLen(3))
+			Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.Distinct(3)))).To(ConsistOf(scenario.Numbers(3)), "the server sends every message that was queued for the only member")
 			Expect(c).To(probe.BeAlive(), "the connection lasts")
 		})
 
-		It("send again what the only member has not acknowledged", v.ID("4.8.2", "retransmitted-to-only-member"), v.Statement("v5/MQTT-4.4.0-1"), func() {
+		It("send again what the only member has not acknowledged", v.ID("4.8.2", "retransmitted-to-only-member"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
 			c.Unacknowledged()
 			c.Drop()
-			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "sending it does not settle it")
+			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits an unacknowledged message when the member resumes its Session")
 		})
 	})
 }
@@ -66,7 +57,7 @@ func sharedMembership(b *probe.Broker, v version) {
 func joining(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
 	for _, qos := range []byte{1, 2} {
-		It("lose and double nothing at QoS "+scenario.Digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), v.Statement(one), func() {
+		It("lose and double nothing at QoS "+scenario.Digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), needsLevel(qos), v.Statement(one), func() {
 			topic := b.Topic()
 			filter := scenario.SharedFilter("g", topic)
 			names := []string{"one", "two", "three", "four"}
@@ -104,7 +95,7 @@ func joining(b *probe.Broker, v version) {
 		scenario.ExpectNobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", c)
 	})
 
-	It("keep a member that is away, and count it once when it subscribes again", v.ID("4.8.2", "resubscribe-after-resume"), v.Statement(twice, "v5/MQTT-3.1.2-5"), func() {
+	It("keep a member that is away, and count it once when it subscribes again", v.ID("4.8.2", "resubscribe-after-resume"), Needs(probe.Sessions), v.Statement(twice, "v5/MQTT-3.1.2-5"), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		first := scenario.Member(b, "first", filter, probe.Persistent)
@@ -117,7 +108,7 @@ func joining(b *probe.Broker, v version) {
 		scenario.ExpectNobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", again)
 	})
 
-	It("keep a member one member when its connection is taken over", v.ID("4.8.2", "takeover-counts-once"), v.Statement(twice, one), func() {
+	It("keep a member one member when its connection is taken over", v.ID("4.8.2", "takeover-counts-once"), Needs(probe.Sessions), v.Statement(twice, one), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		first, other := scenario.Member(b, "first", filter, probe.Persistent), scenario.Member(b, "other", filter)
@@ -190,11 +181,11 @@ func leaving(b *probe.Broker, v version) {
 		two.Unsubscribe(filter)
 		scenario.Distribute(b, topic, 4, 1)
 		got := scenario.CollectEach(b, b.Connect("pub"), 0, one.Subscribe(filter, 1), two.Subscribe(filter, 1))
-		Expect(got.Total()).To(BeZero(), "what was published without a member comes to nobody")
+		Expect(got.All()).To(BeEmpty(), "the server keeps no messages for a group without members")
 		Expect(scenario.Distribute(b, topic, 4, 1, one, two).Lost(4)).To(BeEmpty(), "the group is created anew")
 	})
 
-	It("end with the last Session, and what waited for it is deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), v.Statement(last), func() {
+	It("end with the last Session, and what waited for it is deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), Needs(probe.Sessions), v.Statement(last), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		sole := scenario.Member(b, "sole", filter, probe.Persistent)
@@ -202,7 +193,7 @@ func leaving(b *probe.Broker, v version) {
 		scenario.Distribute(b, topic, 4, 1)
 		b.Connect("clean", probe.ID(sole.ID())).Subscribe(b.Topic(), 0).Disconnect() // by then all nodes know of the end
 		joins := scenario.Member(b, "joins", filter)
-		Expect(len(scenario.Collect(joins, scenario.Aside(b.Connect("pub"))))).To(BeZero(), "what waited for the last member is deleted")
+		Expect(scenario.Collect(joins, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the server deletes the queued messages of a group with its last Session")
 		scenario.Distribute(b, topic, 4, 1, joins).ExpectOnceEach(probe.For(last), 4, "the new group")
 	})
 }

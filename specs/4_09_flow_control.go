@@ -60,7 +60,7 @@ func flowControl(b *probe.Broker, v version) {
 
 					open := scenario.AwaitQuotaDelivery(sub)
 
-					Expect(scenario.AfterPing(sub)).NotTo(ContainElement(HaveField("QoS", Not(BeZero()))), "one is open, and the Receive Maximum is 1")
+					Expect(scenario.AfterPing(sub)).NotTo(ContainElement(HaveField("QoS", Not(BeZero()))), "the server sends no further message while one is unacknowledged and the Receive Maximum is 1")
 					sub.Acknowledge(open)
 					sub.Delivery() // the other was held back, and not lost
 				})
@@ -95,16 +95,17 @@ func sendQuota(b *probe.Broker, v version) {
 			v.Statement("v5/MQTT-4.9.0-1", "v5/MQTT-3.3.4-9"), func() {
 				sub := scenario.ConnectWithQuota(b, most)
 				sub.Publish(scenario.AlternatingQoS(most + 3)...)
-				Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the quota is not 0")
-				Expect(1+len(scenario.AfterPing(sub.Client))).To(BeNumerically("<=", most), "no more come at first than the Receive Maximum")
+				a := sub.Answer(wire.PUBLISH)
+				Expect(a).To(probe.BeA(wire.PUBLISH), "the server starts with a send quota above 0")
+				scenario.ExpectInFlightAtMost(Default, append([]wire.Publish{a.Publish()}, scenario.AfterPing(sub.Client)...), most)
 				sub.Reconnect(most)
 				// A server may set the quota right and pass it by with what it sends again.
-				probe.For("v5/MQTT-3.3.4-9").Expect(len(sub.Arrived())).To(BeNumerically("<=", most), "nor on the next connection")
+				scenario.ExpectInFlightAtMost(probe.For("v5/MQTT-3.3.4-9"), sub.Arrived(), most)
 			})
 	}
 
 	for _, qos := range []byte{1, 2} {
-		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+scenario.Digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), v.Statement("v5/MQTT-4.9.0-2"), func() {
+		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+scenario.Digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), needsLevel(qos), v.Statement("v5/MQTT-4.9.0-2"), func() {
 			sub := scenario.ConnectWithQuota(b, 1)
 			sub.Publish(qos, 1, 2, qos)
 			for came := range 4 {
@@ -115,7 +116,7 @@ func sendQuota(b *probe.Broker, v version) {
 				if !a.Came {
 					break // whether quota comes back is the matter of other checks
 				}
-				Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "one is open, and the Receive Maximum is 1")
+				Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "the server sends no further message while one is unacknowledged and the Receive Maximum is 1")
 				sub.Acknowledge(a.Publish())
 			}
 		})
@@ -143,7 +144,7 @@ func sendQuota(b *probe.Broker, v version) {
 		})
 	}
 
-	It("has never more deliveries open than the Receive Maximum of a Session that is resumed with a larger one", v.ID("4.9", "larger-receive-maximum-on-resume"), v.Statement("v5/MQTT-3.3.4-9"), func() {
+	It("has never more deliveries open than the Receive Maximum of a Session that is resumed with a larger one", v.ID("4.9", "larger-receive-maximum-on-resume"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.3.4-9"), func() {
 		sub := scenario.ConnectWithQuota(b, 2)
 		sub.Publish(1, 1, 1, 1, 1, 1, 1, 1)
 		sub.Arrived()
@@ -151,20 +152,18 @@ func sendQuota(b *probe.Broker, v version) {
 		sub.ExpectWithin(3)
 	})
 
-	It("counts a delivery at QoS 2 up to PUBCOMP", v.ID("4.9", "qos2-counts-until-pubcomp"), v.Statement("v5/MQTT-3.3.4-9", "v5/4.9-quota-pubrec-error"), func() {
+	It("counts a delivery at QoS 2 up to PUBCOMP", v.ID("4.9", "qos2-counts-until-pubcomp"), Needs(probe.QoS2), v.Statement("v5/MQTT-3.3.4-9", "v5/4.9-quota-pubrec-error"), func() {
 		sub := scenario.ConnectWithQuota(b, 2)
 		sub.Publish(2, 2, 2, 2, 2)
 		open := sub.Arrived()
 		for _, p := range open {
 			sub.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
-			if !sub.Answer(wire.PUBREL).Came {
-				probe.Inconclusive("no PUBREL in the set-up")
-			}
+			sub.Awaits(wire.PUBREL)
 		}
 
 		open = append(open, scenario.AfterPing(sub.Client)...)
 
-		Expect(len(open)).To(BeNumerically("<=", 2), "PUBREC with a code below 0x80 gives no quota back")
+		scenario.ExpectInFlightAtMost(Default, open, 2)
 	})
 }
 
@@ -182,22 +181,20 @@ func quotaReturned(b *probe.Broker, v version) {
 		}
 	})
 
-	It("gets quota back by PUBCOMP, whatever its code", v.ID("4.9", "quota-restored-by-pubcomp"), v.Statement(acks), func() {
+	It("gets quota back by PUBCOMP, whatever its code", v.ID("4.9", "quota-restored-by-pubcomp"), Needs(probe.QoS2), v.Statement(acks), func() {
 		sub := scenario.ConnectWithQuota(b, 1)
 		sub.Publish(2, 2, 2)
 		open := sub.Unacknowledged()
 		for _, code := range []byte{0x00, 0x92} {
 			sub.Send(wire.Ack{Type: wire.PUBREC, ID: open.ID})
-			if !sub.Answer(wire.PUBREL).Came {
-				probe.Inconclusive("no PUBREL in the set-up")
-			}
+			sub.Awaits(wire.PUBREL)
 			sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: open.ID, Code: code})
 			open = sub.ExpectQuotaUsed(acks, fmt.Sprintf("PUBCOMP 0x%02x lets the next one come", code))
 		}
 	})
 
 	recs := "v5/4.9-quota-pubrec-error"
-	It("gets quota back by a PUBREC of 0x80 or above", v.ID("4.9", "quota-restored-by-pubrec-error"), v.Statement(recs, "v5/MQTT-3.3.4-9"), func() {
+	It("gets quota back by a PUBREC of 0x80 or above", v.ID("4.9", "quota-restored-by-pubrec-error"), Needs(probe.QoS2), v.Statement(recs, "v5/MQTT-3.3.4-9"), func() {
 		sub := scenario.ConnectWithQuota(b, 1)
 		sub.Publish(2, 2, 2, 2)
 		open := sub.Unacknowledged()
@@ -205,7 +202,7 @@ func quotaReturned(b *probe.Broker, v version) {
 			sub.Send(wire.Ack{Type: wire.PUBREC, ID: open.ID, Code: code})
 			open = sub.ExpectQuotaUsed(recs, fmt.Sprintf("PUBREC 0x%02x lets the next one come", code))
 		}
-		Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "one is open, and the Receive Maximum is 1")
+		Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "the server sends no further message while one is unacknowledged and the Receive Maximum is 1")
 	})
 
 	most := "v5/4.9-quota-not-above-initial"
@@ -220,10 +217,19 @@ func quotaReturned(b *probe.Broker, v version) {
 		}
 		sub.Publish(1, 2, 1)
 
-		Expect(sub.Arrived()).To(HaveLen(1), "the Receive Maximum is 1")
+		inFlight := sub.Arrived()
+		scenario.ExpectInFlightAtMost(Default, inFlight, 1)
+		// Nor does a PUBACK for another Packet Identifier acknowledge the message in flight.
+		sub.Send(wire.Ack{Type: wire.PUBACK, ID: inFlight[0].ID ^ 0x5555})
+		for _, r := range sub.BeforePing() {
+			if p, ok := r.Packet.(wire.Publish); ok {
+				inFlight = append(inFlight, p)
+			}
+		}
+		scenario.ExpectInFlightAtMost(Default, append(inFlight, sub.Pending()...), 1)
 	})
 
-	It("gets no more quota when a PUBREL that is sent again is answered", v.ID("4.9", "no-quota-from-retransmitted-pubrel"), v.Statement(most), func() {
+	It("gets no more quota when a PUBREL that is sent again is answered", v.ID("4.9", "no-quota-from-retransmitted-pubrel"), Needs(probe.QoS2, probe.Sessions), v.Statement(most), func() {
 		sub := scenario.ConnectWithQuotaOne(b)
 		sub.Publish(2)
 		id := sub.Unacknowledged().ID
@@ -237,7 +243,7 @@ func quotaReturned(b *probe.Broker, v version) {
 		sub.Ping()
 		sub.Publish(1, 2, 1)
 
-		Expect(sub.Arrived()).To(HaveLen(1), "the Receive Maximum is 1")
+		scenario.ExpectInFlightAtMost(Default, sub.Arrived(), 1)
 	})
 }
 
@@ -245,7 +251,7 @@ func quotaReturned(b *probe.Broker, v version) {
 func quotaReset(b *probe.Broker, v version) {
 	const most = "v5/MQTT-3.3.4-9"
 	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection", most}
-	It("starts with a fresh quota on each connection, also for what is sent again", v.ID("4.9", "quota-reset-on-reconnect"), v.Statement(keys...), func() {
+	It("starts with a fresh quota on each connection, also for what is sent again", v.ID("4.9", "quota-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		sub := scenario.ConnectWithQuota(b, 2)
 		sub.Publish(1, 1, 1, 1, 1)
 		n := uint32(len(sub.Arrived()))
@@ -257,7 +263,7 @@ func quotaReset(b *probe.Broker, v version) {
 		}
 		Expect(a).To(probe.BeA(wire.PUBLISH), "the quota of the previous connection is restored")
 		got := append([]wire.Publish{a.Publish()}, scenario.AfterPing(sub.Client)...)
-		probe.For(most).Expect(len(got)).To(BeNumerically("<=", n), "no more are open than the Receive Maximum of this connection")
+		scenario.ExpectInFlightAtMost(probe.For(most), got, n)
 		for i := 0; i < sub.Messages; i++ {
 			if i == len(got) {
 				got = append(got, sub.Unacknowledged())
@@ -266,7 +272,7 @@ func quotaReset(b *probe.Broker, v version) {
 		}
 	})
 
-	It("keeps to the Receive Maximum of the connection when it sends again", v.ID("4.9", "smaller-receive-maximum-on-resume"), v.Statement(keys...), func() {
+	It("keeps to the Receive Maximum of the connection when it sends again", v.ID("4.9", "smaller-receive-maximum-on-resume"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		sub := scenario.ConnectWithQuota(b, 10)
 		sub.Publish(scenario.AlternatingQoS(6)...)
 		if open := len(sub.Arrived()); open < 2 {
@@ -284,18 +290,23 @@ func quotaReset(b *probe.Broker, v version) {
 // whileBlocked is about what goes on while the quota is used up.
 func whileBlocked(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It("answers every other packet while a delivery at QoS "+scenario.Digit(qos)+" uses the quota up", v.ID("4.9", "answers-at-zero-quota", qosLevel(qos)), v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
-			b.Connect("twin").Publish(wire.Publish{Topic: b.Topic(), QoS: 2, Payload: "twin"})
+		It("answers every other packet while a delivery at QoS "+scenario.Digit(qos)+" uses the quota up", v.ID("4.9", "answers-at-zero-quota", qosLevel(qos)), needsLevel(qos), v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
+			twin := b.Connect("twin")
+			twin.Publish(wire.Publish{Topic: b.Topic(), QoS: scenario.TopQoS(twin), Payload: "twin"})
 			sub, open := scenario.BlockedClient(b, qos)
 			other := b.Topic()
-			for _, c := range []request{
+			requests := []request{
 				{wire.Pingreq{}, wire.PINGRESP},
 				{wire.Subscribe{ID: 11, Subscriptions: []wire.Subscription{{Filter: other}}}, wire.SUBACK},
 				{wire.Unsubscribe{ID: 12, Filters: []string{other}}, wire.UNSUBACK},
 				{wire.Publish{Topic: other, QoS: 1, ID: 13}, wire.PUBACK},
-				{wire.Publish{Topic: other, QoS: 2, ID: 14}, wire.PUBREC},
-				{wire.Ack{Type: wire.PUBREL, ID: 14}, wire.PUBCOMP},
-			} {
+			}
+			if sub.MaximumQoS() == 2 {
+				requests = append(requests,
+					request{wire.Publish{Topic: other, QoS: 2, ID: 14}, wire.PUBREC},
+					request{wire.Ack{Type: wire.PUBREL, ID: 14}, wire.PUBCOMP})
+			}
+			for _, c := range requests {
 				sub.Send(c.request)
 				Expect(sub.Answer(c.answer)).To(probe.BeA(c.answer), "%s is not held back", c.answer)
 			}
@@ -307,11 +318,13 @@ func whileBlocked(b *probe.Broker, v version) {
 	}
 
 	It("carries out what a client sends whose quota is used up", v.ID("4.9", "processes-at-zero-quota"), v.Statement("v5/MQTT-4.9.0-3", "v5/MQTT-3.3.4-10"), func() {
-		b.Connect("twin").Publish(wire.Publish{Topic: b.Topic(), QoS: 2, Payload: "twin"})
+		twin := b.Connect("twin")
+		top := scenario.TopQoS(twin)
+		twin.Publish(wire.Publish{Topic: b.Topic(), QoS: top, Payload: "twin"})
 		sub, open := scenario.BlockedClient(b, 1)
 		there, back := b.Topic(), b.Topic()
-		other := b.Connect("other").Subscribe(there, 2)
-		for _, qos := range []byte{0, 1, 2} {
+		other := b.Connect("other").Subscribe(there, top)
+		for qos := range top + 1 {
 			// The last one is in use until its PUBACK, which may come behind the delivery.
 			id := sub.NextID()
 			for range scenario.Tries(qos) {
@@ -388,15 +401,13 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 			}
 			for i := range r.Most {
 				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 1 + round*r.Most + i})
-				if !pub.Answer(wire.PUBCOMP).Came {
-					probe.Inconclusive("no PUBCOMP in the set-up")
-				}
+				pub.Awaits(wire.PUBCOMP)
 			}
 		}
 	})
 
 	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection"}
-	It("takes as many on a new connection, though others are still open in the Session", v.ID("4.9", "server-quota-reset-on-reconnect"), v.Statement(keys...), func() {
+	It("takes as many on a new connection, though others are still open in the Session", v.ID("4.9", "server-quota-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		r, id := scenario.SmallServerQuota(b), b.ClientID()
 		pub := scenario.Resumable(r.Broker, "pub", id)
 		r.Use(pub, 1)

@@ -104,12 +104,13 @@ func disconnectCodes(b *probe.Broker, v version) {
 
 func closeAfterError(b *probe.Broker, v version) {
 	It("with an error closes the connection, whatever is open on it", v.ID("4.13.2", "error-disconnect-closes"), v.Statement("v5/MQTT-4.13.2-1"), func() {
-		b.Lacking("qos2")
 		seen := false
 		for _, x := range scenario.ServerDisconnects {
 			c, watch := b.Connect("client").Subscribe(b.Topic(), 0), b.Bystander()
-			c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 9, Payload: "open"})
-			c.Awaits(wire.PUBREC)
+			if c.MaximumQoS() == 2 {
+				c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 9, Payload: "open"})
+				c.Awaits(wire.PUBREC)
+			}
 			x.Do(b, c)
 			if p, ok := c.Answer(wire.DISCONNECT).Packet.(wire.Disconnect); ok && p.Code >= 0x80 {
 				seen = true
@@ -123,16 +124,21 @@ func closeAfterError(b *probe.Broker, v version) {
 	})
 
 	It("is replaced by CONNACK in an error before it: the connection is closed all the same", v.ID("4.13.2", "connect-error-closes"), v.Statement("v5/MQTT-4.13.2-1", "v5/MQTT-3.14.0-1"), func() {
+		noticed := false
 		for _, flags := range []byte{0x03, 0x1e} {
 			p := b.ConnectPacket()
 			p.FlagsOverride = &flags
 			c := b.Open("client")
 			c.Send(p)
 			if a := c.Answer(wire.CONNACK, wire.DISCONNECT); scenario.IsSuccess(a) || !a.Came && !a.Closed && len(probe.StillOpen(c)) > 0 {
-				probe.Inconclusive("the server does not notice a malformed CONNECT")
+				continue
 			}
+			noticed = true
 			Expect(c).To(probe.BeClosed(), "an error in CONNECT closes the connection")
 			probe.For("v5/MQTT-3.14.0-1").Expect(c.History()).NotTo(ContainElement(HaveField("Type", wire.DISCONNECT)), "no DISCONNECT comes before CONNACK")
+		}
+		if !noticed {
+			probe.Inconclusive("the server does not notice a malformed CONNECT")
 		}
 	})
 }
@@ -145,7 +151,7 @@ func errorAcks(b *probe.Broker, v version) {
 		kind wire.Type
 		qos  byte
 	}{{wire.PUBACK, 1}, {wire.PUBREC, 2}} {
-		It("is not what an error in "+c.kind.String()+" leads to", v.ID("4.13.2", "client-error-ack-keeps-connection", scenario.PacketName(c.kind)), v.Statement(key), func() {
+		It("is not what an error in "+c.kind.String()+" leads to", v.ID("4.13.2", "client-error-ack-keeps-connection", scenario.PacketName(c.kind)), needsLevel(c.qos), v.Statement(key), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, c.qos), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "first"})
@@ -246,7 +252,7 @@ func errorIsolation(b *probe.Broker, v version) {
 // churn lets clients come and go, in every way, while messages are on their way
 // to them. What becomes of those is not judged.
 func churn(b *probe.Broker, v version) {
-	It("4.13 leaves other clients alone when clients come and go under traffic", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
+	It("4.13 leaves other clients alone when clients come and go under traffic", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), Needs(probe.Wildcards), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
 		topic, id := b.Topic(), b.ClientID()
 		pub := b.Connect("pub")

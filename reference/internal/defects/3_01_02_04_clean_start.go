@@ -60,7 +60,7 @@ var cleanStartDefects = []Defect{
 		About: "Nothing is queued for a client that is away.",
 		Breaks: []string{
 			"v311/MQTT-3.1.2-5", "v311/MQTT-3.1.2-4", "v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.1.2-5",
-			"v5/MQTT-4.1.0-1", "v5/MQTT-4.5.0-1", "v5/4.8.2-one-member-gets-it",
+			"v5/MQTT-3.1.2-23", "v5/MQTT-4.5.0-1", "v5/4.8.2-one-member-gets-it",
 		},
 		apply: func(f *faults) { f.DropsOffline = func(*server.Delivery) bool { return true } },
 	},

@@ -34,7 +34,7 @@ var qosDefects = []Defect{
 		About: "An open delivery at QoS 1 is not sent again.",
 		Breaks: []string{
 			"v311/MQTT-4.3.2-1", "v311/MQTT-4.4.0-1", "v311/MQTT-3.10.4-3", "v311/MQTT-4.1.0-1", "v5/MQTT-3.10.4-3",
-			"v5/MQTT-4.1.0-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.4.0-1", "v311/MQTT-3.1.2-4",
+			"v5/MQTT-3.1.2-23", "v5/MQTT-4.3.2-3", "v5/MQTT-4.4.0-1", "v311/MQTT-3.1.2-4",
 		},
 		apply: func(f *faults) {
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS == 1 }
@@ -453,7 +453,7 @@ var qosDefects = []Defect{
 		Name: "qos2-repeat-refused", Shows: Run,
 		About: "In MQTT 5.0 a retransmitted PUBLISH at QoS 2 gets PUBREC 0x91, and so does each later message with " +
 			"its Packet Identifier.",
-		Breaks: []string{"v5/MQTT-4.3.3-10"},
+		Breaks: []string{"v5/MQTT-4.3.3-9", "v5/MQTT-4.3.3-10"},
 		apply: publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
 			if c.IsV5() && c.Session.Pending[p.ID] {
 				s.Send(c, &packet.Ack{Kind: packet.PUBREC, ID: p.ID, Code: packet.PacketIdentifierInUse})

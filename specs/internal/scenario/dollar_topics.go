@@ -79,9 +79,7 @@ func requireGranted(filter string, said Observed) {
 // others the server may send what no filter of the client asks for (4.5).
 func ExpectNoDollarTopics(got []wire.Publish, filter string, topics ...string) {
 	GinkgoHelper()
-	for _, p := range got {
-		Expect(p.Topic).NotTo(BeElementOf(topics), "no topic that begins with $ matches %s", filter)
-	}
+	Expect(got).NotTo(ContainElement(HaveField("Topic", BeElementOf(topics))), "the server does not match %s with a topic that begins with $", filter)
 }
 
 // RequireDollarMessage ends the spec where no topic with $ had a message that could have
@@ -214,12 +212,7 @@ func RetainedSysTopics(b *probe.Broker) []wire.Publish {
 
 // ImpersonationDelivered tells whether a message of a client that poses as the server came.
 func ImpersonationDelivered(list []wire.Publish) bool {
-	for _, p := range list {
-		if p.Payload == "posed" {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(Payloads(list), "posed")
 }
 
 // DescribeSysAccess tells in words what a client can do to the topics of the server.

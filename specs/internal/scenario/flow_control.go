@@ -46,11 +46,12 @@ type QuotaClient struct {
 	last     byte // QoS of the latest message
 }
 
-// Publish has messages published, one at each QoS given, up to their arrival at
-// the witness.
+// Publish publishes a message at each QoS given, or at QoS 1 where the broker has no
+// QoS 2, and waits until the witness has it.
 func (c *QuotaClient) Publish(levels ...byte) {
 	GinkgoHelper()
 	for _, qos := range levels {
+		qos = min(qos, TopQoS(c.Pub))
 		c.Pub.Publish(wire.Publish{Topic: c.Topic, QoS: qos, Payload: fmt.Sprint(c.Messages)})
 		c.Messages, c.last = c.Messages+1, qos
 		c.witness.Delivery()
@@ -89,6 +90,21 @@ func (c *QuotaClient) ExpectQuotaUsed(key, why string) wire.Publish {
 	return a.Publish()
 }
 
+// ExpectInFlightAtMost asserts that the unacknowledged messages of a client are no more than
+// its Receive Maximum.
+func ExpectInFlightAtMost(judge Gomega, inFlight []wire.Publish, most uint32) {
+	GinkgoHelper()
+	excess := inFlight[min(len(inFlight), int(most)):]
+	judge.Expect(excess).To(BeEmpty(), "the server sends no further message while %d, the Receive Maximum, are unacknowledged", most)
+}
+
+// TopQoS returns the QoS for a check that needs acknowledged messages, and is stronger
+// with QoS 2 where the broker has it.
+func TopQoS(c *probe.Client) byte { return max(1, c.MaximumQoS()) }
+
+// AcknowledgedLevels returns QoS 1, and QoS 2 where the broker has it.
+func AcknowledgedLevels(c *probe.Client) []byte { return []byte{1, 2}[:TopQoS(c)] }
+
 // ExpectWithin asserts that no more than so many deliveries are open while all
 // messages are acknowledged, one after the other.
 func (c *QuotaClient) ExpectWithin(most uint32) {
@@ -99,20 +115,19 @@ func (c *QuotaClient) ExpectWithin(most uint32) {
 			open = append(open, c.Unacknowledged())
 		}
 		open = append(open, AfterPing(c.Client)...)
-		Expect(len(open)).To(BeNumerically("<=", most), "%d are open", len(open))
+		ExpectInFlightAtMost(Default, open, most)
 		c.Acknowledge(open[0])
 		open = open[1:]
 	}
 }
 
 // ConnectWithQuota connects a client that takes n deliveries at a time, with a
-// persistent subscription at QoS 2.
+// persistent subscription at the highest QoS.
 func ConnectWithQuota(b *probe.Broker, n uint32) *QuotaClient {
 	GinkgoHelper()
-	c := &QuotaClient{b: b, id: b.ClientID(), Topic: b.Topic()}
-	c.Client = b.Connect("sub", probe.ID(c.id), probe.Persistent, WithReceiveMaximum(n)).Subscribe(c.Topic, 2)
-	c.witness = b.Connect("witness").Subscribe(c.Topic, 2)
-	c.Pub = b.Connect("pub")
+	c := &QuotaClient{b: b, id: b.ClientID(), Topic: b.Topic(), Pub: b.Connect("pub")}
+	c.Client = b.Connect("sub", probe.ID(c.id), probe.Persistent, WithReceiveMaximum(n)).Subscribe(c.Topic, TopQoS(c.Pub))
+	c.witness = b.Connect("witness").Subscribe(c.Topic, TopQoS(c.Pub))
 	return c
 }
 
@@ -179,7 +194,7 @@ func ExpectWithinQuota(c *probe.Client, n, most int) {
 	GinkgoHelper()
 	open := append([]wire.Publish{AwaitQuotaDelivery(c)}, AfterPing(c)...)
 	for range n {
-		Expect(len(open)).To(BeNumerically("<=", most), "the Receive Maximum is %d", most)
+		ExpectInFlightAtMost(Default, open, uint32(most))
 		if len(open) == 0 {
 			a := c.Answer(wire.PUBLISH)
 			if !a.Came {
@@ -236,10 +251,7 @@ func SmallServerQuota(b *probe.Broker) ServerQuota {
 
 func announcedReceiveMaximum(b *probe.Broker) uint32 {
 	GinkgoHelper()
-	if most, given := b.Connect("asks").Announced(wire.ReceiveMaximum); given {
-		return most
-	}
-	return 65535
+	return b.Connect("asks").Limit(wire.ReceiveMaximum, 65535)
 }
 
 // QoS2Publications returns n publications at QoS 2, with identifiers from first on.

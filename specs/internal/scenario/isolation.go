@@ -14,7 +14,7 @@ var IsolationKeys = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other
 // Bystanders are clients that do nothing wrong.
 type Bystanders struct {
 	b          *probe.Broker
-	id, Topic  string // of the Session whose client is away
+	id, Topic  string // of the offline client; without one, id is empty
 	other, pub *probe.Client
 	open       wire.Publish
 }
@@ -25,30 +25,33 @@ func (y *Bystanders) ExpectServed(judge Gomega) {
 	y.other.Acknowledge(y.open) // a server may have one delivery open at a time
 	y.pub.Send(wire.Publish{Topic: y.Topic, QoS: 1, ID: 99, Payload: "after"})
 	judge.Expect(y.pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("ID", uint16(99))), "the publisher is served as before")
-	judge.Expect(y.other.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "after")), "the subscriber gets what comes after the error")
+	judge.Expect(y.other.AnswerWhere(HasPayload("after"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "after")), "the subscriber gets what comes after the error")
 	judge.Expect(y.other).To(probe.BeAlive(), "the subscriber stays connected")
-	back := Resume(y.b, "back", y.id)
-	came := []string{} // their order is another matter
-	for range 2 {
-		a := back.Arrival()
-		judge.Expect(a).To(probe.BeA(wire.PUBLISH), "a Session without a connection has lost nothing")
-		came = append(came, a.Publish().Payload)
+	if y.id == "" {
+		return
 	}
-	judge.Expect(came).To(ConsistOf("before", "after"), "a Session without a connection has lost nothing")
+	queued := Collect(Resume(y.b, "back", y.id), Distinct(2))
+	judge.Expect(DistinctPayloads(queued)).To(ContainElements("before", "after"), "the server keeps the queued messages of an offline client")
 }
 
 // ConnectBystanders connects clients, one of which has a delivery open.
 func ConnectBystanders(b *probe.Broker) *Bystanders {
 	GinkgoHelper()
-	y := &Bystanders{b: b, id: b.ClientID(), Topic: b.Topic()}
-	twin := b.ClientID() // shows that what is published meanwhile waits for clients at all
-	for _, id := range []string{y.id, twin} {
-		b.Connect("absent", probe.ID(id), probe.Persistent).Subscribe(y.Topic, 1).Disconnect()
+	y := &Bystanders{b: b, Topic: b.Topic()}
+	control := b.ClientID() // shows that messages are queued at all
+	// An offline client takes part only where its messages can be seen without a long wait.
+	if sessions := b.Features[probe.Sessions.Key(b.Version)].State; sessions != probe.Absent && sessions != probe.Broken && b.ResumeDelay == 0 {
+		y.id = b.ClientID()
+		for _, id := range []string{y.id, control} {
+			b.Connect("absent", probe.ID(id), probe.Persistent).Subscribe(y.Topic, 1).Disconnect()
+		}
 	}
 	y.other, y.pub = b.Connect("other", probe.Persistent).Subscribe(y.Topic, 1), b.Connect("pub")
 	y.pub.Publish(wire.Publish{Topic: y.Topic, QoS: 1, Payload: "before"})
 	y.open = y.other.Unacknowledged()
-	Resume(b, "twin", twin).Delivery()
+	if y.id != "" {
+		Resume(b, "twin", control).Delivery()
+	}
 	return y
 }
 

@@ -129,7 +129,7 @@ func DistributeCopies(b *probe.Broker, topic string, n int, qos byte, copies int
 // ExpectNobodyGets asserts that no message published to a topic comes to the clients.
 func ExpectNobodyGets(b *probe.Broker, topic, why string, clients ...*probe.Client) {
 	GinkgoHelper()
-	Expect(DistributeCopies(b, topic, 3, 1, 0, clients...).Total()).To(BeZero(), why)
+	Expect(DistributeCopies(b, topic, 3, 1, 0, clients...).All()).To(BeEmpty(), why)
 }
 
 // ReceivedByOne waits until one of two members has a message, and returns the client
@@ -202,9 +202,7 @@ func BegunByOne(b *probe.Broker, one, two *probe.Client, topic string, pubrec bo
 	RequireSingleReceiver(b, other)
 	if pubrec {
 		taker.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
-		if !taker.Answer(wire.PUBREL).Came {
-			probe.Inconclusive("no PUBREL in the set-up")
-		}
+		taker.Awaits(wire.PUBREL)
 	}
 	return taker, other, p
 }

@@ -215,7 +215,7 @@ func describeBusyMember(b *probe.Broker) Observed {
 	switch {
 	case rest <= 1:
 		return Observed{"other-member", "what a busy member does not take goes to another"}
-	case rest > open:
+	case rest > len(open):
 		return Observed{"queued", "messages wait for a busy member while another is free"}
 	}
 	// In MQTT 3.1.1 a client cannot say how many it takes.
@@ -223,9 +223,9 @@ func describeBusyMember(b *probe.Broker) Observed {
 }
 
 // PublishWithBusyMember publishes to a group of two members, one of which acknowledges
-// nothing until all is published. It returns how many deliveries were open to
+// nothing until all is published. It returns the messages in flight to
 // that member by then, and how many it got in all.
-func PublishWithBusyMember(b *probe.Broker, topic string, n int) (open, rest int) {
+func PublishWithBusyMember(b *probe.Broker, topic string, n int) (inFlight []wire.Publish, rest int) {
 	GinkgoHelper()
 	busy, free := Member(b, "busy", SharedFilter("g", topic), oneAtATime), Member(b, "free", SharedFilter("g", topic))
 	pub := b.Connect("pub")
@@ -236,7 +236,7 @@ func PublishWithBusyMember(b *probe.Broker, topic string, n int) (open, rest int
 	for _, p := range held {
 		busy.Acknowledge(p)
 	}
-	return len(held), len(held) + len(CollectEach(b, pub, n-got.Total()-len(held), busy, free)[0])
+	return held, len(held) + len(CollectEach(b, pub, n-got.Total()-len(held), busy, free)[0])
 }
 
 // arrivals acknowledges and returns what the members get until n messages have

@@ -41,7 +41,7 @@ func ExpectAlwaysAcknowledged(b *probe.Broker) {
 func expectAcknowledged(pub *probe.Client, topic, when string) {
 	GinkgoHelper()
 	for qos, answers := range [][]wire.Type{1: {wire.PUBACK}, 2: {wire.PUBREC, wire.PUBCOMP}} {
-		if qos == 0 {
+		if qos == 0 || byte(qos) > TopQoS(pub) {
 			continue
 		}
 		id := pub.NextID()
@@ -186,7 +186,7 @@ func describeSentQoS0(b *probe.Broker) Observed {
 	return Observed{"not-reassigned", "a message at QoS 0 that was sent to a member comes to no other"}
 }
 
-// ending is a way in which the Session of a client ends.
+// A SessionEnd is a way in which the Session of a client ends.
 type SessionEnd struct {
 	ID      string
 	Name    string
@@ -210,8 +210,8 @@ func (e SessionEnd) Member(b *probe.Broker, name, filter string, qos byte) *prob
 // the end of this one later than the spec does.
 func (e SessionEnd) Late() bool { return e.expiry > 0 && !e.Waits && !e.shown }
 
-// Patience is how long what the end of the Session brings about may take.
-func (e SessionEnd) Patience(b *probe.Broker) time.Duration {
+// patience is how long what the end of the Session brings about may take.
+func (e SessionEnd) patience(b *probe.Broker) time.Duration {
 	if e.Waits {
 		return LateWait(b, 0)
 	}
@@ -227,7 +227,7 @@ func (e SessionEnd) PublishToRemaining(b *probe.Broker, topic string, n int, sta
 	GinkgoHelper()
 	pub, start := b.Connect("pub"), time.Now()
 	for first := n + 1; ; first += n {
-		last := e.shown && b.Settle == 0 || time.Since(start) > e.Patience(b)
+		last := e.shown && b.Settle == 0 || time.Since(start) > e.patience(b)
 		PublishBurst(pub, topic, first, first+n)
 		got := CollectEach(b, pub, n, stays).since(first)
 		if len(got.Lost(n)) == 0 || last {
