@@ -47,6 +47,7 @@ func dataRepresentation(b *probe.Broker, v version) {
 		It("takes U+FEFF for a character like any other, wherever it stands", v.ID(v.section("1.5.3", "1.5.4"), "bom-inside-string"),
 			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
 				const mark = "\xef\xbb\xbf"
+				requireNonASCIITopics(b)
 				plain := b.Topic("inside")
 				marked := plain + "/" + mark
 				with := b.Connect("with").Subscribe(marked, 1)
@@ -55,12 +56,13 @@ func dataRepresentation(b *probe.Broker, v version) {
 
 				pub.Publish(wire.Publish{Topic: marked, QoS: 1, Payload: "marked"})
 
-				Expect(with.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Topic", marked)), "the Topic Name arrives with U+FEFF")
+				Expect(with.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Topic", marked)), "the server forwards the Topic Name with its U+FEFF")
 				Expect(scenario.Collect(without, scenario.After(pub, plain+"/", 1))).To(BeEmpty(), "a filter without U+FEFF does not match")
 			})
 
 		It("takes U+FEFF for a character like any other at the beginning", v.ID(v.section("1.5.3", "1.5.4"), "bom-at-start"),
 			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
+				requireNonASCIITopics(b)
 				plain := b.Topic()
 				marked := "\xef\xbb\xbf" + plain
 				sub := b.Connect("sub").Subscribe(marked, 1).Subscribe(plain, 1)
@@ -68,7 +70,7 @@ func dataRepresentation(b *probe.Broker, v version) {
 				b.Connect("pub").Publish(wire.Publish{Topic: marked, QoS: 1, Payload: "marked"})
 
 				// To some users such a topic may not be open.
-				Expect(sub.Delivery()).To(HaveField("Topic", marked), "the Topic Name arrives with U+FEFF")
+				Expect(sub.Delivery()).To(HaveField("Topic", marked), "the server forwards the Topic Name with its U+FEFF")
 			})
 	})
 
@@ -104,6 +106,18 @@ func dataRepresentation(b *probe.Broker, v version) {
 	Describe("1.5.7 UTF-8 String Pair", func() { brokenPairs(b, v) })
 }
 
+// requireNonASCIITopics ends the check unless another character of three bytes arrives
+// intact in a Topic Name: otherwise U+FEFF is not what the server gets wrong.
+func requireNonASCIITopics(b *probe.Broker) {
+	GinkgoHelper()
+	topic := b.Topic("\u20ac")
+	sub := b.Connect("control").Subscribe(topic, 1)
+	b.Connect("control pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "control"})
+	if p := sub.Delivery(); p.Topic != topic {
+		probe.Inconclusive("the set-up needs a message on %q, but %s came", topic, p)
+	}
+}
+
 // unusualStrings judges strings that are legal and rarely seen.
 func unusualStrings(b *probe.Broker, v version) {
 	length := []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"}
@@ -127,7 +141,7 @@ func unusualStrings(b *probe.Broker, v version) {
 	})
 
 	control := []string{"v311/1.5.3-control-characters-receiver", "v5/1.5.4-disallowed-code-points-receiver"}
-	It("tell what becomes of a control character in a Topic Name", v.ID(v.section("1.5.3", "1.5.4"), "control-character-in-topic-name"), v.Observation(control...), func() {
+	It("tell what becomes of a control character in a Topic Name", v.ID(v.section("1.5.3", "1.5.4"), "control-character-in-topic-name"), Needs(probe.Wildcards), v.Observation(control...), func() {
 		topic := b.Topic()
 		sub, pub := b.Connect("sub").Subscribe(topic+"/#", 1), b.Connect("pub")
 		pub.Send(wire.Publish{Topic: topic + "/a\x01b", QoS: 1, ID: 1, Payload: "control"})

@@ -94,25 +94,27 @@ func truncatedPackets(b *probe.Broker, v version) {
 	short := []string{"v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"}
 	It("close the connection wherever a packet is cut, with the length that fits", v.ID(v.section("2.2.3", "2.1.4"), "truncated-at-every-byte"), Disruptive, v.Statement(short...), func() {
 		watch := b.Bystander()
-		var clients []*probe.Client
+		var names []string
+		var cuts [][]byte
 		for _, p := range scenario.ToleratedSamples(b, scenario.SamplePackets(b)) {
 			whole := wire.Bytes(b.Version, p)
 			for n := range len(wire.Body(whole)) {
 				cut := wire.Shorten(whole, n)
-				if _, err := wire.Parse(cut[0], wire.Body(cut), b.Version); err == nil {
-					continue // it is a packet all the same
+				if _, err := wire.Parse(cut[0], wire.Body(cut), b.Version); err != nil { // else it is a valid packet
+					names, cuts = append(names, fmt.Sprintf("%s cut to % x", wire.Type(cut[0]>>4), cut)), append(cuts, cut)
 				}
-				c := b.Connect(fmt.Sprintf("%s cut to % x", wire.Type(cut[0]>>4), cut))
-				c.SendBytes(cut)
-				clients = append(clients, c)
 			}
+		}
+		clients := scenario.ConnectNamed(b, names...)
+		for i, c := range clients {
+			c.SendBytes(cuts[i])
 		}
 		probe.Reaction(v.key(short...)).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "a packet that ends before its fields do closes the connection; these were accepted")
 		watch.Unharmed()
 	})
 
 	if v.is5() { // that of MQTT 3.1.1 has no body
-		It("are noticed wherever DISCONNECT is cut, with the length that fits", v.ID("2.1.4", "truncated-disconnect"), v.Statement(short[1]), func() {
+		It("are noticed wherever DISCONNECT is cut, with the length that fits", v.ID("2.1.4", "truncated-disconnect"), Needs(probe.Wills), v.Statement(short[1]), func() {
 			scenario.RequireWills(b)
 			properties := scenario.Concat(wire.Property{ID: wire.SessionExpiryInterval}.Bytes(), wire.Property{ID: wire.ReasonString, Str: "reason"}.Bytes())
 			var faults []scenario.Fault

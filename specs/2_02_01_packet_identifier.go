@@ -19,6 +19,9 @@ func packetIdentifier(b *probe.Broker, v version) {
 			for _, id := range []uint16{1, 0x1234, 65535} {
 				pub.Send(wire.Publish{Topic: b.Topic(), QoS: 1, ID: id, Payload: "one"})
 				scenario.ExpectSameIdentifier(pub, wire.PUBACK, id)
+				if pub.MaximumQoS() < 2 {
+					continue
+				}
 				pub.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: id, Payload: "two"})
 				scenario.ExpectSameIdentifier(pub, wire.PUBREC, id)
 				pub.Send(wire.Ack{Type: wire.PUBREL, ID: id})
@@ -26,7 +29,7 @@ func packetIdentifier(b *probe.Broker, v version) {
 			}
 		})
 
-	It("2.3.1 sends PUBREL with the Packet Identifier of its delivery", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"),
+	It("2.3.1 sends PUBREL with the Packet Identifier of its delivery", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"), Needs(probe.QoS2),
 		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
@@ -95,29 +98,21 @@ func ownIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"}
 	It("2.3.1 gives open deliveries identifiers of their own", v.ID(v.section("2.3.1", "2.2.1"), "in-flight-identifiers-unique"), v.Statement(keys...), func() {
 		topic := b.Topic()
-		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
-		for range 3 {
-			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "at 1"})
-			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "at 2"})
+		most := scenario.QoSUpTo(pub, 2)
+		sub := b.Connect("sub").Subscribe(topic, most)
+		for i, qos := range []byte{1, most, 1, most, 1, most} {
+			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "message " + fmt.Sprint(i)})
 		}
-		first := sub.Unacknowledged()
-		sub.Ping()
-		seen := map[uint16]bool{first.ID: true}
-		for _, p := range sub.Pending() {
-			if p.Dup {
-				continue
-			}
-			Expect(seen).NotTo(HaveKey(p.ID), "each open delivery has an identifier of its own")
-			seen[p.ID] = true
-		}
-		Expect(seen).NotTo(HaveKey(uint16(0)), "no identifier is 0")
+		got := append([]wire.Publish{sub.Unacknowledged()}, scenario.AfterPing(sub)...)
+		scenario.InFlight{}.ExpectUnused(got...)
+		Expect(got).NotTo(ContainElement(HaveField("ID", uint16(0))), "the server gives each message at QoS 1 or 2 a Packet Identifier other than 0")
 	})
 
 	It("2.3.1 sends a QoS 0 PUBLISH without a Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "qos0-no-identifier"), v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
-		for _, qos := range []byte{0, 1, 2} {
+		for _, qos := range scenario.QoSFrom(sub, 0) {
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "payload"})
 			Expect(sub.Unacknowledged()).To(And(HaveField("QoS", byte(0)), HaveField("Payload", "payload")), "the payload begins right after the header")
 		}
@@ -128,15 +123,16 @@ func ownIdentifiers(b *probe.Broker, v version) {
 func unusedIdentifiers(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		key := "MQTT-4.3." + scenario.Digit(1+qos) + "-1"
-		It("is not in use when a new message at QoS "+scenario.Digit(qos)+" gets it, also in a Session that is resumed", v.ID(v.section("2.3.1", "2.2.1"), "unused-identifier-after-resume", qosLevel(qos)), v.Statement("v311/"+key, "v5/"+key), func() {
+		It("is not in use when a new message at QoS "+scenario.Digit(qos)+" gets it, also in a Session that is resumed", v.ID(v.section("2.3.1", "2.2.1"), "unused-identifier-after-resume", qosLevel(qos)), Needs(probe.Sessions), needsLevel(qos), v.Statement("v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v311/"+key, "v5/"+key), func() {
 			topic, open := b.Topic(), scenario.InFlight{}
-			sub, resume := scenario.Offline(b, topic, 2)
 			pub := b.Connect("pub")
-			for i, level := range []byte{2, 1, qos, qos} {
+			most := scenario.QoSUpTo(pub, 2)
+			sub, resume := scenario.Offline(b, topic, most)
+			for i, level := range []byte{most, 1, qos, qos} {
 				pub.Publish(wire.Publish{Topic: topic, QoS: level, Payload: "before " + fmt.Sprint(i)})
 			}
 			first := sub.Unacknowledged()
-			open.ExpectUnused(append(scenario.AfterPing(sub), first)...)
+			open.ExpectUnused(append([]wire.Publish{first}, scenario.AfterPing(sub)...)...)
 			if first.QoS == 2 {
 				sub.Send(wire.Ack{Type: wire.PUBREC, ID: first.ID}) // open until PUBCOMP
 				sub.Ping()
@@ -157,7 +153,8 @@ func freedIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse"}
 	It("is free again when its command is finished", v.ID(v.section("2.3.1", "2.2.1"), "identifier-reuse"), v.Statement(keys...), func() {
 		topic, filter := b.Topic(), b.Topic()
-		sub := b.Connect("sub").Subscribe(topic, 2)
+		sub := b.Connect("sub")
+		sub.Subscribe(topic, scenario.QoSUpTo(sub, 2))
 		c := b.Connect("client").Subscribe(filter, 0)
 		c.Unsubscribe(filter)
 		c.Subscribe(filter, 0)
@@ -176,10 +173,10 @@ func freedIdentifiers(b *probe.Broker, v version) {
 func bothDirections(b *probe.Broker, v version) {
 	keys := []string{"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent"}
 	for _, qos := range []byte{1, 2} {
-		It("of a delivery at QoS "+scenario.Digit(qos)+" may be that of a publication of the client", v.ID(v.section("2.3.1", "2.2.1"), "identifier-per-direction", qosLevel(qos)), v.Statement(keys...), func() {
+		It("of a delivery at QoS "+scenario.Digit(qos)+" may be that of a publication of the client", v.ID(v.section("2.3.1", "2.2.1"), "identifier-per-direction", qosLevel(qos)), Needs(probe.Sessions), needsLevel(qos), v.Statement(keys...), func() {
 			topic, other := b.Topic(), b.Topic()
 			sub, resume := scenario.Offline(b, topic, qos)
-			pub := b.Connect("pub").Subscribe(other, 2)
+			pub := b.Connect("pub").Subscribe(other, scenario.QoSUpTo(sub, 2))
 			scenario.PublishWithIdentifier(sub, other, 60_000, pub)
 			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "open"})
 			sub.Unacknowledged()
@@ -194,7 +191,7 @@ func bothDirections(b *probe.Broker, v version) {
 			scenario.ExpectIdentifierUsable(sub, other, id, pub, open)
 
 			sub.Drop()
-			Expect(resume("last").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the delivery is still open")
+			Expect(resume("last").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits the message, which is still in flight")
 		})
 	}
 }
@@ -203,7 +200,7 @@ func bothDirections(b *probe.Broker, v version) {
 // at once.
 func sharedByCommands(b *probe.Broker) {
 	key := "v5/2.2.1-identifier-set-shared"
-	It("of an open publication may not be that of a SUBSCRIBE, and harms it in no case", v5.ID("2.2.1", "subscribe-with-identifier-in-use"), v5.Statement(key), func() {
+	It("of an open publication may not be that of a SUBSCRIBE, and harms it in no case", v5.ID("2.2.1", "subscribe-with-identifier-in-use"), Needs(probe.QoS2), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")

@@ -27,7 +27,7 @@ func properties(b *probe.Broker, v version) {
 
 		for _, c := range scenario.PacketCases {
 			for _, p := range singleProperties[c.What] {
-				It("of "+c.What+" are judged: "+p.id.String()+" twice, first zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", c.ID, propertyLevel(p.id)), v.Statement(p.key), func() {
+				It("of "+c.What+" are judged: "+p.id.String()+" twice, first zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", c.ID, propertyLevel(p.id)), Needs(c.Needs()...), v.Statement(p.key), func() {
 					watch := b.Bystander()
 					none, some := wire.Property{ID: p.id}.Bytes(), scenario.ValidProperty(p.id).Bytes()
 					if p.id == wire.MaximumPacketSize { // with room for CONNACK
@@ -44,7 +44,7 @@ func properties(b *probe.Broker, v version) {
 					case wire.TopicAlias:
 						scenario.AliasClient(b, "asking", 1)
 					case wire.SubscriptionIdentifier:
-						b.Lacking("subscription-ids")
+						b.Require(probe.SubscriptionIDs)
 					}
 				})
 			}
@@ -54,7 +54,7 @@ func properties(b *probe.Broker, v version) {
 
 // noticesAll asserts that the server notices each fault in the packet.
 func noticesAll(b *probe.Broker, v version, c scenario.PacketCase, id, what, key string, faults []scenario.Fault) {
-	It("of "+c.What+" are judged: "+what, v.ID("2.2.2", id, c.ID), v.Statement(key), func() {
+	It("of "+c.What+" are judged: "+what, v.ID("2.2.2", id, c.ID), Needs(c.Needs()...), v.Statement(key), func() {
 		watch := b.Bystander()
 		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "a malformed packet ends the connection; these were accepted")
 		watch.Unharmed()
@@ -85,7 +85,7 @@ func freeOrder(b *probe.Broker, v version) {
 		for _, order := range [][]int{{3, 2, 1, 0}, {2, 0, 3, 1}} {
 			c := b.Open("client")
 			c.Send(b.ConnectPacket(probe.Properties(scenario.Reordered(ps, order)...)))
-			Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeTrue(), "CONNECT is accepted in each order")
+			Expect(c.Answer(wire.CONNACK)).To(probe.BeSuccess(), "CONNECT is accepted in each order")
 		}
 	})
 

@@ -44,7 +44,7 @@ func illegalCodes(b *probe.Broker, v version, c scenario.PacketCase, key string,
 	if key == "v5/3.14.2.1-server-codes-from-client" {
 		id, name = "server-only-code", name+": those of servers"
 	}
-	It(name, v.ID("2.4", id, c.ID), v.Statement(key), func() {
+	It(name, v.ID("2.4", id, c.ID), Needs(c.Needs()...), v.Statement(key), func() {
 		watch := b.Bystander()
 		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "an undefined code ends the connection; these were accepted")
 		watch.Unharmed()

@@ -11,7 +11,7 @@ import (
 
 // cleanStart holds the checks of section 3.1.2.4, Clean Start (Clean Session).
 func cleanStart(b *probe.Broker, v version) {
-	Describe("3.1.2.4 Session", func() {
+	Describe("3.1.2.4 Session", Needs(probe.Sessions), func() {
 		resuming(b, v)
 		cleanSession(b, v)
 		newSession(b, v)
@@ -21,7 +21,7 @@ func cleanStart(b *probe.Broker, v version) {
 		if v.is5() {
 			return
 		}
-		It("stores which QoS 2 messages have come and are not released", v.ID("3.1.2", "inbound-qos2-released-after-resume"), v.Statement("v311/3.1.2.4-inbound-qos2-in-session"), func() {
+		It("stores which QoS 2 messages have come and are not released", v.ID("3.1.2", "inbound-qos2-released-after-resume"), Needs(probe.Sessions, probe.QoS2), v.Statement("v311/3.1.2.4-inbound-qos2-in-session"), func() {
 			topic, id := b.Topic(), b.ClientID()
 			sub := b.Connect("sub").Subscribe(topic, 2) // at QoS 1 copies may come (3.8.4)
 			pub := scenario.Resumable(b, "pub", id)
@@ -40,8 +40,8 @@ func cleanStart(b *probe.Broker, v version) {
 	})
 
 	Describe("3.1.4 CONNECT", func() {
-		It("resumes a Session for which messages of each QoS wait", v.ID("3.1.2", "session-resumed-with-queue"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
-			for _, qos := range []byte{0, 1, 2} {
+		It("resumes a Session for which messages of each QoS wait", v.ID("3.1.2", "session-resumed-with-queue"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+			for _, qos := range scenario.QoSFrom(b.Connect("asks"), 0) {
 				topic, id := b.Topic(), b.ClientID()
 				b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos).Disconnect()
 				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "waits"})
@@ -65,28 +65,22 @@ func resuming(b *probe.Broker, v version) {
 
 			again := b.Connect("again", probe.ID(id), probe.Persistent)
 
-			Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "what came meanwhile is delivered with no new SUBSCRIBE")
+			Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "the server resumes the Session and sends the queued message without a new SUBSCRIBE")
 		})
 
 	It("keeps QoS 1 and 2 messages while the client is away", v.ID("3.1.2", "messages-queued-offline"),
 		v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
-			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 2).Disconnect()
 			pub := b.Connect("pub")
-			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "at 1"})
-			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "at 2"})
+			most := scenario.QoSUpTo(pub, 2)
+			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, most).Disconnect()
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "first"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: most, Payload: "second"})
 
 			again := scenario.Resume(b, "again", id)
 
-			got := []string{}
-			for range 2 {
-				a := again.Answer(wire.PUBLISH)
-				Expect(a).To(probe.BeA(wire.PUBLISH), "both messages are kept")
-				p := a.Publish()
-				got = append(got, p.Payload)
-				again.Acknowledge(p)
-			}
-			Expect(got).To(ConsistOf("at 1", "at 2"))
+			got := scenario.Collect(again, scenario.Distinct(2))
+			Expect(scenario.DistinctPayloads(got)).To(ConsistOf("first", "second"), "the server queues messages at QoS 1 and 2 while the client is offline")
 		})
 
 	It("is resumed with its subscription at QoS 0, beside one at QoS 1", v.ID("3.1.2", "qos0-subscription-resumed"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
@@ -185,11 +179,13 @@ func newSession(b *probe.Broker, v version) {
 	It("is there also when it holds nothing", v.ID("3.1.2", "empty-session-present"), v.Statement("v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"), func() {
 		id, full := b.ClientID(), b.ClientID()
 		b.Connect("twin", probe.ID(full), probe.Persistent).Subscribe(b.Topic(), 1).Disconnect()
-		scenario.Resume(b, "twin", full) // a broker may never say that there is a Session [v311/MQTT-3.2.2-2]
+		if _, ack := scenario.ConnectWithConnack(b, "twin", probe.ID(full), probe.Persistent); !ack.SessionPresent() {
+			probe.Inconclusive("Session Present is 0 also for a Session that has a subscription")
+		}
 		b.Connect("first", probe.ID(id), probe.Persistent).Disconnect()
 
 		_, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
 
-		Expect(ack.SessionPresent()).To(BeTrue(), "a Session without subscriptions and messages is a Session")
+		Expect(ack).To(haveSessionPresent(true), "a Session without subscriptions and messages is a Session")
 	})
 }

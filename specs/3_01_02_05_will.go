@@ -13,7 +13,7 @@ import (
 
 // will holds the checks of sections 3.1.2.5 to 3.1.2.7, the Will Message.
 func will(b *probe.Broker, v version) {
-	Describe("3.1.2 Will", Patient, func() {
+	Describe("3.1.2 Will", Needs(probe.Wills), Patient, func() {
 		willPublished(b, v)
 		willDropped(b, v)
 		willRetain(b, v)
@@ -23,7 +23,7 @@ func will(b *probe.Broker, v version) {
 		}
 	})
 
-	Describe("3.1.2.5 Will Flag", Patient, func() {
+	Describe("3.1.2.5 Will Flag", Needs(probe.Wills), Patient, func() {
 		willOfItsOwn(b, v)
 		willOnTakeOver(b, v)
 		willAtOnce(b, v)
@@ -33,7 +33,7 @@ func will(b *probe.Broker, v version) {
 
 	Describe("3.1 CONNECT", func() { willAfterRestart(b, v) })
 	if v.is5() {
-		Describe("3.1.2.5 Will", func() { willAtSessionErrors(b, v) })
+		Describe("3.1.2.5 Will", Needs(probe.Wills), func() { willAtSessionErrors(b, v) })
 	}
 }
 
@@ -50,7 +50,7 @@ func willPublished(b *probe.Broker, v version) {
 				probe.Inconclusive("the connection has not ended")
 			}
 
-			Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(And(HaveField("Topic", topic), HaveField("Payload", "gone"))), "the will is published")
+			Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(And(HaveField("Topic", topic), HaveField("Payload", "gone"))), "the server publishes the will")
 		})
 	}
 
@@ -60,7 +60,7 @@ func willPublished(b *probe.Broker, v version) {
 		c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
 		c.Ping()
 
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the client is still there")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server does not publish the will while the connection is open")
 		c.Drop()
 		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published at the end")
 	})
@@ -75,7 +75,7 @@ func willDropped(b *probe.Broker, v version) {
 
 		b.Connect("second", probe.ID(id)).Drop()
 
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "no second will")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server publishes a will only once")
 	})
 
 	It("of a connection that ended with DISCONNECT is not left for the next one", v.ID("3.1.2", "discarded-will-not-inherited"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
@@ -85,11 +85,11 @@ func willDropped(b *probe.Broker, v version) {
 
 		b.Connect("second", probe.ID(id)).Drop()
 
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the will was discarded")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server discards the will on DISCONNECT")
 	})
 
 	if !v.is5() {
-		It("is not published for a client that has none", v.ID("3.1.2", "no-will-without-flag"), v.Statement("v311/MQTT-3.1.2-12"), func() {
+		It("is not published for a client that has none", v.ID("3.1.2", "no-will-without-flag"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.1.2-12"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 			b.Connect("twin", probe.WithWill(wire.Will{Topic: topic + "/will", QoS: 1, Payload: []byte("twin")})).Drop()
@@ -100,35 +100,32 @@ func willDropped(b *probe.Broker, v version) {
 
 			c.Drop()
 
-			Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic+"/will", 1))).To(BeEmpty(), "nothing is published in its name")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic+"/will", 1))).To(BeEmpty(), "the server publishes no will for a client without Will Flag")
 		})
 	}
 }
 
 func willRetain(b *probe.Broker, v version) {
-	It("with Will Retain 0 is not retained, and leaves the retained message alone", v.ID("3.1.2", "will-not-retained"), v.Statement("v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"), func() {
-		b.Lacking("retain")
+	It("with Will Retain 0 is not retained, and leaves the retained message alone", v.ID("3.1.2", "will-not-retained"), Needs(probe.Retain), v.Statement("v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"), func() {
 		topic := b.Topic("will")
 		scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, "before"))
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		scenario.AwaitNext(sub, "before")
 		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Drop()
-		Expect(scenario.AwaitPayload(sub, "gone")).To(HaveField("Retain", false))
+		Expect(scenario.AwaitPayload(sub, "gone")).To(HaveField("Retain", false), "the server publishes a will with Will Retain 0 as a message with RETAIN 0")
 
-		Expect(scenario.DistinctPayloads(scenario.RetainedOn(b, 1, topic))).To(HaveExactElements("before"), "only what was retained before")
+		Expect(scenario.RetainedOn(b, 1, topic)).NotTo(ContainElement(HaveField("Payload", "gone")), "the server does not retain a will with Will Retain 0")
+		Expect(scenario.FindRetained(b, topic)).To(probe.BePacket(HaveField("Payload", "before")), "the server keeps the message that was retained before the will")
 	})
 
-	It("with Will Retain 1 is retained", v.ID("3.1.2", "will-retained"), v.Statement("v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"), func() {
-		b.Lacking("retain")
+	It("with Will Retain 1 is retained", v.ID("3.1.2", "will-retained"), Needs(probe.Retain), v.Statement("v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone")})).Drop()
 		scenario.AwaitNext(sub, "gone")
 		scenario.AwaitStored(b, scenario.Retained(topic, 1, "gone"))
 
-		later := b.Connect("later").Subscribe(topic, 1)
-
-		Expect(later.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "gone")), "a later subscriber gets it")
+		Expect(scenario.FindRetained(b, topic)).To(scenario.BeWill(), "the server sends a will with Will Retain 1 to a later subscriber")
 	})
 }
 
@@ -147,7 +144,7 @@ func willCauses(b *probe.Broker, v version) {
 		return
 	}
 	for _, e := range scenario.ConnectionEnds[:2] {
-		It("of a client with a stored Session is published when "+e.What, v.ID("3.1.2", "will-of-persistent-session", e.ID), v.Statement("v311/3.1.2.5-will-on-network-drop"), func() {
+		It("of a client with a stored Session is published when "+e.What, v.ID("3.1.2", "will-of-persistent-session", e.ID), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-8", "v311/3.1.2.5-will-on-network-drop"), func() {
 			sub, c := scenario.WillClient(b, "will of the stored", probe.Persistent)
 			e.End(c)
 			scenario.ExpectWillPublished(b, sub, c, "will of the stored")
@@ -165,12 +162,12 @@ func willOfItsOwn(b *probe.Broker, v version) {
 		first.Drop()
 
 		a := scenario.AwaitWill(b, sub, 0)
-		Expect(a).To(probe.BePacket(HaveField("Payload", "of the first")), "the will of the client that has gone")
+		Expect(a).To(probe.BePacket(HaveField("Payload", "of the first")), "the server publishes the will of the client whose connection has ended")
 		sub.Acknowledge(a.Publish())
 		early := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
-		Expect(early).NotTo(ContainElement(HaveField("Payload", "of the second")), "the other client is still there")
+		Expect(early).NotTo(ContainElement(HaveField("Payload", "of the second")), "the server does not publish the will of a client that is still connected")
 		second.Drop()
-		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "of the second")), "and then that of the other")
+		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "of the second")), "the server publishes the will of the second client when its connection ends")
 	})
 }
 
@@ -192,7 +189,7 @@ func willOnTakeOver(b *probe.Broker, v version) {
 		{"resume", "resumes the Session", probe.Persistent},
 		{"clean", "starts clean", func(_ *probe.Broker, p *wire.Connect) { p.CleanStart = true }},
 	} {
-		It("publishes the will of a connection that is taken over by one that "+how.what, v.ID("3.1.2", "will-on-takeover", how.id), v.Statement(keys...), func() {
+		It("publishes the will of a connection that is taken over by one that "+how.what, v.ID("3.1.2", "will-on-takeover", how.id), Needs(probe.Sessions), v.Statement(keys...), func() {
 			topic, id := b.Topic("will"), b.ClientID()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			older := b.Connect("older", probe.ID(id), probe.Persistent, scenario.WithWill(topic))
@@ -202,37 +199,39 @@ func willOnTakeOver(b *probe.Broker, v version) {
 			if closed, _ := probe.BeClosed().Match(older); !closed {
 				probe.Inconclusive("the older connection has not ended")
 			}
-			judge(v.key(keys[:2]...)).Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the older connection has ended without DISCONNECT")
+			judge(v.key(keys[:2]...)).Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server publishes the will of a connection that it closes for a takeover")
 		})
 	}
 }
 
 func willAtOnce(b *probe.Broker, v version) {
-	It("publishes a will that has no delay at once, also where the Session goes on", v.ID("3.1.2", "will-without-delay"),
-		v.Statement("v311/3.1.2.5-will-promptly", "v5/3.1.3.2.2-will-delay-default", "v5/3.1.2.5-will-promptly"), func() {
+	It("publishes a will that has no delay at once, also where the Session goes on", v.ID("3.1.2", "will-without-delay"), Needs(probe.Sessions),
+		v.Statement("v311/3.1.2.5-will-promptly", "v5/3.1.3.2.2-will-delay-default", "v5/3.1.2.5-will-promptly", "v311/MQTT-3.1.2-8"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			c := b.Connect("client", probe.Persistent, scenario.WithWill(topic))
 
 			c.Drop()
 
-			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "a will without a delay waits for nothing")
+			// AwaitWill warns of a will that is late. One that never comes violates a MUST.
+			published := probe.For(v.key("v311/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-delay-default"))
+			published.Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server publishes a will without a delay when the connection ends, also if the Session goes on")
 		})
 }
 
 func willOfSession(b *probe.Broker, v version) {
-	It("publishes the will of each connection, also the second of a Session", v.ID("3.1.2", "will-per-connection"), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"), func() {
+	It("publishes the will of each connection, also the second of a Session", v.ID("3.1.2", "will-per-connection"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		for _, which := range []string{"first", "second"} {
 			b.Connect(which, probe.ID(id), probe.Persistent, scenario.WithWill(topic)).Drop()
 			a := scenario.AwaitWill(b, sub, 0)
-			Expect(a).To(scenario.BeWill(), "the will of the %s connection", which)
+			Expect(a).To(scenario.BeWill(), "the server publishes the will of the %s connection", which)
 			sub.Acknowledge(a.Publish())
 		}
 	})
 
-	It("leaves no will in the Session behind a DISCONNECT", v.ID("3.1.2", "discarded-will-not-in-session"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+	It("leaves no will in the Session behind a DISCONNECT", v.ID("3.1.2", "discarded-will-not-in-session"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("first", probe.ID(id), probe.Persistent, scenario.WithWill(topic)).Disconnect()
@@ -240,7 +239,7 @@ func willOfSession(b *probe.Broker, v version) {
 		b.Connect("second", probe.ID(id), probe.Persistent).Drop()
 		b.Connect("third", probe.ID(id), probe.Persistent)
 
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the will was discarded")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server discards the will on DISCONNECT")
 	})
 }
 
@@ -257,7 +256,7 @@ func willRefused(b *probe.Broker, v version) {
 			p.ClientID, p.CleanStart = "", false
 		}
 		scenario.RejectedWithWill(b, p)
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "a client that is refused has no will")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server does not publish the will of a CONNECT that it refused")
 	})
 
 	It("stores no will of a client whose password is wrong", v.ID("3.1.2", "no-will-after-wrong-password"), v.Statement(keys...), func() {
@@ -265,14 +264,14 @@ func willRefused(b *probe.Broker, v version) {
 		topic, known := b.Topic("will"), probe.Credentials(b.Users.Username, b.Users.Password)
 		sub := guarded.Connect("sub", known).Subscribe(topic, 1)
 		scenario.RejectedWithWill(guarded, guarded.ConnectPacket(scenario.WithWill(topic), probe.Credentials(b.Users.Username, "wrong")))
-		Expect(scenario.Collect(sub, scenario.After(guarded.Connect("pub", known), topic, 1))).To(BeEmpty(), "a client that is refused has no will")
+		Expect(scenario.Collect(sub, scenario.After(guarded.Connect("pub", known), topic, 1))).To(BeEmpty(), "the server does not publish the will of a CONNECT that it refused")
 	})
 }
 
 // willAfterRestart observes what a server does with wills when it goes down.
 func willAfterRestart(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.2.5-will-after-restart", "v5/3.1.2.5-will-after-restart"}
-	It("tell what becomes of a will when the broker is restarted", v.ID("3.1.2", "will-after-restart"), Serial, v.Observation(keys...), func() {
+	It("tell what becomes of a will when the broker is restarted", v.ID("3.1.2", "will-after-restart"), Needs(probe.Wills, probe.Sessions), Serial, v.Observation(keys...), func() {
 		if b.Restart == nil {
 			probe.SkipFor("needs a way to restart the broker: --start")
 		}
@@ -306,17 +305,16 @@ func undefinedCodes(b *probe.Broker, v version) {
 				want = append(want, will)
 			}
 		}
-		got := []string{}
-		for range want {
-			a := scenario.AwaitWill(b, sub, 0)
-			will, ok := a.Packet.(wire.Publish)
+		got := []wire.Publish{}
+		for len(scenario.DistinctPayloads(got)) < len(want) && len(got) < 2*len(want) {
+			will, ok := scenario.AwaitWill(b, sub, 0).Packet.(wire.Publish)
 			if !ok {
 				break
 			}
 			sub.Acknowledge(will)
-			got = append(got, will.Payload)
+			got = append(got, will)
 		}
-		Expect(got).To(ConsistOf(want), "only the code 0x00 discards the will")
+		Expect(scenario.DistinctPayloads(got)).To(ConsistOf(want), "the server discards the will only after a DISCONNECT with the code 0x00")
 	})
 }
 
@@ -328,7 +326,7 @@ func willAtSessionErrors(b *probe.Broker, v version) {
 		scenario.ExpectWillPublished(b, sub, c, "will of the one that erred")
 	})
 
-	It("is published when the server closes because more publications are open than it takes", v.ID("3.1.2", "will-on-protocol-error", "receive-maximum-exceeded"), v.Statement(key), func() {
+	It("is published when the server closes because more publications are open than it takes", v.ID("3.1.2", "will-on-protocol-error", "receive-maximum-exceeded"), Needs(probe.QoS2), v.Statement(key), func() {
 		r := scenario.SmallServerQuota(b)
 		sub, c := scenario.WillClient(r.Broker, "will of the one that erred")
 		r.Use(c, 1)

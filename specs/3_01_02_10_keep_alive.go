@@ -132,7 +132,7 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 			c.Within(b.Seconds(0.25), wire.DISCONNECT)
 		}
 
-		Expect(c).To(probe.BeEnded(0), "deliveries do not prolong the time")
+		Expect(c).To(probe.BeEnded(0), "the server closes the connection of a silent client even while it sends messages to it")
 	})
 
 	It("leaves a client that pings connected", v.ID("3.1.2", "keep-alive-reset-by-ping"), Timing, v.Statement(keys...), func() {

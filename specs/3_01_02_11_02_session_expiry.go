@@ -28,7 +28,7 @@ func sessionExpiry(b *probe.Broker, v version) {
 func expiryOfConnect(b *probe.Broker, v version) {
 	key := "v5/MQTT-3.1.2-23"
 	for _, e := range append([]scenario.ConnectionEnd{{ID: "disconnect", What: "the client disconnects", End: func(c *probe.Client) { c.Disconnect() }, Keys: nil}}, scenario.ConnectionEnds...) {
-		It("above 0 keeps the Session when "+e.What, v.ID("3.1.2", "session-kept-after-close", e.ID), v.Statement(key), func() {
+		It("above 0 keeps the Session when "+e.What, v.ID("3.1.2", "session-kept-after-close", e.ID), Needs(probe.Sessions), v.Statement(key), func() {
 			id, topic := b.ClientID(), b.Topic()
 			c := scenario.LongSession(b, id, topic, scenario.ResumeOption)
 
@@ -41,7 +41,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 		})
 	}
 
-	It("above 0 keeps also a Session that began with Clean Start 1", v.ID("3.1.2", "session-kept-with-clean-start"), v.Statement("v5/3.1.2.11.2-clean-start-with-expiry"), func() {
+	It("above 0 keeps also a Session that began with Clean Start 1", v.ID("3.1.2", "session-kept-with-clean-start"), Needs(probe.Sessions), v.Statement("v5/3.1.2.11.2-clean-start-with-expiry"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.LongSession(b, id, topic).Drop()
 
@@ -68,7 +68,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 		})
 	}
 
-	It("of FFFFFFFF never runs out", v.ID("3.1.2", "session-never-expires"), Timing, v.Statement("v5/3.1.2.11.2-session-expiry-max"), func() {
+	It("of FFFFFFFF never runs out", v.ID("3.1.2", "session-never-expires"), Needs(probe.Sessions), Timing, v.Statement("v5/3.1.2.11.2-session-expiry-max"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.StoredSession(b, 0xffffffff, id, topic, scenario.ResumeOption).Drop()
 		scenario.Sleep(b, 1.5)
@@ -78,7 +78,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 }
 
 func expiryRunsOut(b *probe.Broker, v version) {
-	It("runs out: the Session ends, with all it holds", v.ID("3.1.2", "session-expires"), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
+	It("runs out: the Session ends, with all it holds", v.ID("3.1.2", "session-expires"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
 		sessions := [3]scenario.ShortSession{scenario.ExpiringSession(b), scenario.ExpiringSession(b), scenario.ExpiringSession(b)}
 		keepsOthers := scenario.LongControlSession(b)
 		scenario.Sleep(b, 3)
@@ -87,7 +87,7 @@ func expiryRunsOut(b *probe.Broker, v version) {
 		scenario.ExpectSessionsExpire(b, "v5/MQTT-4.1.0-2", sessions)
 	})
 
-	It("begins with the end of the connection", v.ID("3.1.2", "session-expiry-starts-on-close"), Timing, v.Statement("v5/4.1-session-lifetime", "v5/MQTT-4.1.0-1"), func() {
+	It("begins with the end of the connection", v.ID("3.1.2", "session-expiry-starts-on-close"), Needs(probe.Sessions), Timing, v.Statement("v5/4.1-session-lifetime", "v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := scenario.StoredSession(b, 2, id, topic, scenario.ResumeOption)
 		scenario.Sleep(b, 2.5)
@@ -105,17 +105,17 @@ func expiryRunsOut(b *probe.Broker, v version) {
 }
 
 func cleanAndLasting(b *probe.Broker, v version) {
-	It("above 0 has messages kept also where the Session began with Clean Start 1", v.ID("3.1.2", "queue-kept-with-clean-start"), v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("above 0 has messages kept also where the Session began with Clean Start 1", v.ID("3.1.2", "queue-kept-with-clean-start"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.LongSession(b, id, topic).Disconnect()
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "meanwhile"})
 
 		again := scenario.Resume(b, "again", id)
 
-		Expect(again.AnswerWhere(scenario.HasPayload("meanwhile"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "what came meanwhile is delivered")
+		Expect(again.AnswerWhere(scenario.HasPayload("meanwhile"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the server sends the message that was queued while the client was offline")
 	})
 
-	It("above 0 keeps also a Session that takes the place of a stored one", v.ID("3.1.2", "replacement-session-kept"), v.Statement("v5/MQTT-3.1.2-23"), func() {
+	It("above 0 keeps also a Session that takes the place of a stored one", v.ID("3.1.2", "replacement-session-kept"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.1.2-23"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.LongSession(b, id, b.Topic(), scenario.ResumeOption).Disconnect()
 		scenario.LongSession(b, id, topic).Disconnect()
@@ -126,7 +126,7 @@ func cleanAndLasting(b *probe.Broker, v version) {
 
 func resumedWithAnother(b *probe.Broker, v version) {
 	absent := "v5/3.1.2.11.2-session-expiry-absent"
-	It("that is absent ends also a Session that had one before", v.ID("3.1.2", "resumed-without-session-expiry"), Patient, v.Statement(absent), func() {
+	It("that is absent ends also a Session that had one before", v.ID("3.1.2", "resumed-without-session-expiry"), Needs(probe.Sessions), Patient, v.Statement(absent), func() {
 		sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
 			scenario.LongSession(b, s.ID, s.Topic, scenario.ResumeOption).Disconnect()
 			again, ack := scenario.ConnectWithConnack(b, "resumed", probe.ID(s.ID), scenario.ResumeOption)
@@ -141,7 +141,18 @@ func resumedWithAnother(b *probe.Broker, v version) {
 		scenario.ExpectSessionsExpire(b, absent, sessions) // the interval of an earlier connection does not count
 	})
 
-	It("of an earlier connection does not run on in the next", v.ID("3.1.2", "session-expiry-cancelled-by-resume"), Timing, v.Statement("v5/MQTT-4.1.0-1"), func() {
+	const stored = "v5/MQTT-3.1.2-23"
+	It("of an earlier connection does not apply after the next has ended", v.ID("3.1.2", "session-expiry-of-latest-connect"), Needs(probe.Sessions), Timing, v.Statement(stored), func() {
+		id, topic := b.ClientID(), b.Topic()
+		scenario.StoredSession(b, 2, id, topic, scenario.ResumeOption).Disconnect()
+		scenario.LongSession(b, id, topic, scenario.ResumeOption).Disconnect()
+
+		awaitExpiry(b, 2)
+
+		scenario.ExpectSessionKept(b, probe.For(stored), id, topic, "the server keeps the Session for the Session Expiry Interval of the latest CONNECT")
+	})
+
+	It("of an earlier connection does not run on in the next", v.ID("3.1.2", "session-expiry-cancelled-by-resume"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.StoredSession(b, 1, id, topic, scenario.ResumeOption).Drop()
 		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), scenario.ResumeOption, scenario.WithSessionExpiry(scenario.LongExpiry))
@@ -153,4 +164,23 @@ func resumedWithAnother(b *probe.Broker, v version) {
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "still there"})
 		Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")), "the Session lives as long as its connection")
 	})
+}
+
+// awaitExpiry waits until the server has ended a Session whose interval begins now, and
+// with it all that were due earlier. Some servers look for expired Sessions only every ten
+// seconds. Looking at a Session resumes it, so there is one for each look.
+func awaitExpiry(b *probe.Broker, seconds uint32) {
+	GinkgoHelper()
+	pauses := []float64{float64(seconds) + 1.3, 1, 3, 6}
+	var ids []string
+	for range pauses {
+		ids = append(ids, b.ClientID())
+		scenario.StoredSession(b, seconds, ids[len(ids)-1], b.Topic(), scenario.ResumeOption).Disconnect()
+	}
+	for i, pause := range pauses {
+		scenario.Sleep(b, pause)
+		if _, ack := scenario.ConnectWithConnack(b, "control", probe.ID(ids[i]), scenario.ResumeOption); !ack.SessionPresent() {
+			return
+		}
+	}
 }

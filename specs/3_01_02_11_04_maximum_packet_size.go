@@ -37,11 +37,10 @@ func exactSize(b *probe.Broker, v version) {
 		if c.shared {
 			name = ", for a shared subscription" + name
 		}
-		It("is the size of the largest message that comes at QoS "+scenario.Digit(c.qos)+name, v.ID("3.1.2", "packet-size-boundary", qosLevel(c.qos), scenario.Either(c.shared, "shared", "non-shared"), publisherLevel(c.other)), v.Statement(limited, arrives), func() {
+		It("is the size of the largest message that comes at QoS "+scenario.Digit(c.qos)+name, v.ID("3.1.2", "packet-size-boundary", qosLevel(c.qos), scenario.Either(c.shared, "shared", "non-shared"), publisherLevel(c.other)), needsLevel(c.qos), scenario.Either(c.shared, Needs(probe.Shared), nil), v.Statement(limited, arrives), func() {
 			topic, qos := b.Topic(), c.qos
 			filter := topic
 			if c.shared {
-				b.Lacking("shared")
 				filter = scenario.SharedFilter("g", topic)
 			}
 			sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(filter, qos)
@@ -59,12 +58,11 @@ func exactSize(b *probe.Broker, v version) {
 			if qos == 0 {
 				judge = probe.Warns(arrives) // at QoS 0 each may be lost
 			}
-			judge.Expect(got).To(ContainElement(HaveField("Payload", HaveLen(n))), "a message of exactly that size is delivered")
+			judge.Expect(got).To(ContainElement(HaveField("Payload", HaveLen(n))), "the server forwards a message of exactly the Maximum Packet Size")
 		})
 	}
 
-	It("counts the Subscription Identifier", v.ID("3.1.2", "packet-size-with-subscription-id"), v.Statement(limited), func() {
-		b.Lacking("subscription-ids")
+	It("counts the Subscription Identifier", v.ID("3.1.2", "packet-size-with-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement(limited), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
 		sub.SubscribeWith(wire.Subscribe{
@@ -127,7 +125,7 @@ func exactSizeStored(b *probe.Broker, v version) {
 				if !a.Came && r.Size("/c", scenario.Filler(n)) != scenario.SmallPacketLimit {
 					probe.Inconclusive("what the server adds to a message is not always of one size")
 				}
-				probe.For(arrives).Expect(a).To(probe.BeA(wire.PUBLISH), "a message of exactly that size is delivered")
+				probe.For(arrives).Expect(a).To(probe.BeA(wire.PUBLISH), "the server forwards a message of exactly the Maximum Packet Size")
 
 				scenario.ExpectWithinPacketSize(r.DeliverUntilLater("/d", scenario.Filler(n+1), scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)), scenario.SmallPacketLimit)
 			})
@@ -144,11 +142,12 @@ func largeMessages(b *probe.Broker, v version) {
 		GinkgoHelper()
 		return scenario.Filler(scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic, qos) + 1)
 	}
-	It("holds for messages that were queued", v.ID("3.1.2", "oversized-queued"), v.Statement(limited), func() {
-		for _, qos := range []byte{1, 2} {
+	It("holds for messages that were queued", v.ID("3.1.2", "oversized-queued"), Needs(probe.Sessions), v.Statement(limited), func() {
+		levels := scenario.QoSFrom(b.Connect("asks"), 1)
+		for _, qos := range levels {
 			// One Session for each: what waits may be limited to a few messages.
 			topic, id := b.Topic(), b.ClientID()
-			first, pub := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 2), b.Connect("pub")
+			first, pub := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, slices.Max(levels)), b.Connect("pub")
 			large := beyond(pub, first, topic, qos)
 			first.Disconnect()
 			for _, payload := range []string{"before", large, "behind"} {
@@ -168,24 +167,25 @@ func largeMessages(b *probe.Broker, v version) {
 		}
 	})
 
-	It("holds for retained messages", v.ID("3.1.2", "oversized-retained"), v.Statement(limited), func() {
-		b.Lacking("retain")
+	It("holds for retained messages", v.ID("3.1.2", "oversized-retained"), Needs(probe.Retain), v.Statement(limited), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		large := beyond(pub, b.Connect("measures").Subscribe(topic+"/a", 1), topic+"/a", 1)
-		scenario.Barrier(b, pub, scenario.Retained(topic+"/a", 1, large), scenario.Retained(topic+"/b", 1, scenario.SmallPayload))
+		// The subscriber publishes them itself: in a cluster they are then stored on its node.
+		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
+		scenario.Barrier(b, sub, scenario.Retained(topic+"/a", 1, large), scenario.Retained(topic+"/b", 1, scenario.SmallPayload))
 
-		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
+		sub.Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
 
 		// No order binds what is retained to a sentinel.
 		got := scenario.Collect(sub, scenario.Until(func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), scenario.SmallPayload) }))
 		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
-		probe.For("v5/MQTT-3.1.2-25").Expect(scenario.Payloads(got)).To(ContainElement(scenario.SmallPayload), "the other one comes")
+		probe.For("v5/MQTT-3.1.2-25").Expect(scenario.Payloads(got)).To(ContainElement(scenario.SmallPayload), "the server sends the retained message that is within the limit")
 		scenario.Collect(sub, scenario.After(pub, topic+"/b", 1))
 		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
 	})
 
 	for _, qos := range []byte{1, 2} {
-		It("holds for messages that are sent again at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), v.Statement(limited), func() {
+		It("holds for messages that are sent again at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), Needs(probe.Sessions), needsLevel(qos), v.Statement(limited), func() {
 			topic, id := b.Topic(), b.ClientID()
 			first := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
 			pub := b.Connect("pub")
@@ -249,7 +249,7 @@ func largeAnswers(b *probe.Broker, v version) {
 			client := b.Connect("client", scenario.WithMaximumPacketSize(limit))
 
 			client.Send(c.asking(client.NextID(), scenario.FiltersBelow(topic, limit-header)))
-			probe.For(c.key).Expect(client.Answer(c.kind)).To(probe.BeA(c.kind), "one of exactly that size is sent")
+			probe.For(c.key).Expect(client.Answer(c.kind)).To(probe.BeA(c.kind), "the server sends an acknowledgement of exactly the Maximum Packet Size")
 			client.Send(c.asking(client.NextID(), scenario.FiltersBelow(topic, limit-header+1)), c.asking(client.NextID(), scenario.FiltersBelow(topic, 1)))
 			client.Within(b.Timeout, c.kind) // some answer PINGREQ ahead of what came before it
 			client.Send(wire.Pingreq{})
@@ -265,7 +265,7 @@ func largeAnswers(b *probe.Broker, v version) {
 func discarded(b *probe.Broker, v version) {
 	const done = "v5/MQTT-3.1.2-25"
 	for _, qos := range []byte{1, 2} {
-		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), Patient, v.Statement(done), func() {
+		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), needsLevel(qos), Patient, v.Statement(done), func() {
 			topic := b.Topic()
 			one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
 			sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit), one).Subscribe(topic, qos)
@@ -276,14 +276,14 @@ func discarded(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.SmallPayload})
 
 			a := sub.Arrival()
-			probe.For("v5/MQTT-3.1.2-24").Expect(len(a.Raw)).To(BeNumerically("<=", scenario.SmallPacketLimit), "no larger message comes")
+			probe.For("v5/MQTT-3.1.2-24").Expect(a.Received).To(scenario.BeAtMostBytes(scenario.SmallPacketLimit), "the server sends no packet above the client's Maximum Packet Size")
 			Expect(a).To(probe.BePacket(HaveField("Payload", scenario.SmallPayload)), "what is discarded counts as sent: the next message comes")
 			Expect(sub).To(probe.BeAlive(), "and the client stays connected")
 		})
 	}
 
 	for _, away := range []bool{false, true} {
-		It("drops a message that is too large for good, "+map[bool]string{false: "also for a later connection", true: "also where it was queued"}[away], v.ID("3.1.2", "oversized-stays-discarded", scenario.Either(away, "queued", "live")), v.Statement(done), func() {
+		It("drops a message that is too large for good, "+map[bool]string{false: "also for a later connection", true: "also where it was queued"}[away], v.ID("3.1.2", "oversized-stays-discarded", scenario.Either(away, "queued", "live")), Needs(probe.Sessions), v.Statement(done), func() {
 			topic, id := b.Topic(), b.ClientID()
 			first := b.Connect("first", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -313,23 +313,22 @@ func discarded(b *probe.Broker, v version) {
 
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: largePayload})
 
-		Expect(other.Arrival()).To(probe.BePacket(HaveField("Payload", largePayload)), "a client without the limit gets it")
+		Expect(other.Arrival()).To(probe.BePacket(HaveField("Payload", largePayload)), "the server forwards the message to a client that has no Maximum Packet Size")
 	})
 
-	It("leaves a retained message that is too large where it is", v.ID("3.1.2", "oversized-stays-retained"), v.Statement(done), func() {
-		b.Lacking("retain")
+	It("leaves a retained message that is too large where it is", v.ID("3.1.2", "oversized-stays-retained"), Needs(probe.Retain), v.Statement(done), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.Barrier(b, pub, scenario.Retained(topic, 1, largePayload))
 		b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1).LetPassOn(b.Timeout) // some hold PINGRESP back behind what they discard
 
-		Expect(b.Connect("other").Subscribe(topic, 1).Arrival()).To(probe.BePacket(HaveField("Payload", largePayload)), "it is discarded for one client")
+		// The publisher looks for it: in a cluster it is stored on that node.
+		Expect(pub.Subscribe(topic, 1).Arrival()).To(probe.BePacket(HaveField("Payload", largePayload)), "the server keeps a retained message that was too large for one client")
 	})
 }
 
 func sharedTooLarge(b *probe.Broker, v version) {
 	const key = "v5/3.1.2.11.4-shared-too-large"
-	It("of one member of a shared subscription", v.ID("3.1.2", "oversized-shared"), v.Observation(key), func() {
-		b.Lacking("shared")
+	It("of one member of a shared subscription", v.ID("3.1.2", "oversized-shared"), Needs(probe.Shared), v.Observation(key), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		member := b.Connect("limited", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(filter, 1)

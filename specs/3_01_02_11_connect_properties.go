@@ -99,7 +99,9 @@ func unwantedReasons(b *probe.Broker, v version) {
 			}
 
 			for _, r := range a.Answers(a.Provoke(b, connack, unwanted)) {
-				Expect(scenario.ProblemInformation(r.Packet)).To(BeEmpty(), "%s has neither Reason String nor User Property", a.Kind)
+				Expect(r).To(probe.Matcher("a packet without Reason String and User Property", func(r wire.Received) bool {
+					return len(scenario.ProblemInformation(r.Packet)) == 0
+				}), "the server sends no Reason String or User Property in %s after Request Problem Information 0", a.Kind)
 			}
 		})
 	}
@@ -110,14 +112,18 @@ func unwantedReasons(b *probe.Broker, v version) {
 
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "message", Properties: wire.Properties{scenario.UserProperty("name", "value")}})
 
-		Expect(sub.Arrival()).To(probe.BePacket(HaveField("Properties", ContainElement(scenario.UserProperty("name", "value")))))
+		Expect(sub.Arrival()).To(probe.BePacket(HaveField("Properties", ContainElement(scenario.UserProperty("name", "value")))), "the server forwards User Properties also after Request Problem Information 0")
 	})
 
 	one := "v5/3.1.2.11.7-request-problem-information-one"
 	It("1 lets the server say why", v.ID("3.1.2", "problem-information-on"), v.Observation(one), func() {
 		connack := scenario.ConnackSize(b)
 		found := map[wire.PropertyID][]string{}
+		qos2 := b.Connect("asks").MaximumQoS() == 2
 		for _, a := range scenario.ProblemCases {
+			if !qos2 && slices.Contains([]wire.Type{wire.PUBREC, wire.PUBREL, wire.PUBCOMP}, a.Kind) {
+				continue
+			}
 			for _, r := range a.Answers(a.Provoke(b, connack)) {
 				for _, p := range scenario.ProblemInformation(r.Packet) {
 					found[p.ID] = append(found[p.ID], a.Name())
@@ -159,7 +165,7 @@ func authProperties(b *probe.Broker, v version) {
 					x := m.Exchange()
 					client := b.Open("client")
 					client.Send(b.ConnectPacket(probe.Properties(twice(x.Begin())...)))
-					probe.Reaction(c.key).Expect(scenario.IsSuccess(client.Concluded(x))).To(BeFalse(), m.Name+": no success CONNACK")
+					probe.Reaction(c.key).Expect(client.Concluded(x)).NotTo(probe.BeSuccess(), m.Name+": no success CONNACK")
 					probe.Reaction(c.key).Expect(client).To(probe.BeClosed(), m.Name+": the server closes")
 				}
 			})

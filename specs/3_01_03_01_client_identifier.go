@@ -15,7 +15,7 @@ import (
 // clientIdentifier holds the checks of section 3.1.3.1, Client Identifier.
 func clientIdentifier(b *probe.Broker, v version) {
 	Describe("3.1.2.4 Session", func() {
-		It("keeps apart what belongs to different Client Identifiers", v.ID("3.1.3", "sessions-separate-by-client-id"), v.Statement("v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"), func() {
+		It("keeps apart what belongs to different Client Identifiers", v.ID("3.1.3", "sessions-separate-by-client-id"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"), func() {
 			one, two, topic := b.ClientID(), b.ClientID(), b.Topic()
 			b.Connect("one", probe.ID(one), probe.Persistent).Subscribe(topic+"/one", 1).Disconnect()
 			b.Connect("two", probe.ID(two), probe.Persistent).Subscribe(topic+"/two", 1).Disconnect()
@@ -99,7 +99,7 @@ func clientIDs(b *probe.Broker, v version) {
 			p.CleanStart = false
 			c.Send(p)
 
-			Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(2))), "CONNACK with code 2")
+			Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(2))), "the server refuses an empty Client Identifier with Clean Session 0 by CONNACK code 2")
 			Expect(c).To(probe.BeClosed(), "the server then closes the connection")
 		})
 
@@ -132,7 +132,7 @@ func clientIDs(b *probe.Broker, v version) {
 
 func assignedIDs(b *probe.Broker, v version) {
 	used := "v5/MQTT-3.1.3-7"
-	It("that the server assigned is that of the Session", v.ID("3.1.3", "assigned-client-id-resumes"), v.Statement(used), func() {
+	It("that the server assigned is that of the Session", v.ID("3.1.3", "assigned-client-id-resumes"), Needs(probe.Sessions), v.Statement(used), func() {
 		topic := b.Topic()
 		c, id := scenario.ConnectAssigned(b, "first", scenario.WithSessionExpiry(scenario.AssignedSessionExpiry), scenario.ResumeOption)
 		Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")

@@ -14,18 +14,21 @@ import (
 // willProperties holds the checks of section 3.1.3.2, Will Properties.
 func willProperties(b *probe.Broker, v version) {
 	if v.is5() {
-		Describe("3.1.3.2.2 Will Delay Interval", Patient, func() {
+		Describe("3.1.3.2.2 Will Delay Interval", Needs(probe.Wills), Patient, func() {
 			willDelayed(b, v)
 			willCancelled(b, v)
 			willAtSessionEnd(b, v)
 		})
 
-		Describe("3.3.2.3.3 Message Expiry Interval", func() { willExpiryStartsOnPublication(b, v) })
+		Describe("3.3.2.3.3 Message Expiry Interval", Needs(probe.Wills, probe.Sessions), func() { willExpiryStartsOnPublication(b, v) })
 		Describe("3.3.2.3 PUBLISH properties", func() { willPayloadFormatValidation(b, v) })
-		Describe("3.1.3.2 Will Properties", func() { brokenWill(b, v) })
+		Describe("3.1.3.2 Will Properties", func() {
+			legalWillProperties(b, v)
+			brokenWill(b, v)
+		})
 	}
 
-	Describe("3.1.2 Will", Patient, func() {
+	Describe("3.1.2 Will", Needs(probe.Sessions), Patient, func() {
 		if !v.is5() {
 			return
 		}
@@ -34,7 +37,7 @@ func willProperties(b *probe.Broker, v version) {
 }
 
 func willDelayed(b *probe.Broker, v version) {
-	It("puts the will off, and then it is published", v.ID("3.1.3", "will-delayed"), Timing, v.Statement("v5/MQTT-3.1.2-8", "v5/4.1-will-in-session", "v5/MQTT-3.1.2-10"), func() {
+	It("puts the will off, and then it is published", v.ID("3.1.3", "will-delayed"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-3.1.2-8", "v5/4.1-will-in-session", "v5/MQTT-3.1.2-10"), func() {
 		id := b.ClientID()
 		c, sub, topic := scenario.DelayedWillClient(b, id, 2)
 		start := time.Now()
@@ -43,10 +46,7 @@ func willDelayed(b *probe.Broker, v version) {
 
 		a := scenario.AwaitWill(b, sub, 2)
 		Expect(a).To(scenario.BeWill(), "the will is published when its delay is over")
-		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), scenario.ResumeOption, scenario.WithSessionExpiry(scenario.LongExpiry))
-		if !ack.SessionPresent() {
-			probe.Inconclusive("the Session has ended, and a will waits no longer than that")
-		}
+		again := scenario.Resume(b, "again", id) // a will waits no longer than its Session lasts
 		// A server may count in whole seconds.
 		Expect(a.At.Sub(start)).To(BeNumerically(">", b.Seconds(0.9)), "the will waits for two seconds")
 		sub.Acknowledge(a.Publish())
@@ -55,7 +55,7 @@ func willDelayed(b *probe.Broker, v version) {
 		probe.For("v5/MQTT-3.1.2-10").Expect(once).To(BeEmpty(), "a will is published once")
 	})
 
-	It("leaves nothing behind a DISCONNECT, not even when the Session ends", v.ID("3.1.3", "delayed-will-discarded-by-disconnect"), Timing, v.Statement("v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"), func() {
+	It("leaves nothing behind a DISCONNECT, not even when the Session ends", v.ID("3.1.3", "delayed-will-discarded-by-disconnect"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		scenario.StoredSession(b, 1, b.ClientID(), topic+"/none", scenario.WithWill(topic, scenario.WillDelay(2))).Disconnect()
@@ -67,7 +67,7 @@ func willDelayed(b *probe.Broker, v version) {
 
 func willCancelled(b *probe.Broker, v version) {
 	returned := "v5/MQTT-3.1.3-9"
-	It("calls the will off when the client is back before it is over", v.ID("3.1.3", "delayed-will-cancelled-by-resume"), Timing, v.Statement(returned), func() {
+	It("calls the will off when the client is back before it is over", v.ID("3.1.3", "delayed-will-cancelled-by-resume"), Needs(probe.Sessions), Timing, v.Statement(returned), func() {
 		id := b.ClientID()
 		c, sub, topic := scenario.DelayedWillClient(b, id, 2)
 		start := time.Now()
@@ -77,14 +77,14 @@ func willCancelled(b *probe.Broker, v version) {
 
 		scenario.Sleep(b, 2.7)
 		pub := b.Connect("pub")
-		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "the client has come back in time")
+		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "the server does not publish a delayed will if the Session is resumed before the delay is over")
 		again.Disconnect()
 		scenario.Settle(b)
 		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "nor does the will come when the client, which has no other, leaves by DISCONNECT")
 	})
 
 	taken := "v5/3.1.3.2.2-no-will-on-takeover-with-delay"
-	It("calls the will off when the client takes its connection over", v.ID("3.1.3", "delayed-will-cancelled-by-takeover"), Timing, v.Statement(taken, returned), func() {
+	It("calls the will off when the client takes its connection over", v.ID("3.1.3", "delayed-will-cancelled-by-takeover"), Needs(probe.Sessions), Timing, v.Statement(taken, returned), func() {
 		id := b.ClientID()
 		_, sub, topic := scenario.DelayedWillClient(b, id, 2)
 
@@ -93,7 +93,7 @@ func willCancelled(b *probe.Broker, v version) {
 		scenario.Sleep(b, 2.7)
 		got := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
 		probe.Advice(taken).Expect(got).To(BeEmpty(), "the Session continues on the new connection") // only a comment in 3.1.3.2.2 says so
-		probe.For(returned).Expect(got).To(BeEmpty(), "the client is back before the delay is over")
+		probe.For(returned).Expect(got).To(BeEmpty(), "the server does not publish a delayed will if the Session is resumed before the delay is over")
 	})
 }
 
@@ -107,21 +107,20 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 
 		c.Drop()
 
-		Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the will comes when the Session ends")
+		Expect(scenario.AwaitWillAtSessionEnd(b, sub)).To(scenario.BeWill(), "the server publishes a delayed will when the Session ends")
 	})
 
-	It("is cut short by the end of the Session Expiry Interval", v.ID("3.1.3", "delayed-will-on-session-expiry"), Timing, v.Statement(key, "v5/MQTT-3.1.2-8"), func() {
+	It("is cut short by the end of the Session Expiry Interval", v.ID("3.1.3", "delayed-will-on-session-expiry"), Needs(probe.Sessions), Timing, v.Statement(key, "v5/MQTT-3.1.2-8"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := scenario.StoredSession(b, 1, b.ClientID(), topic+"/none", scenario.WithWill(topic, scenario.WillDelay(scenario.LongExpiry)))
 
 		c.Drop()
 
-		Expect(scenario.AwaitWill(b, sub, 1)).To(scenario.BeWill(), "the will comes when the Session ends")
+		Expect(scenario.AwaitWill(b, sub, 1)).To(scenario.BeWill(), "the server publishes a delayed will when the Session ends")
 	})
 
-	It("lets the will be retained all the same", v.ID("3.1.3", "delayed-will-retained"), Timing, v.Statement("v5/MQTT-3.1.2-15"), func() {
-		b.Lacking("retain")
+	It("lets the will be retained all the same", v.ID("3.1.3", "delayed-will-retained"), Needs(probe.Sessions, probe.Retain), Timing, v.Statement("v5/MQTT-3.1.2-15"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		w := wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone"), Properties: wire.Properties{scenario.WillDelay(1)}}
@@ -131,19 +130,17 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 		}
 		scenario.AwaitStored(b, scenario.Retained(topic, 1, "gone"))
 
-		later := b.Connect("later").Subscribe(topic, 1)
-
-		Expect(later.Answer(wire.PUBLISH)).To(scenario.BeWill(), "a later subscriber gets it")
+		Expect(scenario.FindRetained(b, topic)).To(scenario.BeWill(), "the server sends a delayed will with Will Retain 1 to a later subscriber")
 	})
 
 	clean := "v5/3.1.3.2.2-will-on-takeover-clean-start"
-	It("is cut short by a clean start that takes the connection over", v.ID("3.1.3", "delayed-will-on-clean-start"), v.Statement(clean), func() {
+	It("is cut short by a clean start that takes the connection over", v.ID("3.1.3", "delayed-will-on-clean-start"), Needs(probe.Sessions), v.Statement(clean), func() {
 		id := b.ClientID()
 		_, sub, _ := scenario.DelayedWillClient(b, id, scenario.LongExpiry)
 
 		b.Connect("newer", probe.ID(id))
 
-		probe.Warns(clean).Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the will comes, since the Session ends")
+		probe.Warns(clean).Expect(scenario.AwaitWillAtSessionEnd(b, sub)).To(scenario.BeWill(), "the server publishes a delayed will when Clean Start ends the Session")
 	})
 }
 
@@ -188,6 +185,24 @@ func willPayloadFormatValidation(b *probe.Broker, v version) {
 	})
 }
 
+func legalWillProperties(b *probe.Broker, v version) {
+	const key = "v5/3.1.3.2-will-properties-forwarded"
+	It("are accepted in CONNECT", v.ID("3.1.3", "will-properties-accepted"), v.Statement(key), func() {
+		topic := b.Topic("will")
+		for _, p := range []wire.Property{
+			{ID: wire.PayloadFormatIndicator, Int: 1},
+			scenario.MessageExpiry(60),
+			{ID: wire.ContentType, Str: "text/plain"},
+			{ID: wire.ResponseTopic, Str: topic + "/response"},
+			{ID: wire.CorrelationData, Bin: []byte("request")},
+			scenario.UserProperty("name", "value"),
+		} {
+			w := wire.Will{Topic: topic, Payload: []byte("gone"), Properties: wire.Properties{p}}
+			scenario.ExpectLegalWillAccepted(b, key, "a "+p.ID.String(), w).Disconnect()
+		}
+	})
+}
+
 func brokenWill(b *probe.Broker, v version) {
 	for _, s := range scenario.SingleMessageProperties {
 		It(s.ID.String()+" twice is refused", v.ID("3.1.3", "duplicate-will-property", propertyLevel(s.ID)), v.Statement(s.InAWill), func() {
@@ -214,7 +229,7 @@ func resumeDuringWillDelay(b *probe.Broker) {
 		}
 	})
 
-	It("that was put off and published is not published again when the client is back", v5.ID("3.1.3", "delayed-will-published-once"), Timing, v5.Statement("v5/MQTT-3.1.2-10"), func() {
+	It("that was put off and published is not published again when the client is back", v5.ID("3.1.3", "delayed-will-published-once"), Needs(probe.Wills), Timing, v5.Statement("v5/MQTT-3.1.2-10"), func() {
 		id, topic := b.ClientID(), b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		scenario.Resumable(b, "first", id, scenario.WithWill(topic, scenario.WillDelay(1))).Drop()

@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"fmt"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -14,41 +16,36 @@ func connectPayloadFields(b *probe.Broker, v version) {
 	Describe("3.1 CONNECT", func() { connectPayload(b, v) })
 	Describe("3.1.3.6 Password", func() { passwords(b, v) })
 	Describe("3.1.2 Will", Patient, func() {
-		It("reaches a watcher with the whole payload, whatever its bytes", v.ID("3.1.3", "will-payload-unaltered"), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+		It("reaches a watcher with the whole payload, whatever its bytes", v.ID("3.1.3", "will-payload-unaltered"), Needs(probe.Wills), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			payload := "\x00\xff\xfe binary \xc0\x80"
-			b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte(payload)})).Drop()
+			key := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
+			scenario.ExpectLegalWillAccepted(b, key, "a binary payload", wire.Will{Topic: topic, QoS: 1, Payload: []byte(payload)}).Drop()
 
-			Expect(sub.Delivery()).To(HaveField("Payload", payload))
+			Expect(sub.Delivery()).To(HaveField("Payload", payload), "the server publishes the payload of the will unaltered")
 		})
 
 		binary := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
 		It("may have any bytes for its payload", v.ID("3.1.3", "binary-will-payload-accepted"), v.Statement(binary), func() {
-			b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte("text")})).Disconnect()
 			for _, payload := range []string{"t\x0a\x80\xff", "\x00", "\xed\xa0\x80", ""} { // the first refusal ends the check
-				c := b.Open("client")
-				c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: b.Topic("will"), QoS: 1, Payload: []byte(payload)})))
-				a := c.Answer(wire.CONNACK)
-				if !a.Closed {
-					Expect(a).To(probe.BeA(wire.CONNACK), "the CONNECT is accepted or refused")
-				}
-				scenario.ExpectNotMalformed(b, binary, a, "the payload of a will is binary data")
-				c.Disconnect()
+				w := wire.Will{Topic: b.Topic("will"), Payload: []byte(payload)}
+				scenario.ExpectLegalWillAccepted(b, binary, fmt.Sprintf("the payload %q", payload), w).Disconnect()
 			}
 		})
 	})
 
 	Describe("3.1.2.5 Will Flag", Patient, func() {
-		It("publishes a will without a payload", v.ID("3.1.3", "empty-will-payload"), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+		It("publishes a will without a payload", v.ID("3.1.3", "empty-will-payload"), Needs(probe.Wills), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			b.Connect("twin", scenario.WithWill(topic)).Drop()
 			scenario.AwaitNext(sub, "gone")
 
-			b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1})).Drop()
+			key := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
+			scenario.ExpectLegalWillAccepted(b, key, "an empty payload", wire.Will{Topic: topic, QoS: 1}).Drop()
 
-			Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "")), "a payload may be empty")
+			Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "")), "the server publishes a will whose payload is empty")
 		})
 	})
 }
@@ -97,7 +94,7 @@ func connectPayload(b *probe.Broker, v version) {
 			wire.Shorten(whole, len(wire.Body(whole))-2))
 	})
 
-	It("gives each field of the payload its place", v.ID("3.1.3", "payload-field-order"), v.Statement("v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"), func() {
+	It("gives each field of the payload its place", v.ID("3.1.3", "payload-field-order"), Needs(probe.Wills, probe.Sessions), v.Statement("v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		var user []probe.Option // a server may keep the Sessions of each user by themselves

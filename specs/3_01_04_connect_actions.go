@@ -22,7 +22,7 @@ func connectActions(b *probe.Broker, v version) {
 	})
 
 	Describe("4.1 Session State", func() {
-		It("serves a client whose connection is taken over again and again", v.ID("3.1.4", "repeated-takeover"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+		It("serves a client whose connection is taken over again and again", v.ID("3.1.4", "repeated-takeover"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -89,7 +89,7 @@ func validConnect(b *probe.Broker, v version) {
 			if !v.is5() && p.KeepAlive == 65535 && turnedDown {
 				probe.Unsupported("the broker takes no Keep Alive of %d: %s", p.KeepAlive, a.GomegaString())
 			}
-			Expect(a).To(probe.BePacket(HaveField("Code", byte(0))))
+			Expect(a).To(probe.BeSuccess(), "the server acknowledges a valid CONNECT with code 0")
 			c.Disconnect()
 		}
 	})
@@ -121,11 +121,11 @@ func takeOver(b *probe.Broker, v version) {
 
 		newer := b.Connect("newer", probe.ID(id))
 
-		Expect(older).To(probe.BeEnded(scenario.TakeoverWait(b)), "the older connection is ended")
+		Expect(older).To(probe.BeEnded(scenario.TakeoverWait(b)), "the server closes the existing connection of the Client Identifier")
 		Expect(newer).To(probe.BeAlive(), "the newer connection works")
 	})
 
-	It("resumes or cleans the Session also when it takes over a connection", v.ID("3.1.4", "takeover-resumes-or-discards"), v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {
+	It("resumes or cleans the Session also when it takes over a connection", v.ID("3.1.4", "takeover-resumes-or-discards"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		resumed := b.Connect("resumed", probe.ID(id), probe.Persistent)
@@ -136,7 +136,7 @@ func takeOver(b *probe.Broker, v version) {
 		clean := b.Connect("clean", probe.ID(id))
 		end := pub.SentinelAside(clean) // by then all nodes know of the new Session
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-		Expect(scenario.Collect(clean, scenario.UpTo(end))).To(BeEmpty(), "the subscription is gone")
+		Expect(scenario.Collect(clean, scenario.UpTo(end))).To(BeEmpty(), "the server discards the subscription on a clean start")
 	})
 
 	// In MQTT 5.0 it is the order of the steps in 3.1.4 that says so.
@@ -156,7 +156,7 @@ func takeOver(b *probe.Broker, v version) {
 		if v.is5() {
 			judge = probe.Warns(ends)
 		}
-		judge.Expect(ack.SessionPresent()).To(BeFalse(), "the older Session has ended with its connection")
+		judge.Expect(ack).To(haveSessionPresent(false), "the older Session has ended with its connection")
 		scenario.ExpectSessionEmpty(b, judge, newer, topic, "nothing of the older Session is left")
 	})
 }
@@ -165,7 +165,7 @@ func credentials(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2", "v5/3.1.4-authenticate", "v5/4.12-basic-authentication"}
 	It("whose password is wrong is not let in", v.ID("3.1.4", "wrong-password-rejected"), v.Statement(keys...), func() {
 		c := scenario.WrongPassword.Refused(b)
-		Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), "no success CONNACK for a wrong password")
+		Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "no success CONNACK for a wrong password")
 		Expect(c).To(probe.BeClosed(), "the server closes the connection")
 	})
 
@@ -221,9 +221,8 @@ func otherVersions(b *probe.Broker, v version) {
 }
 
 func packetsBeforeConnack(b *probe.Broker, v version) {
-	It("3.1.4 takes packets that are sent behind CONNECT before CONNACK has come", v.ID("3.1.4", "packets-before-connack"),
+	It("3.1.4 takes packets that are sent behind CONNECT before CONNACK has come", v.ID("3.1.4", "packets-before-connack"), Needs(probe.QoS1),
 		v.Statement("v311/3.1.4-pipelining", "v5/3.1.4-pipelining"), func() {
-			b.Lacking("qos1")
 			topic := b.Topic()
 			sub, c := b.Connect("sub").Subscribe(topic, 1), b.Open("client")
 			c.Send(b.ConnectPacket(), wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: b.Topic(), QoS: 1}}},
@@ -231,7 +230,7 @@ func packetsBeforeConnack(b *probe.Broker, v version) {
 			for _, kind := range []wire.Type{wire.CONNACK, wire.SUBACK, wire.PUBACK, wire.PINGRESP} {
 				Expect(c.Answer(kind)).To(probe.BeA(kind), "each packet is answered")
 			}
-			Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the message is passed on")
+			Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the server forwards the message")
 		})
 }
 

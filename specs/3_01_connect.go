@@ -58,8 +58,8 @@ func firstPacket(b *probe.Broker, v version) {
 			detected := probe.Reaction(v.key(keys...))
 			detected.Expect(early).To(probe.BeClosed(), c.what+" before CONNECT closes the connection")
 			probe.For(v.key("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1")).Expect(early.History()).NotTo(
-				ContainElement(HaveField("Type", BeElementOf(wire.PUBACK, wire.SUBACK, wire.PINGRESP))), "it is not answered")
-			detected.Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "it is not acted on")
+				ContainElement(HaveField("Type", BeElementOf(wire.PUBACK, wire.SUBACK, wire.PINGRESP))), "the server answers no packet before CONNECT")
+			detected.Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server acts on no packet before CONNECT")
 		})
 	}
 }
@@ -82,7 +82,7 @@ func secondConnect(b *probe.Broker, v version) {
 			client.SendBytes(wire.Bytes(b.Version, second))
 
 			Expect(client).To(probe.BeClosed(), "a second CONNECT closes the connection")
-			Expect(client.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "it is not accepted")
+			Expect(client.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "the server does not accept a second CONNECT")
 			watch.Unharmed()
 		})
 	}
@@ -99,7 +99,7 @@ func protocol(b *probe.Broker, v version) {
 
 			c.Send(p)
 
-			Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), "no success CONNACK for another protocol")
+			Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "no success CONNACK for another protocol")
 		})
 	}
 
@@ -113,13 +113,13 @@ func protocol(b *probe.Broker, v version) {
 			c.Send(p)
 
 			a := c.Answer(wire.CONNACK)
-			Expect(scenario.IsSuccess(a)).To(BeFalse(), "no success CONNACK for level 127")
+			Expect(a).NotTo(probe.BeSuccess(), "the server does not accept a CONNECT of protocol level 127")
 			if five := b.Offered["v5"]; a.Came || !five && b.Offered != nil {
 				code := probe.For(v.key("v311/MQTT-3.1.2-2", "v5/MQTT-3.1.2-2"))
 				if v.is5() {
 					code = probe.Warns("v5/MQTT-3.1.2-2") // only the close is demanded
 				}
-				code.Expect(scenario.LevelRefused(a.Raw)).To(BeTrue(), "CONNACK says that the level is not supported: %s", a.GomegaString())
+				code.Expect(a).To(probe.Matcher("a CONNACK with code 0x01 or 0x84", func(a probe.Answer) bool { return scenario.LevelRefused(a.Raw) }), "the server says in CONNACK that it does not support the protocol level")
 			}
 			Expect(c).To(probe.BeClosed(), "the server then closes the connection")
 		})
@@ -176,9 +176,10 @@ func connectFlags(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("with Will QoS "+scenario.Digit(qos)+" is accepted and the will is sent at it", v.ID("3.1.2", "will-qos", qosLevel(qos)), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
+		It("with Will QoS "+scenario.Digit(qos)+" is accepted and the will is sent at it", v.ID("3.1.2", "will-qos", qosLevel(qos)), Needs(probe.Wills), needsLevel(qos), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
 			topic := b.Topic("will")
-			sub := b.Connect("sub").Subscribe(topic, 2)
+			sub := b.Connect("sub")
+			sub.Subscribe(topic, max(qos, scenario.QoSUpTo(sub, 2)))
 			c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: qos, Payload: []byte("gone")}))
 
 			c.Drop()
@@ -187,4 +188,9 @@ func connectFlags(b *probe.Broker, v version) {
 				HaveField("QoS", qos), HaveField("Payload", "gone"), HaveField("Retain", false)), "the will is published as CONNECT set it")
 		})
 	}
+}
+
+// needsLevel declares the premise of a check that is about one QoS.
+func needsLevel(qos byte) Labels {
+	return Needs([][]probe.Feature{nil, {probe.QoS1}, {probe.QoS2}}[qos]...)
 }

@@ -79,7 +79,7 @@ func connackProperties(b *probe.Broker, v version) {
 				}
 				a = scenario.AwaitLarge(sub, wait, wire.PUBLISH)
 				scenario.RequireNoPartialPacket(sub, a, limit, wait)
-				probe.For(arrives).Expect(a).To(probe.BePacket(HaveField("Payload", p.Payload)), "it is delivered")
+				probe.For(arrives).Expect(a).To(probe.BePacket(HaveField("Payload", p.Payload)), "the server forwards the message")
 			})
 
 			It("ends the connection of a client that sends a larger PUBLISH", v.ID("3.2.2", "oversized-publish-closes"), v.Statement(key), func() {
@@ -282,9 +282,9 @@ func unavailable(b *probe.Broker, v version) {
 			p.ID = c.NextID()
 			c.Force(p)
 			if a := c.Answer(wire.SUBACK); a.Came {
-				probe.Reaction(u.key).Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), "it is not granted")
+				probe.Reaction(u.key).Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), "the server does not grant a subscription with a feature that it announced as unavailable")
 			}
-			probe.Reaction(u.key).Expect(c).To(probe.BeClosed(), "it is a Protocol Error")
+			probe.Reaction(u.key).Expect(c).To(probe.BeClosed(), "the server closes the connection for this Protocol Error")
 			scenario.AdviseDisconnect(c, u.key, u.code)
 		})
 	}

@@ -32,13 +32,13 @@ func connack(b *probe.Broker, v version) {
 			}
 			scenario.Settle(b)
 			_, ack := scenario.ConnectWithConnack(b, "later", probe.ID(id), probe.Persistent)
-			Expect(ack.SessionPresent()).To(BeFalse(), "nothing is stored")
+			Expect(ack).To(haveSessionPresent(false), "the server sets Session Present to 0 when it has no Session for the client")
 		})
 	})
 }
 
 func connackFlags(b *probe.Broker, v version) {
-	It("is the first packet, also when a queue waits and packets are pipelined", v.ID("3.2", "connack-first"), v.Statement("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"), func() {
+	It("is the first packet, also when a queue waits and packets are pipelined", v.ID("3.2", "connack-first"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "queued"})
@@ -49,16 +49,16 @@ func connackFlags(b *probe.Broker, v version) {
 		if !again.Answer(wire.PINGRESP).Came {
 			probe.Inconclusive("no PINGRESP to the PINGREQ that was sent right after CONNECT")
 		}
-		Expect(again.History()[0].Type).To(Equal(wire.CONNACK), "CONNACK comes first")
+		Expect(again.History()[0]).To(HaveField("Type", wire.CONNACK), "the first packet that the server sends is CONNACK")
 	})
 
 	It("has Session Present 0 for a clean start, with and without a stored Session", v.ID("3.2.2", "session-present-clean-connect"), v.Statement("v311/MQTT-3.2.2-1", "v5/MQTT-3.2.2-2"), func() {
 		id := b.ClientID()
 		_, ack := scenario.ConnectWithConnack(b, "new", probe.ID(id))
-		Expect(ack.SessionPresent()).To(BeFalse(), "nothing is stored")
+		Expect(ack).To(haveSessionPresent(false), "the server sets Session Present to 0 when it has no Session for the client")
 		b.Connect("stored", probe.ID(id), probe.Persistent).Disconnect()
 		_, ack = scenario.ConnectWithConnack(b, "clean", probe.ID(id))
-		Expect(ack.SessionPresent()).To(BeFalse(), "a clean start discards the Session")
+		Expect(ack).To(haveSessionPresent(false), "a clean start discards the Session")
 	})
 
 	It("has Session Present 1 for a Session that is resumed", v.ID("3.2.2", "session-present-resumed"), v.Statement("v311/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3"), func() {
@@ -71,20 +71,20 @@ func connackFlags(b *probe.Broker, v version) {
 				probe.Inconclusive("the broker has stored no Session that could be present")
 			}
 		}
-		Expect(ack.SessionPresent()).To(BeTrue(), "the Session is stored")
+		Expect(ack).To(haveSessionPresent(true), "the server sets Session Present to 1 when it resumes a Session")
 	})
 
 	It("has Session Present 0 where nothing is stored", v.ID("3.2.2", "session-present-no-session"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
 		id := b.ClientID()
 		c, ack := scenario.ConnectWithConnack(b, "new", probe.ID(id), probe.Persistent)
-		Expect(ack.SessionPresent()).To(BeFalse(), "an unknown Client Identifier has no Session")
+		Expect(ack).To(haveSessionPresent(false), "an unknown Client Identifier has no Session")
 		c.Disconnect()
 		c, ack = scenario.ConnectWithConnack(b, "clean", probe.ID(id))
 		scenario.RequireSessionEnded(ack)
 		c.Disconnect()
 		scenario.Settle(b)
 		_, ack = scenario.ConnectWithConnack(b, "after clean", probe.ID(id), probe.Persistent)
-		Expect(ack.SessionPresent()).To(BeFalse(), "a clean Session has ended with its connection")
+		Expect(ack).To(haveSessionPresent(false), "a clean Session has ended with its connection")
 	})
 
 	if v.is5() {
@@ -219,4 +219,10 @@ var invalidConnects5 = []scenario.InvalidConnect{
 		p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
 	})},
 	scenario.WrongPassword,
+}
+
+// haveSessionPresent succeeds for a CONNACK whose Session Present flag is as given.
+func haveSessionPresent(present bool) OmegaMatcher {
+	words := "a CONNACK with Session Present " + scenario.Either(present, "1", "0")
+	return probe.Matcher(words, func(ack wire.Connack) bool { return ack.SessionPresent() == present })
 }

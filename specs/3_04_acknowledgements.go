@@ -46,8 +46,8 @@ func acknowledgements(b *probe.Broker, v version) {
 			{"3.7.2", "3.7.2.2.2 PUBCOMP", "v5/3.7.2.2.2-pubcomp-reason-string-twice", scenario.AckPacket(wire.PUBCOMP)},
 		} {
 			It(c.name+" has one Reason String at most", v.ID(c.section, "duplicate-reason-string"), v.Statement(c.key), func() {
-				twin, packet := c.to(b)
-				twin.SendBytes(scenario.Fault{Properties: one}.In(packet))
+				twin := b.Connect("twin")
+				twin.SendBytes(scenario.Fault{Properties: one}.In(c.to(b, []*probe.Client{twin})[0]))
 				twin.Ping()
 
 				passed := scenario.ByClose(c.to)(b, []scenario.Fault{{What: "two Reason Strings", Properties: scenario.Concat(one, one)}})

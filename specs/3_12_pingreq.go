@@ -17,7 +17,7 @@ func pingreq(b *probe.Broker, v version) {
 
 				c.Send(wire.Pingreq{})
 
-				Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP))
+				Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the server answers each PINGREQ with PINGRESP")
 			})
 
 		It("gets one PINGRESP each when several come in one write", v.ID("3.12.4", "pipelined-pings"),
@@ -27,7 +27,7 @@ func pingreq(b *probe.Broker, v version) {
 				c.Send(wire.Pingreq{}, wire.Pingreq{}, wire.Pingreq{})
 
 				for range 3 {
-					Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP))
+					Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the server answers each PINGREQ with PINGRESP")
 				}
 			})
 

@@ -11,7 +11,7 @@ import (
 
 // disconnect holds the checks of section 3.14, DISCONNECT.
 func disconnect(b *probe.Broker, v version) {
-	Describe("3.1.2 Will", Patient, func() {
+	Describe("3.1.2 Will", Needs(probe.Wills), Patient, func() {
 		It("is thrown away on DISCONNECT", v.ID("3.14.4", "will-discarded"), v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -20,14 +20,14 @@ func disconnect(b *probe.Broker, v version) {
 
 			b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Disconnect()
 
-			Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server discards the will on DISCONNECT")
 		})
 
 		It("is thrown away on a DISCONNECT with which the client closes", v.ID("3.14.4", "will-discarded-on-immediate-close"), v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {
 			topic := b.Topic("will")
 			for range 3 {
 				sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{}))
-				Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "no will after DISCONNECT")
+				Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server discards the will on DISCONNECT")
 				sub.Disconnect()
 			}
 		})
@@ -35,7 +35,7 @@ func disconnect(b *probe.Broker, v version) {
 
 	Describe("3.14 DISCONNECT", func() {
 		keys := []string{"v311/MQTT-3.14.1-1", "v5/MQTT-3.14.1-1"}
-		It("with flag bits is no DISCONNECT: the will is published, or the server says what is wrong", v.ID("3.14.1", "reserved-flags"), v.Statement(keys...), func() {
+		It("with flag bits is no DISCONNECT: the will is published, or the server says what is wrong", v.ID("3.14.1", "reserved-flags"), Needs(probe.Wills), v.Statement(keys...), func() {
 			scenario.RequireWills(b)
 			probe.Reaction(v.key(keys...)).Expect(scenario.ByWill(b, scenario.FlippedFlags)).To(BeEmpty(), "a malformed packet lets the will be published; these were taken for DISCONNECT")
 		})
@@ -116,7 +116,7 @@ func disconnect(b *probe.Broker, v version) {
 
 func longDisconnect(b *probe.Broker, v version) {
 	key := "v311/3.14-disconnect-length"
-	It("of a length above 0 ends the connection, with or without the will", v.ID("3.14", "disconnect-with-body-will"), v.Observation(key), func() {
+	It("of a length above 0 ends the connection, with or without the will", v.ID("3.14", "disconnect-with-body-will"), Needs(probe.Wills), v.Observation(key), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Connect("client", scenario.WithWill(topic))
@@ -142,14 +142,14 @@ func codesOfClients(b *probe.Broker, v version) {
 		{0x04, []string{"v5/3.14.2.1-disconnect-with-will", "v5/3.14.2.1-disconnect-code-04", unless}},
 		{0x80, []string{unless, unspecified}},
 	} {
-		It(scenario.Hex(c.code)+" of a client lets its will be published", v.ID("3.14.2", "will-published", codeLevel(c.code)), v.Statement(c.keys...), func() {
+		It(scenario.Hex(c.code)+" of a client lets its will be published", v.ID("3.14.2", "will-published", codeLevel(c.code)), Needs(probe.Wills), v.Statement(c.keys...), func() {
 			topic := b.Topic("will")
 			sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{Code: c.code}))
-			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "only the code 0x00 discards the will")
+			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server discards the will only after a DISCONNECT with the code 0x00")
 		})
 	}
 
-	It("0x80 of a client ends its connection, and not its Session", v.ID("3.14.2", "error-code-keeps-session"), v.Statement(unspecified), func() {
+	It("0x80 of a client ends its connection, and not its Session", v.ID("3.14.2", "error-code-keeps-session"), Needs(probe.Sessions), v.Statement(unspecified), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		c.SendBytes(wire.Bytes(b.Version, wire.Disconnect{Code: 0x80}))
@@ -158,12 +158,12 @@ func codesOfClients(b *probe.Broker, v version) {
 
 		keepsOthers()
 		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
-		probe.Warns(unspecified).Expect(ack.SessionPresent()).To(BeTrue(), "the Session is stored as it would be without an error")
+		probe.Warns(unspecified).Expect(ack).To(haveSessionPresent(true), "the Session is stored as it would be without an error")
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
 		probe.Warns(unspecified).Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the Session goes on")
 	})
 
-	It("of an error lets the will of a client be published, whatever the error", v.ID("3.14.2", "will-on-every-error-code"), v.Statement(unless), func() {
+	It("of an error lets the will of a client be published, whatever the error", v.ID("3.14.2", "will-on-every-error-code"), Needs(probe.Wills), v.Statement(unless), func() {
 		for _, code := range []byte{0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99} {
 			topic := b.Topic("will")
 			sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{Code: code}))
@@ -180,7 +180,7 @@ func codesOfClients(b *probe.Broker, v version) {
 		{"code-only", "the code 0x00 and no properties", []byte{0xe0, 1, 0}},
 		{"empty-properties", "the code 0x00 and a Property Length of 0", []byte{0xe0, 2, 0, 0}},
 	} {
-		It("0x00 may be sent as "+form.what, v.ID("3.14.2", "normal-disconnect-form", form.id), v.Statement(short, "v5/3.14.2.1-disconnect-code-00"), func() {
+		It("0x00 may be sent as "+form.what, v.ID("3.14.2", "normal-disconnect-form", form.id), Needs(probe.Wills), v.Statement(short, "v5/3.14.2.1-disconnect-code-00"), func() {
 			if !scenario.DiscardsWill(b, []byte{0xe0, 0}) { // the form that all other checks use
 				probe.Inconclusive("the will cannot show how a DISCONNECT was understood: it is published whatever its form")
 			}
@@ -242,7 +242,7 @@ func closeAfterDisconnect(b *probe.Broker, v version) {
 
 func expiryOfDisconnect(b *probe.Broker, v version) {
 	changed := "v5/3.14.2.2.2-session-expiry-changed"
-	It("of 0 ends the Session at once", v.ID("3.14.2", "session-expiry-set-to-zero"), Patient, v.Statement(changed), func() {
+	It("of 0 ends the Session at once", v.ID("3.14.2", "session-expiry-set-to-zero"), Needs(probe.Sessions), Patient, v.Statement(changed), func() {
 		sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
 			c := scenario.LongSession(b, s.ID, s.Topic, scenario.ResumeOption)
 			c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{scenario.SessionExpiry(0)}})
@@ -252,7 +252,7 @@ func expiryOfDisconnect(b *probe.Broker, v version) {
 		scenario.ExpectSessionsExpire(b, changed, sessions)
 	})
 
-	It("prolongs the Session", v.ID("3.14.2", "session-expiry-extended"), Timing, v.Statement(changed), func() {
+	It("prolongs the Session", v.ID("3.14.2", "session-expiry-extended"), Needs(probe.Sessions), Timing, v.Statement(changed), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := scenario.StoredSession(b, 1, id, topic, scenario.ResumeOption)
 
@@ -263,7 +263,7 @@ func expiryOfDisconnect(b *probe.Broker, v version) {
 	})
 
 	key := "v5/3.14.2.2.2-session-expiry-kept"
-	It("that is absent leaves that of CONNECT", v.ID("3.14.2", "session-expiry-unchanged"), v.Statement(key), func() {
+	It("that is absent leaves that of CONNECT", v.ID("3.14.2", "session-expiry-unchanged"), Needs(probe.Sessions), v.Statement(key), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := scenario.LongSession(b, id, topic, scenario.ResumeOption)
 
@@ -276,7 +276,7 @@ func expiryOfDisconnect(b *probe.Broker, v version) {
 // expiryBroken is about a DISCONNECT that is none: the will shows it.
 func expiryBroken(b *probe.Broker, v version) {
 	raised := "v5/3.14.2.2.2-session-expiry-raised-from-zero"
-	It("above 0 after 0 in CONNECT is no DISCONNECT: the will is published", v.ID("3.14.2", "expiry-raised-from-zero-will"), v.Statement(raised), func() {
+	It("above 0 after 0 in CONNECT is no DISCONNECT: the will is published", v.ID("3.14.2", "expiry-raised-from-zero-will"), Needs(probe.Wills), v.Statement(raised), func() {
 		c, sub, _, _ := scenario.RaiseExpiry(b)
 
 		probe.Reaction(raised).Expect(c).To(probe.BeClosed(), "a Protocol Error ends the connection")
@@ -297,7 +297,7 @@ func expiryBroken(b *probe.Broker, v version) {
 		if twice.ID == wire.ReasonString {
 			key = "v5/3.14.2.2.3-disconnect-reason-string-twice"
 		}
-		It("is one of the properties that stand once: "+twice.ID.String()+" twice", v.ID("3.14.2", "duplicate-property", propertyLevel(twice.ID)), Patient, v.Statement(key), func() {
+		It("is one of the properties that stand once: "+twice.ID.String()+" twice", v.ID("3.14.2", "duplicate-property", propertyLevel(twice.ID)), Needs(probe.Wills), Patient, v.Statement(key), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			c := b.Connect("client", scenario.WithSessionExpiry(scenario.LongExpiry), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))

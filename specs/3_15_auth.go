@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	. "github.com/onsi/ginkgo/v2"
-	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -117,7 +116,7 @@ func authPackets(b *probe.Broker, v version) {
 					if _, given := p.Properties.First(wire.ReasonString); !given {
 						judge = probe.For("v5/MQTT-3.15.2-3")
 					}
-					judge.Expect(len(r.Raw)).To(BeNumerically("<=", limit), m.Name+": AUTH is within the Maximum Packet Size")
+					judge.Expect(r).To(scenario.BeAtMostBytes(limit), m.Name+": AUTH is within the Maximum Packet Size")
 				}
 			}
 		})

@@ -39,9 +39,9 @@ func unknownMethods(b *probe.Broker, v version) {
 			client.Send(b.ConnectPacket(probe.Properties(append(scenario.AuthMethod("no-such-method"), c.data...)...)))
 
 			a := client.Answer(wire.CONNACK, wire.AUTH)
-			Expect(scenario.IsSuccess(a)).To(BeFalse(), "no success CONNACK")
+			Expect(a).NotTo(probe.BeSuccess(), "the server does not accept the CONNECT")
 			Expect(a).NotTo(probe.BeA(wire.AUTH), "no AUTH that asks for more")
-			Expect(client).To(probe.BeClosed(), "the server closes")
+			Expect(client).To(probe.BeClosed(), "the server closes the connection")
 			if a.Came {
 				probe.Advice("v5/MQTT-4.12.0-1").Expect(a).To(probe.BePacket(HaveField("Code", BeElementOf(byte(0x8c), byte(0x87), byte(0x80)))), "CONNACK has code 0x8C or 0x87")
 			}
@@ -89,7 +89,7 @@ func exchanges(b *probe.Broker, v version) {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			b.Authenticate("twin", m).Disconnect()
 			c, x := b.Begun("impostor", m.Impostor())
-			Expect(scenario.IsSuccess(c.Concluded(x))).To(BeFalse(), m.Name+": no CONNACK of success for wrong data")
+			Expect(c.Concluded(x)).NotTo(probe.BeSuccess(), m.Name+": no CONNACK of success for wrong data")
 			Expect(c).To(probe.BeClosed(), m.Name+": the server closes")
 		})
 	})
@@ -119,7 +119,7 @@ func exchanges(b *probe.Broker, v version) {
 			c, _ := b.Authenticating("client", m)
 			c.Send(wire.Disconnect{})
 			probe.Warns("v5/4.12-client-may-leave").Expect(c).To(probe.BeEnded(b.Timeout), m.Name+": the server closes the connection if the client has not")
-			Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), m.Name+": no success CONNACK after DISCONNECT")
+			Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), m.Name+": no success CONNACK after DISCONNECT")
 		})
 	})
 }

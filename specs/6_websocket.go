@@ -49,7 +49,7 @@ func webSocket(b *probe.Broker, v version) {
 			ws := b.OverWebSocket()
 			twin, c := ws.Connect("twin"), ws.Open("client")
 			c.SendFrames(slow(wire.Bytes(b.Version, ws.ConnectPacket())))
-			judge.Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeTrue(), "CONNECT is accepted")
+			judge.Expect(c.Answer(wire.CONNACK)).To(probe.BeSuccess(), "CONNECT is accepted")
 			ping, pingreq := wire.WSFrame{Op: wire.OpPing, Payload: []byte("ping")}, scenario.BinaryFrame(wire.Bytes(b.Version, wire.Pingreq{}))
 			pinging := ws.Connect("twin with PING")
 			pinging.SendFrames(ping, pingreq)
@@ -88,7 +88,7 @@ func textFrames(b *probe.Broker, v version) {
 		c.SendFrames(wire.WSFrame{Op: wire.OpText, Payload: wire.Bytes(v.Version, packet)})
 
 		judge := probe.Reaction(v.key(keys...))
-		judge.Expect(scenario.IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), "it is not read as MQTT: no success CONNACK")
+		judge.Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "it is not read as MQTT: no success CONNACK")
 		judge.Expect(c).To(probe.BeClosed(), "a text frame closes the connection")
 	})
 

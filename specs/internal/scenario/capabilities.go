@@ -57,7 +57,7 @@ func ExpectRejectedAboveLimit(b *probe.Broker, key string, within, beyond wire.P
 	pub.Force(beyond)
 
 	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "CONNACK said that the server does not accept it")
-	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("end"), topic, 0))).NotTo(ContainElement(HaveField("Payload", "beyond")), "it is not passed on")
+	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("end"), topic, 0))).NotTo(ContainElement(HaveField("Payload", "beyond")), "the server does not forward the message")
 	watch.Unharmed()
 	return pub
 }
@@ -84,7 +84,7 @@ func ExpectWillRejected(b *probe.Broker, keys []string, code byte, within, beyon
 			judge = probe.Warns(keys[0]) // it exceeds what is announced, and not what the server can do
 		}
 	}
-	judge.Expect(IsSuccess(a)).To(BeFalse(), "no success CONNACK")
+	judge.Expect(a).NotTo(probe.BeSuccess(), "the server does not accept the CONNECT")
 	if !a.Came { // the close is enough, and behind a CONNACK the matter of others
 		probe.Reaction(keys[0]).Expect(c).To(probe.BeClosed(), "the server closes the connection")
 		return

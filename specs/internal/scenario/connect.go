@@ -86,7 +86,7 @@ func ExpectNotMalformed(b *probe.Broker, key string, a probe.Answer, why string)
 		return
 	}
 	if b.V5() {
-		probe.Warns(key).Expect(ack.Code).NotTo(BeElementOf(byte(0x81), byte(0x82)), why)
+		probe.Warns(key).Expect(a).NotTo(probe.Matcher("a CONNACK with code 0x81 or 0x82", func(probe.Answer) bool { return ack.Code == 0x81 || ack.Code == 0x82 }), why)
 	} else {
 		probe.Warns(key).Expect(a).To(probe.BeA(wire.CONNACK), why)
 	}
@@ -158,3 +158,36 @@ func ConnectAccepted(b *probe.Broker, raw []byte) bool {
 	c.SendBytes(raw)
 	return IsSuccess(c.Answer(wire.CONNACK))
 }
+
+// connectEach connects n clients side by side, with the names and options that each returns.
+func connectEach(b *probe.Broker, n int, each func(i int) (name string, options []probe.Option)) []*probe.Client {
+	GinkgoHelper()
+	clients := make([]*probe.Client, n)
+	for from := 0; from < n; from += FaultsAtOnce {
+		to := min(n, from+FaultsAtOnce)
+		for i := from; i < to; i++ {
+			name, options := each(i)
+			clients[i] = b.Open(name)
+			clients[i].Send(b.ConnectPacket(options...))
+		}
+		for i := from; i < to; i++ {
+			if !IsSuccess(clients[i].Answer(wire.CONNACK)) {
+				name, options := each(i)
+				clients[i] = b.Connect(name, options...) // it tells a full broker from one that refuses the options
+			}
+		}
+	}
+	return clients
+}
+
+// ConnectNamed connects an ordinary client for each name, side by side.
+func ConnectNamed(b *probe.Broker, names ...string) []*probe.Client {
+	GinkgoHelper()
+	return connectEach(b, len(names), func(i int) (string, []probe.Option) { return names[i], nil })
+}
+
+// QoSUpTo returns the QoS, or 1 in place of 2 where the client cannot publish at QoS 2.
+func QoSUpTo(c *probe.Client, qos byte) byte { return min(qos, max(1, c.MaximumQoS())) }
+
+// QoSFrom returns the QoS levels from the lowest given up to QoSUpTo(c, 2).
+func QoSFrom(c *probe.Client, lowest byte) []byte { return []byte{0, 1, 2}[lowest : QoSUpTo(c, 2)+1] }

@@ -23,26 +23,26 @@ func ExpectIdentifier(a probe.Answer, kind wire.Type, id uint16) {
 	Expect(a).To(probe.BePacket(HaveField("ID", id)), "%s repeats the identifier", kind)
 }
 
-// InFlight are the payloads of the messages whose deliveries are open, by Packet
-// Identifier.
+// InFlight are the payloads of the messages in flight, by Packet Identifier.
 type InFlight map[uint16]string
 
-// ExpectUnused asserts that no open message but the message itself has its
-// Packet Identifier, and takes it in.
+// ExpectUnused asserts that no other message in flight has the Packet Identifier of
+// each message, and adds them.
 func (o InFlight) ExpectUnused(list ...wire.Publish) {
 	GinkgoHelper()
 	for _, p := range list {
-		owner, used := o[p.ID]
-		Expect(used && owner != p.Payload).To(BeFalse(), "the identifier %d of %q is that of %q, which is open", p.ID, p.Payload, owner)
+		if owner, used := o[p.ID]; used && owner != p.Payload {
+			Expect(p).NotTo(HaveField("ID", p.ID), "the server gives a new message an unused Packet Identifier, not that of %q, which is in flight", owner)
+		}
 		o[p.ID] = p.Payload
 	}
 }
 
-// PublishWithIdentifier has messages at QoS 1 and 2 published under one identifier, up to
+// PublishWithIdentifier has messages at QoS 1 and, if possible, 2 published under one identifier, up to
 // their arrival. That an exchange works at all is the matter of other checks.
 func PublishWithIdentifier(c *probe.Client, topic string, id uint16, sub *probe.Client) {
 	GinkgoHelper()
-	for _, qos := range []byte{1, 2} {
+	for _, qos := range QoSFrom(c, 1) {
 		c.Publish(wire.Publish{Topic: topic, QoS: qos, ID: id, Payload: "at " + Digit(qos)})
 		sub.Delivery()
 	}
@@ -51,8 +51,8 @@ func PublishWithIdentifier(c *probe.Client, topic string, id uint16, sub *probe.
 // ExpectIdentifierUsable asserts of the same that it works.
 func ExpectIdentifierUsable(c *probe.Client, topic string, id uint16, sub *probe.Client, open ...wire.Publish) {
 	GinkgoHelper()
-	for i, kind := range []wire.Type{wire.PUBACK, wire.PUBREC} {
-		qos := byte(1 + i)
+	for _, qos := range QoSFrom(c, 1) {
+		kind := Either(qos == 1, wire.PUBACK, wire.PUBREC)
 		c.Send(wire.Publish{Topic: topic, QoS: qos, ID: id, Payload: "at " + Digit(qos)})
 		Expect(c.Answer(kind)).To(probe.BePacket(And(HaveField("ID", id), HaveField("Code", BeNumerically("<", 0x80)))), "%s accepts the message", kind)
 		if qos == 2 {
@@ -69,7 +69,7 @@ func ExpectIdentifierUsable(c *probe.Client, topic string, id uint16, sub *probe
 				probe.Unsupported("the broker passes on what a client sends when that has acknowledged what was sent again")
 			}
 		}
-		Expect(a).To(probe.BePacket(HaveField("Payload", "at "+Digit(qos))), "the message is passed on")
+		Expect(a).To(probe.BePacket(HaveField("Payload", "at "+Digit(qos))), "the server forwards the message")
 		sub.Acknowledge(a.Publish())
 	}
 }

@@ -44,6 +44,6 @@ func ExpectStaysConnected(b *probe.Broker, every float64, p wire.Packet, answer 
 		if !a.Came && !c.Gone() {
 			probe.Inconclusive("no %s", answer)
 		}
-		keepAliveAssertions(b, c).Expect(a).To(probe.BeA(answer), "the client has kept its Keep Alive")
+		keepAliveAssertions(b, c).Expect(a).To(probe.BeA(answer), "the server keeps the connection of a client that sends packets within its Keep Alive")
 	}
 }

@@ -26,7 +26,7 @@ func ExpectPayloadDelivered(b *probe.Broker, n int) {
 	if !a.Came && n > 10_000 {
 		probe.Unsupported("the broker accepts no payload of %d bytes: %s", n, a.GomegaString())
 	}
-	Expect(a).To(probe.BeA(wire.PUBACK), "it is acknowledged")
+	Expect(a).To(probe.BeA(wire.PUBACK), "the server acknowledges the message")
 
 	a = AwaitLarge(sub, wait, wire.PUBLISH)
 
@@ -34,7 +34,7 @@ func ExpectPayloadDelivered(b *probe.Broker, n int) {
 	if !a.Came && !a.Closed && n > 10_000 { // what a server refuses it may acknowledge [v311/MQTT-3.3.5-2]
 		probe.Unsupported("the broker acknowledges a payload of %d bytes and does not pass it on", n)
 	}
-	Expect(a).To(probe.BeA(wire.PUBLISH), "it is delivered")
+	Expect(a).To(probe.BeA(wire.PUBLISH), "the server forwards the message")
 	got := a.Publish().Payload
 	Expect(len(got)).To(Equal(n), "as many bytes as were sent")
 	Expect(got == text).To(BeTrue(), "the bytes that were sent")
@@ -114,6 +114,6 @@ func ExpectLongPacketDelivered(b *probe.Broker) {
 
 	RequireNoPartialPacket(sub, a, n, wait)
 	delivered := probe.For("v5/MQTT-4.5.0-1")
-	delivered.Expect(a).To(probe.BeA(wire.PUBLISH), "it is delivered")
+	delivered.Expect(a).To(probe.BeA(wire.PUBLISH), "the server forwards the message")
 	delivered.Expect(a.Publish().Payload == text).To(BeTrue(), "the bytes that were sent")
 }

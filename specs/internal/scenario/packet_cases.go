@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 
@@ -21,6 +22,19 @@ type PacketCase struct {
 	// unnoticed sends the packet with each of the faults, on a connection of its
 	// own, and returns the faults that the server let pass.
 	Unnoticed func(b *probe.Broker, faults []Fault) []string
+}
+
+// Needs returns the features without which the packet cannot be judged.
+func (c PacketCase) Needs() []probe.Feature {
+	switch c.ID {
+	case "puback":
+		return []probe.Feature{probe.QoS1}
+	case "pubrec", "pubrel", "pubcomp":
+		return []probe.Feature{probe.QoS2}
+	case "disconnect":
+		return []probe.Feature{probe.Wills}
+	}
+	return nil
 }
 
 // Fault is what is wrong with a packet, mostly in the place of its properties.
@@ -77,9 +91,9 @@ var PacketCases = []PacketCase{
 	{"disconnect", "DISCONNECT", wire.Misplaced(wire.DISCONNECT), "v5/2.2.2-property-not-for-disconnect", ByWill},
 }
 
-// PacketSetup returns a client that may send the packet now, and the packet, without
-// properties, as bytes.
-type PacketSetup func(b *probe.Broker) (c *probe.Client, packet []byte)
+// PacketSetup brings clients to where they may send a packet, side by side, and returns
+// the packet of each, without properties, as bytes.
+type PacketSetup func(b *probe.Broker, clients []*probe.Client) (packets [][]byte)
 
 // FaultsAtOnce is how many faults are judged side by side: a server may have room for few
 // clients.
@@ -89,22 +103,21 @@ const FaultsAtOnce = 24
 func ByClose(to PacketSetup) func(*probe.Broker, []Fault) []string {
 	return func(b *probe.Broker, faults []Fault) []string {
 		GinkgoHelper()
-		twin, packet := to(b)
-		twin.SendBytes(Fault{}.In(packet))
+		twin := b.Connect("twin")
+		twin.SendBytes(Fault{}.In(to(b, []*probe.Client{twin})[0]))
 		twin.Ping()
 		passed := []string{}
 		for some := range slices.Chunk(faults, FaultsAtOnce) {
-			clients := make([]*probe.Client, len(some))
-			what := map[*probe.Client]string{}
-			for i, f := range some {
-				clients[i], packet = to(b)
-				what[clients[i]] = f.What
-				clients[i].SendBytes(f.In(packet))
+			clients := connectEach(b, len(some), func(i int) (string, []probe.Option) { return some[i].What, nil })
+			for i, packet := range to(b, clients) {
+				clients[i].SendBytes(some[i].In(packet))
 			}
-			for _, c := range probe.StillOpen(clients...) {
-				passed = append(passed, what[c])
-				c.Drop()
+			open := probe.StillOpen(clients...)
+			for _, c := range open {
+				passed = append(passed, c.Name())
+				c.CloseWrite() // to make room for the next
 			}
+			AwaitClosed(b, open)
 		}
 		return passed
 	}
@@ -112,63 +125,85 @@ func ByClose(to PacketSetup) func(*probe.Broker, []Fault) []string {
 
 // AnyTimePacket is about packets that can be sent at any time.
 func AnyTimePacket(packet func(b *probe.Broker) wire.Packet) PacketSetup {
-	return func(b *probe.Broker) (*probe.Client, []byte) {
-		GinkgoHelper()
-		return b.Connect("client"), wire.Bytes(b.Version, packet(b))
+	return func(b *probe.Broker, clients []*probe.Client) (packets [][]byte) {
+		for range clients {
+			packets = append(packets, wire.Bytes(b.Version, packet(b)))
+		}
+		return packets
 	}
 }
 
-// AckPacket is about the packets of a client that gets a message.
+// AckPacket is about the packets of a client that receives a message.
 func AckPacket(kind wire.Type) PacketSetup {
-	return func(b *probe.Broker) (*probe.Client, []byte) {
+	return func(b *probe.Broker, clients []*probe.Client) (packets [][]byte) {
 		GinkgoHelper()
-		qos, topic := byte(2), b.Topic()
-		if kind == wire.PUBACK {
-			qos = 1
+		qos, topic := Either[byte](kind == wire.PUBACK, 1, 2), b.Topic()
+		b.Require(Either(qos == 1, probe.QoS1, probe.QoS2))
+		clients[0].Subscribe(topic, qos) // the broker grants it
+		for _, c := range clients[1:] {
+			c.Send(SubscribePacket(c, topic, qos))
 		}
-		b.Lacking("qos" + Digit(qos))
-		c := b.Connect("client").Subscribe(topic, qos)
+		for _, c := range clients[1:] {
+			c.Awaits(wire.SUBACK)
+		}
 		pub := b.Connect("pub")
-		pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "open"})
-		id := c.Unacknowledged().ID
-		pub.Drop()
-		if kind == wire.PUBCOMP {
-			c.Send(wire.Ack{Type: wire.PUBREC, ID: id})
-			c.Awaits(wire.PUBREL)
+		pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "in flight"})
+		for _, c := range clients {
+			p := c.Unacknowledged()
+			if p.QoS != qos {
+				probe.Inconclusive("%s: the set-up needs a message at QoS %d, but %s came", c.Name(), qos, p)
+			}
+			if kind == wire.PUBCOMP {
+				c.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
+			}
+			packets = append(packets, wire.Bytes(b.Version, wire.Ack{Type: kind, ID: p.ID, Properties: wire.Properties{}}))
 		}
-		return c, wire.Bytes(b.Version, wire.Ack{Type: kind, ID: id, Properties: wire.Properties{}})
+		for _, c := range clients {
+			if kind == wire.PUBCOMP {
+				c.Awaits(wire.PUBREL)
+			}
+		}
+		pub.Drop()
+		return packets
 	}
 }
 
 // PubrelPacket is about PUBREL.
-func PubrelPacket(b *probe.Broker) (*probe.Client, []byte) {
+func PubrelPacket(b *probe.Broker, clients []*probe.Client) [][]byte {
 	GinkgoHelper()
-	b.Lacking("qos2")
-	c := b.Connect("client")
-	c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 9, Payload: "open"})
-	c.Awaits(wire.PUBREC)
-	return c, wire.Bytes(b.Version, wire.Ack{Type: wire.PUBREL, ID: 9, Properties: wire.Properties{}})
+	b.Require(probe.QoS2)
+	for _, c := range clients {
+		c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 9, Payload: "in flight"})
+	}
+	for _, c := range clients {
+		c.Awaits(wire.PUBREC)
+	}
+	return slices.Repeat([][]byte{wire.Bytes(b.Version, wire.Ack{Type: wire.PUBREL, ID: 9, Properties: wire.Properties{}})}, len(clients))
 }
 
 // byConnack judges by a success CONNACK, of packets that make puts a fault in.
 func byConnack(make func(b *probe.Broker, f Fault) []byte) func(*probe.Broker, []Fault) []string {
 	return func(b *probe.Broker, faults []Fault) []string {
 		GinkgoHelper()
-		twin := b.Open("twin")
-		twin.SendBytes(make(b, Fault{}))
-		if !IsSuccess(twin.Answer(wire.CONNACK)) {
-			probe.Inconclusive("the valid twin is not accepted")
+		if !ConnectAccepted(b, make(b, Fault{})) {
+			probe.Inconclusive("the same CONNECT without a fault is not accepted")
 		}
 		passed := []string{}
 		var silent []*probe.Client
-		for _, f := range faults {
-			c := b.Open(f.What)
-			c.SendBytes(make(b, f))
-			a := c.Within(GlanceWait(b), wire.CONNACK)
-			if IsSuccess(a) {
-				passed = append(passed, f.What)
-			} else if !a.Came && !a.Closed {
-				silent = append(silent, c)
+		for some := range slices.Chunk(faults, FaultsAtOnce) {
+			var clients []*probe.Client
+			for _, f := range some {
+				c := b.Open(f.What)
+				c.SendBytes(make(b, f))
+				clients = append(clients, c)
+			}
+			deadline := time.Now().Add(GlanceWait(b))
+			for _, c := range clients {
+				if a := c.Within(time.Until(deadline), wire.CONNACK); IsSuccess(a) {
+					passed = append(passed, c.Name())
+				} else if !a.Came && !a.Closed {
+					silent = append(silent, c)
+				}
 			}
 		}
 		for _, c := range probe.StillOpen(silent...) {
@@ -199,7 +234,8 @@ func faultyWill(b *probe.Broker, f Fault) []byte {
 // of the server, or by the will.
 func ByWill(b *probe.Broker, faults []Fault) []string {
 	GinkgoHelper()
-	twin, sub, topic := watchedWill(b)
+	topic := b.Topic("will")
+	sub, twin := b.Connect("sub").Subscribe(topic, 1), b.Connect("twin", WithWill(topic))
 	twin.SendBytes(Fault{}.In(wire.Bytes(b.Version, wire.Disconnect{Properties: wire.Properties{}})))
 	probe.StillOpen(twin)
 	if len(Collect(sub, After(b.Connect("pub"), topic, 1))) > 0 {
@@ -228,10 +264,11 @@ func faultyDisconnects(b *probe.Broker, faults []Fault) (clients []*probe.Client
 	GinkgoHelper()
 	topic := b.Topic("will")
 	sub := b.Connect("sub").Subscribe(topic, 1)
-	for _, f := range faults {
-		c := b.Connect(f.What, probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte(f.What)}))
-		c.SendBytes(f.In(wire.Bytes(b.Version, wire.Disconnect{Properties: wire.Properties{}})))
-		clients = append(clients, c)
+	clients = connectEach(b, len(faults), func(i int) (string, []probe.Option) {
+		return faults[i].What, []probe.Option{probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte(faults[i].What)})}
+	})
+	for i, f := range faults {
+		clients[i].SendBytes(f.In(wire.Bytes(b.Version, wire.Disconnect{Properties: wire.Properties{}})))
 	}
 	probe.StillOpen(clients...)
 	// A server may look only now and then for wills that are due: one that is in any

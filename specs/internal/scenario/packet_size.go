@@ -1,6 +1,8 @@
 package scenario
 
 import (
+	"fmt"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -17,15 +19,20 @@ func WithMaximumPacketSize(n int) probe.Option {
 	return probe.Properties(wire.Property{ID: wire.MaximumPacketSize, Int: uint32(n)})
 }
 
-// SmallPayload and large are payloads below and above SmallPacketLimit.
+// SmallPayload is a payload whose PUBLISH is below SmallPacketLimit.
 const SmallPayload = "small"
 
 // ExpectWithinPacketSize asserts that no packet on a connection is larger than a limit.
 func ExpectWithinPacketSize(c *probe.Client, limit int) {
 	GinkgoHelper()
 	for _, r := range c.History() {
-		Expect(len(r.Raw)).To(BeNumerically("<=", limit), "%s is not larger than the Maximum Packet Size", r.Type)
+		Expect(r).To(BeAtMostBytes(limit), "the server sends no packet above the client's Maximum Packet Size, and this %s has %d bytes", r.Type, len(r.Raw))
 	}
+}
+
+// BeAtMostBytes succeeds for a received packet that is no larger than a limit.
+func BeAtMostBytes(limit int) OmegaMatcher {
+	return probe.Matcher(fmt.Sprintf("a packet of at most %d bytes", limit), func(r wire.Received) bool { return len(r.Raw) <= limit })
 }
 
 // SizeOf returns the size of the first packet of a kind on a connection.
@@ -127,7 +134,7 @@ func ExpectOversizedRejected(b *probe.Broker, key string, codes []byte, broken f
 	pub.SendBytes(wire.Bytes(b.Version, broken(topic, limit)))
 
 	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "the server ends the connection")
-	probe.Reaction(key).Expect(Collect(sub, After(small.Connect("later"), topic, 1))).To(BeEmpty(), "it is not delivered")
+	probe.Reaction(key).Expect(Collect(sub, After(small.Connect("later"), topic, 1))).To(BeEmpty(), "the server does not forward the message")
 	adviseCode(pub, key, codes...)
 	watch.Unharmed()
 }

@@ -1,6 +1,8 @@
 package scenario
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -15,7 +17,7 @@ func ExpectMalformedConnectRejected(b *probe.Broker, key, why string, raw []byte
 	GinkgoHelper()
 	ack := ExpectConnectRejected(b, key, why, raw)
 	if !b.V5() {
-		probe.Reaction("v311/MQTT-3.1.4-1").Expect(ack).NotTo(probe.BeA(wire.CONNACK), why+": the connection ends without a CONNACK")
+		probe.Reaction("v311/MQTT-3.1.4-1").Expect(ack).NotTo(probe.BeA(wire.CONNACK), "the server closes the connection without a CONNACK after "+why)
 	}
 }
 
@@ -26,9 +28,11 @@ func ExpectConnectRejected(b *probe.Broker, key, why string, raw []byte) probe.A
 	c := b.Open("client")
 	c.SendBytes(raw)
 	ack := c.Answer(wire.CONNACK)
-	probe.Reaction(key).Expect(ack).NotTo(probe.BeSuccess(), why+": no success CONNACK")
-	probe.Reaction(key).Expect(c).To(probe.BeClosed(), why+": the server closes")
-	probe.Reaction(key).Expect(c.Within(0, wire.CONNACK)).NotTo(probe.BeSuccess(), why+": no success CONNACK")
+	// Most rules on CONNECT bind the client. What binds the server is the duty to validate it.
+	validates := "the server validates CONNECT (MQTT-3.1.4-1) and "
+	probe.Reaction(key).Expect(ack).NotTo(probe.BeSuccess(), validates+"does not accept "+why)
+	probe.Reaction(key).Expect(c).To(probe.BeClosed(), validates+"closes the connection after "+why)
+	probe.Reaction(key).Expect(c.Within(0, wire.CONNACK)).NotTo(probe.BeSuccess(), validates+"does not accept "+why)
 	return ack
 }
 
@@ -64,7 +68,7 @@ func expectMessageRejected(b *probe.Broker, key, why string, broken func(topic s
 	if !ok || said.Code < 0x80 {
 		probe.Reaction(key).Expect(pub).To(probe.BeClosed(), why)
 	}
-	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("later"), topic+"/valid", 1))).To(BeEmpty(), "it is not delivered")
+	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("later"), topic+"/valid", 1))).To(BeEmpty(), "the server does not forward the invalid message")
 	watch.Unharmed()
 }
 
@@ -84,7 +88,9 @@ func ExpectSubscribeRejected(b *probe.Broker, key, why string, broken []byte) {
 		if ack, ok := r.Packet.(wire.Suback); ok && twin {
 			twin = false // its SUBACK comes first
 		} else if ok {
-			probe.Reaction(key).Expect(ack.Codes).To(HaveEach(BeNumerically(">=", 0x80)), "nothing is granted")
+			probe.Reaction(key).Expect(ack).To(probe.Matcher("a SUBACK with failure codes only", func(ack wire.Suback) bool {
+				return !slices.ContainsFunc(ack.Codes, func(code byte) bool { return code < 0x80 })
+			}), "the server grants no subscription of an invalid SUBSCRIBE")
 		}
 	}
 	watch.Unharmed()
@@ -111,7 +117,7 @@ func ExpectNotAccepted(b *probe.Broker, judge Gomega, why string, p wire.Connect
 	GinkgoHelper()
 	c := b.Open("client")
 	c.Send(p)
-	judge.Expect(IsSuccess(c.Answer(wire.CONNACK))).To(BeFalse(), why+": no success CONNACK")
+	judge.Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), why+": no success CONNACK")
 	judge.Expect(c).To(probe.BeClosed(), why+": the server closes")
 }
 

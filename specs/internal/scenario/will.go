@@ -37,19 +37,86 @@ func WillDelay(seconds uint32) wire.Property {
 	return wire.Property{ID: wire.WillDelayInterval, Int: seconds}
 }
 
-// AwaitWill waits for a will that is due in some seconds from now. One that
-// is more than two seconds late earns a warning. A tester that stands still reads the
-// will late, and hears its own alarm late, too.
+// AwaitWill waits for a will without a Will Delay Interval, or for one that is due in
+// some seconds from now. One that is more than two seconds late gets a warning.
 func AwaitWill(b *probe.Broker, sub *probe.Client, due float64) probe.Answer {
+	GinkgoHelper()
+	if due > 0 {
+		return timeWill(b, due, func() probe.Answer { return sub.Within(sweepWait(b, due), wire.PUBLISH) })
+	}
+	return timeWill(b, 0, func() probe.Answer {
+		deadline := time.Now().Add(LateWait(b, 0))
+		if a := sub.Within(promptWait(b, 0), wire.PUBLISH); a.Came || a.Closed {
+			return a
+		}
+		if laterWillComes(b, deadline) {
+			return sub.Within(ShortWait(b), wire.PUBLISH)
+		}
+		return sub.Within(max(time.Until(deadline), ShortWait(b)), wire.PUBLISH)
+	})
+}
+
+// AwaitWillAtSessionEnd waits for a delayed will whose Session has just ended. A server
+// may look for those less often than for other wills.
+func AwaitWillAtSessionEnd(b *probe.Broker, sub *probe.Client) probe.Answer {
+	GinkgoHelper()
+	return timeWill(b, 0, func() probe.Answer { return sub.Within(LateWait(b, 0), wire.PUBLISH) })
+}
+
+// timeWill warns of a will that is late. A tester that stands still reads the will late,
+// and hears its own alarm late, too.
+func timeWill(b *probe.Broker, due float64, await func() probe.Answer) probe.Answer {
 	GinkgoHelper()
 	start, rang := time.Now(), make(chan time.Duration, 1)
 	alarm := time.AfterFunc(promptWait(b, due), func() { rang <- time.Since(start) })
-	a := sub.Within(Either(due > 0, sweepWait(b, due), LateWait(b, 0)), wire.PUBLISH)
-	if a.Came && !alarm.Stop() {
+	a := await()
+	if !alarm.Stop() && a.Came {
 		promptly := keyOf(b, "v311/3.1.2.5-will-promptly", "v5/3.1.2.5-will-promptly")
-		probe.Advice(promptly).Expect(a.At.Sub(start)).To(BeNumerically("<", <-rang+GlanceWait(b)), "the will comes promptly")
+		probe.Advice(promptly).Expect(a.At.Sub(start)).To(BeNumerically("<", <-rang+GlanceWait(b)), "the server should publish the will promptly")
 	}
 	return a
+}
+
+// laterWillComes is a sentinel for wills: it tells whether the will of a connection that
+// ends now is published by the deadline. Then the server has dealt with earlier ones. The
+// Session is persistent, since some servers publish the wills of those later.
+func laterWillComes(b *probe.Broker, deadline time.Time) bool {
+	GinkgoHelper()
+	topic := b.Topic("control")
+	observer, c := b.Connect("control observer").Subscribe(topic, 0), b.Open("control")
+	c.Send(b.ConnectPacket(probe.Persistent, probe.WithWill(wire.Will{Topic: topic, Payload: []byte("control")})))
+	if !IsSuccess(c.Answer(wire.CONNACK)) {
+		return false
+	}
+	c.Drop()
+	return observer.Within(time.Until(deadline), wire.PUBLISH).Came
+}
+
+// ExpectLegalWillAccepted connects a client with a will that the specification allows.
+// A server may refuse it for a reason of its own (3.1.4), and should then say so: a close
+// without CONNACK, or a code that calls the packet invalid, is a warning.
+func ExpectLegalWillAccepted(b *probe.Broker, key, what string, w wire.Will) *probe.Client {
+	GinkgoHelper()
+	b.Connect("twin", probe.WithWill(wire.Will{Topic: w.Topic, QoS: w.QoS, Payload: []byte("twin")})).Disconnect()
+	c := b.Open("client")
+	c.Send(b.ConnectPacket(probe.WithWill(w)))
+	a := c.Answer(wire.CONNACK)
+	why := "the server accepts a will with " + what + ", or says in CONNACK what keeps it from that"
+	probe.Warns(key).Expect(a).To(probe.BeA(wire.CONNACK), why)
+	ExpectNotMalformed(b, key, a, why)
+	return c
+}
+
+// FindRetained returns what new subscriptions to a topic get: the first message that comes
+// to one of several clients. Whether every client gets it is left to section 3.3.1.3.
+func FindRetained(b *probe.Broker, topic string) probe.Answer {
+	GinkgoHelper()
+	for range 4 {
+		if a := b.Connect("later").Subscribe(topic, 1).Within(GlanceWait(b), wire.PUBLISH); a.Came {
+			return a
+		}
+	}
+	return b.Connect("later").Subscribe(topic, 1).Answer(wire.PUBLISH)
 }
 
 // BeWill succeeds for an Answer that is the will of WithWill.
@@ -79,10 +146,7 @@ func DelayedWillClient(b *probe.Broker, id string, seconds uint32, options ...pr
 // ResumeBeforeWill resumes a Session whose will is put off by two seconds, in time.
 func ResumeBeforeWill(b *probe.Broker, id string, start time.Time) *probe.Client {
 	GinkgoHelper()
-	c, ack := ConnectWithConnack(b, "again", probe.ID(id), ResumeOption, WithSessionExpiry(LongExpiry))
-	if !ack.SessionPresent() {
-		probe.Inconclusive("the set-up needs the Session that has the will, but Session Present is 0")
-	}
+	c := Resume(b, "again", id)
 	if time.Since(start) > b.Seconds(1) {
 		probe.Inconclusive("the tester was late: the machine is too busy")
 	}
@@ -126,7 +190,7 @@ func ExpectWillPublished(b *probe.Broker, watcher, client *probe.Client, will st
 	if ended, _ := probe.BeClosed().Match(client); !ended {
 		probe.Inconclusive("the connection has not ended")
 	}
-	Expect(AwaitWill(b, watcher, 0)).To(probe.BePacket(HaveField("Payload", will)), "the will is published")
+	Expect(AwaitWill(b, watcher, 0)).To(probe.BePacket(HaveField("Payload", will)), "the server publishes the will when the connection ends without DISCONNECT")
 }
 
 // RequireWills ends the spec where a will cannot show how a DISCONNECT was understood.
@@ -137,15 +201,6 @@ func RequireWills(b *probe.Broker) {
 	if !AwaitWill(b, watcher, 0).Came {
 		probe.Inconclusive("the will cannot show how a DISCONNECT was understood: none is published after other malformed packets either")
 	}
-}
-
-// watchedWill returns a client with a will, who watches for it, and its topic.
-func watchedWill(b *probe.Broker) (client, sub *probe.Client, topic string) {
-	GinkgoHelper()
-	topic = b.Topic("will")
-	sub = b.Connect("sub").Subscribe(topic, 1)
-	client = b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
-	return client, sub, topic
 }
 
 // DisconnectWithBytes connects a client with a will and lets it send the bytes of a
