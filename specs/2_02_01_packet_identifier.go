@@ -119,33 +119,46 @@ func ownIdentifiers(b *probe.Broker, v version) {
 	})
 }
 
-// unusedIdentifiers are those that the server chooses for new messages.
+// unusedIdentifiers holds the checks on the identifiers of new messages in a resumed Session.
+// Section 4.3 repeats the general rule for each QoS.
 func unusedIdentifiers(b *probe.Broker, v version) {
+	section := v.section("2.3.1", "2.2.1")
+	It("of a message in flight is not given to a new one after the Session is resumed", v.ID(section, "in-flight-identifiers-unique-after-resume"), Needs(probe.Sessions, probe.QoS1), v.Statement("v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"), func() {
+		expectUnusedAfterResume(b, 1)
+	})
+
 	for _, qos := range []byte{1, 2} {
 		key := "MQTT-4.3." + scenario.Digit(1+qos) + "-1"
-		It("is not in use when a new message at QoS "+scenario.Digit(qos)+" gets it, also in a Session that is resumed", v.ID(v.section("2.3.1", "2.2.1"), "unused-identifier-after-resume", qosLevel(qos)), Needs(probe.Sessions), needsLevel(qos), v.Statement("v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v311/"+key, "v5/"+key), func() {
-			topic, open := b.Topic(), scenario.InFlight{}
-			pub := b.Connect("pub")
-			most := scenario.QoSUpTo(pub, 2)
-			sub, resume := scenario.Offline(b, topic, most)
-			for i, level := range []byte{most, 1, qos, qos} {
-				pub.Publish(wire.Publish{Topic: topic, QoS: level, Payload: "before " + fmt.Sprint(i)})
-			}
-			first := sub.Unacknowledged()
-			open.ExpectUnused(append([]wire.Publish{first}, scenario.AfterPing(sub)...)...)
-			if first.QoS == 2 {
-				sub.Send(wire.Ack{Type: wire.PUBREC, ID: first.ID}) // open until PUBCOMP
-				sub.Ping()
-			}
-			sub.Drop()
-
-			again := resume("again")
-			for i := range 4 {
-				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "after " + fmt.Sprint(i)})
-			}
-			open.ExpectUnused(scenario.AfterPing(again)...)
+		It("is not in use when a new message at QoS "+scenario.Digit(qos)+" gets it, also in a Session that is resumed", v.ID(section, "unused-identifier-after-resume", qosLevel(qos)), Needs(probe.Sessions), needsLevel(qos), v.Statement("v311/"+key, "v5/"+key), func() {
+			expectUnusedAfterResume(b, qos)
 		})
 	}
+}
+
+// expectUnusedAfterResume leaves messages in flight, resumes the Session, and asserts that
+// new messages at a QoS get other Packet Identifiers.
+func expectUnusedAfterResume(b *probe.Broker, qos byte) {
+	GinkgoHelper()
+	topic, open := b.Topic(), scenario.InFlight{}
+	pub := b.Connect("pub")
+	most := scenario.QoSUpTo(pub, 2)
+	sub, resume := scenario.Offline(b, topic, most)
+	for i, level := range []byte{most, 1, qos, qos} {
+		pub.Publish(wire.Publish{Topic: topic, QoS: level, Payload: "before " + fmt.Sprint(i)})
+	}
+	first := sub.Unacknowledged()
+	open.ExpectUnused(append([]wire.Publish{first}, scenario.AfterPing(sub)...)...)
+	if first.QoS == 2 {
+		sub.Send(wire.Ack{Type: wire.PUBREC, ID: first.ID}) // in flight until PUBCOMP
+		sub.Ping()
+	}
+	sub.Drop()
+
+	again := resume("again")
+	for i := range 4 {
+		pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "after " + fmt.Sprint(i)})
+	}
+	open.ExpectUnused(scenario.AfterPing(again)...)
 }
 
 // freedIdentifiers are those of commands that are finished.

@@ -43,8 +43,8 @@ var willDefects = []Defect{
 		Name: "will-not-on-drop", Shows: Run,
 		About: "A will is not published when the network connection breaks.",
 		Breaks: []string{
-			"v311/MQTT-3.1.2-8", "v311/3.1.2.5-will-promptly", "v5/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-at-session-end",
-			"v5/3.1.3.2.2-will-delay-default", "v5/MQTT-3.1.2-7", "v311/3.1.2.5-will-on-network-drop",
+			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-at-session-end",
+			"v5/3.1.3.2.2-will-delay-default", "v5/MQTT-3.1.2-7",
 		},
 		apply: func(f *faults) {
 			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
@@ -267,7 +267,7 @@ var willDefects = []Defect{
 	{
 		Name: "stored-will-lost", Shows: Run,
 		About:  "A client of MQTT 3.1.1 with a stored Session has no will when its connection breaks.",
-		Breaks: []string{"v311/3.1.2.5-will-on-network-drop", "v311/3.1.2.5-will-promptly", "v311/MQTT-3.1.2-8"},
+		Breaks: []string{"v311/MQTT-3.1.2-8"},
 		apply: func(f *faults) {
 			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
 				return due && (why != server.Dropped || c.IsV5() || c.Expiry == 0)

@@ -174,9 +174,8 @@ var connectPayloadDefects = []Defect{
 		Name: "will-delay-default", Shows: Run,
 		About: "A will without a delay waits for the end of the Session.",
 		Breaks: []string{
-			"v5/3.1.3.2.2-will-delay-default", "v5/3.1.4-takeover-will", "v311/3.1.2.5-will-promptly",
-			"v311/3.1.2.5-will-on-takeover", "v311/3.1.2.5-will-on-network-drop", "v311/MQTT-3.1.2-8",
-			"v5/MQTT-3.1.2-8",
+			"v5/3.1.3.2.2-will-delay-default", "v5/3.1.4-takeover-will", "v311/3.1.2.5-will-on-takeover",
+			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8",
 		},
 		apply: func(f *faults) {
 			f.WillDelay = func(delay, expiry, _ uint32) uint32 {

@@ -41,11 +41,8 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "connack-missing", Shows: Run,
-		About: "An accepted CONNECT whose will has no payload is not answered.",
-		Breaks: []string{
-			"v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5", "v311/3.1.3.3-will-message-bytes",
-			"v5/3.1.3.4-will-payload-binary",
-		},
+		About:  "An accepted CONNECT whose will has no payload is not answered.",
+		Breaks: []string{"v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5"},
 		apply: func(f *faults) {
 			f.OmitsConnack = func(p *packet.Connect) bool { return p.Will != nil && len(p.Will.Payload) <= 0 }
 		},

@@ -101,6 +101,9 @@ func ExpectLegalWillAccepted(b *probe.Broker, key, what string, w wire.Will) *pr
 	c := b.Open("client")
 	c.Send(b.ConnectPacket(probe.WithWill(w)))
 	a := c.Answer(wire.CONNACK)
+	if !a.Came && !a.Closed { // MQTT-3.1.4-4 of MQTT 3.1.1 and MQTT-3.1.4-5 of MQTT 5.0 judge that
+		probe.Inconclusive("the CONNECT is neither answered nor refused: %s", a.GomegaString())
+	}
 	why := "the server accepts a will with " + what + ", or says in CONNACK what keeps it from that"
 	probe.Warns(key).Expect(a).To(probe.BeA(wire.CONNACK), why)
 	ExpectNotMalformed(b, key, a, why)
