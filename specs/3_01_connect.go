@@ -189,8 +189,3 @@ func connectFlags(b *probe.Broker, v version) {
 		})
 	}
 }
-
-// needsLevel declares the premise of a check that is about one QoS.
-func needsLevel(qos byte) Labels {
-	return Needs([][]probe.Feature{nil, {probe.QoS1}, {probe.QoS2}}[qos]...)
-}
