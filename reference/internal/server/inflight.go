@@ -17,6 +17,7 @@ type Delivery struct {
 	Share       *Share          // the shared subscription it came by, or nil
 	ID          uint16          // Packet Identifier once it is sent at QoS 1 or 2
 	Sent        bool
+	reminded    bool   // it is retransmitted on the connection that has had it
 	Released    uint64 // at QoS 2: PUBREC came, as the n-th; PUBREL is what is retransmitted
 	Finished    bool
 	Queued      bool

@@ -148,6 +148,7 @@ func (s *Server) retransmitUnacked(c *Conn) {
 		case d.Released > 0:
 			s.Send(c, &packet.Ack{Kind: packet.PUBREL, ID: d.ID})
 		default:
+			d.reminded = true // it must not overtake the first attempt
 			s.transmit(c, d)
 		}
 		s.scheduleRetransmission(c, d)

@@ -65,7 +65,7 @@ func (s *Server) forwardDue(publisher string) {
 // [v5/MQTT-4.6.0-5]
 func (s *Server) stream(d *Delivery) string {
 	switch m := d.Message; {
-	case d.Sent, d.OnSubscribe && s.Policy.Welcome == policy.WelcomeLater:
+	case d.Sent && !d.reminded, d.OnSubscribe && s.Policy.Welcome == policy.WelcomeLater:
 		return ""
 	case s.Policy.Overtaking == policy.OvertakingByTopic:
 		return m.Topic

@@ -43,6 +43,7 @@ func (s *Server) resume(se *Session) {
 // [v311/MQTT-4.4.0-1] [v5/MQTT-4.4.0-1]
 func (s *Server) retransmit(c *Conn, se *Session, d *Delivery) {
 	d.takeQuota(c)
+	d.reminded = false
 	// It keeps its Subscription Identifiers, or gets the current ones. [v5/3.8.4-subscription-id-no-revert]
 	if s.Policy.ResentIdentifiers == policy.ResentIdentifiersCurrent {
 		d.SubIDs = CurrentIdentifiers(se, d)
