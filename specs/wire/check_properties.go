@@ -50,7 +50,7 @@ func (c *checker) properties(r Received, t Type, ps Properties) {
 		}
 	}
 	c.quiet(r, t, count)
-	if count[ServerReference] > 0 {
+	if count[ServerReference] > 0 && properties[ServerReference].in.has(t) {
 		code := string(Codes(r.Packet))
 		c.judge(ruleServerReference, r, code == "\x9c" || code == "\x9d", "a Server Reference comes with the code 0x9C or 0x9D")
 	}

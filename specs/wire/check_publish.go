@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"hash/maphash"
 	"strings"
 )
@@ -29,8 +30,9 @@ type delivery struct {
 
 var same = maphash.MakeSeed()
 
-func deliveryOf(p Publish) delivery {
-	return delivery{p.QoS, maphash.Comparable(same, [2]string{p.Topic, p.Payload})}
+// deliveryOf resolves a Topic Alias, which a retransmission may use.
+func deliveryOf(r Received, p Publish) delivery {
+	return delivery{p.QoS, maphash.Comparable(same, [2]string{cmp.Or(p.Topic, r.Topic), p.Payload})}
 }
 
 // repeats tells whether a message is sent again on its connection, which MQTT 3.1.1
@@ -40,7 +42,7 @@ func (c *checker) repeats(r Received) bool {
 	if !ok || p.QoS == 0 || c.version == V5 {
 		return false
 	}
-	now := deliveryOf(p)
+	now := deliveryOf(r, p)
 	again := p.Dup && c.latest[p.ID] == now
 	c.latest[p.ID] = now
 	return again
@@ -56,7 +58,7 @@ func (c *checker) identifier(r Received, p Publish) {
 	if r.Again {
 		return
 	}
-	now := deliveryOf(p)
+	now := deliveryOf(r, p)
 	before, again := c.open[p.ID]
 	c.open[p.ID] = now
 	if p.QoS == 2 {
@@ -69,7 +71,7 @@ func (c *checker) identifier(r Received, p Publish) {
 	case again && !p.Dup && before == now:
 		c.judge(ruleDupAgain, r, false, "a message that is sent again has DUP 1")
 		fallthrough // with DUP 1 it would still be a breach
-	case p.Dup:
+	case p.Dup && (!again || before == now):
 		c.judge(ruleNoLiveResend, r, !again, "an open message is not sent again on the same connection")
 	default:
 		c.judge(ruleFreeID, r, !again, "a new delivery has a Packet Identifier that is free")

@@ -11,6 +11,11 @@ type Violation struct {
 	Key  string `json:"key"`  // the statement broken
 	Text string `json:"text"` // what was expected and what came
 	Seq  int    `json:"seq"`  // the packet's number on its connection
+	// Expected and Observed are the two halves of Text.
+	Expected string `json:"expected,omitempty"`
+	Observed string `json:"observed,omitempty"`
+	// Event shows the packet in the Trace of its connection.
+	Event EventID `json:"event,omitempty"`
 }
 
 // maxViolations bounds the violations kept of one statement: a hostile broker
@@ -53,7 +58,7 @@ func (c *checker) judge(rule rule, r Received, kept bool, expected string, args 
 	if c.holds(rule, kept) {
 		return
 	}
-	c.accuse(rule, r.Seq, fmt.Sprintf(expected, args...)+fmt.Sprintf(", but packet %d is %s", r.Seq, brief(r.Packet)))
+	c.accuse(rule, r, fmt.Sprintf(expected, args...), fmt.Sprintf("packet %d is %s", r.Seq, brief(r.Packet)))
 }
 
 // holds notes that something could have broken the rule, and returns kept.
@@ -65,19 +70,21 @@ func (c *checker) holds(rule rule, kept bool) bool {
 	return kept
 }
 
-func (c *checker) accuse(rule rule, seq int, text string) {
+func (c *checker) accuse(rule rule, r Received, expected, observed string) {
 	key := rule.key(c.version)
 	if c.count[key]++; c.count[key] > maxViolations {
 		return
 	}
-	c.violations = append(c.violations, Violation{Key: key, Seq: seq, Text: text})
+	c.violations = append(c.violations, Violation{
+		Key: key, Seq: r.Seq, Text: expected + ", but " + observed, Expected: expected, Observed: observed, Event: r.Event,
+	})
 }
 
 // dataFrame judges the WebSocket frame in which a packet comes, or goes on;
 // seq is the number of that packet.
 func (c *checker) dataFrame(op Opcode, seq int) {
 	if !c.holds(ruleBinary, op == OpBinary) {
-		c.accuse(ruleBinary, seq, fmt.Sprintf("MQTT travels in binary frames, but packet %d comes in a %s frame", seq, op))
+		c.accuse(ruleBinary, Received{Seq: seq}, "MQTT travels in binary frames", fmt.Sprintf("packet %d comes in a %s frame", seq, op))
 	}
 }
 
@@ -88,6 +95,9 @@ func (c *checker) evidence() []string {
 
 // received judges a packet.
 func (c *checker) received(r Received) {
+	for i := len(c.violations) - 1; i >= 0 && c.violations[i].Seq == r.Seq; i-- {
+		c.violations[i].Event = r.Event // its frames were judged before it was whole
+	}
 	switch c.asked {
 	case foreign:
 		return // the broker may answer in the layout of another version
@@ -170,11 +180,11 @@ func (c *checker) order(r Received) {
 // torn judges a stream that ended in the middle of a packet. A broker that
 // drops the connection may leave half a packet behind; only a length that
 // cannot be one is its fault.
-func (c *checker) torn(raw []byte, seq int) {
+func (c *checker) torn(raw []byte, seq int, event EventID) {
 	if c.asked == foreign || len(raw) != 5 || raw[4]&0x80 == 0 {
 		return
 	}
-	c.judge(ruleFormat, Received{Seq: seq, Packet: Raw(raw)}, false, "a Remaining Length has at most four bytes")
+	c.judge(ruleFormat, Received{Seq: seq, Packet: Raw(raw), Event: event}, false, "a Remaining Length has at most four bytes")
 }
 
 // announced returns a number that the client announced in CONNECT.

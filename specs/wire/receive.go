@@ -86,9 +86,9 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	raw, err := readFrame(in, c.maxPacket)
 	if err != nil {
 		if len(raw) > 0 {
-			c.traceTorn(raw)
+			event := c.traceTorn(raw)
 			c.mu.Lock()
-			c.checker.torn(raw, len(c.history)+1)
+			c.checker.torn(raw, len(c.history)+1, event)
 			c.mu.Unlock()
 		}
 		return err
