@@ -68,7 +68,7 @@ func register(target probe.Target, v version, only []int) {
 // failOnFormat fails a spec in which the broker sent a packet that violates a MUST,
 // whatever the spec is about. As a report node it also overrides a skip.
 func (v version) failOnFormat(r SpecReport) {
-	var problems []string
+	var problems, judged []string
 	for _, entry := range r.ReportEntries {
 		if entry.Name != "standing" {
 			continue
@@ -82,9 +82,17 @@ func (v version) failOnFormat(r SpecReport) {
 				problems = append(problems, fmt.Sprintf("%s: %q", violation.Key, violation.Text))
 			}
 		}
+		for _, o := range standing.Judged {
+			if o.Verdict == "fail" && !o.Absence { // only the engine can confirm an absence
+				judged = append(judged, fmt.Sprintf("%s: %q", o.Statement, o.Reason))
+			}
+		}
 	}
 	if len(problems) > 0 {
 		// Package reports knows this failure by its first word.
 		Fail(checkid.Format(v.prefix) + "\n" + strings.Join(problems, "\n"))
+	}
+	if len(judged) > 0 {
+		Fail(checkid.History(v.prefix) + "\n" + strings.Join(judged, "\n"))
 	}
 }

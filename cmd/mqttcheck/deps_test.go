@@ -26,8 +26,12 @@ var arrows = map[string][]string{
 	"specs/checkid":   {},
 	"specs/wire":      {"github.com/gobwas/ws/..."},
 
+	// The model of the specification, for the suite and the fuzzer.
+	"internal/transcript": {"specs/wire"},
+	"specs/judge":         {"internal/transcript", "specs/wire"},
+
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative"},
+	"specs/probe": {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario"},
 
 	// The steps that checks are written in.
@@ -50,7 +54,7 @@ var arrows = map[string][]string{
 	"fuzz/script":   {"specs/wire"},
 	"fuzz/play":     {"fuzz/script", "specs/wire"},
 	"fuzz/generate": {"fuzz/script", "specs/wire"},
-	"fuzz/model":    {"fuzz/play", "fuzz/script", "reference/packet", "reference/topic", "specs/wire"},
+	"fuzz/model":    {"fuzz/play", "fuzz/script", "internal/transcript", "specs/judge", "specs/wire"},
 	"fuzz/oracle":   {"fuzz/model", "fuzz/play", "fuzz/script", "specs/wire"},
 	"fuzz/shrink":   {"fuzz/script", "specs/wire"},
 	"fuzz/finding":  {"fuzz/script"},

@@ -32,17 +32,13 @@ func (p *Profile) Drops(v wire.Version, k Kind) {
 	p.dropped[dropped{v, k}] = true
 }
 
-// drops tells whether the broker may not pass on such a message: it is known not to, or
-// more was open than one message, for which MQTT 3.1.1 has a server announce no limit.
-func (p *Profile) drops(m *publication) bool {
-	if m.conn.version != wire.V5 && m.conn.open(m.at) > 1 {
-		return true
-	}
+// drops tells whether the broker is known not to pass on such a message. On nil it is false.
+func (p *Profile) drops(v wire.Version, m wire.Publish, size int) bool {
 	if p == nil {
 		return false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	is := func(k Kind) bool { return p.dropped[dropped{m.conn.version, k}] }
-	return is(Plain) || m.retain && is(Retained) || m.size > SmallSize && is(Large)
+	is := func(k Kind) bool { return p.dropped[dropped{v, k}] }
+	return is(Plain) || m.Retain && is(Retained) || size > SmallSize && is(Large)
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// transcript is the log of a conversation that is written down: the lines of a script,
+// written is the log of a conversation that is written down: the lines of a script,
 // with what the broker sends as "A < 20 02 00 00", and "A ended" where it ends the
 // connection. Fences are answered, also those at the end.
-func transcript(t *testing.T, text string) *play.Log {
+func written(t *testing.T, text string) *play.Log {
 	t.Helper()
 	log := &play.Log{}
 	now := map[int]int{}
@@ -116,7 +116,7 @@ func TestFreedomsAreNotAccused(t *testing.T) {
 		{"PUBREC may not have arrived", strings.Replace(again(""), "A < 62 02 0001\nA > 70 02 0001\n", "", 1), ""},
 	} {
 		t.Run(k.name, func(t *testing.T) {
-			log := transcript(t, k.text)
+			log := written(t, k.text)
 			var keys []string
 			for _, f := range Judge(log, "x", nil) {
 				keys = append(keys, f.Key)
@@ -133,7 +133,7 @@ func TestFreedomsAreNotAccused(t *testing.T) {
 func again(between string) string {
 	return a5lasts + "A < 20 03 00 00 00\n" + `A > 82 09 0001 00 0003 "x/a" 02` + "\nA < 90 04 0001 00 02\n" +
 		b5 + `B > 34 09 0003 "x/a" 0005 00 "m"` + "\nB < 50 02 0005\n" + `A < 34 09 0003 "x/a" 0001 00 "m"` + "\nA > 50 02 0001\nA < 62 02 0001\nA > 70 02 0001\nA fence\nA fin\nB fin\n" +
-		a5lasts + "A < 20 03 01 00 00\n" + between + "\n" + `A < 34 09 0003 "x/a" 0002 00 "m"` + "\nA > 50 02 0002\n"
+		a5lasts + "A < 20 03 01 00 00\n" + between + "\n" + `A < 34 09 0003 "x/a" 0002 00 "m"` + "\nA > 50 02 0002\nA < 62 02 0002\nA > 70 02 0002\n"
 }
 
 // TestFreedomsAreNoDifference compares a server that takes everything with one that
@@ -153,7 +153,7 @@ func TestFreedomsAreNoDifference(t *testing.T) {
 	} {
 		t.Run(k.name, func(t *testing.T) {
 			got := ""
-			for _, f := range Compare(transcript(t, k.one), transcript(t, k.other), "x") {
+			for _, f := range Compare(written(t, k.one), written(t, k.other), "x") {
 				got += fmt.Sprint(f.Key)
 			}
 			if got != k.want {

@@ -1,11 +1,15 @@
+// Package model has specs/judge judge what a broker sent in a conversation of the fuzzer,
+// and compares the conversations of two brokers.
 package model
 
 import (
-	"fmt"
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -23,117 +27,68 @@ type Finding struct {
 	Absence bool
 }
 
-// judgement collects findings.
-type judgement struct {
-	h        *history
-	profile  *Profile
-	findings []Finding
-	seen     map[string]bool
+// releasedKeys has the key of a finding where it is not the judge's cause. Stored findings
+// are known by their keys.
+var releasedKeys = map[string]string{
+	"stray-delivery":             "unknown-message",
+	"delivery-after-unsubscribe": "undue-delivery",
+	"delivery-after-clean-start": "undue-delivery",
+	"wildcard-matches-dollar":    "undue-delivery",
+	"session-present-denied":     "session-lost",
 }
 
-// find notes a finding, the first of each key.
-func (j *judgement) find(c *conn, at int, key, format string, args ...any) {
-	if j.seen[key] {
-		return
-	}
-	j.seen[key] = true
-	step := len(j.h.log.Script)
-	if at < len(j.h.log.Events) {
-		step = j.h.log.Events[at].Step
-	}
-	text := fmt.Sprintf("client %s: ", script.Name(j.h.log.Conns[c.index].Client)) + fmt.Sprintf(format, args...)
-	j.findings = append(j.findings, Finding{Key: key, Text: text, Step: step})
+// packetKeys is the same for the rules that package wire applies to each packet.
+var packetKeys = map[string]string{
+	"v311/MQTT-3.2.2-1": "session-present-clean", "v5/MQTT-3.2.2-2": "session-present-clean",
+	"v311/MQTT-3.3.1-2": "dup-qos0", "v5/MQTT-3.3.1-2": "dup-qos0",
+	"v311/MQTT-3.8.4-5": "codes-suback", "v5/MQTT-3.8.4-6": "codes-suback",
+	"v5/MQTT-3.11.3-2": "codes-unsuback",
 }
 
-// missing is find for what did not come.
-func (j *judgement) missing(c *conn, at int, key, format string, args ...any) {
-	n := len(j.findings)
-	j.find(c, at, key, format, args...)
-	if len(j.findings) > n {
-		j.findings[n].Absence = true
+// findings collects the first finding of each key.
+type findings []Finding
+
+func (fs *findings) add(client string, f Finding) {
+	if !slices.ContainsFunc(*fs, func(other Finding) bool { return other.Key == f.Key }) {
+		f.Text = "client " + client + ": " + f.Text
+		*fs = append(*fs, f)
 	}
 }
 
 // Judge returns what was wrong in a conversation whose topics begin with the
 // prefix. The profile may be nil.
 func Judge(log *play.Log, prefix string, p *Profile) []Finding {
-	h := read(log)
-	j := &judgement{h: h, profile: p, seen: map[string]bool{}}
-	h.sessions(j)
-	h.requests(j)
-	h.endings(j)
-	h.deliveries(j, prefix)
-	h.losses(j)
-	h.takeovers(j)
-	h.resumed(j)
-	return j.findings
-}
-
-// requests judges that what a client asks for is answered [sections 3.1.4,
-// 3.8.4, 3.10.4, 3.12.4 and 4.3].
-func (h *history) requests(j *judgement) {
-	for _, c := range h.conns {
-		if len(c.fences) == 0 || c.refused {
+	var found findings
+	for _, v := range judge.Judge(history(log), judge.Profile{Listeners: []string{""}, TopicPrefixes: []string{prefix + "/"}, Drops: p.drops}) {
+		if v.Warning {
 			continue
 		}
-		fenced := c.fences[len(c.fences)-1]
-		for _, r := range c.requests {
-			switch {
-			case r.at >= c.taint:
-			case r.answered == never && c.taint < c.ended && c.ended < never:
-				// The connection has ended for what the client did: that may be before an
-				// answer which takes longer than PINGRESP.
-			case r.answered == never && r.at < fenced:
-				j.missing(c, fenced, "unanswered-"+strings.ToLower(r.kind.String()), "no %s with Packet Identifier %d has come", r.kind, r.id)
-			case r.answered < never && !enough(r, c.version):
-				j.find(c, r.answered, "codes-"+strings.ToLower(r.kind.String()), "%s has not one code for each of %d filters", r.kind, r.codes)
+		key := cmp.Or(releasedKeys[v.Cause], v.Cause)
+		if v.Cause == "wrong-acknowledgement" {
+			key = "unanswered-" + strings.ToLower(awaitedInstead(log, v).String())
+		}
+		found.add(v.Client, Finding{Key: key, Text: v.Expected + ", but " + v.Observed, Step: eventOf(log, v).Step, Absence: v.Absence})
+	}
+	for _, c := range log.Conns {
+		for _, v := range c.Violations {
+			if key := packetKeys[v.Key]; key != "" {
+				found.add(script.Name(c.Client), Finding{Key: key, Text: v.Text, Step: len(log.Script)})
 			}
 		}
 	}
+	p.observe(log, prefix)
+	return found
 }
 
-func enough(r *request, v wire.Version) bool {
-	switch p := r.answer.(type) {
-	case wire.Suback:
-		return len(p.Codes) == r.codes
-	case wire.Unsuback:
-		return v != wire.V5 || len(p.Codes) == r.codes
+// eventOf returns the event at which a violation showed.
+func eventOf(log *play.Log, v judge.Violation) play.Event {
+	return log.Events[v.Marks[len(v.Marks)-1].Event-1]
+}
+
+// awaitedInstead returns the acknowledgement in whose place one of the wrong kind came.
+func awaitedInstead(log *play.Log, v judge.Violation) wire.Type {
+	if eventOf(log, v).Packet.Type == wire.PUBACK {
+		return wire.PUBREC
 	}
-	return true
+	return wire.PUBACK
 }
-
-// endings judges that no connection is ended on a client that keeps to the rules,
-// unless the broker says why, or has no other way to refuse a message.
-func (h *history) endings(j *judgement) {
-	for _, c := range h.conns {
-		if c.ended == never || c.cut < c.ended || c.taint < never || c.bye < never || c.accepted == never || c.over() != c.ended {
-			continue
-		}
-		if c.version != wire.V5 && c.messages > c.fencedLast() {
-			continue // a message that is not taken has no other answer
-		}
-		if c.said != 0 && c.said != malformed && c.said != protocolError {
-			continue // for a limit, or for a reason of the broker's own
-		}
-		if !h.alone(c) {
-			continue // another connection may have taken over
-		}
-		j.missing(c, c.ended, "closed-for-nothing", "the broker ended the connection, and the client had kept to the rules")
-	}
-}
-
-// The codes of a DISCONNECT that say that the client has broken a rule.
-const (
-	malformed     = 0x81
-	protocolError = 0x82
-)
-
-// BrokenConnect tells whether the CONNECT of a connection breaks the rules: what it
-// says of the client's limits binds nobody.
-func BrokenConnect(log *play.Log, conn int) bool {
-	c := read(log).conns[conn]
-	return c.connect == nil || c.taint <= c.asked
-}
-
-// Tainted tells whether the client of a connection has broken the rules.
-func Tainted(log *play.Log, conn int) bool { return read(log).conns[conn].taint < never }

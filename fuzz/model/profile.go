@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/internal/transcript"
 )
 
 // Profile counts which freedoms the broker was seen to use. It is safe for
@@ -17,11 +20,33 @@ type Profile struct {
 	dropped map[dropped]bool
 }
 
-// saw notes a value of a freedom. On nil it does nothing.
-func (p *Profile) saw(freedom, value string) {
+// observe notes what overlapping subscriptions have brought. On nil it does nothing.
+func (p *Profile) observe(log *play.Log, prefix string) {
 	if p == nil {
 		return
 	}
+	for _, c := range read(log).Conns {
+		copies := map[*transcript.Content]int{}
+		for _, d := range c.Deliveries {
+			if d.Repeat || len(d.Messages) != 1 || d.At > c.Session.Doubt || !strings.HasPrefix(d.Topic.Name, prefix+"/") {
+				continue
+			}
+			m := d.Messages[0]
+			if subs, _ := transcript.During(d.Topic.Filters(c.Session), m.At, d.At); len(subs) < 2 {
+				continue
+			}
+			switch copies[d.Content]++; {
+			case copies[d.Content] == 1:
+				p.saw("messages that several subscriptions of a Session match", "seen")
+			case copies[d.Content] == 2 && !m.Packet.Retain && d.Packet.QoS != 1:
+				p.saw("copies for overlapping subscriptions", "several")
+			}
+		}
+	}
+}
+
+// saw notes a value of a freedom.
+func (p *Profile) saw(freedom, value string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.seen == nil {

@@ -34,6 +34,7 @@ type Broker struct {
 // New returns the broker at a target, spoken to in one version.
 func New(t Target, v wire.Version) *Broker {
 	t = t.withDefaults()
+	t.Restart = recordingRestarts(t.Restart)
 	topics := fmt.Sprintf("mqttcheck/%s/%d-", t.RunID, t.Shard)
 	return &Broker{Target: t, Version: v, witness: witnessAt(t.URL, v), topics: topics, count: new(int), pacer: new(pacer)}
 }

@@ -151,6 +151,7 @@ func (b *Broker) End() {
 	b.witness.ask()
 	deadline := time.Now().Add(min(b.Timeout, 250*time.Millisecond))
 	standing := s.drain(clients, b.Version, deadline)
+	standing.Judged = b.judged(outcomes, standing.Violations)
 	if topic, ok := b.witness.stray(deadline); ok && s.seen[wire.PUBLISH.String()] {
 		outcomes = append(outcomes, Outcome{Verdict: "inconclusive", Reason: "the broker delivers messages to a client that did not subscribe to them (such as " +
 			topic + "): what it delivers proves nothing"})
@@ -214,7 +215,8 @@ func (s *spec) drain(clients []*Client, v wire.Version, deadline time.Time) Stan
 			evidence[key] = true
 		}
 		for _, v := range c.conn.Violations() {
-			v.Text = c.name + ": " + v.Text
+			v.Text, v.Observed = c.name+": "+v.Text, c.name+": "+v.Observed
+			s.trace.Keep(wire.Mark{Event: v.Event, Role: wire.RoleViolation})
 			standing.Violations = append(standing.Violations, v)
 		}
 	}

@@ -1,0 +1,259 @@
+package model
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/specs/judge"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// world is the reference broker's core with some clients and a clock of its own. It
+// records a history without a socket.
+type world struct {
+	server  *core.Server
+	now     time.Duration
+	history wire.History
+	peers   []*peer
+	clients [3]*peer // the latest connection of each
+	queue   []core.Output
+	sent    int
+}
+
+// peer is one connection of a client.
+type peer struct {
+	index   int
+	version wire.Version
+	over    bool
+	holds   bool // acknowledges nothing
+	partial []byte
+	nextID  uint16
+}
+
+// worldProfile is patient enough for the slowest policies.
+var worldProfile = judge.Profile{
+	Listeners: []string{""}, TopicPrefixes: []string{"mqttcheck/"},
+	Patience: 9 * time.Second, ResumeDelay: 15 * time.Second, Second: time.Second,
+}
+
+// live plays some moves, each derived from its number, and returns what happened.
+func live(cfg core.Config, moves []uint64) (wire.History, error) {
+	server, err := core.New(cfg)
+	if err != nil {
+		return wire.History{}, err
+	}
+	w := &world{server: server}
+	for _, n := range moves {
+		w.move(rand.New(rand.NewPCG(n, 0)))
+	}
+	w.wait(time.Minute)
+	return w.history, nil
+}
+
+func oneOf[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }
+
+func someTopic(r *rand.Rand) string { return "mqttcheck/" + oneOf(r, "a", "a", "a", "a/b", "c") }
+
+func someFilter(r *rand.Rand, v wire.Version) string {
+	filter := "mqttcheck/" + oneOf(r, "a", "a", "a", "a/b", "+", "a/#")
+	if v == wire.V5 && r.IntN(5) == 0 {
+		return "$share/g/" + filter
+	}
+	return filter
+}
+
+// sometimes returns the properties that a die keeps, and none in MQTT 3.1.1.
+func sometimes(r *rand.Rand, v wire.Version, ps ...wire.Property) (kept wire.Properties) {
+	for _, p := range ps {
+		if r.IntN(4) == 0 && v == wire.V5 {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
+func (w *world) message(r *rand.Rand, v wire.Version) wire.Publish {
+	w.sent++
+	return wire.Publish{
+		Topic: someTopic(r), Payload: fmt.Sprint("m", w.sent), QoS: byte(r.IntN(3)), Retain: r.IntN(4) == 0,
+		Properties: sometimes(r, v,
+			wire.Property{ID: wire.MessageExpiryInterval, Int: oneOf[uint32](r, 3, 100)}, wire.Property{ID: wire.ContentType, Str: "t"},
+			wire.Property{ID: wire.UserProperty, Pair: [2]string{"z", "1"}}, wire.Property{ID: wire.UserProperty, Pair: [2]string{"a", "2"}}),
+	}
+}
+
+func (w *world) move(r *rand.Rand) {
+	client := r.IntN(len(w.clients))
+	p := w.clients[client]
+	if p == nil || p.over {
+		w.connect(r, client)
+		return
+	}
+	p.nextID++
+	switch n := r.IntN(20); {
+	case n < 7:
+		m := w.message(r, p.version)
+		if m.Retain && r.IntN(4) == 0 {
+			m.Payload = ""
+		}
+		if m.QoS > 0 {
+			m.ID = p.nextID
+		}
+		w.send(p, m)
+	case n < 12:
+		s := wire.Subscription{Filter: someFilter(r, p.version), QoS: byte(r.IntN(3))}
+		if p.version == wire.V5 && r.IntN(2) == 0 {
+			s.NoLocal, s.RetainAsPublished, s.RetainHandling = r.IntN(2) == 0 && s.Filter[0] != '$', r.IntN(2) == 0, byte(r.IntN(3))
+		}
+		id := sometimes(r, p.version, wire.Property{ID: wire.SubscriptionIdentifier, Int: 1 + r.Uint32N(9)})
+		w.send(p, wire.Subscribe{ID: p.nextID, Properties: id, Subscriptions: []wire.Subscription{s}})
+	case n == 12:
+		w.send(p, wire.Unsubscribe{ID: p.nextID, Filters: []string{someFilter(r, p.version)}})
+	case n == 13:
+		w.connect(r, client)
+	case n == 14:
+		w.send(p, wire.Disconnect{})
+		w.cut(p)
+	case n == 15:
+		w.cut(p)
+	case n == 16:
+		p.holds = true
+	case n == 17:
+		w.send(p, wire.Pingreq{})
+	default:
+		w.wait(oneOf(r, time.Second, 10*time.Second, 30*time.Second))
+	}
+	w.pass(oneOf(r, 0, 50*time.Millisecond, 50*time.Millisecond))
+}
+
+func (w *world) connect(r *rand.Rand, client int) {
+	v := wire.V5
+	if client == 0 || r.IntN(20) == 0 {
+		v = wire.V311
+	}
+	name := fmt.Sprint("c", client)
+	connect := wire.Connect{ClientID: name, CleanStart: r.IntN(4) == 0, KeepAlive: oneOf[uint16](r, 0, 0, 0, 10)}
+	connect.Properties = sometimes(r, v, wire.Property{ID: wire.ReceiveMaximum, Int: 1}, wire.Property{ID: wire.TopicAliasMaximum, Int: 2})
+	if v == wire.V5 {
+		connect.Properties = append(connect.Properties, wire.Property{ID: wire.SessionExpiryInterval, Int: oneOf[uint32](r, 0, 5, 3600, 3600)})
+	}
+	if r.IntN(3) == 0 {
+		m := w.message(r, v)
+		delay := sometimes(r, v, wire.Property{ID: wire.WillDelayInterval, Int: 8})
+		connect.Will = &wire.Will{Topic: m.Topic, Payload: []byte(m.Payload), QoS: m.QoS, Retain: m.Retain, Properties: append(m.Properties, delay...)}
+	}
+	p := &peer{index: len(w.peers), version: v, nextID: uint16(100 * len(w.peers))}
+	w.peers, w.clients[client] = append(w.peers, p), p
+	w.history.Conns = append(w.history.Conns, wire.ConnInfo{Name: name, Version: v})
+	w.note(p, wire.Step{Kind: wire.StepOpened})
+	w.handle(core.Opened{Conn: core.ConnID(p.index + 1)})
+	w.send(p, connect)
+	w.pass(50 * time.Millisecond)
+}
+
+func (w *world) note(p *peer, s wire.Step) {
+	s.Conn, s.At, s.Event = p.index, w.now, wire.EventID(len(w.history.Steps)+1)
+	w.history.Steps = append(w.history.Steps, s)
+}
+
+func (w *world) send(p *peer, packet wire.Packet) {
+	if !p.over {
+		raw := packet.Append(nil, p.version)
+		w.note(p, wire.Step{Kind: wire.StepSent, Bytes: raw})
+		w.handle(core.Received{Conn: core.ConnID(p.index + 1), Bytes: raw})
+	}
+}
+
+func (w *world) cut(p *peer) {
+	if !p.over {
+		p.over = true
+		w.note(p, wire.Step{Kind: wire.StepCut})
+		w.handle(core.Closed{Conn: core.ConnID(p.index + 1)})
+	}
+}
+
+var epoch = time.Unix(1e9, 0)
+
+func (w *world) handle(e core.Event) {
+	w.queue = append(w.queue, w.server.Handle(epoch.Add(w.now), e)...)
+}
+
+// pass lets time go by, in which the clients read and acknowledge.
+func (w *world) pass(d time.Duration) {
+	for end := w.now + d; d > 0; {
+		for len(w.queue) > 0 {
+			out := w.queue[0]
+			w.queue = w.queue[1:]
+			w.carryOut(out)
+		}
+		due, ok := w.server.Deadline()
+		if !ok || due.Sub(epoch) > end {
+			w.now = end
+			return
+		}
+		w.now = max(w.now, due.Sub(epoch))
+		w.handle(core.Tick{})
+	}
+}
+
+func (w *world) wait(d time.Duration) {
+	w.pass(d)
+	for _, p := range w.peers {
+		if !p.over {
+			w.note(p, wire.Step{Kind: wire.StepWaited, Awaited: append([]wire.Type{wire.PINGRESP}, everything...), Wait: d})
+		}
+	}
+}
+
+func (w *world) carryOut(out core.Output) {
+	switch out := out.(type) {
+	case core.Close:
+		if p := w.peers[out.Conn-1]; !p.over {
+			p.over = true
+			w.note(p, wire.Step{Kind: wire.StepEnded})
+		}
+	case core.Send:
+		p := w.peers[out.Conn-1]
+		p.partial = append(p.partial, out.Bytes...)
+		for size, ok := wire.FrameSize(p.partial); ok && size <= len(p.partial) && !p.over; size, ok = wire.FrameSize(p.partial) {
+			raw := p.partial[:size]
+			p.partial = p.partial[size:]
+			w.read(p, raw)
+		}
+	}
+}
+
+func (w *world) read(p *peer, raw []byte) {
+	packet, err := wire.Parse(raw[0], wire.Body(raw), p.version)
+	w.note(p, wire.Step{Kind: wire.StepReceived, Packet: wire.Received{Type: wire.Type(raw[0] >> 4), Raw: raw, Packet: packet, Err: err}})
+	switch got := packet.(type) {
+	case wire.Publish:
+		if got.QoS > 0 && !p.holds {
+			w.send(p, wire.Ack{Type: wire.PUBACK + wire.Type(got.QoS-1), ID: got.ID})
+		}
+	case wire.Ack:
+		if got.Type == wire.PUBREC && got.Code < 0x80 || got.Type == wire.PUBREL && !p.holds {
+			w.send(p, wire.Ack{Type: got.Type + 1, ID: got.ID})
+		}
+	}
+}
+
+// describe lists the steps of a history.
+func describe(h wire.History) string {
+	var b strings.Builder
+	for _, s := range h.Steps {
+		var what any = map[wire.StepKind]string{wire.StepOpened: "opened", wire.StepWaited: "waited", wire.StepCut: "cut", wire.StepEnded: "ended"}[s.Kind]
+		switch s.Kind {
+		case wire.StepSent:
+			p, _ := wire.Parse(s.Bytes[0], wire.Body(s.Bytes), h.Conns[s.Conn].Version)
+			what = fmt.Sprint("> ", p)
+		case wire.StepReceived:
+			what = fmt.Sprint("< ", s.Packet.Packet)
+		}
+		fmt.Fprintf(&b, "%3d %s %s#%d %v\n", s.Event, s.At, h.Conns[s.Conn].Name, s.Conn, what)
+	}
+	return b.String()
+}

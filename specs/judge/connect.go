@@ -1,0 +1,170 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Sections 3.1 and 3.2: CONNECT, Session Present, take-over and Keep Alive.
+var (
+	connectMalformed   = rule{"valid-connect-refused", "", "MQTT-3.1.4-5"}
+	connectWillRefused = rule{"will-properties-refused", "", willProperties}
+	presentUnknown     = rule{"session-present-unknown", "MQTT-3.2.2-3", "MQTT-3.2.2-3"}
+	presentEnded       = rule{"session-present-ended", "MQTT-3.1.2-6", ""}
+	presentDenied      = rule{"session-present-denied", "MQTT-3.2.2-2", "MQTT-3.2.2-3"}
+	sessionLost        = rule{"session-lost", "MQTT-3.1.2-4", "MQTT-3.1.2-23"}
+	takeOverIgnored    = rule{"takeover-ignored", "MQTT-3.1.4-2", "MQTT-3.1.4-3"}
+	keepAliveIgnored   = rule{"keep-alive-ignored", "MQTT-3.1.2-24", "MQTT-3.1.2-22"}
+)
+
+// The Reason Codes that say that the client has violated a rule.
+const (
+	malformedPacket = 0x81
+	protocolError   = 0x82
+)
+
+func blamesClient(code byte) bool { return code == malformedPacket || code == protocolError }
+
+// connect judges the refusal of a valid CONNECT. A server may refuse any client, for lack
+// of capacity or by restrictions of its own, but not call the packet invalid.
+func (j *judge) connect(c *conn) {
+	other := j.accepted[versionAt{c.Server, c.Version}] // its CONNACK has the limits
+	if other == nil || c.Accepted < never || c.Doubt < never || c.Excuse < never || c.Garbled < never || !j.fresh(c) || c.Before != nil {
+		return
+	}
+	w := c.Connect.Will
+	_, small := other.Connack.Properties.First(wire.MaximumPacketSize)
+	if small && uint64(len(c.Connect.Append(nil, c.Version))) > uint64(other.Limit(wire.MaximumPacketSize, 0)) ||
+		w != nil && (uint32(w.QoS) > other.Limit(wire.MaximumQoS, 2) || w.Retain || len(w.Payload) == 0 || !j.own(w.Topic)) {
+		return
+	}
+	f := finding{on: c, triggers: []place{c.Asked}, expected: "a valid CONNECT is answered with CONNACK 0x00, or refused for what it asks"}
+	switch {
+	case c.Answered < never && blamesClient(c.Connack.Code):
+		f.rule, f.at = connectMalformed, c.Answered
+		f.observed = say("CONNACK has Reason Code 0x%02x, which says that the CONNECT is invalid", c.Connack.Code)
+	case c.Answered == never && c.Ended < c.Cut && c.Ended < j.Restarted && w != nil && slices.ContainsFunc(w.Properties, travels) && !hasPacketLimit(c):
+		f.rule, f.at, f.missing, f.warning = connectWillRefused, c.Ended, "CONNACK", true
+		f.observed = "the server closed the connection without CONNACK; the will has properties, which are valid"
+	default:
+		return
+	}
+	j.report(f)
+}
+
+type versionAt struct {
+	server  *server
+	version wire.Version
+}
+
+func hasPacketLimit(c *conn) bool {
+	_, limited := c.Connect.Properties.First(wire.MaximumPacketSize)
+	return limited
+}
+
+func (j *judge) sessionPresent(c *conn) {
+	if c.Accepted == never || c.Connect.CleanStart || c.Session.Doubt <= c.Accepted {
+		return
+	}
+	old := c.Before
+	f := finding{on: c, triggers: []place{c.Asked}, at: c.Accepted}
+	switch present := c.Connack.SessionPresent(); {
+	case present && old == nil && j.fresh(c):
+		f.rule = presentUnknown
+		f.expected = "CONNACK has Session Present 0, since the Client Identifier is new"
+		f.observed = "CONNACK has Session Present 1"
+	case old == nil || old.Version != c.Version || c.Accepted > j.Restarted:
+		return
+	case present && !old.V5() && old.Connect.CleanStart && old.Ended < c.Asked:
+		f.rule, f.absence, f.triggers = presentEnded, true, append(f.triggers, old.Asked)
+		f.expected = "CONNACK has Session Present 0, since a Session with Clean Session 1 ends with its connection"
+		f.observed = "CONNACK has Session Present 1"
+	case !present && j.outlives(old, c.Accepted):
+		f.rule, f.absence, f.general, f.triggers = sessionLost, true, true, append(f.triggers, old.Asked)
+		f.expected = "CONNACK has Session Present 1, since the client has a Session that has not expired"
+		f.observed = "CONNACK has Session Present 0"
+		if d := j.fromEarlierState(c); d != nil {
+			f.rule, f.absence, f.general, f.triggers = presentDenied, false, false, append(f.triggers, d.At)
+			f.observed += ", although a subscription of that Session still delivers"
+		}
+	default:
+		return
+	}
+	j.report(f)
+}
+
+// outlives tells whether the Session of a connection surely has not expired at a place.
+func (j *judge) outlives(c *conn, at place) bool {
+	least, _ := c.Lifetime()
+	if j.Second <= 0 {
+		return least >= 60
+	}
+	return float64(least) > j.seconds(c.LastServed(), at)+clockSlack
+}
+
+// fromEarlierState returns a delivery that only a subscription of an earlier connection explains.
+func (j *judge) fromEarlierState(c *conn) *delivery {
+	for _, d := range c.Deliveries {
+		subs, ok := during(d, 0)
+		if ok && len(subs) > 0 && d.At < c.Session.Doubt && j.own(d.Topic.Name) &&
+			all(subs, func(s *subscription) bool { return s.Asked < c.Asked }) {
+			return d
+		}
+	}
+	return nil
+}
+
+func (j *judge) takeOver(c *conn) {
+	next := c.Next
+	if next == nil || next.Accepted == never || c.Accepted > next.Asked || min(c.Doubt, next.Doubt) < never || next.Connect.ClientID == "" {
+		return
+	}
+	for _, r := range c.Requests {
+		if r.Answered < never && j.overdue(next.Accepted, r.At, 0) {
+			j.report(finding{
+				rule: takeOverIgnored, on: c, triggers: []place{next.Asked, next.Accepted}, at: r.Answered, absence: true,
+				expected: "the server closes the connection when its Client Identifier connects again",
+				observed: say("it still answers a %s on the old connection", r.Type),
+			})
+			return
+		}
+	}
+}
+
+// keepAliveSlack is how many seconds late a server may notice that a client is silent.
+const keepAliveSlack = 10
+
+// keepAliveOf returns the Keep Alive in force, in seconds.
+func keepAliveOf(c *conn) float64 {
+	return float64(c.Limit(wire.ServerKeepAlive, uint32(c.Connect.KeepAlive)))
+}
+
+func (j *judge) keepAlive(c *conn) {
+	limit := 1.5 * keepAliveOf(c)
+	for _, r := range c.Requests {
+		if limit == 0 || r.Nth == 0 || r.Answered == never || r.At >= c.Doubt || r.At < c.Accepted {
+			continue
+		}
+		last := max(c.Sent[r.Nth-1].At, c.Accepted)
+		if silence := j.seconds(last, r.Began); silence > limit+keepAliveSlack {
+			j.report(finding{
+				rule: keepAliveIgnored, on: c, triggers: []place{c.Asked, last}, at: r.Answered, absence: true,
+				expected: say("the server closes the connection after %.1f s of silence", limit),
+				observed: say("it answers a %s after %.1f s of silence", r.Type, silence),
+			})
+		}
+	}
+}
+
+// fellSilent tells whether the client has let its Keep Alive pass before a place.
+func (j *judge) fellSilent(c *conn, until place) bool {
+	limit, last := keepAliveOf(c), c.Asked
+	for _, p := range c.Sent {
+		if p.At > until || j.seconds(last, p.At) > limit {
+			break
+		}
+		last = p.At
+	}
+	return limit > 0 && (j.seconds(last, until) > limit || j.Second <= 0 && limit < 60)
+}

@@ -1,0 +1,199 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/transcript"
+)
+
+// Sections 3.3.2.1, 3.8 and 3.10: which messages a client may get, and at which QoS.
+var (
+	strayDelivery    = rule{"stray-delivery", "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
+	wrongTopic       = rule{"wrong-topic", "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
+	unknownMessage   = rule{"unknown-message", "MQTT-4.5.0-1", "MQTT-4.5.0-1"}
+	undueDelivery    = rule{"undue-delivery", "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
+	dollarMatched    = rule{"wildcard-matches-dollar", "MQTT-4.7.2-1", "MQTT-4.7.2-1"}
+	afterUnsubscribe = rule{"delivery-after-unsubscribe", "MQTT-3.10.4-2", "MQTT-3.10.4-2"}
+	afterCleanStart  = rule{"delivery-after-clean-start", "MQTT-3.1.2-6", "MQTT-3.1.2-4"}
+	ownMessage       = rule{"no-local", "", "MQTT-3.8.3-3"}
+	qosTooHigh       = rule{"qos-too-high", "MQTT-3.8.4-6", "MQTT-3.8.4-8"}
+	sharedQoSTooHigh = rule{"qos-too-high", "", "MQTT-4.8.2-3"}
+	qosTooLow        = rule{"qos-too-low", "MQTT-3.8.4-6", "MQTT-3.8.4-8"}
+)
+
+// arrival is a delivery with the one message that it can be, and the subscriptions that
+// may have brought it.
+type arrival struct {
+	*delivery
+	m    *message
+	subs []*subscription
+}
+
+// finding begins the report of a delivery that violates a rule.
+func (a *arrival) finding(r rule, expected, observed string) *finding {
+	return &finding{rule: r, on: a.Conn, triggers: []place{a.subs[0].Asked, a.m.At}, at: a.At, expected: expected, observed: observed}
+}
+
+func (a *arrival) shared() bool {
+	return slices.ContainsFunc(a.subs, func(s *subscription) bool { return s.Of.Shared })
+}
+
+// live tells whether all its subscriptions were there before the message.
+func (a *arrival) live() bool {
+	return all(a.subs, func(s *subscription) bool { return s.Granted < a.m.At })
+}
+
+func all[T any](list []T, holds func(T) bool) bool {
+	return !slices.ContainsFunc(list, func(x T) bool { return !holds(x) })
+}
+
+// during returns the subscriptions that match a delivery and may have existed since a place.
+func during(d *delivery, since place) ([]*subscription, bool) {
+	return transcript.During(d.Topic.Filters(d.Conn.Session), since, d.At)
+}
+
+// deliveries judges each PUBLISH of the server on the tester's topics. One violates at most
+// one rule: the first of the list.
+func (j *judge) deliveries() {
+	rules := []func(*arrival) *finding{
+		j.noLocal, j.will, j.count, j.oneMember, j.qos, j.retainFlag, j.retainedStore, j.firstDup,
+		j.expiry, j.properties, j.subscriptionIdentifiers, j.order,
+	}
+	for _, d := range j.Deliveries {
+		a := j.identify(d)
+		if a == nil {
+			continue
+		}
+		var first *finding
+		for _, apply := range rules { // each also keeps its own books
+			if f := apply(a); first == nil {
+				first = f
+			}
+		}
+		if first != nil {
+			j.report(*first)
+		}
+	}
+}
+
+// identify finds the message and the subscriptions of a delivery, and reports one that
+// has none. It returns nil where they are not sure.
+func (j *judge) identify(d *delivery) *arrival {
+	c := d.Conn
+	if !j.own(d.Topic.Name) || c.Connect == nil || d.At >= c.Session.Doubt || c.Session.Conns[0].Resumed() {
+		return nil
+	}
+	sent := d.Content.Before(d.At)
+	if len(sent) == 0 {
+		j.unpublished(d)
+		return nil
+	}
+	subs, ok := during(d, sent[0].At)
+	switch {
+	case !ok:
+	case len(subs) == 0:
+		j.unsubscribed(d, sent[0])
+	case j.emptyRetained(d, sent, subs):
+	case len(sent) == 1 && !sent[0].Doubtful():
+		return &arrival{d, sent[0], subs}
+	}
+	return nil
+}
+
+// unpublished judges a delivery that no client of the history has sent. A server may
+// change a Topic Name [v5/3.3.2.1-topic-mapping], and no statement is about the payload.
+func (j *judge) unpublished(d *delivery) {
+	c := d.Conn
+	if c.Server.Doubt < d.At {
+		return // what a server makes of an invalid packet is not known
+	}
+	subs, ok := during(d, 0)
+	f := finding{on: c, triggers: []place{c.Asked}, at: d.At, general: true}
+	switch m := c.Server.FirstWithPayload(d.Payload); {
+	case m != nil && m.At < d.At && d.Payload != "" && (len(subs) > 0 || len(d.Topic.Messages) > 0 || !c.Session.OnlyExactFilters() || len(m.Topic.Filters(c.Session)) > 0):
+		f.rule, f.triggers = wrongTopic, []place{m.At}
+		f.expected, f.observed = say("%s keeps its Topic Name", named(m.Content)), say("it comes on %s", quote(d.Topic.Name))
+	case !ok || len(subs) > 0 || len(d.Topic.Messages) > 0:
+		f.rule = unknownMessage
+		f.expected, f.observed = "the client gets messages as they were published", say("nobody has published %s", named(d.Content))
+	default:
+		f.rule, f.general = strayDelivery, !c.Session.OnlyExactFilters() || c.Before != nil
+		f.expected = "the client gets only messages that match its subscriptions"
+		f.observed = say("it gets one on %s, which matches none", quote(d.Topic.Name))
+	}
+	j.report(f)
+}
+
+// unsubscribed judges a delivery that no subscription explains.
+func (j *judge) unsubscribed(d *delivery, m *message) {
+	c := d.Conn
+	f := finding{
+		rule: undueDelivery, on: c, triggers: []place{m.At}, at: d.At,
+		expected: "the client gets only messages that match its subscriptions",
+		observed: say("it gets %s, which matches none", named(d.Content)),
+	}
+	if m.Doubtful() {
+		return
+	}
+	if s := lastOf(d.Topic.Filters(c.Session), d.At); s != nil && s.Unsubscribed {
+		// A server of several nodes may send UNSUBACK before all of them know.
+		f.rule, f.absence, f.general, f.triggers = afterUnsubscribe, true, s.Of.Shared, []place{s.Ending, s.Ended, m.At}
+		f.expected = say("no new message comes for %s after UNSUBACK", quote(s.Filter))
+		f.observed = say("%s comes, which was published later", named(d.Content))
+	} else if s != nil {
+		f.general = true // it was refused
+	} else if s := lastOf(d.Topic.Filters(c.Session.Before), d.At); s != nil {
+		f.rule, f.absence, f.triggers = afterCleanStart, true, []place{s.Asked, c.Session.Conns[0].Asked, m.At}
+		f.general = s.Of.Shared || s.Granted == never || s.Ending < never
+		f.expected = "a new Session has none of the subscriptions and messages of the one before"
+		f.observed = say("%s comes, which only the discarded subscription %s matches", named(d.Content), quote(s.Filter))
+	} else if c.Server.MatchesButForDollar(d.Topic, c.Session) {
+		f.rule, f.expected = dollarMatched, "a filter that begins with a wildcard matches no topic that begins with $"
+		f.observed = say("%s comes", named(d.Content))
+	} else {
+		f.general = c.Session.HasFilters() || c.Before != nil // a rule of section 4.7 may be more exact
+	}
+	j.report(f)
+}
+
+// lastOf returns the last subscription to any of some filters before a place, or nil.
+func lastOf(filters []*transcript.Filter, at place) (last *subscription) {
+	for _, f := range filters {
+		if s := f.Latest(at); s != nil && (last == nil || s.Asked > last.Asked) {
+			last = s
+		}
+	}
+	return last
+}
+
+// noLocal leaves out retained messages and wills, of which the specification does not say it.
+func (j *judge) noLocal(a *arrival) *finding {
+	if a.m.Will || a.m.Packet.Retain && !a.live() || a.Packet.Retain || a.m.Conn.Session != a.Conn.Session ||
+		!all(a.subs, func(s *subscription) bool { return s.NoLocal }) {
+		return nil
+	}
+	return a.finding(ownMessage, "a subscription with No Local brings none of the client's own messages", named(a.Content)+" comes back to its publisher")
+}
+
+func (j *judge) qos(a *arrival) *finding {
+	least, most := byte(2), byte(0)
+	for _, s := range a.subs {
+		least, most = min(least, s.QoS), max(most, s.QoS)
+		if s.Granted == never {
+			least = 0
+		}
+	}
+	published := a.m.Packet.QoS
+	r, want := qosTooHigh, min(published, most)
+	switch got := a.Packet.QoS; {
+	case got > most && a.shared():
+		r = sharedQoSTooHigh
+	case got > want:
+	case got < min(published, least) && a.m.Conn.Garbled == never && !a.shared() && a.m.Conn.Version == a.Conn.Version:
+		r = qosTooLow
+	default:
+		return nil
+	}
+	return a.finding(r, say("a message published at QoS %d comes at QoS %d where QoS %d is granted", published, want, most),
+		say("%s comes at QoS %d", named(a.Content), a.Packet.QoS))
+}

@@ -1,0 +1,64 @@
+package judge
+
+import "github.com/mqttcheck/mqttcheck/internal/transcript"
+
+// Section 4.6: messages of one client with the same topic and QoS keep their order on a
+// subscription that is not shared.
+var (
+	outOfOrder             = rule{"out-of-order", "MQTT-4.6.0-6", "MQTT-4.6.0-5"}
+	retransmittedOutOfTurn = rule{"retransmitted-out-of-order", "MQTT-4.6.0-1", "4.6-server-resend-order"}
+)
+
+// source is what ordered messages have in common.
+type source struct {
+	from  *conn
+	topic *transcript.Topic
+	qos   byte
+}
+
+func sourceOf(m *message) source { return source{m.Conn, m.Topic, m.Packet.QoS} }
+
+// stream is the deliveries that have to keep their order. First attempts and retransmissions
+// are apart: an attempt on an earlier connection may not have been seen.
+type stream struct {
+	source
+	by  *subscription
+	to  *conn
+	dup bool
+}
+
+type subscriptionSource struct {
+	source
+	by *subscription
+}
+
+func (j *judge) order(a *arrival) *finding {
+	if len(a.subs) != 1 || a.shared() || a.m.Will || a.m.Packet.Retain || a.m.Repeated < never || a.m.Conn.Doubt < a.At {
+		return nil
+	}
+	by := a.subs[0]
+	if key := (subscriptionSource{sourceOf(a.m), by}); j.furthest[key] == nil || j.furthest[key].m.Nth < a.m.Nth {
+		j.furthest[key] = a
+	}
+	// A second copy at QoS 1 may come at any time, and so may a reminder in MQTT 3.1.1.
+	retransmitted := a.Repeat && a.Flight.First.Conn != a.Conn && j.repeatedOn[a.Flight] != a.Conn
+	if a.Repeat {
+		j.repeatedOn[a.Flight] = a.Conn
+	}
+	if !retransmitted && j.copiesOf(a).first != a.delivery {
+		return nil
+	}
+	key := stream{sourceOf(a.m), by, a.Conn, a.Packet.Dup}
+	before := j.latest[key]
+	if before == nil || before.m.Nth < a.m.Nth {
+		j.latest[key] = a
+		return nil
+	}
+	f := a.finding(outOfOrder, say("%s comes before %s, which was published after it", named(a.Content), quote(before.Payload)), "it comes after it")
+	f.triggers = []place{a.m.At, before.m.At, before.At}
+	if a.Packet.Dup {
+		f.rule = retransmittedOutOfTurn
+		f.general = !a.Repeat || !before.Repeat || before.Flight.First.At < a.Flight.First.At
+	}
+	return f
+}

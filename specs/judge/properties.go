@@ -1,0 +1,183 @@
+package judge
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// unaltered are the properties that travel with a message [section 3.3.2.3].
+var unaltered = []struct {
+	id wire.PropertyID
+	rule
+}{
+	{wire.PayloadFormatIndicator, rule{"property-payload-format-indicator", "", "MQTT-3.3.2-4"}},
+	{wire.ResponseTopic, rule{"property-response-topic", "", "MQTT-3.3.2-15"}},
+	{wire.CorrelationData, rule{"property-correlation-data", "", "MQTT-3.3.2-16"}},
+	{wire.ContentType, rule{"property-content-type", "", "MQTT-3.3.2-20"}},
+}
+
+var (
+	userPropertyLost  = rule{"property-user-property", "", "MQTT-3.3.2-17"}
+	userPropertyOrder = rule{"property-user-property", "", "MQTT-3.3.2-18"}
+	expiryNotReduced  = rule{"property-message-expiry-interval", "", "MQTT-3.3.2-6"}
+	expiredDelivered  = rule{"expired-message", "", "MQTT-3.3.2-5"}
+	identifierMissing = rule{"subscription-identifier-missing", "", "MQTT-3.3.4-3"}
+	identifierForeign = rule{"subscription-identifier-foreign", "", "3.3.4-subscription-id-foreign"}
+	identifierStale   = rule{"subscription-identifier-stale", "", "3.8.4-subscription-ids-removed"}
+)
+
+// The statements on the properties of wills and retained messages.
+const (
+	willProperties     = "3.1.3.2-will-properties-forwarded"
+	willPropertyOrder  = "MQTT-3.1.3-10"
+	willExpiry         = "3.1.3.2.4-will-expiry-sent"
+	retainedProperties = "3.3.1.3-retained-properties-kept"
+	retainedExpiry     = "3.3.1.3-retained-message-expiry"
+	sharedIdentifier   = "3.3.4-subscription-id-shared"
+)
+
+func travels(p wire.Property) bool {
+	return p.ID != wire.WillDelayInterval && p.ID != wire.MessageExpiryInterval
+}
+
+// properties judges that those of the publisher arrive. A server may add User Properties.
+func (j *judge) properties(a *arrival) *finding {
+	if !a.Conn.V5() {
+		return nil
+	}
+	sent, got := a.m.Packet.Properties, a.Packet.Properties
+	for _, u := range unaltered {
+		before, had := sent.First(u.id)
+		after, has := got.First(u.id)
+		if before.Int != after.Int || before.Str != after.Str || !bytes.Equal(before.Bin, after.Bin) {
+			f := a.altered(u.rule, u.id)
+			f.general = f.general || has && !had
+			return f
+		}
+	}
+	before, after := pairs(sent), pairs(got)
+	if subsequence(before, after) {
+		return nil
+	}
+	compare := func(x, y [2]string) int { return cmp.Or(cmp.Compare(x[0], y[0]), cmp.Compare(x[1], y[1])) }
+	slices.SortFunc(before, compare)
+	slices.SortFunc(after, compare)
+	if !subsequence(before, after) {
+		return a.altered(userPropertyLost, wire.UserProperty)
+	}
+	f := a.altered(userPropertyOrder, wire.UserProperty)
+	if a.m.Will {
+		f.v5 = willPropertyOrder
+	}
+	return f
+}
+
+func (a *arrival) altered(r rule, id wire.PropertyID) *finding {
+	if a.m.Will {
+		r.v5 = willProperties
+	} else if a.Packet.Retain && !a.live() {
+		r.v5 = retainedProperties
+	}
+	return a.finding(r, say("%s comes with %s", named(a.Content), listed(a.m.Packet.Properties, id)), "it comes with "+listed(a.Packet.Properties, id))
+}
+
+// listed shows the properties with an identifier.
+func listed(ps wire.Properties, id wire.PropertyID) string {
+	if ps = ps.Every(id); len(ps) == 0 {
+		return "no " + id.String()
+	}
+	return strings.TrimSpace(ps.String())
+}
+
+func pairs(ps wire.Properties) (list [][2]string) {
+	for _, p := range ps.Every(wire.UserProperty) {
+		list = append(list, p.Pair)
+	}
+	return list
+}
+
+func subsequence(part, whole [][2]string) bool {
+	for _, p := range whole {
+		if len(part) > 0 && part[0] == p {
+			part = part[1:]
+		}
+	}
+	return len(part) == 0
+}
+
+// expiry judges the Message Expiry Interval [section 3.3.2.3.3].
+func (j *judge) expiry(a *arrival) *finding {
+	sent, had := a.m.Packet.Properties.First(wire.MessageExpiryInterval)
+	if !had || !a.Conn.V5() {
+		return nil
+	}
+	held := j.held(a)
+	if held > float64(sent.Int)+clockSlack {
+		f := a.finding(expiredDelivered, say("%s is discarded when its Message Expiry Interval of %d s has passed", named(a.Content), sent.Int),
+			say("it comes after %.1f s in the server", held))
+		if a.Packet.Retain && !a.live() {
+			f.v5 = retainedExpiry
+		}
+		return f
+	}
+	got, has := a.Packet.Properties.First(wire.MessageExpiryInterval)
+	most := min(float64(sent.Int), float64(sent.Int)-held+clockSlack)
+	if has && float64(got.Int) <= most || !has && sent.Int == 0 {
+		return nil
+	}
+	f := a.finding(expiryNotReduced, say("%s comes with a Message Expiry Interval of at most %.0f s", named(a.Content), most),
+		"it comes with "+listed(a.Packet.Properties, wire.MessageExpiryInterval))
+	if a.m.Will {
+		f.v5 = willExpiry
+	}
+	return f
+}
+
+// held returns for how many seconds a message has at least waited in the server before its
+// delivery could begin: the client was offline, or had not subscribed.
+func (j *judge) held(a *arrival) float64 {
+	if a.m.Taken == never || a.Repeat || a.Packet.Dup || a.shared() || a.At > j.Restarted {
+		return 0
+	}
+	from := never
+	for _, s := range a.subs {
+		from = min(from, s.Asked)
+	}
+	if old := a.Conn.Before; old != nil && old.Ended < a.m.At {
+		from = max(from, a.Conn.Asked)
+	}
+	return max(0, j.seconds(a.m.Taken, from))
+}
+
+// subscriptionIdentifiers judges those of a delivery [section 3.3.4].
+func (j *judge) subscriptionIdentifiers(a *arrival) *finding {
+	got := a.Packet.Properties.Every(wire.SubscriptionIdentifier)
+	observed := func() string {
+		return say("%s comes with %s", named(a.Content), listed(got, wire.SubscriptionIdentifier))
+	}
+	if len(got) == 0 && a.Conn.V5() && all(a.subs, func(s *subscription) bool { return s.Identifier != 0 && s.Ending > a.At }) {
+		f := a.finding(identifierMissing, say("a message for %s has its Subscription Identifier %d", quote(a.subs[0].Filter), a.subs[0].Identifier), observed())
+		if a.shared() {
+			f.v5 = sharedIdentifier
+		}
+		return f
+	}
+	for _, id := range got {
+		has := func(s *subscription) bool { return s.Identifier == id.Int }
+		if id.Int == 0 || slices.ContainsFunc(a.subs, has) {
+			continue
+		}
+		f := a.finding(identifierForeign, "a message has only the Subscription Identifiers of the subscriptions that it matches", observed())
+		if earlier, ok := during(a.delivery, 0); !ok || slices.ContainsFunc(earlier, has) {
+			f.rule, f.absence = identifierStale, true
+			f.expected = say("Subscription Identifier %d ends with its subscription", id.Int)
+		}
+		f.general = a.shared() || a.Conn.Session.Before != nil
+		return f
+	}
+	return nil
+}

@@ -1,0 +1,88 @@
+package judge
+
+// Section 4.3: how often a message comes, and with which DUP flag the first time.
+var (
+	tooManyCopies = rule{"too-many-copies", "MQTT-4.3.3-2", "MQTT-4.3.3-10"}
+	willTwice     = rule{"too-many-copies", "MQTT-3.1.2-10", "MQTT-3.1.2-10"}
+	qos0Twice     = rule{"too-many-copies", "MQTT-4.3.1-1", "MQTT-4.3.1-1"}
+	qos2Again     = rule{"qos2-again", "MQTT-4.3.3-1", "MQTT-4.3.3-6"}
+	dupForwarded  = rule{"dup-first", "MQTT-3.3.1-3", "MQTT-3.3.1-3"}
+	dupFirstQoS1  = rule{"dup-first", "MQTT-4.3.2-1", "MQTT-4.3.2-2"}
+	dupFirstQoS2  = rule{"dup-first", "MQTT-4.3.3-1", "MQTT-4.3.3-2"}
+)
+
+type copyKey struct {
+	session *session
+	message *message
+}
+
+// copies are the deliveries of a message to a Session, without retransmissions.
+type copies struct {
+	first *delivery
+	n     int
+}
+
+func (j *judge) copiesOf(a *arrival) *copies {
+	key := copyKey{a.Conn.Session, a.m}
+	if j.copies[key] == nil {
+		j.copies[key] = &copies{first: a.delivery}
+	}
+	return j.copies[key]
+}
+
+// count judges how many copies come: one for each matching subscription, and one for each
+// look-up. What was published or is delivered at QoS 1 may be duplicated.
+func (j *judge) count(a *arrival) *finding {
+	c := j.copiesOf(a)
+	if a.Repeat {
+		if a.Flight.First.Conn.Run != a.Conn.Run || a.Flight.Released > a.At || a.Flight.Over < a.At && len(a.subs) > 1 {
+			return nil
+		}
+		f := a.finding(qos2Again, "after PUBREL the PUBLISH is not sent again", say("%s comes again with Packet Identifier %d", named(a.Content), a.Packet.ID))
+		f.triggers = []place{a.Flight.First.At, a.Flight.Released}
+		return f
+	}
+	c.n++
+	most := len(a.subs)
+	if a.m.Packet.Retain {
+		most *= 2
+	}
+	qos := a.m.Packet.QoS
+	if c.n <= most || qos == 1 || a.Packet.QoS != qos || a.m.Conn.Session.Doubt < a.At || a.At > j.Restarted || qos == 0 && a.shared() {
+		return nil
+	}
+	f := a.finding(tooManyCopies, say("%s, published at QoS %d, comes at most once for each of %d matching subscription(s)", named(a.Content), qos, len(a.subs)),
+		say("it comes %d times", c.n))
+	f.triggers = append(f.triggers, c.first.At)
+	switch {
+	case c.first.Conn != a.Conn && c.first.Flight != nil && c.first.Flight.Released < a.At && a.m.Repeated > a.At:
+		f.rule, f.general = qos2Again, true
+	case c.first.Conn != a.Conn && a.m.Repeated > a.At:
+		return nil // a retransmission with another identifier
+	case a.m.Will:
+		f.rule = willTwice
+	case a.m.Repeated < a.At:
+		f.triggers = append(f.triggers, a.m.Repeated)
+	case qos == 0:
+		f.rule, f.general = qos0Twice, true
+	default:
+		f.general = true // a subscription that is kept twice looks the same
+	}
+	return f
+}
+
+// firstDup judges DUP where no attempt can have gone before: on the first connection of a
+// Session, and not for a group, in which another member may have had the message.
+func (j *judge) firstDup(a *arrival) *finding {
+	if !a.Packet.Dup || a.Flight == nil || a.Repeat || a.Displaces != nil || a.Conn != a.Conn.Session.Conns[0] || j.copiesOf(a).n > 1 ||
+		a.shared() {
+		return nil
+	}
+	r := dupFirstQoS1
+	if a.m.Packet.Dup {
+		r = dupForwarded
+	} else if a.Packet.QoS == 2 {
+		r = dupFirstQoS2
+	}
+	return a.finding(r, "the first attempt to deliver a message has DUP 0", named(a.Content)+" comes with DUP 1")
+}

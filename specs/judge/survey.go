@@ -1,0 +1,64 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// survey is what rules need to know of the history as a whole. It is gathered once.
+type survey struct {
+	accepted   map[versionAt]*conn // a client of the version that the server has accepted
+	trespassed map[*conn]bool      // it has used a topic that is not the tester's
+	unusual    map[*conn]bool      // it has done more than subscribe to one filter at a time and acknowledge
+	lastOfRun  map[*conn]*conn
+	limited    map[*conn]bool    // by Run: a connection has a small Maximum Packet Size
+	offered    map[*session]int  // messages that match its filters
+	altered    map[*session]bool // it got a message that nobody has published so
+}
+
+func (j *judge) takeSurvey() {
+	s := survey{
+		map[versionAt]*conn{}, map[*conn]bool{}, map[*conn]bool{}, map[*conn]*conn{},
+		map[*conn]bool{}, map[*session]int{}, map[*session]bool{},
+	}
+	largest := 0
+	for _, m := range j.Messages {
+		largest = max(largest, m.Size)
+		s.trespassed[m.Conn] = s.trespassed[m.Conn] || !j.own(m.Topic.Name)
+		for _, to := range m.Topic.Audience {
+			s.offered[to]++
+		}
+	}
+	for _, sub := range j.Subscriptions {
+		s.trespassed[sub.Conn] = s.trespassed[sub.Conn] || !j.own(sub.Of.Pattern)
+	}
+	for _, d := range j.Deliveries {
+		s.altered[d.Conn.Session] = s.altered[d.Conn.Session] || len(d.Content.Messages) == 0 && j.own(d.Topic.Name)
+	}
+	for _, c := range j.inOrderOfConnect() {
+		if c.Accepted < never {
+			s.accepted[versionAt{c.Server, c.Version}] = c
+		}
+		s.lastOfRun[c.Run] = c
+		s.limited[c.Run] = s.limited[c.Run] || !c.Takes(largest+growth)
+		_, windowed := c.Connect.Properties.First(wire.ReceiveMaximum)
+		s.unusual[c] = windowed || slices.ContainsFunc(c.Requests, func(r *request) bool {
+			return r.Type == wire.UNSUBSCRIBE || r.Filters() > 1 || r.Type != wire.CONNECT && r.At < c.Accepted
+		})
+	}
+	j.survey = s
+}
+
+func (j *judge) inOrderOfConnect() []*conn {
+	list := slices.DeleteFunc(slices.Clone(j.Conns), func(c *conn) bool { return c.Connect == nil })
+	slices.SortFunc(list, func(a, b *conn) int { return cmp.Compare(a.Asked, b.Asked) })
+	return list
+}
+
+// fresh tells whether only this history uses the Client Identifier of a connection.
+func (j *judge) fresh(c *conn) bool {
+	return c.Connect.ClientID != "" && strings.HasPrefix(c.Connect.ClientID, j.ClientPrefix)
+}

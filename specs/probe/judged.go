@@ -1,0 +1,74 @@
+package probe
+
+import (
+	"math"
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/specs/judge"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// recordingRestarts returns a restart hook that also tells the history of the running check.
+func recordingRestarts(restart func(kill bool) error) func(kill bool) error {
+	if restart == nil {
+		return nil
+	}
+	return func(kill bool) error {
+		if s := current.Load(); s != nil {
+			s.trace.Restarted()
+		}
+		return restart(kill)
+	}
+}
+
+// judgeProfile is what the judge may rely on.
+func (b *Broker) judgeProfile() judge.Profile {
+	return judge.Profile{
+		Listeners:     append([]string{b.URL}, b.Also...),
+		TopicPrefixes: []string{b.topics, "$" + b.topics},
+		ClientPrefix:  b.clientIDs(),
+		Patience:      b.Timeout,
+		ResumeDelay:   b.ResumeDelay,
+		Second:        b.Second,
+	}
+}
+
+// judged returns what the judge finds in the history of the check, beyond what its own
+// assertions and the rules of package wire have found.
+func (b *Broker) judged(outcomes []Outcome, format []wire.Violation) []Outcome {
+	return beyond(judge.Judge(b.spec.trace.History(), b.judgeProfile()), outcomes, format)
+}
+
+// beyond leaves out the violations that another statement may explain. A check knows best
+// what it has provoked, so nothing counts from the first event that a failed assertion marks.
+func beyond(violations []judge.Violation, outcomes []Outcome, format []wire.Violation) []Outcome {
+	explained := wire.EventID(math.MaxInt)
+	for _, o := range outcomes {
+		if o.Verdict != "fail" && o.Verdict != "warn" {
+			continue
+		}
+		if len(o.Marks) == 0 {
+			return nil
+		}
+		for _, m := range o.Marks {
+			explained = min(explained, m.Event)
+		}
+	}
+	var list []Outcome
+	for _, v := range violations {
+		last := v.Marks[len(v.Marks)-1].Event
+		malformed := slices.ContainsFunc(format, func(f wire.Violation) bool { return f.Event == last || v.Absence && f.Event < last })
+		if v.General || malformed || last >= explained {
+			continue
+		}
+		o := Outcome{
+			Verdict: "fail", Statement: v.Statement, Cause: v.Cause, Absence: v.Absence, Marks: v.Marks,
+			Expected: v.Expected, Observed: v.Client + ": " + v.Observed, Reason: v.Client + ": " + v.Expected + ", but " + v.Observed,
+		}
+		if v.Warning {
+			o.Verdict = "warn"
+		}
+		list = append(list, o)
+	}
+	return list
+}
