@@ -129,7 +129,7 @@ func unusedIdentifiers(b *probe.Broker, v version) {
 
 	for _, qos := range []byte{1, 2} {
 		key := "MQTT-4.3." + scenario.Digit(1+qos) + "-1"
-		It("is not in use when a new message at QoS "+scenario.Digit(qos)+" gets it, also in a Session that is resumed", v.ID(section, "unused-identifier-after-resume", qosLevel(qos)), Needs(probe.Sessions), needsLevel(qos), v.Statement("v311/"+key, "v5/"+key), func() {
+		It("is not in use when a new message at QoS "+scenario.Digit(qos)+" gets it, also in a Session that is resumed", v.ID(section, "unused-identifier-after-resume", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement("v311/"+key, "v5/"+key), func() {
 			expectUnusedAfterResume(b, qos)
 		})
 	}
@@ -186,7 +186,7 @@ func freedIdentifiers(b *probe.Broker, v version) {
 func bothDirections(b *probe.Broker, v version) {
 	keys := []string{"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent"}
 	for _, qos := range []byte{1, 2} {
-		It("of a delivery at QoS "+scenario.Digit(qos)+" may be that of a publication of the client", v.ID(v.section("2.3.1", "2.2.1"), "identifier-per-direction", qosLevel(qos)), Needs(probe.Sessions), needsLevel(qos), v.Statement(keys...), func() {
+		It("of a delivery at QoS "+scenario.Digit(qos)+" may be that of a publication of the client", v.ID(v.section("2.3.1", "2.2.1"), "identifier-per-direction", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement(keys...), func() {
 			topic, other := b.Topic(), b.Topic()
 			sub, resume := scenario.Offline(b, topic, qos)
 			pub := b.Connect("pub").Subscribe(other, scenario.QoSUpTo(sub, 2))

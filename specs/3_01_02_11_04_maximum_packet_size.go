@@ -37,7 +37,7 @@ func exactSize(b *probe.Broker, v version) {
 		if c.shared {
 			name = ", for a shared subscription" + name
 		}
-		It("is the size of the largest message that comes at QoS "+scenario.Digit(c.qos)+name, v.ID("3.1.2", "packet-size-boundary", qosLevel(c.qos), scenario.Either(c.shared, "shared", "non-shared"), publisherLevel(c.other)), needsLevel(c.qos), scenario.Either(c.shared, Needs(probe.Shared), nil), v.Statement(limited, arrives), func() {
+		It("is the size of the largest message that comes at QoS "+scenario.Digit(c.qos)+name, v.ID("3.1.2", "packet-size-boundary", qosLevel(c.qos), scenario.Either(c.shared, "shared", "non-shared"), publisherLevel(c.other)), needsAtQoS(c.qos), scenario.Either(c.shared, Needs(probe.Shared), nil), v.Statement(limited, arrives), func() {
 			topic, qos := b.Topic(), c.qos
 			filter := topic
 			if c.shared {
@@ -185,7 +185,7 @@ func largeMessages(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{1, 2} {
-		It("holds for messages that are sent again at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), Needs(probe.Sessions), needsLevel(qos), v.Statement(limited), func() {
+		It("holds for messages that are sent again at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement(limited), func() {
 			topic, id := b.Topic(), b.ClientID()
 			first := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
 			pub := b.Connect("pub")
@@ -265,7 +265,7 @@ func largeAnswers(b *probe.Broker, v version) {
 func discarded(b *probe.Broker, v version) {
 	const done = "v5/MQTT-3.1.2-25"
 	for _, qos := range []byte{1, 2} {
-		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), needsLevel(qos), Patient, v.Statement(done), func() {
+		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), needsAtQoS(qos), Patient, v.Statement(done), func() {
 			topic := b.Topic()
 			one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
 			sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit), one).Subscribe(topic, qos)

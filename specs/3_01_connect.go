@@ -176,7 +176,7 @@ func connectFlags(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("with Will QoS "+scenario.Digit(qos)+" is accepted and the will is sent at it", v.ID("3.1.2", "will-qos", qosLevel(qos)), Needs(probe.Wills), needsLevel(qos), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
+		It("with Will QoS "+scenario.Digit(qos)+" is accepted and the will is sent at it", v.ID("3.1.2", "will-qos", qosLevel(qos)), Needs(probe.Wills), needsAtQoS(qos), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub")
 			sub.Subscribe(topic, max(qos, scenario.QoSUpTo(sub, 2)))
