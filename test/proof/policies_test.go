@@ -98,10 +98,9 @@ func settingsOf(list string) map[string]string {
 
 // allowance is what a run may come to, short of a failure, on a broker that violates nothing.
 type allowance struct {
-	declined string   // the suite does not run, and its error has these words
-	finding  string   // the result has a finding of this kind
-	blocked  int      // at most so many checks stay inconclusive
-	warns    []string // these statements may have a warning
+	declined string // the suite does not run, and its error has these words
+	finding  string // the result has a finding of this kind
+	blocked  int    // at most so many checks stay inconclusive
 }
 
 // allowances has the policies that change a whole run, each of which meets the suite alone.
@@ -116,13 +115,25 @@ var allowances = map[string]allowance{
 	"connections=100,full-code=5": {},
 	"reconnects=once-a-second":    {},
 	"retained-topics=16":          {},
-	"session-sweep=10":            {warns: []string{"v5/MQTT-4.1.0-2", "v5/3.2.2.3.2-session-expiry-override"}},
 	"topic-access=bench":          {declined: "access"},
 	"topic-access=mqttcheck":      {},
 	"versions=3.1.1":              {},
 	"versions=5":                  {},
 	"server-reference=connect":    {},
+	"maximum-qos=0":               {},
+	"maximum-qos=1":               {},
+	"granted-qos-311=0":           {},
+	"granted-qos-5=0":             {},
+	"retain=no":                   {},
+	"shared=no":                   {},
+	"wildcards=no":                {},
 	"rigor=lenient":               {},
+}
+
+// disputed are the statements that a value may be warned of, since opinions on it differ.
+var disputed = map[string][]string{
+	"session-sweep=10":          {"v5/MQTT-4.1.0-2", "v5/3.2.2.3.2-session-expiry-override"},
+	"expired-retained-311=sent": {"v5/3.3.1.3-retained-message-expiry"},
 }
 
 // groupSize is how many values meet the whole suite together.
@@ -299,7 +310,10 @@ func accusations(result reports.Result, policies map[string]string, may allowanc
 			problems = append(problems, "finding: "+f.Title)
 		}
 	}
-	unchecked := slices.Clone(may.warns)
+	var unchecked []string
+	for name, value := range policies {
+		unchecked = append(unchecked, disputed[name+"="+value]...)
+	}
 	if policies["rigor"] == "lenient" {
 		for _, d := range core.Omissions() {
 			unchecked = append(unchecked, d.Breaks...)
