@@ -81,8 +81,8 @@ func stateAfterRestart(b *probe.Broker, v version) {
 				probe.SkipFor("needs a way to restart the broker: --start")
 			}
 			topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
-			levels := scenario.AcknowledgedLevels(pub)
-			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic+"/waits", scenario.TopQoS(pub)).Disconnect()
+			levels := scenario.QoSFrom(pub, 1)
+			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic+"/waits", scenario.QoSUpTo(pub, 2)).Disconnect()
 			for _, qos := range levels {
 				scenario.Barrier(b, pub, wire.Publish{Topic: topic + "/waits", QoS: qos, Payload: "what waited at QoS " + scenario.Digit(qos)})
 			}

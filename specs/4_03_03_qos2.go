@@ -182,8 +182,10 @@ func receiverQoS2(b *probe.Broker, v version) {
 		// A client of MQTT 5.0 may not repeat on a live connection.
 		It("2 passes a message on once, however often it is repeated", v.ID("4.3.3", "duplicate-on-same-connection"), v.Statement(keys...), func() {
 			// A server without QoS 2 may close the connection, but not take the message for QoS 1.
+			// It is sent as a Frame, since a Publish would end the check on such a server.
 			first := b.Connect("first")
-			first.Force(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 9, Payload: "first"})
+			publish := wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 2, ID: 9, Payload: "first"})
+			first.Send(wire.Frame{Type: wire.PUBLISH, Flags: 2 << 1, Body: wire.Body(publish)})
 			Expect(first.Within(scenario.ShortWait(b), wire.PUBACK, wire.PUBREC)).NotTo(probe.BeA(wire.PUBACK), "the server answers a PUBLISH at QoS 2 with PUBREC")
 			b.Require(probe.QoS2)
 			topic := b.Topic()
@@ -278,7 +280,7 @@ func pubrecCodes(b *probe.Broker) {
 
 			sub.Send(wire.Frame{Type: wire.PUBREC, Body: append([]byte{byte(id >> 8), byte(id)}, form...)})
 
-			Expect(sub.Answer(wire.PUBREL)).To(probe.BePacket(And(HaveField("ID", id), HaveField("Code", byte(0)))), "PUBREL follows, with the identifier")
+			Expect(sub.AnswerWhere(scenario.HasID(id), wire.PUBREL)).To(probe.BePacket(HaveField("Code", byte(0))), "the server answers PUBREC with a PUBREL that has the same Packet Identifier")
 			sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
 			sub.Ping()
 		}

@@ -202,7 +202,7 @@ func wrongKind(b *probe.Broker) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBREC}, {1, wire.PUBCOMP}, {2, wire.PUBACK}, {2, wire.PUBCOMP}} {
-		It(fmt.Sprintf("by %s does not settle a delivery at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), needsLevel(c.qos), Needs(probe.Sessions), v5.Statement(key), func() {
+		It(fmt.Sprintf("by %s does not settle a delivery at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), needsAtQoS(c.qos), Needs(probe.Sessions), v5.Statement(key), func() {
 			topic, watch := b.Topic(), b.Bystander()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "open"})
@@ -219,9 +219,4 @@ func wrongKind(b *probe.Broker) {
 			watch.Unharmed()
 		})
 	}
-}
-
-// needsLevel declares that a check publishes at a QoS.
-func needsLevel(qos byte) Labels {
-	return Needs([][]probe.Feature{nil, {probe.QoS1}, {probe.QoS2}}[qos]...)
 }

@@ -42,8 +42,8 @@ func deliveryRetry(b *probe.Broker, v version) {
 		It("of all that is open happens on each connection", v.ID("4.4", "retransmitted-on-every-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			pub := b.Connect("pub")
-			sub, resume := scenario.Offline(b, topic, scenario.TopQoS(pub))
-			for i, qos := range []byte{1, scenario.TopQoS(pub), 1} {
+			sub, resume := scenario.Offline(b, topic, scenario.QoSUpTo(pub, 2))
+			for i, qos := range []byte{1, scenario.QoSUpTo(pub, 2), 1} {
 				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: fmt.Sprint(i)})
 			}
 			open := scenario.Payloads(append([]wire.Publish{sub.Unacknowledged()}, scenario.AfterPing(sub)...))
@@ -88,7 +88,7 @@ func noRetransmissionWhileConnected(b *probe.Broker) {
 		qos  byte
 		open wire.Type
 	}{{1, wire.PUBLISH}, {2, wire.PUBLISH}, {2, wire.PUBREL}} {
-		It("4.4 does not repeat an open "+c.open.String()+" at QoS "+scenario.Digit(c.qos)+" while the connection lasts", v5.ID("4.4", "no-retransmission-while-connected", scenario.PacketName(c.open), qosLevel(c.qos)), needsLevel(c.qos), Timing, v5.Statement("v5/MQTT-4.4.0-1"), func() {
+		It("4.4 does not repeat an open "+c.open.String()+" at QoS "+scenario.Digit(c.qos)+" while the connection lasts", v5.ID("4.4", "no-retransmission-while-connected", scenario.PacketName(c.open), qosLevel(c.qos)), needsAtQoS(c.qos), Timing, v5.Statement("v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "left open"})
@@ -99,7 +99,9 @@ func noRetransmissionWhileConnected(b *probe.Broker) {
 			}
 
 			a := sub.WithinWhere(b.Seconds(2.5), scenario.HasID(id), c.open)
-
+			if repeated := sub.Repetition(0); repeated.Came && c.open == wire.PUBLISH {
+				a = repeated
+			}
 			if a.Closed {
 				probe.Inconclusive("the broker ended the connection of a client that does not acknowledge")
 			}
@@ -110,7 +112,7 @@ func noRetransmissionWhileConnected(b *probe.Broker) {
 
 func retransmissions(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It("has the old Packet Identifier at QoS "+scenario.Digit(qos)+", also at a second resume", v.ID("4.4", "original-identifier", qosLevel(qos)), needsLevel(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+		It("has the old Packet Identifier at QoS "+scenario.Digit(qos)+", also at a second resume", v.ID("4.4", "original-identifier", qosLevel(qos)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, qos)
 			pub := b.Connect("pub")
@@ -271,7 +273,7 @@ func settledByError(b *probe.Broker) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBACK}, {2, wire.PUBREC}} {
-		It("with a code of 0x80 or above settles a delivery at QoS "+scenario.Digit(c.qos), v5.ID("4.4", "error-ack-ends-delivery", qosLevel(c.qos)), needsLevel(c.qos), Needs(probe.Sessions), v5.Statement("v5/MQTT-4.4.0-2"), func() {
+		It("with a code of 0x80 or above settles a delivery at QoS "+scenario.Digit(c.qos), v5.ID("4.4", "error-ack-ends-delivery", qosLevel(c.qos)), needsAtQoS(c.qos), Needs(probe.Sessions), v5.Statement("v5/MQTT-4.4.0-2"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			pub := b.Connect("pub")
@@ -311,7 +313,7 @@ func settledByError(b *probe.Broker) {
 func withoutSession(b *probe.Broker) {
 	It("that is missing is forgotten with the Session", v5.ID("4.4", "no-retransmission-after-clean-start"), v5.Statement("v5/MQTT-4.4.0-1", "v5/4.4-no-session-no-resend"), func() {
 		topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
-		top := scenario.TopQoS(pub)
+		top := scenario.QoSUpTo(pub, 2)
 		sub := b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, top)
 		scenario.Barrier(b, pub, wire.Publish{Topic: topic, QoS: 1, Payload: "1"}, wire.Publish{Topic: topic, QoS: 1, Payload: "2"})
 		scenario.Barrier(b, pub, wire.Publish{Topic: topic, QoS: top, Payload: "3"}, wire.Publish{Topic: topic, QoS: top, Payload: "4"})

@@ -102,7 +102,7 @@ func everyClient(b *probe.Broker, v version) {
 	It("adds a message to the Session of every matching client, present or away", v.ID("4.5", "every-matching-session"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
 		topic := b.Topic()
 		pub := b.Connect("pub")
-		top := scenario.TopQoS(pub)
+		top := scenario.QoSUpTo(pub, 2)
 		present := []*probe.Client{b.Connect("one").Subscribe(topic, 1), b.Connect("two").Subscribe(topic, top)}
 		sub1, resume1 := scenario.Offline(b, topic, 1)
 		sub1.Disconnect()
@@ -173,7 +173,7 @@ func offlineQueueLimit(b *probe.Broker, v version) {
 // sends it again, with DUP 1.
 func interrupted(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It(scenario.Digit(qos)+" takes a message with DUP 1 that had not come whole before", v.ID("4.5", "interrupted-publish-retransmitted", qosLevel(qos)), needsLevel(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		It(scenario.Digit(qos)+" takes a message with DUP 1 that had not come whole before", v.ID("4.5", "interrupted-publish-retransmitted", qosLevel(qos)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub := scenario.Resumable(b, "first", id)

@@ -110,7 +110,7 @@ func dollarHidden(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{1, 2} {
-		It("that begin with $ are no reason to leave a PUBLISH without an answer at QoS "+scenario.Digit(qos), v.ID("4.7.2", "dollar-publish-answered", qosLevel(qos)), needsLevel(qos), v.Statement("v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"), func() {
+		It("that begin with $ are no reason to leave a PUBLISH without an answer at QoS "+scenario.Digit(qos), v.ID("4.7.2", "dollar-publish-answered", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"), func() {
 			c := b.Connect("client")
 			c.Send(wire.Publish{Topic: b.DollarTopic("x"), QoS: qos, ID: 9, Payload: "dollar"})
 			if !c.Answer(wire.PUBACK, wire.PUBREC).Came {

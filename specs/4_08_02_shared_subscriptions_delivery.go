@@ -31,7 +31,7 @@ func sharedQoS(b *probe.Broker, v version) {
 	It("deliver at no more than the QoS granted to the member", v.ID("4.8.2", "granted-qos-per-member"), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		low, high := b.Connect("at QoS 0").Subscribe(scenario.SharedFilter("g", topic), 0), b.Connect("at QoS 1")
-		top := scenario.TopQoS(low)
+		top := scenario.QoSUpTo(low, 2)
 		Expect(scenario.Distribute(b, topic, 4, top, low).RequireSome()[0]).To(HaveEach(HaveField("QoS", byte(0))), "the server delivers at QoS 0 to a member that was granted QoS 0")
 		high.Subscribe(scenario.SharedFilter("g", topic), 1)
 		granted := []byte{0, high.Granted(scenario.SharedFilter("g", topic))}
@@ -43,9 +43,9 @@ func sharedQoS(b *probe.Broker, v version) {
 	It("deliver at the new QoS when a member subscribes again", v.ID("4.8.2", "granted-qos-after-resubscribe"), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		pub := b.Connect("pub")
-		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), scenario.TopQoS(pub)).Subscribe(scenario.SharedFilter("g", topic), 0)
+		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), scenario.QoSUpTo(pub, 2)).Subscribe(scenario.SharedFilter("g", topic), 0)
 		for range 3 { // at QoS 0 one may be lost
-			pub.Publish(wire.Publish{Topic: topic, QoS: scenario.TopQoS(pub), Payload: "message"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: scenario.QoSUpTo(pub, 2), Payload: "message"})
 		}
 		Expect(c.Arrival()).To(probe.BePacket(HaveField("QoS", byte(0))), "the QoS granted last holds")
 	})
@@ -157,7 +157,7 @@ func refusedByMember(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		ack := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]
 		for _, code := range []byte{0x80, 0x83, 0x97} {
-			It("offer a message to nobody else that "+ack.String()+" refused with "+fmt.Sprintf("0x%02x", code), v.ID("4.8.2", "rejected-message-not-reassigned", scenario.PacketName(ack), codeLevel(code)), needsLevel(qos), Needs(probe.Sessions), v.Statement("v5/MQTT-4.8.2-6"), func() {
+			It("offer a message to nobody else that "+ack.String()+" refused with "+fmt.Sprintf("0x%02x", code), v.ID("4.8.2", "rejected-message-not-reassigned", scenario.PacketName(ack), codeLevel(code)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v5/MQTT-4.8.2-6"), func() {
 				topic := b.Topic()
 				one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), qos), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), qos)
 				pub := b.Connect("pub")

@@ -57,7 +57,7 @@ func sharedMembership(b *probe.Broker, v version) {
 func joining(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
 	for _, qos := range []byte{1, 2} {
-		It("lose and double nothing at QoS "+scenario.Digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), needsLevel(qos), v.Statement(one), func() {
+		It("lose and double nothing at QoS "+scenario.Digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), needsAtQoS(qos), v.Statement(one), func() {
 			topic := b.Topic()
 			filter := scenario.SharedFilter("g", topic)
 			names := []string{"one", "two", "three", "four"}

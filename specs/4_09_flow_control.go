@@ -105,7 +105,7 @@ func sendQuota(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{1, 2} {
-		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+scenario.Digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), needsLevel(qos), v.Statement("v5/MQTT-4.9.0-2"), func() {
+		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+scenario.Digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-4.9.0-2"), func() {
 			sub := scenario.ConnectWithQuota(b, 1)
 			sub.Publish(qos, 1, 2, qos)
 			for came := range 4 {
@@ -290,9 +290,9 @@ func quotaReset(b *probe.Broker, v version) {
 // whileBlocked is about what goes on while the quota is used up.
 func whileBlocked(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It("answers every other packet while a delivery at QoS "+scenario.Digit(qos)+" uses the quota up", v.ID("4.9", "answers-at-zero-quota", qosLevel(qos)), needsLevel(qos), v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
+		It("answers every other packet while a delivery at QoS "+scenario.Digit(qos)+" uses the quota up", v.ID("4.9", "answers-at-zero-quota", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
 			twin := b.Connect("twin")
-			twin.Publish(wire.Publish{Topic: b.Topic(), QoS: scenario.TopQoS(twin), Payload: "twin"})
+			twin.Publish(wire.Publish{Topic: b.Topic(), QoS: scenario.QoSUpTo(twin, 2), Payload: "twin"})
 			sub, open := scenario.BlockedClient(b, qos)
 			other := b.Topic()
 			requests := []request{
@@ -319,7 +319,7 @@ func whileBlocked(b *probe.Broker, v version) {
 
 	It("carries out what a client sends whose quota is used up", v.ID("4.9", "processes-at-zero-quota"), v.Statement("v5/MQTT-4.9.0-3", "v5/MQTT-3.3.4-10"), func() {
 		twin := b.Connect("twin")
-		top := scenario.TopQoS(twin)
+		top := scenario.QoSUpTo(twin, 2)
 		twin.Publish(wire.Publish{Topic: b.Topic(), QoS: top, Payload: "twin"})
 		sub, open := scenario.BlockedClient(b, 1)
 		there, back := b.Topic(), b.Topic()

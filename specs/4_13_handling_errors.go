@@ -151,7 +151,7 @@ func errorAcks(b *probe.Broker, v version) {
 		kind wire.Type
 		qos  byte
 	}{{wire.PUBACK, 1}, {wire.PUBREC, 2}} {
-		It("is not what an error in "+c.kind.String()+" leads to", v.ID("4.13.2", "client-error-ack-keeps-connection", scenario.PacketName(c.kind)), needsLevel(c.qos), v.Statement(key), func() {
+		It("is not what an error in "+c.kind.String()+" leads to", v.ID("4.13.2", "client-error-ack-keeps-connection", scenario.PacketName(c.kind)), needsAtQoS(c.qos), v.Statement(key), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, c.qos), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "first"})
@@ -295,7 +295,13 @@ func churn(b *probe.Broker, v version) {
 // has to end its half.
 func unfinished(b *probe.Broker, v version) {
 	It("that do not end are nothing to other clients, wherever the connection breaks", v.ID(v.section("4.8", "4.13"), "partial-packet-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
-		watch := b.Bystander()
+		watch, halted := b.Bystander(), b.Connect("halted")
+		half := wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), Payload: "never completed"})
+		halted.SendBytes(half[:len(half)/2])
+		for range 2 { // the first round trip may be served ahead of the half packet
+			watch.Unharmed()
+		}
+		halted.Drop()
 		for _, p := range append(append(scenario.SamplePackets(b), scenario.ClosingSamples(b)...), wire.Pingreq{}) {
 			whole := wire.Bytes(b.Version, p)
 			scenario.WithUnjudgedClients(b, len(whole)-1, func(i int, c *probe.Client) {

@@ -36,10 +36,10 @@ func deliveryOf(r Received, p Publish) delivery {
 }
 
 // repeats tells whether a message is sent again on its connection, which MQTT 3.1.1
-// leaves to the server (4.4). The acknowledgement may have crossed it.
+// leaves to the server and MQTT 5.0 forbids (4.4). The acknowledgement may have crossed it.
 func (c *checker) repeats(r Received) bool {
 	p, ok := r.Packet.(Publish)
-	if !ok || p.QoS == 0 || c.version == V5 {
+	if !ok || p.QoS == 0 {
 		return false
 	}
 	now := deliveryOf(r, p)
@@ -55,7 +55,7 @@ func (c *checker) identifier(r Received, p Publish) {
 	if p.ID == 0 {
 		return
 	}
-	if r.Again {
+	if r.Again && c.version != V5 {
 		return
 	}
 	now := deliveryOf(r, p)

@@ -67,7 +67,7 @@ type Received struct {
 	Raw    []byte // all its bytes
 	Packet Packet
 	Err    error // why Packet is only a Frame, or what is wrong with it
-	Again  bool  // a message of MQTT 3.1.1 that has come on this connection before
+	Again  bool  // a message that has come on this connection before
 	// Topic is the Topic Name of a PUBLISH, also where it has only a Topic Alias.
 	Topic string
 	// Event shows the packet in the Trace of its connection.

@@ -434,7 +434,7 @@ var qosDefects = []Defect{
 	{
 		Name: "qos2-answered-by-puback", Shows: Run,
 		About:  "In MQTT 3.1.1 a PUBLISH at QoS 2 is taken for one at QoS 1, and at most QoS 1 is granted.",
-		Breaks: []string{"v311/MQTT-3.3.4-1"},
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v311/MQTT-3.3.4-1"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && !c.IsV5() {

@@ -51,7 +51,7 @@ type QuotaClient struct {
 func (c *QuotaClient) Publish(levels ...byte) {
 	GinkgoHelper()
 	for _, qos := range levels {
-		qos = min(qos, TopQoS(c.Pub))
+		qos = QoSUpTo(c.Pub, qos)
 		c.Pub.Publish(wire.Publish{Topic: c.Topic, QoS: qos, Payload: fmt.Sprint(c.Messages)})
 		c.Messages, c.last = c.Messages+1, qos
 		c.witness.Delivery()
@@ -98,13 +98,6 @@ func ExpectInFlightAtMost(judge Gomega, inFlight []wire.Publish, most uint32) {
 	judge.Expect(excess).To(BeEmpty(), "the server sends no further message while %d, the Receive Maximum, are unacknowledged", most)
 }
 
-// TopQoS returns the QoS for a check that needs acknowledged messages, and is stronger
-// with QoS 2 where the broker has it.
-func TopQoS(c *probe.Client) byte { return max(1, c.MaximumQoS()) }
-
-// AcknowledgedLevels returns QoS 1, and QoS 2 where the broker has it.
-func AcknowledgedLevels(c *probe.Client) []byte { return []byte{1, 2}[:TopQoS(c)] }
-
 // ExpectWithin asserts that no more than so many deliveries are open while all
 // messages are acknowledged, one after the other.
 func (c *QuotaClient) ExpectWithin(most uint32) {
@@ -126,8 +119,8 @@ func (c *QuotaClient) ExpectWithin(most uint32) {
 func ConnectWithQuota(b *probe.Broker, n uint32) *QuotaClient {
 	GinkgoHelper()
 	c := &QuotaClient{b: b, id: b.ClientID(), Topic: b.Topic(), Pub: b.Connect("pub")}
-	c.Client = b.Connect("sub", probe.ID(c.id), probe.Persistent, WithReceiveMaximum(n)).Subscribe(c.Topic, TopQoS(c.Pub))
-	c.witness = b.Connect("witness").Subscribe(c.Topic, TopQoS(c.Pub))
+	c.Client = b.Connect("sub", probe.ID(c.id), probe.Persistent, WithReceiveMaximum(n)).Subscribe(c.Topic, QoSUpTo(c.Pub, 2))
+	c.witness = b.Connect("witness").Subscribe(c.Topic, QoSUpTo(c.Pub, 2))
 	return c
 }
 

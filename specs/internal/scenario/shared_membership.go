@@ -41,7 +41,7 @@ func ExpectAlwaysAcknowledged(b *probe.Broker) {
 func expectAcknowledged(pub *probe.Client, topic, when string) {
 	GinkgoHelper()
 	for qos, answers := range [][]wire.Type{1: {wire.PUBACK}, 2: {wire.PUBREC, wire.PUBCOMP}} {
-		if qos == 0 || byte(qos) > TopQoS(pub) {
+		if qos == 0 || byte(qos) > QoSUpTo(pub, 2) {
 			continue
 		}
 		id := pub.NextID()
