@@ -2,6 +2,7 @@ package specs
 
 import (
 	"fmt"
+	"slices"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -105,11 +106,15 @@ func truncatedPackets(b *probe.Broker, v version) {
 				}
 			}
 		}
-		clients := scenario.ConnectNamed(b, names...)
-		for i, c := range clients {
-			c.SendBytes(cuts[i])
+		var open []*probe.Client
+		for some := range slices.Chunk(names, 3*scenario.FaultsAtOnce) {
+			clients := scenario.ConnectNamed(b, some...)
+			for i, c := range clients {
+				c.SendBytes(cuts[i])
+			}
+			open, cuts = append(open, probe.StillOpen(clients...)...), cuts[len(some):]
 		}
-		probe.Reaction(v.key(short...)).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "a packet that ends before its fields do closes the connection; these were accepted")
+		probe.Reaction(v.key(short...)).Expect(scenario.SortedNames(open)).To(BeEmpty(), "a packet that ends before its fields do closes the connection; these were accepted")
 		watch.Unharmed()
 	})
 

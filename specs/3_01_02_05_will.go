@@ -2,6 +2,7 @@ package specs
 
 import (
 	"fmt"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -295,15 +296,21 @@ func undefinedCodes(b *probe.Broker, v version) {
 	It("is published after a DISCONNECT with an undefined code", v.ID("3.1.2", "will-on-undefined-disconnect-code"), Timing, v.Statement("v5/MQTT-3.1.2-8"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
-		want := []string{}
+		var want []string
+		var clients []*probe.Client
 		for _, code := range []byte{0x01, 0x05, 0x7f, 0xba, 0xff} {
 			for _, raw := range [][]byte{{0xe0, 1, code}, {0xe0, 2, code, 0}} {
 				will := fmt.Sprintf("after % x", raw)
 				c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte(will)}))
 				c.SendBytes(raw)
-				c.Drop()
-				want = append(want, will)
+				c.CloseWrite()
+				want, clients = append(want, will), append(clients, c)
 			}
+		}
+		deadline := time.Now().Add(scenario.TakeoverWait(b)) // some put the close off after an error
+		for _, c := range clients {
+			c.Within(time.Until(deadline)) // for no packet, but the end
+			c.Drop()
 		}
 		got := []wire.Publish{}
 		for len(scenario.DistinctPayloads(got)) < len(want) && len(got) < 2*len(want) {

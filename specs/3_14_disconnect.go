@@ -304,7 +304,8 @@ func expiryBroken(b *probe.Broker, v version) {
 
 			c.Send(wire.Disconnect{Properties: wire.Properties{twice, twice}})
 
-			noticed := c.Answer(wire.DISCONNECT).Came || scenario.AwaitWill(b, sub, 0).Came
+			probe.StillOpen(c) // some put the close off, and the will with it
+			noticed := c.Within(0, wire.DISCONNECT).Came || scenario.AwaitWill(b, sub, 0).Came
 			probe.Reaction(key).Expect(noticed).To(BeTrue(), "a DISCONNECT from the server, or the will, shows a Protocol Error")
 		})
 	}

@@ -38,7 +38,8 @@ func WillDelay(seconds uint32) wire.Property {
 }
 
 // AwaitWill waits for a will without a Will Delay Interval, or for one that is due in
-// some seconds from now. One that is more than two seconds late gets a warning.
+// some seconds from now. One that is more than two seconds late gets a warning. After an
+// invalid packet, wait for the close first: some servers put it off.
 func AwaitWill(b *probe.Broker, sub *probe.Client, due float64) probe.Answer {
 	GinkgoHelper()
 	if due > 0 {
@@ -201,6 +202,7 @@ func RequireWills(b *probe.Broker) {
 	GinkgoHelper()
 	watcher, breaker := WillClient(b, "broken")
 	breaker.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 1}))
+	probe.StillOpen(breaker) // some put the close off, and the will with it
 	if !AwaitWill(b, watcher, 0).Came {
 		probe.Inconclusive("the will cannot show how a DISCONNECT was understood: none is published after other malformed packets either")
 	}
