@@ -49,8 +49,10 @@ func retain(b *probe.Broker, v version) {
 			scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, topic), scenario.Retained(topic+"/2", 1, topic), scenario.Retained(topic+"/3", 1, topic))
 			c := b.Connect("later")
 			c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: "#"}}})
+			b.Connect("control").Publish(wire.Publish{Topic: topic + "/live", Payload: "live"})
+			scenario.AwaitPayload(c, "live") // QoS 0 is not merely slow
 
-			a := scenario.ArrivalAt(b, c, 0, topic+"/live", topic)
+			a := c.WithinWhere(b.Timeout, scenario.HasPayload(topic), wire.PUBLISH)
 			Expect(scenario.AmongForeign(c, a)).To(probe.BeA(wire.PUBLISH), "the server sends a retained message to a new subscription with the filter #")
 		})
 

@@ -30,7 +30,7 @@ var messageExpiryDefects = []Defect{
 	{
 		Name: "expiry-invented", Shows: Run,
 		About:  "A message without a Message Expiry Interval gets one of a day.",
-		Breaks: []string{"v5/3.3.2.3.3-no-expiry", "v5/3.1.3.2.4-will-expiry-absent"},
+		Breaks: []string{"v5/3.1.3.2.4-will-expiry-absent", "v5/3.3.2.3.3-no-expiry"},
 		apply: sends(func(_ *server.Conn, p *packet.Publish) {
 			if day := uint32(86400); p.Properties.MessageExpiryInterval == nil {
 				p.Properties.MessageExpiryInterval = &day
