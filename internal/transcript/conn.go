@@ -91,6 +91,8 @@ type Request struct {
 	// PUBLISH is a retransmission.
 	Publication *Publication
 	Repeat      bool
+	// Removes tells that an UNSUBSCRIBE may have a subscription to remove.
+	Removes bool
 
 	filters       []*Filter
 	subscriptions []*Subscription

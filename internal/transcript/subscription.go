@@ -138,6 +138,7 @@ func (c *Conn) unsubscribe(at Place, p wire.Unsubscribe) {
 	for _, text := range p.Filters {
 		f := c.filter(at, text)
 		f.unsubscribing++
+		r.Removes = r.Removes || len(f.open) > 0
 		for _, s := range f.open {
 			s.Ending = min(s.Ending, at)
 		}

@@ -21,11 +21,12 @@ var unanswered = map[wire.Type]rule{
 }
 
 var (
-	repeatRefused     = rule{"retransmission-refused", "", "MQTT-4.3.3-10"}
-	keptAfterRefusal  = rule{"identifier-not-freed", "", "MQTT-4.3.3-9"}
-	keptAfterPubcomp  = rule{"identifier-not-freed", "", "MQTT-4.3.3-12"}
-	keptAfterPuback   = rule{"identifier-not-freed", "", "MQTT-4.3.2-5"}
-	closedWithoutNeed = rule{"closed-for-nothing", "MQTT-4.1.0-2", "MQTT-4.1.0-1"}
+	unsubackForNothing = rule{"unanswered-unsuback", "MQTT-3.10.4-5", "MQTT-3.10.4-5"}
+	repeatRefused      = rule{"retransmission-refused", "", "MQTT-4.3.3-10"}
+	keptAfterRefusal   = rule{"identifier-not-freed", "", "MQTT-4.3.3-9"}
+	keptAfterPubcomp   = rule{"identifier-not-freed", "", "MQTT-4.3.3-12"}
+	keptAfterPuback    = rule{"identifier-not-freed", "", "MQTT-4.3.2-5"}
+	closedWithoutNeed  = rule{"closed-for-nothing", "MQTT-4.1.0-2", "MQTT-4.1.0-1"}
 )
 
 const identifierInUse = 0x91
@@ -88,9 +89,13 @@ func (j *judge) missingAnswer(c *conn, r *request) {
 	if c.Ended < c.Cut && c.Doubt < c.Ended {
 		return // the server may have closed before an answer that takes it longer
 	}
+	owed := unanswered[r.Awaits]
+	if r.Type == wire.UNSUBSCRIBE && !r.Removes {
+		owed = unsubackForNothing
+	}
 	j.starved[c.Session] = true
 	j.report(finding{
-		rule: unanswered[r.Awaits], on: c, triggers: []place{r.At}, at: w.At, missing: answerTo(r),
+		rule: owed, on: c, triggers: []place{r.At}, at: w.At, missing: answerTo(r),
 		// A full server may leave a CONNECT waiting. Flow control has statements of its own, and
 		// an unanswered PINGREQ shows whatever has stalled the connection.
 		general:  r.Type == wire.CONNECT || r.Unacked > 0 || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, w.At),

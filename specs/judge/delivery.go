@@ -194,6 +194,8 @@ func (j *judge) qos(a *arrival) *finding {
 	default:
 		return nil
 	}
-	return a.finding(r, say("a message published at QoS %d comes at QoS %d where QoS %d is granted", published, want, most),
+	f := a.finding(r, say("a message published at QoS %d comes at QoS %d where QoS %d is granted", published, want, most),
 		say("%s comes at QoS %d", named(a.Content), a.Packet.QoS))
+	f.general = !all(a.subs, func(s *subscription) bool { return s.First }) // the one before may not have been replaced
+	return f
 }

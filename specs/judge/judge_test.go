@@ -84,6 +84,9 @@ var violations = []struct {
 		s.connect("c1").send(subscribeP).triggers().send(wire.Pingreq{}).wait(wire.SUBACK).misses().wait(wire.PINGRESP)
 	}},
 	{"unanswered-unsuback MQTT-3.10.4-4 MQTT-3.10.4-4 absence", func(s *stage) {
+		s.connect("c1").subscribe(topic, 0).send(wire.Unsubscribe{ID: 1, Filters: []string{topic}}).triggers().wait(wire.UNSUBACK).misses()
+	}},
+	{"unanswered-unsuback MQTT-3.10.4-5 MQTT-3.10.4-5 absence", func(s *stage) {
 		s.connect("c1").send(wire.Unsubscribe{ID: 1, Filters: []string{topic}}).triggers().wait(wire.UNSUBACK).misses()
 	}},
 	{"unanswered-pingresp MQTT-3.12.4-1 MQTT-3.12.4-1 absence", func(s *stage) {
@@ -259,6 +262,12 @@ var violations = []struct {
 		pub := s.connect("c1", persistent).subscribe(topic, 1).leave().connect("c2").publish(msg("m", 1)).triggers()
 		sub := s.resume("c1")
 		pub.publish(msg("n", 1))
+		sub.deliver(msg("n", 1)).wait(wire.PUBLISH).misses()
+	}},
+	{"lost-on-resume MQTT-3.1.2-5 MQTT-4.5.0-1 absence general", func(s *stage) { // or overtaken, and late
+		pub := s.connect("c1", persistent).subscribe(topic, 1).leave().connect("c2").publish(msg("m", 1))
+		sub := s.resume("c1")
+		pub.publish(msg("n", 1))
 		sub.get(msg("n", 1)).misses()
 	}},
 	{"shared-twice - 4.8.2-one-member-gets-it", func(s *stage) {
@@ -413,6 +422,11 @@ func BenchmarkJudge(b *testing.B) {
 			m := retained(msg(fmt.Sprint(i), 1))
 			pub.publish(m)
 			sub.subscribe(topic, 1).deliver(m).unsubscribe(topic)
+		},
+		"sessions": func(s *stage, _, pub client, i int) {
+			sub := s.connect("c4").subscribe(topic, 1)
+			pub.publish(msg(fmt.Sprint(i), 1))
+			sub.deliver(msg(fmt.Sprint(i), 1)).leave()
 		},
 		"connections": func(s *stage, _, pub client, i int) {
 			pub.publish(msg(fmt.Sprint(i), 1))

@@ -3,6 +3,7 @@ package judge
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/transcript"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -17,7 +18,9 @@ var (
 
 const (
 	// leastQueue is how many messages every server is taken to hold for a Session.
-	leastQueue = 16
+	leastQueue = 8
+	// mostOffered is how many it is taken to pass to one without a limit on their rate.
+	mostOffered = 64
 	// growth bounds the bytes that a server adds to a message, such as Subscription Identifiers.
 	growth = 64
 )
@@ -28,7 +31,7 @@ func (j *judge) losses() {
 		if m.Will {
 			from, taken = m.Conn.LastServed(), willDue(m)
 		}
-		if taken == never || !j.hasToArrive(m) {
+		if taken == never || len(m.Topic.Messages) > mostOffered || !j.hasToArrive(m) {
 			continue
 		}
 		for _, to := range m.Topic.Audience {
@@ -58,33 +61,28 @@ func (j *judge) keptOut(m *message, to *session) bool {
 
 // crowded tells whether a Session may have been sent more than the server holds for it.
 func (j *judge) crowded(to *session) bool {
-	return j.offered[to] > leastQueue && j.offered[to]-to.Delivered() > leastQueue/2 || j.offered[to] > 4*leastQueue
+	return j.offered[to] > mostOffered || j.offered[to]-to.Delivered() > leastQueue
 }
 
 // lost reports a message that a subscription had to bring, if the history shows that it
 // will not come any more.
 func (j *judge) lost(m *message, taken place, s *subscription) bool {
-	to := s.Conn.Session
 	c := j.lastOfRun[s.Conn.Run]
 	f := finding{rule: lostMessage, on: c, triggers: []place{s.Asked, m.At, taken}, missing: say("PUBLISH on %s", quote(m.Topic.Name))}
 	later := j.furthest[subscriptionSource{sourceOf(m), s}]
+	overtaken := later != nil && later.m.Nth > m.Nth && !m.Will && later.Packet.QoS > 0 && later.Conn.Run == s.Conn.Run
 	w, waited := c.WaitedIdle(wire.PUBLISH)
-	patience := j.Patience
-	if !m.Will {
-		patience = 0
-	}
-	if c.Resumed() {
-		patience += j.ResumeDelay
-	}
+	since := max(taken, w.Since)
+	waited = waited && j.overdue(since, w.At, j.leisure(m, c))
 	switch {
-	case later != nil && later.m.Nth > m.Nth && !m.Will && later.Packet.QoS > 0 && later.Conn.Run == s.Conn.Run:
+	case waited:
+		f.at, f.observed = w.At, j.nothingCame(since, w.At)
+	case overtaken:
 		f.at, f.observed = later.At, say("it did not come, and %s did, which was published after it", quote(later.Payload))
-	case waited && j.overdue(max(taken, w.Since), w.At, patience):
-		f.at, f.observed, later = w.At, j.nothingCame(max(taken, w.Since), w.At), nil
 	default:
 		return false
 	}
-	if f.at > min(s.Ending, to.Doubt, j.Restarted) || j.limited[s.Conn.Run] {
+	if f.at > min(s.Ending, c.Session.Doubt, j.Restarted) || j.limited[s.Conn.Run] {
 		return false
 	}
 	f.expected = say("%s, published at QoS %d, reaches the subscription %s", named(m.Content), m.Packet.QoS, quote(s.Filter))
@@ -93,11 +91,23 @@ func (j *judge) lost(m *message, taken place, s *subscription) bool {
 	case m.Will:
 		f.rule = willMissing
 	case c != s.Conn:
-		// The subscription, the queue or a retransmission may be what was lost.
-		f.rule, f.general = lostOffline, f.general || later == nil || c.Before != s.Conn || s.Conn.Ended > m.At || m.Taken > c.Asked
+		// Without a later message the subscription may be what was lost. Without a wait the
+		// queue may only be late. If the client was still connected, it is a retransmission.
+		f.rule, f.general = lostOffline, f.general || !overtaken || !waited || c.Before != s.Conn || s.Conn.Ended > m.At || m.Taken > c.Asked
 	}
 	j.report(f)
 	return true
+}
+
+// leisure is how much longer than other packets a message may take.
+func (j *judge) leisure(m *message, c *conn) (more time.Duration) {
+	if m.Will { // "promptly" is only a SHOULD
+		more += j.Patience
+	}
+	if c.Resumed() {
+		more += j.ResumeDelay
+	}
+	return more
 }
 
 // plain tells whether nothing that has a statement of its own can explain the loss of a message.

@@ -174,6 +174,9 @@ func (j *judge) retainedLosses() {
 		if !ok || m != m.Topic.Retained[len(m.Topic.Retained)-1] || m.Packet.QoS == 0 || m.Expires() || m.Conn.Server.Doubt < never {
 			continue
 		}
+		if slices.ContainsFunc(m.Topic.Retained, func(other *message) bool { return other.Will && other != m }) {
+			continue // a will may have replaced it at any time
+		}
 		for _, to := range m.Topic.Audience {
 			s := lastOf(m.Topic.Filters(to), never)
 			if s == nil || s.Asked < seen || s.Granted == never || s.QoS == 0 || !looksUp(s) || s.RetainHandling == 1 && !s.First || s.Conn.Limit(wire.RetainAvailable, 1) == 0 ||
@@ -191,7 +194,7 @@ func (j *judge) retainedLosses() {
 			j.starved[to] = true
 			j.report(finding{
 				rule: r, on: s.Conn, triggers: []place{m.At, seen, s.Asked}, at: w.At, missing: say("PUBLISH on %s with RETAIN 1", quote(m.Topic.Name)),
-				general:  s.Of.Wildcard() || !s.First || m.Will || len(m.Topic.Messages) > 1 || m.Conn.Closing() < w.At,
+				general:  s.Of.Wildcard() || j.unusual[s.Conn] || !s.First || m.Will || len(m.Topic.Messages) > 1 || m.Conn.Closing() < w.At,
 				expected: say("the subscription %s brings %s, which is retained", quote(s.Filter), named(m.Content)), observed: j.nothingCame(s.Granted, w.At),
 			})
 		}

@@ -102,6 +102,8 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 		return
 	}
 	j.starved[c.Session] = true
+	subs, _ := during(d, 0)
+	found.general = !all(subs, func(s *subscription) bool { return s.Ending > w.At }) // [v5/MQTT-3.10.4-3]
 	found.at, found.observed = w.At, j.nothingCame(w.Since, w.At)
 	found.expected = say("%s, which was in flight, is sent when the Session is resumed", found.missing)
 	j.report(found)

@@ -28,8 +28,10 @@ func (j *judge) takeSurvey() {
 	for _, m := range j.Messages {
 		largest = max(largest, m.Size)
 		s.trespassed[m.Conn] = s.trespassed[m.Conn] || !j.own(m.Topic.Name)
-		for _, to := range m.Topic.Audience {
-			s.offered[to]++
+		if m == m.Topic.Messages[0] {
+			for _, to := range m.Topic.Audience {
+				s.offered[to] += len(m.Topic.Messages)
+			}
 		}
 	}
 	for _, sub := range j.Subscriptions {

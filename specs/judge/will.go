@@ -22,7 +22,7 @@ func (j *judge) will(a *arrival) *finding {
 	lifetime, _ := owner.Lifetime()
 	var f *finding
 	switch next := owner.Next; {
-	case served > a.At:
+	case served > a.At && owner.Closing() > served:
 		f = a.finding(willWhileConnected, "a will is published only after its connection has closed", comes+", and the server goes on answering its client")
 	case leftNormally(owner) && owner.Disconnected < a.At && owner.Excuse == never && !j.trespassed[owner] && !j.fellSilent(owner, owner.Disconnected):
 		f = a.finding(willAfterDisconnect, "DISCONNECT discards the will", comes)
