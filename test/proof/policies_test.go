@@ -114,9 +114,9 @@ var allowances = map[string]allowance{
 	"connections=100":             {},
 	"connections=100,full-code=5": {},
 	"reconnects=once-a-second":    {},
-	"retained-topics=16":          {},
+	"retained-topics=16":          {blocked: 100}, // checks side by side fill the store
 	"topic-access=bench":          {declined: "access"},
-	"topic-access=mqttcheck":      {},
+	"topic-access=mqttcheck":      {blocked: 2}, // their topics begin with U+FEFF
 	"versions=3.1.1":              {},
 	"versions=5":                  {},
 	"server-reference=connect":    {},
