@@ -65,7 +65,7 @@ func oneMember(b *probe.Broker, v version) {
 			if five := got[:2]; five.Total() > 0 && len(got[2:].Lost(20)) == 0 { // it has copies of its own
 				got = append(five, scenario.CollectEach(b, b.Connect("end"), 20-five.Total(), list[:2]...)...)
 			}
-			Expect(got.Lost(20)).To(BeEmpty(), "no message is lost")
+			Expect(got.All()).To(scenario.ContainNumbers(20), "no message is lost")
 		}
 	})
 
@@ -214,7 +214,7 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 		Expect(got.Total()).To(Equal(18), "three copies of each message: plain, g and h")
 		Expect(scenario.Distribution{got[1]}.Duplicates()).To(BeEmpty(), "one copy at most for the other member of g")
 		Expect(scenario.Distribution{got[2]}.Duplicates()).To(BeEmpty(), "one copy at most for the other member of h")
-		Expect(scenario.Distribution{got[0]}.Lost(6)).To(BeEmpty(), "the plain subscription brings every message")
+		Expect(scenario.Distribution{got[0]}.All()).To(scenario.ContainNumbers(6), "the plain subscription brings every message")
 	})
 
 	It("leave plain subscribers alone, also one that comes later", v.ID("4.8.2", "non-shared-subscribers-unaffected"), v.Statement(key), func() {

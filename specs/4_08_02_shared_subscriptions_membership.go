@@ -182,7 +182,7 @@ func leaving(b *probe.Broker, v version) {
 		scenario.Distribute(b, topic, 4, 1)
 		got := scenario.CollectEach(b, b.Connect("pub"), 0, one.Subscribe(filter, 1), two.Subscribe(filter, 1))
 		Expect(got.All()).To(BeEmpty(), "the server keeps no messages for a group without members")
-		Expect(scenario.Distribute(b, topic, 4, 1, one, two).Lost(4)).To(BeEmpty(), "the group is created anew")
+		Expect(scenario.Distribute(b, topic, 4, 1, one, two).All()).To(scenario.ContainNumbers(4), "the group is created anew")
 	})
 
 	It("end with the last Session, and what waited for it is deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), Needs(probe.Sessions), v.Statement(last), func() {

@@ -8,6 +8,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/types"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -80,6 +81,9 @@ func (s Distribution) Lost(n int) []string {
 	return missing
 }
 
+// ContainNumbers succeeds for payloads among which are those of the messages 1 to n.
+func ContainNumbers(n int) types.GomegaMatcher { return ContainElements(Numbers(n + 1)[1:]) }
+
 // Duplicates returns which messages came more than once.
 func (s Distribution) Duplicates() []string {
 	list, all := []string{}, s.All()
@@ -95,7 +99,7 @@ func (s Distribution) Duplicates() []string {
 func (s Distribution) ExpectOnceEach(judge Gomega, n int, why string) {
 	GinkgoHelper()
 	judge.Expect(s.Duplicates()).To(BeEmpty(), "%s: no message comes to two members, nor twice", why)
-	judge.Expect(s.Lost(n)).To(BeEmpty(), "%s: no message is lost", why)
+	judge.Expect(s.All()).To(ContainNumbers(n), "%s: no message is lost", why)
 }
 
 // Distribute publishes n messages, each acknowledged before the next, and
