@@ -170,7 +170,10 @@ func dollarNamed(b *probe.Broker, v version) {
 		Expect(came[0]).To(BeNumerically("<=", 1), "a message comes once, for the filter that names its $")
 		probe.Warns(v.key(scenario.DollarFilterKeys...)).Expect(came).To(Equal([]int{1, 1}), "both filters bring what they match")
 		both.Unsubscribe("#")
-		probe.Warns(v.key(scenario.DollarFilterKeys...)).Expect(at(explicit, 1, 0)).To(Equal([]int{1, 0}), "without #, what begins with $ still comes")
+		if came = at(explicit, 1, 0); came[1] > 0 {
+			probe.Inconclusive("the set-up needs UNSUBSCRIBE to end the subscription to #, but a message still comes")
+		}
+		probe.Warns(v.key(scenario.DollarFilterKeys...)).Expect(came[0]).To(Equal(1), "the server still matches %s after UNSUBSCRIBE from #", explicit)
 		both.Unsubscribe(explicit)
 		if at("no filter", 0, 0)[0] > 0 {
 			probe.Inconclusive("the set-up needs UNSUBSCRIBE to end the subscription to %s, but a message still comes", explicit)

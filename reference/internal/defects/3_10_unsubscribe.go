@@ -86,7 +86,7 @@ var unsubscribeDefects = []Defect{
 		About: "UNSUBSCRIBE is answered and removes nothing.",
 		Breaks: []string{
 			"v311/MQTT-3.10.4-1", "v311/MQTT-3.10.4-2", "v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-1", "v5/MQTT-3.10.4-2",
-			"v5/MQTT-3.10.4-6", "v311/4.7.2-dollar-explicit-filter", "v5/4.7.2-dollar-explicit-filter",
+			"v5/MQTT-3.10.4-6",
 			"v5/3.10.4-shared-detach", "v5/3.11.3-unsuback-code-11", "v5/4.8.2-ends-with-last",
 			"v5/4.8.2-one-member-gets-it", "v5/4.8.2-resubscribe-no-double", "v5/4.8.2-shared-and-plain",
 			"v5/4.8.2-unsubscribe-full-filter",
