@@ -34,7 +34,7 @@ func flagBits(b *probe.Broker, v version) {
 		}
 		It("closes the connection on "+c.What+" with any wrong flag bit", v.ID(v.section("2.2.2", "2.1.3"), "reserved-flags", c.ID), Needs(c.Needs()...), v.Statement(keys...), func() {
 			watch := b.Bystander()
-			probe.Reaction(v.key(keys...)).Expect(c.Unnoticed(b, scenario.FlippedFlags)).To(BeEmpty(), "wrong flag bits close the connection; these were accepted")
+			probe.Reaction(v.key(keys...)).Expect(c.Unnoticed(b, scenario.FlippedFlags)).To(BeEmpty(), "the server closes the connection after a packet with invalid flag bits")
 			watch.Unharmed()
 		})
 	}

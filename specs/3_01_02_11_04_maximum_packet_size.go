@@ -277,7 +277,7 @@ func discarded(b *probe.Broker, v version) {
 
 			a := sub.Arrival()
 			probe.For("v5/MQTT-3.1.2-24").Expect(a.Received).To(scenario.BeAtMostBytes(scenario.SmallPacketLimit), "the server sends no packet above the client's Maximum Packet Size")
-			Expect(a).To(probe.BePacket(HaveField("Payload", scenario.SmallPayload)), "what is discarded counts as sent: the next message comes")
+			Expect(a).To(probe.BePacket(HaveField("Payload", scenario.SmallPayload)), "the server treats a message that is too large as sent, and sends the next one")
 			Expect(sub).To(probe.BeAlive(), "and the client stays connected")
 		})
 	}

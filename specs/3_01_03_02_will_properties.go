@@ -136,9 +136,10 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 	clean := "v5/3.1.3.2.2-will-on-takeover-clean-start"
 	It("is cut short by a clean start that takes the connection over", v.ID("3.1.3", "delayed-will-on-clean-start"), Needs(probe.Sessions), v.Statement(clean), func() {
 		id := b.ClientID()
-		_, sub, _ := scenario.DelayedWillClient(b, id, scenario.LongExpiry)
+		older, sub, _ := scenario.DelayedWillClient(b, id, scenario.LongExpiry)
 
 		b.Connect("newer", probe.ID(id))
+		older.Within(scenario.TakeoverWait(b)) // for no packet, but the end
 
 		probe.Warns(clean).Expect(scenario.AwaitWillAtSessionEnd(b, sub)).To(scenario.BeWill(), "the server publishes a delayed will when Clean Start ends the Session")
 	})

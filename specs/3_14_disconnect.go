@@ -167,7 +167,7 @@ func codesOfClients(b *probe.Broker, v version) {
 		for _, code := range []byte{0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99} {
 			topic := b.Topic("will")
 			sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{Code: code}))
-			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "after DISCONNECT %s the will is published", scenario.Hex(code))
+			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server publishes the will after a DISCONNECT with the code %s", scenario.Hex(code))
 		}
 	})
 

@@ -45,23 +45,34 @@ func AwaitWill(b *probe.Broker, sub *probe.Client, due float64) probe.Answer {
 	if due > 0 {
 		return timeWill(b, due, func() probe.Answer { return sub.Within(sweepWait(b, due), wire.PUBLISH) })
 	}
-	return timeWill(b, 0, func() probe.Answer {
-		deadline := time.Now().Add(LateWait(b, 0))
-		if a := sub.Within(promptWait(b, 0), wire.PUBLISH); a.Came || a.Closed {
-			return a
-		}
-		if laterWillComes(b, deadline) {
-			return sub.Within(ShortWait(b), wire.PUBLISH)
-		}
-		return sub.Within(max(time.Until(deadline), ShortWait(b)), wire.PUBLISH)
-	})
+	// Some servers publish the wills of persistent Sessions later than others.
+	return awaitDueWill(b, sub, promptWait(b, 0), probe.Persistent)
 }
 
 // AwaitWillAtSessionEnd waits for a delayed will whose Session has just ended. A server
 // may look for those less often than for other wills.
 func AwaitWillAtSessionEnd(b *probe.Broker, sub *probe.Client) probe.Answer {
 	GinkgoHelper()
-	return timeWill(b, 0, func() probe.Answer { return sub.Within(LateWait(b, 0), wire.PUBLISH) })
+	return awaitDueWill(b, sub, OptionalWait(b), func(b *probe.Broker, p *wire.Connect) {
+		WithSessionExpiry(1)(b, p)
+		p.Will.Properties = wire.Properties{WillDelay(LongExpiry)}
+	})
+}
+
+// awaitDueWill waits for a will that is due now. After the first wait it has a later will
+// of the same kind published, and gives up soon after that one has come.
+func awaitDueWill(b *probe.Broker, sub *probe.Client, first time.Duration, kind probe.Option) probe.Answer {
+	GinkgoHelper()
+	return timeWill(b, 0, func() probe.Answer {
+		deadline := time.Now().Add(LateWait(b, 0))
+		if a := sub.Within(first, wire.PUBLISH); a.Came || a.Closed {
+			return a
+		}
+		if laterWillComes(b, deadline, kind) {
+			return sub.Within(ShortWait(b), wire.PUBLISH)
+		}
+		return sub.Within(max(time.Until(deadline), ShortWait(b)), wire.PUBLISH)
+	})
 }
 
 // timeWill warns of a will that is late. A tester that stands still reads the will late,
@@ -79,13 +90,12 @@ func timeWill(b *probe.Broker, due float64, await func() probe.Answer) probe.Ans
 }
 
 // laterWillComes is a sentinel for wills: it tells whether the will of a connection that
-// ends now is published by the deadline. Then the server has dealt with earlier ones. The
-// Session is persistent, since some servers publish the wills of those later.
-func laterWillComes(b *probe.Broker, deadline time.Time) bool {
+// ends now is published by the deadline. Then the server has dealt with earlier ones.
+func laterWillComes(b *probe.Broker, deadline time.Time, kind probe.Option) bool {
 	GinkgoHelper()
 	topic := b.Topic("control")
 	observer, c := b.Connect("control observer").Subscribe(topic, 0), b.Open("control")
-	c.Send(b.ConnectPacket(probe.Persistent, probe.WithWill(wire.Will{Topic: topic, Payload: []byte("control")})))
+	c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: topic, Payload: []byte("control")}), kind))
 	if !IsSuccess(c.Answer(wire.CONNACK)) {
 		return false
 	}
