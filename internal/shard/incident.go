@@ -220,6 +220,9 @@ func (in *incidents) suspects(of *incident, void []attempt) []attempt {
 		return 0
 	}
 	slices.SortFunc(recent, func(a, b attempt) int {
+		if a.waits.Aftermath > 0 && b.waits.Aftermath > 0 {
+			return a.began.Compare(b.began) // the first cause takes effect first
+		}
 		return cmp.Or(cmp.Compare(b.waits.Aftermath, a.waits.Aftermath), passed(a)-passed(b), b.began.Compare(a.began))
 	})
 	for _, a := range recent {

@@ -63,19 +63,18 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 		t.ends, t.alone = now.Add(secondTurn), false
 		return second, d.take(second, 1), true
 	}
-	others := d.busy() > d.running[last] || slices.ContainsFunc(c.watch.held, func(a attempt) bool { return a.kind != last })
-	if d.left(last) == 0 || others {
+	if d.left(last) == 0 {
 		return 0, nil, false
 	}
 	next := d.queues[last][0]
 	alone := c.needsAlone(next)
-	if alone && !idle {
+	if alone && !idle || c.precedes(next, now) {
 		return 0, nil, false
 	}
 	if r := c.results[next.Name]; alone && r != nil {
 		t.spent += r.report.RunTime * 3 / 2
 	}
-	if t.since.IsZero() {
+	if t.since.IsZero() || d.busy() > d.running[last] { // their waits are not of this budget
 		t.since = now
 	}
 	budget := lastNear * c.Target.Timeout
@@ -86,6 +85,17 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 	t.ends, t.alone = now.Add(min(max(share, 2*secondTurn), c.Target.Timeout/4)), alone
 	t.whose = next.Name
 	return last, d.take(last, 1), true
+}
+
+// precedes tells whether an ordinary check or its second run has to end before a last
+// check begins. One that disrupts nobody may begin beside those in a long wait.
+func (c *coordinator) precedes(next Check, now time.Time) bool {
+	for w := range c.workers {
+		if w.busy && w.kind != last && (next.Disruptive || !next.Serial || now.Sub(w.heard) < c.Target.Timeout/2) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.watch.held, func(a attempt) bool { return a.kind != last })
 }
 
 // needsAlone tells whether a last check must not run beside one that waits.
