@@ -21,12 +21,11 @@ type attempt struct {
 	judged   []probe.Outcome // of the judge
 	waits    probe.Waits
 
-	kind      kind
-	began     time.Time
-	unseen    map[string]bool // what its batch was told
-	shared    bool            // other checks ran meanwhile
-	strained  bool            // the broker was slow or full meanwhile
-	throttled bool            // it was turned away, and fewer checks run since
+	kind     kind
+	began    time.Time
+	unseen   map[string]bool // what its batch was told
+	shared   bool            // other checks ran meanwhile
+	strained bool            // the broker was slow or full meanwhile
 }
 
 // attemptOf reads a report. An entry that does not parse says nothing here; package

@@ -11,7 +11,9 @@ import (
 type capacity struct {
 	crowded    bool // it has turned away a CONNECT that it accepts otherwise
 	slow       bool
-	rejections map[string]int // how often a check was turned away although no fewer can run
+	rejections map[string]int // how often a check was turned away
+	throttled  time.Time      // when there were last more children than it has room for
+	resized    time.Time      // when the room was last changed
 
 	// At the last good control round trip: a dying broker turns clients away too.
 	lastRoom    int
@@ -19,7 +21,7 @@ type capacity struct {
 }
 
 const (
-	// maxRejections is how often a check runs again although no fewer run beside it.
+	// maxRejections is how often a check may be turned away beside others, and again alone.
 	maxRejections = 3
 	// leastPace is how many checks run at a time however slow the broker is.
 	leastPace = 4
@@ -49,30 +51,31 @@ func (c *coordinator) hasRoom(now time.Time) bool {
 // leaving tells whether children that are too many have yet to end: each has clients.
 func (c *coordinator) leaving() bool { return c.capacity.crowded && len(c.workers) > c.scheduler.room }
 
-// throttle halves the number of checks for a broker that is full; it reports whether
-// there are fewer, or will be.
-func (c *coordinator) throttle() bool {
+// throttle halves the number of checks, since a client that came at some time found the
+// broker full. If fewer checks run by now, or soon will, that is enough.
+func (c *coordinator) throttle(came time.Time) {
 	d := c.scheduler
-	switch {
-	case d.busy() > d.room:
-		return true // what was decided before has yet to take effect
-	case d.room == 1:
-		return false
+	if d.room == 1 || c.leaving() || came.Before(c.capacity.throttled) {
+		return
 	}
-	d.room, c.capacity.crowded, c.doubts.changed = max(1, d.busy()/2), true, true
-	c.Progress.Say("the broker turns clients away: from now on %d of the checks run at a time", d.room)
-	return true
+	if !c.capacity.crowded {
+		c.Progress.Say("the broker turns clients away: fewer checks run at a time")
+	}
+	d.room = max(1, min(d.room, len(c.workers))/2)
+	c.capacity.crowded, c.doubts.changed = true, true
+	c.capacity.throttled, c.capacity.resized = time.Now(), time.Now()
 }
 
-// turnedAway runs a check again that the broker had no room for. Where that stays so
-// with one check at a time, the check is inconclusive.
+// turnedAway runs a check again that the broker had no room for: at first as before, then
+// alone. If it is turned away even so, it is inconclusive.
 func (c *coordinator) turnedAway(a attempt) {
-	if !a.throttled {
-		c.capacity.rejections[a.Name]++
-	}
-	if c.capacity.rejections[a.Name] > maxRejections {
+	c.capacity.rejections[a.Name]++
+	switch n := c.capacity.rejections[a.Name]; {
+	case n > 2*maxRejections:
 		c.giveUp(a, reports.Inconclusive, noRoom)
 		return
+	case n >= maxRejections:
+		a.kind, c.incidents.isolation[a.Name] = last, solitary
 	}
 	c.scheduler.again(a.kind, a.Check)
 }
@@ -95,6 +98,10 @@ func (c *coordinator) adapt(lag time.Duration) {
 		c.slowDown(d.busy())
 	case lag < c.Target.Timeout/8:
 		d.pace = min(d.pace+1+d.pace/8, c.room())
+		// It may have been full of the clients of one check, or of another program.
+		if d.left(plain, timing) > 0 && time.Since(c.capacity.resized) > c.Target.Timeout {
+			d.room, c.capacity.resized = min(d.room+1+d.room/4, c.room()), time.Now()
+		}
 	}
 }
 

@@ -28,6 +28,30 @@ func TestFewerChecksRunWhileTheBrokerIsSlow(t *testing.T) {
 	}
 }
 
+func TestAFullBrokerHalvesTheChecksOnceForEachCrowd(t *testing.T) {
+	c := &coordinator{Options: Options{Progress: &recorder{}}, workers: map[*worker]bool{}}
+	c.scheduler = newScheduler(nil, c.room(), false, 1)
+	crowd := func(n int) {
+		clear(c.workers)
+		for range n {
+			c.workers[&worker{}] = true
+		}
+	}
+	before := time.Now().Add(-time.Second)
+
+	crowd(16)
+	c.throttle(before)
+	crowd(8)
+	c.throttle(before)
+	if c.scheduler.room != 8 {
+		t.Errorf("room for %d after two refusals in one crowd of 16, want 8", c.scheduler.room)
+	}
+	c.throttle(time.Now().Add(time.Second))
+	if c.scheduler.room != 4 {
+		t.Errorf("room for %d after a refusal among 8, want 4", c.scheduler.room)
+	}
+}
+
 func TestALongLinkGetsMoreChecksAtATimeUnlessProcsIsGiven(t *testing.T) {
 	for _, tc := range []struct {
 		idle        time.Duration

@@ -148,6 +148,9 @@ func (c *coordinator) dispatch(now time.Time) {
 	}
 	c.look(now)
 	leaving := c.leaving()
+	if leaving {
+		c.capacity.throttled = now
+	}
 	for w := range c.workers {
 		if !w.busy && !w.finished && (leaving || c.scheduler.running[last] > 0 && w.kind != last) {
 			w.finish()
@@ -300,8 +303,8 @@ func (c *coordinator) reported(w *worker, r types.SpecReport) {
 	case w.cause != "" && cut:
 		c.giveUp(a, reports.Error, w.cause)
 	default:
-		if a.waits.TurnedAway && c.proceeds() {
-			a.throttled = c.throttle()
+		if a.waits.TurnedAway && c.proceeds() && (a.shared || !c.capacity.crowded) {
+			c.throttle(a.began)
 		}
 		c.watch.held = append(c.watch.held, a)
 	}

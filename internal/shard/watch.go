@@ -97,7 +97,7 @@ func (c *coordinator) looked(l look) {
 		}
 	case l.fault.Full() && c.stop == "" && c.shared.After(w.began):
 		w.full = true
-		c.throttle()
+		c.throttle(w.began)
 	case l.fault.Full() && c.stop == "" && c.scheduler.busy() > 0:
 		w.full = true // it is asked again when the check has ended
 	default:
