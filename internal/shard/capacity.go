@@ -85,8 +85,14 @@ const noRoom = "the broker has no room for the clients of the check"
 // limited tells whether a result may come from a limit of the broker: a client was
 // refused by one that is known to be full, or was disconnected for the load.
 func (c *coordinator) limited(r *result) bool {
-	return !r.repeated && (r.waits.NoRoom && c.capacity.crowded ||
-		r.waits.SentAway && r.shared && (accuses(r.verdict) || r.verdict == reports.Inconclusive))
+	return !r.repeated && (r.waits.NoRoom && c.capacity.crowded || c.crowdedOut(r.attempt))
+}
+
+// crowdedOut tells whether an attempt beside others may have gone wrong for a limit.
+func (c *coordinator) crowdedOut(a attempt) bool {
+	limits := c.capacity.crowded || c.Target.ReconnectPause > 0
+	wrong := len(a.accusations()) > 0 || a.verdict == reports.Inconclusive
+	return wrong && a.shared && (a.waits.SentAway || a.waits.NoRoom && limits)
 }
 
 // adapt follows the lag of the control round trips with the number of checks. The lag

@@ -125,6 +125,11 @@ func (c *coordinator) cover(r *result) {
 
 // secondRun takes in what a check showed when it ran again.
 func (c *coordinator) secondRun(first *result, a attempt) {
+	if c.capacity.crowded && c.crowdedOut(a) && c.incidents.isolation[a.Name] < solitary {
+		c.incidents.isolation[a.Name] = solitary
+		c.scheduler.again(last, a.Check)
+		return
+	}
 	if c.limited(first) {
 		c.keep(a)
 		return

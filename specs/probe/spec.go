@@ -197,7 +197,7 @@ func (s *spec) drain(clients []*Client, v wire.Version, deadline time.Time) Stan
 			s.seen[r.Type.String()] = true
 			switch p := r.Packet.(type) {
 			case wire.Connack:
-				s.noRoom = s.noRoom || NoRoom(c.b.Version, p.Code) || c.refusedPlain()
+				s.noRoom = s.noRoom || p.Code != 0
 				s.turnedAway = s.turnedAway || c.refusedPlain()
 			case wire.Disconnect:
 				s.sentAway = s.sentAway || slices.Contains(shedding, p.Code)
