@@ -38,6 +38,9 @@ type Server struct {
 	Name string
 	// Doubt is the first Doubt of its connections.
 	Doubt Place
+	// Unread is the first PUBLISH or CONNECT that cannot be decoded. A lenient server may
+	// make a message of it that looks like any other.
+	Unread Place
 
 	clients  map[string]*Conn // the latest connection of each Client Identifier
 	topics   map[string]*Topic
@@ -79,7 +82,7 @@ func Read(h wire.History, serverName func(url string) string) *Transcript {
 func (t *Transcript) server(name string) *Server {
 	if t.servers[name] == nil {
 		t.servers[name] = &Server{
-			Name: name, Doubt: Never,
+			Name: name, Doubt: Never, Unread: Never,
 			clients: map[string]*Conn{}, topics: map[string]*Topic{}, payloads: map[string]*Message{},
 		}
 	}
@@ -164,6 +167,10 @@ func (t *Transcript) packet(c *Conn, at Place, raw []byte) {
 		c.request(at, wire.PINGREQ, wire.PINGRESP, 0)
 	case wire.Disconnect:
 		c.disconnect(at, p)
+	case wire.Frame:
+		if p.Type == wire.PUBLISH || p.Type == wire.CONNECT {
+			c.Server.Unread = min(c.Server.Unread, at)
+		}
 	}
 }
 

@@ -94,7 +94,7 @@ func (j *judge) identify(d *delivery) *arrival {
 	case len(subs) == 0:
 		j.unsubscribed(d, sent[0])
 	case j.emptyRetained(d, sent, subs):
-	case len(sent) == 1 && !sent[0].Doubtful():
+	case len(sent) == 1 && !sent[0].Doubtful() && d.At < c.Server.Unread:
 		return &arrival{d, sent[0], subs}
 	}
 	return nil
@@ -135,7 +135,10 @@ func (j *judge) unsubscribed(d *delivery, m *message) {
 	if m.Doubtful() {
 		return
 	}
-	if s := lastOf(d.Topic.Filters(c.Session), d.At); s != nil && s.Unsubscribed {
+	if c.Server.MatchesButForDollar(d.Topic, c.Session) {
+		f.rule, f.expected = dollarMatched, "a filter that begins with a wildcard matches no topic that begins with $"
+		f.observed, f.general = say("%s comes", named(d.Content)), len(d.Topic.Filters(c.Session)) > 0
+	} else if s := lastOf(d.Topic.Filters(c.Session), d.At); s != nil && s.Unsubscribed {
 		// A server of several nodes may send UNSUBACK before all of them know.
 		f.rule, f.absence, f.general, f.triggers = afterUnsubscribe, true, s.Of.Shared, []place{s.Ending, s.Ended, m.At}
 		f.expected = say("no new message comes for %s after UNSUBACK", quote(s.Filter))
@@ -147,9 +150,6 @@ func (j *judge) unsubscribed(d *delivery, m *message) {
 		f.general = s.Of.Shared || s.Granted == never || s.Ending < never
 		f.expected = "a new Session has none of the subscriptions and messages of the one before"
 		f.observed = say("%s comes, which only the discarded subscription %s matches", named(d.Content), quote(s.Filter))
-	} else if c.Server.MatchesButForDollar(d.Topic, c.Session) {
-		f.rule, f.expected = dollarMatched, "a filter that begins with a wildcard matches no topic that begins with $"
-		f.observed = say("%s comes", named(d.Content))
 	} else {
 		f.general = c.Session.HasFilters() || c.Before != nil // a rule of section 4.7 may be more exact
 	}

@@ -4,6 +4,11 @@ import "github.com/mqttcheck/mqttcheck/specs/wire"
 
 var quotaRaised = rule{"quota-raised-by-stray-acknowledgement", "", "MQTT-3.3.4-9"}
 
+func windowed(c *conn) bool {
+	_, given := c.Connect.Properties.First(wire.ReceiveMaximum)
+	return given
+}
+
 // sendQuota judges Receive Maximum after the client has acknowledged a Packet Identifier
 // that was not in flight [section 4.9]. The server may close the connection for that, but
 // if it goes on, the same deliveries are still unacknowledged. Until then package wire

@@ -59,7 +59,7 @@ type Violation struct {
 	// General tells that the behaviour is wrong, but that several statements could explain
 	// it. Statement is then only the most general of them, and accuses nobody by itself.
 	General bool
-	// Warning tells that the specification lets a server do this for reasons of its own.
+	// Warning tells that the specification does not strictly forbid it.
 	Warning bool
 	// Marks point at what obliged the server, and last at the violation or at the place
 	// where something is missing.
@@ -71,7 +71,7 @@ func Judge(h wire.History, p Profile) []Violation {
 	j := &judge{
 		Profile: p, truncated: h.Truncated, seen: map[kind]bool{}, starved: map[*session]bool{},
 		copies: map[copyKey]*copies{}, latest: map[stream]*arrival{}, furthest: map[subscriptionSource]*arrival{},
-		repeatedOn: map[*flight]*conn{}, lookups: map[sessionTopic]int{}, stored: map[*message]place{}, groups: map[groupMessage]*delivery{},
+		repeated: map[flightOn]bool{}, lookups: map[sessionTopic]int{}, stored: map[*message]place{}, groups: map[groupMessage]*delivery{},
 	}
 	j.Transcript = transcript.Read(h, func(url string) string {
 		if slices.Contains(p.Listeners, url) {
@@ -126,13 +126,13 @@ type judge struct {
 	seen    map[kind]bool
 	starved map[*session]bool // something is missing: what else is may follow from that
 
-	copies     map[copyKey]*copies
-	latest     map[stream]*arrival
-	furthest   map[subscriptionSource]*arrival
-	repeatedOn map[*flight]*conn
-	lookups    map[sessionTopic]int
-	stored     map[*message]place // where a look-up showed it in the retained store
-	groups     map[groupMessage]*delivery
+	copies   map[copyKey]*copies
+	latest   map[stream]*arrival
+	furthest map[subscriptionSource]*arrival
+	repeated map[flightOn]bool
+	lookups  map[sessionTopic]int
+	stored   map[*message]place // where a look-up showed it in the retained store
+	groups   map[groupMessage]*delivery
 }
 
 type kind struct {

@@ -36,6 +36,13 @@ func inFlight(s *stage, qos byte) (sub, pub client) {
 	return sub.get(msg("m", qos)).triggers(), pub
 }
 
+func retransmitReversed(s *stage) {
+	sub, pub := inFlight(s, 1)
+	pub.publish(msg("n", 1))
+	n := numbered(2, msg("n", 1))
+	sub.get(n).cut().resume("c1").get(dup(n)).triggers().get(dup(msg("m", 1))).violates()
+}
+
 func group(s *stage, qos byte) (one, other client) {
 	one, other = s.connect("c1").subscribe("$share/g/"+topic, qos), s.connect("c2").subscribe("$share/g/"+topic, qos)
 	s.connect("c3").publish(msg("m", qos))
@@ -246,12 +253,8 @@ var violations = []struct {
 	{"out-of-order MQTT-4.6.0-6 MQTT-4.6.0-5", func(s *stage) {
 		s.connect("c1").subscribe(topic, 0).publish(msg("m", 0)).triggers().publish(msg("n", 0)).deliver(msg("n", 0)).deliver(msg("m", 0))
 	}},
-	{"retransmitted-out-of-order MQTT-4.6.0-1 4.6-server-resend-order", func(s *stage) {
-		sub, pub := inFlight(s, 1)
-		pub.publish(msg("n", 1))
-		n := numbered(2, msg("n", 1))
-		sub.get(n).cut().resume("c1").get(dup(n)).triggers().get(dup(msg("m", 1))).violates()
-	}},
+	{"retransmitted-out-of-order MQTT-4.6.0-1 -", retransmitReversed},
+	{"retransmitted-out-of-order - 4.6-server-resend-order warning", retransmitReversed},
 	{"lost-message MQTT-4.5.0-1 MQTT-4.5.0-1 absence", func(s *stage) {
 		s.connect("c1").subscribe(topic, 1).publish(msg("m", 1)).triggers().publish(msg("n", 1)).wait(wire.PUBLISH).misses()
 	}},
@@ -383,6 +386,11 @@ var permitted = map[string]func(s *stage){
 	},
 	"a copy for each subscription": func(s *stage) {
 		s.connect("c1").subscribe(topic, 2).subscribe("t/#", 2).publish(msg("m", 2)).deliver(msg("m", 2)).deliver(msg("m", 2))
+	},
+	"a malformed PUBLISH is forwarded": func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 0)
+		s.connect("c2").publish(msg("", 0, contentType)).connect("c3").send(wire.Frame{Type: wire.PUBLISH, Body: []byte("\x00\x03t/a")})
+		sub.deliver(msg("", 0))
 	},
 	"a User Property is added": forward(0, msg("m", 0, user("a")), msg("m", 0, user("x"), user("a"))),
 	"PUBACK was not read": func(s *stage) {

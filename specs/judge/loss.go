@@ -2,7 +2,6 @@ package judge
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/transcript"
@@ -113,9 +112,7 @@ func (j *judge) leisure(m *message, c *conn) (more time.Duration) {
 // plain tells whether nothing that has a statement of its own can explain the loss of a message.
 func (j *judge) plain(m *message, s *subscription) bool {
 	to := s.Conn.Session
-	ordinary := !strings.ContainsFunc(m.Topic.Name, func(r rune) bool { return r <= ' ' || r > '~' || r == '$' }) &&
-		!slices.Contains(strings.Split(m.Topic.Name, "/"), "")
-	return ordinary && to.OnlyExactFilters() && s.First && !s.NoLocal && !s.RetainAsPublished && s.RetainHandling == 0 && s.Identifier == 0 &&
+	return to.OnlyExactFilters() && s.First && !s.NoLocal && !s.RetainAsPublished && s.RetainHandling == 0 && s.Identifier == 0 &&
 		len(m.Topic.Audience) == 1 && to.Before == nil && s.Conn.Before == nil && m.Conn.Before == nil && m.Conn.Version == s.Conn.Version &&
 		m.Payload != "" && !m.Packet.Retain && !m.Packet.Dup && len(m.Packet.Properties) == 0 && !m.Reuses &&
 		m.Conn.Server.Doubt == never && !j.altered[to] && !j.unusual[s.Conn]

@@ -32,6 +32,11 @@ type subscriptionSource struct {
 	by *subscription
 }
 
+type flightOn struct {
+	*flight
+	*conn
+}
+
 func (j *judge) order(a *arrival) *finding {
 	if len(a.subs) != 1 || a.shared() || a.m.Will || a.m.Packet.Retain || a.m.Repeated < never || a.m.Conn.Doubt < a.At {
 		return nil
@@ -41,9 +46,9 @@ func (j *judge) order(a *arrival) *finding {
 		j.furthest[key] = a
 	}
 	// A second copy at QoS 1 may come at any time, and so may a reminder in MQTT 3.1.1.
-	retransmitted := a.Repeat && a.Flight.First.Conn != a.Conn && j.repeatedOn[a.Flight] != a.Conn
+	retransmitted := a.Repeat && a.Flight.First.Conn != a.Conn && !j.repeated[flightOn{a.Flight, a.Conn}]
 	if a.Repeat {
-		j.repeatedOn[a.Flight] = a.Conn
+		j.repeated[flightOn{a.Flight, a.Conn}] = true
 	}
 	if !retransmitted && j.copiesOf(a).first != a.delivery {
 		return nil
@@ -57,7 +62,7 @@ func (j *judge) order(a *arrival) *finding {
 	f := a.finding(outOfOrder, say("%s comes before %s, which was published after it", named(a.Content), quote(before.Payload)), "it comes after it")
 	f.triggers = []place{a.m.At, before.m.At, before.At}
 	if a.Packet.Dup {
-		f.rule = retransmittedOutOfTurn
+		f.rule, f.warning = retransmittedOutOfTurn, a.Conn.V5() // MQTT 5.0 says it only of clients
 		f.general = !a.Repeat || !before.Repeat || before.Flight.First.At < a.Flight.First.At
 	}
 	return f

@@ -103,7 +103,8 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 	}
 	j.starved[c.Session] = true
 	subs, _ := during(d, 0)
-	found.general = !all(subs, func(s *subscription) bool { return s.Ending > w.At }) // [v5/MQTT-3.10.4-3]
+	// Flow control and unsubscribing have statements of their own.
+	found.general = windowed(c) || windowed(d.Conn) || !all(subs, func(s *subscription) bool { return s.Ending > w.At })
 	found.at, found.observed = w.At, j.nothingCame(w.Since, w.At)
 	found.expected = say("%s, which was in flight, is sent when the Session is resumed", found.missing)
 	j.report(found)

@@ -12,7 +12,7 @@ import (
 type survey struct {
 	accepted   map[versionAt]*conn // a client of the version that the server has accepted
 	trespassed map[*conn]bool      // it has used a topic that is not the tester's
-	unusual    map[*conn]bool      // it has done more than subscribe to one filter at a time and acknowledge
+	unusual    map[*conn]bool      // it has done more than subscribe to one ordinary filter at a time and acknowledge
 	lastOfRun  map[*conn]*conn
 	limited    map[*conn]bool    // by Run: a connection has a small Maximum Packet Size
 	offered    map[*session]int  // messages that match its filters
@@ -36,6 +36,7 @@ func (j *judge) takeSurvey() {
 	}
 	for _, sub := range j.Subscriptions {
 		s.trespassed[sub.Conn] = s.trespassed[sub.Conn] || !j.own(sub.Of.Pattern)
+		s.unusual[sub.Conn] = s.unusual[sub.Conn] || !ordinary(sub.Filter)
 	}
 	for _, d := range j.Deliveries {
 		s.altered[d.Conn.Session] = s.altered[d.Conn.Session] || len(d.Content.Messages) == 0 && j.own(d.Topic.Name)
@@ -46,8 +47,7 @@ func (j *judge) takeSurvey() {
 		}
 		s.lastOfRun[c.Run] = c
 		s.limited[c.Run] = s.limited[c.Run] || !c.Takes(largest+growth)
-		_, windowed := c.Connect.Properties.First(wire.ReceiveMaximum)
-		s.unusual[c] = windowed || slices.ContainsFunc(c.Requests, func(r *request) bool {
+		s.unusual[c] = s.unusual[c] || windowed(c) || slices.ContainsFunc(c.Requests, func(r *request) bool {
 			return r.Type == wire.UNSUBSCRIBE || r.Filters() > 1 || r.Type != wire.CONNECT && r.At < c.Accepted
 		})
 	}
@@ -58,6 +58,12 @@ func (j *judge) inOrderOfConnect() []*conn {
 	list := slices.DeleteFunc(slices.Clone(j.Conns), func(c *conn) bool { return c.Connect == nil })
 	slices.SortFunc(list, func(a, b *conn) int { return cmp.Compare(a.Asked, b.Asked) })
 	return list
+}
+
+// ordinary tells whether no rule of section 4.7 is about a topic or filter in particular.
+func ordinary(name string) bool {
+	special := func(r rune) bool { return r <= ' ' || r > '~' || r == '$' || r >= 'A' && r <= 'Z' }
+	return !strings.ContainsFunc(name, special) && !slices.Contains(strings.Split(name, "/"), "")
 }
 
 // fresh tells whether only this history uses the Client Identifier of a connection.
