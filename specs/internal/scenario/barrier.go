@@ -29,7 +29,11 @@ func BarrierUnderTest(b *probe.Broker, pub *probe.Client, messages ...wire.Publi
 	GinkgoHelper()
 	publishRouted(b, pub, messages)
 	if !becomesStored(b, messages) && b.Features[probe.Retain.Key(b.Version)].State == probe.Works {
-		StoreRetained(b, b.Topic("control"))
+		// The store may have had no room then and have some now: only a control that
+		// directly follows the messages shows that there was room for them.
+		control := Retained(b.Topic("control"), 1, "ordinary")
+		publishRouted(b, pub, append(slices.Clone(messages), control))
+		RequireStored(b, control)
 	}
 }
 
