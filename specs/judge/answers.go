@@ -168,7 +168,7 @@ func (j *judge) closed(c *conn) {
 		r := c.Requests[i]
 		f.v311, f.v5, f.triggers = unanswered[r.Awaits].v311, unanswered[r.Awaits].v5, []place{r.At}
 		f.expected = say("a valid %s is answered with %s", r.Type, answerTo(r))
-		f.general = r.At < c.Accepted || !j.onlySuspect(c, r, end) ||
+		f.general = r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, end) ||
 			slices.ContainsFunc(c.Sent[r.Nth+1:], func(p sent) bool { return p.At < end && p.Type != wire.PINGREQ })
 		if c.Dismissed == never {
 			f.observed = "the server closed the connection"

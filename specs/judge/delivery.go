@@ -43,6 +43,14 @@ func (a *arrival) live() bool {
 	return all(a.subs, func(s *subscription) bool { return s.Granted < a.m.At })
 }
 
+// ofOptions is finding for a rule about the options of a subscription. Where that has
+// replaced another, the server may have failed to replace it [v5/MQTT-3.8.4-3].
+func (a *arrival) ofOptions(r rule, expected, observed string) *finding {
+	f := a.finding(r, expected, observed)
+	f.general = !all(a.subs, func(s *subscription) bool { return s.First })
+	return f
+}
+
 func all[T any](list []T, holds func(T) bool) bool {
 	return !slices.ContainsFunc(list, func(x T) bool { return !holds(x) })
 }
@@ -172,7 +180,7 @@ func (j *judge) noLocal(a *arrival) *finding {
 		!all(a.subs, func(s *subscription) bool { return s.NoLocal }) {
 		return nil
 	}
-	return a.finding(ownMessage, "a subscription with No Local brings none of the client's own messages", named(a.Content)+" comes back to its publisher")
+	return a.ofOptions(ownMessage, "a subscription with No Local brings none of the client's own messages", named(a.Content)+" comes back to its publisher")
 }
 
 func (j *judge) qos(a *arrival) *finding {
@@ -194,8 +202,6 @@ func (j *judge) qos(a *arrival) *finding {
 	default:
 		return nil
 	}
-	f := a.finding(r, say("a message published at QoS %d comes at QoS %d where QoS %d is granted", published, want, most),
+	return a.ofOptions(r, say("a message published at QoS %d and granted QoS %d comes at QoS %d", published, most, want),
 		say("%s comes at QoS %d", named(a.Content), a.Packet.QoS))
-	f.general = !all(a.subs, func(s *subscription) bool { return s.First }) // the one before may not have been replaced
-	return f
 }

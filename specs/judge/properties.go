@@ -160,7 +160,7 @@ func (j *judge) subscriptionIdentifiers(a *arrival) *finding {
 		return say("%s comes with %s", named(a.Content), listed(got, wire.SubscriptionIdentifier))
 	}
 	if len(got) == 0 && a.Conn.V5() && all(a.subs, func(s *subscription) bool { return s.Identifier != 0 && s.Ending > a.At }) {
-		f := a.finding(identifierMissing, say("a message for %s has its Subscription Identifier %d", quote(a.subs[0].Filter), a.subs[0].Identifier), observed())
+		f := a.ofOptions(identifierMissing, say("a message for %s has its Subscription Identifier %d", quote(a.subs[0].Filter), a.subs[0].Identifier), observed())
 		if a.shared() {
 			f.v5 = sharedIdentifier
 		}

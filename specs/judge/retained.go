@@ -54,8 +54,8 @@ func (j *judge) retainFlag(a *arrival) *finding {
 	case a.Packet.Retain || !published:
 		return nil
 	case all(a.subs, asPublished):
-		f := a.finding(retainCleared, "with Retain As Published a message keeps RETAIN 1", named(a.Content)+" comes with RETAIN 0")
-		f.general = !a.live() || a.m.Will
+		f := a.ofOptions(retainCleared, "with Retain As Published a message keeps RETAIN 1", named(a.Content)+" comes with RETAIN 0")
+		f.general = f.general || !a.live() || a.m.Will
 		return f
 	case all(a.subs, func(s *subscription) bool { return looksUp(s) && j.settled(a.m, s.Asked) }):
 		f := a.finding(lookupUnflagged, "a retained message that a new subscription brings has RETAIN 1", named(a.Content)+" comes with RETAIN 0")
@@ -134,8 +134,8 @@ func (j *judge) unwanted(a *arrival) *finding {
 	var f *finding
 	switch {
 	case a.live():
-		f = a.finding(retainForwarded, "a message that is forwarded to an existing subscription has RETAIN 0", observed)
-		f.general = j.copiesOf(a).n > 1
+		f = a.ofOptions(retainForwarded, "a message that is forwarded to an existing subscription has RETAIN 0", observed)
+		f.general = f.general || j.copiesOf(a).n > 1
 		return f
 	case s.Of.Shared:
 		f = a.finding(lookupShared, "a Shared Subscription brings no retained messages", observed)
