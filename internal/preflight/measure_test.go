@@ -123,6 +123,7 @@ func TestMissingFeaturesAreMeasured(t *testing.T) {
 		{"wildcards-match-nothing", "v311:wildcard=v311/MQTT-3.8.3-2 v5:wildcard=v5/3.2.2.3.11-wildcard-available-value"},
 		{"session-not-stored", "v311:sessions=v311/MQTT-3.1.2-4 v5:sessions=v5/MQTT-3.1.2-5"},
 		{"clean-session-takes-retained", ""},
+		{"retained-at-qos-1-not-sent", ""},
 		{"will-not-on-drop", ""},      // it works in another plain way
 		{"session-present-never", ""}, // the Session is there
 	}, func(r row) string { return r.defect }, func(t *testing.T, r row) {

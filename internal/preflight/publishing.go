@@ -138,7 +138,13 @@ func (t *trial) retain() probe.Support {
 	for range clients {
 		states = append(states, <-results)
 	}
+	gotFirst := func(c *client) bool {
+		_, got := c.conn.Find(func(r wire.Received) bool { return r.Topic == topic })
+		return got
+	}
 	switch some := slices.Contains(states, probe.Works); {
+	case some && t.second && !slices.ContainsFunc(clients, gotFirst):
+		return unknown("only a message that is retained at QoS 0 is sent")
 	case !slices.Contains(states, probe.Broken) && some:
 		return works()
 	case slices.Contains(states, probe.Unknown):
