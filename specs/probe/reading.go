@@ -129,18 +129,18 @@ func (c *Client) waitOn(wanted func(wire.Received) bool, kinds []wire.Type) (got
 			break
 		}
 		got, status = c.next(deadline, wanted)
-		if deadline = c.b.spec.lastArrival().Add(c.b.Timeout); status != wire.TimedOut || deadline.Before(time.Now()) {
+		if deadline = c.lastArrival().Add(c.b.Timeout); status != wire.TimedOut || deadline.Before(time.Now()) {
 			break
 		}
 	}
 	return got, status
 }
 
-// lastArrival is when the broker last sent the spec something other than PINGRESP.
-func (s *spec) lastArrival() time.Time {
-	for _, step := range slices.Backward(s.trace.History().Steps) {
-		if step.Kind == wire.StepReceived && step.Packet.Type != wire.PINGRESP {
-			return step.Packet.At
+// lastArrival is when the broker last sent the spec something new of its own.
+func (c *Client) lastArrival() time.Time {
+	for _, step := range slices.Backward(c.b.spec.trace.History().Steps) {
+		if r := step.Packet; step.Kind == wire.StepReceived && r.Type != wire.PINGRESP && !r.Again && !c.unasked(r) {
+			return r.At
 		}
 	}
 	return time.Time{}
