@@ -105,7 +105,7 @@ type allowance struct {
 
 // allowances has the policies that change a whole run, each of which meets the suite alone.
 var allowances = map[string]allowance{
-	"resumption=paced":            {finding: "late-resume"},
+	"resumption=paced":            {finding: "late-resume", blocked: 50}, // a long backlog takes minutes
 	"qos0-pace=slow":              {},
 	"throughput=1000":             {},
 	"requests=uneven":             {},
@@ -114,7 +114,7 @@ var allowances = map[string]allowance{
 	"connections=100":             {},
 	"connections=100,full-code=5": {},
 	"reconnects=once-a-second":    {},
-	"retained-topics=16":          {blocked: 100}, // checks side by side fill the store
+	"retained-topics=16":          {blocked: 60}, // checks side by side fill the store
 	"topic-access=bench":          {declined: "access"},
 	"topic-access=mqttcheck":      {blocked: 2}, // their topics begin with U+FEFF
 	"versions=3.1.1":              {},
