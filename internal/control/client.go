@@ -30,6 +30,7 @@ var clients atomic.Int64
 // connect sends a plain CONNECT. wait bounds all that the client does.
 func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Duration) (*client, *Fault) {
 	n := clients.Add(1)
+	wait = wait.Round(100 * time.Millisecond) // it is shown
 	c := &client{topic: fmt.Sprintf("mqttcheck/%s/c%d", t.RunID, n), qos: 1, wait: wait, deadline: time.Now().Add(wait)}
 	dialing, cancel := context.WithDeadline(ctx, c.deadline)
 	defer cancel()

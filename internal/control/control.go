@@ -81,7 +81,7 @@ func (c *Control) RoundTrip(ctx context.Context, wait time.Duration) *Fault {
 	for i, r := range c.each(ctx, wait) {
 		// The broker may have room for one client only, or have closed this one together
 		// with the client of a check. What is wrong with the broker itself lasts.
-		if r.fault != nil && r.took < wait {
+		if r.fault != nil && r.took < wait/2 {
 			r = c.try(ctx, c.routes[i], wait)
 		}
 		if r.fault != nil {

@@ -21,6 +21,7 @@ import (
 const (
 	deepest  = "v5/4.7.3/deepest-topic-isolation"
 	noFilter = "v5/4.8.2/invalid-shared-filter/no-filter"
+	halfSent = "v5/4.13/partial-packet-isolation"
 	harmless = "v311/3.12.4/pingresp"
 )
 
@@ -106,6 +107,18 @@ func TestAPoisonedBrokerIsRestartedAndTheCulpritNamed(t *testing.T) {
 	wantFinding(t, result, reports.StoppedRouting, noFilter)
 	if result.Run.Partial || result.ExitCode() != 1 || verdictOf(result, harmless) != reports.Pass {
 		t.Errorf("partial %v, exit %d, %s is %s", result.Run.Partial, result.ExitCode(), harmless, verdictOf(result, harmless))
+	}
+}
+
+func TestABrokerThatStallsOnAHalfSentPacketHasNotDied(t *testing.T) {
+	t.Parallel()
+	broker := brokertest.Reference(t, reference.Options{Defects: []string{"half-packet-stalls-all"}})
+
+	result, _ := judge(t, runner.Config{URL: broker.URL(), Select: []string{halfSent, harmless}})
+
+	wantFinding(t, result, reports.Stalled, halfSent)
+	if result.Run.Partial || result.ExitCode() != 1 {
+		t.Errorf("partial %v, exit %d", result.Run.Partial, result.ExitCode())
 	}
 }
 
