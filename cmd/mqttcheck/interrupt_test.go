@@ -5,10 +5,10 @@ package main
 import (
 	"bytes"
 	"context"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/reference"
 )
 
 // program returns the whole program as a command in a process of its own.
@@ -32,29 +33,30 @@ func program(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// awaitChecks returns when a check, and not the preflight, has retained a message.
+func awaitChecks(t *testing.T, broker *reference.Broker) {
+	t.Helper()
+	ofCheck := func(topic string) bool { return !strings.Contains(topic, "/profile/") }
+	for begun := time.Now(); !slices.ContainsFunc(broker.Holding().Retained, ofCheck); time.Sleep(5 * time.Millisecond) {
+		if time.Since(begun) > time.Minute {
+			t.Fatal("no check has retained a message")
+		}
+	}
+}
+
 func TestCtrlCLeavesAPartialReport(t *testing.T) {
 	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(sig.String(), func(t *testing.T) {
-			connections := make(chan struct{}, 1000)
-			url := brokertest.Listen(t, func(c net.Conn) {
-				connections <- struct{}{}
-				brokertest.Answering("\x20\x02\x00\x00")(c)
-			})
+			broker := brokertest.Reference(t, reference.Options{})
 			file := filepath.Join(t.TempDir(), "result.json")
-			cmd := program(t, "run", url, "-V", "3.1.1", "--procs", "2", "--json", file)
+			cmd := program(t, "run", broker.URL(), "v311/3.3.1", "--settle", "100ms", "--procs", "2", "--json", file)
 			var out, talk bytes.Buffer
 			cmd.Stdout, cmd.Stderr = &out, &talk
 			if err := cmd.Start(); err != nil {
 				t.Fatal(err)
 			}
-			for range 7 { // five of the preflight, then checks are at work
-				select {
-				case <-connections:
-				case <-time.After(20 * time.Second):
-					t.Fatal("no check has connected")
-				}
-			}
+			awaitChecks(t, broker)
 
 			children := childrenOf(t, cmd.Process.Pid)
 
@@ -85,18 +87,12 @@ func TestCtrlCLeavesAPartialReport(t *testing.T) {
 // TestChildrenEndWithTheirParent kills the parent without warning.
 func TestChildrenEndWithTheirParent(t *testing.T) {
 	t.Parallel()
-	connections := make(chan struct{}, 1000)
-	url := brokertest.Listen(t, func(c net.Conn) {
-		connections <- struct{}{}
-		brokertest.Answering("\x20\x02\x00\x00")(c)
-	})
-	cmd := program(t, "run", url, "-V", "3.1.1", "--procs", "2")
+	broker := brokertest.Reference(t, reference.Options{})
+	cmd := program(t, "run", broker.URL(), "v311/3.3.1", "--settle", "100ms", "--procs", "2")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for range 7 { // five of the preflight, then checks are at work
-		<-connections
-	}
+	awaitChecks(t, broker)
 	children := childrenOf(t, cmd.Process.Pid)
 	if len(children) == 0 {
 		t.Skip("cannot see processes here")

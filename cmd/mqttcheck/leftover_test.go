@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/reference"
@@ -36,11 +35,7 @@ func interrupt(t *testing.T, broker *reference.Broker, sig syscall.Signal) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for begun := time.Now(); len(broker.Holding().Retained) == 0; time.Sleep(5 * time.Millisecond) {
-		if time.Since(begun) > time.Minute {
-			t.Fatal("no check has retained a message")
-		}
-	}
+	awaitChecks(t, broker)
 	if err := cmd.Process.Signal(sig); err != nil {
 		t.Fatal(err)
 	}

@@ -24,6 +24,8 @@ const (
 	secondTurn = 25 * time.Millisecond
 	// secondWidth is how many second runs may wait at a time.
 	secondWidth = 32
+	// quietWidth is how many ordinary checks may still be waiting when they begin.
+	quietWidth = 16
 	// overdue is the lag of a control round trip at which no turn begins.
 	overdue = 100 * time.Millisecond
 )
@@ -35,9 +37,9 @@ const (
 	aloneLimit = 20 // for second runs of last checks that are strictly alone
 )
 
-// quiet tells whether the ordinary checks are done, but for those in a long wait.
+// quiet tells whether the ordinary checks are done, but for a few in a long wait.
 func (c *coordinator) quiet(now time.Time) bool {
-	if c.scheduler.left(plain, timing, lone) > 0 {
+	if d := c.scheduler; d.left(plain, timing, lone) > 0 || d.running[plain]+d.running[timing] > quietWidth {
 		return false
 	}
 	for w := range c.workers {

@@ -83,7 +83,11 @@ func (c *coordinator) looked(l look) {
 	w.cancel()
 	w.looking, w.full = false, false
 	lag := l.took - c.Idle
-	if l.fault != nil || lag > c.Target.Timeout/4 {
+	bearable := c.Target.Timeout / 4
+	if c.scheduler.running[second] > 0 { // they wait longer
+		bearable *= 2
+	}
+	if l.fault != nil || lag > bearable {
 		w.strained = time.Now()
 	}
 	switch {
