@@ -59,7 +59,7 @@ func (j *judge) acknowledgement(c *conn, r *request, ack wire.Ack) {
 		j.report(f)
 		return
 	}
-	if ack.Code != identifierInUse || r.Type != wire.PUBLISH || r.Answered > c.Session.Doubt {
+	if ack.Code != identifierInUse || r.Type != wire.PUBLISH || r.Answered > min(c.Session.Doubt, c.Excuse) {
 		return
 	}
 	f.observed = say("%s has Reason Code 0x91, Packet Identifier in use", ack.Type)

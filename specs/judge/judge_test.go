@@ -392,6 +392,10 @@ var permitted = map[string]func(s *stage){
 		s.connect("c2").publish(msg("", 0, contentType)).connect("c3").send(wire.Frame{Type: wire.PUBLISH, Body: []byte("\x00\x03t/a")})
 		sub.deliver(msg("", 0))
 	},
+	"the client retransmits on a live connection": func(s *stage) {
+		inUse := wire.Ack{Type: wire.PUBREC, ID: 1, Code: 0x91}
+		s.connect("c1").send(msg("m", 2)).get(ack(wire.PUBREC, 1)).send(dup(msg("m", 2))).get(inUse).send(dup(msg("m", 2))).get(inUse)
+	},
 	"a User Property is added": forward(0, msg("m", 0, user("a")), msg("m", 0, user("x"), user("a"))),
 	"PUBACK was not read": func(s *stage) {
 		sub, _ := inFlight(s, 1)
