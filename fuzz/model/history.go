@@ -27,6 +27,9 @@ func history(log *play.Log) wire.History {
 	}
 	for i, e := range log.Events {
 		s := wire.Step{Kind: stepKinds[e.Kind], Conn: e.Conn, Event: wire.EventID(i + 1), Bytes: e.Bytes, Packet: e.Packet}
+		if e.Kind == play.Cut && e.Step < len(log.Script) && log.Script[e.Step].Op == script.Finish {
+			s.Kind = wire.StepHalfClosed
+		}
 		if e.Kind == play.Fenced {
 			if s.Awaited = answers; e.Step == len(log.Script) {
 				s.Awaited = everything

@@ -55,6 +55,7 @@ type Conn struct {
 	Dismissed    Place // DISCONNECT of the server
 	DismissCode  byte
 	Cut          Place // the client closed, if only its half
+	Dropped      Place // the client stopped reading too
 	Ended        Place // the server closed
 
 	waits, idleWaits map[wire.Type]Wait
@@ -118,7 +119,7 @@ func newConn(index int, info wire.ConnInfo, s *Server) *Conn {
 		ConnInfo: info, Index: index, Server: s, Session: newSession(nil),
 		Asked: Never, Answered: Never, Accepted: Never,
 		Doubt: Never, StrayAck: Never, OtherDoubt: Never, Excuse: Never, Garbled: Never,
-		Disconnected: Never, Dismissed: Never, Cut: Never, Ended: Never,
+		Disconnected: Never, Dismissed: Never, Cut: Never, Dropped: Never, Ended: Never,
 		waits: map[wire.Type]Wait{}, idleWaits: map[wire.Type]Wait{}, pending: map[awaited][]*Request{},
 		aliases: map[uint32]string{}, serverAliases: map[uint32]string{}, strayAcks: map[uint16]bool{},
 	}

@@ -104,8 +104,10 @@ func (t *Transcript) step(c *Conn, at Place, s wire.Step) {
 		t.received(c, at, s.Packet)
 	case wire.StepWaited:
 		c.waited(at, s.Awaited)
-	case wire.StepHalfClosed, wire.StepCut:
+	case wire.StepHalfClosed:
 		c.Cut = min(c.Cut, at)
+	case wire.StepCut:
+		c.Cut, c.Dropped = min(c.Cut, at), min(c.Dropped, at)
 	case wire.StepEnded:
 		c.Ended = min(c.Ended, at)
 	}

@@ -209,6 +209,11 @@ var violations = []struct {
 		s.connect("c2", will()).send(wire.Disconnect{}).triggers().ended()
 		sub.deliver(msg("will", 1))
 	}},
+	{"will-after-disconnect MQTT-3.14.4-3 MQTT-3.14.4-3 absence", func(s *stage) { // a reset may have overtaken it
+		sub := s.connect("c1").subscribe(topic, 1)
+		s.connect("c2", will()).send(wire.Disconnect{}).triggers().cut()
+		sub.deliver(msg("will", 1))
+	}},
 	{"will-while-connected MQTT-3.1.2-8 MQTT-3.1.2-8", func(s *stage) {
 		s.connect("c1", will()).subscribe(topic, 1).deliver(msg("will", 1)).ping()
 	}},

@@ -27,7 +27,7 @@ func (j *judge) will(a *arrival) *finding {
 	case leftNormally(owner) && owner.Disconnected < a.At && owner.Excuse == never && !j.trespassed[owner] && !j.fellSilent(owner, owner.Disconnected):
 		f = a.finding(willAfterDisconnect, "DISCONNECT discards the will", comes)
 		// A close of the client may reset the connection before DISCONNECT is read.
-		f.triggers, f.absence = append(f.triggers, owner.Disconnected), owner.Cut < owner.Ended
+		f.triggers, f.absence = append(f.triggers, owner.Disconnected), owner.Dropped < owner.Ended
 	case j.Second <= 0 || j.seconds(served, a.At)+clockSlack >= float64(min(delay, lifetime)):
 		return nil
 	case next == nil || next.Asked > a.At:
