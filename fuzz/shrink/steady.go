@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Surely is how often in a row a script shows something that is said to show it
@@ -64,12 +65,13 @@ func ended(s script.Script) script.Script {
 	return s
 }
 
-// fenced puts a fence behind everything that is sent.
+// fenced puts a fence after everything that is sent, but DISCONNECT: nothing may follow that.
 func fenced(s script.Script) script.Script {
 	var firm script.Script
 	for i, st := range s {
 		firm = append(firm, st)
-		if st.Op == script.Send && (i+1 == len(s) || s[i+1].Op != script.Fence || s[i+1].Client != st.Client) {
+		disconnects := len(st.Bytes) > 0 && wire.Type(st.Bytes[0]>>4) == wire.DISCONNECT
+		if st.Op == script.Send && !disconnects && (i+1 == len(s) || s[i+1].Op != script.Fence || s[i+1].Client != st.Client) {
 			firm = append(firm, script.Step{Client: st.Client, Op: script.Fence})
 		}
 	}
