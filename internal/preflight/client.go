@@ -40,8 +40,8 @@ func plainConnect(t probe.Target) wire.Connect {
 	return p
 }
 
-// admit returns a client that the broker has accepted, or nil. The end of ctx closes its
-// connection.
+// admit returns a client that the broker has accepted, or nil. At the end of ctx it
+// disconnects, and waits for the close: what it has sent must not overtake the clean-up.
 func admit(ctx context.Context, t probe.Target, v wire.Version, p wire.Connect) *client {
 	wait := max(t.Timeout, probe.DefaultTimeout)
 	dialing, cancel := context.WithTimeout(ctx, wait)
@@ -50,8 +50,12 @@ func admit(ctx context.Context, t probe.Target, v wire.Version, p wire.Connect) 
 	if err != nil {
 		return nil
 	}
-	c := &client{conn: conn, timeout: t.Timeout, release: context.AfterFunc(ctx, func() { _ = conn.Close() })}
+	c := &client{conn: conn, timeout: t.Timeout}
 	c.send(p)
+	c.release = context.AfterFunc(ctx, func() {
+		c.send(wire.Disconnect{})
+		c.awaitClose(min(wait, cleanUpTime) / 2)
+	})
 	r, came := c.await(wait, ofType(wire.CONNACK))
 	c.connack, _ = r.Packet.(wire.Connack)
 	if !came || !succeeds(r) {
@@ -180,9 +184,15 @@ func (c *client) leave() {
 
 // drop ends the connection without DISCONNECT.
 func (c *client) drop() {
+	c.awaitClose(c.timeout / 8)
+	c.release()
+}
+
+// awaitClose ends the client's half of the connection, and after a wait for the broker's all of it.
+func (c *client) awaitClose(wait time.Duration) {
 	_ = c.conn.CloseWrite()
-	c.await(c.timeout/8, func(wire.Received) bool { return false })
-	c.close()
+	c.await(wait, func(wire.Received) bool { return false })
+	_ = c.conn.Close()
 }
 
 func (c *client) close() {

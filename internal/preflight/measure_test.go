@@ -1,9 +1,12 @@
 package preflight
 
 import (
+	"bufio"
 	"context"
 	"hash/fnv"
+	"io"
 	"maps"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -15,6 +18,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // measured returns the profile of a reference broker whose clock runs fast.
@@ -253,4 +257,55 @@ func TestAnInterruptedMeasurementLeavesNothing(t *testing.T) {
 		t.Error("the measurement has ended")
 	}
 	brokertest.HoldsNothing(t, broker)
+}
+
+// The interruption comes while a packet that stores something is on its way.
+func TestAnInterruptionDoesNotOvertakeWhatIsStored(t *testing.T) {
+	t.Parallel()
+	for name, stores := range map[string]func(wire.Packet) bool{
+		"Session":          func(p wire.Packet) bool { c, ok := p.(wire.Connect); return ok && !c.CleanStart },
+		"retained message": func(p wire.Packet) bool { m, ok := p.(wire.Publish); return ok && m.Retain && m.Payload != "" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			broker := brokertest.Reference(t, reference.Options{})
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			arrived := make(chan struct{})
+			var first sync.Once
+			url := brokertest.Listen(t, func(client net.Conn) {
+				back, err := net.Dial("tcp", strings.TrimPrefix(broker.URL(), "mqtt://"))
+				if err != nil {
+					return
+				}
+				defer back.Close()
+				closed := make(chan struct{})
+				go func() { _, _ = io.Copy(client, back); close(closed) }()
+				for in := bufio.NewReader(client); ; {
+					head, body, err := brokertest.NextFrame(in)
+					if err != nil {
+						break
+					}
+					if p, _ := wire.Parse(head, body, wire.V311); stores(p) {
+						first.Do(func() {
+							interrupt()
+							time.Sleep(100 * time.Millisecond)
+							go func() { <-closed; close(arrived) }()
+						})
+					}
+					_, _ = back.Write(wire.Frame{Type: wire.Type(head >> 4), Flags: head & 15, Body: body}.Append(nil, wire.V311))
+				}
+				_ = back.(*net.TCPConn).CloseWrite()
+				<-closed
+			})
+			o := Profile{Offered: map[string]bool{"v311": true}, Lacks: map[string]string{}, Features: map[string]probe.Support{}}
+
+			_ = o.measure(ctx, probe.Target{URL: url, RunID: "probe", Timeout: 10 * time.Second})
+
+			if ctx.Err() == nil {
+				t.Fatal("nothing was stored")
+			}
+			<-arrived
+			brokertest.HoldsNothing(t, broker)
+		})
+	}
 }

@@ -27,11 +27,11 @@ func (t *trial) sessions() probe.Support {
 	if pub == nil {
 		return notAccepted
 	}
+	t.note(func() { t.stored[id] = t.version }) // the Session may exist although no CONNACK is read
 	first := t.connect(persistent)
 	if first == nil {
 		return notAccepted
 	}
-	t.note(func() { t.stored[id] = t.version })
 	if left := first.connack.Properties.Number(wire.SessionExpiryInterval, askedExpiry); left < leastExpiry {
 		return absent("CONNACK says Session Expiry Interval = %d", left)
 	}

@@ -214,7 +214,7 @@ func (t *trial) retainedTopic() string {
 // clearRetained deletes retained messages, in each node where they are local to one.
 func (t *trial) clearRetained(topics []string) {
 	var clients []*client
-	if t.profile.Features[probe.Retain.Key(t.version)].State == probe.Broken {
+	if t.profile.Features[probe.Retain.Key(t.version)].State != probe.Works {
 		clients = t.consecutive(nodes)
 	}
 	if len(clients) == 0 {
