@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -86,8 +87,9 @@ func unreachable(err error, wait time.Duration) *Fault {
 }
 
 // echo has the client send itself a message: at QoS 0, which a loaded server may drop,
-// and also at QoS 1 where that is granted.
-func (c *client) echo() *Fault {
+// and also at QoS 1 where that is granted. With repeat it sends more while none comes: a
+// subscription may take effect late.
+func (c *client) echo(repeat bool) *Fault {
 	_ = c.conn.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: c.topic, QoS: c.qos}}})
 	r, fault := c.await("SUBACK", func(r wire.Received) bool { return r.Type == wire.SUBACK })
 	if fault != nil {
@@ -95,14 +97,21 @@ func (c *client) echo() *Fault {
 	}
 	ack, _ := r.Packet.(wire.Suback)
 	if len(ack.Codes) > 0 && ack.Codes[0] >= 0x80 {
-		return &Fault{NotRouting, fmt.Sprintf("SUBACK refuses the subscription with code 0x%02x", ack.Codes[0])}
+		return c.unserved(fmt.Sprintf("SUBACK refuses the subscription with code 0x%02x", ack.Codes[0]))
 	}
 	messages := []wire.Packet{wire.Publish{Topic: c.topic, Payload: "control"}}
 	if c.qos > 0 && len(ack.Codes) > 0 && ack.Codes[0] > 0 {
 		messages = append(messages, wire.Publish{Topic: c.topic, QoS: 1, ID: 2, Payload: "control"})
 	}
 	_ = c.conn.Send(messages...)
-	_, fault = c.await("delivery of the client's own message", func(r wire.Received) bool { return r.Type == wire.PUBLISH && r.Topic == c.topic })
+	own := func(r wire.Received) bool { return r.Type == wire.PUBLISH && r.Topic == c.topic }
+	for pause := c.wait / 32; repeat && pause > 0 && pause < time.Until(c.deadline); pause *= 2 {
+		if _, status := c.conn.Take(time.Now().Add(pause), own); status == wire.Got {
+			return nil
+		}
+		_ = c.conn.Send(messages[0])
+	}
+	_, fault = c.await("delivery of the client's own message", own)
 	return fault
 }
 
@@ -110,11 +119,24 @@ func (c *client) await(what string, match func(wire.Received) bool) (wire.Receiv
 	r, status := c.conn.Take(c.deadline, match)
 	switch status {
 	case wire.TimedOut:
-		return r, &Fault{NotRouting, fmt.Sprintf("no %s within %s", what, c.wait)}
+		return r, c.unserved(fmt.Sprintf("no %s within %s", what, c.wait))
 	case wire.Ended:
-		return r, &Fault{NotRouting, "the connection is closed before the " + what}
+		return r, c.unserved("the connection is closed before the " + what)
 	}
 	return r, nil
+}
+
+// limitCodes are Server busy, Message rate too high, Quota exceeded and Connection rate exceeded.
+var limitCodes = []byte{0x89, 0x96, 0x97, 0x9f}
+
+// unserved is the fault of an accepted client. A broker that names a limit is only full.
+func (c *client) unserved(seen string) *Fault {
+	for _, r := range c.conn.All() {
+		if codes := wire.Codes(r.Packet); len(codes) > 0 && slices.Contains(limitCodes, codes[0]) {
+			return &Fault{Refusing, fmt.Sprintf("%s names a limit with code 0x%02x", r.Type, codes[0])}
+		}
+	}
+	return &Fault{NotRouting, seen}
 }
 
 func (c *client) leave() {

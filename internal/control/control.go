@@ -24,7 +24,7 @@ const (
 	Stalled                 // no CONNACK comes
 	NotRouting              // it accepts the client and does not deliver
 	Closing                 // it closes without CONNACK: it is full, or a proxy for a dead one
-	Refusing                // CONNACK refuses the CONNECT that it used to accept: it is full
+	Refusing                // it refuses the CONNECT that it used to accept, or names a limit: it is full
 )
 
 // Fault is a round trip that failed.
@@ -44,6 +44,7 @@ type Control struct {
 
 	target probe.Target
 	routes []route
+	repeat bool // the message is sent until it comes; not while Idle is measured
 }
 
 // route is the round trip of one version.
@@ -71,6 +72,7 @@ func Calibrate(ctx context.Context, t probe.Target) *Control {
 			c.routes[i].delivers = false
 		}
 	}
+	c.repeat = true
 	return c
 }
 
@@ -115,7 +117,7 @@ func (c *Control) try(ctx context.Context, r route, wait time.Duration) result {
 	client, fault := connect(ctx, c.target, r.version, wait)
 	if fault == nil {
 		if r.delivers {
-			fault = client.echo()
+			fault = client.echo(c.repeat)
 		}
 		client.leave()
 	}

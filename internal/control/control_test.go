@@ -3,6 +3,8 @@ package control
 import (
 	"bufio"
 	"net"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -64,5 +66,64 @@ func TestOnlyWhatWorkedBeforeTheRunIsDemanded(t *testing.T) {
 
 	if fault := c.RoundTrip(t.Context(), time.Minute); fault != nil {
 		t.Errorf("fault %+v of a broker that never delivered", fault)
+	}
+}
+
+func TestALimitThatTheBrokerNamesIsNoLossOfRouting(t *testing.T) {
+	t.Parallel()
+	for answer, want := range map[string]State{
+		"\x90\x04\x00\x01\x00\x97": Refusing, // SUBACK
+		"\xe0\x02\x96\x00":         Refusing, // DISCONNECT
+		"\x90\x04\x00\x01\x00\x80": NotRouting,
+	} {
+		url := brokertest.Listen(t, func(c net.Conn) {
+			in := bufio.NewReader(c)
+			for _, packet := range []string{"\x20\x03\x00\x00\x00", answer} {
+				_, _, _ = brokertest.NextFrame(in)
+				_, _ = c.Write([]byte(packet))
+			}
+		})
+		c := &Control{target: targetAt(url), routes: []route{{wire.V5, true}}}
+		if fault := c.RoundTrip(t.Context(), time.Minute); fault == nil || fault.State != want {
+			t.Errorf("% x: fault %+v, want state %d", answer, fault, want)
+		}
+	}
+}
+
+func TestASubscriptionMayTakeEffectLate(t *testing.T) {
+	t.Parallel()
+	var lost atomic.Int32 // messages of each connection
+	url := brokertest.Listen(t, func(c net.Conn) {
+		for in, n := bufio.NewReader(c), int32(0); ; {
+			head, body, err := brokertest.NextFrame(in)
+			if err != nil {
+				return
+			}
+			switch p, _ := wire.Parse(head, body, wire.V311); p.(type) {
+			case wire.Connect:
+				_, _ = c.Write([]byte("\x20\x02\x00\x00"))
+			case wire.Subscribe:
+				_, _ = c.Write([]byte("\x90\x03\x00\x01\x00"))
+			case wire.Publish:
+				if n++; n > lost.Load() {
+					_, _ = c.Write(p.Append(nil, wire.V311))
+				}
+			}
+		}
+	})
+	c := Calibrate(t.Context(), probe.Target{URL: url, Timeout: time.Minute, Offered: map[string]bool{"v311": true}})
+	lost.Store(1)
+
+	if fault := c.RoundTrip(t.Context(), 10*time.Second); fault != nil || !c.routes[0].delivers {
+		t.Errorf("fault %+v, calibrated as %+v", fault, c)
+	}
+}
+
+func TestTheWaitIsShownRounded(t *testing.T) {
+	t.Parallel()
+	c := &Control{target: targetAt(brokertest.Listen(t, brokertest.Silence)), routes: []route{{wire.V311, true}}}
+
+	if fault := c.RoundTrip(t.Context(), 204_739_094); fault == nil || !strings.HasSuffix(fault.Seen, " within 200ms") {
+		t.Errorf("fault %+v", fault)
 	}
 }
