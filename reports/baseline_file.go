@@ -21,9 +21,11 @@ var ErrIncomplete = errors.New("the run is incomplete")
 // WriteBaseline writes the checks that failed or were inconclusive as a baseline
 // for the next run. After an incomplete run it writes nothing and returns
 // [ErrIncomplete]: such a baseline would lack the failures that were not reached.
+// The exception is a run that a stall or a stop of routing has ended: the next one will
+// end there too, and the checks that were not reached are listed as inconclusive.
 func WriteBaseline(w io.Writer, r Result) error {
-	switch {
-	case r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone:
+	switch _, recurs := r.ending(); {
+	case !recurs && (r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone):
 		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
 	case !r.tested():
 		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the broker", ErrIncomplete)

@@ -45,6 +45,7 @@ func TestExitCode(t *testing.T) {
 		{"only unsupported", RunInfo{}, []Verdict{Unsupported}, 0, false},
 		{"broker gone before failure", RunInfo{BrokerGone: true}, []Verdict{Fail}, 3, false},
 		{"interrupted before all", RunInfo{BrokerGone: true, Interrupted: true}, []Verdict{Fail}, 130, false},
+		{"partial, with a check not reached", RunInfo{PartialReason: "the run reached its limit"}, []Verdict{Pass, Inconclusive}, 4, false},
 		{"partial", RunInfo{PartialReason: "a shard died"}, []Verdict{Pass}, 0, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -12,6 +12,7 @@ type Incident struct {
 	Checks    []string // ids of the checks that may have caused it, the most likely first
 	Observed  string   // what the control round trip saw
 	Restarted bool     // the broker was restarted, and the run went on
+	EndedRun  bool     // the broker did not recover, and there was no way to restart it
 }
 
 // IncidentKind is how a broker stopped serving.
@@ -31,10 +32,11 @@ type Finding struct {
 	Title      string   `json:"title"` // what the broker did
 	Severity   Severity `json:"severity"`
 	Observed   string   `json:"observed,omitempty"`
-	Statements []string `json:"statements"`      // those that it concerns; it changes no verdict of theirs
-	Checks     []string `json:"checks"`          // ids of the checks that may have caused it, the most likely first
-	Known      bool     `json:"known,omitempty"` // the baseline has it
-	Trace      []Event  `json:"trace,omitempty"` // of the first of Checks
+	Statements []string `json:"statements"`         // those that it concerns; it changes no verdict of theirs
+	Checks     []string `json:"checks"`             // ids of the checks that may have caused it, the most likely first
+	EndedRun   bool     `json:"endedRun,omitempty"` // the run could not go on
+	Known      bool     `json:"known,omitempty"`    // the baseline has it
+	Trace      []Event  `json:"trace,omitempty"`    // of the first of Checks
 }
 
 // Severity is how much a finding weighs.
@@ -92,7 +94,7 @@ func findings(info RunInfo, outcomes []outcome) []Finding {
 }
 
 func (in Incident) finding(outcomes []outcome) Finding {
-	f := Finding{Kind: string(in.Kind), Severity: Failure, Observed: visibleLines(in.Observed), Checks: slices.Clone(in.Checks)}
+	f := Finding{Kind: string(in.Kind), Severity: Failure, Observed: visibleLines(in.Observed), Checks: slices.Clone(in.Checks), EndedRun: in.EndedRun}
 	switch in.Kind {
 	case Died:
 		f.Title, f.Severity = "The broker died", Critical
@@ -120,6 +122,16 @@ func (in Incident) finding(outcomes []outcome) Finding {
 // has tells whether some finding has the severity.
 func (r Result) has(severity Severity) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Severity == severity })
+}
+
+// ending returns the finding that has ended the run, if a baseline can accept it.
+func (r Result) ending() (Finding, bool) {
+	for _, f := range r.Findings {
+		if f.EndedRun && len(f.lines()) > 0 && !r.Run.Interrupted {
+			return f, true
+		}
+	}
+	return Finding{}, false
 }
 
 // lines returns the baseline that accepts the finding: none for a death or a warning.

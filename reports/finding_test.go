@@ -2,6 +2,8 @@ package reports
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"strings"
 	"testing"
 
@@ -62,5 +64,35 @@ func TestABaselineAcceptsOnlyItsOwnStall(t *testing.T) {
 	}
 	if _, err := ReadBaseline(strings.NewReader("fail died")); err == nil {
 		t.Error("a baseline accepts a death")
+	}
+}
+
+func TestABaselineAcceptsAFindingThatEndsTheRun(t *testing.T) {
+	specs := []types.SpecReport{spec(t, "one", "1", types.SpecStatePassed, []string{labelA})}
+	ended := func(kind IncidentKind) RunInfo {
+		return RunInfo{
+			PartialReason: "it ended", BrokerGone: kind != StoppedRouting,
+			Incidents: []Incident{{Kind: kind, Checks: []string{"v5/3.3/one"}, EndedRun: true}},
+		}
+	}
+	for kind, code := range map[IncidentKind]int{Stalled: exitBroker, StoppedRouting: exitFail} {
+		info := ended(kind)
+		first := Build(info, specs)
+		known, err := ReadBaseline(bytes.NewReader(render(t, first, WriteBaseline)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		info.BaselineFile, info.Known = "known.txt", known
+		if again := Build(info, specs); first.ExitCode() != code || again.ExitCode() != 0 || again.Summary.Conformant {
+			t.Errorf("%s: exit %d, and with its baseline %d; want %d and 0", kind, first.ExitCode(), again.ExitCode(), code)
+		}
+	}
+
+	later := ended(Stalled) // the run went on, and ended for another reason
+	later.Incidents[0].EndedRun = false
+	for _, info := range []RunInfo{ended(Died), later} {
+		if err := WriteBaseline(io.Discard, Build(info, specs)); !errors.Is(err, ErrIncomplete) {
+			t.Errorf("%+v: got %v, want no baseline", info.Incidents, err)
+		}
 	}
 }

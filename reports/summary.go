@@ -174,16 +174,17 @@ func (r Result) exitCode(baseline bool) int {
 	}
 	for _, s := range r.Statements {
 		for _, c := range s.Checks {
-			if s.counts(c) && !(baseline && c.Known) {
+			// What an early end has kept from running is not outweighed by what has passed.
+			if (s.counts(c) || r.Run.Partial && s.blocked(c)) && !(baseline && c.Known) {
 				failed = failed || c.Verdict == Fail
 				unsure = unsure || c.Verdict != Fail
 			}
 		}
 	}
-	switch {
+	switch ending, _ := r.ending(); {
 	case r.Run.Interrupted:
 		return exitInterrupted
-	case r.Run.BrokerGone || r.has(Critical):
+	case r.Run.BrokerGone && !(baseline && ending.Known) || r.has(Critical):
 		return exitBroker
 	case failed:
 		return exitFail
