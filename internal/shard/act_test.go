@@ -12,6 +12,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -41,7 +42,9 @@ func TestMain(m *testing.M) {
 //	flaky CAUSE      the same, but passes with the longer timeout of a second run
 //	late CAUSE       the same, and then has waited for longer than the first timeout
 //	blocked CAUSE    the same, but is inconclusive in a second run
+//	wrong CAUSE      the same, but a packet fails another statement in a second run
 //	unserved CAUSE   is inconclusive, and the judge misses something; passes in a second run
+//	litters          like flaky, and each run leaves a Session named after its batch
 //	harms FILE       makes FILE, which a test's broker takes as the cause of a fault
 //	dooms FILE       the same, and says that the fault may come later
 //	holds FILE       makes FILE until it is interrupted
@@ -107,8 +110,11 @@ func act(stdin io.Reader, stdout io.Writer) {
 					verdict = "inconclusive"
 				}
 				r = entered(r, "verdict", probe.Outcome{Verdict: verdict, Reason: verdict})
-			case "lacks", "flaky", "late", "blocked", "unserved":
+			case "lacks", "flaky", "late", "blocked", "wrong", "unserved":
 				r = absent(r, what, argument, o.Batch.Target.Timeout > actTimeout)
+			case "litters":
+				r = absent(r, "flaky", "a", o.Batch.Target.Timeout > actTimeout)
+				r = entered(r, "leftovers", []reports.Leftover{{Kind: "session", Name: fmt.Sprint(o.Batch.Target.Shard)}})
 			case "harms":
 				touch(argument)
 			case "dooms":
@@ -146,6 +152,8 @@ func absent(r types.SpecReport, what, cause string, second bool) types.SpecRepor
 		return entered(r, "verdict", missing)
 	case what == "late":
 		return entered(r, "waits", probe.Waits{Longest: actTimeout + time.Second})
+	case what == "wrong":
+		return entered(r, "verdict", probe.Outcome{Verdict: "fail", Statement: "v311/MQTT-3.8.4-2"})
 	case what == "blocked":
 		return entered(r, "verdict", setUp)
 	}

@@ -60,13 +60,17 @@ func (a attempt) accusations() []probe.Outcome {
 	return list
 }
 
+// provesFailure tells whether it has a failure that does not rest on absence.
+func (a attempt) provesFailure() bool {
+	return slices.ContainsFunc(a.accusations(), func(o probe.Outcome) bool { return !o.Absence && reports.Verdict(o.Verdict) == reports.Fail })
+}
+
 func accuses(v reports.Verdict) bool { return v == reports.Fail || v == reports.Warn }
 
-// with returns the attempt with these outcomes in place of all that it found. The trace
-// and what was left on the broker stay.
+// with returns the attempt with these outcomes in place of all that it found. The trace stays.
 func (a attempt) with(outcomes ...probe.Outcome) attempt {
 	r := a.report
-	r.ReportEntries = entriesNamed(r, "trace", "leftovers")
+	r.ReportEntries = entriesNamed(r, "trace")
 	for _, o := range outcomes {
 		r.ReportEntries = append(r.ReportEntries, entry("verdict", o))
 	}

@@ -130,7 +130,7 @@ func (c *coordinator) secondRun(first *result, a attempt) {
 		c.scheduler.again(last, a.Check)
 		return
 	}
-	if c.limited(first) {
+	if c.limited(first) || a.provesFailure() && !first.provesFailure() {
 		c.keep(a)
 		return
 	}
@@ -150,7 +150,7 @@ func (c *coordinator) secondRun(first *result, a attempt) {
 	// The check has got further than its set-up now.
 	if doubted && len(a.accusations()) == 0 {
 		// What the judge found in the first run stays, with its trace.
-		a.report.ReportEntries = slices.Concat(entriesNamed(a.report, "verdict", "observation", "leftovers"),
+		a.report.ReportEntries = slices.Concat(entriesNamed(a.report, "verdict", "observation"),
 			entriesNamed(first.report, "standing", "trace", "confirmation"))
 	}
 	c.keep(a)

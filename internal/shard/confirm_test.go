@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/onsi/ginkgo/v2/types"
+
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -104,5 +106,31 @@ func TestAnInconclusiveCheckRunsAgainOnlyAfterLoad(t *testing.T) {
 		if got := (&coordinator{}).unfair(&result{attempt: tc.attempt}); got != tc.want {
 			t.Errorf("%s: it runs again: %v, want %v", name, got, tc.want)
 		}
+	}
+}
+
+func TestWhatAnyRunOfACheckLeavesIsReported(t *testing.T) {
+	checks := actors("litters")
+	c := &coordinator{}
+	conduct(t.Context(), t, c, 0, checks)
+
+	for _, ran := range []int{1, 0} {
+		report, _ := c.finalReport(checks[0])
+		if r := reports.Build(reports.RunInfo{}, []types.SpecReport{report}); len(r.Leftovers) != 2 || r.Summary.Checks != ran {
+			t.Errorf("%d checks have left %v; want %d, and a Session of each run", r.Summary.Checks, r.Leftovers, ran)
+		}
+		clear(c.results) // as after an interruption
+	}
+}
+
+func TestAFailureThatAPacketProvesInASecondRunStands(t *testing.T) {
+	checks := actors("wrong:a", "flaky:a")
+	c := &coordinator{}
+
+	conduct(t.Context(), t, c, 0, checks)
+
+	got, want := confirmations(c, checks), []probe.ConfirmationResult{"", probe.Intermittent}
+	if r := c.results[checks[0].Name]; !r.provesFailure() || !slices.Equal(got, want) {
+		t.Errorf("the result is %+v, and the confirmations are %q, want %q", r.outcomes, got, want)
 	}
 }

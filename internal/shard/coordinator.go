@@ -28,9 +28,10 @@ type coordinator struct {
 	seenTypes *seenTypes
 	workers   map[*worker]bool
 	batches   int
-	died      map[string]bool // checks that run in a child of their own because one died
-	shared    time.Time       // when several checks last ran at a time
-	stop      string          // why it ends early
+	died      map[string]bool                // checks that run in a child of their own because one died
+	leftovers map[string]types.ReportEntries // of all runs of a check, also those that do not count
+	shared    time.Time                      // when several checks last ran at a time
+	stop      string                         // why it ends early
 
 	watch     watch
 	capacity  capacity
@@ -55,7 +56,8 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.watch.results = make(chan look, 1)
 	c.capacity = capacity{rejections: map[string]int{}, lastRoom: c.scheduler.room}
 	c.doubts.known = map[claim]belief{}
-	c.incidents.isolation = map[string]isolation{}
+	c.incidents.isolation, c.incidents.voided = map[string]isolation{}, map[string]bool{}
+	c.leftovers = map[string]types.ReportEntries{}
 
 	tick, bound := time.NewTicker(silentAfter/2), time.NewTimer(c.Bound)
 	defer tick.Stop()
@@ -77,8 +79,8 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 
 	out := Outcome{Incidents: c.incidents.report(), Stopped: c.stop}
 	for _, ch := range checks {
-		if r, ok := c.results[ch.Name]; ok {
-			out.Specs = append(out.Specs, r.report)
+		if report, ok := c.finalReport(ch); ok {
+			out.Specs = append(out.Specs, report)
 		}
 	}
 	return out
@@ -292,6 +294,8 @@ func (c *coordinator) reported(w *worker, r types.SpecReport) {
 	delete(w.pending, name)
 	w.current = ""
 	c.scheduler.took(w.kind, r.RunTime)
+	c.leftovers[name] = append(c.leftovers[name], entriesNamed(r, "leftovers")...)
+	r.ReportEntries = slices.DeleteFunc(r.ReportEntries, func(e types.ReportEntry) bool { return e.Name == "leftovers" })
 	a := attemptOf(c.checks[name], r)
 	a.kind, a.unseen, a.began = w.kind, w.unseen, time.Now().Add(-r.RunTime)
 	a.shared = c.shared.After(a.began)

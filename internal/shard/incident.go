@@ -20,7 +20,8 @@ type incidents struct {
 	recent    []attempt // the last checks that have run since the broker started
 	aftermath time.Time // until when the broker may yet die of one of them
 	isolation map[string]isolation
-	hunting   bool // checks run only to see whether the broker survives them
+	voided    map[string]bool // checks that a failed control round trip has left without a verdict
+	hunting   bool            // checks run only to see whether the broker survives them
 }
 
 // incident is a broker that died, stalled or stopped routing.
@@ -30,6 +31,7 @@ type incident struct {
 	at        time.Time
 	suspects  []attempt // the most likely first; one, if the culprit is known
 	restarted bool
+	endedRun  bool
 }
 
 // isolation is how far a check is kept from the others, because it was running when the
@@ -47,8 +49,11 @@ const (
 	maxFaults = 64
 	// suspectFor is how long after a check a death may still be its doing.
 	suspectFor = 15 * time.Second
-	// probePause is the time between two control round trips on the idle broker.
+	// probePause is the first pause between two control round trips on the idle broker.
 	probePause = 200 * time.Millisecond
+	// fullFor is for how many timeouts a broker may turn clients away when the run has
+	// none: it may limit their rate, or notice late that connections have ended.
+	fullFor = 15
 )
 
 // ran notes a check that the broker has survived so far.
@@ -73,6 +78,8 @@ func (c *coordinator) recover(ctx context.Context) {
 	c.incidents.faults++
 	switch {
 	case c.stop != "":
+	case lasting != nil && lasting.State == control.Refusing:
+		c.refused(lasting, void)
 	case lasting != nil:
 		c.failed(lasting, at, void)
 	case c.incidents.faults > maxFaults:
@@ -85,19 +92,35 @@ func (c *coordinator) recover(ctx context.Context) {
 // probe makes control round trips while the run has no other connection, and returns the
 // fault that lasts.
 func (c *coordinator) probe(ctx context.Context) *control.Fault {
-	for start, again := time.Now(), false; ; again = true {
+	// The pauses grow, since a refused CONNECT may count towards a limit too.
+	for start, pause := time.Now(), probePause; ; pause = 2 * min(pause, max(c.Target.Timeout, probePause)) {
 		fault := c.Control(ctx, c.patience())
-		if fault == nil || ctx.Err() != nil || again && (!fault.Full() || time.Since(start) > 2*c.Target.Timeout) {
+		if fault == nil || pause > probePause && time.Since(start) >= c.grace(fault) {
 			return fault
 		}
-		time.Sleep(probePause)
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return fault
+		}
 	}
+}
+
+// grace is how long a fault has to last on the idle broker.
+func (c *coordinator) grace(fault *control.Fault) time.Duration {
+	switch {
+	case fault.Full():
+		return fullFor * c.Target.Timeout
+	case fault.State == control.Dead:
+		return 0
+	}
+	return c.Target.Timeout
 }
 
 // recovered deals with a broker that serves again now that the run's connections are
 // closed. That is an incident only when it recurs with one check alone.
 func (c *coordinator) recovered(fault *control.Fault, at time.Time, void []attempt) {
-	if len(void) != 1 || c.incidents.isolation[void[0].Name] < solitary {
+	if len(void) != 1 || c.incidents.isolation[void[0].Name] < solitary || !c.incidents.voided[void[0].Name] {
 		if len(void) > 1 {
 			c.slowDown(min(len(void), c.scheduler.slots()))
 		}
@@ -116,6 +139,32 @@ func (c *coordinator) recovered(fault *control.Fault, at time.Time, void []attem
 	c.convict(in, void[0])
 }
 
+// refused deals with a broker that goes on refusing clients. A limit or a ban is no incident.
+func (c *coordinator) refused(fault *control.Fault, void []attempt) {
+	c.Progress.Say("%s (%s): raise its limits on connections, or lift its ban of this client", StopRefusing, fault.Seen)
+	if !c.resume(void) {
+		c.end(StopRefusing)
+		c.abandon(void)
+	}
+}
+
+// resume restarts the broker if that is possible, and has the checks without a verdict run again.
+func (c *coordinator) resume(void []attempt) bool {
+	if c.Restart == nil || c.incidents.faults > maxFaults || c.restart(true) != nil {
+		return false
+	}
+	c.Progress.Say("the broker was restarted")
+	c.isolate(void, apart)
+	return true
+}
+
+// abandon makes the checks inconclusive that the end of the run leaves without a verdict.
+func (c *coordinator) abandon(void []attempt) {
+	for _, a := range void {
+		c.giveUp(a, reports.Inconclusive, c.stop)
+	}
+}
+
 // failed deals with a broker that does not serve although it is left alone.
 func (c *coordinator) failed(fault *control.Fault, at time.Time, void []attempt) {
 	c.scheduler.room, c.capacity.crowded = c.capacity.lastRoom, c.capacity.lastCrowded
@@ -126,26 +175,21 @@ func (c *coordinator) failed(fault *control.Fault, at time.Time, void []attempt)
 		c.convict(in, void[0])
 		void = nil
 	}
-	if c.Restart != nil && c.incidents.faults <= maxFaults {
-		if in.restarted = c.restart(true) == nil; in.restarted {
-			c.Progress.Say("the broker was restarted")
-			c.isolate(void, apart)
-			return
-		}
+	if in.restarted = c.resume(void); in.restarted {
+		return
 	}
+	in.endedRun = c.stop == "" // else the restart has
 	if in.kind == reports.StoppedRouting {
 		c.end(StopNotRouting)
 	} else {
 		c.gone(fault.Seen)
 	}
-	for _, a := range void {
-		c.giveUp(a, reports.Inconclusive, c.stop)
-	}
+	c.abandon(void)
 }
 
 func kindOf(fault *control.Fault) reports.IncidentKind {
 	switch fault.State {
-	case control.Stalled, control.Refusing:
+	case control.Stalled:
 		return reports.Stalled
 	case control.NotRouting:
 		return reports.StoppedRouting
@@ -156,7 +200,7 @@ func kindOf(fault *control.Fault) reports.IncidentKind {
 // deeds say what the broker did.
 var deeds = map[reports.IncidentKind]string{
 	reports.Died:           "the broker died",
-	reports.Stalled:        "the broker served no other client",
+	reports.Stalled:        "the broker stopped answering its clients",
 	reports.StoppedRouting: "the broker stopped routing messages",
 }
 
@@ -185,6 +229,7 @@ func (c *coordinator) restart(kill bool) error {
 // isolate has checks run again, each further from the others than it was.
 func (c *coordinator) isolate(void []attempt, least isolation) {
 	for _, a := range slices.Backward(void) {
+		c.incidents.voided[a.Name] = true
 		level := max(c.incidents.isolation[a.Name]+1, least)
 		if a.kind == last {
 			level = solitary
@@ -247,9 +292,9 @@ func (c *coordinator) record(in *incident) {
 		if r := c.results[in.suspects[0].Name]; r != nil && r.verdict == reports.Pass {
 			c.keep(r.with(probe.Outcome{Verdict: string(reports.Inconclusive), Reason: deeds[in.kind] + " after this check"}))
 		}
-		c.Progress.Say("%s with the check %s: %s", deeds[in.kind], in.suspects[0].ID, in.observed)
+		c.Progress.Say("%s after the check %s (%s)", deeds[in.kind], in.suspects[0].ID, in.observed)
 	} else if c.Restart != nil {
-		c.Progress.Say("%s: %s", deeds[in.kind], in.observed)
+		c.Progress.Say("%s (%s)", deeds[in.kind], in.observed)
 	}
 	c.incidents.list = append(c.incidents.list, in)
 }
@@ -291,7 +336,7 @@ func (c *coordinator) convict(in *incident, a attempt) {
 func (in *incidents) report() []reports.Incident {
 	var list []reports.Incident
 	for _, i := range in.list {
-		out := reports.Incident{Kind: i.kind, Observed: i.observed, Restarted: i.restarted}
+		out := reports.Incident{Kind: i.kind, Observed: i.observed, Restarted: i.restarted, EndedRun: i.endedRun}
 		for _, a := range i.suspects {
 			out.Checks = append(out.Checks, a.ID)
 		}

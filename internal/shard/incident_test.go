@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/control"
@@ -77,8 +78,8 @@ func TestPoisoningIsNoDeath(t *testing.T) {
 
 	wantVerdicts(t, got, "pass", "inconclusive", "inconclusive")
 	wantIncident(t, c, reports.StoppedRouting, false, "#1")
-	if c.stop != StopNotRouting {
-		t.Errorf("stopped for %q", c.stop)
+	if c.stop != StopNotRouting || !c.incidents.report()[0].EndedRun {
+		t.Errorf("stopped for %q, with %+v", c.stop, c.incidents.report())
 	}
 }
 
@@ -150,6 +151,61 @@ func TestAFaultThatDoesNotRecurIsNoIncident(t *testing.T) {
 		wantVerdicts(t, got, "fail", "pass", "pass")
 		if len(c.incidents.list) > 0 || c.stop != "" {
 			t.Errorf("state %d: stopped for %q with %+v", state, c.stop, c.incidents.report())
+		}
+	}
+}
+
+// idleCoordinator has not begun its checks.
+func idleCoordinator(timeout time.Duration, roundTrip func() *control.Fault) *coordinator {
+	c := &coordinator{Options: Options{Progress: &recorder{}}, results: map[string]*result{}}
+	c.Target.Timeout, c.scheduler = timeout, newScheduler(nil, 1, false, 1)
+	c.incidents.isolation, c.incidents.voided = map[string]isolation{}, map[string]bool{}
+	c.Control = func(context.Context, time.Duration) *control.Fault { return roundTrip() }
+	return c
+}
+
+func TestABrokerGetsTimeToServeAgain(t *testing.T) {
+	for _, tc := range []struct {
+		state control.State
+		lasts time.Duration
+	}{{control.Refusing, 20 * time.Second}, {control.Closing, 20 * time.Second}, {control.NotRouting, time.Second}} {
+		synctest.Test(t, func(t *testing.T) {
+			until, asked := time.Now().Add(tc.lasts), 0
+			c := idleCoordinator(actTimeout, func() *control.Fault {
+				if asked++; time.Now().Before(until) {
+					return &control.Fault{State: tc.state}
+				}
+				return nil
+			})
+			if fault := c.probe(t.Context()); fault != nil || asked > 12 {
+				t.Errorf("%+v: the fault is %+v after %d round trips", tc, fault, asked)
+			}
+		})
+	}
+}
+
+func TestABanIsNoIncident(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ban, a := &control.Fault{State: control.Refusing}, unreported(actors("passes")[0])
+		c := idleCoordinator(actTimeout, func() *control.Fault { return ban })
+		c.watch.fault, c.watch.held = ban, []attempt{a}
+
+		c.recover(t.Context())
+
+		if len(c.incidents.list) > 0 || c.stop != StopRefusing || c.results[a.Name].verdict != reports.Inconclusive {
+			t.Errorf("stopped for %q with %+v", c.stop, c.incidents.report())
+		}
+	})
+}
+
+func TestACheckThatIsAloneForLackOfRoomIsNoSuspect(t *testing.T) {
+	a := unreported(actors("passes")[0])
+	c := idleCoordinator(actTimeout, nil)
+	c.incidents.isolation[a.Name] = solitary
+
+	for want := range 2 {
+		if c.recovered(&control.Fault{State: control.Stalled}, time.Now(), []attempt{a}); len(c.incidents.list) != want {
+			t.Errorf("after %d stalls the incidents are %+v", want+1, c.incidents.report())
 		}
 	}
 }

@@ -1,7 +1,10 @@
 package shard
 
 import (
+	"slices"
 	"time"
+
+	"github.com/onsi/ginkgo/v2/types"
 
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -60,4 +63,18 @@ func (c *coordinator) giveUp(a attempt, v reports.Verdict, reason string) {
 		first.pending, first.repeated = false, true
 		c.settleAll(first, probe.Confirmation{Result: probe.Unconfirmed, Reason: reason})
 	}
+}
+
+// finalReport is the report of a check with all that its runs have left on the broker. One
+// without a result has a report only for that, as a check that did not run.
+func (c *coordinator) finalReport(ch Check) (types.SpecReport, bool) {
+	left := c.leftovers[ch.Name]
+	if r := c.results[ch.Name]; r != nil {
+		report := r.report
+		report.ReportEntries = slices.Concat(report.ReportEntries, left)
+		return report, true
+	}
+	report := *ch.preview
+	report.State, report.ReportEntries = types.SpecStateSkipped, left
+	return report, len(left) > 0
 }

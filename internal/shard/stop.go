@@ -13,6 +13,7 @@ import (
 const (
 	StopGone        = "the broker is gone"
 	StopNotRouting  = "the broker has stopped routing messages"
+	StopRefusing    = "the broker refuses every client"
 	StopInterrupted = "interrupted"
 )
 
