@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -110,7 +112,7 @@ func (b *broker) restart(ctx context.Context, kill bool) error {
 func (b *broker) roundTrip(ctx context.Context, wait time.Duration) *control.Fault {
 	fault := b.control.RoundTrip(ctx, wait)
 	if exit := b.exited(); fault != nil && exit != nil {
-		return &control.Fault{State: control.Dead, Seen: message.Of(exit) + b.lastWords()}
+		return &control.Fault{State: control.Dead, Seen: message.Of(exit) + lastWords(b.target, b.process.Output())}
 	}
 	return fault
 }
@@ -123,12 +125,38 @@ func (b *broker) exited() error {
 	return b.process.Alive()
 }
 
-// lastWords are the last lines that the broker wrote.
-func (b *broker) lastWords() string {
+// lastWords are the last lines of a broker's output. They go into the reports, so one with
+// a credential is masked as a whole.
+func lastWords(t probe.Target, output string) string {
 	const most = 3
-	lines := strings.Split(strings.TrimSpace(b.process.Output()), "\n")
-	if last := strings.TrimSpace(strings.Join(lines[max(0, len(lines)-most):], " / ")); last != "" {
-		return "; it said: " + preflight.Redact(b.target, last)
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+	lines = lines[max(0, len(lines)-most):]
+	secrets := credentials(t)
+	for i, line := range lines {
+		if slices.ContainsFunc(secrets, func(s string) bool { return s != "" && strings.Contains(line, s) }) {
+			lines[i] = "***"
+		}
+	}
+	if last := strings.TrimSpace(strings.Join(lines, " / ")); last != "" {
+		return "; it said: " + preflight.Redact(t, last)
 	}
 	return ""
+}
+
+// credentials returns what a broker may log of a login: the user name, the password and
+// the query of a URL with its tokens.
+func credentials(t probe.Target) []string {
+	const leastToken = 8 // a shorter value is an option
+	list := []string{t.Username, string(t.Password)}
+	for _, address := range append([]string{t.URL}, t.Also...) {
+		_, query, _ := strings.Cut(address, "?")
+		list = append(list, query)
+		for pair := range strings.SplitSeq(query, "&") {
+			if _, value, _ := strings.Cut(pair, "="); len(value) >= leastToken {
+				plain, _ := url.QueryUnescape(value)
+				list = append(list, value, plain)
+			}
+		}
+	}
+	return list
 }

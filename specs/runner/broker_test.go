@@ -194,3 +194,19 @@ func TestABrokerWithLittleCapacityIsJudged(t *testing.T) {
 		t.Errorf("%d results of %d checks are inconclusive: the run has not adapted to the limit", len(again), ran)
 	}
 }
+
+func TestABaselineAcceptsAStopOfRoutingThatEndsTheRun(t *testing.T) {
+	t.Parallel()
+	poisonable := func() string {
+		return brokertest.Reference(t, reference.Options{Defects: []string{"share-without-filter-poisons"}}).URL()
+	}
+	baseline, checks := write(t, ""), []string{noFilter, harmless}
+
+	first, _ := judge(t, runner.Config{URL: poisonable(), Select: checks, Reports: runner.Reports{Baseline: baseline}})
+	again := runner.Test(t, runner.Config{URL: poisonable(), Select: checks, Baseline: baseline})
+
+	wantFinding(t, first, reports.StoppedRouting, noFilter)
+	if !again.Run.Partial || first.ExitCode() != 1 || again.ExitCode() != 0 {
+		t.Errorf("exit %d, and with its baseline %d, partial %v", first.ExitCode(), again.ExitCode(), again.Run.Partial)
+	}
+}

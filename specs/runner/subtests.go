@@ -50,7 +50,9 @@ func Test(t *testing.T, c Config) reports.Result {
 			t.Run(s.ID, func(t *testing.T) { report(t, s) })
 		}
 	}
+	acceptedEnd := false
 	for _, f := range result.Findings {
+		acceptedEnd = acceptedEnd || f.EndedRun && f.Known && result.Run.ExitCode == 0
 		say := t.Errorf
 		if f.Known || f.Severity == reports.Warning {
 			say = t.Logf
@@ -63,7 +65,7 @@ func Test(t *testing.T, c Config) reports.Result {
 	switch code := result.Run.ExitCode; {
 	case result.Run.Interrupted:
 		t.Error("mqttcheck: the run was interrupted, by a signal or by the -timeout of go test")
-	case result.Run.Partial:
+	case result.Run.Partial && !acceptedEnd:
 		t.Errorf("mqttcheck: the run ended early: %s", result.Run.PartialReason)
 	case code == exitNothingTested:
 		t.Error("mqttcheck: nothing was tested: each selected check needs something that the run was not given")
