@@ -267,7 +267,8 @@ func churn(b *probe.Broker, v version) {
 		}
 		for round := range 5 {
 			stays := b.Connect("stays", probe.ID(id), probe.Persistent).Subscribe(topic+"/#", 1)
-			resets, leaves, ends := b.Connect("resets").Subscribe(topic+"/+", 1), b.Connect("leaves").Subscribe(topic+"/1", 1), b.Connect("ends").Subscribe(topic+"/#", 0)
+			others := scenario.ConnectNamed(b, "resets", "leaves", "ends")
+			resets, leaves, ends := others[0].Subscribe(topic+"/+", 1), others[1].Subscribe(topic+"/1", 1), others[2].Subscribe(topic+"/#", 0)
 			burst(1)
 			if round == 0 {
 				resets.Unacknowledged()
@@ -304,13 +305,15 @@ func unfinished(b *probe.Broker, v version) {
 		halted.Drop()
 		for _, p := range append(append(scenario.SamplePackets(b), scenario.ClosingSamples(b)...), wire.Pingreq{}) {
 			whole := wire.Bytes(b.Version, p)
-			scenario.WithUnjudgedClients(b, len(whole)-1, func(i int, c *probe.Client) {
-				c.SendBytes(whole[:i+1])
-				c.CloseWrite()
-			})
-			scenario.WithUnjudgedClients(b, (len(whole)+2)/4, func(i int, c *probe.Client) {
-				c.SendBytes(whole[:4*i+1])
-				c.Reset()
+			closes, resets := len(whole)-1, (len(whole)+2)/4
+			scenario.WithUnjudgedClients(b, closes+resets, func(i int, c *probe.Client) {
+				if i < closes {
+					c.SendBytes(whole[:i+1])
+					c.CloseWrite()
+				} else {
+					c.SendBytes(whole[:4*(i-closes)+1])
+					c.Reset()
+				}
 			})
 			watch.Unharmed()
 		}

@@ -154,18 +154,9 @@ func GarbageAfterConnect(b *probe.Broker) [][]byte {
 	return list
 }
 
-// UnjudgedClient is a client that may not even be served: a server that fails takes
-// it along with the others, and it is those that tell.
-func UnjudgedClient(b *probe.Broker) *probe.Client {
-	GinkgoHelper()
-	c := b.Open("client")
-	c.Send(b.ConnectPacket())
-	c.Answer(wire.CONNACK)
-	return c
-}
-
-// WithUnjudgedClients calls use for each of n clients like UnjudgedClient, and returns
-// them. They connect several at a time, so that their round trips overlap.
+// WithUnjudgedClients calls use for each of n clients, and returns them. They may not even
+// be served: a server that fails takes them along with the others, and it is those that
+// tell. They connect several at a time, so that their round trips overlap.
 func WithUnjudgedClients(b *probe.Broker, n int, use func(i int, c *probe.Client)) []*probe.Client {
 	GinkgoHelper()
 	const atOnce = 16

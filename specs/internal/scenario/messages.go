@@ -123,19 +123,30 @@ func PublishStream(b *probe.Broker, topic string, n int) {
 // QoS 1, as many at a time as the broker takes, and waits for their PUBACKs.
 func PublishBurst(pub *probe.Client, topic string, from, to int) {
 	GinkgoHelper()
-	most := int(min(10, pub.Limit(wire.ReceiveMaximum, 65535)))
+	publishInTurns([]*probe.Client{pub}, topic, from, to)
+}
+
+// burstWindow is how many messages a client of PublishBurst has in flight at most.
+const burstWindow = 10
+
+// publishInTurns is PublishBurst by several clients side by side. The broker may take the
+// messages that are in flight at one time in any order.
+func publishInTurns(pubs []*probe.Client, topic string, from, to int) {
+	GinkgoHelper()
 	for from < to {
-		n := min(most, to-from)
-		for i := range n {
-			pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: uint16(from + i + 1), Payload: fmt.Sprint(from + i)})
+		var senders []*probe.Client // of each message in flight
+		for _, pub := range pubs {
+			for range min(burstWindow, max(1, int(pub.Limit(wire.ReceiveMaximum, 65535))), to-from) {
+				pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: uint16(from + 1), Payload: fmt.Sprint(from)})
+				senders, from = append(senders, pub), from+1
+			}
 		}
-		for range n {
+		for _, pub := range senders {
 			a := pub.Answer(wire.PUBACK)
 			if ack, ok := a.Packet.(wire.Ack); !ok || ack.Code >= 0x80 {
 				probe.Inconclusive("the set-up needs a PUBACK of success, but %s", a.GomegaString())
 			}
 		}
-		from += n
 	}
 }
 

@@ -41,15 +41,22 @@ func OrderAssertions(b *probe.Broker, key311 string) Gomega {
 	return probe.For(key311)
 }
 
+// about is the precision, in messages, to which the limit of a queue is observed.
+const about = 50
+
 // QueuedNumbers publishes n messages while a subscriber is away and returns the numbers of
 // those that it gets on its return. A server may also end the Session.
 func QueuedNumbers(b *probe.Broker, n int) []int {
 	GinkgoHelper()
 	topic, id := b.Topic(), b.ClientID()
 	b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
-	for from := 0; from < n; from += 100 {
+	const (
+		each   = 100                       // a client may send only so many in a second
+		atOnce = (about - 1) / burstWindow // clients; no message strays far from its place
+	)
+	for from := 0; from < n; from += atOnce * each {
 		b.KeepsToFilters()
-		PublishBurst(b.Connect("pub"), topic, from, from+100) // each client may send so many in a second
+		publishInTurns(ConnectNamed(b, slices.Repeat([]string{"pub"}, atOnce)...), topic, from, min(n, from+atOnce*each))
 	}
 	again, start := b.Connect("again", probe.ID(id), probe.Persistent), time.Now()
 	came := map[int]bool{} // at QoS 1 a message may come twice
@@ -76,7 +83,6 @@ func QueuedNumbers(b *probe.Broker, n int) []int {
 // DescribeNumbers tells in words which of so many numbered messages came, by round numbers: one
 // more or less may have been on its way.
 func DescribeNumbers(came []int, published int) Observed {
-	const about = 50
 	n := (len(came) + about/2) / about * about
 	// A few that are lost are no limit of the queue.
 	choice := func(part string) string { return Either(n >= published, "all", part) }

@@ -283,7 +283,9 @@ const manyForeignMessages = 100
 // where a message may be missing for all the others that came.
 func AmongForeign(c *probe.Client, a probe.Answer) probe.Answer {
 	GinkgoHelper()
-	isControl := func(r wire.Received) bool { return strings.HasPrefix(r.Topic, "mqttcheck/") && HasPayload("control")(r) } // the run's own round trips
+	isControl := func(r wire.Received) bool { // the run's own round trips
+		return strings.HasPrefix(r.Topic, "mqttcheck/") && HasPayload("control")(r)
+	}
 	if others := len(slices.DeleteFunc(c.Unasked(), isControl)); !a.Came && others > manyForeignMessages {
 		probe.Inconclusive("%d messages of other clients came for the filter #, and a broker may drop some at QoS 0: %s", others, a.GomegaString())
 	}
