@@ -150,7 +150,7 @@ func identifierAgain(b *probe.Broker, v version) {
 		{1, []string{"v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2"}},
 		{2, []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2"}},
 	} {
-		It("DUP is 0 on a new message under the Packet Identifier of one that came again at QoS "+scenario.Digit(c.qos), v.ID("3.3.1", "dup-reused-identifier", qosLevel(c.qos)), Needs(probe.Sessions), needsAtQoS(c.qos), v.Statement(c.keys...), func() {
+		It("DUP is 0 on a new message under the Packet Identifier of one that came again at QoS "+scenario.Digit(c.qos), v.ID("3.3.1", "dup-reused-identifier", qosLevel(c.qos)), lengthy, Needs(probe.Sessions), needsAtQoS(c.qos), v.Statement(c.keys...), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			pub := b.Connect("pub")

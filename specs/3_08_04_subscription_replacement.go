@@ -103,7 +103,7 @@ func replacing(b *probe.Broker, v version) {
 // replacingAtQoS2 is about copies: at QoS 1 they may come in any case.
 func replacingAtQoS2(b *probe.Broker, v version) {
 	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
-	It("neither loses nor doubles a message at QoS 2 when it replaces a subscription", v.ID("3.8.4", "resubscribe-qos2-exactly-once"), Needs(probe.QoS2), v.Statement(flow...), func() {
+	It("neither loses nor doubles a message at QoS 2 when it replaces a subscription", v.ID("3.8.4", "resubscribe-qos2-exactly-once"), lengthy, Needs(probe.QoS2), v.Statement(flow...), func() {
 		const each, times = 4, 5
 		topic := b.Topic()
 		sub, twin, pub := b.Connect("sub").Subscribe(topic, 2), b.Connect("twin").Subscribe(topic, 2), b.Connect("pub")

@@ -65,7 +65,7 @@ func unsubscribe(b *probe.Broker, v version) {
 
 	Describe("3.8.4 A subscription", func() {
 		passing := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
-		It("that is made and ended in one write tell whether it brings the retained message", v.ID("3.10.4", "retained-on-pipelined-unsubscribe"), Needs(probe.Retain), v.Observation(passing...), func() {
+		It("that is made and ended in one write tell whether it brings the retained message", v.ID("3.10.4", "retained-on-pipelined-unsubscribe"), lengthy, Needs(probe.Retain), v.Observation(passing...), func() {
 			const times = 5
 			came := 0
 			for range times {

@@ -42,7 +42,7 @@ func ordering(b *probe.Broker, v version) {
 		other bool
 	}{{0, false}, {1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("of messages of one client, topic and QoS "+scenario.Digit(c.qos)+" is kept"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), needsAtQoS(c.qos), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		It("of messages of one client, topic and QoS "+scenario.Digit(c.qos)+" is kept"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), lengthy, needsAtQoS(c.qos), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			const n = 30
 			topic, qos := b.Topic(), c.qos
 			sub := b.Connect("sub").Subscribe(topic, qos)
@@ -58,7 +58,7 @@ func ordering(b *probe.Broker, v version) {
 		other bool
 	}{{1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("of what waits for a client that is away is kept at QoS "+scenario.Digit(c.qos)+name, v.ID("4.6", "queued-order", qosLevel(c.qos), publisherLevel(c.other)), needsAtQoS(c.qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		It("of what waits for a client that is away is kept at QoS "+scenario.Digit(c.qos)+name, v.ID("4.6", "queued-order", qosLevel(c.qos), publisherLevel(c.other)), lengthy, needsAtQoS(c.qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			topic, qos := b.Topic(), c.qos
 			sub, resume := scenario.Offline(b, topic, qos)
 			sub.Disconnect()
@@ -85,7 +85,7 @@ func ordering(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is kept on any topic, also through wildcards", v.ID("4.6", "wildcard-order"), Needs(probe.Wildcards), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
+	It("is kept on any topic, also through wildcards", v.ID("4.6", "wildcard-order"), lengthy, Needs(probe.Wildcards), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
 		const n = 20
 		base := b.Topic()
 		sub := b.Connect("sub").Subscribe(base+"/#", 1)

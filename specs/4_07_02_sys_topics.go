@@ -32,7 +32,7 @@ func serverTopics(b *probe.Broker, v version) {
 		scenario.ExpectNoDollarTopics(scenario.Collect(joins, scenario.Aside(b.Connect("end"))), "#, +/# or +/...", scenario.Topics(list)...)
 	})
 
-	It("of the server on $SYS match filters that name it", v.ID("4.7.2", "sys-explicit-filter"), v.Statement(scenario.DollarFilterKeys...), func() {
+	It("of the server on $SYS match filters that name it", v.ID("4.7.2", "sys-explicit-filter"), lengthy, v.Statement(scenario.DollarFilterKeys...), func() {
 		for _, p := range scenario.SampleSysTopics(scenario.RetainedSysTopics(b)) {
 			above := p.Topic[:strings.LastIndex(p.Topic, "/")]
 			for _, filter := range []string{p.Topic, above + "/+", above + "/#"} {

@@ -43,7 +43,7 @@ func oneMember(b *probe.Broker, v version) {
 		got.ExpectOnceEach(probe.For(one), sent, "three members")
 	})
 
-	It("give each message at QoS 2 to one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(2)), Needs(probe.QoS2), v.Statement(one), func() {
+	It("give each message at QoS 2 to one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(2)), lengthy, Needs(probe.QoS2), v.Statement(one), func() {
 		topic := b.Topic()
 		scenario.Distribute(b, topic, 30, 2, three(topic, 2)...).ExpectOnceEach(probe.For(one), 30, "three members")
 	})
@@ -54,7 +54,7 @@ func oneMember(b *probe.Broker, v version) {
 		Expect(scenario.Distribute(b, topic, 30, 0, list...).RequireSome().Duplicates()).To(BeEmpty(), "no message comes to two members")
 	})
 
-	It("take members of both versions of the protocol", v.ID("4.8.2", "cross-version-members"), v.Statement(one), func() {
+	It("take members of both versions of the protocol", v.ID("4.8.2", "cross-version-members"), lengthy, v.Statement(one), func() {
 		old := scenario.InOtherVersion(b) // of MQTT 3.1.1
 		topic := b.Topic()
 		list := []*probe.Client{scenario.Member(b, "five", scenario.SharedFilter("g", topic)), scenario.Member(b, "other five", scenario.SharedFilter("g", topic)), scenario.Member(old, "earlier", scenario.SharedFilter("g", topic))}

@@ -57,7 +57,7 @@ func sharedMembership(b *probe.Broker, v version) {
 func joining(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
 	for _, qos := range []byte{1, 2} {
-		It("lose and double nothing at QoS "+scenario.Digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), needsAtQoS(qos), v.Statement(one), func() {
+		It("lose and double nothing at QoS "+scenario.Digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), lengthy, needsAtQoS(qos), v.Statement(one), func() {
 			topic := b.Topic()
 			filter := scenario.SharedFilter("g", topic)
 			names := []string{"one", "two", "three", "four"}
@@ -108,7 +108,7 @@ func joining(b *probe.Broker, v version) {
 		scenario.ExpectNobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", again)
 	})
 
-	It("keep a member one member when its connection is taken over", v.ID("4.8.2", "takeover-counts-once"), Needs(probe.Sessions), v.Statement(twice, one), func() {
+	It("keep a member one member when its connection is taken over", v.ID("4.8.2", "takeover-counts-once"), lengthy, Needs(probe.Sessions), v.Statement(twice, one), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		first, other := scenario.Member(b, "first", filter, probe.Persistent), scenario.Member(b, "other", filter)

@@ -72,7 +72,7 @@ func flowControl(b *probe.Broker, v version) {
 // inFlightWindow observes the window of a server that nothing limits.
 func inFlightWindow(b *probe.Broker, v version) {
 	keys := []string{"v311/4.3-window", "v5/3.1.2.11.3-receive-maximum-default"}
-	It("leaves open what the client has announced no limit for", v.ID(v.section("4.3", "4.9"), "default-in-flight-window"), v.Observation(keys...), func() {
+	It("leaves open what the client has announced no limit for", v.ID(v.section("4.3", "4.9"), "default-in-flight-window"), lengthy, v.Observation(keys...), func() {
 		const n = 100
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -137,7 +137,7 @@ func sendQuota(b *probe.Broker, v version) {
 	})
 
 	for _, most := range []uint32{1, 2, 10} {
-		It(fmt.Sprintf("has never more deliveries open than the Receive Maximum, %d", most), v.ID("4.9", "within-receive-maximum", receiveMaximumLevel(most)), v.Statement("v5/MQTT-3.3.4-9"), func() {
+		It(fmt.Sprintf("has never more deliveries open than the Receive Maximum, %d", most), v.ID("4.9", "within-receive-maximum", receiveMaximumLevel(most)), lengthy, v.Statement("v5/MQTT-3.3.4-9"), func() {
 			sub := scenario.ConnectWithQuota(b, most)
 			sub.Publish(scenario.AlternatingQoS(2*most + 3)...)
 			sub.ExpectWithin(most)
@@ -390,7 +390,7 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 			})
 	}
 
-	It("takes as many publications at a time as the server announces, time and again", v.ID("4.9", "server-receive-maximum-usable"), v.Statement(exceeded, code), func() {
+	It("takes as many publications at a time as the server announces, time and again", v.ID("4.9", "server-receive-maximum-usable"), lengthy, v.Statement(exceeded, code), func() {
 		r := scenario.SmallServerQuota(b)
 		pub := r.Connect("pub")
 		pub.Publish(wire.Publish{Topic: r.Topic, QoS: 2, Payload: "valid twin"})

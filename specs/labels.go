@@ -7,6 +7,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
+// lengthy labels a check of more than fifty round trips, one after the other. Over a long
+// link it takes as long as a Patient one, and has to begin as early.
+var lengthy = Patient
+
 // patience returns the labels of a check that waits for a message on the path.
 func patience(p scenario.Path) Labels {
 	if p.Will {
