@@ -267,7 +267,7 @@ func discarded(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), needsAtQoS(qos), Patient, v.Statement(done), func() {
 			topic := b.Topic()
-			one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
+			one := scenario.WithReceiveMaximum(1)
 			sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit), one).Subscribe(topic, qos)
 			pub := b.Connect("pub")
 			for range 2 {

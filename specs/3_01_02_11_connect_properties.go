@@ -50,8 +50,8 @@ func propertiesTwice(b *probe.Broker, v version) {
 	}
 
 	It("may have a User Property several times", v.ID("3.1.2", "repeated-user-property"), v.Statement("v5/3.1.2.11.8-user-property-repeats"), func() {
-		same := wire.Property{ID: wire.UserProperty, Pair: [2]string{"name", "value"}}
-		other := wire.Property{ID: wire.UserProperty, Pair: [2]string{"name", "another value"}}
+		same := scenario.UserProperty("name", "value")
+		other := scenario.UserProperty("name", "another value")
 		b.Connect("twin", probe.Properties(same)).Disconnect()
 		c := b.Open("client")
 

@@ -221,7 +221,7 @@ func brokenWill(b *probe.Broker, v version) {
 func resumeDuringWillDelay(b *probe.Broker) {
 	It("that is put off takes nothing from a client that is back", v5.ID("3.1.3", "delayed-will-keeps-deliveries"), v5.Statement("v5/MQTT-4.5.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
-		session := probe.Properties(wire.Property{ID: wire.SessionExpiryInterval, Int: 300})
+		session := scenario.WithSessionExpiry(300)
 		for _, name := range []string{"first", "second", "third"} {
 			c := b.Connect(name, probe.ID(id), session, scenario.WithWill(b.Topic("will"), scenario.WillDelay(200))).Subscribe(topic, 1)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to the " + name})

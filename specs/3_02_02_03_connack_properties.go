@@ -177,7 +177,7 @@ func aboveMaximumQoS(b *probe.Broker, most byte) {
 		c, pub := b.Connect("client"), b.Connect("pub")
 		for _, qos := range []byte{0, 1, 2} {
 			topic := b.Topic()
-			c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: topic, QoS: qos}}})
+			c.Send(scenario.SubscribePacket(c, topic, qos))
 			Expect(c.Answer(wire.SUBACK)).To(probe.BePacket(HaveField("Codes", HaveExactElements(BeNumerically("<", 0x80)))), "a subscription at QoS %d is granted, if at a lower one", qos)
 			pub.Publish(wire.Publish{Topic: topic, QoS: most, Payload: "at " + scenario.Digit(most)})
 			c.Delivery()

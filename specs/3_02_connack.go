@@ -183,7 +183,7 @@ func observedCodes(b *probe.Broker, v version) {
 			p.Will = &wire.Will{Topic: "$SYS/" + p.ClientID, Payload: []byte("will")}
 		}},
 		{"large-packet", "v5/3.2.2.2-connack-code-95", "User Properties of 60000 bytes", func(p *wire.Connect) {
-			p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: [2]string{"long", scenario.LongText(60000)}})
+			p.Properties = append(p.Properties, scenario.UserProperty("long", scenario.LongText(60000)))
 		}},
 		{"invalid-will-payload-format", "v5/3.2.2.2-connack-code-99 v5/3.1.3.2.3-will-payload-format-check", "a will that is called UTF-8 and is not", func(p *wire.Connect) {
 			p.Will = &wire.Will{Topic: p.ClientID, Payload: []byte{0xff}, Properties: wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}}

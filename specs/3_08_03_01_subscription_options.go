@@ -108,7 +108,7 @@ func noLocal(b *probe.Broker, v version) {
 
 	It("1 holds for the Client Identifier, not for the connection", v.ID("3.8.3", "no-local-by-client-id"), Needs(probe.Sessions, probe.NoLocal), v.Statement("v5/3.8.3.1-no-local-client-id-not-connection"), func() {
 		id, topic := b.ClientID(), b.Topic()
-		one := probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1})
+		one := scenario.WithReceiveMaximum(1)
 		c, other := b.Connect("client", probe.ID(id), probe.Persistent, one), b.Connect("other")
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
 		other.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})

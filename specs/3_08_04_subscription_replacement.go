@@ -89,7 +89,7 @@ func replacing(b *probe.Broker, v version) {
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub := b.Connect("pub")
 		for i := range 5 {
-			sub.Send(wire.Subscribe{ID: sub.NextID(), Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}})
+			sub.Send(scenario.SubscribePacket(sub, topic, 1))
 			scenario.PublishBurst(pub, topic, 4*i, 4*i+4)
 		}
 		for range 5 {

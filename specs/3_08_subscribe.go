@@ -22,7 +22,7 @@ func subscribe(b *probe.Broker, v version) {
 		It("with User Properties that repeat are taken", v.ID("3.8.2", "repeated-user-property"), v.Statement("v5/3.8.2.1.3-user-property-repeats"), func() {
 			c := b.Connect("client")
 			twin, p := scenario.SubscribeRetainHandling(b.Topic(), 0), scenario.SubscribeRetainHandling(b.Topic(), 0)
-			twin.Properties = wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"a", "1"}}}
+			twin.Properties = wire.Properties{scenario.UserProperty("a", "1")}
 			c.SubscribeWith(twin)
 			p.ID = c.NextID()
 			for _, pair := range [][2]string{{"a", "1"}, {"a", "1"}, {"b", "2"}} {

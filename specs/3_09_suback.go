@@ -21,7 +21,7 @@ func suback(b *probe.Broker, v version) {
 			topic := b.Topic()
 			single, refused := map[byte]byte{}, 0
 			for _, qos := range []byte{0, 1, 2} {
-				c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: topic + "/" + scenario.Digit(qos), QoS: qos}}})
+				c.Send(scenario.SubscribePacket(c, topic+"/"+scenario.Digit(qos), qos))
 				a := c.Answer(wire.SUBACK)
 				ack, ok := a.Packet.(wire.Suback)
 				if !a.Came || !ok || len(ack.Codes) != 1 {

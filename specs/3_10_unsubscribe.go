@@ -37,7 +37,7 @@ func unsubscribe(b *probe.Broker, v version) {
 			It("comes also for an UNSUBSCRIBE with User Properties that repeat", v.ID("3.10.2", "repeated-user-property"), v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {
 				topic := b.Topic()
 				c := b.Connect("client").Subscribe(topic, 0)
-				c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}, Properties: wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"a", "1"}}}})
+				c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}, Properties: wire.Properties{scenario.UserProperty("a", "1")}})
 				c.Awaits(wire.UNSUBACK)
 				c.Subscribe(topic, 0)
 				p := wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}}

@@ -267,7 +267,7 @@ func expiryOfDisconnect(b *probe.Broker, v version) {
 		id, topic := b.ClientID(), b.Topic()
 		c := scenario.LongSession(b, id, topic, scenario.ResumeOption)
 
-		c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"a", "b"}}}})
+		c.DisconnectWith(wire.Disconnect{Properties: wire.Properties{scenario.UserProperty("a", "b")}})
 
 		scenario.ExpectSessionKept(b, probe.For(key), id, topic, "the interval of CONNECT holds")
 	})

@@ -39,10 +39,7 @@ func messageReceipt(b *probe.Broker, v version) {
 			if len(acknowledged) == 0 {
 				probe.Unsupported("the broker acknowledges nothing that a DISCONNECT follows")
 			}
-			got := scenario.Collect(sub, scenario.After(b.Connect("end"), topic, 1), scenario.Until(func(got []wire.Publish) bool {
-				come := scenario.DistinctPayloads(got)
-				return !slices.ContainsFunc(acknowledged, func(payload string) bool { return !slices.Contains(come, payload) })
-			}))
+			got := scenario.Collect(sub, scenario.After(b.Connect("end"), topic, 1), scenario.Including(acknowledged))
 			Expect(scenario.DistinctPayloads(got)).To(ContainElements(acknowledged), "what is acknowledged is passed on")
 		})
 

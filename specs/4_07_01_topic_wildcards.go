@@ -91,7 +91,7 @@ func badFilters(b *probe.Broker, v version) {
 				for _, good := range set.good {
 					c.Subscribe(topic+good, 0)
 				}
-				c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: topic + bad.text, QoS: 1}}})
+				c.Send(scenario.SubscribePacket(c, topic+bad.text, 1))
 
 				a := c.Answer(wire.SUBACK)
 				reaction := probe.Reaction(v.key(set.keys...))

@@ -30,7 +30,7 @@ func filterFeatures(b *probe.Broker, v version) {
 		qos := min(1, pub.MaximumQoS())
 		sub.Subscribe(control, 0)
 		for _, form := range forms {
-			sub.Send(wire.Subscribe{ID: sub.NextID(), Subscriptions: []wire.Subscription{{Filter: fmt.Sprintf(form, topic), QoS: qos}}})
+			sub.Send(scenario.SubscribePacket(sub, fmt.Sprintf(form, topic), qos))
 			expectGranted(b, sub, fmt.Sprintf(form, topic))
 		}
 

@@ -18,7 +18,7 @@ import (
 func Barrier(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
 	GinkgoHelper()
 	publishRouted(b, pub, messages)
-	RequireStored(b, messages...)
+	requireStored(b, messages...)
 }
 
 // BarrierUnderTest is Barrier for the checks that are about storing these messages: it
@@ -33,7 +33,7 @@ func BarrierUnderTest(b *probe.Broker, pub *probe.Client, messages ...wire.Publi
 		// directly follows the messages shows that there was room for them.
 		control := Retained(b.Topic("control"), 1, "ordinary")
 		publishRouted(b, pub, append(slices.Clone(messages), control))
-		RequireStored(b, control)
+		requireStored(b, control)
 	}
 }
 
@@ -94,10 +94,10 @@ func AwaitRouted(b *probe.Broker, observer *probe.Client, payloads ...string) {
 	observer.Drop()
 }
 
-// RequireStored is the last step of Barrier: the check is inconclusive unless a new
+// requireStored is the last step of Barrier: the check is inconclusive unless a new
 // subscription gets a message on each topic where one was retained. That it is altered
 // is left to the check, and one at QoS 0 may be discarded (section 3.3.1.3).
-func RequireStored(b *probe.Broker, messages ...wire.Publish) {
+func requireStored(b *probe.Broker, messages ...wire.Publish) {
 	GinkgoHelper()
 	var missing []wire.Publish
 	var finder *probe.Client

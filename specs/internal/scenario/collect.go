@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"slices"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -23,7 +24,8 @@ type collection struct {
 
 // Collect reads and acknowledges the messages for a client, leaving out those that are
 // not the check's own. It reads up to the sentinel (After, Aside, UpTo), if there is one, and
-// then on until every condition holds (AtLeast, Distinct, Until) or no more comes.
+// then on until every condition holds (AtLeast, Distinct, Including, Until) or
+// no more comes.
 //
 // A sentinel alone proves absence. Add a condition for messages that have to come and
 // that the sentinel may overtake: those of another publisher, topic or QoS. A sentinel
@@ -84,6 +86,14 @@ func AtLeast(n int) Bound {
 // Distinct reads until n different payloads have come: at QoS 1 a message may come twice.
 func Distinct(n int) Bound {
 	return Until(func(got []wire.Publish) bool { return len(DistinctPayloads(got)) >= n })
+}
+
+// Including reads until a message with each of the payloads has come.
+func Including(payloads []string) Bound {
+	return Until(func(got []wire.Publish) bool {
+		came := DistinctPayloads(got)
+		return !slices.ContainsFunc(payloads, func(payload string) bool { return !slices.Contains(came, payload) })
+	})
 }
 
 // Continuing puts the result of an earlier Collect ahead of what is read.

@@ -185,9 +185,3 @@ func ConnectNamed(b *probe.Broker, names ...string) []*probe.Client {
 	GinkgoHelper()
 	return connectEach(b, len(names), func(i int) (string, []probe.Option) { return names[i], nil })
 }
-
-// QoSUpTo returns the QoS, or 1 in place of 2 where the client cannot publish at QoS 2.
-func QoSUpTo(c *probe.Client, qos byte) byte { return min(qos, max(1, c.MaximumQoS())) }
-
-// QoSFrom returns the QoS levels from the lowest given up to QoSUpTo(c, 2).
-func QoSFrom(c *probe.Client, lowest byte) []byte { return []byte{0, 1, 2}[lowest : QoSUpTo(c, 2)+1] }

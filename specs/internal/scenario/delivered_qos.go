@@ -10,18 +10,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// HighestQoS returns the highest QoS at which, by the profile, a client can both publish
-// and subscribe.
-func HighestQoS(b *probe.Broker) byte {
-	for i, f := range []probe.Feature{probe.QoS1, probe.QoS2} {
-		key := f.Key(b.Version)
-		if _, lacks := b.Lacks[key]; lacks || b.Features[key].State == probe.Absent || b.Features[key].State == probe.Broken {
-			return byte(i)
-		}
-	}
-	return 2
-}
-
 // QoSPair are the QoS of a publication and of a subscription.
 type QoSPair struct{ Published, Granted byte }
 

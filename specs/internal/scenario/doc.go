@@ -15,7 +15,8 @@
 //	  After(pub, topic, qos)   up to a sentinel that follows the message under test
 //	  Aside(pub)               up to a sentinel on a topic of its own
 //	  UpTo(sentinel)           up to one that was prepared earlier
-//	  AtLeast, Distinct, Until then on until enough has come, or no more does
+//	  AtLeast, Distinct, Including, Until
+//	                           then on until enough has come, or no more does
 //	CollectEach              the same for the members of a Shared Subscription
 //	RetainedOn, RetainedFor  the same for a new subscription
 //	RetainedBeside           the same with a control message, where retaining is a premise
@@ -27,7 +28,7 @@
 //	StoreRetained(b, topics...)   Barrier for a retained message on each topic
 //	RetainMany                    the same for many topics, in a Disruptive check
 //	BarrierUnderTest              for checks about storing, which go on to judge
-//	Observer, AwaitRouted, and RequireStored or AwaitStored
+//	Observer, AwaitRouted, AwaitStored
 //	                              its steps, for wills and other ways to publish
 //
 // Waiting for what need not come, or comes with time (waits.go); no check computes a wait:
@@ -36,6 +37,8 @@
 //
 // Set-ups that many sections share:
 //
+//	ConnectNamed                      several clients in one round trip (connect.go)
+//	HighestQoS, QoSUpTo, QoSFrom      the QoS levels that the broker supports (qos.go)
 //	Offline, Resume, StoredSession    a Session that outlives its connection (session.go)
 //	Path, Transfer                    a message live, retained, queued, retransmitted,
 //	                                  as a will or shared (paths.go)

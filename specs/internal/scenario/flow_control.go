@@ -143,15 +143,6 @@ func WithReceiveMaximum(n uint32) probe.Option {
 	return probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: n})
 }
 
-// AlternatingQoS returns n levels of QoS, 1 and 2 by turns.
-func AlternatingQoS(n uint32) []byte {
-	levels := make([]byte, n)
-	for i := range levels {
-		levels[i] = 1 + byte(i%2)
-	}
-	return levels
-}
-
 // AwaitQuotaDelivery waits for the next delivery, which has to be one that counts, and leaves it open.
 func AwaitQuotaDelivery(c *probe.Client) wire.Publish {
 	GinkgoHelper()

@@ -58,7 +58,7 @@ func ConnectBystanders(b *probe.Broker) *Bystanders {
 // SamplePackets are packets of a client with all fields that they may have. None of
 // them has a payload or a last field that may as well be shorter.
 func SamplePackets(b *probe.Broker) []wire.Packet {
-	topic, pair := b.Topic("sample"), wire.Property{ID: wire.UserProperty, Pair: [2]string{"n", "v"}}
+	topic, pair := b.Topic("sample"), UserProperty("n", "v")
 	props := func(ps ...wire.Property) wire.Properties {
 		if !b.V5() {
 			return nil
@@ -115,7 +115,7 @@ func FullConnect(b *probe.Broker, user string) (whole, toCut []byte) {
 	p := b.ConnectPacket(WithWill(b.Topic("will")))
 	p.Will.QoS = 0 // a server may take no more
 	if b.V5() {
-		p.Properties = wire.Properties{{ID: wire.SessionExpiryInterval, Int: 5}, {ID: wire.UserProperty, Pair: [2]string{"n", "v"}}}
+		p.Properties = wire.Properties{{ID: wire.SessionExpiryInterval, Int: 5}, UserProperty("n", "v")}
 		p.Will.Properties = wire.Properties{WillDelay(0), {ID: wire.ContentType, Str: "t"}}
 	}
 	standIn := p

@@ -48,13 +48,7 @@ func HaveExpiry(least, most uint32) types.GomegaMatcher {
 }
 
 // ExpiryIntervals returns the Message Expiry Intervals of a delivery.
-func ExpiryIntervals(p wire.Publish) []uint32 {
-	list := []uint32{}
-	for _, prop := range p.Properties.Every(wire.MessageExpiryInterval) {
-		list = append(list, prop.Int)
-	}
-	return list
-}
+func ExpiryIntervals(p wire.Publish) []uint32 { return propertyNumbers(p, wire.MessageExpiryInterval) }
 
 // DeliveryAfter returns the delivery of a message with an interval of 60 seconds that lay in
 // the server for those that are overdue.

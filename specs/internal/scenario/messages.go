@@ -92,8 +92,8 @@ func OnlyRetained(list []wire.Publish) []wire.Publish {
 	return slices.DeleteFunc(slices.Clone(list), func(p wire.Publish) bool { return !p.Retain })
 }
 
-// PublishNumbered publishes n messages with their numbers, in one write where the QoS
-// allows it, and completes the exchanges.
+// PublishNumbered publishes n messages with their numbers, and completes each exchange
+// before the next.
 func PublishNumbered(pub *probe.Client, topic string, qos byte, n int) {
 	GinkgoHelper()
 	for i := range n {
@@ -167,15 +167,6 @@ func PublishAndComplete(c *probe.Client, p wire.Publish) {
 		c.Send(wire.Ack{Type: wire.PUBREL, ID: p.ID})
 		c.Answer(wire.PUBCOMP)
 	}
-}
-
-// Tries is how often a message is published of which one is to come: at QoS 0 each may be
-// lost.
-func Tries(qos byte) int {
-	if qos == 0 {
-		return 3
-	}
-	return 1
 }
 
 // ArrivalAt is ArrivalOf for a message that travels at any QoS. At QoS 0 it may be lost

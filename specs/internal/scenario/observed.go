@@ -102,7 +102,7 @@ func DescribeFate(delivered []wire.Publish) Observed {
 // message to the topic then comes.
 func SubscribeOutcome(c, pub *probe.Client, filter, topic string) Observed {
 	GinkgoHelper()
-	said, granted := RequestOutcome(c, wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1}}})
+	said, granted := RequestOutcome(c, SubscribePacket(c, filter, 1))
 	if !granted {
 		return said
 	}

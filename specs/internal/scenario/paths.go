@@ -232,7 +232,7 @@ func deliverRetainedWill(j Transfer) *probe.Client {
 	observer := Observer(j.From, j.Message.Topic)
 	j.PublishAsWill()
 	AwaitRouted(j.From, observer, j.Message.Payload)
-	RequireStored(j.From, j.Message)
+	requireStored(j.From, j.Message)
 	j.whileStored()
 	return j.subscribe(j.Message.Topic, j.ConnectOptions...)
 }

@@ -17,7 +17,7 @@ func ExpectPropertyAtQoS(b *probe.Broker, qos byte, sent wire.Property) {
 	GinkgoHelper()
 	m := Message(b, sent)
 	m.QoS = qos
-	want := PropertyValues(wire.Properties{sent}, sent.ID)[0]
+	want := propertyValues(wire.Properties{sent}, sent.ID)[0]
 	Expect(PathLive.Delivery(b, m)).To(withValues(sent.ID, func(got []string) bool { return slices.Contains(got, want) }),
 		"the server forwards %s %q of a message at QoS %d", sent.ID, want, qos)
 }
@@ -25,7 +25,7 @@ func ExpectPropertyAtQoS(b *probe.Broker, qos byte, sent wire.Property) {
 // ExpectProperty asserts that a delivery has a property once, and as it was sent.
 func ExpectProperty(got wire.Publish, sent wire.Property) {
 	GinkgoHelper()
-	want := PropertyValues(wire.Properties{sent}, sent.ID)
+	want := propertyValues(wire.Properties{sent}, sent.ID)
 	Expect(got).To(withValues(sent.ID, func(got []string) bool { return slices.Equal(got, want) }),
 		"the server forwards %s %q unaltered", sent.ID, want[0])
 }
@@ -34,8 +34,8 @@ func ExpectProperty(got wire.Publish, sent wire.Property) {
 // was sent and, if ordered, in that order. A server may add others.
 func HaveUserProperties(sent wire.Properties, ordered bool) types.GomegaMatcher {
 	return probe.Matcher("the User Properties that were sent", func(p wire.Publish) bool {
-		want := PropertyValues(sent, wire.UserProperty)
-		got := slices.DeleteFunc(PropertyValues(p.Properties, wire.UserProperty), func(s string) bool { return !slices.Contains(want, s) })
+		want := propertyValues(sent, wire.UserProperty)
+		got := slices.DeleteFunc(propertyValues(p.Properties, wire.UserProperty), func(s string) bool { return !slices.Contains(want, s) })
 		if !ordered {
 			slices.Sort(got)
 			slices.Sort(want)
@@ -45,12 +45,21 @@ func HaveUserProperties(sent wire.Properties, ordered bool) types.GomegaMatcher 
 }
 
 func withValues(id wire.PropertyID, hold func(values []string) bool) types.GomegaMatcher {
-	return probe.Matcher(id.String(), func(p wire.Publish) bool { return hold(PropertyValues(p.Properties, id)) })
+	return probe.Matcher(id.String(), func(p wire.Publish) bool { return hold(propertyValues(p.Properties, id)) })
 }
 
-// PropertyValues returns the values of every property with the identifier, for
+// propertyNumbers returns the values of every property of a numeric kind.
+func propertyNumbers(p wire.Publish, id wire.PropertyID) []uint32 {
+	list := []uint32{}
+	for _, prop := range p.Properties.Every(id) {
+		list = append(list, prop.Int)
+	}
+	return list
+}
+
+// propertyValues returns the values of every property with the identifier, for
 // comparison.
-func PropertyValues(ps wire.Properties, id wire.PropertyID) []string {
+func propertyValues(ps wire.Properties, id wire.PropertyID) []string {
 	list := []string{}
 	for _, p := range ps.Every(id) {
 		switch id {
@@ -95,11 +104,11 @@ func PropertiesLostOn(b *probe.Broker, p Path) (delivery wire.Publish, lost []st
 	delivery = p.Delivery(b, Message(b, sent...))
 	got := delivery.Properties
 	for _, u := range ForwardedProperties {
-		if !slices.Equal(PropertyValues(got, u.Sent.ID), PropertyValues(sent, u.Sent.ID)) {
+		if !slices.Equal(propertyValues(got, u.Sent.ID), propertyValues(sent, u.Sent.ID)) {
 			lost = append(lost, u.What)
 		}
 	}
-	if len(PropertyValues(got, wire.MessageExpiryInterval)) != 1 {
+	if len(propertyValues(got, wire.MessageExpiryInterval)) != 1 {
 		lost = append(lost, "Message Expiry Interval")
 	}
 	if whole, _ := HaveUserProperties(sent, false).Match(delivery); !whole {

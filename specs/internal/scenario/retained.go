@@ -86,7 +86,7 @@ func RetainMany(b *probe.Broker, below string, n int) []string {
 			return topics
 		}
 	}
-	RequireStored(b, first)
+	requireStored(b, first)
 	if missing, _ := lookUp(b, GlanceWait(b), []wire.Publish{last}); len(missing) > 0 {
 		probe.Unsupported("the broker retains the first of %d messages, but not the last", n)
 	}
@@ -154,7 +154,7 @@ func WithRetain(b *probe.Broker) *probe.Broker {
 // is acknowledged as it comes: a server may keep to one open delivery.
 func ExpectRetained(c *probe.Client, key, why string, topics ...string) []string {
 	GinkgoHelper()
-	got := Payloads(Collect(c, untilAll(topics)))
+	got := Payloads(Collect(c, Including(topics)))
 	probe.For(key).Expect(got).To(ContainElements(topics), "the server sends the retained messages: %s", why)
 	return got
 }
@@ -164,19 +164,12 @@ func ExpectRetained(c *probe.Client, key, why string, topics ...string) []string
 // get the missing message either.
 func ExpectRetainedByOption(c *probe.Client, key, why string, topics ...string) []string {
 	GinkgoHelper()
-	got := Payloads(Collect(c, untilAll(topics)))
+	got := Payloads(Collect(c, Including(topics)))
 	if i := slices.IndexFunc(topics, func(topic string) bool { return !slices.Contains(got, topic) }); i >= 0 {
 		AwaitPayload(c.Subscribe(topics[i], 1), topics[i])
 	}
 	probe.For(key).Expect(got).To(ContainElements(topics), "the server sends the retained messages: %s", why)
 	return got
-}
-
-func untilAll(payloads []string) Bound {
-	return Until(func(got []wire.Publish) bool {
-		came := Payloads(got)
-		return !slices.ContainsFunc(payloads, func(payload string) bool { return !slices.Contains(came, payload) })
-	})
 }
 
 // ExpectNoRetained asserts that the retained message that StoreRetained made on a topic

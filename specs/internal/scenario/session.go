@@ -118,7 +118,7 @@ func LongControlSession(b *probe.Broker) func() {
 	}
 }
 
-// A ShortSession Session is one that is over, or soon will be.
+// A ShortSession is a Session that is over, or soon will be.
 type ShortSession struct{ ID, Topic string }
 
 // ShortSessions returns three brief Sessions, each of which make is to store and end.
@@ -145,7 +145,7 @@ func ExpiringSession(b *probe.Broker) ShortSession {
 // time for the next, and a warning.
 func ExpectSessionsExpire(b *probe.Broker, key string, sessions [3]ShortSession) {
 	GinkgoHelper()
-	for i, more := range []float64{LateSeconds, veryLateSeconds - LateSeconds, 0} {
+	for i, more := range []float64{lateSeconds, veryLateSeconds - lateSeconds, 0} {
 		again, ack := ConnectWithConnack(b, "again", probe.ID(sessions[i].ID), ResumeOption)
 		if ack.SessionPresent() && more > 0 {
 			Sleep(b, more)

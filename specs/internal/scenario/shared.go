@@ -228,7 +228,7 @@ func FilterFor(filter, topic string) string { return strings.ReplaceAll(filter, 
 func ExpectNotGranted(b *probe.Broker, key, filter, why, twin, topic string) {
 	GinkgoHelper()
 	c, watch := b.Connect("client").Subscribe(twin, 1), b.Bystander()
-	c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1}}})
+	c.Send(SubscribePacket(c, filter, 1))
 	a := c.Answer(wire.SUBACK)
 	pub := b.Connect("pub")
 	pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 1, Payload: "harm"}) // where the filter was granted, the first message may do it
@@ -251,7 +251,7 @@ func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
 	GinkgoHelper()
 	pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
 	for _, c := range pair {
-		said, granted := RequestOutcome(c, wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1}}})
+		said, granted := RequestOutcome(c, SubscribePacket(c, filter, 1))
 		if !granted {
 			return Observed{"rejected-" + said.Choice, "refused (" + said.Text + ")"}
 		}

@@ -253,7 +253,7 @@ var SessionEnds = []SessionEnd{
 		twin := ExpiringSession(b) // ends behind it
 		Sleep(b, 2.9)
 		if _, ack := ConnectWithConnack(b, "twin", probe.ID(twin.ID), ResumeOption); ack.SessionPresent() {
-			Sleep(b, LateSeconds) // a server may look only now and then for what has expired
+			Sleep(b, lateSeconds) // a server may look only now and then for what has expired
 		}
 	}},
 }

@@ -23,12 +23,10 @@ func FiltersBelow(topic string, n int) []string {
 func Backlogged(b *probe.Broker) (c *probe.Client, topic string, published int) {
 	GinkgoHelper()
 	topic, published = b.Topic(), 200
-	options := []probe.Option{}
 	if b.V5() {
 		published = 5
-		options = append(options, probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: 1}))
 	}
-	c = b.Connect("client", options...).Subscribe(topic, 1)
+	c = b.Connect("client", oneAtATime).Subscribe(topic, 1)
 	pub := b.Connect("pub")
 	PublishBurst(pub, topic, 0, published)
 	pub.LetPassOn(b.Timeout) // else the last one may seem to have waited
@@ -106,7 +104,7 @@ func RefusedFilters(a probe.Answer) (n int) {
 // SubackCode sends a SUBSCRIBE with one filter and returns its code.
 func SubackCode(c *probe.Client, filter string, qos byte) byte {
 	GinkgoHelper()
-	c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: qos}}})
+	c.Send(SubscribePacket(c, filter, qos))
 	a := c.Answer(wire.SUBACK)
 	ack, ok := a.Packet.(wire.Suback)
 	if !a.Came || !ok || len(ack.Codes) != 1 {

@@ -25,10 +25,7 @@ func SubscribeWithID(n uint32, filters ...string) wire.Subscribe {
 
 // SubscriptionIDs returns the Subscription Identifiers of a delivery, sorted.
 func SubscriptionIDs(p wire.Publish) []uint32 {
-	ids := []uint32{}
-	for _, prop := range p.Properties.Every(wire.SubscriptionIdentifier) {
-		ids = append(ids, prop.Int)
-	}
+	ids := propertyNumbers(p, wire.SubscriptionIdentifier)
 	slices.Sort(ids)
 	return ids
 }

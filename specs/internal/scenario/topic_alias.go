@@ -28,7 +28,7 @@ func BeOnTopic(topic string) types.GomegaMatcher {
 	return Or(HaveField("Topic", topic), And(HaveField("Topic", ""), HaveField("Properties", HaveAlias())))
 }
 
-// A AliasReader knows the Topic Aliases that the server has set on a connection.
+// An AliasReader knows the Topic Aliases that the server has set on a connection.
 type AliasReader struct {
 	Client *probe.Client
 	topics map[uint32]string

@@ -23,9 +23,9 @@ func OptionalWait(b *probe.Broker) time.Duration { return b.Timeout / 2 }
 // TakeoverWait is for the end of a connection that was taken over.
 func TakeoverWait(b *probe.Broker) time.Duration { return 3 * b.Timeout }
 
-// LateWait is for something that is due in so many seconds and may be LateSeconds late.
+// LateWait is for something that is due in so many seconds and may be lateSeconds late.
 func LateWait(b *probe.Broker, due float64) time.Duration {
-	return b.Seconds(due+LateSeconds) + b.Timeout
+	return b.Seconds(due+lateSeconds) + b.Timeout
 }
 
 // sweepWait is LateWait for what some brokers look for only every fifteen seconds.
@@ -77,12 +77,12 @@ func Settle(b *probe.Broker) {
 // silent twice, or look at a new client for the first time after half a minute.
 func KeepAliveWait(b *probe.Broker) time.Duration { return b.Seconds(1.5+30) + b.Timeout }
 
-// LateSeconds is how many seconds a will may be overdue before a check calls it
+// lateSeconds is how many seconds a will may be overdue before a check calls it
 // missing: that it comes promptly is only advised, and a server that looks for
 // what is due every five seconds breaks nothing. Some look for what has a delay, and for
 // Sessions that have ended, every ten or fifteen seconds: that is veryLateSeconds.
 const (
-	LateSeconds     = 6
+	lateSeconds     = 6
 	veryLateSeconds = 20
 )
 
