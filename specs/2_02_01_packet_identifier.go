@@ -204,7 +204,7 @@ func bothDirections(b *probe.Broker, v version) {
 			scenario.ExpectIdentifierUsable(sub, other, id, pub, open)
 
 			sub.Drop()
-			Expect(resume("last").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits the message, which is still in flight")
+			Expect(scenario.AwaitRetransmission(b, resume("last"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits the message, which is still in flight")
 		})
 	}
 }

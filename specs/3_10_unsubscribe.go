@@ -236,6 +236,6 @@ func unsubscribed(b *probe.Broker, v version) {
 
 		again := scenario.Resume(b, "again", client)
 
-		Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "begun")), "the message is sent again")
+		Expect(scenario.AwaitRetransmission(b, again, wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "begun")), "the server completes a delivery that it began before UNSUBSCRIBE")
 	})
 }

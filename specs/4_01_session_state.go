@@ -26,7 +26,7 @@ func sessionState(b *probe.Broker, v version) {
 
 			fourth := scenario.Resume(b, "fourth", id)
 
-			a := fourth.Answer(wire.PUBLISH)
+			a := scenario.AwaitRetransmission(b, fourth, wire.PUBLISH)
 			Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the server keeps the unacknowledged message after the connection has ended")
 			probe.For(v.key("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1")).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "the server sets DUP to 1 on a retransmission")
 		})

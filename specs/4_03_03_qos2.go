@@ -133,7 +133,7 @@ func senderQoS2(b *probe.Broker, v version) {
 
 		again := resume("again")
 
-		a := again.Answer(wire.PUBLISH)
+		a := scenario.AwaitRetransmission(b, again, wire.PUBLISH)
 		probe.For(v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3")).Expect(a).To(probe.BePacket(And(
 			HaveField("Payload", "open"), HaveField("QoS", byte(2)), HaveField("ID", first.ID))), "the server retransmits a QoS 2 message until it gets PUBREC")
 		probe.For(v.key(dup...)).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "what is sent again has DUP 1")
@@ -151,7 +151,7 @@ func senderQoS2(b *probe.Broker, v version) {
 		sub.Drop()
 		for _, name := range []string{"second", "third"} {
 			c := resume(name)
-			a := c.Answer(wire.PUBLISH, wire.PUBREL)
+			a := scenario.AwaitRetransmission(b, c, wire.PUBLISH, wire.PUBREL)
 			Expect(a).NotTo(probe.BeA(wire.PUBLISH), "the server does not retransmit PUBLISH once it has sent PUBREL")
 			probe.For(open).Expect(a).To(probe.BePacket(HaveField("ID", id)), "the server retransmits PUBREL when the Session is resumed")
 			c.Drop()

@@ -96,7 +96,7 @@ func senderQoS1(b *probe.Broker, v version) {
 		sub.Drop()
 
 		again := resume("again")
-		a := again.Answer(wire.PUBLISH)
+		a := scenario.AwaitRetransmission(b, again, wire.PUBLISH)
 		Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits an unacknowledged message when the Session is resumed")
 		again.Acknowledge(a.Publish())
 		again.Ping()
@@ -215,7 +215,7 @@ func wrongKind(b *probe.Broker) {
 			again.BeforePing() // or the close
 			again.Drop()
 
-			probe.Warns(key).Expect(resume("last").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits a message that was answered with the wrong type of acknowledgement")
+			probe.Warns(key).Expect(scenario.AwaitRetransmission(b, resume("last"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits a message that was answered with the wrong type of acknowledgement")
 			watch.Unharmed()
 		})
 	}

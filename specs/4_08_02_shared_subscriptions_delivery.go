@@ -129,12 +129,12 @@ func begunShared(b *probe.Broker, v version) {
 			Expect(scenario.Collect(other, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the other member does not get the message")
 			again := scenario.Resume(b, "again", taker.ID())
 			if !pubrec {
-				a := again.Answer(wire.PUBLISH)
+				a := scenario.AwaitRetransmission(b, again, wire.PUBLISH)
 				Expect(a).To(probe.BePacket(HaveField("Payload", "begun")), "the delivery continues with the member")
 				p = a.Publish()
 				again.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
 			}
-			Expect(again.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", p.ID)), "the delivery is completed")
+			Expect(scenario.AwaitRetransmission(b, again, wire.PUBREL)).To(probe.BePacket(HaveField("ID", p.ID)), "the delivery is completed")
 			again.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
 			Expect(scenario.Collect(other, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the other member does not get the message")
 		})

@@ -59,7 +59,7 @@ func (j *judge) order(a *arrival) *finding {
 		j.latest[key] = a
 		return nil
 	}
-	f := a.finding(outOfOrder, say("%s comes before %s, which was published after it", named(a.Content), quote(before.Payload)), "it comes after it")
+	f := a.finding(outOfOrder, say("%s comes before %s, which was published after it", named(a.Content), quote(before.Payload)), say("%s comes first", quote(before.Payload)))
 	f.triggers = []place{a.m.At, before.m.At, before.At}
 	if a.Packet.Dup {
 		f.rule, f.warning = retransmittedOutOfTurn, a.Conn.V5() // MQTT 5.0 says it only of clients

@@ -24,6 +24,7 @@ type Client struct {
 	tail      []byte       // what was sent of a packet that is not complete
 	nextID    uint16
 	asides    uint16            // subscriptions made for sentinels
+	missed    *Answer           // its latest wait, if that brought nothing
 	sentinels []uint16          // Packet Identifiers of those that it has published
 	unheard   bool              // no PINGRESP came since it published at QoS 1 or 2
 	filters   []string          // asked for, granted or not

@@ -74,7 +74,7 @@ func (e evidence) missing(c *Client, kinds []wire.Type, payload string) proof {
 	}
 	p := proof{observed: fmt.Sprintf("%s received no %s", c.name, what), absence: true}
 	at := e.now()
-	if end, ok := e.last(at+1, func(s wire.Step) bool { return s.Kind == wire.StepEnded && s.Conn == c.conn.Index() }); ok {
+	if end, ok := e.closedByBroker(c); ok {
 		p.observed = fmt.Sprintf("the broker closed the connection of %s without %s", c.name, what)
 		p.marks, at = append(p.marks, wire.Mark{Event: end.Event, Role: wire.RoleViolation}), end.Event
 	}
@@ -83,6 +83,17 @@ func (e evidence) missing(c *Client, kinds []wire.Type, payload string) proof {
 	}
 	p.marks = append(p.marks, wire.Mark{Event: at, Role: wire.RoleMissing, Client: c.name, Text: what})
 	return p
+}
+
+// closedByBroker returns the end of a connection, unless the client began to end it.
+func (e evidence) closedByBroker(c *Client) (wire.Step, bool) {
+	i := slices.IndexFunc(e.steps, func(s wire.Step) bool {
+		return s.Conn == c.conn.Index() && (s.Kind == wire.StepEnded || s.Kind == wire.StepHalfClosed)
+	})
+	if i < 0 || e.steps[i].Kind != wire.StepEnded {
+		return wire.Step{}, false
+	}
+	return e.steps[i], true
 }
 
 // stillOpen is the proof that the broker has not closed a connection.
@@ -105,7 +116,7 @@ func (e evidence) latest() proof {
 		if r.open {
 			return e.stillOpen(r.client)
 		}
-		if a := r.missed; a != nil && a.waited > 0 {
+		if a := r.missed; a != nil && a.waited > 0 && len(a.kinds) > 0 {
 			p := e.missing(r.client, a.kinds, "")
 			p.awaited = a.full
 			return p

@@ -113,13 +113,10 @@ func (e evidence) ofList(c claim, list []any) proof {
 	if len(lacking) == 0 {
 		var reads []read
 		for _, v := range surplus {
-			if client := e.named(v); client != nil && !client.Gone() {
-				p := e.stillOpen(client)
-				p.observed = "the broker does not close " + show(surplus)
-				return p
-			}
 			if r, ok := e.find(v); ok && len(reads) < mostShown {
 				reads = append(reads, r)
+			} else if client := e.named(v); client != nil && len(reads) == 0 {
+				return e.ofCases(client, surplus)
 			}
 		}
 		if len(reads) > 0 {
@@ -142,9 +139,37 @@ func (e evidence) ofList(c claim, list []any) proof {
 		if len(list) > 0 {
 			p.observed = client.name + " received only " + show(list)
 		}
+		if r, ok := e.instead(c, surplus, list); ok {
+			p.marks = slices.Insert(p.marks, len(p.marks)-1, wire.Mark{Event: r.packet.Event, Role: wire.RoleViolation})
+		}
 		return p
 	}
 	p.observed = fmt.Sprintf("the check found %s; %s", show(list), p.observed)
+	return p
+}
+
+// instead returns a packet that came in the place of one that a list lacks: one that the
+// claim rules out, or the only one.
+func (e evidence) instead(c claim, surplus, list []any) (read, bool) {
+	if _, open := c.matcher.(*matchers.ContainElementsMatcher); !open && len(surplus) > 0 {
+		return e.find(surplus[0])
+	}
+	if len(list) == 1 {
+		if p, ok := list[0].(wire.Publish); ok && wantedPayload(c.matcher) == "" {
+			return e.find(p)
+		}
+	}
+	return read{}, false
+}
+
+// ofCases explains a list of connections, each named after the fault that it sent, on which
+// the broker did not react. first is the first of them.
+func (e evidence) ofCases(first *Client, cases []any) proof {
+	p := e.stillOpen(first)
+	if _, closed := e.closedByBroker(first); closed {
+		p.marks[len(p.marks)-1].Text = "a reaction to the error"
+	}
+	p.observed = "the broker accepts these cases: " + show(cases)
 	return p
 }
 
@@ -264,6 +289,10 @@ func unreadable(v any) bool {
 // for its payload or the end of its Topic Name.
 func (e evidence) find(v any) (read, bool) {
 	if r, ok := v.(wire.Received); ok {
+		i := slices.IndexFunc(e.reads, func(had read) bool { return had.packet.Event == r.Event })
+		if i >= 0 {
+			return e.reads[i], true
+		}
 		v = r.Packet
 	}
 	text, isText := v.(string)
@@ -273,18 +302,26 @@ func (e evidence) find(v any) (read, bool) {
 		}
 		return reflect.DeepEqual(r.packet.Packet, v)
 	}
+	var found []read
 	for _, r := range slices.Backward(e.reads) {
 		if is(r) {
-			return r, true
+			found = append(found, r)
 		}
 	}
-	return read{}, false
+	// CONNACKs are much alike, and one that is judged is rarely that of a clean Session.
+	if i := slices.IndexFunc(found, func(r read) bool { return r.packet.Type == wire.CONNACK && !r.client.connect.CleanStart }); i >= 0 {
+		return found[i], true
+	}
+	if len(found) == 0 {
+		return read{}, false
+	}
+	return found[0], true
 }
 
 // named returns the client that a value is, or is the name of.
 func (e evidence) named(v any) *Client {
 	for _, c := range slices.Backward(e.clients) {
-		if v == any(c) || v == any(c.name) {
+		if name, _ := v.(string); v == any(c) || name == c.name || strings.HasPrefix(name, c.name+" (") {
 			return c
 		}
 	}

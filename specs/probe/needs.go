@@ -97,10 +97,16 @@ func (b *Broker) requireUnbroken(features ...Feature) {
 		if why, ok := b.Lacks[f.Key(b.Version)]; ok { // a QoS that is not granted either
 			Unsupported("%s, and %s (%s)", why, s.Seen, s.Statement)
 		}
-		reason := fmt.Sprintf("blocked by %s: the check needs %s, but %s", s.Statement, f.Title(), s.Seen)
-		record(Outcome{Verdict: "inconclusive", Reason: reason, BlockedBy: s.Statement})
-		ginkgo.Fail("inconclusive: "+redactedText(reason), inSpec(0))
+		Blocked(s.Statement, "the check needs %s, but %s", f.Title(), s.Seen)
 	}
+}
+
+// Blocked ends the check as inconclusive: its premise is broken, which is the matter of
+// the statement with this key.
+func Blocked(key, format string, args ...any) {
+	reason := "blocked by " + key + ": " + fmt.Sprintf(format, args...)
+	record(Outcome{Verdict: "inconclusive", Reason: reason, BlockedBy: key})
+	ginkgo.Fail("inconclusive: "+redactedText(reason), inSpec(0))
 }
 
 // support returns what the profile says of a feature to the running check. It says

@@ -17,7 +17,8 @@ type Answer struct {
 	Came   bool // a packet of the kind that was waited for
 	Closed bool // the broker ended the connection first
 	waited time.Duration
-	full   bool // the wait was all that the broker is due
+	total  time.Duration // waited, with the waits in vain for the same packet just before
+	full   bool          // the wait was all that the broker is due
 	client *Client
 	kinds  []wire.Type
 }
@@ -28,7 +29,14 @@ func (c *Client) answer(got wire.Received, status wire.Status, wait time.Duratio
 	if status == wire.TimedOut && wait > 0 {
 		c.conn.Waited(wait, kinds...)
 	}
-	if !a.Came {
+	if a.Came {
+		c.missed = nil
+	} else {
+		if before := c.missed; before != nil && slices.Equal(before.kinds, kinds) { // the same wait goes on
+			a.total = before.total
+		}
+		a.total += wait
+		c.missed = &a
 		c.b.spec.noteRead(read{client: c, missed: &a})
 	}
 	return a
@@ -42,7 +50,7 @@ func (a Answer) GomegaString() string {
 	case a.Closed:
 		return "the broker closed the connection"
 	default:
-		return fmt.Sprintf("no %s came within %s", cmp.Or(kindNames(a.kinds), "such packet"), a.waited.Round(time.Millisecond))
+		return fmt.Sprintf("no %s came within %s", cmp.Or(kindNames(a.kinds), "such packet"), max(a.total, a.waited).Round(time.Millisecond))
 	}
 }
 

@@ -32,10 +32,7 @@ var qosDefects = []Defect{
 	{
 		Name: "qos1-forgotten", Shows: Run,
 		About: "An open delivery at QoS 1 is not sent again.",
-		Breaks: []string{
-			"v311/MQTT-4.3.2-1", "v311/MQTT-4.4.0-1", "v311/MQTT-3.10.4-3", "v311/MQTT-4.1.0-1", "v5/MQTT-3.10.4-3",
-			"v5/MQTT-3.1.2-23", "v5/MQTT-4.3.2-3", "v5/MQTT-4.4.0-1", "v311/MQTT-3.1.2-4",
-		},
+		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS == 1 }
 		},

@@ -223,17 +223,34 @@ func resumesUnannounced(b *probe.Broker) bool {
 	GinkgoHelper()
 	b.Require(probe.Sessions)
 	id, topic := b.ClientID(), b.Topic("control")
-	b.Connect("control", probe.ID(id), probe.Persistent).Subscribe(topic, 0).Disconnect()
+	b.Connect("control", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect() // some keep no subscription at QoS 0
 	again, ack := ConnectWithConnack(b, "control again", probe.ID(id), probe.Persistent)
 	defer again.Disconnect()
 	if ack.SessionPresent() {
 		return false
 	}
-	pub := b.Connect("control pub")
-	for range Tries(0) {
-		pub.Publish(wire.Publish{Topic: topic, Payload: "control"})
+	b.Connect("control pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "control"})
+	return again.Within(resumeWait(b), wire.PUBLISH).Came
+}
+
+// AwaitRetransmission waits for a packet that was in flight when the Session of the client
+// was resumed. It is for checks about what a Session keeps. A broker that retransmits not
+// even the plainest delivery in time may keep it all the same, so the check is blocked then.
+func AwaitRetransmission(b *probe.Broker, c *probe.Client, kinds ...wire.Type) probe.Answer {
+	GinkgoHelper()
+	a := c.Answer(kinds...)
+	if a.Came || a.Closed {
+		return a
 	}
-	return again.Within(b.Timeout, wire.PUBLISH).Came
+	topic, id := b.Topic("control"), b.ClientID()
+	control := b.Connect("control", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
+	b.Connect("control pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "control"})
+	control.Unacknowledged()
+	control.Drop()
+	if !Resume(b, "control again", id).Within(b.Timeout+b.ResumeDelay*5/4, wire.PUBLISH).Came {
+		probe.Blocked(b.Key("MQTT-4.4.0-1"), "the broker retransmits no unacknowledged message when a Session is resumed")
+	}
+	return a
 }
 
 // DropBeforePubrel publishes at QoS 2 in a Session that is stored, and drops the
