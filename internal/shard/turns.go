@@ -33,7 +33,7 @@ const (
 // Budgets, in timeouts.
 const (
 	lastNear   = 20 // for the turns of all last checks
-	lastFar    = 4  // the same over a long link, where nearly none ends within its turn
+	lastFar    = 2  // the same over a long link, where nearly none ends within its turn
 	aloneLimit = 20 // for second runs of last checks that are strictly alone
 )
 
