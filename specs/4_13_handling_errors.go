@@ -57,7 +57,7 @@ func malformedPacketCloses(b *probe.Broker, v version) {
 		}},
 		{"truncated-pubrel", "a PUBREL that is too short for its identifier", func(string) []byte { return []byte{0x62, 1, 0} }},
 	} {
-		It("4.13 closes the connection on "+c.what, v.ID(v.section("4.8", "4.13"), "malformed-packet-closes", c.id), v.Statement(keys...), func() {
+		It("4.13 closes the connection on "+c.what, v.ID(v.section("4.8", "4.13"), "malformed-packet-closes", c.id), fatalIf(c.id == "subscribe-without-qos"), v.Statement(keys...), func() {
 			watch := b.Bystander()
 			client := b.Connect("client")
 			client.Ping()

@@ -36,3 +36,8 @@ func timingOf(e scenario.SessionEnd, labels Labels) Labels {
 func disruptiveIf(condition bool) Labels {
 	return scenario.Either(condition, Disruptive, Labels{})
 }
+
+// fatalIf has those cases of a table run last of all that are known to kill a broker.
+func fatalIf(condition bool) []any {
+	return scenario.Either(condition, []any{Serial, Disruptive}, nil)
+}
