@@ -256,8 +256,18 @@ func churn(b *probe.Broker, v version) {
 		watch := b.Bystander()
 		topic, id := b.Topic(), b.ClientID()
 		pub := b.Connect("pub")
-		half := min(20, int(pub.Limit(wire.ReceiveMaximum, 65535))/2)
+		room, inFlight := int(pub.Limit(wire.ReceiveMaximum, 65535)), 0
+		half := max(1, min(20, room/2))
+		awaitAcks := func() {
+			for ; inFlight > 0 && pub.Answer(wire.PUBACK).Came; inFlight-- {
+			}
+			inFlight = 0
+		}
 		burst := func(first int) {
+			if inFlight+half > room {
+				awaitAcks()
+			}
+			inFlight += half
 			packets := []wire.Packet{}
 			for i := range half {
 				packets = append(packets, wire.Publish{Topic: topic + "/" + scenario.Digit(byte(i%3)), Payload: scenario.LongText(200)},
@@ -281,11 +291,7 @@ func churn(b *probe.Broker, v version) {
 			leaves.SendBytes(wire.Bytes(b.Version, wire.Disconnect{}))
 			b.Connect("over", probe.ID(id), probe.Persistent).Reset()
 			stays.Reset()
-			for range 2 * half {
-				if !pub.Answer(wire.PUBACK).Came {
-					break
-				}
-			}
+			awaitAcks()
 			watch.Unharmed()
 		}
 	})

@@ -39,8 +39,11 @@ func filterFeatures(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: control, QoS: qos, Payload: "control"})
 		}
 
-		scenario.AwaitPayload(sub, "control")
-		Expect(sub.AnswerWhere(scenario.HasPayload("matched"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "a filter that is granted matches a message")
+		a := sub.AnswerWhere(scenario.HasPayload("matched"), wire.PUBLISH)
+		if !a.Came {
+			scenario.AwaitPayload(sub, "control")
+		}
+		Expect(a).To(probe.BeA(wire.PUBLISH), "a filter that is granted matches a message")
 	}
 
 	It("works: wildcards", v.ID(v.section("3.8.3", "3.2.2"), "feature-works", "wildcard"),
