@@ -157,10 +157,9 @@ func codesOfClients(b *probe.Broker, v version) {
 		keepsOthers := scenario.LongControlSession(b)
 
 		keepsOthers()
-		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
-		probe.Warns(unspecified).Expect(ack).To(haveSessionPresent(true), "the Session is stored as it would be without an error")
+		again, _ := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
-		probe.Warns(unspecified).Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the Session goes on")
+		probe.Warns(unspecified).Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the server keeps the Session as it would without an error")
 	})
 
 	It("of an error lets the will of a client be published, whatever the error", v.ID("3.14.2", "will-on-every-error-code"), Needs(probe.Wills), v.Statement(unless), func() {

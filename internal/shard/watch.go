@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/control"
@@ -99,6 +100,8 @@ func (c *coordinator) looked(l look) {
 			a.strained = w.strained.After(a.began)
 			c.accept(a)
 		}
+	case l.fault.State == control.NotRouting && c.stop == "" && c.overheard(w.began):
+		// It is asked again.
 	case l.fault.Full() && c.stop == "" && c.shared.After(w.began):
 		w.full = true
 		c.throttle(w.began)
@@ -108,6 +111,20 @@ func (c *coordinator) looked(l look) {
 		w.fault = l.fault
 		c.interruptAll()
 	}
+}
+
+// overheard tells whether a check that may subscribe to every topic has run since a time.
+// A broker may give it the control message instead, which is that check's matter.
+func (c *coordinator) overheard(since time.Time) bool {
+	listens := func(ch Check) bool { return ch.Serial && !ch.Disruptive }
+	for w := range c.workers {
+		if w.busy && listens(c.checks[w.current]) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.watch.held, func(a attempt) bool {
+		return listens(a.Check) && a.began.Add(a.report.RunTime).After(since)
+	})
 }
 
 // lag is by how much the control round trip that is under way is later than an idle one.

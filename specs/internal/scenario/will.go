@@ -108,7 +108,7 @@ func laterWillComes(b *probe.Broker, deadline time.Time, kind probe.Option) bool
 // without CONNACK, or a code that calls the packet invalid, is a warning.
 func ExpectLegalWillAccepted(b *probe.Broker, key, what string, w wire.Will) *probe.Client {
 	GinkgoHelper()
-	b.Connect("twin", probe.WithWill(wire.Will{Topic: w.Topic, QoS: w.QoS, Payload: []byte("twin")})).Disconnect()
+	b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("twin"), QoS: w.QoS, Payload: []byte("twin")})).Disconnect()
 	c := b.Open("client")
 	c.Send(b.ConnectPacket(probe.WithWill(w)))
 	a := c.Answer(wire.CONNACK)
