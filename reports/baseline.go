@@ -24,9 +24,9 @@ func (k Known) String() string {
 // every check of the statement.
 func (k Known) id() string {
 	if id, released := successor(versionOf(k.Statement), k.Check); released {
-		return id
+		return checkid.ForStatement(k.Statement, id)
 	}
-	return k.Check
+	return checkid.ForStatement(k.Statement, k.Check)
 }
 
 // covered returns the checks that the line is about, whatever came of them, of

@@ -320,7 +320,7 @@ func (c *coordinator) convict(in *incident, a attempt) {
 	proves := func(m wire.Mark) bool { return m.Role == wire.RoleViolation && slices.Contains(packets, m.Event) }
 	kept := slices.DeleteFunc(slices.Clone(a.outcomes), func(o probe.Outcome) bool {
 		harm := slices.Contains(othersUnharmed, cmp.Or(o.Statement, a.Keys[0]))
-		return !accuses(reports.Verdict(o.Verdict)) || !harm && (o.Absence || !slices.ContainsFunc(o.Marks, proves))
+		return !accuses(reports.Verdict(o.Verdict)) || !harm && (o.Absence || !slices.ContainsFunc(o.Marked(), proves))
 	})
 	if in.kind == reports.Died || len(kept) == 0 || c.results[a.Name] != nil {
 		c.giveUp(a, reports.Inconclusive, deeds[in.kind]+" while this check ran")

@@ -29,3 +29,18 @@ func Successor(version, name string) (string, bool) {
 	successor, ok := successors()[[2]string{version, strings.Join(strings.Fields(name), " ")}]
 	return successor, ok
 }
+
+// moved has the statements that a check of a released version no longer cites, by the key
+// and the id, and the check that judges them in its place. Lines are only ever added.
+var moved = map[[2]string]string{
+	{"v5/3.2.2.3.5-retain-available-default", "v5/3.3.1/retained-stored"}: "v5/3.2.2/feature-works/retain",
+}
+
+// ForStatement returns the check that judges a statement in place of the one with an id,
+// which is nearly always that one itself.
+func ForStatement(key, id string) string {
+	if other, ok := moved[[2]string{key, id}]; ok {
+		return other
+	}
+	return id
+}

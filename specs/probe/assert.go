@@ -123,7 +123,8 @@ func site() string {
 func unexplained(message string) Outcome {
 	o := Outcome{Reason: message, Absence: true, Cause: site()}
 	if s := current.Load(); s != nil {
-		o.Marks = s.evidence().latest().marks
+		p := s.evidence().latest()
+		o.Marks = &p.marks
 	}
 	return o
 }

@@ -65,7 +65,7 @@ func (s *spec) explain(c claim, actual any) Outcome {
 		p.absence = false
 	}
 	return Outcome{
-		Reason: cmp.Or(c.note, c.expected()), Expected: c.expected(), Observed: p.observed, Marks: p.marks, Absence: p.absence,
+		Reason: cmp.Or(c.note, c.expected()), Expected: c.expected(), Observed: p.observed, Marks: &p.marks, Absence: p.absence,
 	}
 }
 

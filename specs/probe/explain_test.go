@@ -95,7 +95,7 @@ func TestAFailureHasValuesAndMarkedEvents(t *testing.T) {
 		if o.Expected != tc.expected || !strings.Contains(o.Observed, tc.observed) || o.Absence != tc.absence {
 			t.Errorf("%s: expected %q, observed %q, absence %v", name, o.Expected, o.Observed, o.Absence)
 		}
-		if got := marked(b, o.Marks); !slices.Equal(got, tc.marks) {
+		if got := marked(b, o.Marked()); !slices.Equal(got, tc.marks) {
 			t.Errorf("%s: marks %q, want %q", name, got, tc.marks)
 		}
 	}

@@ -47,10 +47,10 @@ func beyond(violations []judge.Violation, outcomes []Outcome, format []wire.Viol
 		if o.Verdict != "fail" && o.Verdict != "warn" {
 			continue
 		}
-		if len(o.Marks) == 0 {
+		if len(o.Marked()) == 0 {
 			return nil
 		}
-		for _, m := range o.Marks {
+		for _, m := range o.Marked() {
 			explained = min(explained, m.Event)
 		}
 	}
@@ -62,7 +62,7 @@ func beyond(violations []judge.Violation, outcomes []Outcome, format []wire.Viol
 			continue
 		}
 		o := Outcome{
-			Verdict: "fail", Statement: v.Statement, Cause: v.Cause, Absence: v.Absence, Marks: v.Marks,
+			Verdict: "fail", Statement: v.Statement, Cause: v.Cause, Absence: v.Absence, Marks: &v.Marks,
 			Expected: v.Expected, Observed: v.Client + ": " + v.Observed, Reason: v.Client + ": " + v.Expected + ", but " + v.Observed,
 		}
 		if v.Warning {

@@ -18,8 +18,8 @@ func TestTheJudgeAddsOnlyWhatNothingElseExplains(t *testing.T) {
 		want      string
 	}{
 		{"in a set-up", proved, Outcome{Verdict: "inconclusive"}, 9, "fail"},
-		{"before the failed assertion", proved, Outcome{Verdict: "fail", Marks: at(6)}, 9, "fail"},
-		{"the event of the assertion", proved, Outcome{Verdict: "warn", Marks: at(5)}, 9, ""},
+		{"before the failed assertion", proved, Outcome{Verdict: "fail", Marks: ptr(at(6))}, 9, "fail"},
+		{"the event of the assertion", proved, Outcome{Verdict: "warn", Marks: ptr(at(5))}, 9, ""},
 		{"an assertion without marks", proved, Outcome{Verdict: "fail"}, 9, ""},
 		{"a malformed packet", proved, Outcome{}, 5, ""},
 		{"proved after a malformed packet", proved, Outcome{}, 4, "fail"},
@@ -36,3 +36,5 @@ func TestTheJudgeAddsOnlyWhatNothingElseExplains(t *testing.T) {
 		}
 	}
 }
+
+func ptr[T any](v T) *T { return &v }

@@ -173,7 +173,7 @@ func (b *Broker) End() {
 		attach("leftovers", left)
 	}
 	for _, o := range slices.Concat(outcomes, standing.Judged) {
-		s.trace.Keep(o.Marks...)
+		s.trace.Keep(o.Marked()...)
 	}
 	failed := ginkgo.CurrentSpecReport().Failed()
 	if len(outcomes) > 0 || len(standing.Violations) > 0 || len(standing.Judged) > 0 || failed {

@@ -22,8 +22,9 @@ type Outcome struct {
 	Reason    string `json:"reason,omitempty"`
 	Expected  string `json:"expected,omitempty"`
 	Observed  string `json:"observed,omitempty"`
-	// Marks point at the events of the trace that prove it.
-	Marks []wire.Mark `json:"marks,omitempty"`
+	// Marks point at the events of the trace that prove it; see [Outcome.Marked]. The
+	// pointer keeps an Outcome comparable.
+	Marks *[]wire.Mark `json:"marks,omitempty"`
 	// Absence tells that it rests on something that did not come in time, and so needs
 	// a Confirmation. Anything else is proved by a packet.
 	Absence bool `json:"absence,omitempty"`
@@ -31,6 +32,14 @@ type Outcome struct {
 	Cause string `json:"cause,omitempty"`
 	// BlockedBy is the statement whose violation broke the premise of the check.
 	BlockedBy string `json:"blockedBy,omitempty"`
+}
+
+// Marked returns the marks of the outcome.
+func (o Outcome) Marked() []wire.Mark {
+	if o.Marks == nil {
+		return nil
+	}
+	return *o.Marks
 }
 
 // Confirmation is what a second run, with the broker otherwise idle and longer waits,

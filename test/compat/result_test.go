@@ -83,7 +83,7 @@ func TestAWholeRun(t *testing.T) {
 			version, _, _ := strings.Cut(key, "/")
 			successor, renamed := checkid.Successor(version, name)
 			i := slices.IndexFunc(checks[key], func(c check) bool {
-				return c.Name == name || renamed && (c.ID == successor || key == successor)
+				return c.Name == name || renamed && (c.ID == checkid.ForStatement(key, successor) || key == successor)
 			})
 			if i < 0 {
 				t.Errorf("no check of today stands for %q", line)
