@@ -145,7 +145,7 @@ func resumedWithAnother(b *probe.Broker, v version) {
 	It("of an earlier connection does not apply after the next has ended", v.ID("3.1.2", "session-expiry-of-latest-connect"), Needs(probe.Sessions), Timing, v.Statement(stored), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.StoredSession(b, 2, id, topic, scenario.ResumeOption).Disconnect()
-		scenario.LongSession(b, id, topic, scenario.ResumeOption).Disconnect()
+		b.Connect("second", probe.ID(id), scenario.ResumeOption, scenario.WithSessionExpiry(scenario.LongExpiry)).Disconnect()
 
 		awaitExpiry(b, 2)
 
