@@ -93,7 +93,8 @@ func (t *Transcript) message(c *Conn, at Place, p wire.Publish) *Message {
 	}
 	misformatted := p.Properties.Number(wire.PayloadFormatIndicator, 0) == 1 && !utf8.ValidString(p.Payload)
 	m.Droppable = misformatted || strings.HasPrefix(p.Topic, "$") || len(p.Payload) > ordinarySize
-	if m.Droppable {
+	// The specification does not say what a Message Expiry Interval of 0 means.
+	if m.Droppable || p.Properties.Number(wire.MessageExpiryInterval, 1) == 0 {
 		c.excuse(at)
 	}
 	return m

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"strings"
+	"unicode/utf8"
 )
 
 func (c *checker) publish(r Received, p Publish) {
@@ -19,7 +20,9 @@ func (c *checker) publish(r Received, p Publish) {
 	_, aliased := p.Properties.First(TopicAlias)
 	c.judge(ruleTopicEmpty, r, p.Topic != "" || aliased, "a Topic Name is not empty")
 	c.alias(r, p)
-	c.properties(r, PUBLISH, p.Properties)
+	if utf8.ValidString(p.Topic) { // else its length may be wrong, and what follows misread
+		c.properties(r, PUBLISH, p.Properties)
+	}
 }
 
 // delivery is a message at QoS 1 or 2 on its way to the client.

@@ -97,7 +97,7 @@ var propertyDefects = []Defect{
 	{
 		Name: "publish-properties-ordered", Shows: Run,
 		About:  "A PUBLISH whose Correlation Data stand ahead of its Content Type is dropped.",
-		Breaks: []string{"v5/2.2.2-property-order-free"},
+		Breaks: []string{"v5/2.2.2-property-order-free", "v5/MQTT-3.3.4-1"},
 		apply: func(f *faults) {
 			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
 				text, data := bytes.Index(body, []byte{0x03, 0}), bytes.Index(body, []byte{0x09, 0})
@@ -126,11 +126,8 @@ var propertyDefects = []Defect{
 	},
 	{
 		Name: "refusal-in-old-format", Shows: Run,
-		About: "A CONNACK that refuses a client of MQTT 5.0 is written as in MQTT 3.1.1.",
-		Breaks: []string{
-			"v5/MQTT-2.2.2-1", "v5/3.2.2.2-connack-code-86", "v5/3.2.2.2-connack-code-9a",
-			"v5/3.2.2.2-connack-code-9b", "v5/MQTT-4.12.0-1",
-		},
+		About:  "A CONNACK that refuses a client of MQTT 5.0 is written as in MQTT 3.1.1.",
+		Breaks: []string{"v5/MQTT-2.2.2-1"},
 		apply: changesBytes(packet.CONNACK, func(b []byte) []byte {
 			if len(b) > 4 && b[3] >= 0x80 {
 				return []byte{0x20, 2, 0, 5}

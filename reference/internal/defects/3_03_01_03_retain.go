@@ -181,8 +181,11 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "resume-sends-retained", Shows: Run,
-		About:  "A Session that is resumed gets the retained messages again.",
-		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/3.8.3.1-retain-handling-only-at-subscribe"},
+		About: "A Session that is resumed gets the retained messages again.",
+		Breaks: []string{
+			"v311/MQTT-3.3.1-9", "v5/3.8.3.1-retain-handling-only-at-subscribe", "v311/MQTT-3.8.4-6",
+			"v5/MQTT-3.8.4-8",
+		},
 		apply: func(f *faults) {
 			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				list := []packet.Packet{p}

@@ -75,7 +75,7 @@ var messageExpiryDefects = []Defect{
 	{
 		Name: "expiry-dropped-at-the-end", Shows: Run,
 		About:  "In its last second a message is sent without its Message Expiry Interval.",
-		Breaks: []string{"v5/MQTT-3.3.2-6"},
+		Breaks: []string{"v5/MQTT-3.3.2-6", "v5/3.1.3.2.4-will-expiry-sent"},
 		apply: func(f *faults) {
 			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && m.Properties.MessageExpiryInterval != nil &&

@@ -20,8 +20,11 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "identifier-of-two-bytes", Shows: Run,
-		About:  "A Subscription Identifier is kept in 16 bits.",
-		Breaks: []string{"v5/3.3.2.3.8-subscription-id-zero", "v5/3.8.2.1.2-subscription-id-range"},
+		About: "A Subscription Identifier is kept in 16 bits.",
+		Breaks: []string{
+			"v5/3.3.2.3.8-subscription-id-zero", "v5/3.8.2.1.2-subscription-id-range",
+			"v5/3.3.4-subscription-id-foreign",
+		},
 		apply: func(f *faults) {
 			f.SubscriptionID = func(_ *server.Session, _ int, _ string, identifier uint32) uint32 {
 				return identifier & 0xffff
@@ -98,7 +101,7 @@ var publishHeaderDefects = []Defect{
 	{
 		Name: "user-properties-sorted", Shows: Run,
 		About:  "User Properties are passed on sorted by name.",
-		Breaks: []string{"v5/MQTT-3.3.2-18", "v5/MQTT-3.1.3-10"},
+		Breaks: []string{"v5/MQTT-3.3.2-18", "v5/MQTT-3.1.3-10", "v5/3.3.1.3-retained-properties-kept"},
 		apply: forwards(func(ps *packet.Properties) {
 			ps.UserProperties = slices.Clone(ps.UserProperties)
 			slices.SortStableFunc(ps.UserProperties, func(a, b packet.UserProperty) int {
@@ -301,7 +304,7 @@ var publishHeaderDefects = []Defect{
 	{
 		Name: "queued-pairs-reversed", Shows: Run,
 		About:  "The User Properties of what waited for an absent client come in reverse.",
-		Breaks: []string{"v5/MQTT-3.3.2-18"},
+		Breaks: []string{"v5/MQTT-3.3.2-18", "v5/MQTT-3.1.3-10"},
 		apply: along(queuedPath, func(_ *server.Message, p *packet.Publish) {
 			p.Properties.UserProperties = slices.Clone(p.Properties.UserProperties)
 			slices.Reverse(p.Properties.UserProperties)

@@ -81,7 +81,7 @@ var subscriptionIdentifierDefects = []Defect{
 	{
 		Name: "identifiers-on-first-copy", Shows: Run,
 		About:  "Of several copies the first has the Subscription Identifiers of all.",
-		Breaks: []string{"v5/MQTT-3.3.4-5", "v5/3.3.4-subscription-id-same-value"},
+		Breaks: []string{"v5/MQTT-3.3.4-5", "v5/3.3.4-subscription-id-same-value", "v5/MQTT-3.3.4-3"},
 		apply: func(f *faults) {
 			f.SplitsOverlap = func([]*server.Subscription) bool { return true }
 			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {

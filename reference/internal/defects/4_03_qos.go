@@ -31,8 +31,8 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos1-forgotten", Shows: Run,
-		About: "An open delivery at QoS 1 is not sent again.",
-		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"},
+		About:  "An open delivery at QoS 1 is not sent again.",
+		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.1.2-4"},
 		apply: func(f *faults) {
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS == 1 }
 		},

@@ -131,7 +131,9 @@ var retryDefects = []Defect{
 		Name: "publish-retransmitted-after-pubrel", Shows: Run,
 		About: "PUBLISH is retransmitted in the place of PUBREL; in MQTT 5.0 every 10 seconds, also to a client " +
 			"that stays connected.",
-		Breaks: []string{"v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1"},
+		Breaks: []string{
+			"v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
+		},
 		apply: func(f *faults) {
 			retransmitsEvery(10)(f)
 			answering := false // a PUBREC

@@ -25,7 +25,7 @@ var orderingDefects = []Defect{
 	{
 		Name: "pubrel-lifo", Shows: Run,
 		About:  "PUBRELs wait for the last PUBREC and come in reverse order.",
-		Breaks: []string{"v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"},
+		Breaks: []string{"v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"},
 		apply: func(f *faults) {
 			held := map[*server.Conn][]packet.Packet{}
 			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"slices"
+	"unicode/utf8"
 	"strings"
 	"time"
 
@@ -64,6 +65,9 @@ func ExpectMatches(b *probe.Broker, filter string, want, not []string) {
 		pub.Publish(wire.Publish{Topic: t, QoS: 1, Payload: t})
 	}
 	got := Topics(Collect(sub, Aside(pub), Distinct(len(want))))
+	if slices.ContainsFunc(got, func(t string) bool { return !utf8.ValidString(t) }) {
+		probe.Blocked(b.Key(Either(b.V5(), "MQTT-1.5.4-1", "MQTT-1.5.3-1")), "a Topic Name comes that is not well-formed UTF-8")
+	}
 	slices.Sort(got) // at QoS 1 one may come twice
 	Expect(slices.Compact(got)).To(ConsistOf(want), "%q matches these topics and no other", filter)
 }
