@@ -26,6 +26,7 @@ type Profile struct {
 
 	Features       map[string]probe.Support // as in probe.Target
 	RoundTrip      time.Duration            // the shortest wait for a SUBACK
+	QoS0Delay      time.Duration            // as in probe.Target
 	ResumeDelay    time.Duration            // as in probe.Target
 	ReconnectPause time.Duration            // as in probe.Target
 }
@@ -37,7 +38,7 @@ var ErrNoVersion = errors.New("offers none of the versions asked for")
 // Apply returns the target with what the checks have to know of the profile.
 func (o Profile) Apply(t probe.Target) probe.Target {
 	t.Offered, t.Lacks, t.Features = o.Offered, o.Lacks, o.Features
-	t.ResumeDelay, t.ReconnectPause = o.ResumeDelay, o.ReconnectPause
+	t.QoS0Delay, t.ResumeDelay, t.ReconnectPause = o.QoS0Delay, o.ResumeDelay, o.ReconnectPause
 	return t
 }
 

@@ -27,6 +27,7 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 	t.pause(t.target.Settle)
 
 	p := wire.Publish{Topic: topic, QoS: qos, Payload: topic}
+	sent := time.Now()
 	ack, acknowledged := pub.publish(p, t.target.Timeout)
 	_, came := sub.await(t.glance(), carrying(topic))
 	if !came && !pub.closed() {
@@ -34,6 +35,11 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 	}
 	if !came && t.second && !pub.closed() {
 		_, came = sub.await(t.target.Timeout, carrying(topic))
+	}
+	if !came && qos == 0 && !pub.closed() {
+		if delay, late := t.comesLate(sub, topic, sent); late {
+			return worksBut("a message comes after %s", delay.Round(100*time.Millisecond))
+		}
 	}
 	// A delivery with a wrong length is a delivery.
 	if came = came || sub.conn.Partial() > 0; came {
@@ -205,4 +211,18 @@ func (t *trial) topicAliases() probe.Support {
 		return notDelivered
 	}
 	return broken("v5/3.3.2.3.4-alias-set-and-use", "a message that is published under a Topic Alias is not delivered")
+}
+
+// comesLate waits on for a message at QoS 0, if the broker has delivered others by now.
+func (t *trial) comesLate(sub *client, topic string, sent time.Time) (delay time.Duration, came bool) {
+	var others bool
+	t.note(func() { others = t.delivers[t.version] })
+	if !others || t.second {
+		return 0, false
+	}
+	r, came := sub.await(3*t.target.Timeout, carrying(topic))
+	if delay = r.At.Sub(sent); came {
+		t.note(func() { t.profile.QoS0Delay = max(t.profile.QoS0Delay, delay) })
+	}
+	return delay, came
 }

@@ -161,10 +161,12 @@ func (e evidence) lastReceiver() *Client {
 	return nil
 }
 
-// holdsBack tells whether a client has resumed a Session on a broker that is known to
-// deliver to those late.
+// holdsBack tells whether the broker is known to deliver late what the check may miss: to
+// a Session that a client has resumed, or at QoS 0.
 func (e evidence) holdsBack() bool {
-	return slices.ContainsFunc(e.clients, func(c *Client) bool { return c.resumed && c.b.ResumeDelay > c.b.Timeout/2 })
+	return slices.ContainsFunc(e.clients, func(c *Client) bool {
+		return c.resumed && c.b.ResumeDelay > c.b.Timeout/2 || c.b.QoS0Delay > 0
+	})
 }
 
 // requests are the packets that oblige a server to send one of another type.

@@ -59,7 +59,7 @@ func (s *spec) explain(c claim, actual any) Outcome {
 		}
 	}
 	if p.absence && !p.awaited && e.holdsBack() {
-		Inconclusive("%s, but the broker is late to deliver to a resumed Session, and the check cannot wait for that", p.observed)
+		Inconclusive("%s, but the broker is known to deliver some messages late, and the check cannot wait for them", p.observed)
 	}
 	if p.served && !c.fails { // a late close is worth a second run only where the check fails
 		p.absence = false

@@ -154,10 +154,9 @@ func (c *Client) lastArrival() time.Time {
 	return time.Time{}
 }
 
-// heldBack tells whether a packet is one that the broker is known to send late on a
-// resumed Session.
+// heldBack tells whether a packet is one that the broker is known to send late.
 func (c *Client) heldBack(k wire.Type) bool {
-	return c.b.ResumeDelay > 0 && c.resumed && (k == wire.PUBLISH || k == wire.PUBREL)
+	return c.b.ResumeDelay > 0 && c.resumed && (k == wire.PUBLISH || k == wire.PUBREL) || c.b.QoS0Delay > 0 && k == wire.PUBLISH
 }
 
 // leisure is how much longer than the timeout a packet may take.
@@ -166,7 +165,9 @@ func (c *Client) leisure(k wire.Type) time.Duration {
 	case k == wire.CONNACK: // some refuse late on purpose
 		return 2 * c.b.Timeout
 	case c.resumed && (k == wire.PUBLISH || k == wire.PUBREL): // some look only now and then for what waits
-		return 2*c.b.Timeout + c.b.ResumeDelay*5/4
+		return 2*c.b.Timeout + c.b.ResumeDelay*5/4 + 2*c.b.QoS0Delay
+	case k == wire.PUBLISH && c.b.QoS0Delay > 0:
+		return 2 * c.b.QoS0Delay
 	case k >= wire.PUBACK && k <= wire.PUBCOMP: // the disk may be busy
 		return c.b.Timeout
 	}

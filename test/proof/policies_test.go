@@ -106,6 +106,7 @@ type allowance struct {
 // allowances has the policies that change a whole run, each of which meets the suite alone.
 var allowances = map[string]allowance{
 	"resumption=paced":            {finding: "late-resume", blocked: 50}, // a long backlog takes minutes
+	"empty-will=refused":          {},                                    // with refusals=close it is the defect empty-will-closes
 	"qos0-pace=slow":              {},
 	"throughput=1000":             {},
 	"requests=uneven":             {},

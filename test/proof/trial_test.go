@@ -42,8 +42,12 @@ func violates(d core.Defect, key string) bool {
 	return slices.Contains(d.Breaks, key) || slices.Contains(alsoViolated[d.Name], key)
 }
 
+// sureCheck names, for a defect that most checks meet only by chance, the one that always does.
+var sureCheck = map[string]string{"retained-local-to-node": "/retained-for-every-connection"}
+
+// incidental tells whether a kill is true but need not recur, and so stays out of the matrix.
 func (tr trial) incidental(k kill) bool {
-	return slices.Contains(alsoViolated[tr.defect.Name], k.statement)
+	return slices.Contains(alsoViolated[tr.defect.Name], k.statement) || !strings.HasSuffix(k.check, sureCheck[tr.defect.Name])
 }
 
 // certain tells whether a run has to catch all that the defect declares.

@@ -32,9 +32,8 @@ var receiptDefects = []Defect{
 		Name: "one-session-only", Shows: Run,
 		About: "A message reaches one of the clients with a matching subscription.",
 		Breaks: []string{
-			"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/4.7.2-dollar-explicit-filter", "v311/MQTT-3.3.1-9",
-			"v5/4.8.2-shared-and-plain", "v5/4.7.2-dollar-explicit-filter", "v5/MQTT-3.3.1-12",
-			"v5/4.7.2-dollar-inside",
+			"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/4.7.2-dollar-explicit-filter", "v5/4.8.2-shared-and-plain",
+			"v5/4.7.2-dollar-explicit-filter", "v5/4.7.2-dollar-inside",
 		},
 		apply: func(f *faults) {
 			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {

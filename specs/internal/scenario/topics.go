@@ -2,9 +2,9 @@ package scenario
 
 import (
 	"slices"
-	"unicode/utf8"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
