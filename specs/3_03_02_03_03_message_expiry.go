@@ -98,7 +98,11 @@ func noExpiry(b *probe.Broker, v version) {
 			It("is not given to a message "+p.Name+name, v.ID("3.3.2", "message-expiry-not-added", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement(key), func() {
 				got := p.DeliveryBetween(from(), b, scenario.Message(b))
 
-				// The specification forbids it only for a Will Message of MQTT 5.0.
+				if !other {
+					const year = 365 * 24 * 60 * 60
+					Expect(got).NotTo(scenario.HaveExpiry(0, year), "a message without a Message Expiry Interval does not expire")
+				}
+				// One that never runs out is forbidden only for a Will Message of MQTT 5.0.
 				judge := scenario.Either(p.Will && !other, probe.For, probe.Warns)
 				judge(key).Expect(got).NotTo(scenario.HaveExpiry(0, math.MaxUint32), "the server adds no Message Expiry Interval to a message that has none")
 			})
