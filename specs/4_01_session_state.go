@@ -128,7 +128,7 @@ func incomingState(b *probe.Broker, v version) {
 
 		again.Send(open)
 
-		Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the server answers a retransmitted PUBLISH with PUBREC")
+		again.Awaits(wire.PUBREC)
 		again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 		Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "the exchange is completed")
 		got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))

@@ -20,9 +20,12 @@ func qualityOfService(b *probe.Broker, v version) {
 			sub := b.Connect("sub").Subscribe(topic, 0)
 			pub := b.Connect("pub")
 			for qos := range pub.MaximumQoS() + 1 {
-				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.Digit(qos)})
+				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Dup: qos == 1, Payload: scenario.Digit(qos)})
 				// A message at QoS 1 may come twice to a subscription at QoS 0, and any not at all.
 				got := scenario.Needed(sub.AnswerWhere(scenario.HasPayload(scenario.Digit(qos)), wire.PUBLISH), topic)
+				if qos > 0 && got.QoS > 0 {
+					probe.Blocked(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), "the broker does not downgrade a message to the granted QoS 0")
+				}
 				Expect(got).To(And(HaveField("QoS", byte(0)), HaveField("Dup", false)), "the server sends a message to a QoS 0 subscription with QoS 0 and DUP 0")
 			}
 		})

@@ -153,6 +153,9 @@ func retransmissions(b *probe.Broker, v version) {
 	It("has the QoS of the first sending where less was granted than published", v.ID("4.4", "retransmitted-at-granted-qos"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
+		if granted := sub.Granted(topic); granted != 1 {
+			probe.Inconclusive("the set-up needs a subscription at QoS 1, but QoS %d was granted", granted)
+		}
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
 		sub.Unacknowledged()
 		sub.Drop()
@@ -165,7 +168,9 @@ func retransmissions(b *probe.Broker, v version) {
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
 		id := sub.Unacknowledged().ID
 		sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
-		sub.Awaits(wire.PUBREL)
+		if sub.Awaits(wire.PUBREL).Ack().ID != id {
+			probe.Blocked(v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), "the first PUBREL has another Packet Identifier than the PUBLISH")
+		}
 		sub.Drop()
 		for _, name := range []string{"second", "third"} {
 			c := resume(name)
@@ -227,7 +232,11 @@ func lateRelease(b *probe.Broker, v version) {
 			again := scenario.Resume(b, "again", id)
 			again.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
 
-			Expect(again.Answer(wire.PUBCOMP)).To(probe.BePacket(And(HaveField("ID", uint16(9)), HaveField("Code", BeElementOf(byte(0x00), byte(0x92))))), "it is answered with PUBCOMP, in MQTT 5.0 with 0x00 or 0x92")
+			a := again.Answer(wire.PUBCOMP)
+			Expect(a).To(probe.BePacket(HaveField("ID", uint16(9))), "the server answers PUBREL with a PUBCOMP that has the same Packet Identifier")
+			if v.is5() {
+				probe.For("v5/MQTT-3.7.2-1").Expect(a).To(probe.BePacket(HaveField("Code", BeElementOf(byte(0x00), byte(0x92)))), "PUBCOMP has the Reason Code 0x00 or 0x92")
+			}
 			Expect(again).To(probe.BeAlive(), "a PUBREL during recovery is no error")
 		})
 	}

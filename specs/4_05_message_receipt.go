@@ -55,7 +55,7 @@ func messageReceipt(b *probe.Broker, v version) {
 		return
 	}
 	Describe("4.3.3 Message Expiry Interval", func() {
-		It("keeps nothing from a client that is back: what has expired does not hold up what has not", v.ID("4.5", "expired-does-not-block-queue"), Needs(probe.Sessions), Timing, Patient, v.Statement("v5/MQTT-4.5.0-1"), func() {
+		It("keeps nothing from a client that is back: what has expired does not hold up what has not", v.ID("4.5", "expired-does-not-block-queue"), Needs(probe.Sessions), Timing, Patient, v.Statement("v5/MQTT-4.5.0-1", "v5/4.9-quota-reset", "v5/4.9-quota-puback-error"), func() {
 			id, topic, pub := b.ClientID(), b.Topic(), b.Connect("pub")
 			sub := b.Connect("sub", probe.ID(id), probe.Persistent, scenario.WithReceiveMaximum(1)).Subscribe(topic, 1)
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "brief", Properties: wire.Properties{scenario.MessageExpiry(1)}})
@@ -72,7 +72,14 @@ func messageReceipt(b *probe.Broker, v version) {
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them"})
 				got = scenario.Collect(again, scenario.Continuing(got), scenario.Until(behind))
 			}
-			Expect(scenario.Payloads(got)).To(ContainElement("behind it"), "a message that has not expired is delivered")
+			key := "v5/MQTT-4.5.0-1"
+			if !behind(got) {
+				again.Drop()
+				if behind(scenario.Collect(scenario.Resume(b, "with more quota", id), scenario.Until(behind))) { // it was stored, and lacked quota
+					key = scenario.Either(len(got) > 0, "v5/4.9-quota-puback-error", "v5/4.9-quota-reset")
+				}
+			}
+			probe.For(key).Expect(scenario.Payloads(got)).To(ContainElement("behind it"), "a message that has not expired is delivered")
 		})
 	})
 }

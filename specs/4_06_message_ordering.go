@@ -140,6 +140,9 @@ func ordering(b *probe.Broker, v version) {
 		for range ids {
 			got = append(got, sub.Awaits(wire.PUBREL).Ack().ID)
 		}
+		if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(ids))) {
+			probe.Blocked(v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), "the PUBRELs have the Packet Identifiers %v, and the PUBRECs %v", got, ids)
+		}
 		scenario.OrderAssertions(b, "v311/MQTT-4.6.0-4").Expect(got).To(Equal(ids), "in the order of the PUBRECs")
 	})
 }

@@ -112,6 +112,7 @@ func dollarHidden(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		It("that begin with $ are no reason to leave a PUBLISH without an answer at QoS "+scenario.Digit(qos), v.ID("4.7.2", "dollar-publish-answered", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"), func() {
 			c := b.Connect("client")
+			c.Publish(wire.Publish{Topic: b.Topic(), QoS: qos, Payload: "control"})
 			c.Send(wire.Publish{Topic: b.DollarTopic("x"), QoS: qos, ID: 9, Payload: "dollar"})
 			if !c.Answer(wire.PUBACK, wire.PUBREC).Came {
 				Expect(c).To(probe.BeClosed(), "a PUBLISH that the server does not allow is acknowledged, or closes the connection")
@@ -185,10 +186,10 @@ func dollarNamed(b *probe.Broker, v version) {
 	if v.is5() {
 		inside := "v5/4.7.2-dollar-inside"
 		It("that have a $ further behind are like any others", v.ID("4.7.2", "dollar-in-later-level"), v.Statement(inside), func() {
-			topic := b.Topic()
-			for _, filter := range []string{topic + "/+", topic + "/#", "+/" + strings.TrimPrefix(topic, "mqttcheck/") + "/$x"} {
-				scenario.ExpectMatches(b, filter, []string{topic + "/$x"}, nil)
-			}
+			plus, hash, root := b.Topic(), b.Topic(), b.Topic()
+			scenario.ExpectMatches(b, plus+"/+", []string{plus + "/$x"}, nil)
+			scenario.ExpectMatches(b, hash+"/#", []string{hash + "/$x"}, nil)
+			scenario.ExpectMatches(b, "+/"+strings.TrimPrefix(root, "mqttcheck/")+"/$x", []string{root + "/$x"}, nil)
 		})
 	}
 }

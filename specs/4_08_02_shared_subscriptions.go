@@ -113,6 +113,7 @@ func oneMember(b *probe.Broker, v version) {
 func groups(b *probe.Broker, v version) {
 	key := "v5/4.8.2-groups-independent"
 	It("of one filter and several ShareNames get a copy each", v.ID("4.8.2", "copy-per-share-name"), v.Statement(key), func() {
+		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		one, two := scenario.Member(b, "one", scenario.SharedFilter("g", topic)), scenario.Member(b, "two", scenario.SharedFilter("g", topic))
 		three, four := scenario.Member(b, "three", scenario.SharedFilter("h", topic)), scenario.Member(b, "four", scenario.SharedFilter("G", topic))
@@ -141,6 +142,7 @@ func groups(b *probe.Broker, v version) {
 	})
 
 	It("with the same members and overlapping filters get a copy each", v.ID("4.8.2", "copy-per-overlapping-group"), Needs(probe.Wildcards), v.Statement(key), func() {
+		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
 		for _, c := range pair {
@@ -154,6 +156,7 @@ func groups(b *probe.Broker, v version) {
 	})
 
 	It("share a message out among their own members", v.ID("4.8.2", "groups-distribute-independently"), Needs(probe.Wildcards), v.Statement(key), func() {
+		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		list := []*probe.Client{scenario.Member(b, "one", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "two", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "three", scenario.SharedFilter("g", topic+"/+")), scenario.Member(b, "four", scenario.SharedFilter("g", topic+"/+"))}
 		got := scenario.DistributeCopies(b, topic+"/a", 10, 1, 2, list...)
@@ -197,6 +200,7 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 	}
 
 	It("and an overlapping plain subscription of a member do not disturb each other", v.ID("4.8.2", "overlapping-non-shared"), Needs(probe.Wildcards), v.Statement(key), func() {
+		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		both := scenario.Member(b, "both", scenario.SharedFilter("g", topic+"/a")).Subscribe(topic+"/#", 1)
 		other := scenario.Member(b, "other", scenario.SharedFilter("g", topic+"/a"))
@@ -207,6 +211,8 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 	})
 
 	It("in two groups and with a plain subscription a client gets one to three copies", v.ID("4.8.2", "two-groups-and-non-shared"), v.Statement(key), func() {
+		scenario.RequireOneCopyPerGroup(b)
+		scenario.RequireIndependentGroups(b)
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1).Subscribe(scenario.SharedFilter("g", topic), 1).Subscribe(scenario.SharedFilter("h", topic), 1)
 		g, h := scenario.Member(b, "in g", scenario.SharedFilter("g", topic)), scenario.Member(b, "in h", scenario.SharedFilter("h", topic))
@@ -218,6 +224,7 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 	})
 
 	It("leave plain subscribers alone, also one that comes later", v.ID("4.8.2", "non-shared-subscribers-unaffected"), v.Statement(key), func() {
+		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		list := []*probe.Client{scenario.Member(b, "one", scenario.SharedFilter("g", topic)), scenario.Member(b, "two", scenario.SharedFilter("g", topic)), scenario.Member(b, "before", topic)}
 		scenario.DistributeCopies(b, topic, 4, 1, 2, list...)
@@ -229,6 +236,7 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 	})
 
 	It("and plain topics divide work and commands among the same clients", v.ID("4.8.2", "non-shared-topics-of-members"), v.Statement(key), func() {
+		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
 		for _, c := range pair {
@@ -240,6 +248,8 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 	})
 
 	It("are left one by one, and the plain subscription by itself", v.ID("4.8.2", "unsubscribe-independently"), v.Statement(key), func() {
+		scenario.RequireIndependentGroups(b)
+		scenario.RequireLeaving(b)
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), 1).Subscribe(scenario.SharedFilter("h", topic), 1).Subscribe(topic, 1)
 		for i, filter := range []string{scenario.SharedFilter("g", topic), topic, scenario.SharedFilter("h", topic)} {

@@ -124,18 +124,19 @@ func begunShared(b *probe.Broker, v version) {
 		It("finish a QoS 2 delivery with the member that comes back, "+stage, v.ID("4.8.2", "qos2-completed-by-same-member", scenario.Either(pubrec, "after-pubrec", "before-pubrec")), Needs(probe.QoS2, probe.Sessions), v.Statement("v5/MQTT-4.8.2-4"), func() {
 			topic := b.Topic()
 			one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2)
-			taker, other, p := scenario.BegunByOne(b, one, two, topic, pubrec)
+			taker, other, _ := scenario.BegunByOne(b, one, two, topic, pubrec)
 			taker.Drop()
 			Expect(scenario.Collect(other, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the other member does not get the message")
 			again := scenario.Resume(b, "again", taker.ID())
-			if !pubrec {
-				a := scenario.AwaitRetransmission(b, again, wire.PUBLISH)
-				Expect(a).To(probe.BePacket(HaveField("Payload", "begun")), "the delivery continues with the member")
-				p = a.Publish()
-				again.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
+			// Which packet is retransmitted, and with which Packet Identifier, is the matter of other checks.
+			a := scenario.AwaitRetransmission(b, again, wire.PUBLISH, wire.PUBREL)
+			if !pubrec || a.Came && a.Type == wire.PUBLISH {
+				Expect(a).To(probe.BeA(wire.PUBLISH), "the delivery continues with the member")
+				again.Send(wire.Ack{Type: wire.PUBREC, ID: a.Publish().ID})
+				a = scenario.AwaitRetransmission(b, again, wire.PUBREL)
 			}
-			Expect(scenario.AwaitRetransmission(b, again, wire.PUBREL)).To(probe.BePacket(HaveField("ID", p.ID)), "the delivery is completed")
-			again.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
+			Expect(a).To(probe.BeA(wire.PUBREL), "the delivery is completed")
+			again.Send(wire.Ack{Type: wire.PUBCOMP, ID: a.Ack().ID})
 			Expect(scenario.Collect(other, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the other member does not get the message")
 		})
 

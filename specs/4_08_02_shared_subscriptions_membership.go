@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"strings"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -66,11 +68,10 @@ func joining(b *probe.Broker, v version) {
 				now = append(now, b.Connect(name).Subscribe(filter, qos))
 				scenario.Distribute(b, topic, 4, qos, now...).ExpectOnceEach(probe.For(one), 4, name+" has come")
 			}
-			for len(now) > 1 {
-				gone := now[0]
-				now = now[1:]
+			for _, gone := range now[:len(now)-1] {
 				gone.Unsubscribe(filter)
-				scenario.Distribute(b, topic, 4, qos, append([]*probe.Client{gone}, now...)...).ExpectOnceEach(probe.For(one), 4, gone.Name()+" has gone")
+				// Whether those that have left get no more is the matter of other checks.
+				scenario.Distribute(b, topic, 4, qos, now...).ExpectOnceEach(probe.For(one), 4, gone.Name()+" has gone")
 			}
 		})
 	}
@@ -87,6 +88,7 @@ func joining(b *probe.Broker, v version) {
 
 	twice := "v5/4.8.2-resubscribe-no-double"
 	It("count a member once that subscribes again", v.ID("4.8.2", "resubscribe-counts-once"), v.Statement(twice), func() {
+		scenario.RequireLeaving(b)
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		c := scenario.Member(b, "client", filter).Subscribe(filter, 1).Subscribe(filter, 1)
@@ -104,11 +106,13 @@ func joining(b *probe.Broker, v version) {
 		scenario.Distribute(b, topic, 3, 1, again).ExpectOnceEach(probe.For("v5/MQTT-3.1.2-5"), 3, "the member is back")
 		again.Subscribe(filter, 1)
 		scenario.Distribute(b, topic, 3, 1, again).ExpectOnceEach(probe.For(twice), 3, "the member subscribed again")
+		scenario.RequireLeaving(b)
 		again.Unsubscribe(filter)
 		scenario.ExpectNobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", again)
 	})
 
 	It("keep a member one member when its connection is taken over", v.ID("4.8.2", "takeover-counts-once"), lengthy, Needs(probe.Sessions), v.Statement(twice, one), func() {
+		scenario.RequireLeaving(b)
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		first, other := scenario.Member(b, "first", filter, probe.Persistent), scenario.Member(b, "other", filter)
@@ -173,6 +177,7 @@ func leaving(b *probe.Broker, v version) {
 
 	last := "v5/4.8.2-ends-with-last"
 	It("end with the last member, and take no more messages", v.ID("4.8.2", "group-ends-with-last-member"), v.Statement(last), func() {
+		scenario.RequireLeaving(b)
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		one, two := scenario.Member(b, "one", filter), scenario.Member(b, "two", filter, probe.Persistent)
@@ -203,8 +208,9 @@ func members(b *probe.Broker, v version) {
 	It("and plain filters stand in one SUBSCRIBE, each with an outcome of its own", v.ID("4.8.2", "mixed-subscribe"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
-		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{
-			{Filter: scenario.SharedFilter("g", topic+"/a"), QoS: 0}, {Filter: topic + "/b", QoS: 1}, {Filter: scenario.SharedFilter("h", topic+"/c"), QoS: 0}}})
+		list := []wire.Subscription{
+			{Filter: scenario.SharedFilter("g", topic+"/a"), QoS: 0}, {Filter: topic + "/b", QoS: 1}, {Filter: scenario.SharedFilter("h", topic+"/c"), QoS: 0}}
+		c.SubscribeWith(wire.Subscribe{Subscriptions: list})
 		pub := b.Connect("pub")
 		for i, t := range []string{"/a", "/b", "/c"} {
 			for range scenario.Tries(byte(i % 2)) {
@@ -212,6 +218,13 @@ func members(b *probe.Broker, v version) {
 			}
 			// A message at QoS 1 may come twice to a subscription at QoS 0.
 			a := c.AnswerWhere(scenario.HasPayload(t), wire.PUBLISH)
+			if a.Came && a.Publish().QoS != list[i].QoS {
+				own := b.Topic("control")
+				alone := b.Connect("control").Subscribe(strings.Replace(list[i].Filter, topic+t, own, 1), list[i].QoS)
+				if got := scenario.Distribute(b, own, 3, 1, alone).RequireSome()[0][0]; got.QoS != list[i].QoS {
+					probe.Blocked("v5/MQTT-3.8.4-8", "a SUBSCRIBE of one filter at QoS %d brings messages at QoS %d as well", list[i].QoS, got.QoS)
+				}
+			}
 			Expect(a).To(probe.BePacket(HaveField("QoS", byte(i%2))), "%s is subscribed to", t)
 			c.Acknowledge(a.Publish())
 		}
@@ -255,7 +268,7 @@ func members(b *probe.Broker, v version) {
 			probe.Unsupported("the broker answers with 0x%02x whether there was a subscription or not", held)
 		}
 		c.Subscribe(topic+"/plain", 1)
-		got := scenario.UnsubackCodes(c, scenario.SharedFilter("h", topic), scenario.SharedFilter("g", topic), topic, topic+"/plain")
+		got := scenario.UnsubackCodes(c, scenario.SharedFilter("h", topic+"/absent"), scenario.SharedFilter("g", topic), topic+"/absent", topic+"/plain")
 		probe.Warns("v5/3.11.3-unsuback-code-11").Expect(got).To(ConsistOf(absent, held, absent, held), "two of the filters were not held")
 		Expect(got).To(HaveExactElements(absent, held, absent, held), "a code for each filter in its place")
 		scenario.ExpectNobodyGets(b, topic, "the group is left", c)

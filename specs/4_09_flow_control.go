@@ -259,7 +259,7 @@ func quotaReset(b *probe.Broker, v version) {
 
 		a := sub.Answer(wire.PUBLISH)
 		if !a.Came {
-			scenario.RequireRetransmission(b)
+			scenario.RequireRetransmission(b, n)
 		}
 		Expect(a).To(probe.BeA(wire.PUBLISH), "the quota of the previous connection is restored")
 		got := append([]wire.Publish{a.Publish()}, scenario.AfterPing(sub.Client)...)

@@ -163,8 +163,8 @@ func errorAcks(b *probe.Broker, v version) {
 				Expect(a).To(probe.BePacket(HaveField("Payload", "behind "+scenario.Hex(code))), "the next message is delivered on the same connection")
 				open = a.Publish()
 			}
-			sub.Acknowledge(open)
 			Expect(sub).To(probe.BeAlive(), "the connection continues")
+			sub.Acknowledge(open)
 		})
 	}
 

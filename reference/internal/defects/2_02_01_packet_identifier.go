@@ -30,7 +30,7 @@ var packetIdentifierDefects = []Defect{
 		About: "PUBACK and PUBREC have the bytes of their identifier swapped.",
 		Breaks: []string{
 			"v311/MQTT-2.3.1-6", "v311/MQTT-3.3.4-1", "v311/MQTT-4.3.2-2", "v311/MQTT-4.3.3-2", "v5/MQTT-2.2.1-5",
-			"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.2-4", "v5/MQTT-4.3.3-8", "v5/4.12.1-traffic-goes-on", "v5/MQTT-4.3.3-10",
+			"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.2-4", "v5/MQTT-4.3.3-8", "v5/4.12.1-traffic-goes-on",
 		},
 		apply: func(f *faults) { f.ackID = swapBytes },
 	},
@@ -62,9 +62,8 @@ var packetIdentifierDefects = []Defect{
 		Name: "pubrel-id-swapped", Shows: Run,
 		About: "PUBREL has the bytes of its identifier swapped.",
 		Breaks: []string{
-			"v311/MQTT-2.3.1-6", "v311/MQTT-3.10.4-3", "v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v311/MQTT-4.6.0-4",
-			"v5/MQTT-2.2.1-5", "v5/4.6-server-resend-order", "v5/MQTT-3.10.4-3", "v5/MQTT-4.3.3-4", "v5/MQTT-4.4.0-1",
-			"v5/MQTT-4.8.2-4",
+			"v311/MQTT-2.3.1-6", "v311/MQTT-3.10.4-3", "v311/MQTT-4.3.3-1", "v5/MQTT-2.2.1-5", "v5/MQTT-3.10.4-3",
+			"v5/MQTT-4.3.3-4",
 		},
 		apply: func(f *faults) {
 			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {

@@ -18,7 +18,7 @@ var publishFlagDefects = []Defect{
 	{
 		Name: "dup-at-qos-0", Shows: Run,
 		About:  "A delivery at QoS 0 copies the DUP flag of the publisher.",
-		Breaks: []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"},
+		Breaks: []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2", "v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"},
 		apply: func(f *faults) {
 			f.dup = func(d *server.Delivery) bool { return d.QoS > 0 && d.Sent || d.QoS == 0 && d.Message.Dup }
 		},

@@ -15,13 +15,13 @@ var publishActionDefects = []Defect{
 	{
 		Name: "qos1-unacknowledged", Shows: Run,
 		About:  "A PUBLISH at QoS 1 gets no PUBACK.",
-		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1", "v311/MQTT-3.3.5-2"},
+		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"},
 		apply:  swallow(func(p packet.Packet) bool { a, ok := p.(*packet.Ack); return ok && a.Kind == packet.PUBACK }),
 	},
 	{
 		Name: "qos2-unacknowledged", Shows: Run,
 		About:  "A PUBLISH at QoS 2 gets no PUBREC.",
-		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1", "v311/MQTT-3.3.5-2"},
+		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"},
 		apply:  swallow(func(p packet.Packet) bool { a, ok := p.(*packet.Ack); return ok && a.Kind == packet.PUBREC }),
 	},
 	{

@@ -94,7 +94,7 @@ var acknowledgementDefects = []Defect{
 	{
 		Name: "pubcomp-code-sent", Shows: Run,
 		About:  "That a Packet Identifier is not known is said in PUBCOMP with the code 0x93.",
-		Breaks: []string{"v5/MQTT-3.7.2-1", "v5/MQTT-4.3.3-11"},
+		Breaks: []string{"v5/MQTT-3.7.2-1"},
 		apply:  changesBytesV5(packet.PUBCOMP, instead(packet.PacketIdentifierNotFound, 0x93)),
 	},
 	{
@@ -110,7 +110,7 @@ var acknowledgementDefects = []Defect{
 	{
 		Name: "pubrel-code", Shows: Run,
 		About:  "PUBREL has a code that only PUBREC may have.",
-		Breaks: []string{"v5/MQTT-3.6.2-1", "v5/MQTT-4.3.3-4"},
+		Breaks: []string{"v5/MQTT-3.6.2-1"},
 		apply:  releasesWith(packet.Success, packet.NoMatchingSubscribers),
 	},
 	{

@@ -25,7 +25,7 @@ var unsubscribeDefects = []Defect{
 	{
 		Name: "share-ends-with-creator", Shows: Run,
 		About:  "A Shared Subscription ends when its first member leaves by UNSUBSCRIBE.",
-		Breaks: []string{"v5/3.10.4-shared-detach", "v5/4.8.2-one-member-gets-it", "v5/4.8.2-resubscribe-no-double"},
+		Breaks: []string{"v5/3.10.4-shared-detach", "v5/4.8.2-one-member-gets-it"},
 		apply: func(f *faults) {
 			creators := map[string]*server.Session{}
 			f.ShareJoined = func(_ *server.Server, sub *server.Subscription) {
@@ -86,9 +86,7 @@ var unsubscribeDefects = []Defect{
 		About: "UNSUBSCRIBE is answered and removes nothing.",
 		Breaks: []string{
 			"v311/MQTT-3.10.4-1", "v311/MQTT-3.10.4-2", "v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-1", "v5/MQTT-3.10.4-2",
-			"v5/MQTT-3.10.4-6",
-			"v5/3.10.4-shared-detach", "v5/3.11.3-unsuback-code-11", "v5/4.8.2-ends-with-last",
-			"v5/4.8.2-one-member-gets-it", "v5/4.8.2-resubscribe-no-double", "v5/4.8.2-shared-and-plain",
+			"v5/MQTT-3.10.4-6", "v5/3.10.4-shared-detach", "v5/3.11.3-unsuback-code-11",
 			"v5/4.8.2-unsubscribe-full-filter",
 		},
 		apply: func(f *faults) {

@@ -13,8 +13,8 @@ var qosDefects = []Defect{
 		Name: "qos0-as-qos1", Shows: Run,
 		About: "A subscription at QoS 0 gets messages at QoS 1.",
 		Breaks: []string{
-			"v311/MQTT-4.3.1-1", "v311/MQTT-3.8.4-6", "v311/MQTT-2.3.1-5", "v311/MQTT-3.8.4-3", "v5/MQTT-4.3.1-1",
-			"v5/MQTT-3.8.4-8", "v5/MQTT-2.2.1-2", "v5/MQTT-3.8.4-3", "v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-3",
+			"v311/MQTT-3.8.4-6", "v311/MQTT-2.3.1-5", "v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-8", "v5/MQTT-2.2.1-2",
+			"v5/MQTT-3.8.4-3", "v5/MQTT-4.8.2-3",
 		},
 		apply: func(f *faults) {
 			f.deliveredQoS = func(m *server.Message, granted byte) byte { return max(min(m.QoS, granted), min(1, m.QoS)) }
@@ -25,7 +25,6 @@ var qosDefects = []Defect{
 		About: "PUBACK does not finish a delivery.",
 		Breaks: []string{
 			"v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.4.0-2", "v5/4.9-quota-puback-error", "v5/MQTT-4.8.2-6",
-			"v5/MQTT-4.5.0-1",
 		},
 		apply: func(f *faults) { f.IgnoresAck = func(d *server.Delivery) bool { return d.QoS == 1 } },
 	},
@@ -62,8 +61,7 @@ var qosDefects = []Defect{
 		About: "After PUBREC the PUBLISH is sent again.",
 		Breaks: []string{
 			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1",
-			"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse", "v5/4.13.2-error-acks-harmless",
-			"v5/MQTT-3.1.2-25", "v5/MQTT-4.8.2-4",
+			"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse", "v5/MQTT-3.1.2-25",
 		},
 		apply: func(f *faults) { f.ForgetsPubrec = true },
 	},
@@ -287,11 +285,8 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-repeat-unanswered", Shows: Run,
-		About: "A repeated publication at QoS 2 gets no PUBREC.",
-		Breaks: []string{
-			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
-			"v5/4.1-qos2-receiver-state",
-		},
+		About:  "A repeated publication at QoS 2 gets no PUBREC.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
 		apply: publishedAtQoS2(func(_ *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
 			if c.Session.Pending[p.ID] {
 				return nil

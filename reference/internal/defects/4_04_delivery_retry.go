@@ -9,11 +9,8 @@ import (
 var retryDefects = []Defect{
 	{
 		Name: "resent-id-new", Shows: Run,
-		About: "What is sent again has a new Packet Identifier.",
-		Breaks: []string{
-			"v311/MQTT-4.4.0-1", "v311/MQTT-2.3.1-4", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-5",
-			"v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
-		},
+		About:  "What is sent again has a new Packet Identifier.",
+		Breaks: []string{"v311/MQTT-4.4.0-1", "v311/MQTT-2.3.1-4", "v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.renumbers = func(o *server.Outbox, d *server.Delivery) {
 				if d.Sent {
@@ -132,7 +129,7 @@ var retryDefects = []Defect{
 		About: "PUBLISH is retransmitted in the place of PUBREL; in MQTT 5.0 every 10 seconds, also to a client " +
 			"that stays connected.",
 		Breaks: []string{
-			"v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
+			"v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1",
 		},
 		apply: func(f *faults) {
 			retransmitsEvery(10)(f)

@@ -33,7 +33,7 @@ var receiptDefects = []Defect{
 		About: "A message reaches one of the clients with a matching subscription.",
 		Breaks: []string{
 			"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/4.7.2-dollar-explicit-filter", "v5/4.8.2-shared-and-plain",
-			"v5/4.7.2-dollar-explicit-filter", "v5/4.7.2-dollar-inside",
+			"v5/4.7.2-dollar-explicit-filter",
 		},
 		apply: func(f *faults) {
 			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
@@ -128,7 +128,7 @@ var receiptDefects = []Defect{
 		Name: "expired-keeps-its-quota", Shows: Run,
 		About: "A delivery at QoS 1 that has expired takes from the send quota when its client is back, " +
 			"and is not sent.",
-		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		Breaks: []string{"v5/4.9-quota-reset"},
 		apply: func(f *faults) {
 			var broker *server.Server
 			f.Attached = func(s *server.Server, _ *server.Session, _ bool) { broker = s }

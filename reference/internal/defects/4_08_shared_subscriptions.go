@@ -14,7 +14,7 @@ var sharedDefects = []Defect{
 	{
 		Name: "share-to-all", Shows: Run,
 		About:  "A message of a Shared Subscription goes to all members.",
-		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
+		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
 		apply: recipientsWith(func(_ *server.Server, sh *server.Share, _ *server.Message,
 			_ []*server.Subscription) []*server.Subscription {
 			return sh.Members
@@ -35,7 +35,7 @@ var sharedDefects = []Defect{
 	{
 		Name: "share-name-ignored", Shows: Run,
 		About:  "Groups of one filter are one, whatever their ShareName.",
-		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
+		Breaks: []string{"v5/4.8.2-groups-independent"},
 		apply:  func(f *faults) { f.ShareID = func(_, inner, _ string) string { return inner } },
 	},
 	{
@@ -69,7 +69,7 @@ var sharedDefects = []Defect{
 	{
 		Name: "share-once-per-client", Shows: Run,
 		About:  "A client that one group has given a message gets no copy by another.",
-		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
+		Breaks: []string{"v5/4.8.2-groups-independent"},
 		apply: func(f *faults) {
 			given := map[*server.Session]uint64{}
 			f.ShareRecipients = func(_ *server.Server, _ *server.Share, m *server.Message,
@@ -129,7 +129,7 @@ var sharedDefects = []Defect{
 	{
 		Name: "share-left-with-plain", Shows: Run,
 		About:  "UNSUBSCRIBE removes shared and plain subscriptions of one filter together.",
-		Breaks: []string{"v5/4.8.2-shared-and-plain", "v5/4.8.2-unsubscribe-full-filter", "v5/MQTT-3.11.3-1"},
+		Breaks: []string{"v5/4.8.2-shared-and-plain", "v5/4.8.2-unsubscribe-full-filter"},
 		apply: func(f *faults) {
 			f.UnsubscribeFinds = func(se *server.Session, filter string, _ []*server.Subscription) []*server.Subscription {
 				_, inner, _, err := topic.ParseShared(filter)
@@ -146,7 +146,7 @@ var sharedDefects = []Defect{
 	{
 		Name: "share-remembers-leaver", Shows: Run,
 		About:  "The second message after a member has left by UNSUBSCRIBE is lost with its turn.",
-		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/3.10.4-shared-detach", "v5/4.8.2-resubscribe-no-double"},
+		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/3.10.4-shared-detach"},
 		apply:  recipientsWithLeavers(func(sub *server.Subscription) bool { return sub.Session.Conn != nil }),
 	},
 	{
@@ -201,7 +201,7 @@ var sharedDefects = []Defect{
 	{
 		Name: "share-one-of-all", Shows: Run,
 		About:  "Of all Shared Subscriptions that match, one gets a message.",
-		Breaks: []string{"v5/4.8.2-groups-independent", "v5/4.8.2-shared-and-plain"},
+		Breaks: []string{"v5/4.8.2-groups-independent"},
 		apply: func(f *faults) {
 			served := map[uint64]*server.Share{}
 			f.ShareRecipients = func(_ *server.Server, sh *server.Share, m *server.Message,

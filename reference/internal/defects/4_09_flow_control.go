@@ -16,7 +16,7 @@ var flowControlDefects = []Defect{
 	{
 		Name: "receive-maximum-halved-to-0", Shows: Run,
 		About:  "The send quota is half the Receive Maximum, rounded down.",
-		Breaks: []string{"v5/MQTT-4.9.0-1", "v5/MQTT-3.1.2-25", "v5/4.9-quota-reset"},
+		Breaks: []string{"v5/MQTT-4.9.0-1", "v5/MQTT-3.1.2-25"},
 		apply:  func(f *faults) { f.sendQuota = func(_ *server.Conn, most int) int { return most / 2 } },
 	},
 	{
@@ -44,7 +44,7 @@ var flowControlDefects = []Defect{
 	{
 		Name: "quota-carried-over", Shows: Run,
 		About:  "What is open in a Session takes from the quota of its next connection before it is sent again.",
-		Breaks: []string{"v5/4.9-quota-reset", "v5/MQTT-4.5.0-1"},
+		Breaks: []string{"v5/4.9-quota-reset"},
 		apply: func(f *faults) {
 			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.InFlight = len(se.ByID) }
 		},
@@ -81,7 +81,7 @@ var flowControlDefects = []Defect{
 	{
 		Name: "quota-lost-by-expiry", Shows: Run,
 		About:  "A delivery gives no quota back when its message has expired by then.",
-		Breaks: []string{"v5/4.9-quota-puback-error", "v5/MQTT-4.5.0-1"},
+		Breaks: []string{"v5/4.9-quota-puback-error"},
 		apply: func(f *faults) {
 			var broker *server.Server
 			f.Incoming = func(s *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {

@@ -248,10 +248,10 @@ func QoS2Publications(topic string, first, n uint16) []wire.Packet {
 }
 
 // RequireRetransmission ends the spec where nothing is sent again either to a client
-// with quota in plenty.
-func RequireRetransmission(b *probe.Broker) {
+// with quota in plenty, or nothing at all to a new one with a Receive Maximum of n.
+func RequireRetransmission(b *probe.Broker, n uint32) {
 	GinkgoHelper()
-	twin := ConnectWithQuota(b, 100)
+	twin := ConnectWithQuota(b, n)
 	twin.Publish(1)
 	twin.Unacknowledged()
 	twin.Reconnect(100)

@@ -263,6 +263,9 @@ func DropBeforePubrel(b *probe.Broker, id string, p wire.Publish) {
 	if rec, ok := a.Packet.(wire.Ack); !a.Came || ok && rec.Code >= 0x80 {
 		probe.Inconclusive("the set-up needs PUBREC without an error, but %s", a.GomegaString())
 	}
+	if a.Ack().ID != p.ID {
+		probe.Blocked(b.Key(Either(b.V5(), "MQTT-4.3.3-8", "MQTT-4.3.3-2")), "PUBREC has another Packet Identifier than the PUBLISH")
+	}
 	c.Drop()
 }
 

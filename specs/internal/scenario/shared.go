@@ -323,3 +323,39 @@ func RetainedForGroup(b *probe.Broker) Observed {
 	}
 	return Observed{"some", "some members get retained messages when they join"}
 }
+
+// RequireOneCopyPerGroup blocks the check where a group by itself gives a message to
+// more than one member.
+func RequireOneCopyPerGroup(b *probe.Broker) {
+	GinkgoHelper()
+	topic := b.Topic("control")
+	filter := SharedFilter("c", topic)
+	if got := Distribute(b, topic, 1, 1, Member(b, "control one", filter), Member(b, "control two", filter)); len(got[0]) > 0 && len(got[1]) > 0 {
+		probe.Blocked("v5/4.8.2-one-member-gets-it", "the broker sends a message to both members of a group")
+	}
+}
+
+// RequireIndependentGroups blocks the check where a client in two groups, and with no
+// other subscription, does not get a copy from each.
+func RequireIndependentGroups(b *probe.Broker) {
+	GinkgoHelper()
+	topic := b.Topic("control")
+	c := Member(b, "control", SharedFilter("d", topic)).Subscribe(SharedFilter("e", topic), 1)
+	if DistributeCopies(b, topic, 1, 1, 2, c).Total() < 2 {
+		probe.Blocked("v5/4.8.2-groups-independent", "a client in two groups does not get a copy from each")
+	}
+}
+
+// RequireLeaving blocks the check where the plainest UNSUBSCRIBE of one of two members
+// does not leave all messages to the other.
+func RequireLeaving(b *probe.Broker) {
+	GinkgoHelper()
+	const n = 4
+	topic := b.Topic("control")
+	filter := SharedFilter("f", topic)
+	leaves, stays := Member(b, "control leaves", filter), Member(b, "control stays", filter)
+	leaves.Unsubscribe(filter)
+	if got := Distribute(b, topic, n, 1, leaves, stays); len(got[0]) > 0 || len(got.Lost(n)) > 0 {
+		probe.Blocked("v5/3.10.4-shared-detach", "after the UNSUBSCRIBE of one of two members the other does not get every message")
+	}
+}
