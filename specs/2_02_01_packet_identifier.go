@@ -114,7 +114,11 @@ func ownIdentifiers(b *probe.Broker, v version) {
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		for _, qos := range scenario.QoSFrom(sub, 0) {
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "payload"})
-			Expect(sub.Unacknowledged()).To(And(HaveField("QoS", byte(0)), HaveField("Payload", "payload")), "the payload begins right after the header")
+			p := sub.Unacknowledged()
+			if p.QoS != 0 {
+				probe.Blocked(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), "a subscription at QoS 0 gets a message at QoS %d", p.QoS)
+			}
+			Expect(p).To(HaveField("Payload", "payload"), "the payload begins right after the header")
 		}
 	})
 }
@@ -172,6 +176,7 @@ func freedIdentifiers(b *probe.Broker, v version) {
 		c.Unsubscribe(filter)
 		c.Subscribe(filter, 0)
 		scenario.PublishWithIdentifier(c, topic, c.NextID(), sub)
+		sub.Ping() // the set-up needs deliveries that can be completed
 		for range 3 {
 			c.Send(wire.Unsubscribe{ID: 1, Filters: []string{filter}})
 			Expect(c.Answer(wire.UNSUBACK)).To(probe.BeA(wire.UNSUBACK), "UNSUBSCRIBE is answered")
@@ -204,8 +209,29 @@ func bothDirections(b *probe.Broker, v version) {
 			scenario.ExpectIdentifierUsable(sub, other, id, pub, open)
 
 			sub.Drop()
-			Expect(scenario.AwaitRetransmission(b, resume("last"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits the message, which is still in flight")
+			a := resume("last").Answer(wire.PUBLISH)
+			if !a.Came {
+				requireSecondRetransmission(b, qos)
+			}
+			Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits the message, which is still in flight")
 		})
+	}
+}
+
+// requireSecondRetransmission blocks the check unless a message in flight is retransmitted
+// on each of two connections that resume its Session.
+func requireSecondRetransmission(b *probe.Broker, qos byte) {
+	GinkgoHelper()
+	topic := b.Topic("control")
+	c, resume := scenario.Offline(b, topic, qos)
+	b.Connect("control pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "control"})
+	c.Unacknowledged()
+	for range 2 {
+		c.Drop()
+		c = resume("control")
+		if !c.Answer(wire.PUBLISH).Came {
+			probe.Blocked(b.Key("MQTT-4.4.0-1"), "the broker does not retransmit an unacknowledged message each time that its Session is resumed")
+		}
 	}
 }
 

@@ -44,16 +44,31 @@ func cleanStart(b *probe.Broker, v version) {
 			for _, qos := range scenario.QoSFrom(b.Connect("asks"), 0) {
 				topic, id := b.Topic(), b.ClientID()
 				b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos).Disconnect()
-				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "waits"})
+				queued := wire.Publish{Topic: topic, QoS: qos, Payload: "waits"}
+				b.Connect("pub").Publish(queued)
 				c := b.Open("again")
 				c.Send(b.ConnectPacket(probe.ID(id), probe.Persistent))
 				Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "waiting messages are no reason to refuse the client")
 				if qos > 0 {
-					Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "waits")), "what waited at QoS %d comes", qos)
+					expectQueuedInResumed(b, v, c, queued)
 				}
 			}
 		})
 	})
+}
+
+// expectQueuedInResumed asserts that a client gets what was published while it was offline.
+// If only a new message comes, the Session is resumed and the fault is one of its queue.
+func expectQueuedInResumed(b *probe.Broker, v version, c *probe.Client, queued wire.Publish) {
+	GinkgoHelper()
+	a := c.Answer(wire.PUBLISH)
+	if !a.Came && !a.Closed {
+		b.Connect("control").Publish(wire.Publish{Topic: queued.Topic, QoS: queued.QoS, Payload: "control"})
+		if c.AnswerWhere(scenario.HasPayload("control"), wire.PUBLISH).Came {
+			probe.For(v.key("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1")).Expect(a).To(probe.BeA(wire.PUBLISH), "the server queues a message at QoS %d while the client is offline", queued.QoS)
+		}
+	}
+	Expect(a).To(probe.BePacket(HaveField("Payload", queued.Payload)), "the server resumes the Session and sends the message queued at QoS %d without a new SUBSCRIBE", queued.QoS)
 }
 
 func resuming(b *probe.Broker, v version) {
@@ -61,11 +76,12 @@ func resuming(b *probe.Broker, v version) {
 		v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
-			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "kept"})
+			queued := wire.Publish{Topic: topic, QoS: 1, Payload: "kept"}
+			b.Connect("pub").Publish(queued)
 
 			again := b.Connect("again", probe.ID(id), probe.Persistent)
 
-			Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "the server resumes the Session and sends the queued message without a new SUBSCRIBE")
+			expectQueuedInResumed(b, v, again, queued)
 		})
 
 	It("keeps QoS 1 and 2 messages while the client is away", v.ID("3.1.2", "messages-queued-offline"),
@@ -158,7 +174,7 @@ func newSession(b *probe.Broker, v version) {
 		again, _ := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
 
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
-		Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the new Session is stored")
+		probe.For(v.key("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-23")).Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the new Session is stored")
 	})
 
 	It("is resumed as often as its client comes", v.ID("3.1.2", "session-resumed-repeatedly"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {

@@ -163,6 +163,7 @@ func willOfItsOwn(b *probe.Broker, v version) {
 		first.Drop()
 
 		a := scenario.AwaitWill(b, sub, 0)
+		probe.For(b.Key("MQTT-3.1.2-8")).Expect(a).To(probe.BeA(wire.PUBLISH), "the server publishes a will when its connection ends")
 		Expect(a).To(probe.BePacket(HaveField("Payload", "of the first")), "the server publishes the will of the client whose connection has ended")
 		sub.Acknowledge(a.Publish())
 		early := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))

@@ -45,7 +45,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.LongSession(b, id, topic).Drop()
 
-		scenario.ExpectSessionKept(b, probe.For("v5/3.1.2.11.2-clean-start-with-expiry"), id, topic, "Clean Start is about the beginning only")
+		scenario.ExpectDroppedSessionKept(b, "v5/3.1.2.11.2-clean-start-with-expiry", id, topic, "Clean Start is about the beginning only")
 	})
 
 	for _, absent := range []bool{true, false} {
@@ -73,7 +73,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 		scenario.StoredSession(b, 0xffffffff, id, topic, scenario.ResumeOption).Drop()
 		scenario.Sleep(b, 1.5)
 
-		scenario.ExpectSessionKept(b, probe.For("v5/3.1.2.11.2-session-expiry-max"), id, topic, "the Session does not expire")
+		scenario.ExpectDroppedSessionKept(b, "v5/3.1.2.11.2-session-expiry-max", id, topic, "the Session does not expire")
 	})
 }
 
@@ -100,7 +100,7 @@ func expiryRunsOut(b *probe.Broker, v version) {
 			probe.Inconclusive("the tester was late: the machine is too busy")
 		}
 		b.Connect("later").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
-		Expect(again.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "no time counts while the client is connected")
+		scenario.ExpectDeliveryAfterDrop(b, "v5/4.1-session-lifetime", again.Answer(wire.PUBLISH), "no time counts while the client is connected")
 	})
 }
 
@@ -162,7 +162,7 @@ func resumedWithAnother(b *probe.Broker, v version) {
 		scenario.Sleep(b, 2.5)
 
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "still there"})
-		Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")), "the Session lives as long as its connection")
+		scenario.ExpectDeliveryAfterDrop(b, "v5/MQTT-4.1.0-1", again.Answer(wire.PUBLISH), "the Session lives as long as its connection")
 	})
 }
 

@@ -54,6 +54,9 @@ func exactSize(b *probe.Broker, v version) {
 			got := scenario.Collect(sub, scenario.After(pub, topic, qos), scenario.AtLeast(1))
 
 			scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
+			if len(got) > 0 && !slices.ContainsFunc(got, func(p wire.Publish) bool { return len(p.Payload) >= n }) {
+				probe.Inconclusive("the set-up needs payloads that are forwarded whole, but one of %d bytes came", len(got[0].Payload))
+			}
 			judge := probe.For(arrives)
 			if qos == 0 {
 				judge = probe.Warns(arrives) // at QoS 0 each may be lost
@@ -275,7 +278,15 @@ func discarded(b *probe.Broker, v version) {
 			}
 			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.SmallPayload})
 
-			a := sub.Arrival()
+			a := sub.Answer(wire.PUBLISH)
+			if !a.Came && !a.Closed { // the set-up needs messages to reach a client with this Receive Maximum
+				other := b.Topic("control")
+				control := b.Connect("control", one).Subscribe(other, qos)
+				for range 2 {
+					pub.Publish(wire.Publish{Topic: other, QoS: qos, Payload: "control"})
+					control.Delivery()
+				}
+			}
 			probe.For("v5/MQTT-3.1.2-24").Expect(a.Received).To(scenario.BeAtMostBytes(scenario.SmallPacketLimit), "the server sends no packet above the client's Maximum Packet Size")
 			Expect(a).To(probe.BePacket(HaveField("Payload", scenario.SmallPayload)), "the server treats a message that is too large as sent, and sends the next one")
 			Expect(sub).To(probe.BeAlive(), "and the client stays connected")

@@ -142,15 +142,20 @@ func assignedIDs(b *probe.Broker, v version) {
 		c.Subscribe(topic, 1).Drop()
 
 		keepsOthers()
-		scenario.ExpectSessionKept(b, probe.For(used), id, topic, "a client that connects with the assigned Client Identifier resumes the Session")
+		scenario.ExpectDroppedSessionKept(b, used, id, topic, "a client that connects with the assigned Client Identifier resumes the Session")
 	})
 
 	It("that the server assigned is that of the connection", v.ID("3.1.3", "assigned-client-id-takeover"), v.Statement(used, "v5/MQTT-3.1.4-3"), func() {
 		older, id := scenario.ConnectAssigned(b, "older")
 		Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")
+		control := b.Connect("control")
 
 		b.Connect("newer", probe.ID(id))
+		b.Connect("newer control", probe.ID(control.ID()))
 
+		if ended, _ := probe.BeEnded(scenario.TakeoverWait(b)).Match(control); !ended {
+			probe.Blocked("v5/MQTT-3.1.4-3", "a takeover does not close a connection whose client chose its Client Identifier either")
+		}
 		Expect(older).To(probe.BeEnded(scenario.TakeoverWait(b)), "a client that connects with the assigned Client Identifier takes the connection over")
 	})
 }

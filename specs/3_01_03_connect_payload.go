@@ -39,8 +39,9 @@ func connectPayloadFields(b *probe.Broker, v version) {
 		It("publishes a will without a payload", v.ID("3.1.3", "empty-will-payload"), Needs(probe.Wills), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
-			b.Connect("twin", scenario.WithWill(topic)).Drop()
-			scenario.AwaitNext(sub, "gone")
+			watcher, twin := scenario.WillClient(b, "twin")
+			twin.Drop()
+			scenario.AwaitNext(watcher, "twin")
 
 			key := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
 			scenario.ExpectLegalWillAccepted(b, key, "an empty payload", wire.Will{Topic: topic, QoS: 1}).Drop()

@@ -152,12 +152,12 @@ func takeOver(b *probe.Broker, v version) {
 		if ended, _ := probe.BeEnded(scenario.TakeoverWait(b)).Match(older); !ended {
 			probe.Inconclusive("the older connection has not ended")
 		}
-		judge := probe.For(ends)
+		judge := probe.For
 		if v.is5() {
-			judge = probe.Warns(ends)
+			judge = probe.Warns
 		}
-		judge.Expect(ack).To(haveSessionPresent(false), "the older Session has ended with its connection")
-		scenario.ExpectSessionEmpty(b, judge, newer, topic, "nothing of the older Session is left")
+		scenario.ExpectSessionEmpty(b, judge(ends), newer, topic, "nothing of the older Session is left")
+		judge(b.Key("MQTT-3.2.2-3")).Expect(ack).To(haveSessionPresent(false), "the server sets Session Present to 0 when the older Session has ended with its connection")
 	})
 }
 

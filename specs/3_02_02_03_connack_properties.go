@@ -31,7 +31,7 @@ func connackProperties(b *probe.Broker, v version) {
 					case granted <= 1:
 						scenario.ExpectSessionsExpire(b, key, sessions)
 					case granted >= scenario.LongExpiryMinimum:
-						scenario.ExpectSessionKept(b, probe.For(key), sessions[0].ID, sessions[0].Topic, "the Session lasts as long as the interval in force")
+						scenario.ExpectDroppedSessionKept(b, key, sessions[0].ID, sessions[0].Topic, "the Session lasts as long as the interval in force")
 					default:
 						probe.Unsupported("the server makes the Session Expiry Interval %d", granted)
 					}

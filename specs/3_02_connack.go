@@ -24,17 +24,32 @@ func connack(b *probe.Broker, v version) {
 
 	Describe("3.2.2 CONNACK", func() {
 		It("has Session Present 0 where only clean Sessions were before", v.ID("3.2.2", "session-present-after-clean-sessions"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
-			id := b.ClientID()
+			id, topic := b.ClientID(), b.Topic()
 			for range 2 {
 				c, ack := scenario.ConnectWithConnack(b, "clean", probe.ID(id))
 				scenario.RequireSessionEnded(ack)
-				c.Subscribe(b.Topic(), 1).Disconnect()
+				c.Subscribe(topic, 1).Disconnect()
 			}
-			scenario.Settle(b)
-			_, ack := scenario.ConnectWithConnack(b, "later", probe.ID(id), probe.Persistent)
-			Expect(ack).To(haveSessionPresent(false), "the server sets Session Present to 0 when it has no Session for the client")
+			expectEndedSessionAbsent(b, v, id, topic)
 		})
 	})
+}
+
+// expectEndedSessionAbsent asserts Session Present 0 after a Session that was to end with its
+// connection. If its subscription is still there, the flag is right and the check is blocked.
+func expectEndedSessionAbsent(b *probe.Broker, v version, id, topic string) {
+	GinkgoHelper()
+	scenario.Settle(b)
+	c, ack := scenario.ConnectWithConnack(b, "later", probe.ID(id), probe.Persistent)
+	if ack.SessionPresent() {
+		pub := b.Connect("pub")
+		end := pub.SentinelAside(c)
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "control"})
+		if len(scenario.Collect(c, scenario.UpTo(end))) > 0 {
+			probe.Blocked(v.key("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2"), "the broker keeps a Session that was to end with its connection")
+		}
+	}
+	Expect(ack).To(haveSessionPresent(false), "the server sets Session Present to 0 when it has no Session for the client")
 }
 
 func connackFlags(b *probe.Broker, v version) {
@@ -75,16 +90,14 @@ func connackFlags(b *probe.Broker, v version) {
 	})
 
 	It("has Session Present 0 where nothing is stored", v.ID("3.2.2", "session-present-no-session"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
-		id := b.ClientID()
+		id, topic := b.ClientID(), b.Topic()
 		c, ack := scenario.ConnectWithConnack(b, "new", probe.ID(id), probe.Persistent)
 		Expect(ack).To(haveSessionPresent(false), "an unknown Client Identifier has no Session")
 		c.Disconnect()
 		c, ack = scenario.ConnectWithConnack(b, "clean", probe.ID(id))
 		scenario.RequireSessionEnded(ack)
-		c.Disconnect()
-		scenario.Settle(b)
-		_, ack = scenario.ConnectWithConnack(b, "after clean", probe.ID(id), probe.Persistent)
-		Expect(ack).To(haveSessionPresent(false), "a clean Session has ended with its connection")
+		c.Subscribe(topic, 1).Disconnect()
+		expectEndedSessionAbsent(b, v, id, topic)
 	})
 
 	if v.is5() {

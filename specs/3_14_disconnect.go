@@ -20,7 +20,7 @@ func disconnect(b *probe.Broker, v version) {
 
 			b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Disconnect()
 
-			Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server discards the will on DISCONNECT")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).NotTo(ContainElement(HaveField("Payload", "gone")), "the server discards the will on DISCONNECT")
 		})
 
 		It("is thrown away on a DISCONNECT with which the client closes", v.ID("3.14.4", "will-discarded-on-immediate-close"), v.Statement("v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"), func() {

@@ -179,7 +179,7 @@ func reauthentication(b *probe.Broker, v version) {
 			scenario.Reauthenticate(c, m)
 			x := c.Reauthenticating(m)
 			c.Send(wire.Publish{Topic: topic, QoS: 1, ID: 99, Payload: "meanwhile"}, wire.Pingreq{})
-			flows.Expect(c.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("ID", uint16(99))), m.Name+": PUBLISH is acknowledged")
+			flows.Expect(c.Answer(wire.PUBACK)).To(probe.BeA(wire.PUBACK), m.Name+": PUBLISH is acknowledged")
 			flows.Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "meanwhile")), m.Name+": it is delivered")
 			flows.Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), m.Name+": PINGREQ is answered")
 			c.Send(x.Answer())

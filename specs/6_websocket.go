@@ -139,36 +139,36 @@ func frameBorders(b *probe.Broker, v version) {
 	})
 
 	It("takes the end of a packet and the beginning of the next in one frame", v.ID("6", "packets-across-frames"), keys, func() {
-		c, topic, packets := scenario.ThreeMessages(b)
+		c, packets := scenario.ThreeMessages(b)
 		third := len(packets) / 3
 
-		scenario.ExpectAllDelivered(Default, c, topic, scenario.BinaryFrame(packets[:third-2]), scenario.BinaryFrame(packets[third-2:2*third+2]), scenario.BinaryFrame(packets[2*third+2:]))
+		scenario.ExpectAllDelivered(Default, c, scenario.BinaryFrame(packets[:third-2]), scenario.BinaryFrame(packets[third-2:2*third+2]), scenario.BinaryFrame(packets[2*third+2:]))
 	})
 
 	// That a message may have several frames is said by RFC 6455 (5.4), and not by MQTT.
 	fragmented := probe.Warns(v.key("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"))
 	It("takes a packet from a message of several frames", v.ID("6", "fragmented-message"), keys, func() {
-		c, topic, packets := scenario.ThreeMessages(b)
+		c, packets := scenario.ThreeMessages(b)
 
-		scenario.ExpectAllDelivered(fragmented, c, topic, scenario.Fragments(packets, 5)...)
+		scenario.ExpectAllDelivered(fragmented, c, scenario.Fragments(packets, 5)...)
 	})
 
 	It("takes a packet with control frames between its parts", v.ID("6", "control-frames-within-packet"), keys, func() {
 		ping, pong := wire.WSFrame{Op: wire.OpPing, Payload: []byte("p")}, wire.WSFrame{Op: wire.OpPong}
-		c, topic, packets := scenario.ThreeMessages(b)
+		c, packets := scenario.ThreeMessages(b)
 		c.SendFrames(ping, pong)
 		c.Ping() // control frames between packets are borne
 		third := len(packets) / 3
 
-		scenario.ExpectAllDelivered(Default, c, topic, scenario.BinaryFrame(packets[:4]), ping, pong, scenario.BinaryFrame(packets[4:third+4]), ping, scenario.BinaryFrame(packets[third+4:]))
+		scenario.ExpectAllDelivered(Default, c, scenario.BinaryFrame(packets[:4]), ping, pong, scenario.BinaryFrame(packets[4:third+4]), ping, scenario.BinaryFrame(packets[third+4:]))
 	})
 
 	It("takes a packet from a message of several frames with control frames between them", v.ID("6", "control-frames-between-fragments"), keys, func() {
-		c, topic, packets := scenario.ThreeMessages(b)
+		c, packets := scenario.ThreeMessages(b)
 		parts := scenario.Fragments(packets, 5)
 		begun := []wire.WSFrame{parts[0], {Op: wire.OpPing, Payload: []byte("p")}, parts[1], {Op: wire.OpPong}}
 
-		scenario.ExpectAllDelivered(fragmented, c, topic, append(begun, parts[2:]...)...)
+		scenario.ExpectAllDelivered(fragmented, c, append(begun, parts[2:]...)...)
 	})
 }
 

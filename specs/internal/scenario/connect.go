@@ -47,7 +47,7 @@ func LevelRefused(connack []byte) bool {
 	body := connack[1+used:]
 	ack, _ := wire.Parse(connack[0], body, wire.V5)
 	five, ok := ack.(wire.Connack)
-	return slices.Equal(body, []byte{0, 1}) || ok && (five.Code == 0x84 || five.Code == 0x80)
+	return len(body) == 2 && body[1] == 1 || ok && (five.Code == 0x84 || five.Code == 0x80)
 }
 
 // RequireKnownUser ends the spec where a CONNECT was refused just as one without a

@@ -63,9 +63,36 @@ func StoredSession(b *probe.Broker, seconds uint32, id, topic string, options ..
 // connection that resumes it.
 func ExpectSessionKept(b *probe.Broker, judge Gomega, id, topic, why string) {
 	GinkgoHelper()
+	judge.Expect(deliveryAfterResume(b, id, topic)).To(probe.BeA(wire.PUBLISH), why)
+}
+
+// deliveryAfterResume resumes a Session and waits for a new message for its subscription.
+func deliveryAfterResume(b *probe.Broker, id, topic string) probe.Answer {
+	GinkgoHelper()
 	again, _ := ConnectWithConnack(b, "again", probe.ID(id), ResumeOption)
 	b.Connect("later").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
-	judge.Expect(again.AnswerWhere(HasPayload("later"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), why)
+	return again.AnswerWhere(HasPayload("later"), wire.PUBLISH)
+}
+
+// ExpectDroppedSessionKept is ExpectSessionKept for a check in which the connection was
+// dropped, but which is about something else.
+func ExpectDroppedSessionKept(b *probe.Broker, key, id, topic, why string) {
+	GinkgoHelper()
+	ExpectDeliveryAfterDrop(b, key, deliveryAfterResume(b, id, topic), why)
+}
+
+// ExpectDeliveryAfterDrop asserts that a message came for a Session whose earlier connection
+// was dropped. The check is blocked if an ordinary Session does not survive that either.
+func ExpectDeliveryAfterDrop(b *probe.Broker, key string, a probe.Answer, why string) {
+	GinkgoHelper()
+	if !a.Came {
+		id, topic := b.ClientID(), b.Topic("control")
+		DropNoticed(b, LongSession(b, id, topic, ResumeOption))
+		if !deliveryAfterResume(b, id, topic).Came {
+			probe.Blocked("v5/MQTT-3.1.2-23", "the broker keeps no subscription of a Session whose connection is dropped")
+		}
+	}
+	probe.For(key).Expect(a).To(probe.BeA(wire.PUBLISH), why)
 }
 
 // ExpectSessionEnded asserts that nothing is left of a Session: neither the subscription
@@ -156,6 +183,9 @@ func ExpectSessionsExpire(b *probe.Broker, key string, sessions [3]ShortSession)
 			judge = probe.For("v5/MQTT-4.1.0-2")
 		}
 		ExpectSessionEmpty(b, judge, again, sessions[i].Topic, "nothing is left of a Session whose interval is long over")
+		if ack.SessionPresent() {
+			probe.Blocked("v5/MQTT-3.2.2-3", "Session Present is 1 for a Session of which nothing is left, so it does not tell when that ended")
+		}
 		probe.Warns(key).Expect(i).To(BeZero(), "the Session is gone soon after its interval")
 		return
 	}

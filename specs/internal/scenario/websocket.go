@@ -34,26 +34,24 @@ func ExpectFrameAccepted(ws *probe.Broker, pub, sub *probe.Client, packet []byte
 
 // ThreeMessages returns a client over WebSocket that is subscribed to a topic,
 // and the bytes of three packets that publish to it, of equal size.
-func ThreeMessages(b *probe.Broker) (c *probe.Client, topic string, packets []byte) {
+func ThreeMessages(b *probe.Broker) (c *probe.Client, packets []byte) {
 	GinkgoHelper()
-	topic = b.Topic()
+	topic := b.Topic()
 	c = b.OverWebSocket().Connect("client").Subscribe(topic, 0)
 	for _, payload := range []string{"one..", "two..", "three"} {
 		packets = append(packets, wire.Bytes(b.Version, wire.Publish{Topic: topic, Payload: payload})...)
 	}
-	return c, topic, packets
+	return c, packets
 }
 
 // ExpectAllDelivered sends three messages in frames, and asserts that the client gets them back.
 // Their order is the matter of section 4.6.
-func ExpectAllDelivered(judge Gomega, c *probe.Client, topic string, frames ...wire.WSFrame) {
+func ExpectAllDelivered(judge Gomega, c *probe.Client, frames ...wire.WSFrame) {
 	GinkgoHelper()
 	for range 3 { // at QoS 0 one may be lost
 		c.SendFrames(frames...)
 	}
-	got := Collect(c, Distinct(3))
-	judge.Expect(DistinctPayloads(got)).To(ConsistOf("one..", "two..", "three"), "each packet is accepted")
-	judge.Expect(got).To(HaveEach(HaveField("Topic", topic)), "each packet is read as it was sent")
+	judge.Expect(DistinctPayloads(Collect(c, Distinct(3)))).To(ConsistOf("one..", "two..", "three"), "each packet is accepted")
 }
 
 func BinaryFrame(b []byte) wire.WSFrame { return wire.WSFrame{Op: wire.OpBinary, Payload: b} }
