@@ -84,6 +84,14 @@ var willDefects = []Defect{
 		},
 	},
 	{
+		Name: "will-qos-at-least-1", Shows: Run,
+		About:  "A will with Will QoS 0 is published at QoS 1.",
+		Breaks: []string{"v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		apply: func(f *faults) {
+			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.QoS = max(w.Message.QoS, 1); return w }
+		},
+	},
+	{
 		Name: "will-always-retained", Shows: Run,
 		About:  "A will is retained whatever Will Retain says.",
 		Breaks: []string{"v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14", "v5/MQTT-3.3.1-13"},
