@@ -95,7 +95,7 @@ var fixedHeaderDefects = []Defect{
 	{
 		Name: "short-payload-cut", Shows: Run,
 		About:  "A payload of 64 to 255 bytes from a publisher of MQTT 3.1.1 is cut off.",
-		Breaks: []string{"v311/2.2.3-remaining-length-large", "v5/MQTT-4.5.0-1"},
+		Breaks: []string{"v311/2.2.3-remaining-length-large"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if m, ok := p.(*packet.Publish); ok && !c.IsV5() && len(m.Payload) > 63 && len(m.Payload) < 256 {

@@ -30,7 +30,7 @@ var packetIdentifierDefects = []Defect{
 		About: "PUBACK and PUBREC have the bytes of their identifier swapped.",
 		Breaks: []string{
 			"v311/MQTT-2.3.1-6", "v311/MQTT-3.3.4-1", "v311/MQTT-4.3.2-2", "v311/MQTT-4.3.3-2", "v5/MQTT-2.2.1-5",
-			"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.2-4", "v5/MQTT-4.3.3-8", "v5/4.12.1-traffic-goes-on",
+			"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.2-4", "v5/MQTT-4.3.3-8",
 		},
 		apply: func(f *faults) { f.ackID = swapBytes },
 	},

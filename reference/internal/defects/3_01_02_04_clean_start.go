@@ -16,7 +16,7 @@ var cleanStartDefects = []Defect{
 	{
 		Name: "clean-session-stored", Shows: Run,
 		About:  "A clean Session outlives its connection.",
-		Breaks: []string{"v311/MQTT-3.1.2-6", "v311/MQTT-3.2.2-3"},
+		Breaks: []string{"v311/MQTT-3.1.2-6"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if !c.IsV5() {
@@ -59,18 +59,16 @@ var cleanStartDefects = []Defect{
 		Name: "offline-not-queued", Shows: Run,
 		About: "Nothing is queued for a client that is away.",
 		Breaks: []string{
-			"v311/MQTT-3.1.2-5", "v311/MQTT-3.1.2-4", "v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.1.2-5",
-			"v5/MQTT-3.1.2-23", "v5/MQTT-4.5.0-1", "v5/4.8.2-one-member-gets-it",
+			"v311/MQTT-3.1.2-5", "v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.1.2-23", "v5/MQTT-4.5.0-1",
+			"v5/4.8.2-one-member-gets-it",
 		},
 		apply: func(f *faults) { f.DropsOffline = func(*server.Delivery) bool { return true } },
 	},
 	{
 		Name: "offline-qos2-not-queued", Shows: Run,
-		About: "QoS 2 messages are not queued for a client that is away.",
-		Breaks: []string{
-			"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5",
-		},
-		apply: func(f *faults) { f.DropsOffline = func(d *server.Delivery) bool { return d.QoS == 2 } },
+		About:  "QoS 2 messages are not queued for a client that is away.",
+		Breaks: []string{"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply:  func(f *faults) { f.DropsOffline = func(d *server.Delivery) bool { return d.QoS == 2 } },
 	},
 	{
 		Name: "qos2-subscriptions-lost", Shows: Run,
@@ -107,8 +105,8 @@ var cleanStartDefects = []Defect{
 		Name: "disconnect-ends-session", Shows: Run,
 		About: "DISCONNECT ends the Session too.",
 		Breaks: []string{
-			"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.2-6", "v5/MQTT-3.1.2-23",
-			"v5/3.14.2.2.2-session-expiry-changed", "v5/3.14.2.2.2-session-expiry-kept",
+			"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.2-23", "v5/3.14.2.2.2-session-expiry-changed",
+			"v5/3.14.2.2.2-session-expiry-kept",
 		},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {

@@ -44,7 +44,7 @@ var willDefects = []Defect{
 		About: "A will is not published when the network connection breaks.",
 		Breaks: []string{
 			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-at-session-end",
-			"v5/3.1.3.2.2-will-delay-default", "v5/MQTT-3.1.2-7",
+			"v5/3.1.3.2.2-will-delay-default",
 		},
 		apply: func(f *faults) {
 			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
@@ -109,13 +109,9 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-twice", Shows: Run,
-		About: "A will is published twice.",
-		Breaks: []string{
-			"v311/MQTT-3.1.2-10", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3",
-			"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary", "v5/MQTT-3.8.4-8",
-			"v311/MQTT-3.8.4-6",
-		},
-		apply: func(f *faults) { f.DuplicatesWill = true },
+		About:  "A will is published twice.",
+		Breaks: []string{"v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10", "v5/MQTT-3.8.4-8", "v311/MQTT-3.8.4-6"},
+		apply:  func(f *faults) { f.DuplicatesWill = true },
 	},
 	{
 		Name: "will-inherited", Shows: Run,

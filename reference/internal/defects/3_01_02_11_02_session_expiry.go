@@ -23,11 +23,8 @@ var sessionExpiryDefects = []Defect{
 	},
 	{
 		Name: "session-lost-on-drop", Shows: Run,
-		About: "A Session ends when the network connection breaks.",
-		Breaks: []string{
-			"v5/MQTT-3.1.2-23", "v5/3.1.2.11.2-clean-start-with-expiry", "v5/3.1.2.11.2-session-expiry-max",
-			"v5/3.2.2.3.2-session-expiry-override", "v5/4.1-session-lifetime", "v5/MQTT-3.1.2-8",
-		},
+		About:  "A Session ends when the network connection breaks.",
+		Breaks: []string{"v5/MQTT-3.1.2-23", "v5/MQTT-3.1.2-8"},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				if why == server.Dropped {

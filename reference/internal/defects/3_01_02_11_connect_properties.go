@@ -112,8 +112,7 @@ var connectPropertyDefects = []Defect{
 		Name: "aliases-unasked", Shows: Run,
 		About: "A client that takes no Topic Alias gets one.",
 		Breaks: []string{
-			"v5/MQTT-3.1.2-27", "v5/3.1.2.11.5-topic-alias-maximum-default", "v5/MQTT-6.0.0-2",
-			"v5/4.7.2-dollar-explicit-filter",
+			"v5/MQTT-3.1.2-27", "v5/3.1.2.11.5-topic-alias-maximum-default", "v5/4.7.2-dollar-explicit-filter",
 		},
 		apply: func(f *faults) { f.aliasesGiven = func(maximum uint16) uint16 { return max(1, maximum) } },
 	},

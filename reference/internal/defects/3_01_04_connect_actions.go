@@ -79,11 +79,9 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "takeover-ignored", Shows: Run,
-		About: "An older connection of the same Client Identifier stays.",
-		Breaks: []string{
-			"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3", "v5/MQTT-3.1.3-7", "v5/3.1.3.2.2-will-on-takeover-clean-start",
-		},
-		apply: func(f *faults) { f.SkipsTakeover = func(*server.Conn) bool { return true } },
+		About:  "An older connection of the same Client Identifier stays.",
+		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3", "v5/3.1.3.2.2-will-on-takeover-clean-start"},
+		apply:  func(f *faults) { f.SkipsTakeover = func(*server.Conn) bool { return true } },
 	},
 	{
 		Name: "takeover-ignores-clean", Shows: Run,

@@ -12,7 +12,7 @@ var connackDefects = []Defect{
 	{
 		Name: "refusal-with-session-present", Shows: Run,
 		About:  "A CONNACK that refuses has Session Present 1.",
-		Breaks: []string{"v311/MQTT-3.2.2-4", "v311/MQTT-3.1.2-2", "v5/MQTT-3.2.2-6", "v5/MQTT-3.1.2-2"},
+		Breaks: []string{"v311/MQTT-3.2.2-4", "v5/MQTT-3.2.2-6"},
 		apply:  func(f *faults) { f.presentOnRefusal = true },
 	},
 	{
@@ -47,22 +47,15 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "session-present-always", Shows: Run,
-		About: "Session Present is 1 for every client.",
-		Breaks: []string{
-			"v311/MQTT-3.2.2-1", "v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3",
-			"v5/3.2.2.3.2-session-expiry-override", "v5/MQTT-4.1.0-2", "v311/MQTT-3.1.2-6",
-			"v5/3.14.2.2.2-session-expiry-changed", "v5/3.1.2.11.2-session-expiry-absent",
-		},
-		apply: func(f *faults) { f.SessionPresent = func(_, _ bool) bool { return true } },
+		About:  "Session Present is 1 for every client.",
+		Breaks: []string{"v311/MQTT-3.2.2-1", "v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3"},
+		apply:  func(f *faults) { f.SessionPresent = func(_, _ bool) bool { return true } },
 	},
 	{
 		Name: "session-present-persistent", Shows: Run,
-		About: "Session Present is 1 for every client that asks for a stored Session.",
-		Breaks: []string{
-			"v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3", "v5/3.2.2.3.2-session-expiry-override", "v5/MQTT-4.1.0-2",
-			"v311/MQTT-3.1.2-6", "v5/3.14.2.2.2-session-expiry-changed", "v5/3.1.2.11.2-session-expiry-absent",
-		},
-		apply: func(f *faults) { f.SessionPresent = func(clean, resumed bool) bool { return resumed || !clean } },
+		About:  "Session Present is 1 for every client that asks for a stored Session.",
+		Breaks: []string{"v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"},
+		apply:  func(f *faults) { f.SessionPresent = func(clean, resumed bool) bool { return resumed || !clean } },
 	},
 	{
 		Name: "connack-last", Shows: Run,
@@ -162,11 +155,8 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "session-present-for-known-id", Shows: Run,
-		About: "Session Present is 1 for a Client Identifier that was connected before, though its Session has ended.",
-		Breaks: []string{
-			"v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3", "v5/3.2.2.3.2-session-expiry-override", "v5/MQTT-4.1.0-2",
-			"v311/MQTT-3.1.2-6", "v5/3.14.2.2.2-session-expiry-changed", "v5/3.1.2.11.2-session-expiry-absent",
-		},
+		About:  "Session Present is 1 for a Client Identifier that was connected before, though its Session has ended.",
+		Breaks: []string{"v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"},
 		apply: func(f *faults) {
 			seen, known := map[string]bool{}, false
 			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {

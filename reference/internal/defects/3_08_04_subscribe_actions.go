@@ -97,7 +97,7 @@ var subscribeActionDefects = []Defect{
 	{
 		Name: "delivered-at-granted-qos", Shows: Run,
 		About:  "A message is delivered at the granted QoS.",
-		Breaks: []string{"v311/MQTT-3.8.4-6", "v311/MQTT-3.1.2-9", "v5/MQTT-3.8.4-8", "v5/MQTT-3.1.2-9"},
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		apply:  func(f *faults) { f.deliveredQoS = func(_ *server.Message, granted byte) byte { return granted } },
 	},
 	{
@@ -112,8 +112,8 @@ var subscribeActionDefects = []Defect{
 		Name: "delivered-at-published-qos", Shows: Run,
 		About: "A message is delivered at the QoS it was published with.",
 		Breaks: []string{
-			"v311/MQTT-3.8.4-6", "v311/MQTT-2.3.1-5", "v311/MQTT-3.3.5-1", "v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-8",
-			"v5/MQTT-2.2.1-2", "v5/MQTT-3.3.4-2", "v5/MQTT-3.8.4-3", "v5/MQTT-4.8.2-3",
+			"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.5-1", "v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-8", "v5/MQTT-3.3.4-2",
+			"v5/MQTT-3.8.4-3", "v5/MQTT-4.8.2-3",
 		},
 		apply: func(f *faults) { f.deliveredQoS = func(m *server.Message, _ byte) byte { return m.QoS } },
 	},

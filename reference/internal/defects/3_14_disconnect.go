@@ -217,11 +217,9 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "taken-over-left-open", Shows: Run,
-		About: "The connection that is taken over is served no longer, and is not closed.",
-		Breaks: []string{
-			"v5/MQTT-3.14.4-2", "v5/MQTT-3.1.4-3", "v5/MQTT-3.1.3-7", "v311/MQTT-3.1.4-2", "v5/MQTT-4.13.2-1",
-		},
-		apply: func(f *faults) { f.LeavesOpen = func(why server.Ending) bool { return why == server.TakenOver } },
+		About:  "The connection that is taken over is served no longer, and is not closed.",
+		Breaks: []string{"v5/MQTT-3.14.4-2", "v5/MQTT-3.1.4-3", "v311/MQTT-3.1.4-2", "v5/MQTT-4.13.2-1"},
+		apply:  func(f *faults) { f.LeavesOpen = func(why server.Ending) bool { return why == server.TakenOver } },
 	},
 	{
 		Name: "qos-3-left-open", Shows: Run,

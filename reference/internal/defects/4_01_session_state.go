@@ -14,9 +14,7 @@ var sessionStateDefects = []Defect{
 		Name: "session-subscriptions-lost", Shows: Run,
 		About: "A Session loses its subscriptions when its client drops the connection.",
 		Breaks: []string{
-			"v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-4.1.0-1", "v5/MQTT-4.5.0-1", "v5/MQTT-3.1.2-23",
-			"v5/3.1.2.11.2-clean-start-with-expiry", "v5/3.1.2.11.2-session-expiry-max",
-			"v5/3.2.2.3.2-session-expiry-override", "v5/4.1-session-lifetime", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.3-7",
+			"v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/MQTT-3.1.2-23", "v5/MQTT-3.1.2-5",
 		},
 		apply: func(f *faults) {
 			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {

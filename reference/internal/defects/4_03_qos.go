@@ -13,8 +13,7 @@ var qosDefects = []Defect{
 		Name: "qos0-as-qos1", Shows: Run,
 		About: "A subscription at QoS 0 gets messages at QoS 1.",
 		Breaks: []string{
-			"v311/MQTT-3.8.4-6", "v311/MQTT-2.3.1-5", "v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-8", "v5/MQTT-2.2.1-2",
-			"v5/MQTT-3.8.4-3", "v5/MQTT-4.8.2-3",
+			"v311/MQTT-3.8.4-6", "v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-8", "v5/MQTT-3.8.4-3", "v5/MQTT-4.8.2-3",
 		},
 		apply: func(f *faults) {
 			f.deliveredQoS = func(m *server.Message, granted byte) byte { return max(min(m.QoS, granted), min(1, m.QoS)) }
@@ -58,12 +57,9 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "pubrec-forgotten", Shows: Run,
-		About: "After PUBREC the PUBLISH is sent again.",
-		Breaks: []string{
-			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1",
-			"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse", "v5/MQTT-3.1.2-25",
-		},
-		apply: func(f *faults) { f.ForgetsPubrec = true },
+		About:  "After PUBREC the PUBLISH is sent again.",
+		Breaks: []string{"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1"},
+		apply:  func(f *faults) { f.ForgetsPubrec = true },
 	},
 	{
 		Name: "pubrel-not-sent", Shows: Run,

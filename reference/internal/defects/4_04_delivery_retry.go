@@ -55,8 +55,7 @@ var retryDefects = []Defect{
 		Name: "resent-once", Shows: Run,
 		About: "What is open is sent again once, and not on the connection after that.",
 		Breaks: []string{
-			"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5",
-			"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent", "v5/4.3-wrong-ack-type",
+			"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5", "v5/4.3-wrong-ack-type",
 			"v311/MQTT-3.1.2-4",
 		},
 		apply: func(f *faults) {

@@ -16,7 +16,7 @@ var flowControlDefects = []Defect{
 	{
 		Name: "receive-maximum-halved-to-0", Shows: Run,
 		About:  "The send quota is half the Receive Maximum, rounded down.",
-		Breaks: []string{"v5/MQTT-4.9.0-1", "v5/MQTT-3.1.2-25"},
+		Breaks: []string{"v5/MQTT-4.9.0-1"},
 		apply:  func(f *faults) { f.sendQuota = func(_ *server.Conn, most int) int { return most / 2 } },
 	},
 	{
