@@ -70,7 +70,9 @@ func retain(b *probe.Broker, v version) {
 				topic, pub := b.Topic(), b.Connect("pub")
 				scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "one"), scenario.Retained(topic+"/two", max(1, scenario.HighestQoS(b)), "two"))
 				// Other checks judge whether a wildcard finds them: the exact filter has to.
-				got := []wire.Publish{b.Connect("exact").Subscribe(topic+"/two", qos).Delivery()}
+				exact := b.Connect("exact").Subscribe(topic+"/two", qos)
+				scenario.RequireGranted(b, exact, topic+"/two", qos)
+				got := []wire.Publish{exact.Delivery()}
 				c := b.Connect("later").Subscribe(topic+"/+", qos)
 				got = append(got, scenario.Collect(c, scenario.Distinct(2))...)
 				Expect(got).To(HaveEach(HaveField("QoS", BeNumerically("<=", qos))), "the server sends a retained message at no more than the granted QoS")
@@ -140,7 +142,7 @@ func retainStored(b *probe.Broker, v version) {
 		}
 	})
 
-	It("gives a new subscription the last message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), func() {
+	It("gives a new subscription the last message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/MQTT-3.3.1-5"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic+"/one", 1, "A"), scenario.Retained(topic+"/one", 1, "B"), scenario.Retained(topic+"/two", 1, "C"))
 
@@ -148,6 +150,9 @@ func retainStored(b *probe.Broker, v version) {
 		for _, c := range []*probe.Client{b.Connect("first"), b.Connect("second"), b.Connect("third"), b.Connect("fourth")} {
 			c.Subscribe(topic+"/+", 1).Ping() // or the sentinel could overtake the retained messages
 			got := scenario.Collect(c, scenario.After(pub, topic+"/end", 1), scenario.Distinct(2))
+			if v.is5() {
+				probe.For("v5/MQTT-3.3.1-5").Expect(got).NotTo(ContainElement(HaveField("Payload", "A")), "the server replaces the retained message of a topic")
+			}
 			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("B", "C"), "the server sends the last retained message of each matching topic")
 			c.Disconnect()
 		}
@@ -220,7 +225,7 @@ func retainRemoved(b *probe.Broker, v version) {
 		other bool
 	}{{0, false}, {1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("with an empty payload at QoS "+scenario.Digit(c.qos)+" deletes the message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), needsAtQoS(c.qos), v.Statement("v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"), func() {
+		It("with an empty payload at QoS "+scenario.Digit(c.qos)+" deletes the message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), needsAtQoS(c.qos), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-12"), func() {
 			topic, qos, pub := b.Topic(), c.qos, from().Connect("pub")
 			scenario.Barrier(b, b.Connect("keeper"), scenario.Retained(topic, 1, "to be deleted"))
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -231,8 +236,10 @@ func retainRemoved(b *probe.Broker, v version) {
 			}
 			pub.Ping()
 
-			Expect(scenario.ArrivalAt(b, sub, qos, topic, "")).To(probe.BePacket(HaveField("Retain", false)), "the server forwards the empty message to an existing subscription, with RETAIN 0")
+			a := scenario.ArrivalAt(b, sub, qos, topic, "")
+			Expect(a).To(probe.BeA(wire.PUBLISH), "the server forwards the empty message to an existing subscription")
 			scenario.ExpectNotRetained(b, pub, topic)
+			probe.For(v.key("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12")).Expect(a).To(probe.BePacket(HaveField("Retain", false)), "the server forwards a message to an existing subscription with RETAIN 0")
 		})
 	}
 

@@ -51,7 +51,11 @@ func retainAlongPaths(b *probe.Broker, v version) {
 					m.Retain = retain
 					sub := p.Deliver(scenario.Transfer{From: scenario.WithRetain(from()), To: b, Message: m, Subscription: wire.Subscription{RetainAsPublished: true}})
 
-					Expect(sub.Delivery()).To(HaveField("Retain", retain), "with Retain As Published the server forwards RETAIN unchanged")
+					got := sub.Delivery()
+					if p.Will && got.Retain != retain {
+						scenario.RequireWillRetain(b, m)
+					}
+					Expect(got).To(HaveField("Retain", retain), "with Retain As Published the server forwards RETAIN unchanged")
 				}
 			})
 		}

@@ -33,6 +33,9 @@ func messageExpiry(b *probe.Broker, v version) {
 			for range 6 {
 				clock.Within(b.Seconds(0.3), wire.DISCONNECT)
 				for _, p := range scenario.RetainedOn(b, due, topic) {
+					if p.Payload != "soon over" {
+						continue
+					}
 					came++
 					Expect(p).To(scenario.HaveExpiry(0, math.MaxUint32), "PUBLISH has a Message Expiry Interval, even if little or nothing is left of it")
 				}
@@ -169,7 +172,10 @@ func expired(b *probe.Broker, v version) {
 		} {
 			w.Topic, w.QoS = topic, 1
 			b.Connect("client", probe.WithWill(w)).Drop()
-			scenario.AwaitPayload(observer, string(w.Payload)) // a will lives from its publication, which may be late
+			// A will lives from its publication, which may be late.
+			if got := scenario.AwaitPayload(observer, string(w.Payload)); got.Payload == "long" && len(scenario.ExpiryIntervals(got)) == 0 {
+				probe.Blocked("v5/3.1.3.2.4-will-expiry-sent", "the will is published without its Message Expiry Interval")
+			}
 		}
 		scenario.Sleep(b, scenario.ExpiredSeconds)
 

@@ -81,7 +81,7 @@ func usedAliases(b *probe.Broker, v version) {
 	It("stands for its Topic Name in a retained message", v.ID("3.3.2", "alias-in-retained-message"), Needs(probe.Retain), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
-		scenario.Barrier(b, pub, scenario.Retained(topic, 1, "old"), scenario.AliasedPublish(topic, 1, "set"))
+		scenario.Barrier(b, pub, scenario.AliasedPublish(topic, 1, "set"))
 		observer := scenario.Observer(b, topic)
 
 		p := scenario.AliasedPublish("", 1, "kept")

@@ -59,7 +59,6 @@ func otherVersion(b *probe.Broker, v version) {
 	for _, p := range scenario.Paths(b) {
 		It("from a publisher of the other version comes in this one's format "+p.Name, v.ID("3.3.2", "cross-version-message", p.ID), Needs(p.Needs...), v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
 			m := scenario.Message(b, slices.Concat(scenario.UnsortedUserProperties, wire.Properties{scenario.ForwardedProperties[1].Sent})...)
-			m.Payload = scenario.BinaryPayload
 			sub := p.Deliver(scenario.Transfer{From: scenario.InOtherVersion(b), To: b, Message: m})
 
 			a := sub.Answer(wire.PUBLISH)
@@ -134,7 +133,7 @@ func wholeMessages(b *probe.Broker, v version) {
 		key  string
 		twin *scenario.Path // loses nothing, or there is nothing to judge
 	}{
-		{scenario.PathRetained, "v5/3.3.1.3-retained-properties-kept", nil},
+		{scenario.PathRetained, "v5/3.3.1.3-retained-properties-kept", &scenario.PathLive},
 		{scenario.PathWill, "v5/3.1.3.2-will-properties-forwarded", nil},
 		{scenario.PathRetainedWill, "v5/3.3.1.3-retained-properties-kept", &scenario.PathWill},
 		{scenario.PathQueuedWill, "v5/3.1.3.2-will-properties-forwarded", &scenario.PathQueued},

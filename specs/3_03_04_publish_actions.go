@@ -15,7 +15,7 @@ func publishActions(b *probe.Broker, v version) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBACK}, {2, wire.PUBREC}} {
-		It("3.3.4 answers a PUBLISH at QoS "+scenario.Digit(c.qos)+" with "+c.kind.String(), v.ID("3.3.4", "publish-acknowledged", qosLevel(c.qos)), v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
+		It("3.3.4 answers a PUBLISH at QoS "+scenario.Digit(c.qos)+" with "+c.kind.String(), v.ID("3.3.4", "publish-acknowledged", qosLevel(c.qos)), v.Statement("v311/MQTT-3.3.4-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.3.4-1", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1) // it is about the publisher
 			pub := b.Connect("pub")
@@ -33,7 +33,7 @@ func publishActions(b *probe.Broker, v version) {
 			if c.qos == 2 {
 				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
 			}
-			Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "acknowledged")), "the server forwards a message that it has acknowledged")
+			probe.For(v.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1")).Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "acknowledged")), "the server forwards a message that it has acknowledged")
 		})
 	}
 

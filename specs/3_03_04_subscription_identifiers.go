@@ -59,7 +59,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 			each := fmt.Sprint(topic, "/", n)
 			c.SubscribeWith(scenario.SubscribeWithID(n, each))
 			pub.Publish(wire.Publish{Topic: each, QoS: 1, Payload: each})
-			scenario.ExpectSubscriptionIDs(c.Delivery(), "the identifier comes back unchanged", n)
+			scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, c.Delivery()), "the identifier comes back unchanged", n)
 		}
 	})
 

@@ -94,7 +94,9 @@ func noLocal(b *probe.Broker, v version) {
 		c := b.Connect("client")
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
 		c.Subscribe(topic, 1)
-		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
+		for range 2 { // other checks judge a message that the replacement loses
+			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
+		}
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "own")), "the server applies the options of the new subscription")
 	})
 
@@ -209,7 +211,10 @@ func keptTogether(b *probe.Broker) {
 			c := resume(name)
 			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "plain"})
-			probe.For(identifier).Expect(scenario.SubscriptionIDs(scenario.AwaitPayload(c, "plain"))).To(HaveExactElements(uint32(7)), "the subscription has an identifier")
+			plain := scenario.RequireSubscriptionIDs(b, scenario.AwaitPayload(c, "plain"))
+			probe.For(identifier).Expect(plain).To(probe.Matcher("the Subscription Identifier 7", func(p wire.Publish) bool {
+				return slices.Equal(scenario.SubscriptionIDs(p), []uint32{7})
+			}), "the subscription has an identifier")
 			scenario.PublishRetained(pub, topic, scenario.HighestQoS(b), name)
 			other := scenario.AwaitPayload(c, name)
 			probe.For(lower).Expect(other).To(HaveField("QoS", byte(1)), "the server sends at the granted QoS")

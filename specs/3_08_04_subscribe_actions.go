@@ -58,7 +58,9 @@ func subscribeActions(b *probe.Broker, v version) {
 							probe.Inconclusive("no message came: %s", a.GomegaString())
 						}
 						Expect(a).To(probe.BePacket(HaveField("QoS", min(l.Published, l.Granted))), "published at QoS %d, granted QoS %d", l.Published, l.Granted)
-						l.ExpectOnce(b, sub, a, from, p.Name == scenario.PathRetained.Name)
+						if !p.Will { // a second copy may be a second publication, which section 3.1.2.5 forbids
+							l.ExpectOnce(b, sub, a, from, p.Name == scenario.PathRetained.Name)
+						}
 					}
 				})
 			}
@@ -115,7 +117,7 @@ func subackPerRequest(b *probe.Broker, v version) {
 		}
 	})
 
-	codes := []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-6", "v5/3.9.3-one-code-each"}
+	codes := []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-6", "v5/3.9.3-one-code-each", "v5/MQTT-3.8.4-7"}
 	It("gets one code for each filter: the QoS granted, or failure", v.ID("3.8.4", "code-per-filter"), v.Statement(codes...), func() {
 		c := b.Connect("client")
 		topic := b.Topic()
@@ -135,7 +137,7 @@ func subackPerRequest(b *probe.Broker, v version) {
 			slices.Sort(asked)
 			for i := range granted {
 				most := asked[n-len(granted)+i]
-				Expect(granted[i]).To(BeNumerically("<=", most), "the QoS that is granted is not above the one asked for")
+				probe.For(v.key("v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7")).Expect(granted[i]).To(BeNumerically("<=", most), "the QoS that is granted is not above the one asked for")
 			}
 		}
 	})
@@ -199,6 +201,7 @@ func deliveredQoS(b *probe.Broker, v version) {
 				needsAtQoS(max(granted, published)), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 					topic := b.Topic()
 					sub := b.Connect("sub").Subscribe(topic, granted)
+					scenario.RequireGranted(b, sub, topic, granted)
 					b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: published, Payload: "message"})
 
 					a := sub.Answer(wire.PUBLISH)

@@ -67,6 +67,7 @@ func replacing(b *probe.Broker, v version) {
 		scenario.AwaitPayload(sub, "downgraded")
 		scenario.AwaitPayload(sub, "once")
 		scenario.Collect(sub, scenario.After(pub, topic, 0))
+		scenario.RequireDowngrade(b, sub)
 		Expect(scenario.Delivered(sub)).To(HaveEach(HaveField("QoS", byte(0))), "the new QoS holds")
 		got := slices.DeleteFunc(scenario.Payloads(scenario.Delivered(sub)), func(payload string) bool { return payload != "once" })
 		Expect(got).To(HaveLen(1), "there is one subscription only")
@@ -212,7 +213,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the subscription is new", topic)
 		c.Unsubscribe(topic)
 		end := pub.SentinelAside(c)
-		scenario.Barrier(b, pub, wire.Publish{Topic: topic, QoS: 1, Payload: "unsubscribed"})
+		scenario.Barrier(b, pub, scenario.Retained(topic, 1, topic)) // the same again: it leaves the store as it is
 		if len(scenario.Collect(c, scenario.UpTo(end))) > 0 {
 			probe.Inconclusive("the set-up needs a subscription that UNSUBSCRIBE has removed, but messages still come")
 		}
@@ -228,7 +229,11 @@ func identifierLifetime(b *probe.Broker, v version) {
 	next := func(c *probe.Client, topic, why string, want ...uint32) {
 		GinkgoHelper()
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: why})
-		scenario.ExpectSubscriptionIDs(c.Delivery(), "as the subscription has them", want...)
+		got := c.Delivery()
+		if len(want) > 0 {
+			scenario.RequireSubscriptionIDs(b, got)
+		}
+		scenario.ExpectSubscriptionIDs(got, "as the subscription has them", want...)
 	}
 	It("goes when the subscription is replaced by one without it", v.ID("3.8.4", "subscription-id-removed-by-resubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-removed-by-resubscribe"), func() {
 		topic := b.Topic()
@@ -274,7 +279,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		for _, name := range []string{"second", "third"} {
 			again := scenario.Resume(b, name, id)
 			if name == "second" {
-				scenario.ExpectSubscriptionIDs(again.Delivery(), "what waited has the identifier", 5)
+				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, again.Delivery()), "what waited has the identifier", 5)
 			}
 			next(again, topic, "the identifier on the "+name+" connection", 5)
 			again.Disconnect()
@@ -326,6 +331,7 @@ func sameIdentifier(b *probe.Broker, v version) {
 		}
 		scenario.AwaitPayload(sub, "lowered")
 		sub.Ping()
+		scenario.RequireDowngrade(b, sub)
 
 		Expect(scenario.DeliveredQoS(sub, "lowered")).To(Equal([]byte{0}), "the QoS that SUBACK grants last holds")
 	})

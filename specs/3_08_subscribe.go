@@ -44,7 +44,7 @@ func subscribe(b *probe.Broker, v version) {
 			c.SubscribeWith(scenario.SubscribeWithID(5, topic+"/a", topic+"/b", topic+"/c"))
 			for _, t := range []string{"/c", "/a", "/b"} {
 				pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
-				scenario.ExpectSubscriptionIDs(c.Delivery(), "it was subscribed to with the identifier", 5)
+				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, c.Delivery()), "it was subscribed to with the identifier", 5)
 			}
 		})
 
@@ -64,7 +64,7 @@ func subscribe(b *probe.Broker, v version) {
 				}
 				Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(BeNumerically("<", 0x80)))), "the identifier %d is taken", id)
 				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to it"})
-				scenario.ExpectSubscriptionIDs(c.Delivery(), "that of the SUBSCRIBE", id)
+				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, c.Delivery()), "that of the SUBSCRIBE", id)
 			}
 		})
 	})

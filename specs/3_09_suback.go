@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -36,6 +38,10 @@ func suback(b *probe.Broker, v version) {
 			a := c.Answer(wire.SUBACK)
 			if scenario.RefusedFilters(a) > refused {
 				probe.Unsupported("the broker refuses more filters than when they came alone: %s", a.GomegaString())
+			}
+			sorted := func(codes ...byte) []byte { return slices.Sorted(slices.Values(codes)) }
+			if !slices.Equal(sorted(wire.Codes(a.Packet)...), sorted(single[0], single[1], single[2])) {
+				probe.Inconclusive("the set-up needs the three codes that the filters get alone, but %s", a.GomegaString())
 			}
 			Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(single[2], single[0], single[1]))), "the codes stand in the order of the filters")
 		})

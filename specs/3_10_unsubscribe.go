@@ -125,29 +125,32 @@ func brokenUnsubscribe(b *probe.Broker, v version) {
 }
 
 func unsubackPerRequest(b *probe.Broker, v version) {
-	It("is answered with an UNSUBACK of its Packet Identifier", v.ID("3.10.4", "unsuback-identifier"), v.Statement("v311/MQTT-3.10.4-4", "v5/MQTT-3.10.4-4"), func() {
+	It("is answered with an UNSUBACK of its Packet Identifier", v.ID("3.10.4", "unsuback-identifier"), v.Statement("v311/MQTT-3.10.4-4", "v5/MQTT-3.10.4-4", "v5/MQTT-3.10.4-5"), func() {
 		c := b.Connect("client")
 		for _, id := range []uint16{1, 0x0102, 65535} {
 			filter := b.Topic()
 			c.Subscribe(filter, 0)
 			c.Send(wire.Unsubscribe{ID: id, Filters: []string{filter}})
-			Expect(c.Answer(wire.UNSUBACK)).To(probe.BePacket(HaveField("ID", id)), "the server answers with an UNSUBACK that has the Packet Identifier of the UNSUBSCRIBE")
+			a := c.Answer(wire.UNSUBACK)
+			Expect(a).To(probe.BeA(wire.UNSUBACK), "the server answers UNSUBSCRIBE with UNSUBACK")
+			probe.For(v.key("v311/MQTT-3.10.4-4", "v5/MQTT-3.10.4-5")).Expect(a).To(probe.BePacket(HaveField("ID", id)), "UNSUBACK has the Packet Identifier of the UNSUBSCRIBE")
 		}
 	})
 
 	It("is answered also when no subscription is removed", v.ID("3.10.4", "unknown-filter-acknowledged"), v.Statement("v311/MQTT-3.10.4-5", "v5/MQTT-3.10.4-5"), func() {
 		c := b.Connect("client")
 		c.Send(wire.Unsubscribe{ID: 5, Filters: []string{b.Topic()}})
-		Expect(c.Answer(wire.UNSUBACK)).To(probe.BePacket(HaveField("ID", uint16(5))), "the server sends UNSUBACK even if it removes no subscription")
+		Expect(c.Answer(wire.UNSUBACK)).To(probe.BeA(wire.UNSUBACK), "the server sends UNSUBACK even if it removes no subscription")
 	})
 
 	It("with several filters works as several single ones, with one UNSUBACK", v.ID("3.10.4", "multiple-filters"), v.Statement("v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-6"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/a", 0).Subscribe(topic+"/b", 0).Subscribe(topic+"/c", 0)
-		pub := b.Connect("pub")
+		pub, single := b.Connect("pub"), b.Connect("single").Subscribe(topic+"/a", 0)
+		single.Unsubscribe(topic + "/a")
 		c.Send(wire.Unsubscribe{ID: 30, Filters: []string{topic + "/a", topic + "/b", topic + "/c"}})
 		a := c.Answer(wire.UNSUBACK)
-		Expect(a).To(probe.BePacket(HaveField("ID", uint16(30))))
+		Expect(a).To(probe.BeA(wire.UNSUBACK), "the server answers an UNSUBSCRIBE with several filters")
 		if scenario.RefusedFilters(a) > 0 {
 			probe.Unsupported("the broker keeps a subscription: %s", a.GomegaString())
 		}
@@ -155,7 +158,11 @@ func unsubackPerRequest(b *probe.Broker, v version) {
 		for _, t := range []string{"/a", "/b", "/c"} {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 0, Payload: t})
 		}
-		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "all three are gone")
+		got := scenario.Collect(c, scenario.Aside(pub))
+		if len(got) > 0 && len(scenario.Collect(single, scenario.Aside(pub))) > 0 {
+			probe.Blocked(v.key("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1"), "an UNSUBSCRIBE with one filter does not remove its subscription either")
+		}
+		Expect(got).To(BeEmpty(), "all three are gone")
 		Expect(c.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.UNSUBACK)), "there is one UNSUBACK")
 	})
 }

@@ -94,7 +94,7 @@ var willDefects = []Defect{
 	{
 		Name: "will-always-retained", Shows: Run,
 		About:  "A will is retained whatever Will Retain says.",
-		Breaks: []string{"v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14", "v5/MQTT-3.3.1-13"},
+		Breaks: []string{"v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.Retain = true; return w }
 		},
@@ -102,7 +102,7 @@ var willDefects = []Defect{
 	{
 		Name: "will-never-retained", Shows: Run,
 		About:  "A will is not retained whatever Will Retain says.",
-		Breaks: []string{"v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15", "v5/MQTT-3.3.1-13"},
+		Breaks: []string{"v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.Retain = false; return w }
 		},
@@ -110,7 +110,7 @@ var willDefects = []Defect{
 	{
 		Name: "will-twice", Shows: Run,
 		About:  "A will is published twice.",
-		Breaks: []string{"v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10", "v5/MQTT-3.8.4-8", "v311/MQTT-3.8.4-6"},
+		Breaks: []string{"v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"},
 		apply:  func(f *faults) { f.DuplicatesWill = true },
 	},
 	{

@@ -153,11 +153,8 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-payload-text", Shows: Run,
-		About: "The payload of a will ends at a zero byte.",
-		Breaks: []string{
-			"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary", "v311/7.1.1-packet-format",
-			"v5/7.1.1-packet-format",
-		},
+		About:  "The payload of a will ends at a zero byte.",
+		Breaks: []string{"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
 				for i, b := range w.Message.Payload {
@@ -336,7 +333,7 @@ var connectPayloadDefects = []Defect{
 		About: "Of the properties of a will only the User Properties are passed on.",
 		Breaks: []string{
 			"v5/3.1.3.2-will-properties-forwarded", "v5/MQTT-3.3.2-4", "v5/3.1.3.2.4-will-expiry-sent",
-			"v5/MQTT-3.3.2-5", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20",
+			"v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20",
 		},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {

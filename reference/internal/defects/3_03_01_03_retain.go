@@ -34,11 +34,8 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-first-kept", Shows: Run,
-		About: "The first retained message of a topic is kept.",
-		Breaks: []string{
-			"v311/MQTT-3.3.1-6", "v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-9",
-			"v5/3.3.2.3.4-alias-set-and-use",
-		},
+		About:  "The first retained message of a topic is kept.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v5/MQTT-3.3.1-5"},
 		apply: func(f *faults) {
 			f.store = func(s *server.Server, m *server.Message) {
 				if s.Retained.ByTopic[m.Topic] == nil {
@@ -79,7 +76,7 @@ var retainDefects = []Defect{
 	{
 		Name: "retain-flag-1-live", Shows: Run,
 		About:  "An existing subscription gets the publisher's RETAIN flag.",
-		Breaks: []string{"v311/MQTT-3.3.1-9", "v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-12", "v5/MQTT-3.3.1-6"},
+		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"},
 		apply:  func(f *faults) { f.liveRetain = func(m *server.Message, _ bool) bool { return m.Retain } },
 	},
 	{
@@ -98,11 +95,8 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-plain-stored", Shows: Run,
-		About: "A message with RETAIN 0 replaces the retained one.",
-		Breaks: []string{
-			"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14", "v5/MQTT-3.3.1-8", "v5/MQTT-3.3.1-10",
-			"v5/MQTT-3.3.2-6",
-		},
+		About:  "A message with RETAIN 0 replaces the retained one.",
+		Breaks: []string{"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14", "v5/MQTT-3.3.1-8"},
 		apply: func(f *faults) {
 			f.seesPlain = func(s *server.Server, m *server.Message) {
 				if s.Retained.ByTopic[m.Topic] != nil {
@@ -412,7 +406,7 @@ var retainDefects = []Defect{
 	{
 		Name: "retained-as-text", Shows: Run,
 		About:  "In a payload that is retained, bytes that are no UTF-8 become question marks.",
-		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5", "v311/7.1.1-packet-format", "v5/7.1.1-packet-format"},
+		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"},
 		apply:  along(retainedPath, asText),
 	},
 	{

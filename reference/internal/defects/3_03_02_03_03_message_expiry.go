@@ -24,7 +24,7 @@ var messageExpiryDefects = []Defect{
 	{
 		Name: "expiry-removed", Shows: Run,
 		About:  "The Message Expiry Interval is not passed on.",
-		Breaks: append([]string{"v5/MQTT-3.3.2-6", "v5/3.1.3.2.4-will-expiry-sent"}, whole...),
+		Breaks: []string{"v5/MQTT-3.3.2-6", "v5/3.1.3.2.4-will-expiry-sent", "v5/3.1.3.2-will-properties-forwarded"},
 		apply:  sends(func(_ *server.Conn, p *packet.Publish) { p.Properties.MessageExpiryInterval = nil }),
 	},
 	{

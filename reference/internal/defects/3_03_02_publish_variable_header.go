@@ -34,7 +34,7 @@ var publishHeaderDefects = []Defect{
 	{
 		Name: "payload-format-dropped", Shows: Run,
 		About:  "The Payload Format Indicator is not passed on.",
-		Breaks: append([]string{"v5/MQTT-3.3.2-4"}, whole...),
+		Breaks: []string{"v5/MQTT-3.3.2-4", "v5/3.1.3.2-will-properties-forwarded"},
 		apply:  forwards(func(ps *packet.Properties) { ps.PayloadFormatIndicator = nil }),
 	},
 	{
@@ -46,7 +46,7 @@ var publishHeaderDefects = []Defect{
 	{
 		Name: "response-topic-cleaned", Shows: Run,
 		About:  "Empty levels and blanks at the end are taken off the Response Topic.",
-		Breaks: append([]string{"v5/MQTT-3.3.2-15"}, whole...),
+		Breaks: []string{"v5/MQTT-3.3.2-15", "v5/3.1.3.2-will-properties-forwarded"},
 		apply: forwards(func(ps *packet.Properties) {
 			ps.ResponseTopic = mapped(ps.ResponseTopic, func(s string) string {
 				return strings.TrimRight(strings.ReplaceAll(s, "//", "/"), " /")
@@ -56,7 +56,7 @@ var publishHeaderDefects = []Defect{
 	{
 		Name: "correlation-data-as-text", Shows: Run,
 		About:  "Correlation Data is passed on as text.",
-		Breaks: append([]string{"v5/MQTT-3.3.2-16"}, whole...),
+		Breaks: []string{"v5/MQTT-3.3.2-16", "v5/3.1.3.2-will-properties-forwarded"},
 		apply: forwards(func(ps *packet.Properties) {
 			if ps.CorrelationData != nil {
 				ps.CorrelationData = bytes.ToValidUTF8(ps.CorrelationData, []byte("\ufffd"))
@@ -66,7 +66,7 @@ var publishHeaderDefects = []Defect{
 	{
 		Name: "content-type-lower-case", Shows: Run,
 		About:  "The Content Type is put into lower case.",
-		Breaks: append([]string{"v5/MQTT-3.3.2-20"}, whole...),
+		Breaks: []string{"v5/MQTT-3.3.2-20", "v5/3.1.3.2-will-properties-forwarded"},
 		apply:  forwards(func(ps *packet.Properties) { ps.ContentType = mapped(ps.ContentType, strings.ToLower) }),
 	},
 	{
@@ -85,7 +85,7 @@ var publishHeaderDefects = []Defect{
 	{
 		Name: "user-properties-by-name", Shows: Run,
 		About:  "Of User Properties with equal names the last one is passed on.",
-		Breaks: append([]string{"v5/MQTT-3.3.2-17"}, whole...),
+		Breaks: []string{"v5/MQTT-3.3.2-17", "v5/3.1.3.2-will-properties-forwarded"},
 		apply: forwards(func(ps *packet.Properties) {
 			var kept []packet.UserProperty
 			for i, p := range ps.UserProperties {
@@ -269,11 +269,8 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "response-topic-dropped", Shows: Run,
-		About: "The Response Topic is not passed on.",
-		Breaks: []string{
-			"v5/MQTT-3.3.2-15", "v5/3.1.3.2-will-properties-forwarded", "v5/3.3.1.3-retained-properties-kept",
-			"v5/4.10-request-response",
-		},
+		About:  "The Response Topic is not passed on.",
+		Breaks: []string{"v5/MQTT-3.3.2-15", "v5/3.1.3.2-will-properties-forwarded", "v5/4.10-request-response"},
 		apply: func(f *faults) {
 			f.forwarded = func(ps *packet.Properties) packet.Properties {
 				kept := server.ForwardedProperties(ps)

@@ -42,7 +42,7 @@ var publishActionDefects = []Defect{
 	{
 		Name: "ack-without-delivery", Shows: Run,
 		About:  "What is acknowledged is not passed on.",
-		Breaks: []string{"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"},
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.DropsMessage = func(m *server.Message) bool { return string(m.Payload) == "acknowledged" }
 		},

@@ -27,10 +27,7 @@ var subscriptionIdentifierDefects = []Defect{
 		Name: "identifier-not-at-qos-1", Shows: Run,
 		About: "A message published at QoS 1 has no Subscription Identifier.",
 		Breaks: []string{
-			"v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-4", "v5/3.3.2.3.8-subscription-id-zero",
-			"v5/3.3.4-subscription-id-same-value",
-			"v5/3.8.2.1.2-subscription-id-all-filters", "v5/3.8.4-subscription-ids-in-session",
-			"v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-5",
+			"v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-4", "v5/3.3.4-subscription-id-same-value", "v5/MQTT-3.3.4-5",
 			"v5/3.3.4-subscription-id-shared",
 		},
 		apply: func(f *faults) {

@@ -36,21 +36,16 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "suback-one-code", Shows: Run,
-		About: "SUBACK has one code however many filters there are.",
-		Breaks: []string{
-			"v311/MQTT-3.8.4-5", "v311/MQTT-3.8.4-4", "v311/MQTT-3.9.3-1", "v5/MQTT-3.8.4-6", "v5/MQTT-3.8.4-5",
-			"v5/MQTT-3.9.3-1",
-		},
+		About:  "SUBACK has one code however many filters there are.",
+		Breaks: []string{"v311/MQTT-3.8.4-5", "v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-6", "v5/MQTT-3.8.4-5"},
 		apply: func(f *faults) {
 			f.subackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode { return codes[:1] }
 		},
 	},
 	{
 		Name: "suback-too-much", Shows: Run,
-		About: "A subscription at QoS 1 is granted QoS 2.",
-		Breaks: []string{
-			"v311/MQTT-3.8.4-5", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-6", "v5/MQTT-3.8.4-7", "v5/MQTT-3.8.4-8",
-		},
+		About:  "A subscription at QoS 1 is granted QoS 2.",
+		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"},
 		apply: func(f *faults) {
 			f.GrantedQoS = func(asked, granted byte) byte {
 				if asked == 1 {
@@ -62,10 +57,8 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "subscribe-third-ignored", Shows: Run,
-		About: "The third filter of a SUBSCRIBE is taken for the second once more.",
-		Breaks: []string{
-			"v311/MQTT-3.8.4-4", "v311/MQTT-3.9.3-1", "v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1", "v5/MQTT-4.8.2-1",
-		},
+		About:  "The third filter of a SUBSCRIBE is taken for the second once more.",
+		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"},
 		apply: func(f *faults) {
 			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
 				if len(asked) != 3 {
@@ -112,15 +105,14 @@ var subscribeActionDefects = []Defect{
 		Name: "delivered-at-published-qos", Shows: Run,
 		About: "A message is delivered at the QoS it was published with.",
 		Breaks: []string{
-			"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.5-1", "v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-8", "v5/MQTT-3.3.4-2",
-			"v5/MQTT-3.8.4-3", "v5/MQTT-4.8.2-3",
+			"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.5-1", "v5/MQTT-3.8.4-8", "v5/MQTT-3.3.4-2", "v5/MQTT-4.8.2-3",
 		},
 		apply: func(f *faults) { f.deliveredQoS = func(m *server.Message, _ byte) byte { return m.QoS } },
 	},
 	{
 		Name: "resubscribe-loses-message", Shows: Run,
 		About:  "The next message is lost when a subscription is replaced.",
-		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4", "v5/MQTT-3.8.4-3"},
+		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
 		apply: func(f *faults) {
 			loses := map[*server.Session]bool{}
 			f.KeepsOldSubscription = func(_ *server.Server, old, _ *server.Subscription) bool {

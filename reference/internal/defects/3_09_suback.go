@@ -23,7 +23,7 @@ var subackDefects = []Defect{
 	{
 		Name: "suback-code-7f", Shows: Run,
 		About:  "The eighth filter of a SUBSCRIBE gets the code 0x7F.",
-		Breaks: []string{"v311/MQTT-3.9.3-2", "v311/MQTT-3.8.4-5", "v5/MQTT-3.9.3-2", "v5/MQTT-3.8.4-6"},
+		Breaks: []string{"v311/MQTT-3.9.3-2", "v311/MQTT-3.8.4-5", "v5/MQTT-3.9.3-2", "v5/MQTT-3.8.4-7"},
 		apply: func(f *faults) {
 			f.subackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
 				changed := slices.Clone(codes)

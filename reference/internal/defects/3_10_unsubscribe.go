@@ -60,12 +60,9 @@ var unsubscribeDefects = []Defect{
 	},
 	{
 		Name: "unsuback-id-swapped", Shows: Run,
-		About: "UNSUBACK has the bytes of its identifier swapped.",
-		Breaks: []string{
-			"v311/MQTT-3.10.4-4", "v311/MQTT-2.3.1-7", "v311/MQTT-3.10.4-5", "v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-4",
-			"v5/MQTT-2.2.1-6", "v5/MQTT-3.10.4-5", "v5/MQTT-3.10.4-6",
-		},
-		apply: func(f *faults) { f.unsubackID = swapBytes },
+		About:  "UNSUBACK has the bytes of its identifier swapped.",
+		Breaks: []string{"v311/MQTT-3.10.4-4", "v311/MQTT-2.3.1-7", "v5/MQTT-2.2.1-6", "v5/MQTT-3.10.4-5"},
+		apply:  func(f *faults) { f.unsubackID = swapBytes },
 	},
 	{
 		Name: "unsuback-only-if-removed", Shows: Run,
@@ -85,9 +82,8 @@ var unsubscribeDefects = []Defect{
 		Name: "unsubscribe-ignored", Shows: Run,
 		About: "UNSUBSCRIBE is answered and removes nothing.",
 		Breaks: []string{
-			"v311/MQTT-3.10.4-1", "v311/MQTT-3.10.4-2", "v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-1", "v5/MQTT-3.10.4-2",
-			"v5/MQTT-3.10.4-6", "v5/3.10.4-shared-detach", "v5/3.11.3-unsuback-code-11",
-			"v5/4.8.2-unsubscribe-full-filter",
+			"v311/MQTT-3.10.4-1", "v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-1", "v5/MQTT-3.10.4-2",
+			"v5/3.10.4-shared-detach", "v5/3.11.3-unsuback-code-11", "v5/4.8.2-unsubscribe-full-filter",
 		},
 		apply: func(f *faults) {
 			f.UnsubscribeFinds = func(*server.Session, string, []*server.Subscription) []*server.Subscription { return nil }
@@ -182,7 +178,7 @@ var unsubscribeDefects = []Defect{
 	{
 		Name: "unsubscribe-closes", Shows: Run,
 		About:  "UNSUBSCRIBE ends the connection in MQTT 3.1.1.",
-		Breaks: []string{"v311/MQTT-3.10.4-4", "v311/MQTT-3.10.4-5", "v311/MQTT-3.10.4-6"},
+		Breaks: []string{"v311/MQTT-3.10.4-4", "v311/MQTT-3.10.4-5"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
 				if p.Type() == packet.UNSUBSCRIBE && !c.IsV5() {

@@ -11,10 +11,8 @@ import (
 var qosDefects = []Defect{
 	{
 		Name: "qos0-as-qos1", Shows: Run,
-		About: "A subscription at QoS 0 gets messages at QoS 1.",
-		Breaks: []string{
-			"v311/MQTT-3.8.4-6", "v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-8", "v5/MQTT-3.8.4-3", "v5/MQTT-4.8.2-3",
-		},
+		About:  "A subscription at QoS 0 gets messages at QoS 1.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/MQTT-4.8.2-3"},
 		apply: func(f *faults) {
 			f.deliveredQoS = func(m *server.Message, granted byte) byte { return max(min(m.QoS, granted), min(1, m.QoS)) }
 		},

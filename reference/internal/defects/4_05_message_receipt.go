@@ -186,7 +186,7 @@ var receiptDefects = []Defect{
 	{
 		Name: "queued-as-text", Shows: Run,
 		About:  "In a payload that waits for an absent client, bytes that are no UTF-8 become question marks.",
-		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/7.1.1-packet-format", "v5/7.1.1-packet-format"},
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply:  along(queuedPath, asText),
 	},
 	{

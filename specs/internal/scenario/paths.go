@@ -100,6 +100,9 @@ func (j Transfer) subscribe(filter string, options ...probe.Option) *probe.Clien
 	request := SubscribeWithID(j.Identifier)
 	request.Subscriptions = []wire.Subscription{s}
 	c.SubscribeWith(request)
+	if j.RequestedQoS != nil {
+		RequireGranted(j.To, c, filter, s.QoS)
+	}
 	return c
 }
 

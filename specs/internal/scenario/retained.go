@@ -142,6 +142,15 @@ func RequireWillOnce(observer *probe.Client, payload string) {
 	}
 }
 
+// RequireWillRetain ends the check unless a will that has been published is retained, or
+// not, as its Will Retain says: only then was it published with that RETAIN flag.
+func RequireWillRetain(b *probe.Broker, will wire.Publish) {
+	GinkgoHelper()
+	if stored := len(RetainedOn(b, Either(will.Retain, 1, 0), will.Topic)) > 0; stored != will.Retain {
+		probe.Inconclusive("the set-up needs a will that is published as its Will Retain says, but it is %s", Either(stored, "retained with Will Retain 0", "not retained with Will Retain 1"))
+	}
+}
+
 // WithRetain returns a broker that has retained messages.
 func WithRetain(b *probe.Broker) *probe.Broker {
 	GinkgoHelper()

@@ -46,6 +46,7 @@ func SessionWithOptions(b *probe.Broker, s wire.Subscription, properties ...wire
 	id := b.ClientID()
 	c := b.Connect("first", probe.ID(id), probe.Persistent)
 	c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{s}, Properties: properties})
+	RequireGranted(b, c, s.Filter, s.QoS)
 	c.Drop()
 	return func(name string) *probe.Client {
 		GinkgoHelper()

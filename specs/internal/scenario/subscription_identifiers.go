@@ -38,6 +38,20 @@ func ExpectSubscriptionIDs(p wire.Publish, why string, ids ...uint32) {
 		"PUBLISH has the Subscription Identifiers %v: %s", ids, why)
 }
 
+// RequireSubscriptionIDs returns a delivery at QoS 1. If that has no Subscription
+// Identifier, the check ends unless a message for an ordinary subscription has one.
+func RequireSubscriptionIDs(b *probe.Broker, p wire.Publish) wire.Publish {
+	GinkgoHelper()
+	if len(SubscriptionIDs(p)) > 0 {
+		return p
+	}
+	control := PathLive.Deliver(Transfer{From: b, To: b, Message: Message(b), Identifier: 5})
+	if len(SubscriptionIDs(control.Delivery())) == 0 {
+		probe.Blocked("v5/MQTT-3.3.4-3", "a message for an ordinary subscription has no Subscription Identifier either")
+	}
+	return p
+}
+
 // ExpectNoOtherSubscriptionID asserts that a delivery has no Subscription Identifier but
 // these. Other checks judge one that is missing.
 func ExpectNoOtherSubscriptionID(p wire.Publish, own ...uint32) {
