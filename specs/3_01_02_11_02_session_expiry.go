@@ -36,6 +36,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 			if closed, _ := probe.BeClosed().Match(c); !closed {
 				probe.Inconclusive("the connection has not ended")
 			}
+			scenario.Settle(b) // else the next CONNECT may overtake a reset, and be a take-over
 
 			scenario.ExpectSessionKept(b, probe.For(key), id, topic, "the subscription outlives the connection")
 		})
