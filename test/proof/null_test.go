@@ -62,6 +62,7 @@ var nullPasses5 = map[string]string{
 	"v5/MQTT-3.2.2-1":  "the other bits of the flags are 0",
 	"v5/MQTT-3.2.2-2":  "Session Present is always 0",
 	"v5/MQTT-3.2.2-8":  "the code of its CONNACK is one",
+	"v5/MQTT-3.2.2-22": "it never says that a Keep Alive of 0 has run out; the other check needs a Session",
 	"v5/MQTT-3.5.2-1":  "the code of its PUBREC is one",
 	"v5/MQTT-3.8.4-2":  "SUBACK repeats the identifier",
 	"v5/MQTT-3.8.4-6":  "SUBACK has a code for each filter",
