@@ -43,9 +43,6 @@ func replaceWith(change func(old, sub *server.Subscription)) func(*faults) {
 	}
 }
 
-// whole are the statements about messages with all of their properties.
-var whole = []string{"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"}
-
 // hasPlain tells whether a Session has a plain subscription for a message.
 func hasPlain(se *server.Session, m *server.Message) bool {
 	for _, sub := range se.Subs {
