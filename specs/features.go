@@ -98,7 +98,8 @@ func retainFeature(b *probe.Broker, v version) {
 			for i := 0; i < 12 && misses == 0; i++ {
 				c := b.Connect(fmt.Sprintf("sub %d", i+1)).Subscribe(topic, 1)
 				if found == 0 {
-					if c.WithinWhere(b.Timeout/4, scenario.HasPayload("retained"), wire.PUBLISH).Came {
+					// With RETAIN 0 it is forwarded, and may be stored only afterwards.
+					if p, _ := c.WithinWhere(scenario.ShortWait(b), scenario.HasPayload("retained"), wire.PUBLISH).Packet.(wire.Publish); p.Retain {
 						found++
 					}
 				} else if missed = c.AnswerWhere(scenario.HasPayload("retained"), wire.PUBLISH); !missed.Came {
