@@ -2,6 +2,7 @@ package specs
 
 import (
 	"fmt"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -91,28 +92,34 @@ func retainFeature(b *probe.Broker, v version) {
 			topic := b.Topic()
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "retained"})
 
-			// Behind one address there may be several nodes. The connections before the first
-			// that gets the message do not count: it may not have been stored yet.
-			var missed probe.Answer
-			found, misses := 0, 0
-			for i := 0; i < 12 && misses == 0; i++ {
-				c := b.Connect(fmt.Sprintf("sub %d", i+1)).Subscribe(topic, 1)
-				if found == 0 {
-					// With RETAIN 0 it is forwarded, and may be stored only afterwards.
-					if p, _ := c.WithinWhere(scenario.ShortWait(b), scenario.HasPayload("retained"), wire.PUBLISH).Packet.(wire.Publish); p.Retain {
-						found++
-					}
-				} else if missed = c.AnswerWhere(scenario.HasPayload("retained"), wire.PUBLISH); !missed.Came {
-					misses++
+			// Behind one address there may be several nodes. Connections that are opened back
+			// to back reach different ones.
+			subscribers := func(name string) (clients []*probe.Client) {
+				for i := range 4 {
+					clients = append(clients, b.Connect(fmt.Sprintf("%s %d", name, i+1)))
 				}
-				c.Disconnect()
+				for _, c := range clients {
+					c.Subscribe(topic, 1)
+				}
+				return clients
 			}
-
-			if found == 0 {
+			// With RETAIN 0 the message is forwarded, and may be stored only afterwards.
+			stored := scenario.Poll(b, func(wait time.Duration) (found bool) {
+				for _, c := range subscribers("finder") {
+					if !found {
+						p, _ := c.WithinWhere(wait/4, scenario.HasPayload("retained"), wire.PUBLISH).Packet.(wire.Publish)
+						found = p.Retain
+					}
+					c.Disconnect()
+				}
+				return found
+			})
+			if !stored {
 				probe.Inconclusive("the check needs a retained message, but no new subscription gets it")
 			}
-			if misses > 0 {
-				Expect(missed).To(probe.BeA(wire.PUBLISH), "a new subscription gets the retained message that an earlier one got")
+
+			for _, c := range subscribers("sub") {
+				Expect(c.AnswerWhere(scenario.HasPayload("retained"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "a new subscription gets the retained message that an earlier one got")
 			}
 		})
 	if !v.is5() {
