@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -62,6 +63,15 @@ type Target struct {
 	// never seen: the wait for them is short, and what then expires is
 	// inconclusive.
 	Unseen map[string]bool `json:"unseen,omitempty"`
+	// Depth says how many scenarios the families have.
+	Depth Depth `json:"depth,omitempty"`
+	// Scenarios are ids of scenarios. A family spec that has some of them plays only those.
+	Scenarios []string `json:"scenarios,omitempty"`
+	// ScenariosAtOnce is how many scenarios a family spec plays at a time (default 4). Up to
+	// 16 more may be waiting for a timer or for a packet that is overdue.
+	ScenariosAtOnce int `json:"scenariosAtOnce,omitempty"`
+	// ScenarioTime is for how long a family spec begins new scenarios (default a minute).
+	ScenarioTime time.Duration `json:"scenarioTime,omitempty"`
 
 	// Restart stops the broker, by signal or by kill, and starts it again.
 	Restart func(kill bool) error `json:"-"`
@@ -101,6 +111,9 @@ func (t Target) withDefaults() Target {
 	if t.RunID == "" {
 		t.RunID = "run"
 	}
+	t.Depth = cmp.Or(t.Depth, DepthDefault)
+	t.ScenariosAtOnce = cmp.Or(t.ScenariosAtOnce, defaultScenariosAtOnce)
+	t.ScenarioTime = cmp.Or(t.ScenarioTime, defaultScenarioTime)
 	return t
 }
 

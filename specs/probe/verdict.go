@@ -30,6 +30,9 @@ type Outcome struct {
 	Absence bool `json:"absence,omitempty"`
 	// Cause names the rule or the assertion: the same in every check that has it.
 	Cause string `json:"cause,omitempty"`
+	// General tells that the behaviour is wrong, but that the violation of a more exact
+	// statement could explain it. Only scenarios report such outcomes.
+	General bool `json:"general,omitempty"`
 	// BlockedBy is the statement whose violation broke the premise of the check.
 	BlockedBy string `json:"blockedBy,omitempty"`
 }
