@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/mqttcheck/mqttcheck/internal/layout"
 )
 
 // TextOptions are how the text report looks.
@@ -20,14 +21,7 @@ type TextOptions struct {
 
 // IsTerminal tells whether w is a terminal that can show colour and whose lines
 // can be written over.
-func IsTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	if !ok || os.Getenv("TERM") == "dumb" {
-		return false
-	}
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
-}
+func IsTerminal(w io.Writer) bool { return layout.IsTerminal(w) }
 
 // Text writes the report for a terminal: the findings and failures with their packets,
 // but for those that the baseline has, what was observed, then the summary.

@@ -49,7 +49,7 @@ var arrows = map[string][]string{
 	"reference":                  {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"github.com/onsi/ginkgo/v2/types", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"github.com/onsi/ginkgo/v2/types", "internal/layout", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":   {"specs/wire"},
 	"fuzz/play":     {"fuzz/script", "specs/wire"},
@@ -61,12 +61,13 @@ var arrows = map[string][]string{
 	"fuzz/campaign": {"fuzz/...", "internal/proc", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":       {"internal/catalog", "internal/control", "internal/files", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":       {"internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs/checkid", "specs/normative"},
 	"internal/shard":     {"internal/control", "internal/proc", "internal/protocol", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/preflight": {"internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
 	"internal/control":   {"internal/protocol", "specs/probe", "specs/wire"},
 	"internal/files":     {"internal/message", "reports"},
+	"internal/layout":    {"github.com/charmbracelet/x/ansi", "golang.org/x/term"},
 	"internal/message":   {"reports"},
 	"internal/protocol":  {"specs/wire"},
 	"internal/proc":      {},

@@ -71,6 +71,8 @@ type Config struct {
 	Reports Reports
 	// Progress receives progress and warnings as lines of text (default: nobody).
 	Progress io.Writer
+	// Quiet leaves the progress out, and keeps the warnings.
+	Quiet bool
 	// Abort, once closed, ends an interrupted run without waiting for its clean-up.
 	Abort <-chan struct{}
 	// Origin is recorded in the result.

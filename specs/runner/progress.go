@@ -3,140 +3,110 @@ package runner
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/layout"
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-// progress shows how far a run is: on a terminal in one line that is written
-// over, elsewhere with a line for each chapter that has ended.
+// How often progress is shown on a terminal, and in a log.
+const (
+	redrawEvery = 50 * time.Millisecond
+	logEvery    = 10 * time.Second
+)
+
+// progress shows how far a run is: on a terminal as a bar that is written over,
+// elsewhere with a line now and then.
 type progress struct {
-	out      io.Writer
-	terminal bool
-	total    int
-	done     map[reports.Verdict]int
-	sections []*section
-	of       map[string]*section // by the name of the check
-	drawn    time.Time
-	width    int // of the line on the terminal
+	out             io.Writer
+	terminal, quiet bool
+	done, total     int
+	verdicts        map[reports.Verdict]int
+	shown           time.Time
+	drawn           bool // the bar is on the terminal
 }
 
-// section is the checks of one chapter of one version.
-type section struct {
-	place, name string
-	total, done int
-	verdicts    map[reports.Verdict]int
-	told        bool
-}
-
-func newProgress(out io.Writer) *progress {
+func newProgress(out io.Writer, quiet bool) *progress {
 	if out == nil {
 		out = io.Discard
 	}
-	return &progress{out: out, terminal: reports.IsTerminal(out), done: map[reports.Verdict]int{}, of: map[string]*section{}}
+	return &progress{out: out, terminal: layout.IsTerminal(out), quiet: quiet, verdicts: map[reports.Verdict]int{}}
 }
 
-// begin takes in the checks of the run. Chapters are shown in the order of the
-// specification.
-func (p *progress) begin(checks []shard.Check) {
-	p.total = len(checks)
-	byName := map[string]*section{}
-	for _, c := range checks {
-		st, _ := normative.Lookup(c.Keys[0])
-		place := c.Version + "/" + st.Section
-		name := reports.VersionName(c.Version) + "  " + reports.Chapter(c.Version, st.Section)
-		s := byName[name]
-		if s == nil {
-			s = &section{place: place, name: name, verdicts: map[reports.Verdict]int{}}
-			byName[name] = s
-			p.sections = append(p.sections, s)
-		}
-		s.total++
-		p.of[c.Name] = s
-	}
-	slices.SortStableFunc(p.sections, func(a, b *section) int { return reports.CompareSections(a.place, b.place) })
+// begin takes in the number of checks.
+func (p *progress) begin(total int) {
+	p.total = total
+	p.show()
 }
 
 // Done counts a check that has ended.
-func (p *progress) Done(c shard.Check, v reports.Verdict) {
-	p.count(c, v, 1)
-	p.draw(false)
+func (p *progress) Done(_ shard.Check, v reports.Verdict) {
+	p.done++
+	p.verdicts[v]++
+	if since := time.Since(p.shown); since > logEvery || p.terminal && since > redrawEvery {
+		p.show()
+	}
 }
 
 // Undone takes back a check that runs again.
-func (p *progress) Undone(c shard.Check, v reports.Verdict) { p.count(c, v, -1) }
-
-func (p *progress) count(c shard.Check, v reports.Verdict, n int) {
-	p.done[v] += n
-	s := p.of[c.Name]
-	s.done += n
-	s.verdicts[v] += n
+func (p *progress) Undone(_ shard.Check, v reports.Verdict) {
+	p.done--
+	p.verdicts[v]--
 }
 
 // Say prints a line of text.
 func (p *progress) Say(format string, args ...any) {
+	drawn := p.drawn
 	p.clear()
 	fmt.Fprintln(p.out, "mqttcheck:", message.OneLine(fmt.Sprintf(format, args...)))
-}
-
-// finish prints what is left and takes the line off the terminal.
-func (p *progress) finish() {
-	p.draw(true)
-	p.clear()
-}
-
-func (p *progress) draw(end bool) {
-	if !p.terminal {
-		for _, s := range p.sections {
-			if s.told {
-				continue
-			}
-			if s.done < s.total && !(end && s.done > 0) {
-				if end {
-					continue
-				}
-				return // in order
-			}
-			s.told = true
-			fmt.Fprintf(p.out, "  %-44s %s\n", s.name, tally(s.verdicts))
-		}
-		return
+	if drawn {
+		p.show()
 	}
-	if now := time.Now(); now.Sub(p.drawn) > 50*time.Millisecond && !end {
-		p.drawn = now
-		n := 0
-		for _, count := range p.done {
-			n += count
-		}
-		text := fmt.Sprintf("  %d/%d  %s", n, p.total, tally(p.done))
-		fmt.Fprintf(p.out, "\r%s%s", text, strings.Repeat(" ", max(0, p.width-len(text))))
-		p.width = len(text)
+}
+
+// finish takes the bar off the terminal, or logs the last count.
+func (p *progress) finish() {
+	if p.clear(); !p.terminal {
+		p.show()
+	}
+}
+
+func (p *progress) show() {
+	p.shown = time.Now()
+	switch {
+	case p.quiet:
+	case p.terminal:
+		// A line that wraps could not be written over.
+		fmt.Fprint(p.out, layout.ClearLine, layout.Clip(p.bar()+" "+p.tally(), layout.WidthOf(p.out)-1))
+		p.drawn = true
+	default:
+		fmt.Fprintln(p.out, p.tally())
 	}
 }
 
 func (p *progress) clear() {
-	if p.terminal && p.width > 0 {
-		fmt.Fprintf(p.out, "\r%s\r", strings.Repeat(" ", p.width))
-		p.width = 0
+	if p.drawn {
+		fmt.Fprint(p.out, layout.ClearLine)
+		p.drawn = false
 	}
 }
 
-// tally returns the verdicts that occur with their numbers.
-func tally(n map[reports.Verdict]int) string {
-	order := []reports.Verdict{
-		reports.Pass, reports.Fail, reports.Error, reports.Inconclusive, reports.Warn,
-		reports.Info, reports.Unsupported, reports.Skip,
-	}
-	var parts []string
-	for _, v := range order {
-		if n[v] > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n[v], v))
+func (p *progress) bar() string {
+	const cells = 20
+	full := min(cells, cells*p.done/max(p.total, 1))
+	return strings.Repeat("█", full) + strings.Repeat("░", cells-full)
+}
+
+// tally counts the checks that have ended, and those of them that need attention.
+func (p *progress) tally() string {
+	text := fmt.Sprintf("%d/%d checks", p.done, p.total)
+	for _, v := range []reports.Verdict{reports.Fail, reports.Error, reports.Inconclusive, reports.Warn} {
+		if n := p.verdicts[v]; n > 0 {
+			text += fmt.Sprintf(", %d %s", n, v)
 		}
 	}
-	return strings.Join(parts, ", ")
+	return text
 }

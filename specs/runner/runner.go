@@ -45,7 +45,7 @@ func Run(ctx context.Context, c Config) (reports.Result, error) {
 	if p.all, err = shard.Checks(); err != nil {
 		return reports.Result{}, err
 	}
-	show := newProgress(c.Progress)
+	show := newProgress(c.Progress, c.Quiet)
 	if err := p.readBaseline(show); err != nil {
 		return reports.Result{}, runError{ErrConfig, err}
 	}
@@ -90,7 +90,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	if b.hook != nil {
 		o.Restart = func(kill bool) error { return b.restart(ctx, kill) }
 	}
-	show.begin(checks)
+	show.begin(len(checks))
 	out := shard.Run(ctx, o, checks)
 	show.finish()
 
