@@ -185,7 +185,7 @@ func (r Result) sinceBaseline() string {
 	for _, s := range r.Statements {
 		n[r.since(s)]++
 	}
-	for _, f := range r.Findings {
+	for _, f := range r.incidents() {
 		n[r.sinceFinding(f)]++
 	}
 	return fmt.Sprintf("Since the baseline: %d new, %d known, %d fixed.", n["new"], n["known"], len(r.Baseline.Fixed))

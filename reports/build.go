@@ -74,7 +74,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 			PartialReason: info.PartialReason, Interrupted: info.Interrupted, BrokerGone: info.BrokerGone,
 		},
 		Target: info.Target, Broker: info.Broker,
-		Findings:     findings(info, outcomes),
+		Findings:     incidentFindings(info, outcomes),
 		Statements:   statements(info, l),
 		Observations: observations(outcomes),
 	}
@@ -90,6 +90,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	if info.BaselineFile != "" {
 		r.compareWith(info.BaselineFile, info.Known)
 	}
+	r.addViolations()
 	r.Summary = summarize(r, len(outcomes))
 	r.Run.ExitCode = r.ExitCode()
 	r.Summary.Conformant = r.conformant()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Incident is a broker that died or stopped serving during the run.
@@ -25,18 +26,95 @@ const (
 	StoppedRouting IncidentKind = "stopped-routing" // it accepts clients and delivers nothing
 )
 
-// Finding is something that the broker did, and that the verdict of no statement
-// accounts for.
+// Finding is one fault of the broker, with all statements and checks that show it.
 type Finding struct {
-	Kind       string   `json:"kind"`  // stable: an [IncidentKind], or "late-resume"
-	Title      string   `json:"title"` // what the broker did
-	Severity   Severity `json:"severity"`
-	Observed   string   `json:"observed,omitempty"`
-	Statements []string `json:"statements"`         // those that it concerns; it changes no verdict of theirs
-	Checks     []string `json:"checks"`             // ids of the checks that may have caused it, the most likely first
-	EndedRun   bool     `json:"endedRun,omitempty"` // the run could not go on
-	Known      bool     `json:"known,omitempty"`    // the baseline has it
-	Trace      []Event  `json:"trace,omitempty"`    // of the first of Checks
+	// ID is unique in a result, and the same in every run that shows the fault in the same checks.
+	ID string `json:"id"`
+	// Kind is "violation", an incident ("died", "stalled", "stopped-routing"), or "late-resume".
+	Kind string `json:"kind"`
+	// Title says what the broker did.
+	Title string `json:"title"`
+	// Severity is "critical", "failure" or "warning".
+	Severity Severity `json:"severity"`
+	// Category orders the findings of one severity: "crash", "loss", "wrong-delivery",
+	// "wrong-response", "missing-validation" or "timing".
+	Category Category `json:"category"`
+	// Expected is what the specification asks for in the trace.
+	Expected string `json:"expected,omitempty"`
+	// Observed is what the broker did instead.
+	Observed string `json:"observed,omitempty"`
+	// Hint says where brokers usually go wrong, if the cause is a known one.
+	Hint string `json:"hint,omitempty"`
+	// Statements are those that it violates, first that of the trace. An incident only
+	// concerns its statements, and changes no verdict.
+	Statements []string `json:"statements"`
+	// Links has the address in the OASIS text of the section of each statement.
+	Links map[string]string `json:"links,omitempty"`
+	// Checks are the ids of those that show it, first that of the trace. Of an incident
+	// they are those that may have caused it, the most likely first.
+	Checks []string `json:"checks"`
+	// Command runs only the first of the checks again.
+	Command string `json:"command,omitempty"`
+	// Confirmation is that of the first check.
+	Confirmation string `json:"confirmation,omitempty"`
+	// EndedRun tells that the run could not go on.
+	EndedRun bool `json:"endedRun,omitempty"`
+	// Known tells that the baseline accepts all its failures.
+	Known bool `json:"known,omitempty"`
+	// KnownReason is the reason that the baseline gives.
+	KnownReason string `json:"knownReason,omitempty"`
+	// Trace is the smallest trace that shows it.
+	Trace []Event `json:"trace,omitempty"`
+}
+
+// Violation is the kind of a finding that sums up failed checks and warnings.
+const Violation = "violation"
+
+// Category is what kind of harm a finding does.
+type Category string
+
+// categories are all of them, the most harmful first.
+var categories = []Category{crash, loss, wrongDelivery, wrongResponse, missingValidation, timing}
+
+const (
+	crash             Category = "crash"              // the broker died or stopped serving
+	loss              Category = "loss"               // a message or a Session is lost
+	wrongDelivery     Category = "wrong-delivery"     // a message is sent that should not be, or is altered
+	wrongResponse     Category = "wrong-response"     // any other packet or close is wrong or missing
+	missingValidation Category = "missing-validation" // a client's violation is accepted
+	timing            Category = "timing"             // late, or only once in two runs
+)
+
+// words returns the category as a report shows it.
+func (c Category) words() string { return Visible(strings.ReplaceAll(clip(string(c), 30), "-", " ")) }
+
+// incidents returns the findings that no verdict of a statement accounts for.
+func (r Result) incidents() []Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind == Violation })
+}
+
+// addViolations adds the findings that sum up the checks, and completes and orders all.
+func (r *Result) addViolations() {
+	r.Findings = append(r.incidents(), r.violations()...)
+	again, taken := r.rerun(), map[string]int{}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		f.ID = cmp.Or(f.ID, f.Kind)
+		if taken[f.ID]++; taken[f.ID] > 1 {
+			f.ID += fmt.Sprintf("-%d", taken[f.ID])
+		}
+		f.Command, f.Links = cmp.Or(f.Command, f.command(again)), map[string]string{}
+		for _, key := range f.Statements {
+			if link := specLink(key); link != "" {
+				f.Links[key] = link
+			}
+		}
+	}
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
+		return cmp.Or(
+			cmp.Compare(slices.Index(severities, a.Severity), slices.Index(severities, b.Severity)),
+			cmp.Compare(slices.Index(categories, a.Category), slices.Index(categories, b.Category)))
+	})
 }
 
 // Severity is how much a finding weighs.
@@ -65,15 +143,15 @@ func (f Finding) verdict() Verdict {
 	return Warn
 }
 
-// findings returns those of a run, the most serious first.
-func findings(info RunInfo, outcomes []outcome) []Finding {
+// incidentFindings returns the findings of a run that are no violations.
+func incidentFindings(info RunInfo, outcomes []outcome) []Finding {
 	var list []Finding
 	for _, incident := range info.Incidents {
 		list = append(list, incident.finding(outcomes))
 	}
 	if ms := info.Broker.ResumeDelayMs; ms > 0 {
 		f := Finding{
-			Kind: lateResume, Severity: Warning, Checks: []string{},
+			Kind: lateResume, Category: timing, Severity: Warning, Checks: []string{},
 			Title:    "A resumed Session delivers its queued messages only after " + duration(ms),
 			Observed: "The specification sets no time for this, so the checks waited that much longer.",
 		}
@@ -87,14 +165,11 @@ func findings(info RunInfo, outcomes []outcome) []Finding {
 		}
 		list = append(list, f)
 	}
-	slices.SortStableFunc(list, func(a, b Finding) int {
-		return cmp.Compare(slices.Index(severities, a.Severity), slices.Index(severities, b.Severity))
-	})
 	return list
 }
 
 func (in Incident) finding(outcomes []outcome) Finding {
-	f := Finding{Kind: string(in.Kind), Severity: Failure, Observed: visibleLines(in.Observed), Checks: slices.Clone(in.Checks), EndedRun: in.EndedRun}
+	f := Finding{Kind: string(in.Kind), Category: crash, Severity: Failure, Observed: visibleLines(in.Observed), Checks: slices.Clone(in.Checks), EndedRun: in.EndedRun}
 	switch in.Kind {
 	case Died:
 		f.Title, f.Severity = "The broker died", Critical

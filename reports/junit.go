@@ -133,7 +133,7 @@ func junitRun(r Result) *junitSuite {
 		c.Error = &junitOutcome{Message: message, Type: fmt.Sprintf("exit code %d", code), Body: undecided(r)}
 	}
 	s := &junitSuite{Name: "mqttcheck", Package: "mqttcheck.run", Time: seconds(0)}
-	for _, f := range r.Findings {
+	for _, f := range r.incidents() {
 		s.add(junitFinding(f), 0)
 	}
 	s.add(c, 0)

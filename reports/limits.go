@@ -49,7 +49,7 @@ var resultShape = func() shape {
 	checks := shape{&quota{"checks", maxResultChecks}, map[string]shape{"trace": events}}
 	return shape{fields: map[string]shape{
 		"statements":   {&quota{"statements", maxStatements}, map[string]shape{"checks": checks}},
-		"findings":     {other.quota, map[string]shape{"statements": other, "checks": other, "trace": events}},
+		"findings":     {other.quota, map[string]shape{"statements": other, "checks": other, "links": other, "trace": events}},
 		"observations": {quota: &quota{"observations", maxObservations}},
 		"leftovers":    other,
 		"run":          {fields: map[string]shape{"command": other, "versions": other, "selectors": other}},

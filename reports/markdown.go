@@ -58,9 +58,9 @@ func Markdown(w io.Writer, r Result) error {
 }
 
 func markdownFindings(b *bytes.Buffer, r Result, again rerun) {
-	for i, f := range r.Findings {
+	for i, f := range r.incidents() {
 		if b.Len() > maxMarkdown/4 {
-			fmt.Fprintf(b, "%s left out here; result.json has all.\n\n", plural(len(r.Findings)-i, "finding is", "findings are"))
+			fmt.Fprintf(b, "%s left out here; result.json has all.\n\n", plural(len(r.incidents())-i, "finding is", "findings are"))
 			return
 		}
 		severity := strings.TrimSpace(clip(string(f.Severity), 12) + " " + r.sinceFinding(f))

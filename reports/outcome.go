@@ -100,7 +100,7 @@ func (o outcome) check(f judgement, subject string) Check {
 	c := Check{
 		ID: o.id, Name: o.name, Verdict: f.Verdict, Reason: f.Reason, Expected: f.Expected, Observed: f.Observed,
 		DurationMs: o.ms, Subject: subject, Trace: []Event{}, Source: o.source,
-		BlockedBy: f.BlockedBy, Confirmation: f.second.Result, LateMs: millis(f.second.After),
+		Cause: f.Cause, BlockedBy: f.BlockedBy, Confirmation: f.second.Result, LateMs: millis(f.second.After),
 	}
 	if f.Verdict != Pass {
 		c.Trace = applyMarks(o.trace, f.Marks)

@@ -52,6 +52,9 @@ func Read(in io.Reader) (Result, error) {
 	}
 	fillLists(&r)
 	r.fillIDs()
+	if len(r.incidents()) == len(r.Findings) {
+		r.addViolations()
+	}
 	return r, nil
 }
 

@@ -144,6 +144,9 @@ type Check struct {
 	Trace      []Event `json:"trace"`           // of checks that did not pass
 	Source     string  `json:"source"`
 
+	KnownReason string `json:"knownReason,omitempty"` // the reason that the baseline gives
+	Cause       string `json:"cause,omitempty"`       // names the rule or assertion that was violated
+
 	SeenIn    string `json:"seenIn,omitempty"`    // of a check that sums up all others: the id of the one whose trace it has
 	BlockedBy string `json:"blockedBy,omitempty"` // the statement whose violation kept it from a verdict
 	// Confirmation is how a second run came out, where the verdict rests on something
@@ -175,6 +178,8 @@ type Event struct {
 	Hex    string  `json:"hex"`  // credentials masked; of a long packet the beginning
 	Size   int     `json:"size"` // bytes of the whole packet
 	Role   Role    `json:"role,omitempty"`
+
+	Connection int `json:"connection,omitempty"` // its number in the trace, from 1
 }
 
 // Observation is how the broker used a freedom that the text leaves it.

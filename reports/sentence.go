@@ -58,9 +58,9 @@ func (r Result) headline() headline {
 	if since := r.sinceBaseline(); since != "" {
 		sentences = append(sentences, since)
 	}
-	if len(r.Findings) > 0 {
-		sentence := oneLine(clip(r.Findings[0].Title, maxTitle))
-		if more := len(r.Findings) - 1; more > 0 {
+	if len(r.incidents()) > 0 {
+		sentence := oneLine(clip(r.incidents()[0].Title, maxTitle))
+		if more := len(r.incidents()) - 1; more > 0 {
 			sentence += fmt.Sprintf(" (and %s)", plural(more, "more finding", "more findings"))
 		}
 		sentences = append(sentences, sentence+".")

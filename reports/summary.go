@@ -169,7 +169,7 @@ func (r Result) ExitCode() int { return r.exitCode(true) }
 // exitCode is ExitCode with or without the baseline.
 func (r Result) exitCode(baseline bool) int {
 	var failed, unsure bool
-	for _, f := range r.Findings {
+	for _, f := range r.incidents() {
 		failed = failed || f.Severity == Failure && !(baseline && f.Known)
 	}
 	for _, s := range r.Statements {

@@ -28,7 +28,7 @@ func IsTerminal(w io.Writer) bool { return layout.IsTerminal(w) }
 func Text(w io.Writer, r Result, o TextOptions) error {
 	t := &textReport{b: bufio.NewWriter(w), r: r, again: r.rerun(), width: cmp.Or(o.Width, 98), color: o.Color}
 	t.header()
-	for _, f := range r.Findings {
+	for _, f := range r.incidents() {
 		if !f.Known {
 			t.finding(f)
 		}

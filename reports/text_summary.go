@@ -20,7 +20,7 @@ func (t *textReport) summary() {
 	}
 	t.counts("all", t.r.Summary.ByVerdict, columnsOf)
 	t.line()
-	for _, f := range t.r.Findings {
+	for _, f := range t.r.incidents() {
 		line := oneLine(clip(f.Title, maxTitle))
 		if since := t.r.sinceFinding(f); since != "" {
 			line = since + ": " + line

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -80,7 +81,8 @@ func mortal(t *testing.T) (url string, restart func(bool) error) {
 // wantFinding demands that the only finding is of a kind, and names the check first.
 func wantFinding(t *testing.T, result reports.Result, kind reports.IncidentKind, check string) {
 	t.Helper()
-	if f := result.Findings; len(f) != 1 || f[0].Kind != string(kind) || len(f[0].Checks) == 0 || f[0].Checks[0] != check {
+	incidents := slices.DeleteFunc(slices.Clone(result.Findings), func(f reports.Finding) bool { return f.Kind == reports.Violation })
+	if f := incidents; len(f) != 1 || f[0].Kind != string(kind) || len(f[0].Checks) == 0 || f[0].Checks[0] != check {
 		t.Errorf("want the finding %s by %s, got %+v", kind, check, f)
 	}
 }

@@ -52,6 +52,9 @@ func Test(t *testing.T, c Config) reports.Result {
 	}
 	acceptedEnd := false
 	for _, f := range result.Findings {
+		if f.Kind == reports.Violation {
+			continue // the subtests of its statements have said it
+		}
 		acceptedEnd = acceptedEnd || f.EndedRun && f.Known && result.Run.ExitCode == 0
 		say := t.Errorf
 		if f.Known || f.Severity == reports.Warning {

@@ -307,7 +307,7 @@ func underPolicies(t *testing.T, name string, policies map[string]string) (c run
 func accusations(result reports.Result, policies map[string]string, may allowance) []string {
 	var problems []string
 	for _, f := range result.Findings {
-		if f.Kind != may.finding {
+		if f.Kind != may.finding && f.Kind != reports.Violation {
 			problems = append(problems, "finding: "+f.Title)
 		}
 	}

@@ -106,7 +106,9 @@ func harmsOthers(d core.Defect) bool    { return d.HarmsOthers }
 
 // incidents returns the findings of deaths and stalls.
 func incidents(result reports.Result) []reports.Finding {
-	return slices.DeleteFunc(slices.Clone(result.Findings), func(f reports.Finding) bool { return f.Severity == reports.Warning })
+	return slices.DeleteFunc(slices.Clone(result.Findings), func(f reports.Finding) bool {
+		return f.Severity == reports.Warning || f.Kind == reports.Violation
+	})
 }
 
 // late and intermittent tell the warnings that say nothing against the statement: what
