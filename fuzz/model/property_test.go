@@ -50,12 +50,18 @@ func randomPolicy(seed uint64) (p core.Policy, chosen []string, err error) {
 
 func TestTheJudgeAccusesNoPolicy(t *testing.T) {
 	ps := properties()
-	ps.Property("nothing is found on the reference", prop.ForAll(func(seed uint64, moves []uint64) string {
+	ps.Property("nothing is found on the reference", nothingIsFound(false))
+	ps.Property("nor when connections are read late", nothingIsFound(true))
+	ps.TestingRun(t)
+}
+
+func nothingIsFound(lagging bool) gopter.Prop {
+	return prop.ForAll(func(seed uint64, moves []uint64) string {
 		policy, chosen, err := randomPolicy(seed)
 		if err != nil {
 			return err.Error()
 		}
-		h, err := live(core.Config{Policy: policy}, moves)
+		h, err := (&world{lagging: lagging}).play(core.Config{Policy: policy}, moves)
 		if err != nil {
 			return err.Error()
 		}
@@ -63,8 +69,7 @@ func TestTheJudgeAccusesNoPolicy(t *testing.T) {
 			return fmt.Sprintf("%+v\nunder %v\n%s", found, chosen, describe(h))
 		}
 		return ""
-	}, someSeed, someMoves))
-	ps.TestingRun(t)
+	}, someSeed, someMoves)
 }
 
 // TestTheJudgeFindsDefects shows that the histories of the property above are rich enough

@@ -3,6 +3,7 @@ package model
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +22,7 @@ type world struct {
 	clients [3]*peer // the latest connection of each
 	queue   []core.Output
 	sent    int
+	lagging bool // some connections are read late
 }
 
 // peer is one connection of a client.
@@ -29,6 +31,8 @@ type peer struct {
 	version wire.Version
 	over    bool
 	holds   bool // acknowledges nothing
+	lags    bool // is read only when its client waits
+	unread  []core.Output
 	partial []byte
 	nextID  uint16
 }
@@ -41,15 +45,19 @@ var worldProfile = judge.Profile{
 
 // live plays some moves, each derived from its number, and returns what happened.
 func live(cfg core.Config, moves []uint64) (wire.History, error) {
+	return (&world{}).play(cfg, moves)
+}
+
+func (w *world) play(cfg core.Config, moves []uint64) (wire.History, error) {
 	server, err := core.New(cfg)
 	if err != nil {
 		return wire.History{}, err
 	}
-	w := &world{server: server}
+	w.server = server
 	for _, n := range moves {
 		w.move(rand.New(rand.NewPCG(n, 0)))
 	}
-	w.wait(time.Minute)
+	w.wait(time.Minute, w.peers...)
 	return w.history, nil
 }
 
@@ -124,7 +132,11 @@ func (w *world) move(r *rand.Rand) {
 	case n == 17:
 		w.send(p, wire.Pingreq{})
 	default:
-		w.wait(oneOf(r, time.Second, 10*time.Second, 30*time.Second))
+		w.wait(oneOf(r, time.Second, 10*time.Second, 30*time.Second), oneOf(r, w.peers, []*peer{p})...)
+	}
+	if other := oneOf(r, w.peers...); w.lagging && r.IntN(2) == 0 {
+		w.catchUp(other)
+		p.lags = true
 	}
 	w.pass(oneOf(r, 0, 50*time.Millisecond, 50*time.Millisecond))
 }
@@ -199,9 +211,21 @@ func (w *world) pass(d time.Duration) {
 	}
 }
 
-func (w *world) wait(d time.Duration) {
+// catchUp reads what has come on a connection that lags.
+func (w *world) catchUp(p *peer) {
+	unread := p.unread
+	p.lags, p.unread = false, nil
+	for _, out := range unread {
+		w.carryOut(out)
+	}
+}
+
+func (w *world) wait(d time.Duration, waiting ...*peer) {
+	for _, p := range slices.Backward(waiting) {
+		w.catchUp(p)
+	}
 	w.pass(d)
-	for _, p := range w.peers {
+	for _, p := range waiting {
 		if !p.over {
 			w.note(p, wire.Step{Kind: wire.StepWaited, Awaited: append([]wire.Type{wire.PINGRESP}, everything...), Wait: d})
 		}
@@ -211,12 +235,18 @@ func (w *world) wait(d time.Duration) {
 func (w *world) carryOut(out core.Output) {
 	switch out := out.(type) {
 	case core.Close:
-		if p := w.peers[out.Conn-1]; !p.over {
+		if p := w.peers[out.Conn-1]; p.lags {
+			p.unread = append(p.unread, out)
+		} else if !p.over {
 			p.over = true
 			w.note(p, wire.Step{Kind: wire.StepEnded})
 		}
 	case core.Send:
 		p := w.peers[out.Conn-1]
+		if p.lags {
+			p.unread = append(p.unread, out)
+			return
+		}
 		p.partial = append(p.partial, out.Bytes...)
 		for size, ok := wire.FrameSize(p.partial); ok && size <= len(p.partial) && !p.over; size, ok = wire.FrameSize(p.partial) {
 			raw := p.partial[:size]

@@ -49,6 +49,11 @@ func (t *Transcript) deliver(c *Conn, at Place, p wire.Publish) {
 		return
 	}
 	d := &Delivery{Content: c.Server.content(topic, p.Payload), Conn: c, At: at, Packet: p}
+	cause := Place(0)
+	if len(d.Messages) > 0 {
+		cause = d.Messages[0].At
+	}
+	t.noteLate(c, at, cause)
 	if p.QoS > 0 {
 		c.fly(d)
 	}
@@ -90,12 +95,13 @@ func (c *Conn) expectAck(at Place, f *Flight) {
 }
 
 // released notes a PUBREL of the server.
-func (c *Conn) released(at Place, p wire.Ack) {
+func (t *Transcript) released(c *Conn, at Place, p wire.Ack) {
 	f := c.Session.flights[p.ID]
 	if f == nil || f.First.Packet.QoS != 2 || f.Acked == Never || f.Rejected {
 		c.garble(at)
 		return
 	}
+	t.noteLate(c, at, f.Acked)
 	f.repeats = f.repeats || f.Released < Never
 	f.Released = min(f.Released, at)
 	c.expectAck(at, f)

@@ -120,6 +120,10 @@ func (c *Conn) Lifetime() (least, most uint32) {
 	return min(granted, changed), max(granted, changed)
 }
 
+// Lasted tells whether the server surely had the connection at a place. A close of the
+// server may be read late, or not at all.
+func (c *Conn) Lasted(at Place) bool { return at < c.Closing() && at < c.LastServed() }
+
 // LastServed returns the sending of the last request that the server has answered: it
 // still had the connection after that.
 func (c *Conn) LastServed() Place {

@@ -13,7 +13,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// Place is the index of a step in the history.
+// Place is the index of a step in Transcript.Steps. The server reads a packet after its
+// place and has sent one before its place, by any amount of time.
 type Place int
 
 // Never is the place of what did not happen.
@@ -31,6 +32,7 @@ type Transcript struct {
 	Restarted Place
 
 	servers map[string]*Server
+	late    []lateStep
 }
 
 // Server is what connections to the same broker have in common.
@@ -51,6 +53,15 @@ type Server struct {
 // Read makes a transcript. Connections whose URLs have the same server name reach the
 // same broker.
 func Read(h wire.History, serverName func(url string) string) *Transcript {
+	t := read(h, serverName)
+	if len(t.late) > 0 {
+		h.Steps = t.inServerOrder()
+		t = read(h, serverName)
+	}
+	return t
+}
+
+func read(h wire.History, serverName func(url string) string) *Transcript {
 	t := &Transcript{Steps: h.Steps, Restarted: Never, servers: map[string]*Server{}}
 	for i, info := range h.Conns {
 		t.Conns = append(t.Conns, newConn(i, info, t.server(serverName(info.URL))))
@@ -189,7 +200,7 @@ func (t *Transcript) received(c *Conn, at Place, r wire.Received) {
 		t.deliver(c, at, p)
 	case wire.Ack:
 		if p.Type == wire.PUBREL {
-			c.released(at, p)
+			t.released(c, at, p)
 		} else {
 			c.acknowledged(at, p)
 		}

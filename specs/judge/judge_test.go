@@ -281,12 +281,14 @@ var violations = []struct {
 	{"shared-twice - 4.8.2-one-member-gets-it", func(s *stage) {
 		one, other := group(s, 2)
 		one.deliver(msg("m", 2))
-		other.deliver(msg("m", 2))
+		other.deliver(msg("m", 2)).ping()
+		one.ping()
 	}},
 	{"shared-after-refusal - MQTT-4.8.2-6", func(s *stage) {
 		one, other := group(s, 1)
 		one.get(msg("m", 1)).send(wire.Ack{Type: wire.PUBACK, ID: 1, Code: 0x80}).triggers()
-		other.deliver(msg("m", 1))
+		other.deliver(msg("m", 1)).ping()
+		one.ping()
 	}},
 	{"shared-qos2-moved - MQTT-4.8.2-5 general", func(s *stage) {
 		one, other := group(s, 2)
@@ -405,6 +407,13 @@ var permitted = map[string]func(s *stage){
 	"PUBACK was not read": func(s *stage) {
 		sub, _ := inFlight(s, 1)
 		sub.send(ack(wire.PUBACK, 1)).cut().resume("c1").get(dup(msg("m", 1)))
+	},
+	"the old connection is read after the take-over": func(s *stage) {
+		old := s.connect("c1", persistent).subscribe(topic, 2)
+		s.connect("c2").publish(msg("m", 2))
+		c := s.resume("c1").get(dup(msg("m", 2))).send(ack(wire.PUBREC, 1)).get(ack(wire.PUBREL, 1)).send(ack(wire.PUBCOMP, 1))
+		old.get(msg("m", 2)).ended()
+		c.leave().resume("c1").wait(wire.PUBLISH)
 	},
 	"a restart": func(s *stage) {
 		s.connect("c1", persistent).leave().step(wire.Step{Kind: wire.StepRestarted}).connect("c1", persistent)

@@ -28,7 +28,7 @@ func (j *judge) oneMember(a *arrival) *finding {
 	}
 	f := a.finding(sharedTwice, say("%s goes to one member of %s", named(a.Content), quote(key.group)), say("%s and %s both get it", first.Conn.Name, a.Conn.Name))
 	f.triggers = append(f.triggers, first.At)
-	stayed := first.Conn.Closing() > a.At && a.Conn.Closing() > a.At
+	stayed := first.Conn.Lasted(a.At) && a.Conn.Lasted(a.At)
 	switch {
 	case stayed && first.Flight != nil && first.Flight.Rejected && first.Flight.Acked < a.At:
 		f.rule, f.triggers = sharedAfterRefusal, append(f.triggers, first.Flight.Acked)
