@@ -11,11 +11,11 @@ import (
 
 // dataRepresentation holds the checks of section 1.5, Data representation.
 func dataRepresentation(b *probe.Broker, v version) {
-	Describe("1.5 UTF-8 encoded strings", func() {
+	Describe("1.5 UTF-8 encoded strings:", func() {
 		unusualStrings(b, v)
 
 		for _, bad := range scenario.IllFormedStrings[:3] {
-			It("closes the connection on a Topic Name with "+bad.What, v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-name", bad.ID),
+			It("the server closes the connection on a Topic Name with "+bad.What, v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-name", bad.ID),
 				v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
 					scenario.ExpectPublishRejected(b, v.key("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"), "an ill-formed string closes the connection",
 						func(topic string) []byte {
@@ -24,13 +24,13 @@ func dataRepresentation(b *probe.Broker, v version) {
 				})
 		}
 
-		It("closes the connection on a Topic Filter that is ill-formed", v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-filter"),
+		It("the server closes the connection on a Topic Filter that is ill-formed UTF-8", v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-filter"),
 			v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
 				scenario.ExpectSubscribeRejected(b, v.key("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"), "an ill-formed string closes the connection",
 					wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("\xed\xbf\xbf")}}}))
 			})
 
-		It("closes the connection on a Topic Name with U+0000", v.ID(v.section("1.5.3", "1.5.4"), "null-in-topic-name"),
+		It("the server closes the connection on a Topic Name with U+0000", v.ID(v.section("1.5.3", "1.5.4"), "null-in-topic-name"),
 			v.Statement("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2", "v5/1.5.4-nul-malformed"), func() {
 				scenario.ExpectPublishRejected(b, v.key("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2"), "U+0000 closes the connection",
 					func(topic string) []byte {
@@ -38,13 +38,13 @@ func dataRepresentation(b *probe.Broker, v version) {
 					})
 			})
 
-		It("closes the connection on a Topic Filter with U+0000", v.ID(v.section("1.5.3", "1.5.4"), "null-in-topic-filter"),
+		It("the server closes the connection on a Topic Filter with U+0000", v.ID(v.section("1.5.3", "1.5.4"), "null-in-topic-filter"),
 			v.Statement("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2", "v5/1.5.4-nul-malformed"), func() {
 				scenario.ExpectSubscribeRejected(b, v.key("v311/MQTT-1.5.3-2", "v5/MQTT-1.5.4-2"), "U+0000 closes the connection",
 					wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("a\x00b")}}}))
 			})
 
-		It("takes U+FEFF for a character like any other, wherever it stands", v.ID(v.section("1.5.3", "1.5.4"), "bom-inside-string"),
+		It("U+FEFF inside a string is neither skipped nor stripped", v.ID(v.section("1.5.3", "1.5.4"), "bom-inside-string"),
 			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
 				const mark = "\xef\xbb\xbf"
 				requireNonASCIITopics(b)
@@ -60,7 +60,7 @@ func dataRepresentation(b *probe.Broker, v version) {
 				Expect(scenario.Collect(without, scenario.After(pub, plain+"/", 1))).To(BeEmpty(), "a filter without U+FEFF does not match")
 			})
 
-		It("takes U+FEFF for a character like any other at the beginning", v.ID(v.section("1.5.3", "1.5.4"), "bom-at-start"),
+		It("U+FEFF at the start of a string is neither skipped nor stripped", v.ID(v.section("1.5.3", "1.5.4"), "bom-at-start"),
 			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
 				requireNonASCIITopics(b)
 				plain := b.Topic()
@@ -74,13 +74,13 @@ func dataRepresentation(b *probe.Broker, v version) {
 			})
 	})
 
-	Describe("2.1 Fixed header", func() { fiveBytePropertyLength(b, v) })
+	Describe("2.1 Fixed header:", func() { fiveBytePropertyLength(b, v) })
 	if !v.is5() {
 		return
 	}
 	padded := "v5/1.5.5-vbi-not-minimal"
-	Describe("2.1.4 Remaining Length", func() {
-		It("is written in as few bytes as will do", v.ID("1.5.5", "non-minimal-length"), v.Statement(padded), func() {
+	Describe("2.1.4 Remaining Length:", func() {
+		It("a Variable Byte Integer that uses more bytes than necessary is rejected", v.ID("1.5.5", "non-minimal-length"), v.Statement(padded), func() {
 			watch, topic := b.Bystander(), b.Topic()
 			var clients []*probe.Client
 			for _, c := range []struct {
@@ -98,12 +98,12 @@ func dataRepresentation(b *probe.Broker, v version) {
 				client.SendBytes(c.raw)
 				clients = append(clients, client)
 			}
-			probe.Reaction(padded).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "a length takes no more bytes than it needs; these were accepted")
+			probe.Reaction(padded).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "the server rejects a Variable Byte Integer that uses more bytes than necessary")
 			watch.Unharmed()
 		})
 	})
 
-	Describe("1.5.7 UTF-8 String Pair", func() { brokenPairs(b, v) })
+	Describe("1.5.7 UTF-8 String Pair:", func() { brokenPairs(b, v) })
 }
 
 // requireNonASCIITopics ends the check unless another character of three bytes arrives
@@ -114,24 +114,24 @@ func requireNonASCIITopics(b *probe.Broker) {
 	sub := b.Connect("control").Subscribe(topic, 1)
 	b.Connect("control pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "control"})
 	if p := sub.Delivery(); p.Topic != topic {
-		probe.Inconclusive("the set-up needs a message on %q, but %s came", topic, p)
+		probe.Inconclusive("the set-up needs a message on %q, but got %s", topic, p)
 	}
 }
 
 // unusualStrings judges strings that are legal and rarely seen.
 func unusualStrings(b *probe.Broker, v version) {
 	length := []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"}
-	It("may be empty: an empty User Name makes no broken CONNECT", v.ID(v.section("1.5.3", "1.5.4"), "empty-user-name"), v.Statement(length...), func() {
+	It("an empty User Name does not make CONNECT malformed", v.ID(v.section("1.5.3", "1.5.4"), "empty-user-name"), v.Statement(length...), func() {
 		scenario.RequireAnyUser(b)
 
-		scenario.ExpectNotMalformed(b, v.key(length...), scenario.ConnectAs(b, "", "password"), "a User Name may be empty")
+		scenario.ExpectNotMalformed(b, v.key(length...), scenario.ConnectAs(b, "", "password"), "an empty User Name is valid")
 	})
 
-	It("tell whether a User Name and a password of 65535 bytes are taken", v.ID(v.section("1.5.3", "1.5.4"), "longest-credentials"), v.Observation(length...), func() {
+	It("the server may accept or refuse a User Name and a Password of 65535 bytes", v.ID(v.section("1.5.3", "1.5.4"), "longest-credentials"), v.Observation(length...), func() {
 		how := scenario.Observed{Choice: "no-answer", Text: "are not answered"}
 		switch a := scenario.ConnectAs(b, scenario.LongText(65535), scenario.LongText(65535)); {
 		case scenario.IsSuccess(a):
-			how = scenario.Observed{Choice: "accepted", Text: "are taken"}
+			how = scenario.Observed{Choice: "accepted", Text: "are accepted"}
 		case a.Came:
 			how = scenario.Observed{Choice: "rejected", Text: "are refused with a CONNACK"}
 		case a.Closed:
@@ -141,18 +141,18 @@ func unusualStrings(b *probe.Broker, v version) {
 	})
 
 	control := []string{"v311/1.5.3-control-characters-receiver", "v5/1.5.4-disallowed-code-points-receiver"}
-	It("tell what becomes of a control character in a Topic Name", v.ID(v.section("1.5.3", "1.5.4"), "control-character-in-topic-name"), Needs(probe.Wildcards), v.Observation(control...), func() {
+	It("the server may accept or reject a control character in a Topic Name", v.ID(v.section("1.5.3", "1.5.4"), "control-character-in-topic-name"), Needs(probe.Wildcards), v.Observation(control...), func() {
 		topic := b.Topic()
 		sub, pub := b.Connect("sub").Subscribe(topic+"/#", 1), b.Connect("pub")
 		pub.Send(wire.Publish{Topic: topic + "/a\x01b", QoS: 1, ID: 1, Payload: "control"})
 		a := pub.Answer(wire.PUBACK)
 		pub.LetPassOn(b.Timeout)
-		what := scenario.Observed{Choice: "discarded", Text: "is taken, and not passed on"}
+		what := scenario.Observed{Choice: "discarded", Text: "is accepted but not forwarded"}
 		switch passed := scenario.Collect(sub, scenario.After(b.Connect("end"), topic+"/end", 1)); {
 		case len(passed) > 0 && passed[0].Topic == topic+"/a\x01b":
-			what = scenario.Observed{Choice: "forwarded", Text: "is passed on as it is"}
+			what = scenario.Observed{Choice: "forwarded", Text: "is forwarded unchanged"}
 		case len(passed) > 0:
-			what = scenario.Observed{Choice: "altered", Text: "is passed on as something else"}
+			what = scenario.Observed{Choice: "altered", Text: "is forwarded with changes"}
 		case !a.Came:
 			what = scenario.Observed{Choice: "closes", Text: "closes the connection"}
 		}
@@ -163,7 +163,7 @@ func unusualStrings(b *probe.Broker, v version) {
 func fiveBytePropertyLength(b *probe.Broker, v version) {
 	most := []string{"v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes"}
 	if v.is5() {
-		It("closes the connection on a PUBLISH whose Property Length has five bytes", v.ID("1.5.5", "five-byte-property-length"), v.Statement(most...), func() {
+		It("the server closes the connection on a PUBLISH whose Property Length has five bytes", v.ID("1.5.5", "five-byte-property-length"), v.Statement(most...), func() {
 			scenario.ExpectPublishRejected(b, v.key(most...), "a Variable Byte Integer has at most four bytes", func(topic string) []byte {
 				return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: scenario.Concat(scenario.EncodedString(topic+"/long"), []byte{0x80, 0x80, 0x80, 0x80, 0x00, 'x'})})
 			})
@@ -173,32 +173,32 @@ func fiveBytePropertyLength(b *probe.Broker, v version) {
 
 func brokenPairs(b *probe.Broker, v version) {
 	const key = "v5/MQTT-1.5.7-1"
-	const why = "both parts of a User Property are legal strings"
+	const why = "the name and the value of a User Property are valid UTF-8 strings"
 	for _, bad := range scenario.InvalidStrings {
 		for i, p := range []wire.Property{scenario.UserProperty(bad.Bytes, "value"), scenario.UserProperty("name", bad.Bytes)} {
-			It("with "+bad.What+" in its "+[]string{"name", "value"}[i]+" closes the connection on PUBLISH", v.ID("1.5.7", "invalid-pair-publish", []string{"name", "value"}[i], bad.ID), v.Statement(key, "v5/1.5.7-string-pair-malformed"), func() {
+			It("a User Property in PUBLISH with "+bad.What+" in its "+[]string{"name", "value"}[i]+" closes the connection", v.ID("1.5.7", "invalid-pair-publish", []string{"name", "value"}[i], bad.ID), v.Statement(key, "v5/1.5.7-string-pair-malformed"), func() {
 				scenario.ExpectPublishRejected(b, key, why, func(topic string) []byte { return scenario.PublishBytes(b, topic, p) })
 			})
 		}
 	}
 
 	ill := wire.Properties{scenario.UserProperty("name", "a\xff")}
-	It("that is ill-formed closes the connection on SUBSCRIBE", v.ID("1.5.7", "invalid-pair-subscribe"), v.Statement(key), func() {
+	It("an ill-formed User Property in SUBSCRIBE closes the connection", v.ID("1.5.7", "invalid-pair-subscribe"), v.Statement(key), func() {
 		scenario.ExpectSubscribeRejected(b, key, why, wire.Bytes(b.Version,
 			wire.Subscribe{ID: 9, Properties: ill, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}}))
 	})
 
-	It("that is ill-formed closes the connection on UNSUBSCRIBE", v.ID("1.5.7", "invalid-pair-unsubscribe"), v.Statement(key), func() {
+	It("an ill-formed User Property in UNSUBSCRIBE closes the connection", v.ID("1.5.7", "invalid-pair-unsubscribe"), v.Statement(key), func() {
 		scenario.ExpectPacketRejected(b, key, why, wire.Bytes(b.Version, wire.Unsubscribe{ID: 9, Properties: ill, Filters: []string{b.Topic()}}))
 	})
 
 	// Of CONNECT the server has to check the format [v5/MQTT-3.1.4-1].
-	It("that is ill-formed is refused in CONNECT", v.ID("1.5.7", "invalid-pair-connect"), v.Statement(key), func() {
+	It("a CONNECT with an ill-formed User Property is refused", v.ID("1.5.7", "invalid-pair-connect"), v.Statement(key), func() {
 		b.Connect("twin", probe.Properties(scenario.UserProperty("name", "value"))).Disconnect()
 		scenario.ExpectNotAccepted(b, probe.For(key), why, b.ConnectPacket(probe.Properties(ill...)))
 	})
 
-	It("that is ill-formed is refused in the Will Properties", v.ID("1.5.7", "invalid-pair-will"), v.Statement(key), func() {
+	It("a CONNECT with an ill-formed User Property in the Will Properties is refused", v.ID("1.5.7", "invalid-pair-will"), v.Statement(key), func() {
 		scenario.ExpectWillPropertiesRejected(b, probe.For(key), why, wire.Properties{scenario.UserProperty("name", "value")}, ill)
 	})
 }

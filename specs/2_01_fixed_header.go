@@ -11,9 +11,9 @@ import (
 
 // fixedHeader holds the checks of section 2.1, the Fixed Header.
 func fixedHeader(b *probe.Broker, v version) {
-	Describe("2.1 Fixed header", func() {
+	Describe("2.1 Fixed header:", func() {
 		wrongFlags := v.key("v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1")
-		It("refuses CONNECT with flag bits", v.ID(v.section("2.2.2", "2.1.3"), "connect-all-flags-set"), v.Statement("v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"), func() {
+		It("the server refuses a CONNECT with reserved flag bits set", v.ID(v.section("2.2.2", "2.1.3"), "connect-all-flags-set"), v.Statement("v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"), func() {
 			twin := b.ConnectPacket()
 			b.Connect("twin", probe.ID(twin.ClientID)).Disconnect()
 			scenario.ExpectMalformedConnectRejected(b, wrongFlags, "CONNECT with the flags 1111", wire.WithFlags(wire.Bytes(b.Version, twin), 0x0f))
@@ -32,7 +32,7 @@ func flagBits(b *probe.Broker, v version) {
 		if !ok {
 			continue
 		}
-		It("closes the connection on "+c.What+" with any wrong flag bit", v.ID(v.section("2.2.2", "2.1.3"), "reserved-flags", c.ID), Needs(c.Needs()...), v.Statement(keys...), func() {
+		It("the server closes the connection on "+c.What+" with any wrong flag bit", v.ID(v.section("2.2.2", "2.1.3"), "reserved-flags", c.ID), Needs(c.Needs()...), v.Statement(keys...), func() {
 			watch := b.Bystander()
 			probe.Reaction(v.key(keys...)).Expect(c.Unnoticed(b, scenario.FlippedFlags)).To(BeEmpty(), "the server closes the connection after a packet with invalid flag bits")
 			watch.Unharmed()
@@ -54,12 +54,12 @@ func unnumberedTypes(b *probe.Broker, v version) {
 		{"pingresp", "PINGRESP", wire.Pingresp{}, "v5/2.1.2-pingresp-from-client"},
 	} {
 		keys := []string{"v311/2.2.1-server-only-types", c.v5}
-		It("closes the connection on "+c.what+" from a client", v.ID(v.section("2.2.1", "2.1.2"), "server-packet-from-client", c.id), v.Statement(keys...), func() {
+		It("the server closes the connection on "+c.what+" from a client", v.ID(v.section("2.2.1", "2.1.2"), "server-packet-from-client", c.id), v.Statement(keys...), func() {
 			scenario.ExpectPacketRejected(b, v.key(keys...), c.what+" from a client closes the connection", wire.Bytes(b.Version, c.packet))
 		})
 	}
 
-	It("closes the connection on packet type 0", v.ID(v.section("2.2.1", "2.1.2"), "packet-type-zero"), v.Statement("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), func() {
+	It("the server closes the connection on packet type 0", v.ID(v.section("2.2.1", "2.1.2"), "packet-type-zero"), v.Statement("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), func() {
 		scenario.ExpectPacketRejected(b, v.key("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), "packet type 0 closes the connection", []byte{0, 0})
 	})
 }

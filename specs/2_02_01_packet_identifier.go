@@ -13,7 +13,7 @@ import (
 
 // packetIdentifier holds the checks of section 2.2.1, Packet Identifier.
 func packetIdentifier(b *probe.Broker, v version) {
-	It("2.3.1 answers QoS 1 and 2 with the Packet Identifier of the PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "publish-ack-identifier"),
+	It("2.3.1 Packet Identifier: PUBACK and PUBREC have the Packet Identifier of the PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "publish-ack-identifier"),
 		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
 			pub := b.Connect("pub")
 			for _, id := range []uint16{1, 0x1234, 65535} {
@@ -29,7 +29,7 @@ func packetIdentifier(b *probe.Broker, v version) {
 			}
 		})
 
-	It("2.3.1 sends PUBREL with the Packet Identifier of its delivery", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"), Needs(probe.QoS2),
+	It("2.3.1 Packet Identifier: PUBREL has the Packet Identifier of the server's PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"), Needs(probe.QoS2),
 		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
@@ -49,7 +49,7 @@ func packetIdentifier(b *probe.Broker, v version) {
 			}
 		})
 
-	It("2.3.1 answers SUBSCRIBE and UNSUBSCRIBE with their Packet Identifiers", v.ID(v.section("2.3.1", "2.2.1"), "suback-unsuback-identifier"),
+	It("2.3.1 Packet Identifier: SUBACK and UNSUBACK have the Packet Identifier of the request", v.ID(v.section("2.3.1", "2.2.1"), "suback-unsuback-identifier"),
 		v.Statement("v311/MQTT-2.3.1-7", "v5/MQTT-2.2.1-6"), func() {
 			c := b.Connect("client")
 			for _, id := range []uint16{1, 0x0102, 65535} {
@@ -64,7 +64,7 @@ func packetIdentifier(b *probe.Broker, v version) {
 	zeroIdentifiers(b, v)
 	ownIdentifiers(b, v)
 
-	Describe("2.2.1 Packet Identifier", func() {
+	Describe("2.2.1 Packet Identifier:", func() {
 		unusedIdentifiers(b, v)
 		freedIdentifiers(b, v)
 		bothDirections(b, v)
@@ -87,7 +87,7 @@ func zeroIdentifiers(b *probe.Broker, v version) {
 		{"subscribe", "SUBSCRIBE", func(t string) wire.Packet { return wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: t}}} }},
 		{"unsubscribe", "UNSUBSCRIBE", func(t string) wire.Packet { return wire.Unsubscribe{Filters: []string{t}} }},
 	} {
-		It("2.3.1 closes the connection on "+c.what+" with Packet Identifier 0", v.ID(v.section("2.3.1", "2.2.1"), "zero-identifier", c.id), v.Statement(keys...), func() {
+		It("2.3.1 Packet Identifier: the server closes the connection on "+c.what+" with Packet Identifier 0", v.ID(v.section("2.3.1", "2.2.1"), "zero-identifier", c.id), v.Statement(keys...), func() {
 			scenario.ExpectPacketRejected(b, v.key(keys...), c.what+" with Packet Identifier 0 closes the connection", wire.Bytes(b.Version, c.packet(b.Topic())))
 		})
 	}
@@ -96,7 +96,7 @@ func zeroIdentifiers(b *probe.Broker, v version) {
 // ownIdentifiers are the identifiers that the server chooses.
 func ownIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"}
-	It("2.3.1 gives open deliveries identifiers of their own", v.ID(v.section("2.3.1", "2.2.1"), "in-flight-identifiers-unique"), v.Statement(keys...), func() {
+	It("2.3.1 Packet Identifier: each message in flight has its own non-zero Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "in-flight-identifiers-unique"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		pub := b.Connect("pub")
 		most := scenario.QoSUpTo(pub, 2)
@@ -109,7 +109,7 @@ func ownIdentifiers(b *probe.Broker, v version) {
 		Expect(got).NotTo(ContainElement(HaveField("ID", uint16(0))), "the server gives each message at QoS 1 or 2 a Packet Identifier other than 0")
 	})
 
-	It("2.3.1 sends a QoS 0 PUBLISH without a Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "qos0-no-identifier"), v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
+	It("2.3.1 Packet Identifier: a QoS 0 PUBLISH from the server has no Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "qos0-no-identifier"), v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		for _, qos := range scenario.QoSFrom(sub, 0) {
@@ -127,13 +127,13 @@ func ownIdentifiers(b *probe.Broker, v version) {
 // Section 4.3 repeats the general rule for each QoS.
 func unusedIdentifiers(b *probe.Broker, v version) {
 	section := v.section("2.3.1", "2.2.1")
-	It("of a message in flight is not given to a new one after the Session is resumed", v.ID(section, "in-flight-identifiers-unique-after-resume"), Needs(probe.Sessions, probe.QoS1), v.Statement("v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"), func() {
+	It("the identifier of a message in flight is not reused after the Session is resumed", v.ID(section, "in-flight-identifiers-unique-after-resume"), Needs(probe.Sessions, probe.QoS1), v.Statement("v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"), func() {
 		expectUnusedAfterResume(b, 1)
 	})
 
 	for _, qos := range []byte{1, 2} {
 		key := "MQTT-4.3." + scenario.Digit(1+qos) + "-1"
-		It("is not in use when a new message at QoS "+scenario.Digit(qos)+" gets it, also in a Session that is resumed", v.ID(section, "unused-identifier-after-resume", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement("v311/"+key, "v5/"+key), func() {
+		It("a new message at QoS "+scenario.Digit(qos)+" gets an unused identifier, also in a resumed Session", v.ID(section, "unused-identifier-after-resume", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement("v311/"+key, "v5/"+key), func() {
 			expectUnusedAfterResume(b, qos)
 		})
 	}
@@ -168,7 +168,7 @@ func expectUnusedAfterResume(b *probe.Broker, qos byte) {
 // freedIdentifiers are those of commands that are finished.
 func freedIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse"}
-	It("is free again when its command is finished", v.ID(v.section("2.3.1", "2.2.1"), "identifier-reuse"), v.Statement(keys...), func() {
+	It("an identifier can be reused once its request is acknowledged", v.ID(v.section("2.3.1", "2.2.1"), "identifier-reuse"), v.Statement(keys...), func() {
 		topic, filter := b.Topic(), b.Topic()
 		sub := b.Connect("sub")
 		sub.Subscribe(topic, scenario.QoSUpTo(sub, 2))
@@ -191,7 +191,7 @@ func freedIdentifiers(b *probe.Broker, v version) {
 func bothDirections(b *probe.Broker, v version) {
 	keys := []string{"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent"}
 	for _, qos := range []byte{1, 2} {
-		It("of a delivery at QoS "+scenario.Digit(qos)+" may be that of a publication of the client", v.ID(v.section("2.3.1", "2.2.1"), "identifier-per-direction", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement(keys...), func() {
+		It("the server's message at QoS "+scenario.Digit(qos)+" and the client's message may use the same identifier at the same time", v.ID(v.section("2.3.1", "2.2.1"), "identifier-per-direction", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement(keys...), func() {
 			topic, other := b.Topic(), b.Topic()
 			sub, resume := scenario.Offline(b, topic, qos)
 			pub := b.Connect("pub").Subscribe(other, scenario.QoSUpTo(sub, 2))
@@ -203,7 +203,7 @@ func bothDirections(b *probe.Broker, v version) {
 			open := sub.Unacknowledged() // it is sent again
 			id := open.ID
 			if id == 0 {
-				probe.Inconclusive("the delivery has no identifier")
+				probe.Inconclusive("the server's PUBLISH has no Packet Identifier")
 			}
 
 			scenario.ExpectIdentifierUsable(sub, other, id, pub, open)
@@ -239,7 +239,7 @@ func requireSecondRetransmission(b *probe.Broker, qos byte) {
 // at once.
 func sharedByCommands(b *probe.Broker) {
 	key := "v5/2.2.1-identifier-set-shared"
-	It("of an open publication may not be that of a SUBSCRIBE, and harms it in no case", v5.ID("2.2.1", "subscribe-with-identifier-in-use"), Needs(probe.QoS2), v5.Statement(key), func() {
+	It("a SUBSCRIBE that reuses the identifier of a QoS 2 message in flight does not affect that message", v5.ID("2.2.1", "subscribe-with-identifier-in-use"), Needs(probe.QoS2), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
@@ -260,7 +260,7 @@ func sharedByCommands(b *probe.Broker) {
 		if done.Closed { // for the SUBSCRIBE, whose answer came first
 			return
 		}
-		probe.Warns(key).Expect(done).To(probe.BePacket(HaveField("Code", byte(0))), "the publication is completed")
-		probe.Warns(key).Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "it is passed on once")
+		probe.Warns(key).Expect(done).To(probe.BePacket(HaveField("Code", byte(0))), "the QoS 2 exchange completes")
+		probe.Warns(key).Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 	})
 }

@@ -14,12 +14,12 @@ func properties(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("2.2.2 Properties", func() {
+	Describe("2.2.2 Properties:", func() {
 		for _, c := range scenario.PacketCases {
-			noticesAll(b, v, c, "misplaced-property", "one that does not belong there", c.Key, scenario.MisplacedProperties(c))
-			noticesAll(b, v, c, "unknown-property", "one that is not defined", "v5/2.2.2-unknown-property", scenario.UndefinedProperties)
-			noticesAll(b, v, c, "truncated-value", "a value that is cut off", "v5/2.2.2-property-value-wrong-size", scenario.TruncatedProperties(c))
-			noticesAll(b, v, c, "length-beyond-packet", "a length beyond the packet", "v5/2.2.2-property-length-beyond-packet", overlongProperties)
+			noticesAll(b, v, c, "misplaced-property", "a property that is not allowed in that packet", c.Key, scenario.MisplacedProperties(c))
+			noticesAll(b, v, c, "unknown-property", "an undefined property", "v5/2.2.2-unknown-property", scenario.UndefinedProperties)
+			noticesAll(b, v, c, "truncated-value", "a truncated property value", "v5/2.2.2-property-value-wrong-size", scenario.TruncatedProperties(c))
+			noticesAll(b, v, c, "length-beyond-packet", "a Property Length that exceeds the packet", "v5/2.2.2-property-length-beyond-packet", overlongProperties)
 		}
 
 		authMisplaced(b, v)
@@ -27,18 +27,18 @@ func properties(b *probe.Broker, v version) {
 
 		for _, c := range scenario.PacketCases {
 			for _, p := range singleProperties[c.What] {
-				It("of "+c.What+" are judged: "+p.id.String()+" twice, first zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", c.ID, propertyLevel(p.id)), Needs(c.Needs()...), v.Statement(p.key), func() {
+				It("the server rejects "+c.What+" with "+p.id.String()+" twice, the first time zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", c.ID, propertyLevel(p.id)), Needs(c.Needs()...), v.Statement(p.key), func() {
 					watch := b.Bystander()
 					none, some := wire.Property{ID: p.id}.Bytes(), scenario.ValidProperty(p.id).Bytes()
 					if p.id == wire.MaximumPacketSize { // with room for CONNACK
 						some = wire.Property{ID: p.id, Int: 100_000}.Bytes()
 					}
 					faults := []scenario.Fault{
-						{What: "nothing and then a value", Properties: scenario.Concat(none, some)},
-						{What: "nothing twice", Properties: scenario.Concat(none, none)},
-						{What: "nothing, another property and then a value", Properties: scenario.Concat(none, scenario.UserProperty("n", "v").Bytes(), some)},
+						{What: "an empty or zero value, then another value", Properties: scenario.Concat(none, some)},
+						{What: "an empty or zero value twice", Properties: scenario.Concat(none, none)},
+						{What: "an empty or zero value, another property, then another value", Properties: scenario.Concat(none, scenario.UserProperty("n", "v").Bytes(), some)},
 					}
-					probe.Reaction(p.key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "the property may occur only once; these were accepted")
+					probe.Reaction(p.key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "the server rejects a packet in which the property appears twice")
 					watch.Unharmed()
 					switch p.id { // a server without the feature may have closed for that
 					case wire.TopicAlias:
@@ -54,9 +54,9 @@ func properties(b *probe.Broker, v version) {
 
 // noticesAll asserts that the server notices each fault in the packet.
 func noticesAll(b *probe.Broker, v version, c scenario.PacketCase, id, what, key string, faults []scenario.Fault) {
-	It("of "+c.What+" are judged: "+what, v.ID("2.2.2", id, c.ID), Needs(c.Needs()...), v.Statement(key), func() {
+	It("the server rejects "+c.What+" with "+what, v.ID("2.2.2", id, c.ID), Needs(c.Needs()...), v.Statement(key), func() {
 		watch := b.Bystander()
-		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "a malformed packet ends the connection; these were accepted")
+		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "the server closes the connection on a malformed packet")
 		watch.Unharmed()
 	})
 }
@@ -64,7 +64,7 @@ func noticesAll(b *probe.Broker, v version, c scenario.PacketCase, id, what, key
 // authMisplaced is about AUTH, in the middle of an exchange.
 func authMisplaced(b *probe.Broker, v version) {
 	const key = "v5/2.2.2-property-not-for-auth"
-	It("of AUTH are judged: one that does not belong there", v.ID("2.2.2", "misplaced-property", "auth"), v.Statement(key), func() {
+	It("the server rejects AUTH with a property that is not allowed in that packet", v.ID("2.2.2", "misplaced-property", "auth"), v.Statement(key), func() {
 		var faults []scenario.AuthFault
 		for _, id := range wire.Misplaced(wire.AUTH) {
 			faults = append(faults, scenario.AuthFault{What: id.String(), In: func(p wire.Auth) []byte {
@@ -79,17 +79,17 @@ func authMisplaced(b *probe.Broker, v version) {
 // freeOrder is about the order of properties, which has no meaning.
 func freeOrder(b *probe.Broker, v version) {
 	const key = "v5/2.2.2-property-order-free"
-	It("of CONNECT may stand in any order", v.ID("2.2.2", "connect-property-order"), v.Statement(key), func() {
+	It("the properties of CONNECT are accepted in any order", v.ID("2.2.2", "connect-property-order"), v.Statement(key), func() {
 		ps := wire.Properties{scenario.ValidProperty(wire.SessionExpiryInterval), {ID: wire.ReceiveMaximum, Int: 10}, scenario.ValidProperty(wire.UserProperty), {ID: wire.MaximumPacketSize, Int: 100_000}}
 		b.Connect("twin", probe.Properties(ps...)).Disconnect()
 		for _, order := range [][]int{{3, 2, 1, 0}, {2, 0, 3, 1}} {
 			c := b.Open("client")
 			c.Send(b.ConnectPacket(probe.Properties(scenario.Reordered(ps, order)...)))
-			Expect(c.Answer(wire.CONNACK)).To(probe.BeSuccess(), "CONNECT is accepted in each order")
+			Expect(c.Answer(wire.CONNACK)).To(probe.BeSuccess(), "the server accepts CONNECT with its properties in any order")
 		}
 	})
 
-	It("of PUBLISH may stand in any order", v.ID("2.2.2", "publish-property-order"), v.Statement(key), func() {
+	It("the properties of PUBLISH are accepted in any order", v.ID("2.2.2", "publish-property-order"), v.Statement(key), func() {
 		ps := wire.Properties{scenario.ValidProperty(wire.PayloadFormatIndicator), {ID: wire.MessageExpiryInterval, Int: 600}, scenario.ValidProperty(wire.ContentType), scenario.ValidProperty(wire.CorrelationData)}
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -101,13 +101,13 @@ func freeOrder(b *probe.Broker, v version) {
 			if i == 0 && scenario.Refuses(a) {
 				probe.Unsupported("the broker refuses a message with such properties: %s", a.GomegaString())
 			}
-			Expect(a).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "PUBLISH is accepted in each order")
+			Expect(a).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "the server accepts PUBLISH with its properties in any order")
 			got := sub.Delivery().Properties
 			if i == 0 {
 				first = got
 			}
 			for _, id := range []wire.PropertyID{wire.PayloadFormatIndicator, wire.ContentType, wire.CorrelationData} {
-				Expect(got.Every(id)).To(Equal(first.Every(id)), "%s is passed on, whatever the order", id)
+				Expect(got.Every(id)).To(Equal(first.Every(id)), "the server forwards %s whatever the order of the properties", id)
 			}
 		}
 	})
@@ -157,7 +157,7 @@ var singleProperties = map[string][]struct {
 // overlongProperties are Property Lengths that go beyond the packet, by much and by
 // little.
 var overlongProperties = []scenario.Fault{
-	{What: "a Property Length of 127 more", Surplus: 127},
-	{What: "a Property Length of 16383 more", Surplus: 16383},
-	{What: "a Property Length of 100 more behind a property", Surplus: 100, Properties: []byte{0x26, 0, 1, 'a', 0, 1, 'b'}},
+	{What: "a Property Length 127 bytes too large", Surplus: 127},
+	{What: "a Property Length 16383 bytes too large", Surplus: 16383},
+	{What: "a Property Length 100 bytes too large, with one property", Surplus: 100, Properties: []byte{0x26, 0, 1, 'a', 0, 1, 'b'}},
 }

@@ -17,7 +17,7 @@ func reasonCode(b *probe.Broker, v version) {
 		undefined = "v5/3.4-ack-undefined-code"
 		ofServers = "\x87\x89\x8b\x8d\x8e\x8f\x9a\x9b\x9c\x9d\x9e\x9f\xa0\xa1\xa2" // in DISCONNECT
 	)
-	Describe("2.4 Reason Codes", func() {
+	Describe("2.4 Reason Codes:", func() {
 		for _, c := range scenario.PacketCases {
 			switch c.What {
 			case "PUBACK", "PUBREC":
@@ -40,13 +40,13 @@ func illegalCodes(b *probe.Broker, v version, c scenario.PacketCase, key string,
 	for _, code := range codes {
 		faults = append(faults, scenario.Fault{What: scenario.Hex(code), Code: code})
 	}
-	id, name := "undefined-code", "of "+c.What+" are judged"
+	id, name := "undefined-code", c.What+" with an undefined Reason Code is rejected"
 	if key == "v5/3.14.2.1-server-codes-from-client" {
-		id, name = "server-only-code", name+": those of servers"
+		id, name = "server-only-code", name+", as is one with a code that only servers may send"
 	}
 	It(name, v.ID("2.4", id, c.ID), Needs(c.Needs()...), v.Statement(key), func() {
 		watch := b.Bystander()
-		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "an undefined code ends the connection; these were accepted")
+		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "the server closes the connection on an undefined Reason Code")
 		watch.Unharmed()
 	})
 }

@@ -11,17 +11,17 @@ import (
 
 // cleanStart holds the checks of section 3.1.2.4, Clean Start (Clean Session).
 func cleanStart(b *probe.Broker, v version) {
-	Describe("3.1.2.4 Session", Needs(probe.Sessions), func() {
+	Describe("3.1.2.4 Session:", Needs(probe.Sessions), func() {
 		resuming(b, v)
 		cleanSession(b, v)
 		newSession(b, v)
 	})
 
-	Describe("3.1 CONNECT", func() {
+	Describe("3.1 CONNECT:", func() {
 		if v.is5() {
 			return
 		}
-		It("stores which QoS 2 messages have come and are not released", v.ID("3.1.2", "inbound-qos2-released-after-resume"), Needs(probe.Sessions, probe.QoS2), v.Statement("v311/3.1.2.4-inbound-qos2-in-session"), func() {
+		It("the Session stores received QoS 2 messages that await PUBREL", v.ID("3.1.2", "inbound-qos2-released-after-resume"), Needs(probe.Sessions, probe.QoS2), v.Statement("v311/3.1.2.4-inbound-qos2-in-session"), func() {
 			topic, id := b.Topic(), b.ClientID()
 			sub := b.Connect("sub").Subscribe(topic, 2) // at QoS 1 copies may come (3.8.4)
 			pub := scenario.Resumable(b, "pub", id)
@@ -34,13 +34,13 @@ func cleanStart(b *probe.Broker, v version) {
 			again := scenario.Resume(b, "again", id)
 			again.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
 
-			Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "PUBREL is answered")
-			Expect(scenario.Collect(sub, scenario.After(b.Connect("end"), topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the message comes, and once")
+			Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "the server answers PUBREL with PUBCOMP")
+			Expect(scenario.Collect(sub, scenario.After(b.Connect("end"), topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 		})
 	})
 
-	Describe("3.1.4 CONNECT", func() {
-		It("resumes a Session for which messages of each QoS wait", v.ID("3.1.2", "session-resumed-with-queue"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+	Describe("3.1.4 CONNECT:", func() {
+		It("the server resumes a Session that has queued messages of any QoS", v.ID("3.1.2", "session-resumed-with-queue"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			for _, qos := range scenario.QoSFrom(b.Connect("asks"), 0) {
 				topic, id := b.Topic(), b.ClientID()
 				b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos).Disconnect()
@@ -48,7 +48,7 @@ func cleanStart(b *probe.Broker, v version) {
 				b.Connect("pub").Publish(queued)
 				c := b.Open("again")
 				c.Send(b.ConnectPacket(probe.ID(id), probe.Persistent))
-				Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "waiting messages are no reason to refuse the client")
+				Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "the server accepts a client that has queued messages")
 				if qos > 0 {
 					expectQueuedInResumed(b, v, c, queued)
 				}
@@ -72,7 +72,7 @@ func expectQueuedInResumed(b *probe.Broker, v version, c *probe.Client, queued w
 }
 
 func resuming(b *probe.Broker, v version) {
-	It("is resumed under its Client Identifier, with subscriptions and queue", v.ID("3.1.2", "session-resumed"),
+	It("a Session is resumed by its Client Identifier, with its subscriptions and queued messages", v.ID("3.1.2", "session-resumed"),
 		v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
@@ -84,7 +84,7 @@ func resuming(b *probe.Broker, v version) {
 			expectQueuedInResumed(b, v, again, queued)
 		})
 
-	It("keeps QoS 1 and 2 messages while the client is away", v.ID("3.1.2", "messages-queued-offline"),
+	It("QoS 1 and 2 messages are queued while the client is offline", v.ID("3.1.2", "messages-queued-offline"),
 		v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			pub := b.Connect("pub")
@@ -99,7 +99,7 @@ func resuming(b *probe.Broker, v version) {
 			Expect(scenario.DistinctPayloads(got)).To(ConsistOf("first", "second"), "the server queues messages at QoS 1 and 2 while the client is offline")
 		})
 
-	It("is resumed with its subscription at QoS 0, beside one at QoS 1", v.ID("3.1.2", "qos0-subscription-resumed"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+	It("a resumed Session keeps a QoS 0 subscription as well as a QoS 1 subscription", v.ID("3.1.2", "qos0-subscription-resumed"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic+"/0", 0).Subscribe(topic+"/1", 1).Disconnect()
 		again, pub := scenario.Resume(b, "again", id), b.Connect("pub")
@@ -116,7 +116,7 @@ func resuming(b *probe.Broker, v version) {
 
 func cleanSession(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"}
-	It("starts clean on request: no subscription and no queue are left", v.ID("3.1.2", "clean-connect-discards-session"), v.Statement(keys...), func() {
+	It("a clean start discards the stored subscriptions and queued messages", v.ID("3.1.2", "clean-connect-discards-session"), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		keepsOthers := scenario.ControlSession(b)
@@ -128,7 +128,7 @@ func cleanSession(b *probe.Broker, v version) {
 
 		end := pub.SentinelAside(clean) // by then all nodes know of the new Session
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "new"})
-		Expect(scenario.Collect(clean, scenario.UpTo(end))).To(BeEmpty(), "neither the queue nor the subscription is left")
+		Expect(scenario.Collect(clean, scenario.UpTo(end))).To(BeEmpty(), "the server discards the queued messages and the subscription of the old Session")
 	})
 
 	if !v.is5() {
@@ -137,7 +137,7 @@ func cleanSession(b *probe.Broker, v version) {
 			what string
 			end  func(c *probe.Client)
 		}{{"disconnect", "", (*probe.Client).Disconnect}, {"tcp-close", ", also without DISCONNECT", func(c *probe.Client) { scenario.MustDrop(b, c) }}} {
-			It("that was clean ends with its connection"+how.what, v.ID("3.1.2", "clean-session-ends-on-close", how.id), Patient, v.Statement(keys...), func() {
+			It("a clean Session ends with its connection"+how.what, v.ID("3.1.2", "clean-session-ends-on-close", how.id), Patient, v.Statement(keys...), func() {
 				id, topic := b.ClientID(), b.Topic()
 				how.end(b.Connect("clean", probe.ID(id)).Subscribe(topic, 1))
 				scenario.ControlSession(b)()
@@ -149,7 +149,7 @@ func cleanSession(b *probe.Broker, v version) {
 
 				end := pub.SentinelAside(later) // by then all nodes know of the new Session
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-				Expect(scenario.Collect(later, scenario.UpTo(end))).To(BeEmpty(), "no subscription is left")
+				Expect(scenario.Collect(later, scenario.UpTo(end))).To(BeEmpty(), "the server keeps no subscription of a clean Session")
 			})
 		}
 	}
@@ -157,7 +157,7 @@ func cleanSession(b *probe.Broker, v version) {
 
 func newSession(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-6"}
-	It("is made new for a Client Identifier that has none", v.ID("3.1.2", "new-session-stored"), v.Statement(keys...), func() {
+	It("the server creates a Session for a Client Identifier that has none", v.ID("3.1.2", "new-session-stored"), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("twin").Disconnect()
 		c := b.Open("first")
@@ -167,7 +167,7 @@ func newSession(b *probe.Broker, v version) {
 		if ack, _ := a.Packet.(wire.Connack); !scenario.IsSuccess(a) && ack.Code != 2 && ack.Code != 0x85 {
 			probe.Unsupported("the broker stores no Session for the client: %s", a.GomegaString())
 		}
-		Expect(a).To(probe.BePacket(HaveField("Code", byte(0))), "a client that has no Session gets one")
+		Expect(a).To(probe.BePacket(HaveField("Code", byte(0))), "the server accepts a client that has no Session yet")
 		c.Lasts()
 		c.Subscribe(topic, 1).Disconnect()
 
@@ -177,7 +177,7 @@ func newSession(b *probe.Broker, v version) {
 		probe.For(v.key("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-23")).Expect(again.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the new Session is stored")
 	})
 
-	It("is resumed as often as its client comes", v.ID("3.1.2", "session-resumed-repeatedly"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+	It("a Session can be resumed repeatedly", v.ID("3.1.2", "session-resumed-repeatedly"), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		pub := b.Connect("pub")
@@ -192,7 +192,7 @@ func newSession(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is there also when it holds nothing", v.ID("3.1.2", "empty-session-present"), v.Statement("v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"), func() {
+	It("a Session without subscriptions or messages is still stored", v.ID("3.1.2", "empty-session-present"), v.Statement("v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"), func() {
 		id, full := b.ClientID(), b.ClientID()
 		b.Connect("twin", probe.ID(full), probe.Persistent).Subscribe(b.Topic(), 1).Disconnect()
 		if _, ack := scenario.ConnectWithConnack(b, "twin", probe.ID(full), probe.Persistent); !ack.SessionPresent() {
@@ -202,6 +202,6 @@ func newSession(b *probe.Broker, v version) {
 
 		_, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
 
-		Expect(ack).To(haveSessionPresent(true), "a Session without subscriptions and messages is a Session")
+		Expect(ack).To(haveSessionPresent(true), "the server stores a Session that has no subscriptions or messages")
 	})
 }

@@ -14,7 +14,7 @@ import (
 
 // will holds the checks of sections 3.1.2.5 to 3.1.2.7, the Will Message.
 func will(b *probe.Broker, v version) {
-	Describe("3.1.2 Will", Needs(probe.Wills), Patient, func() {
+	Describe("3.1.2.5 Will Message:", Needs(probe.Wills), Patient, func() {
 		willPublished(b, v)
 		willDropped(b, v)
 		willRetain(b, v)
@@ -24,7 +24,7 @@ func will(b *probe.Broker, v version) {
 		}
 	})
 
-	Describe("3.1.2.5 Will Flag", Needs(probe.Wills), Patient, func() {
+	Describe("3.1.2.5 Will Message:", Needs(probe.Wills), Patient, func() {
 		willOfItsOwn(b, v)
 		willOnTakeOver(b, v)
 		willAtOnce(b, v)
@@ -32,16 +32,16 @@ func will(b *probe.Broker, v version) {
 		willRefused(b, v)
 	})
 
-	Describe("3.1 CONNECT", func() { willAfterRestart(b, v) })
+	Describe("3.1 CONNECT:", func() { willAfterRestart(b, v) })
 	if v.is5() {
-		Describe("3.1.2.5 Will", Needs(probe.Wills), func() { willAtSessionErrors(b, v) })
+		Describe("3.1.2.5 Will Message:", Needs(probe.Wills), func() { willAtSessionErrors(b, v) })
 	}
 }
 
 func willPublished(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}
 	for _, e := range scenario.ConnectionEnds {
-		It("is published when "+e.What, v.ID("3.1.2", "will-published", e.ID), v.Statement(append(keys, e.Keys...)...), func() {
+		It("the will is published when "+e.What, v.ID("3.1.2", "will-published", e.ID), v.Statement(append(keys, e.Keys...)...), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
@@ -55,7 +55,7 @@ func willPublished(b *probe.Broker, v version) {
 		})
 	}
 
-	It("is not published while the connection lasts", v.ID("3.1.2", "no-will-while-connected"), v.Statement(keys...), func() {
+	It("the will is not published while the connection is open", v.ID("3.1.2", "no-will-while-connected"), v.Statement(keys...), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
@@ -63,12 +63,12 @@ func willPublished(b *probe.Broker, v version) {
 
 		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server does not publish the will while the connection is open")
 		c.Drop()
-		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published at the end")
+		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the server publishes the will when the connection ends")
 	})
 }
 
 func willDropped(b *probe.Broker, v version) {
-	It("is published once: the next connection of the client has none of it", v.ID("3.1.2", "will-published-once"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+	It("the will is published once and is not inherited by the client's next connection", v.ID("3.1.2", "will-published-once"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("first", probe.ID(id), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Drop()
@@ -79,7 +79,7 @@ func willDropped(b *probe.Broker, v version) {
 		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server publishes a will only once")
 	})
 
-	It("of a connection that ended with DISCONNECT is not left for the next one", v.ID("3.1.2", "discarded-will-not-inherited"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+	It("a will discarded by DISCONNECT is not inherited by the client's next connection", v.ID("3.1.2", "discarded-will-not-inherited"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("first", probe.ID(id), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Disconnect()
@@ -90,7 +90,7 @@ func willDropped(b *probe.Broker, v version) {
 	})
 
 	if !v.is5() {
-		It("is not published for a client that has none", v.ID("3.1.2", "no-will-without-flag"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.1.2-12"), func() {
+		It("no will is published for a client that set none", v.ID("3.1.2", "no-will-without-flag"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.1.2-12"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 			b.Connect("twin", probe.WithWill(wire.Will{Topic: topic + "/will", QoS: 1, Payload: []byte("twin")})).Drop()
@@ -107,7 +107,7 @@ func willDropped(b *probe.Broker, v version) {
 }
 
 func willRetain(b *probe.Broker, v version) {
-	It("with Will Retain 0 is not retained, and leaves the retained message alone", v.ID("3.1.2", "will-not-retained"), Needs(probe.Retain), v.Statement("v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"), func() {
+	It("a will with Will Retain 0 is not retained and does not replace the retained message", v.ID("3.1.2", "will-not-retained"), Needs(probe.Retain), v.Statement("v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"), func() {
 		topic := b.Topic("will")
 		scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, "before"))
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -119,7 +119,7 @@ func willRetain(b *probe.Broker, v version) {
 		Expect(scenario.FindRetained(b, topic)).To(probe.BePacket(HaveField("Payload", "before")), "the server keeps the message that was retained before the will")
 	})
 
-	It("with Will Retain 1 is retained", v.ID("3.1.2", "will-retained"), Needs(probe.Retain), v.Statement("v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"), func() {
+	It("a will with Will Retain 1 is retained", v.ID("3.1.2", "will-retained"), Needs(probe.Retain), v.Statement("v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone")})).Drop()
@@ -134,7 +134,7 @@ func willRetain(b *probe.Broker, v version) {
 func willCauses(b *probe.Broker, v version) {
 	server := []string{"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close"}
 	for _, breach := range scenario.ClosingViolations {
-		It("is published when the server closes because of "+breach.What, v.ID("3.1.2", "will-on-protocol-error", breach.ID), disruptiveIf(breach.ID == "five-byte-length"), v.Statement(server...), func() {
+		It("the will is published when the server closes the connection because of "+breach.What, v.ID("3.1.2", "will-on-protocol-error", breach.ID), disruptiveIf(breach.ID == "five-byte-length"), v.Statement(server...), func() {
 			sub, c := scenario.WillClient(b, "will of the one that erred")
 			breach.Commit(b, c)
 			scenario.ExpectWillPublished(b, sub, c, "will of the one that erred")
@@ -145,7 +145,7 @@ func willCauses(b *probe.Broker, v version) {
 		return
 	}
 	for _, e := range scenario.ConnectionEnds[:2] {
-		It("of a client with a stored Session is published when "+e.What, v.ID("3.1.2", "will-of-persistent-session", e.ID), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-8", "v311/3.1.2.5-will-on-network-drop"), func() {
+		It("the will of a client with a persistent Session is published when "+e.What, v.ID("3.1.2", "will-of-persistent-session", e.ID), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-8", "v311/3.1.2.5-will-on-network-drop"), func() {
 			sub, c := scenario.WillClient(b, "will of the stored", probe.Persistent)
 			e.End(c)
 			scenario.ExpectWillPublished(b, sub, c, "will of the stored")
@@ -154,7 +154,7 @@ func willCauses(b *probe.Broker, v version) {
 }
 
 func willOfItsOwn(b *probe.Broker, v version) {
-	It("gives each Session a will of its own", v.ID("3.1.2", "will-per-session"), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-7"), func() {
+	It("each Session has its own will", v.ID("3.1.2", "will-per-session"), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-7"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		first := b.Connect("first", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("of the first")}))
@@ -191,7 +191,7 @@ func willOnTakeOver(b *probe.Broker, v version) {
 		{"resume", "resumes the Session", probe.Persistent},
 		{"clean", "starts clean", func(_ *probe.Broker, p *wire.Connect) { p.CleanStart = true }},
 	} {
-		It("publishes the will of a connection that is taken over by one that "+how.what, v.ID("3.1.2", "will-on-takeover", how.id), Needs(probe.Sessions), v.Statement(keys...), func() {
+		It("the will is published when its connection is taken over by one that "+how.what, v.ID("3.1.2", "will-on-takeover", how.id), Needs(probe.Sessions), v.Statement(keys...), func() {
 			topic, id := b.Topic("will"), b.ClientID()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			older := b.Connect("older", probe.ID(id), probe.Persistent, scenario.WithWill(topic))
@@ -207,7 +207,7 @@ func willOnTakeOver(b *probe.Broker, v version) {
 }
 
 func willAtOnce(b *probe.Broker, v version) {
-	It("publishes a will that has no delay at once, also where the Session goes on", v.ID("3.1.2", "will-without-delay"), Needs(probe.Sessions),
+	It("a will without a delay is published at once, even if the Session continues", v.ID("3.1.2", "will-without-delay"), Needs(probe.Sessions),
 		v.Statement("v311/3.1.2.5-will-promptly", "v5/3.1.3.2.2-will-delay-default", "v5/3.1.2.5-will-promptly", "v311/MQTT-3.1.2-8"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -217,12 +217,12 @@ func willAtOnce(b *probe.Broker, v version) {
 
 			// AwaitWill warns of a will that is late. One that never comes violates a MUST.
 			published := probe.For(v.key("v311/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-delay-default"))
-			published.Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server publishes a will without a delay when the connection ends, also if the Session goes on")
+			published.Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server publishes a will without a delay when the connection ends, even if the Session continues")
 		})
 }
 
 func willOfSession(b *probe.Broker, v version) {
-	It("publishes the will of each connection, also the second of a Session", v.ID("3.1.2", "will-per-connection"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"), func() {
+	It("the will of each successive connection of a Session is published", v.ID("3.1.2", "will-per-connection"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		for _, which := range []string{"first", "second"} {
@@ -233,7 +233,7 @@ func willOfSession(b *probe.Broker, v version) {
 		}
 	})
 
-	It("leaves no will in the Session behind a DISCONNECT", v.ID("3.1.2", "discarded-will-not-in-session"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
+	It("DISCONNECT removes the will from a persistent Session", v.ID("3.1.2", "discarded-will-not-in-session"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
 		topic, id := b.Topic("will"), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("first", probe.ID(id), probe.Persistent, scenario.WithWill(topic)).Disconnect()
@@ -248,7 +248,7 @@ func willOfSession(b *probe.Broker, v version) {
 // willRefused is about the will of a client that is not let in.
 func willRefused(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}
-	It("stores no will of a CONNECT that is refused", v.ID("3.1.2", "no-will-after-rejection"), v.Statement(keys...), func() {
+	It("the will of a refused CONNECT is not published", v.ID("3.1.2", "no-will-after-rejection"), v.Statement(keys...), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		p := b.ConnectPacket(scenario.WithWill(topic))
@@ -261,7 +261,7 @@ func willRefused(b *probe.Broker, v version) {
 		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server does not publish the will of a CONNECT that it refused")
 	})
 
-	It("stores no will of a client whose password is wrong", v.ID("3.1.2", "no-will-after-wrong-password"), v.Statement(keys...), func() {
+	It("the will of a client with a wrong password is not published", v.ID("3.1.2", "no-will-after-wrong-password"), v.Statement(keys...), func() {
 		guarded := b.Variant("users")
 		topic, known := b.Topic("will"), probe.Credentials(b.Users.Username, b.Users.Password)
 		sub := guarded.Connect("sub", known).Subscribe(topic, 1)
@@ -273,7 +273,7 @@ func willRefused(b *probe.Broker, v version) {
 // willAfterRestart observes what a server does with wills when it goes down.
 func willAfterRestart(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.2.5-will-after-restart", "v5/3.1.2.5-will-after-restart"}
-	It("tell what becomes of a will when the broker is restarted", v.ID("3.1.2", "will-after-restart"), Needs(probe.Wills, probe.Sessions), Serial, v.Observation(keys...), func() {
+	It("the server may or may not publish wills when it is restarted", v.ID("3.1.2", "will-after-restart"), Needs(probe.Wills, probe.Sessions), Serial, v.Observation(keys...), func() {
 		if b.Restart == nil {
 			probe.SkipFor("needs a way to restart the broker: --start")
 		}
@@ -294,7 +294,7 @@ func willAfterRestart(b *probe.Broker, v version) {
 // undefinedCodes is about DISCONNECT with codes that the text does not have: the
 // will goes with the code 0x00 only.
 func undefinedCodes(b *probe.Broker, v version) {
-	It("is published after a DISCONNECT with an undefined code", v.ID("3.1.2", "will-on-undefined-disconnect-code"), Timing, v.Statement("v5/MQTT-3.1.2-8"), func() {
+	It("the will is published after a DISCONNECT with an undefined Reason Code", v.ID("3.1.2", "will-on-undefined-disconnect-code"), Timing, v.Statement("v5/MQTT-3.1.2-8"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		var want []string
@@ -328,19 +328,19 @@ func undefinedCodes(b *probe.Broker, v version) {
 
 func willAtSessionErrors(b *probe.Broker, v version) {
 	const key = "v5/3.1.2.5-will-on-server-close"
-	It("is published when the server closes because of a Topic Alias of 0", v.ID("3.1.2", "will-on-protocol-error", "topic-alias-zero"), v.Statement(key), func() {
+	It("the will is published when the server closes the connection because of Topic Alias 0", v.ID("3.1.2", "will-on-protocol-error", "topic-alias-zero"), v.Statement(key), func() {
 		sub, c := scenario.WillClient(b, "will of the one that erred")
 		c.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 9, Properties: wire.Properties{{ID: wire.TopicAlias, Int: 0}}}))
 		scenario.ExpectWillPublished(b, sub, c, "will of the one that erred")
 	})
 
-	It("is published when the server closes because more publications are open than it takes", v.ID("3.1.2", "will-on-protocol-error", "receive-maximum-exceeded"), Needs(probe.QoS2), v.Statement(key), func() {
+	It("the will is published when the server closes the connection because its Receive Maximum is exceeded", v.ID("3.1.2", "will-on-protocol-error", "receive-maximum-exceeded"), Needs(probe.QoS2), v.Statement(key), func() {
 		r := scenario.SmallServerQuota(b)
 		sub, c := scenario.WillClient(r.Broker, "will of the one that erred")
 		r.Use(c, 1)
 		c.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: r.Topic, QoS: 2, ID: r.Most + 1, Payload: "beyond"}))
 		if ended, _ := probe.BeClosed().Match(c); !ended {
-			probe.Unsupported("the server takes more open publications than it announces")
+			probe.Unsupported("the server accepts more messages in flight than its Receive Maximum")
 		}
 		scenario.ExpectWillPublished(r.Broker, sub, c, "will of the one that erred")
 	})

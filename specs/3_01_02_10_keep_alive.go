@@ -14,7 +14,7 @@ import (
 
 // keepAlive holds the checks of section 3.1.2.10, Keep Alive.
 func keepAlive(b *probe.Broker, v version) {
-	Describe("3.1.2.10 Keep Alive", func() {
+	Describe("3.1.2.10 Keep Alive:", func() {
 		keepAliveOff(b, v)
 		keepAliveCounts(b, v)
 		keepAliveTimeout(b, v)
@@ -24,13 +24,13 @@ func keepAlive(b *probe.Broker, v version) {
 func keepAliveOff(b *probe.Broker, v version) {
 	off := v.key("v311/3.1.2.10-keep-alive-zero", "v5/3.1.2.10-keep-alive-zero")
 	// A server may have other reasons to disconnect a client.
-	what, labels := "is never said to have run out", v.Statement(off, "v5/MQTT-3.2.2-22")
+	what, labels := "never causes a Keep Alive timeout", v.Statement(off, "v5/MQTT-3.2.2-22")
 	if !v.is5() {
 		// A server may disconnect a client that it takes for inactive, whatever
 		// its Keep Alive.
-		what, labels = "sets no limit to silence", v.Observation(off, "v311/3.1.2.10-inactive-disconnect")
+		what, labels = "lets the client stay silent without limit", v.Observation(off, "v311/3.1.2.10-inactive-disconnect")
 	}
-	It("of 0 "+what, v.ID("3.1.2", "keep-alive-zero"), Timing, labels, func() {
+	It("a Keep Alive of 0 "+what, v.ID("3.1.2", "keep-alive-zero"), Timing, labels, func() {
 		c := b.Connect("client", probe.KeepAlive(0))
 		if b.ServerKeepAlive(c) {
 			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
@@ -40,7 +40,7 @@ func keepAliveOff(b *probe.Broker, v version) {
 		a := c.Within(b.Seconds(3), wire.DISCONNECT)
 
 		if v.is5() {
-			Expect(a).NotTo(probe.BePacket(HaveField("Code", byte(0x8d))), "there is no Keep Alive that could run out")
+			Expect(a).NotTo(probe.BePacket(HaveField("Code", byte(0x8d))), "the server reports no Keep Alive timeout when Keep Alive is 0")
 		}
 		if c.Gone() {
 			probe.ObserveChoice(off, "closes", "a client with Keep Alive 0 is disconnected after %s of silence", time.Since(start).Round(time.Second/10))
@@ -50,24 +50,24 @@ func keepAliveOff(b *probe.Broker, v version) {
 	})
 
 	for _, seconds := range []uint16{0, 60, 65535} {
-		It("of "+time.Duration(int64(seconds)*int64(time.Second)).String()+" lets the client ping at any time", v.ID("3.1.2", "ping-at-any-time", fmt.Sprintf("keep-alive-%d", seconds)),
+		It("a Keep Alive of "+time.Duration(int64(seconds)*int64(time.Second)).String()+" lets the client ping at any time", v.ID("3.1.2", "ping-at-any-time", fmt.Sprintf("keep-alive-%d", seconds)),
 			v.Statement("v311/3.1.2.10-ping-any-time", "v5/3.1.2.10-ping-any-time"), func() {
 				c := b.Connect("client", probe.KeepAlive(seconds))
 
 				for range 2 {
 					c.Send(wire.Pingreq{})
-					Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "a PINGREQ may come at any time")
+					Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the server answers PINGREQ at any time")
 				}
 			})
 	}
 }
 
 func keepAliveCounts(b *probe.Broker, v version) {
-	It("is prolonged by any packet of the client", v.ID("3.1.2", "keep-alive-reset-by-publish"), Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/3.1.2.10-other-packets-count"), func() {
+	It("any packet from the client restarts the Keep Alive timer", v.ID("3.1.2", "keep-alive-reset-by-publish"), Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/3.1.2.10-other-packets-count"), func() {
 		scenario.ExpectStaysConnected(b, 0.4, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 1, Payload: "still there"}, wire.PUBACK)
 	})
 
-	It("is not prolonged by pieces of a packet", v.ID("3.1.2", "keep-alive-partial-packet"), Disruptive, Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
+	It("an incomplete packet does not restart the Keep Alive timer", v.ID("3.1.2", "keep-alive-partial-packet"), Disruptive, Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
 		c := b.Connect("client", probe.KeepAlive(1))
 		if b.ServerKeepAlive(c) {
 			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
@@ -92,7 +92,7 @@ func keepAliveCounts(b *probe.Broker, v version) {
 		probe.Warns(v.key("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22")).Expect(c).To(probe.BeEnded(0), "the server closes a connection on which no complete packet arrives within one and a half times the Keep Alive")
 	})
 
-	It("is that of the latest CONNECT", v.ID("3.1.2", "keep-alive-of-latest-connect"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.2.2-22"), func() {
+	It("the Keep Alive of the latest CONNECT applies", v.ID("3.1.2", "keep-alive-of-latest-connect"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.2.2-22"), func() {
 		id := b.ClientID()
 		b.Connect("first", probe.ID(id), probe.Persistent, probe.KeepAlive(600)).Disconnect()
 		again := b.Connect("again", probe.ID(id), probe.Persistent, probe.KeepAlive(1))
@@ -106,7 +106,7 @@ func keepAliveCounts(b *probe.Broker, v version) {
 
 func keepAliveTimeout(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}
-	It("ends the connection of a client that is silent, and its will is published", v.ID("3.1.2", "keep-alive-timeout"), Timing, Patient, v.Statement(append(keys, "v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")...), func() {
+	It("the server disconnects a silent client and publishes its will", v.ID("3.1.2", "keep-alive-timeout"), Timing, Patient, v.Statement(append(keys, "v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")...), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Connect("client", probe.KeepAlive(1), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("silent")}))
@@ -116,10 +116,10 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 
 		Expect(c).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times the Keep Alive after the last packet")
 		published := v.key("v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")
-		probe.For(published).Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "silent")), "as after a network failure the will is published")
+		probe.For(published).Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "silent")), "the server publishes the will, as after a network failure")
 	})
 
-	It("counts what the client sends, not what it gets", v.ID("3.1.2", "keep-alive-ignores-outbound"), Timing, Patient, v.Statement(keys...), func() {
+	It("packets sent to the client do not restart the Keep Alive timer", v.ID("3.1.2", "keep-alive-ignores-outbound"), Timing, Patient, v.Statement(keys...), func() {
 		topic := b.Topic()
 		c := b.Connect("client", probe.KeepAlive(1)).Subscribe(topic, 0)
 		pub := b.Connect("pub")
@@ -135,7 +135,7 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 		Expect(c).To(probe.BeEnded(0), "the server closes the connection of a silent client even while it sends messages to it")
 	})
 
-	It("leaves a client that pings connected", v.ID("3.1.2", "keep-alive-reset-by-ping"), Timing, v.Statement(keys...), func() {
+	It("a client that sends PINGREQ in time stays connected", v.ID("3.1.2", "keep-alive-reset-by-ping"), Timing, v.Statement(keys...), func() {
 		scenario.ExpectStaysConnected(b, 0.7, wire.Pingreq{}, wire.PINGRESP)
 	})
 }

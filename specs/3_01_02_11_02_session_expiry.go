@@ -17,7 +17,7 @@ func sessionExpiry(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("3.1.2.11.2 Session Expiry Interval", func() {
+	Describe("3.1.2.11.2 Session Expiry Interval:", func() {
 		expiryOfConnect(b, v)
 		expiryRunsOut(b, v)
 		cleanAndLasting(b, v)
@@ -28,7 +28,7 @@ func sessionExpiry(b *probe.Broker, v version) {
 func expiryOfConnect(b *probe.Broker, v version) {
 	key := "v5/MQTT-3.1.2-23"
 	for _, e := range append([]scenario.ConnectionEnd{{ID: "disconnect", What: "the client disconnects", End: func(c *probe.Client) { c.Disconnect() }, Keys: nil}}, scenario.ConnectionEnds...) {
-		It("above 0 keeps the Session when "+e.What, v.ID("3.1.2", "session-kept-after-close", e.ID), Needs(probe.Sessions), v.Statement(key), func() {
+		It("an interval above 0 keeps the Session when "+e.What, v.ID("3.1.2", "session-kept-after-close", e.ID), Needs(probe.Sessions), v.Statement(key), func() {
 			id, topic := b.ClientID(), b.Topic()
 			c := scenario.LongSession(b, id, topic, scenario.ResumeOption)
 
@@ -38,21 +38,21 @@ func expiryOfConnect(b *probe.Broker, v version) {
 			}
 			scenario.Settle(b) // else the next CONNECT may overtake a reset, and be a take-over
 
-			scenario.ExpectSessionKept(b, probe.For(key), id, topic, "the subscription outlives the connection")
+			scenario.ExpectSessionKept(b, probe.For(key), id, topic, "the subscription survives the connection")
 		})
 	}
 
-	It("above 0 keeps also a Session that began with Clean Start 1", v.ID("3.1.2", "session-kept-with-clean-start"), Needs(probe.Sessions), v.Statement("v5/3.1.2.11.2-clean-start-with-expiry"), func() {
+	It("an interval above 0 also keeps a Session that began with Clean Start 1", v.ID("3.1.2", "session-kept-with-clean-start"), Needs(probe.Sessions), v.Statement("v5/3.1.2.11.2-clean-start-with-expiry"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.LongSession(b, id, topic).Drop()
 
-		scenario.ExpectDroppedSessionKept(b, "v5/3.1.2.11.2-clean-start-with-expiry", id, topic, "Clean Start is about the beginning only")
+		scenario.ExpectDroppedSessionKept(b, "v5/3.1.2.11.2-clean-start-with-expiry", id, topic, "Clean Start only affects the start of the Session")
 	})
 
 	for _, absent := range []bool{true, false} {
-		what, options := "of 0", []probe.Option{scenario.ResumeOption, scenario.WithSessionExpiry(0)}
+		what, options := "an interval of 0", []probe.Option{scenario.ResumeOption, scenario.WithSessionExpiry(0)}
 		if absent {
-			what, options = "that is absent", options[:1]
+			what, options = "an absent interval", options[:1]
 		}
 		It(what+" ends the Session with its connection", v.ID("3.1.2", "session-ends-on-close", scenario.Either(absent, "expiry-absent", "expiry-zero")), Patient, v.Statement("v5/3.1.2.11.2-session-expiry-absent", "v5/MQTT-4.1.0-2"), func() {
 			sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
@@ -69,7 +69,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 		})
 	}
 
-	It("of FFFFFFFF never runs out", v.ID("3.1.2", "session-never-expires"), Needs(probe.Sessions), Timing, v.Statement("v5/3.1.2.11.2-session-expiry-max"), func() {
+	It("an interval of 0xFFFFFFFF never expires", v.ID("3.1.2", "session-never-expires"), Needs(probe.Sessions), Timing, v.Statement("v5/3.1.2.11.2-session-expiry-max"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.StoredSession(b, 0xffffffff, id, topic, scenario.ResumeOption).Drop()
 		scenario.Sleep(b, 1.5)
@@ -79,7 +79,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 }
 
 func expiryRunsOut(b *probe.Broker, v version) {
-	It("runs out: the Session ends, with all it holds", v.ID("3.1.2", "session-expires"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
+	It("the Session and all its state are discarded when the interval has passed", v.ID("3.1.2", "session-expires"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
 		sessions := [3]scenario.ShortSession{scenario.ExpiringSession(b), scenario.ExpiringSession(b), scenario.ExpiringSession(b)}
 		keepsOthers := scenario.LongControlSession(b)
 		scenario.Sleep(b, 3)
@@ -88,7 +88,7 @@ func expiryRunsOut(b *probe.Broker, v version) {
 		scenario.ExpectSessionsExpire(b, "v5/MQTT-4.1.0-2", sessions)
 	})
 
-	It("begins with the end of the connection", v.ID("3.1.2", "session-expiry-starts-on-close"), Needs(probe.Sessions), Timing, v.Statement("v5/4.1-session-lifetime", "v5/MQTT-4.1.0-1"), func() {
+	It("the interval starts when the connection closes", v.ID("3.1.2", "session-expiry-starts-on-close"), Needs(probe.Sessions), Timing, v.Statement("v5/4.1-session-lifetime", "v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := scenario.StoredSession(b, 2, id, topic, scenario.ResumeOption)
 		scenario.Sleep(b, 2.5)
@@ -98,15 +98,15 @@ func expiryRunsOut(b *probe.Broker, v version) {
 		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), scenario.ResumeOption)
 
 		if !ack.SessionPresent() && time.Since(gone) > b.Seconds(1) {
-			probe.Inconclusive("the tester was late: the machine is too busy")
+			probe.Inconclusive("mqttcheck missed its own deadline: this machine is too busy")
 		}
 		b.Connect("later").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
-		scenario.ExpectDeliveryAfterDrop(b, "v5/4.1-session-lifetime", again.Answer(wire.PUBLISH), "no time counts while the client is connected")
+		scenario.ExpectDeliveryAfterDrop(b, "v5/4.1-session-lifetime", again.Answer(wire.PUBLISH), "the interval does not run while the client is connected")
 	})
 }
 
 func cleanAndLasting(b *probe.Broker, v version) {
-	It("above 0 has messages kept also where the Session began with Clean Start 1", v.ID("3.1.2", "queue-kept-with-clean-start"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("an interval above 0 also queues messages for a Session that began with Clean Start 1", v.ID("3.1.2", "queue-kept-with-clean-start"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.LongSession(b, id, topic).Disconnect()
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "meanwhile"})
@@ -116,18 +116,18 @@ func cleanAndLasting(b *probe.Broker, v version) {
 		Expect(again.AnswerWhere(scenario.HasPayload("meanwhile"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the server sends the message that was queued while the client was offline")
 	})
 
-	It("above 0 keeps also a Session that takes the place of a stored one", v.ID("3.1.2", "replacement-session-kept"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.1.2-23"), func() {
+	It("an interval above 0 also keeps a Session that replaced a stored one", v.ID("3.1.2", "replacement-session-kept"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.1.2-23"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.LongSession(b, id, b.Topic(), scenario.ResumeOption).Disconnect()
 		scenario.LongSession(b, id, topic).Disconnect()
 
-		scenario.ExpectSessionKept(b, probe.For("v5/MQTT-3.1.2-23"), id, topic, "the new Session outlives its connection like the old one")
+		scenario.ExpectSessionKept(b, probe.For("v5/MQTT-3.1.2-23"), id, topic, "the new Session survives its connection, like the old one")
 	})
 }
 
 func resumedWithAnother(b *probe.Broker, v version) {
 	absent := "v5/3.1.2.11.2-session-expiry-absent"
-	It("that is absent ends also a Session that had one before", v.ID("3.1.2", "resumed-without-session-expiry"), Needs(probe.Sessions), Patient, v.Statement(absent), func() {
+	It("an absent interval also ends a Session that had an interval before", v.ID("3.1.2", "resumed-without-session-expiry"), Needs(probe.Sessions), Patient, v.Statement(absent), func() {
 		sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
 			scenario.LongSession(b, s.ID, s.Topic, scenario.ResumeOption).Disconnect()
 			again, ack := scenario.ConnectWithConnack(b, "resumed", probe.ID(s.ID), scenario.ResumeOption)
@@ -143,7 +143,7 @@ func resumedWithAnother(b *probe.Broker, v version) {
 	})
 
 	const stored = "v5/MQTT-3.1.2-23"
-	It("of an earlier connection does not apply after the next has ended", v.ID("3.1.2", "session-expiry-of-latest-connect"), Needs(probe.Sessions), Timing, v.Statement(stored), func() {
+	It("the interval of an earlier connection does not apply after a later one closes", v.ID("3.1.2", "session-expiry-of-latest-connect"), Needs(probe.Sessions), Timing, v.Statement(stored), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.StoredSession(b, 2, id, topic, scenario.ResumeOption).Disconnect()
 		b.Connect("second", probe.ID(id), scenario.ResumeOption, scenario.WithSessionExpiry(scenario.LongExpiry)).Disconnect()
@@ -153,17 +153,17 @@ func resumedWithAnother(b *probe.Broker, v version) {
 		scenario.ExpectSessionKept(b, probe.For(stored), id, topic, "the server keeps the Session for the Session Expiry Interval of the latest CONNECT")
 	})
 
-	It("of an earlier connection does not run on in the next", v.ID("3.1.2", "session-expiry-cancelled-by-resume"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-4.1.0-1"), func() {
+	It("the interval of an earlier connection stops running when the client reconnects", v.ID("3.1.2", "session-expiry-cancelled-by-resume"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.StoredSession(b, 1, id, topic, scenario.ResumeOption).Drop()
 		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), scenario.ResumeOption, scenario.WithSessionExpiry(scenario.LongExpiry))
 		if !ack.SessionPresent() {
-			probe.Inconclusive("the Session was over before its client was back")
+			probe.Inconclusive("the Session expired before the client reconnected")
 		}
 		scenario.Sleep(b, 2.5)
 
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "still there"})
-		scenario.ExpectDeliveryAfterDrop(b, "v5/MQTT-4.1.0-1", again.Answer(wire.PUBLISH), "the Session lives as long as its connection")
+		scenario.ExpectDeliveryAfterDrop(b, "v5/MQTT-4.1.0-1", again.Answer(wire.PUBLISH), "the Session lasts at least as long as its connection")
 	})
 }
 

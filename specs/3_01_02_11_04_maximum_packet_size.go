@@ -17,7 +17,7 @@ func maximumPacketSize(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("3.1.2.11.4 Maximum Packet Size of the client", func() {
+	Describe("3.1.2.11.4 Client's Maximum Packet Size:", func() {
 		exactSize(b, v)
 		exactSizeStored(b, v)
 		largeMessages(b, v)
@@ -37,7 +37,7 @@ func exactSize(b *probe.Broker, v version) {
 		if c.shared {
 			name = ", for a shared subscription" + name
 		}
-		It("is the size of the largest message that comes at QoS "+scenario.Digit(c.qos)+name, v.ID("3.1.2", "packet-size-boundary", qosLevel(c.qos), scenario.Either(c.shared, "shared", "non-shared"), publisherLevel(c.other)), needsAtQoS(c.qos), scenario.Either(c.shared, Needs(probe.Shared), nil), v.Statement(limited, arrives), func() {
+		It("the server sends messages up to exactly this size at QoS "+scenario.Digit(c.qos)+name, v.ID("3.1.2", "packet-size-boundary", qosLevel(c.qos), scenario.Either(c.shared, "shared", "non-shared"), publisherLevel(c.other)), needsAtQoS(c.qos), scenario.Either(c.shared, Needs(probe.Shared), nil), v.Statement(limited, arrives), func() {
 			topic, qos := b.Topic(), c.qos
 			filter := topic
 			if c.shared {
@@ -55,7 +55,7 @@ func exactSize(b *probe.Broker, v version) {
 
 			scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
 			if len(got) > 0 && !slices.ContainsFunc(got, func(p wire.Publish) bool { return len(p.Payload) >= n }) {
-				probe.Inconclusive("the set-up needs payloads that are forwarded whole, but one of %d bytes came", len(got[0].Payload))
+				probe.Inconclusive("the set-up needs payloads to be forwarded in full, but one of %d bytes arrived", len(got[0].Payload))
 			}
 			judge := probe.For(arrives)
 			if qos == 0 {
@@ -65,7 +65,7 @@ func exactSize(b *probe.Broker, v version) {
 		})
 	}
 
-	It("counts the Subscription Identifier", v.ID("3.1.2", "packet-size-with-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement(limited), func() {
+	It("the size includes the Subscription Identifier", v.ID("3.1.2", "packet-size-with-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement(limited), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
 		sub.SubscribeWith(wire.Subscribe{
@@ -83,7 +83,7 @@ func exactSize(b *probe.Broker, v version) {
 		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
 	})
 
-	It("counts the Topic Alias", v.ID("3.1.2", "packet-size-with-topic-alias"), v.Statement(limited), func() {
+	It("the size includes the Topic Alias", v.ID("3.1.2", "packet-size-with-topic-alias"), v.Statement(limited), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit), scenario.WithTopicAliasMaximum(10)).Subscribe(topic+"/0", 1)
 		pub := b.Connect("pub")
@@ -118,7 +118,7 @@ func exactSizeStored(b *probe.Broker, v version) {
 		}
 		for _, other := range []bool{false, true} {
 			from, name := scenario.Publisher(b, other)
-			It("is the size of the largest message "+p.Name+name, v.ID("3.1.2", "packet-size-boundary-stored", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.1.2-24", arrives), func() {
+			It("the limit applies exactly to a message "+p.Name+name, v.ID("3.1.2", "packet-size-boundary-stored", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.1.2-24", arrives), func() {
 				r := scenario.SizedRoute{Path: p, From: from(), To: b, Topic: b.Topic()}
 				n := len(scenario.SmallPayload) + scenario.SmallPacketLimit - r.Size("/a", scenario.SmallPayload, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
 
@@ -126,7 +126,7 @@ func exactSizeStored(b *probe.Broker, v version) {
 				a := exact.Arrival()
 				scenario.ExpectWithinPacketSize(exact, scenario.SmallPacketLimit)
 				if !a.Came && r.Size("/c", scenario.Filler(n)) != scenario.SmallPacketLimit {
-					probe.Inconclusive("what the server adds to a message is not always of one size")
+					probe.Inconclusive("the server adds a varying number of bytes to a message")
 				}
 				probe.For(arrives).Expect(a).To(probe.BeA(wire.PUBLISH), "the server forwards a message of exactly the Maximum Packet Size")
 
@@ -145,7 +145,7 @@ func largeMessages(b *probe.Broker, v version) {
 		GinkgoHelper()
 		return scenario.Filler(scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic, qos) + 1)
 	}
-	It("holds for messages that were queued", v.ID("3.1.2", "oversized-queued"), Needs(probe.Sessions), v.Statement(limited), func() {
+	It("the limit applies to queued messages", v.ID("3.1.2", "oversized-queued"), Needs(probe.Sessions), v.Statement(limited), func() {
 		levels := scenario.QoSFrom(b.Connect("asks"), 1)
 		for _, qos := range levels {
 			// One Session for each: what waits may be limited to a few messages.
@@ -164,13 +164,13 @@ func largeMessages(b *probe.Broker, v version) {
 			scenario.ExpectWithinPacketSize(again, scenario.SmallPacketLimit)
 			got = slices.DeleteFunc(got, func(payload string) bool { return payload != "before" && payload != "behind" })
 			if len(got) == 0 {
-				probe.Inconclusive("no message at QoS %d waited for the client", qos)
+				probe.Inconclusive("no message at QoS %d was queued for the client", qos)
 			}
-			probe.For("v5/MQTT-3.1.2-25").Expect(got).To(HaveLen(2), "at QoS %d the messages around the one that is too large come", qos)
+			probe.For("v5/MQTT-3.1.2-25").Expect(got).To(HaveLen(2), "at QoS %d the server delivers the messages before and after the oversized one", qos)
 		}
 	})
 
-	It("holds for retained messages", v.ID("3.1.2", "oversized-retained"), Needs(probe.Retain), v.Statement(limited), func() {
+	It("the limit applies to retained messages", v.ID("3.1.2", "oversized-retained"), Needs(probe.Retain), v.Statement(limited), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		large := beyond(pub, b.Connect("measures").Subscribe(topic+"/a", 1), topic+"/a", 1)
 		// The subscriber publishes them itself: in a cluster they are then stored on its node.
@@ -188,7 +188,7 @@ func largeMessages(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{1, 2} {
-		It("holds for messages that are sent again at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement(limited), func() {
+		It("the limit applies to retransmitted messages at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement(limited), func() {
 			topic, id := b.Topic(), b.ClientID()
 			first := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
 			pub := b.Connect("pub")
@@ -208,7 +208,7 @@ func largeMessages(b *probe.Broker, v version) {
 func largeAnswers(b *probe.Broker, v version) {
 	const limited = "v5/MQTT-3.1.2-24"
 	for _, n := range []int{1, 4} {
-		It(fmt.Sprintf("of %d leaves no room for CONNACK", n), v.ID("3.1.2", "packet-size-below-connack", fmt.Sprintf("limit-%d", n)), v.Statement(limited), func() {
+		It(fmt.Sprintf("the server sends no CONNACK above a limit of %d bytes", n), v.ID("3.1.2", "packet-size-below-connack", fmt.Sprintf("limit-%d", n)), v.Statement(limited), func() {
 			b.Connect("twin").Disconnect()
 			c := b.Open("client")
 
@@ -236,7 +236,7 @@ func largeAnswers(b *probe.Broker, v version) {
 		}},
 	} {
 		const pinged = "v5/MQTT-3.12.4-1"
-		It("is the size of the largest "+c.kind.String(), v.ID("3.1.2", "packet-size-boundary-ack", scenario.PacketName(c.kind)), v.Statement(limited, c.key, pinged), func() {
+		It("the limit applies exactly to "+c.kind.String(), v.ID("3.1.2", "packet-size-boundary-ack", scenario.PacketName(c.kind)), v.Statement(limited, c.key, pinged), func() {
 			const header = 5    // of both, with a Property Length of 0
 			const longest = 129 // with such a header
 			asking := b.Connect("asking")
@@ -257,7 +257,7 @@ func largeAnswers(b *probe.Broker, v version) {
 			client.Within(b.Timeout, c.kind) // some answer PINGREQ ahead of what came before it
 			client.Send(wire.Pingreq{})
 			if a := client.Answer(wire.PINGRESP); !a.Closed {
-				probe.For(pinged).Expect(a).To(probe.BeA(wire.PINGRESP), "a client that was not sent a %s too large for it is served on", c.kind)
+				probe.For(pinged).Expect(a).To(probe.BeA(wire.PINGRESP), "the server keeps serving a client after it discards an oversized %s", c.kind)
 			}
 
 			scenario.ExpectWithinPacketSize(client, limit)
@@ -268,7 +268,7 @@ func largeAnswers(b *probe.Broker, v version) {
 func discarded(b *probe.Broker, v version) {
 	const done = "v5/MQTT-3.1.2-25"
 	for _, qos := range []byte{1, 2} {
-		It("lets a message that is too large take nothing of the Receive Maximum at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), needsAtQoS(qos), Patient, v.Statement(done), func() {
+		It("an oversized message uses no send quota at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-uses-no-quota", qosLevel(qos)), needsAtQoS(qos), Patient, v.Statement(done), func() {
 			topic := b.Topic()
 			one := scenario.WithReceiveMaximum(1)
 			sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit), one).Subscribe(topic, qos)
@@ -289,12 +289,12 @@ func discarded(b *probe.Broker, v version) {
 			}
 			probe.For("v5/MQTT-3.1.2-24").Expect(a.Received).To(scenario.BeAtMostBytes(scenario.SmallPacketLimit), "the server sends no packet above the client's Maximum Packet Size")
 			Expect(a).To(probe.BePacket(HaveField("Payload", scenario.SmallPayload)), "the server treats a message that is too large as sent, and sends the next one")
-			Expect(sub).To(probe.BeAlive(), "and the client stays connected")
+			Expect(sub).To(probe.BeAlive(), "the client stays connected")
 		})
 	}
 
 	for _, away := range []bool{false, true} {
-		It("drops a message that is too large for good, "+map[bool]string{false: "also for a later connection", true: "also where it was queued"}[away], v.ID("3.1.2", "oversized-stays-discarded", scenario.Either(away, "queued", "live")), Needs(probe.Sessions), v.Statement(done), func() {
+		It("an oversized message is discarded permanently, "+map[bool]string{false: "even for a later connection without a limit", true: "even if it was queued"}[away], v.ID("3.1.2", "oversized-stays-discarded", scenario.Either(away, "queued", "live")), Needs(probe.Sessions), v.Statement(done), func() {
 			topic, id := b.Topic(), b.ClientID()
 			first := b.Connect("first", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -311,11 +311,11 @@ func discarded(b *probe.Broker, v version) {
 
 			again := scenario.Resume(b, "again", id)
 
-			Expect(scenario.Collect(again, scenario.After(pub, topic, 1))).NotTo(ContainElement(HaveField("Payload", largePayload)), "what was discarded does not come on a connection without the limit")
+			Expect(scenario.Collect(again, scenario.After(pub, topic, 1))).NotTo(ContainElement(HaveField("Payload", largePayload)), "the server does not deliver the discarded message on a later connection without the limit")
 		})
 	}
 
-	It("keeps a message that is too large from no other client", v.ID("3.1.2", "oversized-reaches-other-clients"), v.Statement(done), func() {
+	It("a message that is too large for one client is still delivered to others", v.ID("3.1.2", "oversized-reaches-other-clients"), v.Statement(done), func() {
 		topic := b.Topic()
 		b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1)
 		other, pub := b.Connect("other").Subscribe(topic, 1), b.Connect("pub")
@@ -327,7 +327,7 @@ func discarded(b *probe.Broker, v version) {
 		Expect(other.Arrival()).To(probe.BePacket(HaveField("Payload", largePayload)), "the server forwards the message to a client that has no Maximum Packet Size")
 	})
 
-	It("leaves a retained message that is too large where it is", v.ID("3.1.2", "oversized-stays-retained"), Needs(probe.Retain), v.Statement(done), func() {
+	It("a retained message that is too large for one client stays retained", v.ID("3.1.2", "oversized-stays-retained"), Needs(probe.Retain), v.Statement(done), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.Barrier(b, pub, scenario.Retained(topic, 1, largePayload))
 		b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1).LetPassOn(b.Timeout) // some hold PINGRESP back behind what they discard
@@ -339,7 +339,7 @@ func discarded(b *probe.Broker, v version) {
 
 func sharedTooLarge(b *probe.Broker, v version) {
 	const key = "v5/3.1.2.11.4-shared-too-large"
-	It("of one member of a shared subscription", v.ID("3.1.2", "oversized-shared"), Needs(probe.Shared), v.Observation(key), func() {
+	It("a message that is too large for one member of a Shared Subscription may go to another", v.ID("3.1.2", "oversized-shared"), Needs(probe.Shared), v.Observation(key), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		member := b.Connect("limited", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(filter, 1)
@@ -354,9 +354,9 @@ func sharedTooLarge(b *probe.Broker, v version) {
 		case got == all:
 			probe.ObserveChoice(key, "other-member", "a message that is too large for a member goes to another")
 		case got == 0:
-			probe.ObserveChoice(key, "all-discarded", "a message that is too large for a member goes to nobody")
+			probe.ObserveChoice(key, "all-discarded", "a message that is too large for a member is discarded")
 		default:
-			probe.ObserveChoice(key, "some-discarded", "a message that is too large for the member whose turn it is goes to nobody")
+			probe.ObserveChoice(key, "some-discarded", "a message that is too large for the selected member is discarded")
 		}
 	})
 }

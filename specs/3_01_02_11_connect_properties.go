@@ -18,14 +18,14 @@ func connectProperties(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("3.1.2.11 CONNECT Properties", func() {
+	Describe("3.1.2.11 CONNECT Properties:", func() {
 		propertiesTwice(b, v)
 		propertyValues(b, v)
 	})
 
-	Describe("3.1.2.11.7 Request Problem Information", func() { unwantedReasons(b, v) })
+	Describe("3.1.2.11.7 Request Problem Information:", func() { unwantedReasons(b, v) })
 	const one, optional = "v5/3.1.2.11.6-request-response-information-one", "v5/3.2.2.3.15-response-information-optional"
-	It("3.1.2.11.6 Request Response Information 1 may bring Response Information", v.ID("3.1.2", "response-information"), v.Observation(one, optional), func() {
+	It("3.1.2.11.6 Request Response Information: the server may return Response Information on request", v.ID("3.1.2", "response-information"), v.Observation(one, optional), func() {
 		c := b.Connect("client", probe.Properties(wire.Property{ID: wire.RequestResponseInformation, Int: 1}))
 		for _, r := range c.History() {
 			if scenario.HasProperty(r, wire.ResponseInformation) {
@@ -36,20 +36,20 @@ func connectProperties(b *probe.Broker, v version) {
 		probe.ObserveChoice(one, "absent", "CONNACK has no Response Information")
 	})
 
-	Describe("3.1.2.11 Authentication properties", func() { authProperties(b, v) })
+	Describe("3.1.2.11 Authentication properties:", func() { authProperties(b, v) })
 }
 
 func propertiesTwice(b *probe.Broker, v version) {
 	for _, once := range singleConnectProperties {
 		what := once.property.ID.String() + " twice"
-		It("with "+what+" are refused", v.ID("3.1.2", "duplicate-property", propertyLevel(once.property.ID)), v.Statement(once.key), func() {
+		It("a CONNECT with "+what+" is refused", v.ID("3.1.2", "duplicate-property", propertyLevel(once.property.ID)), v.Statement(once.key), func() {
 			b.Connect("twin", probe.Properties(once.property)).Disconnect()
 			twice := b.ConnectPacket(probe.Properties(once.property, once.property))
 			scenario.ExpectConnectRejected(b, once.key, "CONNECT with "+what, wire.Bytes(b.Version, twice))
 		})
 	}
 
-	It("may have a User Property several times", v.ID("3.1.2", "repeated-user-property"), v.Statement("v5/3.1.2.11.8-user-property-repeats"), func() {
+	It("a User Property may appear several times in CONNECT", v.ID("3.1.2", "repeated-user-property"), v.Statement("v5/3.1.2.11.8-user-property-repeats"), func() {
 		same := scenario.UserProperty("name", "value")
 		other := scenario.UserProperty("name", "another value")
 		b.Connect("twin", probe.Properties(same)).Disconnect()
@@ -75,7 +75,7 @@ func propertyValues(b *probe.Broker, v version) {
 	} {
 		what := bad.property.String() + " " + scenario.Digit(byte(bad.bad))
 		with := func(n uint32) probe.Option { return probe.Properties(wire.Property{ID: bad.property, Int: n}) }
-		It("with "+what+" are refused", v.ID("3.1.2", "invalid-property-value", propertyLevel(bad.property)), v.Statement(bad.key), func() {
+		It("a CONNECT with "+what+" is refused", v.ID("3.1.2", "invalid-property-value", propertyLevel(bad.property)), v.Statement(bad.key), func() {
 			b.Connect("twin", with(bad.good)).Disconnect()
 			scenario.ExpectConnectRejected(b, bad.key, "CONNECT with "+what, wire.Bytes(b.Version, b.ConnectPacket(with(bad.bad))))
 		})
@@ -89,7 +89,7 @@ func unwantedReasons(b *probe.Broker, v version) {
 		if a.Kind == wire.CONNACK || a.Kind == wire.DISCONNECT {
 			continue // they may say why in any case
 		}
-		It("0 keeps Reason String and User Property out of "+a.Kind.String(), v.ID("3.1.2", "problem-information-off", a.ID), v.Statement(key), func() {
+		It("a value of 0 keeps Reason String and User Property out of "+a.Kind.String(), v.ID("3.1.2", "problem-information-off", a.ID), v.Statement(key), func() {
 			connack := scenario.ConnackSize(b)
 			usual := a.Answers(a.Provoke(b, connack))
 			if !slices.ContainsFunc(usual, func(r wire.Received) bool {
@@ -106,7 +106,7 @@ func unwantedReasons(b *probe.Broker, v version) {
 		})
 	}
 
-	It("0 keeps User Properties not out of messages", v.ID("3.1.2", "problem-information-off-publish"), v.Statement("v5/MQTT-3.3.2-17"), func() {
+	It("a value of 0 does not remove User Properties from forwarded messages", v.ID("3.1.2", "problem-information-off-publish"), v.Statement("v5/MQTT-3.3.2-17"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub", unwanted).Subscribe(topic, 1)
 
@@ -116,7 +116,7 @@ func unwantedReasons(b *probe.Broker, v version) {
 	})
 
 	one := "v5/3.1.2.11.7-request-problem-information-one"
-	It("1 lets the server say why", v.ID("3.1.2", "problem-information-on"), v.Observation(one), func() {
+	It("a value of 1 lets the server send a Reason String or User Property", v.ID("3.1.2", "problem-information-on"), v.Observation(one), func() {
 		connack := scenario.ConnackSize(b)
 		found := map[wire.PropertyID][]string{}
 		qos2 := b.Connect("asks").MaximumQoS() == 2
@@ -165,14 +165,14 @@ func authProperties(b *probe.Broker, v version) {
 					x := m.Exchange()
 					client := b.Open("client")
 					client.Send(b.ConnectPacket(probe.Properties(twice(x.Begin())...)))
-					probe.Reaction(c.key).Expect(client.Concluded(x)).NotTo(probe.BeSuccess(), m.Name+": no success CONNACK")
-					probe.Reaction(c.key).Expect(client).To(probe.BeClosed(), m.Name+": the server closes")
+					probe.Reaction(c.key).Expect(client.Concluded(x)).NotTo(probe.BeSuccess(), m.Name+": the server sends no successful CONNACK")
+					probe.Reaction(c.key).Expect(client).To(probe.BeClosed(), m.Name+": the server closes the connection")
 				}
 			})
 		})
 	}
 
-	It("Authentication Data without a method is refused", v.ID("3.1.2", "authentication-data-without-method"), v.Statement("v5/3.1.2.11.10-data-without-method"), func() {
+	It("a CONNECT with Authentication Data but no Authentication Method is refused", v.ID("3.1.2", "authentication-data-without-method"), v.Statement("v5/3.1.2.11.10-data-without-method"), func() {
 		b.Connect("twin").Disconnect()
 		scenario.ExpectConnectRejected(b, "v5/3.1.2.11.10-data-without-method", "Authentication Data without Authentication Method",
 			wire.Bytes(wire.V5, b.ConnectPacket(probe.Properties(scenario.AuthData("hello")))))

@@ -14,8 +14,8 @@ import (
 
 // clientIdentifier holds the checks of section 3.1.3.1, Client Identifier.
 func clientIdentifier(b *probe.Broker, v version) {
-	Describe("3.1.2.4 Session", func() {
-		It("keeps apart what belongs to different Client Identifiers", v.ID("3.1.3", "sessions-separate-by-client-id"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"), func() {
+	Describe("3.1.2.4 Session:", func() {
+		It("different Client Identifiers have separate Sessions", v.ID("3.1.3", "sessions-separate-by-client-id"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"), func() {
 			one, two, topic := b.ClientID(), b.ClientID(), b.Topic()
 			b.Connect("one", probe.ID(one), probe.Persistent).Subscribe(topic+"/one", 1).Disconnect()
 			b.Connect("two", probe.ID(two), probe.Persistent).Subscribe(topic+"/two", 1).Disconnect()
@@ -27,16 +27,16 @@ func clientIdentifier(b *probe.Broker, v version) {
 			for _, session := range []struct{ id, want string }{{one, "for one"}, {two, "for two"}} {
 				again := scenario.Resume(b, session.want, session.id)
 				got := scenario.Collect(again, scenario.Aside(pub), scenario.AtLeast(1))
-				Expect(got).NotTo(ContainElement(HaveField("Payload", Not(Equal(session.want)))), "nothing of another Session comes")
+				Expect(got).NotTo(ContainElement(HaveField("Payload", Not(Equal(session.want)))), "the client receives no message of another Session")
 				whole = whole && len(got) > 0
 			}
 			if !whole {
-				probe.Inconclusive("without a message the Session cannot be told from another")
+				probe.Inconclusive("without a message the Session cannot be distinguished from another")
 			}
 		})
 	})
 
-	Describe("3.1.3.1 Client Identifier", func() {
+	Describe("3.1.3.1 Client Identifier:", func() {
 		clientIDs(b, v)
 		if v.is5() {
 			assignedIDs(b, v)
@@ -49,7 +49,7 @@ func clientIdentifier(b *probe.Broker, v version) {
 
 // clientIDs holds the checks of section 3.1.3.1: which Client Identifiers the server takes.
 func clientIDs(b *probe.Broker, v version) {
-	It("of 1 to 23 letters and digits is accepted", v.ID("3.1.3", "client-id-23-characters"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), func() {
+	It("an identifier of 1 to 23 letters and digits is accepted", v.ID("3.1.3", "client-id-23-characters"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), func() {
 		b.Connect("twin").Disconnect()
 		// Each has 23 characters and ends in a name of the run's own. Together they
 		// have every letter and digit.
@@ -61,38 +61,38 @@ func clientIDs(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of one character is accepted", v.ID("3.1.3", "client-id-one-character"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), Serial, func() {
+	It("an identifier of one character is accepted", v.ID("3.1.3", "client-id-one-character"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), Serial, func() {
 		scenario.RequireExclusive(b, `would end the Session of any other client called "m"`)
 		b.Connect("twin").Disconnect()
 		scenario.ExpectClientIDAccepted(b, "m")
 	})
 
-	It("that is empty is replaced by a unique one, or refused", v.ID("3.1.3", "empty-client-id-unique"), v.Statement("v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6"), func() {
+	It("an empty identifier is replaced by a unique one, or refused", v.ID("3.1.3", "empty-client-id-unique"), v.Statement("v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6"), func() {
 		b.Connect("twin").Disconnect()
 		one := b.Open("one")
 		one.Send(b.ConnectPacket(probe.ID("")))
 		a := one.Answer(wire.CONNACK)
 		if !a.Came && !a.Closed {
-			probe.For(v.key("v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5")).Expect(a).To(probe.BeA(wire.CONNACK), "a valid CONNECT is answered")
+			probe.For(v.key("v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5")).Expect(a).To(probe.BeA(wire.CONNACK), "the server answers a valid CONNECT")
 		}
 		if !scenario.IsSuccess(a) {
 			refusal := probe.For(v.key("v311/MQTT-3.1.3-9", "v5/MQTT-3.1.3-8"))
 			if !v.is5() { // in MQTT 5.0 the close is enough
-				refusal.Expect(a).To(probe.BeA(wire.CONNACK), "a refusal comes with a CONNACK")
+				refusal.Expect(a).To(probe.BeA(wire.CONNACK), "the server sends a CONNACK when it refuses the client")
 			}
-			refusal.Expect(one).To(probe.BeClosed(), "a refusal ends the connection")
+			refusal.Expect(one).To(probe.BeClosed(), "the server closes the connection after a refusal")
 			return
 		}
 		two := b.Connect("two", probe.ID(""))
 		two.Ping()
 
 		one.Send(wire.Pingreq{})
-		Expect(one.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the second does not take over the first")
+		Expect(one.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the second client does not take over the connection of the first")
 	})
 
 	if !v.is5() {
 		emptyKeys := "v311/MQTT-3.1.3-8"
-		It("that is empty needs Clean Session 1", v.ID("3.1.3", "empty-client-id-needs-clean-session"), v.Statement(emptyKeys, "v311/MQTT-3.1.3-7"), func() {
+		It("an empty identifier with Clean Session 0 is refused", v.ID("3.1.3", "empty-client-id-needs-clean-session"), v.Statement(emptyKeys, "v311/MQTT-3.1.3-7"), func() {
 			b.Connect("twin").Disconnect()
 			c := b.Open("client")
 			p := b.ConnectPacket(probe.ID(""))
@@ -103,7 +103,7 @@ func clientIDs(b *probe.Broker, v version) {
 			Expect(c).To(probe.BeClosed(), "the server then closes the connection")
 		})
 
-		It("that is refused is refused with CONNACK code 2", v.ID("3.1.3", "rejected-client-id-code"), v.Statement("v311/MQTT-3.1.3-9", "v311/3.2.2.3-code-2"), func() {
+		It("a rejected identifier gets CONNACK return code 2", v.ID("3.1.3", "rejected-client-id-code"), v.Statement("v311/MQTT-3.1.3-9", "v311/3.2.2.3-code-2"), func() {
 			b.Connect("twin").Disconnect()
 			refused := 0
 			for _, id := range []string{"", b.ClientID() + " with spaces", b.ClientID() + "/slash", b.ClientID() + scenario.LongText(300), ""} {
@@ -124,7 +124,7 @@ func clientIDs(b *probe.Broker, v version) {
 				Expect(c).To(probe.BeClosed(), "the server then closes the connection")
 			}
 			if refused == 0 { // the empty one with Clean Session 0 is a matter of [v311/MQTT-3.1.3-8]
-				probe.Unsupported("the broker turns no Client Identifier down")
+				probe.Unsupported("the broker rejects no Client Identifier")
 			}
 		})
 	}
@@ -132,10 +132,10 @@ func clientIDs(b *probe.Broker, v version) {
 
 func assignedIDs(b *probe.Broker, v version) {
 	used := "v5/MQTT-3.1.3-7"
-	It("that the server assigned is that of the Session", v.ID("3.1.3", "assigned-client-id-resumes"), Needs(probe.Sessions), v.Statement(used), func() {
+	It("an identifier assigned by the server can be used to resume the Session", v.ID("3.1.3", "assigned-client-id-resumes"), Needs(probe.Sessions), v.Statement(used), func() {
 		topic := b.Topic()
 		c, id := scenario.ConnectAssigned(b, "first", scenario.WithSessionExpiry(scenario.AssignedSessionExpiry), scenario.ResumeOption)
-		Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")
+		Expect(id).NotTo(BeEmpty(), "CONNACK contains the Assigned Client Identifier")
 		c.Lasts()
 
 		keepsOthers := scenario.LongControlSession(b)
@@ -145,9 +145,9 @@ func assignedIDs(b *probe.Broker, v version) {
 		scenario.ExpectDroppedSessionKept(b, used, id, topic, "a client that connects with the assigned Client Identifier resumes the Session")
 	})
 
-	It("that the server assigned is that of the connection", v.ID("3.1.3", "assigned-client-id-takeover"), v.Statement(used, "v5/MQTT-3.1.4-3"), func() {
+	It("an identifier assigned by the server can be used to take over the connection", v.ID("3.1.3", "assigned-client-id-takeover"), v.Statement(used, "v5/MQTT-3.1.4-3"), func() {
 		older, id := scenario.ConnectAssigned(b, "older")
-		Expect(id).NotTo(BeEmpty(), "CONNACK tells the Client Identifier")
+		Expect(id).NotTo(BeEmpty(), "CONNACK contains the Assigned Client Identifier")
 		control := b.Connect("control")
 
 		b.Connect("newer", probe.ID(id))
@@ -161,7 +161,7 @@ func assignedIDs(b *probe.Broker, v version) {
 }
 
 func refusedIDs(b *probe.Broker, v version) {
-	It("that is refused ends the connection", v.ID("3.1.3", "rejected-client-id-closes"), v.Statement("v5/MQTT-3.1.3-8"), func() {
+	It("the server closes the connection after it rejects an identifier", v.ID("3.1.3", "rejected-client-id-closes"), v.Statement("v5/MQTT-3.1.3-8"), func() {
 		choosy := b.Either("no-assigned-ids")
 		refused := 0
 		for _, id := range append(scenario.UnusualClientIDs(b), "") {
@@ -182,7 +182,7 @@ func refusedIDs(b *probe.Broker, v version) {
 
 func unusualIDs(b *probe.Broker, v version) {
 	longer := v.key("v311/3.1.3.1-longer-client-id", "v5/3.1.3.1-longer-client-id")
-	It("may be longer, and have other characters", v.ID("3.1.3", "unusual-client-ids"), v.Observation(longer), func() {
+	It("the server may accept longer identifiers and other characters", v.ID("3.1.3", "unusual-client-ids"), v.Observation(longer), func() {
 		ids := scenario.UnusualClientIDs(b)
 		for i, c := range []textCase{
 			{"spaces", "spaces"},
@@ -200,7 +200,7 @@ func unusualIDs(b *probe.Broker, v version) {
 
 	if v.is5() {
 		empty := "v5/3.1.3.1-empty-client-id"
-		It("may be empty", v.ID("3.1.3", "empty-client-id-accepted"), v.Observation(empty), func() {
+		It("the server may accept an empty identifier", v.ID("3.1.3", "empty-client-id-accepted"), v.Observation(empty), func() {
 			for _, clean := range []int{1, 0} {
 				p := b.ConnectPacket(probe.ID(""))
 				p.CleanStart = clean == 1

@@ -14,21 +14,21 @@ import (
 // willProperties holds the checks of section 3.1.3.2, Will Properties.
 func willProperties(b *probe.Broker, v version) {
 	if v.is5() {
-		Describe("3.1.3.2.2 Will Delay Interval", Needs(probe.Wills), Patient, func() {
+		Describe("3.1.3.2.2 Will Delay Interval:", Needs(probe.Wills), Patient, func() {
 			willDelayed(b, v)
 			willCancelled(b, v)
 			willAtSessionEnd(b, v)
 		})
 
-		Describe("3.3.2.3.3 Message Expiry Interval", Needs(probe.Wills, probe.Sessions), func() { willExpiryStartsOnPublication(b, v) })
-		Describe("3.3.2.3 PUBLISH properties", func() { willPayloadFormatValidation(b, v) })
-		Describe("3.1.3.2 Will Properties", func() {
+		Describe("3.3.2.3.3 Message Expiry Interval:", Needs(probe.Wills, probe.Sessions), func() { willExpiryStartsOnPublication(b, v) })
+		Describe("3.3.2.3 PUBLISH Properties:", func() { willPayloadFormatValidation(b, v) })
+		Describe("3.1.3.2 Will Properties:", func() {
 			legalWillProperties(b, v)
 			brokenWill(b, v)
 		})
 	}
 
-	Describe("3.1.2 Will", Needs(probe.Sessions), Patient, func() {
+	Describe("3.1.2.5 Will Message:", Needs(probe.Sessions), Patient, func() {
 		if !v.is5() {
 			return
 		}
@@ -37,7 +37,7 @@ func willProperties(b *probe.Broker, v version) {
 }
 
 func willDelayed(b *probe.Broker, v version) {
-	It("puts the will off, and then it is published", v.ID("3.1.3", "will-delayed"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-3.1.2-8", "v5/4.1-will-in-session", "v5/MQTT-3.1.2-10"), func() {
+	It("the will is published when the delay has passed, not before", v.ID("3.1.3", "will-delayed"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-3.1.2-8", "v5/4.1-will-in-session", "v5/MQTT-3.1.2-10"), func() {
 		id := b.ClientID()
 		c, sub, topic := scenario.DelayedWillClient(b, id, 2)
 		start := time.Now()
@@ -48,26 +48,26 @@ func willDelayed(b *probe.Broker, v version) {
 		Expect(a).To(scenario.BeWill(), "the will is published when its delay is over")
 		again := scenario.Resume(b, "again", id) // a will waits no longer than its Session lasts
 		// A server may count in whole seconds.
-		Expect(a.At.Sub(start)).To(BeNumerically(">", b.Seconds(0.9)), "the will waits for two seconds")
+		Expect(a.At.Sub(start)).To(BeNumerically(">", b.Seconds(0.9)), "the server delays the will by two seconds")
 		sub.Acknowledge(a.Publish())
 		again.Drop()
 		once := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
 		probe.For("v5/MQTT-3.1.2-10").Expect(once).To(BeEmpty(), "a will is published once")
 	})
 
-	It("leaves nothing behind a DISCONNECT, not even when the Session ends", v.ID("3.1.3", "delayed-will-discarded-by-disconnect"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"), func() {
+	It("a delayed will discarded by DISCONNECT is not published when the Session ends", v.ID("3.1.3", "delayed-will-discarded-by-disconnect"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		scenario.StoredSession(b, 1, b.ClientID(), topic+"/none", scenario.WithWill(topic, scenario.WillDelay(2))).Disconnect()
 		scenario.Sleep(b, 2.7)
 
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "DISCONNECT has discarded the will")
+		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server discards the will on DISCONNECT")
 	})
 }
 
 func willCancelled(b *probe.Broker, v version) {
 	returned := "v5/MQTT-3.1.3-9"
-	It("calls the will off when the client is back before it is over", v.ID("3.1.3", "delayed-will-cancelled-by-resume"), Needs(probe.Sessions), Timing, v.Statement(returned), func() {
+	It("the will is cancelled if the client reconnects before the delay has passed", v.ID("3.1.3", "delayed-will-cancelled-by-resume"), Needs(probe.Sessions), Timing, v.Statement(returned), func() {
 		id := b.ClientID()
 		c, sub, topic := scenario.DelayedWillClient(b, id, 2)
 		start := time.Now()
@@ -80,11 +80,11 @@ func willCancelled(b *probe.Broker, v version) {
 		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "the server does not publish a delayed will if the Session is resumed before the delay is over")
 		again.Disconnect()
 		scenario.Settle(b)
-		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "nor does the will come when the client, which has no other, leaves by DISCONNECT")
+		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "the server does not publish the cancelled will when the client later sends DISCONNECT")
 	})
 
 	taken := "v5/3.1.3.2.2-no-will-on-takeover-with-delay"
-	It("calls the will off when the client takes its connection over", v.ID("3.1.3", "delayed-will-cancelled-by-takeover"), Needs(probe.Sessions), Timing, v.Statement(taken, returned), func() {
+	It("the will is cancelled if the client takes over its own connection", v.ID("3.1.3", "delayed-will-cancelled-by-takeover"), Needs(probe.Sessions), Timing, v.Statement(taken, returned), func() {
 		id := b.ClientID()
 		_, sub, topic := scenario.DelayedWillClient(b, id, 2)
 
@@ -99,7 +99,7 @@ func willCancelled(b *probe.Broker, v version) {
 
 func willAtSessionEnd(b *probe.Broker, v version) {
 	key := "v5/3.1.3.2.2-will-at-session-end"
-	It("is cut short by the end of a Session that ends with its connection", v.ID("3.1.3", "delayed-will-on-session-end"), v.Statement(key), func() {
+	It("the will is published early if the Session ends with the connection", v.ID("3.1.3", "delayed-will-on-session-end"), v.Statement(key), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c, ack := scenario.ConnectWithConnack(b, "client", scenario.WithWill(topic, scenario.WillDelay(scenario.LongExpiry)))
@@ -110,7 +110,7 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 		Expect(scenario.AwaitWillAtSessionEnd(b, sub)).To(scenario.BeWill(), "the server publishes a delayed will when the Session ends")
 	})
 
-	It("is cut short by the end of the Session Expiry Interval", v.ID("3.1.3", "delayed-will-on-session-expiry"), Needs(probe.Sessions), Timing, v.Statement(key, "v5/MQTT-3.1.2-8"), func() {
+	It("the will is published early if the Session expires first", v.ID("3.1.3", "delayed-will-on-session-expiry"), Needs(probe.Sessions), Timing, v.Statement(key, "v5/MQTT-3.1.2-8"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := scenario.StoredSession(b, 1, b.ClientID(), topic+"/none", scenario.WithWill(topic, scenario.WillDelay(scenario.LongExpiry)))
@@ -120,13 +120,13 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 		Expect(scenario.AwaitWill(b, sub, 1)).To(scenario.BeWill(), "the server publishes a delayed will when the Session ends")
 	})
 
-	It("lets the will be retained all the same", v.ID("3.1.3", "delayed-will-retained"), Needs(probe.Sessions, probe.Retain), Timing, v.Statement("v5/MQTT-3.1.2-15"), func() {
+	It("a delayed will with Will Retain 1 is retained", v.ID("3.1.3", "delayed-will-retained"), Needs(probe.Sessions, probe.Retain), Timing, v.Statement("v5/MQTT-3.1.2-15"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		w := wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone"), Properties: wire.Properties{scenario.WillDelay(1)}}
 		scenario.LongSession(b, b.ClientID(), topic+"/none", probe.WithWill(w)).Drop()
 		if !scenario.AwaitWill(b, sub, 1).Came {
-			probe.Inconclusive("the will does not come")
+			probe.Inconclusive("the will did not arrive")
 		}
 		scenario.AwaitStored(b, scenario.Retained(topic, 1, "gone"))
 
@@ -134,7 +134,7 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 	})
 
 	clean := "v5/3.1.3.2.2-will-on-takeover-clean-start"
-	It("is cut short by a clean start that takes the connection over", v.ID("3.1.3", "delayed-will-on-clean-start"), Needs(probe.Sessions), v.Statement(clean), func() {
+	It("the will is published early if a clean start takes over the connection", v.ID("3.1.3", "delayed-will-on-clean-start"), Needs(probe.Sessions), v.Statement(clean), func() {
 		id := b.ClientID()
 		older, sub, _ := scenario.DelayedWillClient(b, id, scenario.LongExpiry)
 
@@ -147,7 +147,7 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 
 func willExpiryStartsOnPublication(b *probe.Broker, v version) {
 	const sent = "v5/3.1.3.2.4-will-expiry-sent"
-	It("is counted from the publication of a will, not from the end of the connection", v.ID("3.1.3", "will-expiry-starts-on-publication"), Timing, v.Statement(sent), func() {
+	It("the interval of a will starts at its publication, not when the connection closes", v.ID("3.1.3", "will-expiry-starts-on-publication"), Timing, v.Statement(sent), func() {
 		const delay = 3
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -157,18 +157,18 @@ func willExpiryStartsOnPublication(b *probe.Broker, v version) {
 		c.Drop()
 		a := sub.Within(scenario.LateWait(b, delay), wire.PUBLISH)
 		if !a.Came {
-			probe.Inconclusive("the will has not come: %s", a.GomegaString())
+			probe.Inconclusive("the will did not arrive: %s", a.GomegaString())
 		}
 
 		since := max(0, time.Since(start)-b.Seconds(delay))
-		Expect(scenario.ExpiryIntervals(a.Publish())).To(scenario.BeRemainderOf(b, 60, 0, since), "it is all left when the will is published")
+		Expect(scenario.ExpiryIntervals(a.Publish())).To(scenario.BeRemainderOf(b, 60, 0, since), "the will is published with its full Message Expiry Interval")
 	})
 }
 
 func willPayloadFormatValidation(b *probe.Broker, v version) {
 	const check, checkWill = "v5/3.3.2.3.2-payload-format-check", "v5/3.1.3.2.3-will-payload-format-check"
 	format := wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}
-	It("Payload Format Indicator that is wrong may be found in a will", v.ID("3.1.3", "will-payload-format-validation"), v.Observation(checkWill), func() {
+	It("the server may validate the payload of a will against its Payload Format Indicator", v.ID("3.1.3", "will-payload-format-validation"), v.Observation(checkWill), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Open("client")
@@ -176,19 +176,19 @@ func willPayloadFormatValidation(b *probe.Broker, v version) {
 		ack := c.Answer(wire.CONNACK)
 		if !scenario.IsSuccess(ack) {
 			codes := scenario.DescribeCodes(c.History())
-			probe.ObserveChoice(checkWill, "rejected-"+codes.Choice, "a will whose payload is not of its format is refused: %s", codes)
+			probe.ObserveChoice(checkWill, "rejected-"+codes.Choice, "a will whose payload does not match its Payload Format Indicator is refused: %s", codes)
 			return
 		}
 		c.Drop()
 
 		what := scenario.DescribeFate([]wire.Publish{sub.Delivery()})
-		probe.ObserveChoice(checkWill, what.Choice, "a will whose payload is not of its format is taken, and %s", what)
+		probe.ObserveChoice(checkWill, what.Choice, "a will whose payload does not match its Payload Format Indicator is accepted, and %s", what)
 	})
 }
 
 func legalWillProperties(b *probe.Broker, v version) {
 	const key = "v5/3.1.3.2-will-properties-forwarded"
-	It("are accepted in CONNECT", v.ID("3.1.3", "will-properties-accepted"), v.Statement(key), func() {
+	It("a CONNECT with valid Will Properties is accepted", v.ID("3.1.3", "will-properties-accepted"), v.Statement(key), func() {
 		topic := b.Topic("will")
 		for _, p := range []wire.Property{
 			{ID: wire.PayloadFormatIndicator, Int: 1},
@@ -207,36 +207,36 @@ func legalWillProperties(b *probe.Broker, v version) {
 func brokenWill(b *probe.Broker, v version) {
 	for _, s := range scenario.SingleMessageProperties {
 		It(s.ID.String()+" twice is refused", v.ID("3.1.3", "duplicate-will-property", propertyLevel(s.ID)), v.Statement(s.InAWill), func() {
-			scenario.ExpectWillPropertiesRejected(b, probe.Reaction(s.InAWill), "the property occurs only once", wire.Properties{s.Property}, wire.Properties{s.Property, s.Other})
+			scenario.ExpectWillPropertiesRejected(b, probe.Reaction(s.InAWill), "the property may appear only once", wire.Properties{s.Property}, wire.Properties{s.Property, s.Other})
 		})
 	}
 
 	const value = "v5/3.1.3.2.3-will-payload-format-value"
-	It("Payload Format Indicator 2 is refused", v.ID("3.1.3", "invalid-will-payload-format-indicator"), v.Statement(value), func() {
+	It("a will with Payload Format Indicator 2 is refused", v.ID("3.1.3", "invalid-will-payload-format-indicator"), v.Statement(value), func() {
 		scenario.ExpectWillPropertiesRejected(b, probe.Reaction(value), "Payload Format Indicator is 0 or 1",
 			wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}, wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 2}})
 	})
 }
 
 func resumeDuringWillDelay(b *probe.Broker) {
-	It("that is put off takes nothing from a client that is back", v5.ID("3.1.3", "delayed-will-keeps-deliveries"), v5.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("a pending delayed will does not affect deliveries to the reconnected client", v5.ID("3.1.3", "delayed-will-keeps-deliveries"), v5.Statement("v5/MQTT-4.5.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		session := scenario.WithSessionExpiry(300)
 		for _, name := range []string{"first", "second", "third"} {
 			c := b.Connect(name, probe.ID(id), session, scenario.WithWill(b.Topic("will"), scenario.WillDelay(200))).Subscribe(topic, 1)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to the " + name})
-			scenario.ExpectNext(c, "to the "+name, "the subscription brings messages")
+			scenario.ExpectNext(c, "to the "+name, "the subscription delivers messages")
 			c.Drop()
 		}
 	})
 
-	It("that was put off and published is not published again when the client is back", v5.ID("3.1.3", "delayed-will-published-once"), Needs(probe.Wills), Timing, v5.Statement("v5/MQTT-3.1.2-10"), func() {
+	It("a delayed will that was published is not published again when the client reconnects", v5.ID("3.1.3", "delayed-will-published-once"), Needs(probe.Wills), Timing, v5.Statement("v5/MQTT-3.1.2-10"), func() {
 		id, topic := b.ClientID(), b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		scenario.Resumable(b, "first", id, scenario.WithWill(topic, scenario.WillDelay(1))).Drop()
 		a := scenario.AwaitWill(b, sub, 1)
 		if !a.Came {
-			probe.Inconclusive("the will does not come")
+			probe.Inconclusive("the will did not arrive")
 		}
 		sub.Acknowledge(a.Publish())
 		scenario.Resume(b, "again", id).Disconnect()

@@ -13,10 +13,10 @@ import (
 
 // connectPayloadFields holds the checks of section 3.1.3, CONNECT Payload.
 func connectPayloadFields(b *probe.Broker, v version) {
-	Describe("3.1 CONNECT", func() { connectPayload(b, v) })
-	Describe("3.1.3.6 Password", func() { passwords(b, v) })
-	Describe("3.1.2 Will", Patient, func() {
-		It("reaches a watcher with the whole payload, whatever its bytes", v.ID("3.1.3", "will-payload-unaltered"), Needs(probe.Wills), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+	Describe("3.1 CONNECT:", func() { connectPayload(b, v) })
+	Describe("3.1.3.6 Password:", func() { passwords(b, v) })
+	Describe("3.1.2.5 Will Message:", Patient, func() {
+		It("a binary will payload is delivered unchanged", v.ID("3.1.3", "will-payload-unaltered"), Needs(probe.Wills), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			payload := "\x00\xff\xfe binary \xc0\x80"
@@ -27,7 +27,7 @@ func connectPayloadFields(b *probe.Broker, v version) {
 		})
 
 		binary := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
-		It("may have any bytes for its payload", v.ID("3.1.3", "binary-will-payload-accepted"), v.Statement(binary), func() {
+		It("the will payload may contain any bytes", v.ID("3.1.3", "binary-will-payload-accepted"), v.Statement(binary), func() {
 			for _, payload := range []string{"t\x0a\x80\xff", "\x00", "\xed\xa0\x80", ""} { // the first refusal ends the check
 				w := wire.Will{Topic: b.Topic("will"), Payload: []byte(payload)}
 				scenario.ExpectLegalWillAccepted(b, binary, fmt.Sprintf("the payload %q", payload), w).Disconnect()
@@ -35,8 +35,8 @@ func connectPayloadFields(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("3.1.2.5 Will Flag", Patient, func() {
-		It("publishes a will without a payload", v.ID("3.1.3", "empty-will-payload"), Needs(probe.Wills), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
+	Describe("3.1.2.5 Will Message:", Patient, func() {
+		It("a will with an empty payload is published", v.ID("3.1.3", "empty-will-payload"), Needs(probe.Wills), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			watcher, twin := scenario.WillClient(b, "twin")
@@ -71,7 +71,7 @@ func connectPayload(b *probe.Broker, v version) {
 			return wire.Bytes(b.Version, p)
 		}
 		for _, bad := range []struct{ id, what, bytes string }{{"invalid-byte", "FF", "\xff"}, {"surrogate", "ED A0 80", "\xed\xa0\x80"}, {"null", "U+0000", "\x00"}} {
-			It("with "+bad.what+" in the "+f.what+" is refused", v.ID("3.1.3", "invalid-string", f.id, bad.id), v.Statement(f.keys...), func() {
+			It("a CONNECT with "+bad.what+" in the "+f.what+" is refused", v.ID("3.1.3", "invalid-string", f.id, bad.id), v.Statement(f.keys...), func() {
 				b.Connect("twin").Disconnect()
 				key, why := v.key(f.keys...), "CONNECT with "+bad.what+" in the "+f.what
 				if f.what == "Will Topic" {
@@ -86,7 +86,7 @@ func connectPayload(b *probe.Broker, v version) {
 		}
 	}
 
-	It("without a payload is refused", v.ID("3.1.3", "missing-payload"), v.Statement("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), func() {
+	It("a CONNECT without a payload is refused", v.ID("3.1.3", "missing-payload"), v.Statement("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), func() {
 		b.Connect("twin").Disconnect()
 		p := b.ConnectPacket(probe.ID(""))
 		p.Username, p.Password = nil, nil
@@ -95,7 +95,7 @@ func connectPayload(b *probe.Broker, v version) {
 			wire.Shorten(whole, len(wire.Body(whole))-2))
 	})
 
-	It("gives each field of the payload its place", v.ID("3.1.3", "payload-field-order"), Needs(probe.Wills, probe.Sessions), v.Statement("v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"), func() {
+	It("the server reads the payload fields in the specified order", v.ID("3.1.3", "payload-field-order"), Needs(probe.Wills, probe.Sessions), v.Statement("v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		var user []probe.Option // a server may keep the Sessions of each user by themselves
@@ -107,17 +107,17 @@ func connectPayload(b *probe.Broker, v version) {
 		c := b.Connect("client", options...).Subscribe(b.Topic("own"), 1) // a Session that holds something
 		c.Drop()
 
-		Expect(sub.Delivery()).To(And(HaveField("Topic", topic), HaveField("Payload", "the will")), "topic and payload of the will are in their places")
+		Expect(sub.Delivery()).To(And(HaveField("Topic", topic), HaveField("Payload", "the will")), "the server publishes the will with the topic and payload from CONNECT")
 		scenario.Resume(b, "again", c.ID(), user...)
 	})
 }
 
 func passwords(b *probe.Broker, v version) {
 	binary := v.key("v311/3.1.3.5-password-binary", "v5/3.1.3.6-password-binary")
-	It("may hold any bytes", v.ID("3.1.3", "binary-password"), v.Statement(binary), func() {
+	It("the Password may contain any bytes", v.ID("3.1.3", "binary-password"), v.Statement(binary), func() {
 		scenario.RequireAnyUser(b)
 
-		scenario.ExpectNotMalformed(b, binary, scenario.ConnectAs(b, scenario.UnknownUser, "\xff\x00 binary"), "a password may hold any bytes")
+		scenario.ExpectNotMalformed(b, binary, scenario.ConnectAs(b, scenario.UnknownUser, "\xff\x00 binary"), "a Password may contain any bytes")
 		scenario.ExpectNotMalformed(b, binary, scenario.ConnectAs(b, scenario.UnknownUser, ""), "a password may be empty")
 	})
 }

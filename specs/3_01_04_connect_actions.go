@@ -14,28 +14,28 @@ import (
 
 // connectActions holds the checks of section 3.1.4, CONNECT Actions.
 func connectActions(b *probe.Broker, v version) {
-	Describe("3.1 CONNECT", func() { brokenConnect(b, v) })
-	Describe("3.1.4 CONNECT actions", func() {
+	Describe("3.1 CONNECT:", func() { brokenConnect(b, v) })
+	Describe("3.1.4 CONNECT actions:", func() {
 		validConnect(b, v)
 		credentials(b, v)
 		otherVersions(b, v)
 	})
 
-	Describe("4.1 Session State", func() {
-		It("serves a client whose connection is taken over again and again", v.ID("3.1.4", "repeated-takeover"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+	Describe("4.1 Session State:", func() {
+		It("the Session survives repeated take-overs", v.ID("3.1.4", "repeated-takeover"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 			pub := b.Connect("pub")
 			for _, name := range []string{"second", "third", "fourth"} {
 				c := scenario.Resume(b, name, id)
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to the " + name})
-				scenario.ExpectNext(c, "to the "+name, "the subscription lives on the "+name+" connection")
+				scenario.ExpectNext(c, "to the "+name, "the subscription still exists on the "+name+" connection")
 			}
 		})
 	})
 
 	packetsBeforeConnack(b, v)
-	Describe("4.13 Broken packets", func() { truncatedConnect(b, v) })
+	Describe("4.13 Malformed packets:", func() { truncatedConnect(b, v) })
 }
 
 // brokenConnect are CONNECTs that break the format as a whole.
@@ -52,16 +52,16 @@ func brokenConnect(b *probe.Broker, v version) {
 		what   string
 		broken func(raw []byte) []byte
 	}{
-		{"truncated-password", "a payload that is cut off in the password", func(raw []byte) []byte { return wire.Shorten(raw, len(wire.Body(raw))-3) }},
-		{"truncated-client-id", "a payload that is cut off in the Client Identifier", func(raw []byte) []byte { return wire.Shorten(raw, 16) }},
-		{"trailing-bytes", "surplus bytes at the end", func(raw []byte) []byte { return wire.Extend(raw, 0, 0) }},
+		{"truncated-password", "a payload truncated in the Password", func(raw []byte) []byte { return wire.Shorten(raw, len(wire.Body(raw))-3) }},
+		{"truncated-client-id", "a payload truncated in the Client Identifier", func(raw []byte) []byte { return wire.Shorten(raw, 16) }},
+		{"trailing-bytes", "extra bytes at the end", func(raw []byte) []byte { return wire.Extend(raw, 0, 0) }},
 		{"string-beyond-packet", "a string longer than the packet", func(raw []byte) []byte {
 			body := wire.Body(raw)
 			body[len(body)-8] = 0xff
 			return wire.WithBody(raw, body)
 		}},
 	} {
-		It("with "+c.what+" is refused", v.ID("3.1.4", "malformed-connect", c.id), v.Statement(keys...), func() {
+		It("a CONNECT with "+c.what+" is refused", v.ID("3.1.4", "malformed-connect", c.id), v.Statement(keys...), func() {
 			b.Connect("twin").Disconnect()
 			scenario.ExpectMalformedConnectRejected(b, v.key(keys...), "CONNECT with "+c.what, c.broken(full()))
 		})
@@ -71,7 +71,7 @@ func brokenConnect(b *probe.Broker, v version) {
 func validConnect(b *probe.Broker, v version) {
 	takeOver(b, v)
 
-	It("that is valid is answered with CONNACK code 0", v.ID("3.1.4", "valid-connect-accepted"), v.Statement("v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5"), func() {
+	It("a valid CONNECT is answered with CONNACK code 0", v.ID("3.1.4", "valid-connect-accepted"), v.Statement("v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5"), func() {
 		empty := wire.Will{Topic: b.Topic("will")}
 		for _, options := range [][]probe.Option{{}, {probe.WithWill(empty)}, {probe.KeepAlive(65535)}} {
 			c, p := b.Open("client"), b.ConnectPacket(options...)
@@ -87,14 +87,14 @@ func validConnect(b *probe.Broker, v version) {
 			}
 			// Only in MQTT 5.0 can a server that limits the Keep Alive set another.
 			if !v.is5() && p.KeepAlive == 65535 && turnedDown {
-				probe.Unsupported("the broker takes no Keep Alive of %d: %s", p.KeepAlive, a.GomegaString())
+				probe.Unsupported("the broker does not accept a Keep Alive of %d: %s", p.KeepAlive, a.GomegaString())
 			}
 			Expect(a).To(probe.BeSuccess(), "the server acknowledges a valid CONNECT with code 0")
 			c.Disconnect()
 		}
 	})
 
-	It("that is refused ends what was sent behind it", v.ID("3.1.4", "nothing-processed-after-rejection"), v.Statement("v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"), func() {
+	It("packets sent after a refused CONNECT are not processed", v.ID("3.1.4", "nothing-processed-after-rejection"), v.Statement("v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Open("client")
@@ -106,15 +106,15 @@ func validConnect(b *probe.Broker, v version) {
 		if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
 			probe.Inconclusive("the CONNECT that should be refused was accepted")
 		}
-		Expect(c.Answer(wire.SUBACK, wire.PUBACK)).NotTo(probe.BePacket(Not(BeNil())), "nothing sent after it is answered")
+		Expect(c.Answer(wire.SUBACK, wire.PUBACK)).NotTo(probe.BePacket(Not(BeNil())), "the server answers no packet sent after a refused CONNECT")
 		pub := b.Connect("pub")
-		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "nothing sent after it is acted on")
+		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "the server processes no packet sent after a refused CONNECT")
 	})
 }
 
 // takeOver is about a CONNECT whose Client Identifier is connected already.
 func takeOver(b *probe.Broker, v version) {
-	It("ends an older connection of the same Client Identifier", v.ID("3.1.4", "takeover-closes-connection"), Patient, v.Statement("v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"), func() {
+	It("the server closes an existing connection with the same Client Identifier", v.ID("3.1.4", "takeover-closes-connection"), Patient, v.Statement("v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"), func() {
 		id := b.ClientID()
 		older := b.Connect("older", probe.ID(id))
 		older.Ping()
@@ -125,7 +125,7 @@ func takeOver(b *probe.Broker, v version) {
 		Expect(newer).To(probe.BeAlive(), "the newer connection works")
 	})
 
-	It("resumes or cleans the Session also when it takes over a connection", v.ID("3.1.4", "takeover-resumes-or-discards"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {
+	It("a take-over resumes or discards the Session as the new CONNECT requests", v.ID("3.1.4", "takeover-resumes-or-discards"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		resumed := b.Connect("resumed", probe.ID(id), probe.Persistent)
@@ -141,7 +141,7 @@ func takeOver(b *probe.Broker, v version) {
 
 	// In MQTT 5.0 it is the order of the steps in 3.1.4 that says so.
 	ends := v.key("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2")
-	It("starts a new Session where the older connection had one that ends with it", v.ID("3.1.4", "takeover-ends-transient-session"), Patient, v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2"), func() {
+	It("a take-over starts a new Session if the old Session ends with its connection", v.ID("3.1.4", "takeover-ends-transient-session"), Patient, v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		older, ack := scenario.ConnectWithConnack(b, "older", probe.ID(id))
 		scenario.RequireSessionEnded(ack)
@@ -163,13 +163,13 @@ func takeOver(b *probe.Broker, v version) {
 
 func credentials(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2", "v5/3.1.4-authenticate", "v5/4.12-basic-authentication"}
-	It("whose password is wrong is not let in", v.ID("3.1.4", "wrong-password-rejected"), v.Statement(keys...), func() {
+	It("a client with a wrong password is refused", v.ID("3.1.4", "wrong-password-rejected"), v.Statement(keys...), func() {
 		c := scenario.WrongPassword.Refused(b)
-		Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "no success CONNACK for a wrong password")
+		Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "the server sends no successful CONNACK for a wrong password")
 		Expect(c).To(probe.BeClosed(), "the server closes the connection")
 	})
 
-	It("that has no User Name is not let in where only users are", v.ID("3.1.4", "anonymous-rejected"), v.Statement(keys...), func() {
+	It("a client without a User Name is refused if the server requires one", v.ID("3.1.4", "anonymous-rejected"), v.Statement(keys...), func() {
 		guarded := b.Variant("users")
 		c := guarded.Open("client")
 		c.Send(guarded.ConnectPacket())
@@ -181,16 +181,16 @@ func credentials(b *probe.Broker, v version) {
 
 	if !v.is5() {
 		should := "v311/3.1.4-checks-fail-connack"
-		It("whose password is wrong should be told so", v.ID("3.1.4", "wrong-password-connack"), v.Statement(should, "v311/3.2.2.3-send-connack"), func() {
+		It("a client with a wrong password should get a CONNACK before the close", v.ID("3.1.4", "wrong-password-connack"), v.Statement(should, "v311/3.2.2.3-send-connack"), func() {
 			a := scenario.WrongPassword.Refused(b).Answer(wire.CONNACK)
-			probe.Warns(should).Expect(a).To(probe.BeA(wire.CONNACK), "CONNACK comes before the close")
+			probe.Warns(should).Expect(a).To(probe.BeA(wire.CONNACK), "the server sends CONNACK before it closes the connection")
 		})
 	}
 }
 
 func otherVersions(b *probe.Broker, v version) {
 	other := v.key("v311/3.1.4-other-versions", "v5/3.1.4-other-versions")
-	It("may be of another version", v.ID("3.1.4", "other-protocol-versions"), v.Observation(other), func() {
+	It("the server may accept other protocol versions", v.ID("3.1.4", "other-protocol-versions"), v.Observation(other), func() {
 		in311, in5 := b.In(wire.V311), b.In(wire.V5)
 		old := in311.ConnectPacket()
 		old.ProtocolName, old.Level = "MQIsdp", 3
@@ -203,7 +203,7 @@ func otherVersions(b *probe.Broker, v version) {
 	})
 
 	silent := v.key("v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout")
-	It("has to come in reasonable time", v.ID("3.1.4", "connect-timeout"), Disruptive, Timing, Slow, v.Observation(silent), func() {
+	It("the server may close a connection that sends no CONNECT in reasonable time", v.ID("3.1.4", "connect-timeout"), Disruptive, Timing, Slow, v.Observation(silent), func() {
 		mute, begun, start := b.Open("silent"), b.Open("begun"), time.Now()
 		connect := wire.Bytes(b.Version, b.ConnectPacket())
 		begun.SendBytes(connect[:len(connect)/2])
@@ -221,7 +221,7 @@ func otherVersions(b *probe.Broker, v version) {
 }
 
 func packetsBeforeConnack(b *probe.Broker, v version) {
-	It("3.1.4 takes packets that are sent behind CONNECT before CONNACK has come", v.ID("3.1.4", "packets-before-connack"), Needs(probe.QoS1),
+	It("3.1.4 CONNECT actions: the server processes packets that the client sends before CONNACK arrives", v.ID("3.1.4", "packets-before-connack"), Needs(probe.QoS1),
 		v.Statement("v311/3.1.4-pipelining", "v5/3.1.4-pipelining"), func() {
 			topic := b.Topic()
 			sub, c := b.Connect("sub").Subscribe(topic, 1), b.Open("client")
@@ -236,13 +236,13 @@ func packetsBeforeConnack(b *probe.Broker, v version) {
 
 func truncatedConnect(b *probe.Broker, v version) {
 	connect := []string{"v311/MQTT-3.1.4-1", "v5/MQTT-3.1.4-1"}
-	It("are refused wherever CONNECT is cut, with the length that fits", v.ID("3.1.4", "truncated-connect"), Patient, v.Statement(connect...), func() {
+	It("a CONNECT truncated at any byte, with a matching Remaining Length, is refused", v.ID("3.1.4", "truncated-connect"), Patient, v.Statement(connect...), func() {
 		watch := b.Bystander()
 		valid, whole := scenario.FullConnect(b, "user")
 		if !scenario.ConnectAccepted(b, valid) { // some let anybody in, but for users that they do not know
 			valid, whole = scenario.FullConnect(b, "")
 			if !scenario.ConnectAccepted(b, valid) {
-				probe.Inconclusive("the whole CONNECT is not accepted either")
+				probe.Inconclusive("the complete CONNECT is not accepted either")
 			}
 		}
 		var clients []*probe.Client
@@ -251,11 +251,11 @@ func truncatedConnect(b *probe.Broker, v version) {
 			if _, err := wire.Parse(cut[0], wire.Body(cut), b.Version); err == nil {
 				continue
 			}
-			c := b.Open(fmt.Sprintf("CONNECT cut to % x", cut))
+			c := b.Open(fmt.Sprintf("CONNECT truncated to % x", cut))
 			c.SendBytes(cut)
 			clients = append(clients, c)
 		}
-		probe.Reaction(v.key(connect...)).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "a CONNECT that is not whole closes the connection; these were accepted, or waited for more")
+		probe.Reaction(v.key(connect...)).Expect(scenario.SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), "the server closes the connection on a truncated CONNECT")
 		watch.Unharmed()
 	})
 }

@@ -11,19 +11,19 @@ import (
 
 // connect holds the checks of section 3.1, CONNECT: its place, protocol name, level and flags.
 func connect(b *probe.Broker, v version) {
-	Describe("3.1 CONNECT", func() {
+	Describe("3.1 CONNECT:", func() {
 		firstPacket(b, v)
 		secondConnect(b, v)
 		protocol(b, v)
 		connectFlags(b, v)
 	})
 
-	Describe("3.1.3.6 Password", func() {
+	Describe("3.1.3.6 Password:", func() {
 		if !v.is5() {
 			return
 		}
 		alone := "v5/3.1.2.9-password-without-user-name"
-		It("may come without a User Name", v.ID("3.1.2", "password-without-user-name"), v.Statement(alone), func() {
+		It("a Password without a User Name is valid", v.ID("3.1.2", "password-without-user-name"), v.Statement(alone), func() {
 			b.Connect("twin").Disconnect()
 			p := b.ConnectPacket()
 			p.Username, p.Password = nil, []byte("a token")
@@ -48,7 +48,7 @@ func firstPacket(b *probe.Broker, v version) {
 		}},
 		{"pingreq", "PINGREQ", func(string) wire.Packet { return wire.Pingreq{} }},
 	} {
-		It("has to come first: "+c.what+" before it is not served", v.ID("3.1", "packet-before-connect", c.id), v.Statement(keys...), func() {
+		It("the server does not process "+c.what+" as the first packet", v.ID("3.1", "packet-before-connect", c.id), v.Statement(keys...), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			early := b.Open("early")
@@ -71,7 +71,7 @@ func secondConnect(b *probe.Broker, v version) {
 		what string
 		same bool
 	}{{"same-client-id", "the same Client Identifier", true}, {"other-client-id", "another Client Identifier", false}} {
-		It("may not come twice: the second, with "+c.what+", closes the connection", v.ID("3.1", "second-connect", c.id), v.Statement(keys...), func() {
+		It("a second CONNECT with "+c.what+" closes the connection", v.ID("3.1", "second-connect", c.id), v.Statement(keys...), func() {
 			watch := b.Bystander()
 			client := b.Connect("client")
 			second := b.ConnectPacket()
@@ -91,7 +91,7 @@ func secondConnect(b *probe.Broker, v version) {
 func protocol(b *probe.Broker, v version) {
 	for _, c := range []textCase{{"lower-case", "mqtt"}, {"misspelled", "MQTX"}, {"too-long", "MQTT1"}, {"empty", ""}} {
 		name := c.text
-		It("with the protocol name '"+name+"' is not accepted", v.ID("3.1.2", "wrong-protocol-name", c.id), v.Statement("v311/MQTT-3.1.2-1", "v5/MQTT-3.1.2-1"), func() {
+		It("a CONNECT with the protocol name '"+name+"' is not accepted", v.ID("3.1.2", "wrong-protocol-name", c.id), v.Statement("v311/MQTT-3.1.2-1", "v5/MQTT-3.1.2-1"), func() {
 			b.Connect("twin").Disconnect()
 			p := b.ConnectPacket()
 			p.ProtocolName, p.NoName = name, name == ""
@@ -99,11 +99,11 @@ func protocol(b *probe.Broker, v version) {
 
 			c.Send(p)
 
-			Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "no success CONNACK for another protocol")
+			Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "the server sends no successful CONNACK for another protocol name")
 		})
 	}
 
-	It("of an unknown level is answered with CONNACK code 1, or as MQTT 5.0 has it, and closed", v.ID("3.1.2", "unknown-protocol-level"),
+	It("an unknown protocol level is refused with CONNACK code 0x01 or 0x84, and the connection is closed", v.ID("3.1.2", "unknown-protocol-level"),
 		v.Statement("v311/MQTT-3.1.2-2", "v311/3.2.2.3-code-1", "v5/MQTT-3.1.2-2"), func() {
 			b.Connect("twin").Disconnect()
 			p := b.ConnectPacket()
@@ -161,14 +161,14 @@ func connectFlags(b *probe.Broker, v version) {
 		if !v.has(c.keys...) {
 			continue
 		}
-		It("with "+c.what+" is refused", v.ID("3.1.2", "invalid-connect-flags", c.id), v.Statement(c.keys...), func() {
+		It("a CONNECT with "+c.what+" is refused", v.ID("3.1.2", "invalid-connect-flags", c.id), v.Statement(c.keys...), func() {
 			b.Connect("twin").Disconnect()
 			scenario.ExpectMalformedConnectRejected(b, v.key(c.keys...), "CONNECT with "+c.what, raw(c.flags, c.change))
 		})
 	}
 
 	if !v.is5() {
-		It("with a password but no user name is refused", v.ID("3.1.2", "password-without-user-name"), v.Statement("v311/MQTT-3.1.2-22"), func() {
+		It("a CONNECT with a Password but no User Name is refused", v.ID("3.1.2", "password-without-user-name"), v.Statement("v311/MQTT-3.1.2-22"), func() {
 			b.Connect("twin").Disconnect()
 			scenario.ExpectMalformedConnectRejected(b, "v311/MQTT-3.1.2-22", "CONNECT with the Password Flag and without the User Name Flag",
 				raw(0x42, func(p *wire.Connect) { p.Username, p.Password = nil, []byte("secret") }))
@@ -176,7 +176,7 @@ func connectFlags(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("with Will QoS "+scenario.Digit(qos)+" is accepted and the will is sent at it", v.ID("3.1.2", "will-qos", qosLevel(qos)), Needs(probe.Wills), needsAtQoS(qos), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
+		It("a will with Will QoS "+scenario.Digit(qos)+" is accepted and published at that QoS", v.ID("3.1.2", "will-qos", qosLevel(qos)), Needs(probe.Wills), needsAtQoS(qos), v.Statement("v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub")
 			sub.Subscribe(topic, max(qos, scenario.QoSUpTo(sub, 2)))

@@ -13,17 +13,17 @@ import (
 
 // connack holds the checks of section 3.2, CONNACK.
 func connack(b *probe.Broker, v version) {
-	Describe("3.2 CONNACK", func() { connackFlags(b, v) })
-	Describe("3.1.4 CONNECT actions", func() { wrongPasswordCode(b, v) })
+	Describe("3.2 CONNACK:", func() { connackFlags(b, v) })
+	Describe("3.1.4 CONNECT actions:", func() { wrongPasswordCode(b, v) })
 	if v.is5() {
-		Describe("3.2.2.2 Connect Reason Code", func() {
+		Describe("3.2.2.2 Connect Reason Code:", func() {
 			refusalsClose(b, v)
 			observedCodes(b, v)
 		})
 	}
 
-	Describe("3.2.2 CONNACK", func() {
-		It("has Session Present 0 where only clean Sessions were before", v.ID("3.2.2", "session-present-after-clean-sessions"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
+	Describe("3.2.2 CONNACK:", func() {
+		It("Session Present is 0 if the client has only had clean Sessions", v.ID("3.2.2", "session-present-after-clean-sessions"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			for range 2 {
 				c, ack := scenario.ConnectWithConnack(b, "clean", probe.ID(id))
@@ -53,7 +53,7 @@ func expectEndedSessionAbsent(b *probe.Broker, v version, id, topic string) {
 }
 
 func connackFlags(b *probe.Broker, v version) {
-	It("is the first packet, also when a queue waits and packets are pipelined", v.ID("3.2", "connack-first"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"), func() {
+	It("CONNACK is the first packet, even with queued messages and pipelined packets", v.ID("3.2", "connack-first"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "queued"})
@@ -67,7 +67,7 @@ func connackFlags(b *probe.Broker, v version) {
 		Expect(again.History()[0]).To(HaveField("Type", wire.CONNACK), "the first packet that the server sends is CONNACK")
 	})
 
-	It("has Session Present 0 for a clean start, with and without a stored Session", v.ID("3.2.2", "session-present-clean-connect"), v.Statement("v311/MQTT-3.2.2-1", "v5/MQTT-3.2.2-2"), func() {
+	It("Session Present is 0 on a clean start, with or without a stored Session", v.ID("3.2.2", "session-present-clean-connect"), v.Statement("v311/MQTT-3.2.2-1", "v5/MQTT-3.2.2-2"), func() {
 		id := b.ClientID()
 		_, ack := scenario.ConnectWithConnack(b, "new", probe.ID(id))
 		Expect(ack).To(haveSessionPresent(false), "the server sets Session Present to 0 when it has no Session for the client")
@@ -76,7 +76,7 @@ func connackFlags(b *probe.Broker, v version) {
 		Expect(ack).To(haveSessionPresent(false), "a clean start discards the Session")
 	})
 
-	It("has Session Present 1 for a Session that is resumed", v.ID("3.2.2", "session-present-resumed"), v.Statement("v311/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3"), func() {
+	It("Session Present is 1 when a Session is resumed", v.ID("3.2.2", "session-present-resumed"), v.Statement("v311/MQTT-3.2.2-2", "v5/MQTT-3.2.2-3"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 		again, ack := scenario.ConnectWithConnack(b, "again", probe.ID(id), probe.Persistent)
@@ -89,7 +89,7 @@ func connackFlags(b *probe.Broker, v version) {
 		Expect(ack).To(haveSessionPresent(true), "the server sets Session Present to 1 when it resumes a Session")
 	})
 
-	It("has Session Present 0 where nothing is stored", v.ID("3.2.2", "session-present-no-session"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
+	It("Session Present is 0 when no Session is stored", v.ID("3.2.2", "session-present-no-session"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c, ack := scenario.ConnectWithConnack(b, "new", probe.ID(id), probe.Persistent)
 		Expect(ack).To(haveSessionPresent(false), "an unknown Client Identifier has no Session")
@@ -104,7 +104,7 @@ func connackFlags(b *probe.Broker, v version) {
 		return
 	}
 	for _, r := range invalidConnects311 {
-		It("that refuses, for "+r.What+", has Session Present 0", v.ID("3.2.2", "rejection-session-present", r.ID), v.Statement("v311/MQTT-3.2.2-4"), func() {
+		It("after refusing "+r.What+", the server has set Session Present to 0", v.ID("3.2.2", "rejection-session-present", r.ID), v.Statement("v311/MQTT-3.2.2-4"), func() {
 			c := r.Refused(b)
 			a := c.Answer(wire.CONNACK)
 			if scenario.IsSuccess(a) {
@@ -113,10 +113,10 @@ func connackFlags(b *probe.Broker, v version) {
 			if !a.Came {
 				probe.Unsupported("the broker refuses without a CONNACK")
 			}
-			Expect(a).To(probe.BePacket(HaveField("Flags", byte(0))), "a refusal has Session Present 0")
+			Expect(a).To(probe.BePacket(HaveField("Flags", byte(0))), "a CONNACK that refuses the client has Session Present 0")
 		})
 
-		It("that refuses, for "+r.What+", ends the connection", v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v311/MQTT-3.2.2-5"), func() {
+		It("after refusing "+r.What+", the server closes the connection", v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v311/MQTT-3.2.2-5"), func() {
 			c := r.Refused(b)
 			if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
 				probe.Inconclusive("the CONNECT that should be refused was accepted")
@@ -124,14 +124,14 @@ func connackFlags(b *probe.Broker, v version) {
 			Expect(c).To(probe.BeClosed(), "the server closes the connection after a refusal")
 		})
 
-		It("that refuses, for "+r.What+", has one of the codes 1 to 5", v.ID("3.2.2", "rejection-code", r.ID), v.Statement("v311/MQTT-3.2.2-6", "v311/3.2.2.3-codes-reserved"), func() {
+		It("after refusing "+r.What+", the server has used one of the return codes 1 to 5", v.ID("3.2.2", "rejection-code", r.ID), v.Statement("v311/MQTT-3.2.2-6", "v311/3.2.2.3-codes-reserved"), func() {
 			c := r.Refused(b)
 			a := c.Answer(wire.CONNACK)
 			if scenario.IsSuccess(a) {
 				probe.Inconclusive("the CONNECT that should be refused was accepted")
 			}
 			if !a.Came {
-				Expect(c).To(probe.BeClosed(), "a refusal without a code closes")
+				Expect(c).To(probe.BeClosed(), "the server closes the connection if no return code applies")
 				return
 			}
 			Expect(a).To(probe.BePacket(HaveField("Code", And(BeNumerically(">=", 1), BeNumerically("<=", 5)))), "the code is defined for CONNACK")
@@ -141,7 +141,7 @@ func connackFlags(b *probe.Broker, v version) {
 
 func wrongPasswordCode(b *probe.Broker, v version) {
 	code := v.key("v311/3.2.2.3-code-4", "v5/3.2.2.2-connack-code-86")
-	It("whose password is wrong is refused by a code that says so", v.ID("3.2.2", "wrong-password-code"), v.Statement(code, "v311/3.2.2.3-code-5", "v5/3.2.2.2-connack-code-87"), func() {
+	It("a wrong password is refused with a code for bad credentials", v.ID("3.2.2", "wrong-password-code"), v.Statement(code, "v311/3.2.2.3-code-5", "v5/3.2.2.2-connack-code-87"), func() {
 		a := scenario.WrongPassword.Refused(b).Answer(wire.CONNACK)
 		switch {
 		case scenario.IsSuccess(a):
@@ -159,7 +159,7 @@ func wrongPasswordCode(b *probe.Broker, v version) {
 
 func refusalsClose(b *probe.Broker, v version) {
 	for _, r := range invalidConnects5 {
-		It("that refuses, for "+r.What+", is followed by the close", v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v5/MQTT-3.2.2-7"), func() {
+		It("after refusing "+r.What+", the server closes the Network Connection", v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v5/MQTT-3.2.2-7"), func() {
 			c := r.Refused(b)
 			a := c.Answer(wire.CONNACK)
 			switch {
@@ -198,12 +198,12 @@ func observedCodes(b *probe.Broker, v version) {
 		{"large-packet", "v5/3.2.2.2-connack-code-95", "User Properties of 60000 bytes", func(p *wire.Connect) {
 			p.Properties = append(p.Properties, scenario.UserProperty("long", scenario.LongText(60000)))
 		}},
-		{"invalid-will-payload-format", "v5/3.2.2.2-connack-code-99 v5/3.1.3.2.3-will-payload-format-check", "a will that is called UTF-8 and is not", func(p *wire.Connect) {
+		{"invalid-will-payload-format", "v5/3.2.2.2-connack-code-99 v5/3.1.3.2.3-will-payload-format-check", "a will payload that is marked as UTF-8 but is not", func(p *wire.Connect) {
 			p.Will = &wire.Will{Topic: p.ClientID, Payload: []byte{0xff}, Properties: wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}}
 		}},
 	} {
 		keys := strings.Fields(o.keys)
-		It("answers "+o.what, v.ID("3.2.2", "connack-code", o.id), v.Observation(keys...), func() {
+		It("the server chooses the Reason Code for "+o.what, v.ID("3.2.2", "connack-code", o.id), v.Observation(keys...), func() {
 			p := b.ConnectPacket()
 			o.change(&p)
 			answer := scenario.ConnectOutcome(b, wire.Bytes(b.Version, p))

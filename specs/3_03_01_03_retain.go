@@ -13,7 +13,7 @@ import (
 
 // retain holds the checks of section 3.3.1.3, RETAIN.
 func retain(b *probe.Broker, v version) {
-	Describe("3.3.1.3 RETAIN", Needs(probe.Retain), func() {
+	Describe("3.3.1.3 RETAIN:", Needs(probe.Retain), func() {
 		retainStored(b, v)
 		retainFlag(b, v)
 		retainRemoved(b, v)
@@ -27,7 +27,7 @@ func retain(b *probe.Broker, v version) {
 			{"plus-name-name", "/+/b/c"},
 		} {
 			filter := c.text
-			It("1 lets "+filter+" find all messages below", v.ID("3.3.1", "retained-wildcard-match", c.id), Needs(probe.Wildcards), found, func() {
+			It("a subscription to "+filter+" receives all matching retained messages", v.ID("3.3.1", "retained-wildcard-match", c.id), Needs(probe.Wildcards), found, func() {
 				topic, pub := b.Topic(), b.Connect("pub")
 				want := []string{topic + "/x/b/c", topic + "/y/b/c", topic + "/z/b/c"}
 				if strings.HasPrefix(filter, "/x") {
@@ -43,7 +43,7 @@ func retain(b *probe.Broker, v version) {
 			})
 		}
 
-		It("1 lets # find a message", v.ID("3.3.1", "retained-root-wildcard"), Serial, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
+		It("a subscription to # receives a retained message", v.ID("3.3.1", "retained-root-wildcard"), Serial, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
 			topic := b.Topic()
 			// The subscription is at QoS 0, where each message comes at most once.
 			scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, topic), scenario.Retained(topic+"/2", 1, topic), scenario.Retained(topic+"/3", 1, topic))
@@ -56,7 +56,7 @@ func retain(b *probe.Broker, v version) {
 			Expect(scenario.AmongForeign(c, a)).To(probe.BeA(wire.PUBLISH), "the server sends a retained message to a new subscription with the filter #")
 		})
 
-		It("1 lets a filter find 150 messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, Needs(probe.Wildcards), found, func() {
+		It("a subscription receives all of 150 matching retained messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, Needs(probe.Wildcards), found, func() {
 			const n = 150
 			topic := b.Topic()
 			all := scenario.RetainMany(b, topic, n)
@@ -66,7 +66,7 @@ func retain(b *probe.Broker, v version) {
 		})
 
 		for _, qos := range []byte{0, 1} {
-			It("1 lets a wildcard find messages at no more than the granted QoS "+scenario.Digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
+			It("a wildcard subscription receives retained messages at no more than the granted QoS "+scenario.Digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
 				topic, pub := b.Topic(), b.Connect("pub")
 				scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "one"), scenario.Retained(topic+"/two", max(1, scenario.HighestQoS(b)), "two"))
 				// Other checks judge whether a wildcard finds them: the exact filter has to.
@@ -79,7 +79,7 @@ func retain(b *probe.Broker, v version) {
 			})
 		}
 
-		It("is 0 on what an existing subscription with a wildcard gets", v.ID("3.3.1", "retain-cleared-wildcard"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+		It("RETAIN is 0 on a message forwarded to an existing wildcard subscription", v.ID("3.3.1", "retain-cleared-wildcard"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 			topic := b.Topic()
 			subs := []*probe.Client{b.Connect("plus").Subscribe(topic+"/+", 1), b.Connect("hash").Subscribe(topic+"/#", 1)}
 			scenario.PublishRetained(b.Connect("pub"), topic+"/a", 1, "live")
@@ -88,7 +88,7 @@ func retain(b *probe.Broker, v version) {
 			}
 		})
 
-		It("1 keeps no message from the queue of a client that is away", v.ID("3.3.1", "retained-also-queued"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
+		It("a message with RETAIN 1 is also queued for an offline client", v.ID("3.3.1", "retained-also-queued"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
 			sub.Disconnect()
@@ -96,7 +96,7 @@ func retain(b *probe.Broker, v version) {
 			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "while away")), "the server queues a message with RETAIN 1 for an offline Session")
 		})
 
-		It("is 1 also on retained messages that wait until others are acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), Disruptive, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+		It("RETAIN is 1 on retained messages that wait for earlier ones to be acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), Disruptive, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
 			const many = 12 // more than some servers keep in flight to a client of MQTT 3.1.1
 			topic := b.Topic()
 			scenario.RetainMany(b, topic, many)
@@ -109,7 +109,7 @@ func retain(b *probe.Broker, v version) {
 			got := scenario.CollectRetained(b, c, many)
 			Expect(got).To(HaveEach(HaveField("Retain", true)), "the server sends a retained message to a new subscription with RETAIN 1")
 			if waited := v.is5() && len(got) > 3; len(got) < many && !waited {
-				probe.Inconclusive("only %d of %d retained messages came", len(got), many)
+				probe.Inconclusive("only %d of %d retained messages arrived", len(got), many)
 			}
 		})
 
@@ -118,8 +118,8 @@ func retain(b *probe.Broker, v version) {
 		}
 	})
 
-	Describe("3.3.1.3 RETAIN", Needs(probe.Retain), func() { howLongRetained(b, v) })
-	Describe("3.8.4 A subscription", func() {
+	Describe("3.3.1.3 RETAIN:", Needs(probe.Retain), func() { howLongRetained(b, v) })
+	Describe("3.8.4 Subscriptions:", func() {
 		if v.is5() {
 			return
 		}
@@ -128,7 +128,7 @@ func retain(b *probe.Broker, v version) {
 }
 
 func retainStored(b *probe.Broker, v version) {
-	It("stores the message for later subscribers", v.ID("3.3.1", "retained-stored"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
+	It("a message with RETAIN 1 is stored for later subscribers", v.ID("3.3.1", "retained-stored"), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		highest := max(1, scenario.HighestQoS(b))
 		for qos := byte(1); qos <= highest; qos++ {
@@ -136,13 +136,13 @@ func retainStored(b *probe.Broker, v version) {
 			got := scenario.RetainedFor(b, 1, topic, wire.Subscription{Filter: topic, QoS: highest})
 			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept at "+scenario.Digit(qos)), "the server stores the message and sends it to a new subscription")
 			if !v.is5() { // there it is the matter of [v5/MQTT-3.8.4-8]
-				Expect(got).To(ContainElement(HaveField("QoS", qos)), "the message comes at the QoS it was published with")
-				Expect(got).To(HaveEach(HaveField("QoS", BeNumerically("<=", qos))), "the message comes at no higher QoS")
+				Expect(got).To(ContainElement(HaveField("QoS", qos)), "the server delivers the message at the QoS it was published with")
+				Expect(got).To(HaveEach(HaveField("QoS", BeNumerically("<=", qos))), "the server does not raise the QoS of the message")
 			}
 		}
 	})
 
-	It("gives a new subscription the last message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/MQTT-3.3.1-5"), func() {
+	It("a new subscription receives the last retained message of each matching topic", v.ID("3.3.1", "retained-last-per-topic"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/MQTT-3.3.1-5"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic+"/one", 1, "A"), scenario.Retained(topic+"/one", 1, "B"), scenario.Retained(topic+"/two", 1, "C"))
 
@@ -161,7 +161,7 @@ func retainStored(b *probe.Broker, v version) {
 	if v.is5() {
 		return
 	}
-	It("at QoS 0 displaces the message that was there", v.ID("3.3.1", "retained-replaced-by-qos0"), v.Statement("v311/MQTT-3.3.1-7"), func() {
+	It("a retained message at QoS 0 discards the previous retained message", v.ID("3.3.1", "retained-replaced-by-qos0"), v.Statement("v311/MQTT-3.3.1-7"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.StoreRetained(b, topic)
 		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, 0, "new"))
@@ -173,7 +173,7 @@ func retainStored(b *probe.Broker, v version) {
 func retainFlag(b *probe.Broker, v version) {
 	for _, wild := range []bool{false, true} {
 		name := map[bool]string{false: "an exact filter", true: "a wildcard"}[wild]
-		It("is 1 on what a new subscription with "+name+" brings", v.ID("3.3.1", "retain-set-on-subscribe", scenario.Either(wild, "wildcard", "exact")), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+		It("RETAIN is 1 on a retained message sent to a new subscription with "+name, v.ID("3.3.1", "retain-set-on-subscribe", scenario.Either(wild, "wildcard", "exact")), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
 			scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "A"))
 			filter := topic + "/one"
@@ -190,7 +190,7 @@ func retainFlag(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("is 0 on what an existing subscription gets at QoS "+scenario.Digit(qos), v.ID("3.3.1", "retain-cleared-at-qos", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+		It("RETAIN is 0 on a message forwarded to an existing subscription at QoS "+scenario.Digit(qos), v.ID("3.3.1", "retain-cleared-at-qos", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, scenario.HighestQoS(b))
 
@@ -204,7 +204,7 @@ func retainFlag(b *probe.Broker, v version) {
 	if v.is5() {
 		return
 	}
-	It("is 1 on nothing that comes because a Session is resumed", v.ID("3.3.1", "no-retain-flag-on-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-9"), func() {
+	It("resuming a Session delivers no message with RETAIN 1", v.ID("3.3.1", "no-retain-flag-on-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		c, resume := scenario.Offline(b, topic, 1)
@@ -225,7 +225,7 @@ func retainRemoved(b *probe.Broker, v version) {
 		other bool
 	}{{0, false}, {1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("with an empty payload at QoS "+scenario.Digit(c.qos)+" deletes the message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), needsAtQoS(c.qos), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-12"), func() {
+		It("an empty payload at QoS "+scenario.Digit(c.qos)+" deletes the retained message"+name, v.ID("3.3.1", "retained-deleted", qosLevel(c.qos), publisherLevel(c.other)), needsAtQoS(c.qos), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-12"), func() {
 			topic, qos, pub := b.Topic(), c.qos, from().Connect("pub")
 			scenario.Barrier(b, b.Connect("keeper"), scenario.Retained(topic, 1, "to be deleted"))
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -245,7 +245,7 @@ func retainRemoved(b *probe.Broker, v version) {
 
 	for _, other := range []bool{false, true} {
 		from, name := scenario.Publisher(b, other)
-		It("with an empty payload deletes the message where it is that of a will"+name, v.ID("3.3.1", "retained-deleted-by-will", publisherLevel(other)), Needs(probe.Wills), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.1.2-17", "v5/MQTT-3.3.1-6", "v5/MQTT-3.1.2-15"), func() {
+		It("a retained will with an empty payload deletes the retained message"+name, v.ID("3.3.1", "retained-deleted-by-will", publisherLevel(other)), Needs(probe.Wills), v.Statement("v311/MQTT-3.3.1-10", "v311/MQTT-3.1.2-17", "v5/MQTT-3.3.1-6", "v5/MQTT-3.1.2-15"), func() {
 			// What is there is a will, too: a server that retains none has another fault.
 			j := scenario.Transfer{From: from(), To: scenario.WithRetain(b), Message: scenario.Retained(b.Topic(), 1, "to be deleted")}
 			sub := scenario.PathRetainedWill.Deliver(j)
@@ -257,11 +257,11 @@ func retainRemoved(b *probe.Broker, v version) {
 
 			left := scenario.RetainedAfterDelete(b, b.Connect("clock"), j.Message.Topic)
 			scenario.RequireWillOnce(sub, "to be deleted")
-			Expect(left).NotTo(ContainElement(Or(HaveField("Payload", "to be deleted"), HaveField("Retain", true))), "a later subscriber gets nothing that was retained")
+			Expect(left).NotTo(ContainElement(Or(HaveField("Payload", "to be deleted"), HaveField("Retain", true))), "a later subscriber receives no retained message")
 		})
 	}
 
-	It("with an empty payload is never stored", v.ID("3.3.1", "empty-retained-not-stored"), v.Statement("v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"), func() {
+	It("a message with an empty payload is never retained", v.ID("3.3.1", "empty-retained-not-stored"), v.Statement("v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.PublishRetained(pub, topic+"/empty", 1, "")
 
@@ -271,7 +271,7 @@ func retainRemoved(b *probe.Broker, v version) {
 	})
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("that is 0 at QoS "+scenario.Digit(qos)+" leaves the store alone", v.ID("3.3.1", "non-retained-leaves-store", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"), func() {
+		It("a message with RETAIN 0 at QoS "+scenario.Digit(qos)+" neither replaces nor deletes the retained message", v.ID("3.3.1", "non-retained-leaves-store", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
 			control := scenario.RetainControl(b, pub) // first: a store that evicts loses the oldest
 			scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "kept"))
@@ -286,7 +286,7 @@ func retainRemoved(b *probe.Broker, v version) {
 }
 
 func deletedByAlias(b *probe.Broker, v version) {
-	It("with an empty payload deletes the message also where a Topic Alias names the topic", v.ID("3.3.1", "retained-deleted-by-topic-alias"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.1-6"), func() {
+	It("an empty payload sent through a Topic Alias deletes the retained message", v.ID("3.3.1", "retained-deleted-by-topic-alias"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.1-6"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		scenario.Barrier(b, pub, scenario.Retained(topic, 1, "to be deleted"))
@@ -306,7 +306,7 @@ func deletedByAlias(b *probe.Broker, v version) {
 
 func howLongRetained(b *probe.Broker, v version) {
 	light := []string{"v311/3.3.1.3-qos0-retained-stored", "v5/3.3.1.3-retained-qos0-stored"}
-	It("tell whether a message at QoS 0 is retained", v.ID("3.3.1", "retained-qos0-stored"), v.Observation(light...), func() {
+	It("the server may store or discard a retained message at QoS 0", v.ID("3.3.1", "retained-qos0-stored"), v.Observation(light...), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, 0, "light"))
 		kept := scenario.Either(len(scenario.RetainedOn(b, 0, topic)) > 0, scenario.Observed{Choice: "stored", Text: "is kept"}, scenario.Observed{Choice: "discarded", Text: "is dropped"})
@@ -316,7 +316,7 @@ func howLongRetained(b *probe.Broker, v version) {
 	if v.is5() {
 		return
 	}
-	It("keeps a message until a client deletes it", v.ID("3.3.1", "retained-until-deleted"), Timing, v.Statement("v311/4.1-retained-until-deleted"), func() {
+	It("a retained message is kept until a client deletes it", v.ID("3.3.1", "retained-until-deleted"), Timing, v.Statement("v311/4.1-retained-until-deleted"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 
@@ -329,7 +329,7 @@ func howLongRetained(b *probe.Broker, v version) {
 // resumedRetained observes whether a Session that is resumed brings retained messages:
 // MQTT 3.1.1 ties them to SUBSCRIBE and does not say that nothing else does.
 func resumedRetained(b *probe.Broker, v version) {
-	It("that is resumed tell whether it brings the retained message", v.ID("3.3.1", "retained-on-resume"), Needs(probe.Retain, probe.Sessions), v.Observation("v311/MQTT-3.3.1-6"), func() {
+	It("the server may send retained messages when a Session is resumed", v.ID("3.3.1", "retained-on-resume"), Needs(probe.Retain, probe.Sessions), v.Observation("v311/MQTT-3.3.1-6"), func() {
 		c, topic := scenario.ResumedAfterRetained(b)
 		what := scenario.Either(len(scenario.RetainedCopies(c, b.Connect("pub"), topic)) > 0, scenario.Observed{Choice: "delivered", Text: "the retained message"}, scenario.Observed{Choice: "not-delivered", Text: "no retained message"})
 		probe.ObserveChoice("v311/3.3.1.3-resumed", what.Choice, "a client that resumes its Session gets %s", what)

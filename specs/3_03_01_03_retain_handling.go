@@ -14,11 +14,11 @@ import (
 
 // retainHandling holds the checks of section 3.3.1.3 on Retain Handling and Retain As Published.
 func retainHandling(b *probe.Broker, v version) {
-	Describe("3.3.1.3 RETAIN of a message", Needs(probe.Retain), func() { retainAlongPaths(b, v) })
+	Describe("3.3.1.3 RETAIN:", Needs(probe.Retain), func() { retainAlongPaths(b, v) })
 	if !v.is5() {
 		return
 	}
-	Describe("3.8.3.1 Retain Handling", Needs(probe.Retain), func() {
+	Describe("3.8.3.1 Retain Handling:", Needs(probe.Retain), func() {
 		retainHandlingNew(b, v)
 	})
 }
@@ -26,7 +26,7 @@ func retainHandling(b *probe.Broker, v version) {
 // retainAlongPaths is about what becomes of RETAIN in a delivery that is not
 // made because of the SUBSCRIBE.
 func retainAlongPaths(b *probe.Broker, v version) {
-	It("is 1 in one that was retained, from a publisher of the other version", v.ID("3.3.1", "retain-set-cross-version"), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+	It("RETAIN is 1 on a retained message from a publisher of the other MQTT version", v.ID("3.3.1", "retain-set-cross-version"), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
 		Expect(scenario.PathRetained.DeliveryBetween(scenario.InOtherVersion(b), b, scenario.Message(b))).To(HaveField("Retain", true), "the server sends a retained message to a new subscription with RETAIN 1")
 	})
 
@@ -34,7 +34,7 @@ func retainAlongPaths(b *probe.Broker, v version) {
 		for _, other := range []bool{false, true} {
 			from, ends := scenario.Publisher(b, other)
 			name := p.Name + ends
-			It("is 0 in one "+name, v.ID("3.3.1", "retain-cleared", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
+			It("without Retain As Published, RETAIN is 0 on a message "+name, v.ID("3.3.1", "retain-cleared", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 				m := scenario.Message(b)
 				m.Retain = true
 
@@ -45,7 +45,7 @@ func retainAlongPaths(b *probe.Broker, v version) {
 			if !v.is5() {
 				continue
 			}
-			It("is as it was published in one "+name+", with Retain As Published", v.ID("3.3.1", "retain-as-published", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.1-13"), func() {
+			It("RETAIN is unchanged on a message "+name+", with Retain As Published", v.ID("3.3.1", "retain-as-published", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.1-13"), func() {
 				for _, retain := range []bool{true, false} {
 					m := scenario.Message(b)
 					m.Retain = retain
@@ -68,7 +68,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 			if handling+i == 0 {
 				continue // that is what shows in each set-up that there is one
 			}
-			It(fmt.Sprintf("%d gives new subscriptions the retained messages that match, with %s", handling, f.What), v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(handling), f.ID), v.Statement(key), func() {
+			It(fmt.Sprintf("option %d sends the matching retained messages to a new subscription with %s", handling, f.What), v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(handling), f.ID), v.Statement(key), func() {
 				topic := b.Topic()
 				all := []string{topic + "/one", topic + "/two", topic + "/three"}
 				scenario.StoreRetained(b, all...)
@@ -85,17 +85,17 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		}
 	}
 
-	It("1 takes an overlapping filter for a new subscription", v.ID("3.3.1", "retain-handling-1-overlap"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.3.1-10"), func() {
+	It("option 1 treats an overlapping filter as a new subscription", v.ID("3.3.1", "retain-handling-1-overlap"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.3.1-10"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic+"/one")
 		c := b.Connect("client")
 		scenario.AwaitNext(c.Subscribe(topic+"/+", 1), topic+"/one")
 		c.SubscribeWith(scenario.SubscribeRetainHandling(topic+"/one", 1))
-		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the filter is another one", topic+"/one")
+		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the filter differs from the existing one", topic+"/one")
 	})
 
 	for _, f := range scenario.FilterForms {
-		It("2 brings no retained message, and what is published later, with "+f.What, v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(2), f.ID), v.Statement("v5/MQTT-3.3.1-11"), func() {
+		It("option 2 sends no retained message but forwards later messages, with "+f.What, v.ID("3.3.1", "retained-new-subscription", retainHandlingLevel(2), f.ID), v.Statement("v5/MQTT-3.3.1-11"), func() {
 			topic := b.Topic("one")
 			scenario.StoreRetained(b, topic)
 			c, pub := b.Connect("client"), b.Connect("pub")
@@ -106,7 +106,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		})
 	}
 
-	It("holds for each filter of a SUBSCRIBE by itself", v.ID("3.3.1", "retain-handling-per-filter"), v.Statement("v5/MQTT-3.3.1-11", "v5/MQTT-3.8.4-5"), func() {
+	It("the option applies to each filter of a SUBSCRIBE separately", v.ID("3.3.1", "retain-handling-per-filter"), v.Statement("v5/MQTT-3.3.1-11", "v5/MQTT-3.8.4-5"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic+"/a", topic+"/b", topic+"/c")
 		c := b.Connect("client")
@@ -118,15 +118,15 @@ func retainHandlingNew(b *probe.Broker, v version) {
 	})
 
 	only := "v5/3.8.3.1-retain-handling-only-at-subscribe"
-	It("2 does not hold back what is retained later", v.ID("3.3.1", "retain-handling-2-live-message"), v.Statement(only), func() {
+	It("option 2 still forwards messages that are published later with RETAIN 1", v.ID("3.3.1", "retain-handling-2-live-message"), v.Statement(only), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 2))
 		scenario.PublishRetained(b.Connect("pub"), topic, 1, "later")
-		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "a retained publication is forwarded like any other")
+		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the server forwards a message published with RETAIN 1 like any other")
 	})
 
-	It("has no effect when a Session is resumed", v.ID("3.3.1", "no-retained-on-resume"), Needs(probe.Sessions), v.Statement(only), func() {
+	It("the option sends no retained messages when a Session is resumed", v.ID("3.3.1", "no-retained-on-resume"), Needs(probe.Sessions), v.Statement(only), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		c, resume := scenario.Offline(b, topic, 1)

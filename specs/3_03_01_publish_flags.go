@@ -11,11 +11,11 @@ import (
 
 // publishFlags holds the checks of sections 3.3.1.1 and 3.3.1.2, DUP and QoS.
 func publishFlags(b *probe.Broker, v version) {
-	Describe("3.3.1 PUBLISH flags", func() {
+	Describe("3.3.1 PUBLISH flags:", func() {
 		dupFlag(b, v)
 		qosBits(b, v)
 
-		It("DUP is 0 also on what the publisher repeats itself", v.ID("3.3.1", "dup-publisher-retransmission"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+		It("DUP is 0 on a forwarded message that the publisher retransmitted", v.ID("3.3.1", "dup-publisher-retransmission"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			open := wire.Publish{Topic: topic, QoS: 1, ID: 7, Payload: "repeated"}
@@ -26,7 +26,7 @@ func publishFlags(b *probe.Broker, v version) {
 			scenario.Resume(b, "again", id).Publish(open)
 			got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
 			if len(got) == 0 {
-				probe.Inconclusive("the set-up needs the message, once or twice, but it did not come")
+				probe.Inconclusive("the set-up needs the message, once or twice, but it did not arrive")
 			}
 			Expect(got).To(HaveEach(HaveField("Dup", false)), "the server does not copy DUP from the incoming PUBLISH")
 		})
@@ -34,9 +34,9 @@ func publishFlags(b *probe.Broker, v version) {
 		identifierAgain(b, v)
 	})
 
-	Describe("3.3.1.1 DUP", func() {
+	Describe("3.3.1.1 DUP:", func() {
 		keys := []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"}
-		It("1 at QoS 0 closes the connection", v.ID("3.3.1", "dup-on-qos0-closes"), v.Statement(keys...), func() {
+		It("the server closes the connection on a PUBLISH with QoS 0 and DUP 1", v.ID("3.3.1", "dup-on-qos0-closes"), v.Statement(keys...), func() {
 			topic := b.Topic()
 			watch, pub := b.Bystander(), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, Payload: "valid twin"})
@@ -46,9 +46,9 @@ func publishFlags(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("4.4 Redelivery", func() {
+	Describe("4.4 Retransmission:", func() {
 		for _, qos := range []byte{1, 2} {
-			It("3.3.1.1 has DUP 1 at QoS "+scenario.Digit(qos), v.ID("3.3.1", "dup-retransmission", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+			It("a retransmitted PUBLISH has DUP 1 at QoS "+scenario.Digit(qos), v.ID("3.3.1", "dup-retransmission", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 				topic := b.Topic()
 				sub, resume := scenario.Offline(b, topic, qos)
 				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "open"})
@@ -62,9 +62,9 @@ func publishFlags(b *probe.Broker, v version) {
 }
 
 func dupFlag(b *probe.Broker, v version) {
-	Describe("DUP", func() {
+	Describe("3.3.1.1 DUP:", func() {
 		for _, qos := range []byte{1, 2} {
-			It("is 0 on the first delivery at QoS "+scenario.Digit(qos)+", whatever the publisher sent", v.ID("3.3.1", "dup-first-delivery", qosLevel(qos)),
+			It("DUP is 0 on the first delivery at QoS "+scenario.Digit(qos)+", whatever the publisher sent", v.ID("3.3.1", "dup-first-delivery", qosLevel(qos)),
 				needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 					topic := b.Topic()
 					sub := b.Connect("sub").Subscribe(topic, qos)
@@ -82,7 +82,7 @@ func dupFlag(b *probe.Broker, v version) {
 					continue // as above
 				}
 				from, name := scenario.Publisher(b, other)
-				It("is 0 on a message "+p.Name+name, v.ID("3.3.1", "dup-not-propagated", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+				It("DUP is 0 on the first delivery of a message "+p.Name+name, v.ID("3.3.1", "dup-not-propagated", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 					m := scenario.Message(b)
 					m.Dup = true
 					got := p.DeliveryBetween(from(), b, m)
@@ -96,7 +96,7 @@ func dupFlag(b *probe.Broker, v version) {
 			other bool
 		}{{qos: 1}, {qos: 2}, {qos: 1, other: true}} {
 			from, name := scenario.Publisher(b, c.other)
-			It("is 0 on what waited for an absent client at QoS "+scenario.Digit(c.qos)+name, v.ID("3.3.1", "dup-queued", qosLevel(c.qos), publisherLevel(c.other)), Timing, Needs(probe.Sessions), needsAtQoS(c.qos), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
+			It("DUP is 0 on a message queued for an offline client at QoS "+scenario.Digit(c.qos)+name, v.ID("3.3.1", "dup-queued", qosLevel(c.qos), publisherLevel(c.other)), Timing, Needs(probe.Sessions), needsAtQoS(c.qos), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
 				topic, qos := b.Topic(), c.qos
 				sub, resume := scenario.Offline(b, topic, qos)
 				sub.Disconnect()
@@ -108,7 +108,7 @@ func dupFlag(b *probe.Broker, v version) {
 			})
 		}
 
-		It("is 0 on every delivery at QoS 0", v.ID("3.3.1", "dup-qos0-delivery"),
+		It("DUP is 0 on every delivery at QoS 0", v.ID("3.3.1", "dup-qos0-delivery"),
 			v.Statement("v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"), func() {
 				topic := b.Topic()
 				sub := b.Connect("sub").Subscribe(topic, 0)
@@ -123,7 +123,7 @@ func dupFlag(b *probe.Broker, v version) {
 }
 
 func qosBits(b *probe.Broker, v version) {
-	It("with both QoS bits set closes the connection and reaches nobody", v.ID("3.3.1", "qos3-closes"),
+	It("a PUBLISH with both QoS bits set closes the connection and is not forwarded", v.ID("3.3.1", "qos3-closes"),
 		v.Statement("v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4", "v5/3.3.1.2-qos-3"), func() {
 			topic, qos := b.Topic(), scenario.HighestQoS(b)
 			sub := b.Connect("sub").Subscribe(topic, qos)
@@ -150,7 +150,7 @@ func identifierAgain(b *probe.Broker, v version) {
 		{1, []string{"v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2"}},
 		{2, []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2"}},
 	} {
-		It("DUP is 0 on a new message under the Packet Identifier of one that came again at QoS "+scenario.Digit(c.qos), v.ID("3.3.1", "dup-reused-identifier", qosLevel(c.qos)), lengthy, Needs(probe.Sessions), needsAtQoS(c.qos), v.Statement(c.keys...), func() {
+		It("DUP is 0 on a new message that reuses the Packet Identifier of a retransmitted one at QoS "+scenario.Digit(c.qos), v.ID("3.3.1", "dup-reused-identifier", qosLevel(c.qos)), lengthy, Needs(probe.Sessions), needsAtQoS(c.qos), v.Statement(c.keys...), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			pub := b.Connect("pub")
@@ -160,7 +160,7 @@ func identifierAgain(b *probe.Broker, v version) {
 			sub = resume("again")
 			again := sub.Delivery()
 			if !again.Dup {
-				probe.Inconclusive("the set-up needs a message that is sent again with DUP 1")
+				probe.Inconclusive("the set-up needs a message that is retransmitted with DUP 1")
 			}
 
 			Expect(scenario.AwaitIdentifierReuse(b, pub, sub, again)).To(HaveField("Dup", false), "the server sends a message with DUP 0 the first time")

@@ -18,7 +18,7 @@ func messageExpiry(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("3.3.2.3.3 Message Expiry Interval", func() {
+	Describe("3.3.2.3.3 Message Expiry Interval:", func() {
 		expirySent(b, v)
 		expiryOfWills(b, v)
 		noExpiry(b, v)
@@ -26,7 +26,7 @@ func messageExpiry(b *probe.Broker, v version) {
 		expiredFor311(b, v)
 		expiryZero(b, v)
 
-		It("comes with a message until it is over", v.ID("3.3.2", "message-expiry-sent-until-expired"), Timing, Needs(probe.Retain), v.Statement("v5/MQTT-3.3.2-6"), func() {
+		It("a message keeps the property until it expires", v.ID("3.3.2", "message-expiry-sent-until-expired"), Timing, Needs(probe.Retain), v.Statement("v5/MQTT-3.3.2-6"), func() {
 			topic, pub := b.Topic(), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "soon over", Properties: wire.Properties{scenario.MessageExpiry(2)}})
 			clock, came, due := b.Connect("clock"), 0, 1
@@ -42,7 +42,7 @@ func messageExpiry(b *probe.Broker, v version) {
 				due = 0 // it may be over from now on
 			}
 			if came == 0 {
-				probe.Inconclusive("the retained message never came")
+				probe.Inconclusive("the retained message did not arrive")
 			}
 		})
 	})
@@ -51,7 +51,7 @@ func messageExpiry(b *probe.Broker, v version) {
 func expirySent(b *probe.Broker, v version) {
 	const sent = "v5/MQTT-3.3.2-6"
 	for _, p := range scenario.Paths(b, scenario.PathRetransmitted, scenario.PathWill) {
-		It("comes with a message "+p.Name, v.ID("3.3.2", "message-expiry-forwarded", p.ID), Needs(p.Needs...), v.Statement(sent), func() {
+		It("the property is forwarded with a message "+p.Name, v.ID("3.3.2", "message-expiry-forwarded", p.ID), Needs(p.Needs...), v.Statement(sent), func() {
 			start := time.Now()
 			got := p.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
 
@@ -64,7 +64,7 @@ func expirySent(b *probe.Broker, v version) {
 		if p.Will {
 			keys = append(keys, "v5/3.1.3.2.4-will-expiry-sent")
 		}
-		It("is less by the time in the server for a message "+p.Name, v.ID("3.3.2", "message-expiry-reduced", p.ID), Timing, Needs(p.Needs...), v.Statement(keys...), func() {
+		It("the interval is reduced by the time spent in the server for a message "+p.Name, v.ID("3.3.2", "message-expiry-reduced", p.ID), Timing, Needs(p.Needs...), v.Statement(keys...), func() {
 			start := time.Now()
 			got := scenario.DeliveryAfter(b, p)
 
@@ -72,7 +72,7 @@ func expirySent(b *probe.Broker, v version) {
 		})
 	}
 
-	It("comes with what is sent again, and is no more than before", v.ID("3.3.2", "message-expiry-forwarded", scenario.PathRetransmitted.ID), v.Statement(sent), func() {
+	It("a retransmitted message keeps the property, with no greater value", v.ID("3.3.2", "message-expiry-forwarded", scenario.PathRetransmitted.ID), v.Statement(sent), func() {
 		start := time.Now()
 		got := scenario.PathRetransmitted.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
 
@@ -82,7 +82,7 @@ func expirySent(b *probe.Broker, v version) {
 
 func expiryOfWills(b *probe.Broker, v version) {
 	const sent = "v5/3.1.3.2.4-will-expiry-sent"
-	It("comes with a message that is a will", v.ID("3.3.2", "message-expiry-forwarded", scenario.PathWill.ID), v.Statement(sent, "v5/MQTT-3.3.2-6"), func() {
+	It("the property is forwarded with a will", v.ID("3.3.2", "message-expiry-forwarded", scenario.PathWill.ID), v.Statement(sent, "v5/MQTT-3.3.2-6"), func() {
 		start := time.Now()
 		got := scenario.PathWill.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
 
@@ -98,7 +98,7 @@ func noExpiry(b *probe.Broker, v version) {
 		}
 		for _, other := range []bool{false, true} {
 			from, name := scenario.Publisher(b, other)
-			It("is not given to a message "+p.Name+name, v.ID("3.3.2", "message-expiry-not-added", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement(key), func() {
+			It("the property is not added to a message "+p.Name+name, v.ID("3.3.2", "message-expiry-not-added", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement(key), func() {
 				got := p.DeliveryBetween(from(), b, scenario.Message(b))
 
 				if !other {
@@ -116,7 +116,7 @@ func noExpiry(b *probe.Broker, v version) {
 func expired(b *probe.Broker, v version) {
 	const deleted = "v5/MQTT-3.3.2-5"
 	for _, qos := range []byte{1, 2} {
-		It("that is over deletes what waits for an absent client at QoS "+scenario.Digit(qos), v.ID("3.3.2", "expired-queued", qosLevel(qos)), Timing, Needs(probe.Sessions), needsAtQoS(qos), v.Statement(deleted), func() {
+		It("an expired message is not delivered from the queue of an offline client at QoS "+scenario.Digit(qos), v.ID("3.3.2", "expired-queued", qosLevel(qos)), Timing, Needs(probe.Sessions), needsAtQoS(qos), v.Statement(deleted), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, qos)
 			sub.Disconnect()
@@ -128,24 +128,24 @@ func expired(b *probe.Broker, v version) {
 		})
 	}
 
-	It("that is over deletes what waits behind a full window", v.ID("3.3.2", "expired-awaiting-quota"), Timing, v.Statement(deleted), func() {
+	It("a message that expires while it waits for send quota is not delivered", v.ID("3.3.2", "expired-awaiting-quota"), Timing, v.Statement(deleted), func() {
 		scenario.ExpireAwaitingQuota(b, 4, scenario.ExpectExpired) // a server may choose at random what it sends first, and then send no more
 	})
 
-	It("that is over leaves the order of what waits behind it", v.ID("3.3.2", "expired-keeps-order"), Timing, v.Statement("v5/MQTT-4.6.0-5"), func() {
+	It("removing an expired message keeps the order of the remaining queue", v.ID("3.3.2", "expired-keeps-order"), Timing, v.Statement("v5/MQTT-4.6.0-5"), func() {
 		scenario.ExpireAwaitingQuota(b, 1, func(list []wire.Publish) {
 			got := scenario.Payloads(list)
 			for _, lasting := range []string{"long", "next", "later"} {
 				if !slices.Contains(got, lasting) {
-					probe.Inconclusive("of the messages that have not expired, only %q came", got)
+					probe.Inconclusive("of the messages that have not expired, only %q arrived", got)
 				}
 			}
 			got = slices.DeleteFunc(got, func(s string) bool { return s == "short" })
-			Expect(got).To(Equal([]string{"long", "next", "later"}), "the messages come in the order in which they were published")
+			Expect(got).To(Equal([]string{"long", "next", "later"}), "the messages arrive in the order in which they were published")
 		})
 	})
 
-	It("that is over deletes what waits in a shared subscription whose member is absent", v.ID("3.3.2", "expired-queued-shared"), Timing, Needs(probe.Sessions, probe.Shared), v.Statement(deleted), func() {
+	It("an expired message is not delivered from the queue of a Shared Subscription whose member is offline", v.ID("3.3.2", "expired-queued-shared"), Timing, Needs(probe.Sessions, probe.Shared), v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 		sub.Disconnect()
@@ -156,12 +156,12 @@ func expired(b *probe.Broker, v version) {
 		again := resume("again")
 		got := scenario.Collect(again, scenario.Aside(pub))
 		if len(got) == 0 {
-			probe.Unsupported("the broker keeps nothing for a shared subscription whose members are absent")
+			probe.Unsupported("the broker queues nothing for a Shared Subscription whose members are offline")
 		}
 		scenario.ExpectExpired(got)
 	})
 
-	It("that is over deletes a will that waits for an absent client", v.ID("3.3.2", "expired-queued-will"), Timing, Needs(probe.Sessions, probe.Wills), v.Statement(deleted), func() {
+	It("an expired will is not delivered from the queue of an offline client", v.ID("3.3.2", "expired-queued-will"), Timing, Needs(probe.Sessions, probe.Wills), v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()
@@ -182,7 +182,7 @@ func expired(b *probe.Broker, v version) {
 		scenario.ExpectExpired(scenario.Collect(resume("again"), scenario.After(b.Connect("end"), topic, 1), scenario.AtLeast(1)))
 	})
 
-	It("that is over deletes a retained message", v.ID("3.3.2", "expired-retained"), Timing, Needs(probe.Retain), v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
+	It("an expired retained message is not delivered", v.ID("3.3.2", "expired-retained"), Timing, Needs(probe.Retain), v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic + "/short", QoS: 1, Retain: true, Payload: "short", Properties: wire.Properties{scenario.MessageExpiry(1)}})
 		pub.Publish(wire.Publish{Topic: topic + "/long", QoS: 1, Retain: true, Payload: "long", Properties: wire.Properties{scenario.MessageExpiry(60)}})
@@ -191,7 +191,7 @@ func expired(b *probe.Broker, v version) {
 		scenario.ExpectExpired(scenario.RetainedOn(b, 1, topic+"/short", topic+"/long"))
 	})
 
-	It("that is over deletes a will that was retained", v.ID("3.3.2", "expired-retained-will"), Timing, Needs(probe.Retain, probe.Wills), v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
+	It("an expired retained will is not delivered", v.ID("3.3.2", "expired-retained-will"), Timing, Needs(probe.Retain, probe.Wills), v.Statement("v5/3.3.1.3-retained-message-expiry", "v5/3.1.3.2.4-will-expiry-sent"), func() {
 		topic := b.Topic()
 		scenario.ExpectWillExpiry(scenario.RetainAsWill(b, wire.Publish{Topic: topic + "/long", Payload: "long", Properties: wire.Properties{scenario.MessageExpiry(60)}}))
 		scenario.RetainAsWill(b, wire.Publish{Topic: topic + "/short", Payload: "short", Properties: wire.Properties{scenario.MessageExpiry(1)}})
@@ -211,11 +211,11 @@ func expiredFor311(b *probe.Broker, v version) {
 	adviseExpired := func(key string, got []wire.Publish) {
 		GinkgoHelper()
 		if !slices.Contains(scenario.Payloads(got), "long") {
-			probe.Inconclusive("the message that has not expired did not come either")
+			probe.Inconclusive("the message that has not expired did not arrive either")
 		}
 		probe.Warns(key).Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "the server sends no expired message to a client of MQTT 3.1.1")
 	}
-	It("that is over deletes what waits for an absent client of MQTT 3.1.1", v.ID("3.3.2", "expired-queued-v311-subscriber"), Timing, v.Statement(deleted), func() {
+	It("an expired message is not delivered from the queue of an offline MQTT 3.1.1 client", v.ID("3.3.2", "expired-queued-v311-subscriber"), Timing, v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(scenario.InOtherVersion(b), topic, 1)
 		sub.Disconnect()
@@ -226,7 +226,7 @@ func expiredFor311(b *probe.Broker, v version) {
 		adviseExpired(deleted, scenario.Collect(resume("again"), scenario.After(pub, topic, 1), scenario.AtLeast(1)))
 	})
 
-	It("that is over deletes a retained message for clients of MQTT 3.1.1, too", v.ID("3.3.2", "expired-retained-v311-subscriber"), Timing, Needs(probe.Retain), v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
+	It("an expired retained message is not delivered to MQTT 3.1.1 clients either", v.ID("3.3.2", "expired-retained-v311-subscriber"), Timing, Needs(probe.Retain), v.Statement("v5/3.3.1.3-retained-message-expiry"), func() {
 		old := scenario.WithRetain(scenario.InOtherVersion(b))
 		topic, pub := b.Topic(), b.Connect("pub")
 		for payload, seconds := range map[string]uint32{"short": 1, "long": 60} {
@@ -240,7 +240,7 @@ func expiredFor311(b *probe.Broker, v version) {
 
 func expiryZero(b *probe.Broker, v version) {
 	const zero = "v5/3.3.2.3.3-expiry-zero"
-	It("0 leaves a message no time to wait for an absent client", v.ID("3.3.2", "message-expiry-zero-not-queued"), Timing, Needs(probe.Sessions), v.Statement(zero), func() {
+	It("a message with an interval of 0 is not queued for an offline client", v.ID("3.3.2", "message-expiry-zero-not-queued"), Timing, Needs(probe.Sessions), v.Statement(zero), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()
@@ -252,10 +252,10 @@ func expiryZero(b *probe.Broker, v version) {
 		probe.Warns(zero).Expect(got).NotTo(ContainElement(HaveField("Dup", false)), "a message that expires at once is not kept")
 	})
 
-	It("0 is legal", v.ID("3.3.2", "message-expiry-zero-accepted"), v.Statement(zero), func() {
+	It("an interval of 0 is valid", v.ID("3.3.2", "message-expiry-zero-accepted"), v.Statement(zero), func() {
 		pub := b.Connect("pub")
 		pub.Send(wire.Publish{Topic: b.Topic(), QoS: 1, ID: 7, Payload: "timeless", Properties: wire.Properties{scenario.MessageExpiry(0)}})
 
-		probe.Warns(zero).Expect(pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "it is accepted like any message")
+		probe.Warns(zero).Expect(pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "the server accepts the message")
 	})
 }

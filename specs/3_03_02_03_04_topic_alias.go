@@ -16,7 +16,7 @@ func topicAlias(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	It("3.3.2.3.4 Topic Aliases may be used by the server", v.ID("3.3.2", "server-uses-topic-alias"), v.Observation("v5/3.3.2.3.4-alias-set-and-use"), func() {
+	It("3.3.2.3.4 Topic Alias from the server: the server may use Topic Aliases", v.ID("3.3.2", "server-uses-topic-alias"), v.Observation("v5/3.3.2.3.4-alias-set-and-use"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub", probe.Properties(wire.Property{ID: wire.TopicAliasMaximum, Int: 5})).Subscribe(topic, 0)
 		pub := b.Connect("pub")
@@ -27,24 +27,24 @@ func topicAlias(b *probe.Broker, v version) {
 				short++
 			}
 		}
-		use := scenario.Either(short > 0, scenario.Observed{Choice: "used", Text: "the server uses a Topic Alias when a topic comes again"}, scenario.Observed{Choice: "not-used", Text: "the server uses no Topic Alias when a topic comes again"})
+		use := scenario.Either(short > 0, scenario.Observed{Choice: "used", Text: "the server uses a Topic Alias when a topic repeats"}, scenario.Observed{Choice: "not-used", Text: "the server uses no Topic Alias when a topic repeats"})
 		probe.ObserveChoice("v5/3.3.2.3.4-server-aliases", use.Choice, "%s", use)
 	})
 
-	Describe("3.3.2.3.4 A Topic Alias of the client", func() {
+	Describe("3.3.2.3.4 Topic Alias from the client:", func() {
 		usedAliases(b, v)
 		endedAliases(b, v)
 		brokenAliases(b, v)
 	})
 
-	Describe("3.3.2.3.4 A Topic Alias of the server", func() {
+	Describe("3.3.2.3.4 Topic Alias from the server:", func() {
 		givenAliases(b, v)
 		ungivenAliases(b, v)
 	})
 }
 
 func usedAliases(b *probe.Broker, v version) {
-	It("is accepted from 1 up to the Topic Alias Maximum", v.ID("3.3.2", "alias-range-accepted"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.2-12"), func() {
+	It("every alias from 1 to the Topic Alias Maximum is accepted", v.ID("3.3.2", "alias-range-accepted"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.2-12"), func() {
 		topic := b.Topic()
 		pub, most := scenario.AliasClient(b, "pub", 1)
 		sub := b.Connect("sub")
@@ -53,17 +53,17 @@ func usedAliases(b *probe.Broker, v version) {
 			name := fmt.Sprintf("%s/%d", topic, alias)
 			sub.Subscribe(name, 1)
 			scenario.ExpectAccepted(pub, "v5/MQTT-3.3.2-12", scenario.AliasedPublish(name, alias, name))
-			Expect(scenario.ArrivalOf(sub, name)).To(probe.BePacket(scenario.BeOnTopic(name)), "the message that sets the alias is a message like any other")
+			Expect(scenario.ArrivalOf(sub, name)).To(probe.BePacket(scenario.BeOnTopic(name)), "the server forwards the message that sets the alias")
 		}
 		for _, alias := range all {
 			payload := fmt.Sprint("by alias ", alias)
 			scenario.ExpectAccepted(pub, "v5/MQTT-3.3.2-12", scenario.AliasedPublish("", alias, payload))
-			Expect(scenario.ArrivalOf(sub, payload)).To(probe.BePacket(scenario.BeOnTopic(fmt.Sprintf("%s/%d", topic, alias))), "Topic Alias %d", alias)
+			Expect(scenario.ArrivalOf(sub, payload)).To(probe.BePacket(scenario.BeOnTopic(fmt.Sprintf("%s/%d", topic, alias))), "the server resolves Topic Alias %d", alias)
 		}
 	})
 
 	for _, qos := range []byte{0, 1, 2} {
-		It("stands for its Topic Name at QoS "+scenario.Digit(qos), v.ID("3.3.2", "alias-resolves", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+		It("an alias resolves to its Topic Name at QoS "+scenario.Digit(qos), v.ID("3.3.2", "alias-resolves", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 			topic := b.Topic()
 			pub, _ := scenario.AliasClient(b, "pub", 1)
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -73,12 +73,12 @@ func usedAliases(b *probe.Broker, v version) {
 				for range scenario.Tries(qos) {
 					scenario.PublishAndComplete(pub, p)
 				}
-				Expect(scenario.ArrivalAt(b, sub, qos, topic, p.Payload)).To(probe.BePacket(scenario.BeOnTopic(topic)), "the server forwards the message on the topic that the Topic Alias stands for")
+				Expect(scenario.ArrivalAt(b, sub, qos, topic, p.Payload)).To(probe.BePacket(scenario.BeOnTopic(topic)), "the server forwards the message on the topic that the Topic Alias maps to")
 			}
 		})
 	}
 
-	It("stands for its Topic Name in a retained message", v.ID("3.3.2", "alias-in-retained-message"), Needs(probe.Retain), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+	It("an alias resolves to its Topic Name in a retained message", v.ID("3.3.2", "alias-in-retained-message"), Needs(probe.Retain), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		scenario.Barrier(b, pub, scenario.AliasedPublish(topic, 1, "set"))
@@ -92,11 +92,11 @@ func usedAliases(b *probe.Broker, v version) {
 		scenario.AwaitStored(b, scenario.Retained(topic, 1, "kept"))
 
 		got := scenario.RetainedBeside(b, scenario.RetainControl(b, pub), 1, topic)
-		Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept"), "the server retains the message on the topic that the Topic Alias stands for")
+		Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept"), "the server retains the message on the topic that the Topic Alias maps to")
 	})
 
 	for _, r := range aliasReceivers {
-		It("stands for its Topic Name to "+r.who, v.ID("3.3.2", "alias-resolved-for-subscriber", r.id), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+		It("an alias resolves to its Topic Name for "+r.who, v.ID("3.3.2", "alias-resolved-for-subscriber", r.id), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 			topic := b.Topic()
 			pub, _ := scenario.AliasClient(b, "pub", 1)
 			comes := r.subscribed(b, topic)
@@ -104,11 +104,11 @@ func usedAliases(b *probe.Broker, v version) {
 			pub.Publish(scenario.AliasedPublish("", 1, "by alias"))
 			sub := comes()
 			scenario.AwaitPayload(sub, "by name")
-			Expect(scenario.ArrivalOf(sub, "by alias")).To(probe.BePacket(scenario.BeOnTopic(topic)), "it comes on the topic that the alias stands for")
+			Expect(scenario.ArrivalOf(sub, "by alias")).To(probe.BePacket(scenario.BeOnTopic(topic)), "the message arrives on the topic that the alias maps to")
 		})
 	}
 
-	It("stands for another Topic Name once it is sent with that", v.ID("3.3.2", "alias-remapped"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-change"), func() {
+	It("an alias can be remapped to another Topic Name", v.ID("3.3.2", "alias-remapped"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-change"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		sub := b.Connect("sub").Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
@@ -118,11 +118,11 @@ func usedAliases(b *probe.Broker, v version) {
 				name = topic + name
 			}
 			scenario.ExpectAccepted(pub, "v5/3.3.2.3.4-alias-change", scenario.AliasedPublish(name, 1, step.want))
-			Expect(scenario.ArrivalOf(sub, step.want)).To(probe.BePacket(scenario.BeOnTopic(topic+step.want)), "the last Topic Name holds")
+			Expect(scenario.ArrivalOf(sub, step.want)).To(probe.BePacket(scenario.BeOnTopic(topic+step.want)), "the alias maps to the Topic Name that was sent last")
 		}
 	})
 
-	It("is not passed on to subscribers", v.ID("3.3.2", "alias-not-forwarded"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.1.2-27"), func() {
+	It("the publisher's alias is not forwarded to subscribers", v.ID("3.3.2", "alias-not-forwarded"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.1.2-27"), func() {
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -148,7 +148,7 @@ func endedAliases(b *probe.Broker, v version) {
 		}},
 		{"other-client", "for another client", func(*probe.Client) *probe.Client { return b.Connect("next") }},
 	} {
-		It("means nothing "+how.what, v.ID("3.3.2", "alias-per-connection", how.id), Disruptive, Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.2-7"), func() {
+		It("an alias is not valid "+how.what, v.ID("3.3.2", "alias-per-connection", how.id), Disruptive, Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.3.2-7"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			pub, _ := scenario.AliasClient(b, "pub", 1, probe.Persistent)
@@ -187,27 +187,27 @@ func brokenAliases(b *probe.Broker, v version) {
 			}
 			scenario.ExpectAliasRejected(b, pub, key, codes, func(topic string) wire.Publish { return scenario.AliasedPublish(topic, c.alias(most), "aliased") })
 		}
-		It("that is "+c.what+" ends the connection", v.ID("3.3.2", "invalid-alias-closes", c.id), v.Statement(c.key), func() { wrong(c.key) })
-		It("that is "+c.what+" ends the connection with the code 0x94", v.ID("3.3.2", "invalid-alias-code", c.id), v.Statement(c.row, "v5/3.14.2.1-disconnect-code-94"), func() { wrong(c.row, 0x94) })
+		It("the server closes the connection on an alias that is "+c.what, v.ID("3.3.2", "invalid-alias-closes", c.id), v.Statement(c.key), func() { wrong(c.key) })
+		It("the server closes the connection on an alias that is "+c.what+" and uses Reason Code 0x94", v.ID("3.3.2", "invalid-alias-code", c.id), v.Statement(c.row, "v5/3.14.2.1-disconnect-code-94"), func() { wrong(c.row, 0x94) })
 	}
 
-	It("at a server that allows none ends the connection", v.ID("3.3.2", "alias-unsupported-closes"), v.Statement("v5/MQTT-3.2.2-18"), func() {
+	It("a server that allows no aliases closes the connection on any alias", v.ID("3.3.2", "alias-unsupported-closes"), v.Statement("v5/MQTT-3.2.2-18"), func() {
 		plain := scenario.WithoutAliases(b)
 		scenario.ExpectAliasRejected(plain, plain.Connect("pub"), "v5/MQTT-3.2.2-18", []byte{0x94}, func(topic string) wire.Publish { return scenario.AliasedPublish(topic, 1, "aliased") })
 	})
 
-	It("that is not set, with an empty Topic Name, ends the connection", v.ID("3.3.2", "unknown-alias-closes"), Disruptive, v.Statement("v5/3.3.2.3.4-alias-unknown"), func() {
+	It("an empty Topic Name with an unmapped alias closes the connection", v.ID("3.3.2", "unknown-alias-closes"), Disruptive, v.Statement("v5/3.3.2.3.4-alias-unknown"), func() {
 		const key = "v5/3.3.2.3.4-alias-unknown"
 		pub, most := scenario.AliasClient(b, "pub", 1)
 		scenario.ExpectAliasRejected(b, pub, key, []byte{0x82, 0x94}, func(string) wire.Publish { return scenario.AliasedPublish("", most, "aliased") })
 	})
 
-	It("that is left out, with an empty Topic Name, ends the connection", v.ID("3.3.2", "empty-topic-without-alias"), Disruptive, v.Statement("v5/3.3.2.1-empty-topic-no-alias"), func() {
+	It("an empty Topic Name without an alias closes the connection", v.ID("3.3.2", "empty-topic-without-alias"), Disruptive, v.Statement("v5/3.3.2.1-empty-topic-no-alias"), func() {
 		const key = "v5/3.3.2.1-empty-topic-no-alias"
 		scenario.ExpectAliasRejected(b, b.Connect("pub"), key, []byte{0x82, 0x81, 0x90}, func(string) wire.Publish { return wire.Publish{QoS: 1, Payload: "nowhere"} })
 	})
 
-	It("that stands twice in a PUBLISH ends the connection", v.ID("3.3.2", "duplicate-property", propertyLevel(wire.TopicAlias)), v.Statement("v5/3.3.2.3.4-publish-topic-alias-twice"), func() {
+	It("a PUBLISH with two Topic Alias properties closes the connection", v.ID("3.3.2", "duplicate-property", propertyLevel(wire.TopicAlias)), v.Statement("v5/3.3.2.3.4-publish-topic-alias-twice"), func() {
 		const key = "v5/3.3.2.3.4-publish-topic-alias-twice"
 		pub, _ := scenario.AliasClient(b, "pub", 2)
 		scenario.ExpectAliasRejected(b, pub, key, []byte{0x82, 0x81}, func(topic string) wire.Publish {
@@ -223,7 +223,7 @@ func givenAliases(b *probe.Broker, v version) {
 		most uint32
 		key  string
 	}{{2, "v5/MQTT-3.1.2-26"}, {1, "v5/MQTT-3.3.2-11"}} {
-		It(fmt.Sprintf("is at most %d where that is the client's Topic Alias Maximum", c.most), v.ID("3.3.2", "server-alias-within-maximum", fmt.Sprintf("maximum-%d", c.most)), v.Statement(c.key), func() {
+		It(fmt.Sprintf("no alias exceeds the client's Topic Alias Maximum of %d", c.most), v.ID("3.3.2", "server-alias-within-maximum", fmt.Sprintf("maximum-%d", c.most)), v.Statement(c.key), func() {
 			topic := b.Topic()
 			topics := []string{topic + "/a", topic + "/b", topic + "/c", topic + "/d"}
 			sub := scenario.NewAliasReader(b.Connect("sub", scenario.WithTopicAliasMaximum(c.most)))
@@ -233,13 +233,13 @@ func givenAliases(b *probe.Broker, v version) {
 
 			scenario.PublishRounds(b.Connect("pub"), sub, topics, 3, func(p wire.Publish, name, want string) {
 				Expect(p.Properties.Number(wire.TopicAlias, 0)).To(BeNumerically("<=", c.most), "no Topic Alias is above the client's maximum")
-				probe.For("v5/3.3.2.3.4-alias-set-and-use").Expect(name).To(Equal(want), "the message comes on the topic that it was published to")
+				probe.For("v5/3.3.2.3.4-alias-set-and-use").Expect(name).To(Equal(want), "the message arrives on the topic that it was published to")
 			})
 			sub.RequireUse()
 		})
 	}
 
-	It("stands for the Topic Name that the server sent it with", v.ID("3.3.2", "server-alias-resolves"), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
+	It("an alias maps to the Topic Name that the server sent with it", v.ID("3.3.2", "server-alias-resolves"), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
 		topic := b.Topic()
 		topics := []string{topic + "/a", topic + "/b", topic + "/c"}
 		sub := scenario.NewAliasReader(b.Connect("sub", scenario.WithTopicAliasMaximum(2)))
@@ -248,12 +248,12 @@ func givenAliases(b *probe.Broker, v version) {
 		}
 
 		scenario.PublishRounds(b.Connect("pub"), sub, topics, 3, func(_ wire.Publish, name, want string) {
-			Expect(name).To(Equal(want), "the message comes on the topic that it was published to")
+			Expect(name).To(Equal(want), "the message arrives on the topic that it was published to")
 		})
 		sub.RequireUse()
 	})
 
-	It("has nothing to do with that of the client", v.ID("3.3.2", "alias-per-direction"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-directions-independent"), func() {
+	It("the server's aliases are independent of the client's", v.ID("3.3.2", "alias-per-direction"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-directions-independent"), func() {
 		topic := b.Topic()
 		client, _ := scenario.AliasClient(b, "client", 1, scenario.WithTopicAliasMaximum(1))
 		own, theirs := b.Connect("own").Subscribe(topic+"/own", 1), scenario.NewAliasReader(client.Subscribe(topic+"/theirs", 1))
@@ -262,11 +262,11 @@ func givenAliases(b *probe.Broker, v version) {
 		for i := range 3 {
 			other.Publish(wire.Publish{Topic: topic + "/theirs", QoS: 1, Payload: "theirs"})
 			_, name := theirs.Next("v5/3.3.2.3.4-alias-unknown")
-			Expect(name).To(Equal(topic+"/theirs"), "the alias of the server stands for the topic of the server")
+			Expect(name).To(Equal(topic+"/theirs"), "the server's alias maps to the topic that the server set")
 			scenario.ExpectAccepted(client, "v5/3.3.2.3.4-alias-directions-independent", scenario.AliasedPublish("", 1, fmt.Sprint("used ", i)))
 		}
 
-		Expect(scenario.DistinctPayloads(scenario.Collect(own, scenario.After(client, topic+"/own", 1), scenario.Distinct(4)))).To(HaveLen(4), "the alias of the client stands for the topic of the client")
+		Expect(scenario.DistinctPayloads(scenario.Collect(own, scenario.After(client, topic+"/own", 1), scenario.Distinct(4)))).To(HaveLen(4), "the client's alias maps to the topic that the client set")
 		theirs.RequireUse()
 	})
 }
@@ -280,7 +280,7 @@ func ungivenAliases(b *probe.Broker, v version) {
 		{"maximum-zero", "a Topic Alias Maximum of 0", "v5/MQTT-3.1.2-27", []probe.Option{scenario.WithTopicAliasMaximum(0)}},
 		{"maximum-absent", "no Topic Alias Maximum", "v5/3.1.2.11.5-topic-alias-maximum-default", nil},
 	} {
-		It("is not sent to a client that announces "+c.what, v.ID("3.3.2", "server-alias-not-allowed", c.id), v.Statement(c.key), func() {
+		It("no alias is sent to a client that announces "+c.what, v.ID("3.3.2", "server-alias-not-allowed", c.id), v.Statement(c.key), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub", c.options...).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -292,7 +292,7 @@ func ungivenAliases(b *probe.Broker, v version) {
 	}
 
 	const unknown = "v5/3.3.2.3.4-alias-unknown"
-	It("is set anew on the next connection of a Session", v.ID("3.3.2", "server-alias-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(unknown), func() {
+	It("aliases are set again on the next connection of a Session", v.ID("3.3.2", "server-alias-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(unknown), func() {
 		topic, id := b.Topic(), b.ClientID()
 		session := []probe.Option{probe.ID(id), probe.Persistent, scenario.WithTopicAliasMaximum(5)}
 		first := scenario.NewAliasReader(b.Connect("first", session...).Subscribe(topic, 1))
@@ -307,19 +307,19 @@ func ungivenAliases(b *probe.Broker, v version) {
 
 		for range 2 { // what was open and what was queued, in whichever order
 			_, name := again.Next(unknown)
-			Expect(name).To(Equal(topic), "the topic can be told")
+			Expect(name).To(Equal(topic), "the client can resolve the topic of the message")
 		}
 		first.RequireUse()
 	})
 
-	It("is not set by a message that is too large to be sent", v.ID("3.3.2", "server-alias-after-oversized"), v.Statement(unknown), func() {
+	It("a message discarded as too large sets no alias", v.ID("3.3.2", "server-alias-after-oversized"), v.Statement(unknown), func() {
 		topic := b.Topic()
 		sub := scenario.NewAliasReader(b.Connect("sub", scenario.WithTopicAliasMaximum(5), scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1))
 		pub := b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: scenario.Filler(scenario.SmallPacketLimit)})
 
 		scenario.PublishRounds(pub, sub, []string{topic}, 3, func(_ wire.Publish, name, want string) {
-			Expect(name).To(Equal(want), "the topic can be told")
+			Expect(name).To(Equal(want), "the client can resolve the topic of the message")
 		})
 		sub.RequireUse()
 	})
@@ -336,12 +336,12 @@ var aliasReceivers = []struct {
 		c := scenario.InOtherVersion(b).Connect("sub").Subscribe(topic, 1)
 		return func() *probe.Client { return c }
 	}},
-	{"offline", "a client that was away", func(b *probe.Broker, topic string) func() *probe.Client {
+	{"offline", "a client that was offline", func(b *probe.Broker, topic string) func() *probe.Client {
 		c, resume := scenario.Offline(b, topic, 1)
 		c.Disconnect()
 		return func() *probe.Client { return resume("again") }
 	}},
-	{"shared", "a member of a group", func(b *probe.Broker, topic string) func() *probe.Client {
+	{"shared", "a member of a Shared Subscription", func(b *probe.Broker, topic string) func() *probe.Client {
 		b.Require(probe.Shared)
 		c := scenario.Member(b, "member", scenario.SharedFilter("g", topic))
 		return func() *probe.Client { return c }

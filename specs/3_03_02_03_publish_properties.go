@@ -14,38 +14,38 @@ import (
 
 // publishProperties holds the checks of section 3.3.2.3, PUBLISH Properties.
 func publishProperties(b *probe.Broker, v version) {
-	Describe("3.3.2.3 A message", func() { otherVersion(b, v) })
+	Describe("3.3.2.3 PUBLISH Properties:", func() { otherVersion(b, v) })
 	if !v.is5() {
 		return
 	}
-	Describe("3.3.2.3 The", func() {
+	Describe("3.3.2.3 PUBLISH Properties:", func() {
 		unalteredProperties(b, v)
 		payloadFormat(b, v)
 		userProperties(b, v)
 		wholeMessages(b, v)
 	})
 
-	Describe("3.3.2.3 PUBLISH properties", func() {
+	Describe("3.3.2.3 PUBLISH Properties:", func() {
 		brokenTexts(b, v)
 		brokenMessage(b, v)
 		wrongFormat(b, v)
 	})
 
-	Describe("3.3.2.3 PUBLISH Properties", func() {
+	Describe("3.3.2.3 PUBLISH Properties:", func() {
 		for _, qos := range []byte{0, 2} {
 			for _, u := range scenario.ForwardedProperties {
-				It(u.What+" comes unaltered at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(u.Sent.ID), qosLevel(qos)), needsAtQoS(qos), v.Statement(u.Key), func() {
+				It(u.What+" is forwarded unchanged at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(u.Sent.ID), qosLevel(qos)), needsAtQoS(qos), v.Statement(u.Key), func() {
 					scenario.ExpectPropertyAtQoS(b, qos, u.Sent)
 				})
 			}
 
-			It("User Properties all come at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(wire.UserProperty), qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.3.2-17"), func() {
+			It("all User Properties are forwarded at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(wire.UserProperty), qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.3.2-17"), func() {
 				scenario.ExpectPropertyAtQoS(b, qos, scenario.UserProperty("name", "value"))
 			})
 		}
 
 		empty := v.key("v5/MQTT-4.7.3-1")
-		It("Response Topic that is empty closes the connection", v.ID("3.3.2", "empty-response-topic"), v.Statement(empty), func() {
+		It("an empty Response Topic closes the connection", v.ID("3.3.2", "empty-response-topic"), v.Statement(empty), func() {
 			scenario.ExpectTopicRejected(b, empty, "the Response Topic has at least one character", func(topic string) []byte {
 				return scenario.PublishBytes(b, topic, wire.Property{ID: wire.ResponseTopic})
 			})
@@ -57,15 +57,15 @@ func publishProperties(b *probe.Broker, v version) {
 // side has its own format, and MQTT 3.1.1 has no properties.
 func otherVersion(b *probe.Broker, v version) {
 	for _, p := range scenario.Paths(b) {
-		It("from a publisher of the other version comes in this one's format "+p.Name, v.ID("3.3.2", "cross-version-message", p.ID), Needs(p.Needs...), v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
+		It("a message from a publisher of the other MQTT version is converted, for a message "+p.Name, v.ID("3.3.2", "cross-version-message", p.ID), Needs(p.Needs...), v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
 			m := scenario.Message(b, slices.Concat(scenario.UnsortedUserProperties, wire.Properties{scenario.ForwardedProperties[1].Sent})...)
 			sub := p.Deliver(scenario.Transfer{From: scenario.InOtherVersion(b), To: b, Message: m})
 
 			a := sub.Answer(wire.PUBLISH)
 			if !a.Came {
-				probe.Inconclusive("no message came: %s", a.GomegaString())
+				probe.Inconclusive("no message arrived: %s", a.GomegaString())
 			}
-			Expect(a).To(probe.BePacket(And(HaveField("Topic", m.Topic), HaveField("Payload", m.Payload))), "topic and payload are whole, with nothing between them")
+			Expect(a).To(probe.BePacket(And(HaveField("Topic", m.Topic), HaveField("Payload", m.Payload))), "the message arrives with its topic and payload intact and no bytes between them")
 		})
 	}
 }
@@ -73,7 +73,7 @@ func otherVersion(b *probe.Broker, v version) {
 func unalteredProperties(b *probe.Broker, v version) {
 	for _, u := range scenario.ForwardedProperties {
 		for _, p := range scenario.SinglePaths {
-			It(u.What+" comes unaltered with a message "+p.Name, v.ID("3.3.2", "property-forwarded", propertyLevel(u.Sent.ID), p.ID), Needs(p.Needs...), v.Statement(u.Key), func() {
+			It(u.What+" is forwarded unchanged with a message "+p.Name, v.ID("3.3.2", "property-forwarded", propertyLevel(u.Sent.ID), p.ID), Needs(p.Needs...), v.Statement(u.Key), func() {
 				got := p.Delivery(b, scenario.Message(b, u.Sent))
 
 				scenario.ExpectProperty(got, u.Sent)
@@ -82,7 +82,7 @@ func unalteredProperties(b *probe.Broker, v version) {
 	}
 
 	for _, u := range scenario.ForwardedProperties[2:] {
-		It(u.What+" comes also when it is empty", v.ID("3.3.2", "empty-property-forwarded", propertyLevel(u.Sent.ID)), v.Statement(u.Key), func() {
+		It(u.What+" is forwarded even if it is empty", v.ID("3.3.2", "empty-property-forwarded", propertyLevel(u.Sent.ID)), v.Statement(u.Key), func() {
 			empty := wire.Property{ID: u.Sent.ID}
 			got := scenario.PathLive.Delivery(b, scenario.Message(b, empty))
 
@@ -93,7 +93,7 @@ func unalteredProperties(b *probe.Broker, v version) {
 
 func payloadFormat(b *probe.Broker, v version) {
 	for _, p := range scenario.SinglePaths {
-		It("Payload Format Indicator is not set on the way for a message "+p.Name, v.ID("3.3.2", "payload-format-not-added", p.ID), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.2-4"), func() {
+		It("the server does not add a Payload Format Indicator to a message "+p.Name, v.ID("3.3.2", "payload-format-not-added", p.ID), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.2-4"), func() {
 			for _, sent := range []wire.Properties{nil, {{ID: wire.PayloadFormatIndicator, Int: 0}}} {
 				got := p.Delivery(b, scenario.Message(b, sent...))
 
@@ -105,7 +105,7 @@ func payloadFormat(b *probe.Broker, v version) {
 
 func userProperties(b *probe.Broker, v version) {
 	for _, p := range scenario.SinglePaths {
-		It("User Properties all come with a message "+p.Name, v.ID("3.3.2", "property-forwarded", propertyLevel(wire.UserProperty), p.ID), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.2-17", "v5/3.3.2.3.7-user-property-repeats"), func() {
+		It("all User Properties are forwarded with a message "+p.Name, v.ID("3.3.2", "property-forwarded", propertyLevel(wire.UserProperty), p.ID), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.2-17", "v5/3.3.2.3.7-user-property-repeats"), func() {
 			got := p.Delivery(b, scenario.Message(b, unusualUserProperties...))
 
 			Expect(got).To(scenario.HaveUserProperties(unusualUserProperties, false), "the server forwards each User Property as often as it was sent")
@@ -138,7 +138,7 @@ func wholeMessages(b *probe.Broker, v version) {
 		{scenario.PathRetainedWill, "v5/3.3.1.3-retained-properties-kept", &scenario.PathWill},
 		{scenario.PathQueuedWill, "v5/3.1.3.2-will-properties-forwarded", &scenario.PathQueued},
 	} {
-		It("properties all come together with a message "+w.path.Name, v.ID("3.3.2", "all-properties-forwarded", w.path.ID), Needs(w.path.Needs...), v.Statement(w.key), func() {
+		It("all properties are forwarded together with a message "+w.path.Name, v.ID("3.3.2", "all-properties-forwarded", w.path.ID), Needs(w.path.Needs...), v.Statement(w.key), func() {
 			if w.twin != nil {
 				if _, lost := scenario.PropertiesLostOn(b, *w.twin); len(lost) > 0 {
 					probe.Inconclusive("a message %s loses properties as well", w.twin.Name)
@@ -161,7 +161,7 @@ func brokenTexts(b *probe.Broker, v version) {
 	} {
 		for _, bad := range scenario.InvalidStrings {
 			It(s.id.String()+" with "+bad.What+" closes the connection", v.ID("3.3.2", "invalid-string", propertyLevel(s.id), bad.ID), v.Statement(s.key), func() {
-				scenario.ExpectPublishRejected(b, s.key, s.id.String()+" is a legal string", func(topic string) []byte {
+				scenario.ExpectPublishRejected(b, s.key, s.id.String()+" is a valid UTF-8 string", func(topic string) []byte {
 					return scenario.PublishBytes(b, topic, wire.Property{ID: s.id, Str: bad.Bytes})
 				})
 			})
@@ -171,7 +171,7 @@ func brokenTexts(b *probe.Broker, v version) {
 	const wild = "v5/MQTT-3.3.2-14"
 	for _, c := range []textCase{{"plus", "mqttcheck/a/+"}, {"hash", "mqttcheck/a/#"}, {"plus-within-level", "mqttcheck/a+b"}} {
 		filter := c.text
-		It("Response Topic '"+filter+"' closes the connection", v.ID("3.3.2", "wildcard-in-response-topic", c.id), v.Statement(wild), func() {
+		It("the Response Topic '"+filter+"' closes the connection", v.ID("3.3.2", "wildcard-in-response-topic", c.id), v.Statement(wild), func() {
 			scenario.ExpectTopicRejected(b, wild, "the Response Topic has no wildcard", func(topic string) []byte {
 				return scenario.PublishBytes(b, topic, wire.Property{ID: wire.ResponseTopic, Str: filter})
 			})
@@ -185,7 +185,7 @@ func brokenMessage(b *probe.Broker, v version) {
 			continue
 		}
 		It(s.ID.String()+" twice closes the connection", v.ID("3.3.2", "duplicate-property", propertyLevel(s.ID)), v.Statement(s.InPublish), func() {
-			scenario.ExpectPublishRejected(b, s.InPublish, "the property occurs only once", func(topic string) []byte {
+			scenario.ExpectPublishRejected(b, s.InPublish, "the property may appear only once", func(topic string) []byte {
 				return scenario.PublishBytes(b, topic, s.Property, s.Other)
 			})
 		})
@@ -203,7 +203,7 @@ func wrongFormat(b *probe.Broker, v version) {
 	const check, checkWill = "v5/3.3.2.3.2-payload-format-check", "v5/3.1.3.2.3-will-payload-format-check"
 	format := wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}
 	for _, qos := range []byte{0, 1, 2} {
-		It("Payload Format Indicator that is wrong may be found at QoS "+scenario.Digit(qos), v.ID("3.3.2", "payload-format-validation", qosLevel(qos)), needsAtQoS(qos), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99", "v5/3.14.2.1-disconnect-code-99"), func() {
+		It("the server may validate the payload against its Payload Format Indicator at QoS "+scenario.Digit(qos), v.ID("3.3.2", "payload-format-validation", qosLevel(qos)), needsAtQoS(qos), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99", "v5/3.14.2.1-disconnect-code-99"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub := b.Connect("pub")
@@ -222,7 +222,7 @@ func wrongFormat(b *probe.Broker, v version) {
 			got := scenario.Collect(sub, scenario.After(b.Connect("end"), topic, qos))
 			what := scenario.DescribeFate(got)
 			codes := scenario.DescribeCodes(answers)
-			probe.ObserveChoice(check, qosLevel(qos)+"-"+what.Choice+"-"+codes.Choice, "a payload that is not of its format is %s at QoS %d: %s", what, qos, codes)
+			probe.ObserveChoice(check, qosLevel(qos)+"-"+what.Choice+"-"+codes.Choice, "a payload that does not match its Payload Format Indicator is %s at QoS %d: %s", what, qos, codes)
 		})
 	}
 }

@@ -15,7 +15,7 @@ func publishActions(b *probe.Broker, v version) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBACK}, {2, wire.PUBREC}} {
-		It("3.3.4 answers a PUBLISH at QoS "+scenario.Digit(c.qos)+" with "+c.kind.String(), v.ID("3.3.4", "publish-acknowledged", qosLevel(c.qos)), v.Statement("v311/MQTT-3.3.4-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.3.4-1", "v5/MQTT-4.5.0-1"), func() {
+		It("3.3.4 PUBLISH actions: the server answers a PUBLISH at QoS "+scenario.Digit(c.qos)+" with "+c.kind.String(), v.ID("3.3.4", "publish-acknowledged", qosLevel(c.qos)), v.Statement("v311/MQTT-3.3.4-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.3.4-1", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1) // it is about the publisher
 			pub := b.Connect("pub")
@@ -37,7 +37,7 @@ func publishActions(b *probe.Broker, v version) {
 		})
 	}
 
-	It("3.3.4 does not answer a PUBLISH at QoS 0", v.ID("3.3.4", "qos0-not-acknowledged"), v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
+	It("3.3.4 PUBLISH actions: the server does not answer a PUBLISH at QoS 0", v.ID("3.3.4", "qos0-not-acknowledged"), v.Statement("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		pub := b.Connect("pub")
@@ -51,7 +51,7 @@ func publishActions(b *probe.Broker, v version) {
 	overlapping(b, v)
 	deniedPublish(b, v)
 
-	Describe("3.3 PUBLISH", func() {
+	Describe("3.3 PUBLISH:", func() {
 		if v.is5() {
 			return
 		}
@@ -68,12 +68,12 @@ func overlapping(b *probe.Broker, v version) {
 		from, name := scenario.Publisher(b, c.other)
 		route, options := scenario.PathLive, []probe.Option{}
 		if c.away {
-			route, name, options = scenario.PathQueued, ", of a client that was away"+name, append(options, probe.Persistent)
+			route, name, options = scenario.PathQueued, ", for a client that was offline"+name, append(options, probe.Persistent)
 		}
 		if c.will {
-			route, name = scenario.PathWill, ", a message "+scenario.PathWill.Name
+			route, name = scenario.PathWill, ", for a message "+scenario.PathWill.Name
 		}
-		It("3.3.5 delivers at the highest QoS of overlapping subscriptions, "+scenario.Digit(c.asked)+name, v.ID(v.section("3.3.5", "3.3.4"), "overlap-highest-qos", qosLevel(c.asked), route.ID, publisherLevel(c.other)), Patient, Needs(probe.Wildcards), needsAtQoS(c.asked), Needs(route.Needs...), v.Statement("v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"), func() {
+		It("3.3.5 PUBLISH actions: overlapping subscriptions receive a message at their highest QoS, "+scenario.Digit(c.asked)+name, v.ID(v.section("3.3.5", "3.3.4"), "overlap-highest-qos", qosLevel(c.asked), route.ID, publisherLevel(c.other)), Patient, Needs(probe.Wildcards), needsAtQoS(c.asked), Needs(route.Needs...), v.Statement("v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"), func() {
 			topic, id := b.Topic(), b.ClientID()
 			sub := b.Connect("sub", append(options, probe.ID(id))...).Subscribe(topic+"/b", 0).Subscribe(topic+"/#", c.asked).Subscribe(topic+"/+", 1)
 			highest := max(sub.Granted(topic+"/#"), sub.Granted(topic+"/+"))
@@ -99,7 +99,7 @@ func deniedPublish(b *probe.Broker, v version) {
 		return
 	}
 	for _, qos := range []byte{1, 2} {
-		It("3.3.5 acknowledges a PUBLISH that is not authorized at QoS "+scenario.Digit(qos)+" as usual, or closes", v.ID(v.section("3.3.5", "3.3.4"), "unauthorized-publish", qosLevel(qos)), v.Statement("v311/MQTT-3.3.5-2"), func() {
+		It("3.3.5 PUBLISH actions: an unauthorized PUBLISH at QoS "+scenario.Digit(qos)+" is acknowledged normally or closes the connection", v.ID(v.section("3.3.5", "3.3.4"), "unauthorized-publish", qosLevel(qos)), v.Statement("v311/MQTT-3.3.5-2"), func() {
 			sub, pub, aside := scenario.UnauthorizedPublisher(b)
 			pub.Publish(wire.Publish{Topic: b.Topic(), QoS: qos, Payload: "allowed twin"})
 
@@ -118,7 +118,7 @@ func deniedPublish(b *probe.Broker, v version) {
 // answer will do; that nobody gets the message is what the code means, and no MUST.
 func deniedByCode(b *probe.Broker) {
 	for qos, key := range []string{"v5/3.14.2.1-disconnect-code-87", "v5/3.4.2.1-puback-pubrec-code-87", "v5/3.4.2.1-puback-pubrec-code-87"} {
-		It("3.3.4 passes on to nobody what is not authorized at QoS "+scenario.Digit(byte(qos)), v5.ID("3.3.4", "unauthorized-publish", qosLevel(byte(qos))), v5.Statement(key), func() {
+		It("3.3.4 PUBLISH actions: an unauthorized PUBLISH is not forwarded at QoS "+scenario.Digit(byte(qos)), v5.ID("3.3.4", "unauthorized-publish", qosLevel(byte(qos))), v5.Statement(key), func() {
 			sub, pub, aside := scenario.UnauthorizedPublisher(b)
 
 			scenario.PublishDenied(b, pub, byte(qos))
@@ -130,7 +130,7 @@ func deniedByCode(b *probe.Broker) {
 
 func emptyPayloads(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
-		It("without a payload is delivered at QoS "+scenario.Digit(qos), v.ID("3.3.3", "empty-payload", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/3.3.3-empty-payload"), func() {
+		It("a message with an empty payload is delivered at QoS "+scenario.Digit(qos), v.ID("3.3.3", "empty-payload", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/3.3.3-empty-payload"), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, qos), b.Connect("pub")
 
@@ -138,18 +138,18 @@ func emptyPayloads(b *probe.Broker, v version) {
 				pub.Publish(wire.Publish{Topic: topic, QoS: qos})
 			}
 
-			Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, qos), scenario.Distinct(1)))).To(HaveExactElements(""), "an empty payload is one as well")
+			Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, qos), scenario.Distinct(1)))).To(HaveExactElements(""), "the server forwards a message with an empty payload")
 		})
 	}
 }
 
 func howManyCopies(b *probe.Broker, v version) {
-	It("tell how many copies overlapping subscriptions bring", v.ID("3.3.5", "overlap-copies"), Needs(probe.Wildcards), v.Observation("v311/3.3.5-extra-copies"), func() {
+	It("overlapping subscriptions may receive one copy or several", v.ID("3.3.5", "overlap-copies"), Needs(probe.Wildcards), v.Observation("v311/3.3.5-extra-copies"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic+"/#", 1).Subscribe(topic+"/+", 1).Subscribe(topic+"/a", 1)
 		pub := b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "overlap"})
 		copies := scenario.Times(len(scenario.Collect(sub, scenario.Aside(pub))))
-		probe.ObserveChoice("v311/3.3.5-extra-copies", copies.Choice, "a message for three subscriptions of a client comes %s", copies)
+		probe.ObserveChoice("v311/3.3.5-extra-copies", copies.Choice, "a message that matches three subscriptions of a client is delivered %s", copies)
 	})
 }

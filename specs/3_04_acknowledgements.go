@@ -16,9 +16,9 @@ import (
 // acknowledgements holds the checks of sections 3.4 to 3.7, PUBACK, PUBREC, PUBREL and PUBCOMP.
 func acknowledgements(b *probe.Broker, v version) {
 	if v.is5() {
-		Describe("2.4 Reason Codes", func() { payloadQuota(b, v) })
+		Describe("2.4 Reason Codes:", func() { payloadQuota(b, v) })
 		nobody := "v5/3.4.2.1-puback-pubrec-code-10"
-		It("3.4.2.1 PUBACK and PUBREC may tell that there is no subscriber", v.ID("3.4.2", "no-matching-subscribers-code"), v.Observation(nobody), func() {
+		It("PUBACK and PUBREC may report that there is no matching subscriber", v.ID("3.4.2", "no-matching-subscribers-code"), v.Observation(nobody), func() {
 			pub := b.Connect("pub")
 			var choices, words []string
 			for i, kind := range []wire.Type{wire.PUBACK, wire.PUBREC}[:max(1, pub.MaximumQoS())] {
@@ -27,14 +27,14 @@ func acknowledgements(b *probe.Broker, v version) {
 				code := pub.Awaits(kind).Ack().Code
 				choices, words = append(choices, scenario.CodesChoice(kind, code)), append(words, fmt.Sprintf("%s 0x%02x at QoS %d", kind, code, qos))
 			}
-			probe.ObserveChoice(nobody, strings.Join(choices, "-"), "a publication that nobody subscribes to: %s", strings.Join(words, ", "))
+			probe.ObserveChoice(nobody, strings.Join(choices, "-"), "a message without subscribers: %s", strings.Join(words, ", "))
 		})
 
 		for _, a := range scenario.ProblemCases {
 			Describe(a.Section+" "+a.Name(), func() { reasonsLeftOut(b, v, a) })
 		}
 
-		Describe("3.6.2.1 PUBREL Reason Code", Needs(probe.QoS2), func() { pubrelCode(b, v) })
+		Describe("3.6.2.1 PUBREL Reason Code:", Needs(probe.QoS2), func() { pubrelCode(b, v) })
 		one := wire.AppendString([]byte{byte(wire.ReasonString)}, "why")
 		for _, c := range []struct {
 			section, name, key string
@@ -45,27 +45,27 @@ func acknowledgements(b *probe.Broker, v version) {
 			{"3.6.2", "3.6.2.2.2 PUBREL", "v5/3.6.2.2.2-pubrel-reason-string-twice", scenario.PubrelPacket},
 			{"3.7.2", "3.7.2.2.2 PUBCOMP", "v5/3.7.2.2.2-pubcomp-reason-string-twice", scenario.AckPacket(wire.PUBCOMP)},
 		} {
-			It(c.name+" has one Reason String at most", v.ID(c.section, "duplicate-reason-string"), v.Statement(c.key), func() {
+			It(c.name+" with two Reason Strings closes the connection", v.ID(c.section, "duplicate-reason-string"), v.Statement(c.key), func() {
 				twin := b.Connect("twin")
 				twin.SendBytes(scenario.Fault{Properties: one}.In(c.to(b, []*probe.Client{twin})[0]))
 				twin.Ping()
 
 				passed := scenario.ByClose(c.to)(b, []scenario.Fault{{What: "two Reason Strings", Properties: scenario.Concat(one, one)}})
 
-				probe.Reaction(c.key).Expect(passed).To(BeEmpty(), "two Reason Strings end the connection; these were accepted")
+				probe.Reaction(c.key).Expect(passed).To(BeEmpty(), "the server closes the connection on two Reason Strings")
 			})
 		}
 
-		Describe("3.4 PUBACK", func() {
+		Describe("3.4 PUBACK:", func() {
 			const short = "v5/3.4.2.1-puback-short-form"
-			It("may come in each of its forms", v.ID("3.4.2", "puback-forms"), v.Statement(short, scenario.AckRepeats), func() {
+			It("the server accepts every valid encoding of the packet", v.ID("3.4.2", "puback-forms"), v.Statement(short, scenario.AckRepeats), func() {
 				scenario.ExpectEachAckFormAccepted(b, short, 1, wire.PUBACK)
 			})
 		})
 
-		Describe("3.5 PUBREC", Needs(probe.QoS2), func() {
+		Describe("3.5 PUBREC:", Needs(probe.QoS2), func() {
 			const short, answered = "v5/3.5.2.1-pubrec-short-form", "v5/MQTT-4.3.3-4"
-			It("may come in each of its forms", v.ID("3.5.2", "pubrec-forms"), v.Statement(short, scenario.AckRepeats, answered), func() {
+			It("the server accepts every valid encoding of the packet", v.ID("3.5.2", "pubrec-forms"), v.Statement(short, scenario.AckRepeats, answered), func() {
 				topic := b.Topic()
 				sub, pub := b.Connect("sub").Subscribe(topic, 2), b.Connect("pub")
 				for _, form := range scenario.AckForms {
@@ -83,9 +83,9 @@ func acknowledgements(b *probe.Broker, v version) {
 			})
 		})
 
-		Describe("3.6 PUBREL", Needs(probe.QoS2), func() {
+		Describe("3.6 PUBREL:", Needs(probe.QoS2), func() {
 			const short = "v5/3.6.2.1-pubrel-short-form"
-			It("may come in each of its forms", v.ID("3.6.2", "pubrel-forms"), v.Statement(short, scenario.AckRepeats), func() {
+			It("the server accepts every valid encoding of the packet", v.ID("3.6.2", "pubrel-forms"), v.Statement(short, scenario.AckRepeats), func() {
 				topic := b.Topic()
 				sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
 				for _, form := range scenario.AckForms {
@@ -100,34 +100,34 @@ func acknowledgements(b *probe.Broker, v version) {
 			})
 		})
 
-		Describe("3.7 PUBCOMP", Needs(probe.QoS2), func() {
+		Describe("3.7 PUBCOMP:", Needs(probe.QoS2), func() {
 			const short = "v5/3.7.2.1-pubcomp-short-form"
-			It("may come in each of its forms", v.ID("3.7.2", "pubcomp-forms"), v.Statement(short, scenario.AckRepeats), func() {
+			It("the server accepts every valid encoding of the packet", v.ID("3.7.2", "pubcomp-forms"), v.Statement(short, scenario.AckRepeats), func() {
 				scenario.ExpectEachAckFormAccepted(b, short, 2, wire.PUBCOMP)
 			})
 		})
 	}
 
-	Describe("3.9.3 SUBACK", func() {
+	Describe("3.9.3 SUBACK:", func() {
 		if !v.is5() {
 			return
 		}
 		const published = "v5/3.4.2.1-puback-pubrec-code-91"
-		It("tells how a PUBLISH at QoS 1 is taken under the Packet Identifier of one at QoS 2", v.ID("3.4.2", "identifier-in-use-code"), Needs(probe.QoS2), v.Observation(published), func() {
+		It("the server may accept or refuse a QoS 1 PUBLISH that reuses the Packet Identifier of a QoS 2 message in flight", v.ID("3.4.2", "identifier-in-use-code"), Needs(probe.QoS2), v.Observation(published), func() {
 			c := b.Connect("client")
 			if c.Limit(wire.ReceiveMaximum, 2) < 2 {
 				probe.Unsupported("CONNACK says Receive Maximum = 1")
 			}
 			id := scenario.PublishWithoutPubrel(b, c)
 			said, _ := scenario.RequestOutcome(c, wire.Publish{Topic: b.Topic(), QoS: 1, ID: id, Payload: "another"})
-			probe.ObserveChoice(published, said.Choice, "PUBLISH at QoS 1 under the Packet Identifier of an open publication: %s", said)
+			probe.ObserveChoice(published, said.Choice, "PUBLISH at QoS 1 with the Packet Identifier of a message in flight: %s", said)
 		})
 	})
 }
 
 func payloadQuota(b *probe.Broker, v version) {
 	const ofFilters, ofPayloads = "v5/3.9.3-suback-code-97", "v5/3.4.2.1-puback-pubrec-code-97"
-	It("tell whether a client may publish a long payload", v.ID("3.4.2", "payload-quota"), v.Observation(ofPayloads), func() {
+	It("the server may accept or refuse a large payload", v.ID("3.4.2", "payload-quota"), v.Observation(ofPayloads), func() {
 		const long = 20_000
 		c := b.Connect("client")
 		p := wire.Publish{Topic: b.Topic(), QoS: 1, ID: c.NextID(), Payload: scenario.LongText(long)}
@@ -145,7 +145,7 @@ func reasonsLeftOut(b *probe.Broker, v version, a scenario.ProblemCase) {
 		if a.Answered != "" {
 			cited = append(cited, a.Answered)
 		}
-		It("leaves "+id.String()+" out where it is too large for the client", v.ID(a.Section, "property-omitted-to-fit", a.ID, propertyLevel(id)), v.Statement(cited...), func() {
+		It("the server omits the "+id.String()+" if it would exceed the client's Maximum Packet Size", v.ID(a.Section, "property-omitted-to-fit", a.ID, propertyLevel(id)), v.Statement(cited...), func() {
 			connack := scenario.ConnackSize(b)
 			full := a.Explains(b, connack, id)
 			for _, limit := range scenario.LimitsAround(full, id, connack, a.Kind) {
@@ -157,7 +157,7 @@ func reasonsLeftOut(b *probe.Broker, v version, a scenario.ProblemCase) {
 					}
 				}
 				if a.Answered != "" {
-					probe.For(a.Answered).Expect(came).NotTo(BeEmpty(), "%s comes without it", a.Kind)
+					probe.For(a.Answered).Expect(came).NotTo(BeEmpty(), "the server sends %s without the property", a.Kind)
 				}
 			}
 		})
@@ -167,7 +167,7 @@ func reasonsLeftOut(b *probe.Broker, v version, a scenario.ProblemCase) {
 func pubrelCode(b *probe.Broker, v version) {
 	const key = "v5/MQTT-3.6.2-1"
 	legal := probe.BePacket(HaveField("Code", BeElementOf(byte(0), byte(0x92))))
-	It("is 0x00 or 0x92 for a message that was delivered", v.ID("3.6.2", "pubrel-code-known-identifier"), v.Statement(key), func() {
+	It("the code is 0x00 or 0x92 for a delivered message", v.ID("3.6.2", "pubrel-code-known-identifier"), v.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "message"})
@@ -183,7 +183,7 @@ func pubrelCode(b *probe.Broker, v version) {
 		sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
 	})
 
-	It("is 0x00 or 0x92 for an identifier that is not known", v.ID("3.6.2", "pubrel-code-unknown-identifier"), v.Statement(key), func() {
+	It("the code is 0x00 or 0x92 for an unknown Packet Identifier", v.ID("3.6.2", "pubrel-code-unknown-identifier"), v.Statement(key), func() {
 		c := b.Connect("client")
 
 		c.Send(wire.Ack{Type: wire.PUBREC, ID: 7})

@@ -14,16 +14,16 @@ import (
 
 // subscriptionOptions holds the checks of section 3.8.3.1, Subscription Options.
 func subscriptionOptions(b *probe.Broker, v version) {
-	Describe("3.8.3.1 Subscription Options", func() { keptQoS(b, v) })
+	Describe("3.8.3.1 Subscription Options:", func() { keptQoS(b, v) })
 	if !v.is5() {
 		return
 	}
-	Describe("3.8.3.1 No Local", func() {
+	Describe("3.8.3.1 No Local:", func() {
 		noLocal(b, v)
 		noLocalBeside(b, v)
 		noLocalChoices(b, v)
 
-		It("1 keeps the client's own messages away whatever their properties", v.ID("3.8.3", "no-local-with-properties"), v.Statement("v5/MQTT-3.8.3-3"), func() {
+		It("the client's own messages are not forwarded to it, whatever their properties", v.ID("3.8.3", "no-local-with-properties"), v.Statement("v5/MQTT-3.8.3-3"), func() {
 			topic := b.Topic()
 			c, other := b.Connect("client"), b.Connect("other")
 			c.SubscribeWith(scenario.SubscribeNoLocal(topic))
@@ -34,24 +34,24 @@ func subscriptionOptions(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("3.8.3.1 Subscription Options", func() {
+	Describe("3.8.3.1 Subscription Options:", func() {
 		keptOptions(b, v)
 		keptTogether(b)
 		brokenOptions(b, v)
 	})
 
 	key := "v5/MQTT-3.3.1-13"
-	It("3.8.3.1 Retain As Published may hold for one of the filters that match", v.ID("3.8.3", "retain-as-published-overlap"), Needs(probe.Retain, probe.Wildcards), v.Observation(key), func() {
+	It("Retain As Published on one of several matching filters may apply to every copy", v.ID("3.8.3", "retain-as-published-overlap"), Needs(probe.Retain, probe.Wildcards), v.Observation(key), func() {
 		later, earlier := scenario.OverlapRetainFlags(b, 1), scenario.OverlapRetainFlags(b, 0)
 		if len(later) == 0 || len(earlier) == 0 {
-			probe.Inconclusive("no copy of the message came")
+			probe.Inconclusive("no copy of the message arrived")
 		}
 		probe.ObserveChoice(key, "wildcard-"+scenario.RetainChoice(later)+"-exact-"+scenario.RetainChoice(earlier), "one of two matching filters has Retain As Published: the copies have RETAIN %v, and %v where it is the earlier filter, without a wildcard", later, earlier)
 	})
 }
 
 func keptQoS(b *probe.Broker, v version) {
-	It("are kept when the Session is resumed: the QoS", v.ID("3.8.3", "granted-qos-resumed"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+	It("the granted QoS is kept when the Session is resumed", v.ID("3.8.3", "granted-qos-resumed"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 		topic, published := b.Topic(), max(1, scenario.HighestQoS(b))
 		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: published - 1})
 		for _, name := range []string{"second", "third"} {
@@ -65,7 +65,7 @@ func keptQoS(b *probe.Broker, v version) {
 
 func noLocal(b *probe.Broker, v version) {
 	for _, qos := range []byte{0, 1, 2} {
-		It("1 keeps the client's own messages away at QoS "+scenario.Digit(qos), v.ID("3.8.3", "no-local", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.8.3-3"), func() {
+		It("the client's own messages are not forwarded to it at QoS "+scenario.Digit(qos), v.ID("3.8.3", "no-local", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.8.3-3"), func() {
 			topic := b.Topic()
 			c, other := b.Connect("client").Subscribe(topic+"/plain", 1), b.Connect("other")
 			c.SubscribeWith(scenario.SubscribeNoLocal(topic + "/deaf"))
@@ -79,7 +79,7 @@ func noLocal(b *probe.Broker, v version) {
 		})
 	}
 
-	It("1 comes when the subscription is replaced by one with it", v.ID("3.8.3", "no-local-set-by-resubscribe"), Needs(probe.NoLocal), v.Statement("v5/MQTT-3.8.4-3"), func() {
+	It("the option takes effect when a subscription is replaced by one with No Local", v.ID("3.8.3", "no-local-set-by-resubscribe"), Needs(probe.NoLocal), v.Statement("v5/MQTT-3.8.4-3"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client").Subscribe(topic, 1), b.Connect("other")
 		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own, without No Local"})
@@ -89,7 +89,7 @@ func noLocal(b *probe.Broker, v version) {
 		Expect(scenario.Collect(c, scenario.After(other, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the server applies the options of the new subscription")
 	})
 
-	It("1 goes when the subscription is replaced by one without it", v.ID("3.8.3", "no-local-cleared-by-resubscribe"), Patient, Needs(probe.NoLocal), v.Statement("v5/MQTT-3.8.4-3"), func() {
+	It("the option ends when a subscription is replaced by one without No Local", v.ID("3.8.3", "no-local-cleared-by-resubscribe"), Patient, Needs(probe.NoLocal), v.Statement("v5/MQTT-3.8.4-3"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
@@ -100,7 +100,7 @@ func noLocal(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "own")), "the server applies the options of the new subscription")
 	})
 
-	It("1 leaves the other subscribers alone", v.ID("3.8.3", "no-local-other-subscribers"), Needs(probe.NoLocal), v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("the option does not affect other subscribers", v.ID("3.8.3", "no-local-other-subscribers"), Needs(probe.NoLocal), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other").Subscribe(topic, 1)
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
@@ -108,7 +108,7 @@ func noLocal(b *probe.Broker, v version) {
 		Expect(other.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "for others")), "another client gets the message")
 	})
 
-	It("1 holds for the Client Identifier, not for the connection", v.ID("3.8.3", "no-local-by-client-id"), Needs(probe.Sessions, probe.NoLocal), v.Statement("v5/3.8.3.1-no-local-client-id-not-connection"), func() {
+	It("the option applies to the Client Identifier, not to the connection", v.ID("3.8.3", "no-local-by-client-id"), Needs(probe.Sessions, probe.NoLocal), v.Statement("v5/3.8.3.1-no-local-client-id-not-connection"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		one := scenario.WithReceiveMaximum(1)
 		c, other := b.Connect("client", probe.ID(id), probe.Persistent, one), b.Connect("other")
@@ -123,14 +123,14 @@ func noLocal(b *probe.Broker, v version) {
 
 		again := scenario.Resume(b, "again", id)
 		got := scenario.Collect(again, scenario.After(other, topic, 1))
-		Expect(got).NotTo(ContainElement(HaveField("Payload", HavePrefix("own "))), "what the same client published on an earlier connection does not come (%s was open)", open.Payload)
+		Expect(got).NotTo(ContainElement(HaveField("Payload", HavePrefix("own "))), "the server does not forward a message that the same client published on an earlier connection (%s was in flight)", open.Payload)
 	})
 }
 
 // noLocalBeside is about a client with a second subscription that matches: the message
 // may come for that one.
 func noLocalBeside(b *probe.Broker, v version) {
-	It("1 holds where another subscription of the client brings the message", v.ID("3.8.3", "no-local-overlap-subscription-id"), Needs(probe.Wildcards, probe.SubscriptionIDs), v.Statement("v5/MQTT-3.8.3-3"), func() {
+	It("the option applies even if another subscription of the client delivers the message", v.ID("3.8.3", "no-local-overlap-subscription-id"), Needs(probe.Wildcards, probe.SubscriptionIDs), v.Statement("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other")
 		c.SubscribeWith(scenario.SubscribeWithID(8, topic+"/#"))
@@ -143,18 +143,18 @@ func noLocalBeside(b *probe.Broker, v version) {
 			return slices.Contains(named, 7) && slices.Contains(named, 8)
 		}
 		if got := scenario.Collect(c, scenario.Aside(other), scenario.Until(both)); !both(got) {
-			probe.Inconclusive("the set-up needs a message with the identifiers of both subscriptions, but %v came", got)
+			probe.Inconclusive("the set-up needs a message with the identifiers of both subscriptions, but got %v", got)
 		}
 
 		c.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "own"})
 
-		Expect(scenario.Collect(c, scenario.Aside(c))).NotTo(ContainElement(WithTransform(scenario.SubscriptionIDs, Equal([]uint32{7}))), "no copy comes for the subscription with No Local alone")
+		Expect(scenario.Collect(c, scenario.Aside(c))).NotTo(ContainElement(WithTransform(scenario.SubscriptionIDs, Equal([]uint32{7}))), "the server sends no copy for the subscription with No Local")
 	})
 }
 
 // noLocalChoices observes what the text leaves open of No Local.
 func noLocalChoices(b *probe.Broker, v version) {
-	It("1 may keep the client's own retained messages away", v.ID("3.8.3", "no-local-retained"), Patient, Needs(probe.Retain), v.Observation("v5/MQTT-3.8.3-3"), func() {
+	It("the option may apply to the client's own retained messages", v.ID("3.8.3", "no-local-retained"), Patient, Needs(probe.Retain), v.Observation("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		c, other := b.Connect("client"), b.Connect("other")
 		scenario.Barrier(b, c, scenario.Retained(topic, 1, "own"))
@@ -165,31 +165,31 @@ func noLocalChoices(b *probe.Broker, v version) {
 		probe.ObserveChoice("v5/3.8.3.1-no-local-retained", sent.Choice, "the client's own retained message %s by a SUBSCRIBE with No Local", sent)
 	})
 
-	It("1 may hold for overlapping subscriptions too", v.ID("3.8.3", "no-local-overlap-copies"), Needs(probe.Wildcards), v.Observation("v5/MQTT-3.8.3-3"), func() {
+	It("the option may also apply to overlapping subscriptions", v.ID("3.8.3", "no-local-overlap-copies"), Needs(probe.Wildcards), v.Observation("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/#", 1)
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic + "/a"))
 		c.Publish(wire.Publish{Topic: topic + "/a", QoS: 1, Payload: "own"})
 		// One of another client might overtake the message.
 		came := len(scenario.Collect(c, scenario.Aside(c)))
-		probe.ObserveChoice("v5/3.8.3.1-no-local-overlap", scenario.Times(came).Choice, "the client's own message comes %s where one of two matching subscriptions has No Local", scenario.Times(came))
+		probe.ObserveChoice("v5/3.8.3.1-no-local-overlap", scenario.Times(came).Choice, "the client's own message is delivered %s if one of two matching subscriptions has No Local", scenario.Times(came))
 	})
 }
 
 // keptOptions judges what of the options outlives the connection.
 func keptOptions(b *probe.Broker, v version) {
-	It("are kept when the Session is resumed: No Local", v.ID("3.8.3", "no-local-resumed"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.8.3-3"), func() {
+	It("No Local is kept when the Session is resumed", v.ID("3.8.3", "no-local-resumed"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.8.3-3"), func() {
 		topic := b.Topic()
 		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true})
 		for _, name := range []string{"second", "third"} {
 			c, pub := resume(name), b.Connect("pub")
 			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
-			Expect(scenario.Collect(c, scenario.After(pub, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the client's own message does not come on the %s connection", name)
+			Expect(scenario.Collect(c, scenario.After(pub, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the server does not forward the client's own message on the %s connection", name)
 			c.Drop()
 		}
 	})
 
-	It("are kept when the Session is resumed: Retain As Published", v.ID("3.8.3", "retain-as-published-resumed"), Needs(probe.Retain, probe.Sessions), v.Statement("v5/MQTT-3.3.1-13"), func() {
+	It("Retain As Published is kept when the Session is resumed", v.ID("3.8.3", "retain-as-published-resumed"), Needs(probe.Retain, probe.Sessions), v.Statement("v5/MQTT-3.3.1-13"), func() {
 		topic := b.Topic()
 		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, RetainAsPublished: true})
 		for _, name := range []string{"second", "third"} {
@@ -204,7 +204,7 @@ func keptOptions(b *probe.Broker, v version) {
 // keptTogether is about options that a server may keep one by one and not all at once.
 func keptTogether(b *probe.Broker) {
 	const noLocal, asPublished, identifier, lower = "v5/MQTT-3.8.3-3", "v5/MQTT-3.3.1-13", "v5/3.8.4-subscription-ids-in-session", "v5/MQTT-3.8.4-8"
-	It("are kept when the Session is resumed: all together", v5.ID("3.8.3", "all-options-resumed"), Needs(probe.Retain, probe.Sessions, probe.SubscriptionIDs), v5.Statement(noLocal, asPublished, identifier, lower), func() {
+	It("all options together are kept when the Session is resumed", v5.ID("3.8.3", "all-options-resumed"), Needs(probe.Retain, probe.Sessions, probe.SubscriptionIDs), v5.Statement(noLocal, asPublished, identifier, lower), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true, RetainAsPublished: true}, wire.Property{ID: wire.SubscriptionIdentifier, Int: 7})
 		for _, name := range []string{"second", "third", "fourth"} {
@@ -219,7 +219,7 @@ func keptTogether(b *probe.Broker) {
 			other := scenario.AwaitPayload(c, name)
 			probe.For(lower).Expect(other).To(HaveField("QoS", byte(1)), "the server sends at the granted QoS")
 			probe.For(asPublished).Expect(other).To(HaveField("Retain", true), "with Retain As Published the server forwards RETAIN unchanged")
-			probe.For(noLocal).Expect(scenario.Payloads(scenario.Collect(c, scenario.Aside(pub)))).NotTo(ContainElement("own"), "the client's own message does not come")
+			probe.For(noLocal).Expect(scenario.Payloads(scenario.Collect(c, scenario.Aside(pub)))).NotTo(ContainElement("own"), "the server does not forward the client's own message to it")
 			c.Drop()
 		}
 	})
@@ -227,25 +227,25 @@ func keptTogether(b *probe.Broker) {
 
 func brokenOptions(b *probe.Broker, v version) {
 	for _, bits := range []byte{0x40, 0x80, 0xc0} {
-		It(fmt.Sprintf("with the reserved bits %02x close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "first-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
+		It(fmt.Sprintf("the reserved bits 0x%02x close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "first-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
 			scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", scenario.SubscribeBytes(b, b.Topic(), bits|1))
 		})
 
-		It(fmt.Sprintf("with the reserved bits %02x in the second entry close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "second-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
+		It(fmt.Sprintf("the reserved bits 0x%02x in the second filter close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "second-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
 			raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), scenario.Concat(scenario.EncodedString(b.Topic()), []byte{bits})...)
 			scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", raw)
 		})
 	}
 
-	It("with Retain Handling 3 close the connection", v.ID("3.8.3", "invalid-retain-handling"), v.Statement("v5/3.8.3.1-retain-handling-3"), func() {
+	It("Retain Handling 3 closes the connection", v.ID("3.8.3", "invalid-retain-handling"), v.Statement("v5/3.8.3.1-retain-handling-3"), func() {
 		scenario.ExpectSubscribeRejected(b, "v5/3.8.3.1-retain-handling-3", "Retain Handling 3 is a Protocol Error", scenario.SubscribeBytes(b, b.Topic(), 0x31))
 	})
 
-	It("with QoS 3 close the connection", v.ID("3.8.3", "invalid-maximum-qos"), v.Statement("v5/3.8.3.1-maximum-qos-3"), func() {
+	It("QoS 3 closes the connection", v.ID("3.8.3", "invalid-maximum-qos"), v.Statement("v5/3.8.3.1-maximum-qos-3"), func() {
 		scenario.ExpectSubscribeRejected(b, "v5/3.8.3.1-maximum-qos-3", "QoS 3 is a Protocol Error", scenario.SubscribeBytes(b, b.Topic(), 3))
 	})
 
-	It("with No Local on a shared subscription close the connection", v.ID("3.8.3", "no-local-on-shared"), Needs(probe.Shared), v.Statement("v5/MQTT-3.8.3-4", "v5/3.8.3.1-no-local-shared"), func() {
+	It("No Local on a Shared Subscription closes the connection", v.ID("3.8.3", "no-local-on-shared"), Needs(probe.Shared), v.Statement("v5/MQTT-3.8.3-4", "v5/3.8.3.1-no-local-shared"), func() {
 		topic := b.Topic()
 		b.Connect("twin").Subscribe(scenario.SharedFilter("g", topic), 1)
 		scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-4", "No Local on a shared subscription is a Protocol Error", scenario.SubscribeBytes(b, scenario.SharedFilter("g", topic), 0x05))

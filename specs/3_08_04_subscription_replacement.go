@@ -14,27 +14,27 @@ import (
 
 // subscriptionReplacement holds the checks of section 3.8.4 on a SUBSCRIBE that replaces a subscription.
 func subscriptionReplacement(b *probe.Broker, v version) {
-	Describe("3.8 SUBSCRIBE", func() {
+	Describe("3.8 SUBSCRIBE:", func() {
 		replacing(b, v)
 		replacingAtQoS2(b, v)
 		replacingBlocked(b, v)
 	})
 
 	if v.is5() {
-		Describe("3.8.3.1 Retain Handling", Needs(probe.Retain), func() {
+		Describe("3.8.3.1 Retain Handling:", Needs(probe.Retain), func() {
 			retainHandlingExisting(b, v)
 		})
 
-		Describe("3.3.4 Subscription Identifier", Needs(probe.SubscriptionIDs), func() {
+		Describe("3.3.4 Subscription Identifier:", Needs(probe.SubscriptionIDs), func() {
 			identifierLifetime(b, v)
 			resentIdentifier(b, v)
 		})
 	}
 
-	Describe("3.8.4 A subscription that is replaced", func() {
-		It("by one of another QoS leaves its open messages to be sent again", v.ID("3.8.4", "resubscribe-keeps-in-flight"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"), func() {
+	Describe("3.8.4 Replacing a subscription:", func() {
+		It("messages in flight are still retransmitted after the subscription is replaced with another QoS", v.ID("3.8.4", "resubscribe-keeps-in-flight"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"), func() {
 			if !scenario.InFlightRetransmitted(b, false) {
-				probe.Inconclusive("what is open is not sent again where no subscription is replaced either")
+				probe.Inconclusive("messages in flight are not retransmitted even if no subscription is replaced")
 			}
 			Expect(scenario.InFlightRetransmitted(b, true)).To(BeTrue(), "no message is lost because a subscription is replaced")
 		})
@@ -44,7 +44,7 @@ func subscriptionReplacement(b *probe.Broker, v version) {
 		}
 	})
 
-	Describe("3.8.4 A subscription", func() {
+	Describe("3.8.4 Subscriptions:", func() {
 		if v.is5() {
 			return
 		}
@@ -54,7 +54,7 @@ func subscriptionReplacement(b *probe.Broker, v version) {
 
 func replacing(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-3", "v5/4.8.1-one-subscription-per-filter"}
-	It("replaces the subscription that the client has for the same filter", v.ID("3.8.4", "resubscribe-replaces"), v.Statement(keys...), func() {
+	It("a SUBSCRIBE with the same filter replaces the existing subscription", v.ID("3.8.4", "resubscribe-replaces"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1).Subscribe(topic, 0)
 		pub := b.Connect("pub")
@@ -68,13 +68,13 @@ func replacing(b *probe.Broker, v version) {
 		scenario.AwaitPayload(sub, "once")
 		scenario.Collect(sub, scenario.After(pub, topic, 0))
 		scenario.RequireDowngrade(b, sub)
-		Expect(scenario.Delivered(sub)).To(HaveEach(HaveField("QoS", byte(0))), "the new QoS holds")
+		Expect(scenario.Delivered(sub)).To(HaveEach(HaveField("QoS", byte(0))), "the server uses the new QoS")
 		got := slices.DeleteFunc(scenario.Payloads(scenario.Delivered(sub)), func(payload string) bool { return payload != "once" })
-		Expect(got).To(HaveLen(1), "there is one subscription only")
+		Expect(got).To(HaveLen(1), "only one subscription exists")
 	})
 
 	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
-	It("sends the retained messages again when it replaces a subscription", v.ID("3.8.4", "resubscribe-sends-retained"), Needs(probe.Retain), v.Statement(flow...), func() {
+	It("replacing a subscription sends the retained messages again", v.ID("3.8.4", "resubscribe-sends-retained"), Needs(probe.Retain), v.Statement(flow...), func() {
 		topic := b.Topic()
 		scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, "kept"))
 		sub := b.Connect("sub").Subscribe(topic, 0)
@@ -82,10 +82,10 @@ func replacing(b *probe.Broker, v version) {
 
 		sub.Subscribe(topic, 1) // at QoS 0 it need not come
 
-		Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "the retained message comes again")
+		Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "the server sends the retained message again")
 	})
 
-	It("does not interrupt the flow when it replaces a subscription", v.ID("3.8.4", "resubscribe-loses-nothing"), v.Statement(flow...), func() {
+	It("replacing a subscription does not interrupt the flow of messages", v.ID("3.8.4", "resubscribe-loses-nothing"), v.Statement(flow...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -104,7 +104,7 @@ func replacing(b *probe.Broker, v version) {
 // replacingAtQoS2 is about copies: at QoS 1 they may come in any case.
 func replacingAtQoS2(b *probe.Broker, v version) {
 	flow := []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"}
-	It("neither loses nor doubles a message at QoS 2 when it replaces a subscription", v.ID("3.8.4", "resubscribe-qos2-exactly-once"), lengthy, Needs(probe.QoS2), v.Statement(flow...), func() {
+	It("replacing a subscription neither loses nor duplicates a QoS 2 message", v.ID("3.8.4", "resubscribe-qos2-exactly-once"), lengthy, Needs(probe.QoS2), v.Statement(flow...), func() {
 		const each, times = 4, 5
 		topic := b.Topic()
 		sub, twin, pub := b.Connect("sub").Subscribe(topic, 2), b.Connect("twin").Subscribe(topic, 2), b.Connect("pub")
@@ -123,7 +123,7 @@ func replacingAtQoS2(b *probe.Broker, v version) {
 		}
 		got := scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.Until(all))
 		Expect(scenario.DistinctPayloads(got)).To(ContainElements(scenario.Numbers(each*times)), "no message is missing")
-		probe.Warns(v.key(flow...)).Expect(scenario.Distribution{got}.Duplicates()).To(BeEmpty(), "there is one subscription at any time")
+		probe.Warns(v.key(flow...)).Expect(scenario.Distribution{got}.Duplicates()).To(BeEmpty(), "only one subscription exists at any time")
 	})
 }
 
@@ -132,7 +132,7 @@ func replacingBlocked(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	It("keeps what waits for the client when it replaces a subscription", v.ID("3.8.4", "resubscribe-keeps-queue"), v.Statement("v5/MQTT-3.8.4-4"), func() {
+	It("replacing a subscription keeps the client's queued messages", v.ID("3.8.4", "resubscribe-keeps-queue"), v.Statement("v5/MQTT-3.8.4-4"), func() {
 		topic := b.Topic()
 		sub, twin := b.Connect("sub", scenario.WithReceiveMaximum(2)).Subscribe(topic, 1), b.Connect("twin", scenario.WithReceiveMaximum(2)).Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -143,14 +143,14 @@ func replacingBlocked(b *probe.Broker, v version) {
 
 		all := ContainElements(scenario.Numbers(8))
 		if whole, _ := all.Match(scenario.DistinctPayloads(scenario.Collect(twin, scenario.After(pub, topic, 1), scenario.Distinct(8)))); !whole {
-			probe.Inconclusive("a client that replaces nothing does not get all that waits for it either")
+			probe.Inconclusive("a client that replaces nothing does not get all its queued messages either")
 		}
 		Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, 1), scenario.Distinct(9)))).To(all, "no message is missing") // it has the other sentinel, too
 	})
 }
 
 func retainHandlingExisting(b *probe.Broker, v version) {
-	It("0 sends the retained messages again for an existing subscription", v.ID("3.8.4", "retained-on-resubscribe"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
+	It("option 0 sends the retained messages again for an existing subscription", v.ID("3.8.4", "retained-on-resubscribe"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
 		all := []string{topic + "/one", topic + "/two", topic + "/three"}
 		scenario.StoreRetained(b, all...)
@@ -165,7 +165,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 	})
 
 	for _, f := range scenario.FilterForms {
-		It("1 brings nothing for an existing subscription, with "+f.What, v.ID("3.8.4", "retain-handling-1-resubscribe", f.ID), v.Statement("v5/MQTT-3.3.1-10"), func() {
+		It("option 1 sends no retained message for an existing subscription with "+f.What, v.ID("3.8.4", "retain-handling-1-resubscribe", f.ID), v.Statement("v5/MQTT-3.3.1-10"), func() {
 			c, topic, filter := scenario.SubscribedToRetained(b, f.Matching)
 			pub := b.Connect("pub")
 			c.SubscribeWith(scenario.SubscribeRetainHandling(filter, 1))
@@ -174,7 +174,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 			scenario.ExpectNoRetained(c, pub, topic, "the subscription existed, with other options")
 		})
 
-		It("0 brings the retained message for a subscription that had other options, and 2 does not, with "+f.What, v.ID("3.8.4", "retain-handling-changed-options", f.ID), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-11"), func() {
+		It("option 0 sends the retained message when a subscription's options change, and option 2 does not, with "+f.What, v.ID("3.8.4", "retain-handling-changed-options", f.ID), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-11"), func() {
 			c, topic, filter := scenario.SubscribedToRetained(b, f.Matching)
 			pub := b.Connect("pub")
 			c.SubscribeWith(scenario.SubscribeOtherOptions(filter, 0))
@@ -186,8 +186,8 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 
 	for handling, key := range []string{"v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-10", "v5/MQTT-3.3.1-11"} {
 		for _, f := range scenario.FilterForms {
-			does := map[bool]string{true: "sends the retained message again", false: "brings nothing"}[handling == 0]
-			It(fmt.Sprintf("%d %s for a subscription of a Session that is resumed, with %s", handling, does, f.What), v.ID("3.8.4", "resubscribe-after-resume", retainHandlingLevel(handling), f.ID), Needs(probe.Sessions), v.Statement(key), func() {
+			does := map[bool]string{true: "sends the retained message again", false: "sends no retained message"}[handling == 0]
+			It(fmt.Sprintf("option %d %s for a subscription of a resumed Session with %s", handling, does, f.What), v.ID("3.8.4", "resubscribe-after-resume", retainHandlingLevel(handling), f.ID), Needs(probe.Sessions), v.Statement(key), func() {
 				topic := b.Topic("one")
 				scenario.StoreRetained(b, topic)
 				c, resume := scenario.Offline(b, f.Matching(topic), 1)
@@ -205,7 +205,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 		}
 	}
 
-	It("1 brings the retained message again after UNSUBSCRIBE", v.ID("3.8.4", "retain-handling-1-after-unsubscribe"), v.Statement("v5/MQTT-3.3.1-10"), func() {
+	It("option 1 sends the retained message again after UNSUBSCRIBE", v.ID("3.8.4", "retain-handling-1-after-unsubscribe"), v.Statement("v5/MQTT-3.3.1-10"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		c, pub := b.Connect("client"), b.Connect("pub")
@@ -215,7 +215,7 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 		end := pub.SentinelAside(c)
 		scenario.Barrier(b, pub, scenario.Retained(topic, 1, topic)) // the same again: it leaves the store as it is
 		if len(scenario.Collect(c, scenario.UpTo(end))) > 0 {
-			probe.Inconclusive("the set-up needs a subscription that UNSUBSCRIBE has removed, but messages still come")
+			probe.Inconclusive("the set-up needs UNSUBSCRIBE to remove the subscription, but messages still arrive")
 		}
 		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 1))
 		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the subscription was removed", topic)
@@ -233,9 +233,9 @@ func identifierLifetime(b *probe.Broker, v version) {
 		if len(want) > 0 {
 			scenario.RequireSubscriptionIDs(b, got)
 		}
-		scenario.ExpectSubscriptionIDs(got, "as the subscription has them", want...)
+		scenario.ExpectSubscriptionIDs(got, "the message has the identifiers of its subscription", want...)
 	}
-	It("goes when the subscription is replaced by one without it", v.ID("3.8.4", "subscription-id-removed-by-resubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-removed-by-resubscribe"), func() {
+	It("the identifier is removed when the subscription is replaced by one without an identifier", v.ID("3.8.4", "subscription-id-removed-by-resubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.8.2.1.2-subscription-id-removed-by-resubscribe"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
@@ -243,7 +243,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(c, topic, "the subscription no longer has an identifier")
 	})
 
-	It("is the new one when the subscription is replaced", v.ID("3.8.4", "subscription-id-replaced"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.3.4-subscription-id-foreign"), func() {
+	It("the new identifier applies when the subscription is replaced", v.ID("3.8.4", "subscription-id-replaced"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.3.4-subscription-id-foreign"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
@@ -251,7 +251,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(c, topic, "the subscription has the new identifier", 6)
 	})
 
-	It("goes with UNSUBSCRIBE", v.ID("3.8.4", "subscription-id-removed-by-unsubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
+	It("UNSUBSCRIBE removes the identifier", v.ID("3.8.4", "subscription-id-removed-by-unsubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
@@ -260,7 +260,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(c, topic, "a new subscription has no identifier")
 	})
 
-	It("goes with the Session", v.ID("3.8.4", "subscription-id-ends-with-session"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
+	It("the identifier is discarded with the Session", v.ID("3.8.4", "subscription-id-ends-with-session"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
@@ -270,7 +270,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 		next(clean, topic, "the subscription of a new Session has no identifier")
 	})
 
-	It("is kept with the Session, for what waited and for what comes later", v.ID("3.8.4", "subscription-id-resumed"), Needs(probe.Sessions), v.Statement("v5/3.8.4-subscription-ids-in-session"), func() {
+	It("the identifier is stored in the Session, for queued and for later messages", v.ID("3.8.4", "subscription-id-resumed"), Needs(probe.Sessions), v.Statement("v5/3.8.4-subscription-ids-in-session"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
@@ -279,9 +279,9 @@ func identifierLifetime(b *probe.Broker, v version) {
 		for _, name := range []string{"second", "third"} {
 			again := scenario.Resume(b, name, id)
 			if name == "second" {
-				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, again.Delivery()), "what waited has the identifier", 5)
+				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, again.Delivery()), "the queued message has the identifier", 5)
 			}
-			next(again, topic, "the identifier on the "+name+" connection", 5)
+			next(again, topic, "the message has the identifier on the "+name+" connection", 5)
 			again.Disconnect()
 		}
 	})
@@ -292,7 +292,7 @@ func identifierLifetime(b *probe.Broker, v version) {
 // one after the new one.
 func resentIdentifier(b *probe.Broker, v version) {
 	key := "v5/3.8.4-subscription-id-no-revert"
-	It("of what is sent again does not go back to an old one", v.ID("3.8.4", "subscription-id-retransmitted"), Needs(probe.Sessions), v.Statement(key), func() {
+	It("a retransmitted message does not revert to an older identifier", v.ID("3.8.4", "subscription-id-retransmitted"), Needs(probe.Sessions), v.Statement(key), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(scenario.SubscribeWithID(1, topic))
@@ -306,17 +306,17 @@ func resentIdentifier(b *probe.Broker, v version) {
 		second, third := scenario.RetransmittedSubscriptionIDs(b, "second", id), scenario.RetransmittedSubscriptionIDs(b, "third", id)
 
 		if second == 2 {
-			Expect(third).To(Equal(uint32(2)), "the new identifier was sent before")
+			Expect(third).To(Equal(uint32(2)), "the server keeps to the new identifier, which it has already sent")
 		}
 		which := scenario.Either(second == 2,
-			scenario.Observed{Choice: "new", Text: "a message that is sent again has the new identifier of its subscription"},
-			scenario.Observed{Choice: "original", Text: "a message that is sent again keeps the identifier it had"})
+			scenario.Observed{Choice: "new", Text: "a retransmitted message has the new identifier of its subscription"},
+			scenario.Observed{Choice: "original", Text: "a retransmitted message keeps its original identifier"})
 		probe.ObserveChoice(key, which.Choice, "%s", which)
 	})
 }
 
 func sameIdentifier(b *probe.Broker, v version) {
-	It("by one with the same Subscription Identifier and a lower QoS goes by the new QoS", v.ID("3.8.4", "resubscribe-same-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement("v5/MQTT-3.8.4-3"), func() {
+	It("a replacement with the same Subscription Identifier and a lower QoS uses the new QoS", v.ID("3.8.4", "resubscribe-same-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement("v5/MQTT-3.8.4-3"), func() {
 		topic := b.Topic()
 		sub, pub := b.Connect("sub"), b.Connect("pub")
 		for _, qos := range []byte{1, 0} {
@@ -333,7 +333,7 @@ func sameIdentifier(b *probe.Broker, v version) {
 		sub.Ping()
 		scenario.RequireDowngrade(b, sub)
 
-		Expect(scenario.DeliveredQoS(sub, "lowered")).To(Equal([]byte{0}), "the QoS that SUBACK grants last holds")
+		Expect(scenario.DeliveredQoS(sub, "lowered")).To(Equal([]byte{0}), "the QoS that SUBACK grants last applies")
 	})
 }
 
@@ -341,12 +341,12 @@ func sameIdentifier(b *probe.Broker, v version) {
 // retained messages.
 func retainedOnResubscribe(b *probe.Broker, v version) {
 	const again = "v311/MQTT-3.8.4-3"
-	It("with a wildcard brings all retained messages each time it is asked for", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), Disruptive, Needs(probe.Retain, probe.Wildcards), v.Statement(again), func() {
+	It("each repeated SUBSCRIBE with a wildcard receives all retained messages", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), Disruptive, Needs(probe.Retain, probe.Wildcards), v.Statement(again), func() {
 		topic := b.Topic()
 		all := scenario.RetainMany(b, topic, 20)
 		c := b.Connect("client").Subscribe(topic+"/+", 1)
 		if got := scenario.CollectRetained(b, c, len(all)); len(scenario.DistinctPayloads(got)) < len(all) {
-			probe.Inconclusive("a new subscription with a wildcard brings %d of %d retained messages", len(scenario.DistinctPayloads(got)), len(all))
+			probe.Inconclusive("a new subscription with a wildcard receives %d of %d retained messages", len(scenario.DistinctPayloads(got)), len(all))
 		}
 		for range 2 {
 			c.Subscribe(topic+"/+", 1)
@@ -354,7 +354,7 @@ func retainedOnResubscribe(b *probe.Broker, v version) {
 		}
 	})
 
-	It("that is resumed brings the retained message when it is asked for again", v.ID("3.8.4", "resubscribe-after-resume"), Needs(probe.Sessions), v.Statement(again), func() {
+	It("repeating a subscription of a resumed Session sends the retained message", v.ID("3.8.4", "resubscribe-after-resume"), Needs(probe.Sessions), v.Statement(again), func() {
 		c, topic := scenario.ResumedAfterRetained(b)
 		if slices.Contains(scenario.Payloads(scenario.AfterPing(c)), topic) {
 			probe.Unsupported("the broker sends it already when the Session is resumed")

@@ -14,12 +14,12 @@ import (
 
 // subscribe holds the checks of section 3.8, SUBSCRIBE: its properties and payload.
 func subscribe(b *probe.Broker, v version) {
-	Describe("3.8 SUBSCRIBE", func() { brokenSubscribe(b, v) })
+	Describe("3.8 SUBSCRIBE:", func() { brokenSubscribe(b, v) })
 	if !v.is5() {
 		return
 	}
-	Describe("3.8.3.1 Subscription Options", func() {
-		It("with User Properties that repeat are taken", v.ID("3.8.2", "repeated-user-property"), v.Statement("v5/3.8.2.1.3-user-property-repeats"), func() {
+	Describe("3.8.3.1 Subscription Options:", func() {
+		It("a SUBSCRIBE with repeated User Properties is accepted", v.ID("3.8.2", "repeated-user-property"), v.Statement("v5/3.8.2.1.3-user-property-repeats"), func() {
 			c := b.Connect("client")
 			twin, p := scenario.SubscribeRetainHandling(b.Topic(), 0), scenario.SubscribeRetainHandling(b.Topic(), 0)
 			twin.Properties = wire.Properties{scenario.UserProperty("a", "1")}
@@ -31,28 +31,28 @@ func subscribe(b *probe.Broker, v version) {
 			c.Send(p)
 			a := c.Answer(wire.SUBACK)
 			if slices.Contains(wire.Codes(a.Packet), 0x97) {
-				probe.Unsupported("the broker has no room for a second filter: %s", a.GomegaString())
+				probe.Unsupported("the broker's limits do not allow a second filter: %s", a.GomegaString())
 			}
 			Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(BeNumerically("<", 0x80)))), "the filter is granted")
 		})
 	})
 
-	Describe("3.3.4 Subscription Identifier", Needs(probe.SubscriptionIDs), func() {
-		It("holds for all filters of the SUBSCRIBE", v.ID("3.8.2", "subscription-id-all-filters"), v.Statement("v5/3.8.2.1.2-subscription-id-all-filters"), func() {
+	Describe("3.3.4 Subscription Identifier:", Needs(probe.SubscriptionIDs), func() {
+		It("the identifier applies to all filters of the SUBSCRIBE", v.ID("3.8.2", "subscription-id-all-filters"), v.Statement("v5/3.8.2.1.2-subscription-id-all-filters"), func() {
 			topic := b.Topic()
 			c, pub := b.Connect("client"), b.Connect("pub")
 			c.SubscribeWith(scenario.SubscribeWithID(5, topic+"/a", topic+"/b", topic+"/c"))
 			for _, t := range []string{"/c", "/a", "/b"} {
 				pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
-				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, c.Delivery()), "it was subscribed to with the identifier", 5)
+				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, c.Delivery()), "the filter was subscribed to with this identifier", 5)
 			}
 		})
 
 		brokenIdentifier(b, v)
 	})
 
-	Describe("3.8.2.1.2 Subscription Identifier", func() {
-		It("is any from 1 to 268435455", v.ID("3.8.2", "subscription-id-range"), Needs(probe.SubscriptionIDs), v.Statement("v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-3"), func() {
+	Describe("3.8.2.1.2 Subscription Identifier:", func() {
+		It("any identifier from 1 to 268435455 is accepted", v.ID("3.8.2", "subscription-id-range"), Needs(probe.SubscriptionIDs), v.Statement("v5/3.8.2.1.2-subscription-id-range", "v5/MQTT-3.3.4-3"), func() {
 			b.Connect("twin").Subscribe(b.Topic(), 1)
 			for _, id := range []uint32{1, 127, 128, 16383, 16384, 2097151, 2097152, 268435454, 268435455} {
 				topic := b.Topic()
@@ -60,11 +60,11 @@ func subscribe(b *probe.Broker, v version) {
 				c.Send(wire.Subscribe{ID: 1, Properties: wire.Properties{{ID: wire.SubscriptionIdentifier, Int: id}}, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}})
 				a := c.Answer(wire.SUBACK)
 				if codes := wire.Codes(a.Packet); slices.Contains(codes, 0xA1) || slices.Contains(codes, 0x97) {
-					probe.Unsupported("the broker refuses Subscription Identifiers, or has no room: %s", a.GomegaString())
+					probe.Unsupported("the broker refuses Subscription Identifiers, or has reached a limit: %s", a.GomegaString())
 				}
-				Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(BeNumerically("<", 0x80)))), "the identifier %d is taken", id)
+				Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(BeNumerically("<", 0x80)))), "the server accepts the identifier %d", id)
 				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to it"})
-				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, c.Delivery()), "that of the SUBSCRIBE", id)
+				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, c.Delivery()), "the message has the identifier from the SUBSCRIBE", id)
 			}
 		})
 	})
@@ -73,35 +73,35 @@ func subscribe(b *probe.Broker, v version) {
 func brokenSubscribe(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.3-1", "v5/MQTT-3.8.3-1"}
 	for _, bad := range scenario.IllFormedStrings {
-		It("with "+bad.What+" in the filter closes the connection", v.ID("3.8.3", "ill-formed-filter", bad.ID), v.Statement(keys...), func() {
-			scenario.ExpectSubscribeRejected(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", scenario.SubscribeBytes(b, b.Topic(bad.Bytes), 0))
+		It("a Topic Filter with "+bad.What+" closes the connection", v.ID("3.8.3", "ill-formed-filter", bad.ID), v.Statement(keys...), func() {
+			scenario.ExpectSubscribeRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", scenario.SubscribeBytes(b, b.Topic(bad.Bytes), 0))
 		})
 	}
 
-	It("with an ill-formed filter behind a good one closes the connection", v.ID("3.8.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
+	It("an ill-formed filter after a valid one closes the connection", v.ID("3.8.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
 		raw := wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic()}, {Filter: b.Topic("\xff")}}})
-		scenario.ExpectSubscribeRejected(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", raw)
+		scenario.ExpectSubscribeRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw)
 	})
 
 	none := []string{"v311/MQTT-3.8.3-3", "v5/MQTT-3.8.3-2", "v5/3.8.3-no-payload"}
-	It("without a filter closes the connection", v.ID("3.8.3", "no-filter"), v.Statement(none...), func() {
+	It("a packet without a Topic Filter closes the connection", v.ID("3.8.3", "no-filter"), v.Statement(none...), func() {
 		raw := wire.Bytes(b.Version, wire.Subscribe{ID: 9})
 		scenario.ExpectSubscribeRejected(b, v.key(none...), "SUBSCRIBE without a Topic Filter closes the connection", raw)
 	})
 
 	if !v.is5() {
 		for _, options := range []byte{0x03, 0x04, 0x08, 0x10, 0x20, 0x40, 0x80} {
-			It(fmt.Sprintf("with the QoS byte %02x closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "first-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
+			It(fmt.Sprintf("the Requested QoS byte 0x%02x closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "first-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
 				scenario.ExpectSubscribeRejected(b, "v311/MQTT-3.8.3-4", "reserved bits and QoS 3 close the connection", scenario.SubscribeBytes(b, b.Topic(), options))
 			})
 
-			It(fmt.Sprintf("with the QoS byte %02x in the second entry closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "second-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
+			It(fmt.Sprintf("the Requested QoS byte 0x%02x in the second filter closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "second-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
 				raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), scenario.Concat(scenario.EncodedString(b.Topic()), []byte{options})...)
 				scenario.ExpectSubscribeRejected(b, "v311/MQTT-3.8.3-4", "reserved bits and QoS 3 close the connection", raw)
 			})
 		}
 
-		It("with a wildcard is refused by a server without wildcards", v.ID("3.8.3", "wildcards-unsupported"), v.Statement("v311/MQTT-3.8.3-2"), func() {
+		It("a server without wildcard support refuses a filter with a wildcard", v.ID("3.8.3", "wildcards-unsupported"), v.Statement("v311/MQTT-3.8.3-2"), func() {
 			plain := b.Variant("no-wildcards")
 			topic := b.Topic()
 			c := plain.Connect("client").Subscribe(topic, 0)
@@ -115,14 +115,14 @@ func brokenSubscribe(b *probe.Broker, v version) {
 
 func brokenIdentifier(b *probe.Broker, v version) {
 	twice := "v5/3.8.2.1.2-subscribe-subscription-identifier-twice"
-	It("that stands twice in a SUBSCRIBE closes the connection", v.ID("3.8.2", "duplicate-subscription-id"), v.Statement(twice), func() {
+	It("two Subscription Identifiers in a SUBSCRIBE close the connection", v.ID("3.8.2", "duplicate-subscription-id"), v.Statement(twice), func() {
 		p := scenario.SubscribeWithID(5, b.Topic())
 		p.ID, p.Properties = 9, append(p.Properties, p.Properties[0])
 		scenario.ExpectSubscribeRejected(b, twice, "a second Subscription Identifier is a Protocol Error", wire.Bytes(b.Version, p))
 	})
 
 	zero := "v5/3.8.2.1.2-subscription-id-zero"
-	It("that is 0 in a SUBSCRIBE closes the connection", v.ID("3.8.2", "zero-subscription-id"), v.Statement(zero), func() {
+	It("Subscription Identifier 0 closes the connection", v.ID("3.8.2", "zero-subscription-id"), v.Statement(zero), func() {
 		p := scenario.SubscribeWithID(5, b.Topic())
 		p.ID, p.Properties[0].Int = 9, 0
 		scenario.ExpectSubscribeRejected(b, zero, "Subscription Identifier 0 is a Protocol Error", wire.Bytes(b.Version, p))

@@ -14,11 +14,11 @@ import (
 // suback holds the checks of section 3.9, SUBACK.
 func suback(b *probe.Broker, v version) {
 	if v.is5() {
-		Describe("2.4 Reason Codes", func() { quotas(b, v) })
+		Describe("2.4 Reason Codes:", func() { quotas(b, v) })
 	}
 
-	Describe("3.8 SUBSCRIBE", func() {
-		It("gets its codes in the order of the filters", v.ID("3.9.3", "code-order"), v.Statement("v311/MQTT-3.9.3-1", "v5/MQTT-3.9.3-1"), func() {
+	Describe("3.8 SUBSCRIBE:", func() {
+		It("the codes in SUBACK are in the order of the filters", v.ID("3.9.3", "code-order"), v.Statement("v311/MQTT-3.9.3-1", "v5/MQTT-3.9.3-1"), func() {
 			c := b.Connect("client")
 			topic := b.Topic()
 			single, refused := map[byte]byte{}, 0
@@ -37,17 +37,17 @@ func suback(b *probe.Broker, v version) {
 
 			a := c.Answer(wire.SUBACK)
 			if scenario.RefusedFilters(a) > refused {
-				probe.Unsupported("the broker refuses more filters than when they came alone: %s", a.GomegaString())
+				probe.Unsupported("the broker refuses more filters together than one by one: %s", a.GomegaString())
 			}
 			sorted := func(codes ...byte) []byte { return slices.Sorted(slices.Values(codes)) }
 			if !slices.Equal(sorted(wire.Codes(a.Packet)...), sorted(single[0], single[1], single[2])) {
 				probe.Inconclusive("the set-up needs the three codes that the filters get alone, but %s", a.GomegaString())
 			}
-			Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(single[2], single[0], single[1]))), "the codes stand in the order of the filters")
+			Expect(a).To(probe.BePacket(HaveField("Codes", HaveExactElements(single[2], single[0], single[1]))), "the codes are in the order of the filters")
 		})
 	})
 
-	Describe("3.9.3 SUBACK", func() {
+	Describe("3.9.3 SUBACK:", func() {
 		trueCodes(b, v)
 
 		if v.is5() {
@@ -66,11 +66,11 @@ func suback(b *probe.Broker, v version) {
 				{"wildcard", "a wildcard", "wildcard", "no-wildcards", "v5/3.2.2.3.11-wildcard-not-supported", "v5/3.9.3-suback-code-a2", 0xa2,
 					func(topic string) wire.Subscribe { return scenario.SubscribeRetainHandling(topic+"/+", 0) }},
 			} {
-				It("tells how "+u.what+" is refused where CONNACK says that there are none", v.ID("3.9.3", "unavailable-feature-code", u.id), v.Observation(u.observed), func() {
+				It("the server chooses how to refuse "+u.what+" if CONNACK says it is unavailable", v.ID("3.9.3", "unavailable-feature-code", u.id), v.Observation(u.observed), func() {
 					c, p := scenario.WithoutFeature(b, u.feature, u.variant).Connect("client"), u.ask(b.Topic())
 					p.ID = c.NextID()
 					said, _ := scenario.RequestOutcome(c, p)
-					probe.ObserveChoice(u.observed, said.Choice, "%s, where CONNACK says that there are none: %s", u.what, said)
+					probe.ObserveChoice(u.observed, said.Choice, "%s, which CONNACK says is unavailable: %s", u.what, said)
 				})
 			}
 		}
@@ -81,7 +81,7 @@ func suback(b *probe.Broker, v version) {
 
 func quotas(b *probe.Broker, v version) {
 	const ofFilters, ofPayloads = "v5/3.9.3-suback-code-97", "v5/3.4.2.1-puback-pubrec-code-97"
-	It("tell whether a client may have many subscriptions", v.ID("3.9.3", "subscription-quota"), v.Observation(ofFilters), func() {
+	It("the server may limit the number of subscriptions of a client", v.ID("3.9.3", "subscription-quota"), v.Observation(ofFilters), func() {
 		const many = 20
 		c := b.Connect("client").Subscribe(b.Topic(), 0)
 		for held := 1; held < many; held++ {
@@ -96,12 +96,12 @@ func quotas(b *probe.Broker, v version) {
 
 func trueCodes(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7", "v5/3.9.3-suback-code-00-02", "v5/2.4-reason-code-ranges"}
-	It("has a code of at most the QoS asked for, and then messages come, or one of failure", v.ID("3.9.3", "code-matches-delivery"), v.Statement(keys...), func() {
+	It("a granted filter has at most the requested QoS and delivers messages; a refused one delivers none", v.ID("3.9.3", "code-matches-delivery"), v.Statement(keys...), func() {
 		for _, qos := range []byte{0, 1, 2} {
 			topic := b.Topic()
 			c, pub := b.Connect("client"), b.Connect("pub")
 			code := scenario.SubackCode(c, topic, qos)
-			Expect(code).To(Or(BeNumerically("<=", qos), BeNumerically(">=", 0x80)), "no more is granted than QoS %d", qos)
+			Expect(code).To(Or(BeNumerically("<=", qos), BeNumerically(">=", 0x80)), "the server grants at most QoS %d", qos)
 			for range 3 { // at QoS 0 each comes at most once
 				pub.Publish(wire.Publish{Topic: topic, QoS: min(1, pub.MaximumQoS()), Payload: "message"})
 			}
@@ -110,12 +110,12 @@ func trueCodes(b *probe.Broker, v version) {
 			case code < 0x80:
 				Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "message")), "the server forwards messages for a filter that it has granted")
 			default:
-				Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "a filter that is refused brings nothing")
+				Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the server forwards no message for a filter that it refused")
 			}
 		}
 	})
 
-	It("that refuses a filter is followed by no message for it", v.ID("3.9.3", "rejected-filter-no-delivery"), v.Statement(keys...), func() {
+	It("a refused filter delivers no messages", v.ID("3.9.3", "rejected-filter-no-delivery"), v.Statement(keys...), func() {
 		c, pub, denied := scenario.UnauthorizedSubscriber(b)
 		c.Subscribe(b.Topic(), 1)
 		said, granted := scenario.RequestOutcome(c, scenario.SubscribePacket(c, denied, 1))
@@ -126,12 +126,12 @@ func trueCodes(b *probe.Broker, v version) {
 			probe.Unsupported("the broker does not refuse the filter %q alone: %s", denied, said)
 		}
 		pub.Publish(wire.Publish{Topic: denied, QoS: 1, Payload: "secret"})
-		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "a filter that is refused brings nothing")
+		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the server forwards no message for a filter that it refused")
 	})
 
 	if v.is5() {
 		key := "v5/3.9.3-suback-code-87"
-		It("tells how a filter is refused that the user may not subscribe to", v.ID("3.9.3", "unauthorized-filter-code"), v.Observation(key), func() {
+		It("the server chooses how to refuse an unauthorized filter", v.ID("3.9.3", "unauthorized-filter-code"), v.Observation(key), func() {
 			c, pub, denied := scenario.UnauthorizedSubscriber(b)
 			plain := scenario.SubscribeOutcome(c, pub, denied, denied)
 			probe.ObserveChoice(key, plain.Choice, "a filter that the user may not subscribe to: %s", plain)
@@ -147,23 +147,23 @@ func refusalCodes(b *probe.Broker, v version) {
 		return
 	}
 	refused := []string{"v5/3.9.3-suback-code-80", "v5/3.9.3-suback-code-83"}
-	It("tells with which code an ill-formed filter is refused", v.ID("3.9.3", "invalid-filter-code"), v.Observation(refused...), func() {
+	It("the server chooses the code with which it refuses an invalid filter", v.ID("3.9.3", "invalid-filter-code"), v.Observation(refused...), func() {
 		said, _ := scenario.RequestOutcome(b.Connect("client"), wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("a#b"), QoS: 1}}})
-		probe.ObserveChoice("v5/3.9.3-suback-code-8f", said.Choice, "a filter with # out of place: %s", said)
+		probe.ObserveChoice("v5/3.9.3-suback-code-8f", said.Choice, "a filter with a misplaced #: %s", said)
 	})
 
 	inUse := []string{"v5/3.9.3-suback-code-91", "v5/3.11.3-unsuback-code-91"}
-	It("tells how a Packet Identifier is taken that an open publication has", v.ID("3.9.3", "identifier-in-use-code"), Needs(probe.QoS2), v.Observation(inUse...), func() {
+	It("the server may accept or refuse a request that reuses the Packet Identifier of a message in flight", v.ID("3.9.3", "identifier-in-use-code"), Needs(probe.QoS2), v.Observation(inUse...), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1)
 		id := scenario.PublishWithoutPubrel(b, c)
 		p := scenario.SubscribeRetainHandling(b.Topic(), 0)
 		p.ID = id
 		said, _ := scenario.RequestOutcome(c, p)
-		probe.ObserveChoice(inUse[0], said.Choice, "SUBSCRIBE under the Packet Identifier of an open publication: %s", said)
+		probe.ObserveChoice(inUse[0], said.Choice, "SUBSCRIBE with the Packet Identifier of a message in flight: %s", said)
 		if !c.Gone() {
 			said, _ = scenario.RequestOutcome(c, wire.Unsubscribe{ID: id, Filters: []string{topic}})
-			probe.ObserveChoice(inUse[1], said.Choice, "UNSUBSCRIBE under the Packet Identifier of an open publication: %s", said)
+			probe.ObserveChoice(inUse[1], said.Choice, "UNSUBSCRIBE with the Packet Identifier of a message in flight: %s", said)
 		}
 	})
 }

@@ -13,19 +13,19 @@ import (
 
 // unsubscribe holds the checks of section 3.10, UNSUBSCRIBE.
 func unsubscribe(b *probe.Broker, v version) {
-	Describe("3.8.4 SUBSCRIBE actions", func() { queuedAfterUnsubscribe(b, v) })
-	Describe("3.10 UNSUBSCRIBE", func() {
+	Describe("3.8.4 SUBSCRIBE actions:", func() { queuedAfterUnsubscribe(b, v) })
+	Describe("3.10 UNSUBSCRIBE:", func() {
 		brokenUnsubscribe(b, v)
 		unsubackPerRequest(b, v)
 		unsubscribed(b, v)
 
-		It("that is sent together with its SUBSCRIBE ends it", v.ID("3.10.4", "pipelined-subscribe-unsubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+		It("an UNSUBSCRIBE sent in one write with its SUBSCRIBE removes the subscription", v.ID("3.10.4", "pipelined-subscribe-unsubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
 			topic := b.Topic()
 			c, pub := b.Connect("client"), b.Connect("pub")
 			c.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}}, wire.Unsubscribe{ID: 2, Filters: []string{topic}})
 			made, ended := c.Awaits(wire.SUBACK), c.Awaits(wire.UNSUBACK)
 			if ended.Seq < made.Seq || scenario.RefusedFilters(ended) > 0 {
-				probe.Unsupported("the broker deals with UNSUBSCRIBE before the subscription is made, or refuses it: %s", ended.GomegaString())
+				probe.Unsupported("the broker processes UNSUBSCRIBE before the subscription exists, or refuses it: %s", ended.GomegaString())
 			}
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
 			Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the subscription has ended")
@@ -33,8 +33,8 @@ func unsubscribe(b *probe.Broker, v version) {
 	})
 
 	if v.is5() {
-		Describe("3.11.3 UNSUBACK", func() {
-			It("comes also for an UNSUBSCRIBE with User Properties that repeat", v.ID("3.10.2", "repeated-user-property"), v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {
+		Describe("3.11.3 UNSUBACK:", func() {
+			It("an UNSUBSCRIBE with repeated User Properties is acknowledged", v.ID("3.10.2", "repeated-user-property"), v.Statement("v5/3.10.2.1.2-user-property-repeats"), func() {
 				topic := b.Topic()
 				c := b.Connect("client").Subscribe(topic, 0)
 				c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}, Properties: wire.Properties{scenario.UserProperty("a", "1")}})
@@ -50,8 +50,8 @@ func unsubscribe(b *probe.Broker, v version) {
 		})
 	}
 
-	Describe("3.8.4 A subscription that is replaced", func() {
-		It("by one of a lower QoS is not there when that is removed", v.ID("3.10.4", "unsubscribe-after-resubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+	Describe("3.8.4 Replacing a subscription:", func() {
+		It("the old subscription does not reappear when its lower-QoS replacement is removed", v.ID("3.10.4", "unsubscribe-after-resubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
 			topic := b.Topic()
 			c, pub := b.Connect("client").Subscribe(topic, 1).Subscribe(topic, 0), b.Connect("pub")
 
@@ -63,23 +63,23 @@ func unsubscribe(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("3.8.4 A subscription", func() {
+	Describe("3.8.4 Subscriptions:", func() {
 		passing := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
-		It("that is made and ended in one write tell whether it brings the retained message", v.ID("3.10.4", "retained-on-pipelined-unsubscribe"), lengthy, Needs(probe.Retain), v.Observation(passing...), func() {
+		It("a subscription created and removed in one write may or may not receive the retained message", v.ID("3.10.4", "retained-on-pipelined-unsubscribe"), lengthy, Needs(probe.Retain), v.Observation(passing...), func() {
 			const times = 5
 			came := 0
 			for range times {
 				came += scenario.SubscribeAndUnsubscribe(b)
 			}
 			what := cmp.Or(map[int]scenario.Observed{0: {Choice: "never", Text: "does not get it"}, times: {Choice: "always", Text: "gets it"}}[came], scenario.Observed{Choice: "sometimes", Text: "may get it"})
-			probe.ObserveChoice(v.prefix+"/3.10.4-in-passing", what.Choice, "who subscribes to a topic with a retained message and leaves in one write %s", what)
+			probe.ObserveChoice(v.prefix+"/3.10.4-in-passing", what.Choice, "a client that subscribes to a topic with a retained message and unsubscribes in one write %s", what)
 		})
 	})
 }
 
 func queuedAfterUnsubscribe(b *probe.Broker, v version) {
 	buffered := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
-	It("tell whether messages that waited still come after UNSUBSCRIBE", v.ID("3.10.4", "queued-after-unsubscribe"), v.Observation(buffered...), func() {
+	It("queued messages may still be delivered after UNSUBSCRIBE", v.ID("3.10.4", "queued-after-unsubscribe"), v.Observation(buffered...), func() {
 		c, topic, waiting := scenario.Backlogged(b)
 		c.Unsubscribe(topic)
 		begun := c.Pending()
@@ -89,11 +89,11 @@ func queuedAfterUnsubscribe(b *probe.Broker, v version) {
 		came := len(scenario.Collect(c, scenario.Aside(b.Connect("pub"))))
 		switch {
 		case len(begun) >= waiting:
-			probe.Unsupported("the broker sends %d messages without an acknowledgement: none waits", waiting)
+			probe.Unsupported("the broker sends %d messages without an acknowledgement, so none is queued", waiting)
 		case came == 0:
-			probe.ObserveChoice(v.key(buffered...), "discarded", "messages that waited are dropped by UNSUBSCRIBE")
+			probe.ObserveChoice(v.key(buffered...), "discarded", "queued messages are dropped on UNSUBSCRIBE")
 		default:
-			probe.ObserveChoice(v.key(buffered...), "delivered", "messages that waited still come after UNSUBSCRIBE")
+			probe.ObserveChoice(v.key(buffered...), "delivered", "queued messages are still delivered after UNSUBSCRIBE")
 		}
 	})
 }
@@ -104,28 +104,28 @@ func brokenUnsubscribe(b *probe.Broker, v version) {
 	}
 	keys := []string{"v311/MQTT-3.10.3-1", "v5/MQTT-3.10.3-1"}
 	for _, bad := range scenario.IllFormedStrings {
-		It("with "+bad.What+" in the filter closes the connection", v.ID("3.10.3", "ill-formed-filter", bad.ID), v.Statement(keys...), func() {
-			scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", raw(b.Topic(bad.Bytes)))
+		It("a Topic Filter with "+bad.What+" closes the connection", v.ID("3.10.3", "ill-formed-filter", bad.ID), v.Statement(keys...), func() {
+			scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw(b.Topic(bad.Bytes)))
 		})
 	}
 
-	It("with an ill-formed filter behind a good one closes the connection", v.ID("3.10.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
-		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is no UTF-8 closes the connection", raw(b.Topic(), b.Topic("\xff")))
+	It("an ill-formed filter after a valid one closes the connection", v.ID("3.10.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
+		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw(b.Topic(), b.Topic("\xff")))
 	})
 
-	It("with a filter that is cut off closes the connection", v.ID("3.10.3", "truncated-filter"), v.Statement(keys...), func() {
+	It("a truncated filter closes the connection", v.ID("3.10.3", "truncated-filter"), v.Statement(keys...), func() {
 		whole := raw(b.Topic())
-		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that ends with the packet closes the connection", wire.Shorten(whole, len(wire.Body(whole))-2))
+		scenario.ExpectPacketRejected(b, v.key(keys...), "a truncated Topic Filter closes the connection", wire.Shorten(whole, len(wire.Body(whole))-2))
 	})
 
 	none := []string{"v311/MQTT-3.10.3-2", "v5/MQTT-3.10.3-2", "v5/3.10.3-no-payload"}
-	It("without a filter closes the connection", v.ID("3.10.3", "no-filter"), v.Statement(none...), func() {
+	It("a packet without a Topic Filter closes the connection", v.ID("3.10.3", "no-filter"), v.Statement(none...), func() {
 		scenario.ExpectPacketRejected(b, v.key(none...), "UNSUBSCRIBE without a Topic Filter closes the connection", raw())
 	})
 }
 
 func unsubackPerRequest(b *probe.Broker, v version) {
-	It("is answered with an UNSUBACK of its Packet Identifier", v.ID("3.10.4", "unsuback-identifier"), v.Statement("v311/MQTT-3.10.4-4", "v5/MQTT-3.10.4-4", "v5/MQTT-3.10.4-5"), func() {
+	It("UNSUBACK has the Packet Identifier of the UNSUBSCRIBE", v.ID("3.10.4", "unsuback-identifier"), v.Statement("v311/MQTT-3.10.4-4", "v5/MQTT-3.10.4-4", "v5/MQTT-3.10.4-5"), func() {
 		c := b.Connect("client")
 		for _, id := range []uint16{1, 0x0102, 65535} {
 			filter := b.Topic()
@@ -137,13 +137,13 @@ func unsubackPerRequest(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is answered also when no subscription is removed", v.ID("3.10.4", "unknown-filter-acknowledged"), v.Statement("v311/MQTT-3.10.4-5", "v5/MQTT-3.10.4-5"), func() {
+	It("UNSUBACK is sent even if no subscription is removed", v.ID("3.10.4", "unknown-filter-acknowledged"), v.Statement("v311/MQTT-3.10.4-5", "v5/MQTT-3.10.4-5"), func() {
 		c := b.Connect("client")
 		c.Send(wire.Unsubscribe{ID: 5, Filters: []string{b.Topic()}})
 		Expect(c.Answer(wire.UNSUBACK)).To(probe.BeA(wire.UNSUBACK), "the server sends UNSUBACK even if it removes no subscription")
 	})
 
-	It("with several filters works as several single ones, with one UNSUBACK", v.ID("3.10.4", "multiple-filters"), v.Statement("v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-6"), func() {
+	It("several filters in one UNSUBSCRIBE are all removed, with one UNSUBACK", v.ID("3.10.4", "multiple-filters"), v.Statement("v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-6"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/a", 0).Subscribe(topic+"/b", 0).Subscribe(topic+"/c", 0)
 		pub, single := b.Connect("pub"), b.Connect("single").Subscribe(topic+"/a", 0)
@@ -162,13 +162,13 @@ func unsubackPerRequest(b *probe.Broker, v version) {
 		if len(got) > 0 && len(scenario.Collect(single, scenario.Aside(pub))) > 0 {
 			probe.Blocked(v.key("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1"), "an UNSUBSCRIBE with one filter does not remove its subscription either")
 		}
-		Expect(got).To(BeEmpty(), "all three are gone")
-		Expect(c.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.UNSUBACK)), "there is one UNSUBACK")
+		Expect(got).To(BeEmpty(), "the server removes all three subscriptions")
+		Expect(c.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.UNSUBACK)), "the server sends exactly one UNSUBACK")
 	})
 }
 
 func unsubscribed(b *probe.Broker, v version) {
-	It("removes the subscription whose filter is the same, and only that", v.ID("3.10.4", "exact-filter-only"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1", "v5/3.11.3-unsuback-code-00", "v5/3.11.3-one-code-each"), func() {
+	It("only the subscription with an identical filter is removed", v.ID("3.10.4", "exact-filter-only"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1", "v5/3.11.3-unsuback-code-00", "v5/3.11.3-one-code-each"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/a/+", 1).Subscribe(topic+"/a/b", 1).Subscribe(topic+"/A/b", 1)
 		pub := b.Connect("pub")
@@ -179,13 +179,13 @@ func unsubscribed(b *probe.Broker, v version) {
 		for _, t := range []string{"/a/c", "/a/b", "/A/b"} {
 			pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
 		}
-		Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.Aside(pub), scenario.Distinct(2)))).To(ConsistOf("/a/b", "/A/b"), "the other two are left")
+		Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.Aside(pub), scenario.Distinct(2)))).To(ConsistOf("/a/b", "/A/b"), "the other two subscriptions remain")
 		if v.is5() {
-			probe.For("v5/3.11.3-unsuback-code-00").Expect(ack.Codes).To(HaveExactElements(byte(0)), "UNSUBACK says that it is removed")
+			probe.For("v5/3.11.3-unsuback-code-00").Expect(ack.Codes).To(HaveExactElements(byte(0)), "UNSUBACK reports that the subscription was removed")
 		}
 	})
 
-	It("ends new deliveries, also for a Session that is resumed", v.ID("3.10.4", "deliveries-stop"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+	It("no new messages are delivered afterwards, even in a resumed Session", v.ID("3.10.4", "deliveries-stop"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -205,7 +205,7 @@ func unsubscribed(b *probe.Broker, v version) {
 		Expect(scenario.Payloads(scenario.Collect(again, scenario.Aside(pub)))).NotTo(ContainElement("resumed"), "the subscription stays removed when the Session is resumed")
 	})
 
-	It("ends all that a filter with wildcards matches", v.ID("3.10.4", "wildcard-deliveries-stop"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
+	It("removing a wildcard filter stops all messages that it matched", v.ID("3.10.4", "wildcard-deliveries-stop"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic+"/#", 0).Subscribe(topic+"/+/x", 1)
 		pub := b.Connect("pub")
@@ -221,7 +221,7 @@ func unsubscribed(b *probe.Broker, v version) {
 	})
 
 	keys := []string{"v311/MQTT-3.10.4-3", "v5/MQTT-3.10.4-3"}
-	It("lets a QoS 2 delivery that has begun be completed", v.ID("3.10.4", "in-flight-qos2-completed"), Needs(probe.QoS2), v.Statement(keys...), func() {
+	It("a QoS 2 delivery in flight is still completed", v.ID("3.10.4", "in-flight-qos2-completed"), Needs(probe.QoS2), v.Statement(keys...), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "begun"})
@@ -233,7 +233,7 @@ func unsubscribed(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PUBREL)).To(probe.BePacket(And(HaveField("ID", id), HaveField("Code", BeNumerically("<", 0x80)))), "the exchange continues")
 	})
 
-	It("lets an open delivery be sent again when the Session is resumed", v.ID("3.10.4", "in-flight-retransmitted"), Needs(probe.Sessions), v.Statement(keys...), func() {
+	It("a message in flight is still retransmitted when the Session is resumed", v.ID("3.10.4", "in-flight-retransmitted"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		client, topic := b.ClientID(), b.Topic()
 		c := scenario.Resumable(b, "client", client).Subscribe(topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "begun"})

@@ -10,8 +10,8 @@ import (
 
 // pingreq holds the checks of section 3.12, PINGREQ.
 func pingreq(b *probe.Broker, v version) {
-	Describe("3.12 PINGREQ", func() {
-		It("is answered with PINGRESP", v.ID("3.12.4", "pingresp"),
+	Describe("3.12 PINGREQ:", func() {
+		It("the server answers with PINGRESP", v.ID("3.12.4", "pingresp"),
 			v.Statement("v311/MQTT-3.12.4-1", "v5/MQTT-3.12.4-1"), func() {
 				c := b.Connect("client")
 
@@ -20,7 +20,7 @@ func pingreq(b *probe.Broker, v version) {
 				Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the server answers each PINGREQ with PINGRESP")
 			})
 
-		It("gets one PINGRESP each when several come in one write", v.ID("3.12.4", "pipelined-pings"),
+		It("each of several PINGREQ packets in one write gets a PINGRESP", v.ID("3.12.4", "pipelined-pings"),
 			v.Statement("v311/MQTT-3.12.4-1", "v5/MQTT-3.12.4-1"), func() {
 				c := b.Connect("client")
 
@@ -32,7 +32,7 @@ func pingreq(b *probe.Broker, v version) {
 			})
 
 		length := []string{"v311/3.12-pingreq-length", "v5/3.12.1-pingreq-with-body"}
-		It("with a body closes the connection, and is not answered", v.ID("3.12", "pingreq-with-body"), v.Statement(length...), func() {
+		It("a PINGREQ with a body closes the connection and is not answered", v.ID("3.12", "pingreq-with-body"), v.Statement(length...), func() {
 			c, watch := b.Connect("client"), b.Bystander()
 			c.Ping()
 

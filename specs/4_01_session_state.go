@@ -14,8 +14,8 @@ import (
 
 // sessionState holds the checks of section 4.1, Session State.
 func sessionState(b *probe.Broker, v version) {
-	Describe("3.1.2.4 Session", func() {
-		It("lasts through several connections, with what is open", v.ID("4.1", "session-spans-connections"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.1.0-1", "v5/MQTT-3.1.2-23", "v5/MQTT-4.1.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+	Describe("3.1.2.4 Session:", func() {
+		It("subscriptions and messages in flight survive several connections", v.ID("4.1", "session-spans-connections"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.1.0-1", "v5/MQTT-3.1.2-23", "v5/MQTT-4.1.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Drop()
 			scenario.Resume(b, "second", id).Drop()
@@ -31,7 +31,7 @@ func sessionState(b *probe.Broker, v version) {
 			probe.For(v.key("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1")).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "the server sets DUP to 1 on a retransmission")
 		})
 
-		It("lasts as long as its connection, also when that is quiet", v.ID("4.1", "session-kept-while-idle"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
+		It("the Session lasts as long as its connection, even an idle one", v.ID("4.1", "session-kept-while-idle"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
 			topic := b.Topic()
 			c := b.Connect("client").Subscribe(topic, 1)
 			for range 4 {
@@ -44,12 +44,12 @@ func sessionState(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("3.1 CONNECT", func() {
+	Describe("3.1 CONNECT:", func() {
 		storedState(b, v)
 		stateAfterRestart(b, v)
 	})
 
-	Describe("4.1 Session State", func() {
+	Describe("4.1 Session State:", func() {
 		incomingState(b, v)
 		retainedState(b, v)
 		takenOverState(b, v)
@@ -58,7 +58,7 @@ func sessionState(b *probe.Broker, v version) {
 
 func storedState(b *probe.Broker, v version) {
 	offline := []string{"v311/3.1.2.4-qos0-offline", "v5/4.1-qos0-offline-optional"}
-	It("tell whether messages at QoS 0 wait for an absent client", v.ID(v.section("3.1.2", "4.1"), "qos0-queued-offline"), Needs(probe.Sessions), v.Observation(offline...), func() {
+	It("the server may queue QoS 0 messages for an offline client", v.ID(v.section("3.1.2", "4.1"), "qos0-queued-offline"), Needs(probe.Sessions), v.Observation(offline...), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()
@@ -67,8 +67,8 @@ func storedState(b *probe.Broker, v version) {
 
 		again := resume("again")
 
-		kept := scenario.Either(len(scenario.Collect(again, scenario.After(pub, topic, 1))) > 0, scenario.Observed{Choice: "queued", Text: "are kept"}, scenario.Observed{Choice: "discarded", Text: "are dropped"})
-		probe.ObserveChoice(v.key(offline...), kept.Choice, "messages at QoS 0 for an absent client %s", kept)
+		kept := scenario.Either(len(scenario.Collect(again, scenario.After(pub, topic, 1))) > 0, scenario.Observed{Choice: "queued", Text: "are queued"}, scenario.Observed{Choice: "discarded", Text: "are dropped"})
+		probe.ObserveChoice(v.key(offline...), kept.Choice, "messages at QoS 0 for an offline client %s", kept)
 	})
 }
 
@@ -76,7 +76,7 @@ func storedState(b *probe.Broker, v version) {
 func stateAfterRestart(b *probe.Broker, v version) {
 	for _, kill := range []bool{false, true} {
 		how := map[bool]string{false: "stopped", true: "killed"}[kill]
-		It("tell what outlives a broker that is "+how, v.ID("4.1", "state-after-restart", scenario.Either(kill, "killed", "stopped")), Serial, Patient, v.Observation("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1"), func() {
+		It("the server may keep its state when it is "+how, v.ID("4.1", "state-after-restart", scenario.Either(kill, "killed", "stopped")), Serial, Patient, v.Observation("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1"), func() {
 			if b.Restart == nil {
 				probe.SkipFor("needs a way to restart the broker: --start")
 			}
@@ -111,14 +111,14 @@ func stateAfterRestart(b *probe.Broker, v version) {
 				left = append(append(left, "the Session"), queued...)
 				kinds = append(kinds, scenario.Either(len(queued) > 0, scenario.Portion(len(queued), len(levels))+"-queued", "empty-session"))
 			}
-			probe.ObserveChoice(v.prefix+"/4.1-"+how, cmp.Or(strings.Join(kinds, "-"), "none"), "a server that was %s and started again has %s", how, cmp.Or(strings.Join(left, ", "), "nothing of what it had"))
+			probe.ObserveChoice(v.prefix+"/4.1-"+how, cmp.Or(strings.Join(kinds, "-"), "none"), "a server that was %s and started again has %s", how, cmp.Or(strings.Join(left, ", "), "none of its state"))
 		})
 	}
 }
 
 func incomingState(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
-	It("has the QoS 2 messages that are not completed", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-in-session"), Needs(probe.QoS2, probe.Sessions), v.Statement(keys...), func() {
+	It("the Session includes incomplete QoS 2 exchanges", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-in-session"), Needs(probe.QoS2, probe.Sessions), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -132,10 +132,10 @@ func incomingState(b *probe.Broker, v version) {
 		again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 		Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "the exchange is completed")
 		got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
-		Expect(got).To(HaveExactElements(HaveField("Payload", "once")), "a message is passed on once")
+		Expect(got).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 	})
 
-	It("loses them with a clean start", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-discarded-with-session"), Needs(probe.QoS2), v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"), func() {
+	It("a clean start discards incomplete QoS 2 exchanges", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-discarded-with-session"), Needs(probe.QoS2), v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: b.Topic(), QoS: 2, ID: 7, Payload: "of the old Session"})
@@ -149,7 +149,7 @@ func incomingState(b *probe.Broker, v version) {
 
 func retainedState(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-7", "v5/4.1-retained-not-session", "v311/4.1-retained-until-deleted"}
-	It("does not have the retained messages", v.ID(v.section("3.1.2", "4.1"), "retained-outlives-session"), Needs(probe.Retain), v.Statement(keys...), func() {
+	It("retained messages are not part of the Session", v.ID(v.section("3.1.2", "4.1"), "retained-outlives-session"), Needs(probe.Retain), v.Statement(keys...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		clean := b.Connect("clean")
 		scenario.Barrier(b, clean, scenario.Retained(topic+"/clean", 1, "of clean"))
@@ -175,7 +175,7 @@ func retainedState(b *probe.Broker, v version) {
 }
 
 func takenOverState(b *probe.Broker, v version) {
-	It("is not touched by the end of a connection that was taken over", v.ID("4.1", "session-survives-takeover"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
+	It("closing a connection that was taken over does not affect the Session", v.ID("4.1", "session-survives-takeover"), Timing, v.Statement("v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		older := b.Connect("older", probe.ID(id)).Subscribe(b.Topic(), 1)
 		newer := b.Connect("newer", probe.ID(id)).Subscribe(topic, 1)
@@ -187,6 +187,6 @@ func takenOverState(b *probe.Broker, v version) {
 
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "still there"})
 
-		Expect(newer.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")), "the Session of the newer connection lives")
+		Expect(newer.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "still there")), "the Session of the newer connection still exists")
 	})
 }

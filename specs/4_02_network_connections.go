@@ -18,7 +18,7 @@ func networkConnections(b *probe.Broker, v version) {
 		{"default", "", func() *probe.Broker { return b }},
 		{"tls", " over TLS", b.OverTLS},
 	} {
-		It("4.2 offers a transport that carries an ordered stream of bytes"+c.where, v.ID("4.2", "byte-stream", c.id), Disruptive, v.Statement("v311/MQTT-7.1.1-1", "v5/MQTT-4.2-1", "v5/2.1.4-split-and-joined-packets"), func() {
+		It("4.2 Network Connections: the server reads an ordered stream of bytes"+c.where, v.ID("4.2", "byte-stream", c.id), Disruptive, v.Statement("v311/MQTT-7.1.1-1", "v5/MQTT-4.2-1", "v5/2.1.4-split-and-joined-packets"), func() {
 			at := c.at()
 			client := at.Open("client")
 			client.SendSplit(wire.Bytes(b.Version, at.ConnectPacket()), 1)

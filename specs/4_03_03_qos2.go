@@ -19,11 +19,11 @@ const identifierNotFound byte = 0x92
 
 // exactlyOnce holds the checks of section 4.3.3, QoS 2.
 func exactlyOnce(b *probe.Broker, v version) {
-	Describe("4.3 QoS", func() {
+	Describe("4.3 QoS:", func() {
 		senderQoS2(b, v)
 		receiverQoS2(b, v)
 		once := []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"}
-		It("2 knows a repetition on every later connection of the Session", v.ID("4.3.3", "duplicate-on-every-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(once...), func() {
+		It("a retransmitted QoS 2 PUBLISH is recognized on every later connection of the Session", v.ID("4.3.3", "duplicate-on-every-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(once...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -33,7 +33,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 				c := scenario.Resume(b, name, id)
 				c.Send(open)
 				Expect(c.Answer(wire.PUBREC)).To(probe.BePacket(And(HaveField("ID", open.ID), HaveField("Code", Not(Equal(identifierInUse))))),
-					"the server acknowledges each retransmission with PUBREC, and does not take it for another message")
+					"the server acknowledges each retransmission with PUBREC, and does not treat it as a new message")
 				if name == "fourth" {
 					c.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 					c.Awaits(wire.PUBCOMP)
@@ -43,7 +43,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 		})
 
-		It("2 knows a repetition also after a while", v.ID("4.3.3", "duplicate-after-delay"), Needs(probe.QoS2, probe.Sessions), Timing, v.Statement(once...), func() {
+		It("a retransmitted QoS 2 PUBLISH is still recognized after a pause", v.ID("4.3.3", "duplicate-after-delay"), Needs(probe.QoS2, probe.Sessions), Timing, v.Statement(once...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -65,7 +65,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 
 		releasedLater(b, v)
 
-		It("2 brings a message once to who takes it at QoS 0, however often it is repeated", v.ID("4.3.3", "duplicate-to-qos0-subscriber"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), func() {
+		It("a retransmitted QoS 2 PUBLISH is delivered once to a QoS 0 subscription", v.ID("4.3.3", "duplicate-to-qos0-subscriber"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 0)
 			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
@@ -77,7 +77,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("4.3 Exchange", func() {
+	Describe("4.3 QoS exchanges:", func() {
 		forwardingMoment(b, v)
 		if v.is5() {
 			pubrecCodes(b)
@@ -89,9 +89,9 @@ func exactlyOnce(b *probe.Broker, v version) {
 		return
 	}
 	const sender, receiver = "v5/MQTT-4.3.3-7", "v5/MQTT-4.3.3-13"
-	Describe("4.3.3 Message Expiry Interval", func() {
+	Describe("4.3.3 Message Expiry Interval:", func() {
 		for _, kind := range []wire.Type{wire.PUBLISH, wire.PUBREL} {
-			It("is nothing to what was sent once: "+kind.String()+" is sent again", v.ID("4.3.3", "expired-in-flight-retransmitted", scenario.PacketName(kind)), Needs(probe.QoS2, probe.Sessions), Timing, Patient, v.Statement(sender), func() {
+			It("expiry does not stop a delivery in flight: "+kind.String()+" is still retransmitted", v.ID("4.3.3", "expired-in-flight-retransmitted", scenario.PacketName(kind)), Needs(probe.QoS2, probe.Sessions), Timing, Patient, v.Statement(sender), func() {
 				resumeControl := scenario.ExpiringDelivery(b, 60, kind)
 				resumeExpired := scenario.ExpiringDelivery(b, 1, kind)
 				scenario.Sleep(b, scenario.ExpiredSeconds)
@@ -107,17 +107,17 @@ func exactlyOnce(b *probe.Broker, v version) {
 
 		for _, drops := range []bool{false, true} {
 			name := map[bool]string{false: "on one connection", true: "in a resumed Session"}[drops]
-			It("is nothing to the answers of the server: PUBREL gets PUBCOMP "+name, v.ID("4.3.3", "expired-inbound-completed", scenario.Either(drops, "resumed", "same-connection")), Needs(probe.QoS2), Timing, v.Statement(receiver), func() {
+			It("expiry does not stop a QoS 2 exchange: PUBREL gets PUBCOMP "+name, v.ID("4.3.3", "expired-inbound-completed", scenario.Either(drops, "resumed", "same-connection")), Needs(probe.QoS2), Timing, v.Statement(receiver), func() {
 				twin := scenario.ExpiringPublication(b, 60)
 				brief := scenario.ExpiringPublication(b, 1)
 				scenario.Sleep(b, scenario.ExpiredSeconds)
 				if ok, _ := probe.BePacket(HaveField("Code", byte(0))).Match(twin(drops)); !ok {
-					probe.Inconclusive("the exchange of what has not expired is not completed either")
+					probe.Inconclusive("the exchange of a message that has not expired is not completed either")
 				}
 
 				a := brief(drops)
 				Expect(a).To(probe.BeA(wire.PUBCOMP), "the exchange is completed")
-				probe.Warns(receiver).Expect(a).To(probe.BePacket(HaveField("Code", byte(0))), "the identifier is still known")
+				probe.Warns(receiver).Expect(a).To(probe.BePacket(HaveField("Code", byte(0))), "the server still knows the Packet Identifier")
 			})
 		}
 	})
@@ -126,7 +126,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 func senderQoS2(b *probe.Broker, v version) {
 	sent := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2")
 	dup := []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"}
-	It("2 comes again before PUBREC", v.ID("4.3.3", "publish-retransmitted-until-pubrec"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(dup, "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-2")...), func() {
+	It("the server retransmits a QoS 2 PUBLISH until it receives PUBREC", v.ID("4.3.3", "publish-retransmitted-until-pubrec"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(dup, "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.3.3-2")...), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -139,12 +139,12 @@ func senderQoS2(b *probe.Broker, v version) {
 		a := scenario.AwaitRetransmission(b, again, wire.PUBLISH)
 		probe.For(v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-3")).Expect(a).To(probe.BePacket(And(
 			HaveField("Payload", "open"), HaveField("QoS", byte(2)))), "the server retransmits a QoS 2 message until it gets PUBREC")
-		probe.For(v.key(dup...)).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "what is sent again has DUP 1")
+		probe.For(v.key(dup...)).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "the retransmitted PUBLISH has DUP 1")
 	})
 
 	answered, open := v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5")
 	keys := []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.3.3-4", "v5/MQTT-4.3.3-5"}
-	It("2 goes on with PUBREL once PUBREC has come, also after several connections", v.ID("4.3.3", "pubrel-retransmitted-until-pubcomp"), Needs(probe.QoS2, probe.Sessions), v.Statement(keys...), func() {
+	It("after PUBREC the server retransmits PUBREL, not PUBLISH, on every later connection", v.ID("4.3.3", "pubrel-retransmitted-until-pubcomp"), Needs(probe.QoS2, probe.Sessions), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -187,7 +187,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v5/MQTT-4.3.3-8", "v5/MQTT-4.3.3-11"}
 	if !v.is5() {
 		// A client of MQTT 5.0 may not repeat on a live connection.
-		It("2 passes a message on once, however often it is repeated", v.ID("4.3.3", "duplicate-on-same-connection"), v.Statement(keys...), func() {
+		It("a QoS 2 message is forwarded once, however often it is retransmitted", v.ID("4.3.3", "duplicate-on-same-connection"), v.Statement(keys...), func() {
 			// A server without QoS 2 may close the connection, but not take the message for QoS 1.
 			// It is sent as a Frame, since a Publish would end the check on such a server.
 			first := b.Connect("first")
@@ -202,7 +202,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 			// In one write: a client that has read PUBREC owes PUBREL [v311/MQTT-4.3.3-1].
 			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "once"}, again, again)
 			for range 3 {
-				Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "each is answered with PUBREC")
+				Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("ID", uint16(9))), "the server answers each PUBLISH with PUBREC")
 			}
 			for range 2 {
 				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
@@ -213,7 +213,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 		})
 	}
 
-	It("2 knows a repetition also across a resumed Session", v.ID("4.3.3", "duplicate-after-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(keys, "v5/MQTT-4.3.3-9")...), func() {
+	It("a retransmitted QoS 2 PUBLISH is recognized in a resumed Session", v.ID("4.3.3", "duplicate-after-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(keys, "v5/MQTT-4.3.3-9")...), func() {
 		topic, id := b.Topic(), b.ClientID()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := scenario.Resumable(b, "pub", id)
@@ -239,7 +239,7 @@ func receiverQoS2(b *probe.Broker, v version) {
 		Expect(scenario.Collect(sub, scenario.After(again, topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 	})
 
-	It("2 takes the identifier as new after PUBCOMP", v.ID("4.3.3", "identifier-free-after-pubcomp"), Needs(probe.QoS2), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
+	It("after PUBCOMP the same Packet Identifier starts a new QoS 2 message", v.ID("4.3.3", "identifier-free-after-pubcomp"), Needs(probe.QoS2), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
@@ -248,13 +248,13 @@ func receiverQoS2(b *probe.Broker, v version) {
 		}
 
 		Expect(scenario.Collect(sub, scenario.After(pub, topic, 2), scenario.AtLeast(3))).To(ConsistOf(
-			HaveField("Payload", "message 0"), HaveField("Payload", "message 1"), HaveField("Payload", "message 2")), "after PUBCOMP the server takes the same Packet Identifier for a new message")
+			HaveField("Payload", "message 0"), HaveField("Payload", "message 1"), HaveField("Payload", "message 2")), "after PUBCOMP the server treats the same Packet Identifier as a new message")
 	})
 }
 
 // forwardingMoment observes when a message at QoS 2 is passed on.
 func forwardingMoment(b *probe.Broker, v version) {
-	It("at QoS 2 passes the message on at PUBLISH or at PUBREL", v.ID("4.3.3", "forwarding-moment"), Needs(probe.QoS2), v.Observation("v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-8"), func() {
+	It("the server may forward a QoS 2 message on PUBLISH or on PUBREL", v.ID("4.3.3", "forwarding-moment"), Needs(probe.QoS2), v.Observation("v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-8"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub, aside := b.Connect("pub"), b.Connect("aside")
@@ -270,14 +270,14 @@ func forwardingMoment(b *probe.Broker, v version) {
 				sub.Delivery()
 			}
 		}
-		probe.ObserveChoice(v.prefix+"/4.3.3-onward-moment", "on-"+scenario.PacketName(at), "a message at QoS 2 is passed on at %s", at)
+		probe.ObserveChoice(v.prefix+"/4.3.3-onward-moment", "on-"+scenario.PacketName(at), "a message at QoS 2 is forwarded on %s", at)
 	})
 }
 
 // pubrecCodes is about the forms of a PUBREC that the server as sender gets.
 func pubrecCodes(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-4"
-	It("at QoS 2 goes on with PUBREL after a PUBREC in each of its forms", v5.ID("4.3.3", "pubrel-after-every-pubrec-form"), Needs(probe.QoS2), v5.Statement(key), func() {
+	It("the server answers every valid encoding of PUBREC with PUBREL", v5.ID("4.3.3", "pubrel-after-every-pubrec-form"), Needs(probe.QoS2), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
@@ -293,14 +293,14 @@ func pubrecCodes(b *probe.Broker) {
 		}
 	})
 
-	It("at QoS 2 ends with a PUBREC of 0x80 or above", v5.ID("4.3.3", "no-pubrel-after-pubrec-error"), Needs(probe.QoS2), v5.Statement(key), func() {
+	It("a PUBREC with Reason Code 0x80 or above ends the QoS 2 exchange", v5.ID("4.3.3", "no-pubrel-after-pubrec-error"), Needs(probe.QoS2), v5.Statement(key), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
 
 		sub.Send(wire.Ack{Type: wire.PUBREC, ID: sub.Unacknowledged().ID, Code: 0x83})
 
-		probe.Warns(key).Expect(sub.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.PUBREL)), "no PUBREL follows")
+		probe.Warns(key).Expect(sub.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.PUBREL)), "the server sends no PUBREL")
 	})
 }
 
@@ -308,7 +308,7 @@ func pubrecCodes(b *probe.Broker) {
 // has refused.
 func refusedIdentifier(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-9"
-	It("at QoS 2 leaves the identifier free when the server refuses the message", v5.ID("4.3.3", "identifier-free-after-rejection"), Needs(probe.QoS2), v5.Statement(key), func() {
+	It("the Packet Identifier is free after the server refuses a QoS 2 message", v5.ID("4.3.3", "identifier-free-after-rejection"), Needs(probe.QoS2), v5.Statement(key), func() {
 		sub, pub, _ := scenario.UnauthorizedPublisher(b)
 		topic := b.Topic()
 		sub.Subscribe(topic, 2)
@@ -320,9 +320,9 @@ func refusedIdentifier(b *probe.Broker) {
 
 		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "allowed"})
 
-		Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "it is taken as a new message")
+		Expect(pub.Answer(wire.PUBREC)).To(probe.BePacket(HaveField("Code", BeNumerically("<", 0x80))), "the server treats the PUBLISH as a new message")
 		pub.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
-		Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "allowed")), "it is passed on")
+		Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "allowed")), "the server forwards the message")
 	})
 }
 
@@ -330,7 +330,7 @@ func refusedIdentifier(b *probe.Broker) {
 // forbids the client.
 func repeatedLive(b *probe.Broker) {
 	key := "v5/MQTT-4.3.3-10"
-	It("2 may bear a client that repeats on a live connection", v5.ID("4.3.3", "duplicate-on-same-connection"), Needs(probe.QoS2), v5.Observation(key), func() {
+	It("the server may tolerate a client that retransmits a QoS 2 PUBLISH on a live connection", v5.ID("4.3.3", "duplicate-on-same-connection"), Needs(probe.QoS2), v5.Observation(key), func() {
 		pub, topic := b.Connect("pub"), b.Topic()
 		answered := 0
 		for range 4 {
@@ -340,7 +340,7 @@ func repeatedLive(b *probe.Broker) {
 			}
 			answered++
 		}
-		probe.ObserveChoice(key, scenario.Portion(max(0, answered-1), 3), "of three repetitions on a live connection, which the client may not send, %d are answered", max(0, answered-1))
+		probe.ObserveChoice(key, scenario.Portion(max(0, answered-1), 3), "of three retransmissions on a live connection, which the client must not send, %d are answered", max(0, answered-1))
 	})
 }
 
@@ -349,7 +349,7 @@ func repeatedLive(b *probe.Broker) {
 // that; the standing check of PUBREC judges with what code it refuses.
 func manyInFlight(b *probe.Broker) {
 	offered := "v5/3.2.2.3.3-receive-maximum-offered"
-	It("2 that is open 150 times is answered as section 3.5 has it", v5.ID("4.3.3", "many-inbound-in-flight"), Needs(probe.QoS2), v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
+	It("with 150 QoS 2 messages in flight, each PUBREC has a valid Reason Code", v5.ID("4.3.3", "many-inbound-in-flight"), Needs(probe.QoS2), v5.Statement("v5/MQTT-3.5.2-1", offered), func() {
 		pub := b.Connect("pub")
 		most := pub.Limit(wire.ReceiveMaximum, 65535)
 		open := scenario.QoS2Publications(b.Topic(), 1, uint16(min(150, most)))
@@ -359,10 +359,10 @@ func manyInFlight(b *probe.Broker) {
 			a := pub.Answer(wire.PUBREC)
 			if !a.Came {
 				bye, _ := scenario.ServerDisconnect(pub)
-				probe.For(offered).Expect(scenario.Hex(bye.Code)).NotTo(Equal("0x93"), "%d publications do not exceed a Receive Maximum of %d", len(open), most)
-				probe.Unsupported("the broker accepts fewer than %d open publications: %s", len(open), a.GomegaString())
+				probe.For(offered).Expect(scenario.Hex(bye.Code)).NotTo(Equal("0x93"), "%d messages in flight do not exceed a Receive Maximum of %d", len(open), most)
+				probe.Unsupported("the broker accepts fewer than %d messages in flight: %s", len(open), a.GomegaString())
 			}
-			Expect(a.Ack()).NotTo(HaveField("Code", BeElementOf(byte(0x93), byte(0x96))), "a code of DISCONNECT has no place in PUBREC")
+			Expect(a.Ack()).NotTo(HaveField("Code", BeElementOf(byte(0x93), byte(0x96))), "PUBREC does not use a Reason Code that is defined only for DISCONNECT")
 		}
 	})
 }
@@ -371,7 +371,7 @@ func manyInFlight(b *probe.Broker) {
 // it was published on: some servers pass it on only then.
 func releasedLater(b *probe.Broker, v version) {
 	state := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
-	It("2 is kept when the client releases a message on its next connection", v.ID("4.3.3", "released-after-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(state, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")...), func() {
+	It("a message keeps QoS 2 when the client sends PUBREL on its next connection", v.ID("4.3.3", "released-after-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(state, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")...), func() {
 		id, topic := b.ClientID(), b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "released later"})
@@ -380,11 +380,11 @@ func releasedLater(b *probe.Broker, v version) {
 		scenario.AwaitReleased(again)
 
 		a := sub.Answer(wire.PUBLISH)
-		Expect(a).To(probe.BePacket(HaveField("Payload", "released later")), "it is passed on")
-		probe.For(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")).Expect(a).To(probe.BePacket(HaveField("QoS", byte(2))), "published at QoS 2, granted QoS 2")
+		Expect(a).To(probe.BePacket(HaveField("Payload", "released later")), "the server forwards the message")
+		probe.For(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")).Expect(a).To(probe.BePacket(HaveField("QoS", byte(2))), "the server delivers at QoS 2, which was both published and granted")
 	})
 
-	It("2 leaves RETAIN 1 to a message that the client releases on its next connection", v.ID("4.3.3", "retained-when-released-after-resume"), Needs(probe.QoS2, probe.Sessions, probe.Retain), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
+	It("a QoS 2 message is retained when the client sends PUBREL on its next connection", v.ID("4.3.3", "retained-when-released-after-resume"), Needs(probe.QoS2, probe.Sessions, probe.Retain), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		observer := scenario.Observer(b, topic)
 		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Retain: true, Payload: "retained later"})
@@ -394,6 +394,6 @@ func releasedLater(b *probe.Broker, v version) {
 		scenario.AwaitRouted(b, observer, "retained later")
 		scenario.AwaitStored(b, scenario.Retained(topic, 2, "retained later"))
 
-		Expect(b.Connect("later").Subscribe(topic, 1).Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "retained later")), "it is retained")
+		Expect(b.Connect("later").Subscribe(topic, 1).Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "retained later")), "the server retains the message")
 	})
 }

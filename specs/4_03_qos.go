@@ -14,8 +14,8 @@ import (
 
 // qualityOfService holds the checks of section 4.3, QoS: what all levels share, QoS 0 and QoS 1.
 func qualityOfService(b *probe.Broker, v version) {
-	Describe("4.3 QoS", func() {
-		It("0 is delivered with QoS 0 and DUP 0", v.ID("4.3.1", "qos0-delivery-flags"), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
+	Describe("4.3 QoS:", func() {
+		It("a QoS 0 message is delivered with QoS 0 and DUP 0", v.ID("4.3.1", "qos0-delivery-flags"), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 0)
 			pub := b.Connect("pub")
@@ -33,7 +33,7 @@ func qualityOfService(b *probe.Broker, v version) {
 		senderQoS1(b, v)
 		receiverQoS1(b, v)
 
-		It("0 brings nothing again that the client had read before it was away", v.ID("4.3.1", "qos0-not-retransmitted"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
+		It("a QoS 0 message that the client received is not sent again after it reconnects", v.ID("4.3.1", "qos0-not-retransmitted"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 0)
 			pub := b.Connect("pub")
@@ -50,7 +50,7 @@ func qualityOfService(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("4.3 Exchange", func() {
+	Describe("4.3 QoS exchanges:", func() {
 		if v.is5() {
 			acknowledgedWhen(b)
 		}
@@ -58,7 +58,7 @@ func qualityOfService(b *probe.Broker, v version) {
 		if v.is5() {
 			return
 		}
-		It("with one client does not depend on that with another", v.ID("4.3", "receivers-independent"), v.Statement("v311/4.3-independent-receivers"), func() {
+		It("the exchange with one client does not depend on the exchange with another", v.ID("4.3", "receivers-independent"), v.Statement("v311/4.3-independent-receivers"), func() {
 			const n = 30
 			topic := b.Topic()
 			others := []*probe.Client{b.Connect("one").Subscribe(topic, 1), b.Connect("two").Subscribe(topic, 1)}
@@ -81,7 +81,7 @@ func qualityOfService(b *probe.Broker, v version) {
 	})
 
 	qos0NoDuplicates(b, v)
-	Describe("4.4 Acknowledgement", func() {
+	Describe("4.4 Acknowledgement:", func() {
 		if !v.is5() {
 			return
 		}
@@ -91,7 +91,7 @@ func qualityOfService(b *probe.Broker, v version) {
 
 func senderQoS1(b *probe.Broker, v version) {
 	first := v.key("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2")
-	It("1 is open until PUBACK, and finished with it", v.ID("4.3.2", "retransmitted-until-puback"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.3.2-2"), func() {
+	It("a QoS 1 message is retransmitted until PUBACK, and not after it", v.ID("4.3.2", "retransmitted-until-puback"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.3.2-1", "v5/MQTT-4.3.2-3", "v5/MQTT-4.3.2-2"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
@@ -120,7 +120,7 @@ func senderQoS1(b *probe.Broker, v version) {
 
 func receiverQoS1(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-4.3.2-2", "v5/MQTT-4.3.2-5", "v5/MQTT-4.3.2-4", "v5/3.4.2.1-puback-pubrec-code-00"}
-	It("1 gives the identifier free with PUBACK: what comes next is new, whatever DUP says", v.ID("4.3.2", "identifier-free-after-puback"), v.Statement(keys...), func() {
+	It("after PUBACK the same Packet Identifier starts a new QoS 1 message, whatever its DUP flag", v.ID("4.3.2", "identifier-free-after-puback"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -128,9 +128,9 @@ func receiverQoS1(b *probe.Broker, v version) {
 			payload := "message " + scenario.Digit(byte(i))
 			pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 7, Dup: dup, Payload: payload})
 			acked := probe.For(v.key("v311/MQTT-4.3.2-2", "v5/MQTT-4.3.2-4"))
-			acked.Expect(pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("ID", uint16(7))), "it is acknowledged")
+			acked.Expect(pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("ID", uint16(7))), "the server acknowledges the message")
 			a := sub.Answer(wire.PUBLISH)
-			Expect(a).To(probe.BePacket(HaveField("Payload", payload)), "it is delivered as a new message")
+			Expect(a).To(probe.BePacket(HaveField("Payload", payload)), "the server forwards the PUBLISH as a new message")
 			sub.Acknowledge(a.Publish())
 		}
 	})
@@ -139,26 +139,26 @@ func receiverQoS1(b *probe.Broker, v version) {
 // acknowledgedWhen observes whether PUBACK waits for the message to be passed on.
 func acknowledgedWhen(b *probe.Broker) {
 	key := "v5/4.3.2-ownership"
-	It("at QoS 1 is acknowledged before or after the message is passed on", v5.ID("4.3.2", "puback-moment"), v5.Observation(key), func() {
+	It("the server may acknowledge a QoS 1 message before or after it forwards it", v5.ID("4.3.2", "puback-moment"), v5.Observation(key), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 0)
 		c.Send(wire.Publish{Topic: topic, QoS: 1, ID: 9, Payload: "own"})
 
 		a := c.Answer(wire.PUBLISH, wire.PUBACK)
 		if !a.Came || !c.Answer(wire.PUBLISH, wire.PUBACK).Came {
-			probe.Inconclusive("the message is not acknowledged or not passed on")
+			probe.Inconclusive("the message is not acknowledged or not forwarded")
 		}
 		order := scenario.Either(a.Type == wire.PUBACK,
-			scenario.Observed{Choice: "acknowledged-first", Text: "acknowledged before it is passed on"},
-			scenario.Observed{Choice: "forwarded-first", Text: "passed on before it is acknowledged"})
+			scenario.Observed{Choice: "acknowledged-first", Text: "acknowledged before it is forwarded"},
+			scenario.Observed{Choice: "forwarded-first", Text: "forwarded before it is acknowledged"})
 		probe.ObserveChoice(key, order.Choice, "a message at QoS 1 is %s", order)
 	})
 }
 
 func qos0NoDuplicates(b *probe.Broker, v version) {
 	zero := []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"}
-	Describe("4.3 QoS", func() {
-		It("0 brings no message of a thousand twice, whatever QoS is granted", v.ID("4.3.1", "qos0-no-duplicates"), v.Statement(zero...), func() {
+	Describe("4.3 QoS:", func() {
+		It("none of a thousand QoS 0 messages is delivered twice, whatever the granted QoS", v.ID("4.3.1", "qos0-no-duplicates"), v.Statement(zero...), func() {
 			topic := b.Topic()
 			end := b.Connect("end")
 			var subs []*probe.Client
@@ -169,13 +169,13 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 			for _, sub := range subs {
 				got := scenario.Collect(sub, scenario.Aside(end))
 				if len(got) == 0 {
-					probe.Inconclusive("%s: no message came", sub.Name())
+					probe.Inconclusive("%s: no message arrived", sub.Name())
 				}
-				probe.Warns(v.key(zero...)).Expect(scenario.Distribution{got}.Duplicates()).To(BeEmpty(), "%s: at most once", sub.Name())
+				probe.Warns(v.key(zero...)).Expect(scenario.Distribution{got}.Duplicates()).To(BeEmpty(), "%s: each message is delivered at most once", sub.Name())
 			}
 		})
 
-		It("0 brings nothing again that the client had read when its connection broke in mid-stream", v.ID("4.3.1", "qos0-not-retransmitted-after-reset"), Needs(probe.Sessions), v.Statement(zero...), func() {
+		It("a QoS 0 message that the client received is not sent again after the connection breaks mid-stream", v.ID("4.3.1", "qos0-not-retransmitted-after-reset"), Needs(probe.Sessions), v.Statement(zero...), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 0)
 			pub := b.Connect("pub")
@@ -188,11 +188,11 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 			}
 			read := scenario.Payloads(scenario.Delivered(sub))
 			if len(read) == 0 {
-				probe.Inconclusive("no message came before the connection broke")
+				probe.Inconclusive("no message arrived before the connection broke")
 			}
 			again := resume("again")
 			again.Ping()
-			probe.Warns(v.key(zero...)).Expect(scenario.Payloads(scenario.Collect(again, scenario.Aside(pub)))).NotTo(ContainElement(BeElementOf(read)), "at most once")
+			probe.Warns(v.key(zero...)).Expect(scenario.Payloads(scenario.Collect(again, scenario.Aside(pub)))).NotTo(ContainElement(BeElementOf(read)), "each message is delivered at most once")
 		})
 	})
 }
@@ -205,7 +205,7 @@ func wrongKind(b *probe.Broker) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBREC}, {1, wire.PUBCOMP}, {2, wire.PUBACK}, {2, wire.PUBCOMP}} {
-		It(fmt.Sprintf("by %s does not settle a delivery at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), needsAtQoS(c.qos), Needs(probe.Sessions), v5.Statement(key), func() {
+		It(fmt.Sprintf("%s does not acknowledge a message at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), needsAtQoS(c.qos), Needs(probe.Sessions), v5.Statement(key), func() {
 			topic, watch := b.Topic(), b.Bystander()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "open"})

@@ -21,7 +21,7 @@ func deliveryRetry(b *probe.Broker, v version) {
 
 	if !v.is5() {
 		key := "v311/4.4-only-resend-on-reconnect"
-		It("4.4 tells whether what is open is sent again on the same connection", v.ID("4.4", "retransmission-while-connected"), Timing, v.Observation(key), func() {
+		It("4.4 Retransmission: the server may retransmit on the same connection", v.ID("4.4", "retransmission-while-connected"), Timing, v.Observation(key), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
@@ -29,17 +29,17 @@ func deliveryRetry(b *probe.Broker, v version) {
 			a := sub.Repetition(b.Seconds(2.5))
 			sub.Acknowledge(first)
 			if a.Came {
-				probe.ObserveChoice(key, "retransmitted", "what is open is sent again on the same connection within 2.5 seconds")
+				probe.ObserveChoice(key, "retransmitted", "unacknowledged messages are retransmitted on the same connection within 2.5 seconds")
 				return
 			}
-			probe.ObserveChoice(key, "not-retransmitted", "what is open is not sent again on the same connection within 2.5 seconds")
+			probe.ObserveChoice(key, "not-retransmitted", "unacknowledged messages are not retransmitted on the same connection within 2.5 seconds")
 		})
 	}
 
-	Describe("4.4 Redelivery", func() {
+	Describe("4.4 Retransmission:", func() {
 		retransmissions(b, v)
 
-		It("of all that is open happens on each connection", v.ID("4.4", "retransmitted-on-every-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
+		It("all messages in flight are retransmitted on each new connection", v.ID("4.4", "retransmitted-on-every-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			pub := b.Connect("pub")
 			sub, resume := scenario.Offline(b, topic, scenario.QoSUpTo(pub, 2))
@@ -59,7 +59,7 @@ func deliveryRetry(b *probe.Broker, v version) {
 		})
 
 		taken := []string{"v311/MQTT-3.1.2-4", "v5/MQTT-4.4.0-1"}
-		It("happens when a connection is taken over, and nothing that waited is lost", v.ID("4.4", "retransmitted-on-takeover"), Needs(probe.Sessions), v.Statement(taken...), func() {
+		It("a take-over retransmits the messages in flight and loses no queued message", v.ID("4.4", "retransmitted-on-takeover"), Needs(probe.Sessions), v.Statement(taken...), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 			pub := b.Connect("pub")
@@ -72,7 +72,7 @@ func deliveryRetry(b *probe.Broker, v version) {
 		})
 	})
 
-	Describe("4.4 Acknowledgement", func() {
+	Describe("4.4 Acknowledgement:", func() {
 		lateRelease(b, v)
 		unknownIdentifiers(b, v)
 		if v.is5() {
@@ -88,7 +88,7 @@ func noRetransmissionWhileConnected(b *probe.Broker) {
 		qos  byte
 		open wire.Type
 	}{{1, wire.PUBLISH}, {2, wire.PUBLISH}, {2, wire.PUBREL}} {
-		It("4.4 does not repeat an open "+c.open.String()+" at QoS "+scenario.Digit(c.qos)+" while the connection lasts", v5.ID("4.4", "no-retransmission-while-connected", scenario.PacketName(c.open), qosLevel(c.qos)), needsAtQoS(c.qos), Timing, v5.Statement("v5/MQTT-4.4.0-1"), func() {
+		It("4.4 Retransmission: the server does not retransmit an unacknowledged "+c.open.String()+" at QoS "+scenario.Digit(c.qos)+" while the connection lasts", v5.ID("4.4", "no-retransmission-while-connected", scenario.PacketName(c.open), qosLevel(c.qos)), needsAtQoS(c.qos), Timing, v5.Statement("v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "left open"})
@@ -112,7 +112,7 @@ func noRetransmissionWhileConnected(b *probe.Broker) {
 
 func retransmissions(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It("has the old Packet Identifier at QoS "+scenario.Digit(qos)+", also at a second resume", v.ID("4.4", "original-identifier", qosLevel(qos)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
+		It("a retransmitted PUBLISH keeps its Packet Identifier at QoS "+scenario.Digit(qos)+", also when the Session is resumed twice", v.ID("4.4", "original-identifier", qosLevel(qos)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, qos)
 			pub := b.Connect("pub")
@@ -130,27 +130,27 @@ func retransmissions(b *probe.Broker, v version) {
 			for _, name := range []string{"second", "third"} {
 				c := resume(name)
 				a := c.AnswerWhere(scenario.HasPayload("open"), wire.PUBLISH)
-				Expect(a).To(probe.BePacket(HaveField("ID", id)), "the message comes again under its identifier")
+				Expect(a).To(probe.BePacket(HaveField("ID", id)), "the server retransmits the message with its original Packet Identifier")
 				probe.For(v.key("v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1")).Expect(a).To(probe.BePacket(HaveField("Dup", true)), "DUP is 1 on the %s connection", name)
 				c.Drop()
 			}
 		})
 	}
 
-	It("has the old Packet Identifier also for a retained message", v.ID("4.4", "original-identifier-retained"), Needs(probe.Sessions, probe.Retain), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
+	It("a retransmitted retained message keeps its Packet Identifier", v.ID("4.4", "original-identifier-retained"), Needs(probe.Sessions, probe.Retain), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		sub, resume := scenario.Offline(b, topic, 1)
 		id := sub.Unacknowledged().ID
 		if id == 0 {
-			probe.Inconclusive("the retained message comes at QoS 0")
+			probe.Inconclusive("the retained message arrives at QoS 0")
 		}
 		sub.Drop()
 		// Beside it the server may send another copy.
 		Expect(resume("again").AnswerWhere(scenario.HasID(id), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", topic)), "the server retransmits an unacknowledged retained message with its Packet Identifier")
 	})
 
-	It("has the QoS of the first sending where less was granted than published", v.ID("4.4", "retransmitted-at-granted-qos"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+	It("a downgraded message is retransmitted at the QoS of its first delivery", v.ID("4.4", "retransmitted-at-granted-qos"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		if granted := sub.Granted(topic); granted != 1 {
@@ -159,10 +159,10 @@ func retransmissions(b *probe.Broker, v version) {
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
 		sub.Unacknowledged()
 		sub.Drop()
-		Expect(scenario.Needed(resume("again").Answer(wire.PUBLISH), topic)).To(HaveField("QoS", byte(1)), "QoS 1 was granted")
+		Expect(scenario.Needed(resume("again").Answer(wire.PUBLISH), topic)).To(HaveField("QoS", byte(1)), "the server retransmits at the granted QoS 1")
 	})
 
-	It("of PUBREL has the old Packet Identifier", v.ID("4.4", "original-identifier-pubrel"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
+	It("a retransmitted PUBREL keeps its Packet Identifier", v.ID("4.4", "original-identifier-pubrel"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 2)
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
@@ -174,13 +174,13 @@ func retransmissions(b *probe.Broker, v version) {
 		sub.Drop()
 		for _, name := range []string{"second", "third"} {
 			c := resume(name)
-			Expect(c.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", id)), "PUBREL comes again under its identifier")
+			Expect(c.Answer(wire.PUBREL)).To(probe.BePacket(HaveField("ID", id)), "the server retransmits PUBREL with its original Packet Identifier")
 			c.Drop()
 		}
 	})
 
 	if !v.is5() {
-		It("keeps the identifiers of open deliveries", v.ID("4.4", "original-identifier-multiple"), Needs(probe.Sessions), v.Statement("v311/MQTT-2.3.1-4"), func() {
+		It("several retransmitted messages each keep their Packet Identifier", v.ID("4.4", "original-identifier-multiple"), Needs(probe.Sessions), v.Statement("v311/MQTT-2.3.1-4"), func() {
 			const n = 3
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
@@ -206,7 +206,7 @@ func retransmissions(b *probe.Broker, v version) {
 				}
 			}
 			if len(ids) > 0 {
-				probe.Inconclusive("what is open does not come again")
+				probe.Inconclusive("the messages in flight are not retransmitted")
 			}
 		})
 	}
@@ -221,7 +221,7 @@ func lateRelease(b *probe.Broker, v version) {
 			continue
 		}
 		what := map[bool]string{true: "whose exchange is complete", false: "that was never used"}[used]
-		It("of PUBREL comes in the next connection also for an identifier "+what, v.ID("4.4", "pubrel-after-resume", scenario.Either(used, "completed-identifier", "unused-identifier")), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11", "v5/MQTT-3.7.2-1", "v5/4.4-pubrel-for-unknown", "v5/3.6.2.1-pubrel-pubcomp-code-92"), func() {
+		It("on the next connection PUBREL gets PUBCOMP even for a Packet Identifier "+what, v.ID("4.4", "pubrel-after-resume", scenario.Either(used, "completed-identifier", "unused-identifier")), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-11", "v5/MQTT-3.7.2-1", "v5/4.4-pubrel-for-unknown", "v5/3.6.2.1-pubrel-pubcomp-code-92"), func() {
 			id := b.ClientID()
 			pub := scenario.Resumable(b, "pub", id)
 			if used {
@@ -237,7 +237,7 @@ func lateRelease(b *probe.Broker, v version) {
 			if v.is5() {
 				probe.For("v5/MQTT-3.7.2-1").Expect(a).To(probe.BePacket(HaveField("Code", BeElementOf(byte(0x00), byte(0x92)))), "PUBCOMP has the Reason Code 0x00 or 0x92")
 			}
-			Expect(again).To(probe.BeAlive(), "a PUBREL during recovery is no error")
+			Expect(again).To(probe.BeAlive(), "the server does not treat a PUBREL during recovery as an error")
 		})
 	}
 }
@@ -253,7 +253,7 @@ func unknownIdentifiers(b *probe.Broker, v version) {
 		{[]string{"v311/MQTT-4.3.3-1", "v5/4.4-pubrec-for-unknown"}, v.prefix + "/4.4-pubrec-for-unknown", wire.PUBREC},
 		{[]string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5"}, v.prefix + "/4.4-pubcomp-for-unknown", wire.PUBCOMP},
 	} {
-		It(fmt.Sprintf("by %s of an identifier that is not in use", c.kind), v.ID("4.4", "ack-of-unknown-identifier", scenario.PacketName(c.kind)), v.Observation(c.statements...), func() {
+		It(fmt.Sprintf("the server may ignore or reject a %s with an unused Packet Identifier", c.kind), v.ID("4.4", "ack-of-unknown-identifier", scenario.PacketName(c.kind)), v.Observation(c.statements...), func() {
 			watch := b.Bystander()
 			client := b.Connect("client")
 			client.Send(wire.Ack{Type: c.kind, ID: 77})
@@ -282,7 +282,7 @@ func settledByError(b *probe.Broker) {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBACK}, {2, wire.PUBREC}} {
-		It("with a code of 0x80 or above settles a delivery at QoS "+scenario.Digit(c.qos), v5.ID("4.4", "error-ack-ends-delivery", qosLevel(c.qos)), needsAtQoS(c.qos), Needs(probe.Sessions), v5.Statement("v5/MQTT-4.4.0-2"), func() {
+		It("a Reason Code of 0x80 or above ends the delivery at QoS "+scenario.Digit(c.qos), v5.ID("4.4", "error-ack-ends-delivery", qosLevel(c.qos)), needsAtQoS(c.qos), Needs(probe.Sessions), v5.Statement("v5/MQTT-4.4.0-2"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			pub := b.Connect("pub")
@@ -312,7 +312,7 @@ func settledByError(b *probe.Broker) {
 				return false
 			})
 			if !slices.Contains(got, "open") {
-				probe.Inconclusive("what is open is not sent again either")
+				probe.Inconclusive("unacknowledged messages are not retransmitted either")
 			}
 			Expect(got).To(HaveExactElements("open"), "the server does not retransmit a message that was acknowledged with an error code")
 		})
@@ -320,7 +320,7 @@ func settledByError(b *probe.Broker) {
 }
 
 func withoutSession(b *probe.Broker) {
-	It("that is missing is forgotten with the Session", v5.ID("4.4", "no-retransmission-after-clean-start"), v5.Statement("v5/MQTT-4.4.0-1", "v5/4.4-no-session-no-resend"), func() {
+	It("unacknowledged messages are discarded with the Session", v5.ID("4.4", "no-retransmission-after-clean-start"), v5.Statement("v5/MQTT-4.4.0-1", "v5/4.4-no-session-no-resend"), func() {
 		topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
 		top := scenario.QoSUpTo(pub, 2)
 		sub := b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, top)
@@ -331,6 +331,6 @@ func withoutSession(b *probe.Broker) {
 		sub.Drop()
 
 		clean := b.Connect("clean", probe.ID(id)).Subscribe(topic, top)
-		Expect(scenario.Collect(clean, scenario.After(pub, topic, top))).To(BeEmpty(), "nothing is sent again with Clean Start 1")
+		Expect(scenario.Collect(clean, scenario.After(pub, topic, top))).To(BeEmpty(), "the server retransmits nothing after Clean Start 1")
 	})
 }

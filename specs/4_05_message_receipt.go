@@ -15,15 +15,15 @@ import (
 
 // messageReceipt holds the checks of section 4.5, Message receipt.
 func messageReceipt(b *probe.Broker, v version) {
-	Describe("3.3 PUBLISH", func() {
+	Describe("3.3 PUBLISH:", func() {
 		if v.is5() {
 			return
 		}
 		unsolicitedMessages(b, v)
 	})
 
-	Describe("4.5 Message receipt", func() {
-		It("holds for all that is acknowledged, also where a DISCONNECT comes right behind", v.ID("4.5", "delivered-despite-disconnect"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	Describe("4.5 Message receipt:", func() {
+		It("every acknowledged message is forwarded, even if DISCONNECT follows at once", v.ID("4.5", "delivered-despite-disconnect"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "valid twin"})
@@ -40,7 +40,7 @@ func messageReceipt(b *probe.Broker, v version) {
 				probe.Unsupported("the broker acknowledges nothing that a DISCONNECT follows")
 			}
 			got := scenario.Collect(sub, scenario.After(b.Connect("end"), topic, 1), scenario.Including(acknowledged))
-			Expect(scenario.DistinctPayloads(got)).To(ContainElements(acknowledged), "what is acknowledged is passed on")
+			Expect(scenario.DistinctPayloads(got)).To(ContainElements(acknowledged), "the server forwards every message that it acknowledged")
 		})
 
 		everyClient(b, v)
@@ -50,12 +50,12 @@ func messageReceipt(b *probe.Broker, v version) {
 		offlineQueueLimit(b, v)
 	})
 
-	Describe("4.3 QoS", func() { interrupted(b, v) })
+	Describe("4.3 QoS:", func() { interrupted(b, v) })
 	if !v.is5() {
 		return
 	}
-	Describe("4.3.3 Message Expiry Interval", func() {
-		It("keeps nothing from a client that is back: what has expired does not hold up what has not", v.ID("4.5", "expired-does-not-block-queue"), Needs(probe.Sessions), Timing, Patient, v.Statement("v5/MQTT-4.5.0-1", "v5/4.9-quota-reset", "v5/4.9-quota-puback-error"), func() {
+	Describe("4.3.3 Message Expiry Interval:", func() {
+		It("expired messages do not block later ones when the client reconnects", v.ID("4.5", "expired-does-not-block-queue"), Needs(probe.Sessions), Timing, Patient, v.Statement("v5/MQTT-4.5.0-1", "v5/4.9-quota-reset", "v5/4.9-quota-puback-error"), func() {
 			id, topic, pub := b.ClientID(), b.Topic(), b.Connect("pub")
 			sub := b.Connect("sub", probe.ID(id), probe.Persistent, scenario.WithReceiveMaximum(1)).Subscribe(topic, 1)
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "brief", Properties: wire.Properties{scenario.MessageExpiry(1)}})
@@ -85,7 +85,7 @@ func messageReceipt(b *probe.Broker, v version) {
 }
 
 func unsolicitedMessages(b *probe.Broker, v version) {
-	It("tell whether a client gets messages that it has not subscribed to", v.ID("4.5", "unsolicited-messages"), v.Observation("v311/4.5-server-made-subscription"), func() {
+	It("the server may send messages that the client has not subscribed to", v.ID("4.5", "unsolicited-messages"), v.Observation("v311/4.5-server-made-subscription"), func() {
 		c, pub := b.Connect("client"), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "for others"})
 		names := []string{}
@@ -103,7 +103,7 @@ func unsolicitedMessages(b *probe.Broker, v version) {
 }
 
 func everyClient(b *probe.Broker, v version) {
-	It("adds a message to the Session of every matching client, present or away", v.ID("4.5", "every-matching-session"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
+	It("a message is added to the Session of every matching client, online or offline", v.ID("4.5", "every-matching-session"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
 		topic := b.Topic()
 		pub := b.Connect("pub")
 		top := scenario.QoSUpTo(pub, 2)
@@ -124,7 +124,7 @@ func everyClient(b *probe.Broker, v version) {
 
 // wildcardReceived judges what waits because of a wildcard.
 func wildcardReceived(b *probe.Broker, v version) {
-	It("adds a message to the Session of a client that is away and asked for it by a wildcard", v.ID("4.5", "queued-by-wildcard"), Needs(probe.Sessions, probe.Wildcards), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("a message is queued for an offline client with a matching wildcard subscription", v.ID("4.5", "queued-by-wildcard"), Needs(probe.Sessions, probe.Wildcards), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		for _, wild := range []string{"/+", "/#"} {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic+wild, 1)
@@ -137,13 +137,13 @@ func wildcardReceived(b *probe.Broker, v version) {
 
 // willReceived judges a will for a client that is not there.
 func willReceived(b *probe.Broker, v version) {
-	It("brings a message "+scenario.PathQueuedWill.Name, v.ID("4.5", "will-queued"), Needs(probe.Sessions, probe.Wills), Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("the server delivers a message "+scenario.PathQueuedWill.Name, v.ID("4.5", "will-queued"), Needs(probe.Sessions, probe.Wills), Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		if scenario.PathWill.Delivery(b, scenario.Message(b)).QoS == 0 {
-			probe.Inconclusive("a will comes at QoS 0, and need not wait")
+			probe.Inconclusive("the will arrives at QoS 0, so it need not be queued")
 		}
 		m := scenario.Message(b)
 		sub := scenario.PathQueuedWill.Deliver(scenario.Transfer{From: b, To: b, Message: m})
-		Expect(sub.AnswerWhere(scenario.OnTopic(m.Topic), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", m.Payload)), "a will is a message like any other")
+		Expect(sub.AnswerWhere(scenario.OnTopic(m.Topic), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", m.Payload)), "the server queues a will like any other message")
 	})
 }
 
@@ -156,7 +156,7 @@ func wholePayload(b *probe.Broker, v version) {
 		{scenario.PathRetained, []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"}},
 		{scenario.PathQueued, []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}},
 	} {
-		It("brings a message with any bytes whole "+c.path.Name, v.ID("4.5", "binary-payload-unaltered", c.path.ID), v.Statement(c.keys...), func() {
+		It("a binary payload is delivered unchanged in a message "+c.path.Name, v.ID("4.5", "binary-payload-unaltered", c.path.ID), v.Statement(c.keys...), func() {
 			m := scenario.Message(b)
 			m.Payload = scenario.BinaryPayload
 			Expect(c.path.Delivery(b, m).Payload).To(Equal(m.Payload), "the server forwards the payload unaltered")
@@ -166,10 +166,10 @@ func wholePayload(b *probe.Broker, v version) {
 
 // offlineQueueLimit observes how much a server keeps for a client that is away.
 func offlineQueueLimit(b *probe.Broker, v version) {
-	It("tell how many messages wait for an absent client", v.ID("4.5", "offline-queue-limit"), Needs(probe.Sessions), Disruptive, Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("the server may limit the queue of an offline client", v.ID("4.5", "offline-queue-limit"), Needs(probe.Sessions), Disruptive, Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		const published = 1200 // more than many servers let wait
 		which := scenario.DescribeNumbers(scenario.QueuedNumbers(b, published), published)
-		probe.ObserveChoice(v.prefix+"/4.5-waiting", which.Choice, "%s at QoS 1 wait for an absent client", which)
+		probe.ObserveChoice(v.prefix+"/4.5-waiting", which.Choice, "%s at QoS 1 are queued for an offline client", which)
 	})
 }
 
@@ -177,7 +177,7 @@ func offlineQueueLimit(b *probe.Broker, v version) {
 // sends it again, with DUP 1.
 func interrupted(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It(scenario.Digit(qos)+" takes a message with DUP 1 that had not come whole before", v.ID("4.5", "interrupted-publish-retransmitted", qosLevel(qos)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		It("the server accepts a PUBLISH with DUP 1 whose first transmission was incomplete at QoS "+scenario.Digit(qos), v.ID("4.5", "interrupted-publish-retransmitted", qosLevel(qos)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub := scenario.Resumable(b, "first", id)
@@ -189,7 +189,7 @@ func interrupted(b *probe.Broker, v version) {
 			open.Dup = true
 			scenario.Resume(b, "again", id).Publish(open)
 
-			Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.Distinct(1)))).To(HaveExactElements(open.Payload), "it is passed on")
+			Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.Distinct(1)))).To(HaveExactElements(open.Payload), "the server forwards the message")
 		})
 	}
 }

@@ -13,10 +13,10 @@ import (
 
 // messageOrdering holds the checks of section 4.6, Message ordering.
 func messageOrdering(b *probe.Broker, v version) {
-	Describe("4.6 Message ordering", func() {
+	Describe("4.6 Message ordering:", func() {
 		ordering(b, v)
 		key := v.key("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order")
-		It("has what was open before what came later", v.ID("4.6", "in-flight-before-queued"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
+		It("retransmitted messages arrive before newer ones", v.ID("4.6", "in-flight-before-queued"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
 			pub := b.Connect("pub")
@@ -29,9 +29,9 @@ func messageOrdering(b *probe.Broker, v version) {
 
 			got := scenario.Payloads(scenario.Collect(resume("again"), scenario.After(pub, topic, 1), scenario.AtLeast(orderedMessages)))
 			if len(got) < orderedMessages {
-				probe.Inconclusive("of %d messages %d came", orderedMessages, len(got))
+				probe.Inconclusive("of %d messages %d arrived", orderedMessages, len(got))
 			}
-			probe.Warns(key).Expect(got).To(Equal(scenario.Numbers(orderedMessages)), "in the order of their publication")
+			probe.Warns(key).Expect(got).To(Equal(scenario.Numbers(orderedMessages)), "the messages arrive in the order in which they were published")
 		})
 	})
 }
@@ -42,7 +42,7 @@ func ordering(b *probe.Broker, v version) {
 		other bool
 	}{{0, false}, {1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("of messages of one client, topic and QoS "+scenario.Digit(c.qos)+" is kept"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), lengthy, needsAtQoS(c.qos), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		It("messages from one client on one topic at QoS "+scenario.Digit(c.qos)+" keep their order"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), lengthy, needsAtQoS(c.qos), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			const n = 30
 			topic, qos := b.Topic(), c.qos
 			sub := b.Connect("sub").Subscribe(topic, qos)
@@ -58,7 +58,7 @@ func ordering(b *probe.Broker, v version) {
 		other bool
 	}{{1, false}, {2, false}, {1, true}} {
 		from, name := scenario.Publisher(b, c.other)
-		It("of what waits for a client that is away is kept at QoS "+scenario.Digit(c.qos)+name, v.ID("4.6", "queued-order", qosLevel(c.qos), publisherLevel(c.other)), lengthy, needsAtQoS(c.qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+		It("messages queued for an offline client keep their order at QoS "+scenario.Digit(c.qos)+name, v.ID("4.6", "queued-order", qosLevel(c.qos), publisherLevel(c.other)), lengthy, needsAtQoS(c.qos), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			topic, qos := b.Topic(), c.qos
 			sub, resume := scenario.Offline(b, topic, qos)
 			sub.Disconnect()
@@ -70,7 +70,7 @@ func ordering(b *probe.Broker, v version) {
 		})
 	}
 
-	It("of what waits is kept where the window of a client that is back holds a part of it", v.ID("4.6", "queued-order-beyond-window"), Needs(probe.Sessions), Patient, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+	It("queued messages keep their order when the Receive Maximum admits only some at a time", v.ID("4.6", "queued-order-beyond-window"), Needs(probe.Sessions), Patient, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 		n, window := 100, []probe.Option{} // in MQTT 3.1.1 the window is that of the server
 		if v.is5() {
 			n, window = 12, append(window, scenario.WithReceiveMaximum(3))
@@ -81,11 +81,11 @@ func ordering(b *probe.Broker, v version) {
 
 		got := scenario.Collect(scenario.Resume(b, "again", id, window...), scenario.Distinct(n))
 		if came := scenario.ExpectInOrder(got, n); came < min(n, orderedMessages) { // a server may drop what is beyond its limit
-			probe.Inconclusive("only %d of %d messages came", came, n)
+			probe.Inconclusive("only %d of %d messages arrived", came, n)
 		}
 	})
 
-	It("is kept on any topic, also through wildcards", v.ID("4.6", "wildcard-order"), lengthy, Needs(probe.Wildcards), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
+	It("messages keep their order on any topic, also through wildcard subscriptions", v.ID("4.6", "wildcard-order"), lengthy, Needs(probe.Wildcards), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
 		const n = 20
 		base := b.Topic()
 		sub := b.Connect("sub").Subscribe(base+"/#", 1)
@@ -96,7 +96,7 @@ func ordering(b *probe.Broker, v version) {
 		}
 	})
 
-	It("of open messages is kept when they are sent again", v.ID("4.6", "retransmission-order"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
+	It("messages in flight keep their order when they are retransmitted", v.ID("4.6", "retransmission-order"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		scenario.PublishNumbered(b.Connect("pub"), topic, 1, orderedMessages)
@@ -105,7 +105,7 @@ func ordering(b *probe.Broker, v version) {
 		sub.Drop()
 		open := scenario.Payloads(scenario.Delivered(sub)) // what was not sent yet is another matter
 		if len(open) < 2 {
-			probe.Unsupported("the broker has one delivery open at a time")
+			probe.Unsupported("the broker has only one message in flight at a time")
 		}
 
 		second := resume("second") // their order may hold once only
@@ -121,10 +121,10 @@ func ordering(b *probe.Broker, v version) {
 			}
 			again.Acknowledge(p)
 		}
-		scenario.OrderAssertions(b, "v311/MQTT-4.6.0-1").Expect(got).To(Equal(open), "in their first order")
+		scenario.OrderAssertions(b, "v311/MQTT-4.6.0-1").Expect(got).To(Equal(open), "the server retransmits the messages in their original order")
 	})
 
-	It("of PUBREL is that of PUBREC", v.ID("4.6", "pubrel-order"), Needs(probe.QoS2), v.Statement("v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"), func() {
+	It("PUBREL packets are sent in the order of the PUBREC packets", v.ID("4.6", "pubrel-order"), Needs(probe.QoS2), v.Statement("v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		scenario.PublishNumbered(b.Connect("pub"), topic, 2, 4)
@@ -143,7 +143,7 @@ func ordering(b *probe.Broker, v version) {
 		if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(ids))) {
 			probe.Blocked(v.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), "the PUBRELs have the Packet Identifiers %v, and the PUBRECs %v", got, ids)
 		}
-		scenario.OrderAssertions(b, "v311/MQTT-4.6.0-4").Expect(got).To(Equal(ids), "in the order of the PUBRECs")
+		scenario.OrderAssertions(b, "v311/MQTT-4.6.0-4").Expect(got).To(Equal(ids), "the server sends the PUBREL packets in the order of the PUBREC packets")
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 
 // topicWildcards holds the checks of section 4.7.1, Topic wildcards.
 func topicWildcards(b *probe.Broker, v version) {
-	Describe("4.7 Topics", func() {
+	Describe("4.7 Topics:", func() {
 		wildcards(b, v)
 		badFilters(b, v)
 		matching(b, v)
@@ -20,7 +20,7 @@ func topicWildcards(b *probe.Broker, v version) {
 		}
 	})
 
-	Describe("4.7.2 Proposed forms of sharing", func() {
+	Describe("4.7.2 Non-standard sharing prefixes:", func() {
 		for _, c := range []struct {
 			id     string
 			filter string
@@ -29,8 +29,8 @@ func topicWildcards(b *probe.Broker, v version) {
 			{"double-plus", "++Foo:/Bar", []string{"v311/MQTT-4.7.1-3", "v5/MQTT-4.7.1-2"}},
 			{"double-hash", "##Foo:/Bar", []string{"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1"}},
 		} {
-			It("are not granted where wildcards are out of place: "+c.filter, v.ID("4.7.1", "misplaced-wildcard", c.id), v.Statement(c.keys...), func() {
-				scenario.ExpectNotGranted(b, v.key(c.keys...), c.filter, "a wildcard takes up a whole level", b.Topic()+"/+/Foo:/Bar/#", b.Topic())
+			It("the server does not grant a filter with a misplaced wildcard: "+c.filter, v.ID("4.7.1", "misplaced-wildcard", c.id), v.Statement(c.keys...), func() {
+				scenario.ExpectNotGranted(b, v.key(c.keys...), c.filter, "a wildcard occupies a whole level", b.Topic()+"/+/Foo:/Bar/#", b.Topic())
 			})
 		}
 	})
@@ -40,13 +40,13 @@ func wildcards(b *probe.Broker, v version) {
 	for _, c := range []textCase{{"hash", "#"}, {"plus", "+"}} {
 		wild := c.text
 		keys := []string{"v311/MQTT-4.7.1-1", "v5/MQTT-4.7.0-1"}
-		It("may not have "+wild+" in a Topic Name", v.ID("4.7.1", "wildcard-in-topic-name", c.id), v.Statement(keys...), func() {
+		It("the server rejects the wildcard "+wild+" in a Topic Name", v.ID("4.7.1", "wildcard-in-topic-name", c.id), v.Statement(keys...), func() {
 			scenario.ExpectTopicRejected(b, v.key(keys...), "a wildcard in a Topic Name closes the connection", func(topic string) []byte {
 				return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/" + wild, QoS: 1, ID: 9, Payload: "wild"})
 			})
 		})
 
-		It("may not have "+wild+" in a Will Topic", v.ID("4.7.1", "wildcard-in-will-topic", c.id), Needs(probe.Wildcards, probe.Wills), v.Statement(keys...), func() {
+		It("the server rejects the wildcard "+wild+" in a Will Topic", v.ID("4.7.1", "wildcard-in-will-topic", c.id), Needs(probe.Wildcards, probe.Wills), v.Statement(keys...), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 			b.Connect("twin", probe.WithWill(wire.Will{Topic: topic + "/w", QoS: 1, Payload: []byte("twin")})).Drop()
@@ -85,7 +85,7 @@ func badFilters(b *probe.Broker, v version) {
 		}},
 	} {
 		for _, bad := range set.illegal {
-			It("does not grant the filter "+bad.text+", where "+set.what+" is out of place", v.ID("4.7.1", "misplaced-wildcard", bad.id), v.Statement(set.keys...), func() {
+			It("the server does not grant the filter "+bad.text+", in which "+set.what+" is misplaced", v.ID("4.7.1", "misplaced-wildcard", bad.id), v.Statement(set.keys...), func() {
 				topic := b.Topic()
 				c, watch := b.Connect("client"), b.Bystander()
 				for _, good := range set.good {
@@ -98,14 +98,14 @@ func badFilters(b *probe.Broker, v version) {
 				if a.Came {
 					reaction.Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), "the filter is not granted")
 				} else {
-					reaction.Expect(c).To(probe.BeClosed(), "a failure code in SUBACK, or a closed connection")
+					reaction.Expect(c).To(probe.BeClosed(), "the server sends a failure code in SUBACK or closes the connection")
 				}
 				watch.Unharmed()
 			})
 		}
 	}
 
-	It("grants the filters /# and +/..., which begin with a wildcard", v.ID("4.7.1", "leading-wildcard"), v.Statement("v311/4.7.1-wildcards-combined", "v5/4.7.1-wildcards-combined"), func() {
+	It("the server grants the filters /# and +/...", v.ID("4.7.1", "leading-wildcard"), v.Statement("v311/4.7.1-wildcards-combined", "v5/4.7.1-wildcards-combined"), func() {
 		topic := b.Topic()
 		scenario.ExpectMatches(b, "+/"+topic[len("mqttcheck/"):]+"/+/#", []string{topic + "/a", topic + "/a/b"}, []string{topic})
 	})
@@ -121,20 +121,20 @@ func matching(b *probe.Broker, v version) {
 	}{
 		{"hash-includes-parent", "# includes the parent level", []string{"v311/4.7.1.2-hash-includes-parent", "v5/4.7.1.2-hash-includes-parent"},
 			"/a/#", []string{"/a", "/a/b", "/a/b/c"}, []string{"/b", "/aa"}},
-		{"no-prefix-match", "a filter without wildcards is no prefix", []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"},
+		{"no-prefix-match", "a filter without wildcards is not a prefix match", []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"},
 			"/a/b", []string{"/a/b"}, []string{"/a", "/a/b/c", "/a/bc"}},
-		{"plus-one-level", "+ is one level", []string{"v311/4.7.1.3-plus-one-level", "v5/4.7.1.3-plus-one-level"},
+		{"plus-one-level", "+ matches exactly one level", []string{"v311/4.7.1.3-plus-one-level", "v5/4.7.1.3-plus-one-level"},
 			"/a/+", []string{"/a/b", "/a/"}, []string{"/a", "/a/b/c"}},
 		{"empty-levels", "levels may be empty", []string{"v311/4.7.1.1-empty-levels", "v5/4.7.1.1-empty-levels"},
 			"/+/+", []string{"//", "//x", "/x/"}, []string{"/", "/x"}},
-		{"extra-slash", "a slash more makes another topic", []string{"v311/4.7.3-leading-trailing-slash", "v5/4.7.3-leading-trailing-slash"},
+		{"extra-slash", "an extra slash makes a different topic", []string{"v311/4.7.3-leading-trailing-slash", "v5/4.7.3-leading-trailing-slash"},
 			"/x", []string{"/x"}, []string{"//x", "/x/"}},
-		{"case-sensitive", "case matters", []string{"v311/4.7.3-case-sensitive", "v5/4.7.3-case-sensitive"},
+		{"case-sensitive", "matching is case-sensitive", []string{"v311/4.7.3-case-sensitive", "v5/4.7.3-case-sensitive"},
 			"/Accounts", []string{"/Accounts"}, []string{"/accounts", "/ACCOUNTS"}},
-		{"spaces", "spaces are characters", []string{"v311/4.7.3-spaces", "v5/4.7.3-spaces"},
+		{"spaces", "spaces are significant", []string{"v311/4.7.3-spaces", "v5/4.7.3-spaces"},
 			"/a b", []string{"/a b"}, []string{"/ab", "/a  b"}},
 	} {
-		It("match as section 4.7 has it: "+c.what, v.ID("4.7", "matching", c.id), v.Statement(c.keys...), func() {
+		It("in topic matching, "+c.what, v.ID("4.7", "matching", c.id), v.Statement(c.keys...), func() {
 			topic := b.Topic()
 			below := func(list []string) []string {
 				all := []string{}
@@ -147,7 +147,7 @@ func matching(b *probe.Broker, v version) {
 		})
 	}
 
-	It("match as section 4.7 has it: # alone matches names of any depth", v.ID("4.7.1", "root-wildcard-any-depth"), Serial, v.Statement("v311/MQTT-4.5.0-1", "v5/4.7.1.2-hash-alone"), func() {
+	It("in topic matching, # alone matches names of any depth", v.ID("4.7.1", "root-wildcard-any-depth"), Serial, v.Statement("v311/MQTT-4.5.0-1", "v5/4.7.1.2-hash-alone"), func() {
 		topic := b.Topic()
 		names := []string{topic, topic + "/", topic + "/a/b/c"}
 		root := b.Connect("root").Subscribe("#", 0) // at QoS 0 the messages of others use no quota up
@@ -162,7 +162,7 @@ func matching(b *probe.Broker, v version) {
 func wildcardsGranted(b *probe.Broker, v version) {
 	for _, c := range []textCase{{"plus", "/+"}, {"hash", "/#"}, {"plus-name", "/+/x"}, {"plus-hash", "/+/#"}} {
 		wild := c.text
-		It("may have wildcards in a filter: "+wild, v.ID("4.7.1", "wildcard-filter-granted", c.id), v.Statement("v311/3.8.3-wildcards"), func() {
+		It("a filter may contain the wildcard "+wild, v.ID("4.7.1", "wildcard-filter-granted", c.id), v.Statement("v311/3.8.3-wildcards"), func() {
 			c := b.Connect("client")
 			probe.Warns("v311/3.8.3-wildcards").Expect(scenario.SubackCode(c, b.Topic()+wild, 1)).To(BeNumerically("<", 0x80), "the filter is granted")
 		})

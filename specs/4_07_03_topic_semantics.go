@@ -14,7 +14,7 @@ import (
 
 // topicSemantics holds the checks of section 4.7.3, Topic semantics and usage.
 func topicSemantics(b *probe.Broker, v version) {
-	Describe("4.7 Topics", func() {
+	Describe("4.7 Topics:", func() {
 		noNormalization(b, v)
 		emptyTopics(b, v)
 		slash(b, v)
@@ -37,7 +37,7 @@ func topicSemantics(b *probe.Broker, v version) {
 			{"comma", "a comma", "/a,b", []string{"/a", "/b"}},
 			{"percent", "a per cent sign", "/%2f", []string{"//", "/%2F"}},
 		} {
-			It("are taken as they are: "+c.what, v.ID("4.7.3", "literal-character", c.id), keys, func() {
+			It("a topic is matched literally when it contains "+c.what, v.ID("4.7.3", "literal-character", c.id), keys, func() {
 				topic := b.Topic()
 				others := []string{}
 				for _, o := range c.others {
@@ -48,7 +48,7 @@ func topicSemantics(b *probe.Broker, v version) {
 		}
 
 		length := []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"}
-		It("may have 300 characters", v.ID("4.7.3", "long-topic-name"), Needs(probe.Wildcards), v.Statement(length...), func() {
+		It("a topic may have 300 characters", v.ID("4.7.3", "long-topic-name"), Needs(probe.Wildcards), v.Statement(length...), func() {
 			first := b.Topic()
 			topic := first + "/" + strings.Repeat("characters", 29) // in one level: of those a server may allow few
 			sub, pub := b.Connect("sub").Subscribe(first+"/+", 1), b.Connect("pub")
@@ -60,13 +60,13 @@ func topicSemantics(b *probe.Broker, v version) {
 			probe.Warns(v.key(length...)).Expect(a).To(probe.BeA(wire.PUBACK), "a string may have 65535 bytes")
 			passed := sub.Answer(wire.PUBLISH)
 			if !v.is5() && !passed.Came && !passed.Closed { // nor can it say so in MQTT 3.1.1
-				probe.Unsupported("the message is acknowledged and not passed on, like one that the client may not publish")
+				probe.Unsupported("the message is acknowledged but not forwarded, like an unauthorized one")
 			}
 			probe.Warns(v.key(length...)).Expect(passed).To(probe.BePacket(HaveField("Topic", topic)), "a string may have 65535 bytes")
 		})
 
 		// By itself, as all that takes a broker long: others would wait meanwhile.
-		It("of as many levels as there is room for do nothing to other clients", v.ID("4.7.3", "deepest-topic-isolation"), Disruptive, Serial, v.Statement(scenario.IsolationKeys...), func() {
+		It("a topic with the maximum number of levels does not affect other clients", v.ID("4.7.3", "deepest-topic-isolation"), Disruptive, Serial, v.Statement(scenario.IsolationKeys...), func() {
 			defer scenario.AwaitIdle(b)
 			watch := b.Bystander()
 			unharmed := func(c *probe.Client) {
@@ -113,7 +113,7 @@ func noNormalization(b *probe.Broker, v version) {
 		{"composed-filter", "a composed and a decomposed letter", "/" + composed, "/" + decomposed},
 		{"decomposed-filter", "a decomposed and a composed letter", "/" + decomposed, "/" + composed},
 	} {
-		It("are taken as they are: "+c.what, v.ID("4.7.3", "no-normalization", c.id), v.Statement(keys...), func() {
+		It("a topic is matched literally when it contains "+c.what, v.ID("4.7.3", "no-normalization", c.id), v.Statement(keys...), func() {
 			topic := b.Topic()
 			scenario.ExpectMatches(b, topic+c.filter, []string{topic + c.filter}, []string{topic + c.other})
 		})
@@ -122,13 +122,13 @@ func noNormalization(b *probe.Broker, v version) {
 
 func emptyTopics(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1"}
-	It("of a PUBLISH have at least one character", v.ID("4.7.3", "empty-topic-name"), Disruptive, v.Statement(keys...), func() {
+	It("an empty Topic Name in PUBLISH is rejected", v.ID("4.7.3", "empty-topic-name"), Disruptive, v.Statement(keys...), func() {
 		scenario.ExpectPublishRejected(b, v.key(keys...), "an empty Topic Name closes the connection", func(string) []byte {
 			return wire.Bytes(b.Version, wire.Publish{Topic: "", QoS: 1, ID: 9, Payload: "empty"})
 		})
 	})
 
-	It("of a SUBSCRIBE have at least one character", v.ID("4.7.3", "empty-topic-filter"), Disruptive, v.Statement(keys...), func() {
+	It("an empty Topic Filter in SUBSCRIBE is rejected", v.ID("4.7.3", "empty-topic-filter"), Disruptive, v.Statement(keys...), func() {
 		c := b.Connect("client").Subscribe(b.Topic(), 0)
 		c.SendBytes(scenario.SubscribeBytes(b, "", 0))
 		a := c.Answer(wire.SUBACK)
@@ -136,33 +136,33 @@ func emptyTopics(b *probe.Broker, v version) {
 			probe.Reaction(v.key(keys...)).Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), "an empty filter is not granted")
 			return
 		}
-		probe.Reaction(v.key(keys...)).Expect(c).To(probe.BeClosed(), "a failure code in SUBACK, or a closed connection")
+		probe.Reaction(v.key(keys...)).Expect(c).To(probe.BeClosed(), "the server sends a failure code in SUBACK or closes the connection")
 	})
 
-	It("of a will have at least one character", v.ID("4.7.3", "empty-will-topic"), Disruptive, v.Statement(keys...), func() {
+	It("an empty Will Topic is rejected", v.ID("4.7.3", "empty-will-topic"), Disruptive, v.Statement(keys...), func() {
 		b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("will"), Payload: []byte("gone")})).Disconnect()
 		scenario.ExpectConnectRejected(b, v.key(keys...), "an empty Will Topic", wire.Bytes(b.Version, b.ConnectPacket(probe.WithWill(wire.Will{Topic: "", Payload: []byte("gone")}))))
 	})
 
 	nul := []string{"v311/MQTT-4.7.3-2", "v5/MQTT-4.7.3-2"}
-	It("of a PUBLISH hold no U+0000", v.ID("4.7.3", "null-in-publish"), v.Statement(nul...), func() {
+	It("U+0000 in the Topic Name of a PUBLISH is rejected", v.ID("4.7.3", "null-in-publish"), v.Statement(nul...), func() {
 		scenario.ExpectPublishRejected(b, v.key(nul...), "U+0000 in a Topic Name closes the connection", func(topic string) []byte {
 			return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/\x00", QoS: 0})
 		})
 	})
 
-	It("of a SUBSCRIBE hold no U+0000", v.ID("4.7.3", "null-in-subscribe"), v.Statement(nul...), func() {
+	It("U+0000 in a Topic Filter of a SUBSCRIBE is rejected", v.ID("4.7.3", "null-in-subscribe"), v.Statement(nul...), func() {
 		scenario.ExpectSubscribeRejected(b, v.key(nul...), "U+0000 in a Topic Filter closes the connection", scenario.SubscribeBytes(b, b.Topic("\x00"), 0))
 	})
 
-	It("of an UNSUBSCRIBE hold no U+0000", v.ID("4.7.3", "null-in-unsubscribe"), v.Statement(nul...), func() {
+	It("U+0000 in a Topic Filter of an UNSUBSCRIBE is rejected", v.ID("4.7.3", "null-in-unsubscribe"), v.Statement(nul...), func() {
 		scenario.ExpectPacketRejected(b, v.key(nul...), "U+0000 in a Topic Filter closes the connection", wire.Bytes(b.Version, wire.Unsubscribe{ID: 9, Filters: []string{b.Topic("\x00")}}))
 	})
 }
 
 func slash(b *probe.Broker, v version) {
 	// Other runs of this check use the topic too: the message is known by its payload.
-	It("may be a slash alone", v.ID("4.7.3", "slash-only-topic"), v.Statement("v311/4.7.3-slash-only", "v5/4.7.3-slash-only"), func() {
+	It("a single slash is a valid topic", v.ID("4.7.3", "slash-only-topic"), v.Statement("v311/4.7.3-slash-only", "v5/4.7.3-slash-only"), func() {
 		scenario.RequireExclusive(b, `would send a message to any other subscriber of the topic "/"`)
 		own := b.Topic()
 		barred := func() bool { // a user may have no topics but those of the suite
@@ -177,19 +177,19 @@ func slash(b *probe.Broker, v version) {
 		if a.Came && scenario.Refuses(a) || a.Closed && barred() {
 			probe.Unsupported("the client may not publish there: %s", a.GomegaString())
 		}
-		Expect(a).To(probe.BeA(wire.PUBACK), "it is a Topic Name like any other")
+		Expect(a).To(probe.BeA(wire.PUBACK), "the server accepts / as a Topic Name")
 		mine := func(p wire.Publish) bool { return p.Payload == own } // others publish there too
 		got := scenario.Collect(sub, scenario.Until(func(got []wire.Publish) bool { return slices.ContainsFunc(got, mine) }))
 		if !slices.ContainsFunc(got, mine) && barred() {
-			probe.Unsupported("the broker passes no message on outside mqttcheck/")
+			probe.Unsupported("the broker forwards no message outside mqttcheck/")
 		}
-		Expect(got).To(ContainElement(And(HaveField("Payload", own), HaveField("Topic", "/"))), "the filter matches it")
+		Expect(got).To(ContainElement(And(HaveField("Payload", own), HaveField("Topic", "/"))), "the filter / matches the topic /")
 	})
 }
 
 func manyLevels(b *probe.Broker, v version) {
 	keys := []string{"v311/4.7.3-many-levels", "v5/4.7.3-many-levels"}
-	It("tell how many levels a Topic Name may have", v.ID("4.7.3", "topic-level-limit"), Disruptive, Serial, v.Observation(keys...), func() {
+	It("the server may limit the number of levels in a Topic Name", v.ID("4.7.3", "topic-level-limit"), Disruptive, Serial, v.Observation(keys...), func() {
 		defer scenario.AwaitIdle(b)
 		most := "none"
 		for _, n := range []string{"100", "300", "1000", "10000"} {
@@ -199,13 +199,13 @@ func manyLevels(b *probe.Broker, v version) {
 			}
 			most = n
 		}
-		probe.ObserveChoice(v.key(keys...), scenario.Either(most == "none", most, "levels-"+most), "of topics with 100, 300, 1000 and 10000 levels, messages are passed on up to %s", most)
+		probe.ObserveChoice(v.key(keys...), scenario.Either(most == "none", most, "levels-"+most), "of topics with 100, 300, 1000 and 10000 levels, messages are forwarded up to %s", most)
 	})
 }
 
 func permissions(b *probe.Broker, v version) {
 	key := "v311/4.7.3-selective-authorization"
-	It("tell how a filter is treated that the client may not subscribe to", v.ID("4.7.3", "unauthorized-filter"), v.Observation(key), func() {
+	It("the server may refuse or silently ignore an unauthorized filter", v.ID("4.7.3", "unauthorized-filter"), v.Observation(key), func() {
 		guarded := b.Variant("users")
 		c := guarded.Connect("client", probe.Credentials(b.Users.Username, b.Users.Password)).Subscribe(b.Topic(), 1)
 		said, _ := scenario.RequestOutcome(c, scenario.SubscribePacket(c, b.Users.DeniedSubscribe[0], 1))

@@ -17,7 +17,7 @@ func sharedSubscriptions(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.8.2 Shared Subscriptions", Needs(probe.Shared), func() {
+	Describe("4.8.2 Shared Subscriptions:", Needs(probe.Shared), func() {
 		oneMember(b, v)
 		groups(b, v)
 		sharedAndNonShared(b, v)
@@ -36,32 +36,32 @@ func oneMember(b *probe.Broker, v version) {
 		}
 		return list
 	}
-	It("give each message at QoS 1 to one of three members, also of hundreds", v.ID("4.8.2", "one-member-per-message", qosLevel(1)), v.Statement(one), func() {
+	It("each of hundreds of QoS 1 messages goes to exactly one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(1)), v.Statement(one), func() {
 		topic := b.Topic()
 		list := three(topic, 1)
 		got, sent := scenario.PublishInBatches(b, topic, 300, list...)
 		got.ExpectOnceEach(probe.For(one), sent, "three members")
 	})
 
-	It("give each message at QoS 2 to one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(2)), lengthy, Needs(probe.QoS2), v.Statement(one), func() {
+	It("each QoS 2 message goes to exactly one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(2)), lengthy, Needs(probe.QoS2), v.Statement(one), func() {
 		topic := b.Topic()
 		scenario.Distribute(b, topic, 30, 2, three(topic, 2)...).ExpectOnceEach(probe.For(one), 30, "three members")
 	})
 
-	It("give a message at QoS 0 to no more than one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(0)), v.Statement(one), func() {
+	It("a QoS 0 message goes to at most one of three members", v.ID("4.8.2", "one-member-per-message", qosLevel(0)), v.Statement(one), func() {
 		topic := b.Topic()
 		list := three(topic, 1)
-		Expect(scenario.Distribute(b, topic, 30, 0, list...).RequireSome().Duplicates()).To(BeEmpty(), "no message comes to two members")
+		Expect(scenario.Distribute(b, topic, 30, 0, list...).RequireSome().Duplicates()).To(BeEmpty(), "no message is delivered to two members")
 	})
 
-	It("take members of both versions of the protocol", v.ID("4.8.2", "cross-version-members"), lengthy, v.Statement(one), func() {
+	It("a group works with members of both MQTT versions", v.ID("4.8.2", "cross-version-members"), lengthy, v.Statement(one), func() {
 		old := scenario.InOtherVersion(b) // of MQTT 3.1.1
 		topic := b.Topic()
 		list := []*probe.Client{scenario.Member(b, "five", scenario.SharedFilter("g", topic)), scenario.Member(b, "other five", scenario.SharedFilter("g", topic)), scenario.Member(old, "earlier", scenario.SharedFilter("g", topic))}
 		for _, from := range []*probe.Broker{b, old} {
 			got := scenario.Distribute(from, topic, 20, 1, list...)
 			// What $share means to a client of MQTT 3.1.1 is left to the server.
-			Expect(got[:2].Duplicates()).To(BeEmpty(), "no message comes to two members of MQTT 5.0")
+			Expect(got[:2].Duplicates()).To(BeEmpty(), "no message is delivered to two MQTT 5.0 members")
 			if five := got[:2]; five.Total() > 0 && len(got[2:].Lost(20)) == 0 { // it has copies of its own
 				got = append(five, scenario.CollectEach(b, b.Connect("end"), 20-five.Total(), list[:2]...)...)
 			}
@@ -69,7 +69,7 @@ func oneMember(b *probe.Broker, v version) {
 		}
 	})
 
-	It("tell whether clients of MQTT 3.1.1 belong to the same groups", v.ID("4.8.2", "v311-membership"), v.Observation(one), func() {
+	It("MQTT 3.1.1 clients may or may not join the same groups", v.ID("4.8.2", "v311-membership"), v.Observation(one), func() {
 		old, topic, how := scenario.InOtherVersion(b), b.Topic(), scenario.Observed{Choice: "same-group", Text: "are members like others"}
 		list := []*probe.Client{scenario.Member(b, "five", scenario.SharedFilter("g", topic)), scenario.Member(old, "earlier", scenario.SharedFilter("g", topic))}
 		if got := scenario.Distribute(b, topic, 10, 1, list...); len(got.Duplicates()) > 0 {
@@ -78,13 +78,13 @@ func oneMember(b *probe.Broker, v version) {
 		probe.ObserveChoice("v5/4.8.2-versions", how.Choice, "%sclients of MQTT 3.1.1 %s", scenario.GroupPrefix, how)
 	})
 
-	It("take clean and stored Sessions in one group", v.ID("4.8.2", "clean-and-persistent-members"), v.Statement(one), func() {
+	It("a group works with both clean and persistent Sessions", v.ID("4.8.2", "clean-and-persistent-members"), v.Statement(one), func() {
 		topic := b.Topic()
 		list := []*probe.Client{scenario.Member(b, "clean", scenario.SharedFilter("g", topic)), scenario.Member(b, "stored", scenario.SharedFilter("g", topic), probe.Persistent)}
 		scenario.Distribute(b, topic, 20, 1, list...).ExpectOnceEach(probe.For(one), 20, "both are connected")
 	})
 
-	It("take Sessions whose Client Identifier the server made", v.ID("4.8.2", "assigned-client-id-members"), v.Statement(one), func() {
+	It("a group works with server-assigned Client Identifiers", v.ID("4.8.2", "assigned-client-id-members"), v.Statement(one), func() {
 		topic := b.Topic()
 		var list []*probe.Client
 		for _, name := range []string{"one", "two"} {
@@ -98,7 +98,7 @@ func oneMember(b *probe.Broker, v version) {
 		scenario.Distribute(b, topic, 20, 1, list...).ExpectOnceEach(probe.For(one), 20, "two members")
 	})
 
-	It("span the nodes of a broker", v.ID("4.8.2", "members-across-nodes"), v.Statement(one), func() {
+	It("a group spans the nodes of a cluster", v.ID("4.8.2", "members-across-nodes"), v.Statement(one), func() {
 		if len(b.Also) == 0 {
 			probe.SkipFor("needs the address of a further node of the broker")
 		}
@@ -112,7 +112,7 @@ func oneMember(b *probe.Broker, v version) {
 // together with its Topic Filter.
 func groups(b *probe.Broker, v version) {
 	key := "v5/4.8.2-groups-independent"
-	It("of one filter and several ShareNames get a copy each", v.ID("4.8.2", "copy-per-share-name"), v.Statement(key), func() {
+	It("groups with the same filter and different ShareNames each get a copy", v.ID("4.8.2", "copy-per-share-name"), v.Statement(key), func() {
 		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		one, two := scenario.Member(b, "one", scenario.SharedFilter("g", topic)), scenario.Member(b, "two", scenario.SharedFilter("g", topic))
@@ -123,7 +123,7 @@ func groups(b *probe.Broker, v version) {
 		got[3:].ExpectOnceEach(probe.For(key), 10, "the group G")
 	})
 
-	It("of one ShareName and several filters get a copy each", v.ID("4.8.2", "copy-per-filter"), Needs(probe.Wildcards), v.Statement(key), func() {
+	It("groups with the same ShareName and different filters each get a copy", v.ID("4.8.2", "copy-per-filter"), Needs(probe.Wildcards), v.Statement(key), func() {
 		topic := b.Topic()
 		exact, plus, hash := scenario.Member(b, "exact", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "plus", scenario.SharedFilter("g", topic+"/+")), scenario.Member(b, "hash", scenario.SharedFilter("g", topic+"/#"))
 		slash := scenario.Member(b, "slash", scenario.SharedFilter("g", topic+"/a/"))
@@ -134,14 +134,14 @@ func groups(b *probe.Broker, v version) {
 		Expect(got.Payloads(3)).To(BeEmpty(), "the filter with one more slash is a different one")
 	})
 
-	It("that a client is in alone bring it a copy each", v.ID("4.8.2", "copy-per-group-of-one-client"), v.Statement(key), func() {
+	It("the only member of two groups gets a copy from each", v.ID("4.8.2", "copy-per-group-of-one-client"), v.Statement(key), func() {
 		topic := b.Topic()
 		c := scenario.Member(b, "client", scenario.SharedFilter("g", topic)).Subscribe(scenario.SharedFilter("h", topic), 1)
 		got := scenario.DistributeCopies(b, topic, 3, 1, 2, c)
-		Expect(got.All()).To(ConsistOf("1", "1", "2", "2", "3", "3"), "one copy for each of the two groups")
+		Expect(got.All()).To(ConsistOf("1", "1", "2", "2", "3", "3"), "the client receives one copy for each of its two groups")
 	})
 
-	It("with the same members and overlapping filters get a copy each", v.ID("4.8.2", "copy-per-overlapping-group"), Needs(probe.Wildcards), v.Statement(key), func() {
+	It("groups with the same members and overlapping filters each get a copy", v.ID("4.8.2", "copy-per-overlapping-group"), Needs(probe.Wildcards), v.Statement(key), func() {
 		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
@@ -152,10 +152,10 @@ func groups(b *probe.Broker, v version) {
 		// groups have chosen the same one: not with each message.
 		const n = 20
 		got, each := scenario.DistributeCopies(b, topic+"/a", n, 1, 2, pair...), scenario.Numbers(n + 1)[1:]
-		Expect(got.All()).To(ConsistOf(slices.Concat(each, each)), "each message is handed out twice")
+		Expect(got.All()).To(ConsistOf(slices.Concat(each, each)), "each message is delivered twice")
 	})
 
-	It("share a message out among their own members", v.ID("4.8.2", "groups-distribute-independently"), Needs(probe.Wildcards), v.Statement(key), func() {
+	It("each group distributes messages among its own members only", v.ID("4.8.2", "groups-distribute-independently"), Needs(probe.Wildcards), v.Statement(key), func() {
 		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		list := []*probe.Client{scenario.Member(b, "one", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "two", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "three", scenario.SharedFilter("g", topic+"/+")), scenario.Member(b, "four", scenario.SharedFilter("g", topic+"/+"))}
@@ -169,13 +169,13 @@ func groups(b *probe.Broker, v version) {
 		{"space", "with a space", "a b"},
 		{"dollar", "with a dollar sign", "$g"},
 		{"one-character", "of one letter", "x"},
-		{"non-ascii", "beyond ASCII", "übung-名"},
+		{"non-ascii", "with non-ASCII characters", "übung-名"},
 		{"long", "of 1000 letters", strings.Repeat("n", 1000)},
-		{"dollar-share", "that is $share again", "$share"},
-		{"dots", "of points", ".."},
+		{"dollar-share", "that is itself $share", "$share"},
+		{"dots", "that consists of dots", ".."},
 	} {
 		one := "v5/4.8.2-one-member-gets-it"
-		It("may have a ShareName "+legal.what, v.ID("4.8.2", "valid-share-name", legal.id), v.Statement("v5/MQTT-4.8.2-2", one), func() {
+		It("the server accepts a ShareName "+legal.what, v.ID("4.8.2", "valid-share-name", legal.id), v.Statement("v5/MQTT-4.8.2-2", one), func() {
 			topic := b.Topic()
 			filter := "$share/" + legal.name + "/" + topic // with no more behind the name
 			list := []*probe.Client{scenario.Member(b, "one", filter), scenario.Member(b, "two", filter)}
@@ -188,42 +188,42 @@ func groups(b *probe.Broker, v version) {
 func sharedAndNonShared(b *probe.Broker, v version) {
 	key := "v5/4.8.2-shared-and-plain"
 	for _, order := range [][]bool{{true, false}, {false, true}} {
-		It("and a plain subscription of the same client bring a copy each, "+map[bool]string{true: "the group first", false: "the plain one first"}[order[0]], v.ID("4.8.2", "shared-and-non-shared-copies", scenario.Either(order[0], "shared-first", "non-shared-first")), v.Statement(key), func() {
+		It("a shared and a non-shared subscription of one client each deliver a copy, "+map[bool]string{true: "with the shared one created first", false: "with the non-shared one created first"}[order[0]], v.ID("4.8.2", "shared-and-non-shared-copies", scenario.Either(order[0], "shared-first", "non-shared-first")), v.Statement(key), func() {
 			topic := b.Topic()
 			c := b.Connect("client")
 			for _, shared := range order {
 				c.Subscribe(map[bool]string{true: scenario.SharedFilter("g", topic), false: topic}[shared], 1)
 			}
 			got := scenario.DistributeCopies(b, topic, 3, 1, 2, c)
-			Expect(got.All()).To(ConsistOf("1", "1", "2", "2", "3", "3"), "one copy for the plain subscription, one for the group")
+			Expect(got.All()).To(ConsistOf("1", "1", "2", "2", "3", "3"), "the client receives one copy for the non-shared subscription and one for the group")
 		})
 	}
 
-	It("and an overlapping plain subscription of a member do not disturb each other", v.ID("4.8.2", "overlapping-non-shared"), Needs(probe.Wildcards), v.Statement(key), func() {
+	It("a member's overlapping non-shared subscription does not affect the group", v.ID("4.8.2", "overlapping-non-shared"), Needs(probe.Wildcards), v.Statement(key), func() {
 		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		both := scenario.Member(b, "both", scenario.SharedFilter("g", topic+"/a")).Subscribe(topic+"/#", 1)
 		other := scenario.Member(b, "other", scenario.SharedFilter("g", topic+"/a"))
 		got := scenario.DistributeCopies(b, topic+"/a", 10, 1, 2, both, other)
 		twice, mine := got.DuplicatesWithin(0), got.Payloads(0)
-		Expect(len(mine)-len(twice)).To(Equal(10), "the plain subscription brings every message once")
-		Expect(got.Total()).To(Equal(20), "the group shares every message out once")
+		Expect(len(mine)-len(twice)).To(Equal(10), "the non-shared subscription delivers every message once")
+		Expect(got.Total()).To(Equal(20), "the group delivers every message once")
 	})
 
-	It("in two groups and with a plain subscription a client gets one to three copies", v.ID("4.8.2", "two-groups-and-non-shared"), v.Statement(key), func() {
+	It("a client in two groups with a non-shared subscription gets one to three copies", v.ID("4.8.2", "two-groups-and-non-shared"), v.Statement(key), func() {
 		scenario.RequireOneCopyPerGroup(b)
 		scenario.RequireIndependentGroups(b)
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1).Subscribe(scenario.SharedFilter("g", topic), 1).Subscribe(scenario.SharedFilter("h", topic), 1)
 		g, h := scenario.Member(b, "in g", scenario.SharedFilter("g", topic)), scenario.Member(b, "in h", scenario.SharedFilter("h", topic))
 		got := scenario.DistributeCopies(b, topic, 6, 1, 3, c, g, h)
-		Expect(got.Total()).To(Equal(18), "three copies of each message: plain, g and h")
-		Expect(scenario.Distribution{got[1]}.Duplicates()).To(BeEmpty(), "one copy at most for the other member of g")
-		Expect(scenario.Distribution{got[2]}.Duplicates()).To(BeEmpty(), "one copy at most for the other member of h")
-		Expect(scenario.Distribution{got[0]}.All()).To(scenario.ContainNumbers(6), "the plain subscription brings every message")
+		Expect(got.Total()).To(Equal(18), "each message is delivered three times: non-shared, to g and to h")
+		Expect(scenario.Distribution{got[1]}.Duplicates()).To(BeEmpty(), "the other member of g gets at most one copy")
+		Expect(scenario.Distribution{got[2]}.Duplicates()).To(BeEmpty(), "the other member of h gets at most one copy")
+		Expect(scenario.Distribution{got[0]}.All()).To(scenario.ContainNumbers(6), "the non-shared subscription delivers every message")
 	})
 
-	It("leave plain subscribers alone, also one that comes later", v.ID("4.8.2", "non-shared-subscribers-unaffected"), v.Statement(key), func() {
+	It("a group does not affect non-shared subscribers, even later ones", v.ID("4.8.2", "non-shared-subscribers-unaffected"), v.Statement(key), func() {
 		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		list := []*probe.Client{scenario.Member(b, "one", scenario.SharedFilter("g", topic)), scenario.Member(b, "two", scenario.SharedFilter("g", topic)), scenario.Member(b, "before", topic)}
@@ -231,11 +231,11 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 		list = append(list, scenario.Member(b, "later", topic))
 		got := scenario.DistributeCopies(b, topic, 10, 1, 3, list...)
 		got[:2].ExpectOnceEach(probe.For(key), 10, "the group")
-		got[2:3].ExpectOnceEach(probe.For(key), 10, "the plain subscriber")
-		got[3:].ExpectOnceEach(probe.For(key), 10, "the plain subscriber that came later")
+		got[2:3].ExpectOnceEach(probe.For(key), 10, "the non-shared subscriber")
+		got[3:].ExpectOnceEach(probe.For(key), 10, "the later non-shared subscriber")
 	})
 
-	It("and plain topics divide work and commands among the same clients", v.ID("4.8.2", "non-shared-topics-of-members"), v.Statement(key), func() {
+	It("the same clients can share work through a group and each receive commands on a non-shared topic", v.ID("4.8.2", "non-shared-topics-of-members"), v.Statement(key), func() {
 		scenario.RequireOneCopyPerGroup(b)
 		topic := b.Topic()
 		pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
@@ -247,7 +247,7 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 		Expect(got.All()).To(ConsistOf("1", "1", "2", "2", "3", "3"), "each client gets each command")
 	})
 
-	It("are left one by one, and the plain subscription by itself", v.ID("4.8.2", "unsubscribe-independently"), v.Statement(key), func() {
+	It("each shared and non-shared subscription is removed separately", v.ID("4.8.2", "unsubscribe-independently"), v.Statement(key), func() {
 		scenario.RequireIndependentGroups(b)
 		scenario.RequireLeaving(b)
 		topic := b.Topic()
@@ -265,7 +265,7 @@ func shareMatching(b *probe.Broker, v version) {
 	key := "v5/4.8.2-share-prefix-not-matched"
 	for _, c := range []textCase{{"plus", "/+"}, {"hash", "/#"}, {"exact", "/a"}} {
 		tail := c.text
-		It("match as the filter behind the ShareName: "+tail, v.ID("4.8.2", "filter-matching", c.id), v.Statement(key), func() {
+		It("the part after the ShareName matches as a Topic Filter: "+tail, v.ID("4.8.2", "filter-matching", c.id), v.Statement(key), func() {
 			topic := b.Topic()
 			list := []*probe.Client{scenario.Member(b, "one", scenario.SharedFilter("g", topic+tail)), scenario.Member(b, "two", scenario.SharedFilter("g", topic+tail))}
 			pub := b.Connect("pub")
@@ -273,14 +273,14 @@ func shareMatching(b *probe.Broker, v version) {
 				scenario.PublishAnywhere(b, pub, t)
 			}
 			got := scenario.CollectEach(b, pub, 2, list...)
-			Expect(got.All()).To(And(ContainElement(topic+"/a"), HaveEach(topic+"/a")), "what the filter matches comes, and nothing else")
+			Expect(got.All()).To(And(ContainElement(topic+"/a"), HaveEach(topic+"/a")), "the member receives exactly the messages that the filter matches")
 			for _, p := range append(got[0], got[1]...) {
 				Expect(p.Topic).To(Equal(topic+"/a"), "the Topic Name is the one that was published to")
 			}
 		})
 	}
 
-	It("end the ShareName at the first slash", v.ID("4.8.2", "share-name-ends-at-slash"), v.Statement(key), func() {
+	It("the ShareName ends at the first slash", v.ID("4.8.2", "share-name-ends-at-slash"), v.Statement(key), func() {
 		topic := b.Topic()
 		c := scenario.Member(b, "client", scenario.SharedFilter("g", "h/i/j/"+topic))
 		pub := b.Connect("pub")
@@ -292,7 +292,7 @@ func shareMatching(b *probe.Broker, v version) {
 	})
 
 	first := "v5/4.8.2-empty-first-level"
-	It("keep a slash at the beginning of the filter", v.ID("4.8.2", "filter-with-leading-slash"), v.Statement(first, "v5/MQTT-3.8.4-1"), func() {
+	It("a slash at the start of the filter is kept", v.ID("4.8.2", "filter-with-leading-slash"), v.Statement(first, "v5/MQTT-3.8.4-1"), func() {
 		topic := b.Topic()
 		if plain := b.Connect("plain"); scenario.SubackCode(plain, "/"+topic, 1) < 0x80 {
 			c := b.Connect("asking")
@@ -305,7 +305,7 @@ func shareMatching(b *probe.Broker, v version) {
 		scenario.PublishAnywhere(b, pub, "/"+topic)
 		got := scenario.CollectEach(b, pub, 1, c).All()
 		scenario.RequireForwarding(b, "/"+topic, got)
-		Expect(got).To(ConsistOf("/"+topic), "only the topic with the slash comes")
+		Expect(got).To(ConsistOf("/"+topic), "only the topic with the leading slash is delivered")
 	})
 }
 
@@ -321,12 +321,12 @@ func shareSyntax(b *probe.Broker, v version) {
 		{"hash-in-name", "v5/MQTT-4.8.2-2", "$share/g#/T", "a ShareName has no #"},
 		{"no-filter", "v5/MQTT-4.8.2-2", "$share/g", "a Topic Filter follows the ShareName"},
 		{"empty-filter", "v5/MQTT-4.8.2-2", "$share/g/", "a Topic Filter follows the ShareName"},
-		{"misplaced-hash", "v5/MQTT-4.8.2-2", "$share/g/T/a#", "a legal Topic Filter follows the ShareName"},
-		{"misplaced-plus", "v5/MQTT-4.8.2-2", "$share/g/T/+a", "a legal Topic Filter follows the ShareName"},
+		{"misplaced-hash", "v5/MQTT-4.8.2-2", "$share/g/T/a#", "a valid Topic Filter follows the ShareName"},
+		{"misplaced-plus", "v5/MQTT-4.8.2-2", "$share/g/T/+a", "a valid Topic Filter follows the ShareName"},
 	} {
 		// A server that grants a group without a Topic Filter may fail on every later message.
 		poisons := disruptiveIf(!strings.Contains(c.filter, "T"))
-		It("are not granted for "+scenario.FilterFor(c.filter, "topic"), v.ID("4.8.2", "invalid-shared-filter", c.id), poisons, v.Statement(c.key, "v5/4.8.2-bad-share-filter"), func() {
+		It("the server does not grant "+scenario.FilterFor(c.filter, "topic"), v.ID("4.8.2", "invalid-shared-filter", c.id), poisons, v.Statement(c.key, "v5/4.8.2-bad-share-filter"), func() {
 			topic := b.Topic()
 			scenario.ExpectNotGranted(b, c.key, scenario.FilterFor(c.filter, topic), c.why, scenario.SharedFilter("g", topic), topic)
 		})

@@ -16,7 +16,7 @@ func sharedDelivery(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.8.2 Shared Subscriptions", Needs(probe.Shared), func() {
+	Describe("4.8.2 Shared Subscriptions:", Needs(probe.Shared), func() {
 		sharedQoS(b, v)
 		begunShared(b, v)
 		refusedByMember(b, v)
@@ -28,7 +28,7 @@ func sharedDelivery(b *probe.Broker, v version) {
 // sharedQoS judges with what QoS, identifiers and RETAIN flag members get
 // their messages, and that joining brings none that are retained.
 func sharedQoS(b *probe.Broker, v version) {
-	It("deliver at no more than the QoS granted to the member", v.ID("4.8.2", "granted-qos-per-member"), v.Statement("v5/MQTT-4.8.2-3"), func() {
+	It("a member receives messages at no more than its granted QoS", v.ID("4.8.2", "granted-qos-per-member"), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		low, high := b.Connect("at QoS 0").Subscribe(scenario.SharedFilter("g", topic), 0), b.Connect("at QoS 1")
 		top := scenario.QoSUpTo(low, 2)
@@ -40,18 +40,18 @@ func sharedQoS(b *probe.Broker, v version) {
 		}
 	})
 
-	It("deliver at the new QoS when a member subscribes again", v.ID("4.8.2", "granted-qos-after-resubscribe"), v.Statement("v5/MQTT-4.8.2-3"), func() {
+	It("a member that subscribes again receives messages at the new QoS", v.ID("4.8.2", "granted-qos-after-resubscribe"), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		pub := b.Connect("pub")
 		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), scenario.QoSUpTo(pub, 2)).Subscribe(scenario.SharedFilter("g", topic), 0)
 		for range 3 { // at QoS 0 one may be lost
 			pub.Publish(wire.Publish{Topic: topic, QoS: scenario.QoSUpTo(pub, 2), Payload: "message"})
 		}
-		Expect(c.Arrival()).To(probe.BePacket(HaveField("QoS", byte(0))), "the QoS granted last holds")
+		Expect(c.Arrival()).To(probe.BePacket(HaveField("QoS", byte(0))), "the QoS granted last applies")
 	})
 
 	different := "v5/4.8.2-different-qos"
-	It("tell which QoS members of one group are granted", v.ID("4.8.2", "different-qos-granted"), v.Observation(different), func() {
+	It("the server may grant different QoS levels to the members of a group", v.ID("4.8.2", "different-qos-granted"), v.Observation(different), func() {
 		filter := scenario.SharedFilter("g", b.Topic())
 		var codes []byte
 		for _, qos := range []byte{0, 1, 2} {
@@ -61,8 +61,8 @@ func sharedQoS(b *probe.Broker, v version) {
 	})
 
 	for _, c := range []struct{ id, what, key string }{
-		{"new-group", "that is new brings no retained messages", "v5/3.8.4-no-retained-for-shared-new"},
-		{"existing-group", "that exists brings no retained messages", "v5/3.8.4-no-retained-for-shared-existing"},
+		{"new-group", "a new group gets no retained messages", "v5/3.8.4-no-retained-for-shared-new"},
+		{"existing-group", "joining an existing group delivers no retained messages", "v5/3.8.4-no-retained-for-shared-existing"},
 	} {
 		for _, handling := range []byte{0, 1} {
 			It(c.what+" with Retain Handling "+scenario.Digit(handling), v.ID("4.8.2", "no-retained", c.id, retainHandlingLevel(int(handling))), Needs(probe.Retain), v.Statement(c.key, "v5/4.8.2-no-retained"), func() {
@@ -76,13 +76,13 @@ func sharedQoS(b *probe.Broker, v version) {
 				joins.SubscribeWith(scenario.SubscribeRetainHandling(scenario.SharedFilter("g", topic), handling))
 				got := scenario.Collect(joins, scenario.Aside(b.Connect("pub")))
 				scenario.Distribute(b, topic, 2, 1, members...).RequireSome()
-				Expect(got).To(BeEmpty(), "no retained message comes")
+				Expect(got).To(BeEmpty(), "the server sends no retained message")
 			})
 		}
 	}
 
 	id := "v5/3.3.4-subscription-id-shared"
-	It("carry the Subscription Identifier of the member", v.ID("4.8.2", "subscription-id-per-member"), Needs(probe.SubscriptionIDs), v.Statement(id), func() {
+	It("a message has the Subscription Identifier of the member that receives it", v.ID("4.8.2", "subscription-id-per-member"), Needs(probe.SubscriptionIDs), v.Statement(id), func() {
 		topic := b.Topic()
 		list := []*probe.Client{b.Connect("one"), b.Connect("two"), b.Connect("none")}
 		for i, c := range list {
@@ -90,12 +90,12 @@ func sharedQoS(b *probe.Broker, v version) {
 		}
 		for i, deliveries := range scenario.Distribute(b, topic, 12, 1, list...).RequireSome() {
 			for _, p := range deliveries {
-				Expect(scenario.SubscriptionIDs(p)).To(Equal([][]uint32{{1}, {2}, {}}[i]), "only the identifier of the client that gets the message")
+				Expect(scenario.SubscriptionIDs(p)).To(Equal([][]uint32{{1}, {2}, {}}[i]), "the message has only the identifier of the member that receives it")
 			}
 		}
 	})
 
-	It("carry each its own Subscription Identifier, beside a plain one", v.ID("4.8.2", "subscription-id-per-subscription"), Needs(probe.SubscriptionIDs), v.Statement("v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-5", id), func() {
+	It("shared and non-shared subscriptions each deliver their own Subscription Identifier", v.ID("4.8.2", "subscription-id-per-subscription"), Needs(probe.SubscriptionIDs), v.Statement("v5/MQTT-3.3.4-3", "v5/MQTT-3.3.4-5", id), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		for i, filter := range []string{topic, scenario.SharedFilter("g", topic), scenario.SharedFilter("h", topic)} {
@@ -103,10 +103,10 @@ func sharedQoS(b *probe.Broker, v version) {
 		}
 		got := scenario.DistributeCopies(b, topic, 1, 1, 3, c)
 		if got.Total() != 3 {
-			probe.Inconclusive("the set-up needs three copies, but %d came", got.Total())
+			probe.Inconclusive("the set-up needs three copies, but %d arrived", got.Total())
 		}
 		// Whether a copy has those of the other subscriptions as well can be read either way.
-		Expect(scenario.AllSubscriptionIDs(got[0])).To(And(ContainElements(uint32(1), uint32(2), uint32(3)), HaveEach(BeNumerically("<=", 3))), "each identifier comes, and no other")
+		Expect(scenario.AllSubscriptionIDs(got[0])).To(And(ContainElements(uint32(1), uint32(2), uint32(3)), HaveEach(BeNumerically("<=", 3))), "the client receives each of its identifiers, and no other")
 		copies := [][]uint32{}
 		for _, p := range got[0] {
 			copies = append(copies, scenario.SubscriptionIDs(p))
@@ -120,8 +120,8 @@ func sharedQoS(b *probe.Broker, v version) {
 // begunShared judges QoS 2 deliveries to a member that have begun.
 func begunShared(b *probe.Broker, v version) {
 	for _, pubrec := range []bool{false, true} {
-		stage := map[bool]string{false: "before PUBREC", true: "behind PUBREC"}[pubrec]
-		It("finish a QoS 2 delivery with the member that comes back, "+stage, v.ID("4.8.2", "qos2-completed-by-same-member", scenario.Either(pubrec, "after-pubrec", "before-pubrec")), Needs(probe.QoS2, probe.Sessions), v.Statement("v5/MQTT-4.8.2-4"), func() {
+		stage := map[bool]string{false: "before PUBREC", true: "after PUBREC"}[pubrec]
+		It("a QoS 2 delivery is completed with the same member when it reconnects, "+stage, v.ID("4.8.2", "qos2-completed-by-same-member", scenario.Either(pubrec, "after-pubrec", "before-pubrec")), Needs(probe.QoS2, probe.Sessions), v.Statement("v5/MQTT-4.8.2-4"), func() {
 			topic := b.Topic()
 			one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), 2)
 			taker, other, _ := scenario.BegunByOne(b, one, two, topic, pubrec)
@@ -141,7 +141,7 @@ func begunShared(b *probe.Broker, v version) {
 		})
 
 		for _, e := range scenario.SessionEnds {
-			It("give a QoS 2 delivery that has begun, "+stage+", to nobody else when the Session ends "+e.Name, v.ID("4.8.2", "qos2-not-reassigned", scenario.Either(pubrec, "after-pubrec", "before-pubrec"), e.ID), Needs(probe.QoS2), timingOf(e, v.Statement("v5/MQTT-4.8.2-5")), func() {
+			It("a QoS 2 delivery interrupted "+stage+" goes to no other member when the Session ends "+e.Name, v.ID("4.8.2", "qos2-not-reassigned", scenario.Either(pubrec, "after-pubrec", "before-pubrec"), e.ID), Needs(probe.QoS2), timingOf(e, v.Statement("v5/MQTT-4.8.2-5")), func() {
 				topic := b.Topic()
 				one, two := e.Member(b, "one", scenario.SharedFilter("g", topic), 2), e.Member(b, "two", scenario.SharedFilter("g", topic), 2)
 				taker, other, _ := scenario.BegunByOne(b, one, two, topic, pubrec)
@@ -158,7 +158,7 @@ func refusedByMember(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		ack := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]
 		for _, code := range []byte{0x80, 0x83, 0x97} {
-			It("offer a message to nobody else that "+ack.String()+" refused with "+fmt.Sprintf("0x%02x", code), v.ID("4.8.2", "rejected-message-not-reassigned", scenario.PacketName(ack), codeLevel(code)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v5/MQTT-4.8.2-6"), func() {
+			It("a message goes to no other member after "+ack.String()+" with Reason Code "+fmt.Sprintf("0x%02x", code), v.ID("4.8.2", "rejected-message-not-reassigned", scenario.PacketName(ack), codeLevel(code)), needsAtQoS(qos), Needs(probe.Sessions), v.Statement("v5/MQTT-4.8.2-6"), func() {
 				topic := b.Topic()
 				one, two := b.Connect("one", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), qos), b.Connect("two", probe.Persistent).Subscribe(scenario.SharedFilter("g", topic), qos)
 				pub := b.Connect("pub")
@@ -181,29 +181,29 @@ func refusedByMember(b *probe.Broker, v version) {
 // whatever freedom the server uses.
 func offlineMembers(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
-	It("lose nothing while a member is away", v.ID("4.8.2", "no-loss-with-offline-member"), Needs(probe.Sessions), v.Statement(one), func() {
-		scenario.PublishWithOfflineMember(b, b.Topic(), 20).ExpectOnceEach(probe.For(one), 20, "one of two members was away")
+	It("no message is lost while a member is offline", v.ID("4.8.2", "no-loss-with-offline-member"), Needs(probe.Sessions), v.Statement(one), func() {
+		scenario.PublishWithOfflineMember(b, b.Topic(), 20).ExpectOnceEach(probe.For(one), 20, "one of two members was offline")
 	})
 
-	It("lose nothing while the only member is away and another joins", v.ID("4.8.2", "no-loss-when-member-joins-offline-group"), Needs(probe.Sessions), v.Statement(one), func() {
-		scenario.PublishWithLateJoiner(b, b.Topic(), 10).ExpectOnceEach(probe.For(one), 10, "the only member was away")
+	It("no message is lost while the only member is offline and another joins", v.ID("4.8.2", "no-loss-when-member-joins-offline-group"), Needs(probe.Sessions), v.Statement(one), func() {
+		scenario.PublishWithLateJoiner(b, b.Topic(), 10).ExpectOnceEach(probe.For(one), 10, "the only member was offline")
 	})
 
-	It("send a busy member no more than its Receive Maximum", v.ID("4.8.2", "member-receive-maximum"), v.Statement("v5/MQTT-4.9.0-2"), func() {
+	It("a busy member receives no more than its Receive Maximum", v.ID("4.8.2", "member-receive-maximum"), v.Statement("v5/MQTT-4.9.0-2"), func() {
 		open, rest := scenario.PublishWithBusyMember(b, b.Topic(), 20)
 		if rest == 0 {
-			probe.Unsupported("the member that takes one delivery at a time gets none at all")
+			probe.Unsupported("the member with Receive Maximum 1 gets no message at all")
 		}
 		scenario.ExpectInFlightAtMost(Default, open, 1)
 	})
 
-	It("keep an unacknowledged QoS 1 message for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Needs(probe.Sessions), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
-		Expect(scenario.InFlightReceiver(b)).NotTo(BeEmpty(), "the Session is stored: the message comes to one of the members")
+	It("an unacknowledged QoS 1 message is kept for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Needs(probe.Sessions), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
+		Expect(scenario.InFlightReceiver(b)).NotTo(BeEmpty(), "the server delivers the message to one of the members, since the Session is stored")
 	})
 
 	after := "v5/4.8.2-qos1-redelivery-after-session-end"
 	for _, e := range scenario.SessionEnds {
-		It("give an unacknowledged QoS 1 message to another member when the Session ends "+e.Name, v.ID("4.8.2", "qos1-reassigned", e.ID), Patient, timingOf(e, v.Statement(after)), func() {
+		It("an unacknowledged QoS 1 message goes to another member when the Session ends "+e.Name, v.ID("4.8.2", "qos1-reassigned", e.ID), Patient, timingOf(e, v.Statement(after)), func() {
 			topic := b.Topic()
 			one, two := e.Member(b, "one", scenario.SharedFilter("g", topic), 1), e.Member(b, "two", scenario.SharedFilter("g", topic), 1)
 			gone, stays := scenario.EndSessionInFlight(b, one, two, topic, e)
@@ -217,7 +217,7 @@ func offlineMembers(b *probe.Broker, v version) {
 		})
 	}
 
-	It("send what another member left open with DUP 0, and with its own identifiers", v.ID("4.8.2", "reassigned-dup-and-subscription-id"), Needs(probe.SubscriptionIDs), Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
+	It("a message redelivered to another member has DUP 0 and that member's Subscription Identifier", v.ID("4.8.2", "reassigned-dup-and-subscription-id"), Needs(probe.SubscriptionIDs), Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
 		topic := b.Topic()
 		one, two := b.Connect("one"), b.Connect("two")
 		one.SubscribeWith(scenario.SubscribeWithID(1, scenario.SharedFilter("g", topic)))
@@ -225,14 +225,14 @@ func offlineMembers(b *probe.Broker, v version) {
 		_, stays := scenario.EndSessionInFlight(b, one, two, topic, scenario.SessionEnds[0])
 		got := scenario.CollectEach(b, b.Connect("pub"), 1, stays)[0]
 		if len(got) == 0 {
-			probe.Unsupported("nobody gets what a departed member left unacknowledged")
+			probe.Unsupported("a message that a departed member left unacknowledged is not redelivered")
 		}
-		probe.Warns("v5/MQTT-3.3.1-3").Expect(got[0]).To(HaveField("Dup", false), "this member gets it for the first time")
+		probe.Warns("v5/MQTT-3.3.1-3").Expect(got[0]).To(HaveField("Dup", false), "the message has DUP 0, since this member gets it for the first time")
 		probe.For("v5/3.3.4-subscription-id-shared").Expect(scenario.SubscriptionIDs(got[0])).To(
-			HaveExactElements(map[*probe.Client]uint32{one: 1, two: 2}[stays]), "the identifier of the member that gets it")
+			HaveExactElements(map[*probe.Client]uint32{one: 1, two: 2}[stays]), "the message has the identifier of the member that receives it")
 	})
 
-	It("send what another member left open without its identifier", v.ID("4.8.2", "reassigned-without-subscription-id"), Needs(probe.SubscriptionIDs), Patient, v.Statement("v5/3.3.4-subscription-id-shared"), func() {
+	It("a message redelivered to another member does not keep the first member's Subscription Identifier", v.ID("4.8.2", "reassigned-without-subscription-id"), Needs(probe.SubscriptionIDs), Patient, v.Statement("v5/3.3.4-subscription-id-shared"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
 		one, _ := scenario.ConnectWithConnack(b, "one", probe.ID(b.ClientID()))
 		one.SubscribeWith(scenario.SubscribeWithID(7, scenario.SharedFilter("g", topic)))
@@ -242,14 +242,14 @@ func offlineMembers(b *probe.Broker, v version) {
 		scenario.SessionEnds[0].Happens(b, one)
 		got := scenario.CollectEach(b, pub, 1, two)[0]
 		if len(got) == 0 {
-			probe.Unsupported("nobody gets what a departed member left unacknowledged")
+			probe.Unsupported("a message that a departed member left unacknowledged is not redelivered")
 		}
-		Expect(scenario.SubscriptionIDs(got[0])).To(BeEmpty(), "the member that gets it has subscribed without an identifier")
+		Expect(scenario.SubscriptionIDs(got[0])).To(BeEmpty(), "the message has no identifier, since its receiver subscribed without one")
 	})
 
-	It("are nothing to the publisher: each message is acknowledged", v.ID("4.8.2", "publisher-acknowledged"), v.Statement("v5/MQTT-3.3.4-1"), func() { scenario.ExpectAlwaysAcknowledged(b) })
+	It("every message to a group is acknowledged to its publisher", v.ID("4.8.2", "publisher-acknowledged"), v.Statement("v5/MQTT-3.3.4-1"), func() { scenario.ExpectAlwaysAcknowledged(b) })
 	nobody := "v5/3.4.2.1-puback-pubrec-code-10"
-	It("are not said to be without a subscriber while the only member is away", v.ID("4.8.2", "offline-member-counts-as-subscriber"), Needs(probe.Sessions), v.Statement(nobody), func() {
+	It("the server does not report No matching subscribers while the only member is offline", v.ID("4.8.2", "offline-member-counts-as-subscriber"), Needs(probe.Sessions), v.Statement(nobody), func() {
 		topic := b.Topic()
 		away := scenario.Member(b, "away", scenario.SharedFilter("g", topic), probe.Persistent)
 		away.Disconnect()
@@ -257,16 +257,16 @@ func offlineMembers(b *probe.Broker, v version) {
 		pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 9, Payload: "waits"})
 		a := pub.Answer(wire.PUBACK)
 		if !a.Came {
-			probe.Inconclusive("the publisher gets no PUBACK that could say so: %s", a.GomegaString())
+			probe.Inconclusive("the publisher gets no PUBACK with a Reason Code: %s", a.GomegaString())
 		}
 		scenario.Resume(b, "back", away.ID())
-		probe.Warns(nobody).Expect(a).To(probe.BePacket(HaveField("Code", Not(Equal(byte(0x10))))), "a member will get the message")
+		probe.Warns(nobody).Expect(a).To(probe.BePacket(HaveField("Code", Not(Equal(byte(0x10))))), "PUBACK does not report No matching subscribers, since a member will get the message")
 	})
 }
 
 func sharedChoices(b *probe.Broker, v version) {
 	for _, f := range scenario.ShareChoices {
-		It("tell "+f.What, v.ID("4.8.2", "server-choice", f.ID), Patient, v.Observation(f.Key), func() {
+		It("the server chooses "+f.What, v.ID("4.8.2", "server-choice", f.ID), Patient, v.Observation(f.Key), func() {
 			seen := f.Look(b)
 			probe.ObserveChoice("v5/4.8.2-"+f.Name, seen.Choice, scenario.GroupPrefix+"%s", seen)
 		})

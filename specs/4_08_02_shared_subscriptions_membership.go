@@ -16,12 +16,12 @@ func sharedMembership(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.8.2 Shared Subscriptions", Needs(probe.Shared), func() {
+	Describe("4.8.2 Shared Subscriptions:", Needs(probe.Shared), func() {
 		joining(b, v)
 		leaving(b, v)
 		members(b, v)
 
-		It("still have a member that comes back without subscribing", v.ID("4.8.2", "membership-resumed"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.1.2-5", "v5/4.8.2-survives-creator"), func() {
+		It("a member that resumes its Session is still a member", v.ID("4.8.2", "membership-resumed"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.1.2-5", "v5/4.8.2-survives-creator"), func() {
 			topic := b.Topic()
 			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 			for _, name := range []string{"second", "third"} {
@@ -32,7 +32,7 @@ func sharedMembership(b *probe.Broker, v version) {
 			}
 		})
 
-		It("send what waited for the only member, all of it", v.ID("4.8.2", "queued-for-only-member"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
+		It("all messages queued for the only member are delivered", v.ID("4.8.2", "queued-for-only-member"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 			c.Disconnect()
@@ -40,10 +40,10 @@ func sharedMembership(b *probe.Broker, v version) {
 			scenario.PublishNumbered(pub, topic, 1, 3)
 			c = resume("again")
 			Expect(scenario.DistinctPayloads(scenario.Collect(c, scenario.Distinct(3)))).To(ConsistOf(scenario.Numbers(3)), "the server sends every message that was queued for the only member")
-			Expect(c).To(probe.BeAlive(), "the connection lasts")
+			Expect(c).To(probe.BeAlive(), "the connection stays open")
 		})
 
-		It("send again what the only member has not acknowledged", v.ID("4.8.2", "retransmitted-to-only-member"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.4.0-1"), func() {
+		It("unacknowledged messages are retransmitted to the only member", v.ID("4.8.2", "retransmitted-to-only-member"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.4.0-1"), func() {
 			topic := b.Topic()
 			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
@@ -59,24 +59,24 @@ func sharedMembership(b *probe.Broker, v version) {
 func joining(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
 	for _, qos := range []byte{1, 2} {
-		It("lose and double nothing at QoS "+scenario.Digit(qos)+" when members come and go", v.ID("4.8.2", "membership-changes", qosLevel(qos)), lengthy, needsAtQoS(qos), v.Statement(one), func() {
+		It("no message is lost or duplicated at QoS "+scenario.Digit(qos)+" when members join and leave", v.ID("4.8.2", "membership-changes", qosLevel(qos)), lengthy, needsAtQoS(qos), v.Statement(one), func() {
 			topic := b.Topic()
 			filter := scenario.SharedFilter("g", topic)
 			names := []string{"one", "two", "three", "four"}
 			now := []*probe.Client{b.Connect("zero").Subscribe(filter, qos)}
 			for _, name := range names {
 				now = append(now, b.Connect(name).Subscribe(filter, qos))
-				scenario.Distribute(b, topic, 4, qos, now...).ExpectOnceEach(probe.For(one), 4, name+" has come")
+				scenario.Distribute(b, topic, 4, qos, now...).ExpectOnceEach(probe.For(one), 4, name+" has joined")
 			}
 			for _, gone := range now[:len(now)-1] {
 				gone.Unsubscribe(filter)
 				// Whether those that have left get no more is the matter of other checks.
-				scenario.Distribute(b, topic, 4, qos, now...).ExpectOnceEach(probe.For(one), 4, gone.Name()+" has gone")
+				scenario.Distribute(b, topic, 4, qos, now...).ExpectOnceEach(probe.For(one), 4, gone.Name()+" has left")
 			}
 		})
 	}
 
-	It("lose and double nothing when members join while messages flow", v.ID("4.8.2", "join-during-traffic"), v.Statement(one), func() {
+	It("no message is lost or duplicated when members join while messages flow", v.ID("4.8.2", "join-during-traffic"), v.Statement(one), func() {
 		topic := b.Topic()
 		now, pub := []*probe.Client{}, b.Connect("pub")
 		for i, name := range []string{"one", "two", "three", "four"} {
@@ -87,23 +87,23 @@ func joining(b *probe.Broker, v version) {
 	})
 
 	twice := "v5/4.8.2-resubscribe-no-double"
-	It("count a member once that subscribes again", v.ID("4.8.2", "resubscribe-counts-once"), v.Statement(twice), func() {
+	It("a member that subscribes again is counted once", v.ID("4.8.2", "resubscribe-counts-once"), v.Statement(twice), func() {
 		scenario.RequireLeaving(b)
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		c := scenario.Member(b, "client", filter).Subscribe(filter, 1).Subscribe(filter, 1)
-		scenario.Distribute(b, topic, 5, 1, c).ExpectOnceEach(probe.For(twice), 5, "three SUBSCRIBE, one member")
+		scenario.Distribute(b, topic, 5, 1, c).ExpectOnceEach(probe.For(twice), 5, "one member subscribed three times")
 		c.Unsubscribe(filter)
 		scenario.ExpectNobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", c)
 	})
 
-	It("keep a member that is away, and count it once when it subscribes again", v.ID("4.8.2", "resubscribe-after-resume"), Needs(probe.Sessions), v.Statement(twice, "v5/MQTT-3.1.2-5"), func() {
+	It("an offline member stays a member and is counted once when it subscribes again", v.ID("4.8.2", "resubscribe-after-resume"), Needs(probe.Sessions), v.Statement(twice, "v5/MQTT-3.1.2-5"), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		first := scenario.Member(b, "first", filter, probe.Persistent)
 		first.Disconnect()
 		again := scenario.Resume(b, "again", first.ID())
-		scenario.Distribute(b, topic, 3, 1, again).ExpectOnceEach(probe.For("v5/MQTT-3.1.2-5"), 3, "the member is back")
+		scenario.Distribute(b, topic, 3, 1, again).ExpectOnceEach(probe.For("v5/MQTT-3.1.2-5"), 3, "the member has reconnected")
 		again.Subscribe(filter, 1)
 		scenario.Distribute(b, topic, 3, 1, again).ExpectOnceEach(probe.For(twice), 3, "the member subscribed again")
 		scenario.RequireLeaving(b)
@@ -111,7 +111,7 @@ func joining(b *probe.Broker, v version) {
 		scenario.ExpectNobodyGets(b, topic, "the first UNSUBSCRIBE ends the membership", again)
 	})
 
-	It("keep a member one member when its connection is taken over", v.ID("4.8.2", "takeover-counts-once"), lengthy, Needs(probe.Sessions), v.Statement(twice, one), func() {
+	It("a member whose connection is taken over is counted once", v.ID("4.8.2", "takeover-counts-once"), lengthy, Needs(probe.Sessions), v.Statement(twice, one), func() {
 		scenario.RequireLeaving(b)
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
@@ -127,13 +127,13 @@ func joining(b *probe.Broker, v version) {
 	})
 
 	detach, survives := "v5/3.10.4-shared-detach", "v5/4.8.2-survives-creator"
-	It("outlive the member that made them", v.ID("4.8.2", "group-outlives-creator"), v.Statement(detach, survives), func() {
+	It("a group survives the member that created it", v.ID("4.8.2", "group-outlives-creator"), v.Statement(detach, survives), func() {
 		topic := b.Topic()
 		creator, heir := scenario.Member(b, "creator", scenario.SharedFilter("g", topic)), scenario.Member(b, "heir", scenario.SharedFilter("g", topic))
 		creator.Unsubscribe(scenario.SharedFilter("g", topic))
 		got := scenario.Distribute(b, topic, 10, 1, creator, heir)
 		Expect(got.Payloads(0)).To(BeEmpty(), "the client has left")
-		got[1:].ExpectOnceEach(probe.For(detach), 10, "the other member gets all")
+		got[1:].ExpectOnceEach(probe.For(detach), 10, "the other member gets all messages")
 		heir.Unsubscribe(scenario.SharedFilter("g", topic))
 		scenario.ExpectNobodyGets(b, topic, "the last member has left", creator, heir)
 	})
@@ -142,20 +142,20 @@ func joining(b *probe.Broker, v version) {
 // leaving judges how Sessions cease to be members, and what is left behind.
 func leaving(b *probe.Broker, v version) {
 	full, codes := "v5/4.8.2-unsubscribe-full-filter", "v5/3.11.3-unsuback-code-11"
-	It("are left by UNSUBSCRIBE with the whole filter, and no other", v.ID("4.8.2", "unsubscribe-needs-full-filter"), v.Statement(full, codes), func() {
+	It("only an UNSUBSCRIBE with the full $share filter leaves the group", v.ID("4.8.2", "unsubscribe-needs-full-filter"), v.Statement(full, codes), func() {
 		topic := b.Topic()
 		c := scenario.Member(b, "client", scenario.SharedFilter("g", topic))
 		others := scenario.UnsubackCodes(c, topic, scenario.SharedFilter("h", topic), scenario.SharedFilter("g", topic+"/#"), scenario.SharedFilter("G", topic))
 		scenario.Distribute(b, topic, 3, 1, c).ExpectOnceEach(probe.For(full), 3, "the client is still a member")
 		code := scenario.UnsubackCodes(c, scenario.SharedFilter("g", topic))
 		scenario.ExpectNobodyGets(b, topic, "the member has left", c)
-		probe.Warns(codes).Expect(code).To(HaveExactElements(byte(0)), "there was a subscription")
-		probe.Warns(codes).Expect(others).To(HaveEach(byte(0x11)), "there was no such subscription")
+		probe.Warns(codes).Expect(code).To(HaveExactElements(byte(0)), "UNSUBACK reports that the subscription existed")
+		probe.Warns(codes).Expect(others).To(HaveEach(byte(0x11)), "UNSUBACK reports that no subscription existed")
 	})
 
 	end := "v5/4.8.2-leave-on-session-end"
 	for _, e := range scenario.SessionEnds {
-		It("are left by a Session that ends "+e.Name, v.ID("4.8.2", "membership-ends-with-session", e.ID), Patient, timingOf(e, v.Statement(end)), func() {
+		It("a member leaves the group when its Session ends "+e.Name, v.ID("4.8.2", "membership-ends-with-session", e.ID), Patient, timingOf(e, v.Statement(end)), func() {
 			topic := b.Topic()
 			gone, stays := e.Member(b, "gone", scenario.SharedFilter("g", topic), 1), scenario.Member(b, "stays", scenario.SharedFilter("g", topic))
 			scenario.Distribute(b, topic, 4, 1, gone, stays)
@@ -171,12 +171,12 @@ func leaving(b *probe.Broker, v version) {
 				scenario.Settle(b)
 				came = scenario.Distribute(b, topic, 10, 1, back, stays)[0]
 			}
-			Expect(came).To(BeEmpty(), "the client is no longer a member when it comes back")
+			Expect(came).To(BeEmpty(), "the client is no longer a member when it reconnects")
 		})
 	}
 
 	last := "v5/4.8.2-ends-with-last"
-	It("end with the last member, and take no more messages", v.ID("4.8.2", "group-ends-with-last-member"), v.Statement(last), func() {
+	It("a group ends with its last member and collects no more messages", v.ID("4.8.2", "group-ends-with-last-member"), v.Statement(last), func() {
 		scenario.RequireLeaving(b)
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
@@ -190,7 +190,7 @@ func leaving(b *probe.Broker, v version) {
 		Expect(scenario.Distribute(b, topic, 4, 1, one, two).All()).To(scenario.ContainNumbers(4), "the group is created anew")
 	})
 
-	It("end with the last Session, and what waited for it is deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), Needs(probe.Sessions), v.Statement(last), func() {
+	It("a group ends with its last Session, and its queued messages are deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), Needs(probe.Sessions), v.Statement(last), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		sole := scenario.Member(b, "sole", filter, probe.Persistent)
@@ -205,7 +205,7 @@ func leaving(b *probe.Broker, v version) {
 
 // members judges requests that name several filters, shared and plain.
 func members(b *probe.Broker, v version) {
-	It("and plain filters stand in one SUBSCRIBE, each with an outcome of its own", v.ID("4.8.2", "mixed-subscribe"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1"), func() {
+	It("shared and non-shared filters in one SUBSCRIBE are each handled separately", v.ID("4.8.2", "mixed-subscribe"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		list := []wire.Subscription{
@@ -222,7 +222,7 @@ func members(b *probe.Broker, v version) {
 				own := b.Topic("control")
 				alone := b.Connect("control").Subscribe(strings.Replace(list[i].Filter, topic+t, own, 1), list[i].QoS)
 				if got := scenario.Distribute(b, own, 3, 1, alone).RequireSome()[0][0]; got.QoS != list[i].QoS {
-					probe.Blocked("v5/MQTT-3.8.4-8", "a SUBSCRIBE of one filter at QoS %d brings messages at QoS %d as well", list[i].QoS, got.QoS)
+					probe.Blocked("v5/MQTT-3.8.4-8", "a SUBSCRIBE with one filter at QoS %d also delivers messages at QoS %d", list[i].QoS, got.QoS)
 				}
 			}
 			Expect(a).To(probe.BePacket(HaveField("QoS", byte(i%2))), "%s is subscribed to", t)
@@ -230,7 +230,7 @@ func members(b *probe.Broker, v version) {
 		}
 	})
 
-	It("and plain filters are made beside one that is refused", v.ID("4.8.2", "mixed-subscribe-with-invalid-filter"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"), func() {
+	It("a refused filter does not affect the shared and non-shared filters in the same SUBSCRIBE", v.ID("4.8.2", "mixed-subscribe-with-invalid-filter"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{
@@ -260,7 +260,7 @@ func members(b *probe.Broker, v version) {
 		probe.Reaction("v5/MQTT-4.8.2-1").Expect(ack.Codes[2]).To(BeNumerically(">=", 0x80), "a ShareName has at least one character")
 	})
 
-	It("and plain filters stand in one UNSUBSCRIBE, each with a code of its own", v.ID("4.8.2", "mixed-unsubscribe"), v.Statement("v5/MQTT-3.11.3-1", "v5/3.11.3-unsuback-code-11"), func() {
+	It("shared and non-shared filters in one UNSUBSCRIBE each get their own code", v.ID("4.8.2", "mixed-unsubscribe"), v.Statement("v5/MQTT-3.11.3-1", "v5/3.11.3-unsuback-code-11"), func() {
 		topic := b.Topic()
 		c := scenario.Member(b, "client", scenario.SharedFilter("g", topic)).Subscribe(topic+"/plain", 1)
 		held, absent := scenario.UnsubackCodes(c, topic+"/plain")[0], scenario.UnsubackCodes(c, topic+"/plain")[0]
@@ -269,8 +269,8 @@ func members(b *probe.Broker, v version) {
 		}
 		c.Subscribe(topic+"/plain", 1)
 		got := scenario.UnsubackCodes(c, scenario.SharedFilter("h", topic+"/absent"), scenario.SharedFilter("g", topic), topic+"/absent", topic+"/plain")
-		probe.Warns("v5/3.11.3-unsuback-code-11").Expect(got).To(ConsistOf(absent, held, absent, held), "two of the filters were not held")
-		Expect(got).To(HaveExactElements(absent, held, absent, held), "a code for each filter in its place")
-		scenario.ExpectNobodyGets(b, topic, "the group is left", c)
+		probe.Warns("v5/3.11.3-unsuback-code-11").Expect(got).To(ConsistOf(absent, held, absent, held), "UNSUBACK reports that two of the subscriptions did not exist")
+		Expect(got).To(HaveExactElements(absent, held, absent, held), "UNSUBACK has a code for each filter, in order")
+		scenario.ExpectNobodyGets(b, topic, "the client has left the group", c)
 	})
 }

@@ -14,7 +14,7 @@ import (
 
 // flowControl holds the checks of section 4.9, Flow Control.
 func flowControl(b *probe.Broker, v version) {
-	Describe("4.9 Flow control", func() {
+	Describe("4.9 Flow control:", func() {
 		inFlightWindow(b, v)
 
 		if !v.is5() {
@@ -30,21 +30,21 @@ func flowControl(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.9 Flow control", func() {
+	Describe("4.9 Flow control:", func() {
 		acks := "v5/4.9-quota-puback-error"
-		It("gets quota back for a message that has expired meanwhile", v.ID("4.9", "quota-restored-for-expired"), Timing, v.Statement(acks), func() {
+		It("acknowledging a message that has since expired restores send quota", v.ID("4.9", "quota-restored-for-expired"), Timing, v.Statement(acks), func() {
 			sub := scenario.ConnectWithQuota(b, 1)
 			sub.Pub.Publish(wire.Publish{Topic: sub.Topic, QoS: 1, Payload: "soon over", Properties: wire.Properties{scenario.MessageExpiry(1)}})
 			open := sub.Unacknowledged()
 			scenario.Sleep(b, scenario.ExpiredSeconds)
 			sub.Publish(1)
 			sub.Send(wire.Ack{Type: wire.PUBACK, ID: open.ID})
-			sub.ExpectQuotaUsed(acks, "PUBACK lets the next one come")
+			sub.ExpectQuotaUsed(acks, "PUBACK releases the next message")
 		})
 
 		for _, other := range []bool{false, true} {
 			from, name := scenario.Publisher(b, other)
-			It("keeps to the Receive Maximum with retained messages as well"+name, v.ID("4.9", "receive-maximum-applies", scenario.PathRetained.ID, publisherLevel(other)), v.Statement("v5/MQTT-3.3.4-9"), func() {
+			It("retained messages respect the client's Receive Maximum"+name, v.ID("4.9", "receive-maximum-applies", scenario.PathRetained.ID, publisherLevel(other)), v.Statement("v5/MQTT-3.3.4-9"), func() {
 				const n, most = 8, 3
 				c := scenario.SubscribedToManyRetained(from(), b, n, scenario.WithReceiveMaximum(most))
 				scenario.ExpectWithinQuota(c, n, most)
@@ -54,7 +54,7 @@ func flowControl(b *probe.Broker, v version) {
 				if !other && (p.Name == scenario.PathLive.Name || p.Name == scenario.PathRetransmitted.Name) {
 					continue // these are sendQuota and quotaReset
 				}
-				It("keeps to the Receive Maximum with a message "+p.Name+name, v.ID("4.9", "receive-maximum-applies", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.3.4-9"), func() {
+				It("the client's Receive Maximum is respected for a message "+p.Name+name, v.ID("4.9", "receive-maximum-applies", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.3.4-9"), func() {
 					m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "one of two"}
 					sub := p.DeliverObserved(scenario.Transfer{From: from(), To: b, Message: m, Twice: true, ConnectOptions: []probe.Option{scenario.WithReceiveMaximum(1)}})
 
@@ -72,7 +72,7 @@ func flowControl(b *probe.Broker, v version) {
 // inFlightWindow observes the window of a server that nothing limits.
 func inFlightWindow(b *probe.Broker, v version) {
 	keys := []string{"v311/4.3-window", "v5/3.1.2.11.3-receive-maximum-default"}
-	It("leaves open what the client has announced no limit for", v.ID(v.section("4.3", "4.9"), "default-in-flight-window"), lengthy, v.Observation(keys...), func() {
+	It("the server chooses how many messages are in flight if the client sets no Receive Maximum", v.ID(v.section("4.3", "4.9"), "default-in-flight-window"), lengthy, v.Observation(keys...), func() {
 		const n = 100
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
@@ -85,13 +85,13 @@ func inFlightWindow(b *probe.Broker, v version) {
 			open++
 		}
 
-		probe.ObserveChoice(v.key(keys...), scenario.Either(open == 1, "one", scenario.Portion(open, n)), "%d of %d deliveries are open at once", open, n)
+		probe.ObserveChoice(v.key(keys...), scenario.Either(open == 1, "one", scenario.Portion(open, n)), "%d of %d messages are in flight at once", open, n)
 	})
 }
 
 func sendQuota(b *probe.Broker, v version) {
 	for _, most := range []uint32{1, 3} {
-		It(fmt.Sprintf("starts each connection with a send quota of at least 1 and at most the Receive Maximum, %d", most), v.ID("4.9", "initial-quota", receiveMaximumLevel(most)),
+		It(fmt.Sprintf("each connection starts with a send quota between 1 and the Receive Maximum of %d", most), v.ID("4.9", "initial-quota", receiveMaximumLevel(most)),
 			v.Statement("v5/MQTT-4.9.0-1", "v5/MQTT-3.3.4-9"), func() {
 				sub := scenario.ConnectWithQuota(b, most)
 				sub.Publish(scenario.AlternatingQoS(most + 3)...)
@@ -105,13 +105,13 @@ func sendQuota(b *probe.Broker, v version) {
 	}
 
 	for _, qos := range []byte{1, 2} {
-		It("sends nothing more at QoS 1 and 2 once the quota is used up by a delivery at QoS "+scenario.Digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-4.9.0-2"), func() {
+		It("the server sends no more QoS 1 or 2 messages once the send quota is used up at QoS "+scenario.Digit(qos), v.ID("4.9", "stops-at-zero-quota", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-4.9.0-2"), func() {
 			sub := scenario.ConnectWithQuota(b, 1)
 			sub.Publish(qos, 1, 2, qos)
 			for came := range 4 {
 				a := sub.Answer(wire.PUBLISH)
 				if !a.Came && came < 2 {
-					probe.Inconclusive("the set-up needs a message that waits until another is acknowledged, but only %d came", came)
+					probe.Inconclusive("the set-up needs a message that is queued until another is acknowledged, but only %d arrived", came)
 				}
 				if !a.Came {
 					break // whether quota comes back is the matter of other checks
@@ -122,7 +122,7 @@ func sendQuota(b *probe.Broker, v version) {
 		})
 	}
 
-	It("brings what waited when there is quota again", v.ID("4.9", "resumes-with-quota"), v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("queued messages are sent when send quota is restored", v.ID("4.9", "resumes-with-quota"), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		sub := scenario.ConnectWithQuota(b, 1)
 		sub.Publish(1, 1, 1)
 		got := scenario.Collect(sub.Client, scenario.Distinct(3))
@@ -130,21 +130,21 @@ func sendQuota(b *probe.Broker, v version) {
 			sub.Publish(1)
 			got = scenario.Collect(sub.Client, scenario.Continuing(got), scenario.Distinct(4))
 			if !slices.Contains(scenario.DistinctPayloads(got), "3") {
-				probe.Inconclusive("no quota came back")
+				probe.Inconclusive("the send quota was not restored")
 			}
 		}
-		Expect(scenario.DistinctPayloads(got)).To(ContainElements("0", "1", "2"), "no message is lost for want of quota")
+		Expect(scenario.DistinctPayloads(got)).To(ContainElements("0", "1", "2"), "no message is lost while the send quota is used up")
 	})
 
 	for _, most := range []uint32{1, 2, 10} {
-		It(fmt.Sprintf("has never more deliveries open than the Receive Maximum, %d", most), v.ID("4.9", "within-receive-maximum", receiveMaximumLevel(most)), lengthy, v.Statement("v5/MQTT-3.3.4-9"), func() {
+		It(fmt.Sprintf("the messages in flight never exceed a Receive Maximum of %d", most), v.ID("4.9", "within-receive-maximum", receiveMaximumLevel(most)), lengthy, v.Statement("v5/MQTT-3.3.4-9"), func() {
 			sub := scenario.ConnectWithQuota(b, most)
 			sub.Publish(scenario.AlternatingQoS(2*most + 3)...)
 			sub.ExpectWithin(most)
 		})
 	}
 
-	It("has never more deliveries open than the Receive Maximum of a Session that is resumed with a larger one", v.ID("4.9", "larger-receive-maximum-on-resume"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.3.4-9"), func() {
+	It("the messages in flight never exceed the Receive Maximum of a Session resumed with a larger one", v.ID("4.9", "larger-receive-maximum-on-resume"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.3.4-9"), func() {
 		sub := scenario.ConnectWithQuota(b, 2)
 		sub.Publish(1, 1, 1, 1, 1, 1, 1, 1)
 		sub.Arrived()
@@ -152,7 +152,7 @@ func sendQuota(b *probe.Broker, v version) {
 		sub.ExpectWithin(3)
 	})
 
-	It("counts a delivery at QoS 2 up to PUBCOMP", v.ID("4.9", "qos2-counts-until-pubcomp"), Needs(probe.QoS2), v.Statement("v5/MQTT-3.3.4-9", "v5/4.9-quota-pubrec-error"), func() {
+	It("a QoS 2 message uses send quota until PUBCOMP", v.ID("4.9", "qos2-counts-until-pubcomp"), Needs(probe.QoS2), v.Statement("v5/MQTT-3.3.4-9", "v5/4.9-quota-pubrec-error"), func() {
 		sub := scenario.ConnectWithQuota(b, 2)
 		sub.Publish(2, 2, 2, 2, 2)
 		open := sub.Arrived()
@@ -170,18 +170,18 @@ func sendQuota(b *probe.Broker, v version) {
 // quotaReturned is about the acknowledgements that give quota back.
 func quotaReturned(b *probe.Broker, v version) {
 	acks := "v5/4.9-quota-puback-error"
-	It("gets quota back by PUBACK, whatever its code", v.ID("4.9", "quota-restored-by-puback"), v.Statement(acks), func() {
+	It("PUBACK restores send quota, whatever its Reason Code", v.ID("4.9", "quota-restored-by-puback"), v.Statement(acks), func() {
 		sub := scenario.ConnectWithQuota(b, 1)
 		codes := []byte{0x00, 0x80, 0x83, 0x97}
 		sub.Publish(1, 1, 1, 1, 1)
 		open := sub.Unacknowledged()
 		for _, code := range codes {
 			sub.Send(wire.Ack{Type: wire.PUBACK, ID: open.ID, Code: code})
-			open = sub.ExpectQuotaUsed(acks, fmt.Sprintf("PUBACK 0x%02x lets the next one come", code))
+			open = sub.ExpectQuotaUsed(acks, fmt.Sprintf("PUBACK 0x%02x releases the next message", code))
 		}
 	})
 
-	It("gets quota back by PUBCOMP, whatever its code", v.ID("4.9", "quota-restored-by-pubcomp"), Needs(probe.QoS2), v.Statement(acks), func() {
+	It("PUBCOMP restores send quota, whatever its Reason Code", v.ID("4.9", "quota-restored-by-pubcomp"), Needs(probe.QoS2), v.Statement(acks), func() {
 		sub := scenario.ConnectWithQuota(b, 1)
 		sub.Publish(2, 2, 2)
 		open := sub.Unacknowledged()
@@ -189,31 +189,31 @@ func quotaReturned(b *probe.Broker, v version) {
 			sub.Send(wire.Ack{Type: wire.PUBREC, ID: open.ID})
 			sub.Awaits(wire.PUBREL)
 			sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: open.ID, Code: code})
-			open = sub.ExpectQuotaUsed(acks, fmt.Sprintf("PUBCOMP 0x%02x lets the next one come", code))
+			open = sub.ExpectQuotaUsed(acks, fmt.Sprintf("PUBCOMP 0x%02x releases the next message", code))
 		}
 	})
 
 	recs := "v5/4.9-quota-pubrec-error"
-	It("gets quota back by a PUBREC of 0x80 or above", v.ID("4.9", "quota-restored-by-pubrec-error"), Needs(probe.QoS2), v.Statement(recs, "v5/MQTT-3.3.4-9"), func() {
+	It("a PUBREC with Reason Code 0x80 or above restores send quota", v.ID("4.9", "quota-restored-by-pubrec-error"), Needs(probe.QoS2), v.Statement(recs, "v5/MQTT-3.3.4-9"), func() {
 		sub := scenario.ConnectWithQuota(b, 1)
 		sub.Publish(2, 2, 2, 2)
 		open := sub.Unacknowledged()
 		for _, code := range []byte{0x80, 0x83, 0x97} {
 			sub.Send(wire.Ack{Type: wire.PUBREC, ID: open.ID, Code: code})
-			open = sub.ExpectQuotaUsed(recs, fmt.Sprintf("PUBREC 0x%02x lets the next one come", code))
+			open = sub.ExpectQuotaUsed(recs, fmt.Sprintf("PUBREC 0x%02x releases the next message", code))
 		}
 		Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "the server sends no further message while one is unacknowledged and the Receive Maximum is 1")
 	})
 
 	most := "v5/4.9-quota-not-above-initial"
-	It("gets no more quota by acknowledgements of what is settled", v.ID("4.9", "no-quota-from-duplicate-puback"), v.Statement(most), func() {
+	It("duplicate acknowledgements do not increase the send quota", v.ID("4.9", "no-quota-from-duplicate-puback"), v.Statement(most), func() {
 		sub := scenario.ConnectWithQuotaOne(b)
 		sub.Publish(1)
 		settled := wire.Ack{Type: wire.PUBACK, ID: sub.Delivery().ID}
 		sub.Ping()
 		sub.Send(settled, settled, settled)
 		if sub.BeforePing(); sub.Gone() {
-			probe.Unsupported("the broker ends a connection with an acknowledgement of what is settled")
+			probe.Unsupported("the broker closes the connection on a duplicate acknowledgement")
 		}
 		sub.Publish(1, 2, 1)
 
@@ -229,7 +229,7 @@ func quotaReturned(b *probe.Broker, v version) {
 		scenario.ExpectInFlightAtMost(Default, append(inFlight, sub.Pending()...), 1)
 	})
 
-	It("gets no more quota when a PUBREL that is sent again is answered", v.ID("4.9", "no-quota-from-retransmitted-pubrel"), Needs(probe.QoS2, probe.Sessions), v.Statement(most), func() {
+	It("the PUBCOMP for a retransmitted PUBREL does not raise the send quota above its initial value", v.ID("4.9", "no-quota-from-retransmitted-pubrel"), Needs(probe.QoS2, probe.Sessions), v.Statement(most), func() {
 		sub := scenario.ConnectWithQuotaOne(b)
 		sub.Publish(2)
 		id := sub.Unacknowledged().ID
@@ -251,7 +251,7 @@ func quotaReturned(b *probe.Broker, v version) {
 func quotaReset(b *probe.Broker, v version) {
 	const most = "v5/MQTT-3.3.4-9"
 	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection", most}
-	It("starts with a fresh quota on each connection, also for what is sent again", v.ID("4.9", "quota-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(keys...), func() {
+	It("each connection starts with a fresh send quota, which retransmissions also use", v.ID("4.9", "quota-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		sub := scenario.ConnectWithQuota(b, 2)
 		sub.Publish(1, 1, 1, 1, 1)
 		n := uint32(len(sub.Arrived()))
@@ -272,16 +272,16 @@ func quotaReset(b *probe.Broker, v version) {
 		}
 	})
 
-	It("keeps to the Receive Maximum of the connection when it sends again", v.ID("4.9", "smaller-receive-maximum-on-resume"), Needs(probe.Sessions), v.Statement(keys...), func() {
+	It("retransmissions respect the Receive Maximum of the new connection", v.ID("4.9", "smaller-receive-maximum-on-resume"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		sub := scenario.ConnectWithQuota(b, 10)
 		sub.Publish(scenario.AlternatingQoS(6)...)
 		if open := len(sub.Arrived()); open < 2 {
-			probe.Unsupported("the broker leaves only %d delivery open, with a Receive Maximum of 10", open)
+			probe.Unsupported("the broker has only %d message in flight with a Receive Maximum of 10", open)
 		}
 		sub.Reconnect(1)
 		for range 3 {
 			open := sub.Unacknowledged()
-			probe.For(most).Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "one is open, and the Receive Maximum is 1 now")
+			probe.For(most).Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "the server has only one message in flight, since the Receive Maximum is now 1")
 			sub.Acknowledge(open)
 		}
 	})
@@ -290,7 +290,7 @@ func quotaReset(b *probe.Broker, v version) {
 // whileBlocked is about what goes on while the quota is used up.
 func whileBlocked(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
-		It("answers every other packet while a delivery at QoS "+scenario.Digit(qos)+" uses the quota up", v.ID("4.9", "answers-at-zero-quota", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
+		It("the server still answers other packets while a message at QoS "+scenario.Digit(qos)+" uses up the send quota", v.ID("4.9", "answers-at-zero-quota", qosLevel(qos)), needsAtQoS(qos), v.Statement("v5/MQTT-3.3.4-10", "v5/MQTT-4.9.0-3"), func() {
 			twin := b.Connect("twin")
 			twin.Publish(wire.Publish{Topic: b.Topic(), QoS: scenario.QoSUpTo(twin, 2), Payload: "twin"})
 			sub, open := scenario.BlockedClient(b, qos)
@@ -317,7 +317,7 @@ func whileBlocked(b *probe.Broker, v version) {
 		})
 	}
 
-	It("carries out what a client sends whose quota is used up", v.ID("4.9", "processes-at-zero-quota"), v.Statement("v5/MQTT-4.9.0-3", "v5/MQTT-3.3.4-10"), func() {
+	It("the server still processes a client's packets while the send quota is used up", v.ID("4.9", "processes-at-zero-quota"), v.Statement("v5/MQTT-4.9.0-3", "v5/MQTT-3.3.4-10"), func() {
 		twin := b.Connect("twin")
 		top := scenario.QoSUpTo(twin, 2)
 		twin.Publish(wire.Publish{Topic: b.Topic(), QoS: top, Payload: "twin"})
@@ -333,7 +333,7 @@ func whileBlocked(b *probe.Broker, v version) {
 			if qos == 2 && sub.Answer(wire.PUBREC).Came {
 				sub.Send(wire.Ack{Type: wire.PUBREL, ID: id})
 			}
-			Expect(scenario.ArrivalOf(other, "at "+scenario.Digit(qos))).To(probe.BeA(wire.PUBLISH), "what the client publishes is passed on")
+			Expect(scenario.ArrivalOf(other, "at "+scenario.Digit(qos))).To(probe.BeA(wire.PUBLISH), "the server forwards the client's message")
 		}
 		sub.Subscribe(back, 1)
 		other.Publish(wire.Publish{Topic: back, QoS: 1, Payload: "new"})
@@ -351,13 +351,13 @@ func whileBlocked(b *probe.Broker, v version) {
 			if p, ok := a.Packet.(wire.Publish); ok && p.Payload == "new" {
 				got = append(got, p.Payload)
 			} else if a.Came {
-				probe.Inconclusive("the new subscription holds, but no quota came back for its message")
+				probe.Inconclusive("the new subscription exists, but the send quota for its message was not restored")
 			}
 		}
-		Expect(got).To(ContainElement("new"), "the new subscription holds")
+		Expect(got).To(ContainElement("new"), "the new subscription delivers messages")
 	})
 
-	It("may send or hold messages at QoS 0 while the quota is used up", v.ID("4.9", "qos0-at-zero-quota"), v.Observation("v5/4.9-qos0-while-blocked"), func() {
+	It("the server may send or hold QoS 0 messages while the send quota is used up", v.ID("4.9", "qos0-at-zero-quota"), v.Observation("v5/4.9-qos0-while-blocked"), func() {
 		sub, _ := scenario.BlockedClient(b, 1)
 		sub.Publish(0)
 		value := scenario.Observed{Choice: "held", Text: "wait"}
@@ -373,7 +373,7 @@ func whileBlocked(b *probe.Broker, v version) {
 func serverReceiveMaximum(b *probe.Broker, v version) {
 	exceeded, code := "v5/3.3.4-receive-maximum-exceeded", "v5/3.14.2.1-disconnect-code-93"
 	for _, qos := range []byte{1, 2} {
-		It("ends a connection with more publications open than the server takes, the last at QoS "+scenario.Digit(qos), v.ID("4.9", "server-receive-maximum-exceeded", qosLevel(qos)),
+		It("the server disconnects a client that exceeds its Receive Maximum with a message at QoS "+scenario.Digit(qos), v.ID("4.9", "server-receive-maximum-exceeded", qosLevel(qos)),
 			v.Statement("v5/MQTT-3.3.4-7", exceeded, code), func() {
 				r, watch := scenario.SmallServerQuota(b), b.Bystander()
 				pub := r.Connect("pub")
@@ -382,22 +382,22 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 				pub.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: r.Topic, QoS: qos, ID: r.Most + 1, Payload: "beyond"}))
 
 				judge := probe.Reaction("v5/MQTT-3.3.4-7")
-				judge.Expect(pub).To(probe.BeClosed(), "%d are open, and the Receive Maximum is %d", r.Most+1, r.Most)
+				judge.Expect(pub).To(probe.BeClosed(), "the server closes the connection with %d messages in flight and a Receive Maximum of %d", r.Most+1, r.Most)
 				scenario.AdviseDisconnect(pub, exceeded, 0x93)
 				before := scenario.Collect(r.Sub, scenario.After(r.Connect("end"), r.Topic, qos))
-				judge.Expect(before).NotTo(ContainElement(HaveField("Payload", "beyond")), "it is not passed on")
+				judge.Expect(before).NotTo(ContainElement(HaveField("Payload", "beyond")), "the server does not forward the excess message")
 				watch.Unharmed()
 			})
 	}
 
-	It("takes as many publications at a time as the server announces, time and again", v.ID("4.9", "server-receive-maximum-usable"), lengthy, v.Statement(exceeded, code), func() {
+	It("the server repeatedly accepts as many messages in flight as its Receive Maximum", v.ID("4.9", "server-receive-maximum-usable"), lengthy, v.Statement(exceeded, code), func() {
 		r := scenario.SmallServerQuota(b)
 		pub := r.Connect("pub")
 		pub.Publish(wire.Publish{Topic: r.Topic, QoS: 2, Payload: "valid twin"})
 		for round := range uint16(3) {
 			for i := range r.Most {
 				pub.Send(wire.Publish{Topic: r.Topic, QoS: 2, ID: 1 + round*r.Most + i, Payload: "within"})
-				Expect(pub.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "%d are open, and the Receive Maximum is %d", i+1, r.Most)
+				Expect(pub.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the server closes the connection with %d messages in flight and a Receive Maximum of %d", i+1, r.Most)
 			}
 			for i := range r.Most {
 				pub.Send(wire.Ack{Type: wire.PUBREL, ID: 1 + round*r.Most + i})
@@ -407,7 +407,7 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 	})
 
 	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection"}
-	It("takes as many on a new connection, though others are still open in the Session", v.ID("4.9", "server-quota-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(keys...), func() {
+	It("the server's Receive Maximum applies afresh to a new connection, even with messages in flight in the Session", v.ID("4.9", "server-quota-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		r, id := scenario.SmallServerQuota(b), b.ClientID()
 		pub := scenario.Resumable(r.Broker, "pub", id)
 		r.Use(pub, 1)
@@ -415,7 +415,7 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 		again := scenario.Resume(r.Broker, "again", id)
 		for i := range r.Most {
 			again.Send(wire.Publish{Topic: r.Topic, QoS: 2, ID: 1 + r.Most + i, Payload: "within"})
-			probe.Warns(keys[0]).Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "%d are open on this connection, and the Receive Maximum is %d", i+1, r.Most)
+			probe.Warns(keys[0]).Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the server accepts %d messages in flight on this connection with a Receive Maximum of %d", i+1, r.Most)
 		}
 	})
 }

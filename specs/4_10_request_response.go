@@ -13,7 +13,7 @@ func requestResponse(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	It("4.10 brings a request to who answers, and the answer back", v.ID("4.10", "request-response"), v.Statement("v5/4.10-request-response"), func() {
+	It("4.10 Request / Response: a request reaches the responder and its response reaches the requester", v.ID("4.10", "request-response"), v.Statement("v5/4.10-request-response"), func() {
 		request, answers := b.Topic("request"), b.Topic("answers")
 		asks := b.Connect("asks").Subscribe(answers, 1)
 		replies := b.Connect("replies").Subscribe(request, 1)

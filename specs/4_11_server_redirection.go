@@ -13,8 +13,8 @@ func serverRedirection(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.11 Server redirection", func() {
-		It("may turn clients away that connect", v.ID("4.11", "redirect-on-connect"), v.Observation("v5/4.11-server-reference", "v5/3.2.2.2-connack-code-9c"), func() {
+	Describe("4.11 Server redirection:", func() {
+		It("the server may redirect a connecting client", v.ID("4.11", "redirect-on-connect"), v.Observation("v5/4.11-server-reference", "v5/3.2.2.2-connack-code-9c"), func() {
 			moved := b.Either("redirects")
 			c := moved.Open("client")
 			c.Send(moved.ConnectPacket())
@@ -27,7 +27,7 @@ func serverRedirection(b *probe.Broker, v version) {
 			probe.ObserveChoice("v5/4.11-server-reference", to.Choice, "a client that connects is %s", to)
 		})
 
-		It("may send clients away when the server goes down", v.ID("4.11", "redirect-on-shutdown"), Serial, v.Observation("v5/3.14.2.1-disconnect-code-9d", "v5/3.14.2.1-disconnect-code-8b"), func() {
+		It("the server may redirect connected clients when it shuts down", v.ID("4.11", "redirect-on-shutdown"), Serial, v.Observation("v5/3.14.2.1-disconnect-code-9d", "v5/3.14.2.1-disconnect-code-8b"), func() {
 			if b.Restart == nil {
 				probe.SkipFor("needs a way to restart the broker: --start")
 			}
@@ -39,7 +39,7 @@ func serverRedirection(b *probe.Broker, v version) {
 			to := scenario.DescribeRedirect(bye.Code, bye.Properties)
 			probe.ObserveChoice("v5/3.14.2.1-disconnect-code-9d", to.Choice, "a client that is connected is %s", to)
 			end := scenario.HowEnded(c)
-			probe.ObserveChoice("v5/3.14.2.1-disconnect-code-8b", end.Choice, "when the server goes down: %s", end)
+			probe.ObserveChoice("v5/3.14.2.1-disconnect-code-8b", end.Choice, "when the server shuts down: %s", end)
 		})
 	})
 }

@@ -17,13 +17,13 @@ func enhancedAuthentication(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	Describe("4.12 Enhanced authentication", func() {
+	Describe("4.12 Enhanced authentication:", func() {
 		unknownMethods(b, v)
 		exchanges(b, v)
 		withoutMethod(b, v)
 	})
 
-	Describe("4.12.1 Re-authentication", func() { reauthentication(b, v) })
+	Describe("4.12.1 Re-authentication:", func() { reauthentication(b, v) })
 }
 
 func unknownMethods(b *probe.Broker, v version) {
@@ -32,7 +32,7 @@ func unknownMethods(b *probe.Broker, v version) {
 		what string
 		data wire.Properties
 	}{{"without-data", "without Authentication Data", nil}, {"with-data", "with Authentication Data", wire.Properties{scenario.AuthData("hello")}}} {
-		It("with a method that the server does not know is refused, "+c.what, v.ID("4.12", "unknown-method", c.id), v.Statement("v5/MQTT-4.12.0-1"), func() {
+		It("a CONNECT with an unknown Authentication Method is refused, "+c.what, v.ID("4.12", "unknown-method", c.id), v.Statement("v5/MQTT-4.12.0-1"), func() {
 			b.Connect("twin").Disconnect()
 			client := b.Open("client")
 
@@ -40,7 +40,7 @@ func unknownMethods(b *probe.Broker, v version) {
 
 			a := client.Answer(wire.CONNACK, wire.AUTH)
 			Expect(a).NotTo(probe.BeSuccess(), "the server does not accept the CONNECT")
-			Expect(a).NotTo(probe.BeA(wire.AUTH), "no AUTH that asks for more")
+			Expect(a).NotTo(probe.BeA(wire.AUTH), "the server does not continue with AUTH")
 			Expect(client).To(probe.BeClosed(), "the server closes the connection")
 			if a.Came {
 				probe.Advice("v5/MQTT-4.12.0-1").Expect(a).To(probe.BePacket(HaveField("Code", BeElementOf(byte(0x8c), byte(0x87), byte(0x80)))), "CONNACK has code 0x8C or 0x87")
@@ -48,7 +48,7 @@ func unknownMethods(b *probe.Broker, v version) {
 		})
 	}
 
-	It("is optional", v.ID("4.12", "supported-methods"), v.Observation("v5/4.12-optional"), func() {
+	It("the server may support Authentication Methods", v.ID("4.12", "supported-methods"), v.Observation("v5/4.12-optional"), func() {
 		takes := func(name string) bool {
 			c := b.Open(name)
 			c.Send(b.ConnectPacket(probe.Properties(scenario.AuthMethod(name)...)))
@@ -56,7 +56,7 @@ func unknownMethods(b *probe.Broker, v version) {
 			return scenario.IsSuccess(a) || a.Came && a.Type == wire.AUTH
 		}
 		if takes("no-such-method") {
-			probe.ObserveChoice("v5/4.12-optional", "accepts-unknown-method", "the server takes a method that does not exist: which ones it knows cannot be told")
+			probe.ObserveChoice("v5/4.12-optional", "accepts-unknown-method", "the server accepts a method that does not exist, so its methods cannot be determined")
 			return
 		}
 		known := []string{}
@@ -72,7 +72,7 @@ func unknownMethods(b *probe.Broker, v version) {
 
 // exchanges are authentications before CONNACK.
 func exchanges(b *probe.Broker, v version) {
-	It("goes on with AUTH 0x18 until CONNACK", v.ID("4.12", "continue-code"), v.Statement("v5/MQTT-4.12.0-2", "v5/3.15.2.1-auth-code-18"), func() {
+	It("the exchange continues with AUTH 0x18 until CONNACK", v.ID("4.12", "continue-code"), v.Statement("v5/MQTT-4.12.0-2", "v5/3.15.2.1-auth-code-18"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c, x := b.Authenticating("client", m)
 			c.Send(x.Answer())
@@ -85,16 +85,16 @@ func exchanges(b *probe.Broker, v version) {
 		})
 	})
 
-	It("ends with the close when the client cannot prove who it is", v.ID("4.12", "wrong-credentials"), v.Statement("v5/MQTT-4.12.0-4"), func() {
+	It("the server closes the connection when authentication fails", v.ID("4.12", "wrong-credentials"), v.Statement("v5/MQTT-4.12.0-4"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			b.Authenticate("twin", m).Disconnect()
 			c, x := b.Begun("impostor", m.Impostor())
-			Expect(c.Concluded(x)).NotTo(probe.BeSuccess(), m.Name+": no CONNACK of success for wrong data")
-			Expect(c).To(probe.BeClosed(), m.Name+": the server closes")
+			Expect(c.Concluded(x)).NotTo(probe.BeSuccess(), m.Name+": the server sends no successful CONNACK for wrong data")
+			Expect(c).To(probe.BeClosed(), m.Name+": the server closes the connection")
 		})
 	})
 
-	It("names the method of the CONNECT in all AUTH packets and in CONNACK", v.ID("4.12", "method-repeated"), v.Statement("v5/MQTT-4.12.0-5"), func() {
+	It("every AUTH and the CONNACK have the Authentication Method from CONNECT", v.ID("4.12", "method-repeated"), v.Statement("v5/MQTT-4.12.0-5"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c := b.Authenticate("client", m)
 			for _, r := range c.History() {
@@ -106,7 +106,7 @@ func exchanges(b *probe.Broker, v version) {
 		})
 	})
 
-	It("ends with the close when AUTH names another method", v.ID("4.12", "method-changed"), v.Statement("v5/MQTT-4.12.0-5"), func() {
+	It("the server closes the connection when AUTH names another method", v.ID("4.12", "method-changed"), v.Statement("v5/MQTT-4.12.0-5"), func() {
 		scenario.ExpectAuthRejected(b, "v5/MQTT-4.12.0-5", "AUTH of another method", func(x *probe.Exchange) wire.Auth {
 			p := x.Answer()
 			p.Properties[0].Str += "-other"
@@ -114,12 +114,12 @@ func exchanges(b *probe.Broker, v version) {
 		})
 	})
 
-	It("may be left with DISCONNECT", v.ID("4.12", "client-disconnects"), v.Statement("v5/4.12-client-may-leave"), func() {
+	It("the client may abort the exchange with DISCONNECT", v.ID("4.12", "client-disconnects"), v.Statement("v5/4.12-client-may-leave"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c, _ := b.Authenticating("client", m)
 			c.Send(wire.Disconnect{})
 			probe.Warns("v5/4.12-client-may-leave").Expect(c).To(probe.BeEnded(b.Timeout), m.Name+": the server closes the connection if the client has not")
-			Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), m.Name+": no success CONNACK after DISCONNECT")
+			Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), m.Name+": the server sends no successful CONNACK after DISCONNECT")
 		})
 	})
 }
@@ -128,18 +128,18 @@ func exchanges(b *probe.Broker, v version) {
 func withoutMethod(b *probe.Broker, v version) {
 	unasked := func(c *probe.Client) {
 		GinkgoHelper()
-		Expect(c.History()).NotTo(ContainElement(HaveField("Type", wire.AUTH)), "no AUTH comes")
+		Expect(c.History()).NotTo(ContainElement(HaveField("Type", wire.AUTH)), "the server sends no AUTH")
 		for _, r := range c.History() {
 			Expect(wire.PropertiesOf(r.Packet).Every(wire.AuthenticationMethod)).To(BeEmpty(), "CONNACK names no method")
 		}
 	}
-	It("does not take place unasked", v.ID("4.12", "not-started-unrequested"), v.Statement("v5/MQTT-4.12.0-6", "v5/3.1.2.11.9-no-method-no-extended-authentication"), func() {
+	It("the server does not start it if CONNECT has no Authentication Method", v.ID("4.12", "not-started-unrequested"), v.Statement("v5/MQTT-4.12.0-6", "v5/3.1.2.11.9-no-method-no-extended-authentication"), func() {
 		c := b.Connect("client")
 		c.Ping()
 		unasked(c)
 	})
 
-	It("does not take place unasked at a server that offers it", v.ID("4.12", "not-started-when-offered"), v.Statement("v5/MQTT-4.12.0-6"), func() {
+	It("a server that supports it does not start it if CONNECT has no Authentication Method", v.ID("4.12", "not-started-when-offered"), v.Statement("v5/MQTT-4.12.0-6"), func() {
 		b := b.Variant("auth")
 		c := b.Open("client")
 		c.Send(b.ConnectPacket())
@@ -148,15 +148,15 @@ func withoutMethod(b *probe.Broker, v version) {
 	})
 
 	for _, code := range []byte{0x18, 0x19} {
-		It("is not begun by AUTH "+scenario.Hex(code)+" without a method in CONNECT", v.ID("4.12", "auth-without-method", codeLevel(code)), v.Statement("v5/MQTT-4.12.0-7", "v5/3.15-auth-without-method"), func() {
-			scenario.ExpectPacketRejected(b, "v5/MQTT-4.12.0-7", "AUTH closes a connection without a method",
+		It("the server rejects AUTH "+scenario.Hex(code)+" if CONNECT had no Authentication Method", v.ID("4.12", "auth-without-method", codeLevel(code)), v.Statement("v5/MQTT-4.12.0-7", "v5/3.15-auth-without-method"), func() {
+			scenario.ExpectPacketRejected(b, "v5/MQTT-4.12.0-7", "AUTH closes a connection that has no Authentication Method",
 				wire.Bytes(b.Version, wire.Auth{Code: code, Properties: append(scenario.AuthMethod("SCRAM-SHA-256"), scenario.AuthData("n,,n=mqttcheck,r=0"))}))
 		})
 	}
 }
 
 func reauthentication(b *probe.Broker, v version) {
-	It("is answered with AUTH, until AUTH 0x00 ends it", v.ID("4.12.1", "reauthentication"), v.Statement("v5/4.12.1-reauthentication", "v5/3.15.2.1-auth-code-00", "v5/3.15.2.1-auth-code-19"), func() {
+	It("the server answers with AUTH and ends the exchange with AUTH 0x00", v.ID("4.12.1", "reauthentication"), v.Statement("v5/4.12.1-reauthentication", "v5/3.15.2.1-auth-code-00", "v5/3.15.2.1-auth-code-19"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c := b.Authenticate("client", m)
 			x := m.Exchange()
@@ -171,7 +171,7 @@ func reauthentication(b *probe.Broker, v version) {
 	})
 
 	meanwhile := "v5/4.12.1-traffic-goes-on"
-	It("lets other packets flow meanwhile", v.ID("4.12.1", "traffic-during-reauthentication"), v.Statement(meanwhile), func() {
+	It("other packets are still processed during the exchange", v.ID("4.12.1", "traffic-during-reauthentication"), v.Statement(meanwhile), func() {
 		flows := probe.Warns(meanwhile) // they can, says the text
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			topic := b.Topic()
@@ -180,14 +180,14 @@ func reauthentication(b *probe.Broker, v version) {
 			x := c.Reauthenticating(m)
 			c.Send(wire.Publish{Topic: topic, QoS: 1, ID: 99, Payload: "meanwhile"}, wire.Pingreq{})
 			flows.Expect(c.Answer(wire.PUBACK)).To(probe.BeA(wire.PUBACK), m.Name+": PUBLISH is acknowledged")
-			flows.Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "meanwhile")), m.Name+": it is delivered")
+			flows.Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "meanwhile")), m.Name+": the message is delivered")
 			flows.Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), m.Name+": PINGREQ is answered")
 			c.Send(x.Answer())
-			Expect(c.Concluded(x)).To(probe.BePacket(HaveField("Code", byte(0))), m.Name+": the re-authentication ends well")
+			Expect(c.Concluded(x)).To(probe.BePacket(HaveField("Code", byte(0))), m.Name+": the re-authentication succeeds")
 		})
 	})
 
-	It("that fails closes the connection", v.ID("4.12.1", "failed-reauthentication"), v.Statement("v5/MQTT-4.12.1-2"), func() {
+	It("a failed re-authentication closes the connection", v.ID("4.12.1", "failed-reauthentication"), v.Statement("v5/MQTT-4.12.1-2"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c := b.Authenticate("client", m)
 			scenario.Reauthenticate(c, m)
@@ -196,11 +196,11 @@ func reauthentication(b *probe.Broker, v version) {
 			a := c.Concluded(x)
 			Expect(c).To(probe.BeClosed(), m.Name+": wrong data close the connection")
 			probe.Advice("v5/MQTT-4.12.1-2").Expect(a).To(And(probe.BeA(wire.DISCONNECT), probe.BePacket(HaveField("Code", BeNumerically(">=", 0x80)))),
-				m.Name+": DISCONNECT says why")
+				m.Name+": DISCONNECT gives the reason")
 		})
 	})
 
-	It("under another method closes the connection", v.ID("4.12.1", "reauthentication-method-changed"), v.Statement("v5/MQTT-4.12.1-1"), func() {
+	It("a different Authentication Method closes the connection", v.ID("4.12.1", "reauthentication-method-changed"), v.Statement("v5/MQTT-4.12.1-1"), func() {
 		b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 			c := b.Authenticate("client", m)
 			scenario.Reauthenticate(c, m)
@@ -211,7 +211,7 @@ func reauthentication(b *probe.Broker, v version) {
 		})
 	})
 
-	It("waits for CONNACK", v.ID("4.12.1", "reauthentication-before-connack"), v.Statement("v5/4.12.1-reauthentication-before-connack"), func() {
+	It("a re-authentication before CONNACK is rejected", v.ID("4.12.1", "reauthentication-before-connack"), v.Statement("v5/4.12.1-reauthentication-before-connack"), func() {
 		scenario.ExpectAuthRejected(b, "v5/4.12.1-reauthentication-before-connack", "AUTH 0x19 before CONNACK", func(x *probe.Exchange) wire.Auth {
 			p := x.Answer()
 			p.Code = 0x19

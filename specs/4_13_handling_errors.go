@@ -17,7 +17,7 @@ func handlingErrors(b *probe.Broker, v version) {
 	malformedPacketCloses(b, v)
 
 	if v.is5() {
-		Describe("4.13 DISCONNECT of the server", func() {
+		Describe("4.13 DISCONNECT from the server:", func() {
 			disconnectCodes(b, v)
 			closeAfterError(b, v)
 			errorAcks(b, v)
@@ -26,7 +26,7 @@ func handlingErrors(b *probe.Broker, v version) {
 	}
 
 	errorIsolation(b, v)
-	Describe("4.13 Broken packets", func() {
+	Describe("4.13 Malformed packets:", func() {
 		unfinished(b, v)
 		garbageIsolation(b, v)
 	})
@@ -44,20 +44,20 @@ func malformedPacketCloses(b *probe.Broker, v version) {
 		broken func(topic string) []byte
 	}{
 		{"five-byte-length", "a Remaining Length of five bytes", func(string) []byte { return []byte{0xc0, 0x80, 0x80, 0x80, 0x80, 0x00} }},
-		{"truncated-publish", "a PUBLISH that is too short for its identifier", func(t string) []byte {
+		{"truncated-publish", "a PUBLISH that is too short for its Packet Identifier", func(t string) []byte {
 			return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: 2, Body: scenario.Concat(scenario.EncodedString(t), []byte{1})})
 		}},
-		{"subscribe-truncated-filter", "a SUBSCRIBE that ends in its filter", func(t string) []byte {
+		{"subscribe-truncated-filter", "a SUBSCRIBE truncated in its filter", func(t string) []byte {
 			whole := scenario.SubscribeBytes(b, t, 1)
 			return wire.Shorten(whole, len(wire.Body(whole))-4)
 		}},
-		{"subscribe-without-qos", "a SUBSCRIBE that ends before its QoS", func(t string) []byte {
+		{"subscribe-without-qos", "a SUBSCRIBE truncated before its QoS", func(t string) []byte {
 			whole := scenario.SubscribeBytes(b, t, 1)
 			return wire.Shorten(whole, len(wire.Body(whole))-1)
 		}},
-		{"truncated-pubrel", "a PUBREL that is too short for its identifier", func(string) []byte { return []byte{0x62, 1, 0} }},
+		{"truncated-pubrel", "a PUBREL that is too short for its Packet Identifier", func(string) []byte { return []byte{0x62, 1, 0} }},
 	} {
-		It("4.13 closes the connection on "+c.what, v.ID(v.section("4.8", "4.13"), "malformed-packet-closes", c.id), fatalIf(c.id == "subscribe-without-qos"), v.Statement(keys...), func() {
+		It("4.13 Handling errors: the server closes the connection on "+c.what, v.ID(v.section("4.8", "4.13"), "malformed-packet-closes", c.id), fatalIf(c.id == "subscribe-without-qos"), v.Statement(keys...), func() {
 			watch := b.Bystander()
 			client := b.Connect("client")
 			client.Ping()
@@ -78,7 +78,7 @@ func disconnectCodes(b *probe.Broker, v version) {
 		if x.Codes[0] == 0x82 {
 			key = "v5/3.14.2.1-disconnect-code-82"
 		}
-		It("says what was wrong: "+scenario.Hex(x.Codes[0])+" for "+x.What, v.ID("4.13.1", "disconnect-code", x.ID), v.Statement("v5/4.13.1-disconnect-with-code", key), func() {
+		It("the server sends Reason Code "+scenario.Hex(x.Codes[0])+" for "+x.What, v.ID("4.13.1", "disconnect-code", x.ID), v.Statement("v5/4.13.1-disconnect-with-code", key), func() {
 			c := b.Connect("client")
 			c.Ping()
 			if most := c.MaximumQoS(); i == 0 && most < 2 {
@@ -86,24 +86,24 @@ func disconnectCodes(b *probe.Broker, v version) {
 			}
 			c.SendBytes(x.Raw(b))
 			if len(probe.StillOpen(c)) > 0 {
-				probe.Unsupported("the server does not notice %s", x.What) // 4.13.1: how deeply it checks is free
+				probe.Unsupported("the server does not detect %s", x.What) // 4.13.1: how deeply it checks is free
 			}
 			scenario.AdviseDisconnect(c, key, x.Codes...)
 		})
 	}
 
-	It("prefers the code that says more: 0x94 for a Topic Alias of 0", v.ID("4.13.1", "most-specific-code"), v.Statement("v5/4.13.1-code-choice"), func() {
+	It("the server sends the specific Reason Code 0x94 for Topic Alias 0", v.ID("4.13.1", "most-specific-code"), v.Statement("v5/4.13.1-code-choice"), func() {
 		c := b.Connect("client")
 		c.Send(wire.Publish{Topic: b.Topic(), Properties: wire.Properties{{ID: wire.TopicAlias}}})
 		if len(probe.StillOpen(c)) > 0 {
-			probe.Unsupported("the server does not notice a Topic Alias of 0")
+			probe.Unsupported("the server does not detect a Topic Alias of 0")
 		}
 		scenario.AdviseDisconnect(c, "v5/4.13.1-code-choice", 0x94)
 	})
 }
 
 func closeAfterError(b *probe.Broker, v version) {
-	It("with an error closes the connection, whatever is open on it", v.ID("4.13.2", "error-disconnect-closes"), v.Statement("v5/MQTT-4.13.2-1"), func() {
+	It("the server closes the connection after an error, even with messages in flight", v.ID("4.13.2", "error-disconnect-closes"), v.Statement("v5/MQTT-4.13.2-1"), func() {
 		seen := false
 		for _, x := range scenario.ServerDisconnects {
 			c, watch := b.Connect("client").Subscribe(b.Topic(), 0), b.Bystander()
@@ -114,7 +114,7 @@ func closeAfterError(b *probe.Broker, v version) {
 			x.Do(b, c)
 			if p, ok := c.Answer(wire.DISCONNECT).Packet.(wire.Disconnect); ok && p.Code >= 0x80 {
 				seen = true
-				Expect(c).To(probe.BeEnded(b.Timeout), "%s is followed by the close", p)
+				Expect(c).To(probe.BeEnded(b.Timeout), "the server closes the connection after %s", p)
 			}
 			watch.Unharmed()
 		}
@@ -123,7 +123,7 @@ func closeAfterError(b *probe.Broker, v version) {
 		}
 	})
 
-	It("is replaced by CONNACK in an error before it: the connection is closed all the same", v.ID("4.13.2", "connect-error-closes"), v.Statement("v5/MQTT-4.13.2-1", "v5/MQTT-3.14.0-1"), func() {
+	It("an error in CONNECT closes the connection without DISCONNECT", v.ID("4.13.2", "connect-error-closes"), v.Statement("v5/MQTT-4.13.2-1", "v5/MQTT-3.14.0-1"), func() {
 		noticed := false
 		for _, flags := range []byte{0x03, 0x1e} {
 			p := b.ConnectPacket()
@@ -135,10 +135,10 @@ func closeAfterError(b *probe.Broker, v version) {
 			}
 			noticed = true
 			Expect(c).To(probe.BeClosed(), "an error in CONNECT closes the connection")
-			probe.For("v5/MQTT-3.14.0-1").Expect(c.History()).NotTo(ContainElement(HaveField("Type", wire.DISCONNECT)), "no DISCONNECT comes before CONNACK")
+			probe.For("v5/MQTT-3.14.0-1").Expect(c.History()).NotTo(ContainElement(HaveField("Type", wire.DISCONNECT)), "the server sends no DISCONNECT before CONNACK")
 		}
 		if !noticed {
-			probe.Inconclusive("the server does not notice a malformed CONNECT")
+			probe.Inconclusive("the server does not detect a malformed CONNECT")
 		}
 	})
 }
@@ -151,7 +151,7 @@ func errorAcks(b *probe.Broker, v version) {
 		kind wire.Type
 		qos  byte
 	}{{wire.PUBACK, 1}, {wire.PUBREC, 2}} {
-		It("is not what an error in "+c.kind.String()+" leads to", v.ID("4.13.2", "client-error-ack-keeps-connection", scenario.PacketName(c.kind)), needsAtQoS(c.qos), v.Statement(key), func() {
+		It("an error code in the client's "+c.kind.String()+" does not close the connection", v.ID("4.13.2", "client-error-ack-keeps-connection", scenario.PacketName(c.kind)), needsAtQoS(c.qos), v.Statement(key), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, c.qos), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "first"})
@@ -168,7 +168,7 @@ func errorAcks(b *probe.Broker, v version) {
 		})
 	}
 
-	It("is not what follows an error in the server's PUBACK", v.ID("4.13.2", "server-error-ack-keeps-connection"), v.Statement(key), func() {
+	It("an error code in the server's PUBACK does not close the connection", v.ID("4.13.2", "server-error-ack-keeps-connection"), v.Statement(key), func() {
 		guarded := b.Variant("users")
 		if b.Users == nil || len(b.Users.DeniedPublish) == 0 {
 			probe.SkipFor("needs a topic that may not be published to, at the broker configured as %q", "users")
@@ -178,19 +178,19 @@ func errorAcks(b *probe.Broker, v version) {
 		c.Send(wire.Publish{Topic: b.Users.DeniedPublish[0], QoS: 1, ID: 9, Payload: "denied"})
 		a := c.Answer(wire.PUBACK)
 		if ack, ok := a.Packet.(wire.Ack); !ok || ack.Code < 0x80 {
-			probe.Unsupported("the server has no PUBACK with the code of an error: %s", a.GomegaString())
+			probe.Unsupported("the server sends no PUBACK with an error code: %s", a.GomegaString())
 		}
 
 		next := wire.Publish{Topic: topic, Payload: "next"}
 		c.Send(next, next, next) // at QoS 0 one may be lost
-		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "next")), "what the client publishes next is accepted")
+		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "next")), "the server accepts the client's next message")
 		Expect(c).To(probe.BeAlive(), "the connection continues")
 	})
 }
 
 // observedEnds are freedoms in how a connection ends.
 func observedEnds(b *probe.Broker, v version) {
-	It("has a place in CONNACK for an error in CONNECT", v.ID("4.13.1", "connect-error-connack"), v.Observation("v5/4.13.1-connect-error-connack"), func() {
+	It("the server may report an error in CONNECT with CONNACK", v.ID("4.13.1", "connect-error-connack"), v.Observation("v5/4.13.1-connect-error-connack"), func() {
 		var list, choices []string
 		for _, x := range []struct {
 			what  string
@@ -208,14 +208,14 @@ func observedEnds(b *probe.Broker, v version) {
 		probe.ObserveChoice("v5/4.13.1-connect-error-connack", strings.Join(choices, "-"), "on a CONNECT with %s", strings.Join(list, "; with "))
 	})
 
-	It("tells one of several errors", v.ID("4.13.2", "multiple-errors-code"), v.Observation("v5/4.13.2-several-errors"), func() {
+	It("the server may report any one of several errors in a packet", v.ID("4.13.2", "multiple-errors-code"), v.Observation("v5/4.13.2-several-errors"), func() {
 		c := b.Connect("client")
 		c.SendBytes(scenario.UndefinedProperties[1].In(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic("#"), QoS: 3, ID: 0})))
 		end := scenario.HowEnded(c)
 		probe.ObserveChoice("v5/4.13.2-several-errors", end.Choice, "on a PUBLISH with QoS 3, Packet Identifier 0, a wildcard and an unknown property: %s", end)
 	})
 
-	It("may answer a PUBLISH at QoS 0 that is not allowed", v.ID("4.13.2", "unauthorized-qos0-publish"), Patient, v.Observation("v5/3.14.2.1-disconnect-code-87"), func() {
+	It("the server may report an unauthorized PUBLISH at QoS 0", v.ID("4.13.2", "unauthorized-qos0-publish"), Patient, v.Observation("v5/3.14.2.1-disconnect-code-87"), func() {
 		guarded := b.Variant("users")
 		if b.Users == nil || len(b.Users.DeniedPublish) == 0 {
 			probe.SkipFor("needs a topic that may not be published to, at the broker configured as %q", "users")
@@ -237,7 +237,7 @@ func errorIsolation(b *probe.Broker, v version) {
 		}
 	}
 	for _, x := range errors {
-		It("4.13 leaves other clients alone when one commits "+x.What, v.ID(v.section("4.8", "4.13"), "error-isolation", x.ID), v.Statement(scenario.IsolationKeys...), func() {
+		It("4.13 Handling errors: other clients are unaffected when one client sends "+x.What, v.ID(v.section("4.8", "4.13"), "error-isolation", x.ID), v.Statement(scenario.IsolationKeys...), func() {
 			others := scenario.ConnectBystanders(b)
 			culprit := b.Connect("culprit").Subscribe(others.Topic, 0)
 
@@ -252,7 +252,7 @@ func errorIsolation(b *probe.Broker, v version) {
 // churn lets clients come and go, in every way, while messages are on their way
 // to them. What becomes of those is not judged.
 func churn(b *probe.Broker, v version) {
-	It("4.13 leaves other clients alone when clients come and go under traffic", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), Needs(probe.Wildcards), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
+	It("4.13 Handling errors: other clients are unaffected when clients connect and disconnect under load", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), Needs(probe.Wildcards), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
 		topic, id := b.Topic(), b.ClientID()
 		pub := b.Connect("pub")
@@ -301,7 +301,7 @@ func churn(b *probe.Broker, v version) {
 // then with a reset too, which may overtake what was sent. Nothing says how soon a server
 // has to end its half.
 func unfinished(b *probe.Broker, v version) {
-	It("that do not end are nothing to other clients, wherever the connection breaks", v.ID(v.section("4.8", "4.13"), "partial-packet-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
+	It("an incomplete packet does not affect other clients, wherever the connection breaks", v.ID(v.section("4.8", "4.13"), "partial-packet-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch, halted := b.Bystander(), b.Connect("halted")
 		half := wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), Payload: "never completed"})
 		halted.SendBytes(half[:len(half)/2])
@@ -339,7 +339,7 @@ func unfinished(b *probe.Broker, v version) {
 // garbageIsolation sends what has crashed brokers: as the first bytes on a
 // connection, and behind CONNECT.
 func garbageIsolation(b *probe.Broker, v version) {
-	It("ahead of CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-before-connect-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
+	It("malformed data before CONNECT does not affect other clients", v.ID(v.section("4.8", "4.13"), "garbage-before-connect-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
 		var clients []*probe.Client
 		for _, raw := range []string{
@@ -373,7 +373,7 @@ func garbageIsolation(b *probe.Broker, v version) {
 		watch.Unharmed()
 	})
 
-	It("behind CONNECT are nothing to other clients", v.ID(v.section("4.8", "4.13"), "garbage-after-connect-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
+	It("malformed packets after CONNECT do not affect other clients", v.ID(v.section("4.8", "4.13"), "garbage-after-connect-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
 		garbage := scenario.GarbageAfterConnect(b)
 		clients := scenario.WithUnjudgedClients(b, len(garbage), func(i int, c *probe.Client) {

@@ -11,12 +11,12 @@ import (
 
 // webSocket holds the checks of section 6, WebSocket.
 func webSocket(b *probe.Broker, v version) {
-	Describe("6 WebSocket", func() {
+	Describe("6 WebSocket:", func() {
 		textFrames(b, v)
 		frameBorders(b, v)
 		subprotocols(b, v)
 		uri := []string{"v311/6-uri-no-impact", "v5/6-uri-no-impact"}
-		It("serves a client whose URI has a query like any other", v.ID("6", "uri-query"), v.Statement(uri...), func() {
+		It("the server accepts a URI with a query string", v.ID("6", "uri-query"), v.Statement(uri...), func() {
 			ws := b.OverWebSocket()
 			topic := b.Topic()
 			ws.Connect("twin").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "without"})
@@ -27,11 +27,11 @@ func webSocket(b *probe.Broker, v version) {
 
 			c.Send(ws.ConnectPacket())
 
-			probe.Warns(v.key(uri...)).Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "the query of the URI means nothing to MQTT")
+			probe.Warns(v.key(uri...)).Expect(c.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "the query string of the URI does not affect MQTT")
 		})
 
 		keys := []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"}
-		It("takes a packet in one frame, whatever its size", v.ID("6", "frame-sizes"), v.Statement(keys...), func() {
+		It("the server accepts a packet of any size in one frame", v.ID("6", "frame-sizes"), v.Statement(keys...), func() {
 			ws := b.OverWebSocket()
 			topic := b.Topic()
 			sub, pub := ws.Connect("sub").Subscribe(topic, 0), ws.Connect("pub")
@@ -43,7 +43,7 @@ func webSocket(b *probe.Broker, v version) {
 			}
 		})
 
-		It("takes frames whose headers arrive in pieces", v.ID("6", "split-frame-header"), v.Statement(keys...), func() {
+		It("the server accepts frames whose headers arrive in pieces", v.ID("6", "split-frame-header"), v.Statement(keys...), func() {
 			slow := func(packet []byte) wire.WSFrame { return wire.WSFrame{Op: wire.OpBinary, Slow: true, Payload: packet} }
 			judge := probe.Warns(v.key(keys...)) // what a frame is, RFC 6455 says, and not MQTT
 			ws := b.OverWebSocket()
@@ -56,7 +56,7 @@ func webSocket(b *probe.Broker, v version) {
 			if pinging.Answer(wire.PINGRESP).Came { // else it is the matter of another check
 				ping.Slow = true
 				c.SendFrames(ping, pingreq)
-				judge.Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "what follows a PING frame is read")
+				judge.Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the server reads the data that follows a PING frame")
 			}
 			for _, n := range []int{100, 200, 65_600} { // headers of 6, 8 and 14 bytes
 				if n > int(twin.Limit(wire.MaximumPacketSize, 1<<20)) {
@@ -78,7 +78,7 @@ func webSocket(b *probe.Broker, v version) {
 // ASCII, so that nothing else is wrong with the frame.
 func textFrames(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"}
-	It("closes the connection on CONNECT in a text frame", v.ID("6", "connect-in-text-frame"), v.Statement(keys...), func() {
+	It("the server closes the connection on CONNECT in a text frame", v.ID("6", "connect-in-text-frame"), v.Statement(keys...), func() {
 		ws := b.OverWebSocket()
 		ws.Connect("twin")
 		packet := ws.ConnectPacket()
@@ -88,11 +88,11 @@ func textFrames(b *probe.Broker, v version) {
 		c.SendFrames(wire.WSFrame{Op: wire.OpText, Payload: wire.Bytes(v.Version, packet)})
 
 		judge := probe.Reaction(v.key(keys...))
-		judge.Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "it is not read as MQTT: no success CONNACK")
+		judge.Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "the server sends no successful CONNACK for a text frame")
 		judge.Expect(c).To(probe.BeClosed(), "a text frame closes the connection")
 	})
 
-	It("closes the connection on a later text frame", v.ID("6", "publish-in-text-frame"), v.Statement(keys...), func() {
+	It("the server closes the connection on a text frame after CONNECT", v.ID("6", "publish-in-text-frame"), v.Statement(keys...), func() {
 		ws := b.OverWebSocket()
 		topic := b.Topic()
 		sub := ws.Connect("sub").Subscribe(topic, 0)
@@ -103,14 +103,14 @@ func textFrames(b *probe.Broker, v version) {
 		c.SendFrames(wire.WSFrame{Op: wire.OpText, Payload: wire.Bytes(v.Version, wire.Publish{Topic: topic, Payload: "text"})})
 
 		probe.Reaction(v.key(keys...)).Expect(c).To(probe.BeClosed(), "a text frame closes the connection")
-		Expect(scenario.Collect(sub, scenario.After(ws.Connect("later"), topic, 0))).NotTo(ContainElement(HaveField("Payload", "text")), "it is not read as MQTT")
+		Expect(scenario.Collect(sub, scenario.After(ws.Connect("later"), topic, 0))).NotTo(ContainElement(HaveField("Payload", "text")), "the server does not read a text frame as MQTT")
 	})
 }
 
 // frameBorders are about packets that do not end where frames do.
 func frameBorders(b *probe.Broker, v version) {
 	keys := v.Statement("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2")
-	It("takes packets in frames of one byte each", v.ID("6", "one-byte-frames"), Timing, keys, func() {
+	It("the server accepts packets split into one-byte frames", v.ID("6", "one-byte-frames"), Timing, keys, func() {
 		ws := b.OverWebSocket()
 		topic := b.Topic()
 		c := ws.Connect("client")
@@ -123,7 +123,7 @@ func frameBorders(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "in pieces")), "PUBLISH is accepted")
 	})
 
-	It("takes several packets in one frame", v.ID("6", "multiple-packets-per-frame"), keys, func() {
+	It("the server accepts several packets in one frame", v.ID("6", "multiple-packets-per-frame"), keys, func() {
 		ws := b.OverWebSocket()
 		topic := b.Topic()
 		c := ws.Connect("client").Subscribe(topic, 0)
@@ -134,11 +134,11 @@ func frameBorders(b *probe.Broker, v version) {
 		c.Send(wire.Subscribe{ID: c.NextID(), Subscriptions: []wire.Subscription{{Filter: b.Topic()}}}, second, second, second, wire.Pingreq{})
 
 		Expect(c.Answer(wire.SUBACK)).To(probe.BeA(wire.SUBACK), "the first packet of the frame is accepted")
-		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "second")), "the second is accepted")
-		Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the last is accepted")
+		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "second")), "the second packet of the frame is accepted")
+		Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the last packet of the frame is accepted")
 	})
 
-	It("takes the end of a packet and the beginning of the next in one frame", v.ID("6", "packets-across-frames"), keys, func() {
+	It("the server accepts a frame with the end of one packet and the start of the next", v.ID("6", "packets-across-frames"), keys, func() {
 		c, packets := scenario.ThreeMessages(b)
 		third := len(packets) / 3
 
@@ -147,13 +147,13 @@ func frameBorders(b *probe.Broker, v version) {
 
 	// That a message may have several frames is said by RFC 6455 (5.4), and not by MQTT.
 	fragmented := probe.Warns(v.key("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"))
-	It("takes a packet from a message of several frames", v.ID("6", "fragmented-message"), keys, func() {
+	It("the server accepts a packet in a fragmented WebSocket message", v.ID("6", "fragmented-message"), keys, func() {
 		c, packets := scenario.ThreeMessages(b)
 
 		scenario.ExpectAllDelivered(fragmented, c, scenario.Fragments(packets, 5)...)
 	})
 
-	It("takes a packet with control frames between its parts", v.ID("6", "control-frames-within-packet"), keys, func() {
+	It("the server accepts a packet with control frames between its parts", v.ID("6", "control-frames-within-packet"), keys, func() {
 		ping, pong := wire.WSFrame{Op: wire.OpPing, Payload: []byte("p")}, wire.WSFrame{Op: wire.OpPong}
 		c, packets := scenario.ThreeMessages(b)
 		c.SendFrames(ping, pong)
@@ -163,7 +163,7 @@ func frameBorders(b *probe.Broker, v version) {
 		scenario.ExpectAllDelivered(Default, c, scenario.BinaryFrame(packets[:4]), ping, pong, scenario.BinaryFrame(packets[4:third+4]), ping, scenario.BinaryFrame(packets[third+4:]))
 	})
 
-	It("takes a packet from a message of several frames with control frames between them", v.ID("6", "control-frames-between-fragments"), keys, func() {
+	It("the server accepts a fragmented WebSocket message with control frames between its fragments", v.ID("6", "control-frames-between-fragments"), keys, func() {
 		c, packets := scenario.ThreeMessages(b)
 		parts := scenario.Fragments(packets, 5)
 		begun := []wire.WSFrame{parts[0], {Op: wire.OpPing, Payload: []byte("p")}, parts[1], {Op: wire.OpPong}}
@@ -181,10 +181,10 @@ func subprotocols(b *probe.Broker, v version) {
 		offered []string
 	}{
 		{"only", "mqtt", []string{"mqtt"}},
-		{"last", "mqtt behind another name", []string{"x-other", "mqtt"}},
+		{"last", "mqtt after another name", []string{"x-other", "mqtt"}},
 		{"first", "mqtt before another name", []string{"mqtt", "x-other"}},
 	} {
-		It("answers a client that offers "+c.what+" with the subprotocol mqtt", v.ID("6", "subprotocol-selected", c.id), v.Statement(keys...), func() {
+		It("the server answers a client that offers "+c.what+" with the subprotocol mqtt", v.ID("6", "subprotocol-selected", c.id), v.Statement(keys...), func() {
 			ws := b.OverWebSocket()
 			client, refused := ws.Offering(c.offered...).OpenOrRefused("client")
 			judge := probe.For(v.key(keys...))
@@ -204,7 +204,7 @@ func subprotocols(b *probe.Broker, v version) {
 		})
 	}
 
-	It("picks no name that is not mqtt", v.ID("6", "unknown-subprotocol"), v.Statement(keys...), func() {
+	It("the server selects no subprotocol other than mqtt", v.ID("6", "unknown-subprotocol"), v.Statement(keys...), func() {
 		ws := b.OverWebSocket()
 		ws.Connect("twin")
 		client, refused := ws.Offering("x-other").OpenOrRefused("client")
@@ -216,11 +216,11 @@ func subprotocols(b *probe.Broker, v version) {
 			if !client.Within(b.Timeout, wire.CONNACK).Came {
 				probe.Unsupported("a client that does not offer mqtt is given another protocol, %s", name)
 			}
-			Expect(name).To(Equal("mqtt"), "MQTT is served under no other name")
+			Expect(name).To(Equal("mqtt"), "the server does not serve MQTT under another subprotocol")
 		}
 	})
 
-	It("does as it likes with a client that offers no subprotocol", v.ID("6", "no-subprotocol"), v.Observation(keys...), func() {
+	It("the server may accept or refuse a client that offers no subprotocol", v.ID("6", "no-subprotocol"), v.Observation(keys...), func() {
 		ws := b.OverWebSocket()
 		client, refused := ws.Offering().OpenOrRefused("client")
 		if refused != "" {

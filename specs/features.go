@@ -16,7 +16,7 @@ import (
 // check of its section is plain enough. When the profile has the feature as broken, they
 // fail its statement and the other checks that use it are blocked.
 func features(b *probe.Broker, v version) {
-	Describe("A feature that the server has not ruled out", func() {
+	Describe("Optional features:", func() {
 		filterFeatures(b, v)
 		retainFeature(b, v)
 	})
@@ -47,19 +47,19 @@ func filterFeatures(b *probe.Broker, v version) {
 		Expect(a).To(probe.BeA(wire.PUBLISH), "a filter that is granted matches a message")
 	}
 
-	It("works: wildcards", v.ID(v.section("3.8.3", "3.2.2"), "feature-works", "wildcard"),
+	It("wildcard subscriptions work unless the server says they are unavailable", v.ID(v.section("3.8.3", "3.2.2"), "feature-works", "wildcard"),
 		v.Statement("v311/MQTT-3.8.3-2", "v5/3.2.2.3.11-wildcard-available-value"), Needs(probe.Wildcards), func() {
 			matched("%s/+", "%s/#")
 		})
 	if !v.is5() {
 		return
 	}
-	It("works: Shared Subscriptions", v.ID("3.2.2", "feature-works", "shared"),
+	It("Shared Subscriptions work unless the server says they are unavailable", v.ID("3.2.2", "feature-works", "shared"),
 		v.Statement("v5/3.2.2.3.13-shared-available-value"), Needs(probe.Shared), func() {
 			matched("$share/g/%s/x")
 		})
 
-	It("works: Subscription Identifiers", v.ID("3.2.2", "feature-works", "subscription-id"),
+	It("Subscription Identifiers work unless the server says they are unavailable", v.ID("3.2.2", "feature-works", "subscription-id"),
 		v.Statement("v5/3.2.2.3.12-subscription-id-available-value"), Needs(probe.SubscriptionIDs), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(b.Topic(), 0)
@@ -87,7 +87,7 @@ func expectGranted(b *probe.Broker, sub *probe.Client, filter string) {
 }
 
 func retainFeature(b *probe.Broker, v version) {
-	It("works: a retained message, for every new connection", v.ID("3.3.1", "retained-for-every-connection"),
+	It("a retained message is sent to every new connection that subscribes", v.ID("3.3.1", "retained-for-every-connection"),
 		v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), Needs(probe.Retain, probe.QoS1), func() {
 			topic := b.Topic()
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "retained"})
@@ -125,7 +125,7 @@ func retainFeature(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	It("works: a PUBLISH with RETAIN 1", v.ID("3.2.2", "feature-works", "retain"),
+	It("a PUBLISH with RETAIN 1 is accepted unless the server says it is unavailable", v.ID("3.2.2", "feature-works", "retain"),
 		v.Statement("v5/3.2.2.3.5-retain-available-default"), Needs(probe.Retain), func() {
 			const notSupported = 0x9a
 			pub := b.Connect("pub")

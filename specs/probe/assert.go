@@ -84,7 +84,7 @@ func (a assertion) holds(m types.GomegaMatcher, want bool, note []any) bool {
 	}
 	switch {
 	case err != nil && unreadable(a.actual):
-		Inconclusive("the check needs a packet that can be read, but %s came", show(a.actual))
+		Inconclusive("the check needs a packet that can be decoded, but got %s", show(a.actual))
 	case err != nil:
 		broken(fmt.Sprintf("the assertion at %s cannot be applied to %s: %v", site(), show(a.actual), err))
 	case matches == want:

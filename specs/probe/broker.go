@@ -208,7 +208,7 @@ func (b *Broker) Connect(name string, options ...Option) *Client {
 		Inconclusive("%s: the set-up needs CONNACK, but %s", name, answer.GomegaString())
 	}
 	if ack.Code == packetTooLarge && b.V5() {
-		Unsupported("%s: the broker takes no CONNECT as long as this one: CONNACK has code 0x%02x", name, ack.Code)
+		Unsupported("%s: the broker accepts no CONNECT as long as this one: CONNACK has code 0x%02x", name, ack.Code)
 	}
 	if w := c.connect.Will; ack.Code != 0 && !NoRoom(b.Version, ack.Code) && w != nil && len(w.Payload) == 0 { // [v5/3.1.4]
 		Unsupported("%s: the broker refuses a will without a payload: CONNACK has code 0x%02x", name, ack.Code)
@@ -244,7 +244,7 @@ func (b *Broker) takesSize(name string, p wire.Connect) {
 	free := p
 	free.Properties = slices.DeleteFunc(slices.Clone(p.Properties), func(q wire.Property) bool { return q.ID == wire.MaximumPacketSize })
 	if taken(free) && !taken(p) { // else there was no room for a moment
-		Unsupported("%s: the broker takes no client with a Maximum Packet Size of %d", name, size.Int)
+		Unsupported("%s: the broker accepts no client with a Maximum Packet Size of %d", name, size.Int)
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 // asks for a sign of life.
 func (c *Client) lookRound() {
 	if !c.b.answers(c.url) {
-		Inconclusive("%s: the wait ran out, and a new client got no CONNACK within %s either: the broker answers nobody", c.name, c.b.Timeout)
+		Inconclusive("%s: the wait timed out, and a new client got no CONNACK within %s either: the broker is not responding", c.name, c.b.Timeout)
 	}
 }
 

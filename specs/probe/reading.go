@@ -50,7 +50,7 @@ func (a Answer) GomegaString() string {
 	case a.Closed:
 		return "the broker closed the connection"
 	default:
-		return fmt.Sprintf("no %s came within %s", cmp.Or(kindNames(a.kinds), "such packet"), max(a.total, a.waited).Round(time.Millisecond))
+		return fmt.Sprintf("no %s arrived within %s", cmp.Or(kindNames(a.kinds), "such packet"), max(a.total, a.waited).Round(time.Millisecond))
 	}
 }
 
@@ -68,7 +68,7 @@ func (a Answer) Ack() wire.Ack {
 func readable[P wire.Packet](a Answer) P {
 	p, ok := a.Packet.(P)
 	if !ok {
-		Inconclusive("the check needs a packet that can be read, but %s", a.GomegaString())
+		Inconclusive("the check needs a packet that can be decoded, but %s", a.GomegaString())
 	}
 	return p
 }
@@ -101,7 +101,7 @@ func (c *Client) AnswerWhere(match func(wire.Received) bool, kinds ...wire.Type)
 	if status == wire.TimedOut {
 		c.b.spec.expire(kinds)
 		if short {
-			Inconclusive("%s: no %s came, and the broker has sent none in the whole run", c.name, kindNames(kinds))
+			Inconclusive("%s: no %s arrived, and the broker has sent none in the whole run", c.name, kindNames(kinds))
 		}
 	}
 	if ack, ok := got.Packet.(wire.Connack); ok && status == wire.Got {

@@ -46,7 +46,7 @@ func ExpectEachAckFormAccepted(b *probe.Broker, key string, qos byte, kind wire.
 			sub.Awaits(wire.PUBREL)
 		}
 		sub.Send(AckBytes(kind, open.ID, form.Tail))
-		open = sub.ExpectQuotaUsed(cmp.Or(form.Key, key), kind.String()+" "+form.What+" lets the next one come")
+		open = sub.ExpectQuotaUsed(cmp.Or(form.Key, key), kind.String()+" "+form.What+" releases the next message")
 	}
 }
 

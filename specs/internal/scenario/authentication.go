@@ -36,9 +36,9 @@ func ExpectMethodRejects(b *probe.Broker, m probe.AuthMethod, key string, faults
 		clients = append(clients, c)
 	}
 	judge := probe.Reaction(key)
-	judge.Expect(SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), m.Name+": a broken AUTH closes the connection; these were accepted")
+	judge.Expect(SortedNames(probe.StillOpen(clients...))).To(BeEmpty(), m.Name+": the server closes the connection on a malformed AUTH")
 	for _, c := range clients {
-		judge.Expect(c.Within(0, wire.CONNACK)).NotTo(probe.BeSuccess(), m.Name+": no success CONNACK for "+c.Name())
+		judge.Expect(c.Within(0, wire.CONNACK)).NotTo(probe.BeSuccess(), m.Name+": the server sends no successful CONNACK for "+c.Name())
 	}
 }
 
@@ -105,7 +105,7 @@ func ExpectAuthBytesRejected(b *probe.Broker, key, why string, broken func(x *pr
 
 		c.SendBytes(broken(x))
 
-		probe.Reaction(key).Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), m.Name+": no success CONNACK for "+why)
+		probe.Reaction(key).Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), m.Name+": the server sends no successful CONNACK for "+why)
 		probe.Reaction(key).Expect(c).To(probe.BeClosed(), m.Name+": "+why+" closes the connection")
 	})
 }

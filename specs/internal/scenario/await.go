@@ -19,7 +19,7 @@ func AfterPing(c *probe.Client) []wire.Publish {
 func AwaitNext(c *probe.Client, want string) {
 	GinkgoHelper()
 	if p := c.Delivery(); p.Payload != want {
-		probe.Inconclusive("%s: the set-up needs the message %q, but %s came", c.Name(), want, p)
+		probe.Inconclusive("%s: the set-up needs the message %q, but got %s", c.Name(), want, p)
 	}
 }
 

@@ -56,7 +56,7 @@ func ExpectRejectedAboveLimit(b *probe.Broker, key string, within, beyond wire.P
 
 	pub.Force(beyond)
 
-	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "CONNACK said that the server does not accept it")
+	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "the server refuses what its CONNACK announced as unsupported")
 	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("end"), topic, 0))).NotTo(ContainElement(HaveField("Payload", "beyond")), "the server does not forward the message")
 	watch.Unharmed()
 	return pub
@@ -110,7 +110,7 @@ func ExpectOffered(b *probe.Broker, c *probe.Client, key string, ask func(topic 
 	c.Send(request)
 	a := c.Answer(wire.SUBACK, wire.DISCONNECT)
 	if bye, ok := a.Packet.(wire.Disconnect); ok {
-		Expect(bye.Code).NotTo(Equal(refusal), "CONNACK did not say that there are none")
+		Expect(bye.Code).NotTo(Equal(refusal), "the server accepts a feature that CONNACK did not announce as unavailable")
 	}
 	ack, ok := a.Packet.(wire.Suback)
 	if !ok || len(ack.Codes) != 1 {
@@ -118,10 +118,10 @@ func ExpectOffered(b *probe.Broker, c *probe.Client, key string, ask func(topic 
 	}
 	// A single filter may be refused for its wildcard, and a share to one client (3.9.3).
 	if refusal == 0xa1 {
-		Expect(ack.Codes[0]).NotTo(Equal(refusal), "CONNACK did not say that there are none")
+		Expect(ack.Codes[0]).NotTo(Equal(refusal), "the server accepts a feature that CONNACK did not announce as unavailable")
 	}
 	if ack.Codes[0] == refusal && refusal != 0xa2 { // which wildcards a server refuses is its own choice (3.2.2.3.11)
-		probe.Warns(key).Expect(refusedToAll(b, ask, refusal)).To(BeFalse(), "CONNACK did not say that there are none, and each client gets SUBACK with 0x%02x for each filter", refusal)
+		probe.Warns(key).Expect(refusedToAll(b, ask, refusal)).To(BeFalse(), "CONNACK did not announce the feature as unavailable, yet each client gets SUBACK with 0x%02x for each filter", refusal)
 	}
 	if ack.Codes[0] >= 0x80 {
 		probe.Unsupported("the broker refused the filter with SUBACK code 0x%02x", ack.Codes[0])

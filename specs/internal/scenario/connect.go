@@ -58,7 +58,7 @@ func RequireKnownUser(b *probe.Broker, said probe.Answer, faultless []byte) {
 	c.SendBytes(faultless)
 	other := c.Answer(wire.CONNACK)
 	if !IsSuccess(other) && other.Came == said.Came && bytes.Equal(other.Raw, said.Raw) {
-		probe.Unsupported("the broker refuses user names that it does not know")
+		probe.Unsupported("the broker refuses unknown user names")
 	}
 }
 
@@ -69,7 +69,7 @@ const UnknownUser = "mqttcheck"
 func RequireAnyUser(b *probe.Broker) {
 	GinkgoHelper()
 	if !IsSuccess(ConnectAs(b, UnknownUser, "ordinary")) {
-		probe.Unsupported("the broker refuses user names that it does not know")
+		probe.Unsupported("the broker refuses unknown user names")
 	}
 }
 

@@ -17,7 +17,7 @@ type QoSPair struct{ Published, Granted byte }
 func (l QoSPair) ExpectIfDelivered(b *probe.Broker, got []wire.Publish) {
 	GinkgoHelper()
 	for _, p := range got {
-		Expect(p.QoS).To(Equal(min(l.Published, l.Granted)), "published at QoS %d, granted QoS %d", l.Published, l.Granted)
+		Expect(p.QoS).To(Equal(min(l.Published, l.Granted)), "the server sends at the lower of the published QoS %d and the granted QoS %d", l.Published, l.Granted)
 	}
 	if len(got) > 0 {
 		l.expectNoRepeat(b, got[1:], false)
@@ -42,11 +42,11 @@ func (l QoSPair) expectNoRepeat(b *probe.Broker, more []wire.Publish, retained b
 	key := keyOf(b, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")
 	switch delivered := min(l.Published, l.Granted); {
 	case delivered == 2 && !retained:
-		Expect(more).To(BeEmpty(), "a message at QoS 2 comes once")
+		Expect(more).To(BeEmpty(), "a message at QoS 2 is delivered once")
 	case delivered == 2, delivered == 0 && l.Published != 1:
-		probe.Warns(key).Expect(more).To(BeEmpty(), "published at QoS %d, granted QoS %d: it comes once", l.Published, l.Granted)
+		probe.Warns(key).Expect(more).To(BeEmpty(), "a message published at QoS %d is delivered once to a subscription at QoS %d", l.Published, l.Granted)
 	case b.V5():
-		probe.For("v5/MQTT-4.4.0-1").Expect(more).NotTo(ContainElement(HaveField("Dup", true)), "nothing is sent again while the connection lasts")
+		probe.For("v5/MQTT-4.4.0-1").Expect(more).NotTo(ContainElement(HaveField("Dup", true)), "the server retransmits nothing while the connection is open")
 	}
 }
 

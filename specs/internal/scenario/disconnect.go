@@ -51,7 +51,7 @@ func AdviseDisconnect(c *probe.Client, key string, codes ...byte) {
 		return
 	}
 	probe.Advice("v5/4.13.1-disconnect-with-code").Expect(HowEnded(c).Text).To(
-		HavePrefix("DISCONNECT"), "DISCONNECT with the code 0x%02x comes before the close", codes[0])
+		HavePrefix("DISCONNECT"), "the server sends DISCONNECT with the code 0x%02x before it closes the connection", codes[0])
 }
 
 // adviseCode warns of a DISCONNECT that has another code than those that the
@@ -85,10 +85,10 @@ var ProtocolErrors = []ProtocolError{
 	{"pubrel-reserved-flags", "PUBREL with wrong flag bits", []byte{0x81}, func(b *probe.Broker) []byte {
 		return wire.WithFlags(wire.Bytes(b.Version, wire.Ack{Type: wire.PUBREL, ID: 9}), 0)
 	}},
-	{"ill-formed-topic-name", "a Topic Name that is ill-formed", []byte{0x81}, func(b *probe.Broker) []byte {
+	{"ill-formed-topic-name", "an ill-formed Topic Name", []byte{0x81}, func(b *probe.Broker) []byte {
 		return wire.Bytes(b.Version, wire.Publish{Topic: b.Topic("\xff")})
 	}},
-	{"unknown-property", "a property that is not defined", []byte{0x81}, func(b *probe.Broker) []byte {
+	{"unknown-property", "an undefined property", []byte{0x81}, func(b *probe.Broker) []byte {
 		return UndefinedProperties[1].In(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic()}))
 	}},
 	{"second-connect", "a second CONNECT", []byte{0x82}, func(b *probe.Broker) []byte { return wire.Bytes(b.Version, b.ConnectPacket()) }},

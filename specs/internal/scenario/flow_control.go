@@ -28,7 +28,7 @@ func BlockedClient(b *probe.Broker, qos byte) (sub *QuotaClient, open wire.Publi
 	sub.Publish(qos, qos, qos)
 	open = sub.Unacknowledged()
 	if n := len(AfterPing(sub.Client)); n > 0 {
-		probe.Inconclusive("the set-up needs a quota that is used up, but %d more came", n)
+		probe.Inconclusive("the set-up needs the send quota to be used up, but %d more messages arrived", n)
 	}
 	return sub, open
 }
@@ -132,7 +132,7 @@ func ConnectWithQuotaOne(b *probe.Broker) *QuotaClient {
 	sub.Publish(1, 1)
 	first := sub.Unacknowledged()
 	if n := len(AfterPing(sub.Client)); n > 0 {
-		probe.Inconclusive("the set-up needs a server that keeps to the Receive Maximum of 1, but %d more came", n)
+		probe.Inconclusive("the set-up needs a server that respects a Receive Maximum of 1, but %d more messages arrived", n)
 	}
 	sub.Acknowledge(first)
 	sub.Delivery()
@@ -148,7 +148,7 @@ func AwaitQuotaDelivery(c *probe.Client) wire.Publish {
 	GinkgoHelper()
 	p := c.Unacknowledged()
 	if p.QoS == 0 {
-		probe.Inconclusive("the set-up needs a delivery that takes from the quota, but %s came", p)
+		probe.Inconclusive("the set-up needs a message that uses send quota, but got %s", p)
 	}
 	return p
 }
@@ -211,7 +211,7 @@ func (r ServerQuota) Use(pub *probe.Client, first uint16) {
 	for range list {
 		a := pub.Answer(wire.PUBREC)
 		if ack, ok := a.Packet.(wire.Ack); !ok || ack.Code >= 0x80 { // which would give the quota back
-			probe.Inconclusive("the set-up needs PUBREC of success for each of %d publications, but %s", r.Most, a.GomegaString())
+			probe.Inconclusive("the set-up needs a successful PUBREC for each of %d messages, but %s", r.Most, a.GomegaString())
 		}
 	}
 }
@@ -256,6 +256,6 @@ func RequireRetransmission(b *probe.Broker, n uint32) {
 	twin.Unacknowledged()
 	twin.Reconnect(100)
 	if !twin.Answer(wire.PUBLISH).Came {
-		probe.Inconclusive("the broker sends nothing again, whatever the quota")
+		probe.Inconclusive("the broker retransmits nothing, whatever the send quota")
 	}
 }

@@ -20,7 +20,7 @@ func ExpectIdentifier(a probe.Answer, kind wire.Type, id uint16) {
 	if !a.Came {
 		probe.Inconclusive("no %s", kind)
 	}
-	Expect(a).To(probe.BePacket(HaveField("ID", id)), "%s repeats the identifier", kind)
+	Expect(a).To(probe.BePacket(HaveField("ID", id)), "%s has the same Packet Identifier", kind)
 }
 
 // InFlight are the payloads of the messages in flight, by Packet Identifier.
@@ -66,7 +66,7 @@ func ExpectIdentifierUsable(c *probe.Client, topic string, id uint16, sub *probe
 			}
 			c.Acknowledge(p)
 			if sub.Answer(wire.PUBLISH).Came {
-				probe.Unsupported("the broker passes on what a client sends when that has acknowledged what was sent again")
+				probe.Unsupported("the broker forwards a client's messages only after the client has acknowledged the retransmitted ones")
 			}
 		}
 		Expect(a).To(probe.BePacket(HaveField("Payload", "at "+Digit(qos))), "the server forwards the message")
@@ -94,7 +94,7 @@ func PublishWithoutPubrel(b *probe.Broker, c *probe.Client) uint16 {
 	const id = 77
 	c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: id, Payload: "open"})
 	if code := c.Awaits(wire.PUBREC).Ack().Code; code >= 0x80 {
-		probe.Inconclusive("the set-up needs an open publication, but PUBREC has code 0x%02x", code)
+		probe.Inconclusive("the set-up needs a message in flight, but PUBREC has code 0x%02x", code)
 	}
 	return id
 }

@@ -25,7 +25,7 @@ func (y *Bystanders) ExpectServed(judge Gomega) {
 	y.other.Acknowledge(y.open) // a server may have one delivery open at a time
 	y.pub.Send(wire.Publish{Topic: y.Topic, QoS: 1, ID: 99, Payload: "after"})
 	judge.Expect(y.pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("ID", uint16(99))), "the publisher is served as before")
-	judge.Expect(y.other.AnswerWhere(HasPayload("after"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "after")), "the subscriber gets what comes after the error")
+	judge.Expect(y.other.AnswerWhere(HasPayload("after"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "after")), "the subscriber receives messages published after the error")
 	judge.Expect(y.other).To(probe.BeAlive(), "the subscriber stays connected")
 	if y.id == "" {
 		return
@@ -103,7 +103,7 @@ func ToleratedSamples(b *probe.Broker, list []wire.Packet) []wire.Packet {
 		}
 	}
 	if len(borne) == 0 {
-		probe.Inconclusive("none of the packets is accepted when it is whole")
+		probe.Inconclusive("none of the packets is accepted when it is complete")
 	}
 	return borne
 }

@@ -36,7 +36,7 @@ func ExpectStaysConnected(b *probe.Broker, every float64, p wire.Packet, answer 
 		c.Send(p)
 		a := c.Answer(answer)
 		if !a.Came && last.Sub(read) > b.Seconds(1) {
-			probe.Inconclusive("the tester was late with its packet: the machine is too busy")
+			probe.Inconclusive("mqttcheck sent its packet late: this machine is too busy")
 		}
 		if !a.Came && time.Since(read) >= b.Seconds(1.5) {
 			probe.Inconclusive("the broker may have read no packet for one and a half times the Keep Alive: the machine is too busy")

@@ -32,12 +32,12 @@ func ExpectPayloadDelivered(b *probe.Broker, n int) {
 
 	RequireNoPartialPacket(sub, a, n, wait)
 	if !a.Came && !a.Closed && n > 10_000 { // what a server refuses it may acknowledge [v311/MQTT-3.3.5-2]
-		probe.Unsupported("the broker acknowledges a payload of %d bytes and does not pass it on", n)
+		probe.Unsupported("the broker acknowledges a payload of %d bytes but does not forward it", n)
 	}
 	Expect(a).To(probe.BeA(wire.PUBLISH), "the server forwards the message")
 	got := a.Publish().Payload
-	Expect(len(got)).To(Equal(n), "as many bytes as were sent")
-	Expect(got == text).To(BeTrue(), "the bytes that were sent")
+	Expect(len(got)).To(Equal(n), "the payload arrives with as many bytes as were sent")
+	Expect(got == text).To(BeTrue(), "the payload arrives unchanged")
 }
 
 // TransferWait is how long a payload of n bytes may take, or its acknowledgement.
@@ -76,7 +76,7 @@ func RequireAcknowledgedInTime(a probe.Answer, n int) {
 func RequireWithinLimit(c *probe.Client, a probe.Answer, n int) {
 	GinkgoHelper()
 	if bye, said := ServerDisconnect(c); said && a.Closed && (bye.Code == 0x96 || bye.Code == 0x97 || bye.Code == 0x98) {
-		probe.Unsupported("the broker sends a client away that sends %d bytes at once: %s", n, bye)
+		probe.Unsupported("the broker disconnects a client that sends %d bytes at once: %s", n, bye)
 	}
 }
 
@@ -107,7 +107,7 @@ func ExpectLongPacketDelivered(b *probe.Broker) {
 	RequireWithinLimit(pub, a, n)
 	probe.Warns("v5/3.2.2.3.6-packet-too-large").Expect(a).To(probe.BeA(wire.PUBACK), "CONNACK allows packets of this size")
 	if Refuses(a) {
-		probe.Unsupported("the broker takes the packet and refuses the message: %s", a.GomegaString())
+		probe.Unsupported("the broker accepts the packet but refuses the message: %s", a.GomegaString())
 	}
 
 	a = AwaitLarge(sub, wait, wire.PUBLISH)
@@ -115,5 +115,5 @@ func ExpectLongPacketDelivered(b *probe.Broker) {
 	RequireNoPartialPacket(sub, a, n, wait)
 	delivered := probe.For("v5/MQTT-4.5.0-1")
 	delivered.Expect(a).To(probe.BeA(wire.PUBLISH), "the server forwards the message")
-	delivered.Expect(a.Publish().Payload == text).To(BeTrue(), "the bytes that were sent")
+	delivered.Expect(a.Publish().Payload == text).To(BeTrue(), "the payload arrives unchanged")
 }

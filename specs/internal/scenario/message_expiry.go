@@ -36,7 +36,7 @@ func BeRemainderOf(b *probe.Broker, sent uint32, least, most time.Duration) type
 func ExpectRemainder(b *probe.Broker, got wire.Publish, least, most time.Duration) {
 	GinkgoHelper()
 	lower, upper := remainder(b, 60, least, most)
-	Expect(got).To(HaveExpiry(lower, upper), "PUBLISH has what is left of a Message Expiry Interval of 60 seconds: %d to %d", lower, upper)
+	Expect(got).To(HaveExpiry(lower, upper), "PUBLISH has the remainder of a Message Expiry Interval of 60 seconds: %d to %d", lower, upper)
 }
 
 // HaveExpiry matches a PUBLISH with one Message Expiry Interval, between two bounds.
@@ -64,7 +64,7 @@ func DeliveryAfter(b *probe.Broker, p Path) wire.Publish {
 	}})
 	a := sub.Arrival()
 	if !a.Came && !a.Closed && p.Name == PathQueuedShared.Name {
-		probe.Unsupported("the broker keeps nothing for a shared subscription whose members are absent")
+		probe.Unsupported("the broker queues nothing for a Shared Subscription whose members are offline")
 	}
 	got := Needed(a, m.Topic)
 	if p.Will {
@@ -88,7 +88,7 @@ func ExpectExpired(got []wire.Publish) {
 	GinkgoHelper()
 	Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "the server deletes a message that expires before its delivery begins")
 	if ok, _ := ContainElement(HaveField("Payload", "long")).Match(got); !ok {
-		probe.Inconclusive("the message that has not expired did not come either")
+		probe.Inconclusive("the message that has not expired did not arrive either")
 	}
 }
 
@@ -111,7 +111,7 @@ func ExpireAwaitingQuota(b *probe.Broker, clients int, judge func(got []wire.Pub
 	Sleep(b, ExpiredSeconds)
 	for _, sub := range subs {
 		if n := len(AfterPing(sub)); n > 0 {
-			probe.Inconclusive("the set-up needs a window of 1 that is full, but %d more came", n)
+			probe.Inconclusive("the set-up needs a send quota of 1 to be used up, but %d more messages arrived", n)
 		}
 	}
 	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "next"})

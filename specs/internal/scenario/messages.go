@@ -144,7 +144,7 @@ func publishInTurns(pubs []*probe.Client, topic string, from, to int) {
 		for _, pub := range senders {
 			a := pub.Answer(wire.PUBACK)
 			if ack, ok := a.Packet.(wire.Ack); !ok || ack.Code >= 0x80 {
-				probe.Inconclusive("the set-up needs a PUBACK of success, but %s", a.GomegaString())
+				probe.Inconclusive("the set-up needs a successful PUBACK, but %s", a.GomegaString())
 			}
 		}
 	}

@@ -108,9 +108,9 @@ func SubscribeOutcome(c, pub *probe.Client, filter, topic string) Observed {
 	}
 	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "secret"})
 	if len(Collect(c, Aside(pub))) > 0 {
-		return said.Then(Observed{"delivered", "its messages come"})
+		return said.Then(Observed{"delivered", "its messages are delivered"})
 	}
-	return said.Then(Observed{"not-delivered", "no message comes"})
+	return said.Then(Observed{"not-delivered", "no message is delivered"})
 }
 
 // NoAnswer is what answered says where nothing came and the connection is open.
@@ -168,9 +168,9 @@ func HowEnded(c *probe.Client) Observed {
 
 // DescribeRedirect says in words where a code and its properties send a client.
 func DescribeRedirect(code byte, ps wire.Properties) Observed {
-	how := map[byte]string{0x9c: "sent to another server for now", 0x9d: "sent to another server for good"}[code]
+	how := map[byte]string{0x9c: "redirected to another server temporarily", 0x9d: "redirected to another server permanently"}[code]
 	if how == "" {
-		return Observed{"not-redirected", "not sent to another server"}
+		return Observed{"not-redirected", "not redirected to another server"}
 	}
 	if _, named := ps.First(wire.ServerReference); named {
 		return Observed{fmt.Sprintf("code-0x%02x", code) + "-with-reference", how + ", which is named"}

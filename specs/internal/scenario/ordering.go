@@ -18,7 +18,7 @@ import (
 func ExpectAllInOrder(list []wire.Publish, n int) {
 	GinkgoHelper()
 	if came := ExpectInOrder(list, n); came < n {
-		probe.Inconclusive("only %d of %d messages came", came, n)
+		probe.Inconclusive("only %d of %d messages arrived", came, n)
 	}
 }
 
@@ -28,7 +28,7 @@ func ExpectInOrder(list []wire.Publish, n int) int {
 	GinkgoHelper()
 	got := Payloads(list)
 	came := slices.DeleteFunc(Numbers(n), func(number string) bool { return !slices.Contains(got, number) })
-	Expect(got).To(Equal(came), "the messages come in their order")
+	Expect(got).To(Equal(came), "the messages arrive in the order in which they were published")
 	return len(came)
 }
 
@@ -74,7 +74,7 @@ func QueuedNumbers(b *probe.Broker, n int) []int {
 		again.Acknowledge(a.Publish())
 		came[numberOf(a.Publish())] = true
 		if time.Since(start) > drainLimit(b) {
-			probe.Unsupported("the broker takes longer than %s to send what waited", drainLimit(b))
+			probe.Unsupported("the broker takes longer than %s to send the queued messages", drainLimit(b))
 		}
 	}
 	return slices.Sorted(maps.Keys(came))
@@ -90,11 +90,11 @@ func DescribeNumbers(came []int, published int) Observed {
 	case len(came) == published:
 		return Observed{"all", fmt.Sprintf("all of %d messages", published)}
 	case len(came) < about/2:
-		return Observed{"none", fmt.Sprintf("next to none of %d messages", published)}
+		return Observed{"none", fmt.Sprintf("almost none of %d messages", published)}
 	case came[len(came)-1] < len(came)+about:
 		return Observed{choice("oldest"), fmt.Sprintf("the first %d or so of %d messages", n, published)}
 	case came[0] >= published-len(came)-about:
 		return Observed{choice("newest"), fmt.Sprintf("the last %d or so of %d messages", n, published)}
 	}
-	return Observed{choice("some"), fmt.Sprintf("some %d of %d messages", n, published)}
+	return Observed{choice("some"), fmt.Sprintf("about %d of %d messages", n, published)}
 }

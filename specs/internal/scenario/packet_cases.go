@@ -151,7 +151,7 @@ func AckPacket(kind wire.Type) PacketSetup {
 		for _, c := range clients {
 			p := c.Unacknowledged()
 			if p.QoS != qos {
-				probe.Inconclusive("%s: the set-up needs a message at QoS %d, but %s came", c.Name(), qos, p)
+				probe.Inconclusive("%s: the set-up needs a message at QoS %d, but got %s", c.Name(), qos, p)
 			}
 			if kind == wire.PUBCOMP {
 				c.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
@@ -239,7 +239,7 @@ func ByWill(b *probe.Broker, faults []Fault) []string {
 	twin.SendBytes(Fault{}.In(wire.Bytes(b.Version, wire.Disconnect{Properties: wire.Properties{}})))
 	probe.StillOpen(twin)
 	if len(Collect(sub, After(b.Connect("pub"), topic, 1))) > 0 {
-		probe.Inconclusive("the will of the valid twin is published")
+		probe.Inconclusive("the will is also published after the valid form of the packet")
 	}
 	passed := []string{}
 	clients, wills, all := faultyDisconnects(b, faults)

@@ -90,7 +90,7 @@ func (r SizedRoute) Size(level, payload string, announces ...probe.Option) int {
 	GinkgoHelper()
 	a := r.Deliver(level, payload, announces...).Arrival()
 	if got := Needed(a, r.Topic+level); got.Payload != payload {
-		probe.Inconclusive("the set-up needs the message %q, but %s came", payload, got)
+		probe.Inconclusive("the set-up needs the message %q, but got %s", payload, got)
 	}
 	return len(a.Raw)
 }

@@ -152,23 +152,23 @@ func (j Transfer) PublishAsWill() {
 
 // The paths by name, for rules that hold along some of them only.
 var (
-	PathLive          = Path{ID: "live", Name: "that is delivered at once", deliverFunc: deliverLive}
+	PathLive          = Path{ID: "live", Name: "that is forwarded live", deliverFunc: deliverLive}
 	PathRetained      = Path{ID: "retained", Name: "that was retained", Needs: []probe.Feature{probe.Retain}, deliverFunc: deliverRetained}
-	PathQueued        = Path{ID: "queued", Name: "that waited for an absent client", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverQueued}
-	PathRetransmitted = Path{ID: "retransmitted", Name: "that is sent again", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverRetransmitted}
+	PathQueued        = Path{ID: "queued", Name: "that was queued for an offline client", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverQueued}
+	PathRetransmitted = Path{ID: "retransmitted", Name: "that is retransmitted", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverRetransmitted}
 	PathWill          = Path{ID: "will", Name: "that is a will", Needs: []probe.Feature{probe.Wills}, deliverFunc: deliverWill, Will: true}
-	PathShared        = Path{ID: "shared", Name: "for a shared subscription", Needs: []probe.Feature{probe.Shared}, deliverFunc: deliverShared, only5: true}
+	PathShared        = Path{ID: "shared", Name: "for a Shared Subscription", Needs: []probe.Feature{probe.Shared}, deliverFunc: deliverShared, only5: true}
 )
 
 // These are two ways one behind the other, for rules that may hold on each and not on both.
 var (
-	PathRetainedWill = Path{ID: "retained-will", Name: "that is a will and was retained", Needs: []probe.Feature{probe.Wills, probe.Retain}, deliverFunc: deliverRetainedWill, Will: true}
-	PathQueuedWill   = Path{ID: "queued-will", Name: "that is a will and waited for an absent client", Needs: []probe.Feature{probe.Wills, probe.Sessions}, deliverFunc: deliverQueuedWill, Will: true}
+	PathRetainedWill = Path{ID: "retained-will", Name: "that is a retained will", Needs: []probe.Feature{probe.Wills, probe.Retain}, deliverFunc: deliverRetainedWill, Will: true}
+	PathQueuedWill   = Path{ID: "queued-will", Name: "that is a will queued for an offline client", Needs: []probe.Feature{probe.Wills, probe.Sessions}, deliverFunc: deliverQueuedWill, Will: true}
 )
 
 // PathQueuedShared may bring nothing: a server need not keep messages for a group of
 // which nobody is there.
-var PathQueuedShared = Path{ID: "queued-shared", Name: "that waited in a shared subscription whose member was absent", Needs: []probe.Feature{probe.Shared, probe.Sessions}, deliverFunc: deliverQueuedShared, only5: true}
+var PathQueuedShared = Path{ID: "queued-shared", Name: "that was queued for an offline member of a Shared Subscription", Needs: []probe.Feature{probe.Shared, probe.Sessions}, deliverFunc: deliverQueuedShared, only5: true}
 
 // SinglePaths are the single ways.
 var SinglePaths = []Path{PathLive, PathRetained, PathQueued, PathRetransmitted, PathWill, PathShared}
@@ -283,7 +283,7 @@ func InOtherVersion(b *probe.Broker) *probe.Broker {
 // be called in a spec, and what then ends the name of the spec.
 func Publisher(b *probe.Broker, other bool) (from func() *probe.Broker, name string) {
 	if other {
-		return func() *probe.Broker { return InOtherVersion(b) }, ", from a publisher of the other version"
+		return func() *probe.Broker { return InOtherVersion(b) }, ", from a publisher of the other MQTT version"
 	}
 	return func() *probe.Broker { return b }, ""
 }

@@ -136,7 +136,7 @@ func LimitsAround(full wire.Received, id wire.PropertyID, connack int, kind wire
 	}
 	switch says := HasProperty(full, id); {
 	case says && size <= tight, !says && tight-size >= usualReasonSize:
-		probe.Unsupported("%s is smaller than CONNACK: a Maximum Packet Size that lets CONNACK through has room for it", kind)
+		probe.Unsupported("%s is smaller than CONNACK, so it fits any Maximum Packet Size that CONNACK fits", kind)
 	case !says:
 		return []int{tight}
 	}

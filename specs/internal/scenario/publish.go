@@ -13,10 +13,10 @@ import (
 // ExpectHighestQoS judges the QoS of the copies that three subscriptions have brought.
 func ExpectHighestQoS(qos []byte, highest byte, will bool) {
 	GinkgoHelper()
-	Expect(qos).To(ContainElement(highest), "one copy comes at the highest QoS")
-	Expect(qos).To(HaveEach(BeNumerically("<=", highest)), "no copy comes above the QoS granted")
+	Expect(qos).To(ContainElement(highest), "one copy is delivered at the highest QoS")
+	Expect(qos).To(HaveEach(BeNumerically("<=", highest)), "no copy is delivered above the granted QoS")
 	if !will { // how often a will is published is the matter of other checks
-		Expect(len(qos)).To(BeNumerically("<=", 3), "at most one copy for each subscription: %v", qos)
+		Expect(len(qos)).To(BeNumerically("<=", 3), "the server sends at most one copy for each subscription: %v", qos)
 	}
 }
 
@@ -33,7 +33,7 @@ func PublishOrWill(b *probe.Broker, m wire.Publish, will bool) *probe.Client {
 	single := b.Connect("single").Subscribe(m.Topic, m.QoS)
 	Transfer{From: b, Message: m}.PublishAsWill()
 	if got := AwaitPayload(single, m.Payload); got.QoS != single.Granted(m.Topic) {
-		probe.Inconclusive("the set-up needs a will that comes at QoS %d, but %s came", single.Granted(m.Topic), got)
+		probe.Inconclusive("the set-up needs a will that arrives at QoS %d, but got %s", single.Granted(m.Topic), got)
 	}
 	return pub
 }
@@ -44,7 +44,7 @@ func QoSOfCopies(sub, pub *probe.Client, highest byte) []byte {
 	GinkgoHelper()
 	first := sub.Arrival()
 	if !first.Came {
-		probe.Inconclusive("no copy of the message comes: %s", first.GomegaString())
+		probe.Inconclusive("no copy of the message arrived: %s", first.GomegaString())
 	}
 	qos := []byte{first.Publish().QoS}
 	for _, p := range Collect(sub, Aside(pub)) {

@@ -117,8 +117,8 @@ func ExpectNotAccepted(b *probe.Broker, judge Gomega, why string, p wire.Connect
 	GinkgoHelper()
 	c := b.Open("client")
 	c.Send(p)
-	judge.Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), why+": no success CONNACK")
-	judge.Expect(c).To(probe.BeClosed(), why+": the server closes")
+	judge.Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), why+": the server sends no successful CONNACK")
+	judge.Expect(c).To(probe.BeClosed(), why+": the server closes the connection")
 }
 
 // ExpectWillPropertiesRejected asserts that a CONNECT with broken Will Properties is not

@@ -107,7 +107,7 @@ func CollectRetained(b *probe.Broker, c *probe.Client, n int) (got []wire.Publis
 		got, seen[p.Payload] = append(got, p), true
 	}
 	if len(got) == 0 {
-		probe.Inconclusive("the set-up needs retained messages for a filter with a wildcard, but none came")
+		probe.Inconclusive("the set-up needs retained messages for a filter with a wildcard, but none arrived")
 	}
 	return got
 }
@@ -138,7 +138,7 @@ func RetainedAfterDelete(b *probe.Broker, pub *probe.Client, topic string) []wir
 func RequireWillOnce(observer *probe.Client, payload string) {
 	GinkgoHelper()
 	if slices.ContainsFunc(AfterPing(observer), func(p wire.Publish) bool { return p.Payload == payload && !p.Retain }) {
-		probe.Inconclusive("the set-up needs a will that is published once, but %q came again", payload)
+		probe.Inconclusive("the set-up needs a will that is published once, but %q arrived again", payload)
 	}
 }
 
@@ -289,7 +289,7 @@ func AmongForeign(c *probe.Client, a probe.Answer) probe.Answer {
 		return strings.HasPrefix(r.Topic, "mqttcheck/") && HasPayload("control")(r)
 	}
 	if others := len(slices.DeleteFunc(c.Unasked(), isControl)); !a.Came && others > manyForeignMessages {
-		probe.Inconclusive("%d messages of other clients came for the filter #, and a broker may drop some at QoS 0: %s", others, a.GomegaString())
+		probe.Inconclusive("%d messages of other clients arrived for the filter #, and a broker may drop some at QoS 0: %s", others, a.GomegaString())
 	}
 	return a
 }

@@ -126,7 +126,7 @@ func DropNoticed(b *probe.Broker, c *probe.Client) bool {
 func MustDrop(b *probe.Broker, c *probe.Client) {
 	GinkgoHelper()
 	if !DropNoticed(b, c) {
-		probe.Inconclusive("the server does not notice that the connection was dropped")
+		probe.Inconclusive("the server does not detect that the connection was dropped")
 	}
 }
 
@@ -182,11 +182,11 @@ func ExpectSessionsExpire(b *probe.Broker, key string, sessions [3]ShortSession)
 		if !ack.SessionPresent() { // the interval was kept, whatever is left behind
 			judge = probe.For("v5/MQTT-4.1.0-2")
 		}
-		ExpectSessionEmpty(b, judge, again, sessions[i].Topic, "nothing is left of a Session whose interval is long over")
+		ExpectSessionEmpty(b, judge, again, sessions[i].Topic, "nothing is left of a Session that expired long ago")
 		if ack.SessionPresent() {
-			probe.Blocked("v5/MQTT-3.2.2-3", "Session Present is 1 for a Session of which nothing is left, so it does not tell when that ended")
+			probe.Blocked("v5/MQTT-3.2.2-3", "Session Present is 1 for a Session of which nothing is left, so it does not show when the Session ended")
 		}
-		probe.Warns(key).Expect(i).To(BeZero(), "the Session is gone soon after its interval")
+		probe.Warns(key).Expect(i).To(BeZero(), "the server discards the Session soon after it expires")
 		return
 	}
 }

@@ -46,7 +46,7 @@ func (s Distribution) Total() (n int) {
 func (s Distribution) RequireSome() Distribution {
 	GinkgoHelper()
 	if s.Total() == 0 {
-		probe.Inconclusive("no message comes to a member of the group")
+		probe.Inconclusive("no message is delivered to any member of the group")
 	}
 	return s
 }
@@ -98,7 +98,7 @@ func (s Distribution) Duplicates() []string {
 // ExpectOnceEach asserts that each of the messages 1 to n came to exactly one member.
 func (s Distribution) ExpectOnceEach(judge Gomega, n int, why string) {
 	GinkgoHelper()
-	judge.Expect(s.Duplicates()).To(BeEmpty(), "%s: no message comes to two members, nor twice", why)
+	judge.Expect(s.Duplicates()).To(BeEmpty(), "%s: no message is delivered twice or to two members", why)
 	judge.Expect(s.All()).To(ContainNumbers(n), "%s: no message is lost", why)
 }
 
@@ -173,7 +173,7 @@ func Member(b *probe.Broker, name, filter string, options ...probe.Option) *prob
 func RequireForwarding(b *probe.Broker, topic string, got []string) {
 	GinkgoHelper()
 	if len(got) == 0 && !RoundTrips(b, topic) {
-		probe.Unsupported("the broker passes no message on outside mqttcheck/")
+		probe.Unsupported("the broker forwards no message outside mqttcheck/")
 	}
 }
 
@@ -201,7 +201,7 @@ func BegunByOne(b *probe.Broker, one, two *probe.Client, topic string, pubrec bo
 	b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "begun"})
 	taker, other, p = ReceivedByOne(b, one, two)
 	if p.QoS != 2 {
-		probe.Inconclusive("the set-up needs a delivery at QoS 2, but %s came", p)
+		probe.Inconclusive("the set-up needs a delivery at QoS 2, but got %s", p)
 	}
 	RequireSingleReceiver(b, other)
 	if pubrec {
@@ -238,11 +238,11 @@ func ExpectNotGranted(b *probe.Broker, key, filter, why, twin, topic string) {
 		probe.Reaction(key).Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), "%s: %q is not granted", why, filter)
 		return
 	}
-	probe.Reaction(key).Expect(c).To(probe.BeClosed(), "%s: a failure code in SUBACK, or a closed connection", why)
+	probe.Reaction(key).Expect(c).To(probe.BeClosed(), "%s: the server sends a failure code in SUBACK or closes the connection", why)
 }
 
 // meansShared is what meaning says of a shared subscription.
-var meansShared = Observed{"shared", "a shared subscription to what stands behind"}
+var meansShared = Observed{"shared", "a shared subscription to the filter after the prefix"}
 
 // FilterMeaning subscribes two clients to a filter with $, publishes to the filter
 // that is meant by it, if anything is, and to its own text, and tells in words
@@ -269,15 +269,15 @@ func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
 	case copies[inner] == 4:
 		return meansShared
 	case copies[inner] == 8:
-		return Observed{"non-shared", "a plain subscription to what stands behind"}
+		return Observed{"non-shared", "a non-shared subscription to the filter after the prefix"}
 	case copies[filter] == 8:
-		return Observed{"literal", "a plain filter for the topic of that name"}
+		return Observed{"literal", "an ordinary filter for the topic of that name"}
 	case copies[filter] == 4:
 		return Observed{"literal-shared", "a shared subscription to the topic of that name"}
 	case len(copies) == 0:
-		return Observed{"no-messages", "granted, and no message comes"}
+		return Observed{"no-messages", "granted, but no message is delivered"}
 	}
-	return Observed{"some-messages", "granted, and some messages come"}
+	return Observed{"some-messages", "granted, and some messages are delivered"}
 }
 
 // RequireShared311 ends the spec where the broker does not group clients of MQTT 3.1.1

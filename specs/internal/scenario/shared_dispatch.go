@@ -24,14 +24,14 @@ type ShareChoice struct {
 var ShareChoices = []ShareChoice{
 	{"dispatch", "dispatch", "which member gets a message", "v5/4.8.2-offline-member", describeDispatch},
 	{"order", "order", "in which order a member gets its messages", "v5/4.6-shared-order", describeGroupOrder},
-	{"offline-member", "away-member", "whether messages wait for a member that is away", "v5/4.8.2-offline-member", describeOfflineMember},
-	{"all-members-offline", "mostly-away", "who gets what came while no member was connected", "v5/4.8.2-offline-member", describeOfflineGroup},
-	{"busy-member", "busy-member", "whether messages wait for a member that takes no more", "v5/4.8.2-offline-member", describeBusyMember},
-	{"qos0-offline-member", "qos0-away", "whether messages at QoS 0 are lost with a member that is away", "v5/4.8.2-offline-member", describeOfflineQoS0},
-	{"qos0-reassignment", "qos0-sent", "what becomes of a message at QoS 0 that was sent to a member that is gone", "v5/4.8.2-qos1-redelivery-early", describeSentQoS0},
-	{"qos1-reassignment", "qos1-redelivery", "who gets a QoS 1 message that was open when the connection broke", "v5/4.8.2-qos1-redelivery-early", describeRedelivery},
-	{"queued-qos2-reassignment", "qos2-waiting", "who gets a QoS 2 message that had not begun when the Session ended", "v5/4.8.2-qos1-redelivery-early", describeQueuedQoS2},
-	{"other-user", "stranger", "whether a user may join the group of another", "v5/4.8.2-offline-member", describeOtherUser},
+	{"offline-member", "away-member", "whether messages are queued for an offline member", "v5/4.8.2-offline-member", describeOfflineMember},
+	{"all-members-offline", "mostly-away", "who gets messages published while no member was connected", "v5/4.8.2-offline-member", describeOfflineGroup},
+	{"busy-member", "busy-member", "whether messages are queued for a member whose send quota is used up", "v5/4.8.2-offline-member", describeBusyMember},
+	{"qos0-offline-member", "qos0-away", "whether messages at QoS 0 are lost while a member is offline", "v5/4.8.2-offline-member", describeOfflineQoS0},
+	{"qos0-reassignment", "qos0-sent", "what happens to a message at QoS 0 that was sent to a member whose connection broke", "v5/4.8.2-qos1-redelivery-early", describeSentQoS0},
+	{"qos1-reassignment", "qos1-redelivery", "who gets a QoS 1 message that was in flight when the connection broke", "v5/4.8.2-qos1-redelivery-early", describeRedelivery},
+	{"queued-qos2-reassignment", "qos2-waiting", "who gets a QoS 2 message that was still queued when the Session ended", "v5/4.8.2-qos1-redelivery-early", describeQueuedQoS2},
+	{"other-user", "stranger", "whether a user may join another user's group", "v5/4.8.2-offline-member", describeOtherUser},
 }
 
 // GroupPrefix begins what is told of groups: the versions of a server that treats
@@ -155,11 +155,11 @@ func describeOfflineMember(b *probe.Broker) Observed {
 	got := PublishWithOfflineMember(b, b.Topic(), 20)
 	switch len(got[1]) {
 	case 0:
-		return Observed{"none", "no message waits for a member that is away"}
+		return Observed{"none", "no message is queued for an offline member"}
 	case 20:
-		return Observed{"all", "all messages wait for a member that is away"}
+		return Observed{"all", "all messages are queued for an offline member"}
 	}
-	return Observed{"some", "some messages wait for a member that is away"}
+	return Observed{"some", "some messages are queued for an offline member"}
 }
 
 // PublishWithOfflineMember publishes to a group of two members, one of which comes back only
@@ -179,11 +179,11 @@ func describeOfflineGroup(b *probe.Broker) Observed {
 	got := PublishWithLateJoiner(b, b.Topic(), 10)
 	switch len(got[0]) {
 	case 0:
-		return Observed{"offline-member", "what came while no member was connected waits for the member that was away"}
+		return Observed{"offline-member", "messages published while no member was connected are queued for the offline member"}
 	case 10:
-		return Observed{"new-member", "what came while no member was connected goes to a member that joins"}
+		return Observed{"new-member", "messages published while no member was connected go to a member that joins"}
 	}
-	return Observed{"either-member", "what came while no member was connected goes to either member"}
+	return Observed{"either-member", "messages published while no member was connected go to either member"}
 }
 
 // PublishWithLateJoiner publishes to a group whose only member is away, lets another join
@@ -214,9 +214,9 @@ func describeBusyMember(b *probe.Broker) Observed {
 	open, rest := PublishWithBusyMember(b, b.Topic(), 40)
 	switch {
 	case rest <= 1:
-		return Observed{"other-member", "what a busy member does not take goes to another"}
+		return Observed{"other-member", "messages that a busy member cannot accept go to another"}
 	case rest > len(open):
-		return Observed{"queued", "messages wait for a busy member while another is free"}
+		return Observed{"queued", "messages are queued for a busy member while another is free"}
 	}
 	// In MQTT 3.1.1 a client cannot say how many it takes.
 	return Observed{"sent-at-once", "a member that acknowledges nothing is sent its share at once"}

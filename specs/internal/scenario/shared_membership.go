@@ -34,7 +34,7 @@ func ExpectAlwaysAcknowledged(b *probe.Broker) {
 	member := Member(b, "member", SharedFilter("g", topic), probe.Persistent)
 	expectAcknowledged(pub, topic, "with a member")
 	member.Drop()
-	expectAcknowledged(pub, topic, "with a member that is away")
+	expectAcknowledged(pub, topic, "with an offline member")
 }
 
 // expectAcknowledged asserts that publications at QoS 1 and 2 are answered.
@@ -96,7 +96,7 @@ func describeRedelivery(b *probe.Broker) Observed {
 	same, other := slices.Contains(came, "the same member"), slices.Contains(came, "the other member")
 	what := Observed{
 		Either(same, Either(other, "both-members", "same-member"), Either(other, "other-member", "nobody")),
-		"an unacknowledged message at QoS 1 is sent again to " + cmp.Or(strings.Join(came, " and to "), "nobody"),
+		"an unacknowledged message at QoS 1 is redelivered to " + cmp.Or(strings.Join(came, " and to "), "nobody"),
 	}
 	if other {
 		return what
@@ -119,13 +119,13 @@ func describeQueuedQoS2(b *probe.Broker) Observed {
 	Barrier(b, pub, wire.Publish{Topic: topic, QoS: 2, Payload: "waits"})
 	heir := b.Connect("heir").Subscribe(SharedFilter("g", topic), 2)
 	if len(Collect(heir, Aside(pub))) > 0 {
-		return Observed{"new-member", "a QoS 2 message that waits for a member goes to one that joins"}
+		return Observed{"new-member", "a QoS 2 message that is queued for a member goes to one that joins"}
 	}
 	b.Connect("clean", probe.ID(sole.ID())).Disconnect()
 	if len(Collect(heir, Aside(pub))) > 0 {
-		return Observed{"reassigned", "a QoS 2 message that had not begun goes to another member when the Session ends"}
+		return Observed{"reassigned", "a queued QoS 2 message goes to another member when the Session ends"}
 	}
-	return Observed{"discarded", "a QoS 2 message that had not begun is lost with the Session"}
+	return Observed{"discarded", "a queued QoS 2 message is lost with the Session"}
 }
 
 // describeOfflineQoS0 tells whether messages at QoS 0 are given to a member that is away.
@@ -158,16 +158,16 @@ func describeOtherUser(b *probe.Broker) Observed {
 	filter := SharedFilter("g", topic)
 	owns, joins := Member(guarded, "owner", filter, owner, probe.Persistent), guarded.Connect("stranger", probe.Credentials(b.Users.Other.Username, b.Users.Other.Password))
 	if said, granted := RequestOutcome(joins, SubscribePacket(joins, filter, 1)); !granted {
-		return Observed{"rejected-" + said.Choice, "a user may not join the group of another: " + said.Text}
+		return Observed{"rejected-" + said.Choice, "a user may not join another user's group: " + said.Text}
 	}
 	owns.Disconnect()   // away: the group is still the owner's, and who of two gets a message is another matter
 	for i := range 10 { // who gets a message may depend on its publisher
 		PublishBurst(guarded.Connect("pub", owner), topic, 2*i, 2*i+2)
 	}
 	if CollectEach(b, guarded.Connect("end", owner), 20, joins).Total() == 0 {
-		return Observed{"not-delivered", "a user that joins the group of another gets no messages"}
+		return Observed{"not-delivered", "a user that joins another user's group gets no messages"}
 	}
-	return Observed{"delivered", "a user that joins the group of another gets messages of it"}
+	return Observed{"delivered", "a user that joins another user's group gets its messages"}
 }
 
 // describeSentQoS0 tells whether another member gets a message at QoS 0 that was sent
@@ -181,9 +181,9 @@ func describeSentQoS0(b *probe.Broker) Observed {
 	gone.Reset()
 	pub.Ping()
 	if len(Collect(stays, Aside(pub))) > 0 {
-		return Observed{"reassigned", "a message at QoS 0 that was sent to a member comes to another as well"}
+		return Observed{"reassigned", "a message at QoS 0 that was sent to a member is also delivered to another"}
 	}
-	return Observed{"not-reassigned", "a message at QoS 0 that was sent to a member comes to no other"}
+	return Observed{"not-reassigned", "a message at QoS 0 that was sent to a member is delivered to no other"}
 }
 
 // A SessionEnd is a way in which the Session of a client ends.

@@ -11,8 +11,8 @@ import (
 var IllFormedStrings = []struct{ ID, What, Bytes string }{
 	{"overlong", "an overlong form (C0 80)", "\xc0\x80"},
 	{"surrogate", "a surrogate (ED A0 80)", "\xed\xa0\x80"},
-	{"truncated-sequence", "a sequence that is cut off (E2 82)", "\xe2\x82"},
-	{"invalid-byte", "a byte that never occurs (FF)", "\xff"},
+	{"truncated-sequence", "a truncated sequence (E2 82)", "\xe2\x82"},
+	{"invalid-byte", "an invalid byte (FF)", "\xff"},
 }
 
 // InvalidStrings holds what no UTF-8 Encoded String may hold.

@@ -83,7 +83,7 @@ func OverlapCopies(b *probe.Broker, ids ...uint32) (copies []wire.Publish) {
 		copies = append(copies, p)
 	}
 	if len(copies) == 0 {
-		probe.Inconclusive("no copy of the message came")
+		probe.Inconclusive("no copy of the message arrived")
 	}
 	return copies
 }
@@ -106,7 +106,7 @@ func RetransmittedSubscriptionIDs(b *probe.Broker, name, id string) uint32 {
 	p := c.Unacknowledged()
 	ids := SubscriptionIDs(p)
 	if p.Payload != "open" || len(ids) != 1 || ids[0] > 2 {
-		probe.Inconclusive("the set-up needs the open message with its old or its new identifier, but %s came", p)
+		probe.Inconclusive("the set-up needs the message in flight with its old or its new identifier, but got %s", p)
 	}
 	return ids[0]
 }

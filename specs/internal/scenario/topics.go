@@ -66,7 +66,7 @@ func ExpectMatches(b *probe.Broker, filter string, want, not []string) {
 	}
 	got := Topics(Collect(sub, Aside(pub), Distinct(len(want))))
 	if slices.ContainsFunc(got, func(t string) bool { return !utf8.ValidString(t) }) {
-		probe.Blocked(b.Key(Either(b.V5(), "MQTT-1.5.4-1", "MQTT-1.5.3-1")), "a Topic Name comes that is not well-formed UTF-8")
+		probe.Blocked(b.Key(Either(b.V5(), "MQTT-1.5.4-1", "MQTT-1.5.3-1")), "the broker sends a Topic Name that is ill-formed UTF-8")
 	}
 	slices.Sort(got) // at QoS 1 one may come twice
 	Expect(slices.Compact(got)).To(ConsistOf(want), "%q matches these topics and no other", filter)

@@ -21,15 +21,15 @@ func ExpectFrameAccepted(ws *probe.Broker, pub, sub *probe.Client, packet []byte
 	if ok, _ := whole.Match(a); !ok {
 		ws.Connect("in two frames").SendFrames(BinaryFrame(packet[:n/2]), BinaryFrame(packet[n/2:]))
 		if ok, _ := whole.Match(sub.Answer(wire.PUBLISH)); !ok {
-			probe.Unsupported("the broker passes on no packet of %d bytes", n)
+			probe.Unsupported("the broker forwards no packet of %d bytes", n)
 		}
 		if n > 4096 && pub.Gone() {
-			probe.Unsupported("the broker takes no frame of %d bytes", n)
+			probe.Unsupported("the broker accepts no frame of %d bytes", n)
 		}
 		pub.SendFrames(BinaryFrame(packet)) // at QoS 0 the first may have been lost
 		a = sub.Answer(wire.PUBLISH)
 	}
-	Expect(a).To(whole, "a packet of %d bytes arrives whole", n)
+	Expect(a).To(whole, "a packet of %d bytes arrives intact", n)
 }
 
 // ThreeMessages returns a client over WebSocket that is subscribed to a topic,

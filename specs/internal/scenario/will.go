@@ -22,7 +22,7 @@ type ConnectionEnd struct {
 var ConnectionEnds = []ConnectionEnd{
 	{"tcp-close", "the client closes without DISCONNECT", func(c *probe.Client) { c.Drop() }, networkDropKeys},
 	{"tcp-reset", "the client resets the connection", func(c *probe.Client) { c.Reset() }, networkDropKeys},
-	{"malformed-packet", "the client breaks the protocol", func(c *probe.Client) { c.SendBytes([]byte{0xf0 | 0x0f, 0}) },
+	{"malformed-packet", "the client violates the protocol", func(c *probe.Client) { c.SendBytes([]byte{0xf0 | 0x0f, 0}) },
 		[]string{"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close"}},
 }
 
@@ -115,7 +115,7 @@ func ExpectLegalWillAccepted(b *probe.Broker, key, what string, w wire.Will) *pr
 	if !a.Came && !a.Closed { // MQTT-3.1.4-4 of MQTT 3.1.1 and MQTT-3.1.4-5 of MQTT 5.0 judge that
 		probe.Inconclusive("the CONNECT is neither answered nor refused: %s", a.GomegaString())
 	}
-	why := "the server accepts a will with " + what + ", or says in CONNACK what keeps it from that"
+	why := "the server accepts a will with " + what + ", or gives the reason for refusing it in CONNACK"
 	probe.Warns(key).Expect(a).To(probe.BeA(wire.CONNACK), why)
 	ExpectNotMalformed(b, key, a, why)
 	return c
@@ -162,7 +162,7 @@ func ResumeBeforeWill(b *probe.Broker, id string, start time.Time) *probe.Client
 	GinkgoHelper()
 	c := Resume(b, "again", id)
 	if time.Since(start) > b.Seconds(1) {
-		probe.Inconclusive("the tester was late: the machine is too busy")
+		probe.Inconclusive("mqttcheck missed its own deadline: this machine is too busy")
 	}
 	return c
 }
