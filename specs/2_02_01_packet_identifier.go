@@ -13,7 +13,7 @@ import (
 
 // packetIdentifier holds the checks of section 2.2.1, Packet Identifier.
 func packetIdentifier(b *probe.Broker, v version) {
-	It("2.3.1 Packet Identifier: PUBACK and PUBREC have the Packet Identifier of the PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "publish-ack-identifier"),
+	It("2.2.1 Packet Identifier: PUBACK and PUBREC have the Packet Identifier of the PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "publish-ack-identifier"),
 		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
 			pub := b.Connect("pub")
 			for _, id := range []uint16{1, 0x1234, 65535} {
@@ -29,7 +29,7 @@ func packetIdentifier(b *probe.Broker, v version) {
 			}
 		})
 
-	It("2.3.1 Packet Identifier: PUBREL has the Packet Identifier of the server's PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"), Needs(probe.QoS2),
+	It("2.2.1 Packet Identifier: PUBREL has the Packet Identifier of the server's PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"), Needs(probe.QoS2),
 		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 2)
@@ -49,7 +49,7 @@ func packetIdentifier(b *probe.Broker, v version) {
 			}
 		})
 
-	It("2.3.1 Packet Identifier: SUBACK and UNSUBACK have the Packet Identifier of the request", v.ID(v.section("2.3.1", "2.2.1"), "suback-unsuback-identifier"),
+	It("2.2.1 Packet Identifier: SUBACK and UNSUBACK have the Packet Identifier of the request", v.ID(v.section("2.3.1", "2.2.1"), "suback-unsuback-identifier"),
 		v.Statement("v311/MQTT-2.3.1-7", "v5/MQTT-2.2.1-6"), func() {
 			c := b.Connect("client")
 			for _, id := range []uint16{1, 0x0102, 65535} {
@@ -87,7 +87,7 @@ func zeroIdentifiers(b *probe.Broker, v version) {
 		{"subscribe", "SUBSCRIBE", func(t string) wire.Packet { return wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: t}}} }},
 		{"unsubscribe", "UNSUBSCRIBE", func(t string) wire.Packet { return wire.Unsubscribe{Filters: []string{t}} }},
 	} {
-		It("2.3.1 Packet Identifier: the server closes the connection on "+c.what+" with Packet Identifier 0", v.ID(v.section("2.3.1", "2.2.1"), "zero-identifier", c.id), v.Statement(keys...), func() {
+		It("2.2.1 Packet Identifier: the server closes the connection on "+c.what+" with Packet Identifier 0", v.ID(v.section("2.3.1", "2.2.1"), "zero-identifier", c.id), v.Statement(keys...), func() {
 			scenario.ExpectPacketRejected(b, v.key(keys...), c.what+" with Packet Identifier 0 closes the connection", wire.Bytes(b.Version, c.packet(b.Topic())))
 		})
 	}
@@ -96,7 +96,7 @@ func zeroIdentifiers(b *probe.Broker, v version) {
 // ownIdentifiers are the identifiers that the server chooses.
 func ownIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"}
-	It("2.3.1 Packet Identifier: each message in flight has its own non-zero Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "in-flight-identifiers-unique"), v.Statement(keys...), func() {
+	It("2.2.1 Packet Identifier: each message in flight has its own non-zero Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "in-flight-identifiers-unique"), v.Statement(keys...), func() {
 		topic := b.Topic()
 		pub := b.Connect("pub")
 		most := scenario.QoSUpTo(pub, 2)
@@ -109,7 +109,7 @@ func ownIdentifiers(b *probe.Broker, v version) {
 		Expect(got).NotTo(ContainElement(HaveField("ID", uint16(0))), "the server gives each message at QoS 1 or 2 a Packet Identifier other than 0")
 	})
 
-	It("2.3.1 Packet Identifier: a QoS 0 PUBLISH from the server has no Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "qos0-no-identifier"), v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
+	It("2.2.1 Packet Identifier: a QoS 0 PUBLISH from the server has no Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "qos0-no-identifier"), v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
 		for _, qos := range scenario.QoSFrom(sub, 0) {

@@ -208,7 +208,7 @@ func largeMessages(b *probe.Broker, v version) {
 func largeAnswers(b *probe.Broker, v version) {
 	const limited = "v5/MQTT-3.1.2-24"
 	for _, n := range []int{1, 4} {
-		It(fmt.Sprintf("the server sends no CONNACK above a limit of %d bytes", n), v.ID("3.1.2", "packet-size-below-connack", fmt.Sprintf("limit-%d", n)), v.Statement(limited), func() {
+		It(fmt.Sprintf("the server sends no CONNACK that exceeds a limit of %d", n), v.ID("3.1.2", "packet-size-below-connack", fmt.Sprintf("limit-%d", n)), v.Statement(limited), func() {
 			b.Connect("twin").Disconnect()
 			c := b.Open("client")
 

@@ -153,7 +153,7 @@ func authProperties(b *probe.Broker, v version) {
 		{"v5/3.1.2.11.9-connect-authentication-method-twice", wire.AuthenticationMethod},
 		{"v5/3.1.2.11.10-connect-authentication-data-twice", wire.AuthenticationData},
 	} {
-		It(c.id.String()+" twice is refused", v.ID("3.1.2", "duplicate-property", propertyLevel(c.id)), v.Statement(c.key), func() {
+		It("a CONNECT with "+c.id.String()+" twice is refused", v.ID("3.1.2", "duplicate-property", propertyLevel(c.id)), v.Statement(c.key), func() {
 			b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
 				b.Authenticate("twin", m).Disconnect()
 				for _, twice := range []func(wire.Properties) wire.Properties{

@@ -206,7 +206,7 @@ func legalWillProperties(b *probe.Broker, v version) {
 
 func brokenWill(b *probe.Broker, v version) {
 	for _, s := range scenario.SingleMessageProperties {
-		It(s.ID.String()+" twice is refused", v.ID("3.1.3", "duplicate-will-property", propertyLevel(s.ID)), v.Statement(s.InAWill), func() {
+		It("a will with "+s.ID.String()+" twice is refused", v.ID("3.1.3", "duplicate-will-property", propertyLevel(s.ID)), v.Statement(s.InAWill), func() {
 			scenario.ExpectWillPropertiesRejected(b, probe.Reaction(s.InAWill), "the property may appear only once", wire.Properties{s.Property}, wire.Properties{s.Property, s.Other})
 		})
 	}

@@ -104,7 +104,7 @@ func connackFlags(b *probe.Broker, v version) {
 		return
 	}
 	for _, r := range invalidConnects311 {
-		It("after refusing "+r.What+", the server has set Session Present to 0", v.ID("3.2.2", "rejection-session-present", r.ID), v.Statement("v311/MQTT-3.2.2-4"), func() {
+		It("Session Present is 0 when the server refuses "+r.What, v.ID("3.2.2", "rejection-session-present", r.ID), v.Statement("v311/MQTT-3.2.2-4"), func() {
 			c := r.Refused(b)
 			a := c.Answer(wire.CONNACK)
 			if scenario.IsSuccess(a) {
@@ -116,7 +116,7 @@ func connackFlags(b *probe.Broker, v version) {
 			Expect(a).To(probe.BePacket(HaveField("Flags", byte(0))), "a CONNACK that refuses the client has Session Present 0")
 		})
 
-		It("after refusing "+r.What+", the server closes the connection", v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v311/MQTT-3.2.2-5"), func() {
+		It("the server closes the connection after it refuses "+r.What, v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v311/MQTT-3.2.2-5"), func() {
 			c := r.Refused(b)
 			if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
 				probe.Inconclusive("the CONNECT that should be refused was accepted")
@@ -124,7 +124,7 @@ func connackFlags(b *probe.Broker, v version) {
 			Expect(c).To(probe.BeClosed(), "the server closes the connection after a refusal")
 		})
 
-		It("after refusing "+r.What+", the server has used one of the return codes 1 to 5", v.ID("3.2.2", "rejection-code", r.ID), v.Statement("v311/MQTT-3.2.2-6", "v311/3.2.2.3-codes-reserved"), func() {
+		It("the return code is between 1 and 5 when the server refuses "+r.What, v.ID("3.2.2", "rejection-code", r.ID), v.Statement("v311/MQTT-3.2.2-6", "v311/3.2.2.3-codes-reserved"), func() {
 			c := r.Refused(b)
 			a := c.Answer(wire.CONNACK)
 			if scenario.IsSuccess(a) {
@@ -159,7 +159,7 @@ func wrongPasswordCode(b *probe.Broker, v version) {
 
 func refusalsClose(b *probe.Broker, v version) {
 	for _, r := range invalidConnects5 {
-		It("after refusing "+r.What+", the server closes the Network Connection", v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v5/MQTT-3.2.2-7"), func() {
+		It("the server closes the connection after it refuses "+r.What, v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v5/MQTT-3.2.2-7"), func() {
 			c := r.Refused(b)
 			a := c.Answer(wire.CONNACK)
 			switch {

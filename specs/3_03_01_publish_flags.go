@@ -11,8 +11,9 @@ import (
 
 // publishFlags holds the checks of sections 3.3.1.1 and 3.3.1.2, DUP and QoS.
 func publishFlags(b *probe.Broker, v version) {
+	dupFlag(b, v)
+
 	Describe("3.3.1 PUBLISH flags:", func() {
-		dupFlag(b, v)
 		qosBits(b, v)
 
 		It("DUP is 0 on a forwarded message that the publisher retransmitted", v.ID("3.3.1", "dup-publisher-retransmission"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {

@@ -57,7 +57,7 @@ func publishProperties(b *probe.Broker, v version) {
 // side has its own format, and MQTT 3.1.1 has no properties.
 func otherVersion(b *probe.Broker, v version) {
 	for _, p := range scenario.Paths(b) {
-		It("a message from a publisher of the other MQTT version is converted, for a message "+p.Name, v.ID("3.3.2", "cross-version-message", p.ID), Needs(p.Needs...), v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
+		It("the packet format is converted between MQTT versions for a message "+p.Name, v.ID("3.3.2", "cross-version-message", p.ID), Needs(p.Needs...), v.Statement("v311/7.1.1-packet-format", "v5/7.1.1-packet-format"), func() {
 			m := scenario.Message(b, slices.Concat(scenario.UnsortedUserProperties, wire.Properties{scenario.ForwardedProperties[1].Sent})...)
 			sub := p.Deliver(scenario.Transfer{From: scenario.InOtherVersion(b), To: b, Message: m})
 

@@ -44,7 +44,7 @@ func identifierOfOne(b *probe.Broker, v version) {
 				continue // these have checks of their own
 			}
 			from, name := scenario.Publisher(b, other)
-			It("the property is forwarded with a message "+p.Name+name, v.ID("3.3.4", "subscription-id-delivered", p.ID, publisherLevel(other)), patience(p), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.4-3"), func() {
+			It("the identifier is sent with a message "+p.Name+name, v.ID("3.3.4", "subscription-id-delivered", p.ID, publisherLevel(other)), patience(p), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.4-3"), func() {
 				m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "message"}
 				sub := p.DeliverObserved(scenario.Transfer{From: from(), To: b, Message: m, Identifier: 5})
 				scenario.ExpectSubscriptionIDs(scenario.Needed(sub.AnswerWhere(scenario.OnTopic(m.Topic), wire.PUBLISH), m.Topic), "the message has the identifier from the SUBSCRIBE", 5)

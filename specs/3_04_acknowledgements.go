@@ -18,7 +18,7 @@ func acknowledgements(b *probe.Broker, v version) {
 	if v.is5() {
 		Describe("2.4 Reason Codes:", func() { payloadQuota(b, v) })
 		nobody := "v5/3.4.2.1-puback-pubrec-code-10"
-		It("PUBACK and PUBREC may report that there is no matching subscriber", v.ID("3.4.2", "no-matching-subscribers-code"), v.Observation(nobody), func() {
+		It("3.4.2.1 Reason Codes: PUBACK and PUBREC may report that there is no matching subscriber", v.ID("3.4.2", "no-matching-subscribers-code"), v.Observation(nobody), func() {
 			pub := b.Connect("pub")
 			var choices, words []string
 			for i, kind := range []wire.Type{wire.PUBACK, wire.PUBREC}[:max(1, pub.MaximumQoS())] {
@@ -31,7 +31,7 @@ func acknowledgements(b *probe.Broker, v version) {
 		})
 
 		for _, a := range scenario.ProblemCases {
-			Describe(a.Section+" "+a.Name(), func() { reasonsLeftOut(b, v, a) })
+			Describe(a.Section+" "+a.Name()+":", func() { reasonsLeftOut(b, v, a) })
 		}
 
 		Describe("3.6.2.1 PUBREL Reason Code:", Needs(probe.QoS2), func() { pubrelCode(b, v) })
@@ -45,7 +45,7 @@ func acknowledgements(b *probe.Broker, v version) {
 			{"3.6.2", "3.6.2.2.2 PUBREL", "v5/3.6.2.2.2-pubrel-reason-string-twice", scenario.PubrelPacket},
 			{"3.7.2", "3.7.2.2.2 PUBCOMP", "v5/3.7.2.2.2-pubcomp-reason-string-twice", scenario.AckPacket(wire.PUBCOMP)},
 		} {
-			It(c.name+" with two Reason Strings closes the connection", v.ID(c.section, "duplicate-reason-string"), v.Statement(c.key), func() {
+			It(c.name+": two Reason Strings close the connection", v.ID(c.section, "duplicate-reason-string"), v.Statement(c.key), func() {
 				twin := b.Connect("twin")
 				twin.SendBytes(scenario.Fault{Properties: one}.In(c.to(b, []*probe.Client{twin})[0]))
 				twin.Ping()

@@ -41,7 +41,7 @@ func subscriptionOptions(b *probe.Broker, v version) {
 	})
 
 	key := "v5/MQTT-3.3.1-13"
-	It("Retain As Published on one of several matching filters may apply to every copy", v.ID("3.8.3", "retain-as-published-overlap"), Needs(probe.Retain, probe.Wildcards), v.Observation(key), func() {
+	It("3.8.3.1 Retain As Published: the option on one of several matching filters may apply to every copy", v.ID("3.8.3", "retain-as-published-overlap"), Needs(probe.Retain, probe.Wildcards), v.Observation(key), func() {
 		later, earlier := scenario.OverlapRetainFlags(b, 1), scenario.OverlapRetainFlags(b, 0)
 		if len(later) == 0 || len(earlier) == 0 {
 			probe.Inconclusive("no copy of the message arrived")

@@ -113,7 +113,7 @@ func noNormalization(b *probe.Broker, v version) {
 		{"composed-filter", "a composed and a decomposed letter", "/" + composed, "/" + decomposed},
 		{"decomposed-filter", "a decomposed and a composed letter", "/" + decomposed, "/" + composed},
 	} {
-		It("a topic is matched literally when it contains "+c.what, v.ID("4.7.3", "no-normalization", c.id), v.Statement(keys...), func() {
+		It("topic matching does not normalize "+c.what, v.ID("4.7.3", "no-normalization", c.id), v.Statement(keys...), func() {
 			topic := b.Topic()
 			scenario.ExpectMatches(b, topic+c.filter, []string{topic + c.filter}, []string{topic + c.other})
 		})

@@ -58,7 +58,7 @@ func TestAFailureHasValuesAndMarkedEvents(t *testing.T) {
 		},
 		"a packet that does not come": {
 			func(c *Client) any { return c.Within(1, wire.PUBREL) }, claim{BeA(wire.PUBREL), true, "PUBREL follows", true},
-			"PUBREL follows", "sub: no PUBREL came within", []string{`trigger send PUBLISH "b"`, "missing PUBREL"}, true,
+			"PUBREL follows", "sub: no PUBREL arrived within", []string{`trigger send PUBLISH "b"`, "missing PUBREL"}, true,
 		},
 		"a message that must not come": {
 			func(c *Client) any { return two(c) }, claim{g.ContainElement(g.HaveField("Payload", "a")), false, "it is discarded", true},
@@ -83,7 +83,7 @@ func TestAFailureHasValuesAndMarkedEvents(t *testing.T) {
 		},
 		"a connection that stays open": {
 			func(c *Client) any { c.Ping(); return c }, claim{BeClosed(), true, "the server closes", true}, "the server closes",
-			"the connection of sub stays open, and the broker goes on to send PINGRESP", []string{`trigger send PUBLISH "b"`, "violation recv PINGRESP", "missing the broker closes the connection"}, true,
+			"the connection of sub stays open, and the broker continues with PINGRESP", []string{`trigger send PUBLISH "b"`, "violation recv PINGRESP", "missing the broker closes the connection"}, true,
 		},
 	} {
 		b := begin(t, wire.V311, echoing)

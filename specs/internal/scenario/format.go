@@ -26,7 +26,7 @@ func Hex(b byte) string { return fmt.Sprintf("0x%02X", b) }
 func Times(n int) Observed {
 	switch n {
 	case 0:
-		return Observed{"none", "not at all"}
+		return Observed{"none", "0 times"}
 	case 1:
 		return Observed{"once", "once"}
 	case 2:

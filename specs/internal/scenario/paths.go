@@ -157,7 +157,7 @@ var (
 	PathQueued        = Path{ID: "queued", Name: "that was queued for an offline client", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverQueued}
 	PathRetransmitted = Path{ID: "retransmitted", Name: "that is retransmitted", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverRetransmitted}
 	PathWill          = Path{ID: "will", Name: "that is a will", Needs: []probe.Feature{probe.Wills}, deliverFunc: deliverWill, Will: true}
-	PathShared        = Path{ID: "shared", Name: "for a Shared Subscription", Needs: []probe.Feature{probe.Shared}, deliverFunc: deliverShared, only5: true}
+	PathShared        = Path{ID: "shared", Name: "that goes through a Shared Subscription", Needs: []probe.Feature{probe.Shared}, deliverFunc: deliverShared, only5: true}
 )
 
 // These are two ways one behind the other, for rules that may hold on each and not on both.

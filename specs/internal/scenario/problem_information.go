@@ -92,7 +92,7 @@ var ProblemCases = []ProblemCase{
 		provoking(wire.DISCONNECT, func(b *probe.Broker) wire.Packet {
 			return wire.Raw(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 7}))
 		})},
-	{"disconnect-takeover", "3.14.2", wire.DISCONNECT, "of a client that is taken over", "v5/MQTT-3.14.2-3", "v5/MQTT-3.14.2-4", "",
+	{"disconnect-takeover", "3.14.2", wire.DISCONNECT, "after a take-over", "v5/MQTT-3.14.2-3", "v5/MQTT-3.14.2-4", "",
 		func(b *probe.Broker, _ int, options ...probe.Option) *probe.Client {
 			c := b.Connect("client", options...)
 			b.Connect("other", probe.ID(c.ID()))
