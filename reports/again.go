@@ -12,7 +12,7 @@ import (
 var valueFlags = map[string]struct{ keep bool }{
 	"--json": {}, "--junit": {}, "--html": {}, "--markdown": {}, "--skip": {}, "-V": {}, "--seed": {}, "--procs": {},
 	"--baseline": {}, "--write-baseline": {},
-	"--defect": {true}, "--policy": {true}, "--timeout": {true}, "--settle": {true},
+	"--depth": {true}, "--defect": {true}, "--policy": {true}, "--timeout": {true}, "--settle": {true},
 	"-h": {}, "--host": {}, "-p": {}, "--port": {}, // the URL stands there
 	"-u": {true}, "--username": {true}, "-P": {true}, "--password": {true}, "--start": {true},
 	"--cafile": {true}, "--cert": {true}, "--key": {true}, "--server-name": {true}, "--also": {true},
@@ -31,17 +31,17 @@ func (r Result) Again(key string) string {
 }
 
 // selector picks the checks that show the verdict of a statement again: its own,
-// unless it was violated only in a check of something else.
+// unless it was violated only in a scenario, or in a check of something else.
 func (s Statement) selector() string {
 	var seenIn string
 	for _, c := range s.Checks {
 		if c.Verdict != s.Verdict {
 			continue
 		}
-		if c.SeenIn == "" {
+		if c.SeenIn == "" && !c.generated() {
 			return s.ID
 		}
-		seenIn = cmp.Or(seenIn, clip(c.SeenIn, maxKeyBytes))
+		seenIn = cmp.Or(seenIn, clip(cmp.Or(c.SeenIn, c.ID), maxKeyBytes))
 	}
 	return cmp.Or(seenIn, s.ID)
 }

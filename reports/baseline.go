@@ -108,18 +108,21 @@ func (r *Result) compareFindings(lines []Known, whole bool) {
 }
 
 // compareChecks is compareWith for the lines on one statement. Any of them accepts what
-// the judge finds of it: in which check a violation shows is a matter of chance.
+// the judge finds of it: in which check or scenario a violation shows is a matter of chance.
 func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 	checks := checksByKey(s)
 	historyID := checkid.History(s.Version())
-	history := checks[historyID]
+	history := slices.DeleteFunc(slices.Clone(checks[""]), func(c *Check) bool {
+		return c.ID != historyID && !(c.generated() && c.Verdict != Pass)
+	})
 	var fixed []string
 	for _, k := range lines {
 		for _, c := range history {
 			c.Known = c.Verdict != Warn
 		}
 		// What the packets of all checks show may not have been asked for in a part of them.
-		ran, well := k.id() == historyID && whole && !s.Verdict.accuses(), true
+		_, scenario := checkid.FamilySpec(k.id())
+		ran, well := (k.id() == historyID || scenario && r.Run.Scenarios.Unplayed == 0) && whole && !s.Verdict.accuses(), true
 		for _, c := range k.covered(checks) {
 			bad := c.Verdict == Fail || c.Verdict == Inconclusive
 			ran, well = true, well && !bad && c.Verdict != Error && c.Verdict != Skip && c.Confirmation != intermittent && (whole || !c.sumsUp())
@@ -129,7 +132,7 @@ func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 			fixed = append(fixed, k.String())
 		}
 	}
-	if stillNeeded := len(history) > 0 && history[0].Known && len(fixed) == len(lines); !stillNeeded {
+	if stillNeeded := slices.ContainsFunc(history, func(c *Check) bool { return c.Known }) && len(fixed) == len(lines); !stillNeeded {
 		r.Baseline.Fixed = append(r.Baseline.Fixed, fixed...)
 	}
 }

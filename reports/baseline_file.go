@@ -161,6 +161,9 @@ func (k Known) problem(cites map[string][]string) string {
 	if cites == nil || id == "" || checkid.SumsUp(id) {
 		return ""
 	}
+	if spec, ok := checkid.FamilySpec(id); ok && cites[spec] != nil {
+		return "" // a scenario may violate any statement
+	}
 	keys, exists := cites[id]
 	switch {
 	case !exists:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/scenarios"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
@@ -25,6 +26,7 @@ type RunInfo struct {
 	Duration      time.Duration
 	Versions      []string          // "v311", "v5": those asked for, in the order of the report
 	Selectors     []string          // also those of --skip; empty: the whole suite
+	Depth         string            // "quick", "default" or "deep"
 	Strict        bool              // warnings count as failures
 	PartialReason string            // why the run ended early; "" when it did not
 	Interrupted   bool              // Ctrl-C or SIGTERM
@@ -50,7 +52,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 		l.cited[key] = true
 	}
 	var outcomes []outcome
-	all, ran := readAll(specs, info.Strict)
+	all, ran := readAll(scenarios.Expand(specs), info.Strict)
 	for i, o := range all {
 		for _, key := range o.cites {
 			l.cited[key] = true
@@ -69,7 +71,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 		Run: Run{
 			ID: info.ID, Seed: info.Seed, Command: MaskCommand(info.Command),
 			Started: info.Started.UTC(), DurationMs: millis(info.Duration),
-			Versions: info.Versions, Selectors: info.Selectors, Strict: info.Strict,
+			Versions: info.Versions, Selectors: info.Selectors, Depth: info.Depth, Strict: info.Strict,
 			Partial:       info.PartialReason != "" || info.Interrupted || info.BrokerGone,
 			PartialReason: info.PartialReason, Interrupted: info.Interrupted, BrokerGone: info.BrokerGone,
 		},
@@ -85,6 +87,9 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	}
 	if r.Run.Partial && r.Run.PartialReason == "" {
 		r.Run.PartialReason = r.whyPartial()
+	}
+	for _, o := range outcomes {
+		r.Run.Scenarios.add(o.played)
 	}
 	fillLists(&r)
 	if info.BaselineFile != "" {
@@ -137,7 +142,7 @@ func read(spec types.SpecReport, strict bool) (outcome, bool) {
 		}
 	}
 	for _, entry := range spec.ReportEntries {
-		if err := o.readEntry(entry.Name, entryJSON(entry.Value)); err != nil {
+		if err := o.readEntry(entry.Name, scenarios.JSON(entry.Value)); err != nil {
 			o.judgements = append(o.judgements, judgement{Verdict: Error, Reason: fmt.Sprintf("report entry %q: %v", entry.Name, err)})
 		}
 	}
@@ -180,10 +185,10 @@ func (o *outcome) vet() {
 	}
 }
 
-// mayAccuse tells whether key is a statement of the version of the check.
+// mayAccuse tells whether key is a statement of the version of the check, or one that it cites.
 func (o *outcome) mayAccuse(key string) bool {
 	_, ok := normative.Lookup(key)
-	return ok && (len(o.cites) == 0 || versionOf(key) == versionOf(o.cites[0]))
+	return ok && (len(o.cites) == 0 || versionOf(key) == versionOf(o.cites[0]) || slices.Contains(o.cites, key))
 }
 
 // readState adds what Ginkgo alone knows: that the suite panicked, hung, or was
@@ -255,6 +260,8 @@ func (o *outcome) readEntry(name string, data []byte) error {
 		for _, f := range s.Judged {
 			o.standing.Judged = append(o.standing.Judged, f.visible())
 		}
+	case "played":
+		return json.Unmarshal(data, &o.played)
 	case "leftovers":
 		var list []Leftover
 		if err := json.Unmarshal(data, &list); err != nil {
@@ -269,19 +276,6 @@ func (o *outcome) readEntry(name string, data []byte) error {
 		o.trace = append(o.trace, events...)
 	}
 	return nil
-}
-
-// entryJSON returns a report entry as JSON: from a child process it is nothing
-// else, in process it is still a Go value.
-func entryJSON(v types.ReportEntryValue) []byte {
-	if v.AsJSON != "" {
-		return []byte(v.AsJSON)
-	}
-	data, err := json.Marshal(v.GetRawValue())
-	if err != nil {
-		return nil // fails to parse, and so shows as an error
-	}
-	return data
 }
 
 // checkName is the full text of the spec without the root container, which is

@@ -71,6 +71,7 @@ type outcome struct {
 	standing         standing
 	observations     []Observation
 	leftovers        []Leftover
+	played           Scenarios
 	trace            []numberedEvent
 	ms               float64
 }

@@ -54,6 +54,26 @@ type Run struct {
 	Interrupted   bool      `json:"interrupted"`
 	BrokerGone    bool      `json:"brokerGone"`
 	ExitCode      int       `json:"exitCode"`
+	// Depth is "quick", "default" or "deep". A quick run has "--depth quick" among its
+	// selectors, since it is a part of the suite.
+	Depth string `json:"depth,omitempty"`
+	// Scenarios counts the generated scenarios.
+	Scenarios Scenarios `json:"scenarios,omitzero"`
+}
+
+// Scenarios is the number of generated scenarios, by what became of them.
+type Scenarios struct {
+	Played      int `json:"played"`      // judged, whatever the verdict
+	Unsupported int `json:"unsupported"` // they need what the broker does not offer
+	Blocked     int `json:"blocked"`     // they contain a smaller scenario that failed, or ended early
+	Unplayed    int `json:"unplayed"`    // the time was up, or the broker was full
+}
+
+func (s *Scenarios) add(more Scenarios) {
+	s.Played += more.Played
+	s.Unsupported += more.Unsupported
+	s.Blocked += more.Blocked
+	s.Unplayed += more.Unplayed
 }
 
 // Target is where the broker was reached.

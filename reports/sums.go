@@ -25,6 +25,12 @@ func (c Check) sumsUp() bool {
 	return c.Name == StandingCheck || c.Name == SentCheck || c.Name == historyCheck
 }
 
+// generated tells whether the check is a scenario of a family.
+func (c Check) generated() bool {
+	_, ok := checkid.FamilySpec(c.ID)
+	return ok
+}
+
 // sighting is a violation in one spec.
 type sighting struct {
 	in *outcome

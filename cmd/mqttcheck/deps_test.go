@@ -49,7 +49,7 @@ var arrows = map[string][]string{
 	"reference":                  {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"github.com/onsi/ginkgo/v2/types", "internal/layout", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"github.com/onsi/ginkgo/v2/types", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":   {"specs/wire"},
 	"fuzz/play":     {"fuzz/script", "specs/wire"},
@@ -62,8 +62,9 @@ var arrows = map[string][]string{
 
 	// The engine. It knows a broker by its address, and no exit code.
 	"specs/runner":       {"internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
-	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs/checkid", "specs/normative"},
-	"internal/shard":     {"internal/control", "internal/proc", "internal/protocol", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
+	"internal/shard":     {"internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
 	"internal/preflight": {"internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
 	"internal/control":   {"internal/protocol", "specs/probe", "specs/wire"},
 	"internal/files":     {"internal/message", "reports"},

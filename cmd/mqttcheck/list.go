@@ -94,6 +94,9 @@ func catalogue(versionKeys, args []string, untested bool) ([]listed, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, spec := range wanted.Scenarios {
+		wanted.Checks[spec] = true
+	}
 	rows := []listed{}
 	for _, st := range normative.All(versionKeys...) {
 		row := listedOf(st, checks)

@@ -61,6 +61,7 @@ func (a *app) runCommand() *cobra.Command {
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
 	flags.StringArrayVar(&f.Skip, "skip", nil, "leave out the checks that `SELECTOR` names (can be repeated)")
+	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick leaves out what waits, deep adds more scenarios and --slow")
 	flags.IntVar(&f.Procs, "procs", 0, "run at most `N` checks at a time (default: as suits the machine)")
 	flags.DurationVar(&f.Second, "second", 0, "let a second of the protocol last `D` on the embedded reference broker")
 	_ = flags.MarkHidden("second")
@@ -96,6 +97,9 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	}
 	if f.Timeout == 0 { // for the runner that would be the default
 		return exitf(exitUsage, "--timeout 0s: between 50ms and 1m")
+	}
+	if !cmd.Flags().Changed("timeout") { // the default depends on the depth
+		f.Timeout = 0
 	}
 	r := f.Reports
 	outputs := []string{r.JSON, r.JUnit, r.HTML, r.Markdown, r.Baseline}

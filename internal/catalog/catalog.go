@@ -11,23 +11,27 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/specs"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
 // Set is what some selectors name.
 type Set struct {
-	Statements map[string]bool // by key
-	Checks     map[string]bool // by id
+	Statements map[string]bool   // by key
+	Checks     map[string]bool   // by id
+	Scenarios  map[string]string // id → the id of the family spec that plays it
 }
 
 // Resolve returns what the selectors name. One that names nothing is an error
 // that offers the nearest names.
 func Resolve(selectors []target.Selector, all []shard.Check) (Set, error) {
-	set := Set{map[string]bool{}, map[string]bool{}}
+	set := Set{map[string]bool{}, map[string]bool{}, map[string]string{}}
 	for _, s := range selectors {
 		found := false
-		if s.NamesChecks() {
+		if spec, ok := scenarioOf(s.Text); ok {
+			set.Scenarios[s.Text], found = spec, true
+		} else if s.NamesChecks() {
 			for _, c := range all {
 				if rest, ok := strings.CutPrefix(c.ID, s.Text); ok && (rest == "" || rest[0] == '/') {
 					set.Checks[c.ID], found = true, true
@@ -47,6 +51,9 @@ func Resolve(selectors []target.Selector, all []shard.Check) (Set, error) {
 	return set, nil
 }
 
+// scenarioOf is a variable so that a test can do without the families.
+var scenarioOf = specs.Scenario
+
 // matches tells whether the selector names a statement.
 func matches(s target.Selector, st normative.Statement) bool {
 	switch {
@@ -63,13 +70,21 @@ func matches(s target.Selector, st normative.Statement) bool {
 
 // unknown is the error for a selector that names nothing.
 func unknown(s target.Selector, all []shard.Check) error {
+	family := slices.IndexFunc(all, func(c shard.Check) bool { return c.Family && strings.HasPrefix(s.Text, c.ID+"/") })
 	switch {
+	case family >= 0:
+		return fmt.Errorf("no scenario is called %q: copy the whole id from a report, or write %s for all of its kind", s.Text, all[family].ID)
 	case checkid.SumsUp(s.Text):
 		return fmt.Errorf("%s looks at the packets of the other checks and cannot be selected: name a section or a statement", s.Text)
 	case s.NamesChecks():
-		ids := make([]string, len(all))
-		for i, c := range all {
-			ids[i] = c.ID
+		var ids []string
+		for _, c := range all {
+			if c.Family || strings.Contains(s.Rest, "/") { // one word can only be meant as a family
+				ids = append(ids, c.ID)
+			}
+		}
+		if len(ids) == 0 {
+			break
 		}
 		return fmt.Errorf("no check is called %q; the nearest are %s", s.Text, strings.Join(Nearest(s.Text, ids), ", "))
 	case strings.Trim(s.Rest, "0123456789.") == "":
@@ -113,44 +128,4 @@ func Citing(all []shard.Check, key string) (checks []shard.Check) {
 		}
 	}
 	return checks
-}
-
-// Selection says which checks a run has.
-type Selection struct {
-	Versions []string          // keys
-	Select   []target.Selector // none: all
-	Skip     []target.Selector
-	Slow     bool
-}
-
-// Checks returns the selected checks, or the reason why there are none. A
-// statement selects every check that cites it, and skips those that are about it.
-func (s Selection) Checks(all []shard.Check) ([]shard.Check, error) {
-	want, err := Resolve(s.Select, all)
-	if err != nil {
-		return nil, err
-	}
-	skip, err := Resolve(s.Skip, all)
-	if err != nil {
-		return nil, err
-	}
-	checks := slices.Clone(all)
-	for _, step := range []struct {
-		drops func(shard.Check) bool
-		why   string
-	}{
-		{func(c shard.Check) bool { return len(s.Select) > 0 && !want.selects(c) }, ": what is selected has none of its own; mqttcheck explain says why"},
-		{func(c shard.Check) bool { return !slices.Contains(s.Versions, c.Version) }, ": -V leaves out the version of what is selected"},
-		{func(c shard.Check) bool { return skip.Checks[c.ID] || skip.Statements[c.Keys[0]] }, ": --skip leaves none"},
-		{func(c shard.Check) bool { return c.Slow && !s.Slow }, " without --slow"},
-	} {
-		if checks = slices.DeleteFunc(checks, step.drops); len(checks) == 0 {
-			return nil, errors.New("no check matches" + step.why)
-		}
-	}
-	return checks, nil
-}
-
-func (s Set) selects(c shard.Check) bool {
-	return s.Checks[c.ID] || slices.ContainsFunc(c.Keys, func(key string) bool { return s.Statements[key] })
 }

@@ -47,6 +47,7 @@ func TestMain(m *testing.M) {
 //	litters          like flaky, and each run leaves a Session named after its batch
 //	harms FILE       makes FILE, which a test's broker takes as the cause of a fault
 //	dooms FILE       the same, and says that the fault may come later
+//	plays WHAT       is a family, whose scenario "a" does WHAT and whose scenario "b" fails by a packet
 //	holds FILE       makes FILE until it is interrupted
 func act(stdin io.Reader, stdout io.Writer) {
 	ended := make(chan struct{})
@@ -115,6 +116,8 @@ func act(stdin io.Reader, stdout io.Writer) {
 			case "litters":
 				r = absent(r, "flaky", "a", o.Batch.Target.Timeout > actTimeout)
 				r = entered(r, "leftovers", []reports.Leftover{{Kind: "session", Name: fmt.Sprint(o.Batch.Target.Shard)}})
+			case "plays":
+				r = played(r, argument, o.Batch.Target)
 			case "harms":
 				touch(argument)
 			case "dooms":
@@ -158,6 +161,19 @@ func absent(r types.SpecReport, what, cause string, second bool) types.SpecRepor
 		return entered(r, "verdict", setUp)
 	}
 	return r
+}
+
+// played plays a family spec. Alone, "a" passes unless it lacks something.
+func played(r types.SpecReport, what string, t probe.Target) types.SpecReport {
+	a := probe.ScenarioReport{ID: "v311/journey/x/a", Name: "a", Outcomes: []probe.Outcome{{Verdict: "fail", Statement: "v311/MQTT-4.5.0-1", Absence: true, Cause: "lost"}}}
+	b := probe.ScenarioReport{ID: "v311/journey/x/b", Name: "b", Outcomes: []probe.Outcome{{Verdict: "fail", Statement: "v5/MQTT-3.3.1-1"}}}
+	if len(t.Scenarios) == 0 {
+		return entered(entered(entered(r, "played", probe.Played{Played: 100}), "scenario", a), "scenario", b)
+	}
+	if what != "lacks" {
+		a.Outcomes = nil
+	}
+	return entered(entered(r, "played", probe.Played{Played: 1}), "scenario", a)
 }
 
 // touch makes a file, if there is a name for it.

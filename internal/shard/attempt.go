@@ -46,7 +46,7 @@ func attemptOf(ch Check, r types.SpecReport) attempt {
 }
 
 // unreported is the attempt of a check that has made no report.
-func unreported(ch Check) attempt { return attempt{Check: ch, report: *ch.preview} }
+func unreported(ch Check) attempt { return attempt{Check: ch, report: ch.blank()} }
 
 // accusations are the failures and warnings, each with its statement.
 func (a attempt) accusations() []probe.Outcome {

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/scenarios"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
@@ -27,10 +29,16 @@ type Check struct {
 	Slow       bool            // it waits for longer than a default run may
 	Serial     bool            // nothing else may use the broker meanwhile
 	Disruptive bool            // it can stall, poison, fill or kill a broker
+	Family     bool            // it plays generated scenarios
+	Deep       bool            // it runs only at the greatest depth
 	Needs      []probe.Feature // its declared premises
 	Source     string          // file:line
 
-	section int // the function of package specs that registers it
+	// Wanted says which violations of a family's scenarios the run reports.
+	Wanted scenarios.Filter
+
+	spec    string // of a scenario, whose Name is its id: the Name of the spec that plays it
+	section int    // the function of package specs that registers it
 	preview *types.SpecReport
 }
 
@@ -74,7 +82,7 @@ func checkOf(r types.SpecReport) Check {
 	c := Check{
 		Name: r.FullText(), Source: reports.SourceOf(r.LeafNodeLocation), preview: &r,
 		Timing: has(specs.Timing), Patient: has(specs.Patient), Slow: has(specs.Slow), Serial: r.IsSerial,
-		Disruptive: has(specs.Disruptive),
+		Disruptive: has(specs.Disruptive), Family: has(specs.Family), Deep: has(specs.Deep),
 	}
 	c.Needs = specs.NeedsOf(labels)
 	c.ID, _ = checkid.FromLabels(labels)
@@ -88,6 +96,14 @@ func checkOf(r types.SpecReport) Check {
 	return c
 }
 
+// blank returns the report of the check without a run.
+func (c Check) blank() types.SpecReport {
+	if c.spec != "" {
+		return scenarios.Named(*c.preview, c.ID, c.ID)
+	}
+	return *c.preview
+}
+
 // sectionsOf returns the sections that register the checks.
 func sectionsOf(checks []Check) []int {
 	var list []int
@@ -99,11 +115,11 @@ func sectionsOf(checks []Check) []int {
 	return list
 }
 
-// names returns the names of checks.
+// names returns the names of the specs of checks.
 func names(checks []Check) []string {
 	out := make([]string, len(checks))
 	for i, c := range checks {
-		out[i] = c.Name
+		out[i] = cmp.Or(c.spec, c.Name)
 	}
 	return out
 }

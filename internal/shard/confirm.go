@@ -35,6 +35,15 @@ const (
 // optionalLimit is for how many timeouts second runs begin that no failure depends on alone.
 const optionalLimit = 20
 
+// secondTimeout is the timeout of a second run. A quick run has half the usual one, and
+// accuses no broker for less than a default run waits at first.
+func secondTimeout(t probe.Target) time.Duration {
+	if t.Depth == probe.DepthQuick {
+		return 2 * t.Timeout
+	}
+	return t.Timeout * 3 / 2
+}
+
 func claimsOf(a attempt) []claim {
 	var claims []claim
 	for _, o := range a.accusations() {

@@ -38,6 +38,7 @@ type coordinator struct {
 	turns     turns
 	doubts    doubts
 	incidents incidents
+	families  families
 
 	events           chan event
 	tick, bound      <-chan time.Time
@@ -78,7 +79,8 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.account()
 
 	out := Outcome{Incidents: c.incidents.report(), Stopped: c.stop}
-	for _, ch := range checks {
+	slices.SortFunc(c.families.found, func(a, b Check) int { return cmp.Compare(a.ID, b.ID) })
+	for _, ch := range slices.Concat(checks, c.families.found) {
 		if report, ok := c.finalReport(ch); ok {
 			out.Specs = append(out.Specs, report)
 		}
@@ -91,7 +93,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 func (c *coordinator) drive() {
 	for {
 		c.dispatch(time.Now())
-		waiting := c.proceeds() && c.scheduler.left(plain, timing, lone, second, last) > 0
+		waiting := c.proceeds() && c.scheduler.left(plain, timing, family, lone, second, last) > 0
 		if !waiting && c.scheduler.busy() == 0 && !c.watch.looking {
 			return
 		}
@@ -224,7 +226,15 @@ func (c *coordinator) give(w *worker, k kind, checks []Check) {
 	target.Shard, w.shard = c.batches, c.batches
 	w.unseen = c.seenTypes.unseen()
 	if c.results[checks[0].Name] != nil { // a second run
-		w.unseen, target.Timeout = nil, target.Timeout*3/2
+		w.unseen, target.Timeout = nil, secondTimeout(target)
+	}
+	w.scenario, w.plays = "", 0
+	switch first := checks[0]; {
+	case first.Family:
+		target.ScenariosAtOnce, target.ScenarioTime = c.bounds(k, w.began)
+		w.plays = target.ScenarioTime
+	case first.spec != "":
+		w.scenario, target.Scenarios = first.ID, []string{first.ID}
 	}
 	target.Unseen = w.unseen
 	w.send(order{Batch: &batch{
@@ -244,7 +254,7 @@ func (c *coordinator) handle(ev event) {
 		c.reported(w, ev.line.Spec.report())
 	case ev.line.Start != "":
 		if w.stopped.IsZero() { // else it is left out
-			w.current = ev.line.Start
+			w.current = w.checkOf(ev.line.Start)
 		}
 	case ev.line.Gave != 0:
 		if ev.line.Gave == w.shard {
@@ -287,9 +297,13 @@ func (c *coordinator) answer(l line) *answer {
 
 // reported takes in the report of a check, which counts only after a control round trip.
 func (c *coordinator) reported(w *worker, r types.SpecReport) {
-	name := r.FullText()
+	name := w.checkOf(r.FullText())
 	if !w.pending[name] {
 		return
+	}
+	began := time.Now().Add(-r.RunTime)
+	if w.scenario != "" {
+		r = c.scenarioReport(c.checks[name], r)
 	}
 	delete(w.pending, name)
 	w.current = ""
@@ -297,7 +311,7 @@ func (c *coordinator) reported(w *worker, r types.SpecReport) {
 	c.leftovers[name] = append(c.leftovers[name], entriesNamed(r, "leftovers")...)
 	r.ReportEntries = slices.DeleteFunc(r.ReportEntries, func(e types.ReportEntry) bool { return e.Name == "leftovers" })
 	a := attemptOf(c.checks[name], r)
-	a.kind, a.unseen, a.began = w.kind, w.unseen, time.Now().Add(-r.RunTime)
+	a.kind, a.unseen, a.began = w.kind, w.unseen, began
 	a.shared = c.shared.After(a.began)
 	cut := r.State.Is(types.SpecStateInterrupted | types.SpecStateAborted)
 	switch {

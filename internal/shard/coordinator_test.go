@@ -23,6 +23,7 @@ type recorder struct{ done int }
 
 func (r *recorder) Done(Check, reports.Verdict)   { r.done++ }
 func (r *recorder) Undone(Check, reports.Verdict) { r.done-- }
+func (*recorder) Found()                          {}
 func (*recorder) Say(string, ...any)              {}
 
 // conduct runs actors and returns "name: verdict" for each check that has a

@@ -42,6 +42,9 @@ func (c *coordinator) accept(a attempt) {
 
 // keep makes an attempt the result of its check.
 func (c *coordinator) keep(a attempt) {
+	if a.Family {
+		a = c.adopt(a)
+	}
 	r := &result{attempt: a, claims: claimsOf(a)}
 	if old := c.results[a.Name]; old != nil {
 		c.Progress.Undone(a.Check, old.counted)
@@ -74,7 +77,7 @@ func (c *coordinator) finalReport(ch Check) (types.SpecReport, bool) {
 		report.ReportEntries = slices.Concat(report.ReportEntries, left)
 		return report, true
 	}
-	report := *ch.preview
+	report := ch.blank()
 	report.State, report.ReportEntries = types.SpecStateSkipped, left
 	return report, len(left) > 0
 }

@@ -14,6 +14,7 @@ type kind int
 const (
 	plain  kind = iota
 	timing      // checks that wait, or may: they cost no CPU
+	family      // a spec that plays generated scenarios
 	lone        // one check again, in a child of its own, after a child died
 	second      // an ordinary check once more, when the broker is quiet
 	last        // a check that disturbs others or is disturbed by them
@@ -60,7 +61,9 @@ func newScheduler(checks []Check, room int, shuffle bool, seed int64) *scheduler
 		switch {
 		case c.Serial || c.Disruptive:
 			d.again(last, c)
-		case c.Patient && c.Timing:
+		case c.Family:
+			d.again(family, c)
+		case c.Patient && c.Timing, c.spec != "":
 			longest = append(longest, c)
 		case c.Patient:
 			patient = append(patient, c)
@@ -82,6 +85,8 @@ func newScheduler(checks []Check, room int, shuffle bool, seed int64) *scheduler
 func (c Check) danger() int {
 	switch {
 	case c.Disruptive && c.Serial:
+		return 3
+	case c.Disruptive && c.Family:
 		return 2
 	case c.Disruptive:
 		return 1
@@ -142,10 +147,18 @@ func (d *scheduler) next() (k kind, batch []Check, ok bool) {
 		return timing, d.take(timing, 1), true
 	case len(d.queues[plain]) > 0 && d.running[plain]-d.silent < d.plainSlots():
 		return plain, d.take(plain, d.size()), true
+	case len(d.queues[family]) > 0 && d.onlyWaits() && d.running[family] < d.familySlots():
+		return family, d.take(family, 1), true
 	case len(d.queues[plain]) == 0 && len(d.queues[lone]) > 0 && d.running[lone] < d.plainSlots():
 		return lone, d.take(lone, 1), true
 	}
 	return 0, nil, false
+}
+
+// onlyWaits tells whether the ordinary checks that are left wait, and so have no use for
+// the processors, connections and retained messages that the families take.
+func (d *scheduler) onlyWaits() bool {
+	return d.left(plain, timing) == 0 && d.running[plain] <= d.silent
 }
 
 // size is the number of ordinary checks in the next batch: what takes about

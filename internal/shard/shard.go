@@ -43,13 +43,15 @@ type Progress interface {
 	Done(Check, reports.Verdict)
 	// Undone takes a verdict back: a second run has changed it.
 	Undone(Check, reports.Verdict)
+	// Found adds one to the number of checks: a family has reported a scenario.
+	Found()
 	// Say passes on a remark for the user.
 	Say(format string, args ...any)
 }
 
 // Outcome is what came of a run.
 type Outcome struct {
-	Specs     []types.SpecReport // in the order of the checks
+	Specs     []types.SpecReport // in the order of the checks, then the scenarios that have failed
 	Incidents []reports.Incident
 	Stopped   string // why the run ended early; empty if it did not
 }

@@ -28,7 +28,7 @@ const slowLimit = 15 * time.Minute
 // no sign of life.
 func (c *coordinator) supervise(now time.Time) {
 	for w := range c.workers {
-		limit := cmp.Or(c.limit, specLimit)
+		limit := cmp.Or(c.limit, specLimit) + w.plays
 		if ch, ok := c.checks[w.current]; ok && ch.Slow {
 			limit = slowLimit
 		}

@@ -12,11 +12,12 @@ import (
 // their turn; one that does not is waiting, and goes on doing so beside the next, since
 // the waits of a broken broker would add up to many minutes.
 type turns struct {
-	whose string        // the last check whose turn it is
-	ends  time.Time     // of the current turn
-	alone bool          // the current check shares the broker with nobody, however long it takes
-	since time.Time     // when the first of the last checks began
-	spent time.Duration // expected of the second runs that were given the broker alone
+	whose  string        // the last check whose turn it is
+	ends   time.Time     // of the current turn
+	alone  bool          // the current check shares the broker with nobody, however long it takes
+	loaded bool          // the current check is a family, which keeps the broker busy
+	since  time.Time     // when the first of the last checks began
+	spent  time.Duration // expected of the second runs that were given the broker alone
 }
 
 const (
@@ -39,7 +40,7 @@ const (
 
 // quiet tells whether the ordinary checks are done, but for a few in a long wait.
 func (c *coordinator) quiet(now time.Time) bool {
-	if d := c.scheduler; d.left(plain, timing, lone) > 0 || d.running[plain]+d.running[timing] > quietWidth {
+	if d := c.scheduler; d.left(plain, timing, family, lone)+d.running[family] > 0 || d.running[plain]+d.running[timing] > quietWidth {
 		return false
 	}
 	for w := range c.workers {
@@ -85,7 +86,7 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 	}
 	share := max(budget-now.Sub(t.since), 0) / time.Duration(d.left(last))
 	t.ends, t.alone = now.Add(min(max(share, 2*secondTurn), c.Target.Timeout/4)), alone
-	t.whose = next.Name
+	t.whose, t.loaded = next.Name, next.Family
 	return last, d.take(last, 1), true
 }
 
@@ -103,7 +104,7 @@ func (c *coordinator) precedes(next Check, now time.Time) bool {
 // needsAlone tells whether a last check must not run beside one that waits.
 func (c *coordinator) needsAlone(ch Check) bool {
 	switch {
-	case c.incidents.isolation[ch.Name] >= solitary, ch.Serial && ch.Disruptive:
+	case c.incidents.isolation[ch.Name] >= solitary, ch.Serial && ch.Disruptive, ch.Family:
 		return true
 	case ch.Serial && c.Restart != nil: // it may restart the broker
 		return true

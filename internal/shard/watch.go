@@ -57,7 +57,7 @@ func (c *coordinator) look(now time.Time) {
 
 func (c *coordinator) beginLook(now time.Time) {
 	w, wait := &c.watch, c.patience()
-	if c.scheduler.running[last] > 0 { // there is no load, and a stall ends with its check
+	if c.scheduler.running[last] > 0 && !c.turns.loaded { // a stall ends with its check
 		wait = max(c.Target.Timeout, time.Second)*3/2 + 2*c.Idle
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -2,6 +2,7 @@ package shard
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,6 +25,8 @@ type worker struct {
 	pending  map[string]bool // what the batch has not reported yet
 	unseen   map[string]bool // what the batch was told
 	current  string          // the running spec
+	scenario string          // the id, if that is all that the batch plays
+	plays    time.Duration   // for how long its family spec begins scenarios
 	began    time.Time       // when it got the batch
 	shard    int             // the number of the batch
 	asked    bool            // to give the batch back
@@ -100,6 +103,9 @@ func (w *worker) send(o order) {
 		_, _ = w.stdin.Write(append(raw, '\n'))
 	}
 }
+
+// checkOf returns the name of the check that a spec of the batch stands for.
+func (w *worker) checkOf(spec string) string { return cmp.Or(w.scenario, spec) }
 
 // finish lets the worker end after what it has.
 func (w *worker) finish() {

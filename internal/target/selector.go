@@ -18,11 +18,12 @@ type Selector struct {
 	Rest string
 }
 
-// NamesChecks tells whether the selector is the id of a check, or its first levels.
+// NamesChecks tells whether the selector is the id of a check or scenario, or its first levels.
 func (s Selector) NamesChecks() bool { return checkID.MatchString(s.Rest) }
 
-// checkID is the id of a check without its version: a section, then names.
-var checkID = regexp.MustCompile(`^([0-9.]+|all)/[a-z0-9.-]*[a-z][a-z0-9.-]*(/[a-z0-9.-]+)*$`)
+// checkID is the id of a check without its version: a section and a name, or a family,
+// then further levels.
+var checkID = regexp.MustCompile(`^([0-9.]+/[a-z0-9.-]*[a-z][a-z0-9.-]*|[a-z]+)(/[a-z0-9.-]+)*$`)
 
 // Split sorts the arguments of a command: what holds "://" is an address, all
 // others are selectors. How many addresses a command takes, Locate decides.

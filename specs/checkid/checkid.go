@@ -42,3 +42,13 @@ func SumsUp(id string) bool {
 	version, _, _ := strings.Cut(id, "/")
 	return id == Format(version) || id == History(version) || id == ReasonCodes(version)
 }
+
+// FamilySpec returns the id of the family spec that the id of a generated scenario begins
+// with: v5/journey/queued for v5/journey/queued/qos2. It goes by the form of the id alone.
+func FamilySpec(id string) (string, bool) {
+	levels := strings.SplitN(id, "/", 4)
+	if len(levels) < 4 || levels[1] == "" || strings.ContainsAny(levels[1], "0123456789 ") {
+		return "", false
+	}
+	return strings.Join(levels[:3], "/"), true
+}

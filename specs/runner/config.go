@@ -44,10 +44,14 @@ type Config struct {
 	// Versions are the protocol versions to check: "3.1.1", "5" (default: both).
 	Versions []string
 	// Select leaves only the checks that one of its selectors names: a version (v5),
-	// a section (v5/3.3), a statement (v5/MQTT-3.3.1-4) or the id of a check.
+	// a section (v5/3.3), a statement (v5/MQTT-3.3.1-4), a family (v5/journey), or the id
+	// of a check or scenario.
 	Select []string
 	// Skip leaves out what its selectors name.
 	Skip []string
+	// Depth is how much of the suite runs: probe.DepthQuick leaves out what waits, and
+	// probe.DepthDeep adds more scenarios and what Slow adds.
+	Depth probe.Depth
 	// Slow adds the checks that wait longer than three seconds.
 	Slow bool
 	// Strict counts warnings as failures.
@@ -57,7 +61,7 @@ type Config struct {
 
 	// Procs is the most checks at a time (default: as suits the machine).
 	Procs int
-	// Timeout is the wait for a packet that must come (default: 2 s).
+	// Timeout is the wait for a packet that must come (default: 2 s; 1 s in a quick run).
 	Timeout time.Duration
 	// Settle is waited before a packet counts as absent, for clusters.
 	Settle time.Duration

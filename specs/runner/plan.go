@@ -34,6 +34,9 @@ type plan struct {
 
 // newPlan reads a configuration. It touches no broker and writes no file.
 func newPlan(c Config) (plan, error) {
+	if c.Depth = cmp.Or(c.Depth, probe.DepthDefault); c.Depth == probe.DepthQuick {
+		c.Timeout = cmp.Or(c.Timeout, probe.DefaultTimeout/2)
+	}
 	c.Timeout = cmp.Or(c.Timeout, probe.DefaultTimeout)
 	p := plan{Config: c}
 	for _, step := range []func() error{p.checkNumbers, p.readSelection, p.readTarget, p.checkOutputs} {
@@ -60,7 +63,16 @@ func (p *plan) checkNumbers() error {
 
 func (p *plan) readSelection() (err error) {
 	s := &p.selection
-	s.Slow = p.Slow
+	switch p.Depth {
+	case probe.DepthQuick:
+		if p.Slow {
+			return errors.New("--depth quick leaves out what waits, and --slow adds it: give only one of them")
+		}
+	case probe.DepthDefault, probe.DepthDeep:
+	default:
+		return fmt.Errorf("--depth %q: write quick, default or deep", p.Depth)
+	}
+	s.Depth, s.Slow = p.Depth, p.Slow || p.Depth == probe.DepthDeep
 	if s.Select, err = target.ParseSelectors(p.Select); err != nil {
 		return err
 	}
@@ -100,7 +112,7 @@ func (p *plan) readTarget() error {
 	}
 	p.target = probe.Target{
 		URL: p.address.URL(), TLS: p.TLS, Username: user, Password: []byte(password),
-		Timeout: p.Timeout, Settle: p.Settle, Second: p.Second,
+		Timeout: p.Timeout, Settle: p.Settle, Second: p.Second, Depth: p.Depth,
 		Exclusive: p.Exclusive || p.Start != "" || p.Restart != nil,
 		Variants:  p.Variants, Users: p.Users, AuthMethods: p.AuthMethods,
 		// No other run on the broker has these topics and Client Identifiers.

@@ -57,6 +57,9 @@ func (p *progress) Undone(_ shard.Check, v reports.Verdict) {
 	p.verdicts[v]--
 }
 
+// Found counts a further check.
+func (p *progress) Found() { p.total++ }
+
 // Say prints a line of text.
 func (p *progress) Say(format string, args ...any) {
 	drawn := p.drawn

@@ -14,13 +14,14 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/version"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // info is what a result has to know that is fixed before the checks run.
 func (p plan) info(profile preflight.Profile) reports.RunInfo {
 	info := reports.RunInfo{
 		ID: p.target.RunID, Tool: cmp.Or(p.Origin.Version, version.Module()), Seed: p.Seed, Command: p.Origin.Command,
-		Versions: p.selection.Versions, Selectors: slices.Clone(p.Select), Strict: p.Strict,
+		Versions: p.selection.Versions, Selectors: slices.Clone(p.Select), Strict: p.Strict, Depth: string(p.Depth),
 		NotOffered:   profile.NotOffered,
 		Target:       reports.Target{URL: p.target.URL, Also: p.target.Also, Embedded: p.Origin.Embedded, TimeoutMs: float64(p.Timeout.Milliseconds())},
 		Broker:       p.describe(profile),
@@ -28,6 +29,9 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 	}
 	for _, s := range p.Skip {
 		info.Selectors = append(info.Selectors, "--skip "+s)
+	}
+	if p.Depth == probe.DepthQuick { // every reader of a result then takes it for a part of the suite
+		info.Selectors = append(info.Selectors, "--depth quick")
 	}
 	for _, c := range p.all {
 		info.Cited = append(info.Cited, c.Keys...)

@@ -84,7 +84,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	}
 	b.control = control.Calibrate(ctx, o.Target)
 	o.Idle = b.control.Idle
-	if p.Slow {
+	if p.selection.Slow {
 		o.Bound = slowBound
 	}
 	if b.hook != nil {

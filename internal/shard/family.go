@@ -1,0 +1,110 @@
+package shard
+
+import (
+	"slices"
+	"time"
+
+	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/internal/scenarios"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// families is what the run knows of the specs that play generated scenarios.
+type families struct {
+	since time.Time // when the first began
+	found []Check   // the scenarios that they have reported
+}
+
+const (
+	// familyWidth is how many family specs run at a time. Each ends with a few scenarios
+	// that wait, so there are more than processors.
+	familyWidth = 6
+	// mostScenarios is how many they play at a time together. With their connections, those
+	// of scenarios that wait and those of other checks, a broker needs under 1,024 descriptors.
+	mostScenarios = 96
+	// leastScenarioTime is what a family spec gets when the time for all is used up.
+	leastScenarioTime = 250 * time.Millisecond
+)
+
+// Scenario returns the check that plays one scenario of a family spec.
+func (c Check) Scenario(id string) Check {
+	c.ID, c.Name, c.spec, c.Family, c.Deep = id, id, c.Name, false, false
+	return c
+}
+
+// familyTime is for how long all family specs together begin new scenarios.
+func (c *coordinator) familyTime() time.Duration {
+	switch {
+	case c.Target.Depth == probe.DepthDeep:
+		return 110 * time.Second
+	case c.Target.Depth == probe.DepthQuick:
+		return 2 * time.Second
+	case c.Idle >= farAway:
+		return 6 * time.Second
+	}
+	return 40 * time.Second
+}
+
+// scenarioRoom is how many scenarios the broker is given at a time.
+func (c *coordinator) scenarioRoom() int {
+	slots := c.scheduler.slots()
+	switch {
+	case c.capacity.crowded || c.capacity.slow:
+		return max(1, min(slots, mostScenarios)/2)
+	case c.Procs > 0:
+		return slots
+	}
+	return mostScenarios
+}
+
+// familySlots is how many family specs may run at a time.
+func (d *scheduler) familySlots() int { return min(familyWidth, max(1, d.slots()/4)) }
+
+// bounds returns how many scenarios a family spec that begins now plays at a time, and for
+// how long: its share of the time that is left. Among the last checks it runs alone.
+func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Duration) {
+	d := c.scheduler
+	if k == last {
+		return min(c.scenarioRoom(), mostScenarios/familyWidth), max(c.familyTime()/8, leastScenarioTime)
+	}
+	if c.families.since.IsZero() {
+		c.families.since = now
+	}
+	left := c.familyTime() - now.Sub(c.families.since)
+	rounds := 1 + d.left(family)/d.familySlots()
+	return max(1, c.scenarioRoom()/d.familySlots()), max(left/time.Duration(rounds), leastScenarioTime)
+}
+
+// adopt makes each scenario that a family spec has reported a check with a result of its
+// own, and returns the attempt without them.
+func (c *coordinator) adopt(a attempt) attempt {
+	rest, own := scenarios.Split(a.report, a.Wanted)
+	a.report = rest
+	for _, r := range own {
+		id, _ := checkid.FromLabels(r.Labels())
+		if _, known := c.checks[id]; known {
+			continue
+		}
+		s := attemptOf(a.Scenario(id), r)
+		s.kind, s.began, s.shared, s.strained = a.kind, a.began, true, a.strained
+		c.checks[id], c.families.found = s.Check, append(c.families.found, s.Check)
+		c.Progress.Found()
+		c.keep(s)
+	}
+	return a
+}
+
+// scenarioReport returns the report of a scenario, given that of the spec that has played it alone.
+func (c *coordinator) scenarioReport(ch Check, r types.SpecReport) types.SpecReport {
+	if c.results[ch.Name] != nil { // it was counted in its first run
+		r.ReportEntries = slices.DeleteFunc(r.ReportEntries, func(e types.ReportEntry) bool { return e.Name == "played" })
+	}
+	rest, own := scenarios.Split(r, ch.Wanted)
+	if len(own) == 0 || r.State.Is(types.SpecStateInterrupted|types.SpecStateAborted|types.SpecStatePanicked) {
+		return scenarios.Named(rest, ch.ID, ch.ID)
+	}
+	own[0].ReportEntries = append(own[0].ReportEntries, entriesNamed(rest, "played", "leftovers")...)
+	return own[0]
+}

@@ -1,0 +1,87 @@
+package shard
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// familyOf returns a family spec that a child plays.
+func familyOf(what string) Check {
+	c := actors("plays:" + what)[0]
+	c.Family = true
+	return c
+}
+
+func TestAScenarioIsConfirmedLikeACheck(t *testing.T) {
+	for what, want := range map[string]string{"lacks": "a: fail", "flaky": "a: warn"} {
+		c := &coordinator{}
+
+		got := conduct(t.Context(), t, c, 0, []Check{familyOf(what)})
+
+		if want := []string{"plays:" + what + " #0: pass", want, "b: fail"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if a, b := c.results["v311/journey/x/a"], c.results["v311/journey/x/b"]; !a.repeated || b.repeated {
+			t.Errorf("%s: second runs of the absence %v, and of what a packet proves %v", what, a.repeated, b.repeated)
+		}
+	}
+}
+
+func TestAScenarioRunsAlone(t *testing.T) {
+	for what, want := range map[string]string{"lacks": "a: fail", "flaky": "a: pass"} {
+		got := conduct(t.Context(), t, &coordinator{}, 0, []Check{familyOf(what).Scenario("v311/journey/x/a")})
+
+		if !slices.Equal(got, []string{want}) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAViolationThatIsNotWantedIsLeftOut(t *testing.T) {
+	spec := familyOf("lacks")
+	spec.Wanted = func(_, key string) bool { return key == "v5/MQTT-3.3.1-1" }
+
+	got := conduct(t.Context(), t, &coordinator{}, 0, []Check{spec})
+
+	if want := []string{"plays:lacks #0: pass", "b: fail"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestFamiliesBeginWhenOnlyWaitsAreLeft(t *testing.T) {
+	d := newScheduler(append([]Check{familyOf("lacks")}, actors("passes")...), MaxProcs, false, 1)
+	if k, _, _ := d.next(); k != plain {
+		t.Fatalf("the first batch is of kind %d", k)
+	}
+	d.running[plain]++
+	if _, _, ok := d.next(); ok {
+		t.Error("a family begins beside a check that is at work")
+	}
+	d.silent++
+	if k, _, ok := d.next(); !ok || k != family {
+		t.Error("no family begins beside a check that waits")
+	}
+}
+
+func TestFamiliesShareTheBrokerAndTheTime(t *testing.T) {
+	now := time.Now()
+	for _, tc := range []struct {
+		procs int
+		full  bool
+		most  int
+	}{{0, false, mostScenarios}, {1, false, 1}, {16, false, 16}, {16, true, 8}} {
+		c := &coordinator{Options: Options{Procs: tc.procs}, capacity: capacity{crowded: tc.full}}
+		c.scheduler = newScheduler(slices.Repeat([]Check{familyOf("lacks")}, 20), c.room(), false, 1)
+
+		atOnce, within := c.bounds(family, now)
+		_, late := c.bounds(family, now.Add(time.Hour))
+
+		if all := atOnce * c.scheduler.familySlots(); all < 1 || all > tc.most {
+			t.Errorf("%+v: %d scenarios at a time", tc, all)
+		}
+		if within >= c.familyTime() || late != leastScenarioTime {
+			t.Errorf("%+v: the first spec has %s of %s, and a late one %s", tc, within, c.familyTime(), late)
+		}
+	}
+}
