@@ -56,7 +56,7 @@ func (b *Broker) upgrade(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Sec-WebSocket-Protocol", picked)
 	}
 	s := &webSocket{rules: b.webRules, parting: websocket.StatusNormalClosure}
-	taken := &taking{ResponseWriter: w, joins: b.webRules.JoinsHeaders}
+	taken := &taking{ResponseWriter: w, rules: b.webRules}
 	var err error
 	s.ws, err = websocket.Accept(taken, r, &websocket.AcceptOptions{
 		InsecureSkipVerify: true, // a page of any origin may be a client
@@ -89,7 +89,7 @@ func offered(r *http.Request) []string {
 // taking keeps the connection that a WebSocket takes from the HTTP server.
 type taking struct {
 	http.ResponseWriter
-	joins bool // headers that come in pieces
+	rules core.WebSocket
 	nc    net.Conn
 }
 
@@ -97,10 +97,23 @@ type taking struct {
 func (t *taking) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	nc, rw, err := http.NewResponseController(t.ResponseWriter).Hijack()
 	t.nc = nc
-	if err == nil && !t.joins {
+	if err == nil && !t.rules.JoinsHeaders {
 		nc = impatient{nc}
 	}
+	if err == nil && !t.rules.AnswersEmptyClose {
+		rw.Writer.Reset(withoutEmptyClose{nc})
+	}
 	return nc, rw, err
+}
+
+// withoutEmptyClose is a writer that leaves out a Close frame without a status code.
+type withoutEmptyClose struct{ io.Writer }
+
+func (w withoutEmptyClose) Write(b []byte) (int, error) {
+	if string(b) == "\x88\x00" {
+		return len(b), nil
+	}
+	return w.Writer.Write(b)
 }
 
 // impatient is a connection whose reader wants more than the first byte of a frame.

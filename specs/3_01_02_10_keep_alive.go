@@ -67,6 +67,22 @@ func keepAliveCounts(b *probe.Broker, v version) {
 		scenario.ExpectStaysConnected(b, 0.4, wire.Publish{Topic: b.Topic(), QoS: 1, ID: 1, Payload: "still there"}, wire.PUBACK)
 	})
 
+	for _, other := range []struct {
+		id, name string
+		packet   func(topic string) wire.Packet
+		answer   wire.Type
+	}{
+		{"publish-qos0", "PUBLISH at QoS 0", func(topic string) wire.Packet { return wire.Publish{Topic: topic, Payload: "still there"} }, wire.PUBLISH},
+		{"subscribe", "SUBSCRIBE", func(topic string) wire.Packet {
+			return wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: topic}}}
+		}, wire.SUBACK},
+		{"unsubscribe", "UNSUBSCRIBE", func(topic string) wire.Packet { return wire.Unsubscribe{ID: 1, Filters: []string{topic}} }, wire.UNSUBACK},
+	} {
+		It(other.name+" restarts the Keep Alive timer", v.ID("3.1.2", "keep-alive-reset-by", other.id), Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/3.1.2.10-other-packets-count"), func() {
+			scenario.ExpectStaysConnected(b, 0.4, other.packet(b.Topic()), other.answer)
+		})
+	}
+
 	It("an incomplete packet does not restart the Keep Alive timer", v.ID("3.1.2", "keep-alive-partial-packet"), Disruptive, Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
 		c := b.Connect("client", probe.KeepAlive(1))
 		if b.ServerKeepAlive(c) {
@@ -83,9 +99,9 @@ func keepAliveCounts(b *probe.Broker, v version) {
 			}
 		}
 
-		trickle(3.5, silent)
+		trickle(9, silent) // some servers look for silent clients every six seconds
 		if !c.Gone() && !silent.Gone() {
-			probe.Unsupported("the server takes more than 3.5 seconds to close a silent connection with Keep Alive 1: too long to leave a packet unfinished")
+			probe.Unsupported("the server takes more than 9 seconds to close a silent connection with Keep Alive 1: too long to leave a packet unfinished")
 		}
 		trickle(2, c)
 
@@ -137,5 +153,34 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 
 	It("a client that sends PINGREQ in time stays connected", v.ID("3.1.2", "keep-alive-reset-by-ping"), Timing, v.Statement(keys...), func() {
 		scenario.ExpectStaysConnected(b, 0.7, wire.Pingreq{}, wire.PINGRESP)
+	})
+
+	It("a silent client stays connected for one and a half times its Keep Alive", v.ID("3.1.2", "keep-alive-factor"), Timing, v.Statement(keys...), func() {
+		const keepAlive = 2
+		start := time.Now() // or later, the server has read the last packet
+		c := b.Connect("client", probe.KeepAlive(keepAlive))
+		if b.ServerKeepAlive(c) {
+			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
+		}
+		key := v.key(keys...)
+
+		c.Within(b.Seconds(1.2 * keepAlive)) // for no packet, but the end
+		c.Send(wire.Pingreq{})
+
+		a := c.Answer(wire.PINGRESP)
+		at, gone := c.GoneAt()
+		factor := float64(at.Sub(start)) / float64(b.Seconds(keepAlive))
+		switch {
+		case a.Came:
+			probe.ObserveChoice(key, "factor-above-1.2", "a client that is silent for 1.2 times its Keep Alive stays connected")
+		case !gone:
+			probe.Inconclusive("no PINGRESP")
+		case factor >= 1.45:
+			probe.Inconclusive("the broker may have read no packet for one and a half times the Keep Alive: the machine is too busy")
+		default:
+			probe.ObserveChoice(key, "factor-below-1.5", "a silent client is disconnected after %.1f times its Keep Alive", factor)
+		}
+		// A server may disconnect a client at any time, so this is no failure.
+		probe.Warns(key).Expect(a).To(probe.BeA(wire.PINGRESP), "the server keeps the connection of a silent client for one and a half times the Keep Alive")
 	})
 }

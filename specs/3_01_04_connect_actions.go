@@ -123,6 +123,9 @@ func takeOver(b *probe.Broker, v version) {
 
 		Expect(older).To(probe.BeEnded(scenario.TakeoverWait(b)), "the server closes the existing connection of the Client Identifier")
 		Expect(newer).To(probe.BeAlive(), "the newer connection works")
+		if v.is5() { // only the close is a MUST
+			probe.Warns("v5/MQTT-3.1.4-3").Expect(older.Within(0, wire.DISCONNECT)).To(probe.BeA(wire.DISCONNECT), "the server sends DISCONNECT 0x8E before it closes the connection")
+		}
 	})
 
 	It("a take-over resumes or discards the Session as the new CONNECT requests", v.ID("3.1.4", "takeover-resumes-or-discards"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {

@@ -15,6 +15,7 @@ func webSocket(b *probe.Broker, v version) {
 		textFrames(b, v)
 		frameBorders(b, v)
 		subprotocols(b, v)
+		closeFrames(b, v)
 		uri := []string{"v311/6-uri-no-impact", "v5/6-uri-no-impact"}
 		It("the server accepts a URI with a query string", v.ID("6", "uri-query"), v.Statement(uri...), func() {
 			ws := b.OverWebSocket()
@@ -232,6 +233,24 @@ func subprotocols(b *probe.Broker, v version) {
 			probe.ObserveChoice(v.key(keys...), "accepted", "a WebSocket without the subprotocol mqtt is served")
 		} else {
 			probe.ObserveChoice(v.key(keys...), "no-answer", "a WebSocket without the subprotocol mqtt is opened and not served")
+		}
+	})
+}
+
+// closeFrames are about the closing handshake of RFC 6455 (5.5.1), which MQTT only refers to.
+func closeFrames(b *probe.Broker, v version) {
+	key := v.key("v311/6-close-frame-answered", "v5/6-close-frame-answered")
+	It("a Close frame gets a Close frame back, with or without a status code", v.ID("6", "close-frame-answered"), v.Statement(key), func() {
+		for _, frame := range []struct {
+			has    string
+			status []byte
+		}{{"status code 1000", []byte{0x03, 0xe8}}, {"no status code", nil}} {
+			c := b.OverWebSocket().Connect("with " + frame.has)
+
+			c.SendFrames(wire.WSFrame{Op: wire.OpClose, Payload: frame.status})
+
+			c.Within(b.Timeout) // for no packet, but the end
+			probe.Warns(key).Expect(c.GotCloseFrame()).To(BeTrue(), "the server sends a Close frame in answer to one with %s", frame.has)
 		}
 	})
 }

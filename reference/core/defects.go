@@ -11,7 +11,7 @@ type Defect struct {
 	Breaks []string
 	// About says in one sentence what the server does wrong.
 	About string
-	// Shows tells how it shows: Run, Warn, Hook, Fuzz, Incident or Rare.
+	// Shows tells how it shows: Run, Warn, Hook, Deep, Fuzz, Incident or Rare.
 	Shows string
 	// HarmsOthers says that under it a client can disturb others by what checks do
 	// side by side, so that a run blames the right check only with one at a time.
@@ -27,6 +27,7 @@ const (
 	Hook = defects.Hook // a run with variants, hooks or a target file fails
 	Fuzz = defects.Fuzz // the fuzzer finds it
 
+	Deep     = defects.Deep     // a run with --depth deep fails
 	Incident = defects.Incident // the broker dies, stalls or stops routing, and a run names the check
 	Rare     = defects.Rare     // a run may miss it
 )

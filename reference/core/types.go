@@ -48,6 +48,8 @@ type WebSocket struct {
 	JoinsHeaders bool
 	// TakesQuery serves clients whose URI has a query.
 	TakesQuery bool
+	// AnswersEmptyClose answers a Close frame that has no status code.
+	AnswersEmptyClose bool
 }
 
 // Shell are the faults that concern sockets, which the shell has to act out.

@@ -49,7 +49,7 @@ func (d *Decoder) Decode(first byte, body []byte) (Packet, error) {
 		s.malformed(s.surplusRule(kind, p), "bytes follow the last field")
 	}
 	if s.err != nil {
-		if c, ok := p.(*Connect); ok && c.Version != 0 {
+		if c, ok := p.(*Connect); ok && (c.Version != 0 || s.err.Rule == RuleProtocolLevel) {
 			return c, s.err
 		}
 		return nil, s.err
@@ -183,7 +183,7 @@ func (d *decoding) packet(kind Type, flags byte) Packet {
 	case PUBLISH:
 		return d.publish(flags)
 	case PUBACK, PUBREC, PUBREL, PUBCOMP:
-		p := &Ack{Kind: kind, ID: d.uint16()}
+		p := &Ack{Kind: kind, ID: d.identifier(RuleAckID)}
 		p.Code, p.Properties = d.optional(kind)
 		return p
 	case SUBSCRIBE:

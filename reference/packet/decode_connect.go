@@ -82,7 +82,7 @@ func (d *decoding) will(flags byte) *Will {
 		d.malformed(RuleWillTopicEmpty, "the Will Topic is empty")
 	}
 	if strings.ContainsAny(w.Topic, "#+") {
-		d.breaks(RuleWillTopicWild, TopicNameInvalid, "the Will Topic has a wildcard")
+		d.protocolError(RuleWillTopicWild, "the Will Topic has a wildcard")
 	}
 	return w
 }

@@ -19,7 +19,7 @@ func (d *decoding) publish(flags byte) Packet {
 	}
 	p.Topic = d.string(topicText)
 	if strings.ContainsAny(p.Topic, "#+") {
-		d.breaks(RuleTopicWild, TopicNameInvalid, "the Topic Name has a wildcard")
+		d.protocolError(RuleTopicWild, "the Topic Name has a wildcard")
 	}
 	if p.QoS > 0 { // [v311/MQTT-2.3.1-5] [v5/MQTT-2.2.1-2]
 		p.ID = d.identifier(RulePublishID)
@@ -60,20 +60,23 @@ func (d *decoding) subscription() Subscription {
 		d.malformed(RuleSubscribeFilterEmpty, "a Topic Filter is empty")
 	}
 	options := d.byte()
+	reserved := byte(0xfc)
+	if d.version == V5 {
+		reserved = 0xc0
+	}
+	// First, since a Protocol Error is found in a packet that is not malformed.
+	if options&reserved != 0 {
+		d.malformed(RuleSubscribeBits, "reserved bits of the options are set")
+	}
 	if options&3 == 3 {
 		d.protocolError(RuleSubscribeQoS3, "the QoS of a Topic Filter is 3")
 	}
 	sub.QoS = min(options&3, 2)
-	reserved := byte(0xfc)
 	if d.version == V5 {
-		reserved = 0xc0
 		sub.NoLocal, sub.RetainAsPublished, sub.RetainHandling = options&4 != 0, options&8 != 0, options>>4&3
 		if sub.RetainHandling == 3 {
 			d.protocolError(RuleRetainHandling3, "Retain Handling is 3")
 		}
-	}
-	if options&reserved != 0 {
-		d.malformed(RuleSubscribeBits, "reserved bits of the options are set")
 	}
 	return sub
 }

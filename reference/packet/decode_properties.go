@@ -131,10 +131,10 @@ func (d *decoding) text(rules textRules) *string {
 func (d *decoding) responseTopic() *string {
 	s := d.string(responseTopicText)
 	if strings.ContainsAny(s, "#+") {
-		d.breaks(RuleResponseTopic, TopicNameInvalid, "the Response Topic has a wildcard")
+		d.protocolError(RuleResponseTopic, "the Response Topic has a wildcard")
 	}
 	if s == "" {
-		d.breaks(RuleResponseTopicEmpty, TopicNameInvalid, "the Response Topic is empty")
+		d.protocolError(RuleResponseTopicEmpty, "the Response Topic is empty")
 	}
 	return &s
 }

@@ -103,7 +103,7 @@ var faults = []fault{
 	{RuleSurplusUsername, MalformedPacket, V311, AnySide, 0x10, c4 + "02 0000 0001 'c' 0001 'u'", ""},
 	{RuleSurplusPassword, MalformedPacket, V5, AnySide, 0x10, c5 + "82 0000 00 0001 'c' 0001 'u' 0001 'p'", ""},
 	{RuleWillTopicEmpty, MalformedPacket, V5, AnySide, 0x10, c5 + "06 0000 00 0000 00 0000 0000", ""},
-	{RuleWillTopicWild, TopicNameInvalid, V311, AnySide, 0x10, c4 + "06 0000 0000 0003 'a/#' 0000", ""},
+	{RuleWillTopicWild, ProtocolError, V311, AnySide, 0x10, c4 + "06 0000 0000 0003 'a/#' 0000", ""},
 
 	// CONNACK. [3.2]
 	{RuleConnackFlags, MalformedPacket, V311, AnySide, 0x20, "0200", ""},
@@ -114,14 +114,16 @@ var faults = []fault{
 	// PUBLISH. [3.3]
 	{RuleQoS3, MalformedPacket, V311, AnySide, 0x36, "0001 'a' 0001", ""},
 	{RuleDupQoS0, MalformedPacket, V5, AnySide, 0x38, "0001 'a' 00", ""},
-	{RuleTopicWild, TopicNameInvalid, V5, AnySide, 0x30, "0003 'a/#' 00", ""},
-	{RuleTopicWild, TopicNameInvalid, V311, AnySide, 0x30, "0003 'a+b'", ""},
+	{RuleTopicWild, ProtocolError, V5, AnySide, 0x30, "0003 'a/#' 00", ""},
+	{RuleTopicWild, ProtocolError, V311, AnySide, 0x30, "0003 'a+b'", ""},
 	{RuleTopicEmpty, ProtocolError, V311, AnySide, 0x30, "0000", ""},
 	{RuleTopicEmpty, ProtocolError, V5, AnySide, 0x30, "0000 00", ""},
 	{RulePublishID, ProtocolError, V311, AnySide, 0x32, "0001 'a' 0000", ""},
 	{RulePublishSubscriptionID, ProtocolError, V5, FromClient, 0x30, "0001 'a' 02 0b01", ""},
 
 	// Acknowledgements and codes. [3.4 to 3.7, 3.9, 3.11]
+	{RuleAckID, ProtocolError, V311, AnySide, 0x40, "0000", ""},
+	{RuleAckID, ProtocolError, V5, AnySide, 0x62, "0000", ""},
 	{RulePubackCode, ProtocolError, V5, AnySide, 0x40, "0001 92", ""},
 	{RulePubrecCode, ProtocolError, V5, AnySide, 0x50, "0001 01", ""},
 	{RulePubrelCode, ProtocolError, V5, AnySide, 0x62, "0001 10", ""},
@@ -192,8 +194,8 @@ var faults = []fault{
 	{RuleWildcardAvailableValue, ProtocolError, V5, AnySide, 0x20, "00 00 02 2802", ""},
 	{RuleSubscriptionIDAvailableValue, ProtocolError, V5, AnySide, 0x20, "00 00 02 2902", ""},
 	{RuleSharedAvailableValue, ProtocolError, V5, AnySide, 0x20, "00 00 02 2a02", ""},
-	{RuleResponseTopic, TopicNameInvalid, V5, AnySide, 0x30, "0001 'a' 06 08 0003 'a/#'", ""},
-	{RuleResponseTopicEmpty, TopicNameInvalid, V5, AnySide, 0x30, "0001 'a' 03 08 0000", ""},
+	{RuleResponseTopic, ProtocolError, V5, AnySide, 0x30, "0001 'a' 06 08 0003 'a/#'", ""},
+	{RuleResponseTopicEmpty, ProtocolError, V5, AnySide, 0x30, "0001 'a' 03 08 0000", ""},
 	{RuleAuthData, ProtocolError, V5, AnySide, 0x10, c5 + "02 0000 03 160000 0000", ""},
 }
 

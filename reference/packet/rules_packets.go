@@ -32,6 +32,9 @@ const (
 	// RuleUnsubscribeID: the Packet Identifier of an UNSUBSCRIBE is not 0.
 	// [v311/MQTT-2.3.1-1] [v5/MQTT-2.2.1-3]
 	RuleUnsubscribeID Rule = "unsubscribe-id"
+	// RuleAckID: the Packet Identifier of a PUBACK, PUBREC, PUBREL or PUBCOMP is not 0, as that of no PUBLISH is.
+	// [v311/MQTT-2.3.1-6] [v5/MQTT-2.2.1-5]
+	RuleAckID Rule = "ack-id"
 	// RulePublishSubscriptionID: a client puts no Subscription Identifier into a PUBLISH.
 	// [v5/MQTT-3.3.4-6]
 	RulePublishSubscriptionID Rule = "publish-subscription-id"
@@ -132,6 +135,7 @@ var packetsRules = []RuleInfo{
 	{RulePublishID, "", "the Packet Identifier of a PUBLISH is not 0", keys("v311/MQTT-2.3.1-1 v5/MQTT-2.2.1-3")},
 	{RuleSubscribeID, "", "the Packet Identifier of a SUBSCRIBE is not 0", keys("v311/MQTT-2.3.1-1 v5/MQTT-2.2.1-3")},
 	{RuleUnsubscribeID, "", "the Packet Identifier of an UNSUBSCRIBE is not 0", keys("v311/MQTT-2.3.1-1 v5/MQTT-2.2.1-3")},
+	{RuleAckID, "", "the Packet Identifier of a PUBACK, PUBREC, PUBREL or PUBCOMP is not 0, as that of no PUBLISH is", keys("v311/MQTT-2.3.1-6 v5/MQTT-2.2.1-5")},
 	{RulePublishSubscriptionID, "", "a client puts no Subscription Identifier into a PUBLISH", keys("v5/MQTT-3.3.4-6")},
 	{RuleSubscribeEmpty, "", "a SUBSCRIBE has at least one Topic Filter", keys("v311/MQTT-3.8.3-3 v5/MQTT-3.8.3-2")},
 	{RuleSubscribeUTF8, "", "a Topic Filter of a SUBSCRIBE is well-formed UTF-8", keys("v311/MQTT-1.5.3-1 v5/MQTT-1.5.4-1 v311/MQTT-3.8.3-1 v5/MQTT-3.8.3-1")},

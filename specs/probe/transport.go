@@ -83,3 +83,6 @@ func (c *Client) SendFrames(frames ...wire.WSFrame) {
 	c.noteBytes(c.frame(data))
 	_ = c.conn.SendFrames(frames...)
 }
+
+// GotCloseFrame tells whether the connection has ended by a WebSocket Close frame of the broker.
+func (c *Client) GotCloseFrame() bool { return c.conn.GotCloseFrame() }

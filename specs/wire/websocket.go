@@ -195,6 +195,7 @@ func (s *webSocket) Write(b []byte) (int, error) {
 func (s *webSocket) send(frames []WSFrame) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
+	s.closing = s.closing || slices.ContainsFunc(frames, func(f WSFrame) bool { return f.Op == OpClose })
 	return s.put(frames...)
 }
 
@@ -276,6 +277,12 @@ func (c *Conn) Subprotocol() string {
 		return s.subprotocol
 	}
 	return ""
+}
+
+// GotCloseFrame tells whether the connection has ended by a Close frame of the broker.
+func (c *Conn) GotCloseFrame() bool {
+	_, why, _ := c.Ended()
+	return errors.As(why, &closeFrame{})
 }
 
 // SendFrames sends WebSocket frames as they are, all in one write but for slow headers.

@@ -133,6 +133,7 @@ var allowances = map[string]allowance{
 
 // disputed are the statements that a value may be warned of, since opinions on it differ.
 var disputed = map[string][]string{
+	"disconnects=never":         {"v5/MQTT-3.1.4-3"},
 	"session-sweep=10":          {"v5/MQTT-4.1.0-2", "v5/3.2.2.3.2-session-expiry-override"},
 	"expired-retained-311=sent": {"v5/3.3.1.3-retained-message-expiry"},
 }

@@ -168,4 +168,30 @@ var dataRepresentationDefects = []Defect{
 			return b
 		}),
 	},
+	{
+		Name: "surrogate-pair-accepted", Shows: Run,
+		About:  "A Topic Name with an encoded surrogate pair is accepted; a lone surrogate is not.",
+		Breaks: []string{"v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"},
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				if f.Tolerated[packet.RuleTopicSurrogate] || !hasSurrogatePair(body) {
+					return false
+				}
+				f.Tolerated[packet.RuleTopicSurrogate] = true
+				defer delete(f.Tolerated, packet.RuleTopicSurrogate)
+				s.Process(c, first, body)
+				return true
+			}
+		},
+	},
+}
+
+// hasSurrogatePair tells whether a high and a low surrogate are encoded in a row, three bytes each.
+func hasSurrogatePair(b []byte) bool {
+	for ; len(b) >= 6; b = b[1:] {
+		if b[0] == 0xed && b[1]>>4 == 0xa && b[3] == 0xed && b[4]>>4 == 0xb {
+			return true
+		}
+	}
+	return false
 }

@@ -47,7 +47,10 @@ var packetIdentifierDefects = []Defect{
 			"v311/MQTT-2.3.1-1", "v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
 			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2",
 		},
-		apply: func(f *faults) { f.packetID = func(uint16) uint16 { return 0 } },
+		apply: func(f *faults) {
+			f.packetID = func(uint16) uint16 { return 0 }
+			f.Frame = takesAckOfZero
+		},
 	},
 	{
 		Name: "packet-id-constant", Shows: Run,
@@ -118,5 +121,25 @@ var packetIdentifierDefects = []Defect{
 				return c
 			}
 		},
+	},
+	{
+		Name: "packet-id-wraps-to-0", Shows: Deep,
+		About:  "Delivery number 65,536 of a Session has Packet Identifier 0.",
+		Breaks: []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-4"},
+		apply: func(f *faults) {
+			f.Publication = func(_ *server.Server, d *server.Delivery, p *packet.Publish) {
+				if se := d.Subs[0].Session; d.QoS > 0 && !d.Sent && uint16(d.FirstSent) == 0 {
+					delete(se.ByID, d.ID)
+					se.ByID[0], d.ID, p.ID = d, 0, 0
+				}
+			}
+			f.Frame = takesAckOfZero
+		},
+	},
+	{
+		Name: "ack-id-0-accepted", Shows: Run,
+		About:  "An acknowledgement with Packet Identifier 0 is accepted, and PUBREC 0 is answered with PUBREL 0.",
+		Breaks: []string{"v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"},
+		apply:  tolerate(packet.RuleAckID),
 	},
 }

@@ -255,14 +255,16 @@ var willDefects = []Defect{
 		About:  "The will of a CONNECT that is refused is published.",
 		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"},
 		apply: func(f *faults) {
-			var last *packet.Connect
+			var last *packet.Will
 			f.Connect = func(p *packet.Connect) *packet.Connect {
-				last = p
+				last = p.Will
 				return p
 			}
+			f.Attached = func(*server.Server, *server.Session, bool) { last = nil }
 			f.AfterRefusal = func(s *server.Server, c *server.Conn) {
 				s.Close(c, server.Failed)
-				if w := last.Will; w != nil {
+				if w := last; w != nil {
+					last = nil
 					s.DeliverAll(&server.Message{Topic: w.Topic, Payload: w.Payload, QoS: w.QoS, Arrived: s.Now})
 				}
 			}
@@ -360,6 +362,17 @@ var willDefects = []Defect{
 		apply: func(f *faults) {
 			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
 				return due && (c.IsV5() || c.Expiry == 0 || why != server.Dropped)
+			}
+		},
+	},
+	{
+		Name: "takeover-will-not-retained", Shows: Run,
+		About:  "A will with Will Retain 1 is not retained when a take-over causes it.",
+		Breaks: []string{"v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"},
+		apply: func(f *faults) {
+			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
+				c.Will.Message.Retain = c.Will.Message.Retain && why != server.TakenOver
+				return due
 			}
 		},
 	},

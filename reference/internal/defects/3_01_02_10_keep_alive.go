@@ -46,18 +46,7 @@ var keepAliveDefects = []Defect{
 		Name: "only-pings-keep-alive", Shows: Run,
 		About:  "Only PINGREQ restarts the Keep Alive.",
 		Breaks: []string{"v5/3.1.2.10-other-packets-count", "v311/MQTT-3.1.2-24"},
-		apply: func(f *faults) {
-			f.skipsKeepAlive = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
-				keepAlive := c.KeepAlive
-				if keepAlive == 0 || packet.Type(first>>4) == packet.PINGREQ {
-					return false
-				}
-				c.KeepAlive = 0 // the timer runs on, and is not restarted
-				s.Process(c, first, body)
-				c.KeepAlive = keepAlive
-				return true
-			}
-		},
+		apply:  keepAliveIgnores(func(first byte) bool { return packet.Type(first>>4) != packet.PINGREQ }),
 	},
 	{
 		Name: "pieces-keep-alive", Shows: Warn,
@@ -67,4 +56,34 @@ var keepAliveDefects = []Defect{
 			f.bytesKeepAlive = func(s *server.Server, c *server.Conn) { s.Touch(c) }
 		},
 	},
+	{
+		Name: "keep-alive-ignores-qos0", Shows: Run,
+		About:  "A PUBLISH at QoS 0 does not restart the Keep Alive.",
+		Breaks: []string{"v5/3.1.2.10-other-packets-count", "v311/MQTT-3.1.2-24"},
+		apply:  keepAliveIgnores(func(first byte) bool { return packet.Type(first>>4) == packet.PUBLISH && first&6 == 0 }),
+	},
+	{
+		Name: "keep-alive-factor-1", Shows: Warn,
+		About:  "A client is disconnected after its Keep Alive, not after one and a half times that.",
+		Breaks: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"},
+		apply: func(f *faults) {
+			f.Silence = func(keepAlive uint16, _ float64) float64 { return float64(keepAlive) }
+		},
+	},
+}
+
+// keepAliveIgnores makes a defect of not restarting the Keep Alive at some packets, by their first byte.
+func keepAliveIgnores(ignored func(first byte) bool) func(*faults) {
+	return func(f *faults) {
+		f.skipsKeepAlive = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+			keepAlive := c.KeepAlive
+			if keepAlive == 0 || !ignored(first) {
+				return false
+			}
+			c.KeepAlive = 0 // the timer runs on, and is not restarted
+			s.Process(c, first, body)
+			c.KeepAlive = keepAlive
+			return true
+		}
+	}
 }

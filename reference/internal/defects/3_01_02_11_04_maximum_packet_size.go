@@ -156,6 +156,22 @@ var packetSizeDefects = []Defect{
 			f.SendsOversized = func(p packet.Packet) bool { return p.Type() == packet.CONNACK || p.Type() == packet.PINGRESP }
 		},
 	},
+	{
+		Name: "connack-echoes-user-properties", Shows: Run,
+		About:  "CONNACK repeats the User Properties of CONNECT, whatever the client's Maximum Packet Size is.",
+		Breaks: []string{"v5/MQTT-3.2.2-20", "v5/MQTT-3.1.2-24"},
+		apply: func(f *faults) {
+			f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
+				ack, ok := p.(*packet.Connack)
+				if !ok || c.Connect == nil || c.Connect.Properties.UserProperties == nil {
+					return b
+				}
+				echo := *ack
+				echo.Properties.UserProperties = c.Connect.Properties.UserProperties
+				return packet.Append(nil, c.WireVersion(), &echo)
+			}
+		},
+	},
 }
 
 // anySizeAlong makes a defect of sending what takes a way whatever the client's

@@ -116,4 +116,17 @@ var connectActionDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "takeover-without-disconnect", Shows: Warn,
+		About:  "A connection of MQTT 5.0 that is taken over is closed without DISCONNECT.",
+		Breaks: []string{"v5/MQTT-3.1.4-3"},
+		apply: func(f *faults) {
+			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+				if bye, ok := p.(*packet.Disconnect); ok && bye.Code == packet.SessionTakenOver {
+					return nil
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
 }

@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"bytes"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -104,6 +106,23 @@ var connectDefects = []Defect{
 					_ = c.Session.ID
 				}
 			})
+		},
+	},
+	{
+		Name: "low-levels-left-open", Shows: Run,
+		About:  "A CONNECT of protocol level 0 to 2 gets CONNACK 0x01, and the connection stays open.",
+		Breaks: []string{"v311/MQTT-3.1.2-2", "v5/MQTT-3.1.2-2"},
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				rest, named := bytes.CutPrefix(body, []byte("\x00\x04MQTT"))
+				if c.State != server.AwaitingConnect || first != 0x10 || !named || len(rest) == 0 || rest[0] > 2 {
+					return false
+				}
+				s.Send(c, &packet.Connack{Code: 1})
+				c.State = server.Refused
+				s.Timers.Stop(server.TimerKey{Kind: server.ConnectTimer, Conn: c.ID})
+				return true
+			}
 		},
 	},
 }

@@ -427,6 +427,42 @@ var retainDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "replaced-retained-returns", Shows: Run,
+		About:  "A retained message at QoS 1 or 2 that one at QoS 0 has replaced is back when that is deleted.",
+		Breaks: []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"},
+		apply: func(f *faults) {
+			replaced := map[string]*server.Message{}
+			f.store = func(s *server.Server, m *server.Message) {
+				if old := s.Retained.ByTopic[m.Topic]; m.QoS > 0 {
+					delete(replaced, m.Topic)
+				} else if old != nil && old.QoS > 0 {
+					replaced[m.Topic] = old
+				}
+				s.Retained.Set(m)
+			}
+			f.seesEmpty = func(s *server.Server, m *server.Message) {
+				s.Retained.Delete(m.Topic)
+				if old := replaced[m.Topic]; old != nil {
+					s.Retained.Set(old)
+					delete(replaced, m.Topic)
+				}
+			}
+		},
+	},
+	{
+		Name: "retained-parent-deleted", Shows: Run,
+		About:  "Deleting the retained message of a/b deletes that of a as well.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
+		apply: func(f *faults) {
+			f.seesEmpty = func(s *server.Server, m *server.Message) {
+				if last := strings.LastIndexByte(m.Topic, '/'); last > 0 && s.Retained.ByTopic[m.Topic] != nil {
+					s.Retained.Delete(m.Topic[:last])
+				}
+				s.Retained.Delete(m.Topic)
+			}
+		},
+	},
 }
 
 // retainedMatching makes a defect of how retained messages are looked up.

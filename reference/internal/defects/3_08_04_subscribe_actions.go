@@ -386,4 +386,49 @@ var subscribeActionDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "repeated-subscribe-unanswered", Shows: Run,
+		About:  "A SUBSCRIBE with the same filters and options as the previous one gets no SUBACK.",
+		Breaks: []string{"v311/MQTT-3.8.4-1", "v5/MQTT-3.8.4-1"},
+		apply: func(f *faults) {
+			previous, repeated := map[*server.Conn][]packet.Subscription{}, map[*packet.Subscribe]bool{}
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				switch p := p.(type) {
+				case *packet.Subscribe:
+					repeated[p], previous[c] = slices.Equal(previous[c], p.Subscriptions), p.Subscriptions
+				case *packet.Unsubscribe:
+					delete(previous, c)
+				}
+				return p
+			}
+			f.OmitsSuback = func(p *packet.Subscribe) bool { return repeated[p] }
+		},
+	},
+	{
+		Name: "retained-for-later-filters", Shows: Run,
+		About:  "The retained messages for one filter of a SUBSCRIBE are sent again for each later filter that has none.",
+		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"},
+		apply: func(f *faults) {
+			var last []*server.Message
+			first := map[*server.Message]server.Delivery{}
+			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
+				last = nil
+				return asked
+			}
+			f.RetainedFound = func(found []*server.Message) []*server.Message {
+				if len(found) > 0 {
+					last = found
+					clear(first)
+				}
+				return last
+			}
+			f.Delivery = func(d *server.Delivery, _ []*server.Subscription) {
+				if earlier, again := first[d.Message]; d.OnSubscribe && again {
+					*d = earlier
+				} else if d.OnSubscribe {
+					first[d.Message] = *d
+				}
+			}
+		},
+	},
 }

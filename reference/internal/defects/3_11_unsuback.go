@@ -54,4 +54,10 @@ var unsubackDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "unsuback-without-codes", Shows: Run,
+		About:  "UNSUBACK has no Reason Codes in MQTT 5.0.",
+		Breaks: []string{"v5/MQTT-3.11.3-2"},
+		apply:  func(f *faults) { f.unsubackCodes = func([]packet.ReasonCode) []packet.ReasonCode { return nil } },
+	},
 }

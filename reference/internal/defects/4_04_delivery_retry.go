@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"slices"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -160,6 +162,18 @@ var retryDefects = []Defect{
 				return clean
 			}
 			f.SkipsRetransmission = func(*server.Conn, *server.Delivery) bool { return raced }
+		},
+	},
+	{
+		Name: "only-first-pubrel-retransmitted", Shows: Run,
+		About:  "Of several deliveries that wait for PUBCOMP, only the first has its PUBREL retransmitted.",
+		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"},
+		apply: func(f *faults) {
+			f.SkipsRetransmission = func(c *server.Conn, d *server.Delivery) bool {
+				return slices.ContainsFunc(c.Session.Unacked, func(other *server.Delivery) bool {
+					return !other.Finished && 0 < other.Released && other.Released < d.Released
+				})
+			}
 		},
 	},
 }

@@ -233,4 +233,20 @@ var receiptDefects = []Defect{
 			f.DropsOffline = func(d *server.Delivery) bool { return wills[d.Message.Topic] }
 		},
 	},
+	{
+		Name: "expired-queued-keep-quota", Shows: Run,
+		About:  "A queued message that has expired takes from the send quota for good, so later messages are never sent.",
+		Breaks: []string{"v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			var broker *server.Server
+			f.Attached = func(s *server.Server, _ *server.Session, _ bool) { broker = s }
+			f.NextInQueue = func(queue []*server.Delivery, next int) int {
+				d := queue[next]
+				if c := d.Subs[0].Session.Conn; c != nil && c.WindowOpen() && d.QoS > 0 && broker.Expired(d.Message) {
+					c.InFlight++
+				}
+				return next
+			}
+		},
+	},
 }

@@ -137,4 +137,21 @@ var orderingDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "live-overtakes-backlog", Shows: Run,
+		About:  "A resumed Session gets five messages at a time, and new messages overtake those that were queued offline.",
+		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
+		apply: func(f *faults) {
+			queuedOffline := queuedPath(f)
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if p.Type() == packet.CONNACK && c.Session != nil && len(c.Session.Queue) > 0 {
+					c.Quota = min(c.Quota, 5)
+				}
+				return []packet.Packet{p}
+			}
+			f.NextInQueue = func(queue []*server.Delivery, oldest int) int {
+				return max(oldest, slices.IndexFunc(queue, func(d *server.Delivery) bool { return !queuedOffline(d) }))
+			}
+		},
+	},
 }

@@ -107,6 +107,12 @@ var webSocketDefects = []Defect{
 			f.webSocket.Payload = func(b []byte) ([]byte, bool) { return b[:min(len(b), 4096)], true }
 		},
 	},
+	{
+		Name: "ws-empty-close-unanswered", Shows: Warn,
+		About:  "A WebSocket Close frame without a status code gets no Close frame back.",
+		Breaks: []string{"v311/6-close-frame-answered", "v5/6-close-frame-answered"},
+		apply:  func(f *faults) { f.webSocket.AnswersEmptyClose = false },
+	},
 }
 
 // wholePackets returns the whole packets that b begins with, at most so many.

@@ -342,3 +342,18 @@ func swapBytes(id uint16) uint16 { return id<<8 | id>>8 }
 func asText(_ *server.Message, p *packet.Publish) {
 	p.Payload = bytes.ToValidUTF8(p.Payload, []byte("?"))
 }
+
+// takesAckOfZero lets a client acknowledge a delivery that a defect has given Packet Identifier 0.
+func takesAckOfZero(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+	if c.Session == nil || c.Session.ByID[0] == nil {
+		return false
+	}
+	d := packet.Decoder{Version: c.WireVersion(), Tolerate: func(r packet.Rule) bool { return r == packet.RuleAckID }}
+	p, _ := d.Decode(first, body)
+	ack, ok := p.(*packet.Ack)
+	if ok {
+		s.Touch(c)
+		s.Dispatch(c, ack)
+	}
+	return ok
+}

@@ -30,6 +30,8 @@ type WebSocket struct {
 	JoinsHeaders bool
 	// TakesQuery serves clients whose URI has a query.
 	TakesQuery bool
+	// AnswersEmptyClose answers a Close frame that has no status code.
+	AnswersEmptyClose bool
 }
 
 // StandardWebSocket returns the decisions of a server without defects.
@@ -42,6 +44,7 @@ func StandardWebSocket() WebSocket {
 		KeepsOverPing:       true,
 		JoinsHeaders:        true,
 		TakesQuery:          true,
+		AnswersEmptyClose:   true, // [v311/6-close-frame-answered] [v5/6-close-frame-answered]
 	}
 }
 

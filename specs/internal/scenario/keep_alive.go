@@ -29,6 +29,9 @@ func ExpectStaysConnected(b *probe.Broker, every float64, p wire.Packet, answer 
 	GinkgoHelper()
 	last := time.Now()
 	c := b.Connect("client", probe.KeepAlive(1))
+	if own, ok := p.(wire.Publish); ok && answer == wire.PUBLISH {
+		c.Subscribe(own.Topic, 0) // at QoS 0 the message itself is the answer
+	}
 	for start := time.Now(); time.Since(start) < b.Seconds(2.5); {
 		c.Within(b.Seconds(every), wire.DISCONNECT)
 		read := last // or later, the broker has read a packet
