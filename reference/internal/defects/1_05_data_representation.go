@@ -14,19 +14,19 @@ import (
 var dataRepresentationDefects = []Defect{
 	{
 		Name: "topic-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed Topic Name is taken.",
+		About:  "An ill-formed Topic Name is accepted.",
 		Breaks: []string{"v311/MQTT-1.5.3-1", "v311/MQTT-3.3.2-1", "v5/MQTT-1.5.4-1", "v5/MQTT-3.3.2-1"},
 		apply:  tolerate(packet.RuleTopicUTF8),
 	},
 	{
 		Name: "topic-nul-accepted", Shows: Run,
-		About:  "U+0000 in a Topic Name is taken.",
+		About:  "U+0000 in a Topic Name is accepted.",
 		Breaks: []string{"v311/MQTT-1.5.3-2", "v311/MQTT-4.7.3-2", "v5/MQTT-1.5.4-2", "v5/MQTT-4.7.3-2"},
 		apply:  tolerate(packet.RuleTopicNUL),
 	},
 	{
 		Name: "bom-stripped", Shows: Run,
-		About:  "U+FEFF is taken off Topic Names.",
+		About:  "U+FEFF is stripped from Topic Names.",
 		Breaks: []string{"v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"},
 		apply: func(f *faults) {
 			f.receivedTopic = func(n string) string { return strings.ReplaceAll(n, "\ufeff", "") }
@@ -34,13 +34,13 @@ var dataRepresentationDefects = []Defect{
 	},
 	{
 		Name: "topic-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in a Topic Name is taken.",
+		About:  "A surrogate in a Topic Name is accepted.",
 		Breaks: []string{"v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"},
 		apply:  tolerate(packet.RuleTopicSurrogate),
 	},
 	{
 		Name: "suback-length-padded", Shows: Run,
-		About:  "A Property Length of 0 in SUBACK takes two bytes.",
+		About:  "A Property Length of 0 in SUBACK is encoded in two bytes.",
 		Breaks: []string{"v5/MQTT-1.5.5-1"},
 		apply: changesBytesV5(packet.SUBACK, func(_ packet.Packet, b []byte) []byte {
 			if len(b) < 5 || b[4] != 0 || b[1] > 126 {
@@ -51,79 +51,79 @@ var dataRepresentationDefects = []Defect{
 	},
 	{
 		Name: "user-property-name-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed name of a User Property is taken.",
+		About:  "An ill-formed name of a User Property is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.7-1"},
 		apply:  tolerate(packet.RuleUserPropertyNameUTF8),
 	},
 	{
 		Name: "user-property-name-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in the name of a User Property is taken.",
+		About:  "A surrogate in the name of a User Property is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.7-1"},
 		apply:  tolerate(packet.RuleUserPropertyNameSurrogate),
 	},
 	{
 		Name: "user-property-name-nul-accepted", Shows: Run,
-		About:  "U+0000 in the name of a User Property is taken.",
+		About:  "U+0000 in the name of a User Property is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.7-1"},
 		apply:  tolerate(packet.RuleUserPropertyNameNUL),
 	},
 	{
 		Name: "user-property-value-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed value of a User Property is taken.",
+		About:  "An ill-formed value of a User Property is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.7-1"},
 		apply:  tolerate(packet.RuleUserPropertyValueUTF8),
 	},
 	{
 		Name: "user-property-value-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in the value of a User Property is taken.",
+		About:  "A surrogate in the value of a User Property is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.7-1"},
 		apply:  tolerate(packet.RuleUserPropertyValueSurrogate),
 	},
 	{
 		Name: "user-property-value-nul-accepted", Shows: Run,
-		About:  "U+0000 in the value of a User Property is taken.",
+		About:  "U+0000 in the value of a User Property is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.7-1"},
 		apply:  tolerate(packet.RuleUserPropertyValueNUL),
 	},
 	{
 		Name: "response-topic-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed Response Topic is taken.",
+		About:  "An ill-formed Response Topic is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.4-1", "v5/MQTT-3.3.2-13"},
 		apply:  tolerate(packet.RuleResponseTopicUTF8),
 	},
 	{
 		Name: "response-topic-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in a Response Topic is taken.",
+		About:  "A surrogate in a Response Topic is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.4-1", "v5/MQTT-3.3.2-13"},
 		apply:  tolerate(packet.RuleResponseTopicSurrogate),
 	},
 	{
 		Name: "response-topic-nul-accepted", Shows: Run,
-		About:  "U+0000 in a Response Topic is taken.",
+		About:  "U+0000 in a Response Topic is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.4-2", "v5/MQTT-3.3.2-13"},
 		apply:  tolerate(packet.RuleResponseTopicNUL),
 	},
 	{
 		Name: "content-type-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed Content Type is taken.",
+		About:  "An ill-formed Content Type is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.4-1", "v5/MQTT-3.3.2-19"},
 		apply:  tolerate(packet.RuleContentTypeUTF8),
 	},
 	{
 		Name: "content-type-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in a Content Type is taken.",
+		About:  "A surrogate in a Content Type is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.4-1", "v5/MQTT-3.3.2-19"},
 		apply:  tolerate(packet.RuleContentTypeSurrogate),
 	},
 	{
 		Name: "content-type-nul-accepted", Shows: Run,
-		About:  "U+0000 in a Content Type is taken.",
+		About:  "U+0000 in a Content Type is accepted.",
 		Breaks: []string{"v5/MQTT-1.5.4-2", "v5/MQTT-3.3.2-19"},
 		apply:  tolerate(packet.RuleContentTypeNUL),
 	},
 	{
 		Name: "empty-user-name-refused", Shows: Warn,
-		About:  "A CONNECT with an empty User Name is taken for a broken one.",
+		About:  "A CONNECT with an empty User Name is treated as malformed.",
 		Breaks: []string{"v5/1.5.4-string-length-range", "v311/1.5.3-string-length"},
 		apply: func(f *faults) {
 			broken := server.Refusal{V311: 5, V5: packet.MalformedPacket, Text: "the User Name is empty"}
@@ -135,7 +135,7 @@ var dataRepresentationDefects = []Defect{
 	},
 	{
 		Name: "long-topics-dropped", Shows: Warn,
-		About:  "A PUBLISH whose Topic Name has more than 255 bytes is thrown away.",
+		About:  "A PUBLISH whose Topic Name has more than 255 bytes is discarded.",
 		Breaks: []string{"v311/1.5.3-string-length", "v5/1.5.4-string-length-range"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -148,13 +148,13 @@ var dataRepresentationDefects = []Defect{
 	},
 	{
 		Name: "long-property-length-taken", Shows: Warn,
-		About:  "A Property Length of five bytes is taken.",
+		About:  "A Property Length of five bytes is accepted.",
 		Breaks: []string{"v5/1.5.5-vbi-max-four-bytes"},
 		apply:  tolerate(packet.RuleVarintBytes),
 	},
 	{
 		Name: "padded-lengths-taken", Shows: Warn,
-		About:  "A length may have more bytes than it needs.",
+		About:  "A length encoded in more bytes than necessary is accepted.",
 		Breaks: []string{"v5/1.5.5-vbi-not-minimal"},
 		apply:  tolerate(packet.RuleShortestLength, packet.RuleShortestVarint),
 	},

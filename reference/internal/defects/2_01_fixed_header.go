@@ -9,7 +9,7 @@ import (
 var fixedHeaderDefects = []Defect{
 	{
 		Name: "flags-ignored", Shows: Run,
-		About:  "Wrong flag bits of other packets are not looked at.",
+		About:  "Invalid flag bits in packets without a defect of their own are not checked.",
 		Breaks: []string{"v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1"},
 		apply:  tolerate(packet.RuleOtherFlags),
 	},
@@ -39,13 +39,13 @@ var fixedHeaderDefects = []Defect{
 	},
 	{
 		Name: "flag-bit-0-unread", Shows: Run,
-		About:  "The lowest flag bit of the fixed header counts in PUBLISH only.",
+		About:  "Flag bit 0 of the fixed header is checked only in PUBLISH.",
 		Breaks: flagStatements,
 		apply:  withoutFlags(1),
 	},
 	{
 		Name: "flag-bit-2-unread", Shows: Run,
-		About:  "The flag bit 2 of the fixed header counts in PUBLISH only.",
+		About:  "Flag bit 2 of the fixed header is checked only in PUBLISH.",
 		Breaks: flagStatements,
 		apply:  withoutFlags(4),
 	},
@@ -57,7 +57,7 @@ var fixedHeaderDefects = []Defect{
 	},
 	{
 		Name: "pingreq-from-server", Shows: Run,
-		About:  "A PINGREQ follows each PUBREC.",
+		About:  "The server sends a PINGREQ after each PUBREC.",
 		Breaks: []string{"v311/2.2.1-client-only-types", "v5/2.1.2-client-only-types-from-server"},
 		apply: changesBytes(packet.PUBREC, func(b []byte) []byte {
 			return append(b[:len(b):len(b)], byte(packet.PINGREQ)<<4, 0)
@@ -71,7 +71,7 @@ var fixedHeaderDefects = []Defect{
 	},
 	{
 		Name: "auth-cut-ignored", Shows: Warn,
-		About:  "An AUTH that ends before its properties do is ignored.",
+		About:  "An AUTH with truncated properties is ignored.",
 		Breaks: []string{"v5/2.1.4-packet-shorter-than-fields"},
 		apply: func(f *faults) {
 			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
@@ -81,7 +81,7 @@ var fixedHeaderDefects = []Defect{
 	},
 	{
 		Name: "long-payload-cut", Shows: Run,
-		About:  "A payload is cut off behind 16383 bytes in MQTT 3.1.1.",
+		About:  "In MQTT 3.1.1 a payload is truncated to 16383 bytes.",
 		Breaks: []string{"v311/2.2.3-remaining-length-large"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -94,7 +94,7 @@ var fixedHeaderDefects = []Defect{
 	},
 	{
 		Name: "short-payload-cut", Shows: Run,
-		About:  "A payload of 64 to 255 bytes from a publisher of MQTT 3.1.1 is cut off.",
+		About:  "A payload of 64 to 255 bytes from an MQTT 3.1.1 publisher is truncated.",
 		Breaks: []string{"v311/2.2.3-remaining-length-large"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -117,7 +117,7 @@ var fixedHeaderDefects = []Defect{
 	},
 	{
 		Name: "ack-flags-copied", Shows: Run,
-		About:  "SUBACK and PUBACK have the flag bits of what they answer.",
+		About:  "SUBACK and PUBACK copy the flag bits of the packet that they answer.",
 		Breaks: []string{"v311/MQTT-2.2.2-1", "v5/MQTT-2.1.3-1"},
 		apply: func(f *faults) {
 			f.Encoded = func(_ *server.Conn, p packet.Packet, b []byte) []byte {
@@ -130,7 +130,7 @@ var fixedHeaderDefects = []Defect{
 	},
 	{
 		Name: "surplus-bytes-taken", Shows: Warn,
-		About:  "Bytes behind the last field of an acknowledgement are not looked at.",
+		About:  "Extra bytes after the last field of an acknowledgement are ignored.",
 		Breaks: []string{"v5/2.1.4-surplus-bytes"},
 		apply:  tolerate(packet.RuleSurplusAck),
 	},

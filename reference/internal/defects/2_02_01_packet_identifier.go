@@ -9,19 +9,19 @@ import (
 var packetIdentifierDefects = []Defect{
 	{
 		Name: "publish-id-0-accepted", Shows: Warn,
-		About:  "A PUBLISH with Packet Identifier 0 is taken.",
+		About:  "A PUBLISH with Packet Identifier 0 is accepted.",
 		Breaks: []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"},
 		apply:  tolerate(packet.RulePublishID),
 	},
 	{
 		Name: "subscribe-id-0-accepted", Shows: Warn,
-		About:  "A SUBSCRIBE with Packet Identifier 0 is taken.",
+		About:  "A SUBSCRIBE with Packet Identifier 0 is accepted.",
 		Breaks: []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"},
 		apply:  tolerate(packet.RuleSubscribeID),
 	},
 	{
 		Name: "unsubscribe-id-0-accepted", Shows: Warn,
-		About:  "An UNSUBSCRIBE with Packet Identifier 0 is taken.",
+		About:  "An UNSUBSCRIBE with Packet Identifier 0 is accepted.",
 		Breaks: []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"},
 		apply:  tolerate(packet.RuleUnsubscribeID),
 	},
@@ -42,7 +42,7 @@ var packetIdentifierDefects = []Defect{
 	},
 	{
 		Name: "packet-id-0", Shows: Run,
-		About: "Deliveries have the Packet Identifier 0.",
+		About: "The server sends PUBLISH packets with Packet Identifier 0.",
 		Breaks: []string{
 			"v311/MQTT-2.3.1-1", "v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
 			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-1", "v5/MQTT-4.3.3-2",
@@ -54,7 +54,7 @@ var packetIdentifierDefects = []Defect{
 	},
 	{
 		Name: "packet-id-constant", Shows: Run,
-		About: "All open deliveries have the same Packet Identifier.",
+		About: "All messages in flight have the same Packet Identifier.",
 		Breaks: []string{
 			"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
 			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1", "v5/MQTT-3.3.1-1", "v311/MQTT-3.3.1-1",
@@ -81,7 +81,7 @@ var packetIdentifierDefects = []Defect{
 	},
 	{
 		Name: "identifiers-of-both-directions-mixed", Shows: Run,
-		About:  "A publication of a client ends the delivery that has the same Packet Identifier.",
+		About:  "A PUBLISH from a client ends the server's delivery that has the same Packet Identifier.",
 		Breaks: []string{"v311/2.3.1-directions-independent", "v5/2.2.1-identifier-directions-independent"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -94,7 +94,7 @@ var packetIdentifierDefects = []Defect{
 	},
 	{
 		Name: "subscribe-ends-publication", Shows: Warn,
-		About:  "A SUBSCRIBE ends the open publication that has the same Packet Identifier.",
+		About:  "A SUBSCRIBE discards the client's message in flight that has the same Packet Identifier.",
 		Breaks: []string{"v5/2.2.1-identifier-set-shared"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {

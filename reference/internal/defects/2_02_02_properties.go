@@ -13,79 +13,79 @@ import (
 var propertyDefects = []Defect{
 	{
 		Name: "auth-receive-maximum-taken", Shows: Warn,
-		About:  "AUTH may end with a Receive Maximum.",
+		About:  "An AUTH whose last property is a Receive Maximum is accepted.",
 		Breaks: []string{"v5/2.2.2-property-not-for-auth"},
 		apply:  readsAuth(func(properties []byte) []byte { return bytes.TrimSuffix(properties, []byte{0x21, 0, 1}) }),
 	},
 	{
 		Name: "connect-foreign-properties", Shows: Warn,
-		About:  "CONNECT may have any property.",
+		About:  "Any property is accepted in CONNECT.",
 		Breaks: []string{"v5/2.2.2-property-not-for-connect"},
 		apply:  tolerate(packet.RulePropertyNotForConnect),
 	},
 	{
 		Name: "will-foreign-properties", Shows: Warn,
-		About:  "The Will Properties may hold any property.",
+		About:  "Any property is accepted in the Will Properties.",
 		Breaks: []string{"v5/2.2.2-property-not-for-will"},
 		apply:  tolerate(packet.RulePropertyNotForWill),
 	},
 	{
 		Name: "publish-foreign-properties", Shows: Warn,
-		About:  "PUBLISH may have any property.",
+		About:  "Any property is accepted in PUBLISH.",
 		Breaks: []string{"v5/2.2.2-property-not-for-publish"},
 		apply:  tolerate(packet.RulePropertyNotForPublish),
 	},
 	{
 		Name: "ack-foreign-properties", Shows: Warn,
-		About:  "PUBACK, PUBREC, PUBREL and PUBCOMP may have any property.",
+		About:  "Any property is accepted in PUBACK, PUBREC, PUBREL and PUBCOMP.",
 		Breaks: []string{"v5/2.2.2-property-not-for-acks"},
 		apply:  tolerate(packet.RulePropertyNotForAcks),
 	},
 	{
 		Name: "subscribe-foreign-properties", Shows: Warn,
-		About:  "SUBSCRIBE may have any property.",
+		About:  "Any property is accepted in SUBSCRIBE.",
 		Breaks: []string{"v5/2.2.2-property-not-for-subscribe"},
 		apply:  tolerate(packet.RulePropertyNotForSubscribe),
 	},
 	{
 		Name: "unsubscribe-foreign-properties", Shows: Warn,
-		About:  "UNSUBSCRIBE may have any property.",
+		About:  "Any property is accepted in UNSUBSCRIBE.",
 		Breaks: []string{"v5/2.2.2-property-not-for-unsubscribe"},
 		apply:  tolerate(packet.RulePropertyNotForUnsubscribe),
 	},
 	{
 		Name: "disconnect-foreign-properties", Shows: Warn,
-		About:  "DISCONNECT may have any property.",
+		About:  "Any property is accepted in DISCONNECT.",
 		Breaks: []string{"v5/2.2.2-property-not-for-disconnect"},
 		apply:  tolerate(packet.RulePropertyNotForDisconnect),
 	},
 	{
 		Name: "auth-foreign-properties", Shows: Warn,
-		About:  "AUTH may have any property.",
+		About:  "Any property is accepted in AUTH.",
 		Breaks: []string{"v5/2.2.2-property-not-for-auth"},
 		apply:  tolerate(packet.RulePropertyNotForAuth),
 	},
 	{
 		Name: "unknown-properties-skipped", Shows: Warn,
-		About:  "Properties from the first that is not defined are skipped.",
+		About:  "An undefined property and all that follow it are skipped.",
 		Breaks: []string{"v5/2.2.2-unknown-property"},
 		apply:  tolerate(packet.RulePropertyUnknown),
 	},
 	{
 		Name: "short-properties-taken", Shows: Warn,
-		About:  "What is missing of a property that is cut off counts as zero.",
+		About:  "The missing bytes of a truncated property are read as zero.",
 		Breaks: []string{"v5/2.2.2-property-value-wrong-size"},
 		apply:  tolerate(packet.RulePropertyShort),
 	},
 	{
 		Name: "property-length-unchecked", Shows: Warn,
-		About:  "A Property Length beyond the packet counts as 0.",
+		About:  "A Property Length that exceeds the packet is read as 0.",
 		Breaks: []string{"v5/2.2.2-property-length-beyond-packet", "v5/2.1.4-packet-shorter-than-fields"},
 		apply:  tolerate(packet.RulePropertyLength),
 	},
 	{
 		Name: "connect-properties-ordered", Shows: Run,
-		About:  "A CONNECT whose first of several properties is the Maximum Packet Size is not answered.",
+		About:  "A CONNECT with Maximum Packet Size as the first of several properties is not answered.",
 		Breaks: []string{"v5/2.2.2-property-order-free", "v5/3.1.2.11.4-connect-maximum-packet-size-twice"},
 		apply: func(f *faults) {
 			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
@@ -96,7 +96,7 @@ var propertyDefects = []Defect{
 	},
 	{
 		Name: "publish-properties-ordered", Shows: Run,
-		About:  "A PUBLISH whose Correlation Data stand ahead of its Content Type is dropped.",
+		About:  "A PUBLISH with Correlation Data before Content Type is dropped.",
 		Breaks: []string{"v5/2.2.2-property-order-free", "v5/MQTT-3.3.4-1"},
 		apply: func(f *faults) {
 			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
@@ -107,7 +107,7 @@ var propertyDefects = []Defect{
 	},
 	{
 		Name: "connack-without-properties", Shows: Run,
-		About:  "The CONNACK for a malformed CONNECT ends behind its code.",
+		About:  "The CONNACK for a malformed CONNECT has no Property Length.",
 		Breaks: []string{"v5/MQTT-2.2.2-1"},
 		apply: changesConnack(func(_ *server.Conn, p *packet.Connack, b []byte) []byte {
 			if p.Code == packet.MalformedPacket {
@@ -126,7 +126,7 @@ var propertyDefects = []Defect{
 	},
 	{
 		Name: "refusal-in-old-format", Shows: Run,
-		About:  "A CONNACK that refuses a client of MQTT 5.0 is written as in MQTT 3.1.1.",
+		About:  "A CONNACK that refuses an MQTT 5.0 client has the MQTT 3.1.1 format.",
 		Breaks: []string{"v5/MQTT-2.2.2-1"},
 		apply: changesBytes(packet.CONNACK, func(b []byte) []byte {
 			if len(b) > 4 && b[3] >= 0x80 {
@@ -137,7 +137,7 @@ var propertyDefects = []Defect{
 	},
 	{
 		Name: "pubrel-echoes-properties", Shows: Run,
-		About:  "PUBREL has the properties of the PUBREC that it answers, also those that neither may have.",
+		About:  "PUBREL copies the properties of the PUBREC that it answers, even those that are not allowed.",
 		Breaks: []string{"v5/2.2.2-server-packets-properties", "v5/2.2.2-property-not-for-acks"},
 		apply: func(f *faults) {
 			tolerate(packet.RulePropertyNotForAcks)(f)

@@ -9,13 +9,13 @@ import (
 var cleanStartDefects = []Defect{
 	{
 		Name: "session-not-stored", Shows: Run,
-		About:  "A Session ends with its connection.",
+		About:  "Every Session ends with its connection.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"},
 		apply:  func(f *faults) { f.SessionExpiry = func(*server.Conn, uint32) uint32 { return 0 } },
 	},
 	{
 		Name: "clean-session-stored", Shows: Run,
-		About:  "A clean Session outlives its connection.",
+		About:  "A clean Session survives its connection.",
 		Breaks: []string{"v311/MQTT-3.1.2-6"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
@@ -43,7 +43,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "clean-session-takes-retained", Shows: Run,
-		About:  "The end of a Session takes the retained messages of its client with it.",
+		About:  "When a Session ends, the retained messages that its client published are deleted.",
 		Breaks: []string{"v311/MQTT-3.1.2-7", "v5/4.1-retained-not-session", "v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"},
 		apply: func(f *faults) {
 			f.SessionEnded = func(s *server.Server, se *server.Session) {
@@ -57,7 +57,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "offline-not-queued", Shows: Run,
-		About: "Nothing is queued for a client that is away.",
+		About: "No message is queued for an offline client.",
 		Breaks: []string{
 			"v311/MQTT-3.1.2-5", "v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.1.2-23", "v5/MQTT-4.5.0-1",
 			"v5/4.8.2-one-member-gets-it",
@@ -66,7 +66,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "offline-qos2-not-queued", Shows: Run,
-		About:  "QoS 2 messages are not queued for a client that is away.",
+		About:  "QoS 2 messages are not queued for an offline client.",
 		Breaks: []string{"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply:  func(f *faults) { f.DropsOffline = func(d *server.Delivery) bool { return d.QoS == 2 } },
 	},
@@ -118,7 +118,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "unknown-session-refused", Shows: Run,
-		About:  "A client that does not ask for a clean start is refused where it has no Session.",
+		About:  "A client that does not request a clean start is refused if it has no Session.",
 		Breaks: []string{"v5/MQTT-3.1.2-6", "v311/MQTT-3.1.2-4"},
 		apply: func(f *faults) {
 			f.Admission = refusing(func(s *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
@@ -128,7 +128,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "session-resumed-once", Shows: Run,
-		About:  "A Session is resumed once only.",
+		About:  "A Session can be resumed only once.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"},
 		apply: func(f *faults) {
 			resumed := map[*server.Session]bool{}
@@ -142,7 +142,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "empty-session-not-stored", Shows: Run,
-		About:  "A Session that holds nothing ends with its connection.",
+		About:  "A Session without subscriptions or messages ends with its connection.",
 		Breaks: []string{"v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3", "v5/MQTT-3.1.2-8"},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) {
@@ -154,7 +154,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "inbound-qos2-forgotten", Shows: Run,
-		About: "QoS 2 messages that wait for PUBREL are forgotten with the connection.",
+		About: "QoS 2 messages that await PUBREL are lost when the connection closes.",
 		Breaks: []string{
 			"v311/3.1.2.4-inbound-qos2-in-session", "v311/MQTT-4.3.3-2", "v5/4.1-qos2-receiver-state",
 			"v5/MQTT-4.3.3-10",
@@ -165,7 +165,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "inbound-qos2-survives-clean", Shows: Run,
-		About:  "A clean start leaves the QoS 2 messages that wait for PUBREL.",
+		About:  "A clean start keeps the QoS 2 messages that await PUBREL.",
 		Breaks: []string{"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"},
 		apply: func(f *faults) {
 			old := map[string]server.Inbox{}
@@ -179,8 +179,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "open-publication-lost", Shows: Run,
-		About: "A publication at QoS 2 that is not released when the connection ends is forgotten, and its PUBREL " +
-			"is not answered.",
+		About: "A QoS 2 message that awaits PUBREL when the connection closes is lost, and its PUBREL is not answered.",
 		Breaks: []string{
 			"v311/3.1.2.4-inbound-qos2-in-session", "v311/MQTT-4.3.3-2", "v5/4.1-qos2-receiver-state",
 			"v5/MQTT-4.3.3-11", "v5/MQTT-4.3.3-10",
@@ -192,7 +191,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "takeover-drops-queue", Shows: Run,
-		About:  "What is open or queued is thrown away when a connection is taken over.",
+		About:  "Queued messages and messages in flight are discarded when a connection is taken over.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
@@ -204,7 +203,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "qos2-queue-refuses", Shows: Run,
-		About:  "A client for which messages at QoS 2 wait is refused.",
+		About:  "A client with queued QoS 2 messages is refused.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"},
 		apply: func(f *faults) {
 			broken := server.Refusal{V311: 5, V5: packet.NotAuthorized, Text: "the queue cannot be read"}
@@ -224,7 +223,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "takeover-keeps-writer", Shows: Run,
-		About:  "What a Session gets after its connection was taken over is written to the old connection, and lost.",
+		About:  "After a take-over, the Session's messages are written to the old connection and lost.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5", "v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"},
 		apply: func(f *faults) {
 			old := map[*server.Session]bool{}
@@ -240,13 +239,13 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "retained-not-queued", Shows: Run,
-		About:  "A message with RETAIN 1 is not queued for a client that is away.",
+		About:  "A message with RETAIN 1 is not queued for an offline client.",
 		Breaks: []string{"v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"},
 		apply:  func(f *faults) { f.DropsOffline = func(d *server.Delivery) bool { return d.Message.Retain } },
 	},
 	{
 		Name: "share-lost-on-resume", Shows: Run,
-		About:  "A member whose Session is resumed is in the group no more.",
+		About:  "A member that resumes its Session is no longer in its Shared Subscription.",
 		Breaks: []string{"v5/MQTT-3.1.2-5"},
 		apply: func(f *faults) {
 			f.Attached = func(s *server.Server, se *server.Session, resumed bool) {
@@ -260,7 +259,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "takeover-keeps-clean-session", Shows: Run,
-		About:  "A Session that ends with its connection goes on when that is taken over.",
+		About:  "A Session that should end with its connection survives a take-over.",
 		Breaks: []string{"v311/MQTT-3.1.2-6", "v5/MQTT-4.1.0-2"},
 		apply: func(f *faults) {
 			f.SkipsTakeover = func(old *server.Conn) bool {
@@ -273,7 +272,7 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "clean-session-kept-on-drop", Shows: Run,
-		About:  "A clean Session of MQTT 3.1.1 outlives a connection that is dropped.",
+		About:  "A clean Session of MQTT 3.1.1 survives a connection that is dropped.",
 		Breaks: []string{"v311/MQTT-3.1.2-6"},
 		apply: func(f *faults) {
 			old := map[*server.Session]bool{}

@@ -11,25 +11,25 @@ import (
 var willDefects = []Defect{
 	{
 		Name: "will-qos-without-will", Shows: Run,
-		About:  "Will QoS is taken without the Will Flag.",
+		About:  "A Will QoS above 0 is accepted without the Will Flag.",
 		Breaks: []string{"v311/MQTT-3.1.2-13", "v5/MQTT-3.1.2-11"},
 		apply:  tolerate(packet.RuleWillQoSNoWill),
 	},
 	{
 		Name: "will-retain-without-will", Shows: Run,
-		About:  "Will Retain is taken without the Will Flag.",
+		About:  "Will Retain 1 is accepted without the Will Flag.",
 		Breaks: []string{"v311/MQTT-3.1.2-15", "v5/MQTT-3.1.2-13"},
 		apply:  tolerate(packet.RuleWillRetainNoWill),
 	},
 	{
 		Name: "will-qos-3-accepted", Shows: Run,
-		About:  "Will QoS 3 is taken as 2.",
+		About:  "Will QoS 3 is treated as 2.",
 		Breaks: []string{"v311/MQTT-3.1.2-14", "v5/MQTT-3.1.2-12"},
 		apply:  tolerate(packet.RuleWillQoS3),
 	},
 	{
 		Name: "missing-will-accepted", Shows: Run,
-		About:  "The will may be missing where its flag is 1.",
+		About:  "A CONNECT with the Will Flag set but no will fields is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9"},
 		apply:  tolerate(packet.RuleNoWillFields),
 	},
@@ -54,7 +54,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-not-on-error", Shows: Run,
-		About: "A will is not published when the client breaks the protocol.",
+		About: "A will is not published when the client violates the protocol.",
 		Breaks: []string{
 			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.14.2.2.2-session-expiry-raised-from-zero",
 			"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close",
@@ -67,7 +67,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-not-on-keep-alive", Shows: Run,
-		About:  "A will is not published when the Keep Alive runs out.",
+		About:  "A will is not published after a Keep Alive timeout.",
 		Breaks: []string{"v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout"},
 		apply: func(f *faults) {
 			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
@@ -77,7 +77,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-qos-0", Shows: Run,
-		About:  "A will is published at QoS 0.",
+		About:  "Every will is published at QoS 0.",
 		Breaks: []string{"v311/MQTT-3.1.2-9", "v5/MQTT-3.1.2-9", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.QoS = 0; return w }
@@ -93,7 +93,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-always-retained", Shows: Run,
-		About:  "A will is retained whatever Will Retain says.",
+		About:  "A will is retained even with Will Retain 0.",
 		Breaks: []string{"v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.Retain = true; return w }
@@ -101,7 +101,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-never-retained", Shows: Run,
-		About:  "A will is not retained whatever Will Retain says.",
+		About:  "A will is not retained even with Will Retain 1.",
 		Breaks: []string{"v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will { w.Message.Retain = false; return w }
@@ -115,7 +115,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-inherited", Shows: Run,
-		About:  "A connection without a will gets that of the client's earlier one.",
+		About:  "A connection without a will inherits the will of the client's previous connection.",
 		Breaks: []string{"v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"},
 		apply: func(f *faults) {
 			last := map[string]*server.Will{}
@@ -125,7 +125,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-of-another", Shows: Run, HarmsOthers: true,
-		About:  "A client without a will gets the last one of another client.",
+		About:  "A client without a will inherits the latest will of another client.",
 		Breaks: []string{"v311/MQTT-3.1.2-12"},
 		apply: func(f *faults) {
 			var last *server.Will
@@ -141,7 +141,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-invented", Shows: Run,
-		About:  "The last message of a client that has no will is published again when it goes away.",
+		About:  "When a client without a will disconnects, its last message is published again.",
 		Breaks: []string{"v311/MQTT-3.1.2-12"},
 		apply: func(f *faults) {
 			with, last := map[*server.Session]bool{}, map[string]*server.Message{}
@@ -159,7 +159,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "disconnect-code-undefined", Shows: Run,
-		About:  "DISCONNECT with an undefined code below 0x80 is a normal one.",
+		About:  "A DISCONNECT with an undefined Reason Code below 0x80 is treated as a normal disconnection.",
 		Breaks: []string{"v5/MQTT-3.1.2-8", "v5/MQTT-3.14.2-1"},
 		apply: func(f *faults) {
 			f.Tolerated[packet.RuleDisconnectCode] = true
@@ -170,7 +170,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-of-the-last", Shows: Run, HarmsOthers: true,
-		About:  "The server has room for one will: that of the last CONNECT is published for every client.",
+		About:  "The server stores only one will: that of the latest CONNECT is published for every client.",
 		Breaks: []string{"v5/MQTT-3.1.2-7", "v311/MQTT-3.1.2-8"},
 		apply: func(f *faults) {
 			var last *server.Will
@@ -197,7 +197,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-not-promptly", Shows: Warn,
-		About:  "A will without a delay waits for seven seconds where the Session goes on.",
+		About:  "A will without a delay is published seven seconds late if the Session continues.",
 		Breaks: []string{"v311/3.1.2.5-will-promptly", "v5/3.1.2.5-will-promptly"},
 		apply: delaysWill(func(delay, expiry uint32, taken bool) uint32 {
 			if delay == 0 && !taken {
@@ -214,7 +214,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-once-per-session", Shows: Run,
-		About:  "A Session publishes one will, and none for its later connections.",
+		About:  "Only the first will of a Session is published, none for its later connections.",
 		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"},
 		apply: func(f *faults) {
 			spent := map[*server.Session]bool{}
@@ -230,8 +230,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-at-next-connect", Shows: Run,
-		About: "DISCONNECT leaves the will in a Session that is stored, and it is published when the " +
-			"client comes again.",
+		About:  "DISCONNECT leaves the will in a stored Session, and it is published when the client reconnects.",
 		Breaks: []string{"v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"},
 		apply: func(f *faults) {
 			kept := map[*server.Session]*server.Will{}
@@ -272,7 +271,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "stored-will-lost", Shows: Run,
-		About:  "A client of MQTT 3.1.1 with a stored Session has no will when its connection breaks.",
+		About:  "The will of an MQTT 3.1.1 client with a stored Session is lost when its connection breaks.",
 		Breaks: []string{"v311/MQTT-3.1.2-8"},
 		apply: func(f *faults) {
 			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
@@ -282,7 +281,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "undefined-disconnect-is-normal", Shows: Run,
-		About:  "DISCONNECT with an undefined code throws the will away.",
+		About:  "A DISCONNECT with an undefined Reason Code discards the will.",
 		Breaks: []string{"v5/MQTT-3.1.2-8", "v5/MQTT-3.14.2-1"},
 		apply: func(f *faults) {
 			f.Tolerated[packet.RuleDisconnectCode] = true
@@ -297,7 +296,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "delayed-will-twice", Shows: Run,
-		About:  "A will that was published after its delay is published once more when the client is back.",
+		About:  "A delayed will that was published is published again when the client reconnects.",
 		Breaks: []string{"v5/MQTT-3.1.2-10"},
 		apply: func(f *faults) {
 			lost, last := map[*server.Session]time.Time{}, map[*server.Session]*server.Will{}
@@ -321,7 +320,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "delayed-will-not-retained", Shows: Run,
-		About:  "A will that is put off is not retained.",
+		About:  "A delayed will is not retained.",
 		Breaks: []string{"v5/MQTT-3.1.2-15"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
@@ -345,7 +344,7 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "leak-will", Shows: Fuzz,
-		About:  "A will that has been published is kept.",
+		About:  "The memory of a published will is never freed.",
 		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"},
 		apply: func(f *faults) {
 			keep, earlier := leak(128<<10), f.PublishesWill

@@ -31,7 +31,7 @@ var keepAliveDefects = []Defect{
 	},
 	{
 		Name: "ping-without-keep-alive-unanswered", Shows: Run,
-		About:  "PINGREQ is not answered where the Keep Alive is 0.",
+		About:  "PINGREQ is not answered if the Keep Alive is 0.",
 		Breaks: []string{"v311/3.1.2.10-ping-any-time", "v5/3.1.2.10-ping-any-time"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -44,13 +44,13 @@ var keepAliveDefects = []Defect{
 	},
 	{
 		Name: "only-pings-keep-alive", Shows: Run,
-		About:  "Only PINGREQ restarts the Keep Alive.",
+		About:  "Only PINGREQ restarts the Keep Alive timer.",
 		Breaks: []string{"v5/3.1.2.10-other-packets-count", "v311/MQTT-3.1.2-24"},
 		apply:  keepAliveIgnores(func(first byte) bool { return packet.Type(first>>4) != packet.PINGREQ }),
 	},
 	{
 		Name: "pieces-keep-alive", Shows: Warn,
-		About:  "Each byte that comes restarts the Keep Alive, also of a packet that does not end.",
+		About:  "Every byte restarts the Keep Alive timer, even that of an incomplete packet.",
 		Breaks: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"},
 		apply: func(f *faults) {
 			f.bytesKeepAlive = func(s *server.Server, c *server.Conn) { s.Touch(c) }

@@ -11,7 +11,7 @@ import (
 var sessionExpiryDefects = []Defect{
 	{
 		Name: "session-lost-on-error", Shows: Run,
-		About:  "A Session ends when its client breaks the protocol.",
+		About:  "A Session ends when its client violates the protocol.",
 		Breaks: []string{"v5/MQTT-3.1.2-23"},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
@@ -48,7 +48,7 @@ var sessionExpiryDefects = []Defect{
 	},
 	{
 		Name: "expiry-absent-stored", Shows: Run,
-		About:  "With Clean Start 0 and no Session Expiry Interval a Session is kept for ever, as with Clean Session 0.",
+		About:  "With Clean Start 0 and no Session Expiry Interval a Session never expires, as with Clean Session 0.",
 		Breaks: []string{"v5/3.1.2.11.2-session-expiry-absent", "v5/3.14.2.2.2-session-expiry-raised-from-zero"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
@@ -61,7 +61,7 @@ var sessionExpiryDefects = []Defect{
 	},
 	{
 		Name: "expiry-zero-stored", Shows: Run,
-		About:  "The Session Expiry Interval 0 is taken as no limit.",
+		About:  "The Session Expiry Interval 0 is treated as no limit.",
 		Breaks: []string{"v5/3.1.2.11.2-session-expiry-absent", "v5/3.14.2.2.2-session-expiry-changed"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
@@ -74,7 +74,7 @@ var sessionExpiryDefects = []Defect{
 	},
 	{
 		Name: "expiry-maximum-overflows", Shows: Run,
-		About:  "The Session Expiry Interval FFFFFFFF is taken as a negative number, and the Session as expired.",
+		About:  "The Session Expiry Interval 0xFFFFFFFF is read as a negative number, so the Session expires at once.",
 		Breaks: []string{"v5/3.1.2.11.2-session-expiry-max"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
@@ -87,13 +87,13 @@ var sessionExpiryDefects = []Defect{
 	},
 	{
 		Name: "connect-session-expiry-twice-accepted", Shows: Warn,
-		About:  "A CONNECT with two Session Expiry Intervals is taken.",
+		About:  "A CONNECT with two Session Expiry Intervals is accepted.",
 		Breaks: []string{"v5/3.1.2.11.2-connect-session-expiry-interval-twice"},
 		apply:  tolerate(packet.RuleConnectSessionExpiryIntervalTwice),
 	},
 	{
 		Name: "expiry-of-connect-ignored", Shows: Run,
-		About:  "The Session Expiry Interval is taken from DISCONNECT only.",
+		About:  "The Session Expiry Interval is read only from DISCONNECT.",
 		Breaks: []string{"v5/MQTT-3.1.2-5"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
@@ -106,7 +106,7 @@ var sessionExpiryDefects = []Defect{
 	},
 	{
 		Name: "successor-not-kept", Shows: Run,
-		About:  "A Session that takes the place of a stored one ends with its connection.",
+		About:  "A Session that replaces a stored one ends with its connection.",
 		Breaks: []string{"v5/MQTT-3.1.2-23"},
 		apply: func(f *faults) {
 			clean, successor := false, map[*server.Session]bool{}
@@ -141,8 +141,8 @@ var sessionExpiryDefects = []Defect{
 	},
 	{
 		Name: "first-expiry-holds", Shows: Run,
-		About: "A Session whose client is offline ends when the Session Expiry Interval of an earlier connection " +
-			"runs out.",
+		About: "The Session of an offline client ends when the Session Expiry Interval of an earlier connection has " +
+			"passed.",
 		Breaks: []string{"v5/MQTT-3.1.2-23"},
 		apply: func(f *faults) {
 			var state *server.Server

@@ -9,19 +9,19 @@ import (
 var packetSizeDefects = []Defect{
 	{
 		Name: "connect-packet-size-twice-accepted", Shows: Warn,
-		About:  "A CONNECT with two Maximum Packet Sizes is taken.",
+		About:  "A CONNECT with two Maximum Packet Sizes is accepted.",
 		Breaks: []string{"v5/3.1.2.11.4-connect-maximum-packet-size-twice"},
 		apply:  tolerate(packet.RuleConnectMaximumPacketSizeTwice),
 	},
 	{
 		Name: "connect-packet-size-zero-accepted", Shows: Warn,
-		About:  "A CONNECT with the Maximum Packet Size 0 is taken.",
+		About:  "A CONNECT with the Maximum Packet Size 0 is accepted.",
 		Breaks: []string{"v5/3.1.2.11.4-maximum-packet-size-zero"},
 		apply:  tolerate(packet.RuleConnectMaximumPacketSizeZero),
 	},
 	{
 		Name: "packet-size-ignored", Shows: Run,
-		About:  "The client's Maximum Packet Size is not looked at for messages.",
+		About:  "Messages are sent regardless of the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply:  sendsAnySize(func(p packet.Packet) bool { return p.Type() == packet.PUBLISH }),
 	},
@@ -66,13 +66,13 @@ var packetSizeDefects = []Defect{
 	},
 	{
 		Name: "connack-any-size", Shows: Run,
-		About:  "CONNACK is sent whatever the client's Maximum Packet Size is.",
+		About:  "CONNACK is sent regardless of the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply:  sendsAnySize(func(p packet.Packet) bool { return p.Type() == packet.CONNACK }),
 	},
 	{
 		Name: "subacks-any-size", Shows: Run,
-		About:  "SUBACK and UNSUBACK are sent whatever the client's Maximum Packet Size is.",
+		About:  "SUBACK and UNSUBACK are sent regardless of the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply: sendsAnySize(func(p packet.Packet) bool {
 			return p.Type() == packet.SUBACK || p.Type() == packet.UNSUBACK
@@ -80,14 +80,13 @@ var packetSizeDefects = []Defect{
 	},
 	{
 		Name: "too-large-keeps-its-place", Shows: Run,
-		About: "A message that is too large for the client keeps its place in the Receive Maximum, and is sent " +
-			"when the client comes back.",
+		About:  "A message that is too large for the client uses send quota, and is sent when the client reconnects.",
 		Breaks: []string{"v5/MQTT-3.1.2-25"},
 		apply:  func(f *faults) { f.Discarded = func(*server.Server, *server.Conn, *server.Delivery) {} },
 	},
 	{
 		Name: "too-large-ends-connection", Shows: Run,
-		About:  "A message that is too large for the client ends its connection.",
+		About:  "A message that is too large for the client closes its connection.",
 		Breaks: []string{"v5/MQTT-3.1.2-25"},
 		apply: func(f *faults) {
 			f.Discarded = func(s *server.Server, c *server.Conn, d *server.Delivery) {
@@ -98,7 +97,7 @@ var packetSizeDefects = []Defect{
 	},
 	{
 		Name: "too-large-for-all", Shows: Run,
-		About:  "A message that is too large for one client goes to none.",
+		About:  "A message that is too large for one client is delivered to no client.",
 		Breaks: []string{"v5/MQTT-3.1.2-25"},
 		apply: func(f *faults) {
 			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
@@ -126,31 +125,32 @@ var packetSizeDefects = []Defect{
 	},
 	{
 		Name: "retained-any-size", Shows: Run,
-		About:  "The client's Maximum Packet Size is not looked at for retained messages.",
+		About:  "Retained messages are sent regardless of the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply:  anySizeAlong(retainedPath),
 	},
 	{
 		Name: "queued-any-size", Shows: Run,
-		About:  "The client's Maximum Packet Size is not looked at for what waited for it.",
+		About:  "Queued messages are sent regardless of the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply:  anySizeAlong(queuedPath),
 	},
 	{
 		Name: "resent-any-size", Shows: Run,
-		About:  "The client's Maximum Packet Size is not looked at for what is sent again.",
+		About:  "Messages are retransmitted regardless of the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply:  anySizeAlong(resentPath),
 	},
 	{
 		Name: "size-as-published", Shows: Run,
-		About:  "A message from a client of MQTT 3.1.1 is measured without the Property Length that it gets.",
+		About: "The size of a message from an MQTT 3.1.1 client is computed without the Property Length that the server " +
+			"adds.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply:  miscountedAlong(by311, -1),
 	},
 	{
 		Name: "pingresp-any-size", Shows: Run,
-		About:  "CONNACK and PINGRESP are sent whatever the Maximum Packet Size of the client, even 1.",
+		About:  "CONNACK and PINGRESP are sent regardless of the client's Maximum Packet Size, even if that is 1.",
 		Breaks: []string{"v5/MQTT-3.1.2-24"},
 		apply: func(f *faults) {
 			f.SendsOversized = func(p packet.Packet) bool { return p.Type() == packet.CONNACK || p.Type() == packet.PINGRESP }

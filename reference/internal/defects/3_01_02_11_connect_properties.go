@@ -9,7 +9,7 @@ import (
 var connectPropertyDefects = []Defect{
 	{
 		Name: "response-information-unasked", Shows: Run,
-		About:  "Every client gets Response Information.",
+		About:  "Response Information is sent to clients that did not request it.",
 		Breaks: []string{"v5/MQTT-3.1.2-28"},
 		apply: func(f *faults) {
 			f.Announced = func(ps *packet.Properties) {
@@ -21,49 +21,49 @@ var connectPropertyDefects = []Defect{
 	},
 	{
 		Name: "connect-receive-maximum-twice-accepted", Shows: Warn,
-		About:  "A CONNECT with two Receive Maximums is taken.",
+		About:  "A CONNECT with two Receive Maximums is accepted.",
 		Breaks: []string{"v5/3.1.2.11.3-connect-receive-maximum-twice"},
 		apply:  tolerate(packet.RuleConnectReceiveMaximumTwice),
 	},
 	{
 		Name: "connect-alias-maximum-twice-accepted", Shows: Warn,
-		About:  "A CONNECT with two Topic Alias Maximums is taken.",
+		About:  "A CONNECT with two Topic Alias Maximums is accepted.",
 		Breaks: []string{"v5/3.1.2.11.5-connect-topic-alias-maximum-twice"},
 		apply:  tolerate(packet.RuleConnectTopicAliasMaximumTwice),
 	},
 	{
 		Name: "connect-response-request-twice-accepted", Shows: Warn,
-		About:  "A CONNECT that asks twice for Response Information is taken.",
+		About:  "A CONNECT with Request Response Information twice is accepted.",
 		Breaks: []string{"v5/3.1.2.11.6-connect-request-response-information-twice"},
 		apply:  tolerate(packet.RuleConnectRequestResponseInformationTwice),
 	},
 	{
 		Name: "connect-problem-request-twice-accepted", Shows: Warn,
-		About:  "A CONNECT that asks twice for problem information is taken.",
+		About:  "A CONNECT with Request Problem Information twice is accepted.",
 		Breaks: []string{"v5/3.1.2.11.7-connect-request-problem-information-twice"},
 		apply:  tolerate(packet.RuleConnectRequestProblemInformationTwice),
 	},
 	{
 		Name: "connect-receive-maximum-zero-accepted", Shows: Warn,
-		About:  "A CONNECT with the Receive Maximum 0 is taken.",
+		About:  "A CONNECT with the Receive Maximum 0 is accepted.",
 		Breaks: []string{"v5/3.1.2.11.3-receive-maximum-zero"},
 		apply:  tolerate(packet.RuleConnectReceiveMaximumZero),
 	},
 	{
 		Name: "response-request-2-accepted", Shows: Warn,
-		About:  "The Request Response Information 2 is taken.",
+		About:  "The Request Response Information 2 is accepted.",
 		Breaks: []string{"v5/3.1.2.11.6-request-response-information-value"},
 		apply:  tolerate(packet.RuleRequestResponseInformationValue),
 	},
 	{
 		Name: "problem-request-2-accepted", Shows: Warn,
-		About:  "The Request Problem Information 2 is taken.",
+		About:  "The Request Problem Information 2 is accepted.",
 		Breaks: []string{"v5/3.1.2.11.7-request-problem-information-value"},
 		apply:  tolerate(packet.RuleRequestProblemInformationValue),
 	},
 	{
 		Name: "repeated-user-property-refused", Shows: Run,
-		About:  "A CONNECT in which the name of a User Property stands twice is refused.",
+		About:  "A CONNECT in which the name of a User Property appears twice is refused.",
 		Breaks: []string{"v5/3.1.2.11.8-user-property-repeats"},
 		apply: func(f *faults) {
 			f.Admission = refusing(func(_ *server.Server, _ *server.Conn, p *packet.Connect) (server.Refusal, bool) {
@@ -80,25 +80,25 @@ var connectPropertyDefects = []Defect{
 	},
 	{
 		Name: "connect-method-twice-taken", Shows: Warn,
-		About:  "The Authentication Method may stand twice in CONNECT.",
+		About:  "A CONNECT with two Authentication Methods is accepted.",
 		Breaks: []string{"v5/3.1.2.11.9-connect-authentication-method-twice"},
 		apply:  tolerate(packet.RuleConnectAuthenticationMethodTwice),
 	},
 	{
 		Name: "connect-data-twice-taken", Shows: Warn,
-		About:  "The Authentication Data may stand twice in CONNECT.",
+		About:  "A CONNECT with Authentication Data twice is accepted.",
 		Breaks: []string{"v5/3.1.2.11.10-connect-authentication-data-twice"},
 		apply:  tolerate(packet.RuleConnectAuthenticationDataTwice),
 	},
 	{
 		Name: "connect-data-alone-taken", Shows: Warn,
-		About:  "CONNECT may have Authentication Data without an Authentication Method.",
+		About:  "A CONNECT with Authentication Data but no Authentication Method is accepted.",
 		Breaks: []string{"v5/3.1.2.11.10-data-without-method"},
 		apply:  tolerate(packet.RuleAuthData),
 	},
 	{
 		Name: "alias-passed-on", Shows: Run,
-		About:  "The Topic Alias of the publisher is passed on to subscribers.",
+		About:  "The Topic Alias of the publisher is forwarded to subscribers.",
 		Breaks: []string{"v5/MQTT-3.1.2-27"},
 		apply: func(f *faults) {
 			f.forwarded = func(ps *packet.Properties) packet.Properties {
@@ -110,7 +110,7 @@ var connectPropertyDefects = []Defect{
 	},
 	{
 		Name: "aliases-unasked", Shows: Run,
-		About: "A client that takes no Topic Alias gets one.",
+		About: "A client that allows no Topic Aliases is sent one.",
 		Breaks: []string{
 			"v5/MQTT-3.1.2-27", "v5/3.1.2.11.5-topic-alias-maximum-default", "v5/4.7.2-dollar-explicit-filter",
 		},
@@ -118,7 +118,7 @@ var connectPropertyDefects = []Defect{
 	},
 	{
 		Name: "one-alias-too-many", Shows: Run,
-		About:  "A client gets a Topic Alias more than it takes.",
+		About:  "A client is sent one Topic Alias more than its Topic Alias Maximum.",
 		Breaks: []string{"v5/MQTT-3.1.2-26", "v5/MQTT-3.3.2-11"},
 		apply: func(f *faults) {
 			f.aliasesGiven = func(maximum uint16) uint16 { return maximum + min(maximum, 1) }
@@ -126,14 +126,15 @@ var connectPropertyDefects = []Defect{
 	},
 	{
 		Name: "problems-unasked", Shows: Run,
-		About:  "A client that wants no problem information gets it in every answer but AUTH.",
+		About: "A client that set Request Problem Information to 0 gets problem information in every response except " +
+			"AUTH.",
 		Breaks: []string{"v5/MQTT-3.1.2-29"},
 		apply:  func(f *faults) { f.IgnoresProblemInfo = notAuth },
 	},
 	{
 		Name: "illegal-first-value-overwritten", Shows: Warn,
-		About: "A property of CONNECT or SUBSCRIBE that must not be zero or empty may be so where it " +
-			"stands a second time.",
+		About: "An invalid zero or empty property in CONNECT or SUBSCRIBE is accepted if the property appears a second " +
+			"time.",
 		Breaks: []string{
 			"v5/3.1.2.11.3-connect-receive-maximum-twice", "v5/3.1.2.11.4-connect-maximum-packet-size-twice",
 			"v5/3.1.3.2.6-will-response-topic-twice", "v5/3.8.2.1.2-subscribe-subscription-identifier-twice",

@@ -14,49 +14,49 @@ import (
 var connectPayloadDefects = []Defect{
 	{
 		Name: "missing-client-id-accepted", Shows: Run,
-		About:  "A CONNECT without a payload is taken.",
+		About:  "A CONNECT without a payload is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"},
 		apply:  tolerate(packet.RuleNoClientID),
 	},
 	{
 		Name: "client-id-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed Client Identifier is taken.",
+		About:  "An ill-formed Client Identifier is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"},
 		apply:  tolerate(packet.RuleClientIDUTF8),
 	},
 	{
 		Name: "client-id-nul-accepted", Shows: Run,
-		About:  "U+0000 in a Client Identifier is taken.",
+		About:  "U+0000 in a Client Identifier is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"},
 		apply:  tolerate(packet.RuleClientIDNUL),
 	},
 	{
 		Name: "will-topic-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed Will Topic is taken.",
+		About:  "An ill-formed Will Topic is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"},
 		apply:  tolerate(packet.RuleWillTopicUTF8),
 	},
 	{
 		Name: "will-topic-nul-accepted", Shows: Run,
-		About:  "U+0000 in a Will Topic is taken.",
+		About:  "U+0000 in a Will Topic is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"},
 		apply:  tolerate(packet.RuleWillTopicNUL),
 	},
 	{
 		Name: "user-name-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed User Name is taken.",
+		About:  "An ill-formed User Name is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"},
 		apply:  tolerate(packet.RuleUsernameUTF8),
 	},
 	{
 		Name: "user-name-nul-accepted", Shows: Run,
-		About:  "U+0000 in a User Name is taken.",
+		About:  "U+0000 in a User Name is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"},
 		apply:  tolerate(packet.RuleUsernameNUL),
 	},
 	{
 		Name: "empty-id-without-clean-accepted", Shows: Run,
-		About:  "An empty Client Identifier with Clean Session 0 is taken.",
+		About:  "An empty Client Identifier with Clean Session 0 is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-8"},
 		apply:  func(f *faults) { f.AcceptsEmptyClientID = true },
 	},
@@ -99,7 +99,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "payload-order", Shows: Run,
-		About:  "Will Payload and User Name are taken from each other's place.",
+		About:  "Will Payload and User Name are read in swapped order.",
 		Breaks: []string{"v311/MQTT-3.1.3-1", "v5/MQTT-3.1.3-1"},
 		apply: func(f *faults) {
 			f.Connect = func(p *packet.Connect) *packet.Connect {
@@ -113,25 +113,25 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "client-id-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in a Client Identifier is taken.",
+		About:  "A surrogate in a Client Identifier is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"},
 		apply:  tolerate(packet.RuleClientIDSurrogate),
 	},
 	{
 		Name: "user-name-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in a User Name is taken.",
+		About:  "A surrogate in a User Name is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-11", "v5/MQTT-3.1.3-12"},
 		apply:  tolerate(packet.RuleUsernameSurrogate),
 	},
 	{
 		Name: "will-topic-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in a Will Topic is taken.",
+		About:  "A surrogate in a Will Topic is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"},
 		apply:  tolerate(packet.RuleWillTopicSurrogate),
 	},
 	{
 		Name: "sessions-mixed-up", Shows: Run, HarmsOthers: true,
-		About:  "What is stored for one Session is given to another with a subscription beside it.",
+		About:  "Messages stored for one Session are delivered to another Session with a neighbouring subscription.",
 		Breaks: []string{"v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"},
 		apply: func(f *faults) {
 			f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
@@ -153,7 +153,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-payload-text", Shows: Run,
-		About:  "The payload of a will ends at a zero byte.",
+		About:  "The payload of a will is truncated at the first zero byte.",
 		Breaks: []string{"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
@@ -169,7 +169,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-delay-default", Shows: Run,
-		About: "A will without a delay waits for the end of the Session.",
+		About: "A will without a delay is published only when the Session ends.",
 		Breaks: []string{
 			"v5/3.1.3.2.2-will-delay-default", "v5/3.1.4-takeover-will", "v311/3.1.2.5-will-on-takeover",
 			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8",
@@ -185,13 +185,13 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-despite-return", Shows: Run,
-		About:  "A will that is put off is published although its client is back.",
+		About:  "A delayed will is published even though its client has reconnected.",
 		Breaks: []string{"v5/MQTT-3.1.3-9", "v5/3.1.3.2.2-no-will-on-takeover-with-delay"},
 		apply:  func(f *faults) { f.KeepsWillOnResume = true },
 	},
 	{
 		Name: "takeover-ignores-will-delay", Shows: Run,
-		About:  "A connection that is taken over publishes its will whatever its delay.",
+		About:  "On a take-over the will is published regardless of its Will Delay Interval.",
 		Breaks: []string{"v5/MQTT-3.1.3-9", "v5/3.1.3.2.2-no-will-on-takeover-with-delay"},
 		apply: delaysWill(func(delay, expiry uint32, taken bool) uint32 {
 			if taken {
@@ -202,7 +202,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-lost-with-session", Shows: Run,
-		About:  "A will whose delay is not over is lost when the Session ends.",
+		About:  "A will whose delay has not passed is lost when the Session ends.",
 		Breaks: []string{"v5/3.1.3.2.2-will-at-session-end", "v5/3.1.3.2.2-will-on-takeover-clean-start"},
 		apply: func(f *faults) {
 			f.WillDelay = func(delay, _, _ uint32) uint32 { return delay }
@@ -211,13 +211,13 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "password-is-text", Shows: Warn,
-		About:  "A password that is no UTF-8 string makes the CONNECT malformed.",
+		About:  "A CONNECT whose Password is not valid UTF-8 is treated as malformed.",
 		Breaks: []string{"v5/3.1.3.6-password-binary", "v311/3.1.3.5-password-binary"},
 		apply:  malformedIf("the password is no string", func(p *packet.Connect) bool { return !utf8.Valid(p.Password) }),
 	},
 	{
 		Name: "assigned-id-not-used", Shows: Run,
-		About:  "CONNACK tells another Client Identifier than the one that the server has made.",
+		About:  "The Assigned Client Identifier in CONNACK differs from the one that the server uses.",
 		Breaks: []string{"v5/MQTT-3.1.3-7"},
 		apply: func(f *faults) {
 			f.Announced = func(ps *packet.Properties) {
@@ -230,7 +230,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "refused-id-left-open", Shows: Run,
-		About:  "A Client Identifier with a slash is refused, and the connection stays open.",
+		About:  "A Client Identifier with a slash is refused, but the connection stays open.",
 		Breaks: []string{"v5/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9"},
 		apply: func(f *faults) {
 			slash := false
@@ -250,7 +250,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "empty-will-dropped", Shows: Run,
-		About:  "A will without a payload is taken for none.",
+		About:  "A will with an empty payload is treated as no will.",
 		Breaks: []string{"v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
@@ -263,7 +263,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-user-properties-reversed", Shows: Run,
-		About:  "The User Properties of a will are passed on in reverse order.",
+		About:  "The User Properties of a will are forwarded in reverse order.",
 		Breaks: []string{"v5/MQTT-3.1.3-10"},
 		apply: func(f *faults) {
 			f.storedWill = func(_ *server.Session, w *server.Will) *server.Will {
@@ -286,7 +286,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-expiry-from-drop", Shows: Run,
-		About:  "The time of a will is counted from the end of the connection.",
+		About:  "The Message Expiry Interval of a will is counted from the end of the connection.",
 		Breaks: []string{"v5/3.1.3.2.4-will-expiry-sent"},
 		apply: func(f *faults) {
 			ended := map[string]time.Time{}
@@ -302,7 +302,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-properties-twice-accepted", Shows: Warn,
-		About: "Will Properties that stand twice are taken.",
+		About: "Duplicate Will Properties are accepted.",
 		Breaks: []string{
 			"v5/3.1.3.2.2-will-will-delay-interval-twice", "v5/3.1.3.2.3-will-payload-format-indicator-twice",
 			"v5/3.1.3.2.4-will-message-expiry-interval-twice", "v5/3.1.3.2.5-will-content-type-twice",
@@ -314,13 +314,13 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-payload-format-value-unchecked", Shows: Warn,
-		About:  "Any Payload Format Indicator of a will is taken.",
+		About:  "Any value of a will's Payload Format Indicator is accepted.",
 		Breaks: []string{"v5/3.1.3.2.3-will-payload-format-value"},
 		apply:  tolerate(packet.RuleWillPayloadFormatValue),
 	},
 	{
 		Name: "delayed-will-lost-on-takeover", Shows: Warn,
-		About:  "A will with a delay is thrown away when its connection is taken over.",
+		About:  "A will with a delay is discarded when its connection is taken over.",
 		Breaks: []string{"v5/3.1.3.2.2-will-on-takeover-clean-start"},
 		apply: func(f *faults) {
 			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
@@ -330,7 +330,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-keeps-user-properties-only", Shows: Run,
-		About: "Of the properties of a will only the User Properties are passed on.",
+		About: "A will is published with its User Properties but no other properties.",
 		Breaks: []string{
 			"v5/3.1.3.2-will-properties-forwarded", "v5/MQTT-3.3.2-4", "v5/3.1.3.2.4-will-expiry-sent",
 			"v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20",
@@ -345,7 +345,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-has-to-be-text", Shows: Warn,
-		About:  "A CONNECT is taken for malformed when the payload of its will is no UTF-8.",
+		About:  "A CONNECT whose will payload is not valid UTF-8 is treated as malformed.",
 		Breaks: []string{"v5/3.1.3.4-will-payload-binary", "v311/3.1.3.3-will-message-bytes"},
 		apply: malformedIf("the payload of the will is no text", func(p *packet.Connect) bool {
 			return p.Will != nil && !utf8.Valid(p.Will.Payload)
@@ -353,7 +353,7 @@ var connectPayloadDefects = []Defect{
 	},
 	{
 		Name: "will-called-off-comes-later", Shows: Run,
-		About:  "A will that the client has called off by its return is published at the end of that connection.",
+		About:  "A delayed will that the client cancelled by reconnecting is published when the new connection ends.",
 		Breaks: []string{"v5/MQTT-3.1.3-9"},
 		apply: func(f *faults) {
 			stored, owed := map[*server.Session]*server.Will{}, map[*server.Session]*server.Will{}

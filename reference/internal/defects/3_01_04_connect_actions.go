@@ -9,7 +9,7 @@ import (
 var connectActionDefects = []Defect{
 	{
 		Name: "short-connect-accepted", Shows: Run,
-		About: "A CONNECT that ends before its fields do is taken.",
+		About: "A truncated CONNECT is accepted.",
 		Breaks: []string{
 			"v311/MQTT-3.1.4-1", "v311/MQTT-3.1.2-19", "v311/MQTT-3.1.2-21", "v311/MQTT-3.1.2-9", "v311/MQTT-3.1.3-3",
 			"v5/MQTT-3.1.2-17", "v5/MQTT-3.1.2-19", "v5/MQTT-3.1.2-9", "v5/MQTT-3.1.3-3", "v5/MQTT-3.1.4-1",
@@ -18,7 +18,7 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "surplus-connect-accepted", Shows: Run,
-		About: "Bytes behind the last field of CONNECT are ignored.",
+		About: "Bytes after the last field of CONNECT are ignored.",
 		Breaks: []string{
 			"v311/MQTT-3.1.4-1", "v311/MQTT-3.1.2-11", "v311/MQTT-3.1.2-18", "v311/MQTT-3.1.2-20", "v5/MQTT-3.1.4-1",
 			"v5/MQTT-3.1.2-16", "v5/MQTT-3.1.2-18",
@@ -27,7 +27,7 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "broken-connect-answered", Shows: Run,
-		About:  "A CONNECT with bytes behind its last field gets a CONNACK in MQTT 3.1.1.",
+		About:  "A CONNECT with bytes after its last field gets a CONNACK in MQTT 3.1.1.",
 		Breaks: []string{"v311/MQTT-3.1.4-1"},
 		apply: func(f *faults) {
 			f.AnswersMalformedConnect = func(broken packet.Rule) bool { return broken == packet.RuleSurplusConnect }
@@ -35,7 +35,7 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "anybody-let-in", Shows: Hook,
-		About:  "A wrong password is let in.",
+		About:  "A client with a wrong password is accepted.",
 		Breaks: []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2"},
 		apply:  func(f *faults) { f.AcceptsAnyCredentials = true },
 	},
@@ -49,7 +49,7 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "acts-after-refusal", Shows: Run,
-		About:  "Packets behind a refused CONNECT are carried out before the connection is closed.",
+		About:  "Packets after a refused CONNECT are processed before the connection is closed.",
 		Breaks: []string{"v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"},
 		apply: func(f *faults) {
 			f.AfterRefusal = func(s *server.Server, c *server.Conn) {
@@ -73,19 +73,19 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "pipelining-lost", Shows: Run,
-		About:  "What comes together with CONNECT is thrown away.",
+		About:  "Packets that arrive in the same read as CONNECT are discarded.",
 		Breaks: []string{"v311/3.1.4-pipelining", "v5/3.1.4-pipelining"},
 		apply:  func(f *faults) { f.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.Buf = nil } },
 	},
 	{
 		Name: "takeover-ignored", Shows: Run,
-		About:  "An older connection of the same Client Identifier stays.",
+		About:  "An existing connection with the same Client Identifier stays open.",
 		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3", "v5/3.1.3.2.2-will-on-takeover-clean-start"},
 		apply:  func(f *faults) { f.SkipsTakeover = func(*server.Conn) bool { return true } },
 	},
 	{
 		Name: "takeover-ignores-clean", Shows: Run,
-		About: "A clean start is forgotten when an older connection is taken over.",
+		About: "A clean start is ignored when it takes over an existing connection.",
 		Breaks: []string{
 			"v311/MQTT-3.1.4-3", "v311/MQTT-3.2.2-1", "v5/MQTT-3.1.4-4", "v5/MQTT-3.2.2-2",
 			"v5/3.1.3.2.2-will-on-takeover-clean-start",
@@ -96,7 +96,7 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "takeover-always-clean", Shows: Run,
-		About:  "Taking an older connection over starts a new Session.",
+		About:  "Every take-over starts a new Session.",
 		Breaks: []string{"v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"},
 		apply: func(f *faults) {
 			f.StartsClean = func(p *packet.Connect, live, _ bool) bool { return p.CleanStart || live }
@@ -104,8 +104,7 @@ var connectActionDefects = []Defect{
 	},
 	{
 		Name: "crash-takeover-with-open-qos2", Shows: Fuzz,
-		About: "A connection is taken over together with its open QoS 2 publications, which the old " +
-			"handler still walks.",
+		About:  "The server crashes when a connection with QoS 2 messages in flight is taken over.",
 		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"},
 		apply: func(f *faults) {
 			f.SkipsTakeover = func(old *server.Conn) bool {

@@ -39,49 +39,49 @@ var connectDefects = []Defect{
 	},
 	{
 		Name: "any-protocol-name", Shows: Run,
-		About:  "The protocol name is not looked at.",
+		About:  "The protocol name is not checked.",
 		Breaks: []string{"v311/MQTT-3.1.2-1", "v5/MQTT-3.1.2-1"},
 		apply:  tolerate(packet.RuleProtocolName),
 	},
 	{
 		Name: "any-protocol-level", Shows: Run,
-		About:  "The protocol level is not looked at.",
+		About:  "The protocol level is not checked.",
 		Breaks: []string{"v311/MQTT-3.1.2-2"},
 		apply:  tolerate(packet.RuleProtocolLevel),
 	},
 	{
 		Name: "connect-reserved-flag-ignored", Shows: Run,
-		About:  "The reserved bit of the Connect Flags is not looked at.",
+		About:  "The reserved bit of the Connect Flags is not checked.",
 		Breaks: []string{"v311/MQTT-3.1.2-3", "v5/MQTT-3.1.2-3"},
 		apply:  tolerate(packet.RuleConnectReserved),
 	},
 	{
 		Name: "password-without-user-name", Shows: Run,
-		About:  "A password without a user name is taken in MQTT 3.1.1.",
+		About:  "A password without a user name is accepted in MQTT 3.1.1.",
 		Breaks: []string{"v311/MQTT-3.1.2-22"},
 		apply:  tolerate(packet.RulePasswordAlone),
 	},
 	{
 		Name: "surplus-user-name-accepted", Shows: Run,
-		About:  "A User Name is ignored where the User Name Flag is 0.",
+		About:  "A User Name in the payload is ignored if the User Name Flag is 0.",
 		Breaks: []string{"v311/MQTT-3.1.2-18", "v311/MQTT-3.1.2-11", "v5/MQTT-3.1.2-16"},
 		apply:  tolerate(packet.RuleSurplusUsername),
 	},
 	{
 		Name: "surplus-password-accepted", Shows: Run,
-		About:  "A password is ignored where the Password Flag is 0.",
+		About:  "A Password in the payload is ignored if the Password Flag is 0.",
 		Breaks: []string{"v311/MQTT-3.1.2-20", "v5/MQTT-3.1.2-18"},
 		apply:  tolerate(packet.RuleSurplusPassword),
 	},
 	{
 		Name: "missing-user-name-accepted", Shows: Run,
-		About:  "The User Name may be missing where its flag is 1.",
+		About:  "A CONNECT with the User Name Flag set but no User Name is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.2-19", "v5/MQTT-3.1.2-17"},
 		apply:  tolerate(packet.RuleNoUsername),
 	},
 	{
 		Name: "missing-password-accepted", Shows: Run,
-		About:  "The password may be missing where its flag is 1.",
+		About:  "A CONNECT with the Password Flag set but no Password is accepted.",
 		Breaks: []string{"v311/MQTT-3.1.2-21", "v5/MQTT-3.1.2-19", "v311/MQTT-3.1.4-1", "v5/MQTT-3.1.4-1"},
 		apply:  tolerate(packet.RuleNoPassword),
 	},
@@ -98,7 +98,7 @@ var connectDefects = []Defect{
 	},
 	{
 		Name: "crash-before-connect", Shows: Fuzz,
-		About:  "The handler of a packet that comes before CONNECT looks for its Session.",
+		About:  "The server crashes on a packet before CONNECT, because it looks up a Session that does not exist.",
 		Breaks: []string{"v311/MQTT-3.1.0-1", "v5/MQTT-3.1.0-1"},
 		apply: func(f *faults) {
 			f.Frame = lookedAt(func(c *server.Conn, first byte, _ []byte) {

@@ -11,19 +11,20 @@ import (
 var connackLimitDefects = []Defect{
 	{
 		Name: "incoming-limit-unannounced", Shows: Run,
-		About:  "A client is disconnected for more than 100 open publications, whatever the server announces to take.",
+		About: "A client with more than 100 messages in flight is disconnected, regardless of the announced Receive " +
+			"Maximum.",
 		Breaks: []string{"v5/3.2.2.3.3-receive-maximum-offered"},
 		apply:  func(f *faults) { f.receiveMaximum = func(announced int) int { return min(announced, 100) } },
 	},
 	{
 		Name: "maximum-qos-unannounced", Shows: Hook,
-		About:  "CONNACK has no Maximum QoS where the server takes no higher one.",
+		About:  "CONNACK omits Maximum QoS although the server does not support higher QoS levels.",
 		Breaks: []string{"v5/MQTT-3.2.2-9"},
 		apply:  func(f *faults) { f.Announced = func(ps *packet.Properties) { ps.MaximumQoS = nil } },
 	},
 	{
 		Name: "qos2-not-taken", Shows: Run,
-		About:  "A PUBLISH at QoS 2 ends the connection though no Maximum QoS is announced.",
+		About:  "A PUBLISH at QoS 2 closes the connection though no Maximum QoS is announced.",
 		Breaks: []string{"v5/MQTT-3.2.2-9"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -37,7 +38,7 @@ var connackLimitDefects = []Defect{
 	},
 	{
 		Name: "maximum-qos-limits-subscribe", Shows: Hook,
-		About:  "A SUBSCRIBE for a QoS above the Maximum QoS ends the connection.",
+		About:  "A SUBSCRIBE for a QoS above the Maximum QoS closes the connection.",
 		Breaks: []string{"v5/MQTT-3.2.2-10"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -57,19 +58,19 @@ var connackLimitDefects = []Defect{
 	},
 	{
 		Name: "maximum-qos-not-enforced", Shows: Hook,
-		About:  "Publications and wills above the Maximum QoS are taken.",
+		About:  "Messages and wills above the Maximum QoS are accepted.",
 		Breaks: []string{"v5/MQTT-3.2.2-12", "v5/MQTT-3.2.2-11"},
 		apply:  func(f *faults) { f.IgnoresMaximumQoS = true },
 	},
 	{
 		Name: "retain-available-not-enforced", Shows: Hook,
-		About:  "Publications and wills with RETAIN 1 are taken where retained messages are not available.",
+		About:  "Messages and wills with RETAIN 1 are accepted although Retain Available is 0.",
 		Breaks: []string{"v5/MQTT-3.2.2-13", "v5/MQTT-3.2.2-14"},
 		apply:  func(f *faults) { f.IgnoresRetainAvailable = true },
 	},
 	{
 		Name: "limits-without-codes", Shows: Hook,
-		About: "What the server has announced not to take is refused with the code 0x82.",
+		About: "A feature that the server announced as unsupported is refused with the generic Reason Code 0x82.",
 		Breaks: []string{
 			"v5/3.2.2.3.4-publish-above-maximum-qos", "v5/3.2.2.3.5-publish-retain-not-available",
 			"v5/3.2.2.2-connack-code-9a", "v5/3.2.2.2-connack-code-9b",
@@ -86,7 +87,7 @@ var connackLimitDefects = []Defect{
 	},
 	{
 		Name: "expiry-16-bits", Shows: Run,
-		About:  "Of the Session Expiry Interval only the lower 16 bits are kept.",
+		About:  "Only the lower 16 bits of the Session Expiry Interval are kept.",
 		Breaks: []string{"v5/3.2.2.3.2-session-expiry-override"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
@@ -99,7 +100,7 @@ var connackLimitDefects = []Defect{
 	},
 	{
 		Name: "expiry-announced-not-used", Shows: Run,
-		About:  "CONNACK announces a Session Expiry Interval of a day, and that of the client is used.",
+		About:  "CONNACK announces a Session Expiry Interval of a day, but the client's value is used.",
 		Breaks: []string{"v5/3.2.2.3.2-session-expiry-override"},
 		apply: func(f *faults) {
 			f.Announced = func(ps *packet.Properties) {
@@ -110,62 +111,61 @@ var connackLimitDefects = []Defect{
 	},
 	{
 		Name: "connack-session-expiry-twice", Shows: Run,
-		About:  "A CONNACK that refuses has the Session Expiry Interval twice.",
+		About:  "A CONNACK that refuses the client has the Session Expiry Interval twice.",
 		Breaks: []string{"v5/3.2.2.3.2-connack-session-expiry-interval-twice"},
 		apply:  refusesWith(twice(0x11, 0, 0, 0, 0)),
 	},
 	{
 		Name: "connack-receive-maximum-twice", Shows: Run,
-		About:  "A CONNACK that refuses has the Receive Maximum twice.",
+		About:  "A CONNACK that refuses the client has the Receive Maximum twice.",
 		Breaks: []string{"v5/3.2.2.3.3-connack-receive-maximum-twice"},
 		apply:  refusesWith(twice(0x21, 0, 9)),
 	},
 	{
 		Name: "connack-receive-maximum-zero", Shows: Run,
-		About:  "A CONNACK that refuses has a Receive Maximum of 0.",
+		About:  "A CONNACK that refuses the client has a Receive Maximum of 0.",
 		Breaks: []string{"v5/3.2.2.3.3-receive-maximum-zero"},
 		apply:  refusesWith([]byte{0x21, 0, 0}),
 	},
 	{
 		Name: "connack-maximum-qos-twice", Shows: Run,
-		About:  "A CONNACK that refuses has the Maximum QoS twice.",
+		About:  "A CONNACK that refuses the client has the Maximum QoS twice.",
 		Breaks: []string{"v5/3.2.2.3.4-connack-maximum-qos-twice"},
 		apply:  refusesWith(twice(0x24, 1)),
 	},
 	{
 		Name: "connack-maximum-qos-two", Shows: Run,
-		About:  "A CONNACK that refuses has a Maximum QoS of 2.",
+		About:  "A CONNACK that refuses the client has a Maximum QoS of 2.",
 		Breaks: []string{"v5/3.2.2.3.4-maximum-qos-value"},
 		apply:  refusesWith([]byte{0x24, 2}),
 	},
 	{
 		Name: "connack-retain-twice", Shows: Run,
-		About:  "A CONNACK that refuses has Retain Available twice.",
+		About:  "A CONNACK that refuses the client has Retain Available twice.",
 		Breaks: []string{"v5/3.2.2.3.5-connack-retain-available-twice"},
 		apply:  refusesWith(twice(0x25, 1)),
 	},
 	{
 		Name: "connack-retain-two", Shows: Run,
-		About:  "In a CONNACK that refuses Retain Available is 2.",
+		About:  "A CONNACK that refuses the client has Retain Available 2.",
 		Breaks: []string{"v5/3.2.2.3.5-retain-available-value"},
 		apply:  refusesWith([]byte{0x25, 2}),
 	},
 	{
 		Name: "packet-limit-ignored", Shows: Warn,
-		About:  "A packet above the server's Maximum Packet Size is taken.",
+		About:  "A packet above the server's Maximum Packet Size is accepted.",
 		Breaks: []string{"v5/MQTT-3.2.2-15", "v5/3.2.2.3.6-packet-too-large"},
 		apply:  func(f *faults) { f.packetLimit = func(int) int { return math.MaxInt } },
 	},
 	{
 		Name: "packet-limit-code", Shows: Warn,
-		About:  "A packet above the server's Maximum Packet Size is called a Protocol Error.",
+		About:  "A packet above the server's Maximum Packet Size is reported as a Protocol Error.",
 		Breaks: []string{"v5/3.2.2.3.6-packet-too-large"},
 		apply:  disconnectsWith(packet.PacketTooLarge, packet.ProtocolError),
 	},
 	{
 		Name: "connack-limits-twice", Shows: Run,
-		About: "Maximum Packet Size and Topic Alias Maximum stand twice in the CONNACK of a client that wants no " +
-			"problem information.",
+		About: "CONNACK has Maximum Packet Size and Topic Alias Maximum twice if Request Problem Information is 0.",
 		Breaks: []string{
 			"v5/3.2.2.3.6-connack-maximum-packet-size-twice", "v5/3.2.2.3.8-connack-topic-alias-maximum-twice",
 		},
@@ -173,8 +173,7 @@ var connackLimitDefects = []Defect{
 	},
 	{
 		Name: "connack-packet-size-0", Shows: Run,
-		About: "A Maximum Packet Size of 0 stands before the other in the CONNACK of a client that wants no " +
-			"problem information.",
+		About:  "CONNACK has an extra Maximum Packet Size of 0 if Request Problem Information is 0.",
 		Breaks: []string{"v5/3.2.2.3.6-maximum-packet-size-zero", "v5/3.2.2.3.6-connack-maximum-packet-size-twice"},
 		apply:  limitsInConnack([]byte{0x27, 0, 0, 0, 0}),
 	},
@@ -200,7 +199,7 @@ var connackLimitDefects = []Defect{
 	},
 	{
 		Name: "four-length-bytes-refused", Shows: Warn,
-		About:  "A packet whose Remaining Length takes four bytes ends the connection.",
+		About:  "A packet whose Remaining Length takes four bytes closes the connection.",
 		Breaks: []string{"v5/3.2.2.3.6-packet-too-large"},
 		apply:  func(f *faults) { f.packetLimit = func(limit int) int { return min(limit, 2097151+4) } },
 	},

@@ -11,19 +11,19 @@ import (
 var connackFeatureDefects = []Defect{
 	{
 		Name: "shared-granted-unsupported", Shows: Warn,
-		About:  "A server without shared subscriptions grants them.",
+		About:  "Shared Subscriptions are granted although they are announced as unavailable.",
 		Breaks: []string{"v5/3.2.2.3.13-shared-not-supported"},
 		apply:  func(f *faults) { f.IgnoresSharedAvailable = true },
 	},
 	{
 		Name: "identifiers-granted-unsupported", Shows: Warn,
-		About:  "A server without Subscription Identifiers takes them.",
+		About:  "Subscription Identifiers are accepted although they are announced as unavailable.",
 		Breaks: []string{"v5/3.2.2.3.12-subscription-id-not-supported"},
 		apply:  func(f *faults) { f.IgnoresIdentifiersAvailable = true },
 	},
 	{
 		Name: "features-unannounced", Shows: Hook,
-		About: "CONNACK does not say which features of subscriptions are missing.",
+		About: "CONNACK does not announce which subscription features are unavailable.",
 		Breaks: []string{
 			"v5/3.2.2.3.11-wildcard-available-value", "v5/3.2.2.3.12-subscription-id-available-value",
 			"v5/3.2.2.3.13-shared-available-value",
@@ -37,7 +37,7 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "features-refused", Shows: Run,
-		About: "Wildcards, Subscription Identifiers and shared subscriptions are refused as not available.",
+		About: "Wildcards, Subscription Identifiers and Shared Subscriptions are refused as not available.",
 		Breaks: []string{
 			"v5/3.2.2.3.11-wildcard-available-value", "v5/3.2.2.3.12-subscription-id-available-value", "v5/3.2.2.3.13-shared-available-value",
 		},
@@ -70,43 +70,43 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "connack-assigned-twice", Shows: Run,
-		About:  "A CONNACK that refuses has two Assigned Client Identifiers.",
+		About:  "A CONNACK that refuses the client has two Assigned Client Identifiers.",
 		Breaks: []string{"v5/3.2.2.3.7-connack-assigned-client-identifier-twice"},
 		apply:  refusesWith(twice(0x12, 0, 1, 'x')),
 	},
 	{
 		Name: "connack-wildcard-twice", Shows: Run,
-		About:  "A CONNACK that refuses has Wildcard Subscription Available twice.",
+		About:  "A CONNACK that refuses the client has Wildcard Subscription Available twice.",
 		Breaks: []string{"v5/3.2.2.3.11-connack-wildcard-subscription-available-twice"},
 		apply:  refusesWith(twice(0x28, 1)),
 	},
 	{
 		Name: "connack-identifier-twice", Shows: Run,
-		About:  "A CONNACK that refuses has Subscription Identifier Available twice.",
+		About:  "A CONNACK that refuses the client has Subscription Identifier Available twice.",
 		Breaks: []string{"v5/3.2.2.3.12-connack-subscription-identifier-available-twice"},
 		apply:  refusesWith(twice(0x29, 1)),
 	},
 	{
 		Name: "connack-shared-twice", Shows: Run,
-		About:  "A CONNACK that refuses has Shared Subscription Available twice.",
+		About:  "A CONNACK that refuses the client has Shared Subscription Available twice.",
 		Breaks: []string{"v5/3.2.2.3.13-connack-shared-subscription-available-twice"},
 		apply:  refusesWith(twice(0x2a, 1)),
 	},
 	{
 		Name: "connack-keep-alive-twice", Shows: Run,
-		About:  "A CONNACK that refuses has the Server Keep Alive twice.",
+		About:  "A CONNACK that refuses the client has the Server Keep Alive twice.",
 		Breaks: []string{"v5/3.2.2.3.14-connack-server-keep-alive-twice"},
 		apply:  refusesWith(twice(0x13, 0, 9)),
 	},
 	{
 		Name: "connack-reference-unfit", Shows: Run,
-		About:  "A CONNACK that refuses has a Server Reference, whatever its code.",
+		About:  "A CONNACK that refuses the client has a Server Reference, whatever its code.",
 		Breaks: []string{"v5/3.2.2.3.16-server-reference-with-code", "v5/3.2.2.3.16-connack-server-reference-twice"},
 		apply:  refusesWith([]byte{0x1c, 0, 1, 'x'}),
 	},
 	{
 		Name: "connack-reference-twice", Shows: Run,
-		About:  "A malformed CONNECT is sent to another server, by two Server References.",
+		About:  "The CONNACK for a malformed CONNECT redirects the client with two Server References.",
 		Breaks: []string{"v5/3.2.2.3.16-connack-server-reference-twice"},
 		apply: changesConnack(func(_ *server.Conn, p *packet.Connack, b []byte) []byte {
 			if p.Code == packet.MalformedPacket {
@@ -142,13 +142,13 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "connack-data-twice", Shows: Run,
-		About:  "A CONNACK that refuses has the Authentication Data twice.",
+		About:  "A CONNACK that refuses the client has the Authentication Data twice.",
 		Breaks: []string{"v5/3.2.2.3.18-connack-authentication-data-twice"},
 		apply:  refusesWith(twice(0x16, 0, 1, 'x')),
 	},
 	{
 		Name: "keep-alive-of-session", Shows: Run,
-		About:  "The Keep Alive of the CONNECT that began a Session is used for all its connections.",
+		About:  "The Keep Alive of a Session's first CONNECT is used for all its connections.",
 		Breaks: []string{"v5/MQTT-3.2.2-22", "v311/MQTT-3.1.2-24"},
 		apply: func(f *faults) {
 			first := map[*server.Session]uint16{}
@@ -168,13 +168,13 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "assigned-id-not-returned", Shows: Run,
-		About:  "The client is not told the Client Identifier that the server has made.",
+		About:  "CONNACK omits the Assigned Client Identifier.",
 		Breaks: []string{"v5/MQTT-3.2.2-16", "v5/MQTT-3.1.3-7"},
 		apply:  func(f *faults) { f.Announced = func(ps *packet.Properties) { ps.AssignedClientIdentifier = nil } },
 	},
 	{
 		Name: "assigned-id-always", Shows: Warn,
-		About:  "CONNACK repeats the client's own Client Identifier as assigned.",
+		About:  "CONNACK returns the client's own Client Identifier as Assigned Client Identifier.",
 		Breaks: []string{"v5/3.2.2.3.7-assigned-id-only-for-empty", "v5/1.5.4-disallowed-code-points-sender"},
 		apply: func(f *faults) {
 			var id string
@@ -191,13 +191,13 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "alias-maximum-ignored", Shows: Warn,
-		About:  "A Topic Alias above the announced maximum is taken.",
+		About:  "A Topic Alias above the announced maximum is accepted.",
 		Breaks: []string{"v5/MQTT-3.2.2-17", "v5/MQTT-3.2.2-18", "v5/MQTT-3.3.2-9", "v5/3.3.2.3.4-alias-above-maximum"},
 		apply:  func(f *faults) { f.RefusesAlias = func(alias uint16, _ int, _ bool) bool { return alias == 0 } },
 	},
 	{
 		Name: "reasons-too-large", Shows: Run,
-		About: "Answers have a Reason String, however small the client's Maximum Packet Size is.",
+		About: "Responses have a Reason String even if that exceeds the client's Maximum Packet Size.",
 		Breaks: []string{
 			"v5/MQTT-3.2.2-19", "v5/MQTT-3.4.2-2", "v5/MQTT-3.5.2-2", "v5/MQTT-3.6.2-2", "v5/MQTT-3.7.2-2",
 			"v5/MQTT-3.9.2-1", "v5/MQTT-3.11.2-1", "v5/MQTT-3.14.2-3", "v5/MQTT-3.1.2-24",
@@ -212,7 +212,7 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "user-properties-too-large", Shows: Run,
-		About: "Answers have a User Property, however small the client's Maximum Packet Size is.",
+		About: "Responses have a User Property even if that exceeds the client's Maximum Packet Size.",
 		Breaks: []string{
 			"v5/MQTT-3.2.2-20", "v5/MQTT-3.4.2-3", "v5/MQTT-3.5.2-3", "v5/MQTT-3.6.2-3", "v5/MQTT-3.7.2-3",
 			"v5/MQTT-3.9.2-2", "v5/MQTT-3.11.2-2", "v5/MQTT-3.14.2-4", "v5/MQTT-3.1.2-24",
@@ -227,7 +227,8 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "reason-strings-twice", Shows: Run,
-		About: "Every answer with a Reason String but AUTH has a second one, where the client sets no limit.",
+		About: "Every response with a Reason String, except AUTH, has it twice if the client sets no Maximum Packet " +
+			"Size.",
 		Breaks: []string{
 			"v5/3.2.2.3.9-connack-reason-string-twice", "v5/3.4.2.2.2-puback-reason-string-twice",
 			"v5/3.5.2.2.2-pubrec-reason-string-twice", "v5/3.6.2.2.2-pubrel-reason-string-twice",
@@ -246,7 +247,7 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "features-counted", Shows: Run,
-		About: "CONNACK says 2 of features of subscriptions that are available.",
+		About: "CONNACK announces available subscription features with the value 2.",
 		Breaks: []string{
 			"v5/3.2.2.3.11-wildcard-available-value", "v5/3.2.2.3.12-subscription-id-available-value",
 			"v5/3.2.2.3.13-shared-available-value",
@@ -261,7 +262,7 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "shared-filters-refused", Shows: Warn,
-		About:  "Each shared subscription is refused with the SUBACK code 0x9E.",
+		About:  "Each Shared Subscription is refused with the SUBACK code 0x9E.",
 		Breaks: []string{"v5/3.2.2.3.13-shared-available-value"},
 		apply: refusesFilters(packet.SharedSubscriptionsNotSupported, func(s *server.Server, filter string) bool {
 			return s.Policy.Shared && strings.HasPrefix(filter, "$share/")
@@ -275,8 +276,8 @@ var connackFeatureDefects = []Defect{
 	},
 	{
 		Name: "features-missing", Shows: Run,
-		About: "A filter with $share is granted as a plain one, Subscription Identifiers and No Local are " +
-			"ignored, and CONNACK says nothing of it.",
+		About: "A $share filter is treated as an ordinary one, Subscription Identifiers and No Local are ignored, and " +
+			"CONNACK announces none of this.",
 		Breaks: []string{"v5/3.2.2.3.13-shared-available-value", "v5/MQTT-3.3.4-3", "v5/MQTT-3.8.3-3"},
 		apply: func(f *faults) {
 			ignoreIdentifiers(f)

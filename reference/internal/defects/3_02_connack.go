@@ -11,7 +11,7 @@ import (
 var connackDefects = []Defect{
 	{
 		Name: "refusal-with-session-present", Shows: Run,
-		About:  "A CONNACK that refuses has Session Present 1.",
+		About:  "A CONNACK that refuses the client has Session Present 1.",
 		Breaks: []string{"v311/MQTT-3.2.2-4", "v5/MQTT-3.2.2-6"},
 		apply:  func(f *faults) { f.presentOnRefusal = true },
 	},
@@ -30,7 +30,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "refusal-stays-open", Shows: Run,
-		About: "A connection is served after CONNACK has refused it.",
+		About: "The server keeps serving a connection after CONNACK has refused it.",
 		Breaks: []string{
 			"v311/MQTT-3.2.2-5", "v311/3.1.4-checks-fail-close", "v311/MQTT-3.1.4-5", "v311/MQTT-3.1.3-8",
 			"v311/MQTT-3.1.2-2", "v311/MQTT-3.1.3-9", "v5/MQTT-3.1.2-2", "v5/MQTT-3.1.4-6", "v5/MQTT-3.1.4-2",
@@ -59,7 +59,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "connack-last", Shows: Run,
-		About:  "What is queued for a client is sent ahead of CONNACK.",
+		About:  "Queued messages are sent before CONNACK.",
 		Breaks: []string{"v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"},
 		apply: func(f *faults) {
 			f.Accepted = func(sent []server.Output, connack int) {
@@ -69,7 +69,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "refused-left-open", Shows: Run,
-		About: "After a refusing CONNACK the connection stays open, and nothing on it is read.",
+		About: "After a refusing CONNACK the connection stays open, although nothing is read from it.",
 		Breaks: []string{
 			"v311/MQTT-3.2.2-5", "v311/3.1.4-checks-fail-close", "v311/MQTT-3.1.2-2", "v311/MQTT-3.1.3-8",
 			"v311/MQTT-3.1.3-9", "v5/MQTT-3.1.2-2", "v5/MQTT-3.1.4-2", "v5/MQTT-3.2.2-7", "v5/MQTT-4.12.0-1",
@@ -108,7 +108,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "connack-bits", Shows: Run,
-		About:  "A CONNACK that accepts has a reserved bit of its flags set.",
+		About:  "A successful CONNACK has a reserved flag bit set.",
 		Breaks: []string{"v311/3.2.2.1-reserved-bits", "v5/MQTT-3.2.2-1"},
 		apply: changesBytes(packet.CONNACK, func(b []byte) []byte {
 			c := append([]byte{}, b...)
@@ -120,7 +120,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "connack-code-unknown", Shows: Run,
-		About:  "A malformed CONNECT is answered with the code of a take-over.",
+		About:  "A malformed CONNECT is refused with the Reason Code for Session taken over.",
 		Breaks: []string{"v5/MQTT-3.2.2-8"},
 		apply: changesConnack(func(_ *server.Conn, p *packet.Connack, b []byte) []byte {
 			if p.Code == packet.MalformedPacket {
@@ -131,7 +131,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "refused-will-left-open", Shows: Run,
-		About:  "A CONNECT with Will QoS 3 is refused, and the connection stays open.",
+		About:  "A CONNECT with Will QoS 3 is refused, but the connection stays open.",
 		Breaks: []string{"v5/MQTT-3.2.2-7", "v5/MQTT-3.1.2-12", "v311/MQTT-3.1.2-14", "v5/MQTT-4.13.2-1"},
 		apply: func(f *faults) {
 			f.SurvivesMalformedConnect = func(broken packet.Rule) bool { return broken == packet.RuleWillQoS3 }
@@ -139,7 +139,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "bad-credentials-blame-id", Shows: Warn,
-		About:  "A wrong password is refused with the code for the Client Identifier.",
+		About:  "A wrong password is refused with the code for an invalid Client Identifier.",
 		Breaks: []string{"v311/3.2.2.3-code-4", "v5/3.2.2.2-connack-code-86"},
 		apply: func(f *faults) {
 			f.refusalCode = func(_ *server.Conn, code packet.ReasonCode) packet.ReasonCode {
@@ -168,7 +168,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "refusal-with-new-code", Shows: Run,
-		About: "A CONNACK that refuses a client of MQTT 3.1.1 has a code of MQTT 5.0.",
+		About: "A CONNACK that refuses an MQTT 3.1.1 client has an MQTT 5.0 Reason Code.",
 		Breaks: []string{
 			"v311/MQTT-3.2.2-6", "v311/MQTT-3.1.3-8", "v311/MQTT-3.1.3-9", "v311/MQTT-3.1.2-2", "v311/3.2.2.3-code-4",
 			"v5/MQTT-3.1.2-2",
@@ -197,7 +197,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "connack-answered", Shows: Run,
-		About:  "A CONNACK of a client is answered with CONNACK.",
+		About:  "A CONNACK from a client is answered with CONNACK.",
 		Breaks: []string{"v5/MQTT-3.2.0-2"},
 		apply: func(f *faults) {
 			f.Frame = func(s *server.Server, c *server.Conn, first byte, _ []byte) bool {
@@ -210,7 +210,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "early-ping-answered", Shows: Run,
-		About:  "A PINGREQ ahead of CONNECT is answered.",
+		About:  "A PINGREQ before CONNECT is answered.",
 		Breaks: []string{"v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1", "v311/MQTT-3.1.0-1", "v5/MQTT-3.1.0-1"},
 		apply: func(f *faults) {
 			f.Frame = func(s *server.Server, c *server.Conn, first byte, _ []byte) bool {
@@ -224,7 +224,7 @@ var connackDefects = []Defect{
 	},
 	{
 		Name: "connack-race", Shows: Rare,
-		About:  "For one resumed Session in 10 that holds messages, these are sent before CONNACK.",
+		About:  "For one in 10 resumed Sessions with queued messages, those are sent before CONNACK.",
 		Breaks: []string{"v5/MQTT-3.2.0-1", "v311/MQTT-3.2.0-1"},
 		apply: func(f *faults) {
 			loses := everyNth(10)

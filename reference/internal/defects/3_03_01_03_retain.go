@@ -34,7 +34,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-first-kept", Shows: Run,
-		About:  "The first retained message of a topic is kept.",
+		About:  "The first retained message of a topic is never replaced.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v5/MQTT-3.3.1-5"},
 		apply: func(f *faults) {
 			f.store = func(s *server.Server, m *server.Message) {
@@ -58,7 +58,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-one-of-many", Shows: Run,
-		About: "A wildcard brings one retained message only.",
+		About: "A wildcard subscription receives only one retained message.",
 		Breaks: []string{
 			"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9",
 			"v5/MQTT-3.3.1-10", "v311/3.8.4-new-subscription-retained",
@@ -69,7 +69,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-flag-0-on-subscribe", Shows: Run,
-		About:  "Retained messages come with RETAIN 0.",
+		About:  "Retained messages are sent with RETAIN 0.",
 		Breaks: []string{"v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"},
 		apply:  func(f *faults) { f.retainedFlag = func(*server.Subscription) bool { return false } },
 	},
@@ -81,13 +81,13 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-empty-stored", Shows: Run,
-		About:  "An empty payload is stored instead of deleting.",
+		About:  "An empty payload replaces the retained message instead of deleting it.",
 		Breaks: []string{"v311/MQTT-3.3.1-10", "v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-7"},
 		apply:  func(f *faults) { f.seesEmpty = func(s *server.Server, m *server.Message) { s.Retained.Set(m) } },
 	},
 	{
 		Name: "retain-empty-not-forwarded", Shows: Run,
-		About:  "An empty retained message is not passed on.",
+		About:  "An empty retained message is not forwarded.",
 		Breaks: []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"},
 		apply: func(f *faults) {
 			f.withholds = func(_ *server.Server, m *server.Message) bool { return m.Retain && len(m.Payload) <= 0 }
@@ -119,7 +119,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-empty-stored-anew", Shows: Run,
-		About:  "An empty payload is stored where there was no retained message.",
+		About:  "An empty payload is retained if the topic had no retained message.",
 		Breaks: []string{"v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"},
 		apply: func(f *faults) {
 			f.seesEmpty = func(s *server.Server, m *server.Message) {
@@ -133,19 +133,19 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-handling-1-never", Shows: Run,
-		About:  "Retain Handling 1 brings no retained messages at all.",
+		About:  "With Retain Handling 1 no retained messages are sent at all.",
 		Breaks: []string{"v5/MQTT-3.3.1-10"},
 		apply:  func(f *faults) { f.SendsRetained = func(handling byte, _, _ bool) bool { return handling == 0 } },
 	},
 	{
 		Name: "retain-handling-1-always", Shows: Run,
-		About:  "Retain Handling 1 brings the retained messages to an existing subscription too.",
+		About:  "With Retain Handling 1 retained messages are also sent to an existing subscription.",
 		Breaks: []string{"v5/MQTT-3.3.1-10"},
 		apply:  func(f *faults) { f.SendsRetained = func(handling byte, _, _ bool) bool { return handling < 2 } },
 	},
 	{
 		Name: "retain-handling-2-as-0", Shows: Run,
-		About:  "Retain Handling 2 brings the retained messages.",
+		About:  "With Retain Handling 2 retained messages are still sent.",
 		Breaks: []string{"v5/MQTT-3.3.1-11"},
 		apply: func(f *faults) {
 			f.SendsRetained = func(handling byte, existed, _ bool) bool { return handling != 1 || !existed }
@@ -153,7 +153,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-handling-2-on-resubscribe", Shows: Run,
-		About:  "Retain Handling 2 brings the retained messages to a subscription that it replaces.",
+		About:  "With Retain Handling 2 retained messages are sent when a subscription is replaced.",
 		Breaks: []string{"v5/MQTT-3.3.1-11"},
 		apply: func(f *faults) {
 			f.SendsRetained = func(handling byte, existed, sends bool) bool { return sends || handling == 2 && existed }
@@ -161,7 +161,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-handling-of-first", Shows: Run,
-		About:  "The Retain Handling of the first filter of a SUBSCRIBE holds for all.",
+		About:  "The Retain Handling of the first filter of a SUBSCRIBE applies to all its filters.",
 		Breaks: []string{"v5/MQTT-3.3.1-11"},
 		apply: func(f *faults) {
 			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
@@ -204,7 +204,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "sys-updates-retained", Shows: Run,
-		About:  "New values of the topics of the server have RETAIN 1.",
+		About:  "Updates of the server's $SYS topics are forwarded with RETAIN 1.",
 		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"},
 		apply: func(f *faults) {
 			f.liveRetain = func(m *server.Message, asPublished bool) bool {
@@ -223,13 +223,13 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retain-as-published-ignored", Shows: Run,
-		About:  "RETAIN is 0 whatever Retain As Published says.",
+		About:  "RETAIN is 0 even with Retain As Published.",
 		Breaks: []string{"v5/MQTT-3.3.1-13"},
 		apply:  func(f *faults) { f.ignoresRetainAsPublished = true },
 	},
 	{
 		Name: "retained-by-exact-filter-only", Shows: Run,
-		About: "A filter with wildcards brings no retained messages.",
+		About: "A filter with wildcards receives no retained messages.",
 		Breaks: []string{
 			"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/3.8.4-new-subscription-retained", "v5/MQTT-3.3.1-10",
 		},
@@ -237,13 +237,13 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retained-not-by-hash-alone", Shows: Run,
-		About:  "The filter # brings no retained messages.",
+		About:  "The filter # receives no retained messages.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
 		apply:  retainedMatching(func(filter, name string) bool { return filter != "#" && topic.Match(filter, name) }),
 	},
 	{
 		Name: "retained-not-by-both-wildcards", Shows: Run,
-		About:  "A filter with both wildcards brings no retained messages.",
+		About:  "A filter with both wildcards receives no retained messages.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
 		apply: retainedMatching(func(filter, name string) bool {
 			return !(strings.Contains(filter, "+") && strings.Contains(filter, "#")) && topic.Match(filter, name)
@@ -251,7 +251,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retained-of-first-branch", Shows: Run,
-		About:  "Where + is followed by more levels the retained messages of one branch are found.",
+		About:  "If + is followed by more levels, only the retained messages of one branch are found.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
 		apply: func(f *faults) {
 			branch := map[string]string{}
@@ -280,7 +280,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retained-burst-cut", Shows: Warn,
-		About:  "A SUBSCRIBE brings at most 50 retained messages.",
+		About:  "A SUBSCRIBE receives at most 50 retained messages.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
 		apply: func(f *faults) {
 			f.RetainedFound = func(found []*server.Message) []*server.Message { return found[:min(len(found), 50)] }
@@ -288,13 +288,13 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retained-flag-by-option", Shows: Run,
-		About:  "RETAIN of a retained message depends on Retain As Published.",
+		About:  "The RETAIN flag of a retained message depends on Retain As Published.",
 		Breaks: []string{"v5/3.3.1.3-retained-flag-on-subscribe", "v311/MQTT-3.3.1-8"},
 		apply:  func(f *faults) { f.retainedFlag = func(sub *server.Subscription) bool { return sub.RetainAsPublished } },
 	},
 	{
 		Name: "retain-as-published-not-queued", Shows: Run,
-		About:  "Retain As Published has no effect on what is queued for a client that is away.",
+		About:  "Retain As Published has no effect on messages queued for an offline client.",
 		Breaks: []string{"v5/MQTT-3.3.1-13"},
 		apply: func(f *faults) {
 			f.DropsOffline = func(d *server.Delivery) bool {
@@ -319,7 +319,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "alias-deletes-nothing", Shows: Run,
-		About:  "An empty message with RETAIN 1 deletes nothing where a Topic Alias stands for its Topic Name.",
+		About:  "An empty message with RETAIN 1 deletes nothing if it uses a Topic Alias instead of a Topic Name.",
 		Breaks: []string{"v5/MQTT-3.3.1-6"},
 		apply: func(f *faults) {
 			aliased := false
@@ -337,7 +337,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retained-flag-within-window", Shows: Run,
-		About:  "Retained messages that have to wait for their client, or follow ten others, come with RETAIN 0.",
+		About:  "Retained messages that have to be queued, or that follow ten others, are sent with RETAIN 0.",
 		Breaks: []string{"v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"},
 		apply: func(f *faults) {
 			sent := map[*server.Subscription]int{}
@@ -350,7 +350,7 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retained-will-outlives", Shows: Run,
-		About:  "A will is retained for a minute at least, whatever its Message Expiry Interval is.",
+		About:  "A will is retained for at least a minute, regardless of its Message Expiry Interval.",
 		Breaks: []string{"v5/3.3.1.3-retained-message-expiry"},
 		apply: func(f *faults) {
 			will := leftAsWill(f)
@@ -385,13 +385,13 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "queued-retain-kept", Shows: Run,
-		About:  "What waited for an absent client has the RETAIN flag that it was published with.",
+		About:  "A queued message keeps the RETAIN flag that it was published with.",
 		Breaks: []string{"v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"},
 		apply:  along(queuedPath, func(m *server.Message, p *packet.Publish) { p.Retain = m.Retain }),
 	},
 	{
 		Name: "expiry-for-5-only", Shows: Warn,
-		About:  "Messages do not expire for clients of MQTT 3.1.1.",
+		About:  "Messages do not expire for MQTT 3.1.1 clients.",
 		Breaks: []string{"v5/3.3.1.3-retained-message-expiry", "v5/MQTT-3.3.2-5"},
 		apply: func(f *faults) {
 			v311 := false // the client that is being served
@@ -405,14 +405,14 @@ var retainDefects = []Defect{
 	},
 	{
 		Name: "retained-as-text", Shows: Run,
-		About:  "In a payload that is retained, bytes that are no UTF-8 become question marks.",
+		About:  "In a retained payload, bytes that are not valid UTF-8 become question marks.",
 		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"},
 		apply:  along(retainedPath, asText),
 	},
 	{
 		Name: "retained-local-to-node", Shows: Run,
-		About: "Connections go to two nodes in turn, which forward messages to each other but keep their retained " +
-			"messages to themselves.",
+		About: "Connections alternate between two nodes, which forward messages to each other but do not share retained " +
+			"messages.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
 		apply: func(f *faults) {
 			var nodes []map[string]*server.Message

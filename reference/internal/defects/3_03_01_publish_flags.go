@@ -25,7 +25,7 @@ var publishFlagDefects = []Defect{
 	},
 	{
 		Name: "dup-never", Shows: Run,
-		About:  "What is sent again has DUP 0.",
+		About:  "Retransmitted messages have DUP 0.",
 		Breaks: []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"},
 		apply:  func(f *faults) { f.dup = func(*server.Delivery) bool { return false } },
 	},
@@ -40,13 +40,13 @@ var publishFlagDefects = []Defect{
 	},
 	{
 		Name: "qos3-as-qos2", Shows: Run,
-		About:  "A PUBLISH with both QoS bits set is taken as QoS 2.",
+		About:  "A PUBLISH with both QoS bits set is treated as QoS 2.",
 		Breaks: []string{"v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4"},
 		apply:  tolerate(packet.RuleQoS3),
 	},
 	{
 		Name: "share-handed-on-with-dup", Shows: Warn,
-		About:  "What goes to another member has DUP 1.",
+		About:  "A message redelivered to another member has DUP 1.",
 		Breaks: []string{"v5/MQTT-3.3.1-3"},
 		apply: func(f *faults) {
 			handed, earlier := map[*server.Message]bool{}, f.Redelivers
@@ -71,13 +71,13 @@ var publishFlagDefects = []Defect{
 	},
 	{
 		Name: "dup-at-qos-0-accepted", Shows: Warn,
-		About:  "A PUBLISH at QoS 0 with DUP 1 is taken.",
+		About:  "A PUBLISH at QoS 0 with DUP 1 is accepted.",
 		Breaks: []string{"v311/MQTT-3.3.1-2", "v5/MQTT-3.3.1-2"},
 		apply:  tolerate(packet.RuleDupQoS0),
 	},
 	{
 		Name: "queued-has-dup", Shows: Run,
-		About:  "What waited for an absent client comes with DUP 1.",
+		About:  "Queued messages are sent with DUP 1.",
 		Breaks: []string{"v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"},
 		apply:  along(queuedPath, func(_ *server.Message, p *packet.Publish) { p.Dup = p.QoS > 0 }),
 	},
@@ -95,7 +95,7 @@ var publishFlagDefects = []Defect{
 	},
 	{
 		Name: "dup-first-resend-only", Shows: Run,
-		About:  "What is sent again has DUP 1 the first time only.",
+		About:  "Only the first retransmission has DUP 1.",
 		Breaks: []string{"v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1"},
 		apply: func(f *faults) {
 			times := map[*server.Delivery]int{}

@@ -17,13 +17,13 @@ var messageExpiryDefects = []Defect{
 	},
 	{
 		Name: "expiry-not-reduced", Shows: Run,
-		About:  "The Message Expiry Interval is passed on as it was received.",
+		About:  "The Message Expiry Interval is forwarded without subtracting the time spent in the server.",
 		Breaks: []string{"v5/MQTT-3.3.2-6"},
 		apply:  func(f *faults) { f.expiryLeft = wholeExpiry },
 	},
 	{
 		Name: "expiry-removed", Shows: Run,
-		About:  "The Message Expiry Interval is not passed on.",
+		About:  "The Message Expiry Interval is not forwarded.",
 		Breaks: []string{"v5/MQTT-3.3.2-6", "v5/3.1.3.2.4-will-expiry-sent", "v5/3.1.3.2-will-properties-forwarded"},
 		apply:  sends(func(_ *server.Conn, p *packet.Publish) { p.Properties.MessageExpiryInterval = nil }),
 	},
@@ -39,7 +39,7 @@ var messageExpiryDefects = []Defect{
 	},
 	{
 		Name: "expiry-0-is-none", Shows: Warn,
-		About:  "A Message Expiry Interval of 0 is taken for none.",
+		About:  "A Message Expiry Interval of 0 is treated as absent.",
 		Breaks: []string{"v5/3.3.2.3.3-expiry-zero"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
@@ -53,7 +53,7 @@ var messageExpiryDefects = []Defect{
 	},
 	{
 		Name: "expiry-0-refused", Shows: Warn,
-		About:  "A Message Expiry Interval of 0 ends the connection.",
+		About:  "A Message Expiry Interval of 0 closes the connection.",
 		Breaks: []string{"v5/3.3.2.3.3-expiry-zero"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -68,7 +68,7 @@ var messageExpiryDefects = []Defect{
 	},
 	{
 		Name: "expiry-twice-accepted", Shows: Warn,
-		About:  "A PUBLISH with two Message Expiry Intervals is taken.",
+		About:  "A PUBLISH with two Message Expiry Intervals is accepted.",
 		Breaks: []string{"v5/3.3.2.3.3-publish-message-expiry-interval-twice"},
 		apply:  tolerate(packet.RulePublishMessageExpiryIntervalTwice),
 	},
@@ -88,31 +88,31 @@ var messageExpiryDefects = []Defect{
 	},
 	{
 		Name: "retained-expiry-not-reduced", Shows: Run,
-		About:  "What is retained comes with the Message Expiry Interval that it was published with.",
+		About:  "A retained message is sent with its original Message Expiry Interval.",
 		Breaks: []string{"v5/MQTT-3.3.2-6"},
 		apply:  along(retainedPath, wholeExpiry),
 	},
 	{
 		Name: "queued-expiry-not-reduced", Shows: Run,
-		About:  "What waited for an absent client comes with the Message Expiry Interval that it was published with.",
+		About:  "A queued message is sent with its original Message Expiry Interval.",
 		Breaks: []string{"v5/MQTT-3.3.2-6"},
 		apply:  along(queuedPath, wholeExpiry),
 	},
 	{
 		Name: "will-expiry-not-reduced", Shows: Run,
-		About:  "A will that was retained or has waited comes with the Message Expiry Interval that it was left with.",
+		About:  "A retained or queued will is sent with its original Message Expiry Interval.",
 		Breaks: []string{"v5/MQTT-3.3.2-6"},
 		apply:  along(willPath, wholeExpiry),
 	},
 	{
 		Name: "shared-expiry-not-reduced", Shows: Run,
-		About:  "What waited in a shared subscription comes with the Message Expiry Interval that it was published with.",
+		About:  "A message queued in a Shared Subscription is sent with its original Message Expiry Interval.",
 		Breaks: []string{"v5/MQTT-3.3.2-6"},
 		apply:  along(sharedPath, wholeExpiry),
 	},
 	{
 		Name: "expiry-given-to-311", Shows: Warn,
-		About:  "Messages of clients of MQTT 3.1.1 get a Message Expiry Interval.",
+		About:  "Messages from MQTT 3.1.1 clients get a Message Expiry Interval.",
 		Breaks: []string{"v5/3.3.2.3.3-no-expiry"},
 		apply: along(by311, func(_ *server.Message, p *packet.Publish) {
 			day := uint32(86400)

@@ -11,7 +11,7 @@ import (
 var topicAliasDefects = []Defect{
 	{
 		Name: "alias-0-accepted", Shows: Warn,
-		About:  "Topic Alias 0 is taken as any other.",
+		About:  "Topic Alias 0 is accepted.",
 		Breaks: []string{"v5/MQTT-3.3.2-8", "v5/3.3.2.3.4-alias-zero"},
 		apply: func(f *faults) {
 			f.RefusesAlias = func(alias uint16, maximum int, _ bool) bool { return int(alias) > maximum }
@@ -27,7 +27,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "alias-twice-accepted", Shows: Warn,
-		About:  "A PUBLISH with two Topic Aliases is taken.",
+		About:  "A PUBLISH with two Topic Aliases is accepted.",
 		Breaks: []string{"v5/3.3.2.3.4-publish-topic-alias-twice"},
 		apply:  tolerate(packet.RulePublishTopicAliasTwice),
 	},
@@ -49,7 +49,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "alias-forgotten-once-used", Shows: Run,
-		About: "A Topic Alias can be used once.",
+		About: "A Topic Alias can be used only once.",
 		Breaks: []string{
 			"v5/3.3.2.3.4-alias-set-and-use", "v5/3.3.2.3.4-alias-change", "v5/3.3.2.3.4-alias-directions-independent",
 		},
@@ -69,7 +69,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "alias-without-retain", Shows: Run,
-		About:  "RETAIN is lost where a Topic Alias stands alone.",
+		About:  "RETAIN is lost on a PUBLISH that has a Topic Alias and no Topic Name.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use", "v5/MQTT-3.3.1-6"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
@@ -82,7 +82,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "aliases-carried-over", Shows: Run,
-		About:  "Topic Aliases belong to the Session, and not to the connection.",
+		About:  "Topic Aliases belong to the Session instead of the connection.",
 		Breaks: []string{"v5/MQTT-3.3.2-7"},
 		apply: func(f *faults) {
 			kept := map[string]map[uint16]string{}
@@ -96,7 +96,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "aliases-of-everybody", Shows: Run, HarmsOthers: true,
-		About:  "Topic Alias 1, where a client has not set it, is taken as another client has set it.",
+		About:  "If a client has not set Topic Alias 1, another client's mapping is used.",
 		Breaks: []string{"v5/MQTT-3.3.2-7"},
 		apply: func(f *faults) {
 			first := "" // of other aliases it depends on the order of the checks whether any has set them
@@ -129,7 +129,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "one-alias-table", Shows: Run,
-		About:  "A Topic Alias of the server changes what the client's alias of that number means.",
+		About:  "The server's and the client's Topic Aliases share one table, so they overwrite each other.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-directions-independent"},
 		apply: func(f *faults) {
 			f.AliasSet = func(c *server.Conn, alias uint16, name string) { c.AliasesIn[alias] = name }
@@ -137,7 +137,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "alias-sent-twice", Shows: Run,
-		About:  "A PUBLISH that sets a Topic Alias of the server has it twice.",
+		About:  "A PUBLISH in which the server sets a Topic Alias has the property twice.",
 		Breaks: []string{"v5/3.3.2.3.4-publish-topic-alias-twice"},
 		apply: repeats(func(p *packet.Publish) []byte {
 			if alias := p.Properties.TopicAlias; alias != nil && p.Topic != "" {
@@ -148,7 +148,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "aliased-not-queued", Shows: Run,
-		About:  "What is published by Topic Alias does not wait for clients that are away.",
+		About:  "Messages published through a Topic Alias are not queued for offline clients.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
 		apply: func(f *faults) {
 			aliased := sentSo(f, byAlias)
@@ -157,7 +157,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "aliased-not-shared", Shows: Run,
-		About:  "What is published by Topic Alias comes to no Shared Subscription.",
+		About:  "Messages published through a Topic Alias are not delivered to Shared Subscriptions.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
 		apply: func(f *faults) {
 			aliased := sentSo(f, byAlias)
@@ -172,7 +172,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "aliased-not-to-311", Shows: Run,
-		About:  "What is published by Topic Alias comes to no client of MQTT 3.1.1.",
+		About:  "Messages published through a Topic Alias are not delivered to MQTT 3.1.1 clients.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
 		apply: func(f *faults) {
 			aliased := sentSo(f, byAlias)
@@ -187,7 +187,7 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "crash-unknown-alias", Shows: Fuzz,
-		About:  "A Topic Alias is used as an index before it is held against the maximum.",
+		About:  "The server crashes on a large Topic Alias, because it uses it as an index before checking the maximum.",
 		Breaks: []string{"v5/MQTT-3.3.2-9"},
 		apply: func(f *faults) {
 			f.RefusesAlias = func(alias uint16, maximum int, _ bool) bool {

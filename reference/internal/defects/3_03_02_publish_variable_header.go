@@ -14,13 +14,13 @@ import (
 var publishHeaderDefects = []Defect{
 	{
 		Name: "topic-wildcard-accepted", Shows: Run,
-		About:  "A Topic Name with a wildcard is taken and passed on.",
+		About:  "A Topic Name with a wildcard is accepted and forwarded.",
 		Breaks: []string{"v311/MQTT-3.3.2-2", "v311/MQTT-4.7.1-1", "v5/MQTT-3.3.2-2", "v5/MQTT-4.7.0-1"},
 		apply:  tolerate(packet.RuleTopicWild),
 	},
 	{
 		Name: "identifier-of-two-bytes", Shows: Run,
-		About: "A Subscription Identifier is kept in 16 bits.",
+		About: "A Subscription Identifier is truncated to 16 bits.",
 		Breaks: []string{
 			"v5/3.3.2.3.8-subscription-id-zero", "v5/3.8.2.1.2-subscription-id-range",
 			"v5/3.3.4-subscription-id-foreign",
@@ -33,19 +33,19 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "payload-format-dropped", Shows: Run,
-		About:  "The Payload Format Indicator is not passed on.",
+		About:  "The Payload Format Indicator is not forwarded.",
 		Breaks: []string{"v5/MQTT-3.3.2-4", "v5/3.1.3.2-will-properties-forwarded"},
 		apply:  forwards(func(ps *packet.Properties) { ps.PayloadFormatIndicator = nil }),
 	},
 	{
 		Name: "payload-format-guessed", Shows: Run,
-		About:  "A message whose Payload Format Indicator is not 1 gets it all the same.",
+		About:  "Payload Format Indicator 1 is added to messages that do not have it.",
 		Breaks: []string{"v5/MQTT-3.3.2-4"},
 		apply:  forwards(func(ps *packet.Properties) { one := byte(1); ps.PayloadFormatIndicator = &one }),
 	},
 	{
 		Name: "response-topic-cleaned", Shows: Run,
-		About:  "Empty levels and blanks at the end are taken off the Response Topic.",
+		About:  "Empty levels and trailing spaces are stripped from the Response Topic.",
 		Breaks: []string{"v5/MQTT-3.3.2-15", "v5/3.1.3.2-will-properties-forwarded"},
 		apply: forwards(func(ps *packet.Properties) {
 			ps.ResponseTopic = mapped(ps.ResponseTopic, func(s string) string {
@@ -55,7 +55,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "correlation-data-as-text", Shows: Run,
-		About:  "Correlation Data is passed on as text.",
+		About:  "Correlation Data is forwarded as text.",
 		Breaks: []string{"v5/MQTT-3.3.2-16", "v5/3.1.3.2-will-properties-forwarded"},
 		apply: forwards(func(ps *packet.Properties) {
 			if ps.CorrelationData != nil {
@@ -65,13 +65,13 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "content-type-lower-case", Shows: Run,
-		About:  "The Content Type is put into lower case.",
+		About:  "The Content Type is converted to lower case.",
 		Breaks: []string{"v5/MQTT-3.3.2-20", "v5/3.1.3.2-will-properties-forwarded"},
 		apply:  forwards(func(ps *packet.Properties) { ps.ContentType = mapped(ps.ContentType, strings.ToLower) }),
 	},
 	{
 		Name: "empty-properties-dropped", Shows: Run,
-		About:  "Properties with an empty value are not passed on.",
+		About:  "Properties with an empty value are not forwarded.",
 		Breaks: []string{"v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20"},
 		apply: forwards(func(ps *packet.Properties) {
 			if len(ps.CorrelationData) == 0 {
@@ -84,7 +84,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "user-properties-by-name", Shows: Run,
-		About:  "Of User Properties with equal names the last one is passed on.",
+		About:  "Only the last of several User Properties with the same name is forwarded.",
 		Breaks: []string{"v5/MQTT-3.3.2-17", "v5/3.1.3.2-will-properties-forwarded"},
 		apply: forwards(func(ps *packet.Properties) {
 			var kept []packet.UserProperty
@@ -100,7 +100,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "user-properties-sorted", Shows: Run,
-		About:  "User Properties are passed on sorted by name.",
+		About:  "User Properties are forwarded sorted by name.",
 		Breaks: []string{"v5/MQTT-3.3.2-18", "v5/MQTT-3.1.3-10", "v5/3.3.1.3-retained-properties-kept"},
 		apply: forwards(func(ps *packet.Properties) {
 			ps.UserProperties = slices.Clone(ps.UserProperties)
@@ -111,7 +111,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "queued-properties-lost", Shows: Run,
-		About: "A message is queued for an absent client without its properties.",
+		About: "A message is queued for an offline client without its properties.",
 		Breaks: []string{
 			"v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
 		},
@@ -121,7 +121,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "resent-properties-lost", Shows: Run,
-		About: "What is sent again has no properties of the publisher.",
+		About: "Retransmitted messages lose the publisher's properties.",
 		Breaks: []string{
 			"v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-20",
 		},
@@ -137,43 +137,43 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "response-topic-wildcard-accepted", Shows: Warn,
-		About:  "A Response Topic with a wildcard is taken.",
+		About:  "A Response Topic with a wildcard is accepted.",
 		Breaks: []string{"v5/MQTT-3.3.2-14"},
 		apply:  tolerate(packet.RuleResponseTopic),
 	},
 	{
 		Name: "payload-format-twice-accepted", Shows: Warn,
-		About:  "A PUBLISH with two Payload Format Indicators is taken.",
+		About:  "A PUBLISH with two Payload Format Indicators is accepted.",
 		Breaks: []string{"v5/3.3.2.3.2-publish-payload-format-indicator-twice"},
 		apply:  tolerate(packet.RulePublishPayloadFormatIndicatorTwice),
 	},
 	{
 		Name: "response-topic-twice-accepted", Shows: Warn,
-		About:  "A PUBLISH with two Response Topics is taken.",
+		About:  "A PUBLISH with two Response Topics is accepted.",
 		Breaks: []string{"v5/3.3.2.3.5-publish-response-topic-twice"},
 		apply:  tolerate(packet.RulePublishResponseTopicTwice),
 	},
 	{
 		Name: "correlation-data-twice-accepted", Shows: Warn,
-		About:  "A PUBLISH with Correlation Data twice is taken.",
+		About:  "A PUBLISH with Correlation Data twice is accepted.",
 		Breaks: []string{"v5/3.3.2.3.6-publish-correlation-data-twice"},
 		apply:  tolerate(packet.RulePublishCorrelationDataTwice),
 	},
 	{
 		Name: "content-type-twice-accepted", Shows: Warn,
-		About:  "A PUBLISH with two Content Types is taken.",
+		About:  "A PUBLISH with two Content Types is accepted.",
 		Breaks: []string{"v5/3.3.2.3.9-publish-content-type-twice"},
 		apply:  tolerate(packet.RulePublishContentTypeTwice),
 	},
 	{
 		Name: "payload-format-value-unchecked", Shows: Warn,
-		About:  "Any Payload Format Indicator of a PUBLISH is taken.",
+		About:  "Any value of the Payload Format Indicator in a PUBLISH is accepted.",
 		Breaks: []string{"v5/3.3.2.3.2-payload-format-value"},
 		apply:  tolerate(packet.RulePublishPayloadFormatValue),
 	},
 	{
 		Name: "problems-out-of-messages", Shows: Run,
-		About:  "A client that wants no problem information gets messages without their User Properties.",
+		About:  "A client that set Request Problem Information to 0 gets messages without their User Properties.",
 		Breaks: []string{"v5/MQTT-3.3.2-17"},
 		apply: func(f *faults) {
 			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
@@ -186,7 +186,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "resent-properties-twice", Shows: Run,
-		About: "What is sent again has its Content Type, Response Topic and Correlation Data twice.",
+		About: "A retransmitted message has its Content Type, Response Topic and Correlation Data twice.",
 		Breaks: []string{
 			"v5/3.3.2.3.9-publish-content-type-twice", "v5/3.3.2.3.5-publish-response-topic-twice",
 			"v5/3.3.2.3.6-publish-correlation-data-twice", "v5/MQTT-3.3.2-20", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16",
@@ -211,7 +211,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "no-identifier-sent-as-0", Shows: Run,
-		About:  "Of overlapping subscriptions those without a Subscription Identifier are given the identifier 0.",
+		About:  "An overlapping subscription without a Subscription Identifier is reported with the identifier 0.",
 		Breaks: []string{"v5/3.3.2.3.8-subscription-id-zero", "v5/3.3.4-subscription-id-foreign"},
 		apply: func(f *faults) {
 			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
@@ -225,7 +225,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "qos2-properties-lost", Shows: Run,
-		About: "A message at QoS 2 has no properties of the publisher.",
+		About: "A message at QoS 2 loses the publisher's properties.",
 		Breaks: []string{
 			"v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20",
 		},
@@ -240,7 +240,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "qos0-user-properties-lost", Shows: Run,
-		About:  "A message at QoS 0 has no User Properties of the publisher.",
+		About:  "A message at QoS 0 loses the publisher's User Properties.",
 		Breaks: []string{"v5/MQTT-3.3.2-17"},
 		apply: func(f *faults) {
 			f.DropsMessage = func(m *server.Message) bool {
@@ -269,7 +269,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "response-topic-dropped", Shows: Run,
-		About:  "The Response Topic is not passed on.",
+		About:  "The Response Topic is not forwarded.",
 		Breaks: []string{"v5/MQTT-3.3.2-15", "v5/3.1.3.2-will-properties-forwarded", "v5/4.10-request-response"},
 		apply: func(f *faults) {
 			f.forwarded = func(ps *packet.Properties) packet.Properties {
@@ -281,7 +281,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "twice-found-by-value", Shows: Warn,
-		About: "A property of PUBLISH that stands twice is found only if its first value is neither zero nor empty.",
+		About: "A duplicate property in PUBLISH is detected only if its first value is neither zero nor empty.",
 		Breaks: []string{
 			"v5/3.3.2.3.9-publish-content-type-twice", "v5/3.3.2.3.3-publish-message-expiry-interval-twice",
 			"v5/3.3.2.3.2-publish-payload-format-indicator-twice", "v5/3.3.2.3.6-publish-correlation-data-twice",
@@ -300,7 +300,7 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "queued-pairs-reversed", Shows: Run,
-		About:  "The User Properties of what waited for an absent client come in reverse.",
+		About:  "The User Properties of a queued message are sent in reverse order.",
 		Breaks: []string{"v5/MQTT-3.3.2-18", "v5/MQTT-3.1.3-10"},
 		apply: along(queuedPath, func(_ *server.Message, p *packet.Publish) {
 			p.Properties.UserProperties = slices.Clone(p.Properties.UserProperties)
@@ -309,19 +309,19 @@ var publishHeaderDefects = []Defect{
 	},
 	{
 		Name: "shared-without-response-topic", Shows: Run,
-		About:  "The Response Topic does not reach the members of a shared subscription.",
+		About:  "The Response Topic does not reach the members of a Shared Subscription.",
 		Breaks: []string{"v5/MQTT-3.3.2-15"},
 		apply:  along(sharedPath, func(_ *server.Message, p *packet.Publish) { p.Properties.ResponseTopic = nil }),
 	},
 	{
 		Name: "shared-without-correlation", Shows: Run,
-		About:  "The Correlation Data do not reach the members of a shared subscription.",
+		About:  "The Correlation Data do not reach the members of a Shared Subscription.",
 		Breaks: []string{"v5/MQTT-3.3.2-16"},
 		apply:  along(sharedPath, func(_ *server.Message, p *packet.Publish) { p.Properties.CorrelationData = nil }),
 	},
 	{
 		Name: "shared-without-content-type", Shows: Run,
-		About:  "The Content Type does not reach the members of a shared subscription.",
+		About:  "The Content Type does not reach the members of a Shared Subscription.",
 		Breaks: []string{"v5/MQTT-3.3.2-20"},
 		apply:  along(sharedPath, func(_ *server.Message, p *packet.Publish) { p.Properties.ContentType = nil }),
 	},

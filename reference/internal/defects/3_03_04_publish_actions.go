@@ -41,7 +41,7 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "ack-without-delivery", Shows: Run,
-		About:  "What is acknowledged is not passed on.",
+		About:  "Messages are acknowledged but not forwarded.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.DropsMessage = func(m *server.Message) bool { return string(m.Payload) == "acknowledged" }
@@ -55,7 +55,7 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "denied-publish-delivered", Shows: Hook,
-		About:  "What a client may not publish is passed on.",
+		About:  "An unauthorized PUBLISH is forwarded.",
 		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/3.4.2.1-puback-pubrec-code-87", "v5/3.14.2.1-disconnect-code-87"},
 		apply:  func(f *faults) { f.IgnoresPermissions = true },
 	},
@@ -67,7 +67,7 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "share-away-unacknowledged", Shows: Run,
-		About:  "A publication is not acknowledged that waits for the only member of a group.",
+		About:  "A message queued for the only member of a Shared Subscription is not acknowledged.",
 		Breaks: []string{"v5/MQTT-3.3.4-1", "v311/MQTT-3.3.4-1"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -80,19 +80,19 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "receive-maximum-ignored", Shows: Run,
-		About:  "The Receive Maximum of a client is not looked at.",
+		About:  "The client's Receive Maximum is ignored.",
 		Breaks: []string{"v5/MQTT-3.3.4-9", "v5/MQTT-4.9.0-1", "v5/MQTT-4.9.0-2"},
 		apply:  func(f *faults) { f.ExceedsQuota = func(*server.Delivery) bool { return true } },
 	},
 	{
 		Name: "quota-by-pubrec", Shows: Run,
-		About:  "PUBREC gives quota back.",
+		About:  "A successful PUBREC restores send quota.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
 		apply:  func(f *faults) { f.ReturnsQuotaAtPubrec = true },
 	},
 	{
 		Name: "receive-maximum-carried-over", Shows: Run,
-		About:  "The first Receive Maximum of a client holds for its later connections.",
+		About:  "The first Receive Maximum of a client also applies to its later connections.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
 		apply: func(f *faults) {
 			first := map[*server.Session]int{}
@@ -106,13 +106,13 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "resends-unlimited", Shows: Run,
-		About:  "What is open is sent again all at once, whatever the Receive Maximum.",
+		About:  "All messages in flight are retransmitted at once, regardless of the Receive Maximum.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
 		apply:  func(f *faults) { f.RetransmitsBeyondQuota = true },
 	},
 	{
 		Name: "blocked-client-unanswered", Shows: Run,
-		About:  "While the send quota is used up, SUBACK and what answers a PUBLISH wait for it.",
+		About:  "While the send quota is used up, SUBACK and the acknowledgements of PUBLISH are held back.",
 		Breaks: []string{"v5/MQTT-3.3.4-10"},
 		apply: func(f *faults) {
 			held := map[*server.Conn][]packet.Packet{}
@@ -132,25 +132,25 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "incoming-unlimited", Shows: Hook,
-		About:  "More publications may be open than the Receive Maximum of the server.",
+		About:  "The server does not enforce its own Receive Maximum.",
 		Breaks: []string{"v5/MQTT-3.3.4-7"},
 		apply:  func(f *faults) { f.receiveMaximum = func(int) int { return 1 << 16 } },
 	},
 	{
 		Name: "incoming-limit-too-low", Shows: Hook,
-		About:  "A client is disconnected for one publication less than the server announces to take.",
+		About:  "The server enforces a Receive Maximum that is one lower than it announces.",
 		Breaks: []string{"v5/3.3.4-receive-maximum-exceeded"},
 		apply:  func(f *faults) { f.receiveMaximum = func(announced int) int { return announced - 1 } },
 	},
 	{
 		Name: "receive-maximum-code", Shows: Hook,
-		About:  "A client that exceeds the Receive Maximum is told of a Protocol Error.",
+		About:  "Exceeding the server's Receive Maximum is reported as a Protocol Error.",
 		Breaks: []string{"v5/3.3.4-receive-maximum-exceeded"},
 		apply:  disconnectsWith(packet.ReceiveMaximumExceeded, packet.ProtocolError),
 	},
 	{
 		Name: "alias-error-code", Shows: Warn,
-		About: "A Topic Alias that is not valid is called a Protocol Error.",
+		About: "An invalid Topic Alias is reported as a Protocol Error.",
 		Breaks: []string{
 			"v5/3.3.2.3.4-alias-zero", "v5/3.3.2.3.4-alias-above-maximum", "v5/MQTT-3.2.2-18", "v5/4.13.1-code-choice",
 		},
@@ -180,19 +180,19 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "packet-limit-exclusive", Shows: Hook,
-		About:  "A packet of exactly the server's Maximum Packet Size ends the connection.",
+		About:  "A packet of exactly the server's Maximum Packet Size closes the connection.",
 		Breaks: []string{"v5/MQTT-3.3.4-1"},
 		apply:  func(f *faults) { f.packetLimit = func(limit int) int { return limit - 1 } },
 	},
 	{
 		Name: "too-large-unanswered", Shows: Run,
-		About:  "An answer whose Reason String is too large for the client is not sent at all.",
+		About:  "A response whose Reason String makes it too large for the client is not sent at all.",
 		Breaks: []string{"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.3-11", "v5/MQTT-3.10.4-4"},
 		apply:  func(f *faults) { f.KeepsReasonString, f.KeepsUserProperties = notAuth, notAuth },
 	},
 	{
 		Name: "empty-payload-dropped", Shows: Run,
-		About: "A message without a payload is not passed on, unless it deletes a retained one.",
+		About: "A message without a payload is not forwarded, unless it deletes a retained one.",
 		Breaks: []string{
 			"v311/3.3.3-empty-payload", "v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary",
 		},
@@ -202,7 +202,7 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "quota-returned-twice", Shows: Run,
-		About:  "A PUBACK gives back two of the send quota.",
+		About:  "A PUBACK increases the send quota by two.",
 		Breaks: []string{"v5/MQTT-3.3.4-9", "v5/MQTT-4.9.0-2", "v5/4.9-quota-not-above-initial"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -215,7 +215,7 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "retained-beyond-window", Shows: Run,
-		About:  "Retained messages are sent on SUBSCRIBE whatever the Receive Maximum of the client.",
+		About:  "Retained messages are sent on SUBSCRIBE regardless of the client's Receive Maximum.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
 		apply: func(f *faults) {
 			f.ExceedsQuota = func(d *server.Delivery) bool { return d.Retain }
@@ -223,13 +223,13 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "alias-unknown-is-empty", Shows: Warn,
-		About:  "A Topic Alias that is not set stands for an empty Topic Name.",
+		About:  "An unmapped Topic Alias resolves to an empty Topic Name.",
 		Breaks: []string{"v5/3.3.2.3.4-alias-unknown"},
 		apply:  func(f *faults) { f.UnknownAlias = func(*packet.Publish) bool { return true } },
 	},
 	{
 		Name: "dollar-publish-unanswered", Shows: Run,
-		About:  "A PUBLISH to a topic that begins with $ is thrown away without an answer.",
+		About:  "A PUBLISH to a topic that begins with $ is discarded without an answer.",
 		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
@@ -242,7 +242,7 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "will-overlap-lowest-qos", Shows: Run,
-		About:  "Of overlapping subscriptions only that with the lowest QoS gets a will.",
+		About:  "A will is delivered at the lowest QoS of overlapping subscriptions.",
 		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
 		apply: func(f *faults) {
 			will := leftAsWill(f)
@@ -261,13 +261,13 @@ var publishActionDefects = []Defect{
 	},
 	{
 		Name: "will-beyond-window", Shows: Run,
-		About:  "Wills are sent whatever the Receive Maximum of the client.",
+		About:  "Wills are sent regardless of the client's Receive Maximum.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
 		apply:  anyNumberAlong(willPath),
 	},
 	{
 		Name: "old-publisher-beyond-window", Shows: Run,
-		About:  "What a client of MQTT 3.1.1 has published is sent whatever the Receive Maximum of the subscriber.",
+		About:  "Messages from MQTT 3.1.1 clients are sent regardless of the subscriber's Receive Maximum.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
 		apply:  anyNumberAlong(by311),
 	},

@@ -54,7 +54,7 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "identifier-of-first-match", Shows: Run,
-		About:  "Of overlapping subscriptions only the first has its Subscription Identifier sent.",
+		About:  "Only the Subscription Identifier of the first of several overlapping subscriptions is sent.",
 		Breaks: []string{"v5/MQTT-3.3.4-4", "v5/MQTT-3.3.4-3", "v5/3.3.4-subscription-id-same-value"},
 		apply: func(f *faults) {
 			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
@@ -77,7 +77,7 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "identifiers-on-first-copy", Shows: Run,
-		About:  "Of several copies the first has the Subscription Identifiers of all.",
+		About:  "The first of several copies has the Subscription Identifiers of all.",
 		Breaks: []string{"v5/MQTT-3.3.4-5", "v5/3.3.4-subscription-id-same-value", "v5/MQTT-3.3.4-3"},
 		apply: func(f *faults) {
 			f.SplitsOverlap = func([]*server.Subscription) bool { return true }
@@ -91,7 +91,7 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "identifier-made-up", Shows: Run,
-		About:  "A subscription without an identifier counts with one when it overlaps others.",
+		About:  "A Subscription Identifier is invented for an overlapping subscription that has none.",
 		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
 		apply: func(f *faults) {
 			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
@@ -105,7 +105,7 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "identifier-of-session", Shows: Run,
-		About:  "A subscription without an identifier takes the smallest that its Session has.",
+		About:  "A subscription without an identifier gets the smallest one in its Session.",
 		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
 		apply: func(f *faults) {
 			f.identifiers = func(_ *server.Message, subs, all []*server.Subscription) []uint32 {
@@ -126,13 +126,13 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "publish-identifier-accepted", Shows: Warn,
-		About:  "A PUBLISH of a client with a Subscription Identifier is taken, without it.",
+		About:  "A Subscription Identifier in a client's PUBLISH is accepted and removed.",
 		Breaks: []string{"v5/MQTT-3.3.4-6"},
 		apply:  tolerate(packet.RulePublishSubscriptionID),
 	},
 	{
 		Name: "publish-identifier-passed-on", Shows: Run,
-		About:  "A Subscription Identifier in a client's PUBLISH is passed on.",
+		About:  "A Subscription Identifier in a client's PUBLISH is forwarded.",
 		Breaks: []string{"v5/3.3.4-subscription-id-foreign", "v5/MQTT-3.3.4-6"},
 		apply: func(f *faults) {
 			f.Tolerated[packet.RulePublishSubscriptionID] = true
@@ -161,7 +161,7 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "share-without-identifier", Shows: Run,
-		About:  "A message of a group has no Subscription Identifier.",
+		About:  "Messages from a Shared Subscription have no Subscription Identifier.",
 		Breaks: []string{"v5/3.3.4-subscription-id-shared", "v5/MQTT-3.3.4-3"},
 		apply: func(f *faults) {
 			f.identifiers = func(_ *server.Message, subs, _ []*server.Subscription) []uint32 {
@@ -174,8 +174,8 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "share-identifiers-with-plain", Shows: Run,
-		About: "A client with a plain subscription gets all identifiers with that copy, and none with " +
-			"those of its groups.",
+		About: "A client with a non-shared subscription gets all identifiers with that copy, and none with its shared " +
+			"copies.",
 		Breaks: []string{"v5/MQTT-3.3.4-5"},
 		apply: func(f *faults) {
 			f.identifiers = func(m *server.Message, subs, _ []*server.Subscription) []uint32 {
@@ -197,7 +197,7 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "heir-gets-identifier", Shows: Run,
-		About:  "What another member of a share left open comes with the identifier of that one.",
+		About:  "A message redelivered to another member keeps the first member's Subscription Identifier.",
 		Breaks: []string{"v5/3.3.4-subscription-id-shared"},
 		apply: func(f *faults) {
 			left := map[uint64][]uint32{}
@@ -218,7 +218,7 @@ var subscriptionIdentifierDefects = []Defect{
 	},
 	{
 		Name: "identifiers-for-5-only", Shows: Run, HarmsOthers: true,
-		About:  "A message from a client of MQTT 3.1.1 comes without Subscription Identifiers.",
+		About:  "A message from an MQTT 3.1.1 client is sent without Subscription Identifiers.",
 		Breaks: []string{"v5/MQTT-3.3.4-3"},
 		apply: func(f *faults) {
 			old := false

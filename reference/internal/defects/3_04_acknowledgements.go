@@ -12,13 +12,13 @@ import (
 var acknowledgementDefects = []Defect{
 	{
 		Name: "not-authorized-is-success", Shows: Warn,
-		About:  "PUBREL and PUBCOMP may have the code 0x87.",
+		About:  "The Reason Code 0x87 is accepted in PUBREL and PUBCOMP.",
 		Breaks: []string{"v5/3.4-ack-undefined-code"},
 		apply:  readsCode(2, 0x87, packet.Success, packet.PUBREL, packet.PUBCOMP),
 	},
 	{
 		Name: "share-away-not-counted", Shows: Warn,
-		About:  "A publisher is told that there is no subscriber when the only member of a group is away.",
+		About:  "The server reports No matching subscribers when the only member of a Shared Subscription is offline.",
 		Breaks: []string{"v5/3.4.2.1-puback-pubrec-code-10"},
 		apply: func(f *faults) {
 			away := map[*server.Conn]bool{}
@@ -38,7 +38,7 @@ var acknowledgementDefects = []Defect{
 	},
 	{
 		Name: "pubrel-flags-ignored", Shows: Run,
-		About:  "The flag bits of PUBREL are not looked at.",
+		About:  "The flag bits of PUBREL are not checked.",
 		Breaks: []string{"v311/MQTT-3.6.1-1", "v5/MQTT-3.6.1-1"},
 		apply:  tolerate(packet.RulePubrelFlags),
 	},
@@ -57,49 +57,49 @@ var acknowledgementDefects = []Defect{
 	},
 	{
 		Name: "puback-code-unchecked", Shows: Warn,
-		About:  "PUBACK may have any code.",
+		About:  "Any Reason Code is accepted in PUBACK.",
 		Breaks: []string{"v5/3.4-ack-undefined-code"},
 		apply:  tolerate(packet.RulePubackCode),
 	},
 	{
 		Name: "pubrec-code-unchecked", Shows: Warn,
-		About:  "PUBREC may have any code.",
+		About:  "Any Reason Code is accepted in PUBREC.",
 		Breaks: []string{"v5/3.4-ack-undefined-code"},
 		apply:  tolerate(packet.RulePubrecCode),
 	},
 	{
 		Name: "pubrel-code-unchecked", Shows: Warn,
-		About:  "PUBREL may have any code.",
+		About:  "Any Reason Code is accepted in PUBREL.",
 		Breaks: []string{"v5/3.4-ack-undefined-code"},
 		apply:  tolerate(packet.RulePubrelCode),
 	},
 	{
 		Name: "pubcomp-code-unchecked", Shows: Warn,
-		About:  "PUBCOMP may have any code.",
+		About:  "Any Reason Code is accepted in PUBCOMP.",
 		Breaks: []string{"v5/3.4-ack-undefined-code"},
 		apply:  tolerate(packet.RulePubcompCode),
 	},
 	{
 		Name: "puback-code-sent", Shows: Run,
-		About:  "That nobody gets the message is said in PUBACK with the code 0x11.",
+		About:  "PUBACK reports No matching subscribers with the undefined code 0x11.",
 		Breaks: []string{"v5/MQTT-3.4.2-1"},
 		apply:  changesBytesV5(packet.PUBACK, instead(packet.NoMatchingSubscribers, 0x11)),
 	},
 	{
 		Name: "pubrec-code-sent", Shows: Run,
-		About:  "That nobody gets the message is said in PUBREC with the code 0x11.",
+		About:  "PUBREC reports No matching subscribers with the undefined code 0x11.",
 		Breaks: []string{"v5/MQTT-3.5.2-1"},
 		apply:  changesBytesV5(packet.PUBREC, instead(packet.NoMatchingSubscribers, 0x11)),
 	},
 	{
 		Name: "pubcomp-code-sent", Shows: Run,
-		About:  "That a Packet Identifier is not known is said in PUBCOMP with the code 0x93.",
+		About:  "PUBCOMP reports an unknown Packet Identifier with the undefined code 0x93.",
 		Breaks: []string{"v5/MQTT-3.7.2-1"},
 		apply:  changesBytesV5(packet.PUBCOMP, instead(packet.PacketIdentifierNotFound, 0x93)),
 	},
 	{
 		Name: "reason-strings-twice-taken", Shows: Warn,
-		About: "Acknowledgements with two Reason Strings are taken.",
+		About: "Acknowledgements with two Reason Strings are accepted.",
 		Breaks: []string{
 			"v5/3.4.2.2.2-puback-reason-string-twice", "v5/3.5.2.2.2-pubrec-reason-string-twice",
 			"v5/3.6.2.2.2-pubrel-reason-string-twice", "v5/3.7.2.2.2-pubcomp-reason-string-twice",
@@ -121,8 +121,7 @@ var acknowledgementDefects = []Defect{
 	},
 	{
 		Name: "qos2-window-code", Shows: Run,
-		About: "A client may have 100 publications at QoS 2 open: the next has a PUBREC with the code for a " +
-			"Receive Maximum that was exceeded.",
+		About:  "With 100 QoS 2 messages in flight, the next gets a PUBREC with the code Receive Maximum exceeded.",
 		Breaks: []string{"v5/MQTT-3.5.2-1"},
 		apply: publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
 			if !c.IsV5() || len(c.Session.Pending) < 100 || c.Session.Pending[p.ID] {
@@ -147,7 +146,7 @@ var acknowledgementDefects = []Defect{
 	},
 	{
 		Name: "acks-with-code-alone-ignored", Shows: Run,
-		About: "An acknowledgement that ends behind its code is ignored.",
+		About: "An acknowledgement with a Reason Code but no Property Length is ignored.",
 		Breaks: []string{
 			"v5/3.4.2.1-puback-short-form", "v5/3.5.2.1-pubrec-short-form", "v5/3.6.2.1-pubrel-short-form",
 			"v5/3.7.2.1-pubcomp-short-form", "v5/MQTT-4.3.3-4", "v5/4.9-quota-puback-error",

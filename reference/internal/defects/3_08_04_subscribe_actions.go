@@ -11,7 +11,8 @@ import (
 var subscribeActionDefects = []Defect{
 	{
 		Name: "equal-qos-changed", Shows: Run,
-		About:  "The text message is delivered at another QoS where it has that of the subscription.",
+		About: "A message with the payload \"text\" is delivered at another QoS if its QoS equals that of the " +
+			"subscription.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		apply: func(f *faults) {
 			f.deliveredQoS = func(m *server.Message, granted byte) byte {
@@ -57,7 +58,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "subscribe-third-ignored", Shows: Run,
-		About:  "The third filter of a SUBSCRIBE is taken for the second once more.",
+		About:  "The third filter of a SUBSCRIBE is replaced by a copy of the second.",
 		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"},
 		apply: func(f *faults) {
 			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
@@ -81,7 +82,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "subscription-not-replaced", Shows: Run,
-		About:  "A subscription keeps its first QoS.",
+		About:  "A repeated SUBSCRIBE keeps the first QoS of the subscription.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-3", "v5/3.8.4-subscription-ids-removed", "v5/MQTT-4.8.2-3"},
 		apply: func(f *faults) {
 			f.KeepsOldSubscription = func(*server.Server, *server.Subscription, *server.Subscription) bool { return true }
@@ -89,13 +90,13 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "delivered-at-granted-qos", Shows: Run,
-		About:  "A message is delivered at the granted QoS.",
+		About:  "A message is delivered at the granted QoS, even if it was published at a lower one.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		apply:  func(f *faults) { f.deliveredQoS = func(_ *server.Message, granted byte) byte { return granted } },
 	},
 	{
 		Name: "retained-at-granted-qos", Shows: Run,
-		About:  "A retained message is delivered at the granted QoS.",
+		About:  "A retained message is delivered at the granted QoS, even if it was published at a lower one.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.1-5", "v5/MQTT-3.8.4-8"},
 		apply: func(f *faults) {
 			f.retainedQoS = func(_ *server.Message, sub *server.Subscription) byte { return sub.QoS }
@@ -103,7 +104,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "delivered-at-published-qos", Shows: Run,
-		About: "A message is delivered at the QoS it was published with.",
+		About: "A message is delivered at the QoS it was published with, even if a lower one was granted.",
 		Breaks: []string{
 			"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.5-1", "v5/MQTT-3.8.4-8", "v5/MQTT-3.3.4-2", "v5/MQTT-4.8.2-3",
 		},
@@ -149,8 +150,8 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "identifier-outlives-subscription", Shows: Run,
-		About: "A Client Identifier's Subscription Identifiers are kept by filter, and a SUBSCRIBE without one " +
-			"gets the old one.",
+		About: "A SUBSCRIBE without a Subscription Identifier inherits the one that the client last used for that " +
+			"filter.",
 		Breaks: []string{"v5/3.8.4-subscription-ids-removed"},
 		apply: func(f *faults) {
 			kept := map[string]uint32{}
@@ -172,7 +173,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "resent-identifier-alternates", Shows: Run,
-		About:  "A message that is sent again has the new Subscription Identifier, and then the old one.",
+		About:  "A retransmitted message has the new Subscription Identifier, and then the old one again.",
 		Breaks: []string{"v5/3.8.4-subscription-id-no-revert"},
 		apply: func(f *faults) {
 			times, first := map[*server.Delivery]int{}, map[*server.Delivery][]uint32{}
@@ -190,7 +191,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "refused-filter-delivers", Shows: Hook,
-		About:  "A filter that a user may not subscribe to is refused in SUBACK, and its messages come.",
+		About:  "An unauthorized filter is refused in SUBACK, but its messages are delivered.",
 		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"},
 		apply: func(f *faults) {
 			f.IgnoresReadPermissions = true
@@ -221,7 +222,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "share-refusal-undoes", Shows: Run,
-		About:  "A filter that is refused undoes the others of its SUBSCRIBE, which SUBACK grants.",
+		About:  "A refused filter also removes the other filters of its SUBSCRIBE, although SUBACK grants them.",
 		Breaks: []string{"v5/MQTT-3.8.4-5"},
 		apply: func(f *faults) {
 			asked := map[*server.Conn]*packet.Subscribe{}
@@ -258,7 +259,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "qos2-released-plain", Shows: Run,
-		About:  "A publication at QoS 2 that is released on a later connection is passed on at QoS 0, and not retained.",
+		About:  "A QoS 2 message whose PUBREL arrives on a later connection is forwarded at QoS 0 and not retained.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"},
 		apply: func(f *faults) {
 			publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
@@ -305,7 +306,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "equal-filters-lowest", Shows: Run,
-		About:  "Of two equal filters in one SUBSCRIBE that with the lower QoS holds.",
+		About:  "Of two identical filters in one SUBSCRIBE, the one with the lower QoS applies.",
 		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"},
 		apply: func(f *faults) {
 			times := map[string]int{}
@@ -323,7 +324,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "replacing-loses-open", Shows: Run,
-		About:  "What is open of a subscription is thrown away when one of another QoS replaces that.",
+		About:  "Messages in flight are discarded when their subscription is replaced with another QoS.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
 		apply: func(f *faults) {
 			f.KeepsOldSubscription = func(_ *server.Server, old, sub *server.Subscription) bool {
@@ -348,7 +349,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "replacing-drops-queue", Shows: Run,
-		About:  "What waits for a client is lost when it replaces a subscription.",
+		About:  "Queued messages are lost when the client replaces a subscription.",
 		Breaks: []string{"v5/MQTT-3.8.4-4"},
 		apply: replaceWith(func(old, _ *server.Subscription) {
 			o := &old.Session.Outbox
@@ -357,7 +358,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "resent-at-published-qos", Shows: Run,
-		About:  "What is sent again has the QoS of its publication.",
+		About:  "A message is retransmitted at its published QoS instead of the granted one.",
 		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		apply: func(f *faults) {
 			f.Publication = func(_ *server.Server, d *server.Delivery, p *packet.Publish) {
@@ -369,7 +370,7 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "resumed-asks-in-vain", Shows: Run,
-		About:  "Who asks for a filter again after it has resumed its Session gets no retained message.",
+		About:  "A client that subscribes to a filter again after resuming its Session gets no retained message.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
 		apply: func(f *faults) {
 			back := map[*server.Session]bool{}

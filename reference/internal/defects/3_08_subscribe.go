@@ -14,13 +14,13 @@ import (
 var subscribeDefects = []Defect{
 	{
 		Name: "subscribe-flags-ignored", Shows: Run,
-		About:  "The flag bits of SUBSCRIBE are not looked at.",
+		About:  "The flag bits of SUBSCRIBE are not checked.",
 		Breaks: []string{"v311/MQTT-3.8.1-1", "v5/MQTT-3.8.1-1"},
 		apply:  tolerate(packet.RuleSubscribeFlags),
 	},
 	{
 		Name: "subscribe-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed Topic Filter in SUBSCRIBE is taken.",
+		About:  "An ill-formed Topic Filter in SUBSCRIBE is accepted.",
 		Breaks: []string{"v311/MQTT-3.8.3-1", "v311/MQTT-1.5.3-1", "v5/MQTT-3.8.3-1", "v5/MQTT-1.5.4-1"},
 		apply: func(f *faults) {
 			f.Tolerated[packet.RuleSubscribeUTF8] = true
@@ -36,19 +36,19 @@ var subscribeDefects = []Defect{
 	},
 	{
 		Name: "subscribe-qos-3-accepted", Shows: Run,
-		About:  "QoS 3 in a SUBSCRIBE is taken as 2.",
+		About:  "QoS 3 in a SUBSCRIBE is treated as 2.",
 		Breaks: []string{"v311/MQTT-3.8.3-4", "v5/3.8.3.1-maximum-qos-3"},
 		apply:  tolerate(packet.RuleSubscribeQoS3),
 	},
 	{
 		Name: "subscribe-reserved-ignored", Shows: Run,
-		About:  "The reserved bits beside the QoS are not looked at.",
+		About:  "The reserved bits of the Subscription Options are not checked.",
 		Breaks: []string{"v311/MQTT-3.8.3-4", "v5/MQTT-3.8.3-5"},
 		apply:  tolerate(packet.RuleSubscribeBits),
 	},
 	{
 		Name: "wildcards-granted-unsupported", Shows: Hook,
-		About:  "A server without wildcards grants them.",
+		About:  "Wildcard subscriptions are granted although the server does not support them.",
 		Breaks: []string{"v311/MQTT-3.8.3-2", "v5/3.2.2.3.11-wildcard-not-supported"},
 		apply:  func(f *faults) { f.IgnoresWildcardAvailable = true },
 	},
@@ -83,7 +83,7 @@ var subscribeDefects = []Defect{
 	},
 	{
 		Name: "no-local-forgotten-in-queue", Shows: Run,
-		About:  "No Local has no effect on a message that has to wait.",
+		About:  "No Local has no effect on queued messages.",
 		Breaks: []string{"v5/3.8.3.1-no-local-client-id-not-connection"},
 		apply: func(f *faults) {
 			f.NoLocal = func(sub *server.Subscription, _ *server.Message, own bool) bool {
@@ -100,13 +100,13 @@ var subscribeDefects = []Defect{
 	},
 	{
 		Name: "retain-handling-3-accepted", Shows: Warn,
-		About:  "Retain Handling 3 is taken.",
+		About:  "Retain Handling 3 is accepted.",
 		Breaks: []string{"v5/3.8.3.1-retain-handling-3"},
 		apply:  tolerate(packet.RuleRetainHandling3),
 	},
 	{
 		Name: "shared-no-local-accepted", Shows: Warn,
-		About:  "A shared subscription with No Local is granted.",
+		About:  "A Shared Subscription with No Local is granted.",
 		Breaks: []string{"v5/MQTT-3.8.3-4"},
 		apply:  func(f *faults) { f.AcceptsSharedNoLocal = true },
 	},
@@ -123,7 +123,7 @@ var subscribeDefects = []Defect{
 	},
 	{
 		Name: "identifier-of-first-filter", Shows: Run,
-		About:  "The Subscription Identifier holds for the first filter of a SUBSCRIBE only.",
+		About:  "The Subscription Identifier applies only to the first filter of a SUBSCRIBE.",
 		Breaks: []string{"v5/3.8.2.1.2-subscription-id-all-filters"},
 		apply: func(f *faults) {
 			f.SubscriptionID = func(_ *server.Session, i int, _ string, identifier uint32) uint32 {
@@ -136,13 +136,13 @@ var subscribeDefects = []Defect{
 	},
 	{
 		Name: "subscribe-identifier-twice", Shows: Warn,
-		About:  "A SUBSCRIBE with two Subscription Identifiers is taken.",
+		About:  "A SUBSCRIBE with two Subscription Identifiers is accepted.",
 		Breaks: []string{"v5/3.8.2.1.2-subscribe-subscription-identifier-twice"},
 		apply:  tolerate(packet.RuleSubscribeSubscriptionIdentifierTwice),
 	},
 	{
 		Name: "subscribe-identifier-0", Shows: Warn,
-		About:  "Subscription Identifier 0 in a SUBSCRIBE is taken as none.",
+		About:  "Subscription Identifier 0 in a SUBSCRIBE is treated as none.",
 		Breaks: []string{"v5/3.8.2.1.2-subscription-id-zero"},
 		apply:  tolerate(packet.RuleSubscribeSubscriptionIDZero),
 	},
@@ -202,8 +202,8 @@ var subscribeDefects = []Defect{
 	},
 	{
 		Name: "no-local-copy-beside", Shows: Run,
-		About: "A client with a second subscription that matches gets a copy of its own message for the " +
-			"one with No Local.",
+		About: "A client with a second matching subscription also gets a copy of its own message for the one with No " +
+			"Local.",
 		Breaks: []string{"v5/MQTT-3.8.3-3"},
 		apply: func(f *faults) {
 			beside := map[uint64]bool{} // the messages

@@ -10,7 +10,7 @@ import (
 var subackDefects = []Defect{
 	{
 		Name: "suback-reversed", Shows: Run,
-		About:  "The codes of SUBACK come in reverse order.",
+		About:  "The codes in SUBACK are in reverse order.",
 		Breaks: []string{"v311/MQTT-3.9.3-1", "v5/MQTT-3.9.3-1"},
 		apply: func(f *faults) {
 			f.subackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {

@@ -42,13 +42,13 @@ var unsubscribeDefects = []Defect{
 	},
 	{
 		Name: "unsubscribe-flags-ignored", Shows: Run,
-		About:  "The flag bits of UNSUBSCRIBE are not looked at.",
+		About:  "The flag bits of UNSUBSCRIBE are not checked.",
 		Breaks: []string{"v311/MQTT-3.10.1-1", "v5/MQTT-3.10.1-1"},
 		apply:  tolerate(packet.RuleUnsubscribeFlags),
 	},
 	{
 		Name: "unsubscribe-utf8-unchecked", Shows: Run,
-		About:  "An ill-formed Topic Filter in UNSUBSCRIBE is taken.",
+		About:  "An ill-formed Topic Filter in UNSUBSCRIBE is accepted.",
 		Breaks: []string{"v311/MQTT-3.10.3-1", "v5/MQTT-3.10.3-1"},
 		apply:  tolerate(packet.RuleUnsubscribeUTF8),
 	},
@@ -107,7 +107,7 @@ var unsubscribeDefects = []Defect{
 	},
 	{
 		Name: "unsubscribe-case-blind", Shows: Run,
-		About:  "UNSUBSCRIBE does not tell upper from lower case.",
+		About:  "UNSUBSCRIBE compares filters case-insensitively.",
 		Breaks: []string{"v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1", "v5/4.8.2-unsubscribe-full-filter"},
 		apply: func(f *faults) {
 			f.UnsubscribeFinds = func(se *server.Session, filter string, _ []*server.Subscription) []*server.Subscription {
@@ -137,7 +137,7 @@ var unsubscribeDefects = []Defect{
 	},
 	{
 		Name: "unsubscribe-drops-open", Shows: Run,
-		About:  "UNSUBSCRIBE throws away deliveries that have begun.",
+		About:  "UNSUBSCRIBE discards the messages in flight.",
 		Breaks: []string{"v311/MQTT-3.10.4-3", "v5/MQTT-3.10.4-3"},
 		apply: func(f *faults) {
 			f.Unsubscribed = func(se *server.Session, sub *server.Subscription) {
@@ -151,13 +151,13 @@ var unsubscribeDefects = []Defect{
 	},
 	{
 		Name: "unsubscribe-surrogate-accepted", Shows: Run,
-		About:  "A surrogate in a Topic Filter of UNSUBSCRIBE is taken.",
+		About:  "A surrogate in a Topic Filter of UNSUBSCRIBE is accepted.",
 		Breaks: []string{"v311/MQTT-3.10.3-1", "v5/MQTT-3.10.3-1"},
 		apply:  tolerate(packet.RuleUnsubscribeSurrogate),
 	},
 	{
 		Name: "unsubscribe-ends-qos2", Shows: Run,
-		About:  "UNSUBSCRIBE ends deliveries at QoS 2 that have begun, and their PUBREC gets no answer.",
+		About:  "UNSUBSCRIBE discards QoS 2 messages in flight, and their PUBREC gets no answer.",
 		Breaks: []string{"v311/MQTT-3.10.4-3", "v5/MQTT-3.10.4-3"},
 		apply: func(f *faults) {
 			f.Unsubscribed = func(se *server.Session, sub *server.Subscription) {
@@ -177,7 +177,7 @@ var unsubscribeDefects = []Defect{
 	},
 	{
 		Name: "unsubscribe-closes", Shows: Run,
-		About:  "UNSUBSCRIBE ends the connection in MQTT 3.1.1.",
+		About:  "UNSUBSCRIBE closes the connection in MQTT 3.1.1.",
 		Breaks: []string{"v311/MQTT-3.10.4-4", "v311/MQTT-3.10.4-5"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -191,7 +191,7 @@ var unsubscribeDefects = []Defect{
 	},
 	{
 		Name: "replaced-outlives-removal", Shows: Run,
-		About:  "UNSUBSCRIBE removes a subscription, and not the one of a higher QoS that it has replaced.",
+		About:  "UNSUBSCRIBE removes a subscription, but restores the higher-QoS one that it had replaced.",
 		Breaks: []string{"v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"},
 		apply: func(f *faults) {
 			higher, left := map[*server.Subscription]*server.Subscription{}, []*server.Subscription{}
@@ -217,7 +217,7 @@ var unsubscribeDefects = []Defect{
 	},
 	{
 		Name: "leak-unsubscribed", Shows: Fuzz,
-		About:  "What is set aside for a subscription outlives UNSUBSCRIBE.",
+		About:  "The memory of a subscription is not freed on UNSUBSCRIBE.",
 		Breaks: []string{"v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"},
 		apply: func(f *faults) {
 			keep := leak(128 << 10)

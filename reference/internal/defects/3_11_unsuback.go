@@ -10,7 +10,7 @@ import (
 var unsubackDefects = []Defect{
 	{
 		Name: "unsuback-reversed", Shows: Run,
-		About:  "The codes of UNSUBACK come in reverse order.",
+		About:  "The codes in UNSUBACK are in reverse order.",
 		Breaks: []string{"v5/MQTT-3.11.3-1"},
 		apply: func(f *faults) {
 			f.unsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
@@ -22,7 +22,7 @@ var unsubackDefects = []Defect{
 	},
 	{
 		Name: "unsuback-never-existed", Shows: Run,
-		About:  "UNSUBACK says 0x11 also of a subscription that it removes.",
+		About:  "UNSUBACK has the code 0x11 even for a subscription that was removed.",
 		Breaks: []string{"v5/3.11.3-unsuback-code-11", "v5/3.11.3-unsuback-code-00"},
 		apply: func(f *faults) {
 			f.unsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {
@@ -32,7 +32,7 @@ var unsubackDefects = []Defect{
 	},
 	{
 		Name: "unsuback-always-success", Shows: Warn,
-		About:  "UNSUBACK says 0x00 also where there was no subscription.",
+		About:  "UNSUBACK has the code 0x00 even if no subscription existed.",
 		Breaks: []string{"v5/3.11.3-unsuback-code-11"},
 		apply: func(f *faults) {
 			f.unsubackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode {

@@ -9,7 +9,7 @@ import (
 var pingDefects = []Defect{
 	{
 		Name: "pings-answered-once", Shows: Run,
-		About: "A PINGREQ right behind another gets no PINGRESP, unless the Keep Alive is short.",
+		About: "A PINGREQ right after another gets no PINGRESP, unless the Keep Alive is short.",
 		Breaks: []string{
 			"v311/MQTT-3.12.4-1", "v311/3.1.2.10-ping-any-time", "v5/MQTT-3.12.4-1", "v5/3.1.2.10-ping-any-time",
 			"v5/MQTT-3.3.4-10",
@@ -28,7 +28,7 @@ var pingDefects = []Defect{
 	},
 	{
 		Name: "early-ping-unanswered", Shows: Run,
-		About: "A PINGREQ right behind CONNECT gets no PINGRESP, unless the Keep Alive is short.",
+		About: "A PINGREQ right after CONNECT gets no PINGRESP, unless the Keep Alive is short.",
 		Breaks: []string{
 			"v311/MQTT-3.12.4-1", "v311/3.1.2.10-ping-any-time", "v5/MQTT-3.12.4-1", "v5/3.1.2.10-ping-any-time",
 		},
@@ -58,7 +58,7 @@ var pingDefects = []Defect{
 	},
 	{
 		Name: "deaf-after-large-answer", Shows: Run,
-		About:  "Once a SUBACK was too large for a client nothing that it sends is read.",
+		About:  "After a SUBACK was too large for a client, the server reads nothing more from it.",
 		Breaks: []string{"v5/MQTT-3.12.4-1"},
 		apply: func(f *faults) {
 			var asking *server.Conn

@@ -11,7 +11,7 @@ import (
 var disconnectDefects = []Defect{
 	{
 		Name: "disconnect-flags-ignored", Shows: Run,
-		About:  "The flag bits of DISCONNECT are not looked at.",
+		About:  "The flag bits of DISCONNECT are not checked.",
 		Breaks: []string{"v311/MQTT-3.14.1-1", "v5/MQTT-3.14.1-1"},
 		apply:  tolerate(packet.RuleDisconnectFlags),
 	},
@@ -23,7 +23,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "disconnect-reads-on", Shows: Warn,
-		About:  "What comes together with DISCONNECT is carried out as well.",
+		About:  "Packets that follow DISCONNECT in the same read are still processed.",
 		Breaks: []string{"v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after"},
 		apply: func(f *faults) {
 			f.readsOn = func(s *server.Server, c *server.Conn, p packet.Packet) {
@@ -35,7 +35,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "disconnect-unsubscribed", Shows: Warn,
-		About:  "DISCONNECT with the code 0x11 is a normal one.",
+		About:  "A DISCONNECT with the code 0x11 is treated as a normal disconnection.",
 		Breaks: []string{"v5/MQTT-3.14.2-1"},
 		apply:  readsCode(0, 0x11, packet.Success, packet.DISCONNECT),
 	},
@@ -53,25 +53,25 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "raised-expiry-taken", Shows: Warn,
-		About:  "A Session Expiry Interval in DISCONNECT is taken after 0 in CONNECT.",
+		About:  "A non-zero Session Expiry Interval in DISCONNECT is accepted after 0 in CONNECT.",
 		Breaks: []string{"v5/3.14.2.2.2-session-expiry-raised-from-zero"},
 		apply:  func(f *faults) { f.AcceptsRaisedExpiry = true },
 	},
 	{
 		Name: "disconnect-expiry-twice-accepted", Shows: Warn,
-		About:  "A DISCONNECT with two Session Expiry Intervals is taken.",
+		About:  "A DISCONNECT with two Session Expiry Intervals is accepted.",
 		Breaks: []string{"v5/3.14.2.2.2-disconnect-session-expiry-interval-twice"},
 		apply:  tolerate(packet.RuleDisconnectSessionExpiryIntervalTwice),
 	},
 	{
 		Name: "disconnect-reason-string-twice-accepted", Shows: Warn,
-		About:  "A DISCONNECT with two Reason Strings is taken.",
+		About:  "A DISCONNECT with two Reason Strings is accepted.",
 		Breaks: []string{"v5/3.14.2.2.3-disconnect-reason-string-twice"},
 		apply:  tolerate(packet.RuleDisconnectReasonStringTwice),
 	},
 	{
 		Name: "disconnect-code-of-servers", Shows: Run,
-		About:  "DISCONNECT with a code that is for servers is a normal one.",
+		About:  "A client's DISCONNECT with a code that only servers may send is treated as a normal disconnection.",
 		Breaks: []string{"v5/3.14-will-unless-normal", "v5/3.14.2.1-server-codes-from-client"},
 		apply: func(f *faults) {
 			f.Tolerated[packet.RuleDisconnectCodeFromClient] = true
@@ -83,7 +83,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "messages-behind-disconnect", Shows: Run,
-		About:  "The last message at QoS 0 is sent again behind the server's DISCONNECT.",
+		About:  "The last QoS 0 message is sent again after the server's DISCONNECT.",
 		Breaks: []string{"v5/MQTT-3.14.4-1"},
 		apply: func(f *faults) {
 			last := map[*server.Conn]*packet.Publish{}
@@ -134,7 +134,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "disconnect-reference-twice", Shows: Run,
-		About:  "A client that was silent is sent to another server, by two Server References.",
+		About:  "The DISCONNECT after a Keep Alive timeout redirects the client with two Server References.",
 		Breaks: []string{"v5/3.14.2.2.5-disconnect-server-reference-twice"},
 		apply: changesBytesV5(packet.DISCONNECT, func(p packet.Packet, b []byte) []byte {
 			if p.(*packet.Disconnect).Code != packet.KeepAliveTimeout {
@@ -157,7 +157,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "disconnect-with-will-ignored", Shows: Run,
-		About:  "Any DISCONNECT of the client throws the will away.",
+		About:  "Every DISCONNECT from the client discards the will.",
 		Breaks: []string{"v5/3.14.2.1-disconnect-with-will", "v5/3.14-will-unless-normal"},
 		apply: func(f *faults) {
 			f.PublishesWill = func(_ *server.Conn, why server.Ending, due bool) bool {
@@ -167,7 +167,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "error-disconnect-is-normal", Shows: Run,
-		About:  "A DISCONNECT of the client with an error code is taken as a normal one.",
+		About:  "A client's DISCONNECT with an error code is treated as a normal disconnection.",
 		Breaks: []string{"v5/3.14-will-unless-normal"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
@@ -180,7 +180,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "short-disconnect-ignored", Shows: Run,
-		About:  "A DISCONNECT of one byte, the code, is not read.",
+		About:  "A DISCONNECT with only a Reason Code is ignored.",
 		Breaks: []string{"v5/3.14.2.1-short-form", "v311/3.14-disconnect-length"},
 		apply: func(f *faults) {
 			f.Frame = func(_ *server.Server, _ *server.Conn, first byte, body []byte) bool {
@@ -190,19 +190,19 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "takeover-misnamed", Shows: Warn,
-		About:  "A connection that is taken over is told of an administrative action.",
+		About:  "A take-over is reported with the Reason Code Administrative action.",
 		Breaks: []string{"v5/3.14.2.1-disconnect-code-8e"},
 		apply:  disconnectsWith(packet.SessionTakenOver, packet.AdministrativeAction),
 	},
 	{
 		Name: "malformed-misnamed", Shows: Warn,
-		About:  "A malformed packet is called a Protocol Error.",
+		About:  "A malformed packet is reported as a Protocol Error.",
 		Breaks: []string{"v5/3.14.2.1-disconnect-code-81"},
 		apply:  disconnectsWith(packet.MalformedPacket, packet.ProtocolError),
 	},
 	{
 		Name: "protocol-error-misnamed", Shows: Warn,
-		About: "A Protocol Error is called an implementation specific one.",
+		About: "A Protocol Error is reported as an Implementation specific error.",
 		Breaks: []string{
 			"v5/3.14.2.1-disconnect-code-82", "v5/3.3.2.3.4-publish-topic-alias-twice", "v5/3.3.2.3.4-alias-unknown",
 			"v5/3.3.2.1-empty-topic-no-alias",
@@ -211,19 +211,19 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "takeover-says-disconnect-with-will", Shows: Run,
-		About:  "A connection that is taken over is told 0x04.",
+		About:  "A take-over is reported with the Reason Code 0x04.",
 		Breaks: []string{"v5/3.14.2.1-client-codes-from-server", "v5/3.14.2.1-disconnect-code-8e"},
 		apply:  disconnectsWith(packet.SessionTakenOver, packet.DisconnectWithWill),
 	},
 	{
 		Name: "taken-over-left-open", Shows: Run,
-		About:  "The connection that is taken over is served no longer, and is not closed.",
+		About:  "A connection that is taken over is no longer served, but is not closed.",
 		Breaks: []string{"v5/MQTT-3.14.4-2", "v5/MQTT-3.1.4-3", "v311/MQTT-3.1.4-2", "v5/MQTT-4.13.2-1"},
 		apply:  func(f *faults) { f.LeavesOpen = func(why server.Ending) bool { return why == server.TakenOver } },
 	},
 	{
 		Name: "qos-3-left-open", Shows: Run,
-		About:  "A PUBLISH with both QoS bits set ends the service, and not the connection.",
+		About:  "After a PUBLISH with both QoS bits set the connection is no longer served, but is not closed.",
 		Breaks: []string{"v5/MQTT-3.14.4-2", "v311/MQTT-3.3.1-4", "v5/MQTT-3.3.1-4", "v5/MQTT-4.13.2-1"},
 		apply: func(f *faults) {
 			f.Malformed = func(s *server.Server, c *server.Conn, broken *packet.Error) bool {
@@ -238,7 +238,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "disconnect-body-ignored", Shows: Warn,
-		About:  "A DISCONNECT with a body is thrown away in MQTT 3.1.1.",
+		About:  "A DISCONNECT with a body is discarded in MQTT 3.1.1.",
 		Breaks: []string{"v311/3.14-disconnect-length"},
 		apply: func(f *faults) {
 			f.Frame = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
@@ -248,13 +248,13 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "taken-over-said-85", Shows: Run,
-		About:  "The DISCONNECT of a connection that is taken over has the code 0x85, which is one of CONNACK.",
+		About:  "A take-over is reported with the Reason Code 0x85, which is defined only for CONNACK.",
 		Breaks: []string{"v5/MQTT-3.14.2-1", "v5/3.14.2.1-disconnect-code-8e"},
 		apply:  disconnectsWith(packet.SessionTakenOver, packet.ClientIdentifierNotValid),
 	},
 	{
 		Name: "disconnect-error-ends-session", Shows: Warn,
-		About:  "A DISCONNECT of the client with the code of an error ends its Session.",
+		About:  "A client's DISCONNECT with an error code ends its Session.",
 		Breaks: []string{"v5/3.14.2.1-disconnect-code-80"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -267,7 +267,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "will-for-0x04-only", Shows: Run,
-		About:  "DISCONNECT throws the will away unless it has the code 0x04.",
+		About:  "DISCONNECT discards the will unless it has the code 0x04.",
 		Breaks: []string{"v5/3.14-will-unless-normal"},
 		apply: func(f *faults) {
 			f.LeavesWill = func(code packet.ReasonCode, _ bool) bool { return code == packet.DisconnectWithWill }
@@ -275,7 +275,7 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "disconnect-of-length-2-refused", Shows: Run,
-		About:  "A DISCONNECT with a Property Length of 0 is taken for an error, so the will is published.",
+		About:  "A DISCONNECT with a Property Length of 0 is treated as an error, so the will is published.",
 		Breaks: []string{"v5/3.14.2.1-short-form"},
 		apply: func(f *faults) {
 			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
@@ -289,7 +289,8 @@ var disconnectDefects = []Defect{
 	},
 	{
 		Name: "disconnect-behind-close", Shows: Run,
-		About: "DISCONNECT is carried out a moment later: where the client has closed by then its will is published.",
+		About: "DISCONNECT is processed with a delay, so the will is published if the client has closed the connection " +
+			"by then.",
 		Breaks: []string{
 			"v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3", "v311/3.14.4-nothing-after", "v5/3.14.4-nothing-processed-after",
 		},

@@ -15,7 +15,7 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-twice-found-by-value", Shows: Warn,
-		About: "A property of AUTH that stands twice is found only if its first value is not empty.",
+		About: "A duplicate property in AUTH is detected only if its first value is not empty.",
 		Breaks: []string{
 			"v5/3.15.2.2.2-auth-authentication-method-twice", "v5/3.15.2.2.3-auth-authentication-data-twice",
 			"v5/3.15.2.2.4-auth-reason-string-twice",
@@ -29,7 +29,7 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-code-reauthenticate", Shows: Hook,
-		About:  "AUTH that asks for more in a re-authentication has the code 0x19.",
+		About:  "The server continues a re-authentication with the code 0x19 instead of 0x18.",
 		Breaks: []string{"v5/MQTT-3.15.2-1"},
 		apply: func(f *faults) {
 			f.challengeCode = func(c *server.Conn) packet.ReasonCode {
@@ -42,7 +42,7 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-flags-ignored", Shows: Hook,
-		About:  "The flag bits of AUTH are not looked at.",
+		About:  "The flag bits of AUTH are not checked.",
 		Breaks: []string{"v5/MQTT-3.15.1-1"},
 		apply:  tolerate(packet.RuleAuthFlags),
 	},
@@ -69,7 +69,7 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-success-taken", Shows: Warn,
-		About:  "AUTH 0x00 of a client continues the authentication.",
+		About:  "AUTH 0x00 from a client continues the authentication.",
 		Breaks: []string{"v5/3.15.2.1-auth-success-from-client"},
 		apply: func(f *faults) {
 			f.Tolerated[packet.RuleAuthCodeFromClient] = true
@@ -90,7 +90,7 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-method-optional", Shows: Warn,
-		About:  "AUTH may leave the Authentication Method out.",
+		About:  "An AUTH without an Authentication Method is accepted.",
 		Breaks: []string{"v5/3.15.2.2.2-auth-method-missing"},
 		apply: func(f *faults) {
 			f.Tolerated[packet.RuleAuthMethod] = true
@@ -101,19 +101,19 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-method-twice-taken", Shows: Warn,
-		About:  "The Authentication Method may stand twice in AUTH.",
+		About:  "An AUTH with two Authentication Methods is accepted.",
 		Breaks: []string{"v5/3.15.2.2.2-auth-authentication-method-twice"},
 		apply:  tolerate(packet.RuleAuthAuthenticationMethodTwice),
 	},
 	{
 		Name: "auth-data-twice-taken", Shows: Warn,
-		About:  "The Authentication Data may stand twice in AUTH.",
+		About:  "An AUTH with Authentication Data twice is accepted.",
 		Breaks: []string{"v5/3.15.2.2.3-auth-authentication-data-twice"},
 		apply:  tolerate(packet.RuleAuthAuthenticationDataTwice),
 	},
 	{
 		Name: "auth-reason-twice-taken", Shows: Warn,
-		About:  "The Reason String may stand twice in AUTH.",
+		About:  "An AUTH with two Reason Strings is accepted.",
 		Breaks: []string{"v5/3.15.2.2.4-auth-reason-string-twice"},
 		apply:  tolerate(packet.RuleAuthReasonStringTwice),
 	},
@@ -138,7 +138,7 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-reason-twice", Shows: Hook,
-		About:  "AUTH has a second Reason String, where there is room for it.",
+		About:  "AUTH has a second Reason String if it fits the client's Maximum Packet Size.",
 		Breaks: []string{"v5/3.15.2.2.4-auth-reason-string-twice"},
 		apply: addsToAuth(func(c *server.Conn, p *packet.Auth, b []byte) []byte {
 			if p.Properties.ReasonString == nil || c.MaxPacket > 0 {
@@ -149,7 +149,7 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-reason-too-large", Shows: Hook,
-		About:  "AUTH has a Reason String, however small the client's Maximum Packet Size is.",
+		About:  "AUTH has a Reason String even if that exceeds the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.15.2-2"},
 		apply: func(f *faults) {
 			f.KeepsReasonString = func(kind packet.Type) bool { return kind == packet.AUTH }
@@ -158,7 +158,7 @@ var authDefects = []Defect{
 	},
 	{
 		Name: "auth-user-property-too-large", Shows: Hook,
-		About:  "AUTH has a User Property, however small the client's Maximum Packet Size is.",
+		About:  "AUTH has a User Property even if that exceeds the client's Maximum Packet Size.",
 		Breaks: []string{"v5/MQTT-3.15.2-3"},
 		apply: func(f *faults) {
 			f.KeepsUserProperties = func(kind packet.Type) bool { return kind == packet.AUTH }

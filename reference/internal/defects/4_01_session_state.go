@@ -48,7 +48,7 @@ var sessionStateDefects = []Defect{
 	},
 	{
 		Name: "session-never-expires", Shows: Run,
-		About:  "A Session that outlives its connection is kept for ever.",
+		About:  "A Session that survives its connection never expires.",
 		Breaks: []string{"v5/MQTT-4.1.0-2", "v5/3.2.2.3.2-session-expiry-override"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(_ *server.Conn, seconds uint32) uint32 {
@@ -100,7 +100,7 @@ var sessionStateDefects = []Defect{
 	},
 	{
 		Name: "retained-lapse", Shows: Warn,
-		About:  "A retained message is forgotten after two seconds.",
+		About:  "A retained message is deleted after two seconds.",
 		Breaks: []string{"v311/4.1-retained-until-deleted"},
 		apply: func(f *faults) {
 			var now time.Time
@@ -122,7 +122,7 @@ var sessionStateDefects = []Defect{
 	},
 	{
 		Name: "expiry-runs-on", Shows: Run,
-		About:  "The Session Expiry Interval of an earlier connection runs out while the client is back.",
+		About:  "The Session Expiry Interval of an earlier connection keeps running after the client reconnects.",
 		Breaks: []string{"v5/MQTT-4.1.0-1"},
 		apply: func(f *faults) {
 			over := map[*server.Session]time.Time{}

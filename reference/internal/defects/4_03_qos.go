@@ -27,7 +27,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos1-forgotten", Shows: Run,
-		About:  "An open delivery at QoS 1 is not sent again.",
+		About:  "An unacknowledged QoS 1 message is not retransmitted.",
 		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.1.2-4"},
 		apply: func(f *faults) {
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS == 1 }
@@ -35,7 +35,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-forgotten", Shows: Run,
-		About: "An open delivery at QoS 2 is not sent again.",
+		About: "An unacknowledged QoS 2 message is not retransmitted.",
 		Breaks: []string{
 			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-3", "v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
 		},
@@ -45,7 +45,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "pubrel-forgotten", Shows: Run,
-		About: "An open PUBREL is not sent again.",
+		About: "An unacknowledged PUBREL is not retransmitted.",
 		Breaks: []string{
 			"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-5", "v5/MQTT-4.4.0-1", "v5/MQTT-4.8.2-4",
 		},
@@ -55,13 +55,13 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "pubrec-forgotten", Shows: Run,
-		About:  "After PUBREC the PUBLISH is sent again.",
+		About:  "The PUBLISH is retransmitted even after PUBREC.",
 		Breaks: []string{"v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1", "v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1"},
 		apply:  func(f *faults) { f.ForgetsPubrec = true },
 	},
 	{
 		Name: "pubrel-not-sent", Shows: Run,
-		About:  "PUBREC gets no PUBREL where the Session is stored.",
+		About:  "PUBREC gets no PUBREL if the Session is persistent.",
 		Breaks: []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4", "v5/MQTT-4.8.2-4"},
 		apply:  func(f *faults) { f.OmitsPubrel = func(c *server.Conn) bool { return c.Session.Expiry != 0 } },
 	},
@@ -76,7 +76,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos1-dup-dropped", Shows: Run,
-		About:  "A PUBLISH at QoS 1 with DUP 1 is taken for a repetition.",
+		About:  "A PUBLISH at QoS 1 with DUP 1 is dropped as a duplicate.",
 		Breaks: []string{"v311/MQTT-4.3.2-2", "v5/MQTT-4.3.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.dropsQoS1 = func(s *server.Server, c *server.Conn, p *packet.Publish, _ *server.Message) bool {
@@ -92,7 +92,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-repeated-delivered", Shows: Run,
-		About: "A repeated PUBLISH at QoS 2 is passed on again.",
+		About: "A retransmitted PUBLISH at QoS 2 is forwarded again.",
 		Breaks: []string{
 			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
 			"v5/4.1-qos2-receiver-state",
@@ -101,7 +101,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-never-released", Shows: Run,
-		About: "A Packet Identifier is never taken as new after PUBREL.",
+		About: "A Packet Identifier stays in use after PUBREL.",
 		Breaks: []string{
 			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12", "v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse",
 		},
@@ -109,7 +109,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-forgotten-on-drop", Shows: Run,
-		About: "Identifiers of QoS 2 publications are forgotten with the connection.",
+		About: "The Packet Identifiers of received QoS 2 messages are lost when the connection closes.",
 		Breaks: []string{
 			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
 			"v5/4.1-qos2-receiver-state",
@@ -126,7 +126,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "identifiers-restart", Shows: Run,
-		About: "Packet Identifiers of deliveries start at 1 on each connection, whatever is open.",
+		About: "The server's Packet Identifiers restart at 1 on each connection, even if they are in use.",
 		Breaks: []string{
 			"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v311/MQTT-2.3.1-4", "v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1",
 			"v5/MQTT-2.2.1-4", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1", "v5/MQTT-4.4.0-1",
@@ -138,7 +138,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "identifier-kept-by-subscribe", Shows: Run,
-		About:  "What is published under the Packet Identifier of an earlier SUBSCRIBE is lost.",
+		About:  "A message published with the Packet Identifier of an earlier SUBSCRIBE is lost.",
 		Breaks: []string{"v311/4.3.2-identifier-reuse", "v5/2.2.1-identifier-reuse"},
 		apply: func(f *faults) {
 			used := map[*server.Conn]map[uint16]bool{}
@@ -160,7 +160,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "stalled-by-another", Shows: Run,
-		About:  "A message is delivered to nobody while one of its receivers leaves 20 others open.",
+		About:  "A message is delivered to no client while one of its receivers has 20 unacknowledged messages.",
 		Breaks: []string{"v311/4.3-independent-receivers"},
 		apply: func(f *faults) {
 			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
@@ -188,7 +188,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "refused-identifier-kept", Shows: Hook,
-		About:  "A Packet Identifier is in use after a PUBREC that refuses.",
+		About:  "A Packet Identifier stays in use after a PUBREC with an error code.",
 		Breaks: []string{"v5/MQTT-4.3.3-9"},
 		apply: func(f *faults) {
 			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
@@ -215,19 +215,19 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "any-ack-settles", Shows: Warn,
-		About:  "A delivery is settled by an acknowledgement of the other QoS.",
+		About:  "An acknowledgement for the wrong QoS completes a delivery.",
 		Breaks: []string{"v5/4.3-wrong-ack-type"},
 		apply:  func(f *faults) { f.AcceptsAnyAck = true },
 	},
 	{
 		Name: "expiry-ends-begun", Shows: Run,
-		About:  "A delivery that has begun ends when its message expires.",
+		About:  "A message in flight is discarded when it expires.",
 		Breaks: []string{"v5/MQTT-4.3.3-7"},
 		apply:  func(f *faults) { f.ExpiresInFlight = true },
 	},
 	{
 		Name: "expiry-forgets-publication", Shows: Run,
-		About:  "A PUBREL for a publication that has expired gets no PUBCOMP.",
+		About:  "A PUBREL for an expired message gets no PUBCOMP.",
 		Breaks: []string{"v5/MQTT-4.3.3-13"},
 		apply: func(f *faults) {
 			type publication struct {
@@ -253,7 +253,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-third-copy-closes", Shows: Run,
-		About:  "The second repetition of a publication at QoS 2 ends the connection.",
+		About:  "The second retransmission of a QoS 2 PUBLISH closes the connection.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
 		apply: func(f *faults) {
 			repeats := map[*server.Session]map[uint16]int{}
@@ -279,7 +279,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-repeat-unanswered", Shows: Run,
-		About:  "A repeated publication at QoS 2 gets no PUBREC.",
+		About:  "A retransmitted QoS 2 PUBLISH gets no PUBREC.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
 		apply: publishedAtQoS2(func(_ *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
 			if c.Session.Pending[p.ID] {
@@ -290,7 +290,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-dup-is-repetition", Shows: Run,
-		About:  "A publication at QoS 2 with DUP 1 is taken for a repetition: it is answered and not passed on.",
+		About:  "Any QoS 2 PUBLISH with DUP 1 is treated as a duplicate: it is acknowledged but not forwarded.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
 			if !p.Dup || c.Session.Pending[p.ID] {
@@ -303,7 +303,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-open-lapses", Shows: Run,
-		About:  "A publication at QoS 2 that is open for more than a second is forgotten.",
+		About:  "A QoS 2 message that awaits PUBREL for more than a second is forgotten.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
 		apply: func(f *faults) {
 			began := map[*server.Session]map[uint16]time.Time{}
@@ -322,7 +322,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos0-sent-again", Shows: Run,
-		About:  "The messages that were delivered last at QoS 0 are queued again when the client drops the connection.",
+		About:  "The last messages delivered at QoS 0 are queued again when the client drops the connection.",
 		Breaks: []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"},
 		apply: func(f *faults) {
 			const most = 200
@@ -345,8 +345,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "dup-by-identifier", Shows: Run,
-		About: "DUP is kept by Client Identifier and Packet Identifier: what was sent again leaves it to " +
-			"every later message.",
+		About:  "After a retransmission, every later message to that client with the same Packet Identifier has DUP 1.",
 		Breaks: []string{"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-2"},
 		apply: func(f *faults) {
 			type place struct {
@@ -369,7 +368,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "downgraded-sent-twice", Shows: Run,
-		About:  "A message that was published at QoS 2 is sent twice to who takes it at QoS 0.",
+		About:  "A message published at QoS 2 is sent twice to a QoS 0 subscription.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		apply: func(f *faults) {
 			downgraded := map[string]bool{} // by topic and payload
@@ -405,7 +404,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "leak-open-identifier", Shows: Fuzz,
-		About:  "What is set aside for a QoS 2 publication is never given back.",
+		About:  "The memory of a QoS 2 message is never freed.",
 		Breaks: []string{"v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-10"},
 		apply: func(f *faults) {
 			keep := leak(64 << 10)
@@ -419,7 +418,7 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-answered-by-puback", Shows: Run,
-		About:  "In MQTT 3.1.1 a PUBLISH at QoS 2 is taken for one at QoS 1, and at most QoS 1 is granted.",
+		About:  "In MQTT 3.1.1 a PUBLISH at QoS 2 is treated as one at QoS 1, and at most QoS 1 is granted.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v311/MQTT-3.3.4-1"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {

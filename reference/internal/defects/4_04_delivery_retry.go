@@ -11,7 +11,7 @@ import (
 var retryDefects = []Defect{
 	{
 		Name: "resent-id-new", Shows: Run,
-		About:  "What is sent again has a new Packet Identifier.",
+		About:  "A retransmitted message has a new Packet Identifier.",
 		Breaks: []string{"v311/MQTT-4.4.0-1", "v311/MQTT-2.3.1-4", "v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.renumbers = func(o *server.Outbox, d *server.Delivery) {
@@ -25,7 +25,7 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "failing-acks-ignored", Shows: Run,
-		About:  "A PUBACK or PUBREC with a code of 0x80 or above settles nothing.",
+		About:  "A PUBACK or PUBREC with a code of 0x80 or above does not end the delivery.",
 		Breaks: []string{"v5/MQTT-4.4.0-2", "v5/4.9-quota-puback-error", "v5/4.9-quota-pubrec-error", "v5/MQTT-4.8.2-6"},
 		apply: func(f *faults) {
 			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
@@ -38,7 +38,7 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "open-outlives-session", Shows: Run,
-		About:  "What is open is sent again also in a new Session of the client.",
+		About:  "Messages in flight are retransmitted even in a new Session of the client.",
 		Breaks: []string{"v5/MQTT-4.4.0-1", "v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4", "v5/MQTT-2.2.1-5"},
 		apply: func(f *faults) {
 			left := map[string]server.Outbox{}
@@ -55,7 +55,7 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "resent-once", Shows: Run,
-		About: "What is open is sent again once, and not on the connection after that.",
+		About: "Messages in flight are retransmitted on the next connection, but not on later ones.",
 		Breaks: []string{
 			"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5", "v5/4.3-wrong-ack-type",
 			"v311/MQTT-3.1.2-4",
@@ -71,7 +71,7 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "share-done-when-sent", Shows: Run,
-		About:  "What a member of a group has not acknowledged at QoS 1 is not sent again.",
+		About:  "A QoS 1 message that a member of a Shared Subscription has not acknowledged is not retransmitted.",
 		Breaks: []string{"v5/MQTT-4.4.0-1", "v5/4.8.2-qos1-redelivery-after-session-end"},
 		apply: func(f *faults) {
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.Share != nil && d.QoS == 1 }
@@ -80,7 +80,7 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "resent-ids-from-1", Shows: Run,
-		About:  "What is sent again has Packet Identifiers from 1 on.",
+		About:  "Retransmitted messages are renumbered from Packet Identifier 1.",
 		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
@@ -98,8 +98,8 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "open-repeated-live", Shows: Run,
-		About: "A message whose payload is \"left open\" is sent again every other second to a client of MQTT 5.0 " +
-			"that stays connected and does not acknowledge it.",
+		About: "An unacknowledged message with the payload \"left open\" is retransmitted every two seconds to a connected " +
+			"MQTT 5.0 client.",
 		Breaks: []string{"v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.RetransmitsLive = func(d *server.Delivery) bool { return string(d.Message.Payload) == "left open" }
@@ -107,13 +107,13 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "resent-largest-dropped", Shows: Run,
-		About:  "A message of exactly the client's Maximum Packet Size is not sent again.",
+		About:  "A message of exactly the client's Maximum Packet Size is not retransmitted.",
 		Breaks: []string{"v5/MQTT-4.4.0-1"},
 		apply:  miscountedAlong(resentPath, 1),
 	},
 	{
 		Name: "retained-not-resent", Shows: Run,
-		About:  "A retained message that the client has not acknowledged is not sent again.",
+		About:  "An unacknowledged retained message is not retransmitted.",
 		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.OnSubscribe }
@@ -121,14 +121,13 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "retransmitted-every-second", Shows: Run,
-		About:  "What a client of MQTT 5.0 has not acknowledged is retransmitted every second while it stays connected.",
+		About:  "Unacknowledged messages are retransmitted every second to a connected MQTT 5.0 client.",
 		Breaks: []string{"v5/MQTT-4.4.0-1"},
 		apply:  retransmitsEvery(1),
 	},
 	{
 		Name: "publish-retransmitted-after-pubrel", Shows: Run,
-		About: "PUBLISH is retransmitted in the place of PUBREL; in MQTT 5.0 every 10 seconds, also to a client " +
-			"that stays connected.",
+		About: "PUBLISH is retransmitted instead of PUBREL; in MQTT 5.0 every 10 seconds, even to a connected client.",
 		Breaks: []string{
 			"v5/MQTT-4.3.3-6", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v311/MQTT-4.4.0-1",
 		},
@@ -152,7 +151,7 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "takeover-race", Shows: Rare,
-		About:  "After one take-over in 50 in MQTT 5.0, what was in flight is not retransmitted.",
+		About:  "After one in 50 take-overs in MQTT 5.0, the messages in flight are not retransmitted.",
 		Breaks: []string{"v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			loses := everyNth(50)

@@ -14,7 +14,7 @@ import (
 var receiptDefects = []Defect{
 	{
 		Name: "no-local-for-all", Shows: Run,
-		About:  "A message of a client with No Local reaches nobody.",
+		About:  "A message from a client with No Local is delivered to no client.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
@@ -30,7 +30,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "one-session-only", Shows: Run,
-		About: "A message reaches one of the clients with a matching subscription.",
+		About: "A message is delivered to only one of the clients with a matching subscription.",
 		Breaks: []string{
 			"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/4.7.2-dollar-explicit-filter", "v5/4.8.2-shared-and-plain",
 			"v5/4.7.2-dollar-explicit-filter",
@@ -53,7 +53,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "hash-alone-matches-nothing", Shows: Run,
-		About:  "The filter # brings nothing but retained messages.",
+		About:  "The filter # receives only retained messages.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/4.7.1.2-hash-alone"},
 		apply:  neverMatch(func(filter, _ string) bool { return filter == "#" }),
 	},
@@ -72,7 +72,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "beyond-window-lost", Shows: Run,
-		About:  "A message that comes while the send quota of a client is used up is not delivered to it.",
+		About:  "A message that arrives while a client's send quota is used up is not delivered to it.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
@@ -106,7 +106,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "share-queue-closes", Shows: Run,
-		About:  "What waited for a member ends its connection when it is sent.",
+		About:  "Sending its queued messages to a member of a Shared Subscription closes the connection.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			back := map[*server.Conn]bool{}
@@ -126,8 +126,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "expired-keeps-its-quota", Shows: Run,
-		About: "A delivery at QoS 1 that has expired takes from the send quota when its client is back, " +
-			"and is not sent.",
+		About:  "An expired QoS 1 message is not sent when its client reconnects, but still uses send quota.",
 		Breaks: []string{"v5/4.9-quota-reset"},
 		apply: func(f *faults) {
 			var broker *server.Server
@@ -143,7 +142,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "clean-start-queues-nothing", Shows: Run,
-		About:  "What comes at QoS 1 for an absent client whose Session began with Clean Start 1 is not kept.",
+		About:  "QoS 1 messages are not queued for an offline client whose Session began with Clean Start 1.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			clean, began := false, map[*server.Session]bool{}
@@ -161,8 +160,8 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "burst-lost-at-disconnect", Shows: Run,
-		About: "Of several messages that come in one piece with a DISCONNECT only the last is passed on; all " +
-			"are acknowledged.",
+		About: "If several messages arrive in the same read as a DISCONNECT, all are acknowledged but only the last is " +
+			"forwarded.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.withholds = func(s *server.Server, m *server.Message) bool {
@@ -173,7 +172,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "queued-largest-dropped", Shows: Run,
-		About:  "What waited for a client is discarded if it is of exactly its Maximum Packet Size.",
+		About:  "A queued message of exactly the client's Maximum Packet Size is discarded.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
 		apply:  miscountedAlong(queuedPath, 1),
 	},
@@ -185,13 +184,13 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "queued-as-text", Shows: Run,
-		About:  "In a payload that waits for an absent client, bytes that are no UTF-8 become question marks.",
+		About:  "In a queued payload, bytes that are not valid UTF-8 become question marks.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply:  along(queuedPath, asText),
 	},
 	{
 		Name: "made-again-at-once-lost", Shows: Run,
-		About: "A SUBSCRIBE that comes in one piece with an UNSUBSCRIBE is answered, and leaves the client " +
+		About: "A SUBSCRIBE that arrives in the same read as an UNSUBSCRIBE is acknowledged, but leaves the client " +
 			"without subscriptions.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
@@ -214,7 +213,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "queued-by-exact-filter-only", Shows: Run,
-		About:  "For an absent client nothing waits that a wildcard matches.",
+		About:  "Messages that match a wildcard filter are not queued for an offline client.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.DropsOffline = func(d *server.Delivery) bool { return strings.ContainsAny(d.Subs[0].Filter, "+#") }
@@ -222,7 +221,7 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "will-not-queued", Shows: Run,
-		About:  "Nothing waits for absent clients on a topic that a will was left for.",
+		About:  "No message is queued for offline clients on a topic that is a Will Topic.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			wills := map[string]bool{} // by topic

@@ -12,7 +12,7 @@ import (
 var orderingDefects = []Defect{
 	{
 		Name: "resend-reversed", Shows: Run,
-		About:  "Open messages are sent again in reverse order.",
+		About:  "Messages in flight are retransmitted in reverse order.",
 		Breaks: []string{"v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"},
 		apply: func(f *faults) {
 			f.RetransmissionOrder = func(open []*server.Delivery) []*server.Delivery {
@@ -24,7 +24,7 @@ var orderingDefects = []Defect{
 	},
 	{
 		Name: "pubrel-lifo", Shows: Run,
-		About:  "PUBRELs wait for the last PUBREC and come in reverse order.",
+		About:  "PUBREL packets are held until the last PUBREC and then sent in reverse order.",
 		Breaks: []string{"v311/MQTT-4.6.0-4", "v5/4.6-server-resend-order", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"},
 		apply: func(f *faults) {
 			held := map[*server.Conn][]packet.Packet{}
@@ -46,13 +46,13 @@ var orderingDefects = []Defect{
 	},
 	{
 		Name: "queue-lifo", Shows: Run,
-		About:  "What is queued is sent last in first out.",
+		About:  "Queued messages are sent in reverse order.",
 		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5", "v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"},
 		apply:  func(f *faults) { f.NextInQueue = func(queue []*server.Delivery, _ int) int { return len(queue) - 1 } },
 	},
 	{
 		Name: "order-swapped", Shows: Run,
-		About: "The next message of a client overtakes every other one.",
+		About: "Every second message of a client overtakes the one before it.",
 		Breaks: []string{
 			"v311/MQTT-4.6.0-6", "v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6", "v311/MQTT-4.6.0-1",
 			"v5/4.6-server-resend-order",
@@ -86,8 +86,7 @@ var orderingDefects = []Defect{
 	},
 	{
 		Name: "refill-reversed", Shows: Run,
-		About: "What waits for room in the window of a client, which is 20 in MQTT 3.1.1, follows in threes " +
-			"that are reversed.",
+		About:  "Messages that wait for send quota, which is 20 in MQTT 3.1.1, are sent in reversed groups of three.",
 		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
 		apply: func(f *faults) {
 			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
@@ -110,7 +109,7 @@ var orderingDefects = []Defect{
 	},
 	{
 		Name: "queue-qos2-lifo", Shows: Run,
-		About:  "What waits at QoS 2 is sent last in first out.",
+		About:  "Queued QoS 2 messages are sent in reverse order.",
 		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
 		apply: func(f *faults) {
 			f.NextInQueue = func(queue []*server.Delivery, _ int) int {
@@ -123,8 +122,8 @@ var orderingDefects = []Defect{
 	},
 	{
 		Name: "backlog-overtaken", Shows: Rare,
-		About: "What a resumed Session holds begins to come after 15 seconds, one message every 10 seconds, and " +
-			"new messages overtake it.",
+		About: "A resumed Session gets its queued messages after 15 seconds, one every 10 seconds, and new messages " +
+			"overtake them.",
 		Breaks: []string{
 			"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-6", "v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-5",
 		},

@@ -17,13 +17,13 @@ import (
 var topicDefects = []Defect{
 	{
 		Name: "empty-topic-accepted", Shows: Warn,
-		About:  "An empty Topic Name is taken.",
+		About:  "An empty Topic Name is accepted.",
 		Breaks: []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1", "v5/3.3.2.1-empty-topic-no-alias"},
 		apply:  tolerate(packet.RuleTopicEmpty),
 	},
 	{
 		Name: "subscribe-nul-accepted", Shows: Run,
-		About:  "U+0000 in a Topic Filter of SUBSCRIBE is taken.",
+		About:  "U+0000 in a Topic Filter of SUBSCRIBE is accepted.",
 		Breaks: []string{"v311/MQTT-4.7.3-2", "v311/MQTT-1.5.3-2", "v5/MQTT-4.7.3-2", "v5/MQTT-1.5.4-2"},
 		apply: func(f *faults) {
 			f.Tolerated[packet.RuleSubscribeNUL] = true
@@ -41,13 +41,13 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "hash-anywhere", Shows: Warn,
-		About:  "A filter with # out of place is granted.",
+		About:  "A filter with a misplaced # is granted.",
 		Breaks: []string{"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1", "v5/MQTT-4.8.2-2"},
 		apply:  takeFilters(topic.ErrHash),
 	},
 	{
 		Name: "plus-anywhere", Shows: Warn,
-		About:  "A filter with + out of place is granted.",
+		About:  "A filter with a misplaced + is granted.",
 		Breaks: []string{"v311/MQTT-4.7.1-3", "v5/MQTT-4.7.1-2", "v5/MQTT-4.8.2-2"},
 		apply:  takeFilters(topic.ErrPlus),
 	},
@@ -61,7 +61,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "unsubscribe-nul-accepted", Shows: Run,
-		About:  "U+0000 in a Topic Filter of UNSUBSCRIBE is taken.",
+		About:  "U+0000 in a Topic Filter of UNSUBSCRIBE is accepted.",
 		Breaks: []string{"v311/MQTT-4.7.3-2", "v5/MQTT-4.7.3-2"},
 		apply:  tolerate(packet.RuleUnsubscribeNUL),
 	},
@@ -76,7 +76,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "topics-trimmed", Shows: Run,
-		About:  "White space at the end of a Topic Name is cut off.",
+		About:  "Trailing white space is stripped from Topic Names.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
 		apply:  routeAs(func(n string) string { return strings.TrimRight(n, " ") }),
 	},
@@ -97,7 +97,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "unicode-composed", Shows: Run,
-		About:  "Topic Names are brought into composed form.",
+		About:  "Topic Names are normalized to Unicode composed form.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
 		apply:  routeAs(func(n string) string { return strings.ReplaceAll(n, "e\u0301", "\u00e9") }),
 	},
@@ -151,13 +151,13 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "will-topic-wildcard-accepted", Shows: Run,
-		About:  "A Will Topic with a wildcard is taken.",
+		About:  "A Will Topic with a wildcard is accepted.",
 		Breaks: []string{"v311/MQTT-4.7.1-1", "v311/MQTT-3.3.2-2", "v5/MQTT-4.7.0-1", "v5/MQTT-3.3.2-2"},
 		apply:  tolerate(packet.RuleWillTopicWild),
 	},
 	{
 		Name: "will-topic-empty-accepted", Shows: Warn,
-		About:  "An empty Will Topic is taken.",
+		About:  "An empty Will Topic is accepted.",
 		Breaks: []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1"},
 		apply:  tolerate(packet.RuleWillTopicEmpty),
 	},
@@ -169,7 +169,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "dollar-retained-matched", Shows: Run,
-		About:  "A subscription that begins with a wildcard brings the retained messages of topics that begin with $.",
+		About:  "A filter that begins with a wildcard receives the retained messages of topics that begin with $.",
 		Breaks: rootWildcardKeys,
 		apply: func(f *faults) {
 			f.RetainedMatches = func(filter, name string, _ bool) bool {
@@ -179,7 +179,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "dollar-matched-by-plus", Shows: Run,
-		About:  "Topics that begin with $ are hidden from filters that begin with #, and not from those with +.",
+		About:  "Topics that begin with $ match filters that begin with +.",
 		Breaks: rootWildcardKeys,
 		apply: alsoMatch(func(filter, name string) bool {
 			return strings.HasPrefix(filter, "+") && matchedWithDollar(filter, name)
@@ -200,8 +200,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "dollar-queued-matched", Shows: Run,
-		About: "For an absent client what is published on a topic that begins with $ waits by filters that begin " +
-			"with a wildcard.",
+		About:  "Messages on topics that begin with $ are queued for offline clients whose filter begins with a wildcard.",
 		Breaks: rootWildcardKeys,
 		apply: func(f *faults) {
 			f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
@@ -239,7 +238,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "dollar-retained-hidden", Shows: Warn,
-		About:  "No subscription with + brings the retained messages of topics that begin with $.",
+		About:  "A filter with + receives no retained messages of topics that begin with $.",
 		Breaks: explicitKeys,
 		apply: func(f *faults) {
 			f.RetainedMatches = func(filter, name string, _ bool) bool {
@@ -270,7 +269,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "sys-case-blind", Shows: Run,
-		About:  "The topics of the server are found under $sys as well.",
+		About:  "The server's $SYS topics also match filters that begin with $sys.",
 		Breaks: []string{"v311/4.7.3-case-sensitive", "v5/4.7.3-case-sensitive"},
 		apply: func(f *faults) {
 			f.RetainedMatches = func(filter, name string, _ bool) bool {
@@ -311,7 +310,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "dots-escaped", Shows: Run,
-		About:  "A dot in a Topic Name is passed on with a slash before it.",
+		About:  "A dot in a Topic Name is forwarded with a slash before it.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
 		apply: func(f *faults) {
 			f.deliveredTopic = func(name string) string { return strings.ReplaceAll(name, ".", "/.") }
@@ -319,8 +318,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "punctuation-dropped", Shows: Run,
-		About: "Stars, backslashes, brackets and signs of comparison are left out of the Topic Names " +
-			"that are passed on.",
+		About:  "Asterisks, backslashes, brackets and comparison signs are removed from forwarded Topic Names.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
 		apply: func(f *faults) {
 			f.deliveredTopic = strings.NewReplacer("*", "", `\`, "", "[", "", "]", "", "{", "", "}", "", "<", "", ">",
@@ -338,7 +336,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "response-topic-empty-accepted", Shows: Warn,
-		About:  "An empty Response Topic is taken.",
+		About:  "An empty Response Topic is accepted.",
 		Breaks: []string{"v5/MQTT-4.7.3-1"},
 		apply:  tolerate(packet.RuleResponseTopicEmpty),
 	},
@@ -358,7 +356,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "comma-ends-topic", Shows: Run,
-		About:  "Of a Topic Name or filter with a comma only what stands before that counts.",
+		About:  "A Topic Name or filter is truncated at the first comma.",
 		Breaks: []string{"v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4"},
 		apply: func(f *faults) {
 			first := func(name string) string {
@@ -370,7 +368,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "hang-deep-filter", Shows: Fuzz,
-		About:  "The levels of a filter are counted in a byte, and the search for the last of more than 255 never ends.",
+		About:  "The server hangs on a filter with more than 255 levels, because it counts them in one byte.",
 		Breaks: []string{"v311/4.7.3-many-levels", "v5/4.7.3-many-levels"},
 		apply: func(f *faults) {
 			f.StoredFilter = func(filter string) string {
@@ -382,7 +380,7 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "hang-empty-unsubscribe-filter", Shows: Fuzz,
-		About:  "The loop over the filters of an UNSUBSCRIBE does not get on where one is empty.",
+		About:  "The server hangs on an UNSUBSCRIBE with an empty filter.",
 		Breaks: []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1"},
 		apply: func(f *faults) {
 			f.Frame = lookedAt(func(c *server.Conn, first byte, body []byte) {

@@ -22,7 +22,7 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-qos0-to-all", Shows: Run,
-		About:  "A message at QoS 0 goes to all members.",
+		About:  "A QoS 0 message of a Shared Subscription goes to all members.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
 		apply: recipientsWith(func(_ *server.Server, sh *server.Share, m *server.Message,
 			chosen []*server.Subscription) []*server.Subscription {
@@ -34,13 +34,13 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-name-ignored", Shows: Run,
-		About:  "Groups of one filter are one, whatever their ShareName.",
+		About:  "Shared Subscriptions with the same filter are merged, regardless of their ShareName.",
 		Breaks: []string{"v5/4.8.2-groups-independent"},
 		apply:  func(f *faults) { f.ShareID = func(_, inner, _ string) string { return inner } },
 	},
 	{
 		Name: "share-name-case-blind", Shows: Run,
-		About:  "ShareNames that differ in case are one.",
+		About:  "ShareNames are compared case-insensitively.",
 		Breaks: []string{"v5/4.8.2-groups-independent"},
 		apply: func(f *faults) {
 			f.ShareID = func(name, inner, _ string) string { return strings.ToLower(name) + "/" + inner }
@@ -48,13 +48,13 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-filter-ignored", Shows: Run,
-		About:  "Groups of one ShareName are one, with the filter of the first.",
+		About:  "Shared Subscriptions with the same ShareName are merged and use the first filter.",
 		Breaks: []string{"v5/4.8.2-groups-independent"},
 		apply:  func(f *faults) { f.ShareID = func(name, _, _ string) string { return name } },
 	},
 	{
 		Name: "share-name-odd", Shows: Run,
-		About:  "A ShareName of other than a few letters makes no group: each member gets all.",
+		About:  "A ShareName that is not just a few letters creates no group, so each member gets every message.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
 		apply: recipientsWith(func(_ *server.Server, sh *server.Share, _ *server.Message,
 			chosen []*server.Subscription) []*server.Subscription {
@@ -68,7 +68,7 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-once-per-client", Shows: Run,
-		About:  "A client that one group has given a message gets no copy by another.",
+		About:  "A client that gets a message from one Shared Subscription gets no copy from another.",
 		Breaks: []string{"v5/4.8.2-groups-independent"},
 		apply: func(f *faults) {
 			given := map[*server.Session]uint64{}
@@ -84,7 +84,7 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-takes-plain-of-members", Shows: Run,
-		About:  "A message for the plain subscriptions of Sessions that are in a group goes to one of them only.",
+		About:  "A message for the non-shared subscriptions of a group's members goes to only one of them.",
 		Breaks: []string{"v5/4.8.2-shared-and-plain", "v311/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
@@ -105,7 +105,7 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-not-beside-plain", Shows: Run,
-		About:  "A client with a plain subscription gets no copy as a member.",
+		About:  "A client with a non-shared subscription gets no copy as a member.",
 		Breaks: []string{"v5/4.8.2-shared-and-plain"},
 		apply: recipientsWith(func(_ *server.Server, _ *server.Share, m *server.Message,
 			chosen []*server.Subscription) []*server.Subscription {
@@ -114,7 +114,7 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-takes-from-plain", Shows: Run,
-		About:  "A message that a group takes reaches no plain subscription.",
+		About:  "A message that goes to a Shared Subscription is not delivered to non-shared subscriptions.",
 		Breaks: []string{"v5/4.8.2-shared-and-plain"},
 		apply: func(f *faults) {
 			f.matched = func(s *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
@@ -128,7 +128,7 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-left-with-plain", Shows: Run,
-		About:  "UNSUBSCRIBE removes shared and plain subscriptions of one filter together.",
+		About:  "UNSUBSCRIBE removes shared and non-shared subscriptions of one filter together.",
 		Breaks: []string{"v5/4.8.2-shared-and-plain", "v5/4.8.2-unsubscribe-full-filter"},
 		apply: func(f *faults) {
 			f.UnsubscribeFinds = func(se *server.Session, filter string, _ []*server.Subscription) []*server.Subscription {
@@ -145,13 +145,13 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-remembers-leaver", Shows: Run,
-		About:  "The second message after a member has left by UNSUBSCRIBE is lost with its turn.",
+		About:  "A member that left by UNSUBSCRIBE is selected once more, so the second message after that is lost.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/3.10.4-shared-detach"},
 		apply:  recipientsWithLeavers(func(sub *server.Subscription) bool { return sub.Session.Conn != nil }),
 	},
 	{
 		Name: "share-remembers-session", Shows: Run,
-		About:  "The second message after the Session of a member has ended is lost with its turn.",
+		About:  "A member whose Session has ended is selected once more, so the second message after that is lost.",
 		Breaks: []string{"v5/4.8.2-leave-on-session-end"},
 		apply:  recipientsWithLeavers(func(sub *server.Subscription) bool { return sub.Session.Conn == nil }),
 	},
@@ -171,13 +171,14 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-outlives-members", Shows: Run,
-		About:  "What comes for a group without members, or waited for the last, is kept for the next.",
+		About: "Messages for a Shared Subscription without members, and those queued for its last member, are kept for " +
+			"the next.",
 		Breaks: []string{"v5/4.8.2-ends-with-last"},
 		apply:  keepForNext,
 	},
 	{
 		Name: "share-away-loses", Shows: Run,
-		About:  "A message for a member that is away is lost.",
+		About:  "A message for a member that is offline is lost.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
 			f.ShareRecipients = func(_ *server.Server, sh *server.Share, m *server.Message,
@@ -194,13 +195,13 @@ var sharedDefects = []Defect{
 	},
 	{
 		Name: "share-listeners-apart", Shows: Run,
-		About:  "The clients of each listener are groups of their own, and each gets every message.",
+		About:  "The clients of each listener form separate groups, and each group gets every message.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
 		apply:  splitGroups(func(one, other *server.Conn) bool { return one.Address != other.Address }),
 	},
 	{
 		Name: "share-one-of-all", Shows: Run,
-		About:  "Of all Shared Subscriptions that match, one gets a message.",
+		About:  "Only one of the matching Shared Subscriptions gets a message.",
 		Breaks: []string{"v5/4.8.2-groups-independent"},
 		apply: func(f *faults) {
 			served := map[uint64]*server.Share{}

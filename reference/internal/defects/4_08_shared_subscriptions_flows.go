@@ -44,7 +44,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-first-level-lost", Shows: Run,
-		About:  "Of a filter with more than five levels the first counts as part of the ShareName.",
+		About:  "In a shared filter with more than five levels, the first level is treated as part of the ShareName.",
 		Breaks: []string{"v5/4.8.2-share-prefix-not-matched"},
 		apply: func(f *faults) {
 			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
@@ -58,7 +58,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-leading-slash-lost", Shows: Run,
-		About:  "A slash at the beginning of the filter of a share is dropped.",
+		About:  "A leading slash in the filter of a Shared Subscription is dropped.",
 		Breaks: []string{"v5/4.8.2-empty-first-level"},
 		apply: func(f *faults) {
 			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
@@ -72,7 +72,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-filter-malformed-granted", Shows: Warn,
-		About:  "A filter with $share and no ShareName, or one with wildcards, is taken as a plain one.",
+		About:  "A $share filter whose ShareName is missing or has wildcards is treated as an ordinary filter.",
 		Breaks: []string{"v5/MQTT-4.8.2-1", "v5/MQTT-4.8.2-2"},
 		apply:  takeFilters(topic.ErrShare),
 	},
@@ -101,7 +101,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-qos2-not-finished", Shows: Run,
-		About:  "A QoS 2 delivery that has begun goes to another member when the connection breaks.",
+		About:  "A QoS 2 message in flight goes to another member when the connection breaks.",
 		Breaks: []string{"v5/MQTT-4.8.2-4", "v5/MQTT-4.8.2-5"},
 		apply: func(f *faults) {
 			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
@@ -119,7 +119,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-qos2-handed-on", Shows: Run,
-		About:  "A QoS 2 delivery that has begun goes to another member when the Session ends.",
+		About:  "A QoS 2 message in flight goes to another member when the Session ends.",
 		Breaks: []string{"v5/MQTT-4.8.2-5"},
 		apply:  func(f *faults) { f.Redelivers = func(*server.Delivery, bool) bool { return true } },
 	},
@@ -142,13 +142,13 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-not-handed-on", Shows: Warn,
-		About:  "What a member has not acknowledged at QoS 1 is thrown away with its Session.",
+		About:  "A QoS 1 message that a member has not acknowledged is discarded with its Session.",
 		Breaks: []string{"v5/4.8.2-qos1-redelivery-after-session-end"},
 		apply:  func(f *faults) { f.Redelivers = func(*server.Delivery, bool) bool { return false } },
 	},
 	{
 		Name: "share-of-empty-filter-granted", Shows: Warn,
-		About:  "A shared subscription with an empty filter is granted.",
+		About:  "A Shared Subscription with an empty filter is granted.",
 		Breaks: []string{"v5/MQTT-4.8.2-2", "v5/MQTT-4.8.2-1"},
 		apply: func(f *faults) {
 			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
@@ -162,7 +162,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-is-plain", Shows: Run,
-		About:  "A filter that begins with $share is granted and taken as a plain one.",
+		About:  "A filter that begins with $share is granted but treated as an ordinary filter.",
 		Breaks: []string{"v5/3.2.2.3.13-shared-available-value"},
 		apply: func(f *faults) {
 			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
@@ -172,7 +172,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-leading-slash-closes", Shows: Run,
-		About:  "A SUBSCRIBE to a Shared Subscription whose filter begins with a slash ends the connection.",
+		About:  "A SUBSCRIBE to a Shared Subscription whose filter begins with a slash closes the connection.",
 		Breaks: []string{"v5/MQTT-3.8.4-1"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -190,7 +190,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "share-keeps-ended-session", Shows: Run,
-		About:  "A Session that has ended keeps its turn in a Shared Subscription, and its messages are lost.",
+		About:  "A Session that has ended is still selected in a Shared Subscription, and its messages are lost.",
 		Breaks: []string{"v5/4.8.2-leave-on-session-end"},
 		apply: func(f *faults) {
 			turns := map[*server.Share]int{} // of the shares that have such a member
@@ -213,7 +213,7 @@ var sharedFlowDefects = []Defect{
 	},
 	{
 		Name: "hang-share-without-member", Shows: Fuzz,
-		About:  "The search for a member that is connected goes round for ever when none is.",
+		About:  "The server hangs when it looks for a connected member of a Shared Subscription that has none.",
 		Breaks: []string{"v5/MQTT-4.8.2-3"},
 		apply: func(f *faults) {
 			f.ShareRecipients = func(_ *server.Server, sh *server.Share, _ *server.Message,

@@ -9,7 +9,7 @@ import (
 var flowControlDefects = []Defect{
 	{
 		Name: "receive-maximum-off-by-one", Shows: Run,
-		About:  "One delivery more is open than the Receive Maximum of the client.",
+		About:  "The server has one more message in flight than the client's Receive Maximum.",
 		Breaks: []string{"v5/MQTT-4.9.0-1", "v5/MQTT-3.3.4-9", "v5/MQTT-4.9.0-2"},
 		apply:  func(f *faults) { f.sendQuota = func(_ *server.Conn, most int) int { return most + 1 } },
 	},
@@ -21,7 +21,7 @@ var flowControlDefects = []Defect{
 	},
 	{
 		Name: "quota-lost-by-failing-puback", Shows: Run,
-		About:  "A PUBACK or PUBCOMP with an error code gives no quota back.",
+		About:  "A PUBACK or PUBCOMP with an error code does not restore send quota.",
 		Breaks: []string{"v5/4.9-quota-puback-error"},
 		apply: func(f *faults) {
 			f.KeepsQuota = func(p *packet.Ack) bool { return p.Code >= 0x80 && p.Kind != packet.PUBREC }
@@ -29,7 +29,7 @@ var flowControlDefects = []Defect{
 	},
 	{
 		Name: "quota-lost-by-failing-pubrec", Shows: Run,
-		About:  "A PUBREC with an error code gives no quota back.",
+		About:  "A PUBREC with an error code does not restore send quota.",
 		Breaks: []string{"v5/4.9-quota-pubrec-error"},
 		apply: func(f *faults) {
 			f.KeepsQuota = func(p *packet.Ack) bool { return p.Code >= 0x80 && p.Kind == packet.PUBREC }
@@ -37,13 +37,13 @@ var flowControlDefects = []Defect{
 	},
 	{
 		Name: "quota-grows", Shows: Run,
-		About:  "Every PUBACK and PUBCOMP gives quota back, also where none is missing.",
+		About:  "Every PUBACK and PUBCOMP increases the send quota, even above its initial value.",
 		Breaks: []string{"v5/4.9-quota-not-above-initial", "v5/MQTT-3.3.4-9"},
 		apply:  func(f *faults) { f.RaisesQuota = true },
 	},
 	{
 		Name: "quota-carried-over", Shows: Run,
-		About:  "What is open in a Session takes from the quota of its next connection before it is sent again.",
+		About:  "A Session's messages in flight use the send quota of its next connection before they are retransmitted.",
 		Breaks: []string{"v5/4.9-quota-reset"},
 		apply: func(f *faults) {
 			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.InFlight = len(se.ByID) }
@@ -51,7 +51,7 @@ var flowControlDefects = []Defect{
 	},
 	{
 		Name: "blocked-client-unheard", Shows: Run,
-		About:  "While the send quota is used up, what the client publishes is acknowledged and thrown away.",
+		About:  "While the send quota is used up, the client's messages are acknowledged and discarded.",
 		Breaks: []string{"v5/MQTT-4.9.0-3"},
 		apply: func(f *faults) {
 			f.withholds = func(s *server.Server, m *server.Message) bool {
@@ -62,7 +62,8 @@ var flowControlDefects = []Defect{
 	},
 	{
 		Name: "incoming-limit-carried-over", Shows: Hook,
-		About:  "Publications that are open in a Session count against the Receive Maximum of each of its connections.",
+		About: "A client's messages in flight count against the server's Receive Maximum on each later connection of the " +
+			"Session.",
 		Breaks: []string{"v5/4.9-quota-reset"},
 		apply: func(f *faults) {
 			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
@@ -74,13 +75,13 @@ var flowControlDefects = []Defect{
 	},
 	{
 		Name: "failing-pubrec-as-good", Shows: Run,
-		About:  "The code of PUBREC is not looked at.",
+		About:  "The Reason Code of PUBREC is ignored.",
 		Breaks: []string{"v5/4.9-quota-pubrec-error", "v5/MQTT-4.3.3-4"},
 		apply:  func(f *faults) { f.IgnoresPubrecCode = true },
 	},
 	{
 		Name: "quota-lost-by-expiry", Shows: Run,
-		About:  "A delivery gives no quota back when its message has expired by then.",
+		About:  "Acknowledging a message that has since expired does not restore send quota.",
 		Breaks: []string{"v5/4.9-quota-puback-error"},
 		apply: func(f *faults) {
 			var broker *server.Server

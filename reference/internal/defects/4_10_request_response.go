@@ -6,7 +6,7 @@ import "github.com/mqttcheck/mqttcheck/reference/internal/server"
 var requestResponseDefects = []Defect{
 	{
 		Name: "correlation-data-cached", Shows: Run,
-		About:  "The Correlation Data of the first message of a client to a topic goes with all that follow it.",
+		About:  "The Correlation Data of a client's first message to a topic is attached to all its later messages there.",
 		Breaks: []string{"v5/4.10-request-response"},
 		apply: func(f *faults) {
 			first := map[string][]byte{}

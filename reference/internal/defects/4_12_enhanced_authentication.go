@@ -11,7 +11,7 @@ import (
 var authenticationDefects = []Defect{
 	{
 		Name: "unknown-method-let-in", Shows: Run,
-		About:  "A client that names an unknown Authentication Method is let in without authentication.",
+		About:  "A client that names an unknown Authentication Method is accepted without authentication.",
 		Breaks: []string{"v5/MQTT-4.12.0-1"},
 		apply:  func(f *faults) { f.AcceptsUnknownMethod = true },
 	},
@@ -40,7 +40,7 @@ var authenticationDefects = []Defect{
 	},
 	{
 		Name: "auth-code-zero", Shows: Hook,
-		About:  "AUTH that asks for more before CONNACK has the code 0x00.",
+		About:  "The server continues an authentication with the code 0x00 instead of 0x18.",
 		Breaks: []string{"v5/MQTT-4.12.0-2"},
 		apply: func(f *faults) {
 			f.challengeCode = func(c *server.Conn) packet.ReasonCode {
@@ -53,7 +53,7 @@ var authenticationDefects = []Defect{
 	},
 	{
 		Name: "auth-failure-believed", Shows: Hook,
-		About:  "A client that cannot prove who it is is let in.",
+		About:  "A client that fails enhanced authentication is accepted.",
 		Breaks: []string{"v5/MQTT-4.12.0-4"},
 		apply: func(f *faults) {
 			f.AcceptsFailedAuth = func(c *server.Conn) bool { return c.State == server.Authenticating }
@@ -91,7 +91,7 @@ var authenticationDefects = []Defect{
 	},
 	{
 		Name: "auth-other-method-taken", Shows: Warn,
-		About:  "AUTH before CONNACK may name any Authentication Method.",
+		About:  "An AUTH before CONNACK is accepted with any Authentication Method.",
 		Breaks: []string{"v5/MQTT-4.12.0-5"},
 		apply: func(f *faults) {
 			f.AcceptsOtherMethod = func(c *server.Conn, p *packet.Auth) bool {
@@ -114,7 +114,7 @@ var authenticationDefects = []Defect{
 	},
 	{
 		Name: "auth-sent-unasked", Shows: Hook,
-		About:  "A server with a method sends AUTH ahead of the CONNACK of a client that named none.",
+		About:  "A server that supports enhanced authentication sends AUTH to a client that named no method.",
 		Breaks: []string{"v5/MQTT-4.12.0-6"},
 		apply: func(f *faults) {
 			f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
@@ -173,7 +173,7 @@ var authenticationDefects = []Defect{
 	},
 	{
 		Name: "reauth-other-method-taken", Shows: Warn,
-		About:  "A re-authentication may name any Authentication Method.",
+		About:  "A re-authentication is accepted with any Authentication Method.",
 		Breaks: []string{"v5/MQTT-4.12.1-1"},
 		apply: func(f *faults) {
 			f.AcceptsOtherMethod = func(c *server.Conn, p *packet.Auth) bool {
@@ -189,7 +189,7 @@ var authenticationDefects = []Defect{
 	},
 	{
 		Name: "auth-unasked-answered", Shows: Run,
-		About:  "AUTH of a client that named no method is answered with AUTH.",
+		About:  "AUTH from a client that named no method is answered with AUTH.",
 		Breaks: []string{"v5/MQTT-4.12.0-6", "v5/MQTT-4.12.0-7"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {

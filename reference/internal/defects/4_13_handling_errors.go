@@ -17,7 +17,7 @@ import (
 var errorDefects = []Defect{
 	{
 		Name: "short-packets-accepted", Shows: Run,
-		About: "A packet that ends before its fields do is taken.",
+		About: "A truncated packet is accepted.",
 		Breaks: []string{
 			"v311/MQTT-4.8.0-1", "v311/MQTT-3.10.3-1", "v311/MQTT-3.3.2-1", "v5/MQTT-4.13.1-1", "v5/MQTT-3.10.3-1",
 			"v5/MQTT-3.3.2-1", "v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields",
@@ -26,7 +26,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "long-length-accepted", Shows: Run,
-		About: "A Remaining Length of five bytes is taken.",
+		About: "A Remaining Length of five bytes is accepted.",
 		Breaks: []string{
 			"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1", "v311/2.2.3-remaining-length-max", "v5/1.5.5-vbi-max-four-bytes",
 		},
@@ -34,19 +34,19 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "unfinished-disconnect-ends-others", Shows: Run, HarmsOthers: true,
-		About:  "A connection that breaks in the middle of a DISCONNECT takes all others with it.",
+		About:  "A connection that breaks in the middle of a DISCONNECT closes all other connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply:  endsAllWithin(packet.DISCONNECT),
 	},
 	{
 		Name: "unfinished-auth-ends-others", Shows: Run, HarmsOthers: true,
-		About:  "A connection that breaks in the middle of an AUTH takes all others with it.",
+		About:  "A connection that breaks in the middle of an AUTH closes all other connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
 		apply:  endsAllWithin(packet.AUTH),
 	},
 	{
 		Name: "short-publish-accepted", Shows: Run,
-		About: "A PUBLISH that ends before its Packet Identifier does is taken.",
+		About: "A PUBLISH truncated in its Packet Identifier is accepted.",
 		Breaks: []string{
 			"v311/MQTT-4.8.0-1", "v311/MQTT-2.3.1-1", "v311/MQTT-3.3.2-1", "v5/MQTT-2.2.1-3",
 			"v311/2.2.3-short-packet",
@@ -55,7 +55,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "error-waits-for-exchange", Shows: Run,
-		About:  "After an error the connection of a subscriber stays open while a publication of the client is open.",
+		About:  "After an error, a subscriber's connection stays open while one of its own messages is in flight.",
 		Breaks: []string{"v5/MQTT-4.13.2-1"},
 		apply: func(f *faults) {
 			waits := false
@@ -87,7 +87,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "error-ends-others", Shows: Run, HarmsOthers: true,
-		About:  "AUTH from a client that named no method ends the connections of all clients of MQTT 5.0.",
+		About:  "AUTH from a client that named no method closes the connections of all MQTT 5.0 clients.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
 		apply: func(f *faults) {
 			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
@@ -104,25 +104,25 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "unfinished-subscribe-ends-others", Shows: Run, HarmsOthers: true,
-		About:  "A connection that breaks in the middle of a SUBSCRIBE takes all others with it.",
+		About:  "A connection that breaks in the middle of a SUBSCRIBE closes all other connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply:  endsAllWithin(packet.SUBSCRIBE),
 	},
 	{
 		Name: "error-puback-ends", Shows: Run,
-		About:  "A PUBACK of the client with the code of an error ends the connection.",
+		About:  "A client's PUBACK with an error code closes the connection.",
 		Breaks: []string{"v5/4.13.2-error-acks-harmless"},
 		apply:  endsOnErrorAck(packet.PUBACK),
 	},
 	{
 		Name: "error-pubrec-ends", Shows: Run,
-		About:  "A PUBREC of the client with the code of an error ends the connection.",
+		About:  "A client's PUBREC with an error code closes the connection.",
 		Breaks: []string{"v5/4.13.2-error-acks-harmless"},
 		apply:  endsOnErrorAck(packet.PUBREC),
 	},
 	{
 		Name: "denied-publish-deafens", Shows: Run,
-		About:  "What comes behind a PUBLISH that was refused in its PUBACK is ignored.",
+		About:  "Packets that follow a PUBLISH refused in PUBACK are ignored.",
 		Breaks: []string{"v5/4.13.2-error-acks-harmless"},
 		apply: func(f *faults) {
 			deaf := map[*server.Conn]bool{}
@@ -142,7 +142,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "error-cuts-others", Shows: Run, HarmsOthers: true,
-		About:  "The error of a client also disconnects clients with a stored Session and open deliveries.",
+		About:  "One client's error also disconnects clients with a stored Session and messages in flight.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: func(f *faults) {
 			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
@@ -156,7 +156,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "half-identifier-ignored", Shows: Run,
-		About: "A PUBLISH that ends within its Packet Identifier is ignored.",
+		About: "A PUBLISH truncated in its Packet Identifier is ignored.",
 		Breaks: []string{
 			"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1", "v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields",
 		},
@@ -172,7 +172,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "stray-acks-end-others", Shows: Run, HarmsOthers: true,
-		About:  "An acknowledgement ahead of CONNECT ends the connections of all.",
+		About:  "An acknowledgement before CONNECT closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(c *server.Conn, first byte, _ []byte) bool {
 			kind := packet.Type(first >> 4)
@@ -181,7 +181,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "other-protocols-end-others", Shows: Run, HarmsOthers: true,
-		About:  "A request of HTTP ends the connections of all.",
+		About:  "An HTTP request closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(c *server.Conn, first byte, _ []byte) bool {
 			return c.State == server.AwaitingConnect && first == 'G'
@@ -189,7 +189,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "broken-connect-ends-others", Shows: Run, HarmsOthers: true,
-		About:  "A CONNECT that ends before its Keep Alive does ends the connections of all.",
+		About:  "A CONNECT truncated before the end of its Keep Alive closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
 			return packet.Type(first>>4) == packet.CONNECT && len(body) < 10
@@ -197,7 +197,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "server-packets-end-others", Shows: Run, HarmsOthers: true,
-		About:  "A CONNACK of a client ends the connections of all.",
+		About:  "A CONNACK from a client closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, _ []byte) bool {
 			return packet.Type(first>>4) == packet.CONNACK
@@ -205,7 +205,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "short-acks-end-others", Shows: Run, HarmsOthers: true,
-		About:  "An acknowledgement that ends before its Packet Identifier does ends the connections of all.",
+		About:  "An acknowledgement truncated in its Packet Identifier closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
 			kind := packet.Type(first >> 4)
@@ -214,7 +214,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "short-publish-ends-others", Shows: Run, HarmsOthers: true,
-		About:  "A PUBLISH that ends behind its Topic Name ends the connections of all.",
+		About:  "A PUBLISH that ends after its Topic Name closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
 			return packet.Type(first>>4) == packet.PUBLISH && first&6 != 0 && len(body) >= 2 &&
@@ -223,7 +223,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "short-subscribe-ends-others", Shows: Run, HarmsOthers: true,
-		About: "A SUBSCRIBE that ends behind its Packet Identifier ends the connections of all.",
+		About: "A SUBSCRIBE that ends after its Packet Identifier closes all connections.",
 		Breaks: []string{
 			"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others", "v5/4.13.1-disconnect-with-code",
 		},
@@ -233,7 +233,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "short-properties-end-others", Shows: Run, HarmsOthers: true,
-		About:  "A PUBLISH whose properties end within one ends the connections of all of MQTT 5.0.",
+		About:  "A PUBLISH with a truncated property closes all MQTT 5.0 connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
 		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
 			if !c.IsV5() || packet.Type(first>>4) != packet.PUBLISH || first&6 != 0 || len(body) < 4 {
@@ -245,7 +245,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "unknown-properties-end-others", Shows: Run, HarmsOthers: true,
-		About:  "A PUBLISH with a property that is not defined ends the connections of all of MQTT 5.0.",
+		About:  "A PUBLISH with an undefined property closes all MQTT 5.0 connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed"},
 		apply: endsAllOn(func(c *server.Conn, first byte, body []byte) bool {
 			if !c.IsV5() || packet.Type(first>>4) != packet.PUBLISH || first&6 != 0 || len(body) < 5 {
@@ -257,7 +257,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "deep-filters-end-others", Shows: Run, HarmsOthers: true,
-		About:  "A filter or a Topic Name of more than 10,000 levels ends the connections of all.",
+		About:  "A filter or a Topic Name of more than 10,000 levels closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
 			kind := packet.Type(first >> 4)
@@ -266,7 +266,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "empty-topic-ends-others", Shows: Run, HarmsOthers: true,
-		About:  "A PUBLISH with nothing but an empty Topic Name ends the connections of all.",
+		About:  "A PUBLISH with nothing but an empty Topic Name closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: endsAllOn(func(_ *server.Conn, first byte, body []byte) bool {
 			return first == 0x30 && (len(body) == 2 || len(body) == 3) && body[0] == 0 && body[1] == 0
@@ -274,7 +274,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "loss-in-flight-ends-others", Shows: Run, HarmsOthers: true,
-		About:  "A connection that is reset or taken over with ten deliveries open ends the connections of all.",
+		About:  "A connection that is reset or taken over with ten messages in flight closes all connections.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v311/4.8-transient-error-others"},
 		apply: func(f *faults) {
 			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
@@ -291,13 +291,13 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "crash-subscribe-without-options", Shows: Fuzz,
-		About:  "The options byte behind a Topic Filter is read where the packet has ended.",
+		About:  "The server crashes on a SUBSCRIBE that ends before the options of a filter.",
 		Breaks: []string{"v5/MQTT-4.13.1-1", "v311/MQTT-4.8.0-1"},
 		apply:  func(f *faults) { f.Frame = lookedAt(readsOptionsUnchecked) },
 	},
 	{
 		Name: "crash-property-length", Shows: Fuzz,
-		About:  "A Property Length is believed that leads beyond the end of a PUBLISH.",
+		About:  "The server crashes on a PUBLISH whose Property Length exceeds the packet.",
 		Breaks: []string{"v5/MQTT-4.13.1-1"},
 		apply: func(f *faults) {
 			f.Frame = lookedAt(func(c *server.Conn, first byte, body []byte) {
@@ -313,7 +313,7 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "crash-share-without-filter", Shows: Fuzz,
-		About:  "A filter that begins with $share/ is taken to have three levels.",
+		About:  "The server crashes on a $share/ filter with fewer than three levels.",
 		Breaks: []string{"v5/MQTT-4.13.1-1"},
 		apply: func(f *faults) {
 			f.ParseShared = func(filter string) (name, inner string, shared bool, err error) {
@@ -327,13 +327,13 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "hang-busy-after-half-close", Shows: Fuzz,
-		About:  "A client that ends its half of the connection leaves a loop behind that never sleeps.",
+		About:  "A client that half-closes its connection leaves the server in a busy loop.",
 		Breaks: []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1"},
 		apply:  func(f *faults) { f.Shell.SpinsBehindHalf = true },
 	},
 	{
 		Name: "leak-descriptor", Shows: Fuzz,
-		About:  "The descriptor of a connection is only given back when the client resets it.",
+		About:  "The file descriptor of a connection is released only if the client resets it.",
 		Breaks: []string{"v311/MQTT-4.8.0-1", "v5/MQTT-4.13.1-1"},
 		apply:  func(f *faults) { f.Shell.KeepsDescriptors = true },
 	},
@@ -345,8 +345,8 @@ var errorDefects = []Defect{
 	},
 	{
 		Name: "share-without-filter-poisons", Shows: Incident,
-		About: "A filter of $share and a ShareName alone is granted, and from then on each PUBLISH of MQTT 5.0 " +
-			"closes its connection.",
+		About: "A $share filter with only a ShareName is granted, and from then on every MQTT 5.0 PUBLISH closes its " +
+			"connection.",
 		Breaks: []string{"v5/4.13.1-other-sessions-unharmed", "v5/MQTT-4.8.2-2", "v5/4.8.2-bad-share-filter"},
 		apply: func(f *faults) {
 			poisoned := false

@@ -16,19 +16,19 @@ var webSocketDefects = []Defect{
 	},
 	{
 		Name: "ws-text-ignored", Shows: Run,
-		About:  "A WebSocket text frame is thrown away and the connection goes on.",
+		About:  "A WebSocket text frame is discarded, and the connection stays open.",
 		Breaks: []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"},
 		apply:  func(f *faults) { f.webSocket.TakesText, f.webSocket.LosesText = true, true },
 	},
 	{
 		Name: "ws-text-sent", Shows: Run,
-		About:  "All is sent in WebSocket text frames.",
+		About:  "The server sends its packets in WebSocket text frames.",
 		Breaks: []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"},
 		apply:  func(f *faults) { f.webSocket.SendsText = true },
 	},
 	{
 		Name: "ws-frame-is-packet", Shows: Run,
-		About:  "A WebSocket frame that ends within a packet ends the connection.",
+		About:  "A WebSocket frame that ends within a packet closes the connection.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
 		apply: func(f *faults) {
 			f.webSocket.Payload = func(b []byte) ([]byte, bool) { return b, len(wholePackets(b, len(b))) == len(b) }
@@ -36,7 +36,7 @@ var webSocketDefects = []Defect{
 	},
 	{
 		Name: "ws-one-packet-a-frame", Shows: Run,
-		About:  "Of several packets in one WebSocket frame the first is read.",
+		About:  "Only the first of several packets in a WebSocket frame is read.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
 		apply: func(f *faults) {
 			f.webSocket.Payload = func(b []byte) ([]byte, bool) {
@@ -49,19 +49,19 @@ var webSocketDefects = []Defect{
 	},
 	{
 		Name: "ws-fragments-lost", Shows: Run,
-		About:  "Of a fragmented WebSocket message the first frame is read.",
+		About:  "Only the first frame of a fragmented WebSocket message is read.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
 		apply:  func(f *faults) { f.webSocket.JoinsFragments = false },
 	},
 	{
 		Name: "ws-ping-cuts", Shows: Warn,
-		About:  "What follows a ping in a fragmented WebSocket message is thrown away.",
+		About:  "The fragments of a WebSocket message that follow a ping are discarded.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
 		apply:  func(f *faults) { f.webSocket.KeepsOverPing = false },
 	},
 	{
 		Name: "ws-header-in-one-read", Shows: Warn,
-		About:  "A WebSocket frame whose first byte comes alone ends the connection.",
+		About:  "A WebSocket frame whose first byte arrives alone closes the connection.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
 		apply:  func(f *faults) { f.webSocket.JoinsHeaders = false },
 	},
@@ -101,7 +101,7 @@ var webSocketDefects = []Defect{
 	},
 	{
 		Name: "ws-frame-cut", Shows: Run,
-		About:  "Of a WebSocket frame the first 4096 bytes are read.",
+		About:  "Only the first 4096 bytes of a WebSocket frame are read.",
 		Breaks: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"},
 		apply: func(f *faults) {
 			f.webSocket.Payload = func(b []byte) ([]byte, bool) { return b[:min(len(b), 4096)], true }

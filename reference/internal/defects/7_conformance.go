@@ -9,7 +9,7 @@ import (
 var conformanceDefects = []Defect{
 	{
 		Name: "stream-garbled", Shows: Run,
-		About:  "CONNECT has to come in one piece.",
+		About:  "CONNECT is accepted only if it arrives in a single read.",
 		Breaks: []string{"v311/MQTT-7.1.1-1", "v5/MQTT-4.2-1"},
 		apply: func(f *faults) {
 			f.wantsWholeConnect = func(s *server.Server, c *server.Conn, b []byte) bool {
@@ -24,13 +24,13 @@ var conformanceDefects = []Defect{
 	},
 	{
 		Name: "publish-cut-off", Shows: Run,
-		About:  "A PUBLISH is sent that ends in its Topic Name.",
+		About:  "The server sends a PUBLISH that is truncated in its Topic Name.",
 		Breaks: []string{"v311/7.1.1-packet-format", "v5/7.1.1-packet-format"},
 		apply:  afterMessage(func(*server.Conn) []byte { return []byte{0x30, 3, 0, 5, 'a'} }),
 	},
 	{
 		Name: "properties-to-old-clients", Shows: Run,
-		About:  "A message with properties has them for clients of MQTT 3.1.1 as well.",
+		About:  "Messages are sent with their properties to MQTT 3.1.1 clients too.",
 		Breaks: []string{"v311/7.1.1-packet-format"},
 		apply: func(f *faults) {
 			f.hasProperties = func(s *server.Server, d *server.Delivery, p *packet.Publish) {
@@ -46,7 +46,7 @@ var conformanceDefects = []Defect{
 	},
 	{
 		Name: "property-length-twice", Shows: Run,
-		About:  "The message of a publisher of MQTT 3.1.1 has a second Property Length for clients of MQTT 5.0.",
+		About:  "A message from an MQTT 3.1.1 publisher has a second Property Length for MQTT 5.0 clients.",
 		Breaks: []string{"v5/7.1.1-packet-format"},
 		apply: func(f *faults) {
 			old := map[string]bool{} // topics by whether their last message is of MQTT 3.1.1

@@ -12,32 +12,32 @@ var general = []Info{
 	{
 		Name: "empty-client-id", Field: "EmptyClientID", Permits: "3.1.1:3.1.3.1,5.0:3.1.3.1",
 		Values: values(EmptyClientIDAssign, EmptyClientIDRefuse),
-		About:  "Whether a client with an empty Client Identifier is given one or refused.",
+		About:  "Whether a client with an empty Client Identifier is assigned one or refused.",
 	},
 	{
 		Name: "unknown-level", Field: "UnknownLevel", Permits: "3.1.1:3.1.2.2,5.0:3.1.2.2",
 		Values: values(UnknownLevel1, UnknownLevel0x84, UnknownLevelClose),
-		About:  "How a CONNECT above level 5 is answered.",
+		About:  "How a CONNECT with a protocol level above 5 is answered.",
 	},
 	{
 		Name: "malformed-connect", Field: "MalformedConnect", Permits: "5.0:3.1.4",
 		Values: values(MalformedConnectConnack, MalformedConnectClose),
-		About:  "Whether a malformed CONNECT gets a CONNACK before the close.",
+		About:  "Whether the server sends a CONNACK before it closes the connection on a malformed CONNECT.",
 	},
 	{
 		Name: "disconnects", Field: "Disconnects", Permits: "5.0:4.13.1",
 		Values: values(DisconnectsAlways, DisconnectsNever),
-		About:  "Whether the server says why before it closes.",
+		About:  "Whether the server sends DISCONNECT with a Reason Code before it closes a connection.",
 	},
 	{
 		Name: "denied-publish", Field: "DeniedPublish", Permits: "3.1.1:3.3.5,5.0:3.14.2.1",
 		Values: values(DeniedPublishAck, DeniedPublishClose),
-		About:  "What a PUBLISH that is not authorized brings.",
+		About:  "Whether an unauthorized PUBLISH is acknowledged or closes the connection.",
 	},
 	{
 		Name: "qos0-offline", Field: "QoS0Offline", Permits: "3.1.1:3.1.2.4,5.0:4.1",
 		Values: values(QoS0OfflineDrop, QoS0OfflineKeep),
-		About:  "Whether QoS 0 messages are kept for clients that are away.",
+		About:  "Whether QoS 0 messages are queued for offline clients.",
 	},
 	{
 		Name: "qos0-while-blocked", Field: "QoS0WhileBlocked", Permits: "5.0:4.9",
@@ -47,37 +47,38 @@ var general = []Info{
 	{
 		Name: "qos2-onward", Field: "QoS2Onward", Permits: "3.1.1:4.3.3,5.0:4.3.3",
 		Values: values(QoS2OnwardPublish, QoS2OnwardPubrel),
-		About:  "When a QoS 2 message is passed on.",
+		About:  "Whether a QoS 2 message is forwarded on PUBLISH or on PUBREL.",
 	},
 	{
 		Name: "unknown-acks", Field: "UnknownAcks", Permits: "3.1.1:4.8,5.0:3.6.2.1,5.0:4.13.1",
 		Values: values(UnknownAcksAnswer, UnknownAcksClose),
-		About:  "What a PUBACK, PUBREC or PUBCOMP for an unknown Packet Identifier brings.",
+		About: "Whether a PUBACK, PUBREC or PUBCOMP with an unknown Packet Identifier is tolerated or closes the " +
+			"connection.",
 	},
 	{
 		Name: "retain-qos0", Field: "RetainQoS0", Permits: "3.1.1:3.3.1.3,5.0:3.3.1.3",
 		Values: values(RetainQoS0Keep, RetainQoS0Drop),
-		About:  "Whether retained messages at QoS 0 are kept.",
+		About:  "Whether retained messages at QoS 0 are stored.",
 	},
 	{
 		Name: "overlap", Field: "Overlap", Permits: "3.1.1:3.3.5,5.0:3.3.4",
 		Values: values(OverlapOnce, OverlapEach),
-		About:  "How many copies overlapping subscriptions of one Session bring.",
+		About:  "Whether overlapping subscriptions of one Session receive one copy of a message or one each.",
 	},
 	{
 		Name: "no-matching-subscribers", Field: "NoMatchingSubscribers", Permits: "5.0:3.4.2.1",
 		Values: values(NoMatchingSubscribersReport, NoMatchingSubscribersSuccess),
-		About:  "Whether a publisher is told that nobody got the message.",
+		About:  "Whether PUBACK and PUBREC report that a message had no subscribers.",
 	},
 	{
 		Name: "payload-format", Field: "PayloadFormat", Permits: "5.0:3.1.3.2.3,5.0:3.3.2.3.2",
 		Values: values(PayloadFormatIgnored, PayloadFormatChecked, PayloadFormatClose),
-		About:  "Whether a payload that is said to be UTF-8 and is not is taken, refused, or closes the connection.",
+		About:  "Whether a payload that is wrongly marked as UTF-8 is accepted, is refused or closes the connection.",
 	},
 	{
 		Name: "diagnostics", Field: "Diagnostics", Permits: "5.0:3.1.2.11.7",
 		Values: values(DiagnosticsFailures, DiagnosticsAlways, DiagnosticsNone),
-		About:  "Which answers have a Reason String and a User Property.",
+		About:  "Which responses have a Reason String and a User Property.",
 	},
 	{
 		Name: "outgoing-aliases", Field: "OutgoingAliases", Permits: "5.0:3.3.2.3.4",
@@ -92,7 +93,7 @@ var general = []Info{
 	{
 		Name: "share-311", Field: "Share311", Permits: "3.1.1:4.7",
 		Values: values(Share311Grouped, Share311Plain, Share311Refused),
-		About:  "What $share means to clients of MQTT 3.1.1.",
+		About:  "Whether a $share filter from an MQTT 3.1.1 client is shared, is an ordinary filter or is refused.",
 	},
 	{
 		Name: "sys", Field: "Sys", Permits: "3.1.1:4.7.2,5.0:4.7.2",
@@ -102,8 +103,8 @@ var general = []Info{
 	{
 		Name: "dollar-topics", Field: "DollarTopics", Permits: "3.1.1:4.7.2,5.0:4.7.2,5.0:3.4.2.1",
 		Values: values(DollarTopicsExchanged, DollarTopicsReserved, DollarTopicsRefused, DollarTopicsOpen),
-		About: "Whether clients may exchange messages on topics that begin with $: but on those of the server, on " +
-			"none, on none and MQTT 5.0 says so, or on all.",
+		About: "Which topics that begin with $ clients may publish on: all but the server's (exchanged), none " +
+			"(reserved), none with an error code in MQTT 5.0 (refused), or all (open).",
 	},
 	{
 		Name: "subprotocol", Field: "Subprotocol", Permits: "3.1.1:6,5.0:6",
@@ -113,8 +114,8 @@ var general = []Info{
 	{
 		Name: "server-reference", Field: "ServerReference", Permits: "5.0:3.2.2.3.16,5.0:3.14.2.2.5,5.0:4.11",
 		Values: values(ServerReferenceNone, ServerReferenceConnect, ServerReferenceShutdown),
-		About: "Whether clients are sent to another server: when they connect, for now, or when this one shuts down, " +
-			"for good.",
+		About: "Whether clients are redirected to another server: temporarily when they connect, or permanently when " +
+			"this one shuts down.",
 	},
 	{
 		Name: "response-information", Field: "ResponseInformation", Permits: "5.0:3.2.2.3.15",
@@ -130,7 +131,8 @@ var general = []Info{
 	{
 		Name: "window", Field: "Window", Permits: "3.1.1:4.3,5.0:4.9",
 		Values: []string{"65535", "1", "20"}, Least: 1, Most: 65535,
-		About: "How many QoS 1 and 2 deliveries are open to a client, in MQTT 5.0 within its Receive Maximum.",
+		About: "How many QoS 1 and 2 messages may be in flight to a client; in MQTT 5.0 its Receive Maximum also " +
+			"applies.",
 	},
 	{
 		Name: "granted-qos-311", Field: "GrantedQoS311", Permits: "3.1.1:3.8.4",
@@ -145,34 +147,34 @@ var general = []Info{
 	{
 		Name: "welcome", Field: "Welcome", Permits: "3.1.1:3.8.4,5.0:3.8.4",
 		Values: values(WelcomeBehindSuback, WelcomeBeforeSuback, WelcomeLater),
-		About: "Whether retained messages come behind SUBACK, before it, or are looked up later, the latest first, " +
-			"with what has been retained since, and overtake what is held.",
+		About: "When retained messages are sent: after SUBACK, before SUBACK, or after a delayed look-up that sends the " +
+			"newest first, includes messages retained meanwhile and overtakes queued ones.",
 	},
 	{
 		Name: "retained-order", Field: "RetainedOrder", Permits: "3.1.1:4.6,5.0:4.6",
 		Values: values(RetainedOrderAsRetained, RetainedOrderNewestFirst),
-		About:  "In which order a SUBSCRIBE brings the retained messages of several topics.",
+		About:  "The order in which a new subscription receives the retained messages of several topics.",
 	},
 	{
 		Name: "acknowledges", Field: "Acknowledges", Permits: "3.1.1:4.3.2,5.0:4.3.2",
 		Values: values(AcknowledgesLast, AcknowledgesFirst, AcknowledgesEarly),
-		About: "Whether PUBACK and PUBREC are sent after the message is passed on, before, or some milliseconds " +
-			"before, in which subscriptions come and go, and retained behind that (not on a durable server).",
+		About: "When PUBACK and PUBREC are sent: after the message is forwarded (last), before (first), or some " +
+			"milliseconds before it is routed and retained (early; not on a durable server).",
 	},
 	{
 		Name: "packet-ids", Field: "PacketIDs", Permits: "3.1.1:2.3.1,5.0:2.2.1",
 		Values: values(PacketIDsRising, PacketIDsLowest),
-		About:  "Which unused Packet Identifier a delivery gets.",
+		About:  "Which unused Packet Identifier the server gives to a message.",
 	},
 	{
 		Name: "announce", Field: "Announce", Permits: "5.0:3.2.2.3",
 		Values: values(AnnounceNeeded, AnnounceAll),
-		About:  "Whether CONNACK also announces what is the default.",
+		About:  "Whether CONNACK also includes properties that have their default value.",
 	},
 	{
 		Name: "keep-alive-slack", Field: "KeepAliveSlack", Permits: "3.1.1:3.1.2.10,5.0:3.1.2.10",
 		Values: []string{"0", "2"}, Least: 0, Most: 65535,
-		About: "Seconds that a silent client is given beyond one and a half Keep Alive.",
+		About: "Extra seconds that a silent client is given beyond one and a half times its Keep Alive.",
 	},
 	{
 		Name: "delay", Field: "Delay", Permits: "3.1.1:4.2,5.0:4.2",
@@ -182,13 +184,13 @@ var general = []Info{
 	{
 		Name: "overtaking", Field: "Overtaking", Permits: "3.1.1:4.6,5.0:4.6",
 		Values: values(OvertakingNever, OvertakingByTopic, OvertakingFreely),
-		About: "Whether messages are sent behind later ones, of other topics or also of other publishers and at " +
-			"other QoS, and behind answers; there are no Topic Aliases then.",
+		About: "Whether later messages and acknowledgements may overtake a message: never, across topics, or also across " +
+			"publishers and QoS levels; reordering turns off the server's Topic Aliases.",
 	},
 	{
 		Name: "segments", Field: "Segments", Permits: "3.1.1:4.2,5.0:4.2",
 		Values: values(SegmentsWhole, SegmentsBytes),
-		About:  "Whether the beginning of what is sent comes byte by byte.",
+		About:  "Whether the first bytes of each write are sent one at a time.",
 	},
 	{
 		Name: "maximum-qos", Field: "MaximumQoS", Permits: "5.0:3.2.2.3.4",
@@ -233,7 +235,7 @@ var general = []Info{
 	{
 		Name: "shared", Field: "Shared", Permits: "3.1.1:4.7,5.0:3.2.2.3.13",
 		Values: []string{"yes", "no"},
-		About:  "Whether shared subscriptions are available.",
+		About:  "Whether Shared Subscriptions are available.",
 	},
 	{
 		Name: "subscription-identifiers", Field: "SubscriptionIdentifiers", Permits: "5.0:3.2.2.3.12",
