@@ -215,7 +215,7 @@ func TestUnwrittenBytesAreReported(t *testing.T) {
 func TestABacklogComesWhole(t *testing.T) {
 	for _, overtaking := range []string{"never", "by-topic"} {
 		t.Run(overtaking, func(t *testing.T) {
-			readBacklog(t, begin(t, Options{Policies: map[string]string{"overtaking": overtaking}}))
+			readBacklog(t, begin(t, Options{Policies: map[string]string{"reordering": overtaking}}))
 		})
 	}
 }

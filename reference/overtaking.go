@@ -10,7 +10,7 @@ import (
 
 // A message holds its place in a stream only, such as those on its topic: servers
 // that route each topic by itself answer a client before a message has left, and
-// send messages on other topics ahead of it. The policy overtaking has each
+// send messages on other topics ahead of it. The policy reordering has each
 // stream wait for a time of its own.
 const (
 	leastHeld = 5 * time.Millisecond

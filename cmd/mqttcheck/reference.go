@@ -42,12 +42,18 @@ func setPolicy(policies map[string]string, setting string) error {
 	if !ok || name == "" || value == "" {
 		return exitf(exitUsage, "--policy %q: write NAME=VALUE", setting)
 	}
-	var names []string
-	for _, p := range core.Policies() {
-		names = append(names, p.Name)
-	}
-	if !slices.Contains(names, name) {
+	all := core.Policies()
+	at := slices.IndexFunc(all, func(p core.PolicyInfo) bool { return p.Name == name || p.ReleasedName == name })
+	if at < 0 {
+		var names []string
+		for _, p := range all {
+			names = append(names, p.Name)
+		}
 		return unknownName("policy", name, "--list-policies", names)
+	}
+	name = all[at].Name
+	if i := slices.Index(all[at].ReleasedValues, value); i >= 0 {
+		value = all[at].Values[i]
 	}
 	if err := new(core.Policy).SetPolicy(name, value); err != nil {
 		return exitf(exitUsage, "%s", message.Of(err))

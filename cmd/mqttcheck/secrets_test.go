@@ -20,7 +20,7 @@ func TestNoArtifactHoldsThePassword(t *testing.T) {
 	t.Parallel()
 	const password = "Tr0ub4dor-and-3-horses"
 	broker := brokertest.Reference(t, reference.Options{
-		Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}, Policies: map[string]string{"rigor": "lenient"},
+		Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}, Policies: map[string]string{"validation": "lenient"},
 		Users: []core.User{{Name: "alice", Password: password}},
 	})
 	dir := t.TempDir()

@@ -165,16 +165,30 @@ func (f serveFlags) secure(o *reference.Options) error {
 	return nil
 }
 
+// printDefects lists the defects, and then the former names that are still accepted.
 func printDefects(w io.Writer) {
+	var former strings.Builder
 	for _, d := range core.Defects() {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", d.Name, strings.Join(d.Breaks, ","), d.About, d.Shows)
-	}
-}
-
-func printPolicies(w io.Writer) {
-	for _, p := range core.Policies() {
-		for _, value := range p.Values {
-			fmt.Fprintf(w, "%s=%s\t%s\t%s\n", p.Name, value, p.Permits, p.About)
+		breaks := strings.Join(d.Breaks, ",")
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", d.Name, breaks, d.About, d.Shows)
+		if d.FormerName != "" {
+			fmt.Fprintf(&former, "%s\t%s\tFormer name of %s.\t%s\n", d.FormerName, breaks, d.Name, d.Shows)
 		}
 	}
+	fmt.Fprint(w, former.String())
+}
+
+// printPolicies lists each value of each policy, and then the former names that are still accepted.
+func printPolicies(w io.Writer) {
+	var former strings.Builder
+	for _, p := range core.Policies() {
+		for i, value := range p.Values {
+			setting := p.Name + "=" + value
+			fmt.Fprintf(w, "%s\t%s\t%s\n", setting, p.Permits, p.About)
+			if released := p.ReleasedName + "=" + p.ReleasedValues[i]; released != setting {
+				fmt.Fprintf(&former, "%s\t%s\tFormer name of %s.\n", released, p.Permits, setting)
+			}
+		}
+	}
+	fmt.Fprint(w, former.String())
 }

@@ -11,9 +11,9 @@ var soaked = [][]string{
 	nil,
 	{"overlap=each", "qos2-onward=pubrel", "qos0-offline=keep"},
 	{"maximum-qos=1", "granted-qos-311=1", "retain=no", "receive-maximum=20"},
-	{"window=1", "packet-ids=lowest", "acknowledges=first", "welcome=before-suback"},
+	{"window=1", "packet-ids=lowest", "acknowledges=first", "retained-delivery=before-suback"},
 	{"disconnects=never", "diagnostics=always", "unknown-acks=close"},
-	{"acknowledges=early", "welcome=later"},
+	{"acknowledges=early", "retained-delivery=later"},
 	{"shared=no", "wildcards=no", "subscription-identifiers=no"},
 }
 

@@ -21,7 +21,7 @@ func TestBrokerSaysWhatItIs(t *testing.T) {
 		{nil, "acme 2.4.1"},
 		{map[string]string{"versions": "5"}, "acme 2.4.1"},
 		{map[string]string{"sys": "none"}, ""},
-		{map[string]string{"sys": "none", "notices": "each"}, ""}, // a message that was not asked for is no answer
+		{map[string]string{"sys": "none", "unsolicited-publish": "qos0"}, ""}, // a message that was not asked for is no answer
 	} {
 		broker, err := reference.Start(reference.Options{Policies: tc.policies, Version: "acme 2.4.1"})
 		if err != nil {

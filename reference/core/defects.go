@@ -7,6 +7,9 @@ import "github.com/mqttcheck/mqttcheck/reference/internal/defects"
 type Defect struct {
 	// Name is lower case with hyphens.
 	Name string
+	// FormerName is the name that the defect was released under, if it has been
+	// renamed since. It is accepted wherever Name is.
+	FormerName string
 	// Breaks lists the keys of the statements broken.
 	Breaks []string
 	// About says in one sentence what the server does wrong.
@@ -43,7 +46,7 @@ func LookupDefect(name string) (Defect, error) {
 
 // Omissions lists the defects that only leave out a check of what clients send, and
 // show as a warning: MQTT 5.0 leaves the depth of validation to the server (section
-// 4.13.1). The policy rigor=lenient leaves out the same checks.
+// 4.13.1). The policy validation=lenient leaves out the same checks.
 func Omissions() []Defect { return convertAll(defects.Omissions(), publicDefect) }
 
 // Replaces names the decisions of the server that the defect overrides. Where a
@@ -52,5 +55,5 @@ func Omissions() []Defect { return convertAll(defects.Omissions(), publicDefect)
 func (d Defect) Replaces() []string { return d.source.Replaces() }
 
 func publicDefect(d defects.Defect) Defect {
-	return Defect{Name: d.Name, Breaks: d.Breaks, About: d.About, Shows: d.Shows, HarmsOthers: d.HarmsOthers, source: d}
+	return Defect{Name: d.Name, FormerName: d.FormerName(), Breaks: d.Breaks, About: d.About, Shows: d.Shows, HarmsOthers: d.HarmsOthers, source: d}
 }

@@ -14,7 +14,7 @@ func TestDefectsNameWhatTheyReplace(t *testing.T) {
 		"aliases-of-everybody": {"notesAlias", "unknownAlias"},
 		"dup-never":            {"dup"},
 		"quota-grows":          {"capsQuota"},
-		"ws-text-taken":        {"TakesText"},
+		"ws-text-accepted":     {"TakesText"},
 		"auth-empty-ignored":   {"incoming"}, // and switches two rules of format off
 	} {
 		d, err := LookupDefect(name)
@@ -27,7 +27,7 @@ func TestDefectsNameWhatTheyReplace(t *testing.T) {
 	}
 }
 
-// The list of rigor=lenient is held against the defects that show as a warning only.
+// The list of validation=lenient is held against the defects that show as a warning only.
 func TestLenientLeavesOutTheChecksOfTheOmissions(t *testing.T) {
 	var names []string
 	for _, d := range Omissions() {
@@ -45,7 +45,7 @@ func TestLenientLeavesOutTheChecksOfTheOmissions(t *testing.T) {
 	}
 	for _, r := range packet.Rules() {
 		if byPolicy, byDefects := lenient.state.Tolerate(r.Rule), faulty.state.Tolerate(r.Rule); byPolicy != byDefects {
-			t.Errorf("%s: tolerated by rigor=lenient %t, by the omissions %t", r.Rule, byPolicy, byDefects)
+			t.Errorf("%s: tolerated by validation=lenient %t, by the omissions %t", r.Rule, byPolicy, byDefects)
 		}
 	}
 }

@@ -171,9 +171,9 @@ var faultyInputs = []struct {
 	{"qos1-forgotten", "m1 is owed to [a]", subscribed(stored311, belowX1, byC+doPublish, toX1, byA+doDrop, 0)},
 	{"takeover-drops-queue", "m1 is owed to [a]", subscribed(narrow5, belowX1, byC+doPublish, toX1, byC+doPublish, toX1, byA+doConnect, narrow5)},
 	{"replacing-drops-queue", "m2 is owed to [a]", subscribed(narrow5, belowX1, byC+doPublish, toX1, byC+doPublish, toX1, byA+doSubscribe, belowX1)},
-	{"share-away-loses", "m1 is owed to [$share/g/x]", subscribed(narrow5, groupX1, byA+doDrop, 0, byC+doPublish, toX1)},
+	{"share-offline-loses", "m1 is owed to [$share/g/x]", subscribed(narrow5, groupX1, byA+doDrop, 0, byC+doPublish, toX1)},
 	{"share-not-beside-plain", "m1 is owed to [$share/g/x a]", subscribed(narrow5, groupX1, byA+doSubscribe, belowX1, byC+doPublish, toX1)},
-	{"share-not-handed-on", "m1 is owed to [$share/g/x]", subscribed(clean311, groupX1, byC+doPublish, toX1, byB+doConnect, narrow5, byB+doSubscribe, groupX1, byA+doDrop, 0)},
+	{"share-not-redelivered", "m1 is owed to [$share/g/x]", subscribed(clean311, groupX1, byC+doPublish, toX1, byB+doConnect, narrow5, byB+doSubscribe, groupX1, byA+doDrop, 0)},
 	{"packet-id-constant", "which is in use", subscribed(stored311, belowX1, byC+doPublish, toX1, byC+doPublish, toX1)},
 	{"receive-maximum-off-by-one", "more than its Receive Maximum", subscribed(narrow5, belowX1, byC+doPublish, toX1, byC+doPublish, toX1)},
 }

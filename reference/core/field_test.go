@@ -13,7 +13,7 @@ func TestRareBehaviours(t *testing.T) {
 		sign            string
 		want            int
 	}{
-		{"policy requests=uneven\na connect clean", "a subscribe t 0\nwait 6999ms\na ping\nwait 1ms", 1000, "wait 1ms\n\ta < SUBACK", 2},
+		{"policy subscribe-timing=uneven\na connect clean", "a subscribe t 0\nwait 6999ms\na ping\nwait 1ms", 1000, "wait 1ms\n\ta < SUBACK", 2},
 		{"defect takeover-race\na connect v5 expiry=9\na subscribe t 1\na publish t m q1", "a connect v5 expiry=9", 100, " dup", 98},
 		{"defect connack-race\na connect\na subscribe t 1\na publish t m q1", "a connect", 20, " dup\n\ta < CONNACK", 2},
 		{"defect unsuback-code-race\na connect v5 clean", "a unsubscribe t", 40, "0x11", 38},

@@ -15,7 +15,7 @@ func TestPropertiesFindDefects(t *testing.T) {
 		{flowsProperty.search, "pubrec-forgotten qos2-repeated-delivered qos1-forgotten inbound-qos2-forgotten packet-id-constant qos2-forgotten"},
 		{lifeProperty.search, "will-despite-return will-delay-ignored session-never-expires session-lost-on-drop"},
 		{retainedProperty.search, "retain-first-kept retain-qos-lost retain-plain-stored"},
-		{groupProperty.search, "share-to-all share-not-handed-on"},
+		{groupProperty.search, "share-to-all share-not-redelivered"},
 		{quotaProperty.search, "receive-maximum-off-by-one quota-lost-by-failing-puback resends-unlimited"},
 		{aliasesProperty.search, "alias-never-changed alias-not-set-at-qos-0 alias-forgotten-once-used last-alias-refused one-alias-too-many aliases-from-0 alias-given-twice one-alias-table server-aliases-carried-over"},
 	} {

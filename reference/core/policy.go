@@ -142,13 +142,21 @@ type PolicyInfo struct {
 	Values  []string // the first is the default
 	Permits string   // sections that permit it, with their versions
 	About   string   // one sentence
+
+	// ReleasedName and ReleasedValues are Name and Values as they were first released.
+	// They are accepted wherever those are, and the fields of Policy report them.
+	ReleasedName   string
+	ReleasedValues []string
 }
 
 // Policies lists the policies.
 func Policies() []PolicyInfo {
 	var list []PolicyInfo
 	for _, info := range policy.All() {
-		list = append(list, PolicyInfo{Name: info.Name, Values: info.Values, Permits: info.Permits, About: info.About})
+		list = append(list, PolicyInfo{
+			Name: info.Name, Values: info.Values, Permits: info.Permits, About: info.About,
+			ReleasedName: info.ReleasedName(), ReleasedValues: convertAll(info.Values, info.ReleasedValue),
+		})
 	}
 	return list
 }
@@ -232,4 +240,7 @@ func (b binding) typed(p *policy.Policy) reflect.Value {
 func (b binding) publish(to *Policy, from *policy.Policy) {
 	field := b.public(to)
 	field.Set(b.typed(from).Convert(field.Type()))
+	if field.Kind() == reflect.String {
+		field.SetString(b.ReleasedValue(field.String()))
+	}
 }

@@ -14,7 +14,7 @@ var observedUnderDefects = []struct {
 	defects []string // that do not get in each other's way
 	seen    map[string]string
 }{
-	{[]string{"share-name-ignored", "share-not-beside-plain", "share-counts-twice", "share-qos2-handed-on", "share-leading-slash-lost", "dollar-shared-matched"}, map[string]string{
+	{[]string{"share-name-ignored", "share-not-beside-plain", "share-counts-twice", "share-qos2-redelivered", "share-leading-slash-lost", "dollar-shared-matched"}, map[string]string{
 		"identity":      "groups of different names do not get a copy each",
 		"plain":         "a client with a group and a plain subscription gets each message once",
 		"resubscribe":   "a member that subscribed twice is still one after UNSUBSCRIBE",
@@ -22,7 +22,7 @@ var observedUnderDefects = []struct {
 		"leading-slash": "$share/g//t matches t",
 		"root-wildcard": "$share/g/+/t matches $x/t",
 	}},
-	{[]string{"share-name-case-blind", "share-once-per-client", "share-outlives-members"}, map[string]string{
+	{[]string{"share-name-case-blind", "share-once-per-client", "share-survives-members"}, map[string]string{
 		"case":    "groups whose names differ in case do not get a copy each",
 		"several": "a client alone in two groups gets each message once",
 		"last":    "messages that wait outlive the last member",

@@ -109,8 +109,8 @@ var allowances = map[string]allowance{
 	"empty-will=refused":          {},                                    // with refusals=close it is the defect empty-will-closes
 	"qos0-pace=slow":              {blocked: 25},                         // they wait for many such messages
 	"throughput=1000":             {},
-	"requests=uneven":             {},
-	"closes=put-off":              {},
+	"subscribe-timing=uneven":     {},
+	"closes=delayed":              {},
 	"limits=narrow":               {},
 	"connections=100":             {},
 	"connections=100,full-code=5": {},
@@ -128,7 +128,7 @@ var allowances = map[string]allowance{
 	"retain=no":                   {},
 	"shared=no":                   {},
 	"wildcards=no":                {},
-	"rigor=lenient":               {},
+	"validation=lenient":          {},
 }
 
 // disputed are the statements that a value may be warned of, since opinions on it differ.
@@ -208,7 +208,7 @@ func observers(t *testing.T, key string, result reports.Result) (ids []string) {
 // together names the run where a retained message may be ahead of itself: what a
 // subscription gets of it because it was there may come behind what it gets because
 // it is new.
-const together = "welcome=later,overtaking=freely"
+const together = "retained-delivery=later,reordering=freely"
 
 // The runs on a broker without policies: in memory, and with a store.
 const (
@@ -276,7 +276,7 @@ func soundRun(t *testing.T, c runner.Config, policies map[string]string, may all
 
 // ofUsers are the policies that show, or show more, where users are known: they are tried
 // on the embedded broker, which has all variants.
-var ofUsers = []string{"denied-publish", "denied-subscribe", "denied-unsubscribe", "share-strangers", "suback-refusal"}
+var ofUsers = []string{"denied-publish", "denied-subscribe", "denied-unsubscribe", "share-cross-user", "suback-refusal"}
 
 func needsUsers(setting string) bool {
 	policy, _, _ := strings.Cut(setting, "=")
@@ -316,7 +316,7 @@ func accusations(result reports.Result, policies map[string]string, may allowanc
 	for name, value := range policies {
 		unchecked = append(unchecked, disputed[name+"="+value]...)
 	}
-	if policies["rigor"] == "lenient" {
+	if policies["validation"] == "lenient" {
 		for _, d := range core.Omissions() {
 			unchecked = append(unchecked, d.Breaks...)
 		}

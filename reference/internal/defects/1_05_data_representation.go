@@ -147,13 +147,13 @@ var dataRepresentationDefects = []Defect{
 		},
 	},
 	{
-		Name: "long-property-length-taken", Shows: Warn,
+		Name: "long-property-length-accepted", Shows: Warn,
 		About:  "A Property Length of five bytes is accepted.",
 		Breaks: []string{"v5/1.5.5-vbi-max-four-bytes"},
 		apply:  tolerate(packet.RuleVarintBytes),
 	},
 	{
-		Name: "padded-lengths-taken", Shows: Warn,
+		Name: "padded-lengths-accepted", Shows: Warn,
 		About:  "A length encoded in more bytes than necessary is accepted.",
 		Breaks: []string{"v5/1.5.5-vbi-not-minimal"},
 		apply:  tolerate(packet.RuleShortestLength, packet.RuleShortestVarint),

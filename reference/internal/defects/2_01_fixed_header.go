@@ -129,7 +129,7 @@ var fixedHeaderDefects = []Defect{
 		},
 	},
 	{
-		Name: "surplus-bytes-taken", Shows: Warn,
+		Name: "surplus-bytes-accepted", Shows: Warn,
 		About:  "Extra bytes after the last field of an acknowledgement are ignored.",
 		Breaks: []string{"v5/2.1.4-surplus-bytes"},
 		apply:  tolerate(packet.RuleSurplusAck),

@@ -12,7 +12,7 @@ import (
 // propertyDefects break section 2.2.2, Properties.
 var propertyDefects = []Defect{
 	{
-		Name: "auth-receive-maximum-taken", Shows: Warn,
+		Name: "auth-receive-maximum-accepted", Shows: Warn,
 		About:  "An AUTH whose last property is a Receive Maximum is accepted.",
 		Breaks: []string{"v5/2.2.2-property-not-for-auth"},
 		apply:  readsAuth(func(properties []byte) []byte { return bytes.TrimSuffix(properties, []byte{0x21, 0, 1}) }),
@@ -72,7 +72,7 @@ var propertyDefects = []Defect{
 		apply:  tolerate(packet.RulePropertyUnknown),
 	},
 	{
-		Name: "short-properties-taken", Shows: Warn,
+		Name: "short-properties-accepted", Shows: Warn,
 		About:  "The missing bytes of a truncated property are read as zero.",
 		Breaks: []string{"v5/2.2.2-property-value-wrong-size"},
 		apply:  tolerate(packet.RulePropertyShort),

@@ -178,7 +178,7 @@ var cleanStartDefects = []Defect{
 		},
 	},
 	{
-		Name: "open-publication-lost", Shows: Run,
+		Name: "inbound-qos2-lost", Shows: Run,
 		About: "A QoS 2 message that awaits PUBREL when the connection closes is lost, and its PUBREL is not answered.",
 		Breaks: []string{
 			"v311/3.1.2.4-inbound-qos2-in-session", "v311/MQTT-4.3.3-2", "v5/4.1-qos2-receiver-state",

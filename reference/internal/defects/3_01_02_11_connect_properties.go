@@ -79,25 +79,25 @@ var connectPropertyDefects = []Defect{
 		},
 	},
 	{
-		Name: "connect-method-twice-taken", Shows: Warn,
+		Name: "connect-method-twice-accepted", Shows: Warn,
 		About:  "A CONNECT with two Authentication Methods is accepted.",
 		Breaks: []string{"v5/3.1.2.11.9-connect-authentication-method-twice"},
 		apply:  tolerate(packet.RuleConnectAuthenticationMethodTwice),
 	},
 	{
-		Name: "connect-data-twice-taken", Shows: Warn,
+		Name: "connect-data-twice-accepted", Shows: Warn,
 		About:  "A CONNECT with Authentication Data twice is accepted.",
 		Breaks: []string{"v5/3.1.2.11.10-connect-authentication-data-twice"},
 		apply:  tolerate(packet.RuleConnectAuthenticationDataTwice),
 	},
 	{
-		Name: "connect-data-alone-taken", Shows: Warn,
+		Name: "connect-data-alone-accepted", Shows: Warn,
 		About:  "A CONNECT with Authentication Data but no Authentication Method is accepted.",
 		Breaks: []string{"v5/3.1.2.11.10-data-without-method"},
 		apply:  tolerate(packet.RuleAuthData),
 	},
 	{
-		Name: "alias-passed-on", Shows: Run,
+		Name: "alias-forwarded", Shows: Run,
 		About:  "The Topic Alias of the publisher is forwarded to subscribers.",
 		Breaks: []string{"v5/MQTT-3.1.2-27"},
 		apply: func(f *faults) {

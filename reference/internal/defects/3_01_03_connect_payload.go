@@ -352,7 +352,7 @@ var connectPayloadDefects = []Defect{
 		}),
 	},
 	{
-		Name: "will-called-off-comes-later", Shows: Run,
+		Name: "cancelled-will-published", Shows: Run,
 		About:  "A delayed will that the client cancelled by reconnecting is published when the new connection ends.",
 		Breaks: []string{"v5/MQTT-3.1.3-9"},
 		apply: func(f *faults) {

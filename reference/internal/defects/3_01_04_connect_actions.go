@@ -34,7 +34,7 @@ var connectActionDefects = []Defect{
 		},
 	},
 	{
-		Name: "anybody-let-in", Shows: Hook,
+		Name: "wrong-password-accepted", Shows: Hook,
 		About:  "A client with a wrong password is accepted.",
 		Breaks: []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2"},
 		apply:  func(f *faults) { f.AcceptsAnyCredentials = true },
@@ -103,7 +103,7 @@ var connectActionDefects = []Defect{
 		},
 	},
 	{
-		Name: "crash-takeover-with-open-qos2", Shows: Fuzz,
+		Name: "crash-takeover-with-qos2-in-flight", Shows: Fuzz,
 		About:  "The server crashes when a connection with QoS 2 messages in flight is taken over.",
 		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"},
 		apply: func(f *faults) {

@@ -23,7 +23,7 @@ var connackLimitDefects = []Defect{
 		apply:  func(f *faults) { f.Announced = func(ps *packet.Properties) { ps.MaximumQoS = nil } },
 	},
 	{
-		Name: "qos2-not-taken", Shows: Run,
+		Name: "qos2-refused", Shows: Run,
 		About:  "A PUBLISH at QoS 2 closes the connection though no Maximum QoS is announced.",
 		Breaks: []string{"v5/MQTT-3.2.2-9"},
 		apply: func(f *faults) {

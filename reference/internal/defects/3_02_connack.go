@@ -58,7 +58,7 @@ var connackDefects = []Defect{
 		apply:  func(f *faults) { f.SessionPresent = func(clean, resumed bool) bool { return resumed || !clean } },
 	},
 	{
-		Name: "connack-last", Shows: Run,
+		Name: "messages-before-connack", Shows: Run,
 		About:  "Queued messages are sent before CONNACK.",
 		Breaks: []string{"v311/MQTT-3.2.0-1", "v5/MQTT-3.2.0-1"},
 		apply: func(f *faults) {

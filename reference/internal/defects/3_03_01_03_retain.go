@@ -349,7 +349,7 @@ var retainDefects = []Defect{
 		},
 	},
 	{
-		Name: "retained-will-outlives", Shows: Run,
+		Name: "retained-will-expires-late", Shows: Run,
 		About:  "A will is retained for at least a minute, regardless of its Message Expiry Interval.",
 		Breaks: []string{"v5/3.3.1.3-retained-message-expiry"},
 		apply: func(f *faults) {

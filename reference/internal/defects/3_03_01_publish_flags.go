@@ -45,7 +45,7 @@ var publishFlagDefects = []Defect{
 		apply:  tolerate(packet.RuleQoS3),
 	},
 	{
-		Name: "share-handed-on-with-dup", Shows: Warn,
+		Name: "share-redelivered-with-dup", Shows: Warn,
 		About:  "A message redelivered to another member has DUP 1.",
 		Breaks: []string{"v5/MQTT-3.3.1-3"},
 		apply: func(f *faults) {

@@ -172,7 +172,7 @@ var publishHeaderDefects = []Defect{
 		apply:  tolerate(packet.RulePublishPayloadFormatValue),
 	},
 	{
-		Name: "problems-out-of-messages", Shows: Run,
+		Name: "problem-information-strips-user-properties", Shows: Run,
 		About:  "A client that set Request Problem Information to 0 gets messages without their User Properties.",
 		Breaks: []string{"v5/MQTT-3.3.2-17"},
 		apply: func(f *faults) {

@@ -48,7 +48,7 @@ var publishActionDefects = []Defect{
 		},
 	},
 	{
-		Name: "overlap-first-qos", Shows: Run,
+		Name: "overlap-lowest-qos", Shows: Run,
 		About:  "Overlapping subscriptions deliver at the lowest QoS.",
 		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
 		apply:  func(f *faults) { f.overlapQoS = func(a, b byte) byte { return min(a, b) } },
@@ -66,7 +66,7 @@ var publishActionDefects = []Defect{
 		apply:  func(f *faults) { f.OmitsDeniedAck = true },
 	},
 	{
-		Name: "share-away-unacknowledged", Shows: Run,
+		Name: "share-offline-unacknowledged", Shows: Run,
 		About:  "A message queued for the only member of a Shared Subscription is not acknowledged.",
 		Breaks: []string{"v5/MQTT-3.3.4-1", "v311/MQTT-3.3.4-1"},
 		apply: func(f *faults) {

@@ -131,7 +131,7 @@ var subscriptionIdentifierDefects = []Defect{
 		apply:  tolerate(packet.RulePublishSubscriptionID),
 	},
 	{
-		Name: "publish-identifier-passed-on", Shows: Run,
+		Name: "publish-identifier-forwarded", Shows: Run,
 		About:  "A Subscription Identifier in a client's PUBLISH is forwarded.",
 		Breaks: []string{"v5/3.3.4-subscription-id-foreign", "v5/MQTT-3.3.4-6"},
 		apply: func(f *faults) {
@@ -196,7 +196,7 @@ var subscriptionIdentifierDefects = []Defect{
 		},
 	},
 	{
-		Name: "heir-gets-identifier", Shows: Run,
+		Name: "share-redelivered-with-identifier", Shows: Run,
 		About:  "A message redelivered to another member keeps the first member's Subscription Identifier.",
 		Breaks: []string{"v5/3.3.4-subscription-id-shared"},
 		apply: func(f *faults) {

@@ -17,7 +17,7 @@ var acknowledgementDefects = []Defect{
 		apply:  readsCode(2, 0x87, packet.Success, packet.PUBREL, packet.PUBCOMP),
 	},
 	{
-		Name: "share-away-not-counted", Shows: Warn,
+		Name: "share-offline-not-counted", Shows: Warn,
 		About:  "The server reports No matching subscribers when the only member of a Shared Subscription is offline.",
 		Breaks: []string{"v5/3.4.2.1-puback-pubrec-code-10"},
 		apply: func(f *faults) {
@@ -98,7 +98,7 @@ var acknowledgementDefects = []Defect{
 		apply:  changesBytesV5(packet.PUBCOMP, instead(packet.PacketIdentifierNotFound, 0x93)),
 	},
 	{
-		Name: "reason-strings-twice-taken", Shows: Warn,
+		Name: "reason-strings-twice-accepted", Shows: Warn,
 		About: "Acknowledgements with two Reason Strings are accepted.",
 		Breaks: []string{
 			"v5/3.4.2.2.2-puback-reason-string-twice", "v5/3.5.2.2.2-pubrec-reason-string-twice",

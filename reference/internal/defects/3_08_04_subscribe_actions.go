@@ -70,7 +70,7 @@ var subscribeActionDefects = []Defect{
 		},
 	},
 	{
-		Name: "subscription-doubled", Shows: Run,
+		Name: "resubscribe-sends-no-retained", Shows: Run,
 		About: "Retained messages are not sent again to a subscription that is replaced.",
 		Breaks: []string{
 			"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4", "v311/4.7.2-dollar-explicit-filter",
@@ -149,7 +149,7 @@ var subscribeActionDefects = []Defect{
 		apply:  replaceWith(func(old, sub *server.Subscription) { sub.Identifier = old.Identifier }),
 	},
 	{
-		Name: "identifier-outlives-subscription", Shows: Run,
+		Name: "identifier-survives-subscription", Shows: Run,
 		About: "A SUBSCRIBE without a Subscription Identifier inherits the one that the client last used for that " +
 			"filter.",
 		Breaks: []string{"v5/3.8.4-subscription-ids-removed"},
@@ -323,7 +323,7 @@ var subscribeActionDefects = []Defect{
 		},
 	},
 	{
-		Name: "replacing-loses-open", Shows: Run,
+		Name: "replacing-loses-in-flight", Shows: Run,
 		About:  "Messages in flight are discarded when their subscription is replaced with another QoS.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
 		apply: func(f *faults) {
@@ -369,7 +369,7 @@ var subscribeActionDefects = []Defect{
 		},
 	},
 	{
-		Name: "resumed-asks-in-vain", Shows: Run,
+		Name: "resumed-resubscribe-sends-no-retained", Shows: Run,
 		About:  "A client that subscribes to a filter again after resuming its Session gets no retained message.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
 		apply: func(f *faults) {

@@ -136,7 +136,7 @@ var unsubscribeDefects = []Defect{
 		},
 	},
 	{
-		Name: "unsubscribe-drops-open", Shows: Run,
+		Name: "unsubscribe-drops-in-flight", Shows: Run,
 		About:  "UNSUBSCRIBE discards the messages in flight.",
 		Breaks: []string{"v311/MQTT-3.10.4-3", "v5/MQTT-3.10.4-3"},
 		apply: func(f *faults) {
@@ -190,7 +190,7 @@ var unsubscribeDefects = []Defect{
 		},
 	},
 	{
-		Name: "replaced-outlives-removal", Shows: Run,
+		Name: "replaced-survives-removal", Shows: Run,
 		About:  "UNSUBSCRIBE removes a subscription, but restores the higher-QoS one that it had replaced.",
 		Breaks: []string{"v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"},
 		apply: func(f *faults) {

@@ -51,13 +51,13 @@ var pingDefects = []Defect{
 		apply:  changesBytes(packet.PINGRESP, func(b []byte) []byte { return []byte{b[0], 1, 0} }),
 	},
 	{
-		Name: "pingreq-body-taken", Shows: Warn,
+		Name: "pingreq-body-accepted", Shows: Warn,
 		About:  "A PINGREQ with a body is answered.",
 		Breaks: []string{"v311/3.12-pingreq-length", "v5/3.12.1-pingreq-with-body"},
 		apply:  tolerate(packet.RulePingBody),
 	},
 	{
-		Name: "deaf-after-large-answer", Shows: Run,
+		Name: "large-suback-stops-reading", Shows: Run,
 		About:  "After a SUBACK was too large for a client, the server reads nothing more from it.",
 		Breaks: []string{"v5/MQTT-3.12.4-1"},
 		apply: func(f *faults) {

@@ -52,7 +52,7 @@ var disconnectDefects = []Defect{
 		apply:  func(f *faults) { f.DisconnectExpiry = func(old, _ uint32) uint32 { return old } },
 	},
 	{
-		Name: "raised-expiry-taken", Shows: Warn,
+		Name: "raised-expiry-accepted", Shows: Warn,
 		About:  "A non-zero Session Expiry Interval in DISCONNECT is accepted after 0 in CONNECT.",
 		Breaks: []string{"v5/3.14.2.2.2-session-expiry-raised-from-zero"},
 		apply:  func(f *faults) { f.AcceptsRaisedExpiry = true },
@@ -82,7 +82,7 @@ var disconnectDefects = []Defect{
 		},
 	},
 	{
-		Name: "messages-behind-disconnect", Shows: Run,
+		Name: "messages-after-disconnect", Shows: Run,
 		About:  "The last QoS 0 message is sent again after the server's DISCONNECT.",
 		Breaks: []string{"v5/MQTT-3.14.4-1"},
 		apply: func(f *faults) {
@@ -288,7 +288,7 @@ var disconnectDefects = []Defect{
 		},
 	},
 	{
-		Name: "disconnect-behind-close", Shows: Run,
+		Name: "disconnect-processed-late", Shows: Run,
 		About: "DISCONNECT is processed with a delay, so the will is published if the client has closed the connection " +
 			"by then.",
 		Breaks: []string{

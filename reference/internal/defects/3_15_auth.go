@@ -57,7 +57,7 @@ var authDefects = []Defect{
 		},
 	},
 	{
-		Name: "auth-code-undefined-taken", Shows: Warn,
+		Name: "auth-code-undefined-accepted", Shows: Warn,
 		About:  "AUTH with an undefined code continues the authentication.",
 		Breaks: []string{"v5/MQTT-3.15.2-1"},
 		apply: func(f *faults) {
@@ -68,7 +68,7 @@ var authDefects = []Defect{
 		},
 	},
 	{
-		Name: "auth-success-taken", Shows: Warn,
+		Name: "auth-success-accepted", Shows: Warn,
 		About:  "AUTH 0x00 from a client continues the authentication.",
 		Breaks: []string{"v5/3.15.2.1-auth-success-from-client"},
 		apply: func(f *faults) {
@@ -100,19 +100,19 @@ var authDefects = []Defect{
 		},
 	},
 	{
-		Name: "auth-method-twice-taken", Shows: Warn,
+		Name: "auth-method-twice-accepted", Shows: Warn,
 		About:  "An AUTH with two Authentication Methods is accepted.",
 		Breaks: []string{"v5/3.15.2.2.2-auth-authentication-method-twice"},
 		apply:  tolerate(packet.RuleAuthAuthenticationMethodTwice),
 	},
 	{
-		Name: "auth-data-twice-taken", Shows: Warn,
+		Name: "auth-data-twice-accepted", Shows: Warn,
 		About:  "An AUTH with Authentication Data twice is accepted.",
 		Breaks: []string{"v5/3.15.2.2.3-auth-authentication-data-twice"},
 		apply:  tolerate(packet.RuleAuthAuthenticationDataTwice),
 	},
 	{
-		Name: "auth-reason-twice-taken", Shows: Warn,
+		Name: "auth-reason-twice-accepted", Shows: Warn,
 		About:  "An AUTH with two Reason Strings is accepted.",
 		Breaks: []string{"v5/3.15.2.2.4-auth-reason-string-twice"},
 		apply:  tolerate(packet.RuleAuthReasonStringTwice),

@@ -302,7 +302,7 @@ var qosDefects = []Defect{
 		}),
 	},
 	{
-		Name: "qos2-open-lapses", Shows: Run,
+		Name: "inbound-qos2-times-out", Shows: Run,
 		About:  "A QoS 2 message that awaits PUBREL for more than a second is forgotten.",
 		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
 		apply: func(f *faults) {
@@ -403,7 +403,7 @@ var qosDefects = []Defect{
 		},
 	},
 	{
-		Name: "leak-open-identifier", Shows: Fuzz,
+		Name: "leak-inbound-qos2", Shows: Fuzz,
 		About:  "The memory of a QoS 2 message is never freed.",
 		Breaks: []string{"v311/4.3.3-onward-moment", "v5/MQTT-4.3.3-10"},
 		apply: func(f *faults) {

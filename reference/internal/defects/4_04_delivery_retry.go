@@ -37,7 +37,7 @@ var retryDefects = []Defect{
 		},
 	},
 	{
-		Name: "open-outlives-session", Shows: Run,
+		Name: "in-flight-survives-session", Shows: Run,
 		About:  "Messages in flight are retransmitted even in a new Session of the client.",
 		Breaks: []string{"v5/MQTT-4.4.0-1", "v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4", "v5/MQTT-2.2.1-5"},
 		apply: func(f *faults) {
@@ -97,7 +97,7 @@ var retryDefects = []Defect{
 		},
 	},
 	{
-		Name: "open-repeated-live", Shows: Run,
+		Name: "retransmitted-while-connected", Shows: Run,
 		About: "An unacknowledged message with the payload \"left open\" is retransmitted every two seconds to a connected " +
 			"MQTT 5.0 client.",
 		Breaks: []string{"v5/MQTT-4.4.0-1"},

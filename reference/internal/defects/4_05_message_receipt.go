@@ -85,7 +85,7 @@ var receiptDefects = []Defect{
 		},
 	},
 	{
-		Name: "delayed-will-deafens", Shows: Run,
+		Name: "delayed-will-stops-delivery", Shows: Run,
 		About:  "A client whose last connection had a will with a delay gets no messages.",
 		Breaks: []string{"v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
@@ -189,7 +189,7 @@ var receiptDefects = []Defect{
 		apply:  along(queuedPath, asText),
 	},
 	{
-		Name: "made-again-at-once-lost", Shows: Run,
+		Name: "pipelined-resubscribe-lost", Shows: Run,
 		About: "A SUBSCRIBE that arrives in the same read as an UNSUBSCRIBE is acknowledged, but leaves the client " +
 			"without subscriptions.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},

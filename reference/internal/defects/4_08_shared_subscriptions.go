@@ -170,14 +170,14 @@ var sharedDefects = []Defect{
 		},
 	},
 	{
-		Name: "share-outlives-members", Shows: Run,
+		Name: "share-survives-members", Shows: Run,
 		About: "Messages for a Shared Subscription without members, and those queued for its last member, are kept for " +
 			"the next.",
 		Breaks: []string{"v5/4.8.2-ends-with-last"},
 		apply:  keepForNext,
 	},
 	{
-		Name: "share-away-loses", Shows: Run,
+		Name: "share-offline-loses", Shows: Run,
 		About:  "A message for a member that is offline is lost.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {

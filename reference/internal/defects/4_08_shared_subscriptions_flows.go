@@ -118,13 +118,13 @@ var sharedFlowDefects = []Defect{
 		},
 	},
 	{
-		Name: "share-qos2-handed-on", Shows: Run,
+		Name: "share-qos2-redelivered", Shows: Run,
 		About:  "A QoS 2 message in flight goes to another member when the Session ends.",
 		Breaks: []string{"v5/MQTT-4.8.2-5"},
 		apply:  func(f *faults) { f.Redelivers = func(*server.Delivery, bool) bool { return true } },
 	},
 	{
-		Name: "share-refused-handed-on", Shows: Run,
+		Name: "share-refused-redelivered", Shows: Run,
 		About:  "A message that a member refuses goes to another.",
 		Breaks: []string{"v5/MQTT-4.8.2-6"},
 		apply: onRefusal(func(s *server.Server, se *server.Session, d *server.Delivery) bool {
@@ -141,7 +141,7 @@ var sharedFlowDefects = []Defect{
 		apply:  onRefusal(func(*server.Server, *server.Session, *server.Delivery) bool { return false }),
 	},
 	{
-		Name: "share-not-handed-on", Shows: Warn,
+		Name: "share-not-redelivered", Shows: Warn,
 		About:  "A QoS 1 message that a member has not acknowledged is discarded with its Session.",
 		Breaks: []string{"v5/4.8.2-qos1-redelivery-after-session-end"},
 		apply:  func(f *faults) { f.Redelivers = func(*server.Delivery, bool) bool { return false } },

@@ -10,7 +10,7 @@ import (
 // authenticationDefects break section 4.12, Enhanced authentication.
 var authenticationDefects = []Defect{
 	{
-		Name: "unknown-method-let-in", Shows: Run,
+		Name: "unknown-method-accepted", Shows: Run,
 		About:  "A client that names an unknown Authentication Method is accepted without authentication.",
 		Breaks: []string{"v5/MQTT-4.12.0-1"},
 		apply:  func(f *faults) { f.AcceptsUnknownMethod = true },
@@ -52,7 +52,7 @@ var authenticationDefects = []Defect{
 		},
 	},
 	{
-		Name: "auth-failure-believed", Shows: Hook,
+		Name: "auth-failure-accepted", Shows: Hook,
 		About:  "A client that fails enhanced authentication is accepted.",
 		Breaks: []string{"v5/MQTT-4.12.0-4"},
 		apply: func(f *faults) {
@@ -90,7 +90,7 @@ var authenticationDefects = []Defect{
 		},
 	},
 	{
-		Name: "auth-other-method-taken", Shows: Warn,
+		Name: "auth-other-method-accepted", Shows: Warn,
 		About:  "An AUTH before CONNACK is accepted with any Authentication Method.",
 		Breaks: []string{"v5/MQTT-4.12.0-5"},
 		apply: func(f *faults) {
@@ -172,7 +172,7 @@ var authenticationDefects = []Defect{
 		apply:  func(f *faults) { f.SurvivesFailedReauth = true },
 	},
 	{
-		Name: "reauth-other-method-taken", Shows: Warn,
+		Name: "reauth-other-method-accepted", Shows: Warn,
 		About:  "A re-authentication is accepted with any Authentication Method.",
 		Breaks: []string{"v5/MQTT-4.12.1-1"},
 		apply: func(f *faults) {

@@ -121,7 +121,7 @@ var errorDefects = []Defect{
 		apply:  endsOnErrorAck(packet.PUBREC),
 	},
 	{
-		Name: "denied-publish-deafens", Shows: Run,
+		Name: "denied-publish-stops-reading", Shows: Run,
 		About:  "Packets that follow a PUBLISH refused in PUBACK are ignored.",
 		Breaks: []string{"v5/4.13.2-error-acks-harmless"},
 		apply: func(f *faults) {

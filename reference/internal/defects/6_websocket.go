@@ -9,7 +9,7 @@ import (
 // webSocketDefects break section 6, WebSocket.
 var webSocketDefects = []Defect{
 	{
-		Name: "ws-text-taken", Shows: Run,
+		Name: "ws-text-accepted", Shows: Run,
 		About:  "A WebSocket text frame is read like a binary one.",
 		Breaks: []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"},
 		apply:  func(f *faults) { f.webSocket.TakesText = true },

@@ -8,7 +8,7 @@ import (
 // conformanceDefects break section 7, Conformance.
 var conformanceDefects = []Defect{
 	{
-		Name: "stream-garbled", Shows: Run,
+		Name: "split-connect-refused", Shows: Run,
 		About:  "CONNECT is accepted only if it arrives in a single read.",
 		Breaks: []string{"v311/MQTT-7.1.1-1", "v5/MQTT-4.2-1"},
 		apply: func(f *faults) {

@@ -67,9 +67,9 @@ const (
 // All lists the defects.
 func All() []Defect { return slices.Clone(all) }
 
-// Lookup returns the defect with a name.
+// Lookup returns the defect with a name, current or former.
 func Lookup(name string) (Defect, error) {
-	i := slices.IndexFunc(all, func(d Defect) bool { return d.Name == name })
+	i := slices.IndexFunc(all, func(d Defect) bool { return d.Name == name || name != "" && d.FormerName() == name })
 	if i < 0 {
 		return Defect{}, fmt.Errorf("core: there is no defect %q; see --list-defects", name)
 	}

@@ -5,8 +5,8 @@ import "math"
 // connections are the policies about network connections.
 var connections = []Info{
 	{
-		Name: "answers", Field: "Answers", Permits: "3.1.1:4.6,5.0:4.6",
-		Values: values(AnswersInTurn, AnswersFreely),
+		Name: "response-order", Field: "Answers", Permits: "3.1.1:4.6,5.0:4.6",
+		Values: values(AnswersOrdered, AnswersFreely),
 		About:  "Whether responses are sent in the order of the requests, or each after its own delay (except PINGRESP).",
 	},
 	{
@@ -20,25 +20,25 @@ var connections = []Info{
 		About:  "Whether CONNACK, PUBACK, PUBREC and DISCONNECT use specific Reason Codes, or 0x80 for every error.",
 	},
 	{
-		Name: "pings", Field: "Pings", Permits: "3.1.1:3.12.4,5.0:3.12.4",
-		Values: values(PingsInTurn, PingsAtOnce),
+		Name: "ping-order", Field: "Pings", Permits: "3.1.1:3.12.4,5.0:3.12.4",
+		Values: values(PingsOrdered, PingsAtOnce),
 		About: "Whether PINGRESP is sent after all earlier packets have been processed, or some milliseconds before " +
 			"that.",
 	},
 	{
-		Name: "reminders", Field: "Reminders", Permits: "3.1.1:4.4",
+		Name: "retransmit-311", Field: "Reminders", Permits: "3.1.1:4.4",
 		Values: values(RemindersNone, Reminders311),
 		About:  "Whether unacknowledged messages are retransmitted every two seconds to a connected MQTT 3.1.1 client.",
 	},
 	{
-		Name: "departures", Field: "Departures", Permits: "3.1.1:3.1.2.5,3.1.1:4.1,5.0:3.1.2.5,5.0:4.1",
+		Name: "disconnect-detection", Field: "Departures", Permits: "3.1.1:3.1.2.5,3.1.1:4.1,5.0:3.1.2.5,5.0:4.1",
 		Values: values(DeparturesAtOnce, DeparturesLater),
 		About: "Whether the server detects a closed connection at once, or keeps sending to it for some milliseconds " +
 			"(not on a durable server).",
 	},
 	{
 		Name: "closes", Field: "Closes", Permits: "3.1.1:3.1.4,3.1.1:4.8,5.0:3.1.4,5.0:4.13",
-		Values: values(ClosesOrderly, ClosesLate, ClosesPutOff, ClosesReset),
+		Values: values(ClosesOrderly, ClosesLate, ClosesDelayed, ClosesReset),
 		About: "How a connection is closed: after the last packet (orderly), a quarter of a second later (late), with a " +
 			"TCP reset (reset), or, on an error, after ignoring it for two and a half seconds (delayed).",
 	},
@@ -53,8 +53,8 @@ var connections = []Info{
 		About:  "Whether a refused MQTT 5.0 client gets a CONNACK before the connection is closed.",
 	},
 	{
-		Name: "requests", Field: "Requests", Permits: "3.1.1:4.6,5.0:4.6",
-		Values: values(RequestsInTurn, RequestsLater, RequestsUneven),
+		Name: "subscribe-timing", Field: "Requests", Permits: "3.1.1:4.6,5.0:4.6",
+		Values: values(RequestsOrdered, RequestsLater, RequestsUneven),
 		About: "When SUBSCRIBE and UNSUBSCRIBE take effect: before the client's next packet (ordered), some milliseconds " +
 			"later (later), or at once except for one in 500, which takes 7 seconds (uneven).",
 	},
@@ -69,7 +69,7 @@ var connections = []Info{
 		About: "Seconds that a new connection has to complete CONNECT; 0 sets no limit.",
 	},
 	{
-		Name: "rigor", Field: "Rigor", Permits: "5.0:4.13.1",
+		Name: "validation", Field: "Rigor", Permits: "5.0:4.13.1",
 		Values: values(RigorFull, RigorLenient),
 		About:  "Whether every rule for MQTT 5.0 packets is checked, or only those that a server is required to check.",
 	},

@@ -145,8 +145,8 @@ var general = []Info{
 		About: "The highest QoS that a subscription is granted in MQTT 5.0.",
 	},
 	{
-		Name: "welcome", Field: "Welcome", Permits: "3.1.1:3.8.4,5.0:3.8.4",
-		Values: values(WelcomeBehindSuback, WelcomeBeforeSuback, WelcomeLater),
+		Name: "retained-delivery", Field: "Welcome", Permits: "3.1.1:3.8.4,5.0:3.8.4",
+		Values: values(WelcomeAfterSuback, WelcomeBeforeSuback, WelcomeLater),
 		About: "When retained messages are sent: after SUBACK, before SUBACK, or after a delayed look-up that sends the " +
 			"newest first, includes messages retained meanwhile and overtakes queued ones.",
 	},
@@ -182,7 +182,7 @@ var general = []Info{
 		About: "Milliseconds that the server waits before each write.",
 	},
 	{
-		Name: "overtaking", Field: "Overtaking", Permits: "3.1.1:4.6,5.0:4.6",
+		Name: "reordering", Field: "Overtaking", Permits: "3.1.1:4.6,5.0:4.6",
 		Values: values(OvertakingNever, OvertakingByTopic, OvertakingFreely),
 		About: "Whether later messages and acknowledgements may overtake a message: never, across topics, or also across " +
 			"publishers and QoS levels; reordering turns off the server's Topic Aliases.",

@@ -135,9 +135,9 @@ var all = slices.Concat(general, subscriptions, state, connections)
 // All lists the policies.
 func All() []Info { return slices.Clone(all) }
 
-// Lookup returns the policy with a name.
+// Lookup returns the policy with a name, current or released.
 func Lookup(name string) (Info, error) {
-	i := slices.IndexFunc(all, func(info Info) bool { return info.Name == name })
+	i := slices.IndexFunc(all, func(info Info) bool { return info.Name == name || info.ReleasedName() == name })
 	if i < 0 {
 		return Info{}, fmt.Errorf("core: there is no policy %q; see --list-policies", name)
 	}
@@ -157,6 +157,7 @@ func Default() Policy { return defaults }
 // Parse stores a value, written as on the command line, in a field of the policy's kind.
 // The error says which values there are.
 func (info Info) Parse(field reflect.Value, value string) error {
+	value = info.currentValue(value)
 	if info.Most > 0 {
 		if n, err := strconv.Atoi(value); err != nil || int64(n) < info.Least || int64(n) > info.Most {
 			return fmt.Errorf("core: policy %s is a number from %d to %d, not %q", info.Name, info.Least, info.Most, value)
@@ -180,7 +181,7 @@ func (info Info) Format(field reflect.Value) string {
 	case field.String() == "" && info.isText():
 		return "none"
 	}
-	return field.String()
+	return info.currentValue(field.String())
 }
 
 func (info Info) store(field reflect.Value, value string) {

@@ -16,13 +16,13 @@ var state = []Info{
 			"PUBREL packets last (later), or after 15 seconds and one every 10 seconds (paced).",
 	},
 	{
-		Name: "notices", Field: "Notices", Permits: "3.1.1:4.5,5.0:4.5",
-		Values: values(NoticesNone, NoticesEach, NoticesOwed),
+		Name: "unsolicited-publish", Field: "Notices", Permits: "3.1.1:4.5,5.0:4.5",
+		Values: values(NoticesNone, NoticesQoS0, NoticesQoS2),
 		About: "Whether the server sends each connecting client a message on a topic that it has not subscribed to, and " +
 			"whether at QoS 0 or QoS 2.",
 	},
 	{
-		Name: "everything", Field: "Everything", Permits: "3.1.1:3.9.3,5.0:3.2.2.3.11",
+		Name: "root-wildcard", Field: "Everything", Permits: "3.1.1:3.9.3,5.0:3.2.2.3.11",
 		Values: values(EverythingGranted, EverythingRefused),
 		About:  "Whether clients may subscribe to all topics with #, +/# or $SYS/#.",
 	},
@@ -35,7 +35,7 @@ var state = []Info{
 	},
 	{
 		Name: "wills", Field: "Wills", Permits: "3.1.1:3.1.2.5,5.0:3.1.2.5",
-		Values: values(WillsAtOnce, WillsSwept),
+		Values: values(WillsAtOnce, WillsPeriodic),
 		About: "Whether a will is published as soon as it is due, or by a scan that runs once a second (not on a durable " +
 			"server).",
 	},

@@ -55,7 +55,7 @@ var subscriptions = []Info{
 		About:  "How the server selects the member that gets a message of a Shared Subscription.",
 	},
 	{
-		Name: "share-away", Field: "ShareAway", Permits: "5.0:4.8.2",
+		Name: "share-offline", Field: "ShareAway", Permits: "5.0:4.8.2",
 		Values: values(ShareAwayLast, ShareAwayCounted),
 		About:  "Whether offline members are selected only when no member is connected, or like all others.",
 	},
@@ -100,7 +100,7 @@ var subscriptions = []Info{
 		About:  "Whether MQTT 3.1.1 and MQTT 5.0 clients share the same groups or form separate ones.",
 	},
 	{
-		Name: "share-strangers", Field: "ShareStrangers", Permits: "3.1.1:5.4.2,5.0:4.8.2,5.0:5.4.2",
+		Name: "share-cross-user", Field: "ShareStrangers", Permits: "3.1.1:5.4.2,5.0:4.8.2,5.0:5.4.2",
 		Values: values(ShareStrangersMembers, ShareStrangersRefused),
 		About:  "Whether a user may join a Shared Subscription that another user created.",
 	},

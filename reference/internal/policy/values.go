@@ -154,7 +154,7 @@ const (
 	ServerReferenceConnect  ServerReference = "connect"
 	ServerReferenceShutdown ServerReference = "shutdown"
 
-	WelcomeBehindSuback Welcome = "behind-suback"
+	WelcomeAfterSuback  Welcome = "after-suback"
 	WelcomeBeforeSuback Welcome = "before-suback"
 	WelcomeLater        Welcome = "later"
 
@@ -256,8 +256,8 @@ const (
 	ResumptionPaced  Resumption = "paced"
 
 	NoticesNone Notices = "none"
-	NoticesEach Notices = "each"
-	NoticesOwed Notices = "owed"
+	NoticesQoS0 Notices = "qos0"
+	NoticesQoS2 Notices = "qos2"
 
 	EverythingGranted Everything = "granted"
 	EverythingRefused Everything = "refused"
@@ -265,14 +265,14 @@ const (
 	LimitsWide   Limits = "wide"
 	LimitsNarrow Limits = "narrow"
 
-	WillsAtOnce Wills = "at-once"
-	WillsSwept  Wills = "swept"
+	WillsAtOnce   Wills = "at-once"
+	WillsPeriodic Wills = "periodic"
 
 	EmptyWillAccepted EmptyWill = "accepted"
 	EmptyWillRefused  EmptyWill = "refused"
 
-	AnswersInTurn Answers = "in-turn"
-	AnswersFreely Answers = "freely"
+	AnswersOrdered Answers = "ordered"
+	AnswersFreely  Answers = "freely"
 
 	AnswerFormsShort AnswerForms = "short"
 	AnswerFormsLong  AnswerForms = "long"
@@ -280,8 +280,8 @@ const (
 	ReasonCodesExact   ReasonCodes = "exact"
 	ReasonCodesGeneral ReasonCodes = "general"
 
-	PingsInTurn Pings = "in-turn"
-	PingsAtOnce Pings = "at-once"
+	PingsOrdered Pings = "ordered"
+	PingsAtOnce  Pings = "at-once"
 
 	RemindersNone Reminders = "none"
 	Reminders311  Reminders = "3.1.1"
@@ -291,7 +291,7 @@ const (
 
 	ClosesOrderly Closes = "orderly"
 	ClosesLate    Closes = "late"
-	ClosesPutOff  Closes = "put-off"
+	ClosesDelayed Closes = "delayed"
 	ClosesReset   Closes = "reset"
 
 	HalfCloseAnswered HalfClose = "answered"
@@ -300,9 +300,9 @@ const (
 	RefusalsConnack Refusals = "connack"
 	RefusalsClose   Refusals = "close"
 
-	RequestsInTurn Requests = "in-turn"
-	RequestsLater  Requests = "later"
-	RequestsUneven Requests = "uneven"
+	RequestsOrdered Requests = "ordered"
+	RequestsLater   Requests = "later"
+	RequestsUneven  Requests = "uneven"
 
 	RigorFull    Rigor = "full"
 	RigorLenient Rigor = "lenient"

@@ -39,7 +39,7 @@ const closeDelay = 2500 * time.Millisecond
 
 // delayClose delays the rest of what ends a connection; it reports whether it did.
 func (s *Server) delayClose(c *Conn, rest func()) bool {
-	if s.Policy.Closes != policy.ClosesPutOff || c.overdue {
+	if s.Policy.Closes != policy.ClosesDelayed || c.overdue {
 		return false
 	}
 	if c.rest == nil {

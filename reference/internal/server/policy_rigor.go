@@ -10,7 +10,7 @@ func (s *Server) Tolerate(r packet.Rule) bool {
 	return s.Policy.Rigor == policy.RigorLenient && optionalChecks[r] || s.faults.Tolerated[r]
 }
 
-// optionalChecks are the rules of format that rigor=lenient does not enforce. They exist in
+// optionalChecks are the rules of format that validation=lenient does not enforce. They exist in
 // MQTT 5.0 only, which leaves the depth of validation to the server (section 4.13.1).
 var optionalChecks = map[packet.Rule]bool{
 	packet.RuleRetainHandling3:                        true,

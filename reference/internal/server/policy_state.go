@@ -57,9 +57,9 @@ func (s *Server) resumeNow(c *Conn) {
 func (s *Server) notify(c *Conn) {
 	m := &Message{Topic: "notices", Payload: []byte("welcome"), Arrived: s.Now}
 	switch s.Policy.Notices {
-	case policy.NoticesEach:
+	case policy.NoticesQoS0:
 		s.enqueue(c.Session, &Delivery{Message: m})
-	case policy.NoticesOwed:
+	case policy.NoticesQoS2:
 		m.QoS = 2
 		s.enqueue(c.Session, &Delivery{Message: m, QoS: 2})
 	}
@@ -94,7 +94,7 @@ const sweepSeconds = 1
 
 // sweeps delays a will until the next look; it reports whether the policy is so.
 func (s *Server) sweeps(will Message) bool {
-	if s.Policy.Wills != policy.WillsSwept {
+	if s.Policy.Wills != policy.WillsPeriodic {
 		return false
 	}
 	interval := s.Seconds(sweepSeconds)
