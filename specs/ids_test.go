@@ -34,6 +34,9 @@ func currentIDs(t *testing.T) map[string]int {
 // idForm is version, section, name and the levels of parameters.
 var idForm = regexp.MustCompile(`^(v311|v5)/([1-9][0-9]*(?:\.[1-9][0-9]*){0,2})(?:/[a-z0-9]+(?:-[a-z0-9]+)*)+$`)
 
+// familyForm is version, kind and name of a family of generated scenarios.
+var familyForm = regexp.MustCompile(`^(v311|v5)/(journey|sequence|sweep|endurance)/[a-z0-9]+(?:-[a-z0-9]+)*$`)
+
 func TestEveryCheckHasAWellFormedID(t *testing.T) {
 	// The sections with a statement in or below them, and Network Connections, which
 	// has none in MQTT 3.1.1.
@@ -47,6 +50,7 @@ func TestEveryCheckHasAWellFormedID(t *testing.T) {
 	}
 	for _, check := range allChecks(t) {
 		switch m := idForm.FindStringSubmatch(check.ID); {
+		case familyForm.MatchString(check.ID) && strings.HasPrefix(check.ID, check.Version+"/"):
 		case m == nil:
 			t.Errorf("%s: the id %q is missing or malformed", check.Source, check.ID)
 		case m[1] != check.Version:

@@ -109,6 +109,7 @@ var sections = []func(b *probe.Broker, v version){
 	handlingErrors,
 	webSocket,
 	features,
+	families,
 }
 
 // Statement ties a spec to the statements it checks: of the keys given, those

@@ -28,6 +28,7 @@ type Broker struct {
 	count   *int   // numbers topics and Client Identifiers
 	pacer   *pacer
 	variant bool     // the profile is that of another configuration
+	stage   string   // in the Client Identifiers of a Stage; empty for a spec
 	offer   []string // subprotocols of WebSocket; nil stands for mqtt
 }
 
@@ -125,7 +126,7 @@ func (b *Broker) DollarTopic(parts ...string) string { return "$" + b.Topic(part
 // letters and digits, which every server has to take [v311/MQTT-3.1.3-5].
 func (b *Broker) ClientID() string {
 	*b.count++
-	return fmt.Sprintf("%s%d", b.clientIDs(), *b.count)
+	return fmt.Sprintf("%s%s%d", b.clientIDs(), b.stage, *b.count)
 }
 
 // longestID is the length up to which every server takes a Client Identifier.
@@ -276,12 +277,16 @@ func (b *Broker) dial(url, name string, trace *wire.Trace) (*Client, error) {
 }
 
 func (b *Broker) dialContext(ctx context.Context, url, name string, trace *wire.Trace) (*Client, error) {
-	address := wire.Address{URL: url, TLS: b.TLS, Subprotocols: b.offer}
-	conn, err := wire.Dial(ctx, address, wire.Options{Name: name, Version: b.Version, Trace: trace})
+	return b.dialWith(ctx, url, wire.Options{Name: name, Trace: trace})
+}
+
+func (b *Broker) dialWith(ctx context.Context, url string, o wire.Options) (*Client, error) {
+	o.Version = b.Version
+	conn, err := wire.Dial(ctx, wire.Address{URL: url, TLS: b.TLS, Subprotocols: b.offer}, o)
 	if err != nil {
 		return nil, err
 	}
-	return &Client{b: b, name: name, url: url, conn: conn, granted: map[string]byte{}, aliases: map[uint32]string{}}, nil
+	return &Client{b: b, name: o.Name, url: url, conn: conn, granted: map[string]byte{}, aliases: map[uint32]string{}}, nil
 }
 
 // Seconds returns n seconds of the protocol as time.

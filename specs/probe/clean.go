@@ -169,6 +169,10 @@ func (k cleaner) send(c *Client, packets ...wire.Packet) {
 // moment. Over a long link that is enough too: the next CONNECT takes as long to arrive.
 func (k cleaner) leave(c *Client) {
 	k.send(c, wire.Disconnect{})
+	if k.b.stage != "" {
+		c.hangUp(closeWait)
+		return
+	}
 	_ = c.conn.CloseWrite()
 	c.awaitEnd(min(closeWait, time.Until(k.due(wire.CONNACK))))
 	_ = c.conn.Close()

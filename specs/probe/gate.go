@@ -11,6 +11,12 @@ import (
 // declared that premise or not. Whatever the broker did next would be blamed on the
 // wrong statement, and a close or a silence would pass for the wrong reason.
 func (c *Client) gate(p wire.Packet) {
+	if c.b.stage != "" { // a scenario asks Actor.Offered
+		if connect, ok := p.(wire.Connect); ok {
+			c.b.pacer.wait(connect.ClientID, c.b.ReconnectPause)
+		}
+		return
+	}
 	switch p := p.(type) {
 	case wire.Connect:
 		if !p.CleanStart && c.b.missing(Sessions) && c.b.spec.connectedAs(p.ClientID) {

@@ -56,19 +56,26 @@ func beyond(violations []judge.Violation, outcomes []Outcome, format []wire.Viol
 	}
 	var list []Outcome
 	for _, v := range violations {
-		last := v.Marks[len(v.Marks)-1].Event
-		malformed := slices.ContainsFunc(format, func(f wire.Violation) bool { return f.Event == last || v.Absence && f.Event < last })
-		if v.General || malformed || last >= explained {
-			continue
+		if !v.General && !malformed(v, format) && v.Marks[len(v.Marks)-1].Event < explained {
+			list = append(list, outcomeOf(v))
 		}
-		o := Outcome{
-			Verdict: "fail", Statement: v.Statement, Cause: v.Cause, Absence: v.Absence, Marks: &v.Marks,
-			Expected: v.Expected, Observed: v.Client + ": " + v.Observed, Reason: v.Client + ": " + v.Expected + ", but " + v.Observed,
-		}
-		if v.Warning {
-			o.Verdict = "warn"
-		}
-		list = append(list, o)
 	}
 	return list
+}
+
+// malformed tells whether a packet that violates a rule of package wire may explain a violation.
+func malformed(v judge.Violation, format []wire.Violation) bool {
+	last := v.Marks[len(v.Marks)-1].Event
+	return slices.ContainsFunc(format, func(f wire.Violation) bool { return f.Event == last || v.Absence && f.Event < last })
+}
+
+func outcomeOf(v judge.Violation) Outcome {
+	o := Outcome{
+		Verdict: "fail", Statement: v.Statement, Cause: v.Cause, Absence: v.Absence, General: v.General, Marks: &v.Marks,
+		Expected: v.Expected, Observed: v.Client + ": " + v.Observed, Reason: v.Client + ": " + v.Expected + ", but " + v.Observed,
+	}
+	if v.Warning {
+		o.Verdict = "warn"
+	}
+	return o
 }

@@ -23,8 +23,9 @@ const specBudget = 45 * time.Second
 type spec struct {
 	trace   *wire.Trace
 	started time.Time
-	ended   atomic.Bool // End is through
-	earlier span        // the numbers of the topics of the specs before it
+	ended   atomic.Bool    // End is through
+	stages  sync.WaitGroup // those that have not ended
+	earlier span           // the numbers of the topics of the specs before it
 
 	mu         sync.Mutex
 	over       bool // End has begun: no connection is opened any more
@@ -35,6 +36,7 @@ type spec struct {
 	expired    map[string]int // waits that ran out, by kind of packet
 	seen       map[string]bool
 	borne      borne
+	left       []leftover // by its stages
 	reads      []read
 	payloads   sync.Map      // of the messages and wills that it has sent
 	longest    time.Duration // as in Waits
@@ -162,6 +164,8 @@ func (b *Broker) End() {
 		c.noteAssigned()
 	}
 	left := s.clean(b, time.Now().Add(cleanBudget))
+	s.stages.Wait() // those of an interrupted spec are still cleaning up
+	left = append(left, s.left...)
 
 	for _, o := range outcomes {
 		attach("verdict", o)

@@ -44,6 +44,8 @@ type Options struct {
 	// WriteTimeout bounds each write to a broker that does not read. 0 means
 	// 10 seconds.
 	WriteTimeout time.Duration
+	// Arrived gets a value, if it has room, after each packet and at the end of the connection.
+	Arrived chan<- struct{}
 
 	url string
 }
@@ -87,6 +89,7 @@ type Conn struct {
 	over    atomic.Bool // the history has the end of the connection
 	nc      net.Conn
 	done    chan struct{}
+	notify  chan<- struct{}
 
 	maxPacket    int
 	writeTimeout time.Duration
@@ -118,7 +121,7 @@ func Dial(ctx context.Context, a Address, o Options) (*Conn, error) {
 func newConn(nc net.Conn, o Options) *Conn {
 	c := &Conn{
 		name: o.Name, version: o.Version, trace: o.Trace, nc: nc,
-		done: make(chan struct{}), arrived: make(chan struct{}),
+		done: make(chan struct{}), arrived: make(chan struct{}), notify: o.Arrived,
 		maxPacket: o.MaxPacket, writeTimeout: o.WriteTimeout,
 		checker: newChecker(o.Version),
 	}

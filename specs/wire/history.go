@@ -88,6 +88,17 @@ func (t *Trace) History() History {
 	return h
 }
 
+// Endure raises the limits on the number of packets, for a history in which Packet
+// Identifiers wrap around.
+func (t *Trace) Endure() { t.enduring.Store(true) }
+
+func (t *Trace) scaled(limit int) int {
+	if t != nil && t.enduring.Load() {
+		return 8 * limit
+	}
+	return limit
+}
+
 // Restarted records that the server was stopped and started again.
 func (t *Trace) Restarted() {
 	t.step(Step{Kind: StepRestarted, Event: t.note("", "the broker is restarted")})
@@ -121,7 +132,7 @@ func (t *Trace) step(s Step) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.sentBytes += len(s.Bytes)
-	if len(t.history.Steps) >= maxSteps || t.sentBytes > maxSentBytes {
+	if len(t.history.Steps) >= t.scaled(maxSteps) || t.sentBytes > maxSentBytes {
 		t.history.Truncated = true
 		return
 	}

@@ -16,11 +16,13 @@ const readAhead = 1 << 10
 
 // read records packets until the connection ends.
 func (c *Conn) read() {
+	defer c.signal()
 	defer close(c.done)
 	in := bufio.NewReaderSize(counted{quick{c.nc}, &c.partial}, readAhead)
 	var err error
 	for err == nil {
 		err = c.readPacket(in)
+		c.signal()
 	}
 	_ = c.nc.Close()
 	c.mu.Lock()
@@ -34,6 +36,13 @@ func (c *Conn) read() {
 		kind = StepCut
 	}
 	c.traceEnd(kind, c.trace.note(c.name, "%v", describe(err)))
+}
+
+func (c *Conn) signal() {
+	select {
+	case c.notify <- struct{}{}:
+	default:
+	}
 }
 
 // counted counts the bytes that are read.
@@ -101,7 +110,7 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	r.Topic = c.checker.topicOf(r)
 	r.Event, r.secret = c.traceReceived(r)
 	c.bytes += cost(r)
-	if c.bytes > maxReceived || len(c.history) >= maxCount {
+	if c.bytes > maxReceived || len(c.history) >= c.trace.scaled(maxCount) {
 		return errFlood
 	}
 	r.Seq = len(c.history) + 1

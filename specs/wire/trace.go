@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -26,6 +27,7 @@ const (
 type Trace struct {
 	start    time.Time
 	redactor *redactor
+	enduring atomic.Bool
 
 	mu     sync.Mutex
 	events []entry

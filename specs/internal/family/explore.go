@@ -1,0 +1,268 @@
+package family
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// Result is what a family has found.
+type Result struct {
+	Played probe.Played
+	// Completed counts the scenarios that ran to their end without a violation.
+	Completed int
+	// Reason says why the simplest of the others did not, if it has no violation.
+	Reason string
+	// Reports has the smallest scenario for each statement and cause that failed, or those
+	// that the target asks for.
+	Reports []probe.ScenarioReport
+}
+
+// Play plays the scenarios of the family that apply to a broker, within the running spec.
+func (f *Family) Play(ctx context.Context, b *probe.Broker) Result {
+	e := &explorer{
+		Family: f, ctx: ctx, b: b, results: map[string]*result{},
+		scheduler: newScheduler(b.ScenariosAtOnce), until: time.Now().Add(b.ScenarioTime),
+	}
+	var asked []scenario
+	for _, id := range b.Scenarios {
+		if s, ok := f.parse(b.Version, id); ok {
+			asked = append(asked, s)
+		}
+	}
+	if len(asked) == 0 {
+		list := f.scenarios(b.Target, b.Version)
+		e.explore(list)
+		return e.summary(list, e.smallest())
+	}
+	e.playAll(asked)
+	var reports []probe.ScenarioReport
+	for _, s := range asked {
+		reports = append(reports, e.report(e.resultOf(s), func(probe.Outcome) bool { return true }))
+	}
+	return e.summary(asked, reports)
+}
+
+// explorer plays the scenarios of one family in one version.
+type explorer struct {
+	*Family
+	*scheduler
+	ctx   context.Context
+	b     *probe.Broker
+	until time.Time // no scenario begins later, but to reduce another
+
+	resultsMu sync.Mutex
+	results   map[string]*result
+}
+
+// result is how a scenario came out. It is played once.
+type result struct {
+	scenario
+	once sync.Once
+	stop
+	played     bool
+	violations []probe.Outcome
+	report     probe.ScenarioReport
+}
+
+func (e *explorer) resultOf(s scenario) *result {
+	e.resultsMu.Lock()
+	defer e.resultsMu.Unlock()
+	id := e.levels(s)
+	if e.results[id] == nil {
+		e.results[id] = &result{scenario: s}
+	}
+	return e.results[id]
+}
+
+// explore plays the scenarios and reduces those that fail. It leaves out those that contain
+// one that has failed: they would wait for the same missing packet, and show nothing new.
+func (e *explorer) explore(list []scenario) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for pending := slices.Clone(list); e.ctx.Err() == nil && time.Now().Before(e.until); {
+		var t *ticket
+		if t, pending = e.next(pending); t == nil {
+			return
+		}
+		wg.Go(func() {
+			r := e.play(t)
+			if len(r.violations) > 0 || r.ending == blocked {
+				e.reduce(r)
+			}
+			e.finish(t)
+		})
+	}
+}
+
+// reduce plays all parts of a scenario that did not pass, side by side: one after the other
+// each would cost a timeout.
+func (e *explorer) reduce(r *result) {
+	if !e.startReducing(r.scenario) {
+		return
+	}
+	defer e.stopReducing()
+	parts := slices.DeleteFunc(r.parts(), func(s scenario) bool { return !e.valid(s) })
+	slices.SortFunc(parts, simpler)
+	parts = slices.CompactFunc(parts, slices.Equal)
+	e.playAll(parts)
+	for _, part := range append(parts, r.scenario) {
+		if found := e.resultOf(part); found.ending == violated || found.ending == blocked {
+			e.exclude(part)
+		}
+	}
+}
+
+func (e *explorer) playAll(list []scenario) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, s := range list {
+		t := e.admit(s)
+		wg.Go(func() {
+			e.play(t)
+			e.finish(t)
+		})
+	}
+}
+
+// tries is how often a scenario begins on a broker that refuses its connections.
+const tries = 3
+
+// play returns the result of the ticket's scenario, and gives up the turn.
+func (e *explorer) play(t *ticket) *result {
+	r := e.resultOf(t.scenario)
+	r.once.Do(func() {
+		for try := 1; ; try++ {
+			e.playOnce(t, r)
+			if r.ending != noRoom || len(r.violations) > 0 || try == tries {
+				return
+			}
+			e.backOff(e.ctx, try)
+		}
+	})
+	e.leave()
+	return r
+}
+
+func (e *explorer) playOnce(t *ticket, r *result) {
+	stage := e.b.NewStage()
+	if stage == nil {
+		r.ending = interrupted
+		return
+	}
+	defer stage.End()
+	ctx, cancel := context.WithTimeout(e.ctx, e.longest())
+	defer cancel()
+	p := &play{v: e.b.Version, target: e.b.Target, ctx: ctx, stage: stage, turn: t}
+	r.stop = p.perform(func() { e.run(p, r.scenario) })
+	r.played, r.violations = r.ending != interrupted, p.violations
+	if p.failed() {
+		r.ending = violated
+	}
+	if r.played {
+		r.report = stage.Report(r.violations)
+	}
+}
+
+// longest bounds one scenario: a broker that answers each packet at the last moment must not
+// hold up the run.
+func (e *explorer) longest() time.Duration {
+	if e.Deep {
+		return 60 * e.b.Timeout
+	}
+	return 15*e.b.Timeout + 3*e.b.ResumeDelay
+}
+
+// A cause is what makes violations the same.
+type cause struct {
+	statement, rule string
+}
+
+func causeOf(o probe.Outcome) cause { return cause{o.Statement, o.Cause} }
+
+// smallest returns for each cause the simplest scenario that shows it. A scenario that
+// contains another failing one adds nothing: its further violations may follow from the same fault.
+func (e *explorer) smallest() []probe.ScenarioReport {
+	failing := slices.DeleteFunc(slices.Collect(maps.Values(e.results)), func(r *result) bool { return !r.played || len(r.violations) == 0 })
+	slices.SortFunc(failing, func(a, b *result) int { return simpler(a.scenario, b.scenario) })
+	var reports []probe.ScenarioReport
+	var minimal []scenario
+	seen := map[cause]bool{}
+	for _, r := range failing {
+		if slices.ContainsFunc(minimal, r.contains) {
+			continue
+		}
+		if r.ending == violated {
+			minimal = append(minimal, r.scenario)
+		}
+		first := func(o probe.Outcome) bool { return !seen[causeOf(o)] }
+		if slices.ContainsFunc(r.violations, first) {
+			reports = append(reports, e.report(r, first))
+		}
+		for _, o := range r.violations {
+			seen[causeOf(o)] = seen[causeOf(o)] || !o.General
+		}
+	}
+	return withoutRepeatedGeneral(reports)
+}
+
+// withoutRepeatedGeneral leaves of the general violations the first of each cause, if no exact
+// one has that cause.
+func withoutRepeatedGeneral(reports []probe.ScenarioReport) []probe.ScenarioReport {
+	seen := map[cause]bool{}
+	for _, r := range reports {
+		for _, o := range r.Outcomes {
+			seen[causeOf(o)] = seen[causeOf(o)] || !o.General
+		}
+	}
+	for i, r := range reports {
+		reports[i].Outcomes = slices.DeleteFunc(r.Outcomes, func(o probe.Outcome) bool {
+			repeated := o.General && seen[causeOf(o)]
+			seen[causeOf(o)] = true
+			return repeated
+		})
+	}
+	return slices.DeleteFunc(reports, func(r probe.ScenarioReport) bool { return len(r.Outcomes) == 0 })
+}
+
+// report returns a scenario with some of its violations.
+func (e *explorer) report(r *result, wanted func(probe.Outcome) bool) probe.ScenarioReport {
+	report := r.report
+	report.ID, report.Name = e.SpecID(e.b.Version)+"/"+e.levels(r.scenario), e.name(r.scenario)
+	report.Outcomes = slices.DeleteFunc(slices.Clone(report.Outcomes), func(o probe.Outcome) bool { return !wanted(o) })
+	if len(r.violations) == 0 && (r.ending != completed || !r.played) {
+		report.Outcomes = []probe.Outcome{{Verdict: "inconclusive", Reason: r.reason}}
+		if r.ending == unsupported {
+			report.Outcomes[0].Verdict = "unsupported"
+		}
+	}
+	return report
+}
+
+func (e *explorer) summary(list []scenario, reports []probe.ScenarioReport) Result {
+	sum := Result{Reports: reports}
+	for _, s := range list {
+		r := e.resultOf(s)
+		switch {
+		case r.played && r.ending == completed:
+			sum.Completed++
+			sum.Played.Played++
+		case r.ending == violated:
+			sum.Played.Played++
+		case r.ending == unsupported:
+			sum.Played.Unsupported++
+		case r.ending == blocked, !r.played && e.excluded(s):
+			sum.Played.Blocked++
+		default:
+			sum.Played.Unplayed++
+		}
+		if sum.Reason == "" {
+			sum.Reason = r.reason
+		}
+	}
+	return sum
+}

@@ -1,0 +1,179 @@
+// Package family generates scenarios, plays them against a broker, and reduces those that
+// fail. A scenario has no assertions: package judge and the packet rules of package wire decide.
+//
+// A scenario is a list of tokens. In a grid a token is a value of a factor other than its
+// default; in a sequence it is a step. Leaving tokens out gives a simpler scenario, which is
+// all that reduction needs. The ids of the tokens make up the id of the scenario.
+//
+//	family.go, grid.go, sequence.go   how scenarios are generated
+//	play.go, client.go, packets.go    the steps that they are written in
+//	explore.go, schedule.go           playing, reducing and choosing what to report
+//	journey*.go, sequence_*.go, ...   the families
+package family
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Family is the scenarios of one Ginkgo spec.
+type Family struct {
+	// ID is that of the spec without the version, such as journey/queued.
+	ID string
+	// Name is the sentence that holds of each scenario.
+	Name string
+	// Statements are those that its plainest scenarios exercise, of the versions that it is for.
+	Statements []string
+	// Needs are the premises of all its scenarios.
+	Needs []probe.Feature
+	// Timed tells that its scenarios wait for timers, Deep that they run only at probe.DepthDeep,
+	// and Disruptive that they can stall or kill a broker.
+	Timed, Deep, Disruptive bool
+
+	generator
+}
+
+// A generator is the tokens of a family, and what it makes of them.
+type generator struct {
+	tokens []token
+	// generate returns the scenarios of a depth that have only the given tokens.
+	generate func(usable []int, depth probe.Depth) []scenario
+	// valid tells whether tokens make a scenario.
+	valid func(scenario) bool
+	run   func(*play, scenario)
+	// lead and joint put the words of the tokens into the name of a scenario.
+	lead, joint string
+}
+
+// A token is one way in which a scenario differs from the plain one.
+type token struct {
+	id    string // a level of the scenario's id; it never changes
+	words string
+	only  wire.Version // zero for both
+	needs []probe.Feature
+}
+
+// A scenario is indexes into the tokens of its family.
+type scenario []int
+
+// plain is the last level in the id of the scenario without tokens.
+const plain = "plain"
+
+// All returns the families.
+var All = sync.OnceValue(func() []*Family {
+	return slices.Concat(
+		journeys(),
+	)
+})
+
+// levels returns the id of a scenario below that of its spec.
+func (f *Family) levels(s scenario) string {
+	if len(s) == 0 {
+		return plain
+	}
+	ids := make([]string, len(s))
+	for i, t := range s {
+		ids[i] = f.tokens[t].id
+	}
+	return strings.Join(ids, "/")
+}
+
+func (f *Family) name(s scenario) string {
+	if len(s) == 0 {
+		return f.Name
+	}
+	words := make([]string, len(s))
+	for i, t := range s {
+		words[i] = f.tokens[t].words
+	}
+	return f.Name + f.lead + strings.Join(words, f.joint)
+}
+
+// longestScenario bounds the tokens in an id that a user gives.
+const longestScenario = 12
+
+// parse returns the scenario with an id, if that is one of the family in the version.
+func (f *Family) parse(v wire.Version, id string) (scenario, bool) {
+	levels, ok := strings.CutPrefix(id, f.SpecID(v)+"/")
+	if !ok || !f.In(v) || strings.Count(levels, "/") >= longestScenario {
+		return nil, false
+	}
+	s := scenario{}
+	if levels == plain {
+		return s, f.valid(s)
+	}
+	for level := range strings.SplitSeq(levels, "/") {
+		i := slices.IndexFunc(f.tokens, func(t token) bool { return t.id == level && t.in(v) })
+		if i < 0 {
+			return nil, false
+		}
+		s = append(s, i)
+	}
+	return s, f.valid(s)
+}
+
+// SpecID returns the id of the family's spec in a version.
+func (f *Family) SpecID(v wire.Version) string { return probe.Prefix(v) + "/" + f.ID }
+
+// In tells whether the family has a spec in a version.
+func (f *Family) In(v wire.Version) bool {
+	return slices.ContainsFunc(f.Statements, func(key string) bool { return strings.HasPrefix(key, probe.Prefix(v)+"/") })
+}
+
+// Has tells whether an id names a scenario of the family in a version.
+func (f *Family) Has(v wire.Version, id string) bool {
+	_, ok := f.parse(v, id)
+	return ok
+}
+
+func (t token) in(v wire.Version) bool { return t.only == 0 || t.only == v }
+
+// scenarios returns those that apply to a broker, the simplest first.
+func (f *Family) scenarios(t probe.Target, v wire.Version) []scenario {
+	var usable []int
+	for i, token := range f.tokens {
+		if token.in(v) && t.Has(v, token.needs...) {
+			usable = append(usable, i)
+		}
+	}
+	list := f.generate(usable, t.Depth)
+	slices.SortStableFunc(list, func(a, b scenario) int { return len(a) - len(b) })
+	return list
+}
+
+// contains tells whether leaving out tokens makes a scenario into part.
+func (s scenario) contains(part scenario) bool {
+	for _, t := range s {
+		if len(part) > 0 && part[0] == t {
+			part = part[1:]
+		}
+	}
+	return len(part) == 0
+}
+
+// parts returns what leaving out tokens makes of a scenario, without itself.
+func (s scenario) parts() []scenario {
+	var list []scenario
+	for kept := range 1<<len(s) - 1 {
+		part := scenario{}
+		for i, t := range s {
+			if kept>>i&1 == 1 {
+				part = append(part, t)
+			}
+		}
+		list = append(list, part)
+	}
+	return list
+}
+
+// simpler orders scenarios by their size, and then by the order of their tokens.
+func simpler(a, b scenario) int {
+	if len(a) != len(b) {
+		return len(a) - len(b)
+	}
+	return slices.Compare(a, b)
+}

@@ -1,0 +1,144 @@
+package family
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+// mostPaused is how many plays may wait for a timer or a late packet, beside those that have a turn.
+const mostPaused = 16
+
+// A scheduler decides which scenario is played next, and when.
+type scheduler struct {
+	mu       sync.Mutex
+	changed  *sync.Cond
+	turns    int // how many plays may use the broker at a time
+	active   int
+	paused   int
+	tickets  []*ticket  // not finished
+	failed   []scenario // none contains another that was there before
+	reducing bool
+}
+
+// A ticket is a scenario that is being played or reduced.
+type ticket struct {
+	scenario
+	s       *scheduler
+	suspect bool
+}
+
+func newScheduler(turns int) *scheduler {
+	s := &scheduler{turns: turns}
+	s.changed = sync.NewCond(&s.mu)
+	return s
+}
+
+// update changes the state, and wakes who waits for that.
+func (s *scheduler) update(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+	s.changed.Broadcast()
+}
+
+func (s *scheduler) free() bool { return s.active < s.turns && s.active+s.paused < s.turns+mostPaused }
+
+func (s *scheduler) issue(sc scenario) *ticket {
+	t := &ticket{scenario: sc, s: s}
+	s.tickets = append(s.tickets, t)
+	s.active++
+	return t
+}
+
+// admit waits for a turn.
+func (s *scheduler) admit(sc scenario) *ticket {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.free() {
+		s.changed.Wait()
+	}
+	return s.issue(sc)
+}
+
+// next waits for a turn, and gives it to the first pending scenario that contains no failed
+// or suspect one. It returns those that remain, and no ticket if there are none. The plain
+// scenario counts as suspect: every other contains it.
+func (s *scheduler) next(pending []scenario) (*ticket, []scenario) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for {
+		for len(pending) > 0 && slices.ContainsFunc(s.failed, pending[0].contains) {
+			pending = pending[1:]
+		}
+		if len(pending) == 0 {
+			return nil, nil
+		}
+		if s.free() {
+			if i := slices.IndexFunc(pending, s.unsuspected); i >= 0 {
+				t := s.issue(pending[i])
+				copy(pending[1:], pending[:i])
+				return t, pending[1:]
+			}
+		}
+		s.changed.Wait()
+	}
+}
+
+func (s *scheduler) unsuspected(sc scenario) bool {
+	return !slices.ContainsFunc(s.failed, sc.contains) &&
+		!slices.ContainsFunc(s.tickets, func(t *ticket) bool { return (t.suspect || len(t.scenario) == 0) && sc.contains(t.scenario) })
+}
+
+func (t *ticket) pause(suspect bool) (resume func()) {
+	t.s.update(func() { t.s.active, t.s.paused, t.suspect = t.s.active-1, t.s.paused+1, t.suspect || suspect })
+	// It goes on at once: a wait for a turn would stretch the times of the scenario.
+	return func() { t.s.update(func() { t.s.active, t.s.paused = t.s.active+1, t.s.paused-1 }) }
+}
+
+// leave ends a turn.
+func (s *scheduler) leave() { s.update(func() { s.active-- }) }
+
+func (s *scheduler) finish(t *ticket) {
+	s.update(func() { s.tickets = slices.DeleteFunc(s.tickets, func(other *ticket) bool { return other == t }) })
+}
+
+// startReducing waits until no other scenario is being reduced, and tells whether this one
+// is still unexplained. If so, stopReducing has to follow.
+func (s *scheduler) startReducing(sc scenario) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for s.reducing {
+		s.changed.Wait()
+	}
+	s.reducing = !slices.ContainsFunc(s.failed, sc.contains)
+	return s.reducing
+}
+
+func (s *scheduler) stopReducing() { s.update(func() { s.reducing = false }) }
+
+// exclude keeps the scenarios that contain one from being played.
+func (s *scheduler) exclude(sc scenario) {
+	s.update(func() {
+		if !slices.ContainsFunc(s.failed, sc.contains) {
+			s.failed = append(s.failed, sc)
+		}
+	})
+}
+
+func (s *scheduler) excluded(sc scenario) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.failed, sc.contains)
+}
+
+// backOff plays fewer scenarios at a time for a broker that has refused a connection, and
+// lets it notice those that have ended.
+func (s *scheduler) backOff(ctx context.Context, try int) {
+	s.update(func() { s.turns = max(1, s.turns-1) })
+	select {
+	case <-ctx.Done():
+	case <-time.After(time.Duration(try*try) * 25 * time.Millisecond):
+	}
+}

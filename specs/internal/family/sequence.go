@@ -1,0 +1,68 @@
+package family
+
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// A step is a token of a sequence. It acts on the clients of a scenario, C, and on what the
+// generator knows of their state, S.
+type step[S, C any] struct {
+	token
+	// next changes the state, or says that the step makes no sense in it or only repeats
+	// another sequence. Nil stands for a step that is always possible.
+	next func(*S) bool
+	do   func(*play, *C)
+}
+
+func newStep[S, C any](id, words string, next func(*S) bool, do func(*play, *C)) step[S, C] {
+	return step[S, C]{token{id: id, words: words}, next, do}
+}
+
+// v5 returns the step for MQTT 5.0 only.
+func (s step[S, C]) v5() step[S, C] {
+	s.only = wire.V5
+	return s
+}
+
+// with returns the step for brokers that have the features.
+func (s step[S, C]) with(needs ...probe.Feature) step[S, C] {
+	s.needs = slices.Concat(s.needs, needs)
+	return s
+}
+
+// sequences generates every sequence of up to length steps, one more at probe.DepthDeep and two
+// at probe.DepthQuick. Each is played between begin and a read-out of the whole state.
+func sequences[S, C any](length int, steps []step[S, C], begin, readOut func(*play, *C)) generator {
+	g := generator{lead: " after these steps: ", joint: "; "}
+	for _, s := range steps {
+		g.tokens = append(g.tokens, s.token)
+	}
+	g.valid = func(s scenario) bool {
+		var state S
+		return !slices.ContainsFunc(s, func(t int) bool { return steps[t].next != nil && !steps[t].next(&state) })
+	}
+	g.generate = func(usable []int, depth probe.Depth) []scenario {
+		most := map[probe.Depth]int{probe.DepthQuick: 2, probe.DepthDefault: length, probe.DepthDeep: length + 1}[depth]
+		list := []scenario{{}}
+		for i := 0; i < len(list) && len(list[i]) < most; i++ {
+			for _, t := range usable {
+				if longer := append(slices.Clip(list[i]), t); g.valid(longer) {
+					list = append(list, longer)
+				}
+			}
+		}
+		return list
+	}
+	g.run = func(p *play, s scenario) {
+		var clients C
+		begin(p, &clients)
+		for _, t := range s {
+			steps[t].do(p, &clients)
+		}
+		readOut(p, &clients)
+	}
+	return g
+}

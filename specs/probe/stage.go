@@ -1,0 +1,200 @@
+package probe
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/judge"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Stage is the share of the broker that one generated scenario has: its own topics,
+// connections, history and clean-up. Unlike a Broker it never ends the running spec, so
+// the stages of a spec may be used side by side, each by one goroutine.
+type Stage struct {
+	b       *Broker
+	parent  *spec
+	topic   string
+	arrived chan struct{}
+	actors  []*Actor
+}
+
+// NewStage returns a stage in the running spec, or nil if that is ending. End it with End.
+func (b *Broker) NewStage() *Stage {
+	b.spec.mu.Lock()
+	defer b.spec.mu.Unlock()
+	if b.spec.over {
+		return nil
+	}
+	b.spec.stages.Add(1)
+	*b.count++
+	own := *b
+	own.spec, own.count, own.stage = newSpec(b.Target), new(int), fmt.Sprintf("%ds", *b.count)
+	return &Stage{b: &own, parent: b.spec, topic: fmt.Sprintf("%s%d/", b.topics, *b.count), arrived: make(chan struct{}, 1)}
+}
+
+// Has tells whether the profile lets a scenario use the features in a version.
+func (t Target) Has(v wire.Version, features ...Feature) bool {
+	if offered, known := t.Offered[Prefix(v)]; known && !offered {
+		return false
+	}
+	return !slices.ContainsFunc(features, func(f Feature) bool {
+		_, lacks := t.Lacks[f.Key(v)]
+		state := t.Features[f.Key(v)].State
+		return lacks || state == Absent || state == Broken
+	})
+}
+
+// Topic returns how the topics of the stage begin. It ends with a slash.
+func (s *Stage) Topic() string { return s.topic }
+
+// ConnectPacket returns the CONNECT of an ordinary client with a new Client Identifier.
+func (s *Stage) ConnectPacket() wire.Connect { return s.b.plainConnect(s.b.ClientID()) }
+
+// Arrived has a value after a connection has read a packet or has ended.
+func (s *Stage) Arrived() <-chan struct{} { return s.arrived }
+
+// Endure lifts the limits on the length of the history.
+func (s *Stage) Endure() { s.b.spec.trace.Endure() }
+
+// Open opens a network connection to one of the broker's listeners, and sends nothing.
+func (s *Stage) Open(ctx context.Context, url, name string, v wire.Version) (*Actor, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.b.Timeout+DefaultTimeout)
+	defer cancel()
+	c, err := s.b.In(v).dialWith(ctx, url, wire.Options{Name: name, Trace: s.b.spec.trace, Arrived: s.arrived})
+	if err != nil {
+		return nil, err
+	}
+	s.b.enlist(c)
+	a := &Actor{c: c}
+	s.actors = append(s.actors, a)
+	return a, nil
+}
+
+// Violations returns what the judge and the packet rules find in the history so far.
+func (s *Stage) Violations() []Outcome {
+	violations, _ := s.judge(s.b.spec.trace.History())
+	return violations
+}
+
+// madeUp marks the waits that Owed adds to a history.
+const madeUp wire.EventID = -1
+
+// Owed tells whether the broker owes a packet, by judging the history as if all clients had
+// waited long and in vain. The violations are those that stand without that.
+func (s *Stage) Owed() (owed bool, violations []Outcome) {
+	h := s.b.spec.trace.History()
+	late := time.Since(s.b.spec.started) + 3*s.b.Timeout + s.b.ResumeDelay
+	for _, a := range s.actors {
+		if a.Open() {
+			h.Steps = append(h.Steps, wire.Step{Kind: wire.StepWaited, Conn: a.c.conn.Index(), At: late, Event: madeUp, Awaited: owedTypes})
+		}
+	}
+	violations, owed = s.judge(h)
+	return owed, violations
+}
+
+func (s *Stage) judge(h wire.History) (violations []Outcome, owed bool) {
+	var format []wire.Violation
+	for _, a := range s.actors {
+		for _, v := range a.c.conn.Violations() {
+			format = append(format, v)
+			violations = append(violations, formatOutcome(a.c.name, v))
+		}
+	}
+	profile := s.b.judgeProfile()
+	profile.TopicPrefixes = []string{s.topic, "$" + s.topic}
+	for _, v := range judge.Judge(h, profile) {
+		switch {
+		case v.Marks[len(v.Marks)-1].Event == madeUp:
+			owed = true
+		case !malformed(v, format):
+			violations = append(violations, outcomeOf(v))
+		}
+	}
+	return violations, owed
+}
+
+// owedTypes are the packets that a server may owe without having been asked.
+var owedTypes = []wire.Type{wire.PUBLISH, wire.PUBREL}
+
+// Waited records that all clients have waited in vain for what is owed.
+func (s *Stage) Waited(wait time.Duration) {
+	for _, a := range s.actors {
+		if a.Open() {
+			a.Waited(wait, owedTypes...)
+		}
+	}
+}
+
+// Took records how long a packet that had to arrive has taken.
+func (s *Stage) Took(what wire.Type, wait time.Duration) { s.b.spec.took(what.String(), wait) }
+
+func formatOutcome(client string, v wire.Violation) Outcome {
+	return Outcome{
+		Verdict: "fail", Statement: v.Key, Cause: "packet-format", Reason: client + ": " + v.Text,
+		Expected: v.Expected, Observed: client + ": " + v.Observed, Marks: &[]wire.Mark{{Event: v.Event, Role: wire.RoleViolation}},
+	}
+}
+
+// Report returns the scenario with its trace, redacted. Call it before End, whose packets
+// are not part of the scenario.
+func (s *Stage) Report(outcomes []Outcome) ScenarioReport {
+	own := s.b.spec
+	r := ScenarioReport{Duration: time.Since(own.started), Waits: Waits{Longest: own.longest, LongestFor: own.longestFor}}
+	for _, o := range outcomes {
+		own.trace.Keep(o.Marked()...)
+	}
+	if len(outcomes) == 0 {
+		return r
+	}
+	hidden, err := json.Marshal(redacted(own.trace, outcomes))
+	if err == nil {
+		err = json.Unmarshal(hidden, &r.Outcomes)
+	}
+	trace, traceErr := json.Marshal(own.trace)
+	if err = errors.Join(err, traceErr); err != nil {
+		r.Outcomes = []Outcome{{Verdict: "error", Reason: "the scenario cannot be recorded: " + err.Error()}}
+	}
+	r.Trace = trace
+	return r
+}
+
+// End disconnects the clients, and removes what the scenario has stored on the broker.
+func (s *Stage) End() {
+	defer s.parent.stages.Done()
+	for _, a := range s.actors {
+		if a.Open() {
+			_ = a.c.conn.Send(wire.Disconnect{})
+		}
+	}
+	until := time.Now().Add(closeWait)
+	for _, a := range s.actors {
+		a.c.hangUp(time.Until(until))
+		a.c.noteAssigned()
+	}
+	left := s.b.spec.clean(s.b, time.Now().Add(cleanBudget))
+	s.parent.mu.Lock()
+	defer s.parent.mu.Unlock()
+	s.parent.left = append(s.parent.left, left...)
+}
+
+// hangUp ends a connection after DISCONNECT without being the first to send FIN: the side
+// that does keeps its port for a minute, and a run has tens of thousands of connections.
+func (c *Client) hangUp(wait time.Duration) {
+	if !c.Gone() && !c.awaitEnd(wait) {
+		_ = c.conn.Reset()
+	}
+}
+
+// ReportScenarios attaches what a family has played to the report of the running spec.
+func ReportScenarios(played Played, reports []ScenarioReport) {
+	attach("played", played)
+	for _, r := range reports {
+		attach("scenario", r)
+	}
+}
