@@ -18,6 +18,9 @@ var valueFlags = map[string]struct{ keep bool }{
 	"--cafile": {true}, "--cert": {true}, "--key": {true}, "--server-name": {true}, "--also": {true},
 }
 
+// defaultSeed is that of a run without --seed.
+const defaultSeed = 1
+
 // keptSwitches are the flags without a value that change what is checked.
 var keptSwitches = []string{"--strict", "--slow", "--shuffle", "--insecure", "--exclusive"}
 
@@ -81,7 +84,7 @@ func (r Result) rerun() rerun {
 			}
 		}
 	}
-	if r.Run.Seed != 0 {
+	if r.Run.Seed != 0 && r.Run.Seed != defaultSeed {
 		words = append(words, "--seed", strconv.FormatInt(r.Run.Seed, 10))
 	}
 	if after := shellJoin(words); len(before)+len(after) <= maxRerun {

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,8 +15,10 @@ type Known struct {
 	Verdict   Verdict // Fail, which covers Inconclusive, or Inconclusive alone
 	Statement string  // or the kind of a [Finding]
 	Check     string  // its id, or its name in a released version; "": every check of the statement
+	Reason    string  // why it is accepted: the comment at the end of the line
 }
 
+// String returns the line without its reason.
 func (k Known) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%s %s %s", k.Verdict, k.Statement, k.Check))
 }
@@ -70,15 +73,35 @@ type Baseline struct {
 	Fixed []string `json:"fixed"` // lines of it whose checks came out well
 }
 
+// WithBaseline returns the result as it would be had the run been given that baseline,
+// in place of the one that it had, if any. The name of the file is only shown.
+func (r Result) WithBaseline(file string, known []Known) Result {
+	r.Findings, r.Statements = r.incidents(), slices.Clone(r.Statements)
+	for i := range r.Findings {
+		r.Findings[i].Known, r.Findings[i].KnownReason = false, ""
+	}
+	for i, s := range r.Statements {
+		checks := slices.Clone(s.Checks)
+		for j := range checks {
+			checks[j].Known, checks[j].KnownReason = false, ""
+		}
+		r.Statements[i].Checks = checks
+	}
+	r.compareWith(file, known)
+	r.addViolations()
+	r.Run.ExitCode = r.ExitCode()
+	return r
+}
+
 // compareWith marks the checks whose outcome was known, and finds the lines
 // that are of no use any more.
 func (r *Result) compareWith(file string, list []Known) {
 	r.Baseline = &Baseline{File: file, Fixed: []string{}}
 	of := map[string][]Known{}
-	seen := map[Known]bool{}
+	seen := map[string]bool{}
 	for _, k := range list {
-		if !seen[k] {
-			seen[k] = true
+		if line := k.String(); !seen[line] {
+			seen[line] = true
 			of[k.Statement] = append(of[k.Statement], k)
 		}
 	}
@@ -99,6 +122,7 @@ func (r *Result) compareFindings(lines []Known, whole bool) {
 		for i, f := range r.Findings {
 			if f.Kind == k.Statement && (k.Check == "" || slices.Contains(f.Checks, k.Check)) {
 				r.Findings[i].Known, recurred = true, true
+				r.Findings[i].KnownReason = cmp.Or(f.KnownReason, k.Reason)
 			}
 		}
 		if whole && !recurred {
@@ -118,7 +142,9 @@ func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 	var fixed []string
 	for _, k := range lines {
 		for _, c := range history {
-			c.Known = c.Verdict != Warn
+			if c.Known = c.Verdict != Warn; c.Known {
+				c.acceptFor(k)
+			}
 		}
 		// What the packets of all checks show may not have been asked for in a part of them.
 		_, scenario := checkid.FamilySpec(k.id())
@@ -126,7 +152,9 @@ func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 		for _, c := range k.covered(checks) {
 			bad := c.Verdict == Fail || c.Verdict == Inconclusive
 			ran, well = true, well && !bad && c.Verdict != Error && c.Verdict != Skip && c.Confirmation != intermittent && (whole || !c.sumsUp())
-			c.Known = c.Known || bad && k.expects(c.Verdict)
+			if bad && k.expects(c.Verdict) {
+				c.acceptFor(k)
+			}
 		}
 		if ran && well {
 			fixed = append(fixed, k.String())
@@ -134,6 +162,14 @@ func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 	}
 	if stillNeeded := slices.ContainsFunc(history, func(c *Check) bool { return c.Known }) && len(fixed) == len(lines); !stillNeeded {
 		r.Baseline.Fixed = append(r.Baseline.Fixed, fixed...)
+	}
+}
+
+// acceptFor marks a check as known. The reason of its own line goes before any other.
+func (c *Check) acceptFor(k Known) {
+	c.Known = true
+	if c.KnownReason == "" || k.Reason != "" && k.id() == c.ID {
+		c.KnownReason = k.Reason
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 
@@ -23,37 +24,80 @@ var ErrIncomplete = errors.New("the run is incomplete")
 // [ErrIncomplete]: such a baseline would lack the failures that were not reached.
 // The exception is a run that a stall or a stop of routing has ended: the next one will
 // end there too, and the checks that were not reached are listed as inconclusive.
-func WriteBaseline(w io.Writer, r Result) error {
+// An entry has the reason that the baseline of the run gave for it.
+func WriteBaseline(w io.Writer, r Result) error { return RewriteBaseline(w, r, strings.NewReader("")) }
+
+// RewriteBaseline is [WriteBaseline] for a file that is replaced: each entry keeps the
+// reason that old has for it, or for its whole statement. Lines of old that are no
+// entries are ignored.
+func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 	switch _, recurs := r.ending(); {
 	case !recurs && (r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone):
 		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
 	case !r.tested():
 		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the broker", ErrIncomplete)
 	}
+	reasons := reasonsIn(old)
 	b := bufio.NewWriter(w)
+	write := func(k Known) {
+		line := k.String()
+		if reason := cmp.Or(reasons[[2]string{k.Statement, k.Check}], reasons[[2]string{k.Statement, ""}], k.Reason); reason != "" {
+			line += "  # " + oneLine(reason)
+		}
+		fmt.Fprintln(b, line)
+	}
 	fmt.Fprintf(b, "# Known failures of %s: with --baseline, mqttcheck fails only for others.\n", r.broker())
-	fmt.Fprintf(b, "# A line is a verdict, a statement and a check id; without an id it covers the whole statement.\n")
+	fmt.Fprintf(b, "# An entry is a verdict, a statement and a check id; without an id it covers the whole statement.\n")
+	fmt.Fprintf(b, "# A comment at the end of an entry is its reason, and --write-baseline keeps it.\n")
 	if len(r.Run.Selectors) > 0 {
 		fmt.Fprintf(b, "# Only of what was selected: %s\n", oneLine(strings.Join(r.Run.Selectors, " ")))
 	}
 	for _, f := range r.Findings {
-		for _, k := range f.lines() {
-			fmt.Fprintf(b, "%s  # %s\n", k, oneLine(clip(f.Title, 300)))
+		for i, k := range f.lines() {
+			if i == 0 {
+				fmt.Fprintf(b, "\n# %s\n", f.title())
+			}
+			write(k)
 		}
 	}
 	for _, s := range r.Statements {
+		heading := "\n# " + oneLine(s.Summary) + "\n"
 		for _, c := range s.Checks {
-			if c.Elsewhere || c.Verdict != Fail && c.Verdict != Inconclusive {
-				continue
+			if !c.Elsewhere && (c.Verdict == Fail || c.Verdict == Inconclusive) {
+				b.WriteString(heading)
+				heading = ""
+				write(Known{c.Verdict, oneLine(s.ID), oneLine(cmp.Or(c.ID, c.Name)), c.KnownReason})
 			}
-			line := Known{c.Verdict, oneLine(s.ID), oneLine(cmp.Or(c.ID, c.Name))}.String()
-			if c.ID != "" {
-				line += "  # " + oneLine(c.Name)
-			}
-			fmt.Fprintln(b, line)
 		}
 	}
 	return b.Flush()
+}
+
+// reasonsIn returns the reasons in a baseline by statement and check id. What cannot be
+// read as one has none: it is about to be replaced, and a typo must not cost the others.
+func reasonsIn(baseline io.Reader) map[[2]string]string {
+	reasons := map[[2]string]string{}
+	data, _ := readText(baseline, "baseline", maxBaselineBytes, "")
+	for _, line := range entries(data) {
+		if k, err := parseKnown(line); err == nil && k.Reason != "" {
+			reasons[[2]string{k.Statement, k.id()}] = k.Reason
+		}
+	}
+	return reasons
+}
+
+// entries yields the lines of a baseline that are not empty or a comment, with their numbers.
+func entries(data []byte) iter.Seq2[int, string] {
+	return func(yield func(int, string) bool) {
+		number := 0
+		for line := range strings.Lines(lineEnds.Replace(string(data))) {
+			number++
+			line = strings.TrimSpace(strings.TrimPrefix(line, byteOrderMark)) // files may have been joined
+			if line != "" && line[0] != '#' && !yield(number, line) {
+				return
+			}
+		}
+	}
 }
 
 // ReadBaseline reads a baseline in UTF-8 or UTF-16, with any line ends. The error
@@ -74,15 +118,10 @@ func LoadBaseline(in io.Reader, cites map[string][]string) (known []Known, warni
 	if bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
 		return nil, nil, errors.New("reports: no baseline: mqttcheck report --write-baseline FILE makes one of a result.json")
 	}
-	number := 0
-	for line := range strings.Lines(lineEnds.Replace(string(data))) {
-		if number++; number > maxBaselineLines {
-			return nil, nil, fmt.Errorf("reports: the baseline has more than %d lines: %s", maxBaselineLines, remedy)
-		}
-		line = strings.TrimSpace(strings.TrimPrefix(line, byteOrderMark)) // files may have been joined
-		if line == "" || line[0] == '#' {
-			continue
-		}
+	if strings.Count(strings.TrimSuffix(lineEnds.Replace(string(data)), "\n"), "\n") >= maxBaselineLines {
+		return nil, nil, fmt.Errorf("reports: the baseline has more than %d lines: %s", maxBaselineLines, remedy)
+	}
+	for number, line := range entries(data) {
 		k, err := parseKnown(line)
 		if err != nil {
 			return nil, nil, fmt.Errorf("reports: line %d: %w", number, err)
@@ -113,15 +152,18 @@ func parseKnown(line string) (Known, error) {
 	if _, ok := normative.Lookup(statement); !ok && !slices.Contains(acceptable, statement) {
 		return Known{}, fmt.Errorf("no statement is called %s: mqttcheck list shows them", quote(words[1]))
 	}
-	rest := strings.Join(words[2:], " ")
+	k, rest := Known{Verdict: verdict, Statement: statement}, strings.Join(words[2:], " ")
 	switch {
 	case commented:
-		return Known{verdict, statement, ""}, nil
+		rest = strings.Join(words[1:], " ")[len(statement):]
 	case slices.Contains(acceptable, statement):
 		id, _, _ := strings.Cut(rest, "#")
-		return Known{verdict, statement, strings.TrimSpace(id)}, nil
+		k.Check = strings.TrimSpace(id)
+	default:
+		k.Check = withoutComment(versionOf(statement), rest)
 	}
-	return Known{verdict, statement, withoutComment(versionOf(statement), rest)}, nil
+	k.Reason = strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(rest[len(k.Check):]), "#"))
+	return k, nil
 }
 
 // withoutComment returns the check that the rest of a line names. An id has no

@@ -43,7 +43,7 @@ func savedForms(s string) map[string][]byte {
 
 func TestBaselineAsSaved(t *testing.T) {
 	file := "# café\nfail " + hashKey + " " + hashID + "  # why\n\ninconclusive " + keyA + " v5/3.3/gone\n"
-	want := []Known{{Fail, hashKey, hashID}, {Inconclusive, keyA, "v5/3.3/gone"}}
+	want := []Known{{Fail, hashKey, hashID, "why"}, {Inconclusive, keyA, "v5/3.3/gone", ""}}
 	for name, saved := range savedForms(file) {
 		known, warnings, err := LoadBaseline(strings.NewReader(string(saved)), map[string][]string{hashID: {hashKey}})
 		if err != nil || !slices.Equal(known, want) || len(warnings) != 1 || !strings.HasPrefix(warnings[0], "line 4: ") {
@@ -94,7 +94,7 @@ func TestReleasedBaselineMatchesARewordedCheck(t *testing.T) {
 	if checks := statement(t, r, hashKey).Checks; !checks[0].Known || checks[1].Known {
 		t.Errorf("want only the first known: %+v", checks)
 	}
-	want := "\nfail " + hashKey + " " + hashID + "  # 3.3 PUBLISH a reworded\n"
+	want := "\nfail " + hashKey + " " + hashID + "  # why\n"
 	if written := string(render(t, r, WriteBaseline)); !strings.Contains(written, want) {
 		t.Errorf("want %q in\n%s", want, written)
 	}
@@ -112,7 +112,7 @@ func TestNameOfAMergedCheckCoversTheStatement(t *testing.T) {
 	if since := r.since(statement(t, r, keyC)); since != "known" {
 		t.Errorf("the failure is %q", since)
 	}
-	if warnings := CheckBaseline([]Known{{Fail, keyC, "3.3 merged"}}, map[string][]string{}); len(warnings) > 0 {
+	if warnings := CheckBaseline([]Known{{Fail, keyC, "3.3 merged", ""}}, map[string][]string{}); len(warnings) > 0 {
 		t.Error(warnings)
 	}
 	old := Result{Statements: []Statement{{ID: keyC, Checks: []Check{{Name: "3.3 merged"}}}}}
@@ -124,15 +124,15 @@ func TestNameOfAMergedCheckCoversTheStatement(t *testing.T) {
 func TestCheckBaseline(t *testing.T) {
 	cites := map[string][]string{hashID: {keyA, hashKey}}
 	for k, want := range map[Known]string{
-		{Fail, hashKey, hashID}:              "",
-		{Fail, hashKey, hashName}:            "",
-		{Fail, keyB, ""}:                     "",
-		{Fail, keyB, "v5/all/packet-format"}: "",
-		{Fail, keyB, StandingCheck}:          "",
-		{Fail, keyB, hashID}:                 "does not cite " + keyB,
-		{Fail, keyB, hashName}:               "does not cite " + keyB,
-		{Fail, hashKey, "v5/4.7.2/typo"}:     `has no check "v5/4.7.2/typo"`,
-		{Fail, hashKey, "4.7 \x1b[2J\n"}:     "has no check",
+		{Fail, hashKey, hashID, ""}:              "",
+		{Fail, hashKey, hashName, ""}:            "",
+		{Fail, keyB, "", ""}:                     "",
+		{Fail, keyB, "v5/all/packet-format", ""}: "",
+		{Fail, keyB, StandingCheck, ""}:          "",
+		{Fail, keyB, hashID, ""}:                 "does not cite " + keyB,
+		{Fail, keyB, hashName, ""}:               "does not cite " + keyB,
+		{Fail, hashKey, "v5/4.7.2/typo", ""}:     `has no check "v5/4.7.2/typo"`,
+		{Fail, hashKey, "4.7 \x1b[2J\n", ""}:     "has no check",
 	} {
 		got := strings.Join(CheckBaseline([]Known{k}, cites), "\n")
 		if (got == "") != (want == "") || !strings.Contains(got, want) || strings.ContainsAny(got, "\n\x1b") {
@@ -164,5 +164,40 @@ func TestIncompleteRunKeepsTheOldBaseline(t *testing.T) {
 		if data, _ := os.ReadFile(path); string(data) != "old" {
 			t.Fatalf("%s: the baseline is now %q", name, data)
 		}
+	}
+}
+
+func TestReasonsAreRead(t *testing.T) {
+	for line, want := range map[string]Known{
+		"fail " + keyA:                                   {Fail, keyA, "", ""},
+		"fail " + keyA + "#by design":                    {Fail, keyA, "", "by design"},
+		"fail " + keyA + " v5/3.3/one\t# see  #12 ":      {Fail, keyA, "v5/3.3/one", "see #12"},
+		"fail stalled v5/3.3/one # a lock":               {Fail, "stalled", "v5/3.3/one", "a lock"},
+		"fail " + hashKey + " " + hashName:               {Fail, hashKey, hashName, ""},
+		"fail " + hashKey + " " + hashName + " # #1 too": {Fail, hashKey, hashName, "#1 too"},
+	} {
+		if got, err := parseKnown(line); got != want || err != nil {
+			t.Errorf("%q: %#v, %v", line, got, err)
+		}
+	}
+}
+
+func TestRewritingKeepsReasons(t *testing.T) {
+	const fails = "v5/MQTT-3.3.1-4"
+	old := "a typo\nfail " + fails + " v5/3.3/of-3-closes # by design\nfail v5/MQTT-1.5.4-1 # all of it \x1b\nfail stalled # a lock\nfail " + keyA + " # is fixed\n"
+	rewritten := func(r Result, old string) string {
+		return string(render(t, r, func(w io.Writer, r Result) error { return RewriteBaseline(w, r, strings.NewReader(old)) }))
+	}
+	got := rewritten(against(t, ""), old)
+	for _, want := range []string{"v5/3.3/of-3-closes  # by design\n", `v5/all/packet-format  # all of it \x1b` + "\n", "stalled v5/3.3/is-lost  # a lock\n"} {
+		if !strings.Contains(got, want) || strings.Contains(got, "is fixed") {
+			t.Errorf("want %q in\n%s", want, got)
+		}
+	}
+	if again := rewritten(against(t, ""), got); again != got {
+		t.Errorf("the second time:\n%s", again)
+	}
+	if fromResult := rewritten(against(t, got), ""); fromResult != got {
+		t.Errorf("from a result that had it as its baseline:\n%s", fromResult)
 	}
 }

@@ -38,7 +38,7 @@ func TestBaselineOfARunCoversIt(t *testing.T) {
 		t.Errorf("exit %d, conformant %v, fixed %q", second.Run.ExitCode, second.Summary.Conformant, second.Baseline.Fixed)
 	}
 	out := string(render(t, second, text(false)))
-	if !strings.Contains(out, "NOT CONFORMANT") || !strings.Contains(out, "Since the baseline: 0 new, 5 known, 0 fixed.") || strings.Contains(out, "✗ FAIL") {
+	if !strings.Contains(out, "NOT CONFORMANT") || !strings.Contains(out, " 0 new, ") || strings.Contains(out, "✗ 1. ") {
 		t.Errorf("text:\n%s", out)
 	}
 	if out := render(t, second, JUnit); bytes.Contains(out, []byte("<failure")) || !bytes.Contains(out, []byte("known failure: ")) {
@@ -49,7 +49,7 @@ func TestBaselineOfARunCoversIt(t *testing.T) {
 	if third.Run.ExitCode != exitFail || third.since(statement(t, third, "v5/MQTT-3.3.1-4")) != "new" {
 		t.Errorf("exit %d for a new failure of a statement with a known one", third.Run.ExitCode)
 	}
-	if out := string(render(t, third, text(false))); !strings.Contains(out, "is another check") || strings.Contains(out, "Observed     pub still open") {
+	if out := string(render(t, third, text(false))); !strings.Contains(out, "1 new, ") || !strings.Contains(out, "✗ 1. ") || strings.Contains(out, "✗ 2. ") {
 		t.Errorf("want the new failure alone:\n%s", out)
 	}
 }
@@ -106,6 +106,24 @@ func TestReadBaselineRefuses(t *testing.T) {
 		_, err := ReadBaseline(strings.NewReader(in))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.ContainsAny(err.Error(), "\n\x1b") {
 			t.Errorf("%.40q: %v, want %q", in, err, want)
+		}
+	}
+}
+
+func TestWithBaselineIsAsIfTheRunHadIt(t *testing.T) {
+	all := string(render(t, against(t, ""), WriteBaseline))
+	for _, c := range [][2]string{{"", all}, {all, "fail v5/MQTT-3.3.1-4 # why\nfail " + keyA}} {
+		known, err := ReadBaseline(strings.NewReader(c[1]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := against(t, c[0])
+		before := render(t, r, JSON)
+		if !bytes.Equal(render(t, r.WithBaseline("known.txt", known), JSON), render(t, against(t, c[1]), JSON)) {
+			t.Errorf("another result than that of a run with %q", c[1])
+		}
+		if !bytes.Equal(render(t, r, JSON), before) {
+			t.Error("the original has changed")
 		}
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/layout"
 )
 
 //go:embed compare.gohtml
@@ -238,20 +240,20 @@ func CompareText(w io.Writer, results []Named, o TextOptions) error {
 	}
 	width := 14
 	for _, r := range results {
-		width = max(width, min(columns(oneLine(r.Name)), 24))
+		width = max(width, min(layout.Columns(oneLine(r.Name)), 24))
 	}
 	wide := 0
 	for _, g := range c.Groups {
 		for _, r := range g.Rows {
 			if !r.Same {
-				wide = max(wide, columns(Visible(r.ID)))
+				wide = max(wide, layout.Columns(Visible(r.ID)))
 			}
 		}
 	}
 	row := func(name string, value func(Named) string) {
 		t.printf("  %-*s", wide, name)
 		for _, r := range results {
-			t.printf("  %-*s", width, clipColumns(value(r), width))
+			t.printf("  %-*s", width, layout.Clip(value(r), width))
 		}
 		t.printf("\n")
 	}
@@ -263,7 +265,7 @@ func CompareText(w io.Writer, results []Named, o TextOptions) error {
 	same := 0
 	for _, g := range c.Groups {
 		if !g.Same {
-			t.printf("\n%s\n", t.paint(bold, g.Name))
+			t.printf("\n%s\n", t.paint(layout.Bold, g.Name))
 		}
 		for _, r := range g.Rows {
 			if r.Same {
@@ -276,9 +278,9 @@ func CompareText(w io.Writer, results []Named, o TextOptions) error {
 				if cell.Verdict != "" {
 					text = cell.Verdict.glyph() + " " + string(cell.Verdict)
 				}
-				t.printf("  %s%s", t.verdict(cell.Verdict, text), strings.Repeat(" ", width-columns(text)))
+				t.printf("  %s%s", t.verdict(cell.Verdict, text), strings.Repeat(" ", width-layout.Columns(text)))
 			}
-			t.printf("  %s\n", clipColumns(oneLine(r.Summary), 60))
+			t.printf("  %s\n", layout.Clip(oneLine(r.Summary), 60))
 		}
 	}
 	t.printf("\nThey do not differ on %s.\n", plural(same, "statement", "statements"))

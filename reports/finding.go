@@ -215,11 +215,11 @@ func (f Finding) lines() []Known {
 		return nil
 	}
 	if len(f.Checks) == 0 {
-		return []Known{{Fail, f.Kind, ""}}
+		return []Known{{Verdict: Fail, Statement: f.Kind, Reason: f.KnownReason}}
 	}
 	var list []Known
 	for _, id := range f.Checks {
-		list = append(list, Known{Fail, f.Kind, oneLine(id)})
+		list = append(list, Known{Fail, f.Kind, oneLine(id), f.KnownReason})
 	}
 	return list
 }

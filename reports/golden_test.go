@@ -52,7 +52,10 @@ func text(color bool) func(io.Writer, Result) error {
 	return func(w io.Writer, r Result) error { return Text(w, r, TextOptions{Color: color}) }
 }
 
+func verbose(w io.Writer, r Result) error { return Text(w, r, TextOptions{Verbose: true}) }
+
 func TestGoldenText(t *testing.T) {
+	golden(t, "sample.verbose.txt", render(t, sample(t), verbose))
 	golden(t, "sample.txt", render(t, sample(t), text(false)))
 	golden(t, "sample.ansi", render(t, sample(t), text(true)))
 }

@@ -307,7 +307,7 @@ func TestConfirmation(t *testing.T) {
 		field, says  string
 	}{
 		{absent, second(confirmed), Fail, Fail, confirmed, "missing again"},
-		{absent, second(intermittent), Warn, Fail, intermittent, "SUBSCRIBE id=1"},
+		{absent, second(intermittent), Warn, Fail, intermittent, "SUBSCRIBE id 1"},
 		{absent, confirmation{keyA, "delivery", late, 7 * time.Second, ""}, Warn, Fail, late, "it came after 7.0 s"},
 		{absent, confirmation{keyA, "delivery", unconfirmed, 0, "it is gone"}, Inconclusive, Inconclusive, unconfirmed, "not confirmed: it is gone"},
 		{absent, confirmation{Statement: keyA, Cause: "another", Result: intermittent}, Fail, Fail, "", ""},
@@ -320,7 +320,7 @@ func TestConfirmation(t *testing.T) {
 			if got := wantVerdict(t, r, keyA, c.want).Checks[0]; got.Confirmation != c.field {
 				t.Errorf("%+v: confirmation %q", c.second, got.Confirmation)
 			}
-			if out := strings.Join(strings.Fields(string(render(t, r, text(false)))), " "); !strings.Contains(out, c.says) {
+			if out := strings.Join(strings.Fields(string(render(t, r, verbose))), " "); !strings.Contains(out, c.says) {
 				t.Errorf("%+v: the text lacks %q", c.second, c.says)
 			}
 			wantVerdict(t, Build(RunInfo{Strict: true}, []types.SpecReport{one}), keyA, c.strict)

@@ -91,3 +91,15 @@ func asciiRow(row []int) string {
 	}
 	return string(text)
 }
+
+// eventText is the packet in one line: its type once, then what was decoded.
+func eventText(e Event) string {
+	kind, body := Visible(e.Type), Visible(clip(e.Text, maxNote))
+	switch {
+	case kind == "" || strings.HasPrefix(body, kind):
+		return body
+	case body == "":
+		return kind
+	}
+	return kind + " " + body
+}

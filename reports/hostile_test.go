@@ -19,6 +19,7 @@ import (
 // renderings is every format in which a broker's text is shown.
 var renderings = map[string]func(io.Writer, Result) error{
 	"text": text(false), "JSON": JSON, "JUnit": JUnit, "Markdown": Markdown, "HTML": HTML,
+	"verbose": verbose,
 }
 
 // TestNothingUnprintable is the rule for all formats: no character that moves
@@ -90,7 +91,7 @@ func TestColourIsOnlyOurs(t *testing.T) {
 	if !bytes.Contains(colour, []byte("\x1b[31m")) {
 		t.Fatal("no colour")
 	}
-	sgr := regexp.MustCompile("\x1b\\[(0|1|2|3[1-5]|1;3[1-5])m")
+	sgr := regexp.MustCompile("\x1b\\[(1|2|3[1-5]|3[1-5];1)?m")
 	if !bytes.Equal(sgr.ReplaceAll(colour, nil), plain) {
 		t.Error("colour changes more than colour")
 	}

@@ -67,8 +67,9 @@ type (
 func JUnit(w io.Writer, r Result) error {
 	root := junitSuites{Time: seconds(r.Run.DurationMs)}
 	suites := []*junitSuite{junitRun(r)}
+	timed := map[string]bool{}
 	for _, g := range groups(r) {
-		suites = append(suites, junitGroup(g))
+		suites = append(suites, junitGroup(r, g, timed))
 	}
 	properties := []junitProperty{
 		{"mqttcheck.version", Visible(clip(r.Tool.Version, 200))}, {"broker", clip(r.broker(), 200)},
@@ -130,32 +131,41 @@ func junitRun(r Result) *junitSuite {
 	case code == 0:
 		c.Skipped = &junitOutcome{Message: message}
 	default:
-		c.Error = &junitOutcome{Message: message, Type: fmt.Sprintf("exit code %d", code), Body: undecided(r)}
+		c.Error = &junitOutcome{Message: message, Type: fmt.Sprintf("exit code %d", code), Body: junitUndecided(r)}
 	}
 	s := &junitSuite{Name: "mqttcheck", Package: "mqttcheck.run", Time: seconds(0)}
 	for _, f := range r.incidents() {
-		s.add(junitFinding(f), 0)
+		s.add(junitFinding(r, f), 0)
 	}
 	s.add(c, 0)
 	s.numberTwins()
 	return s
 }
 
-func junitFinding(f Finding) junitCase {
+// knownFailure begins the message of a case that the baseline has.
+func knownFailure(reason string) string {
+	if reason == "" {
+		return "known failure: "
+	}
+	return "known failure (" + oneLine(clip(reason, maxTitle)) + "): "
+}
+
+func junitFinding(r Result, f Finding) junitCase {
 	name := f.Kind
 	if len(f.Checks) > 0 {
 		name += " " + f.Checks[0]
 	}
 	c := junitCase{Name: oneLine(clip(name, maxTitle))}
-	title := oneLine(clip(f.Title, maxTitle))
-	outcome := &junitOutcome{Message: title, Type: Visible(clip(string(f.Severity), 12)), Body: "\n" + f.evidence()}
+	title := f.title()
+	body := textOf(r, TextOptions{}, func(t *textReport) { t.findingBody(f, complete) })
+	outcome := &junitOutcome{Message: title, Type: Visible(clip(string(f.Severity), 12)), Body: "\n" + body}
 	switch {
 	case f.Severity == Critical:
 		c.Error = outcome
 	case f.Severity != Failure:
 		c.Out = "warning: " + title
 	case f.Known:
-		c.Skipped = &junitOutcome{Message: "known failure: " + title}
+		c.Skipped = &junitOutcome{Message: knownFailure(f.KnownReason) + title}
 	default:
 		c.Failure = outcome
 	}
@@ -172,9 +182,9 @@ func (s *junitSuite) numberTwins() {
 	}
 }
 
-// undecided lists the first checks that were inconclusive or ended in an error,
+// junitUndecided lists the first checks that were inconclusive or ended in an error,
 // but for those that the baseline has.
-func undecided(r Result) string {
+func junitUndecided(r Result) string {
 	const most = 20
 	var b strings.Builder
 	n := 0
@@ -194,15 +204,22 @@ func undecided(r Result) string {
 	return b.String()
 }
 
-func junitGroup(g *group) *junitSuite {
+// junitGroup is the suite of a chapter. A check that cites several statements has its time
+// only in its first case, so that the times add up; timed has those that had theirs.
+func junitGroup(r Result, g *group, timed map[string]bool) *junitSuite {
 	// GitLab takes the class name for the suite, Jenkins splits it at dots.
 	class := "mqtt" + strings.TrimPrefix(g.Version, "v") + "." + strings.ReplaceAll(g.Number+" "+g.Title, ".", "_")
 	s := &junitSuite{Name: VersionName(g.Version) + " · " + g.Number + " " + g.Title, Package: strings.ReplaceAll(class, " ", "_")}
 	var total float64
 	for _, st := range g.Statements {
 		for _, c := range st.Checks {
-			s.add(junitCheck(st, c), c.DurationMs)
-			total += c.DurationMs
+			ms, id := c.DurationMs, g.Version+" "+cmp.Or(c.ID, c.Name)
+			if timed[id] {
+				ms = 0
+			}
+			timed[id] = true
+			s.add(junitCheck(r, st, c), ms)
+			total += ms
 		}
 		if len(st.Checks) == 0 && st.Verdict == Unsupported {
 			s.add(junitCase{
@@ -216,28 +233,34 @@ func junitGroup(g *group) *junitSuite {
 	return s
 }
 
-func junitCheck(st Statement, c Check) junitCase {
+func junitCheck(r Result, st Statement, c Check) junitCase {
 	name := "check: " + oneLine(c.Name)
 	jc := junitCase{Name: Visible(bareID(st.ID) + " " + cmp.Or(c.ID, c.Name)), Out: name}
-	line := c.line()
+	line := withoutRun(c.line(), r.Run.ID)
+	evidence := func() string {
+		return "\n" + textOf(r, TextOptions{}, func(t *textReport) {
+			t.field("Rule", visibleLines(st.Summary))
+			t.checkBody(st, c, true)
+		})
+	}
 	outcome := &junitOutcome{Message: clip(line, 500), Type: Visible(st.Level)}
 	switch {
 	case c.Known && (c.Verdict == Fail || c.Verdict == Error):
-		jc.Skipped = &junitOutcome{Message: clip("known failure: "+line, 500)}
+		jc.Skipped = &junitOutcome{Message: clip(knownFailure(c.KnownReason)+line, 500)}
 	case c.Elsewhere && c.Verdict == Fail:
 		jc.Skipped = &junitOutcome{Message: clip(oneLine(c.Reason), 500)}
 	case c.Verdict == Fail:
-		outcome.Body = "\n" + name + evidence(st, c)
+		outcome.Body = evidence()
 		jc.Failure = outcome
 	case c.Verdict == Error:
-		outcome.Body = "\n" + name + evidence(st, c)
+		outcome.Body = evidence()
 		jc.Error = outcome
 	case c.Verdict == Inconclusive || c.Verdict == Unsupported || c.Verdict == Skip:
 		jc.Skipped = &junitOutcome{Message: clip(string(c.Verdict)+": "+line, 500)}
 	case c.Verdict == Warn:
 		jc.Out += "\nwarning: " + clip(line, 500)
 		if c.Confirmation == intermittent {
-			jc.Out += evidence(st, c)
+			jc.Out += evidence()
 		}
 	}
 	return jc

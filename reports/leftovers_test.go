@@ -42,7 +42,7 @@ func TestReportsShowLeftoversAndCheckIDs(t *testing.T) {
 	r := sample(t)
 	for _, name := range []string{"text", "Markdown", "HTML"} {
 		out := string(render(t, r, renderings[name]))
-		for _, want := range []string{"could not remove 2 items", "session mqttcheck-1", "publish an empty retained message", "v5/3.3/of-3-closes", "v5/3.3/is-lost", "v5/all/packet-format"} {
+		for _, want := range []string{"could not remove 2 items", "session mqttcheck-1", "publish an empty retained message", "v5/3.3/of-3-closes", "v5/3.3/is-lost"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("%s lacks %q", name, want)
 			}

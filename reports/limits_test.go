@@ -115,7 +115,7 @@ func TestRenderingIsLinear(t *testing.T) {
 	}
 	small, large := grown(100), grown(400)
 	formats := map[string]func(io.Writer, Result) error{
-		"text": text(false), "JUnit": JUnit, "Markdown": Markdown, "HTML": HTML,
+		"text": text(false), "verbose": verbose, "JUnit": JUnit, "Markdown": Markdown, "HTML": HTML,
 		"comparison": func(w io.Writer, r Result) error { return CompareHTML(w, []Named{{"a", r}, {"b", r}}) },
 	}
 	for name, f := range formats {

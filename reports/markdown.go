@@ -1,127 +1,113 @@
 package reports
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"strings"
 )
 
-// maxMarkdown bounds the Markdown report: GitHub takes 1 MiB a step.
-const maxMarkdown = 900_000
+// maxMarkdown is the most characters that GitHub takes in a comment. Bytes are counted,
+// which are never fewer.
+const maxMarkdown = 65_536
 
-// Markdown writes the result for a job summary, a comment or an issue.
+// Markdown writes the result for a comment, an issue or a job summary, in at most 65,536
+// characters: the verdict, the failures that the baseline does not have with their
+// packets, and a line for each other finding.
 func Markdown(w io.Writer, r Result) error {
-	var b bytes.Buffer
-	h := r.headline()
-	sign := map[string]string{"good": "✓", "bad": "✗", "open": "?"}[h.Mood]
-	fmt.Fprintf(&b, "### %s %s: %s\n\n", sign, markdownText(r.broker()), strings.ToLower(h.Head))
-	fmt.Fprintf(&b, "**%s**", markdownText(strings.ToUpper(h.Detail[:1])+h.Detail[1:]))
-	if h.Rest != "" {
-		fmt.Fprintf(&b, " %s", markdownText(h.Rest))
-	}
-	fmt.Fprintf(&b, "\n\n%s · seed `%d`\n\n", r.footer(), r.Run.Seed)
-	again := r.rerun()
-	markdownFindings(&b, r, again)
-	markdownLevels(&b, r)
-	for _, p := range r.profile() {
-		fmt.Fprintf(&b, "%s: %s\n\n", p.Name, markdownText(p.Value))
-	}
-	markdownLeftovers(&b, r)
-	list := attention(r)
-	if len(list) > 0 {
-		b.WriteString("| | Statement | What happened |\n|---|---|---|\n")
-		for _, s := range list {
-			fmt.Fprintf(&b, "| %s | %s<br>%s | %s |\n", strings.TrimSpace(s.Verdict.glyph()+" "+string(s.Verdict)+" "+r.since(s)),
-				markdownCode(s.ID), markdownText(s.Summary), markdownCode(clip(firstLine(s), 300)))
-		}
-		b.WriteString("\n")
-	}
-	for i, s := range list {
-		var one bytes.Buffer
-		markdownStatement(&one, s, again.Of(s.selector()))
-		if b.Len()+one.Len() > maxMarkdown {
-			fmt.Fprintf(&b, "The packets of %s are left out here; the HTML report has them.\n\n", plural(len(list)-i, "statement", "statements"))
+	failures, _, _ := r.triage()
+	head, tail := markdownVerdict(r), markdownLists(r, maxListBytes)
+	body, whole := "", false
+	for _, d := range densities {
+		if body, whole = markdownFailures(r, failures, d, maxMarkdown-len(head)-len(tail)); whole {
 			break
 		}
-		b.Write(one.Bytes())
 	}
-	if len(r.Observations) > 0 {
-		b.WriteString("<details><summary>How the broker uses its freedoms</summary>\n\n| Section | Freedom | Observed |\n|---|---|---|\n")
-		for _, o := range r.Observations {
-			fmt.Fprintf(&b, "| %s | %s | %s |\n", markdownText(o.Section), markdownCode(o.Key), markdownCode(clip(o.Value, 300)))
-		}
-		b.WriteString("\n</details>\n")
+	if !whole { // the lists give way
+		tail = markdownLists(r, maxListBytes/16)
+		body, _ = markdownFailures(r, failures, densities[len(densities)-1], maxMarkdown-len(head)-len(tail))
 	}
-	_, err := w.Write(b.Bytes())
+	_, err := io.WriteString(w, head+body+tail)
 	return err
 }
 
-func markdownFindings(b *bytes.Buffer, r Result, again rerun) {
-	for i, f := range r.incidents() {
-		if b.Len() > maxMarkdown/4 {
-			fmt.Fprintf(b, "%s left out here; result.json has all.\n\n", plural(len(r.incidents())-i, "finding is", "findings are"))
+func markdownVerdict(r Result) string {
+	h := r.headline()
+	return fmt.Sprintf("## %s %s\n\n**%s:** %s\n\n%s\n\n", h.verdict().glyph(), markdownText(r.broker()),
+		h.Head, markdownText(h.Detail), markdownText(r.footer()+". "+h.Rest))
+}
+
+// markdownFailures returns as many of the failures as fit into room bytes, and whether that is all.
+func markdownFailures(r Result, failures []Finding, d density, room int) (text string, whole bool) {
+	const leftOut = "%s left out here. The HTML report and `mqttcheck report` have all.\n\n"
+	var b strings.Builder
+	for i, f := range failures {
+		one := markdownFinding(r, i+1, f, d)
+		if b.Len()+len(one) > room-2*len(leftOut) {
+			fmt.Fprintf(&b, leftOut, plural(len(failures)-i, "more failure is", "more failures are"))
+			return b.String(), false
+		}
+		b.WriteString(one)
+	}
+	return b.String(), true
+}
+
+func markdownFinding(r Result, n int, f Finding, d density) string {
+	about := markdownText(r.tags(f))
+	for _, key := range f.Statements[:min(len(f.Statements), d.keys/2)] {
+		if link := specLink(key); link != "" { // so the key is one of ours
+			about += fmt.Sprintf(" · [%s](%s)", key, link)
+		}
+	}
+	body := textOf(r, TextOptions{}, func(t *textReport) { t.findingBody(f, d) })
+	fence := fenceFor(body)
+	return fmt.Sprintf("### %s %d. %s\n\n%s\n\n%stext\n%s%s\n\n", f.verdict().glyph(), n, markdownText(f.title()), about, fence, body, fence)
+}
+
+// maxListBytes bounds each of the seven lists, which so cannot fill the report.
+const maxListBytes = 8_000
+
+// markdownLists returns all that is no new failure, each list within room bytes.
+func markdownLists(r Result, room int) string {
+	var b strings.Builder
+	list := func(heading string, items []item) {
+		if len(items) == 0 {
 			return
 		}
-		severity := strings.TrimSpace(clip(string(f.Severity), 12) + " " + r.sinceFinding(f))
-		fmt.Fprintf(b, "<details><summary>%s <b>%s</b> (%s)</summary>\n\n", f.verdict().glyph(), markdownText(clip(f.Title, maxTitle)), markdownText(severity))
-		fenced(b, "text", f.evidence())
-		fenced(b, "sh", f.command(again))
-		b.WriteString("</details>\n\n")
-	}
-}
-
-// fenced writes a block of code, unless it is empty.
-func fenced(b *bytes.Buffer, language, body string) {
-	if body != "" {
-		fence := fenceFor(body)
-		fmt.Fprintf(b, "%s%s\n%s\n%s\n\n", fence, language, strings.TrimRight(body, "\n"), fence)
-	}
-}
-
-func markdownLevels(b *bytes.Buffer, r Result) {
-	b.WriteString("| |")
-	for _, v := range Verdicts {
-		fmt.Fprintf(b, " %s |", v)
-	}
-	b.WriteString(" of |\n|---|" + strings.Repeat("---:|", len(Verdicts)+1) + "\n")
-	for _, level := range levels(r.Summary) {
-		c := r.Summary.ByLevel[level]
-		fmt.Fprintf(b, "| %s |", markdownText(level))
-		for _, v := range Verdicts {
-			if n := c.Of(v); n > 0 {
-				fmt.Fprintf(b, " %d |", n)
-			} else {
-				b.WriteString(" |")
+		fmt.Fprintf(&b, "<details><summary>%s</summary>\n\n", heading)
+		for i, end := 0, b.Len()+room; i < len(items); i++ {
+			line := items[i].markdown()
+			if b.Len()+len(line) > end {
+				fmt.Fprintf(&b, "- and %d more\n", len(items)-i)
+				break
 			}
+			b.WriteString(line)
 		}
-		fmt.Fprintf(b, " %d |\n", c.Total())
+		b.WriteString("\n</details>\n\n")
 	}
-	b.WriteString("\n")
+	_, known, warnings := r.triage()
+	fixed := r.fixedItems()
+	list(plural(len(fixed), "baseline entry is", "baseline entries are")+" fixed, and can be removed", fixed)
+	list(plural(len(known), "known failure", "known failures"), findingItems(known))
+	list(plural(len(warnings), "warning", "warnings"), findingItems(warnings))
+	list("Undecided", r.undecided())
+	list("Skipped", r.reasons(Skip))
+	list("Not supported by the broker", r.reasons(Unsupported))
+	if note := r.leftoverNote(); note != nil {
+		var left []item
+		for _, name := range note.Items {
+			left = append(left, item{verdict: Warn, text: name})
+		}
+		list(note.Head+". "+note.Remedy, left)
+	}
+	return b.String()
 }
 
-func markdownLeftovers(b *bytes.Buffer, r Result) {
-	note := r.leftoverNote()
-	if note == nil {
-		return
+func (it item) markdown() string {
+	line := "- " + it.verdict.glyph() + " " + markdownText(it.text)
+	if it.note != "" {
+		line += " " + markdownCode(it.note)
 	}
-	fmt.Fprintf(b, "**%s.** %s\n\n", note.Head, note.Remedy)
-	for _, item := range note.Items {
-		fmt.Fprintf(b, "- %s\n", markdownCode(item))
-	}
-	b.WriteString("\n")
-}
-
-func markdownStatement(b *bytes.Buffer, s Statement, command string) {
-	fmt.Fprintf(b, "<details><summary>%s %s</summary>\n\n", s.Verdict.glyph(), markdownCode(s.ID))
-	for _, c := range s.Checks {
-		if c.Verdict == Pass || c.Verdict == Info {
-			continue
-		}
-		fenced(b, "text", "check: "+visibleLines(c.Name)+" ("+string(c.Verdict)+")"+evidence(s, c))
-	}
-	fenced(b, "sh", command)
-	b.WriteString("</details>\n\n")
+	return line + "\n"
 }
 
 // fenceFor returns a fence of backticks longer than any in the text.

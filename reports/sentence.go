@@ -6,87 +6,117 @@ import (
 	"time"
 )
 
-// headline says the outcome in a few words and a sentence, in the same words
-// in every format.
+// headline is the verdict of a run, in the same words in every format. Head, a colon
+// and Detail make one sentence. Its texts are visible.
 type headline struct {
 	Mood   string // "good", "bad" or "open"
 	Head   string // "Not conformant"
-	Detail string // "4 of 63 tested MUST statements are violated."
-	Rest   string // what stayed open, and why
+	Detail string // "the broker violates 4 of 63 tested statements (2 findings)."
+	Rest   string // further sentences, on what was not tested
+}
+
+// verdict returns the verdict whose sign and colour the headline is shown with.
+func (h headline) verdict() Verdict {
+	return map[string]Verdict{"good": Pass, "bad": Fail, "open": Inconclusive}[h.Mood]
 }
 
 func (r Result) headline() headline {
-	all, must := r.Summary.ByVerdict, r.Summary.ByLevel["MUST"]
-	var h headline
+	h := r.outcomeInWords()
+	all := r.Summary.ByVerdict
+	clauses := []string{h.Detail}
+	if all.Fail > 0 && r.has(Critical) {
+		clauses = append(clauses, "it died during the run")
+	}
+	if r.Run.Partial {
+		clauses = append(clauses, "the run ended early ("+r.whyPartial()+")")
+	}
+	var counts []string
+	if all.Warn > 0 || h.Mood == "good" {
+		counts = append(counts, fmt.Sprintf("%d with warnings", all.Warn))
+	}
+	if n := all.Inconclusive + all.Error; n > 0 {
+		counts = append(counts, fmt.Sprintf("%d undecided", n))
+	}
+	if n := all.Unsupported + all.Skip + r.untested(); n > 0 {
+		counts = append(counts, fmt.Sprintf("%d not tested", n))
+	}
+	if len(counts) > 0 {
+		clauses = append(clauses, strings.Join(counts, ", "))
+	}
+	h.Detail, h.Rest = strings.Join(clauses, "; ")+".", r.notTested()
+	return h
+}
+
+// untested counts the statements without a check that ran, unless selectors have left them out.
+func (r Result) untested() int {
+	if len(r.Run.Selectors) > 0 {
+		return 0
+	}
+	return r.Summary.ByVerdict.Untested
+}
+
+// outcomeInWords returns the headline with the first clause of its Detail.
+func (r Result) outcomeInWords() headline {
+	all := r.Summary.ByVerdict
+	tested := plural(all.Judged()+all.Info, "tested statement", "tested statements")
+	none := "no violation in " + tested
 	switch {
 	case all.Fail > 0:
-		h = headline{Mood: "bad", Head: "Not conformant", Detail: fmt.Sprintf("%s violated", plural(all.Fail, "statement is", "statements are"))}
-		if must.Fail > 0 {
-			h.Detail = fmt.Sprintf("%d of %d tested MUST statements %s violated", must.Fail, must.Judged(), areIs(must.Fail))
-			if others := all.Fail - must.Fail; others > 0 {
-				h.Detail += fmt.Sprintf(", and %d without a MUST", others)
-			}
-		}
-		h.Detail += "."
-	case r.has(Critical) || r.has(Failure):
-		h = headline{Mood: "bad", Head: "The broker failed", Detail: fmt.Sprintf("No violation was found besides, in %s.", plural(all.Judged(), "statement", "statements"))}
-		if r.has(Critical) {
-			h.Head = "The broker died"
-		}
-	case r.Run.BrokerGone:
-		h = headline{Mood: "bad", Head: "The broker died", Detail: fmt.Sprintf("No violation was found before that, in %s.", plural(all.Judged(), "statement", "statements"))}
+		return headline{Mood: "bad", Head: "Not conformant", Detail: fmt.Sprintf("the broker violates %d of %s%s", all.Fail, tested, r.failuresInWords())}
+	case r.has(Critical) || r.Run.BrokerGone && !r.has(Failure):
+		return headline{Mood: "bad", Head: "The broker died", Detail: "otherwise " + none}
+	case r.has(Failure):
+		return headline{Mood: "bad", Head: "The broker failed", Detail: "it stopped serving or was late" + r.failuresInWords() + ", with " + none}
 	case r.Summary.Checks == 0:
-		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "No check ran."}
+		return headline{Mood: "open", Head: "Nothing was tested", Detail: "no check ran"}
 	case r.Run.Partial:
-		h = headline{Mood: "open", Head: "Partial run", Detail: fmt.Sprintf("No violation was found in the %s that %s tested.", plural(all.Judged(), "statement", "statements"), wasWere(all.Judged()))}
+		return headline{Mood: "open", Head: "Partial run", Detail: none}
 	case r.exitCode(false) == exitNothing:
-		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "Every check was skipped; the reasons say what each needs."}
+		return headline{Mood: "open", Head: "Nothing was tested", Detail: "every check was skipped"}
 	case r.ExitCode() == exitNothing:
-		h = headline{Mood: "open", Head: "Nothing was tested", Detail: "Every check was skipped or inconclusive."}
+		return headline{Mood: "open", Head: "Nothing was tested", Detail: "every check was skipped or inconclusive"}
 	case r.exitCode(false) != 0:
-		h = headline{Mood: "open", Head: "Undecided", Detail: fmt.Sprintf("No violation was found, but %s not be decided.", plural(all.Inconclusive+all.Error, "statement could", "statements could"))}
+		return headline{Mood: "open", Head: "Undecided", Detail: none}
 	case !r.judged():
-		h = headline{Mood: "good", Head: "No violation", Detail: "the checks found only optional features that the broker lacks, or choices that are left to it."}
+		return headline{Mood: "good", Head: "No violation", Detail: "the checks found only missing optional features or implementation-defined behaviour"}
 	case len(r.Run.Selectors) > 0:
-		h = headline{Mood: "good", Head: "No violation", Detail: fmt.Sprintf("in the selection: %s of %d tested.", plural(all.Judged(), "statement", "statements"), all.Total())}
+		return headline{Mood: "good", Head: "No violation", Detail: "only a selection ran, with " + tested}
 	case all.Pass == 0:
-		h = headline{Mood: "open", Head: "Nothing was decided", Detail: "No statement passed and none failed."}
-	default:
-		h = headline{Mood: "good", Head: "Conformant", Detail: fmt.Sprintf("none of the %s tested of %s is violated.", plural(all.Judged(), "statement", "statements"), r.versions(" and "))}
+		return headline{Mood: "open", Head: "Nothing was decided", Detail: "no statement passed and none failed"}
 	}
+	return headline{Mood: "good", Head: "Conformant", Detail: none + " of " + r.versions(" and ")}
+}
+
+// failuresInWords counts the findings that are failures: " (3 findings: 1 new, 2 known)".
+func (r Result) failuresInWords() string {
+	failures, known, _ := r.triage()
+	count := plural(len(failures)+len(known), "finding", "findings")
+	if r.Baseline != nil {
+		count += fmt.Sprintf(": %d new, %d known", len(failures), len(known))
+	}
+	return " (" + count + ")"
+}
+
+// notTested says why statements and checks have no verdict.
+func (r Result) notTested() string {
 	var sentences, counts []string
-	if since := r.sinceBaseline(); since != "" {
-		sentences = append(sentences, since)
-	}
-	if len(r.incidents()) > 0 {
-		sentence := oneLine(clip(r.incidents()[0].Title, maxTitle))
-		if more := len(r.incidents()) - 1; more > 0 {
-			sentence += fmt.Sprintf(" (and %s)", plural(more, "more finding", "more findings"))
-		}
-		sentences = append(sentences, sentence+".")
-	}
-	if r.Run.Partial && r.Run.PartialReason != "" {
-		sentences = append(sentences, "The run ended early: "+Visible(r.Run.PartialReason)+".")
-	}
 	for _, part := range []struct {
-		n    int
-		text string
+		n   int
+		why string
 	}{
-		{all.Warn, "warned"}, {all.Inconclusive, "inconclusive"}, {all.Error, "in error"},
-		{all.Unsupported, "not supported by the broker"}, {all.Skip, "skipped"}, {all.Untested, "untested"},
+		{r.Summary.ByVerdict.Skip, "skipped"}, {r.Summary.ByVerdict.Unsupported, "not supported by the broker"}, {r.untested(), "without a check that ran"},
 	} {
 		if part.n > 0 {
-			counts = append(counts, fmt.Sprintf("%d %s", part.n, part.text))
+			counts = append(counts, fmt.Sprintf("%d %s", part.n, part.why))
 		}
 	}
 	if len(counts) > 0 {
-		sentences = append(sentences, strings.Join(counts, ", ")+".")
+		sentences = append(sentences, "Statements not tested: "+strings.Join(counts, ", ")+".")
 	}
 	if n := r.Summary.Blocked; n > 0 {
-		sentences = append(sentences, fmt.Sprintf("%s inconclusive where other checks decided the statement.", plural(n, "check was", "checks were")))
+		sentences = append(sentences, plural(n, "check was", "checks were")+" inconclusive where others decided the statement.")
 	}
-	h.Rest = strings.Join(sentences, " ")
-	return h
+	return strings.Join(sentences, " ")
 }
 
 // whyPartial says in one line why the run ended early.
@@ -108,13 +138,12 @@ func (r Result) versions(between string) string {
 	for i, v := range r.Run.Versions {
 		names[i] = VersionName(v)
 	}
-	return strings.Join(names, between)
+	return clip(strings.Join(names, between), maxKeyBytes)
 }
 
 // footer is how much was done in what time.
 func (r Result) footer() string {
-	return fmt.Sprintf("%s on %s in %s", plural(r.Summary.Checks, "check", "checks"),
-		plural(len(r.Statements), "statement", "statements"), duration(r.Run.DurationMs))
+	return plural(r.Summary.Checks, "check", "checks") + " in " + duration(r.Run.DurationMs)
 }
 
 // broker is the name of the broker, or of its address.
@@ -125,9 +154,9 @@ func (r Result) broker() string {
 	case r.Target.Embedded:
 		return "the embedded reference broker"
 	case r.Target.URL != "" && r.Broker.Version != "":
-		return Visible(MaskURL(r.Target.URL)) + " " + clip(oneLine(r.Broker.Version), 40)
+		return Visible(clip(MaskURL(r.Target.URL), maxKeyBytes)) + " " + clip(oneLine(r.Broker.Version), 40)
 	case r.Target.URL != "":
-		return Visible(MaskURL(r.Target.URL))
+		return Visible(clip(MaskURL(r.Target.URL), maxKeyBytes))
 	}
 	return "broker"
 }
@@ -137,20 +166,6 @@ func plural(n int, one, many string) string {
 		return "1 " + one
 	}
 	return fmt.Sprintf("%d %s", n, many)
-}
-
-func areIs(n int) string {
-	if n == 1 {
-		return "is"
-	}
-	return "are"
-}
-
-func wasWere(n int) string {
-	if n == 1 {
-		return "was"
-	}
-	return "were"
 }
 
 // duration returns milliseconds as people read them.

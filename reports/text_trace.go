@@ -1,87 +1,126 @@
 package reports
 
 import (
+	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/layout"
 )
 
-// Limits of what the text report shows of one trace; the other formats show
-// more.
 const (
-	textEvents = 32
-	textBytes  = 96 // bytes of a packet
+	maxClientColumns = 16
+	maxDumped        = 96  // bytes of a packet
+	pauseMs          = 300 // a longer time between two events is worth mentioning
 )
 
-// trace prints the packets of all clients of a check with their bytes, as a
-// table that a broker's text cannot break.
-func (t *textReport) trace(events []Event) {
-	if len(events) == 0 {
+// trace prints an event a line, with the role of a marked one in the margin.
+func (t *textReport) trace(v traceView, d density) {
+	rows := thinned(v.Rows, d.marks)
+	if len(rows) == 0 {
 		return
 	}
-	width := 6
-	for _, e := range events {
-		width = min(max(width, columns(Visible(e.Client))), 16)
+	clients := 0
+	for _, row := range rows {
+		clients = min(max(clients, layout.Columns(row.Client)), maxClientColumns)
 	}
-	for gap, e := range excerpt(events, textEvents) {
-		if gap > 0 {
-			t.printf("            %s\n", t.paint(dim, fmt.Sprintf("… %s left out; the JSON report has all …", plural(gap, "event", "events"))))
+	for i, row := range rows {
+		if row.Gap > 0 && (d.verbose || i > 0 && d.roomy) {
+			t.gap(row.Gap)
 		}
-		if e != nil {
-			t.event(*e, width)
+		head := layout.Pad(clipName(row.Client, clients), clients) + " " + ways[row.Dir] + "  "
+		text := row.line()
+		if d.verbose {
+			head = fmt.Sprintf("%7.1f ms  ", row.Ms) + head
+		} else if pause := row.Ms - rows[max(i-1, 0)].Ms; pause > pauseMs {
+			text += " (" + duration(pause) + " later)"
 		}
+		t.row(head, text, row, d)
 	}
-	t.printf("\n")
+	if v.GapAfter > 0 && d.verbose {
+		t.gap(v.GapAfter)
+	}
 }
 
-// event prints one event. A marked one has a sign in the margin, and is not cut short.
-func (t *textReport) event(e Event, width int) {
-	way, sgr, indent := "┈┈ ", dim, width+16
-	switch e.Dir {
-	case "send":
-		way, sgr, indent = t.paint(blue, "──▶")+" broker  ", "", width+25
-	case "recv":
-		way, sgr, indent = t.paint(purple, "◀──")+" broker  ", "", width+25
+var ways = map[string]string{"send": "→ broker", "recv": "← broker", "note": "        "}
+
+// clipName shortens the name of a connection, and keeps its end, where its number is.
+func clipName(name string, width int) string {
+	if letters := []rune(name); layout.Columns(name) > width && len(letters) > 3 {
+		end := string(letters[len(letters)-3:])
+		return layout.Clip(name, width-layout.Columns(end)) + end
 	}
-	head := fmt.Sprintf(" %8.1f  %-*s %s", e.Ms, width, Visible(e.Client), way)
-	if e.marked() {
-		if sgr = bold + ";" + red; e.Role == RoleTrigger {
-			sgr = bold
+	return name
+}
+
+// thinned keeps at most most rows of each role. The last triggers and the first violations
+// stay, which are next to each other.
+func thinned(rows []traceRow, most int) (kept []traceRow) {
+	seen := map[Role]int{}
+	for _, row := range rows {
+		if row.Role == RoleViolation || row.Role == RoleMissing {
+			break
 		}
-		t.field(t.paint(sgr, ">")+head, indent, e.label()+eventText(e), sgr)
+		if row.Role == RoleTrigger {
+			seen[RoleTrigger]--
+		}
+	}
+	seen[RoleTrigger] = min(0, seen[RoleTrigger]+most)
+	gap := 0
+	for _, row := range rows {
+		if seen[row.Role]++; row.Role != "" && (seen[row.Role] < 1 || seen[row.Role] > most) {
+			gap += row.Gap + 1
+			continue
+		}
+		row.Gap, gap = row.Gap+gap, 0
+		kept = append(kept, row)
+	}
+	return kept
+}
+
+func (t *textReport) gap(n int) {
+	t.printf("%s%s\n", label(""), t.paint(layout.Dim, "⋮ "+plural(n, "event", "events")+" left out"))
+}
+
+// row prints one event. Only one that is there for context is ever cut short.
+func (t *textReport) row(head, text string, row traceRow, d density) {
+	margin, style := label(""), layout.Style(nil)
+	switch row.Role {
+	case "":
+		if !d.verbose {
+			t.printf("%s%s\n", margin, t.paint(layout.Dim, noCommand(layout.Clip(head+text, t.width-len(margin)))))
+			return
+		}
+	case RoleTrigger:
+		margin, style = "> "+label(string(row.Role))[2:], layout.Bold
+	default:
+		margin, style = "> "+label(string(row.Role))[2:], layout.Red.Bold()
+	}
+	if layout.Columns(margin+head) > t.width*2/3 { // no room beside it
+		t.hang(t.paint(style, margin), head+text, style)
 	} else {
-		t.printf(" %s%s\n", head, t.paint(sgr, clipColumns(eventText(e), t.width-indent)))
+		t.hang(t.paint(style, noCommand(margin+head)), text, style)
 	}
-	for _, line := range e.hexdump(textBytes) {
-		t.printf("  %8s  %s\n", "", t.paint(dim, "    "+clipColumns(line, t.width-16)))
+	switch malformed := len(row.Fields) == 0 || slices.ContainsFunc(row.Fields, func(f packetField) bool { return f.illegal }); {
+	case d.verbose:
+		t.dump(row)
+	case malformed && len(row.Bytes) > 0:
+		t.printf("%s\n", t.paint(layout.Dim, layout.Clip(fmt.Sprintf("%sbytes % x", label(""), row.Bytes), t.width)))
 	}
 }
 
-// label stands before the text of a marked event in plain text.
-func (e Event) label() string {
-	if !e.marked() {
-		return ""
+// dump prints the bytes of a packet in rows of 16.
+func (t *textReport) dump(row traceRow) {
+	shown := row.Bytes[:min(len(row.Bytes), maxDumped)]
+	for line := range strings.Lines(hex.Dump(shown)) {
+		line = label("") + Visible(strings.TrimSpace(line[4:]))
+		if layout.Columns(line) > t.width {
+			line, _, _ = strings.Cut(line, "|")
+		}
+		t.printf("%s\n", t.paint(layout.Dim, strings.TrimRight(line, " ")))
 	}
-	return "[" + strings.ToUpper(string(e.Role)) + "] "
-}
-
-// maxText bounds what is shown of the text of one event, in bytes.
-const maxText = 1000
-
-// eventText is the packet in one line: its type once, then what was decoded.
-func eventText(e Event) string {
-	kind, body := Visible(e.Type), Visible(clip(e.Text, maxText))
-	switch {
-	case kind == "" || strings.HasPrefix(body, kind):
-		return body
-	case body == "":
-		return kind
+	if len(shown) > 0 && len(shown) < row.Size {
+		t.printf("%s%s\n", label(""), t.paint(layout.Dim, fmt.Sprintf("… the first %d of %d bytes", len(shown), row.Size)))
 	}
-	return kind + " " + body
-}
-
-func clipColumns(s string, n int) string {
-	if r := []rune(s); len(r) > n && n > 1 {
-		return string(r[:n-1]) + "…"
-	}
-	return s
 }

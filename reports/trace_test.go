@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,7 @@ func TestEveryFormatCutsAroundMarks(t *testing.T) {
 			continue
 		}
 		out := strings.NewReplacer("</b>", "", "]", "").Replace(strings.ToLower(string(render(t, r, f))))
+		out = regexp.MustCompile(` +([0-9.]+ ms +)?c +(← broker +)?`).ReplaceAllString(out, " ")
 		for _, want := range []string{"trigger publish no110.", "violation publish no170.", "missing puback id=7", "no169.", "events left out"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("%s lacks %q", name, want)

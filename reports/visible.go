@@ -81,3 +81,8 @@ func clip(s string, n int) string {
 	}
 	return s[:n] + " …"
 }
+
+// oneLine returns text of several lines as one.
+func oneLine(s string) string {
+	return Visible(strings.Join(strings.Fields(visibleLines(s)), " "))
+}

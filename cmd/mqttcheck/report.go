@@ -2,58 +2,84 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"io"
-	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/mqttcheck/mqttcheck/internal/files"
-	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
+// reportFlags are the flags of report.
+type reportFlags struct {
+	html, junit, markdown   string
+	baseline, writeBaseline string
+	text                    bool
+	display                 displayFlags
+}
+
 // newReport returns the command that renders a result.json again.
 func newReport() *cobra.Command {
-	var html, junit, markdown, baseline string
-	var text bool
+	var f reportFlags
 	cmd := &cobra.Command{
 		Use:   "report RESULT.json",
 		Short: "Render a result.json as HTML, JUnit, Markdown or text",
 		Long: "Renders the result of an earlier run again, as run --json has written it. RESULT.json may\n" +
-			"be - for standard input, FILE may be - for standard output. Without a flag it prints the\n" +
-			"text report.",
-		Example: "  mqttcheck report --html report.html result.json\n  mqttcheck report --markdown - result.json >> \"$GITHUB_STEP_SUMMARY\"",
+			"be - for standard input, FILE may be - for standard output. Without a FILE to write it\n" +
+			"prints the text report.\n\n" +
+			"It exits with 0 whatever the result says. With --baseline it exits as the run would have.",
+		Example: "  mqttcheck report --verbose result.json\n  mqttcheck report --html report.html result.json\n  mqttcheck report --baseline known.txt --markdown - result.json >> \"$GITHUB_STEP_SUMMARY\"",
 		GroupID: "reports",
 		Args:    arguments(1, 1, "report takes one result.json; write it with mqttcheck run --json result.json"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			outputs := []files.Output{
-				{Path: html, Render: reports.HTML}, {Path: junit, Render: reports.JUnit},
-				{Path: markdown, Render: reports.Markdown}, {Path: baseline, Render: reports.WriteBaseline},
-			}
-			if err := needPaths(cmd); err != nil {
-				return err
-			}
-			if err := files.Check(args, files.Paths(outputs)); err != nil {
-				return err
-			}
-			result, err := files.Read(cmd.InOrStdin(), args[0], reports.Read)
-			if err != nil {
-				return err
-			}
-			err = files.Write(cmd.OutOrStdout(), result, outputs)
-			if text || html+junit+markdown+baseline == "" {
-				err = errors.Join(err, printResult(cmd, result))
-			}
-			return err
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return f.report(cmd, args[0]) },
 	}
-	cmd.Flags().StringVar(&html, "html", "", "write the HTML report to `FILE`")
-	cmd.Flags().StringVar(&junit, "junit", "", "write the JUnit report to `FILE`")
-	cmd.Flags().StringVar(&markdown, "markdown", "", "write the Markdown report to `FILE`")
-	cmd.Flags().StringVar(&baseline, "write-baseline", "", "write the failures to `FILE` in place of all that it holds, for run --baseline")
-	cmd.Flags().BoolVar(&text, "text", false, "print the text report")
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	flags.StringVar(&f.baseline, "baseline", "", "tell new from known failures by `FILE`, in place of the baseline of the run")
+	flags.StringVar(&f.writeBaseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
+	flags.StringVar(&f.html, "html", "", "write the HTML report to `FILE`")
+	flags.StringVar(&f.junit, "junit", "", "write the JUnit report to `FILE`")
+	flags.StringVar(&f.markdown, "markdown", "", "write the Markdown report to `FILE`")
+	flags.BoolVar(&f.text, "text", false, "print the text report as well")
+	f.display.add(flags)
 	return cmd
+}
+
+// report is the command report.
+func (f reportFlags) report(cmd *cobra.Command, path string) error {
+	rendered := []files.Output{{Path: f.html, Render: reports.HTML}, {Path: f.junit, Render: reports.JUnit}, {Path: f.markdown, Render: reports.Markdown}}
+	outputs := append(rendered, files.Baseline(f.writeBaseline))
+	paths := files.Paths(outputs)
+	// The baseline may be read and then written anew; no report may replace it.
+	if err := cmp.Or(needPaths(cmd), f.display.check(), files.Check([]string{path}, paths), files.Check([]string{f.baseline}, files.Paths(rendered))); err != nil {
+		return err
+	}
+	result, err := f.read(cmd.InOrStdin(), path)
+	if err != nil {
+		return err
+	}
+	text := f.text || f.display.verbose || f.display.quiet || cmp.Or(paths...) == ""
+	err = errors.Join(files.Write(cmd.OutOrStdout(), result, outputs), f.display.show(cmd, result, text, slices.Contains(paths, "-")))
+	if err != nil || f.baseline == "" {
+		return err
+	}
+	return exitWith(result.ExitCode())
+}
+
+// read reads the result, and holds it against the baseline.
+func (f reportFlags) read(stdin io.Reader, path string) (reports.Result, error) {
+	if path == "-" && f.baseline == "-" {
+		return reports.Result{}, exitf(exitUsage, "the result and --baseline cannot both be standard input: name a file for one")
+	}
+	result, err := files.Read(stdin, path, reports.Read)
+	if err != nil || f.baseline == "" {
+		return result, err
+	}
+	known, err := files.Read(stdin, f.baseline, reports.ReadBaseline)
+	return result.WithBaseline(f.baseline, known), err
 }
 
 // needPaths refuses a flag for a file that was given an empty path.
@@ -66,11 +92,6 @@ func needPaths(cmd *cobra.Command) error {
 	return nil
 }
 
-// printResult prints the text report.
-func printResult(cmd *cobra.Command, result reports.Result) error {
-	return printText(cmd, func(w io.Writer, o reports.TextOptions) error { return reports.Text(w, result, o) })
-}
-
 // written calls print with a buffer before w, and returns the error of writing: a
 // list that a full disk has cut short is not the list.
 func written(w io.Writer, print func(io.Writer)) error {
@@ -78,16 +99,6 @@ func written(w io.Writer, print func(io.Writer)) error {
 	print(b)
 	if err := b.Flush(); err != nil {
 		return exitf(exitUsage, "%w", err)
-	}
-	return nil
-}
-
-// printText prints a text for a terminal, in colour where that has any.
-func printText(cmd *cobra.Command, text func(io.Writer, reports.TextOptions) error) error {
-	stdout := cmd.OutOrStdout()
-	color := os.Getenv("NO_COLOR") == "" && reports.IsTerminal(stdout)
-	if err := text(stdout, reports.TextOptions{Color: color}); err != nil {
-		return exitf(exitUsage, "%s", message.Of(err))
 	}
 	return nil
 }

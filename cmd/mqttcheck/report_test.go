@@ -46,7 +46,7 @@ func TestReportRendersEveryFormat(t *testing.T) {
 	if code != exitOK || stdout != "" || message != "" {
 		t.Fatalf("exit %d, stdout %q, %s", code, stdout, message)
 	}
-	for name, want := range map[string]string{"r.html": "<!doctype html>", "r.xml": "<testsuites", "r.md": "nothing was tested"} {
+	for name, want := range map[string]string{"r.html": "<!doctype html>", "r.xml": "<testsuites", "r.md": "Nothing was tested"} {
 		if data, err := os.ReadFile(at(name)); err != nil || !strings.Contains(string(data), want) {
 			t.Errorf("%s: %v, no %q", name, err, want)
 		}
@@ -54,7 +54,7 @@ func TestReportRendersEveryFormat(t *testing.T) {
 	if code, stdout, _ := reportCommand("", path); code != exitOK || !strings.Contains(stdout, "NOTHING WAS TESTED") {
 		t.Errorf("exit %d, text:\n%s", code, stdout)
 	}
-	if code, stdout, _ := reportCommand(content, "--markdown", "-", "-"); code != exitOK || !strings.HasPrefix(stdout, "### ?") {
+	if code, stdout, _ := reportCommand(content, "--markdown", "-", "-"); code != exitOK || !strings.HasPrefix(stdout, "## ?") {
 		t.Errorf("exit %d, standard input to standard output:\n%s", code, stdout)
 	}
 }

@@ -27,6 +27,7 @@ type runFlags struct {
 	tls      target.TLSFlags
 	defects  []string
 	policies []string
+	display  displayFlags
 }
 
 // urlHelp explains the addresses.
@@ -74,12 +75,13 @@ func (a *app) runCommand() *cobra.Command {
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
 	flags.StringArrayVar(&f.policies, "policy", nil, "set a permitted freedom of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
 	flags.StringVar(&f.Baseline, "baseline", "", "fail only for what is not among the known failures in `FILE`")
-	flags.StringVar(&f.Reports.Baseline, "write-baseline", "", "write the failures to `FILE` in place of all that it holds, for --baseline")
+	flags.StringVar(&f.Reports.Baseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
 	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: what it says on $SYS/broker/version)")
 	flags.StringVar(&f.Reports.JSON, "json", "", "write the result to `FILE` as JSON, or - for stdout")
 	flags.StringVar(&f.Reports.JUnit, "junit", "", "write a JUnit report to `FILE`")
 	flags.StringVar(&f.Reports.HTML, "html", "", "write an HTML report to `FILE`")
 	flags.StringVar(&f.Reports.Markdown, "markdown", "", "write a Markdown report to `FILE`")
+	f.display.add(flags)
 	return cmd
 }
 
@@ -101,6 +103,9 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	if !cmd.Flags().Changed("timeout") { // the default depends on the depth
 		f.Timeout = 0
 	}
+	if err := f.display.check(); err != nil {
+		return err
+	}
 	r := f.Reports
 	outputs := []string{r.JSON, r.JUnit, r.HTML, r.Markdown, r.Baseline}
 	if err := files.Check([]string{f.tls.CAFile, f.tls.Cert, f.tls.Key}, outputs); err != nil {
@@ -118,16 +123,14 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 		// Who reads the output may leave early: that must not leave the broker running.
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	}
-	f.Abort, f.Progress = abort, a.stderr
+	f.Abort, f.Progress, f.Quiet = abort, a.stderr, f.display.quiet
 	f.Origin.Version, f.Origin.Command = version(), a.args
 	result, err := runner.Run(ctx, f.Config)
 	if err != nil && !errors.Is(err, runner.ErrReport) {
 		return exitOf(err)
 	}
-	if !slices.Contains(outputs, "-") {
-		err = errors.Join(err, printResult(cmd, result))
-	}
-	if err != nil {
+	taken := slices.Contains(outputs, "-")
+	if err = errors.Join(err, f.display.show(cmd, result, !taken, taken)); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
 	return exitWith(result.ExitCode())

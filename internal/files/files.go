@@ -21,6 +21,21 @@ type Output struct {
 	Render func(io.Writer, reports.Result) error
 }
 
+// Baseline is the output of --write-baseline, which keeps the reasons in the file that it replaces.
+func Baseline(path string) Output {
+	return Output{path, func(w io.Writer, r reports.Result) error {
+		if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() {
+			return reports.WriteBaseline(w, r)
+		}
+		old, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer old.Close()
+		return reports.RewriteBaseline(w, r, old)
+	}}
+}
+
 // Paths returns the paths of outputs.
 func Paths(outputs []Output) []string {
 	paths := make([]string, len(outputs))

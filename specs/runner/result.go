@@ -68,7 +68,7 @@ func (p plan) write(result reports.Result, show *progress) error {
 			if info, err := os.Stat(path); err == nil && info.Size() > 0 && len(result.Run.Selectors) > 0 {
 				show.Say("warning: %s is replaced by the failures of the selected checks alone", path)
 			}
-			outputs = append(outputs, files.Output{Path: path, Render: reports.WriteBaseline})
+			outputs = append(outputs, files.Baseline(path))
 		}
 	}
 	if err := files.Write(os.Stdout, result, outputs); err != nil {

@@ -1,0 +1,60 @@
+package reports
+
+import (
+	"fmt"
+
+	"github.com/mqttcheck/mqttcheck/internal/layout"
+)
+
+// list prints the first items under a heading, unless there are none.
+func (t *textReport) list(heading string, items []item, d density) {
+	if len(items) == 0 {
+		return
+	}
+	t.printf("%s\n", t.paint(layout.Bold, heading))
+	most := d.items
+	for _, it := range items[:min(len(items), most)] {
+		head, text := "  "+t.verdict(it.verdict, it.verdict.glyph()+" "+it.number), it.text
+		if room := t.width - layout.Columns(head); !d.roomy && layout.Columns(it.text+" ("+it.note+")") > room {
+			text, it.note = layout.Clip(it.text, room), ""
+		}
+		if it.note != "" {
+			text += " " + t.paint(layout.Dim, "("+it.note+")")
+		}
+		t.hang(head, text, nil)
+	}
+	if len(items) > most {
+		t.printf("    %s\n", t.paint(layout.Dim, fmt.Sprintf("and %d more; --verbose shows all", len(items)-most)))
+	}
+	t.printf("\n")
+}
+
+// numbered is the table of contents of the findings that were printed in full.
+func numbered(findings []Finding) []item {
+	items := make([]item, len(findings))
+	for i, f := range findings {
+		items[i] = item{verdict: f.verdict(), number: fmt.Sprintf("%*d. ", len(fmt.Sprint(len(findings))), i+1), text: f.title()}
+	}
+	return items
+}
+
+// fixed prints the entries of the baseline that can go.
+func (t *textReport) fixed(d density) {
+	if t.r.Baseline != nil {
+		t.list("Fixed: remove from "+Visible(clip(t.r.Baseline.File, maxKeyBytes)), t.r.fixedItems(), d)
+	}
+}
+
+// leftovers prints what the run left on the broker.
+func (t *textReport) leftovers() {
+	note := t.r.leftoverNote()
+	if note == nil {
+		return
+	}
+	t.hang("", note.Head, layout.Yellow)
+	for _, name := range note.Items {
+		t.hang("    ", name, nil)
+	}
+	t.hang("  ", note.Remedy, nil)
+	t.printf("\n")
+}
