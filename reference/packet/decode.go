@@ -183,7 +183,11 @@ func (d *decoding) packet(kind Type, flags byte) Packet {
 	case PUBLISH:
 		return d.publish(flags)
 	case PUBACK, PUBREC, PUBREL, PUBCOMP:
-		p := &Ack{Kind: kind, ID: d.identifier(RuleAckID)}
+		whole := len(d.b) >= 2
+		p := &Ack{Kind: kind, ID: d.uint16()}
+		if whole && p.ID == 0 {
+			d.protocolError(RuleAckID, "the Packet Identifier is 0")
+		}
 		p.Code, p.Properties = d.optional(kind)
 		return p
 	case SUBSCRIBE:
