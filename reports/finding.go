@@ -103,7 +103,10 @@ func (r *Result) addViolations() {
 		if taken[f.ID]++; taken[f.ID] > 1 {
 			f.ID += fmt.Sprintf("-%d", taken[f.ID])
 		}
-		f.Command, f.Links = cmp.Or(f.Command, f.command(again)), map[string]string{}
+		if selectors := slices.Concat(f.Checks, f.Statements); len(f.Checks) > 0 || f.Kind == Violation {
+			f.Command = again.Of(clip(selectors[0], maxKeyBytes))
+		}
+		f.Links = map[string]string{}
 		for _, key := range f.Statements {
 			if link := specLink(key); link != "" {
 				f.Links[key] = link

@@ -4,31 +4,245 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
+
+// offence is a check that failed or warned for a statement.
+type offence struct {
+	statement *Statement
+	check     *Check
+	v5        string // the statement of MQTT 5.0 that the same behaviour violates, if that is known
+	symptom
+	cause *cause
+	known bool // the cause is one of causes.tsv
+}
+
+// source returns the id of the check whose trace it has.
+func (o *offence) source() string { return cmp.Or(o.check.SeenIn, o.check.ID) }
+
+// unsteady tells whether what was missing came in a second run.
+func (o *offence) unsteady() bool {
+	return o.check.Confirmation == late || o.check.Confirmation == intermittent
+}
 
 // violations groups the failed checks and the warnings by their cause.
 func (r Result) violations() []Finding {
-	var list []Finding
-	for _, s := range r.Statements {
-		f := Finding{Kind: Violation, Severity: Warning, Category: wrongResponse, Statements: []string{s.ID}, Known: true}
-		for _, c := range s.Checks {
-			if !c.Verdict.accuses() || c.Elsewhere {
-				continue
-			}
-			if c.Verdict == Fail {
-				f.Severity, f.Known = Failure, f.Known && c.Known
-			}
-			if f.Checks == nil {
-				f.ID, f.Expected, f.Observed, f.Trace = strings.ReplaceAll(s.ID, "/", "-"), withoutRun(c.Expected, r.Run.ID), withoutRun(c.Observed, r.Run.ID), c.Trace
-				f.Title, _, _ = strings.Cut(f.Observed, "\n")
-			}
-			if id := cmp.Or(c.SeenIn, c.ID, s.ID); !slices.Contains(f.Checks, id) {
-				f.Checks = append(f.Checks, id)
-			}
-		}
-		if f.Known = f.Known && f.Severity == Failure; f.Checks != nil {
-			list = append(list, f)
+	all := r.offences()
+	for _, o := range all {
+		if o.cause = knownCause(o); o.cause != nil {
+			o.known = true
+		} else {
+			o.cause = plainCause(o)
 		}
 	}
+	var list []Finding
+	for _, g := range clusters(all) {
+		g.acceptScenarios()
+		list = append(list, r.finding(g))
+	}
 	return list
+}
+
+func (r Result) offences() (all []*offence) {
+	twins := map[string]string{} // id of a check of MQTT 5.0, without the version → its subject
+	for _, s := range r.Statements {
+		for _, c := range s.Checks {
+			if s.Version() == normative.V5 && !checkid.SumsUp(c.ID) && c.ID != "" {
+				twins[bareID(c.ID)] = c.Subject
+			}
+		}
+	}
+	for i := range r.Statements {
+		s := &r.Statements[i]
+		for j := range s.Checks {
+			if c := &s.Checks[j]; c.Verdict.accuses() && !c.Elsewhere {
+				all = append(all, newOffence(s, c, twins[bareID(c.ID)]))
+			}
+		}
+	}
+	return all
+}
+
+// newOffence reads the trace of a check. twin is the subject of the same check in MQTT 5.0.
+func newOffence(s *Statement, c *Check, twin string) *offence {
+	_, rows := decode(c.Trace, s.ID)
+	o := &offence{statement: s, check: c, v5: s.ID, symptom: symptomOf(rows)}
+	n, _ := normative.Lookup(s.ID)
+	switch {
+	case s.Version() == normative.V5:
+	case len(n.Counterparts) == 1:
+		o.v5 = n.Counterparts[0]
+	default:
+		o.v5 = twin
+	}
+	o.circumstances[c.Cause] = c.Cause != ""
+	switch {
+	case o.act != unmarked:
+	case c.Name == StandingCheck:
+		o.act, o.circumstances["format"] = sends, true
+	case n.Basis != "":
+		o.act = accepts
+	}
+	return o
+}
+
+// cluster is the offences that have one cause, and the clusters that go back to the same fault.
+type cluster struct {
+	cause    *cause
+	own      []*offence
+	absorbed []*cluster
+	taken    bool // another has absorbed it
+}
+
+// clusters puts each offence with those of its cause, and then merges what is one fault.
+// A cluster absorbs another if that has only
+//   - consequences of its cause, or
+//   - offences that its own checks show too, or
+//   - offences without a known cause against its statements.
+func clusters(all []*offence) []*cluster {
+	var list []*cluster
+	byID := map[string]*cluster{}
+	for _, o := range all {
+		if byID[o.cause.id] == nil {
+			byID[o.cause.id] = &cluster{cause: o.cause}
+			list = append(list, byID[o.cause.id])
+		}
+		byID[o.cause.id].own = append(byID[o.cause.id].own, o)
+	}
+	for _, c := range causes() {
+		if g := byID[c.id]; g != nil {
+			g.absorb(list, func(o *offence) bool { return o.among(c.consequences) })
+		}
+	}
+	owner := map[string]*cluster{}
+	for _, known := range []bool{true, false} {
+		for _, g := range list {
+			for _, o := range g.offences() {
+				for _, tie := range o.ties(true) {
+					if !g.taken && g.own[0].known == known && owner[tie] == nil && !o.unsteady() {
+						owner[tie] = g
+					}
+				}
+			}
+		}
+	}
+	for _, other := range list {
+		for _, tie := range other.own[0].ties(!other.own[0].known) {
+			if g := owner[tie]; g != nil {
+				g.absorb([]*cluster{other}, func(o *offence) bool {
+					return slices.ContainsFunc(o.ties(!o.known), func(tie string) bool { return owner[tie] == g })
+				})
+			}
+		}
+	}
+	return slices.DeleteFunc(list, func(g *cluster) bool { return g.taken })
+}
+
+// ties returns what the offence may have in common with others of the same fault: a
+// statement in one check, and more loosely the statement or the check alone.
+func (o *offence) ties(loose bool) []string {
+	key, check := cmp.Or(o.v5, o.statement.ID), bareID(o.source())
+	ties := []string{key + " " + check}
+	if loose && check != "" {
+		return append(ties, key, check)
+	}
+	return ties
+}
+
+// absorb takes over each other cluster whose offences all follow from its own. One that
+// does not makes its cluster a fault of its own. What came in a second run explains nothing.
+func (g *cluster) absorb(list []*cluster, follows func(*offence) bool) {
+	if g.taken || !slices.ContainsFunc(g.own, func(o *offence) bool { return !o.unsteady() }) {
+		return
+	}
+	for _, other := range list {
+		if other != g && !other.taken && !slices.ContainsFunc(other.own, func(o *offence) bool { return !follows(o) }) {
+			g.absorbed, other.taken = slices.Concat(g.absorbed, []*cluster{other}, other.absorbed), true
+		}
+	}
+}
+
+func (g *cluster) offences() []*offence {
+	list := slices.Clone(g.own)
+	for _, other := range g.absorbed {
+		list = append(list, other.own...)
+	}
+	return list
+}
+
+// acceptScenarios makes the failed scenarios of a fault known if the baseline has all its
+// other failures: the judge may charge the same fault to a more general statement.
+func (g *cluster) acceptScenarios() {
+	written := slices.DeleteFunc(g.offences(), func(o *offence) bool { return o.check.Verdict != Fail || o.check.generated() })
+	if len(written) == 0 || slices.ContainsFunc(written, func(o *offence) bool { return !o.check.Known }) {
+		return
+	}
+	for _, o := range g.offences() {
+		o.check.Known = o.check.Verdict == Fail
+	}
+}
+
+// lead returns the cluster whose title and trace the finding has: the first that has a failure.
+func (g *cluster) lead() *cluster {
+	for _, c := range append([]*cluster{g}, g.absorbed...) {
+		if slices.ContainsFunc(c.own, func(o *offence) bool { return o.check.Verdict == Fail }) {
+			return c
+		}
+	}
+	return g
+}
+
+func (r Result) finding(all *cluster) Finding {
+	g := all.lead()
+	slices.SortStableFunc(g.own, clearer)
+	shown := g.own[0]
+	c := shown.check
+	f := Finding{
+		ID: g.cause.id, Kind: Violation, Severity: Warning, Category: g.cause.category, Hint: g.cause.hint,
+		Title:    g.cause.titleOf(g.own),
+		Expected: withoutRun(c.Expected, r.Run.ID), Observed: withoutRun(cmp.Or(c.Observed, c.Reason), r.Run.ID),
+		Confirmation: c.Confirmation, Trace: c.Trace, Known: true,
+	}
+	if shown.unsteady() {
+		f.Category, f.Hint = timing, ""
+		f.Title = "In one of two runs, t" + strings.TrimPrefix(f.Title, "T")
+		if c.Confirmation == late {
+			f.Title = "The broker reacts late, after " + duration(c.LateMs) + " (" + Visible(clip(shown.statement.Title, maxKeyBytes)) + ")"
+		}
+	}
+	listed := map[string]bool{"": true}
+	for _, o := range slices.Concat(g.own, all.offences()) {
+		if !listed[o.statement.ID] {
+			listed[o.statement.ID], f.Statements = true, append(f.Statements, o.statement.ID)
+		}
+		if !listed[o.source()] {
+			listed[o.source()], f.Checks = true, append(f.Checks, o.source())
+		}
+		if o.check.Verdict == Fail {
+			f.Severity, f.Known = Failure, f.Known && o.check.Known
+			f.KnownReason = cmp.Or(f.KnownReason, o.check.KnownReason)
+		}
+	}
+	if f.Known = f.Known && f.Severity == Failure; !f.Known {
+		f.KnownReason = ""
+	}
+	return f
+}
+
+// clearer orders offences by how well their traces show a finding: a new failure first,
+// then one that has a trigger and needs the fewest events.
+func clearer(a, b *offence) int {
+	rank := func(o *offence) []int {
+		flaws := []bool{o.unsteady(), o.check.Verdict != Fail, o.check.Known, o.act == unmarked, o.trigger == ""}
+		var rank []int
+		for _, flaw := range flaws {
+			if rank = append(rank, 0); flaw {
+				rank[len(rank)-1] = 1
+			}
+		}
+		return append(rank, len(o.check.Trace))
+	}
+	return slices.Compare(rank(a), rank(b))
 }

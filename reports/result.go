@@ -198,8 +198,6 @@ type Event struct {
 	Hex    string  `json:"hex"`  // credentials masked; of a long packet the beginning
 	Size   int     `json:"size"` // bytes of the whole packet
 	Role   Role    `json:"role,omitempty"`
-
-	Connection int `json:"connection,omitempty"` // its number in the trace, from 1
 }
 
 // Observation is how the broker used a freedom that the text leaves it.

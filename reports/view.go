@@ -15,6 +15,7 @@ type traceView struct {
 	Conns    []traceConn // those that Rows refer to, in the order of their first row
 	Rows     []traceRow
 	GapAfter int // events left out after the last row
+	Routine  int // further events left out, which no gap counts: set-up, clean-up and round trips
 }
 
 // traceConn is one network connection.
@@ -62,8 +63,14 @@ func newView(events []Event, key, run, about string, most int) traceView {
 	decideFields(rows, about)
 	var v traceView
 	index := map[int]int{}
-	for i, shown := range rowsToShow(rows, most) {
-		if !shown {
+	weights := weigh(rows)
+	for i, shown := range rowsToShow(weights, most) {
+		switch {
+		case shown || most == everyEvent:
+		case weights[i] == routine:
+			v.Routine++
+			continue
+		default:
 			v.GapAfter++
 			continue
 		}
@@ -83,15 +90,15 @@ func newView(events []Event, key, run, about string, most int) traceView {
 }
 
 // decode makes a row of each event, and tells the connections apart. In the trace of
-// a released version several may have one name: a CONNECT then begins the next.
+// a released version several may have one name: a CONNECT after the end of one begins the next.
 func decode(events []Event, key string) (conns []traceConn, rows []traceRow) {
 	version := wire.V311
 	if versionOf(key) == "v5" {
 		version = wire.V5
 	}
 	type use struct {
-		conn, count int
-		begun       bool
+		conn, count  int
+		begun, ended bool
 	}
 	uses := map[string]*use{}
 	for _, e := range events {
@@ -100,17 +107,17 @@ func decode(events []Event, key string) (conns []traceConn, rows []traceRow) {
 			u := cmp.Or(uses[e.Client], &use{})
 			uses[e.Client] = u
 			connects := row.Dir == "send" && row.Type == "CONNECT"
-			if u.count == 0 || connects && u.begun && e.Connection == 0 {
+			if u.count == 0 || connects && u.ended {
 				name := Visible(clip(e.Client, maxConnName))
 				if u.count++; u.count > 1 {
 					name += fmt.Sprintf(" #%d", u.count)
 				}
-				u.conn, u.begun, conns = len(conns), false, append(conns, traceConn{name, version})
+				u.conn, u.begun, u.ended, conns = len(conns), false, false, append(conns, traceConn{name, version})
 			}
 			if connects && !u.begun {
 				u.begun, conns[u.conn].Version = true, connectVersion(row, version)
 			}
-			row.Conn, row.Client = u.conn, conns[u.conn].Name
+			row.Conn, row.Client, u.ended = u.conn, conns[u.conn].Name, u.ended || row.ends()
 		}
 		if row.Type != "" && row.Conn >= 0 {
 			row.Fields = dissect(row.Bytes, row.Size, conns[row.Conn].Version)
@@ -127,7 +134,7 @@ const (
 	maxRecorded      = 4096 // of a packet
 	maxValue         = 36   // of a string
 	maxDecidingValue = 120
-	maxLineFields    = 16 // fields, beside the deciding ones
+	maxLineFields    = 10 // fields, beside the deciding ones
 )
 
 // row returns what can be said of an event without knowing its connection.
@@ -169,13 +176,18 @@ func connectVersion(connect traceRow, otherwise wire.Version) wire.Version {
 // value returns the first field of a name as it was on the wire, or "".
 func (row traceRow) value(name string) string {
 	for _, f := range row.Fields {
-		if f.Name == name && f.text != nil {
-			return *f.text
-		} else if f.Name == name {
-			return f.Value
+		if f.Name == name {
+			return f.raw()
 		}
 	}
 	return ""
+}
+
+func (f packetField) raw() string {
+	if f.text != nil {
+		return *f.text
+	}
+	return f.Value
 }
 
 // word gives a row its texts.
@@ -217,7 +229,7 @@ func (row traceRow) line() string {
 func (row traceRow) say(wanted func(packetField) bool, most int) string {
 	var parts []string
 	deciding, others := 0, 0
-	for _, f := range row.Fields {
+	for _, f := range counted(row.Fields) {
 		if f.Deciding {
 			deciding++
 		} else if wanted(f) {
@@ -231,6 +243,21 @@ func (row traceRow) say(wanted func(packetField) bool, most int) string {
 		parts = append(parts, plural(n, "more field", "more fields"))
 	}
 	return strings.TrimSpace(row.Type + " " + strings.Join(parts, ", "))
+}
+
+// counted makes one field of each run of equal ones.
+func counted(fields []packetField) (list []packetField) {
+	for len(fields) > 0 {
+		f, n := fields[0], 1
+		for n < len(fields) && fields[n].Name == f.Name && fields[n].Value == f.Value {
+			n++
+		}
+		if n > 1 {
+			f.Value += fmt.Sprintf(" (%d times)", n)
+		}
+		list, fields = append(list, f), fields[n:]
+	}
+	return list
 }
 
 // brief returns the field as it stands in a line.

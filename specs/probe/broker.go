@@ -277,6 +277,9 @@ func (b *Broker) dial(url, name string, trace *wire.Trace) (*Client, error) {
 }
 
 func (b *Broker) dialContext(ctx context.Context, url, name string, trace *wire.Trace) (*Client, error) {
+	if b.spec != nil && trace == b.spec.trace {
+		name = b.spec.distinct(name)
+	}
 	return b.dialWith(ctx, url, wire.Options{Name: name, Trace: trace})
 }
 

@@ -31,6 +31,7 @@ type spec struct {
 	over       bool // End has begun: no connection is opened any more
 	outcomes   []Outcome
 	clients    []*Client
+	names      map[string]int       // how many connections were given each
 	sessions   map[stored][]*Client // with the clients that asked for them
 	retained   map[place][]retention
 	expired    map[string]int // waits that ran out, by kind of packet
@@ -49,6 +50,19 @@ func (s *spec) record(o Outcome) {
 	s.enter()
 	defer s.mu.Unlock()
 	s.outcomes = append(s.outcomes, o)
+}
+
+// distinct returns the name for a new connection: "sub", then "sub #2".
+func (s *spec) distinct(name string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.names == nil {
+		s.names = map[string]int{}
+	}
+	if s.names[name]++; s.names[name] > 1 {
+		return fmt.Sprintf("%s #%d", name, s.names[name])
+	}
+	return name
 }
 
 // enter locks the spec for its body. The body of a spec that is interrupted

@@ -1,0 +1,148 @@
+package reports
+
+import (
+	"cmp"
+	_ "embed"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// causes.tsv has the faults that brokers are known to have. A violation belongs to the
+// first row that names its statement and its act.
+//
+//go:embed causes.tsv
+var causesFile string
+
+// cause is one kind of fault.
+type cause struct {
+	id       string
+	category Category
+	acts     []string // the title is true only of these
+	// statements are those that the fault violates. Violations of consequences join its
+	// finding, but make none.
+	statements, consequences []pattern
+	title                    string // follows "The broker"; see [cause.titleOf] for the words in braces
+	hint                     string
+}
+
+// pattern is "KEY" or "KEY@circumstance". The key may have the wildcards of [path.Match].
+type pattern struct{ key, circumstance string }
+
+var causes = sync.OnceValue(func() (list []*cause) {
+	patterns := func(field string) (list []pattern) {
+		for _, word := range strings.Fields(field) {
+			key, circumstance, _ := strings.Cut(word, "@")
+			list = append(list, pattern{key, circumstance})
+		}
+		return list
+	}
+	_, rows, _ := strings.Cut(causesFile, "\n")
+	for row := range strings.Lines(rows) {
+		f := strings.Split(strings.TrimRight(row, "\r\n"), "\t")
+		list = append(list, &cause{f[0], Category(f[1]), strings.Fields(f[2]), patterns(f[3]), patterns(f[4]), f[5], f[6]})
+	}
+	return list
+})
+
+func (p pattern) names(key string) bool {
+	if !strings.ContainsAny(p.key, "*?[") {
+		return p.key == key
+	}
+	is, _ := path.Match(p.key, key)
+	return is
+}
+
+// among tells whether one of the patterns is about the offence.
+func (o *offence) among(patterns []pattern) bool {
+	return slices.ContainsFunc(patterns, func(p pattern) bool {
+		return (p.circumstance == "" || o.circumstances[p.circumstance]) && (p.names(o.statement.ID) || p.names(o.v5))
+	})
+}
+
+// knownCause returns the row of an offence, or nil. Where no marks tell the act, a row
+// is taken only if there is no other.
+func knownCause(o *offence) *cause {
+	var found *cause
+	for _, c := range causes() {
+		switch {
+		case c.category == missingValidation && o.circumstances["format"]:
+		case o.act != unmarked && !slices.Contains(c.acts, string(o.act)) || !o.among(c.statements):
+		case o.act != unmarked:
+			return c
+		case found != nil:
+			return nil
+		default:
+			found = c
+		}
+	}
+	return found
+}
+
+// plainCause is the cause of an offence that no row has: its title says no more than the marks do.
+func plainCause(o *offence) *cause {
+	key := cmp.Or(o.v5, o.statement.ID)
+	c := &cause{id: strings.TrimSuffix(strings.ReplaceAll(key, "/", "-")+"-"+string(o.act), "-"), category: wrongResponse}
+	switch {
+	case o.act == accepts:
+		c.category, c.title = missingValidation, "does not close the connection after {trigger}"
+	case o.act == closes:
+		c.title = "closes the connection after {trigger}"
+	case o.act == refuses:
+		c.title = "answers {trigger} with {sent} {code}"
+	case o.act == omits && o.missing == "PUBLISH":
+		c.category, c.title = loss, "does not deliver {messages}"
+	case o.act == omits:
+		c.title = "does not send {missing}"
+	case o.act == sends && o.sent == "PUBLISH":
+		c.category, c.title = wrongDelivery, "sends a wrong or unexpected PUBLISH"
+	case o.act == sends:
+		c.title = "sends a wrong or unexpected {sent}"
+	default:
+		c.title = "violates " + Visible(o.statement.ID)
+	}
+	if o.act != unmarked {
+		c.title += ", against " + Visible(bareID(o.statement.ID))
+	}
+	return c
+}
+
+// titleOf returns the title for some offences. Each word in braces lists what their
+// traces show, so that none of them is hidden behind the one that is shown.
+func (c *cause) titleOf(list []*offence) string {
+	all := func(otherwise string, of func(*offence) []string) string {
+		var words []string
+		for _, o := range list {
+			for _, word := range of(o) {
+				if word != "" && !slices.Contains(words, word) {
+					words = append(words, word)
+				}
+			}
+		}
+		if slices.Contains(words, anyMessages) {
+			return anyMessages
+		}
+		return cmp.Or(enumerate(words), otherwise)
+	}
+	return "The broker " + strings.NewReplacer(
+		"{trigger}", all("a packet", func(o *offence) []string { return []string{o.trigger} }),
+		"{sent}", all("a packet", func(o *offence) []string { return []string{o.sent} }),
+		"{missing}", all("the packet that is due", func(o *offence) []string { return []string{o.missing} }),
+		"{code}", all("a code", func(o *offence) []string { return []string{o.code} }),
+		"{properties}", all("properties", func(o *offence) []string { return o.altered }),
+		"{messages}", all(anyMessages, func(o *offence) []string { return []string{o.messages()} }),
+	).Replace(c.title)
+}
+
+// enumerate joins some words as a sentence does.
+func enumerate(words []string) string {
+	const most = 5
+	if len(words) > most {
+		words = append(words[:most-1:most-1], plural(len(words)-most+1, "other", "others"))
+	}
+	if last := len(words) - 1; last > 0 {
+		return strings.Join(words[:last], ", ") + " and " + words[last]
+	}
+	return strings.Join(words, "")
+}

@@ -1,0 +1,239 @@
+package reports
+
+import (
+	"slices"
+	"strings"
+)
+
+// act is what the marks of a trace say that the broker did.
+type act string
+
+const (
+	unmarked act = ""
+	accepts  act = "accepts" // it did not close a connection
+	closes   act = "closes"  // it closed one
+	refuses  act = "refuses" // it sent DISCONNECT, or a code that says failure
+	sends    act = "sends"   // it sent any other packet
+	omits    act = "omits"   // it did not send a packet
+)
+
+// symptom is what a trace shows of a fault, whatever the check that recorded it.
+type symptom struct {
+	act                    act
+	trigger, sent, missing string   // the types of the marked packets
+	code                   string   // of a refusal
+	altered                []string // properties in which a delivery differs from its publication
+	// circumstances are those that causes.tsv may ask for: the type of the violating packet, and
+	// the words in this file.
+	circumstances map[string]bool
+}
+
+// marks are the rows of a trace that have a role: the last trigger, the first of each other.
+type marks struct{ trigger, violation, missing traceRow }
+
+func marksOf(rows []traceRow) (m marks) {
+	for _, row := range rows {
+		switch {
+		case row.Role == RoleTrigger && (row.Dir == "send" || m.trigger.Role == ""):
+			m.trigger = row
+		case row.Role == RoleViolation && m.violation.Role == "":
+			m.violation = row
+		case row.Role == RoleMissing && m.missing.Role == "":
+			m.missing = row
+		}
+	}
+	return m
+}
+
+func symptomOf(rows []traceRow) symptom {
+	m := marksOf(rows)
+	s := symptom{trigger: m.trigger.Type, sent: m.violation.Type, missing: awaited(m.missing.Label), code: m.violation.refusal()}
+	s.circumstances = circumstances(rows, m)
+	switch {
+	case s.circumstances["format"]:
+		s.act = sends
+	case m.missing.Role != "" && s.missing == "" && !strings.Contains(m.missing.Label, "answer"):
+		s.act = accepts
+	case m.violation.Dir == "note" && s.missing != "PUBLISH":
+		s.act = closes
+	case s.code != "":
+		s.act = refuses
+	case m.missing.Role != "" && (s.sent != s.missing || s.sent == "" || strings.Contains(m.missing.Label, `"`)):
+		s.act = omits
+	case m.violation.Role != "":
+		s.act = sends
+	}
+	if source, ok := publication(rows, m.violation); ok {
+		s.altered = slices.DeleteFunc(differing(source, m.violation), func(name string) bool { return !slices.Contains(forwarded, name) })
+	}
+	return s
+}
+
+// awaited returns the type of packet that the text of a missing event asks for; "" for a close.
+func awaited(text string) string {
+	text, _, _ = strings.Cut(text, `"`)
+	if strings.Contains(text, "clos") {
+		return ""
+	}
+	for word := range strings.FieldsSeq(text) {
+		if word = strings.Trim(word, ",:"); headFields[word] != nil || word == "PINGRESP" {
+			return word
+		}
+	}
+	if strings.Contains(text, "essage") {
+		return "PUBLISH"
+	}
+	return ""
+}
+
+// refusal returns the code with which a packet of the broker refuses something, or "".
+func (row traceRow) refusal() string {
+	if row.Dir != "recv" {
+		return ""
+	}
+	for _, f := range row.Fields {
+		isCode := f.Name == "Reason Code" || f.Name == "Return Code"
+		if isCode && (f.Value >= "0x80" || row.Type == "DISCONNECT" || row.Type == "CONNACK" && f.Value >= "0x01") {
+			return f.Value
+		}
+	}
+	return ""
+}
+
+// forwarded are the properties that a delivery has as they were published.
+var forwarded = []string{"Payload Format Indicator", "Content Type", "Response Topic", "Correlation Data", "User Property"}
+
+// publication returns the PUBLISH, or the CONNECT with a will, that a delivery goes back to.
+func publication(rows []traceRow, delivery traceRow) (traceRow, bool) {
+	if delivery.Type != "PUBLISH" {
+		return traceRow{}, false
+	}
+	for _, row := range slices.Backward(rows) {
+		if row.Ms <= delivery.Ms && row.publishes() && row.messageField("Payload") == delivery.value("Payload") {
+			return row, true
+		}
+	}
+	return traceRow{}, false
+}
+
+// publishes tells whether a client hands the broker a message with the packet.
+func (row traceRow) publishes() bool {
+	return row.Dir == "send" && (row.Type == "PUBLISH" || row.value("Will Flag") == "1")
+}
+
+// willFields are the fields of CONNECT whose names differ by more than "Will" from those of PUBLISH.
+var willFields = map[string]string{"Will Topic": "Topic Name", "Will Retain": "RETAIN"}
+
+// inMessage returns the name that a field of the packet has in a PUBLISH, or "".
+func (row traceRow) inMessage(f packetField) string {
+	name, will := strings.CutPrefix(f.Name, "Will ")
+	if row.Type == "CONNECT" && !will {
+		return ""
+	}
+	if other, ok := willFields[f.Name]; ok {
+		return other
+	}
+	return strings.TrimSuffix(strings.TrimSuffix(name, " name"), " value")
+}
+
+// messageField returns all values of a field of the message in a PUBLISH or CONNECT.
+func (row traceRow) messageField(name string) string {
+	var values []string
+	for _, f := range row.Fields {
+		if row.inMessage(f) == name {
+			values = append(values, f.raw())
+		}
+	}
+	return strings.Join(values, "\x00")
+}
+
+// differing returns the fields that a delivery should, or may, have from its publication and has not.
+func differing(source, delivery traceRow) (names []string) {
+	for _, name := range append([]string{"Topic Name"}, forwarded...) {
+		if source.messageField(name) != delivery.messageField(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// circumstances tells how the marked packets came about.
+func circumstances(rows []traceRow, m marks) map[string]bool {
+	source, found := publication(rows, m.violation)
+	if !found {
+		source = m.trigger
+		if i := slices.IndexFunc(rows, func(row traceRow) bool { return row.Role == RoleTrigger && row.publishes() }); i >= 0 {
+			source = rows[i]
+		}
+	}
+	victim := m.violation.Conn
+	if m.missing.Role != "" {
+		victim = m.missing.Conn
+	}
+	is := map[string]bool{
+		m.violation.Type: true,
+		"format":         m.violation.Dir == "recv" && m.trigger.Role == "" && m.missing.Role == "",
+		"aliased":        m.violation.value("Topic Alias") != "",
+		"DUP":            m.violation.value("DUP") == "1",
+		"dup-published":  source.value("DUP") == "1",
+		"present-0":      m.violation.value("Session Present") == "0",
+		"will":           source.value("Will Flag") == "1",
+		"delay":          source.value("Will Delay Interval") > "0",
+		"retained":       source.messageField("RETAIN") == "1",
+		"malformed":      m.trigger.value("Malformed") != "",
+		"surplus":        m.trigger.value("Surplus bytes") != "",
+		"flag":           m.trigger.has(func(f packetField) bool { return f.illegal && f.Name == "Fixed header flags" }),
+		"illegal-string": m.trigger.has(func(f packetField) bool { return f.illegal && f.text != nil }),
+	}
+	note := func(circumstance string, holds bool) { is[circumstance] = is[circumstance] || holds }
+	ended, identifiers := false, 0
+	for _, row := range rows {
+		note("shared", strings.HasPrefix(row.value("Topic Filter"), "$share/"))
+		note("alias", row.value("Topic Alias") != "")
+		if row.Conn == victim {
+			note("resumed", row.value("Session Present") == "1")
+			note("size", row.Dir == "send" && row.value("Maximum Packet Size") != "")
+			note("refused", row.refusal() != "")
+		}
+		if row.Conn == source.Conn && row.Type == "PUBLISH" && row.Dir == "send" && row.value("Packet Identifier") == source.value("Packet Identifier") {
+			identifiers++
+			note("reused", identifiers > 1)
+		}
+		// How the connection of a will ended.
+		if ended || !is["will"] || row.Ms < source.Ms {
+			continue
+		}
+		own := row.Conn == source.Conn
+		note("takeover", !own && row.Type == "CONNECT" && row.value("Client Identifier") == source.value("Client Identifier"))
+		note("disconnect", own && row.Type == "DISCONNECT" && row.Dir == "send")
+		note("closed", own && row.Dir == "note" && strings.HasPrefix(row.Label, "the broker"))
+		ended = is["takeover"] || is["disconnect"] || own && row.ends()
+	}
+	return is
+}
+
+func (row traceRow) has(is func(packetField) bool) bool { return slices.ContainsFunc(row.Fields, is) }
+
+// ends tells whether the row is the note that a side has closed or reset the connection.
+func (row traceRow) ends() bool {
+	return row.Dir == "note" && row.Role != RoleMissing &&
+		(strings.Contains(row.Label, " closed the connection") || strings.Contains(row.Label, " reset") || strings.Contains(row.Label, "(FIN)"))
+}
+
+// anyMessages stands for messages that take no special route.
+const anyMessages = "messages"
+
+// messages names the kind of message that the marks are about.
+func (s symptom) messages() string {
+	switch is := s.circumstances; {
+	case is["will"]:
+		return "Will Messages"
+	case is["retained"]:
+		return "retained messages"
+	case is["resumed"]:
+		return "messages for a resumed Session"
+	case is["shared"]:
+		return "messages for a Shared Subscription"
+	}
+	return anyMessages
+}
