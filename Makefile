@@ -12,7 +12,7 @@ LONG = $(TEST) -count=1 -v -timeout 3h
 # Debian keeps servers where the PATH of a user may not lead.
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
-.PHONY: test build vet lint cross race oracles apidiff peers proof policies pairs null stable plain
+.PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain
 .PHONY: fuzz planted soak cells scripts corpora mutants mochi bench
 
 # The quick tests of both modules, also when the first fails. With
@@ -27,6 +27,12 @@ test:
 
 build:
 	$(GO) build -o mqttcheck ./cmd/mqttcheck
+
+# Writes the generated pages: docs/cli.md from the help, docs/json.md and the schema
+# from the comments on reports.Result.
+docs:
+	$(GO) test ./cmd/mqttcheck -run TestCommandReferenceIsCurrent -update
+	$(GO) test ./reports -run 'TestSchemaIsThatOfTheStructs|TestJSONReferenceIsCurrent' -update
 
 vet:
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "run gofmt -w on"; echo "$$files"; exit 1; }

@@ -69,8 +69,8 @@ func (k Known) expects(v Verdict) bool {
 
 // Baseline is how a result stands to the baseline that the run was given.
 type Baseline struct {
-	File  string   `json:"file"`
-	Fixed []string `json:"fixed"` // lines of it whose checks came out well
+	File  string   `json:"file"`  // as it was named
+	Fixed []string `json:"fixed"` // its entries whose checks no longer fail
 }
 
 // WithBaseline returns the result as it would be had the run been given that baseline,

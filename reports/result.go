@@ -11,19 +11,19 @@ const SchemaVersion = "1.0"
 
 // Result is the outcome of a run: the content of result.json.
 type Result struct {
-	SchemaVersion string        `json:"schemaVersion" jsonschema:"pattern=^1\\.[0-9]+$"`
-	Tool          Tool          `json:"tool"`
-	Run           Run           `json:"run"`
-	Target        Target        `json:"target"`
-	Broker        Broker        `json:"broker"`
-	Summary       Summary       `json:"summary"`
-	Findings      []Finding     `json:"findings,omitempty"` // the most serious first
-	Statements    []Statement   `json:"statements"`
-	Observations  []Observation `json:"observations"`
-	Baseline      *Baseline     `json:"baseline,omitempty"` // of --baseline
+	SchemaVersion string        `json:"schemaVersion" jsonschema:"pattern=^1\\.[0-9]+$"` // the version of this format
+	Tool          Tool          `json:"tool"`                                            // the program that made the result
+	Run           Run           `json:"run"`                                             // how and when the suite ran
+	Target        Target        `json:"target"`                                          // where the broker was reached
+	Broker        Broker        `json:"broker"`                                          // what the broker announced, and its profile
+	Summary       Summary       `json:"summary"`                                         // the statements, counted
+	Findings      []Finding     `json:"findings,omitempty"`                              // what the broker did wrong, one for each cause, the most serious first
+	Statements    []Statement   `json:"statements"`                                      // every statement of the versions that were asked for
+	Observations  []Observation `json:"observations"`                                    // implementation-defined behaviour
+	Baseline      *Baseline     `json:"baseline,omitempty"`                              // present if the run had --baseline
 
-	Leftovers        []Leftover `json:"leftovers,omitempty"`
-	LeftoversOmitted int        `json:"leftoversOmitted,omitempty"` // how many more there are than Leftovers lists
+	Leftovers        []Leftover `json:"leftovers,omitempty"`        // what clean-up could not remove from the broker; at most 1,000
+	LeftoversOmitted int        `json:"leftoversOmitted,omitempty"` // how many more leftovers there are
 }
 
 // Leftover is something that a check created on the broker and that its
@@ -35,25 +35,25 @@ type Leftover struct {
 
 // Tool is the program that made the result.
 type Tool struct {
-	Name    string `json:"name"`
-	Version string `json:"version"`
+	Name    string `json:"name"`    // "mqttcheck"
+	Version string `json:"version"` // its version
 }
 
 // Run is how and when the suite ran.
 type Run struct {
-	ID            string    `json:"id"`
-	Seed          int64     `json:"seed"`
-	Command       []string  `json:"command"` // as typed, without credentials
-	Started       time.Time `json:"started"`
-	DurationMs    float64   `json:"durationMs"`
-	Versions      []string  `json:"versions"`  // "v311", "v5": those asked for
-	Selectors     []string  `json:"selectors"` // empty: the whole suite
-	Strict        bool      `json:"strict"`    // warnings count as failures
-	Partial       bool      `json:"partial"`   // the run ended early
-	PartialReason string    `json:"partialReason"`
-	Interrupted   bool      `json:"interrupted"`
-	BrokerGone    bool      `json:"brokerGone"`
-	ExitCode      int       `json:"exitCode"`
+	ID            string    `json:"id"`            // random; it is part of the topics and Client Identifiers of the run
+	Seed          int64     `json:"seed"`          // of --seed
+	Command       []string  `json:"command"`       // as typed, without credentials
+	Started       time.Time `json:"started"`       // in UTC
+	DurationMs    float64   `json:"durationMs"`    // of the whole run
+	Versions      []string  `json:"versions"`      // "v311", "v5": those asked for
+	Selectors     []string  `json:"selectors"`     // also those of --skip; empty: the whole suite
+	Strict        bool      `json:"strict"`        // warnings count as failures
+	Partial       bool      `json:"partial"`       // the run ended early
+	PartialReason string    `json:"partialReason"` // why it ended early
+	Interrupted   bool      `json:"interrupted"`   // by Ctrl-C or SIGTERM
+	BrokerGone    bool      `json:"brokerGone"`    // the broker stopped serving, and was not restarted
+	ExitCode      int       `json:"exitCode"`      // of the command
 	// Depth is "quick", "default" or "deep". A quick run has "--depth quick" among its
 	// selectors, since it is a part of the suite.
 	Depth string `json:"depth,omitempty"`
@@ -78,19 +78,19 @@ func (s *Scenarios) add(more Scenarios) {
 
 // Target is where the broker was reached.
 type Target struct {
-	URL       string   `json:"url"`      // without credentials
-	Embedded  bool     `json:"embedded"` // the reference broker inside the program
-	Also      []string `json:"also"`     // further listeners
-	TimeoutMs float64  `json:"timeoutMs"`
+	URL       string   `json:"url"`       // without credentials
+	Embedded  bool     `json:"embedded"`  // the reference broker inside the program
+	Also      []string `json:"also"`      // further listeners
+	TimeoutMs float64  `json:"timeoutMs"` // the wait for a packet that must come
 }
 
 // Broker is what the broker said of itself, and what was measured before the suite.
 type Broker struct {
-	Name      string            `json:"name"`
-	Version   string            `json:"version"`
-	Announced map[string]string `json:"announced"` // property of CONNACK → value
-	Offered   map[string]bool   `json:"offered"`   // "v311", "v5" → accepted
-	Features  []Feature         `json:"features,omitempty"`
+	Name      string            `json:"name"`               // of --name, or from $SYS/broker/version
+	Version   string            `json:"version"`            // if that topic has only a version
+	Announced map[string]string `json:"announced"`          // property of CONNACK → value
+	Offered   map[string]bool   `json:"offered"`            // "v311", "v5" → accepted
+	Features  []Feature         `json:"features,omitempty"` // the profile, as mqttcheck probe shows it
 	// ResumeDelayMs is how long a resumed Session held back its queued messages, if
 	// that was late.
 	ResumeDelayMs float64 `json:"resumeDelayMs,omitempty"`
@@ -99,8 +99,8 @@ type Broker struct {
 // Feature is what came of trying the plainest form of a feature once.
 type Feature struct {
 	Version   string `json:"version"`             // "v311" or "v5"
-	Name      string `json:"name"`                // "retain"
-	State     string `json:"state"`               // "works", "absent" as the specification permits, or "broken"
+	Name      string `json:"name"`                // such as "retain"
+	State     string `json:"state"`               // "works", "absent" as the specification permits, "broken" or "unknown"
 	Detail    string `json:"detail,omitempty"`    // what showed that it does not work
 	Statement string `json:"statement,omitempty"` // the one that a broken feature violates
 }
@@ -121,27 +121,27 @@ type Counts struct {
 // Summary adds the statements up. Sections are chapters with their version:
 // "v5/3.3".
 type Summary struct {
-	Conformant bool              `json:"conformant"`
+	Conformant bool              `json:"conformant"`        // the whole suite ran to its end, and would exit with 0 without a baseline
 	Checks     int               `json:"checks"`            // checks that ran
 	Blocked    int               `json:"blocked,omitempty"` // inconclusive checks of statements that others decided
-	ByVerdict  Counts            `json:"byVerdict"`
-	ByLevel    map[string]Counts `json:"byLevel"`
-	BySection  map[string]Counts `json:"bySection"`
+	ByVerdict  Counts            `json:"byVerdict"`         // all statements
+	ByLevel    map[string]Counts `json:"byLevel"`           // by "MUST", "SHOULD", "MAY" and "STATED"
+	BySection  map[string]Counts `json:"bySection"`         // by chapter, such as "v5/3.3"
 }
 
 // Statement is one normative statement and what the checks say of it.
 type Statement struct {
-	ID          string  `json:"id" jsonschema:"pattern=^v(311|5)/"` // "v5/MQTT-3.3.1-4"
-	Section     string  `json:"section"`
-	Title       string  `json:"title"` // of the section
-	Level       string  `json:"level"`
-	Actor       string  `json:"actor"`
-	Testability string  `json:"testability"`
-	Summary     string  `json:"summary"`
-	Verdict     Verdict `json:"verdict"`
-	Reason      string  `json:"reason"`
-	Blocked     int     `json:"blocked,omitempty"` // its inconclusive checks, where others decided it
-	Checks      []Check `json:"checks"`
+	ID          string  `json:"id" jsonschema:"pattern=^v(311|5)/"` // its key, such as "v5/MQTT-3.3.1-4"
+	Section     string  `json:"section"`                            // of the specification, such as "3.3.1.2"
+	Title       string  `json:"title"`                              // of the section
+	Level       string  `json:"level"`                              // "MUST", "SHOULD", "MAY" or "STATED"
+	Actor       string  `json:"actor"`                              // whom it binds
+	Testability string  `json:"testability"`                        // whether and how a client can observe it
+	Summary     string  `json:"summary"`                            // the statement in mqttcheck's own words
+	Verdict     Verdict `json:"verdict"`                            // of all its checks together
+	Reason      string  `json:"reason"`                             // why it has that verdict
+	Blocked     int     `json:"blocked,omitempty"`                  // its inconclusive checks, where others decided it
+	Checks      []Check `json:"checks"`                             // those that cite it and ran
 }
 
 // Version returns the version that the statement belongs to: "v311" or "v5".
@@ -151,18 +151,18 @@ func (s Statement) Version() string { return versionOf(s.ID) }
 // under. Subject is the statement that the check is about; a failure belongs
 // to that one only.
 type Check struct {
-	ID         string  `json:"id,omitempty"` // stable, unlike the name: "v5/3.3.1/dup-first-delivery"
-	Name       string  `json:"name"`
-	Verdict    Verdict `json:"verdict"`
-	Reason     string  `json:"reason"`
-	Expected   string  `json:"expected"`
-	Observed   string  `json:"observed"`
-	DurationMs float64 `json:"durationMs"`
-	Subject    string  `json:"subject"`
-	Elsewhere  bool    `json:"elsewhere"`       // it failed or warned for Subject, and counts only there
+	ID         string  `json:"id,omitempty"`    // stable, unlike the name: "v5/3.3.1/dup-first-delivery"
+	Name       string  `json:"name"`            // a sentence, which may be reworded
+	Verdict    Verdict `json:"verdict"`         // as far as this statement is concerned
+	Reason     string  `json:"reason"`          // why it did not pass
+	Expected   string  `json:"expected"`        // what the specification asks for
+	Observed   string  `json:"observed"`        // what the broker did
+	DurationMs float64 `json:"durationMs"`      // of the whole check
+	Subject    string  `json:"subject"`         // the statement that the check is about
+	Elsewhere  bool    `json:"elsewhere"`       // it failed or warned for its subject, and counts only there
 	Known      bool    `json:"known,omitempty"` // the baseline has it: no reason for a run to fail
-	Trace      []Event `json:"trace"`           // of checks that did not pass
-	Source     string  `json:"source"`
+	Trace      []Event `json:"trace"`           // its events, if it did not pass
+	Source     string  `json:"source"`          // its file and line in mqttcheck
 
 	KnownReason string `json:"knownReason,omitempty"` // the reason that the baseline gives
 	Cause       string `json:"cause,omitempty"`       // names the rule or assertion that was violated
@@ -190,24 +190,24 @@ func (c Check) ownReason() string {
 // Event is one thing that happened on a connection: a packet sent to the
 // broker ("send"), one received ("recv"), or a remark ("note").
 type Event struct {
-	Ms     float64 `json:"ms"` // since the start of the check
-	Client string  `json:"client"`
-	Dir    string  `json:"dir"`
-	Type   string  `json:"type"`
-	Text   string  `json:"text"`
-	Hex    string  `json:"hex"`  // credentials masked; of a long packet the beginning
-	Size   int     `json:"size"` // bytes of the whole packet
-	Role   Role    `json:"role,omitempty"`
+	Ms     float64 `json:"ms"`             // since the start of the check
+	Client string  `json:"client"`         // the name of the connection
+	Dir    string  `json:"dir"`            // "send" to the broker, "recv" from it, or "note"
+	Type   string  `json:"type"`           // of the packet, such as "PUBLISH"
+	Text   string  `json:"text"`           // the packet or the note in one line
+	Hex    string  `json:"hex"`            // the bytes, with credentials masked; of a long packet the beginning
+	Size   int     `json:"size"`           // bytes of the whole packet
+	Role   Role    `json:"role,omitempty"` // of a marked event: "trigger", "violation" or "missing"
 }
 
 // Observation is how the broker used a freedom that the text leaves it.
 type Observation struct {
-	Key     string `json:"key"`
-	Value   string `json:"value"` // a sentence
-	Section string `json:"section"`
-	Check   string `json:"check,omitempty"`   // that has observed it
+	Key     string `json:"key"`               // stable: what was observed
+	Value   string `json:"value"`             // a sentence, which may be reworded and may hold measured numbers
+	Section string `json:"section"`           // of the specification
+	Check   string `json:"check,omitempty"`   // the name of the check that observed it
 	CheckID string `json:"checkId,omitempty"` // the id of that check
-	Choice  string `json:"choice,omitempty"`  // a stable token for what Value says
+	Choice  string `json:"choice,omitempty"`  // a stable token for the value: compare observations by it
 }
 
 // versionOf returns the version in a key: what stands before the first slash.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,9 +15,9 @@ import (
 
 const schemaFile = "result.schema.json"
 
-// generateSchema derives the schema from the structs. Unknown fields are
+// reflectSchema derives the schema from the structs and their comments. Unknown fields are
 // allowed: within a major version the form only grows.
-func generateSchema(t *testing.T) []byte {
+func reflectSchema(t *testing.T) *jsonschema.Schema {
 	t.Helper()
 	reflector := jsonschema.Reflector{
 		Anonymous: true, AllowAdditionalProperties: true,
@@ -31,10 +32,23 @@ func generateSchema(t *testing.T) []byte {
 			return s
 		},
 	}
+	if err := reflector.AddGoComments(reflect.TypeFor[Result]().PkgPath(), "."); err != nil {
+		t.Fatal(err)
+	}
+	for path, comment := range reflector.CommentMap {
+		// A doc comment begins with the Go name, which JSON does not have.
+		name := regexp.MustCompile(`^` + path[strings.LastIndex(path, ".")+1:] + ` (is |are |has |tells that |says )?`)
+		reflector.CommentMap[path] = strings.TrimSuffix(name.ReplaceAllString(oneLine(comment), ""), ".")
+	}
 	schema := reflector.Reflect(&Result{})
 	schema.ID = "urn:mqttcheck:result:1"
 	schema.Title = "Result of a run of mqttcheck"
-	data, err := json.MarshalIndent(schema, "", " ")
+	return schema
+}
+
+func generateSchema(t *testing.T) []byte {
+	t.Helper()
+	data, err := json.MarshalIndent(reflectSchema(t), "", " ")
 	if err != nil {
 		t.Fatal(err)
 	}

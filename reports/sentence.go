@@ -31,8 +31,10 @@ func (r Result) headline() headline {
 		clauses = append(clauses, "the run ended early ("+r.whyPartial()+")")
 	}
 	var counts []string
-	if all.Warn > 0 || h.Mood == "good" {
+	if all.Warn > 0 {
 		counts = append(counts, fmt.Sprintf("%d with warnings", all.Warn))
+	} else if h.Mood == "good" {
+		counts = append(counts, "no warnings")
 	}
 	if n := all.Inconclusive + all.Error; n > 0 {
 		counts = append(counts, fmt.Sprintf("%d undecided", n))
@@ -80,7 +82,7 @@ func (r Result) outcomeInWords() headline {
 	case !r.judged():
 		return headline{Mood: "good", Head: "No violation", Detail: "the checks found only missing optional features or implementation-defined behaviour"}
 	case len(r.Run.Selectors) > 0:
-		return headline{Mood: "good", Head: "No violation", Detail: "only a selection ran, with " + tested}
+		return headline{Mood: "good", Head: "No violation", Detail: "the selected checks cover " + plural(all.Judged()+all.Info, "statement", "statements")}
 	case all.Pass == 0:
 		return headline{Mood: "open", Head: "Nothing was decided", Detail: "no statement passed and none failed"}
 	}

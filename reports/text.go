@@ -99,7 +99,8 @@ func (t *textReport) header() {
 	if t.r.Broker.Name != "" && !t.r.Target.Embedded && t.r.Target.URL != "" {
 		parts = append(parts, Visible(clip(MaskURL(t.r.Target.URL), 200)))
 	}
-	t.hang("", strings.Join(append(parts, t.r.versions(" and ")), " · "), nil)
+	selection := oneLine(clip(strings.Join(t.r.Run.Selectors, " "), maxTitle))
+	t.hang("", strings.Join(append(parts, cmp.Or(selection, t.r.versions(" and "))), " · "), nil)
 	t.printf("\n")
 }
 
