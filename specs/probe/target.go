@@ -68,7 +68,7 @@ type Target struct {
 	// Scenarios are ids of scenarios. A family spec that has some of them plays only those.
 	Scenarios []string `json:"scenarios,omitempty"`
 	// ScenariosAtOnce is how many scenarios a family spec plays at a time (default 4). Up to
-	// 16 more may be waiting for a timer or for a packet that is overdue.
+	// 16 more may be waiting for a packet that is overdue, or four times as many for a timer.
 	ScenariosAtOnce int `json:"scenariosAtOnce,omitempty"`
 	// ScenarioTime is for how long a family spec begins new scenarios (default a minute).
 	ScenarioTime time.Duration `json:"scenarioTime,omitempty"`

@@ -26,7 +26,7 @@ type Result struct {
 func (f *Family) Play(ctx context.Context, b *probe.Broker) Result {
 	e := &explorer{
 		Family: f, ctx: ctx, b: b, results: map[string]*result{},
-		scheduler: newScheduler(b.ScenariosAtOnce), until: time.Now().Add(b.ScenarioTime),
+		scheduler: newScheduler(b.ScenariosAtOnce, f.Timed), until: time.Now().Add(b.ScenarioTime),
 	}
 	var asked []scenario
 	for _, id := range b.Scenarios {

@@ -63,10 +63,11 @@ type scenario []int
 // plain is the last level in the id of the scenario without tokens.
 const plain = "plain"
 
-// All returns the families.
+// All returns the families, those that take longest first.
 var All = sync.OnceValue(func() []*Family {
 	return slices.Concat(
-		journeys(),
+		timedJourneys(), journeys(),
+		[]*Family{outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), willSequences(), aliasSequences()},
 	)
 })
 

@@ -10,13 +10,12 @@ import (
 )
 
 // journeyWidth is how many choices a generated journey combines.
-const journeyWidth = 5
+const journeyWidth = 6
 
 // journeys follow messages from their origin to a subscriber, a family for each route.
 func journeys() []*Family {
 	route := func(choices [][]choice[journey], travel func(*travel)) generator {
-		base := journey{published: 1, granted: 1, count: 1, levels: "a/b*", origin: published, leave: (*client).disconnect}
-		return covering(journeyWidth, base, slices.Concat(choices...), func(p *play, j journey) { travel(j.begin(p)) })
+		return covering(journeyWidth, plainJourney(travel), slices.Concat(choices...), travelling)
 	}
 	message := slices.Concat(origins(), qualities(), contents(), subscriptions(), audiences(), receivers(), sequels())
 	return []*Family{{
@@ -40,6 +39,7 @@ func journeys() []*Family {
 
 // A journey is the parameters of one. The choices that set them are in journey_choices.go.
 type journey struct {
+	route        func(*travel)
 	origin       origin
 	crossVersion bool // of the publisher
 	pipelined    bool
@@ -89,7 +89,12 @@ type travel struct {
 // padding makes a message large enough that a Maximum Packet Size near its size admits CONNACK.
 const padding = 300
 
-func (j journey) begin(p *play) *travel { return &travel{journey: j, play: p} }
+// plainJourney is one message at QoS 1 from a publisher to a subscriber.
+func plainJourney(route func(*travel)) journey {
+	return journey{route: route, published: 1, granted: 1, count: 1, levels: "a/b*", origin: published, leave: (*client).disconnect}
+}
+
+func travelling(p *play, j journey) { j.route(&travel{journey: j, play: p}) }
 
 // prepare makes the messages and connects the subscriber.
 func (t *travel) prepare() {

@@ -7,14 +7,18 @@ import (
 	"time"
 )
 
-// mostPaused is how many plays may wait for a timer or a late packet, beside those that have a turn.
-const mostPaused = 16
+// How many plays may wait for a late packet or a timer, beside those that have a turn.
+const (
+	mostPaused      = 16
+	pausedEachTimed = 4 // for each turn, in a family that waits for timers
+)
 
 // A scheduler decides which scenario is played next, and when.
 type scheduler struct {
 	mu       sync.Mutex
 	changed  *sync.Cond
 	turns    int // how many plays may use the broker at a time
+	timed    bool
 	active   int
 	paused   int
 	tickets  []*ticket  // not finished
@@ -29,8 +33,8 @@ type ticket struct {
 	suspect bool
 }
 
-func newScheduler(turns int) *scheduler {
-	s := &scheduler{turns: turns}
+func newScheduler(turns int, timed bool) *scheduler {
+	s := &scheduler{turns: turns, timed: timed}
 	s.changed = sync.NewCond(&s.mu)
 	return s
 }
@@ -43,7 +47,13 @@ func (s *scheduler) update(change func()) {
 	s.changed.Broadcast()
 }
 
-func (s *scheduler) free() bool { return s.active < s.turns && s.active+s.paused < s.turns+mostPaused }
+func (s *scheduler) free() bool {
+	most := mostPaused
+	if s.timed {
+		most = pausedEachTimed * s.turns
+	}
+	return s.active < s.turns && s.active+s.paused < s.turns+most
+}
 
 func (s *scheduler) issue(sc scenario) *ticket {
 	t := &ticket{scenario: sc, s: s}
@@ -64,7 +74,7 @@ func (s *scheduler) admit(sc scenario) *ticket {
 
 // next waits for a turn, and gives it to the first pending scenario that contains no failed
 // or suspect one. It returns those that remain, and no ticket if there are none. The plain
-// scenario counts as suspect: every other contains it.
+// scenario counts as suspect, since every other contains it, unless it takes seconds.
 func (s *scheduler) next(pending []scenario) (*ticket, []scenario) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +98,9 @@ func (s *scheduler) next(pending []scenario) (*ticket, []scenario) {
 
 func (s *scheduler) unsuspected(sc scenario) bool {
 	return !slices.ContainsFunc(s.failed, sc.contains) &&
-		!slices.ContainsFunc(s.tickets, func(t *ticket) bool { return (t.suspect || len(t.scenario) == 0) && sc.contains(t.scenario) })
+		!slices.ContainsFunc(s.tickets, func(t *ticket) bool {
+			return (t.suspect || len(t.scenario) == 0 && !s.timed) && sc.contains(t.scenario)
+		})
 }
 
 func (t *ticket) pause(suspect bool) (resume func()) {

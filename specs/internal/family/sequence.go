@@ -15,10 +15,18 @@ type step[S, C any] struct {
 	// another sequence. Nil stands for a step that is always possible.
 	next func(*S) bool
 	do   func(*play, *C)
+	// size is how many steps it counts as.
+	size int
 }
 
 func newStep[S, C any](id, words string, next func(*S) bool, do func(*play, *C)) step[S, C] {
-	return step[S, C]{token{id: id, words: words}, next, do}
+	return step[S, C]{token{id: id, words: words}, next, do, 1}
+}
+
+// rare returns the step counting as two, so that it is in fewer and shorter sequences.
+func (s step[S, C]) rare() step[S, C] {
+	s.size = 2
+	return s
 }
 
 // v5 returns the step for MQTT 5.0 only.
@@ -35,21 +43,31 @@ func (s step[S, C]) with(needs ...probe.Feature) step[S, C] {
 
 // sequences generates every sequence of up to length steps, one more at probe.DepthDeep and two
 // at probe.DepthQuick. Each is played between begin and a read-out of the whole state.
-func sequences[S, C any](length int, steps []step[S, C], begin, readOut func(*play, *C)) generator {
+// Begin is told the state that the steps will lead to.
+func sequences[S, C any](length int, steps []step[S, C], begin func(*play, *C, S), readOut func(*play, *C)) generator {
 	g := generator{lead: " after these steps: ", joint: "; "}
 	for _, s := range steps {
 		g.tokens = append(g.tokens, s.token)
 	}
+	follow := func(s scenario) (state S, size int, possible bool) {
+		for _, t := range s {
+			if size += steps[t].size; steps[t].next != nil && !steps[t].next(&state) {
+				return state, size, false
+			}
+		}
+		return state, size, true
+	}
 	g.valid = func(s scenario) bool {
-		var state S
-		return !slices.ContainsFunc(s, func(t int) bool { return steps[t].next != nil && !steps[t].next(&state) })
+		_, _, possible := follow(s)
+		return possible
 	}
 	g.generate = func(usable []int, depth probe.Depth) []scenario {
 		most := map[probe.Depth]int{probe.DepthQuick: 2, probe.DepthDefault: length, probe.DepthDeep: length + 1}[depth]
 		list := []scenario{{}}
-		for i := 0; i < len(list) && len(list[i]) < most; i++ {
+		for i := 0; i < len(list); i++ {
 			for _, t := range usable {
-				if longer := append(slices.Clip(list[i]), t); g.valid(longer) {
+				longer := append(slices.Clip(list[i]), t)
+				if _, size, possible := follow(longer); possible && size <= most {
 					list = append(list, longer)
 				}
 			}
@@ -58,7 +76,8 @@ func sequences[S, C any](length int, steps []step[S, C], begin, readOut func(*pl
 	}
 	g.run = func(p *play, s scenario) {
 		var clients C
-		begin(p, &clients)
+		last, _, _ := follow(s)
+		begin(p, &clients, last)
 		for _, t := range s {
 			steps[t].do(p, &clients)
 		}

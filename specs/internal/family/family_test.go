@@ -1,0 +1,96 @@
+package family
+
+import (
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+func eachSpec(visit func(*Family, wire.Version)) {
+	for _, f := range All() {
+		for _, v := range []wire.Version{wire.V311, wire.V5} {
+			if f.In(v) {
+				visit(f, v)
+			}
+		}
+	}
+}
+
+func TestTheIDOfEachScenarioNamesIt(t *testing.T) {
+	level := regexp.MustCompile(`^[a-z0-9]+([.-][a-z0-9]+)*$`)
+	total := 0
+	eachSpec(func(f *Family, v wire.Version) {
+		for _, token := range f.tokens {
+			if !level.MatchString(token.id) || token.id == plain {
+				t.Errorf("%s: %q cannot be a level of an id", f.ID, token.id)
+			}
+		}
+		list := f.scenarios(probe.Target{Depth: probe.DepthDefault}, v)
+		seen := map[string]bool{}
+		for _, s := range list {
+			id := f.SpecID(v) + "/" + f.levels(s)
+			if got, ok := f.parse(v, id); !ok || !slices.Equal(got, s) || seen[id] {
+				t.Fatalf("%s is generated twice or reads as %v, %t; want %v", id, got, ok, s)
+			}
+			seen[id] = true
+		}
+		if !f.Deep {
+			total += len(list)
+		}
+		t.Logf("%s: %d", f.SpecID(v), len(list))
+	})
+	t.Logf("in all: %d", total)
+}
+
+func TestAWrongIDNamesNoScenario(t *testing.T) {
+	for _, id := range []string{
+		"v5/journey/live", "v5/journey/live/", "v5/journey/live/no-such-choice", "v5/journey/live/plain/qos2",
+		"v5/journey/live/qos2/qos0", "v5/journey/live/qos2/qos2", "v5/journey/live/hash/qos2", "v311/journey/live/no-local",
+		"v311/sequence/shared/plain", "v5/sequence/qos2-in/release-1", "v5/journey/session-expiry/plain",
+	} {
+		eachSpec(func(f *Family, v wire.Version) {
+			if f.Has(v, id) {
+				t.Errorf("%s names a scenario of %s", id, f.SpecID(v))
+			}
+		})
+	}
+}
+
+func TestAFamilyLeavesOutWhatTheBrokerLacks(t *testing.T) {
+	target := probe.Target{Depth: probe.DepthDefault, Features: map[string]probe.Support{"v5:qos2": {State: probe.Absent}}}
+	f := journeys()[0]
+	for _, s := range f.scenarios(target, wire.V5) {
+		for _, token := range s {
+			if slices.Contains(f.tokens[token].needs, probe.QoS2) {
+				t.Fatalf("%s needs QoS 2", f.levels(s))
+			}
+		}
+	}
+}
+
+func TestCoverHasEveryCombinationThatDoesNotClash(t *testing.T) {
+	var tokens []int
+	for i := range 20 {
+		tokens = append(tokens, 2*i)
+	}
+	clash := func(a, b int) bool { return a/6 == b/6 }
+	for strength := 2; strength <= 3; strength++ {
+		rows := cover(tokens, clash, strength, 5)
+		wanted := coverage{n: len(tokens), strength: strength, clash: make([]bool, 400)}.combinations()
+		for _, combination := range wanted {
+			for i, n := range combination {
+				combination[i] = tokens[n]
+			}
+			possible := !clash(combination[0], combination[1]) && !clash(combination[strength-2], combination[strength-1])
+			if has := slices.ContainsFunc(rows, func(row scenario) bool { return row.contains(combination) }); has != possible {
+				t.Errorf("some row has %v: %t, want %t", combination, has, possible)
+			}
+		}
+		if len(rows) > len(wanted)/4 || slices.ContainsFunc(rows, func(row scenario) bool { return len(row) > 5 }) {
+			t.Errorf("strength %d: %d rows for %d combinations, or one is too wide", strength, len(rows), len(wanted))
+		}
+	}
+}

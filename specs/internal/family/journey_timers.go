@@ -1,0 +1,259 @@
+package family
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// pastOneSecond is after how many seconds the judge is sure that a timer of one second has fired.
+const pastOneSecond = 3.2
+
+// timedJourneys let a timer of the broker run out, or come close to that.
+func timedJourneys() []*Family {
+	return []*Family{{
+		ID: "journey/message-expiry", Name: "A waiting message expires, and others are delivered", Timed: true,
+		Statements: []string{"v5/MQTT-3.3.2-5"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions}, generator: expiringMessages(),
+	}, {
+		ID: "journey/session-expiry", Name: "A Session lasts for the Session Expiry Interval that was set last", Timed: true,
+		Statements: []string{"v5/MQTT-3.1.2-23"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions}, generator: expiringSessions(),
+	}, {
+		ID: "journey/will-delay", Name: "A delayed will is published when its delay or its Session ends, unless the client is back", Timed: true,
+		Statements: []string{"v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions, probe.Wills}, generator: delayedWill(),
+	}, {
+		ID: "journey/keep-alive", Name: "Packets of any type keep a connection alive", Timed: true,
+		Statements: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}, Needs: []probe.Feature{probe.QoS1}, generator: keptAlive(),
+	}}
+}
+
+// pick returns the choices with some ids, in their own order.
+func pick[P any](choices []choice[P], ids ...string) []choice[P] {
+	return slices.DeleteFunc(choices, func(c choice[P]) bool { return !slices.Contains(ids, c.id) })
+}
+
+func expiringMessages() generator {
+	wait := func(t *travel) {
+		t.send()
+		t.publisher().publish(t.next(1))
+		t.settle()
+		t.sleep(pastOneSecond)
+	}
+	route := func(id, words string, travel func(*travel)) choice[journey] {
+		return choose("route", id, words, func(j *journey) { j.route = travel })
+	}
+	one := number(wire.MessageExpiryInterval, 1)
+	base := plainJourney(func(t *travel) {
+		t.persistent = true
+		t.prepare()
+		t.listen()
+		t.depart()
+		wait(t)
+		t.comeBack()
+	})
+	base.properties = wire.Properties{one}
+	choices := slices.Concat([]choice[journey]{
+		route("retained", "it waits in the retained store", func(t *travel) {
+			t.retain, t.spread = true, true
+			t.prepare()
+			wait(t)
+			t.listen()
+			t.arrive()
+		}).with(probe.Retain),
+		route("retained-twice", "it is retained, and looked up before and after", func(t *travel) {
+			t.retain, t.spread = true, true
+			t.prepare()
+			t.send()
+			t.sleep(0.5)
+			t.connect("earlier").subscribe(t.wanted("")...)
+			t.settle()
+			t.sleep(pastOneSecond)
+			t.listen()
+			t.arrive()
+		}).with(probe.Retain),
+		route("replaced", "it is retained, and replaced by one that does not expire", func(t *travel) {
+			t.retain, t.spread = true, true
+			t.prepare()
+			t.send()
+			t.settle()
+			t.publisher().publish(retained(t.next(0)))
+			t.sleep(pastOneSecond)
+			t.listen()
+			t.arrive()
+		}).with(probe.Retain),
+		route("behind-window", "it waits behind a Receive Maximum of 1", func(t *travel) {
+			t.connecting = append(slices.Clip(t.connecting), having(number(wire.ReceiveMaximum, 1)))
+			t.prepare()
+			t.listen()
+			t.subscriber.hold(firstAcks...)
+			t.publisher().publish(t.next(0))
+			wait(t)
+			t.arrive()
+		}),
+		route("in-flight", "it is in flight when the subscriber leaves", func(t *travel) {
+			t.persistent = true
+			t.prepare()
+			t.listen()
+			t.subscriber.hold(firstAcks...)
+			t.leave = (*client).drop
+			t.back = func(t *travel) { t.sleep(pastOneSecond); t.resume(nil) }
+			t.send()
+			t.publisher().publish(t.next(1))
+			t.settle()
+			t.depart()
+			t.comeBack()
+		}),
+		choose("expiry", "lasting", "it expires only after a minute", func(j *journey) { j.properties = set(j.properties, number(one.ID, 60)) }),
+	}, pick(slices.Concat(origins(), qualities(), streams(), subscriptions(), audiences(), receivers()),
+		"alias", "will", "qos2", "qos1-to-0", "count-3", "hash", "shared", "twin", "window-1"))
+	return covering(3, base, choices, travelling)
+}
+
+// A life is the connections of one Session.
+type life []func(*pair)
+
+func expiringSessions() generator {
+	ending := func(seconds uint32) exit {
+		return func(c *client) {
+			c.disconnectWith(wire.Disconnect{Properties: set(nil, number(wire.SessionExpiryInterval, seconds))})
+		}
+	}
+	then := func(factor, id, words string, end exit, options ...option) choice[life] {
+		return choose(factor, id, words, func(l *life) {
+			*l = append(*l, func(c *pair) {
+				if c.client == nil {
+					c.client = c.other.p.connect("subscriber", options...)
+				} else {
+					c.reconnect(nil, options...)
+				}
+				if !c.client.connack.SessionPresent() {
+					c.client.subscribe(c.other.p.filter("a", 1))
+				}
+				if end != nil {
+					end(c.client)
+				}
+			})
+		})
+	}
+	short, long := []option{persistent, expiring(1)}, []option{persistent}
+	first := []choice[life]{
+		then("first", "short", "it is 1 s and the client disconnects", (*client).disconnect, short...),
+		then("first", "short-dropped", "it is 1 s and the client closes its connection", (*client).drop, short...),
+		then("first", "short-connected", "it is 1 s and the client stays", nil, short...),
+		then("first", "long", "it is 10 minutes and the client disconnects", (*client).disconnect, long...),
+		then("first", "shortened", "DISCONNECT shortens it to 1 s", ending(1), long...),
+		then("first", "extended", "DISCONNECT extends it from 1 s", ending(sessionSeconds), short...),
+		then("first", "endless", "it is endless and the client disconnects", (*client).disconnect, persistent, expiring(0xffffffff)),
+	}
+	second := []choice[life]{
+		choose("second", "only", "nothing follows", func(*life) {}),
+		then("second", "then-long", "then it is 10 minutes and the client disconnects", (*client).disconnect, long...),
+		then("second", "then-connected", "then it is 1 s and the client stays", nil, short...),
+		then("second", "then-short", "then it is 1 s and the client disconnects", (*client).disconnect, short...),
+		then("second", "then-new", "then a new Session has 10 minutes", (*client).disconnect, persistent, cleanStart),
+	}
+	return product(func(p *play, l life) {
+		c := pair{other: p.connect("publisher")}
+		for _, connection := range l {
+			connection(&c)
+		}
+		p.sleep(pastOneSecond)
+		c.other.publish(p.message("a", 1))
+		p.settle()
+		c.reconnect(nil, persistent)
+		c.other.publish(p.message("a", 1))
+	}, first, second)
+}
+
+// willSeconds is the shortest Will Delay Interval that the judge can tell from none.
+const willSeconds = 3
+
+func delayedWill() generator {
+	type parameters struct {
+		delay, expiry uint32
+		retain        bool
+		end           exit
+		then          func(*play, *pair)
+	}
+	will := func(p *play, w parameters) option {
+		m := p.message("will", 1)
+		m.Retain, m.Properties = w.retain, wire.Properties{number(wire.WillDelayInterval, w.delay), userProperty("of", m.Payload)}
+		return withWill(m)
+	}
+	ending := func(id, words string, end exit) choice[parameters] {
+		return choose("end", id, words, func(w *parameters) { w.end = end })
+	}
+	then := func(id, words string, do func(*play, *pair)) choice[parameters] {
+		return choose("then", id, words, func(w *parameters) { w.then = do })
+	}
+	base := parameters{delay: willSeconds, expiry: sessionSeconds, end: (*client).drop}
+	choices := []choice[parameters]{
+		choose("expiry", "session-first", "the Session expires long before the delay ends", func(w *parameters) { w.delay, w.expiry = sessionSeconds, 1 }),
+		choose("retain", "retain", "it has Will Retain 1", func(w *parameters) { w.retain = true }).with(probe.Retain),
+		ending("requested", "DISCONNECT 0x04 asks for it", func(c *client) { c.disconnectWith(wire.Disconnect{Code: 0x04}) }),
+		ending("requested-ending", "DISCONNECT 0x04 asks for it and ends the Session", func(c *client) {
+			c.disconnectWith(wire.Disconnect{Code: 0x04, Properties: set(nil, number(wire.SessionExpiryInterval, 0))})
+		}),
+		ending("error", "the client violates the protocol", secondConnect),
+		ending("discarded", "DISCONNECT discards it", (*client).disconnect),
+		ending("connected", "the connection stays open", func(*client) {}),
+		then("back", "the client resumes its Session", func(_ *play, c *pair) { c.reconnect(nil, persistent) }),
+		then("back-and-gone", "the client resumes without a will and closes its connection", func(_ *play, c *pair) {
+			c.reconnect(nil, persistent)
+			c.client.drop()
+		}),
+		then("back-with-will", "the client resumes with another will and stays", func(p *play, c *pair) { c.reconnect(nil, persistent, will(p, base)) }),
+		then("second-will", "the client resumes with another will and closes its connection", func(p *play, c *pair) {
+			c.reconnect(nil, persistent, will(p, base))
+			c.client.drop()
+		}),
+		then("clean-start", "the client discards its Session", func(_ *play, c *pair) { c.reconnect(nil, persistent, cleanStart) }),
+		then("and-another", "another client's will has a shorter delay", func(p *play, _ *pair) {
+			p.connect("other owner", persistent, will(p, parameters{delay: 1})).drop()
+		}),
+	}
+	return covering(2, base, choices, func(p *play, w parameters) {
+		c := pair{other: p.connect("watcher")}
+		c.other.subscribe(p.filter("will", 1))
+		c.client = p.connect("owner", persistent, expiring(w.expiry), will(p, w))
+		if w.end(c.client); w.then != nil {
+			w.then(p, &c)
+		}
+		p.sleep(willSeconds + 1.2)
+		p.settle()
+		if w.retain {
+			p.connect("newcomer").subscribe(p.filter("will", 1))
+		}
+	})
+}
+
+func keptAlive() generator {
+	const seconds, interval, rounds = 2, 0.5, 8
+	type beat func(p *play, c *pair, n int)
+	by := func(id, words string, b beat) choice[beat] {
+		return choose("packet", id, "the client sends only "+words, func(set *beat) { *set = b })
+	}
+	// The deliveries that it acknowledges; the barrier of a play would send PINGREQ.
+	delivered := func(qos byte) beat {
+		return func(p *play, c *pair, _ int) { c.other.publish(p.message("a", qos)) }
+	}
+	return product(func(p *play, b beat) {
+		c := pair{p.connect("client", keepAlive(seconds)), p.connect("publisher")}
+		c.client.subscribe(p.filter("a", p.highestQoS()))
+		for n := range rounds {
+			if p.sleep(interval); c.client.open() {
+				b(p, &c, n)
+			}
+		}
+	}, []choice[beat]{
+		by("publish-qos0", "PUBLISH at QoS 0", func(p *play, c *pair, _ int) { c.client.publish(p.message("b", 0)) }),
+		by("publish-qos1", "PUBLISH at QoS 1", func(p *play, c *pair, _ int) { c.client.publish(p.message("b", 1)) }),
+		by("subscribe", "SUBSCRIBE", func(p *play, c *pair, n int) {
+			c.client.request(wire.Subscribe{Subscriptions: []wire.Subscription{p.filter(strconv.Itoa(n), 0)}})
+		}),
+		by("unsubscribe", "UNSUBSCRIBE", func(p *play, c *pair, _ int) { c.client.request(wire.Unsubscribe{Filters: []string{p.topic("b")}}) }),
+		by("puback", "PUBACK", delivered(1)),
+		by("pubrec", "PUBREC and PUBCOMP", delivered(2)).with(probe.QoS2),
+	})
+}
