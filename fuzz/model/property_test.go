@@ -33,12 +33,13 @@ var (
 	someMoves = gen.SliceOf(someSeed)
 )
 
-// randomPolicy gives about one policy in four a value by chance.
+// randomPolicy gives some policies a value by chance. Many at once leave little traffic.
 func randomPolicy(seed uint64) (p core.Policy, chosen []string, err error) {
 	r := rand.New(rand.NewPCG(seed, 0))
+	oneIn := oneOf(r, 4, 16, 64)
 	for _, info := range core.Policies() {
 		// A run does not begin where the access rules deny the tester's topics.
-		if value := oneOf(r, info.Values...); r.IntN(4) == 0 && info.Name != "topic-access" {
+		if value := oneOf(r, info.Values...); r.IntN(oneIn) == 0 && info.Name != "topic-access" {
 			chosen = append(chosen, info.Name+"="+value)
 			if err := p.SetPolicy(info.Name, value); err != nil {
 				return p, chosen, err

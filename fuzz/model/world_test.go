@@ -137,6 +137,12 @@ func (w *world) move(r *rand.Rand) {
 	if other := oneOf(r, w.peers...); w.lagging && r.IntN(2) == 0 {
 		w.catchUp(other)
 		p.lags = true
+		if r.IntN(4) == 0 { // a take-over, with a delivery that is not read yet
+			m := w.message(r, p.version)
+			m.ID = p.nextID + 50
+			w.send(p, m)
+			w.connect(r, client)
+		}
 	}
 	w.pass(oneOf(r, 0, 50*time.Millisecond, 50*time.Millisecond))
 }
