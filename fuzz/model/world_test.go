@@ -31,16 +31,18 @@ type peer struct {
 	version wire.Version
 	over    bool
 	holds   bool // acknowledges nothing
+	rejects bool // acknowledges with a Reason Code of failure
 	lags    bool // is read only when its client waits
 	unread  []core.Output
 	partial []byte
 	nextID  uint16
+	aliased string // the topic of its Topic Alias
 }
 
 // worldProfile is patient enough for the slowest policies.
 var worldProfile = judge.Profile{
 	Listeners: []string{""}, TopicPrefixes: []string{"mqttcheck/"},
-	Patience: 9 * time.Second, ResumeDelay: 15 * time.Second, Second: time.Second,
+	Patience: 9 * time.Second, ResumeDelay: 15 * time.Second, Second: time.Second, Settle: 500 * time.Millisecond, Retains: true,
 }
 
 // live plays some moves, each derived from its number, and returns what happened.
@@ -86,7 +88,7 @@ func sometimes(r *rand.Rand, v wire.Version, ps ...wire.Property) (kept wire.Pro
 func (w *world) message(r *rand.Rand, v wire.Version) wire.Publish {
 	w.sent++
 	return wire.Publish{
-		Topic: someTopic(r), Payload: fmt.Sprint("m", w.sent), QoS: byte(r.IntN(3)), Retain: r.IntN(4) == 0,
+		Topic: someTopic(r), Payload: fmt.Sprint("m", w.sent, oneOf(r, "", "", "", "", strings.Repeat(".", 200))), QoS: byte(r.IntN(3)), Retain: r.IntN(4) == 0,
 		Properties: sometimes(r, v,
 			wire.Property{ID: wire.MessageExpiryInterval, Int: oneOf[uint32](r, 3, 100)}, wire.Property{ID: wire.ContentType, Str: "t"},
 			wire.Property{ID: wire.UserProperty, Pair: [2]string{"z", "1"}}, wire.Property{ID: wire.UserProperty, Pair: [2]string{"a", "2"}}),
@@ -101,7 +103,7 @@ func (w *world) move(r *rand.Rand) {
 		return
 	}
 	p.nextID++
-	switch n := r.IntN(20); {
+	switch n := r.IntN(22); {
 	case n < 7:
 		m := w.message(r, p.version)
 		if m.Retain && r.IntN(4) == 0 {
@@ -110,6 +112,13 @@ func (w *world) move(r *rand.Rand) {
 		if m.QoS > 0 {
 			m.ID = p.nextID
 		}
+		if alias := sometimes(r, p.version, wire.Property{ID: wire.TopicAlias, Int: 1}); alias != nil {
+			if m.Properties = append(m.Properties, alias...); p.aliased == m.Topic {
+				m.Topic = ""
+			} else {
+				p.aliased = m.Topic
+			}
+		}
 		w.send(p, m)
 	case n < 12:
 		s := wire.Subscription{Filter: someFilter(r, p.version), QoS: byte(r.IntN(3))}
@@ -117,20 +126,23 @@ func (w *world) move(r *rand.Rand) {
 			s.NoLocal, s.RetainAsPublished, s.RetainHandling = r.IntN(2) == 0 && s.Filter[0] != '$', r.IntN(2) == 0, byte(r.IntN(3))
 		}
 		id := sometimes(r, p.version, wire.Property{ID: wire.SubscriptionIdentifier, Int: 1 + r.Uint32N(9)})
-		w.send(p, wire.Subscribe{ID: p.nextID, Properties: id, Subscriptions: []wire.Subscription{s}})
+		list := []wire.Subscription{s, {Filter: someFilter(r, p.version), QoS: byte(r.IntN(3))}}
+		w.send(p, wire.Subscribe{ID: p.nextID, Properties: id, Subscriptions: list[:oneOf(r, 1, 1, 1, 2)]})
 	case n == 12:
 		w.send(p, wire.Unsubscribe{ID: p.nextID, Filters: []string{someFilter(r, p.version)}})
 	case n == 13:
 		w.connect(r, client)
 	case n == 14:
-		w.send(p, wire.Disconnect{})
-		w.cut(p)
+		w.leave(r, p)
 	case n == 15:
 		w.cut(p)
 	case n == 16:
-		p.holds = true
+		p.holds = r.IntN(3) > 0
+		p.rejects = !p.holds && p.version == wire.V5
 	case n == 17:
 		w.send(p, wire.Pingreq{})
+	case n == 18 && r.IntN(8) == 0:
+		w.burst(r, p)
 	default:
 		w.wait(oneOf(r, time.Second, 10*time.Second, 30*time.Second), oneOf(r, w.peers, []*peer{p})...)
 	}
@@ -144,7 +156,33 @@ func (w *world) move(r *rand.Rand) {
 			w.connect(r, client)
 		}
 	}
-	w.pass(oneOf(r, 0, 50*time.Millisecond, 50*time.Millisecond))
+	w.pass(oneOf(r, 0, 50*time.Millisecond, 50*time.Millisecond, time.Second))
+}
+
+// leave ends a connection with DISCONNECT, or has the server end it.
+func (w *world) leave(r *rand.Rand, p *peer) {
+	var bye wire.Packet = wire.Disconnect{Properties: sometimes(r, p.version, wire.Property{ID: wire.SessionExpiryInterval})}
+	switch n := r.IntN(6); {
+	case n == 0:
+		bye = wire.Raw{0, 0}
+	case n == 1 && p.version == wire.V5:
+		bye = wire.Disconnect{Code: 0x04}
+	}
+	w.send(p, bye)
+	w.pass(oneOf(r, 0, time.Second))
+	w.cut(p)
+}
+
+// burst publishes enough to fill a small queue.
+func (w *world) burst(r *rand.Rand, p *peer) {
+	m := w.message(r, p.version)
+	for range oneOf(r, 12, 110) {
+		w.sent++
+		p.nextID++
+		m.Payload, m.ID = fmt.Sprint("m", w.sent), p.nextID
+		w.send(p, m)
+		w.pass(10 * time.Millisecond)
+	}
 }
 
 func (w *world) connect(r *rand.Rand, client int) {
@@ -155,6 +193,7 @@ func (w *world) connect(r *rand.Rand, client int) {
 	name := fmt.Sprint("c", client)
 	connect := wire.Connect{ClientID: name, CleanStart: r.IntN(4) == 0, KeepAlive: oneOf[uint16](r, 0, 0, 0, 10)}
 	connect.Properties = sometimes(r, v, wire.Property{ID: wire.ReceiveMaximum, Int: 1}, wire.Property{ID: wire.TopicAliasMaximum, Int: 2})
+	connect.Properties = append(connect.Properties, sometimes(r, v, wire.Property{ID: wire.MaximumPacketSize, Int: oneOf[uint32](r, 100, 200)})...)
 	if v == wire.V5 {
 		connect.Properties = append(connect.Properties, wire.Property{ID: wire.SessionExpiryInterval, Int: oneOf[uint32](r, 0, 5, 3600, 3600)})
 	}
@@ -163,7 +202,7 @@ func (w *world) connect(r *rand.Rand, client int) {
 		delay := sometimes(r, v, wire.Property{ID: wire.WillDelayInterval, Int: 8})
 		connect.Will = &wire.Will{Topic: m.Topic, Payload: []byte(m.Payload), QoS: m.QoS, Retain: m.Retain, Properties: append(m.Properties, delay...)}
 	}
-	p := &peer{index: len(w.peers), version: v, nextID: uint16(100 * len(w.peers))}
+	p := &peer{index: len(w.peers), version: v, nextID: uint16(1000 * len(w.peers))}
 	w.peers, w.clients[client] = append(w.peers, p), p
 	w.history.Conns = append(w.history.Conns, wire.ConnInfo{Name: name, Version: v})
 	w.note(p, wire.Step{Kind: wire.StepOpened})
@@ -268,7 +307,11 @@ func (w *world) read(p *peer, raw []byte) {
 	switch got := packet.(type) {
 	case wire.Publish:
 		if got.QoS > 0 && !p.holds {
-			w.send(p, wire.Ack{Type: wire.PUBACK + wire.Type(got.QoS-1), ID: got.ID})
+			ack := wire.Ack{Type: wire.PUBACK + wire.Type(got.QoS-1), ID: got.ID}
+			if p.rejects {
+				ack.Code = 0x80
+			}
+			w.send(p, ack)
 		}
 	case wire.Ack:
 		if got.Type == wire.PUBREC && got.Code < 0x80 || got.Type == wire.PUBREL && !p.holds {

@@ -3,6 +3,7 @@ package transcript
 import (
 	"math"
 	"slices"
+	"sort"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -13,7 +14,7 @@ const (
 	ordinarySize    = 4096 // bytes of a packet
 	ordinaryPackets = 100  // of a connection
 	ordinaryFilters = 8    // of a Session
-	ordinaryUnacked = 10   // deliveries
+	ordinaryUnacked = 10   // deliveries, or messages of a client
 )
 
 // Conn is one Network Connection.
@@ -36,6 +37,7 @@ type Conn struct {
 
 	Sent       []Sent
 	Requests   []*Request
+	Messages   []*Message // without the will
 	Deliveries []*Delivery
 	Flights    []*Flight // that began on it
 
@@ -49,6 +51,8 @@ type Conn struct {
 	Excuse Place
 	// Garbled is the first packet of the server that cannot be read or answers nothing.
 	Garbled Place
+	// Premature is the flight whose PUBREL is that packet: it has had no PUBREC with success.
+	Premature *Flight
 
 	Disconnected Place // DISCONNECT of the client
 	Disconnect   wire.Disconnect
@@ -59,10 +63,11 @@ type Conn struct {
 	Ended        Place // the server closed
 
 	waits, idleWaits map[wire.Type]Wait
+	runWaits         []Wait // the idle waits for PUBLISH, if this is the first of a Run
 	pending          map[awaited][]*Request
 	partial          []byte // of a packet that is not complete
 	partialAt        Place
-	aliases          map[uint32]string // of the client
+	aliases          map[uint32]topicAlias // of the client
 	serverAliases    map[uint32]string
 	publishing       int            // QoS 1 and 2 messages of the client that are in flight
 	unreleased       []*Publication // in the order of their PUBREC
@@ -92,18 +97,22 @@ type Request struct {
 	// PUBLISH is a retransmission.
 	Publication *Publication
 	Repeat      bool
-	// Removes tells that an UNSUBSCRIBE may have a subscription to remove.
+	// Removes tells that an UNSUBSCRIBE may have a subscription to remove, and Removed has
+	// for each of its filters the one that it surely has, or nil.
 	Removes bool
+	Removed []*Subscription
+	// Subscriptions are those of a SUBSCRIBE.
+	Subscriptions []*Subscription
 
-	filters       []*Filter
-	subscriptions []*Subscription
+	filters []*Filter
 }
 
 // Filters returns how many a SUBSCRIBE or UNSUBSCRIBE has.
-func (r *Request) Filters() int { return len(r.filters) + len(r.subscriptions) }
+func (r *Request) Filters() int { return len(r.filters) + len(r.Subscriptions) }
 
 // Wait is a wait that ran out.
 type Wait struct {
+	On *Conn
 	At Place
 	// Since is the CONNACK, or the client's latest acknowledgement.
 	Since Place
@@ -121,7 +130,7 @@ func newConn(index int, info wire.ConnInfo, s *Server) *Conn {
 		Doubt: Never, StrayAck: Never, OtherDoubt: Never, Excuse: Never, Garbled: Never,
 		Disconnected: Never, Dismissed: Never, Cut: Never, Dropped: Never, Ended: Never,
 		waits: map[wire.Type]Wait{}, idleWaits: map[wire.Type]Wait{}, pending: map[awaited][]*Request{},
-		aliases: map[uint32]string{}, serverAliases: map[uint32]string{}, strayAcks: map[uint16]bool{},
+		aliases: map[uint32]topicAlias{}, serverAliases: map[uint32]string{}, strayAcks: map[uint16]bool{},
 	}
 	c.Run = c
 	return c
@@ -146,10 +155,16 @@ func (c *Conn) Limit(id wire.PropertyID, otherwise uint32) uint32 {
 	return c.Connack.Properties.Number(id, otherwise)
 }
 
-// Takes tells whether a packet of the size is within the client's Maximum Packet Size.
-func (c *Conn) Takes(size int) bool {
-	return c.Connect == nil || uint64(size) <= uint64(c.Connect.Properties.Number(wire.MaximumPacketSize, math.MaxUint32))
+// PacketLimit returns the client's Maximum Packet Size.
+func (c *Conn) PacketLimit() uint32 {
+	if c.Connect == nil {
+		return math.MaxUint32
+	}
+	return c.Connect.Properties.Number(wire.MaximumPacketSize, math.MaxUint32)
 }
+
+// Takes tells whether a packet of the size is within that limit.
+func (c *Conn) Takes(size int) bool { return uint64(size) <= uint64(c.PacketLimit()) }
 
 // Closing is the first place from which the connection may be over.
 func (c *Conn) Closing() Place {
@@ -179,14 +194,31 @@ func (c *Conn) WaitedIdle(kind wire.Type) (Wait, bool) {
 	return w, ok
 }
 
+// IdleWaits returns the idle waits for PUBLISH before a place, on all connections of the Run.
+func (c *Conn) IdleWaits(before Place) []Wait {
+	list := c.Run.runWaits
+	return list[:sort.Search(len(list), func(i int) bool { return list[i].At >= before })]
+}
+
+// RoundTrip returns the answer to the first request that was sent after a place, or Never.
+func (c *Conn) RoundTrip(after Place) Place {
+	if i := sort.Search(len(c.Requests), func(i int) bool { return c.Requests[i].At > after }); i < len(c.Requests) {
+		return c.Requests[i].Answered
+	}
+	return Never
+}
+
 func (c *Conn) waited(at Place, kinds []wire.Type) {
 	if at > min(c.Closing(), c.Doubt, c.Garbled) || len(c.partial) > 0 {
 		return
 	}
 	for _, kind := range kinds {
-		c.waits[kind] = Wait{at, c.lastAck}
+		c.waits[kind] = Wait{c, at, c.lastAck}
 		if c.unacked == 0 && c.Accepted < at {
 			c.idleWaits[kind] = c.waits[kind]
+			if kind == wire.PUBLISH {
+				c.Run.runWaits = append(c.Run.runWaits, c.waits[kind])
+			}
 		}
 	}
 }

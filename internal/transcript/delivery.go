@@ -8,6 +8,8 @@ type Delivery struct {
 	Conn   *Conn
 	At     Place
 	Packet wire.Publish
+	// Earlier is the Session's last delivery of the same content before it, or nil.
+	Earlier *Delivery
 	// Flight is its exchange, at QoS 1 and 2.
 	Flight *Flight
 	// Repeat tells that it has the identifier and content of an earlier delivery, and is
@@ -27,8 +29,8 @@ type Flight struct {
 	Acked, Released, Over Place
 	// Rejected tells that the client's acknowledgement has a Reason Code of 0x80 or above.
 	Rejected bool
-	// Seen is the last connection on which its PUBLISH or PUBREL came.
-	Seen *Conn
+	// Seen is the last connection on which its PUBLISH or PUBREL came, and OverOn that of Over.
+	Seen, OverOn *Conn
 
 	owedOn  *Conn // where the client has yet to complete it
 	repeats bool
@@ -58,9 +60,8 @@ func (t *Transcript) deliver(c *Conn, at Place, p wire.Publish) {
 		c.fly(d)
 	}
 	d.Unacked = c.unacked
-	if c.Session.received[d.Content] == nil {
-		c.Session.received[d.Content] = d
-	}
+	d.Earlier, c.Session.received[d.Content] = c.Session.received[d.Content], d
+	d.Content.Seen = min(d.Content.Seen, at)
 	c.Deliveries = append(c.Deliveries, d)
 	t.Deliveries = append(t.Deliveries, d)
 }
@@ -98,6 +99,9 @@ func (c *Conn) expectAck(at Place, f *Flight) {
 func (t *Transcript) released(c *Conn, at Place, p wire.Ack) {
 	f := c.Session.flights[p.ID]
 	if f == nil || f.First.Packet.QoS != 2 || f.Acked == Never || f.Rejected {
+		if f != nil && f.First.Packet.QoS == 2 && c.Session.Doubt > at {
+			c.Premature = f
+		}
 		c.garble(at)
 		return
 	}
@@ -137,7 +141,9 @@ func (c *Conn) acknowledge(at Place, p wire.Ack) {
 		c.doubt(at)
 		return
 	}
-	f.Over = min(f.Over, at)
+	if f.Over == Never {
+		f.Over, f.OverOn = at, c
+	}
 	if f.owedOn == c {
 		f.owedOn = nil
 		c.unacked--

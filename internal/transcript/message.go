@@ -13,6 +13,8 @@ type Content struct {
 	Topic    *Topic
 	Payload  string
 	Messages []*Message
+	// Seen is its first delivery to any client.
+	Seen Place
 }
 
 // Before returns the messages that were sent before a place.
@@ -29,17 +31,19 @@ type Message struct {
 	Conn   *Conn
 	Packet wire.Publish
 	Nth    int // in Transcript.Messages
-	Size   int
+	Size   int // of the PUBLISH, with its Topic Name
 	Will   bool
 	// At is the PUBLISH, or the CONNECT that has the will.
 	At Place
-	// Taken is the PUBACK or PUBCOMP that says success. It does not show that the message
-	// has been routed or stored.
+	// Taken is the PUBACK or PUBCOMP of a message that was accepted. It does not show that the
+	// message has been routed or stored.
 	Taken Place
 	// Repeated is its first retransmission at QoS 2.
 	Repeated Place
-	// Reuses tells that an earlier message of the Session had its Packet Identifier.
-	Reuses bool
+	// Reuses is the last message of the Session that had its Packet Identifier, or nil.
+	Reuses *Message
+	// Remapped tells that its Topic Alias has stood for another topic before.
+	Remapped bool
 	// Droppable tells that a server may discard it, and acknowledge it all the same.
 	Droppable bool
 }
@@ -72,7 +76,7 @@ func (s *Server) FirstWithPayload(payload string) *Message { return s.payloads[p
 func (s *Server) content(topic, payload string) *Content {
 	t := s.topic(topic)
 	if t.contents[payload] == nil {
-		t.contents[payload] = &Content{Topic: t, Payload: payload}
+		t.contents[payload] = &Content{Topic: t, Payload: payload, Seen: Never}
 	}
 	return t.contents[payload]
 }
@@ -100,17 +104,29 @@ func (t *Transcript) message(c *Conn, at Place, p wire.Publish) *Message {
 	return m
 }
 
+// topicAlias is what a Topic Alias of a client stands for.
+type topicAlias struct {
+	topic   string
+	changed bool
+}
+
 func (t *Transcript) publish(c *Conn, at Place, p wire.Publish, size int) {
+	var mapping topicAlias
 	if alias, given := p.Properties.First(wire.TopicAlias); given {
-		if p.Topic != "" {
-			c.aliases[alias.Int] = p.Topic
+		if mapping = c.aliases[alias.Int]; p.Topic == "" {
+			size += len(mapping.topic)
+		} else if p.Topic != mapping.topic {
+			mapping = topicAlias{p.Topic, mapping.topic != ""}
+			c.aliases[alias.Int] = mapping
 		}
-		if p.Topic = c.aliases[alias.Int]; p.Topic == "" || alias.Int > c.Limit(wire.TopicAliasMaximum, 0) {
+		if p.Topic = mapping.topic; p.Topic == "" || alias.Int > c.Limit(wire.TopicAliasMaximum, 0) {
 			c.doubt(at)
 		}
 	}
 	if p.QoS != 1 && p.QoS != 2 {
-		t.message(c, at, p).Size = size
+		m := t.message(c, at, p)
+		m.Size, m.Remapped = size, mapping.changed
+		c.Messages = append(c.Messages, m)
 		return
 	}
 	pub := c.Session.publications[p.ID]
@@ -127,7 +143,11 @@ func (t *Transcript) publish(c *Conn, at Place, p wire.Publish, size int) {
 		pub.Repeated = min(pub.Repeated, at)
 	} else {
 		pub = &Publication{Message: t.message(c, at, p), Received: Never, Released: Never, Over: Never, Before: pub}
-		pub.Size, pub.Reuses = size, pub.Before != nil
+		pub.Size, pub.Remapped = size, mapping.changed
+		c.Messages = append(c.Messages, pub.Message)
+		if pub.Before != nil {
+			pub.Reuses = pub.Before.Message
+		}
 		c.Session.publications[p.ID] = pub
 	}
 	if pub.on != c {
@@ -138,7 +158,7 @@ func (t *Transcript) publish(c *Conn, at Place, p wire.Publish, size int) {
 		c.doubt(at)
 	}
 	if !c.V5() && c.publishing > 1 { // MQTT 3.1.1 cannot announce a Receive Maximum
-		pub.Droppable = true
+		pub.Droppable = pub.Droppable || c.publishing > ordinaryUnacked
 		c.excuse(at)
 	}
 	r := c.request(at, wire.PUBLISH, acknowledgement(p.QoS), p.ID)
@@ -177,6 +197,9 @@ func (c *Conn) acknowledged(at Place, p wire.Ack) {
 		c.garble(at)
 		return
 	}
+	if pub := c.Session.publications[p.ID]; kind == wire.PUBREC && !c.awaits(kind, p.ID) && pub != nil && pub.Conn != c && pub.Packet.QoS == 2 {
+		return // some servers send PUBREC again when a Session is resumed
+	}
 	r := c.answer(at, kind, p.ID, p)
 	if r == nil || r.Publication == nil || r.Publication.Over < Never {
 		return
@@ -191,7 +214,7 @@ func (c *Conn) acknowledged(at Place, p wire.Ack) {
 	if pub.on == c {
 		c.publishing--
 	}
-	if p.Code < 0x80 {
+	if p.Code < 0x80 || kind == wire.PUBCOMP && pub.Released == r.At { // PUBREC has said success
 		pub.Taken = at
 	}
 }

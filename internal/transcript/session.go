@@ -19,7 +19,7 @@ type Session struct {
 	wildcards    bool
 	flights      map[uint16]*Flight      // the latest with each identifier
 	publications map[uint16]*Publication // the same for what the client sends
-	received     map[*Content]*Delivery  // the first of each
+	received     map[*Content]*Delivery  // the latest of each
 	changing     int                     // SUBSCRIBE and UNSUBSCRIBE packets without an answer
 }
 
@@ -30,7 +30,7 @@ func newSession(before *Session) *Session {
 	}
 }
 
-// Received returns the Session's first delivery of a content, or nil.
+// Received returns the Session's last delivery of a content, or nil.
 func (s *Session) Received(c *Content) *Delivery { return s.received[c] }
 
 // Delivered returns how many different contents the Session has got.

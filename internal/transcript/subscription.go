@@ -19,8 +19,6 @@ type Filter struct {
 	// Pattern is what topics are matched against: Text without $share and the ShareName.
 	Pattern string
 	Shared  bool
-	// NoLocal tells whether any of its subscriptions has that option.
-	NoLocal bool
 
 	history       []*Subscription
 	unsubscribing int             // UNSUBSCRIBE packets without an answer
@@ -38,14 +36,25 @@ type Subscription struct {
 	Identifier        uint32 // 0 for none
 	// It may exist from Asked until Ended, and surely does from Granted until Ending.
 	Asked, Granted, Ending, Ended Place
-	Refused                       bool
+	// Until is Ending, or that of the last subscription that has replaced it without a gap
+	// and brings the same messages at QoS 1 or 2.
+	Until   Place
+	Refused bool
+	// Requested is the QoS in SUBSCRIBE, and Several tells that this had other filters too.
+	Requested byte
+	Several   bool
 	// Unsubscribed tells that UNSUBSCRIBE has ended it, and no other SUBSCRIBE.
 	Unsubscribed bool
-	// Replaces tells that the Session surely had the filter already, and First that it
-	// never had.
-	Replaces, First bool
+	// Replaces tells that the Session surely had the filter already, New that it surely did
+	// not have it then, and First that it never had.
+	Replaces, New, First bool
 
 	horizon Place // the latest Ended of the filter's subscriptions up to this one
+}
+
+// holds tells whether a connection surely has the subscription at the step that is being read.
+func (s *Subscription) holds(c *Conn, at Place) bool {
+	return s.Granted < at && s.Ending == Never && s.Conn.Run == c.Run
 }
 
 func (c *Conn) filter(at Place, text string) *Filter {
@@ -64,7 +73,7 @@ func (c *Conn) filter(at Place, text string) *Filter {
 		}
 	}
 	f := s.filters[text]
-	if len(s.filters) > ordinaryFilters || strings.HasPrefix(pattern, "$") || !c.V5() && f.Wildcard() {
+	if len(s.filters) > ordinaryFilters || strings.HasPrefix(pattern, "$") {
 		c.excuse(at)
 	}
 	return f
@@ -84,7 +93,8 @@ func (t *Transcript) subscribe(c *Conn, at Place, p wire.Subscribe) {
 		f := c.filter(at, options.Filter)
 		s := &Subscription{
 			Subscription: options, Of: f, Conn: c, Identifier: p.Properties.Number(wire.SubscriptionIdentifier, 0),
-			Asked: at, Granted: Never, Ending: Never, Ended: Never, First: len(f.history) == 0,
+			Asked: at, Granted: Never, Ending: Never, Ended: Never, First: len(f.history) == 0, New: true,
+			Requested: options.QoS, Several: len(p.Subscriptions) > 1,
 		}
 		if f.Shared && (s.NoLocal || c.Limit(wire.SharedSubscriptionAvailable, 1) == 0) ||
 			f.Wildcard() && c.Limit(wire.WildcardSubscriptionAvailable, 1) == 0 ||
@@ -92,7 +102,8 @@ func (t *Transcript) subscribe(c *Conn, at Place, p wire.Subscribe) {
 			c.doubt(at)
 		}
 		for _, old := range f.open {
-			s.Replaces = s.Replaces || old.Granted < at && old.Ending == Never && old.Conn.Run == c.Run
+			s.Replaces = s.Replaces || old.holds(c, at)
+			s.New = s.New && old.Conn.Run != c.Run && !c.Run.Connack.SessionPresent()
 			old.Ending = min(old.Ending, at)
 			if old.Granted > at {
 				s.Ending = at // either may be carried out last
@@ -105,21 +116,20 @@ func (t *Transcript) subscribe(c *Conn, at Place, p wire.Subscribe) {
 			c.doubt(at)
 			f.open = f.open[1:]
 		}
-		f.NoLocal = f.NoLocal || s.NoLocal
 		f.history, f.open = append(f.history, s), append(f.open, s)
 		c.Session.wildcards = c.Session.wildcards || f.Wildcard() || f.Shared
-		r.subscriptions = append(r.subscriptions, s)
+		r.Subscriptions = append(r.Subscriptions, s)
 		t.Subscriptions = append(t.Subscriptions, s)
 	}
 }
 
 func (c *Conn) subscribed(r *Request, codes []byte) {
 	c.Session.changing--
-	if len(codes) != len(r.subscriptions) {
+	if len(codes) != len(r.Subscriptions) {
 		c.garble(r.Answered)
 		return
 	}
-	for i, s := range r.subscriptions {
+	for i, s := range r.Subscriptions {
 		switch code := codes[i]; {
 		case code >= 0x80:
 			s.Refused = true
@@ -139,10 +149,14 @@ func (c *Conn) unsubscribe(at Place, p wire.Unsubscribe) {
 		f := c.filter(at, text)
 		f.unsubscribing++
 		r.Removes = r.Removes || len(f.open) > 0
+		var removed *Subscription
 		for _, s := range f.open {
+			if s.holds(c, at) {
+				removed = s
+			}
 			s.Ending = min(s.Ending, at)
 		}
-		r.filters = append(r.filters, f)
+		r.filters, r.Removed = append(r.filters, f), append(r.Removed, removed)
 	}
 }
 
@@ -178,6 +192,17 @@ func (f *Filter) index() {
 			horizon = max(horizon, s.Ended)
 		}
 		s.horizon = horizon
+		if !s.Conn.V5() && f.Wildcard() && s.Granted == Never { // MQTT 3.1.1 cannot announce that there are none
+			s.Conn.excuse(s.Asked)
+		}
+	}
+	var next *Subscription
+	for _, s := range slices.Backward(f.history) {
+		s.Until = s.Ending
+		if next != nil && next.Replaces && next.Asked == s.Ending && next.Granted < Never && next.QoS > 0 && !next.NoLocal {
+			s.Until = next.Until
+		}
+		next = s
 	}
 }
 
@@ -192,6 +217,22 @@ func (f *Filter) Latest(at Place) *Subscription {
 	}
 	return nil
 }
+
+// Sure returns the subscription that surely exists at a place, or whose replacement does. It
+// may be nil.
+func (f *Filter) Sure(at Place) *Subscription {
+	s := f.Latest(at)
+	if s != nil && s.Granted > at {
+		s = f.Latest(s.Asked)
+	}
+	if s == nil || s.Granted > at || s.Until < at {
+		return nil
+	}
+	return s
+}
+
+// History returns the subscriptions in the order in which they were asked for.
+func (f *Filter) History() []*Subscription { return f.history }
 
 // During returns the subscriptions of some filters that may have existed at some time between
 // two places. It is not ok if they are too many to tell.

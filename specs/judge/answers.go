@@ -21,15 +21,26 @@ var unanswered = map[wire.Type]rule{
 }
 
 var (
-	unsubackForNothing = rule{"unanswered-unsuback", "MQTT-3.10.4-5", "MQTT-3.10.4-5"}
-	repeatRefused      = rule{"retransmission-refused", "", "MQTT-4.3.3-10"}
-	keptAfterRefusal   = rule{"identifier-not-freed", "", "MQTT-4.3.3-9"}
-	keptAfterPubcomp   = rule{"identifier-not-freed", "", "MQTT-4.3.3-12"}
-	keptAfterPuback    = rule{"identifier-not-freed", "", "MQTT-4.3.2-5"}
-	closedWithoutNeed  = rule{"closed-for-nothing", "MQTT-4.1.0-2", "MQTT-4.1.0-1"}
+	unsubackForNothing  = rule{"unanswered-unsuback", "MQTT-3.10.4-5", "MQTT-3.10.4-5"}
+	repeatRefused       = rule{"retransmission-refused", "", "MQTT-4.3.3-10"}
+	keptAfterRefusal    = rule{"identifier-not-freed", "", "MQTT-4.3.3-9"}
+	keptAfterPubcomp    = rule{"identifier-not-freed", "", "MQTT-4.3.3-12"}
+	keptAfterPuback     = rule{"identifier-not-freed", "", "MQTT-4.3.2-5"}
+	identifierForgotten = rule{"identifier-forgotten", "", "MQTT-4.3.3-10"}
+	pubrelUnasked       = rule{"pubrel-without-pubrec", "MQTT-4.3.3-1", "MQTT-4.3.3-3"}
+	pubrelAfterRefusal  = rule{"pubrel-without-pubrec", "", "MQTT-4.3.3-4"}
+	grantedTooMuch      = rule{"granted-above-request", "MQTT-3.8.4-5", "MQTT-3.8.4-7"}
+	subscriptionDenied  = rule{"unsuback-denies-subscription", "", "MQTT-3.10.4-1"}
+	subackOrder         = rule{v311: "MQTT-3.9.3-1", v5: "MQTT-3.9.3-1"}
+	unsubackOrder       = rule{v5: "MQTT-3.11.3-1"}
 )
 
-const identifierInUse = 0x91
+// Reason Codes.
+const (
+	noSubscription     = 0x11
+	identifierInUse    = 0x91
+	identifierNotFound = 0x92
+)
 
 // answers judges that each request is answered, and as it has to be. Only the first that
 // is not counts: a server may deal with packets in turn.
@@ -40,6 +51,8 @@ func (j *judge) answers(c *conn) {
 		}
 		if ack, ok := r.Answer.(wire.Ack); ok && r.Answered <= c.Garbled {
 			j.acknowledgement(c, r, ack)
+		} else if r.Answered < min(c.Session.Doubt, j.Restarted) {
+			j.subscriptionCodes(c, r)
 		}
 		if r.Answered == never {
 			j.missingAnswer(c, r)
@@ -58,6 +71,13 @@ func (j *judge) acknowledgement(c *conn, r *request, ack wire.Ack) {
 		f.observed = say("the server sent %s for Packet Identifier %d", ack.Type, ack.ID)
 		j.report(f)
 		return
+	}
+	if pub := r.Publication; ack.Code == identifierNotFound && ack.Type == wire.PUBCOMP && pub != nil && pub.Released == r.At &&
+		r.Answered < min(c.Session.Doubt, j.Restarted) && !pub.Expires() {
+		f.rule, f.general, f.triggers = identifierForgotten, true, append(f.triggers, pub.Received)
+		f.expected = say("the server knows Packet Identifier %d from its PUBREC until the client's PUBREL", r.ID)
+		f.observed = "PUBCOMP has Reason Code 0x92, Packet Identifier not found"
+		j.report(f)
 	}
 	if ack.Code != identifierInUse || r.Type != wire.PUBLISH || r.Answered > min(c.Session.Doubt, c.Excuse) {
 		return
@@ -81,10 +101,61 @@ func (j *judge) acknowledgement(c *conn, r *request, ack wire.Ack) {
 	j.report(f)
 }
 
+// subscriptionCodes judges the values in SUBACK and UNSUBACK. Package wire judges their number.
+func (j *judge) subscriptionCodes(c *conn, r *request) {
+	for i, s := range r.Subscriptions {
+		if s.Granted < never && s.QoS > s.Requested {
+			f := finding{
+				rule: grantedTooMuch, on: c, triggers: []place{r.At}, at: r.Answered, general: true,
+				expected: say("the subscription %s is granted at most QoS %d, which it asks for", quote(s.Filter), s.Requested),
+				observed: say("code %d of SUBACK grants QoS %d", i+1, s.QoS),
+			}
+			if s.Several {
+				f.rule = f.under(subackOrder)
+			} else if s.Replaces {
+				f.rule = f.under(notReplaced)
+			}
+			j.report(f)
+		}
+	}
+	unsuback, _ := r.Answer.(wire.Unsuback)
+	for i, s := range r.Removed {
+		if s != nil && i < len(unsuback.Codes) && unsuback.Codes[i] == noSubscription {
+			f := finding{
+				rule: subscriptionDenied, on: c, triggers: []place{s.Asked, r.At}, at: r.Answered, general: true,
+				expected: say("UNSUBSCRIBE removes the subscription %s", quote(s.Filter)),
+				observed: say("code %d of UNSUBACK is 0x11, No subscription existed", i+1),
+			}
+			if len(r.Removed) > 1 {
+				f.rule = f.under(unsubackOrder)
+			}
+			j.report(f)
+		}
+	}
+}
+
+func (j *judge) prematurePubrel(c *conn) {
+	early := c.Premature
+	if early == nil || c.Garbled > j.Restarted || !j.own(early.First.Topic.Name) {
+		return
+	}
+	f := finding{
+		rule: pubrelUnasked, on: c, triggers: []place{early.First.At}, at: c.Garbled, general: true,
+		expected: "PUBREL follows only a PUBREC that says success", observed: say("it comes for Packet Identifier %d, which has had none", early.First.Packet.ID),
+	}
+	if early.Rejected {
+		f.rule, f.triggers = pubrelAfterRefusal, append(f.triggers, early.Acked)
+	}
+	j.report(f)
+}
+
 func (j *judge) missingAnswer(c *conn, r *request) {
 	w, waited := c.Waited(r.Awaits)
-	if !waited || !j.overdue(r.At, w.At, 0) || c.Garbled < never || c.Excuse < w.At && j.Second > 0 || framed(c) || j.discarded(c, r) {
+	if !waited || !j.overdue(r.At, w.At, 0) || c.Garbled < never || framed(c) || j.discarded(c, r) {
 		return
+	}
+	if c.Excuse < w.At && j.Second > 0 && c.LastServed() < w.At {
+		return // the server may be about to close
 	}
 	if c.Ended < c.Cut && c.Doubt < c.Ended {
 		return // the server may have closed before an answer that takes it longer
@@ -98,7 +169,7 @@ func (j *judge) missingAnswer(c *conn, r *request) {
 		rule: owed, on: c, triggers: []place{r.At}, at: w.At, missing: answerTo(r),
 		// A full server may leave a CONNECT waiting. Flow control has statements of its own, and
 		// an unanswered PINGREQ shows whatever has stalled the connection.
-		general:  r.Type == wire.CONNECT || r.Unacked > 0 || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, w.At),
+		general:  r.Type == wire.CONNECT || c.Excuse < w.At || r.Unacked > 0 || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, w.At),
 		expected: say("%s is answered with %s", r.Type, answerTo(r)), observed: j.nothingCame(r.At, w.At),
 	})
 }
@@ -129,59 +200,15 @@ func (j *judge) onlySuspect(c *conn, r *request, at place) bool {
 
 func (j *judge) missingPubrel(c *conn) {
 	w, waited := c.Waited(wire.PUBREL)
-	for _, f := range c.Flights {
-		if waited && f.First.Packet.QoS == 2 && !f.Rejected && f.Released == never && j.overdue(f.Acked, w.At, 0) && w.At < c.Session.Doubt && !framed(c) {
+	for _, d := range c.Deliveries {
+		if f := d.Flight; waited && f != nil && f.Acked > d.At && f.First.Packet.QoS == 2 && !f.Rejected && f.Released == never && j.overdue(f.Acked, w.At, 0) && w.At < c.Session.Doubt && !framed(c) {
 			answer := say("PUBREL with Packet Identifier %d", f.First.Packet.ID)
 			j.starved[c.Session] = true
 			j.report(finding{
-				rule: unanswered[wire.PUBREL], on: c, triggers: []place{f.Acked}, at: w.At, missing: answer,
+				rule: unanswered[wire.PUBREL], on: c, triggers: []place{f.Acked}, at: w.At, missing: answer, general: f.First.Conn != c,
 				expected: "PUBREC is answered with " + answer, observed: j.nothingCame(f.Acked, w.At),
 			})
 			return
 		}
 	}
-}
-
-// closed judges a server that closes the connection of a client which has kept to the
-// rules and asked for nothing unusual, unless it gives a reason of its own.
-func (j *judge) closed(c *conn) {
-	end := min(c.Dismissed, c.Ended)
-	if end == never || end != c.Closing() || c.Accepted > end || min(c.Session.Doubt, c.Excuse) < end || c.Doubt < never || j.Restarted < never ||
-		c.Dismissed < never && !blamesClient(c.DismissCode) || framed(c) || hasPacketLimit(c) || j.fellSilent(c, end) || j.trespassed[c] {
-		return
-	}
-	if c.Next != nil && c.Next.Asked < c.Ended || !j.fresh(c) && c.ClientID() != "" {
-		return // another connection may have taken over
-	}
-	f := finding{
-		rule: closedWithoutNeed, on: c, triggers: []place{c.Asked}, at: end, absence: true, general: true,
-		expected: "the connection stays open, since the client has kept to the rules", observed: "the server closed it",
-	}
-	if c.Dismissed < never {
-		f.observed = say("the server sent DISCONNECT 0x%02x, which says that the client has violated a rule", c.DismissCode)
-	}
-	i := slices.IndexFunc(c.Requests, func(r *request) bool { return r.Answered == never })
-	if !c.V5() && unconfirmedPublish(c, i) {
-		return // MQTT 3.1.1 has no other way to refuse a message [v311/MQTT-3.3.5-2]
-	}
-	if i >= 0 && c.Requests[i].At < end && c.Requests[i].Type != wire.PINGREQ {
-		r := c.Requests[i]
-		f.v311, f.v5, f.triggers = unanswered[r.Awaits].v311, unanswered[r.Awaits].v5, []place{r.At}
-		f.expected = say("a valid %s is answered with %s", r.Type, answerTo(r))
-		f.general = r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, end) ||
-			slices.ContainsFunc(c.Sent[r.Nth+1:], func(p sent) bool { return p.At < end && p.Type != wire.PINGREQ })
-		if c.Dismissed == never {
-			f.observed = "the server closed the connection"
-		}
-	}
-	j.report(f)
-}
-
-// unconfirmedPublish tells whether the client has sent a PUBLISH since the last request that was
-// answered; i is the first that was not, or -1.
-func unconfirmedPublish(c *conn, i int) bool {
-	if i < 0 {
-		i = len(c.Requests)
-	}
-	return i == 0 || slices.ContainsFunc(c.Sent[c.Requests[i-1].Nth+1:], func(p sent) bool { return p.Type == wire.PUBLISH })
 }

@@ -11,9 +11,10 @@ var (
 	connectMalformed   = rule{"valid-connect-refused", "", "MQTT-3.1.4-5"}
 	connectWillRefused = rule{"will-properties-refused", "", willProperties}
 	presentUnknown     = rule{"session-present-unknown", "MQTT-3.2.2-3", "MQTT-3.2.2-3"}
-	presentEnded       = rule{"session-present-ended", "MQTT-3.1.2-6", ""}
+	presentEnded       = rule{"session-present-ended", "MQTT-3.1.2-6", "MQTT-4.1.0-2"}
 	presentDenied      = rule{"session-present-denied", "MQTT-3.2.2-2", "MQTT-3.2.2-3"}
 	sessionLost        = rule{"session-lost", "MQTT-3.1.2-4", "MQTT-3.1.2-23"}
+	stateOutlives      = rule{"delivery-after-session-end", "MQTT-3.1.2-6", "MQTT-4.1.0-2"}
 	takeOverIgnored    = rule{"takeover-ignored", "MQTT-3.1.4-2", "MQTT-3.1.4-3"}
 	keepAliveIgnored   = rule{"keep-alive-ignored", "MQTT-3.1.2-24", "MQTT-3.1.2-22"}
 )
@@ -80,6 +81,10 @@ func (j *judge) sessionPresent(c *conn) {
 		f.rule, f.absence, f.triggers = presentEnded, true, append(f.triggers, old.Asked)
 		f.expected = "CONNACK has Session Present 0, since a Session with Clean Session 1 ends with its connection"
 		f.observed = "CONNACK has Session Present 1"
+	case present && old.V5() && old.Session.Doubt > c.Asked && j.sessionEnded(old, c.Asked) && old.Closing() < c.Asked:
+		f.rule, f.absence, f.general, f.triggers = presentEnded, true, true, append(f.triggers, old.Asked, old.Closing())
+		f.expected = "CONNACK has Session Present 0, since a Session with a Session Expiry Interval of 0 ends with its connection"
+		f.observed = "CONNACK has Session Present 1"
 	case !present && j.outlives(old, c.Accepted):
 		f.rule, f.absence, f.general, f.triggers = sessionLost, true, true, append(f.triggers, old.Asked)
 		f.expected = "CONNACK has Session Present 1, since the client has a Session that has not expired"
@@ -88,6 +93,14 @@ func (j *judge) sessionPresent(c *conn) {
 			f.rule, f.absence, f.general, f.triggers = presentDenied, false, false, append(f.triggers, d.At)
 			f.observed += ", although a subscription of that Session still delivers"
 		}
+	case !present:
+		d := j.fromEarlierState(c)
+		if d == nil {
+			return
+		}
+		f.rule, f.at, f.absence, f.general, f.triggers = stateOutlives, d.At, true, true, append(f.triggers, c.Accepted)
+		f.expected = "after Session Present 0 the client has no subscriptions"
+		f.observed = say("%s comes, which only a subscription of the ended Session matches", named(d.Content))
 	default:
 		return
 	}
@@ -101,6 +114,37 @@ func (j *judge) outlives(c *conn, at place) bool {
 		return least >= 60
 	}
 	return float64(least) > j.seconds(c.LastServed(), at)+clockSlack
+}
+
+// gone is the place from which the server can know that a connection is over.
+func gone(c *conn) place { return min(c.Cut, c.Ended) }
+
+// offline tells whether the server knew at a place that the client of a later connection had none.
+func (j *judge) offline(c *conn, at place) bool {
+	return c.Before != nil && at < c.Asked && j.settledAt(gone(c.Before), at)
+}
+
+// sessionEnded tells whether the Session that a connection had surely has ended before a place.
+func (j *judge) sessionEnded(c *conn, at place) bool {
+	if last := j.lastOfRun[c.Run]; last != nil && last.Asked < at {
+		c = last
+	} else if c.Next != nil && c.Next.Asked < at {
+		return false
+	}
+	if next := c.Next; next != nil && next.Asked < at && next.Connect.CleanStart && next.Version == c.Version {
+		return j.settledAt(next.Accepted, at)
+	}
+	least, most := c.Lifetime()
+	if _, changed := c.Disconnect.Properties.First(wire.SessionExpiryInterval); changed && j.disconnectRead(c) && c.Ended < c.Dropped {
+		most = c.Disconnect.Properties.Number(wire.SessionExpiryInterval, least)
+	}
+	return most == 0 && j.settledAt(gone(c), at) && (c.Next == nil || c.Next.Asked >= at || j.settledAt(gone(c), c.Next.Asked))
+}
+
+// disconnectRead tells whether the client's DISCONNECT came before any other end of the connection.
+func (j *judge) disconnectRead(c *conn) bool {
+	return c.Disconnected < never && c.Disconnected == c.Closing() && c.Dismissed == never && min(c.Doubt, c.Excuse) == never &&
+		!j.trespassed[c] && !j.fellSilent(c, c.Disconnected) && (c.Next == nil || c.Ended < c.Next.Asked || j.settledAt(c.Disconnected, c.Next.Asked))
 }
 
 // fromEarlierState returns a delivery that only a subscription of an earlier connection explains.

@@ -19,6 +19,8 @@ var (
 	qosTooHigh       = rule{"qos-too-high", "MQTT-3.8.4-6", "MQTT-3.8.4-8"}
 	sharedQoSTooHigh = rule{"qos-too-high", "", "MQTT-4.8.2-3"}
 	qosTooLow        = rule{"qos-too-low", "MQTT-3.8.4-6", "MQTT-3.8.4-8"}
+	beforeSubscribe  = rule{"delivery-of-earlier-message", "MQTT-3.3.1-12", "MQTT-3.3.1-8"}
+	notReplaced      = rule{v311: "MQTT-3.8.4-3", v5: "MQTT-3.8.4-3"}
 )
 
 // arrival is a delivery with the one message that it can be, and the subscriptions that
@@ -34,9 +36,9 @@ func (a *arrival) finding(r rule, expected, observed string) *finding {
 	return &finding{rule: r, on: a.Conn, triggers: []place{a.subs[0].Asked, a.m.At}, at: a.At, expected: expected, observed: observed}
 }
 
-func (a *arrival) shared() bool {
-	return slices.ContainsFunc(a.subs, func(s *subscription) bool { return s.Of.Shared })
-}
+func isShared(s *subscription) bool { return s.Of.Shared }
+
+func (a *arrival) shared() bool { return slices.ContainsFunc(a.subs, isShared) }
 
 // live tells whether all its subscriptions were there before the message.
 func (a *arrival) live() bool {
@@ -48,6 +50,9 @@ func (a *arrival) live() bool {
 func (a *arrival) ofOptions(r rule, expected, observed string) *finding {
 	f := a.finding(r, expected, observed)
 	f.general = !all(a.subs, func(s *subscription) bool { return s.First })
+	if all(a.subs, func(s *subscription) bool { return s.Replaces }) {
+		f.rule = f.under(notReplaced)
+	}
 	return f
 }
 
@@ -64,7 +69,7 @@ func during(d *delivery, since place) ([]*subscription, bool) {
 // one rule: the first of the list.
 func (j *judge) deliveries() {
 	rules := []func(*arrival) *finding{
-		j.noLocal, j.will, j.count, j.oneMember, j.qos, j.retainFlag, j.retainedStore, j.firstDup,
+		j.noLocal, j.will, j.count, j.oneMember, j.qos, j.retainFlag, j.retainedStore, j.earlier, j.acknowledged, j.firstDup,
 		j.expiry, j.properties, j.subscriptionIdentifiers, j.order,
 	}
 	for _, d := range j.Deliveries {
@@ -119,7 +124,7 @@ func (j *judge) unpublished(d *delivery) {
 	f := finding{on: c, triggers: []place{c.Asked}, at: d.At, general: true}
 	switch m := c.Server.FirstWithPayload(d.Payload); {
 	case m != nil && m.At < d.At && d.Payload != "" && (len(subs) > 0 || len(d.Topic.Messages) > 0 || !c.Session.OnlyExactFilters() || len(m.Topic.Filters(c.Session)) > 0):
-		f.rule, f.triggers = wrongTopic, []place{m.At}
+		f.rule, f.triggers = wrongTopic.under(byAlias(m)), []place{m.At}
 		f.expected, f.observed = say("%s keeps its Topic Name", named(m.Content)), say("it comes on %s", quote(d.Topic.Name))
 	case !ok || len(subs) > 0 || len(d.Topic.Messages) > 0:
 		f.rule = unknownMessage
@@ -174,6 +179,25 @@ func lastOf(filters []*transcript.Filter, at place) (last *subscription) {
 	return last
 }
 
+// earlier judges a message from before the subscriptions that the retained store does not explain.
+// What waits for a group may go to a member that joins later.
+func (j *judge) earlier(a *arrival) *finding {
+	if a.shared() || a.m.Packet.Retain && slices.ContainsFunc(a.subs, looksUp) ||
+		!all(a.subs, func(s *subscription) bool { return j.settled(a.m, s.Asked) }) {
+		return nil
+	}
+	f := a.finding(beforeSubscribe, "a subscription brings only later messages, and the retained ones that it asks for", named(a.Content)+" comes, which was published before it")
+	f.absence, f.general = true, true
+	if len(a.Topic.Filters(a.Conn.Session.Before)) > 0 {
+		f.rule = f.under(afterCleanStart)
+	} else if ended, _ := during(a.delivery, 0); slices.ContainsFunc(ended, func(s *subscription) bool { return s.Unsubscribed }) {
+		f.rule = f.under(afterUnsubscribe)
+	} else if a.m.Packet.Retain {
+		f.rule = f.under(lookupNever)
+	}
+	return f
+}
+
 // noLocal leaves out retained messages and wills, of which the specification does not say it.
 func (j *judge) noLocal(a *arrival) *finding {
 	if a.m.Will || a.m.Packet.Retain && !a.live() || a.Packet.Retain || a.m.Conn.Session != a.Conn.Session ||
@@ -197,11 +221,13 @@ func (j *judge) qos(a *arrival) *finding {
 	case got > most && a.shared():
 		r = sharedQoSTooHigh
 	case got > want:
-	case got < min(published, least) && a.m.Conn.Garbled == never && !a.shared() && a.m.Conn.Version == a.Conn.Version:
+	case got < min(published, least) && a.m.Conn.Garbled == never && !a.shared():
 		r = qosTooLow
 	default:
 		return nil
 	}
-	return a.ofOptions(r, say("a message published at QoS %d and granted QoS %d comes at QoS %d", published, most, want),
+	f := a.ofOptions(r, say("a message published at QoS %d and granted QoS %d comes at QoS %d", published, most, want),
 		say("%s comes at QoS %d", named(a.Content), a.Packet.QoS))
+	f.general = f.general || r == qosTooLow && a.m.Conn.Version != a.Conn.Version
+	return f
 }

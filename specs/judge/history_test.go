@@ -15,6 +15,19 @@ type stage struct {
 	nextID  uint16
 	last    wire.Mark // the violation or what is missing
 	trigger wire.EventID
+	retains bool // the profile says so
+}
+
+func (s *stage) profile() Profile {
+	p := profile
+	p.Retains = s.retains
+	return p
+}
+
+// later lets all that has happened take effect.
+func (s *stage) later() *stage {
+	s.now += 10 * time.Second
+	return s
 }
 
 var profile = Profile{
@@ -22,7 +35,10 @@ var profile = Profile{
 	Patience: 2 * time.Second, Second: time.Second,
 }
 
-const topic = "t/a"
+const (
+	topic  = "t/a"
+	shared = "$share/g/" + topic
+)
 
 // client is one connection on the stage.
 type client struct {
@@ -124,7 +140,11 @@ func ack(kind wire.Type, id uint16) wire.Ack { return wire.Ack{Type: kind, ID: i
 
 // publish sends a message and completes its exchange.
 func (c client) publish(p wire.Publish) client {
-	p.ID = c.id()
+	return c.publishAs(c.id(), p)
+}
+
+func (c client) publishAs(id uint16, p wire.Publish) client {
+	p.ID = id
 	c.send(p)
 	switch p.QoS {
 	case 1:

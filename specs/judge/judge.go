@@ -13,6 +13,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,6 +36,13 @@ type Profile struct {
 	Patience time.Duration
 	// ResumeDelay is how much longer it may take after it has resumed a Session.
 	ResumeDelay time.Duration
+	// Settle is how long after its acknowledgement something has surely taken effect: a
+	// message is routed and stored, a subscription has looked up its retained messages, a
+	// close is noticed. Zero stands for Patience. What rests on it is an Absence.
+	Settle time.Duration
+	// Retains tells that the server is known to store retained messages, and to have room
+	// for those of a few topics.
+	Retains bool
 	// Second is the length of a second of the protocol. Zero stands for a history without
 	// times, which took less than a minute.
 	Second time.Duration
@@ -57,7 +65,7 @@ type Violation struct {
 	// slow looks the same, so it needs a second run.
 	Absence bool
 	// General tells that the behaviour is wrong, but that several statements could explain
-	// it. Statement is then only the most general of them, and accuses nobody by itself.
+	// it. Statement is then the one that the history points to, and accuses nobody by itself.
 	General bool
 	// Warning tells that the specification does not strictly forbid it.
 	Warning bool
@@ -70,8 +78,9 @@ type Violation struct {
 func Judge(h wire.History, p Profile) []Violation {
 	j := &judge{
 		Profile: p, truncated: h.Truncated, seen: map[kind]bool{}, starved: map[*session]bool{},
-		copies: map[copyKey]*copies{}, latest: map[stream]*arrival{}, furthest: map[subscriptionSource]*arrival{},
+		copies: map[copyKey]*copies{}, latest: map[stream]*arrival{}, furthest: map[filterSource]*arrival{},
 		repeated: map[flightOn]bool{}, lookups: map[sessionTopic]int{}, stored: map[*message]place{}, groups: map[groupMessage]*delivery{},
+		writes: map[*transcript.Topic][]write{},
 	}
 	j.Transcript = transcript.Read(h, func(url string) string {
 		if slices.Contains(p.Listeners, url) {
@@ -87,6 +96,7 @@ func Judge(h wire.History, p Profile) []Violation {
 			j.takeOver(c)
 			j.keepAlive(c)
 			j.answers(c)
+			j.prematurePubrel(c)
 			j.closed(c)
 			j.sendQuota(c)
 		}
@@ -105,6 +115,7 @@ type (
 	sent         = transcript.Sent
 	session      = transcript.Session
 	request      = transcript.Request
+	filter       = transcript.Filter
 	subscription = transcript.Subscription
 	message      = transcript.Message
 	delivery     = transcript.Delivery
@@ -128,11 +139,13 @@ type judge struct {
 
 	copies   map[copyKey]*copies
 	latest   map[stream]*arrival
-	furthest map[subscriptionSource]*arrival
+	furthest map[filterSource]*arrival
 	repeated map[flightOn]bool
 	lookups  map[sessionTopic]int
 	stored   map[*message]place // where a look-up showed it in the retained store
 	groups   map[groupMessage]*delivery
+	writes   map[*transcript.Topic][]write
+	crowds   map[*session]place // made when first needed
 }
 
 type kind struct {
@@ -142,6 +155,11 @@ type kind struct {
 
 // rule is a cause, with the statement that it violates in each version.
 type rule struct{ cause, v311, v5 string }
+
+// under returns the rule with the statements of another, in the versions in which that has one.
+func (r rule) under(other rule) rule {
+	return rule{r.cause, cmp.Or(other.v311, r.v311), cmp.Or(other.v5, r.v5)}
+}
 
 // finding is a violation before it is recorded.
 type finding struct {
@@ -192,6 +210,11 @@ func (j *judge) own(topic string) bool {
 // overdue tells whether the server has had its time, and some more, between two places.
 func (j *judge) overdue(from, to place, more time.Duration) bool {
 	return from < to && to < never && to < j.Restarted && j.Elapsed(from, to) >= j.Patience+more
+}
+
+// settledAt tells whether what was acknowledged at one place has taken effect at another.
+func (j *judge) settledAt(from, to place) bool {
+	return j.Second > 0 && from < to && to < j.Restarted && j.Elapsed(from, to) >= cmp.Or(j.Settle, j.Patience)
 }
 
 // seconds returns the seconds of the protocol between two places; 0 if there are no times.

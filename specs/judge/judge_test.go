@@ -55,12 +55,14 @@ var (
 	contentType = wire.Property{ID: wire.ContentType, Str: "text"}
 )
 
-// violations has a history for each rule. Want is the cause, the statements in 3.1.1 and 5.0
+// violation is a history for a rule. Want is the cause, the statements in 3.1.1 and 5.0
 // (- where the history is not played), and the flags.
-var violations = []struct {
+type violation struct {
 	want string
 	play func(s *stage)
-}{
+}
+
+var violations = []violation{
 	{"valid-connect-refused - MQTT-3.1.4-5", func(s *stage) {
 		s.connect("c1")
 		s.open("c2").triggers().get(wire.Connack{Code: 0x81}).violates()
@@ -263,7 +265,7 @@ var violations = []struct {
 	{"lost-message MQTT-4.5.0-1 MQTT-4.5.0-1 absence", func(s *stage) {
 		s.connect("c1").subscribe(topic, 1).publish(msg("m", 1)).triggers().publish(msg("n", 1)).wait(wire.PUBLISH).misses()
 	}},
-	{"lost-message MQTT-4.5.0-1 MQTT-4.5.0-1 absence general", func(s *stage) {
+	{"lost-message 4.7.1.3-plus-one-level 4.7.1.3-plus-one-level absence general", func(s *stage) {
 		s.connect("c1").subscribe("t/+", 1).publish(msg("m", 1)).publish(msg("n", 1)).get(msg("n", 1)).misses()
 	}},
 	{"lost-on-resume MQTT-3.1.2-5 MQTT-4.5.0-1 absence", func(s *stage) {
@@ -308,7 +310,7 @@ func summary(v Violation) string {
 }
 
 func TestEachRuleFires(t *testing.T) {
-	for _, k := range violations {
+	for _, k := range slices.Concat(violations, losses, leftovers) {
 		words := strings.Fields(k.want)
 		for i, v := range []wire.Version{wire.V311, wire.V5} {
 			key := []string{"v311/", "v5/"}[i] + words[1+i]
@@ -318,7 +320,7 @@ func TestEachRuleFires(t *testing.T) {
 			t.Run(words[0]+" "+key, func(t *testing.T) {
 				s := &stage{version: v, nextID: 100}
 				k.play(s)
-				found := Judge(s.history, profile)
+				found := Judge(s.history, s.profile())
 				want := strings.Join(append([]string{words[0], key}, words[3:]...), " ")
 				if len(found) != 1 || summary(found[0]) != want {
 					t.Fatalf("found %+v, want %s", found, want)
@@ -376,10 +378,13 @@ var permitted = map[string]func(s *stage){
 	},
 	"a full queue": func(s *stage) {
 		c := s.connect("c1").subscribe(topic, 1)
-		for i := range 40 {
+		for i := range 2 * leastQueue {
 			c.publish(msg(fmt.Sprint(i), 1))
 		}
-		c.deliver(msg("39", 1)).wait(wire.PUBLISH)
+		for i := range leastQueue {
+			c.deliver(msg(fmt.Sprint(leastQueue+i), 1))
+		}
+		c.wait(wire.PUBLISH)
 	},
 	"a full retained store": func(s *stage) { s.connect("c1").publish(retained(msg("m", 1))).subscribe(topic, 1).wait(wire.PUBLISH) },
 	"routed after PUBACK": func(s *stage) {
@@ -415,6 +420,27 @@ var permitted = map[string]func(s *stage){
 		old.get(msg("m", 2)).ended()
 		c.leave().resume("c1").wait(wire.PUBLISH)
 	},
+	"a member of the group is offline": func(s *stage) {
+		s.connect("c1", persistent).subscribe(shared, 1).leave()
+		s.connect("c2").subscribe(shared, 1).publish(msg("m", 1)).wait(wire.PUBLISH)
+	},
+	"the message may have expired": func(s *stage) {
+		s.connect("c1").subscribe(topic, 1).publish(msg("m", 1, number(wire.MessageExpiryInterval, 3))).wait(wire.PUBLISH)
+	},
+	"the retained message is replaced at once by two clients": func(s *stage) {
+		s.retains = true
+		s.connect("c1").publish(retained(msg("m", 1))).connect("c2").publish(retained(msg("n", 1)))
+		s.later().connect("c3").subscribe(topic, 1).deliver(retained(msg("m", 1))).wait(wire.PUBLISH)
+	},
+	"the client is back before its will is due": func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 1)
+		s.connect("c2", persistent, will(number(wire.WillDelayInterval, 5))).cut().resume("c2")
+		sub.waitFor(time.Minute, wire.PUBLISH)
+	},
+	"PUBREC comes again on resuming": func(s *stage) {
+		c := s.connect("c1", persistent).send(msg("m", 2)).get(ack(wire.PUBREC, 1)).cut().resume("c1")
+		c.get(ack(wire.PUBREC, 1)).send(ack(wire.PUBREL, 1)).get(ack(wire.PUBCOMP, 1)).wait(wire.PUBREC)
+	},
 	"a restart": func(s *stage) {
 		s.connect("c1", persistent).leave().step(wire.Step{Kind: wire.StepRestarted}).connect("c1", persistent)
 	},
@@ -429,7 +455,7 @@ func TestPermittedBehaviourIsNotAccused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := &stage{version: wire.V5, nextID: 100}
 			play(s)
-			if found := Judge(s.history, profile); len(found) > 0 {
+			if found := Judge(s.history, s.profile()); len(found) > 0 {
 				t.Errorf("%+v", found)
 			}
 		})

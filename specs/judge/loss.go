@@ -8,100 +8,92 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// Sections 3.1.2.4 and 4.5: a message that the server has taken reaches every matching
+// Sections 3.1.2.4, 3.3.4 and 4.5: a message that the server has taken reaches every matching
 // subscription. Only QoS 1 and 2 can be demanded.
 var (
-	lostMessage = rule{"lost-message", "MQTT-4.5.0-1", "MQTT-4.5.0-1"}
-	lostOffline = rule{"lost-on-resume", "MQTT-3.1.2-5", "MQTT-4.5.0-1"}
+	lostMessage       = rule{"lost-message", "MQTT-4.5.0-1", "MQTT-4.5.0-1"}
+	lostOffline       = rule{"lost-on-resume", "MQTT-3.1.2-5", "MQTT-4.5.0-1"}
+	overlapQoS        = rule{"overlap-qos", "MQTT-3.3.5-1", "MQTT-3.3.4-2"}
+	overlapIdentifier = rule{"overlap-identifier", "", "MQTT-3.3.4-4"}
+	copyIdentifier    = rule{"overlap-identifier", "", "MQTT-3.3.4-5"}
 )
 
 const (
-	// leastQueue is how many messages every server is taken to hold for a Session.
-	leastQueue = 8
-	// mostOffered is how many it is taken to pass to one without a limit on their rate.
-	mostOffered = 64
+	// mostListeners bounds the Sessions that a topic is judged for, which keeps the work linear.
+	mostListeners = 64
 	// growth bounds the bytes that a server adds to a message, such as Subscription Identifiers.
 	growth = 64
 )
 
 func (j *judge) losses() {
 	for _, m := range j.Messages {
+		if len(m.Topic.Audience) > mostListeners || !j.hasToArrive(m) {
+			continue
+		}
 		from, taken := m.At, m.Taken
 		if m.Will {
-			from, taken = m.Conn.LastServed(), willDue(m)
+			from, taken = j.willFrom(m.Conn), j.willDue(m)
 		}
-		if taken == never || len(m.Topic.Messages) > mostOffered || !j.hasToArrive(m) {
+		if taken == never {
 			continue
 		}
 		for _, to := range m.Topic.Audience {
-			if to.Received(m.Content) != nil || j.starved[to] || j.keptOut(m, to) || j.crowded(to) {
-				continue
-			}
 			for _, f := range m.Topic.Filters(to) {
-				if s := f.Latest(from); s != nil && s.Granted < from && s.QoS > 0 && !f.Shared && j.lost(m, taken, s) {
-					j.starved[to] = true
-					break
+				s := f.Sure(from)
+				if s == nil || s.QoS == 0 || f.Shared || j.starved[to] || !j.fits(m, s) {
+					continue
+				}
+				if last := to.Received(m.Content); last != nil {
+					j.overlap(m, taken, s, last)
+				} else if !j.keptOut(m, to) && !j.crowded(to, m) {
+					j.lost(m, taken, s)
 				}
 			}
 		}
+		j.groupLosses(m, from, taken)
 	}
 }
 
 func (j *judge) hasToArrive(m *message) bool {
-	return m.Packet.QoS > 0 && j.own(m.Topic.Name) && !m.Doubtful() && !m.Droppable && !m.Expires() && m.Conn.Session.Doubt > m.At &&
+	return m.Packet.QoS > 0 && j.own(m.Topic.Name) && !m.Doubtful() && !m.Droppable && m.Conn.Session.Doubt > m.At &&
 		(j.Drops == nil || !j.Drops(m.Conn.Version, m.Packet, m.Size))
+}
+
+// fits tells whether a message is within every Maximum Packet Size that a subscriber has had.
+func (j *judge) fits(m *message, s *subscription) bool {
+	narrowest := j.narrowest[s.Conn.Run]
+	return narrowest != nil && narrowest.Takes(m.Size+growth)
 }
 
 // keptOut tells whether No Local may withhold a message. By the words of section 3.8.3.1 it
 // may do so although another subscription matches too.
 func (j *judge) keptOut(m *message, to *session) bool {
-	return m.Conn.ClientID() == to.Conns[0].ClientID() && slices.ContainsFunc(m.Topic.Filters(to), func(f *transcript.Filter) bool { return f.NoLocal })
-}
-
-// crowded tells whether a Session may have been sent more than the server holds for it.
-func (j *judge) crowded(to *session) bool {
-	return j.offered[to] > mostOffered || j.offered[to]-to.Delivered() > leastQueue
-}
-
-// lost reports a message that a subscription had to bring, if the history shows that it
-// will not come any more.
-func (j *judge) lost(m *message, taken place, s *subscription) bool {
-	c := j.lastOfRun[s.Conn.Run]
-	f := finding{rule: lostMessage, on: c, triggers: []place{s.Asked, m.At, taken}, missing: say("PUBLISH on %s", quote(m.Topic.Name))}
-	later := j.furthest[subscriptionSource{sourceOf(m), s}]
-	overtaken := later != nil && later.m.Nth > m.Nth && !m.Will && later.Packet.QoS > 0 && later.Conn.Run == s.Conn.Run
-	w, waited := c.WaitedIdle(wire.PUBLISH)
-	since := max(taken, w.Since)
-	waited = waited && j.overdue(since, w.At, j.leisure(m, c))
-	switch {
-	case waited:
-		f.at, f.observed = w.At, j.nothingCame(since, w.At)
-	case overtaken:
-		f.at, f.observed = later.At, say("it did not come, and %s did, which was published after it", quote(later.Payload))
-	default:
+	if m.Conn.ClientID() != to.Conns[0].ClientID() {
 		return false
 	}
-	if f.at > min(s.Ending, c.Session.Doubt, j.Restarted) || j.limited[s.Conn.Run] {
-		return false
-	}
-	f.expected = say("%s, published at QoS %d, reaches the subscription %s", named(m.Content), m.Packet.QoS, quote(s.Filter))
-	f.general = !j.plain(m, s)
-	switch {
-	case m.Will:
-		f.rule = willMissing
-	case c != s.Conn:
-		// Without a later message the subscription may be what was lost. Without a wait the
-		// queue may only be late. If the client was still connected, it is a retransmission.
-		f.rule, f.general = lostOffline, f.general || !overtaken || !waited || c.Before != s.Conn || s.Conn.Ended > m.At || m.Taken > c.Asked
-	}
-	j.report(f)
-	return true
+	subs, ok := transcript.During(m.Topic.Filters(to), m.At, never)
+	return !ok || slices.ContainsFunc(subs, func(s *subscription) bool { return s.NoLocal })
 }
 
-// leisure is how much longer than other packets a message may take.
-func (j *judge) leisure(m *message, c *conn) (more time.Duration) {
-	if m.Will { // "promptly" is only a SHOULD
-		more += j.Patience
+// waitedFor returns the last wait before a place by whose end a subscription had to bring a
+// message that it was owed since taken.
+func (j *judge) waitedFor(m *message, taken place, s *subscription, before place) (transcript.Wait, bool) {
+	const looked = 8 // waits: later ones may be too short
+	waits := s.Conn.IdleWaits(min(before, s.Conn.Session.Doubt, j.Restarted))
+	for _, w := range slices.Backward(waits[max(0, len(waits)-looked):]) {
+		since := max(taken, w.Since)
+		more := j.leisure(m, w.On, since)
+		if j.overdue(since, w.At, more) && j.lives(m, since, j.Patience+more) {
+			return w, true
+		}
+	}
+	return transcript.Wait{}, false
+}
+
+// leisure is how much longer than other packets a message may take from a place on.
+func (j *judge) leisure(m *message, c *conn, since place) (more time.Duration) {
+	if m.Will && !j.settledAt(m.Seen, since) {
+		more += j.willLeisure(m)
 	}
 	if c.Resumed() {
 		more += j.ResumeDelay
@@ -109,11 +101,82 @@ func (j *judge) leisure(m *message, c *conn) (more time.Duration) {
 	return more
 }
 
-// plain tells whether nothing that has a statement of its own can explain the loss of a message.
-func (j *judge) plain(m *message, s *subscription) bool {
+func publishOn(m *message) string { return say("PUBLISH on %s", quote(m.Topic.Name)) }
+
+// lost reports a message that a subscription had to bring, if the history shows that it
+// will not come any more.
+func (j *judge) lost(m *message, taken place, s *subscription) {
+	f := finding{rule: lostMessage, triggers: []place{s.Asked, m.At, taken}}
+	later := j.furthest[filterSource{sourceOf(m), s.Of}]
+	overtaken := later != nil && later.m.Nth > m.Nth && !m.Will && later.Packet.QoS > 0 && later.Conn.Run == s.Conn.Run &&
+		later.At < min(s.Until, s.Conn.Session.Doubt, j.Restarted) && j.lives(m, later.At, 0)
+	w, waited := j.waitedFor(m, taken, s, s.Until)
+	switch {
+	case waited:
+		f.on, f.at, f.observed = w.On, w.At, j.nothingCame(max(taken, w.Since), w.At)
+	case overtaken:
+		f.on, f.at, f.observed = later.Conn, later.At, say("it did not come, and %s did, which was published after it", quote(later.Payload))
+	default:
+		return
+	}
+	f.missing = publishOn(m)
+	f.expected = say("%s, published at QoS %d, reaches the subscription %s", named(m.Content), m.Packet.QoS, quote(s.Filter))
+	f.general = !j.plain(m, s) || s.Ending < f.at
+	switch c := f.on; {
+	case m.Will:
+		f.rule = willMissing
+	case c != s.Conn:
+		// Without a later message the subscription may be what was lost. Without a wait the
+		// queue may only be late. If the client was still connected, it is a retransmission.
+		f.rule, f.general = lostOffline, f.general || !overtaken || !waited || c.Before != s.Conn || s.Conn.Ended > m.At || m.Taken > c.Asked
+	}
+	if f.general {
+		f.rule = f.under(j.suspect(m, s, f.on, f.at))
+	}
+	j.starved[s.Conn.Session] = true
+	j.report(f)
+}
+
+// overlap judges that one of the copies which a Session has got of a message does justice to
+// a subscription: it has at least its QoS, and one has its Subscription Identifier.
+func (j *judge) overlap(m *message, taken place, s *subscription, last *delivery) {
 	to := s.Conn.Session
-	return to.OnlyExactFilters() && s.First && !s.NoLocal && !s.RetainAsPublished && s.RetainHandling == 0 && s.Identifier == 0 &&
-		len(m.Topic.Audience) == 1 && to.Before == nil && s.Conn.Before == nil && m.Conn.Before == nil && m.Conn.Version == s.Conn.Version &&
-		m.Payload != "" && !m.Packet.Retain && !m.Packet.Dup && len(m.Packet.Properties) == 0 && !m.Reuses &&
-		m.Conn.Server.Doubt == never && !j.altered[to] && !j.unusual[s.Conn]
+	if len(m.Topic.Filters(to)) == 1 || len(m.Content.Messages) > 1 {
+		return
+	}
+	want, best, copies, identified := min(m.Packet.QoS, s.QoS), byte(0), 0, s.Identifier == 0
+	for d := last; d != nil; d = d.Earlier {
+		best = max(best, d.Packet.QoS)
+		identified = identified || slices.ContainsFunc(d.Packet.Properties, func(p wire.Property) bool {
+			return p.ID == wire.SubscriptionIdentifier && p.Int == s.Identifier
+		})
+		if !d.Repeat {
+			copies++
+		}
+		if best >= want && identified || copies > mostListeners {
+			return
+		}
+	}
+	w, waited := j.waitedFor(m, taken, s, s.Ending)
+	if subs, _ := during(last, m.At); len(subs) < 2 || !waited || j.keptOut(m, to) || j.crowded(to, m) {
+		return
+	}
+	f := finding{rule: overlapQoS, on: w.On, triggers: []place{s.Asked, m.At, last.At}, at: w.At, general: true}
+	if best < want {
+		f.missing = say("%s at QoS %d", publishOn(m), want)
+		f.expected = say("%s comes at QoS %d, since the subscription %s is among those that match", named(m.Content), want, quote(s.Filter))
+		f.observed = say("it comes only at QoS %d", best)
+	} else {
+		if f.rule = overlapIdentifier; copies > 1 {
+			f.rule = copyIdentifier
+		}
+		f.missing = say("%s with Subscription Identifier %d", publishOn(m), s.Identifier)
+		f.expected = say("%s comes with Subscription Identifier %d, since the subscription %s is among those that match", named(m.Content), s.Identifier, quote(s.Filter))
+		f.observed = say("it comes %d time(s), and never with that identifier", copies)
+	}
+	if slices.ContainsFunc(m.Topic.Filters(to), func(f *filter) bool { return f.Shared }) {
+		f.rule = f.under(sharedLostToPlain)
+	}
+	j.starved[to] = true
+	j.report(f)
 }

@@ -22,14 +22,15 @@ func sourceOf(m *message) source { return source{m.Conn, m.Topic, m.Packet.QoS} 
 // are apart: an attempt on an earlier connection may not have been seen.
 type stream struct {
 	source
-	by  *subscription
+	by  *filter
 	to  *conn
+	qos byte
 	dup bool
 }
 
-type subscriptionSource struct {
+type filterSource struct {
 	source
-	by *subscription
+	by *filter
 }
 
 type flightOn struct {
@@ -38,11 +39,12 @@ type flightOn struct {
 }
 
 func (j *judge) order(a *arrival) *finding {
-	if len(a.subs) != 1 || a.shared() || a.m.Will || a.m.Packet.Retain || a.m.Repeated < never || a.m.Conn.Doubt < a.At {
+	by := a.subs[0].Of
+	if !all(a.subs, func(s *subscription) bool { return s.Of == by }) || by.Shared || a.m.Will || a.m.Repeated < never || a.m.Conn.Doubt < a.At ||
+		a.m.Packet.Retain && (a.Packet.Retain || !a.live()) {
 		return nil
 	}
-	by := a.subs[0]
-	if key := (subscriptionSource{sourceOf(a.m), by}); j.furthest[key] == nil || j.furthest[key].m.Nth < a.m.Nth {
+	if key := (filterSource{sourceOf(a.m), by}); j.furthest[key] == nil || j.furthest[key].m.Nth < a.m.Nth {
 		j.furthest[key] = a
 	}
 	// A second copy at QoS 1 may come at any time, and so may a reminder in MQTT 3.1.1.
@@ -53,7 +55,7 @@ func (j *judge) order(a *arrival) *finding {
 	if !retransmitted && j.copiesOf(a).first != a.delivery {
 		return nil
 	}
-	key := stream{sourceOf(a.m), by, a.Conn, a.Packet.Dup}
+	key := stream{sourceOf(a.m), by, a.Conn, a.Packet.QoS, a.Packet.Dup}
 	before := j.latest[key]
 	if before == nil || before.m.Nth < a.m.Nth {
 		j.latest[key] = a
@@ -61,9 +63,10 @@ func (j *judge) order(a *arrival) *finding {
 	}
 	f := a.finding(outOfOrder, say("%s comes before %s, which was published after it", named(a.Content), quote(before.Payload)), say("%s comes first", quote(before.Payload)))
 	f.triggers = []place{a.m.At, before.m.At, before.At}
+	f.general = a.m.Packet.Retain || before.m.Packet.Retain || len(a.subs) > 1 || before.subs[0] != a.subs[0]
 	if a.Packet.Dup {
 		f.rule, f.warning = retransmittedOutOfTurn, a.Conn.V5() // MQTT 5.0 says it only of clients
-		f.general = !a.Repeat || !before.Repeat || before.Flight.First.At < a.Flight.First.At
+		f.general = f.general || !a.Repeat || !before.Repeat || before.Flight.First.At < a.Flight.First.At
 	}
 	return f
 }

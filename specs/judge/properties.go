@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -109,6 +110,18 @@ func subsequence(part, whole [][2]string) bool {
 	return len(part) == 0
 }
 
+// leastExpiryLimit is the Message Expiry Interval, in seconds, that no server is taken to shorten.
+const leastExpiryLimit = 3600
+
+// lives tells whether a message surely has not expired some time after a place.
+func (j *judge) lives(m *message, at place, after time.Duration) bool {
+	interval, expires := m.Packet.Properties.First(wire.MessageExpiryInterval)
+	if !expires || j.Second <= 0 {
+		return !expires || interval.Int >= 60
+	}
+	return j.seconds(m.At, at)+float64(after)/float64(j.Second)+clockSlack < float64(min(interval.Int, leastExpiryLimit))
+}
+
 // expiry judges the Message Expiry Interval [section 3.3.2.3.3].
 func (j *judge) expiry(a *arrival) *finding {
 	sent, had := a.m.Packet.Properties.First(wire.MessageExpiryInterval)
@@ -126,11 +139,18 @@ func (j *judge) expiry(a *arrival) *finding {
 	}
 	got, has := a.Packet.Properties.First(wire.MessageExpiryInterval)
 	most := min(float64(sent.Int), float64(sent.Int)-held+clockSlack)
-	if has && float64(got.Int) <= most || !has && sent.Int == 0 {
+	least := float64(min(sent.Int, leastExpiryLimit)) - j.seconds(a.m.At, a.At) - clockSlack
+	short := has && j.Second > 0 && float64(got.Int) < least
+	if !short && (has && float64(got.Int) <= most || !has && sent.Int == 0) {
 		return nil
 	}
-	f := a.finding(expiryNotReduced, say("%s comes with a Message Expiry Interval of at most %.0f s", named(a.Content), most),
+	bound := say("at most %.0f s", most)
+	if short {
+		bound = say("at least %.0f s", least)
+	}
+	f := a.finding(expiryNotReduced, say("%s comes with a Message Expiry Interval of %s", named(a.Content), bound),
 		"it comes with "+listed(a.Packet.Properties, wire.MessageExpiryInterval))
+	f.general = short
 	if a.m.Will {
 		f.v5 = willExpiry
 	}
@@ -147,7 +167,7 @@ func (j *judge) held(a *arrival) float64 {
 	for _, s := range a.subs {
 		from = min(from, s.Asked)
 	}
-	if old := a.Conn.Before; old != nil && old.Ended < a.m.At {
+	if old := a.Conn.Before; old != nil && old.Ended < a.m.At || j.offline(a.Conn, a.m.At) {
 		from = max(from, a.Conn.Asked)
 	}
 	return max(0, j.seconds(a.m.Taken, from))

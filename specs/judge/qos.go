@@ -1,5 +1,7 @@
 package judge
 
+import "slices"
+
 // Section 4.3: how often a message comes, and with which DUP flag the first time.
 var (
 	tooManyCopies = rule{"too-many-copies", "MQTT-4.3.3-2", "MQTT-4.3.3-10"}
@@ -44,16 +46,18 @@ func (j *judge) count(a *arrival) *finding {
 	}
 	c.n++
 	most := len(a.subs)
-	if a.m.Packet.Retain {
+	if a.m.Packet.Retain && slices.ContainsFunc(a.subs, func(s *subscription) bool { return !j.settledAt(s.Granted, j.routedFrom(a.m)) }) {
 		most *= 2
 	}
 	qos := a.m.Packet.QoS
-	if c.n <= most || qos == 1 || a.Packet.QoS != qos || a.m.Conn.Session.Doubt < a.At || a.At > j.Restarted || qos == 0 && a.shared() {
+	if c.n <= most || qos == 1 || a.Packet.QoS == 1 || c.first.Packet.QoS == 1 || a.m.Conn.Session.Doubt < a.At || a.At > j.Restarted || a.Packet.QoS == 0 && a.shared() {
 		return nil
 	}
 	f := a.finding(tooManyCopies, say("%s, published at QoS %d, comes at most once for each of %d matching subscription(s)", named(a.Content), qos, len(a.subs)),
 		say("it comes %d times", c.n))
 	f.triggers = append(f.triggers, c.first.At)
+	f.absence = a.m.Packet.Retain && c.n <= 2*len(a.subs)
+	f.general = f.absence || a.Packet.QoS != qos
 	switch {
 	case c.first.Conn != a.Conn && c.first.Flight != nil && c.first.Flight.Released < a.At && a.m.Repeated > a.At:
 		f.rule, f.general = qos2Again, true
@@ -63,6 +67,8 @@ func (j *judge) count(a *arrival) *finding {
 		f.rule = willTwice
 	case a.m.Repeated < a.At:
 		f.triggers = append(f.triggers, a.m.Repeated)
+	case slices.ContainsFunc(a.subs, func(s *subscription) bool { return s.Replaces }):
+		f.rule, f.general = f.under(notReplaced), true
 	case qos == 0:
 		f.rule, f.general = qos0Twice, true
 	default:
@@ -71,11 +77,15 @@ func (j *judge) count(a *arrival) *finding {
 	return f
 }
 
-// firstDup judges DUP where no attempt can have gone before: on the first connection of a
-// Session, and not for a group, in which another member may have had the message.
+// firstDup judges DUP where no attempt can have gone before: not on an earlier connection,
+// and not to another member of a group.
 func (j *judge) firstDup(a *arrival) *finding {
-	if !a.Packet.Dup || a.Flight == nil || a.Repeat || a.Displaces != nil || a.Conn != a.Conn.Session.Conns[0] || j.copiesOf(a).n > 1 ||
-		a.shared() {
+	if !a.Packet.Dup || a.Flight == nil || a.Repeat || a.Displaces != nil || j.copiesOf(a).n > 1 || a.shared() {
+		return nil
+	}
+	later := a.Conn != a.Conn.Session.Conns[0]
+	queued := later && a.m.At < a.Conn.Accepted
+	if queued && !j.offline(a.Conn, a.m.At) {
 		return nil
 	}
 	r := dupFirstQoS1
@@ -84,5 +94,7 @@ func (j *judge) firstDup(a *arrival) *finding {
 	} else if a.Packet.QoS == 2 {
 		r = dupFirstQoS2
 	}
-	return a.finding(r, "the first attempt to deliver a message has DUP 0", named(a.Content)+" comes with DUP 1")
+	f := a.finding(r, "the first attempt to deliver a message has DUP 0", named(a.Content)+" comes with DUP 1")
+	f.general, f.absence = later, queued
+	return f
 }

@@ -14,6 +14,10 @@ var (
 	identifierChanged   = rule{"retransmitted-with-new-identifier", "MQTT-4.4.0-1", "MQTT-4.4.0-1"}
 	retransmittedNoDup  = rule{"retransmitted-without-dup", "MQTT-3.3.1-1", "MQTT-3.3.1-1"}
 	identifierStillUsed = rule{"identifier-in-flight", "MQTT-2.3.1-4", "MQTT-2.2.1-4"}
+	// MQTT 3.1.1 does not forbid to send a message at QoS 1 again.
+	acknowledgedAgain    = rule{"retransmitted-after-acknowledgement", "", "MQTT-4.4.0-1"}
+	rejectedAgain        = rule{"retransmitted-after-acknowledgement", "", "MQTT-4.4.0-2"}
+	droppedByUnsubscribe = rule{v311: "MQTT-3.10.4-3", v5: "MQTT-3.10.4-3"}
 )
 
 type flight = transcript.Flight
@@ -43,7 +47,7 @@ func (j *judge) resumed(c *conn, inherited []*flight) {
 		}
 		if first := d.Flight.First; d.Repeat && !d.Packet.Dup && first.Conn != c && first.At < c.Asked && came[d.Content] == d && j.kept(first, c) {
 			j.report(finding{
-				rule: retransmittedNoDup, on: c, triggers: []place{first.At, c.Asked}, at: d.At,
+				rule: retransmittedNoDup, on: c, triggers: []place{first.At, c.Asked}, at: d.At, general: !plainFlight(first),
 				expected: "a retransmitted PUBLISH has DUP 1", observed: named(d.Content) + " comes again with DUP 0",
 			})
 		}
@@ -52,27 +56,31 @@ func (j *judge) resumed(c *conn, inherited []*flight) {
 			again := came[old.First.Content]
 			j.report(finding{
 				rule: identifierStillUsed, on: c, triggers: []place{old.First.At}, at: d.At,
-				general:  again == nil || again.Packet.ID != d.Packet.ID, // else the old message may have been lost
+				general:  again == nil || again.Packet.ID != d.Packet.ID || !plainFlight(old.First), // else the old message may have been lost
 				expected: say("a new message does not get Packet Identifier %d, which is in flight in the Session", d.Packet.ID),
 				observed: named(d.Content) + " has it",
 			})
 		}
 	}
 	for _, f := range inherited {
-		if f.First.At < c.Asked && f.Seen.Asked < c.Asked && f.Over == never && j.own(f.First.Topic.Name) && j.kept(f.First, c) {
+		if f.First.At < c.Asked && f.Seen.Asked < c.Asked && f.Over == never && j.own(f.First.Topic.Name) && (f.Released < c.Asked || j.kept(f.First, c)) {
 			j.notRetransmitted(c, f, came[f.First.Content])
 		}
 	}
 }
 
 // kept tells whether the server has to keep a delivery for a later connection. It need not
-// if the message expires, is too large, or may go to another member of a group.
+// if the message may have expired, is too large, or may go to another member of a group.
 func (j *judge) kept(d *delivery, c *conn) bool {
 	sent := d.Content.Before(never)
 	subs, ok := during(d, 0)
 	_, expires := d.Packet.Properties.First(wire.MessageExpiryInterval)
-	return ok && len(sent) == 1 && !sent[0].Expires() && !expires && c.Takes(sent[0].Size+growth) &&
-		len(subs) > 0 && all(subs, func(s *subscription) bool { return !s.Of.Shared })
+	last := c.Accepted
+	if w, waited := c.WaitedIdle(wire.PUBLISH); waited {
+		last = w.Since
+	}
+	return ok && len(sent) == 1 && j.lives(sent[0], last, j.Patience+j.ResumeDelay) && (!expires || sent[0].Expires()) &&
+		j.narrowest[c.Run].Takes(sent[0].Size+growth) && len(subs) > 0 && (d.Packet.QoS == 2 || !slices.ContainsFunc(subs, isShared))
 }
 
 // notRetransmitted judges a flight that a connection has not taken up. Other is a delivery
@@ -82,9 +90,9 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 	id := d.Packet.ID
 	found := finding{on: c, triggers: []place{d.At, c.Accepted}}
 	if other != nil {
-		if subs, _ := during(other, 0); len(subs) == 1 && other.Flight != nil && other.Packet.ID != id && f.Acked == never &&
+		if subs, _ := during(other, 0); len(subs) == 1 && len(d.Messages) == 1 && other.Flight != nil && other.Packet.ID != id && f.Acked == never &&
 			!d.Content.Messages[0].Packet.Retain && other.At < c.Session.Doubt && (other.Packet.Dup || other.Packet.QoS == 2) {
-			found.rule, found.at = identifierChanged, other.At
+			found.rule, found.at, found.general = identifierChanged, other.At, !plainFlight(d)
 			found.expected = say("%s is retransmitted with its Packet Identifier %d", named(d.Content), id)
 			found.observed = say("it comes with Packet Identifier %d", other.Packet.ID)
 			j.report(found)
@@ -103,9 +111,38 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 	}
 	j.starved[c.Session] = true
 	subs, _ := during(d, 0)
-	// Flow control and unsubscribing have statements of their own.
-	found.general = windowed(c) || windowed(d.Conn) || !all(subs, func(s *subscription) bool { return s.Ending > w.At })
+	// Flow control, unsubscribing and size limits have statements of their own.
+	found.general = windowed(c) || windowed(d.Conn) || !all(subs, func(s *subscription) bool { return s.Ending > w.At }) || !plainFlight(d) || hasPacketLimit(c)
+	if slices.ContainsFunc(subs, isShared) {
+		found.rule = found.under(sharedQoS2Dropped)
+	} else if slices.ContainsFunc(subs, func(s *subscription) bool { return s.Unsubscribed }) {
+		found.rule = found.under(droppedByUnsubscribe)
+	}
 	found.at, found.observed = w.At, j.nothingCame(w.Since, w.At)
 	found.expected = say("%s, which was in flight, is sent when the Session is resumed", found.missing)
 	j.report(found)
+}
+
+// plainFlight tells whether no rule about expiry or groups applies to a delivery.
+func plainFlight(d *delivery) bool {
+	subs, _ := during(d, 0)
+	return len(d.Messages) == 1 && !d.Messages[0].Expires() && !slices.ContainsFunc(subs, isShared)
+}
+
+// acknowledged judges a retransmission of what the client had completed on an earlier
+// connection, which the server went on to serve.
+func (j *judge) acknowledged(a *arrival) *finding {
+	if !a.Repeat || len(a.subs) > 1 || a.m.Packet.Retain {
+		return nil
+	}
+	over, on := a.Flight.Over, a.Flight.OverOn
+	if over > a.Conn.Asked || on.RoundTrip(over) > on.Closing() || !j.settledAt(over, on.Closing()) || a.At > j.Restarted {
+		return nil
+	}
+	f := a.finding(acknowledgedAgain, "a message that the client has acknowledged is not sent again", named(a.Content)+" comes again when the Session is resumed")
+	if a.Flight.Rejected {
+		f.rule = rejectedAgain
+	}
+	f.triggers, f.absence, f.general = []place{a.Flight.First.At, over, a.Conn.Asked}, true, true
+	return f
 }

@@ -1,10 +1,21 @@
 package judge
 
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/transcript"
+)
+
 // Section 4.8.2: a message for a Shared Subscription goes to one of its Sessions.
 var (
 	sharedTwice        = rule{"shared-twice", "", "4.8.2-one-member-gets-it"}
 	sharedQoS2Moved    = rule{"shared-qos2-moved", "", "MQTT-4.8.2-5"}
 	sharedAfterRefusal = rule{"shared-after-refusal", "", "MQTT-4.8.2-6"}
+	sharedQoS2Dropped  = rule{v5: "MQTT-4.8.2-4"}
+	sharedLost         = rule{"shared-lost", "", "4.8.2-one-member-gets-it"}
+	sharedLostToOther  = rule{v5: "4.8.2-groups-independent"}
+	sharedLostToPlain  = rule{v5: "4.8.2-shared-and-plain"}
+	sharedLostToGone   = rule{v5: "4.8.2-leave-on-session-end"}
 )
 
 type groupMessage struct {
@@ -35,10 +46,91 @@ func (j *judge) oneMember(a *arrival) *finding {
 		f.expected = say("%s is discarded when a member refuses it", named(a.Content))
 	case stayed && a.m.Packet.QoS != 1 && a.Packet.QoS != 1 && first.Packet.QoS != 1:
 		f.general = a.m.Repeated < a.At
+	case stayed && a.Packet.QoS == 1 && first.Packet.QoS == 1:
+		f.general = true
 	case first.Packet.QoS == 2 && a.Packet.QoS == 2 && first.Conn.Closing() < a.At && first.Flight.Over > a.At:
-		f.rule, f.general = sharedQoS2Moved, true // or MQTT-4.8.2-4, if the Session of the first lasts
+		f.rule, f.general = sharedQoS2Moved, true
+		if j.outlives(first.Conn, a.At) && (first.Conn.Next == nil || first.Conn.Next.Resumed()) {
+			f.rule = f.under(sharedQoS2Dropped)
+		}
 	default:
 		return nil
 	}
 	return f
+}
+
+// groupLosses judges that a member of each group gets a message.
+func (j *judge) groupLosses(m *message, from, taken place) {
+	var shared []*filter
+	for _, to := range m.Topic.Audience {
+		for _, f := range m.Topic.Filters(to) {
+			if f.Shared {
+				shared = append(shared, f)
+			}
+		}
+	}
+	if len(shared) > mostListeners {
+		return
+	}
+	for len(shared) > 0 {
+		var group []*filter
+		name := shared[0].Text
+		shared = slices.DeleteFunc(shared, func(f *filter) bool {
+			if f.Text == name {
+				group = append(group, f)
+			}
+			return f.Text == name
+		})
+		if all(group, func(f *filter) bool { return f.Session.Received(m.Content) == nil && !j.starved[f.Session] }) {
+			j.lostInGroup(m, from, taken, group)
+		}
+	}
+}
+
+// lostInGroup reports a message that no member has got, if each that the server may have
+// chosen has waited for it.
+func (j *judge) lostInGroup(m *message, from, taken place, group []*filter) {
+	f := finding{rule: sharedLost, triggers: []place{m.At, taken}, missing: publishOn(m), general: true}
+	var last transcript.Wait
+	for _, member := range group {
+		subs, ok := transcript.During([]*filter{member}, from, never)
+		if !ok || j.crowded(member.Session, m) {
+			return
+		}
+		if all(subs, func(s *subscription) bool { return j.sessionEnded(s.Conn, from) }) {
+			if len(subs) > 0 {
+				f.rule = f.under(sharedLostToGone)
+			}
+			continue
+		}
+		s := member.Sure(from)
+		if s == nil || s.QoS == 0 || !j.fits(m, s) {
+			return
+		}
+		w, waited := j.waitedFor(m, taken, s, s.Until)
+		if !waited {
+			return
+		}
+		if f.triggers = append(f.triggers, s.Asked); w.At > last.At {
+			last = w
+		}
+	}
+	if last.On == nil || m.Conn.Server.Doubt < last.At { // a client in doubt may be a member
+		return
+	}
+	for _, to := range m.Topic.Audience {
+		if to.Received(m.Content) == nil {
+			continue
+		}
+		if f.rule = f.under(sharedLostToPlain); m.Topic.Filters(to)[0].Shared {
+			f.rule = f.under(sharedLostToOther)
+		}
+	}
+	for _, member := range group {
+		j.starved[member.Session] = true
+	}
+	f.on, f.at = last.On, last.At
+	f.expected = say("%s, published at QoS %d, reaches one member of %s", named(m.Content), m.Packet.QoS, quote(group[0].Text))
+	f.observed = j.nothingCame(max(taken, last.Since), last.At) + " to any member"
+	j.report(f)
 }

@@ -14,24 +14,20 @@ type survey struct {
 	trespassed map[*conn]bool      // it has used a topic that is not the tester's
 	unusual    map[*conn]bool      // it has done more than subscribe to one ordinary filter at a time and acknowledge
 	lastOfRun  map[*conn]*conn
-	limited    map[*conn]bool    // by Run: a connection has a small Maximum Packet Size
-	offered    map[*session]int  // messages that match its filters
+	narrowest  map[*conn]*conn   // by Run: the connection with the smallest Maximum Packet Size
 	altered    map[*session]bool // it got a message that nobody has published so
+	retaining  int               // topics with a message that has RETAIN 1
 }
 
 func (j *judge) takeSurvey() {
 	s := survey{
 		map[versionAt]*conn{}, map[*conn]bool{}, map[*conn]bool{}, map[*conn]*conn{},
-		map[*conn]bool{}, map[*session]int{}, map[*session]bool{},
+		map[*conn]*conn{}, map[*session]bool{}, 0,
 	}
-	largest := 0
 	for _, m := range j.Messages {
-		largest = max(largest, m.Size)
 		s.trespassed[m.Conn] = s.trespassed[m.Conn] || !j.own(m.Topic.Name)
-		if m == m.Topic.Messages[0] {
-			for _, to := range m.Topic.Audience {
-				s.offered[to] += len(m.Topic.Messages)
-			}
+		if m.Packet.Retain && m == m.Topic.Retained[0] {
+			s.retaining++
 		}
 	}
 	for _, sub := range j.Subscriptions {
@@ -46,7 +42,9 @@ func (j *judge) takeSurvey() {
 			s.accepted[versionAt{c.Server, c.Version}] = c
 		}
 		s.lastOfRun[c.Run] = c
-		s.limited[c.Run] = s.limited[c.Run] || !c.Takes(largest+growth)
+		if old := s.narrowest[c.Run]; old == nil || c.PacketLimit() < old.PacketLimit() {
+			s.narrowest[c.Run] = c
+		}
 		s.unusual[c] = s.unusual[c] || windowed(c) || slices.ContainsFunc(c.Requests, func(r *request) bool {
 			return r.Type == wire.UNSUBSCRIBE || r.Filters() > 1 || r.Type != wire.CONNECT && r.At < c.Accepted
 		})

@@ -1,6 +1,11 @@
 package judge
 
-import "github.com/mqttcheck/mqttcheck/specs/wire"
+import (
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
 
 // Sections 3.1.2.5, 3.1.3.2.2 and 3.14.4: when a Will Message is published.
 var (
@@ -18,42 +23,79 @@ func (j *judge) will(a *arrival) *finding {
 		return nil
 	}
 	comes := named(a.Content) + " comes"
-	served, delay := owner.LastServed(), a.m.Packet.Properties.Number(wire.WillDelayInterval, 0)
+	served, delay := min(j.willFrom(owner), a.At), willDelay(a.m)
 	lifetime, _ := owner.Lifetime()
+	within := func(at place) bool { return j.seconds(served, at)+clockSlack < float64(min(delay, lifetime)) }
 	var f *finding
 	switch next := owner.Next; {
-	case served > a.At && owner.Closing() > served:
+	case owner.Lasted(a.At) && owner.Closing() > owner.LastServed():
 		f = a.finding(willWhileConnected, "a will is published only after its connection has closed", comes+", and the server goes on answering its client")
-	case leftNormally(owner) && owner.Disconnected < a.At && owner.Excuse == never && !j.trespassed[owner] && !j.fellSilent(owner, owner.Disconnected):
+	case j.discardsWill(owner) && owner.Disconnected < a.At:
 		f = a.finding(willAfterDisconnect, "DISCONNECT discards the will", comes)
 		// A close of the client may reset the connection before DISCONNECT is read.
 		f.triggers, f.absence = append(f.triggers, owner.Disconnected), owner.Dropped < owner.Ended
-	case j.Second <= 0 || j.seconds(served, a.At)+clockSlack >= float64(min(delay, lifetime)):
+	case j.Second <= 0:
 		return nil
-	case next == nil || next.Asked > a.At:
+	case (next == nil || next.Asked > a.At) && within(a.At):
 		f = a.finding(willBeforeDelay, say("the will waits for its Will Delay Interval of %d s", delay), say("%s within %.1f s", comes, j.seconds(served, a.At)))
-	case next.Run == owner.Run && next.Closing() > a.At:
+	case next != nil && next.Asked < a.At && next.Run == owner.Run && within(next.Accepted):
 		f = a.finding(willAfterReturn, say("no will is published if the client is back within the Will Delay Interval of %d s", delay), comes)
-		f.triggers = append(f.triggers, next.Asked)
+		f.triggers, f.general = append(f.triggers, next.Asked), next.Closing() < a.At || !within(a.At)
 	default:
 		return nil
 	}
 	return f
 }
 
-// leftNormally tells whether the client's DISCONNECT 0x00 came before any other end of the connection.
-func leftNormally(c *conn) bool {
-	return c.Disconnected < never && c.Disconnected == c.Closing() && c.Disconnect.Code == 0 && c.Dismissed == never &&
-		(c.Next == nil || c.Ended < c.Next.Asked)
+func willDelay(m *message) uint32 { return m.Packet.Properties.Number(wire.WillDelayInterval, 0) }
+
+// discardsWill tells whether a connection has surely ended with DISCONNECT 0x00.
+func (j *judge) discardsWill(c *conn) bool { return c.Disconnect.Code == 0 && j.disconnectRead(c) }
+
+// willFrom returns the place before which the server cannot publish the will of a
+// connection. It is never if the connection stays open.
+func (j *judge) willFrom(c *conn) place {
+	end := c.Closing()
+	if min(c.Doubt, c.Excuse, c.Garbled, c.Dismissed, c.Ended, j.Restarted) <= min(end, never-1) || c.Dismissed < never && c.Next == nil ||
+		j.trespassed[c] || framed(c) || j.fellSilent(c, min(end, place(len(j.Steps)-1))) {
+		return c.LastServed()
+	}
+	return end
 }
 
-// willDue returns the place from which a will surely has to be published, or never. That
-// is only known of one without delay whose client closed the connection.
-func willDue(m *message) place {
-	c := m.Conn
-	if c.Accepted > c.Cut || c.Disconnected < never || c.Cut != c.Closing() || c.Session.Doubt < never || c.Next != nil ||
-		m.Packet.Properties.Number(wire.WillDelayInterval, 0) > 0 {
-		return never
+// longestDelay is the Will Delay Interval up to which a will is waited for, in seconds.
+const longestDelay = 10
+
+// willWait returns for how many seconds after its connection a will waits at most.
+func willWait(m *message) uint32 {
+	if _, most := m.Conn.Lifetime(); most == 0 {
+		return 0
 	}
-	return c.Cut
+	return willDelay(m)
+}
+
+// willLeisure is how much longer than other messages a will may take: "promptly" is only a SHOULD.
+func (j *judge) willLeisure(m *message) time.Duration {
+	return j.Patience + time.Duration(willWait(m))*j.Second
+}
+
+// willDue returns the place from which, with its delay, a will surely has to be published, or never.
+func (j *judge) willDue(m *message) place {
+	c, next := m.Conn, m.Conn.Next
+	due := gone(c)
+	if next != nil {
+		due = min(due, next.Accepted)
+	}
+	said := slices.ContainsFunc(c.Sent, func(p sent) bool { return p.Type == wire.DISCONNECT })
+	switch {
+	case due == never || c.Accepted > c.Closing() || c.Garbled < never || framed(c):
+	case c.Doubt < never && (said || c.Ended > c.Cut || next != nil || j.Second <= 0):
+		// What the server has made of the client's bytes is not known.
+	case said && c.Disconnect.Code == 0:
+	case willDelay(m) > 0 && (j.Second <= 0 || willWait(m) > longestDelay):
+	case willDelay(m) > 0 && next != nil && (next.Asked < due || j.seconds(due, next.Asked) < float64(willWait(m))+clockSlack):
+	default:
+		return due
+	}
+	return never
 }

@@ -29,6 +29,7 @@ func (b *Broker) judgeProfile() judge.Profile {
 		ClientPrefix:  b.clientIDs(),
 		Patience:      b.Timeout,
 		ResumeDelay:   b.ResumeDelay,
+		Retains:       b.Features[Retain.Key(b.Version)].State == Works,
 		Second:        b.Second,
 	}
 }

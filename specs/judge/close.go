@@ -1,0 +1,88 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Sections 3.1.2.10 and 4.1: when a server may not close a connection.
+var (
+	closedWithoutNeed = rule{"closed-for-nothing", "MQTT-4.1.0-2", "MQTT-4.1.0-1"}
+	closedAsSilent    = rule{v311: "MQTT-3.1.2-24", v5: "3.1.2.10-other-packets-count"}
+)
+
+const (
+	keepAliveTimeout       = 0x8d
+	receiveMaximumExceeded = 0x93
+	topicAliasInvalid      = 0x94
+)
+
+// falseReason tells whether the server's DISCONNECT names a rule whose observance the history
+// shows. No limit of the server excuses that.
+func falseReason(c *conn) bool {
+	code := c.DismissCode
+	return c.Dismissed < never && (code == keepAliveTimeout || code == topicAliasInvalid || code == receiveMaximumExceeded && !c.Resumed())
+}
+
+// closed judges a server that closes the connection of a client which has kept to the
+// rules and asked for nothing unusual, unless it gives a reason of its own.
+func (j *judge) closed(c *conn) {
+	end := min(c.Dismissed, c.Ended)
+	if end == never || end != c.Closing() || c.Accepted > end || c.Session.Doubt < end || c.Doubt < never || j.Restarted < never ||
+		framed(c) || j.fellSilent(c, end) || j.trespassed[c] {
+		return
+	}
+	if !falseReason(c) && (c.Excuse < end || c.Dismissed < never && !blamesClient(c.DismissCode) || hasPacketLimit(c)) {
+		return
+	}
+	if c.Next != nil && c.Next.Asked < c.Ended || !j.fresh(c) && c.ClientID() != "" {
+		return // another connection may have taken over
+	}
+	f := finding{
+		rule: closedWithoutNeed, on: c, triggers: []place{c.Asked}, at: end, absence: true, general: true,
+		expected: "the connection stays open, since the client has kept to the rules", observed: "the server closed it",
+	}
+	if c.Dismissed < never {
+		f.observed = say("the server sent DISCONNECT 0x%02x, which says that the client has violated a rule", c.DismissCode)
+	}
+	i := slices.IndexFunc(c.Requests, func(r *request) bool { return r.Answered == never })
+	if !c.V5() && j.unconfirmedPublish(c, i) {
+		return // MQTT 3.1.1 has no other way to refuse a message [v311/MQTT-3.3.5-2]
+	}
+	if limit := keepAliveOf(c); c.DismissCode == keepAliveTimeout || c.Dismissed == never && limit > 0 && j.seconds(c.Asked, end) > limit {
+		f.rule = f.under(closedAsSilent)
+		f.expected = say("the connection stays open, since the client has never been silent for its Keep Alive of %.0f s", limit)
+	} else if c.DismissCode == topicAliasInvalid {
+		f.rule = f.under(aliasNotTaken)
+	} else if i >= 0 && c.Requests[i].At < end && c.Requests[i].Type != wire.PINGREQ {
+		r := c.Requests[i]
+		f.v311, f.v5, f.triggers = unanswered[r.Awaits].v311, unanswered[r.Awaits].v5, []place{r.At}
+		f.expected = say("a valid %s is answered with %s", r.Type, answerTo(r))
+		f.general = falseReason(c) || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, end) ||
+			slices.ContainsFunc(c.Sent[r.Nth+1:], func(p sent) bool { return p.At < end && p.Type != wire.PINGREQ })
+		if c.Dismissed == never {
+			f.observed = "the server closed the connection"
+		}
+	}
+	j.report(f)
+}
+
+// unconfirmedPublish tells whether the client has sent a PUBLISH since the last request that was
+// answered, and may not publish to its topic; i is the first request that was not, or -1.
+func (j *judge) unconfirmedPublish(c *conn, i int) bool {
+	if i < 0 {
+		i = len(c.Requests)
+	}
+	if i == 0 {
+		return true
+	}
+	permitted := map[*transcript.Topic]bool{}
+	for _, m := range c.Messages {
+		permitted[m.Topic] = permitted[m.Topic] || !m.Packet.Retain && m.Seen < never
+	}
+	return slices.ContainsFunc(c.Messages, func(m *message) bool {
+		return m.At >= c.Requests[i-1].At && (!permitted[m.Topic] || m.Packet.Retain) && m.Taken == never
+	})
+}
