@@ -70,6 +70,7 @@ type Conn struct {
 	aliases          map[uint32]topicAlias // of the client
 	serverAliases    map[uint32]string
 	publishing       int            // QoS 1 and 2 messages of the client that are in flight
+	receiving        int            // those of them at QoS 2, for which the server needs room
 	unreleased       []*Publication // in the order of their PUBREC
 	unacked          int            // deliveries that the client has not completed
 	lastAck          Place

@@ -153,12 +153,13 @@ func (t *Transcript) publish(c *Conn, at Place, p wire.Publish, size int) {
 	if pub.on != c {
 		pub.on = c
 		c.publishing++
+		c.receiving += int(p.QoS - 1)
 	}
 	if uint32(c.publishing) > c.Limit(wire.ReceiveMaximum, 65535) {
 		c.doubt(at)
 	}
 	if !c.V5() && c.publishing > 1 { // MQTT 3.1.1 cannot announce a Receive Maximum
-		pub.Droppable = pub.Droppable || c.publishing > ordinaryUnacked
+		pub.Droppable = pub.Droppable || c.publishing > ordinaryUnacked || c.receiving > int(p.QoS-1)
 		c.excuse(at)
 	}
 	r := c.request(at, wire.PUBLISH, acknowledgement(p.QoS), p.ID)
@@ -213,6 +214,7 @@ func (c *Conn) acknowledged(at Place, p wire.Ack) {
 	pub.Over = at
 	if pub.on == c {
 		c.publishing--
+		c.receiving -= int(pub.Packet.QoS - 1)
 	}
 	if p.Code < 0x80 || kind == wire.PUBCOMP && pub.Released == r.At { // PUBREC has said success
 		pub.Taken = at

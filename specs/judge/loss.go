@@ -60,9 +60,24 @@ func (j *judge) hasToArrive(m *message) bool {
 }
 
 // fits tells whether a message is within every Maximum Packet Size that a subscriber has had.
+// Close to the limit that is known only of a server that adds nothing to messages.
 func (j *judge) fits(m *message, s *subscription) bool {
 	narrowest := j.narrowest[s.Conn.Run]
-	return narrowest != nil && narrowest.Takes(m.Size+growth)
+	switch {
+	case narrowest == nil:
+		return false
+	case narrowest.Takes(m.Size + growth):
+		return true
+	case !j.lean || s.Conn != narrowest || s.Conn.Next != nil || len(m.Topic.Filters(s.Conn.Session)) > 1 || s.Ending < never ||
+		narrowest.Connect.Properties.Number(wire.TopicAliasMaximum, 0) > 0:
+		return false
+	}
+	p := m.Packet
+	p.Properties = slices.DeleteFunc(slices.Clone(p.Properties), func(p wire.Property) bool { return p.ID == wire.TopicAlias })
+	if s.Identifier != 0 {
+		p.Properties = append(p.Properties, wire.Property{ID: wire.SubscriptionIdentifier, Int: s.Identifier})
+	}
+	return narrowest.Takes(len(p.Append(nil, wire.V5)))
 }
 
 // keptOut tells whether No Local may withhold a message. By the words of section 3.8.3.1 it

@@ -86,6 +86,11 @@ var losses = []violation{
 		c := s.connect("c1", with(number(wire.MaximumPacketSize, 100))).subscribe(topic, 1)
 		c.publish(msg(fmt.Sprintf("%200d", 0), 1)).publish(msg("m", 1)).wait(wire.PUBLISH).misses()
 	}},
+	{"lost-message - MQTT-3.1.2-25 absence general", func(s *stage) { // it fits exactly
+		m := msg(fmt.Sprintf("%90d", 0), 1)
+		c := s.connect("c1", with(number(wire.MaximumPacketSize, uint32(len(wire.Bytes(wire.V5, m)))))).subscribe(topic, 1)
+		c.publish(msg("m", 1)).deliver(msg("m", 1)).publish(m).wait(wire.PUBLISH).misses()
+	}},
 	{"lost-on-resume MQTT-3.1.2-4 MQTT-3.1.2-5 absence general", func(s *stage) {
 		s.connect("c1", persistent).subscribe(topic, 1).leave().resume("c1").publish(msg("m", 1)).wait(wire.PUBLISH).misses()
 	}},
@@ -125,7 +130,7 @@ var losses = []violation{
 	{"pubrel-not-sent-again MQTT-4.4.0-1 MQTT-4.4.0-1 absence", func(s *stage) { // the second of two
 		sub, pub := inFlight(s, 2)
 		pub.publish(msg("n", 2))
-		sub.get(numbered(2, msg("n", 2))).send(ack(wire.PUBREC, 1)).send(ack(wire.PUBREC, 2)).get(ack(wire.PUBREL, 1)).get(ack(wire.PUBREL, 2))
+		sub.get(numbered(2, msg("n", 2))).triggers().send(ack(wire.PUBREC, 1)).send(ack(wire.PUBREC, 2)).get(ack(wire.PUBREL, 1)).get(ack(wire.PUBREL, 2))
 		sub.cut().resume("c1").get(ack(wire.PUBREL, 1)).send(ack(wire.PUBCOMP, 1)).wait(wire.PUBREL).misses()
 	}},
 

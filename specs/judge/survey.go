@@ -17,12 +17,13 @@ type survey struct {
 	narrowest  map[*conn]*conn   // by Run: the connection with the smallest Maximum Packet Size
 	altered    map[*session]bool // it got a message that nobody has published so
 	retaining  int               // topics with a message that has RETAIN 1
+	lean       bool              // messages have come in MQTT 5.0, and none with a property that the server has added
 }
 
 func (j *judge) takeSurvey() {
 	s := survey{
 		map[versionAt]*conn{}, map[*conn]bool{}, map[*conn]bool{}, map[*conn]*conn{},
-		map[*conn]*conn{}, map[*session]bool{}, 0,
+		map[*conn]*conn{}, map[*session]bool{}, 0, false,
 	}
 	for _, m := range j.Messages {
 		s.trespassed[m.Conn] = s.trespassed[m.Conn] || !j.own(m.Topic.Name)
@@ -34,7 +35,10 @@ func (j *judge) takeSurvey() {
 		s.trespassed[sub.Conn] = s.trespassed[sub.Conn] || !j.own(sub.Of.Pattern)
 		s.unusual[sub.Conn] = s.unusual[sub.Conn] || !ordinary(sub.Filter)
 	}
+	padded := false
 	for _, d := range j.Deliveries {
+		padded = padded || len(d.Messages) > 0 && ofMessage(d.Packet) > ofMessage(d.Messages[0].Packet)
+		s.lean = (s.lean || d.Conn.V5() && len(d.Messages) > 0) && !padded
 		s.altered[d.Conn.Session] = s.altered[d.Conn.Session] || len(d.Content.Messages) == 0 && j.own(d.Topic.Name)
 	}
 	for _, c := range j.inOrderOfConnect() {
@@ -50,6 +54,16 @@ func (j *judge) takeSurvey() {
 		})
 	}
 	j.survey = s
+}
+
+// ofMessage counts the properties of a PUBLISH that belong to the message, not to its way.
+func ofMessage(p wire.Publish) (n int) {
+	for _, property := range p.Properties {
+		if property.ID != wire.TopicAlias && property.ID != wire.SubscriptionIdentifier && property.ID != wire.WillDelayInterval {
+			n++
+		}
+	}
+	return n
 }
 
 func (j *judge) inOrderOfConnect() []*conn {

@@ -53,7 +53,7 @@ func (j *judge) suspect(m *message, s *subscription, c *conn, at place) rule {
 		return lostInReplacing
 	case slices.ContainsFunc(c.Requests, func(r *request) bool { return r.Type == wire.UNSUBSCRIBE && s.Asked < r.At && r.At < at }):
 		return wrongOneRemoved
-	case slices.ContainsFunc(m.Topic.Messages, func(other *message) bool { return other.At < at && !c.Takes(other.Size) }):
+	case slices.ContainsFunc(m.Topic.Messages, func(other *message) bool { return other.At < at && !c.Takes(other.Size+growth) }):
 		return stalledByLarge
 	case slices.ContainsFunc(c.Flights, func(f *flight) bool { return f.Rejected && f.Acked < at }):
 		return quotaNotReturned
