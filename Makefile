@@ -13,7 +13,7 @@ LONG = $(TEST) -count=1 -v -timeout 3h
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
 .PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain
-.PHONY: fuzz planted soak cells scripts corpora mutants mochi bench
+.PHONY: fuzz planted soak cells scripts corpora mutants mochi bench browser picture
 
 # The quick tests of both modules, also when the first fails. With
 # MQTTCHECK_REQUIRE=all a test that misses its program fails instead of skipping.
@@ -62,6 +62,23 @@ oracles:
 # The Go API is compatible with that of the release. Needs the module proxy once.
 apidiff:
 	GO=$(GO) test/compat/apidiff.sh
+
+# The HTML pages of real runs in Chromium, and eslint on their script. Needs chromium,
+# tshark, Node.js and, once, the npm registry.
+BROWSER_TOOLS = test/browser/node_modules/.package-lock.json
+browser: $(BROWSER_TOOLS)
+	test/browser/node_modules/.bin/eslint --config test/browser/eslint.config.js reports/web test/browser
+	GO=$(GO) node --test test/browser/pages.test.js
+
+$(BROWSER_TOOLS): test/browser/package-lock.json
+	cd test/browser && npm ci
+
+# Renews the picture in the README from a whole run on mosquitto, which listens on PORT.
+PORT ?= 18830
+picture: build $(BROWSER_TOOLS)
+	mkdir -p mqttcheck-out
+	./mqttcheck run mqtt://127.0.0.1:$(PORT) --start "$$($(FIND) mosquitto) -p $(PORT)" --html mqttcheck-out/mosquitto.html >/dev/null; test $$? -le 1
+	node test/browser/picture.js mqttcheck-out/mosquitto.html docs/report.png
 
 # Whole runs on mosquitto and mochi-mqtt come out as docs/findings argues.
 peers:

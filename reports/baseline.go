@@ -214,18 +214,3 @@ func (r Result) sinceFinding(f Finding) string {
 	}
 	return "new"
 }
-
-// sinceBaseline says in a sentence what has changed since the baseline.
-func (r Result) sinceBaseline() string {
-	if r.Baseline == nil {
-		return ""
-	}
-	n := map[string]int{}
-	for _, s := range r.Statements {
-		n[r.since(s)]++
-	}
-	for _, f := range r.incidents() {
-		n[r.sinceFinding(f)]++
-	}
-	return fmt.Sprintf("Since the baseline: %d new, %d known, %d fixed.", n["new"], n["known"], len(r.Baseline.Fixed))
-}

@@ -1,21 +1,10 @@
 package reports
 
 import (
-	"bufio"
-	"bytes"
-	_ "embed"
 	"fmt"
-	"html/template"
-	"io"
-	"maps"
 	"slices"
 	"strings"
-
-	"github.com/mqttcheck/mqttcheck/internal/layout"
 )
-
-//go:embed compare.gohtml
-var compareTemplate string
 
 // Named is a result with the name that it has in a comparison.
 type Named struct {
@@ -23,266 +12,270 @@ type Named struct {
 	Result
 }
 
+// Violated returns how many statements the broker violates.
+func (n Named) Violated() int { return n.Summary.ByVerdict.Fail }
+
+// Of returns the name of the broker.
+func (n Named) Of() string { return n.broker() }
+
 // comparison is several results side by side: every list of cells has one for
 // each result.
 type comparison struct {
-	Results   []Named
-	Groups    []comparedGroup
-	Announced []comparedFact
-	Freedoms  []comparedFact
-	Columns   int // of the table, with that of the statements
-	CSS       template.CSS
-	CSP       string
+	Results    []comparedResult
+	Changes    *changes // of exactly two results
+	Sections   []comparedSection
+	Features   []comparedFact
+	Announced  []comparedFact
+	Behaviours []comparedBehaviour
 }
 
-// comparedGroup is the statements of one chapter of one version.
-type comparedGroup struct {
-	Name string
-	Rows []comparedRow
-	Same bool // in every row
+// comparedResult is the head of a column. Its texts are visible.
+type comparedResult struct {
+	Name, Broker string
+	Counts       Counts
+	Caveats      []string // why its numbers are not those of an ordinary whole run
+	Partial      bool
+	Only         string   // the protocol version, if only one was tested
+	Worst        []string // the titles of its first failures
+	Run          Run
+	Tool         string
+}
+
+// comparedSection is the statements of one chapter of one version.
+type comparedSection struct {
+	Version, Number, Title string
+	Counts                 []Counts
+	Rows                   []comparedRow
+	Differs                bool // in some row
 }
 
 // comparedRow is one statement.
 type comparedRow struct {
 	ID, Level, Summary string
 	Cells              []comparedCell
-	Same               bool // see agree
-	Bad                bool // one of them has something to say
+	Agreement          agreement
 }
 
 type comparedCell struct {
-	Verdict Verdict // "": the result does not have the statement
+	Verdict Verdict // Untested too where the result does not have the statement
 	Line    string  // what happened, where it did not come out well
+	tested  bool    // false too where the broker lacks the whole protocol version
 }
 
-// comparedFact is what was seen or announced, and what no verdict is about.
-type comparedFact struct {
-	Name, Key string
-	Values    []string
-	Same      bool
-}
+// agreement is how the results that tested a statement stand to each other.
+type agreement string
 
-// Violated returns how many statements the broker breaks.
-func (n Named) Violated() int { return n.Summary.ByVerdict.Fail }
-
-// Of returns the name of the broker.
-func (n Named) Of() string { return n.broker() }
+const (
+	differ     agreement = "differ"
+	agree      agreement = "agree"
+	uncompared agreement = "uncompared" // fewer than two tested it
+)
 
 func compare(results []Named) (comparison, error) {
 	if err := checkRows(results); err != nil {
 		return comparison{}, err
 	}
-	c := comparison{Results: results, Columns: 1 + len(results), CSS: template.CSS(pageCSS), CSP: contentPolicy()}
-	all := Result{}
+	c := comparison{
+		Sections: comparedSections(results), Features: comparedFeatures(results),
+		Announced: comparedAnnounced(results), Behaviours: comparedBehaviours(results),
+	}
+	for _, r := range results {
+		c.Results = append(c.Results, comparedResult{
+			Name: clip(oneLine(r.Name), 60), Broker: r.broker(), Counts: r.Summary.ByVerdict,
+			Caveats: r.caveats(), Partial: r.Run.Partial || len(r.Run.Selectors) > 0, Only: r.onlyVersion(), Worst: r.worst(),
+			Run: r.Run, Tool: clip(oneLine(r.Tool.Version), 60),
+		})
+	}
+	if len(results) == 2 {
+		changes := changesBetween(results[0].Result, results[1].Result)
+		c.Changes = &changes
+	}
+	return c, nil
+}
+
+var protocolVersions = []string{"v311", "v5"}
+
+func (r Result) caveats() []string {
+	var list []string
+	if r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone {
+		list = append(list, "partial run: "+clip(r.whyPartial(), 120))
+	}
+	if len(r.Run.Selectors) > 0 {
+		list = append(list, "partial run, selected by "+clip(oneLine(strings.Join(r.Run.Selectors, " ")), 120))
+	}
+	for _, version := range protocolVersions {
+		if r.lacks(version) {
+			list = append(list, "does not support "+VersionName(version))
+		} else if !slices.Contains(r.Run.Versions, version) {
+			list = append(list, VersionName(version)+" was not tested")
+		}
+	}
+	if r.Run.Strict {
+		list = append(list, "strict: warnings count as failures")
+	}
+	for _, kind := range []IncidentKind{Died, Stalled, StoppedRouting} {
+		if f, ok := r.incident(kind); ok {
+			list = append(list, clip(oneLine(f.Title), 160))
+		}
+	}
+	return list
+}
+
+func (r Result) onlyVersion() string {
+	tested := slices.DeleteFunc(slices.Clone(r.Run.Versions), r.lacks)
+	if len(tested) != 1 {
+		return ""
+	}
+	return strings.TrimPrefix(clip(VersionName(tested[0]), 20), "MQTT ")
+}
+
+func (r Result) worst() []string {
+	const most = 5
+	var titles []string
+	for _, f := range r.Findings {
+		if f.verdict() == Fail && len(titles) < most {
+			titles = append(titles, clip(oneLine(f.Title), 200))
+		}
+	}
+	return titles
+}
+
+// incident returns the first finding of a kind.
+func (r Result) incident(kind IncidentKind) (Finding, bool) {
+	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Kind == string(kind) }); i >= 0 {
+		return r.Findings[i], true
+	}
+	return Finding{}, false
+}
+
+func comparedSections(results []Named) []comparedSection {
+	var all Result
 	cells := map[string][]comparedCell{}
 	for i, r := range results {
 		for _, s := range r.Statements {
+			if s.Verdict == Untested && (s.Testability == "client" || s.Testability == "none") {
+				continue // no broker can violate it
+			}
 			if cells[s.ID] == nil {
-				cells[s.ID] = make([]comparedCell, len(results))
+				cells[s.ID] = slices.Repeat([]comparedCell{{Verdict: Untested}}, len(results))
 				all.Statements = append(all.Statements, s)
 			}
-			cell := comparedCell{Verdict: s.Verdict}
-			if s.Verdict != Pass {
-				cell.Line = firstLine(s)
+			cell := comparedCell{Verdict: s.Verdict, tested: s.Verdict != Skip && s.Verdict != Untested && !r.lacks(s.Version())}
+			if cell.tested && s.Verdict != Pass {
+				cell.Line = clip(r.whatHappened(s), 300)
 			}
 			cells[s.ID][i] = cell
 		}
 	}
+	var list []comparedSection
 	for _, g := range groups(all) {
-		group := comparedGroup{Name: VersionName(g.Version) + " · " + g.Number + " " + g.Title, Same: true}
+		section := comparedSection{Version: g.Version, Number: g.Number, Title: g.Title, Counts: make([]Counts, len(results))}
 		for _, s := range g.Statements {
-			row := comparedRow{ID: s.ID, Level: s.Level, Summary: s.Summary, Cells: cells[s.ID]}
-			row.Same = agree(row.Cells)
-			row.Bad = slices.ContainsFunc(row.Cells, func(x comparedCell) bool { return x.Line != "" && x.Verdict != Untested })
-			group.Rows = append(group.Rows, row)
-			group.Same = group.Same && row.Same
+			row := comparedRow{ID: s.ID, Level: s.Level, Summary: s.Summary, Cells: cells[s.ID], Agreement: agreementOf(cells[s.ID])}
+			for i, cell := range row.Cells {
+				section.Counts[i].add(cell.Verdict)
+			}
+			section.Rows = append(section.Rows, row)
+			section.Differs = section.Differs || row.Agreement == differ
 		}
-		c.Groups = append(c.Groups, group)
+		list = append(list, section)
 	}
-	c.Announced, c.Freedoms = comparedAnnounced(results), comparedFreedoms(results)
-	return c, nil
+	return list
+}
+
+// whatHappened says in one line what the broker did about a statement.
+func (r Result) whatHappened(s Statement) string {
+	for _, c := range s.Checks {
+		if c.Verdict == s.Verdict && c.Observed != "" {
+			return oneLine(withoutRun(c.Observed, r.Run.ID))
+		}
+	}
+	return oneLine(s.Reason)
+}
+
+// lacks tells whether the broker refused a protocol version.
+func (r Result) lacks(version string) bool {
+	accepted, tried := r.Broker.Offered[version]
+	return tried && !accepted
+}
+
+func agreementOf(cells []comparedCell) agreement {
+	var said []Verdict
+	for _, c := range cells {
+		if c.tested {
+			said = append(said, c.Verdict)
+		}
+	}
+	switch {
+	case len(said) < 2:
+		return uncompared
+	case len(slices.Compact(said)) > 1:
+		return differ
+	}
+	return agree
+}
+
+// Name is the heading of the section.
+func (s comparedSection) Name() string {
+	return VersionName(s.Version) + " · " + s.Number + " " + s.Title
+}
+
+// Violated tells whether some result violates the statement.
+func (r comparedRow) Violated() bool {
+	return slices.ContainsFunc(r.Cells, func(c comparedCell) bool { return c.Verdict == Fail })
+}
+
+// Sentence counts the statements by agreement.
+func (c comparison) Sentence() string {
+	n := map[agreement]int{}
+	for _, s := range c.Sections {
+		for _, r := range s.Rows {
+			n[r.Agreement]++
+		}
+	}
+	sentence := fmt.Sprintf("The results differ on %s and agree on %d.", plural(n[differ], "statement", "statements"), n[agree])
+	if n[uncompared] > 0 {
+		sentence += fmt.Sprintf(" Fewer than two of them tested the other %d.", n[uncompared])
+	}
+	return sentence
+}
+
+// heat sums up the statements of one section of one result by the worst verdict that
+// they have, as in "✗ 3". The count stands only beside a verdict that needs attention.
+func heat(c Counts) (Verdict, string) {
+	for _, v := range []Verdict{Fail, Error, Warn, Inconclusive} {
+		if n := c.Of(v); n > 0 {
+			return v, fmt.Sprint(v.glyph(), " ", n)
+		}
+	}
+	for _, v := range []Verdict{Pass, Info, Unsupported} {
+		if c.Of(v) > 0 {
+			return v, v.glyph()
+		}
+	}
+	return Untested, Untested.glyph()
 }
 
 // checkRows bounds a comparison. Results of one suite have the same rows; unrelated
 // ones would make the table grow with the square of their number.
 func checkRows(results []Named) error {
-	rows := map[[2]string]bool{}
+	rows := map[[3]string]bool{}
 	for _, r := range results {
 		for _, s := range r.Statements {
-			rows[[2]string{"statement", s.ID}] = true
+			rows[[3]string{"statement", s.ID}] = true
 		}
 		for _, o := range r.Observations {
-			rows[[2]string{"observation", o.Key}] = true
+			rows[[3]string{"observation", o.Key}] = true
 		}
 		for name := range r.Broker.Announced {
-			rows[[2]string{"property", name}] = true
+			rows[[3]string{"property", name}] = true
+		}
+		for _, f := range r.Broker.Features {
+			rows[[3]string{"feature", f.Version, f.Name}] = true
 		}
 		if len(rows) > maxComparedRows {
-			return fmt.Errorf("reports: the results have more than %d different statements, observations and properties: compare only results of mqttcheck run", maxComparedRows)
+			return fmt.Errorf("reports: the results have more than %d different statements, observations, features and properties: compare only results of mqttcheck run", maxComparedRows)
 		}
 	}
 	return nil
-}
-
-// agree tells whether all results that say something of a statement say the same:
-// one that was skipped or not tested there differs from none.
-func agree(cells []comparedCell) bool {
-	var said Verdict
-	for _, c := range cells {
-		switch c.Verdict {
-		case "", Skip, Untested, said:
-		default:
-			if said != "" {
-				return false
-			}
-			said = c.Verdict
-		}
-	}
-	return true
-}
-
-func comparedAnnounced(results []Named) []comparedFact {
-	names := map[string]bool{}
-	for _, r := range results {
-		for name := range r.Broker.Announced {
-			names[name] = true
-		}
-	}
-	var list []comparedFact
-	for _, name := range slices.Sorted(maps.Keys(names)) {
-		f := comparedFact{Name: name}
-		for _, r := range results {
-			f.Values = append(f.Values, r.Broker.Announced[name])
-		}
-		list = append(list, f.settled())
-	}
-	return list
-}
-
-func comparedFreedoms(results []Named) []comparedFact {
-	byKey := map[string][][]Observation{} // for each result
-	var seen []Observation
-	for i, r := range results {
-		for _, o := range r.Observations {
-			if byKey[o.Key] == nil {
-				byKey[o.Key] = make([][]Observation, len(results))
-				seen = append(seen, o)
-			}
-			byKey[o.Key][i] = append(byKey[o.Key][i], o)
-		}
-	}
-	slices.SortStableFunc(seen, func(a, b Observation) int {
-		return CompareSections(versionOf(a.Key)+"/"+a.Section, versionOf(b.Key)+"/"+b.Section)
-	})
-	var list []comparedFact
-	for _, o := range seen {
-		list = append(list, comparedObservation(o, byKey[o.Key]))
-	}
-	return list
-}
-
-// comparedObservation is the row of one key. Two results agree when their choices
-// are equal or, if one of them has none, their wording.
-func comparedObservation(first Observation, byResult [][]Observation) comparedFact {
-	f := comparedFact{Name: first.Check, Key: first.Key}
-	var chosen [][]string // of the results that have choices
-	for _, list := range byResult {
-		var values, choices []string
-		for _, o := range list {
-			values, choices = append(values, o.Value), append(choices, o.Choice)
-		}
-		f.Values = append(f.Values, strings.Join(values, "; "))
-		if len(choices) > 0 && !slices.Contains(choices, "") {
-			slices.Sort(choices)
-			chosen = append(chosen, slices.Compact(choices))
-		}
-	}
-	sameChoices := !slices.ContainsFunc(chosen, func(c []string) bool { return !slices.Equal(c, chosen[0]) })
-	f.Same = sameChoices && (len(chosen) == len(byResult) || f.settled().Same)
-	return f
-}
-
-func (f comparedFact) settled() comparedFact {
-	f.Same = !slices.ContainsFunc(f.Values, func(v string) bool { return v != f.Values[0] })
-	return f
-}
-
-// CompareHTML writes the results side by side as one file that asks for nothing
-// from outside and runs no script.
-func CompareHTML(w io.Writer, results []Named) error {
-	c, err := compare(results)
-	if err != nil {
-		return err
-	}
-	var b bytes.Buffer
-	if err := comparePage().Execute(&b, c); err != nil {
-		return fmt.Errorf("reports: render HTML: %w", err)
-	}
-	_, err = w.Write(b.Bytes())
-	return err
-}
-
-var comparePage = parsedOnDemand("compare", compareTemplate, template.FuncMap{
-	"see":   Visible,
-	"clip":  func(n int, s string) string { return clip(s, n) },
-	"one":   oneLine,
-	"glyph": func(v Verdict) string { return v.glyph() },
-	"bar":   bar,
-})
-
-// CompareText writes the statements on which the results differ, and what each
-// broker breaks in numbers.
-func CompareText(w io.Writer, results []Named, o TextOptions) error {
-	t := &textReport{b: bufio.NewWriter(w), color: o.Color}
-	c, err := compare(results)
-	if err != nil {
-		return err
-	}
-	width := 14
-	for _, r := range results {
-		width = max(width, min(layout.Columns(oneLine(r.Name)), 24))
-	}
-	wide := 0
-	for _, g := range c.Groups {
-		for _, r := range g.Rows {
-			if !r.Same {
-				wide = max(wide, layout.Columns(Visible(r.ID)))
-			}
-		}
-	}
-	row := func(name string, value func(Named) string) {
-		t.printf("  %-*s", wide, name)
-		for _, r := range results {
-			t.printf("  %-*s", width, layout.Clip(value(r), width))
-		}
-		t.printf("\n")
-	}
-	row("", func(r Named) string { return oneLine(r.Name) })
-	row("violated", func(r Named) string { return fmt.Sprint(r.Violated()) })
-	row("passed", func(r Named) string {
-		return fmt.Sprintf("%d of %d", r.Summary.ByVerdict.Pass, r.Summary.ByVerdict.Judged())
-	})
-	same := 0
-	for _, g := range c.Groups {
-		if !g.Same {
-			t.printf("\n%s\n", t.paint(layout.Bold, g.Name))
-		}
-		for _, r := range g.Rows {
-			if r.Same {
-				same++
-				continue
-			}
-			t.printf("  %-*s", wide, Visible(r.ID))
-			for _, cell := range r.Cells {
-				text := "·"
-				if cell.Verdict != "" {
-					text = cell.Verdict.glyph() + " " + string(cell.Verdict)
-				}
-				t.printf("  %s%s", t.verdict(cell.Verdict, text), strings.Repeat(" ", width-layout.Columns(text)))
-			}
-			t.printf("  %s\n", layout.Clip(oneLine(r.Summary), 60))
-		}
-	}
-	t.printf("\nThey do not differ on %s.\n", plural(same, "statement", "statements"))
-	return t.b.Flush()
 }

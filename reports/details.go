@@ -46,21 +46,6 @@ func (c Check) qualified(text string) string {
 	return text
 }
 
-// details returns what every format says of a finding beneath its title. The texts
-// are visible.
-func (f Finding) details() []pair {
-	const most = 10
-	some := func(list []string) string {
-		text := oneLine(clip(strings.Join(list[:min(len(list), most)], ", "), most*maxKeyBytes))
-		if len(list) > most {
-			text += fmt.Sprintf(" and %d more", len(list)-most)
-		}
-		return text
-	}
-	list := []pair{{"Observed", visibleLines(clip(f.Observed, 3000))}, {"Checks", some(f.Checks)}, {"Concerns", some(f.Statements)}}
-	return slices.DeleteFunc(list, func(p pair) bool { return p.Value == "" })
-}
-
 // command returns the command that runs the likeliest cause of a finding again, or "".
 func (f Finding) command(again rerun) string {
 	if len(f.Checks) == 0 {

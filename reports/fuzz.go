@@ -1,19 +1,13 @@
 package reports
 
 import (
-	"bytes"
-	_ "embed"
 	"encoding/json"
 	"fmt"
-	"html/template"
 	"io"
 	"maps"
 	"slices"
 	"strings"
 )
-
-//go:embed fuzz.gohtml
-var fuzzTemplate string
 
 // fuzzSummary is what fuzz --json writes, as far as the page shows it.
 type fuzzSummary struct {
@@ -62,8 +56,6 @@ type fuzzCell struct {
 // fuzzPage is what the template sees.
 type fuzzPage struct {
 	fuzzSummary
-	CSS     template.CSS
-	CSP     string
 	Columns []string // states
 	Rows    []fuzzRow
 	Answers []fuzzCount
@@ -87,17 +79,11 @@ func FuzzHTML(w io.Writer, summary []byte) error {
 	if err := json.Unmarshal(summary, &p.fuzzSummary); err != nil {
 		return fmt.Errorf("reports: read the summary: %w", err)
 	}
-	p.CSS, p.CSP = template.CSS(pageCSS), contentPolicy()
 	p.table()
 	for _, name := range slices.Sorted(maps.Keys(p.Summary.Answers)) {
 		p.Answers = append(p.Answers, fuzzCount{name, p.Summary.Answers[name]})
 	}
-	var b bytes.Buffer
-	if err := fuzzHTML().Execute(&b, p); err != nil {
-		return fmt.Errorf("reports: render HTML: %w", err)
-	}
-	_, err := w.Write(b.Bytes())
-	return err
+	return writePage(w, "fuzz.gohtml", p)
 }
 
 // table lays the coverage out: kinds of packets by version and validity over
@@ -122,13 +108,7 @@ func (p *fuzzPage) table() {
 	}
 }
 
-var fuzzHTML = parsedOnDemand("fuzz", fuzzTemplate, template.FuncMap{
-	"see":   Visible,
-	"lines": visibleLines,
-	"clip":  func(n int, s string) string { return clip(s, n) },
-	"rate":  func(n int, seconds float64) string { return fmt.Sprintf("%.0f", float64(n)/max(seconds, 0.001)) },
-	"again": func(f fuzzFinding, broker string) string {
-		return shellJoin([]string{"mqttcheck", "replay", f.File, broker})
-	},
-	"seen": func(p fuzzPage, f fuzzFinding) int { return p.Summary.Seen[f.Oracle+"-"+f.Key] },
-})
+// Rate returns how many of n fall to a second of the campaign.
+func (p fuzzPage) Rate(n int) string {
+	return fmt.Sprintf("%.0f", float64(n)/max(p.Summary.Seconds, 0.001))
+}

@@ -71,7 +71,3 @@ func TestGoldenJUnit(t *testing.T) {
 func TestGoldenMarkdown(t *testing.T) {
 	golden(t, "sample.md", render(t, sample(t), Markdown))
 }
-
-func TestGoldenHTML(t *testing.T) {
-	golden(t, "sample.html", render(t, sample(t), HTML))
-}

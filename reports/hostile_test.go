@@ -74,7 +74,7 @@ func TestEveryTextOfAResultIsHostile(t *testing.T) {
 	both := []Named{{"a", r}, {"b", sample(t)}}
 	formats := maps.Clone(renderings)
 	formats["comparison"] = func(w io.Writer, _ Result) error {
-		return errors.Join(CompareText(w, both, TextOptions{}), CompareHTML(w, both))
+		return errors.Join(CompareText(w, both, TextOptions{}), CompareHTML(w, both), CompareMarkdown(w, both))
 	}
 	for name, f := range formats {
 		out := string(render(t, r, f))

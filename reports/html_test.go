@@ -1,11 +1,13 @@
 package reports
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/hex"
 	"fmt"
+	"html"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,19 +22,18 @@ func TestPageAsksForNothing(t *testing.T) {
 		}
 	}
 	for _, m := range regexp.MustCompile(`href="([^"]*)"`).FindAllStringSubmatch(page, -1) {
-		if !strings.HasPrefix(m[1], "#") {
-			t.Errorf("a link leaves the page: %s", m[1])
+		if !regexp.MustCompile(`^(#|data:application/x-pcapng;|https://docs\.oasis-open\.org/mqtt/)`).MatchString(m[1]) {
+			t.Errorf("a link leads neither into the page nor to the specification: %s", m[1])
 		}
 	}
-	for _, tag := range []string{"script", "style"} {
-		parts := regexp.MustCompile(`(?s)<`+tag+`>(.*?)</`+tag+`>`).FindAllStringSubmatch(page, -1)
-		if len(parts) != 1 {
-			t.Fatalf("%d elements %s, want 1", len(parts), tag)
-		}
-		sum := sha256.Sum256([]byte(parts[0][1]))
-		hash := base64.StdEncoding.EncodeToString(sum[:])
-		if want := tag + "-src &#39;sha256-" + strings.ReplaceAll(hash, "+", "&#43;") + "&#39;"; !strings.Contains(page, want) {
-			t.Errorf("the policy does not allow the page's own %s: %s", tag, want)
+	parts := regexp.MustCompile(`(?s)<(?:script|style)[^>]*>(.*?)</(?:script|style)>`).FindAllStringSubmatch(page, -1)
+	if len(parts) != 3 {
+		t.Fatalf("%d scripts and styles, want 3", len(parts))
+	}
+	for _, part := range parts {
+		sum := sha256.Sum256([]byte(part[1]))
+		if hash := base64.StdEncoding.EncodeToString(sum[:]); !strings.Contains(html.UnescapeString(page), "'sha256-"+hash+"'") {
+			t.Errorf("the policy does not allow %.60s", part[0])
 		}
 	}
 }
@@ -57,33 +58,81 @@ func TestPageShowsEveryStatement(t *testing.T) {
 	}
 }
 
-// TestPageStaysSmall renders a run of 3,000 checks, half of them failed with
-// long traces of a broker that sends long texts.
-func TestPageStaysSmall(t *testing.T) {
-	r := Build(RunInfo{Versions: []string{"v311", "v5"}}, nil)
-	long := Event{Client: "sub", Dir: "recv", Type: "PUBLISH", Text: strings.Repeat(hostile, 20), Hex: strings.Repeat("ab", 1024), Size: 5000}
-	for n := range 3000 {
-		s := &r.Statements[n%len(r.Statements)]
-		c := Check{Name: fmt.Sprintf("3.3 PUBLISH does what check number %d of this statement says it does", n), Verdict: Pass, Source: "specs/3_03_publish.go:123"}
-		if s.Verdict = Pass; n%2 == 0 {
-			c.Verdict, c.Observed, c.Expected = Fail, "something else", "something"
-			for range 300 {
-				c.Trace = append(c.Trace, long)
-			}
-			s.Verdict = Fail
+// broken is a whole result with so many findings, each with a long trace in which one
+// packet is marked.
+func broken(failures, warnings int) Result {
+	r := Build(RunInfo{Versions: protocolVersions}, nil)
+	raw := []byte("\x30\x40\x00\x01t\x00" + strings.Repeat("x", 60))
+	events := slices.Repeat([]Event{{Client: "sub", Dir: "recv", Type: "PUBLISH", Hex: hex.EncodeToString(raw), Size: len(raw)}}, 300)
+	events[150].Role = RoleViolation
+	for n := range failures + warnings {
+		f := Finding{ID: fmt.Sprint(n), Kind: Violation, Severity: Failure, Statements: []string{"v5/MQTT-3.3.1-4"}, Trace: events}
+		if n >= failures {
+			f.Severity = Warning
 		}
-		s.Checks = append(s.Checks, c)
+		r.Findings = append(r.Findings, f)
 	}
-	r.Summary = summarize(r, 3000)
-	page := render(t, r, HTML)
-	if len(page) > 2_000_000 {
-		t.Errorf("%d bytes, want less than 2 MB", len(page))
+	return r
+}
+
+func TestWarningsGiveWayToFailures(t *testing.T) {
+	for _, c := range []struct {
+		failures, warnings int
+		small              bool
+	}{{20, 150, true}, {150, 1, false}} {
+		page := string(render(t, broken(c.failures, c.warnings), HTML))
+		if c.small && len(page) > 2_000_000 {
+			t.Errorf("%+v: %d bytes, want less than 2 MB", c, len(page))
+		}
+		failures := regexp.MustCompile(`(?s)<article class="finding card fail".*?</article>`).FindAllString(page, -1)
+		if len(failures) != c.failures {
+			t.Errorf("%+v: %d failures", c, len(failures))
+		}
+		for _, card := range failures {
+			if !strings.Contains(card, `<table class="packet violation">`) || !strings.Contains(card, `.pcapng"`) {
+				t.Fatalf("%+v: a failure lacks its marked packet or its capture", c)
+			}
+		}
+		if !strings.Contains(page, "left out to keep this page small") {
+			t.Errorf("%+v: no note on the packets of warnings", c)
+		}
 	}
-	if !bytes.Contains(page, []byte("left out to keep this page small")) || !bytes.Contains(page, []byte("<pre>")) {
-		t.Error("want some traces, and a note where they are left out")
+}
+
+func TestTheDecidingByteIsMarked(t *testing.T) {
+	f := Finding{Statements: []string{"v5/MQTT-3.3.1-4"}, Trace: []Event{
+		{Client: "pub", Dir: "send", Type: "PUBLISH", Hex: "360a0003742f310001006869", Size: 12, Role: RoleTrigger},
+		{Client: "pub", Dir: "note", Text: "a close", Role: RoleMissing},
+	}}
+	d := newDiagram(Result{}.view(f, diagramRows))
+	var marked, all []string
+	for _, span := range d.Packets[0].Spans {
+		if all = append(all, span.Hex); span.Deciding {
+			marked = append(marked, span.Hex)
+		}
 	}
-	md := render(t, r, Markdown)
-	if len(md) > 1<<20 {
-		t.Errorf("Markdown has %d bytes, GitHub takes 1 MiB", len(md))
+	if got := strings.Join(all, "|"); got != "36|0a|00 03 74 2f 31|00 01|00|68 69" || !slices.Equal(marked, []string{"36"}) {
+		t.Errorf("bytes %s, marked %q", got, marked)
+	}
+	if missing := d.Arrows[1]; missing.Way != "recv" || missing.Place != d.Lanes[0].Place {
+		t.Errorf("what is missing does not point from the broker to its client: %+v", missing)
+	}
+}
+
+func TestConnectionsWithoutALaneAreNamedOnTheirArrows(t *testing.T) {
+	var v traceView
+	for i := range 9 {
+		name := fmt.Sprint("c", i)
+		v.Conns, v.Rows = append(v.Conns, traceConn{Name: name}), append(v.Rows, traceRow{Conn: i, Client: name, Dir: "send"})
+	}
+	d := newDiagram(v)
+	last := d.Lanes[len(d.Lanes)-1]
+	if len(d.Lanes) != 6 || last.Name != "4 others" {
+		t.Fatalf("lanes %v", d.Lanes)
+	}
+	for i, a := range d.Arrows {
+		if a.Shared != (i >= 5) || a.Shared != (a.Place == last.Place) {
+			t.Errorf("arrow %d: %+v", i, a)
+		}
 	}
 }

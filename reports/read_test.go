@@ -28,9 +28,7 @@ func TestReadGivesBackWhatWasWritten(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Error("the result differs after writing and reading")
 	}
-	for _, f := range []func(*testing.T){TestGoldenText, TestGoldenHTML} {
-		f(t)
-	}
+	TestGoldenText(t)
 }
 
 // TestReadOlder reads a result as version 1.0 wrote it, which every later

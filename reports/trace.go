@@ -1,10 +1,6 @@
 package reports
 
-import (
-	"cmp"
-	"iter"
-	"slices"
-)
+import "slices"
 
 // Role is what a marked event has to do with a violation.
 type Role string
@@ -66,57 +62,4 @@ func applyMarks(trace []numberedEvent, marks []mark) []Event {
 	}
 	place(func(mark) bool { return true })
 	return events
-}
-
-// excerpt yields the events to show of a trace that may have most of them, each with
-// the number of those left out before it; a gap at the end comes with a nil event.
-// Marked events are always shown, even beyond most.
-func excerpt(events []Event, most int) iter.Seq2[int, *Event] {
-	return func(yield func(int, *Event) bool) {
-		gap := 0
-		for i, shown := range toShow(events, most) {
-			if !shown {
-				gap++
-				continue
-			}
-			if !yield(gap, &events[i]) {
-				return
-			}
-			gap = 0
-		}
-		if gap > 0 {
-			yield(gap, nil)
-		}
-	}
-}
-
-// toShow picks the marked events and those nearest to them, or without marks the
-// beginning and the end.
-func toShow(events []Event, most int) []bool {
-	n := len(events)
-	shown := make([]bool, n)
-	if n <= most || !slices.ContainsFunc(events, Event.marked) {
-		for i := range shown {
-			shown[i] = i < most/3 || i >= n-(most-most/3)
-		}
-		return shown
-	}
-	// What leads up to a mark explains more than what follows it.
-	const stepBefore, stepAfter = 1, 3
-	distance, order := make([]int, n), make([]int, n)
-	d := stepAfter * n
-	for i, e := range events {
-		if d += stepAfter; e.marked() {
-			d = 0
-		}
-		distance[i], order[i] = d, i
-	}
-	for i := n - 2; i >= 0; i-- {
-		distance[i] = min(distance[i], distance[i+1]+stepBefore)
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(distance[a], distance[b]) })
-	for rank, i := range order {
-		shown[i] = rank < most || events[i].marked()
-	}
-	return shown
 }

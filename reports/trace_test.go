@@ -58,33 +58,12 @@ func TestEveryFormatCutsAroundMarks(t *testing.T) {
 		if name == "JSON" {
 			continue
 		}
-		out := strings.NewReplacer("</b>", "", "]", "").Replace(strings.ToLower(string(render(t, r, f))))
+		out := strings.NewReplacer("</em>", "", "</b>", "", "]", "").Replace(strings.ToLower(string(render(t, r, f))))
 		out = regexp.MustCompile(` +([0-9.]+ ms +)?c +(← broker +)?`).ReplaceAllString(out, " ")
 		for _, want := range []string{"trigger publish no110.", "violation publish no170.", "missing puback id=7", "no169.", "events left out"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("%s lacks %q", name, want)
 			}
-		}
-	}
-}
-
-func TestExcerptAccountsForEveryEvent(t *testing.T) {
-	for _, every := range []int{1, 7, 60, 1000} {
-		events, marked := make([]Event, 100), 0
-		for i := every - 1; i < len(events); i += every {
-			events[i].Role = RoleViolation
-			marked++
-		}
-		shown, left, shownMarked := 0, 0, 0
-		for gap, e := range excerpt(events, 20) {
-			if left += gap; e != nil {
-				if shown++; e.marked() {
-					shownMarked++
-				}
-			}
-		}
-		if shown != max(20, marked) || shown+left != len(events) || shownMarked != marked {
-			t.Errorf("%d marked: %d shown, %d of them marked, %d left out", marked, shown, shownMarked, left)
 		}
 	}
 }

@@ -13,23 +13,31 @@ import (
 
 // newCompare returns the command that shows several results side by side.
 func newCompare() *cobra.Command {
-	var html string
+	var html, markdown string
+	var failOnRegression bool
 	cmd := &cobra.Command{
 		Use:   "compare RESULT.json RESULT.json...",
 		Short: "Show several results side by side",
-		Long: "Shows the results of several brokers, or of one broker at several times, side by side, as\n" +
-			"run --json has written them. Each has the name of its file. Without --html it prints the\n" +
-			"statements on which they differ.",
-		Example: "  mqttcheck compare --html brokers.html mosquitto.json nanomq.json\n  mqttcheck compare before.json after.json",
+		Long: "Compares results that run --json has written: of several brokers, or of one broker before\n" +
+			"and after a change. Each has the name of its file. Of exactly two, it also lists the\n" +
+			"failures that are new in the second and those that are fixed. Without --html or\n" +
+			"--markdown it prints what differs. FILE may be - for standard output.",
+		Example: "  mqttcheck compare --html brokers.html mosquitto.json nanomq.json\n  mqttcheck compare --fail-on-regression before.json after.json",
 		GroupID: "reports",
 		Args:    arguments(2, 0, "compare takes two results or more; write them with mqttcheck run --json RESULT.json"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if failOnRegression && len(args) != 2 {
+				return exitf(exitUsage, "--fail-on-regression takes exactly two results, the earlier one first; got %d", len(args))
+			}
 			var results []reports.Named
-			page := func(w io.Writer, _ reports.Result) error { return reports.CompareHTML(w, results) }
+			outputs := []files.Output{
+				{Path: html, Render: func(w io.Writer, _ reports.Result) error { return reports.CompareHTML(w, results) }},
+				{Path: markdown, Render: func(w io.Writer, _ reports.Result) error { return reports.CompareMarkdown(w, results) }},
+			}
 			if err := needPaths(cmd); err != nil {
 				return err
 			}
-			if err := files.Check(args, []string{html}); err != nil {
+			if err := files.Check(args, files.Paths(outputs)); err != nil {
 				return err
 			}
 			for i, name := range columnNames(args) {
@@ -39,18 +47,39 @@ func newCompare() *cobra.Command {
 				}
 				results = append(results, reports.Named{Name: name, Result: r})
 			}
-			if html == "" {
-				return printText(cmd, func(w io.Writer, o reports.TextOptions) error { return reports.CompareText(w, results, o) })
+			err := files.Write(cmd.OutOrStdout(), reports.Result{}, outputs)
+			if html+markdown == "" {
+				err = printText(cmd, func(w io.Writer, o reports.TextOptions) error { return reports.CompareText(w, results, o) })
 			}
-			return files.Write(cmd.OutOrStdout(), reports.Result{}, []files.Output{{Path: html, Render: page}})
+			if err != nil || !failOnRegression {
+				return err
+			}
+			return regression(results[0], results[1])
 		},
 	}
-	cmd.Flags().StringVar(&html, "html", "", "write them to `FILE` as one page")
+	cmd.Flags().StringVar(&html, "html", "", "write the comparison to `FILE` as one page")
+	cmd.Flags().StringVar(&markdown, "markdown", "", "write the comparison to `FILE` as Markdown that fits a pull-request comment")
+	cmd.Flags().BoolVar(&failOnRegression, "fail-on-regression", false, "exit with 1 if the second of two results has a failure that the first has not")
 	return cmd
 }
 
-// columnNames returns the names of the files without folder and ending, or the
-// paths where two would be called the same.
+// regression returns the outcome of --fail-on-regression. A run that did not get to its end
+// cannot show that there is none.
+func regression(before, after reports.Named) error {
+	was, is := reports.Visible(before.Name), reports.Visible(after.Name)
+	switch n := reports.Regressions(before.Result, after.Result); {
+	case n > 0:
+		return exitf(exitFail, "regression: %s has failures that %s has not (%d)", is, was, n)
+	case after.Run.Partial:
+		return exitf(exitUnsure, "the run of %s ended early, so a regression cannot be ruled out; run it again", is)
+	case after.ExitCode() == exitNothing:
+		return exitf(exitNothing, "the run of %s tested nothing, so a regression cannot be ruled out; its report says what the checks need", is)
+	}
+	return nil
+}
+
+// columnNames returns the names of the files without folder and ending, or where two
+// would be called the same, their paths without the folder that all have in common.
 func columnNames(paths []string) []string {
 	names := make([]string, len(paths))
 	times := map[string]int{}
@@ -60,8 +89,19 @@ func columnNames(paths []string) []string {
 	}
 	for i, path := range paths {
 		if times[names[i]] > 1 {
-			names[i] = path
+			names[i] = strings.TrimSuffix(strings.TrimPrefix(path, commonFolder(paths)), ".json")
 		}
 	}
 	return names
+}
+
+// commonFolder returns the beginning of all paths, up to a separator.
+func commonFolder(paths []string) string {
+	folder, _ := filepath.Split(paths[0])
+	for _, path := range paths {
+		for !strings.HasPrefix(path, folder) {
+			folder, _ = filepath.Split(folder[:len(folder)-1])
+		}
+	}
+	return folder
 }

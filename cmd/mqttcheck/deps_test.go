@@ -50,7 +50,7 @@ var arrows = map[string][]string{
 	"reference":                  {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"github.com/onsi/ginkgo/v2/types", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"github.com/onsi/ginkgo/v2/types", "internal/capture", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":   {"specs/wire"},
 	"fuzz/play":     {"fuzz/script", "specs/wire"},
@@ -68,6 +68,7 @@ var arrows = map[string][]string{
 	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
 	"internal/preflight": {"internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
 	"internal/control":   {"internal/protocol", "specs/probe", "specs/wire"},
+	"internal/capture":   {"github.com/gopacket/gopacket/..."},
 	"internal/files":     {"internal/message", "reports"},
 	"internal/layout":    {"github.com/charmbracelet/x/ansi", "golang.org/x/term"},
 	"internal/message":   {"reports"},

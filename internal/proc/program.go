@@ -16,6 +16,7 @@ var packages = map[string]string{
 	"mosquitto":     "mosquitto",
 	"mosquitto_pub": "mosquitto-clients",
 	"mosquitto_sub": "mosquitto-clients",
+	"tshark":        "tshark",
 	"cc":            "gcc libc6-dev",
 }
 

@@ -1,0 +1,213 @@
+package reports
+
+import (
+	"cmp"
+	"html/template"
+	"io"
+	"maps"
+	"slices"
+)
+
+// maxPage is the size in bytes beyond which the page has packets only for failures.
+const maxPage = 1_900_000
+
+// HTML writes the result as one file that makes no request and runs no script but its own.
+func HTML(w io.Writer, r Result) error {
+	p := newReportPage(r)
+	if err := p.addEvidence(); err != nil {
+		return err
+	}
+	return writePage(w, "report.gohtml", p)
+}
+
+// reportPage is what the template sees.
+type reportPage struct {
+	Result
+	Head                    headline
+	Name, Versions, Command string
+	Levels                  []string
+	Cards                   []*findingCard
+	Sections                []pageSection
+	Unsettled               []*statementCard // inconclusive or in error
+	Features                []comparedFact   // with a cell for each version
+	Announced               []pair
+	Behaviours              []behaviour
+	Left                    *leftoverNote
+}
+
+// findingCard is a finding with what the page shows beside its fields.
+type findingCard struct {
+	Finding
+	Anchor, Harm string
+	Verdict      Verdict
+	Since        string // "new", "known" or ""
+	Rules        []Statement
+	Details      []pair
+	MoreChecks   int
+	Evidence     template.HTML
+	Capture      template.URL
+}
+
+type pageSection struct {
+	*group
+	Cards []*statementCard
+}
+
+// statementCard is a statement with the checks that the page lists, the worst first.
+type statementCard struct {
+	Statement
+	Since, Command string
+	Findings       []*findingCard
+	Listed         []checkCard
+	More           int // checks
+	Evidence       template.HTML
+}
+
+type checkCard struct {
+	Check
+	Why     string
+	Details []pair
+}
+
+// behaviour is what the broker does where the specification lets it choose.
+type behaviour struct {
+	Key, Section string
+	Values       []string
+}
+
+func newReportPage(r Result) *reportPage {
+	p := &reportPage{
+		Result: r, Head: r.headline(), Name: r.broker(), Versions: r.versions(" and "), Command: shellJoin(r.Run.Command),
+		Levels: levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
+	}
+	lookUp, again := statementsByID(r), r.rerun()
+	findingsOf := map[string][]*findingCard{}
+	for _, f := range slices.Concat(r.triage()) {
+		card := r.findingCard(f, lookUp)
+		for _, key := range f.Statements {
+			findingsOf[key] = append(findingsOf[key], card)
+		}
+		p.Cards = append(p.Cards, card)
+	}
+	for _, g := range groups(r) {
+		section := pageSection{group: g}
+		for _, s := range g.Statements {
+			card := r.statementCard(s, again)
+			card.Findings = findingsOf[s.ID]
+			if s.Verdict == Inconclusive || s.Verdict == Error {
+				p.Unsettled = append(p.Unsettled, card)
+			}
+			section.Cards = append(section.Cards, card)
+		}
+		p.Sections = append(p.Sections, section)
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Broker.Announced)) {
+		p.Announced = append(p.Announced, pair{name, r.Broker.Announced[name]})
+	}
+	return p
+}
+
+// maxListed is how many checks the page lists for a statement or a finding.
+const maxListed = 8
+
+func (r Result) findingCard(f Finding, lookUp func(string) Statement) *findingCard {
+	card := &findingCard{Finding: f, Anchor: "f-" + anchorText(f.ID), Harm: f.Category.words(), Verdict: f.verdict(), Since: r.sinceFinding(f)}
+	for _, key := range f.Statements {
+		card.Rules = append(card.Rules, lookUp(key))
+	}
+	card.MoreChecks = max(0, len(f.Checks)-maxListed)
+	card.Checks = f.Checks[:len(f.Checks)-card.MoreChecks]
+	if f.Confirmation != late { // the title says how late
+		card.Details = Check{Confirmation: f.Confirmation}.details()
+	}
+	return card
+}
+
+func (r Result) statementCard(s Statement, again rerun) *statementCard {
+	card := &statementCard{Statement: s, Since: r.since(s), More: max(0, len(s.Checks)-maxListed)}
+	checks := slices.Clone(s.Checks)
+	slices.SortStableFunc(checks, func(a, b Check) int {
+		return cmp.Compare(slices.Index(ofCheck, a.Verdict), slices.Index(ofCheck, b.Verdict))
+	})
+	for _, c := range checks[:len(checks)-card.More] {
+		c.Expected, c.Observed = withoutRun(c.Expected, r.Run.ID), withoutRun(c.Observed, r.Run.ID)
+		card.Listed = append(card.Listed, checkCard{c, c.ownReason(), c.details()})
+	}
+	if len(checks) > 0 && slices.Contains([]Verdict{Fail, Error, Inconclusive, Warn}, s.Verdict) {
+		card.Command = again.Of(s.selector())
+	}
+	return card
+}
+
+// addEvidence gives every failure its packets. Warnings, and then statements without a
+// verdict, get theirs as long as the page has room.
+func (p *reportPage) addEvidence() error {
+	bare, err := execute("report.gohtml", p)
+	if err != nil {
+		return err
+	}
+	room := maxPage - len(bare)
+	for _, card := range p.Cards {
+		if len(card.Trace) == 0 || room <= 0 && card.Verdict != Fail {
+			continue
+		}
+		if card.Evidence, err = execute("diagram", newDiagram(p.view(card.Finding, diagramRows))); err != nil {
+			return err
+		}
+		if card.Capture, err = p.captureLink(card.Finding); err != nil {
+			return err
+		}
+		room -= len(card.Evidence) + len(card.Capture)
+	}
+	for _, card := range p.Unsettled {
+		i := slices.IndexFunc(card.Checks, func(c Check) bool { return c.Verdict == card.Verdict && len(c.Trace) > 0 })
+		if i < 0 || room <= 0 {
+			continue
+		}
+		if card.Evidence, err = execute("diagram", newDiagram(p.viewOfCheck(card.Statement, card.Checks[i], diagramRows))); err != nil {
+			return err
+		}
+		room -= len(card.Evidence)
+	}
+	return nil
+}
+
+// Count returns how many findings have a verdict ("fail"), or stand so to the baseline ("new").
+func (p *reportPage) Count(of string) (n int) {
+	for _, card := range p.Cards {
+		if string(card.Verdict) == of || card.Since == of {
+			n++
+		}
+	}
+	return n
+}
+
+func (r Result) featuresByVersion() []comparedFact {
+	t := newFactTable(len(protocolVersions))
+	for i, version := range protocolVersions {
+		if accepted, tried := r.Broker.Offered[version]; tried {
+			t.set("Accepts connections", i, offeredFact(accepted))
+		}
+		for _, f := range r.Broker.Features {
+			if f.Version == version {
+				t.set(f.title(), i, f.fact())
+			}
+		}
+	}
+	return t.rows
+}
+
+func (r Result) behaviours() []behaviour {
+	var list []behaviour
+	for _, o := range r.Observations {
+		if len(list) == 0 || list[len(list)-1].Key != o.Key {
+			list = append(list, behaviour{Key: o.Key, Section: o.Section})
+		}
+		last := &list[len(list)-1]
+		last.Values = append(last.Values, o.Value)
+	}
+	return list
+}
+
+// Version is that of the key.
+func (b behaviour) Version() string { return versionOf(b.Key) }

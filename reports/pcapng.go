@@ -1,0 +1,109 @@
+package reports
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/capture"
+)
+
+// maxCaptured is about how many events a capture has of a long trace.
+const maxCaptured = 100
+
+// pcapng writes the trace of a finding for Wireshark. Marked packets have a comment, and so
+// has the packet before a missing one.
+func (r Result) pcapng(w io.Writer, f Finding) error {
+	rows := r.view(f, everyEvent).Rows
+	near := slices.Repeat([]bool{true}, len(rows))
+	if len(rows) > maxCaptured {
+		near = rowsToShow(weigh(rows), maxCaptured)
+	}
+	wanted := map[int]bool{} // connections
+	for i, row := range rows {
+		wanted[row.Conn] = wanted[row.Conn] || near[i]
+	}
+	var segments []capture.Segment
+	var early []string // comments that no packet precedes
+	named, leftOut := map[int]bool{}, 0
+	for i, row := range rows {
+		// Wireshark takes the protocol version of a connection from its CONNECT.
+		if !near[i] && !(row.Type == "CONNECT" && wanted[row.Conn]) {
+			leftOut++
+			continue
+		}
+		comment := row.comment(f)
+		s, ok := row.segment(r.Run.Started)
+		switch {
+		case ok:
+			if !named[row.Conn] {
+				named[row.Conn], s.Comments = true, []string{"Connection: " + row.Client}
+			}
+			if comment != "" {
+				s.Comments = append(s.Comments, comment)
+			}
+			segments = append(segments, s)
+		case len(segments) == 0:
+			early = append(early, comment)
+		default:
+			last := &segments[len(segments)-1]
+			last.Comments = append(last.Comments, comment)
+		}
+	}
+	about := append([]string{
+		clip(oneLine(f.Title), maxTitle), "Expected: " + clip(oneLine(f.Expected), 500), "Observed: " + clip(oneLine(f.Observed), 500),
+		"Made by mqttcheck from the recorded MQTT bytes, with credentials masked. IP and TCP headers are made up. Filter: frame.comment",
+	}, early...)
+	if leftOut > 0 {
+		about = append(about, plural(leftOut, "event is", "events are")+" left out.")
+	}
+	return capture.Write(w, clip(strings.Join(about, "\n"), 4000), segments)
+}
+
+// comment returns what a capture says about a marked event or a note.
+func (row traceRow) comment(f Finding) string {
+	switch _, closes := row.closes(); {
+	case row.Role == RoleViolation:
+		return "VIOLATION: " + clip(oneLine(f.Title), maxTitle)
+	case row.Role == RoleTrigger:
+		return "TRIGGER: the broker must react to this"
+	case row.Role == RoleMissing:
+		return fmt.Sprintf("MISSING after this packet, on %s: %s", row.Client, row.Label)
+	case row.Dir == "note" && !closes:
+		return strings.TrimSpace("After this packet: " + row.Client + " " + row.Label)
+	}
+	return ""
+}
+
+// segment returns the event as TCP carried it, if it is a packet or a close.
+func (row traceRow) segment(start time.Time) (capture.Segment, bool) {
+	s := capture.Segment{
+		At: start.Add(time.Duration(row.Ms * float64(time.Millisecond))), Connection: row.Conn,
+		FromBroker: row.Dir == "recv", Bytes: row.Bytes, Size: row.Size,
+	}
+	if byBroker, ok := row.closes(); ok {
+		s.FromBroker, s.RST = byBroker, strings.Contains(row.Label, "reset")
+		s.FIN = !s.RST
+		return s, true
+	}
+	return s, row.Dir != "note" && row.Conn >= 0
+}
+
+// closes tells whether the event is the end of a connection, and who ended it. A trace
+// has that only as the text of a note.
+func (row traceRow) closes() (byBroker, ok bool) {
+	if row.Dir != "note" || row.Role == RoleMissing || row.Conn < 0 {
+		return false, false
+	}
+	for _, verb := range []string{"close", "reset", "ends its half"} {
+		if strings.HasPrefix(row.Label, "the broker "+verb) {
+			return true, true
+		}
+		if strings.HasPrefix(row.Label, "the client "+verb) {
+			return false, true
+		}
+	}
+	return false, false
+}
