@@ -70,10 +70,13 @@ func register(target probe.Target, v version, only []int) {
 func (v version) failOnFormat(r SpecReport) {
 	var problems, judged []string
 	for _, entry := range r.ReportEntries {
-		if entry.Name != "standing" {
+		if entry.Name != "standing" && entry.Name != "scenario" {
 			continue
 		}
-		var standing probe.Standing
+		var standing struct {
+			probe.Standing
+			Outcomes []probe.Outcome // of a scenario
+		}
 		if err := json.Unmarshal([]byte(entry.StringRepresentation()), &standing); err != nil {
 			panic(err) // probe has written it
 		}
@@ -82,8 +85,8 @@ func (v version) failOnFormat(r SpecReport) {
 				problems = append(problems, fmt.Sprintf("%s: %q", violation.Key, violation.Text))
 			}
 		}
-		for _, o := range standing.Judged {
-			if o.Verdict == "fail" && !o.Absence { // only the engine can confirm an absence
+		for _, o := range slices.Concat(standing.Judged, standing.Outcomes) {
+			if o.Verdict == "fail" && !o.Absence && !o.General { // only the engine can confirm an absence
 				judged = append(judged, fmt.Sprintf("%s: %q", o.Statement, o.Reason))
 			}
 		}

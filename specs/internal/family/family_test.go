@@ -49,7 +49,7 @@ func TestAWrongIDNamesNoScenario(t *testing.T) {
 	for _, id := range []string{
 		"v5/journey/live", "v5/journey/live/", "v5/journey/live/no-such-choice", "v5/journey/live/plain/qos2",
 		"v5/journey/live/qos2/qos0", "v5/journey/live/qos2/qos2", "v5/journey/live/hash/qos2", "v311/journey/live/no-local",
-		"v311/sequence/shared/plain", "v5/sequence/qos2-in/release-1", "v5/journey/session-expiry/plain",
+		"v311/sequence/shared/plain", "v5/sequence/qos2-in/release", "v5/journey/session-expiry/plain",
 	} {
 		eachSpec(func(f *Family, v wire.Version) {
 			if f.Has(v, id) {

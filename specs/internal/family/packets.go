@@ -64,6 +64,12 @@ func shared(group string, s wire.Subscription) wire.Subscription {
 	return s
 }
 
+// numbered returns the message with a Packet Identifier.
+func numbered(m wire.Publish, id uint16) wire.Publish {
+	m.ID = id
+	return m
+}
+
 // retained returns the message with RETAIN 1.
 func retained(m wire.Publish) wire.Publish {
 	m.Retain = true

@@ -11,72 +11,72 @@ import (
 // inboundSequences interleave the QoS 2 exchanges of a publisher under two Packet Identifiers.
 func inboundSequences() *Family {
 	type state struct {
-		open    [3]bool // by Packet Identifier
-		resumed [3]bool // since it was last sent: MQTT 5.0 permits a retransmission only then
-		used    bool
+		// open are the Packet Identifiers without PUBREL, oldest first: the order in which a
+		// client releases them [v5/MQTT-4.6.0-4].
+		open []uint16
+		// due are those that it may retransmit, which is only on a new connection and in order.
+		due  []uint16
+		used bool
 	}
 	type clients struct {
 		pair
-		open map[uint16]wire.Publish
+		open []wire.Publish
 	}
 	withheld := []wire.Type{wire.PUBREL}
 	publish := func(id uint16) step[state, clients] {
 		n := strconv.Itoa(int(id))
 		return newStep("publish-"+n, "PUBLISH "+n, func(s *state) bool {
-			possible := (!s.open[id] || s.resumed[id]) && (id == 1 || s.used)
-			s.open[id], s.resumed[id], s.used = true, false, true
+			if len(s.due) > 0 && s.due[0] == id {
+				s.due = s.due[1:]
+				return true
+			}
+			possible := !slices.Contains(s.open, id) && (id == 1 || s.used)
+			s.open, s.due, s.used = append(slices.Clip(s.open), id), nil, true
 			return possible
 		}, func(p *play, c *clients) {
-			m, again := c.open[id]
-			if !again {
-				m = p.message("a", 2)
+			i := slices.IndexFunc(c.open, func(m wire.Publish) bool { return m.ID == id })
+			if i < 0 {
+				i, c.open = len(c.open), append(c.open, numbered(p.message("a", 2), id))
 			}
-			m.ID, m.Dup = id, again
-			c.open[id] = m
-			c.client.publish(m)
+			c.client.publish(c.open[i])
+			c.open[i].Dup = true
 		})
 	}
-	release := func(id uint16) step[state, clients] {
-		n := strconv.Itoa(int(id))
-		return newStep("release-"+n, "PUBREL "+n, func(s *state) bool {
-			open := s.open[id]
-			s.open[id] = false
-			return open
-		}, func(_ *play, c *clients) {
-			delete(c.open, id)
-			c.client.request(wire.Ack{Type: wire.PUBREL, ID: id})
-		})
+	release := func(_ *play, c *clients) {
+		c.client.request(wire.Ack{Type: wire.PUBREL, ID: c.open[0].ID})
+		c.open = c.open[1:]
+	}
+	resumes := func(s *state) bool {
+		s.due = s.open
+		return s.used
 	}
 	steps := []step[state, clients]{
-		publish(1), publish(2), release(1), release(2),
-		newStep("resume", "the publisher closes its connection and resumes", func(s *state) bool {
-			s.resumed = s.open
-			return s.used
-		}, func(_ *play, c *clients) { c.client.drop(); c.reconnect(withheld, persistent) }),
-		newStep("take-over", "the publisher's connection is taken over", func(s *state) bool {
-			s.resumed = s.open
-			return s.used
-		}, func(_ *play, c *clients) { c.reconnect(withheld, persistent) }).rare(),
+		publish(1), publish(2),
+		newStep("release", "the oldest PUBREL", func(s *state) bool {
+			open := len(s.open) > 0
+			if open {
+				s.open, s.due = s.open[1:], nil
+			}
+			return open
+		}, release),
+		newStep("resume", "the publisher closes its connection and resumes", resumes, func(_ *play, c *clients) { c.client.drop(); c.reconnect(withheld, persistent) }),
+		newStep("take-over", "the publisher's connection is taken over", resumes, func(_ *play, c *clients) { c.reconnect(withheld, persistent) }).rare(),
 		newStep("clean-start", "the publisher discards its Session", func(s *state) bool {
 			used := s.used
 			*s = state{used: used}
 			return used
 		}, func(_ *play, c *clients) {
-			clear(c.open)
+			c.open = nil
 			c.client.drop()
 			c.reconnect(nil)
 			c.client.disconnect()
 			c.reconnect(withheld, persistent)
 		}).rare(),
-		newStep("qos1", "a QoS 1 PUBLISH with the free Packet Identifier 2", func(s *state) bool { return !s.open[2] }, func(p *play, c *clients) {
-			m := p.message("a", 1)
-			m.ID = 2
-			c.client.publish(m)
+		newStep("qos1", "a QoS 1 PUBLISH with the free Packet Identifier 2", func(s *state) bool { return !slices.Contains(s.open, 2) }, func(p *play, c *clients) {
+			c.client.publish(numbered(p.message("a", 1), 2))
 		}).rare(),
-		newStep("other-client", "the subscriber publishes at QoS 2 with Packet Identifier 1", func(s *state) bool { return s.open[1] }, func(p *play, c *clients) {
-			m := p.message("a", 2)
-			m.ID = 1
-			c.other.publish(m)
+		newStep("other-client", "the subscriber publishes at QoS 2 with Packet Identifier 1", func(s *state) bool { return slices.Contains(s.open, 1) }, func(p *play, c *clients) {
+			c.other.publish(numbered(p.message("a", 2), 1))
 		}).rare(),
 	}
 	return &Family{
@@ -84,20 +84,16 @@ func inboundSequences() *Family {
 		Statements: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"}, Needs: []probe.Feature{probe.QoS2, probe.Sessions},
 		generator: sequences(5, steps,
 			func(p *play, c *clients, _ state) {
-				c.open, c.other = map[uint16]wire.Publish{}, p.connect("subscriber")
+				c.other = p.connect("subscriber")
 				c.other.subscribe(p.filter("a", 2))
 				c.client = p.connect("publisher", persistent).hold(withheld...)
 			},
 			func(p *play, c *clients) {
 				c.client.holds = nil
-				for id := uint16(1); id <= 2; id++ {
-					if _, open := c.open[id]; open {
-						c.client.request(wire.Ack{Type: wire.PUBREL, ID: id})
-					}
-					m := p.message("a", 2)
-					m.ID = id
-					c.client.publish(m)
+				for len(c.open) > 0 {
+					release(p, c)
 				}
+				c.client.publish(numbered(p.message("a", 2), 1), numbered(p.message("a", 2), 2))
 			}),
 	}
 }
