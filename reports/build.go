@@ -53,6 +53,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	}
 	var outcomes []outcome
 	all, ran := readAll(scenarios.Expand(specs), info.Strict)
+	deferGeneral(all)
 	for i, o := range all {
 		for _, key := range o.cites {
 			l.cited[key] = true

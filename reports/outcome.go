@@ -15,6 +15,7 @@ type judgement struct {
 	Observed  string  `json:"observed"`
 	Marks     []mark  `json:"marks"`
 	Absence   bool    `json:"absence"` // it rests on something that did not come
+	General   bool    `json:"general"` // the violation of a more exact statement could explain it
 	Cause     string  `json:"cause"`
 	BlockedBy string  `json:"blockedBy"`
 
