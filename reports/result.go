@@ -118,8 +118,7 @@ type Counts struct {
 	Untested     int `json:"untested"`
 }
 
-// Summary adds the statements up. Sections are chapters with their version:
-// "v5/3.3".
+// Summary is the statements in numbers.
 type Summary struct {
 	Conformant bool              `json:"conformant"`        // the whole suite ran to its end, and would exit with 0 without a baseline
 	Checks     int               `json:"checks"`            // checks that ran
@@ -147,7 +146,7 @@ type Statement struct {
 // Version returns the version that the statement belongs to: "v311" or "v5".
 func (s Statement) Version() string { return versionOf(s.ID) }
 
-// Check is one spec, as far as it says something of the statement it stands
+// Check is one test, as far as it says something of the statement it stands
 // under. Subject is the statement that the check is about; a failure belongs
 // to that one only.
 type Check struct {
@@ -200,7 +199,7 @@ type Event struct {
 	Role   Role    `json:"role,omitempty"` // of a marked event: "trigger", "violation" or "missing"
 }
 
-// Observation is how the broker used a freedom that the text leaves it.
+// Observation is a choice of the broker where the specification leaves it one.
 type Observation struct {
 	Key     string `json:"key"`               // stable: what was observed
 	Value   string `json:"value"`             // a sentence, which may be reworded and may hold measured numbers

@@ -18,7 +18,7 @@ type density struct {
 	items      int  // of a list of findings
 	rule, hint bool // the summary of its first statement; its hint
 	roomy      bool // gaps in a trace and second runs have a line, and lists are not cut at the margin
-	verbose    bool // the bytes and time of every event, all checks, and a link
+	verbose    bool // the time of every event, the bytes of marked ones, all checks, and a link
 }
 
 // densities are tried in turn until a report is short enough.
@@ -83,7 +83,7 @@ func (t *textReport) findingBody(f Finding, d density) {
 func secondRun(confirmation string, d density) string {
 	switch {
 	case confirmation == confirmed && d.roomy:
-		return "it was missing again, with a longer wait"
+		return "the same result, with a longer wait"
 	case confirmation == intermittent:
 		return "intermittent: it did not recur when the check ran alone"
 	case confirmation == late:

@@ -103,7 +103,7 @@ func (t *textReport) row(head, text string, row traceRow, d density) {
 		t.hang(t.paint(style, noCommand(margin+head)), text, style)
 	}
 	switch malformed := len(row.Fields) == 0 || slices.ContainsFunc(row.Fields, func(f packetField) bool { return f.illegal }); {
-	case d.verbose:
+	case d.verbose && (malformed || row.Role != ""):
 		t.dump(row)
 	case malformed && len(row.Bytes) > 0:
 		t.printf("%s\n", t.paint(layout.Dim, layout.Clip(fmt.Sprintf("%sbytes % x", label(""), row.Bytes), t.width)))

@@ -17,7 +17,7 @@ import (
 type displayFlags struct{ verbose, quiet, annotations bool }
 
 func (d *displayFlags) add(flags *pflag.FlagSet) {
-	flags.BoolVarP(&d.verbose, "verbose", "v", false, "print every finding, statement and observation in full, with the bytes of the packets")
+	flags.BoolVarP(&d.verbose, "verbose", "v", false, "print every finding, statement and observation in full, with the bytes of marked packets")
 	flags.BoolVarP(&d.quiet, "quiet", "q", false, "print only the verdict, on one line")
 	flags.BoolVar(&d.annotations, "annotations", false, "also print the new failures and the verdict as annotations for GitHub Actions")
 }
