@@ -30,7 +30,8 @@ type peer struct {
 	index   int
 	version wire.Version
 	over    bool
-	holds   bool // acknowledges nothing
+	holds   bool // keeps its acknowledgements back
+	held    []wire.Ack
 	rejects bool // acknowledges with a Reason Code of failure
 	lags    bool // is read only when its client waits
 	unread  []core.Output
@@ -136,9 +137,12 @@ func (w *world) move(r *rand.Rand) {
 		w.leave(r, p)
 	case n == 15:
 		w.cut(p)
-	case n == 16:
-		p.holds = r.IntN(3) > 0
-		p.rejects = !p.holds && p.version == wire.V5
+	case n == 16 || n == 19 && p.holds:
+		p.holds = !p.holds && r.IntN(3) > 0
+		for ; !p.holds && len(p.held) > 0; p.held = p.held[1:] {
+			w.send(p, p.held[0])
+		}
+		p.rejects = !p.holds && r.IntN(2) == 0 && p.version == wire.V5
 	case n == 17:
 		w.send(p, wire.Pingreq{})
 	case n == 18 && r.IntN(8) == 0:
@@ -306,17 +310,27 @@ func (w *world) read(p *peer, raw []byte) {
 	w.note(p, wire.Step{Kind: wire.StepReceived, Packet: wire.Received{Type: wire.Type(raw[0] >> 4), Raw: raw, Packet: packet, Err: err}})
 	switch got := packet.(type) {
 	case wire.Publish:
-		if got.QoS > 0 && !p.holds {
+		if got.QoS > 0 {
 			ack := wire.Ack{Type: wire.PUBACK + wire.Type(got.QoS-1), ID: got.ID}
 			if p.rejects {
 				ack.Code = 0x80
 			}
-			w.send(p, ack)
+			w.acknowledge(p, ack)
 		}
 	case wire.Ack:
-		if got.Type == wire.PUBREC && got.Code < 0x80 || got.Type == wire.PUBREL && !p.holds {
-			w.send(p, wire.Ack{Type: got.Type + 1, ID: got.ID})
+		if next := (wire.Ack{Type: got.Type + 1, ID: got.ID}); got.Type == wire.PUBREL {
+			w.acknowledge(p, next)
+		} else if got.Type == wire.PUBREC && got.Code < 0x80 {
+			w.send(p, next)
 		}
+	}
+}
+
+func (w *world) acknowledge(p *peer, ack wire.Ack) {
+	if p.holds {
+		p.held = append(p.held, ack)
+	} else {
+		w.send(p, ack)
 	}
 }
 

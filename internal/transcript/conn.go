@@ -62,19 +62,19 @@ type Conn struct {
 	Dropped      Place // the client stopped reading too
 	Ended        Place // the server closed
 
-	waits, idleWaits map[wire.Type]Wait
-	runWaits         []Wait // the idle waits for PUBLISH, if this is the first of a Run
-	pending          map[awaited][]*Request
-	partial          []byte // of a packet that is not complete
-	partialAt        Place
-	aliases          map[uint32]topicAlias // of the client
-	serverAliases    map[uint32]string
-	publishing       int            // QoS 1 and 2 messages of the client that are in flight
-	receiving        int            // those of them at QoS 2, for which the server needs room
-	unreleased       []*Publication // in the order of their PUBREC
-	unacked          int            // deliveries that the client has not completed
-	lastAck          Place
-	strayAcks        map[uint16]bool
+	waits, idleWaits   map[wire.Type]Wait
+	runWaits           []Wait // the idle waits for PUBLISH, if this is the first of a Run
+	pending            map[awaited][]*Request
+	partial            []byte // of a packet that is not complete
+	partialAt          Place
+	aliases            map[uint32]topicAlias // of the client
+	serverAliases      map[uint32]string
+	publishing         int            // QoS 1 and 2 messages of the client that are in flight
+	receiving          int            // those of them at QoS 2, for which the server needs room
+	unreleased         []*Publication // in the order of their PUBREC
+	unacked            int            // deliveries that the client has not completed
+	lastAck, unblocked Place
+	strayAcks          map[uint16]bool
 }
 
 // Sent is a packet of the client.

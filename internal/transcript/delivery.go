@@ -19,6 +19,9 @@ type Delivery struct {
 	Displaces *Flight
 	// Unacked is how many deliveries on the connection the client has not completed, with this one.
 	Unacked int
+	// Unblocked is the last acknowledgement before it that made room within the client's Receive
+	// Maximum, or 0. The server has sent it after that, if it is at QoS 1 or 2.
+	Unblocked Place
 }
 
 // Flight is the exchange in which a server hands over a message at QoS 1 or 2.
@@ -59,7 +62,7 @@ func (t *Transcript) deliver(c *Conn, at Place, p wire.Publish) {
 	if p.QoS > 0 {
 		c.fly(d)
 	}
-	d.Unacked = c.unacked
+	d.Unacked, d.Unblocked = c.unacked, c.unblocked
 	d.Earlier, c.Session.received[d.Content] = c.Session.received[d.Content], d
 	d.Content.Seen = min(d.Content.Seen, at)
 	c.Deliveries = append(c.Deliveries, d)
@@ -145,6 +148,9 @@ func (c *Conn) acknowledge(at Place, p wire.Ack) {
 		f.Over, f.OverOn = at, c
 	}
 	if f.owedOn == c {
+		if c.Connect != nil && uint32(c.unacked) == c.Connect.Properties.Number(wire.ReceiveMaximum, 0) {
+			c.unblocked = at
+		}
 		f.owedOn = nil
 		c.unacked--
 	} else {

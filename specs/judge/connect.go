@@ -107,6 +107,17 @@ func (j *judge) sessionPresent(c *conn) {
 	j.report(f)
 }
 
+// lifetime is Conn.Lifetime, or 0 if the server has surely read a DISCONNECT that says so.
+func (j *judge) lifetime(c *conn) (least, most uint32) {
+	if changed, given := c.Disconnect.Properties.First(wire.SessionExpiryInterval); given && c.Ended < c.Dropped && j.disconnectRead(c) {
+		// A server may hold the new interval to a range of its own.
+		if _, overridden := c.Connack.Properties.First(wire.SessionExpiryInterval); !overridden && changed.Int == 0 {
+			return 0, 0
+		}
+	}
+	return c.Lifetime()
+}
+
 // outlives tells whether the Session of a connection surely has not expired at a place.
 func (j *judge) outlives(c *conn, at place) bool {
 	least, _ := c.Lifetime()
@@ -134,10 +145,7 @@ func (j *judge) sessionEnded(c *conn, at place) bool {
 	if next := c.Next; next != nil && next.Asked < at && next.Connect.CleanStart && next.Version == c.Version {
 		return j.settledAt(next.Accepted, at)
 	}
-	least, most := c.Lifetime()
-	if _, changed := c.Disconnect.Properties.First(wire.SessionExpiryInterval); changed && j.disconnectRead(c) && c.Ended < c.Dropped {
-		most = c.Disconnect.Properties.Number(wire.SessionExpiryInterval, least)
-	}
+	_, most := j.lifetime(c)
 	return most == 0 && j.settledAt(gone(c), at) && (c.Next == nil || c.Next.Asked >= at || j.settledAt(gone(c), c.Next.Asked))
 }
 

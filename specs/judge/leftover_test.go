@@ -55,6 +55,11 @@ var leftovers = []violation{
 	}},
 	{"property-message-expiry-interval - MQTT-3.3.2-6 general", forward(0,
 		msg("m", 0, number(wire.MessageExpiryInterval, 60)), msg("m", 0, number(wire.MessageExpiryInterval, 6)))},
+	{"expired-message - MQTT-3.3.2-5 general", func(s *stage) { // it has waited for room
+		c := s.connect("c1", with(number(wire.ReceiveMaximum, 1))).subscribe(topic, 1).publish(msg("m", 1)).get(msg("m", 1))
+		c.publish(msg("n", 1, number(wire.MessageExpiryInterval, 1))).later()
+		c.send(ack(wire.PUBACK, 1)).deliver(msg("n", 1, number(wire.MessageExpiryInterval, 0)))
+	}},
 	{"shared-twice - 4.8.2-one-member-gets-it general", func(s *stage) {
 		one, other := group(s, 1)
 		one.deliver(msg("m", 1))

@@ -123,6 +123,10 @@ var losses = []violation{
 	{"not-sent-again - MQTT-4.8.2-4 absence general", func(s *stage) {
 		s.connect("c1", persistent).subscribe(shared, 2).publish(msg("m", 2)).get(msg("m", 2)).cut().resume("c1").wait(wire.PUBLISH).misses()
 	}},
+	{"not-sent-again - MQTT-4.3.3-7 absence general", func(s *stage) {
+		m := msg("m", 2, number(wire.MessageExpiryInterval, 1))
+		s.connect("c1", persistent).subscribe(topic, 2).publish(m).get(m).cut().later().resume("c1").wait(wire.PUBLISH).misses()
+	}},
 	{"not-sent-again MQTT-3.10.4-3 MQTT-3.10.4-3 absence general", func(s *stage) {
 		sub, _ := inFlight(s, 1)
 		sub.unsubscribe(topic).cut().resume("c1").wait(wire.PUBLISH).misses()

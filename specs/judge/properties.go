@@ -128,13 +128,18 @@ func (j *judge) expiry(a *arrival) *finding {
 	if !had || !a.Conn.V5() {
 		return nil
 	}
-	held := j.held(a)
+	held := j.held(a, 0)
+	blocked := a.Flight != nil && j.held(a, a.Unblocked) > held
+	if blocked {
+		held = j.held(a, a.Unblocked)
+	}
 	if held > float64(sent.Int)+clockSlack {
 		f := a.finding(expiredDelivered, say("%s is discarded when its Message Expiry Interval of %d s has passed", named(a.Content), sent.Int),
 			say("it comes after %.1f s in the server", held))
 		if a.Packet.Retain && !a.live() {
 			f.v5 = retainedExpiry
 		}
+		f.general = blocked || a.m.Will
 		return f
 	}
 	got, has := a.Packet.Properties.First(wire.MessageExpiryInterval)
@@ -150,7 +155,7 @@ func (j *judge) expiry(a *arrival) *finding {
 	}
 	f := a.finding(expiryNotReduced, say("%s comes with a Message Expiry Interval of %s", named(a.Content), bound),
 		"it comes with "+listed(a.Packet.Properties, wire.MessageExpiryInterval))
-	f.general = short
+	f.general = short || blocked || a.m.Will && has && got.Int <= sent.Int
 	if a.m.Will {
 		f.v5 = willExpiry
 	}
@@ -158,19 +163,23 @@ func (j *judge) expiry(a *arrival) *finding {
 }
 
 // held returns for how many seconds a message has at least waited in the server before its
-// delivery could begin: the client was offline, or had not subscribed.
-func (j *judge) held(a *arrival) float64 {
-	if a.m.Taken == never || a.Repeat || a.Packet.Dup || a.shared() || a.At > j.Restarted {
+// delivery could begin: the client was offline, had not subscribed, or had no room until a place.
+func (j *judge) held(a *arrival, room place) float64 {
+	taken := a.m.Taken
+	if a.m.Will {
+		taken = a.m.Seen
+	}
+	if taken == never || a.m.Will && taken >= a.At || a.Repeat || a.Packet.Dup || a.shared() || a.At > j.Restarted {
 		return 0
 	}
 	from := never
 	for _, s := range a.subs {
 		from = min(from, s.Asked)
 	}
-	if old := a.Conn.Before; old != nil && old.Ended < a.m.At || j.offline(a.Conn, a.m.At) {
+	if old := a.Conn.Before; old != nil && old.Ended < j.routedFrom(a.m) || j.offline(a.Conn, j.routedFrom(a.m)) {
 		from = max(from, a.Conn.Asked)
 	}
-	return max(0, j.seconds(a.m.Taken, from))
+	return max(0, j.seconds(taken, max(from, room)))
 }
 
 // subscriptionIdentifiers judges those of a delivery [section 3.3.4].

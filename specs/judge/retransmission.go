@@ -17,6 +17,7 @@ var (
 	// MQTT 3.1.1 does not forbid to send a message at QoS 1 again.
 	acknowledgedAgain    = rule{"retransmitted-after-acknowledgement", "", "MQTT-4.4.0-1"}
 	rejectedAgain        = rule{"retransmitted-after-acknowledgement", "", "MQTT-4.4.0-2"}
+	expiredInFlight      = rule{v5: "MQTT-4.3.3-7"}
 	droppedByUnsubscribe = rule{v311: "MQTT-3.10.4-3", v5: "MQTT-3.10.4-3"}
 )
 
@@ -70,7 +71,7 @@ func (j *judge) resumed(c *conn, inherited []*flight) {
 }
 
 // kept tells whether the server has to keep a delivery for a later connection. It need not
-// if the message may have expired, is too large, or may go to another member of a group.
+// if the message is too large, or at QoS 1 may have expired or may go to another member of a group.
 func (j *judge) kept(d *delivery, c *conn) bool {
 	sent := d.Content.Before(never)
 	subs, ok := during(d, 0)
@@ -79,7 +80,7 @@ func (j *judge) kept(d *delivery, c *conn) bool {
 	if w, waited := c.WaitedIdle(wire.PUBLISH); waited {
 		last = w.Since
 	}
-	return ok && len(sent) == 1 && j.lives(sent[0], last, j.Patience+j.ResumeDelay) && (!expires || sent[0].Expires()) &&
+	return ok && len(sent) == 1 && (j.lives(sent[0], last, j.Patience+j.ResumeDelay) || d.Packet.QoS == 2 && c.V5()) && (!expires || sent[0].Expires()) &&
 		j.narrowest[c.Run].Takes(sent[0].Size+growth) && len(subs) > 0 && (d.Packet.QoS == 2 || !slices.ContainsFunc(subs, isShared))
 }
 
@@ -115,6 +116,8 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 	found.general = windowed(c) || windowed(d.Conn) || !all(subs, func(s *subscription) bool { return s.Ending > w.At }) || !plainFlight(d) || hasPacketLimit(c)
 	if slices.ContainsFunc(subs, isShared) {
 		found.rule = found.under(sharedQoS2Dropped)
+	} else if d.Packet.QoS == 2 && len(d.Messages) == 1 && d.Messages[0].Expires() {
+		found.rule = found.under(expiredInFlight)
 	} else if slices.ContainsFunc(subs, func(s *subscription) bool { return s.Unsubscribed }) {
 		found.rule = found.under(droppedByUnsubscribe)
 	}

@@ -67,8 +67,8 @@ func (j *judge) willFrom(c *conn) place {
 const longestDelay = 10
 
 // willWait returns for how many seconds after its connection a will waits at most.
-func willWait(m *message) uint32 {
-	if _, most := m.Conn.Lifetime(); most == 0 {
+func (j *judge) willWait(m *message) uint32 {
+	if _, most := j.lifetime(m.Conn); most == 0 {
 		return 0
 	}
 	return willDelay(m)
@@ -76,7 +76,7 @@ func willWait(m *message) uint32 {
 
 // willLeisure is how much longer than other messages a will may take: "promptly" is only a SHOULD.
 func (j *judge) willLeisure(m *message) time.Duration {
-	return j.Patience + time.Duration(willWait(m))*j.Second
+	return j.Patience + time.Duration(j.willWait(m))*j.Second
 }
 
 // willDue returns the place from which, with its delay, a will surely has to be published, or never.
@@ -92,8 +92,8 @@ func (j *judge) willDue(m *message) place {
 	case c.Doubt < never && (said || c.Ended > c.Cut || next != nil || j.Second <= 0):
 		// What the server has made of the client's bytes is not known.
 	case said && c.Disconnect.Code == 0:
-	case willDelay(m) > 0 && (j.Second <= 0 || willWait(m) > longestDelay):
-	case willDelay(m) > 0 && next != nil && (next.Asked < due || j.seconds(due, next.Asked) < float64(willWait(m))+clockSlack):
+	case willDelay(m) > 0 && (j.Second <= 0 || j.willWait(m) > longestDelay):
+	case willDelay(m) > 0 && next != nil && (next.Asked < due || j.seconds(due, next.Asked) < float64(j.willWait(m))+clockSlack):
 	default:
 		return due
 	}

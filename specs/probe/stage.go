@@ -21,6 +21,7 @@ type Stage struct {
 	topic   string
 	arrived chan struct{}
 	actors  []*Actor
+	settle  time.Duration
 }
 
 // NewStage returns a stage in the running spec, or nil if that is ending. End it with End.
@@ -87,6 +88,38 @@ const madeUp wire.EventID = -1
 // Owed tells whether the broker owes a packet, by judging the history as if all clients had
 // waited long and in vain. The violations are those that stand without that.
 func (s *Stage) Owed() (owed bool, violations []Outcome) {
+	violations, owed = s.judge(s.waitedLong())
+	return owed, violations
+}
+
+// Pace tells the judge that what the broker has acknowledged takes effect within this time.
+// Otherwise it has a whole timeout for that.
+func (s *Stage) Pace(settle time.Duration) { s.settle = settle }
+
+// Suspicions returns the causes of what would be wrong or owed if all that the broker has
+// acknowledged took effect at once. They prove nothing.
+func (s *Stage) Suspicions() (causes []string) {
+	for _, v := range judge.Judge(s.waitedLong(), s.profile(time.Nanosecond)) {
+		if !v.Warning {
+			causes = append(causes, v.Cause)
+		}
+	}
+	return causes
+}
+
+// Flawless tells whether the judge has no suspicion and no warning, and the packet rules no violation.
+func (s *Stage) Flawless() bool {
+	return !slices.ContainsFunc(s.actors, func(a *Actor) bool { return len(a.c.conn.Violations()) > 0 }) &&
+		len(judge.Judge(s.waitedLong(), s.profile(time.Nanosecond))) == 0
+}
+
+func (s *Stage) profile(settle time.Duration) judge.Profile {
+	profile := s.b.judgeProfile()
+	profile.TopicPrefixes, profile.Settle = []string{s.topic, "$" + s.topic}, settle
+	return profile
+}
+
+func (s *Stage) waitedLong() wire.History {
 	h := s.b.spec.trace.History()
 	late := time.Since(s.b.spec.started) + 3*s.b.Timeout + s.b.ResumeDelay
 	for _, a := range s.actors {
@@ -94,8 +127,7 @@ func (s *Stage) Owed() (owed bool, violations []Outcome) {
 			h.Steps = append(h.Steps, wire.Step{Kind: wire.StepWaited, Conn: a.c.conn.Index(), At: late, Event: madeUp, Awaited: owedTypes})
 		}
 	}
-	violations, owed = s.judge(h)
-	return owed, violations
+	return h
 }
 
 func (s *Stage) judge(h wire.History) (violations []Outcome, owed bool) {
@@ -106,9 +138,7 @@ func (s *Stage) judge(h wire.History) (violations []Outcome, owed bool) {
 			violations = append(violations, formatOutcome(a.c.name, v))
 		}
 	}
-	profile := s.b.judgeProfile()
-	profile.TopicPrefixes = []string{s.topic, "$" + s.topic}
-	for _, v := range judge.Judge(h, profile) {
+	for _, v := range judge.Judge(h, s.profile(s.settle)) {
 		switch {
 		case v.Marks[len(v.Marks)-1].Event == madeUp:
 			owed = true

@@ -112,6 +112,7 @@ func (c *client) nextID() uint16 {
 // ask sends packets in one write, and notes the answers that they are owed. It gives a Packet
 // Identifier to those that lack one, and ends the play at what the broker does not offer.
 func (c *client) ask(packets ...wire.Packet) {
+	c.p.paceBefore(packets)
 	packets = slices.Clone(packets)
 	for i, packet := range packets {
 		if !c.Offered(packet) {
@@ -344,18 +345,21 @@ type exit func(*client)
 func (c *client) disconnect() { c.disconnectWith(wire.Disconnect{}) }
 
 func (c *client) disconnectWith(packet wire.Disconnect) {
+	c.p.pause()
 	c.p.settled = false
 	c.Disconnect(packet)
 }
 
 // drop closes the connection without DISCONNECT.
 func (c *client) drop() {
+	c.p.pause()
 	c.p.settled = false
 	c.Drop()
 }
 
 // reset ends the connection with a TCP reset.
 func (c *client) reset() {
+	c.p.pause()
 	c.p.settled = false
 	c.Reset()
 }

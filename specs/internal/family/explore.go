@@ -57,6 +57,7 @@ type explorer struct {
 
 	resultsMu sync.Mutex
 	results   map[string]*result
+	cleared   cleared
 }
 
 // result is how a scenario came out. It is played once.
@@ -137,7 +138,12 @@ func (e *explorer) play(t *ticket) *result {
 	r := e.resultOf(t.scenario)
 	r.once.Do(func() {
 		for try := 1; ; try++ {
-			e.playOnce(t, r)
+			if e.playOnce(t, r, 0); r.ending == unproved {
+				cause := r.reason
+				if e.playOnce(t, r, paceOf(e.b.Target)); r.ending != violated {
+					e.cleared.add(cause)
+				}
+			}
 			if r.ending != noRoom || len(r.violations) > 0 || try == tries {
 				return
 			}
@@ -148,7 +154,7 @@ func (e *explorer) play(t *ticket) *result {
 	return r
 }
 
-func (e *explorer) playOnce(t *ticket, r *result) {
+func (e *explorer) playOnce(t *ticket, r *result, pace time.Duration) {
 	stage := e.b.NewStage()
 	if stage == nil {
 		r.ending = interrupted
@@ -157,7 +163,8 @@ func (e *explorer) playOnce(t *ticket, r *result) {
 	defer stage.End()
 	ctx, cancel := context.WithTimeout(e.ctx, e.longest())
 	defer cancel()
-	p := &play{v: e.b.Version, target: e.b.Target, ctx: ctx, stage: stage, turn: t}
+	p := &play{v: e.b.Version, target: e.b.Target, ctx: ctx, stage: stage, turn: t, pacing: pacing{pace: pace, cleared: &e.cleared}}
+	stage.Pace(pace)
 	r.stop = p.perform(func() { e.run(p, r.scenario) })
 	r.played, r.violations = r.ending != interrupted, p.violations
 	if p.failed() {

@@ -26,6 +26,7 @@ type play struct {
 	// nothing has been sent since.
 	violations []probe.Outcome
 	settled    bool
+	pacing
 }
 
 // A turn is the place of a play among those that use the broker at a time.
@@ -44,6 +45,7 @@ const (
 	unsupported        // it needs what the broker does not offer
 	blocked            // the broker did not cooperate; the judge says whether that is a violation
 	noRoom             // the broker refused a connection
+	unproved           // something would be wrong if the broker had had more time: see pacing
 	interrupted
 )
 
@@ -187,14 +189,19 @@ func (p *play) settle() {
 		return
 	}
 	for waited := time.Duration(0); ; {
-		p.barrier()
+		if p.barrier(); p.stage.Flawless() {
+			p.violations, p.settled = nil, true
+			return
+		}
 		var owed bool
 		if owed, p.violations = p.stage.Owed(); p.failed() {
 			p.stop(violated, "")
 		}
 		if !owed {
-			p.settled = true
-			return
+			if p.settled = !p.suspects(); p.settled {
+				return
+			}
+			continue
 		}
 		before := p.progress()
 		if p.await(wire.PUBLISH, prompt, func() bool { return p.progress() > before }) {
