@@ -216,8 +216,15 @@ func willAtOnce(b *probe.Broker, v version) {
 			c.Drop()
 
 			// AwaitWill warns of a will that is late. One that never comes violates a MUST.
-			published := probe.For(v.key("v311/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-delay-default"))
-			published.Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server publishes a will without a delay when the connection ends, even if the Session continues")
+			a, key := scenario.AwaitWill(b, sub, 0), v.key("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8")
+			if !a.Came && v.is5() {
+				watcher, twin := scenario.WillClient(b, "twin") // its Session ends with the connection
+				twin.Drop()
+				if watcher.Answer(wire.PUBLISH).Came {
+					key = "v5/3.1.3.2.2-will-delay-default"
+				}
+			}
+			probe.For(key).Expect(a).To(scenario.BeWill(), "the server publishes a will without a delay when the connection ends, even if the Session continues")
 		})
 }
 

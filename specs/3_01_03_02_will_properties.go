@@ -138,8 +138,14 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 		id := b.ClientID()
 		older, sub, _ := scenario.DelayedWillClient(b, id, scenario.LongExpiry)
 
-		b.Connect("newer", probe.ID(id))
+		_, ack := scenario.ConnectWithConnack(b, "newer", probe.ID(id))
 		older.Within(scenario.TakeoverWait(b)) // for no packet, but the end
+		if !older.Gone() {
+			probe.Blocked("v5/MQTT-3.1.4-3", "the older connection is not closed")
+		}
+		if ack.SessionPresent() {
+			probe.Inconclusive("the set-up needs Clean Start to end the Session, but CONNACK has Session Present 1")
+		}
 
 		probe.Warns(clean).Expect(scenario.AwaitWillAtSessionEnd(b, sub)).To(scenario.BeWill(), "the server publishes a delayed will when Clean Start ends the Session")
 	})

@@ -124,7 +124,7 @@ func takeOver(b *probe.Broker, v version) {
 		Expect(older).To(probe.BeEnded(scenario.TakeoverWait(b)), "the server closes the existing connection of the Client Identifier")
 		Expect(newer).To(probe.BeAlive(), "the newer connection works")
 		if v.is5() { // only the close is a MUST
-			probe.Warns("v5/MQTT-3.1.4-3").Expect(older.Within(0, wire.DISCONNECT)).To(probe.BeA(wire.DISCONNECT), "the server sends DISCONNECT 0x8E before it closes the connection")
+			probe.Warns("v5/MQTT-3.1.4-3").Expect(older.Answer(wire.DISCONNECT)).To(probe.BeA(wire.DISCONNECT), "the server sends DISCONNECT 0x8E before it closes the connection")
 		}
 	})
 

@@ -26,7 +26,7 @@ func publishActions(b *probe.Broker, v version) {
 			if a.Closed && c.qos == 2 && !v.is5() { // as for what is not allowed [v311/MQTT-3.3.5-2]
 				probe.Unsupported("the broker ends the connection of a client that publishes at QoS 2")
 			}
-			Expect(a).To(And(probe.BeA(c.kind), probe.BePacket(HaveField("ID", uint16(7)))), "the server answers a PUBLISH at QoS %d with %s", c.qos, c.kind)
+			Expect(a).To(probe.BeA(c.kind), "the server answers a PUBLISH at QoS %d with %s", c.qos, c.kind)
 			if scenario.Refuses(a) {
 				probe.Inconclusive("the broker refused the message: %s", a.GomegaString())
 			}
@@ -77,11 +77,17 @@ func overlapping(b *probe.Broker, v version) {
 			topic, id := b.Topic(), b.ClientID()
 			sub := b.Connect("sub", append(options, probe.ID(id))...).Subscribe(topic+"/b", 0).Subscribe(topic+"/#", c.asked).Subscribe(topic+"/+", 1)
 			highest := max(sub.Granted(topic+"/#"), sub.Granted(topic+"/+"))
+			var single *probe.Client // shows that such a subscription gets its messages without an overlap
 			if c.away {
 				sub.Disconnect()
+				single = b.Connect("single", probe.Persistent).Subscribe(topic+"/#", c.asked)
+				single.Disconnect()
 			}
 			pub := scenario.PublishOrWill(from(), wire.Publish{Topic: topic + "/b", QoS: max(c.asked, scenario.HighestQoS(b)), Payload: "overlap"}, c.will)
 			if c.away {
+				if got := scenario.Resume(b, "single again", single.ID()).Delivery(); got.QoS != highest {
+					probe.Inconclusive("the set-up needs a queued message at QoS %d for a single subscription, but got %s", highest, got)
+				}
 				sub = scenario.Resume(b, "again", id)
 			}
 

@@ -86,7 +86,16 @@ func noLocal(b *probe.Broker, v version) {
 		scenario.AwaitNext(c, "own, without No Local")
 		c.SubscribeWith(scenario.SubscribeNoLocal(topic))
 		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
-		Expect(scenario.Collect(c, scenario.After(other, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the server applies the options of the new subscription")
+		got := scenario.Collect(c, scenario.After(other, topic, 1))
+		if len(got) > 0 {
+			fresh := b.Connect("fresh")
+			fresh.SubscribeWith(scenario.SubscribeNoLocal(topic + "/fresh"))
+			fresh.Publish(wire.Publish{Topic: topic + "/fresh", QoS: 1, Payload: "own"})
+			if len(scenario.Collect(fresh, scenario.After(other, topic+"/fresh", 1))) > 0 {
+				probe.Blocked("v5/MQTT-3.8.3-3", "No Local has no effect in a new subscription either")
+			}
+		}
+		Expect(got).NotTo(ContainElement(HaveField("Payload", "own")), "the server applies the options of the new subscription")
 	})
 
 	It("the option ends when a subscription is replaced by one without No Local", v.ID("3.8.3", "no-local-cleared-by-resubscribe"), Patient, Needs(probe.NoLocal), v.Statement("v5/MQTT-3.8.4-3"), func() {

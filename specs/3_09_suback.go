@@ -51,21 +51,7 @@ func suback(b *probe.Broker, v version) {
 		trueCodes(b, v)
 
 		if v.is5() {
-			for _, u := range []struct {
-				id                                    string
-				what, feature, variant, key, observed string
-				code                                  byte
-				ask                                   func(topic string) wire.Subscribe
-			}{
-				{"shared", "a shared subscription", "shared", "no-shared", "v5/3.2.2.3.13-shared-not-supported", "v5/3.9.3-suback-code-9e", 0x9e,
-					func(topic string) wire.Subscribe {
-						return scenario.SubscribeRetainHandling(scenario.SharedFilter("g", topic), 0)
-					}},
-				{"subscription-id", "a Subscription Identifier", "subscription-ids", "no-subscription-ids", "v5/3.2.2.3.12-subscription-id-not-supported", "v5/3.9.3-suback-code-a1", 0xa1,
-					func(topic string) wire.Subscribe { return scenario.SubscribeWithID(7, topic) }},
-				{"wildcard", "a wildcard", "wildcard", "no-wildcards", "v5/3.2.2.3.11-wildcard-not-supported", "v5/3.9.3-suback-code-a2", 0xa2,
-					func(topic string) wire.Subscribe { return scenario.SubscribeRetainHandling(topic+"/+", 0) }},
-			} {
+			for _, u := range unavailableFeatures {
 				It("the server chooses how to refuse "+u.what+" if CONNACK says it is unavailable", v.ID("3.9.3", "unavailable-feature-code", u.id), v.Observation(u.observed), func() {
 					c, p := scenario.WithoutFeature(b, u.feature, u.variant).Connect("client"), u.ask(b.Topic())
 					p.ID = c.NextID()

@@ -279,10 +279,17 @@ func expiryBroken(b *probe.Broker, v version) {
 		c, sub, _, _ := scenario.RaiseExpiry(b)
 
 		probe.Reaction(raised).Expect(c).To(probe.BeClosed(), "a Protocol Error ends the connection")
-		probe.Reaction(raised).Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published, since there was no valid DISCONNECT")
+		a := scenario.AwaitWill(b, sub, 0)
+		if !a.Came {
+			scenario.RequireWills(b)
+		}
+		probe.Reaction(raised).Expect(a).To(probe.BePacket(HaveField("Payload", "gone")), "the will is published, since there was no valid DISCONNECT")
 	})
 
 	It("a non-zero interval after 0 in CONNECT does not keep the Session", v.ID("3.14.2", "expiry-raised-from-zero-session"), v.Statement(raised), func() {
+		twin := b.Connect("twin", scenario.ResumeOption).Subscribe(b.Topic(), 1)
+		twin.Disconnect()
+		scenario.RequireSessionOver(b, twin)
 		c, _, id, topic := scenario.RaiseExpiry(b)
 		if !scenario.DropNoticed(b, c) {
 			probe.Inconclusive("the server has not ended the connection")

@@ -73,7 +73,16 @@ func exactlyOnce(b *probe.Broker, v version) {
 			open.Dup = true
 			scenario.Resume(b, "again", id).Publish(open)
 			scenario.AwaitPayload(sub, "once") // at QoS 0 it need not come
-			Expect(scenario.Collect(sub, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the server forwards the message exactly once")
+			pub := b.Connect("pub")
+			more := scenario.Collect(sub, scenario.Aside(pub))
+			if len(more) > 0 {
+				pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "not retransmitted"})
+				scenario.AwaitPayload(sub, "not retransmitted")
+				if len(scenario.Collect(sub, scenario.Aside(pub))) > 0 {
+					probe.Inconclusive("the broker also duplicates a message that is not retransmitted")
+				}
+			}
+			Expect(more).To(BeEmpty(), "the server forwards the message exactly once")
 		})
 	})
 

@@ -210,15 +210,11 @@ func wrongKind(b *probe.Broker) {
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "open"})
 
-			sub.Unacknowledged()
+			sub.Send(wire.Ack{Type: c.kind, ID: sub.Unacknowledged().ID})
+			sub.BeforePing() // or the close
 			sub.Drop()
-			again := resume("again")
 
-			again.Send(wire.Ack{Type: c.kind, ID: again.Unacknowledged().ID})
-			again.BeforePing() // or the close
-			again.Drop()
-
-			probe.Warns(key).Expect(scenario.AwaitRetransmission(b, resume("last"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits a message that was answered with the wrong type of acknowledgement")
+			probe.Warns(key).Expect(scenario.AwaitRetransmission(b, resume("again"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits a message that was answered with the wrong type of acknowledgement")
 			watch.Unharmed()
 		})
 	}

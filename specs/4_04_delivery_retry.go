@@ -58,17 +58,21 @@ func deliveryRetry(b *probe.Broker, v version) {
 			Expect(scenario.DistinctPayloads(got)).To(ContainElements(open), "the server retransmits every unacknowledged message on the fourth connection")
 		})
 
-		taken := []string{"v311/MQTT-3.1.2-4", "v5/MQTT-4.4.0-1"}
-		It("a take-over retransmits the messages in flight and loses no queued message", v.ID("4.4", "retransmitted-on-takeover"), Needs(probe.Sessions), v.Statement(taken...), func() {
+		inFlight, queued := v.key("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), v.key("v311/MQTT-3.1.2-4", "v5/MQTT-4.5.0-1")
+		It("a take-over retransmits the messages in flight and loses no queued message", v.ID("4.4", "retransmitted-on-takeover"), Needs(probe.Sessions), v.Statement(inFlight, queued), func() {
 			id, topic := b.ClientID(), b.Topic()
-			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
+			sub := b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 			pub := b.Connect("pub")
 			scenario.PublishNumbered(pub, topic, 1, 20)
 			scenario.Resume(b, "over", id)
-			scenario.PublishNumbered(pub, topic, 1, 5)
+			for _, n := range scenario.Numbers(25)[20:] {
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: n})
+			}
 			over := scenario.Resume(b, "over again", id)
 
-			Expect(scenario.DistinctPayloads(scenario.Collect(over, scenario.After(pub, topic, 1), scenario.Distinct(20)))).To(ContainElements(scenario.Numbers(20)), "the server sends every unacknowledged message to the connection that took over")
+			got := scenario.DistinctPayloads(scenario.Collect(over, scenario.After(pub, topic, 1), scenario.Distinct(25)))
+			probe.For(inFlight).Expect(got).To(ContainElements(scenario.DistinctPayloads(sub.Pending())), "the server retransmits the messages in flight to the connection that took over")
+			probe.For(queued).Expect(got).To(ContainElements(scenario.Numbers(25)), "the server sends every queued message to the connection that took over")
 		})
 	})
 

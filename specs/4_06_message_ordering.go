@@ -31,7 +31,7 @@ func messageOrdering(b *probe.Broker, v version) {
 			if len(got) < orderedMessages {
 				probe.Inconclusive("of %d messages %d arrived", orderedMessages, len(got))
 			}
-			probe.Warns(key).Expect(got).To(Equal(scenario.Numbers(orderedMessages)), "the messages arrive in the order in which they were published")
+			probe.Warns(key).Expect(got[0]).To(Equal("0"), "the server retransmits the message in flight before it sends those that were published later")
 		})
 	})
 }

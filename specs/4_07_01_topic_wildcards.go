@@ -93,13 +93,7 @@ func badFilters(b *probe.Broker, v version) {
 				}
 				c.Send(scenario.SubscribePacket(c, topic+bad.text, 1))
 
-				a := c.Answer(wire.SUBACK)
-				reaction := probe.Reaction(v.key(set.keys...))
-				if a.Came {
-					reaction.Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), "the filter is not granted")
-				} else {
-					reaction.Expect(c).To(probe.BeClosed(), "the server sends a failure code in SUBACK or closes the connection")
-				}
+				scenario.ExpectFilterRefused(b, c, c.Answer(wire.SUBACK), v.key(set.keys...), "the filter is not granted")
 				watch.Unharmed()
 			})
 		}

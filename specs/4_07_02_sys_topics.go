@@ -60,6 +60,7 @@ func serverTopics(b *probe.Broker, v version) {
 		brings("$SYS/# delivers the message while # is subscribed to")
 		topics()
 		both.Unsubscribe("#")
+		both.Unsubscribe("$SYS/#") // a new subscription gets retained messages by another rule than a repeated one
 		both.Subscribe("$SYS/#", 0)
 		brings("$SYS/# delivers the message after # is removed")
 		both.Unsubscribe("$SYS/#")

@@ -257,6 +257,12 @@ func members(b *probe.Broker, v version) {
 			Expect(came).To(probe.BeA(wire.PUBLISH), "%s is subscribed to: SUBACK says so", t)
 			c.Acknowledge(came.Publish())
 		}
+		if ack.Codes[2] < 0x80 {
+			single := b.Connect("single")
+			if _, granted := scenario.RequestOutcome(single, scenario.SubscribePacket(single, "$share//"+topic, 1)); !granted {
+				probe.Blocked("v5/MQTT-3.8.4-5", "the invalid filter is granted among others, and refused in a SUBSCRIBE of its own")
+			}
+		}
 		probe.Reaction("v5/MQTT-4.8.2-1").Expect(ack.Codes[2]).To(BeNumerically(">=", 0x80), "a ShareName has at least one character")
 	})
 

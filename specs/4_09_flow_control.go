@@ -296,10 +296,10 @@ func whileBlocked(b *probe.Broker, v version) {
 			sub, open := scenario.BlockedClient(b, qos)
 			other := b.Topic()
 			requests := []request{
-				{wire.Pingreq{}, wire.PINGRESP},
 				{wire.Subscribe{ID: 11, Subscriptions: []wire.Subscription{{Filter: other}}}, wire.SUBACK},
 				{wire.Unsubscribe{ID: 12, Filters: []string{other}}, wire.UNSUBACK},
 				{wire.Publish{Topic: other, QoS: 1, ID: 13}, wire.PUBACK},
+				{wire.Pingreq{}, wire.PINGRESP},
 			}
 			if sub.MaximumQoS() == 2 {
 				requests = append(requests,

@@ -29,8 +29,8 @@ var packetIdentifierDefects = []Defect{
 		Name: "ack-id-swapped", Shows: Run,
 		About: "PUBACK and PUBREC have the bytes of their identifier swapped.",
 		Breaks: []string{
-			"v311/MQTT-2.3.1-6", "v311/MQTT-3.3.4-1", "v311/MQTT-4.3.2-2", "v311/MQTT-4.3.3-2", "v5/MQTT-2.2.1-5",
-			"v5/MQTT-3.3.4-1", "v5/MQTT-4.3.2-4", "v5/MQTT-4.3.3-8",
+			"v311/MQTT-2.3.1-6", "v311/MQTT-4.3.2-2", "v311/MQTT-4.3.3-2", "v5/MQTT-2.2.1-5", "v5/MQTT-4.3.2-4",
+			"v5/MQTT-4.3.3-8",
 		},
 		apply: func(f *faults) { f.ackID = swapBytes },
 	},
@@ -63,11 +63,8 @@ var packetIdentifierDefects = []Defect{
 	},
 	{
 		Name: "pubrel-id-swapped", Shows: Run,
-		About: "PUBREL has the bytes of its identifier swapped.",
-		Breaks: []string{
-			"v311/MQTT-2.3.1-6", "v311/MQTT-3.10.4-3", "v311/MQTT-4.3.3-1", "v5/MQTT-2.2.1-5", "v5/MQTT-3.10.4-3",
-			"v5/MQTT-4.3.3-4",
-		},
+		About:  "PUBREL has the bytes of its identifier swapped.",
+		Breaks: []string{"v311/MQTT-2.3.1-6", "v311/MQTT-4.3.3-1", "v5/MQTT-2.2.1-5", "v5/MQTT-4.3.3-4"},
 		apply: func(f *faults) {
 			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
 				if a, ok := p.(*packet.Ack); ok && a.Kind == packet.PUBREL {

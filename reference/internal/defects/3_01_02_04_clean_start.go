@@ -31,7 +31,7 @@ var cleanStartDefects = []Defect{
 		About: "A clean start resumes the stored Session.",
 		Breaks: []string{
 			"v311/MQTT-3.1.2-6", "v311/MQTT-3.1.4-3", "v311/MQTT-3.2.2-1", "v5/MQTT-3.1.2-4", "v5/MQTT-3.1.4-4",
-			"v5/MQTT-3.2.2-2", "v5/3.1.3.2.2-will-on-takeover-clean-start", "v5/MQTT-2.2.1-5", "v5/MQTT-4.4.0-1",
+			"v5/MQTT-3.2.2-2", "v5/MQTT-2.2.1-5", "v5/MQTT-4.4.0-1",
 		},
 		apply: func(f *faults) { f.StartsClean = func(*packet.Connect, bool, bool) bool { return false } },
 	},
@@ -75,7 +75,6 @@ var cleanStartDefects = []Defect{
 		About: "A stored Session loses its subscriptions at QoS 2.",
 		Breaks: []string{
 			"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5",
-			"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2",
 		},
 		apply: func(f *faults) {
 			f.Detached = func(s *server.Server, se *server.Session, _ server.Ending) {
@@ -192,7 +191,7 @@ var cleanStartDefects = []Defect{
 	{
 		Name: "takeover-drops-queue", Shows: Run,
 		About:  "Queued messages and messages in flight are discarded when a connection is taken over.",
-		Breaks: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-4.4.0-1"},
+		Breaks: []string{"v5/MQTT-4.4.0-1", "v311/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				if why == server.TakenOver {

@@ -41,11 +41,8 @@ var willDefects = []Defect{
 	},
 	{
 		Name: "will-not-on-drop", Shows: Run,
-		About: "A will is not published when the network connection breaks.",
-		Breaks: []string{
-			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-at-session-end",
-			"v5/3.1.3.2.2-will-delay-default",
-		},
+		About:  "A will is not published when the network connection breaks.",
+		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-at-session-end"},
 		apply: func(f *faults) {
 			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
 				return why != server.Disconnected && why != server.Dropped
@@ -56,8 +53,8 @@ var willDefects = []Defect{
 		Name: "will-not-on-error", Shows: Run,
 		About: "A will is not published when the client violates the protocol.",
 		Breaks: []string{
-			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.14.2.2.2-session-expiry-raised-from-zero",
-			"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close",
+			"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v311/3.1.2.5-will-on-protocol-error",
+			"v5/3.1.2.5-will-on-server-close",
 		},
 		apply: func(f *faults) {
 			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {

@@ -49,7 +49,7 @@ var sessionExpiryDefects = []Defect{
 	{
 		Name: "expiry-absent-stored", Shows: Run,
 		About:  "With Clean Start 0 and no Session Expiry Interval a Session never expires, as with Clean Session 0.",
-		Breaks: []string{"v5/3.1.2.11.2-session-expiry-absent", "v5/3.14.2.2.2-session-expiry-raised-from-zero"},
+		Breaks: []string{"v5/3.1.2.11.2-session-expiry-absent"},
 		apply: func(f *faults) {
 			f.SessionExpiry = func(c *server.Conn, seconds uint32) uint32 {
 				if c.Connect != nil && !c.Connect.CleanStart && c.Connect.Properties.SessionExpiryInterval == nil {

@@ -110,11 +110,9 @@ var connectPropertyDefects = []Defect{
 	},
 	{
 		Name: "aliases-unasked", Shows: Run,
-		About: "A client that allows no Topic Aliases is sent one.",
-		Breaks: []string{
-			"v5/MQTT-3.1.2-27", "v5/3.1.2.11.5-topic-alias-maximum-default", "v5/4.7.2-dollar-explicit-filter",
-		},
-		apply: func(f *faults) { f.aliasesGiven = func(maximum uint16) uint16 { return max(1, maximum) } },
+		About:  "A client that allows no Topic Aliases is sent one.",
+		Breaks: []string{"v5/MQTT-3.1.2-27", "v5/3.1.2.11.5-topic-alias-maximum-default"},
+		apply:  func(f *faults) { f.aliasesGiven = func(maximum uint16) uint16 { return max(1, maximum) } },
 	},
 	{
 		Name: "one-alias-too-many", Shows: Run,

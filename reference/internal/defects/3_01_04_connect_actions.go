@@ -80,16 +80,13 @@ var connectActionDefects = []Defect{
 	{
 		Name: "takeover-ignored", Shows: Run,
 		About:  "An existing connection with the same Client Identifier stays open.",
-		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3", "v5/3.1.3.2.2-will-on-takeover-clean-start"},
+		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"},
 		apply:  func(f *faults) { f.SkipsTakeover = func(*server.Conn) bool { return true } },
 	},
 	{
 		Name: "takeover-ignores-clean", Shows: Run,
-		About: "A clean start is ignored when it takes over an existing connection.",
-		Breaks: []string{
-			"v311/MQTT-3.1.4-3", "v311/MQTT-3.2.2-1", "v5/MQTT-3.1.4-4", "v5/MQTT-3.2.2-2",
-			"v5/3.1.3.2.2-will-on-takeover-clean-start",
-		},
+		About:  "A clean start is ignored when it takes over an existing connection.",
+		Breaks: []string{"v311/MQTT-3.1.4-3", "v311/MQTT-3.2.2-1", "v5/MQTT-3.1.4-4", "v5/MQTT-3.2.2-2"},
 		apply: func(f *faults) {
 			f.StartsClean = func(p *packet.Connect, live, _ bool) bool { return p.CleanStart && !live }
 		},

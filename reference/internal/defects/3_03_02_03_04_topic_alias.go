@@ -49,10 +49,8 @@ var topicAliasDefects = []Defect{
 	},
 	{
 		Name: "alias-forgotten-once-used", Shows: Run,
-		About: "A Topic Alias can be used only once.",
-		Breaks: []string{
-			"v5/3.3.2.3.4-alias-set-and-use", "v5/3.3.2.3.4-alias-change", "v5/3.3.2.3.4-alias-directions-independent",
-		},
+		About:  "A Topic Alias can be used only once.",
+		Breaks: []string{"v5/3.3.2.3.4-alias-set-and-use"},
 		apply: func(f *faults) {
 			used := map[*server.Conn]map[uint16]bool{}
 			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {

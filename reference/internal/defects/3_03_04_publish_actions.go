@@ -119,7 +119,7 @@ var publishActionDefects = []Defect{
 			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
 				switch p.(type) {
 				case *packet.Suback, *packet.Unsuback, *packet.Ack:
-					if c.IsV5() && !c.WindowOpen() {
+					if c.IsV5() && !c.WindowOpen() && p.Type() != packet.PUBREL {
 						held[c] = append(held[c], p)
 						return nil
 					}
@@ -270,6 +270,19 @@ var publishActionDefects = []Defect{
 		About:  "Messages from MQTT 3.1.1 clients are sent regardless of the subscriber's Receive Maximum.",
 		Breaks: []string{"v5/MQTT-3.3.4-9"},
 		apply:  anyNumberAlong(by311),
+	},
+	{
+		Name: "queued-overlap-at-qos-1", Shows: Run,
+		About:  "A message for overlapping subscriptions is queued for an offline client at QoS 1 at most.",
+		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
+		apply: func(f *faults) {
+			f.DropsOffline = func(d *server.Delivery) bool {
+				if len(d.Subs) > 1 {
+					d.QoS = min(d.QoS, 1)
+				}
+				return false
+			}
+		},
 	},
 }
 

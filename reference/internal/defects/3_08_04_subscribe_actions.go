@@ -59,7 +59,7 @@ var subscribeActionDefects = []Defect{
 	{
 		Name: "subscribe-third-ignored", Shows: Run,
 		About:  "The third filter of a SUBSCRIBE is replaced by a copy of the second.",
-		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"},
+		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"},
 		apply: func(f *faults) {
 			f.Subscriptions = func(asked []packet.Subscription) []packet.Subscription {
 				if len(asked) != 3 {
@@ -71,11 +71,8 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "resubscribe-sends-no-retained", Shows: Run,
-		About: "Retained messages are not sent again to a subscription that is replaced.",
-		Breaks: []string{
-			"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4", "v311/4.7.2-dollar-explicit-filter",
-			"v5/4.7.2-dollar-explicit-filter",
-		},
+		About:  "Retained messages are not sent again to a subscription that is replaced.",
+		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},
 		apply: func(f *faults) {
 			f.SendsRetained = func(handling byte, existed, _ bool) bool { return handling < 2 && !existed }
 		},
@@ -97,7 +94,7 @@ var subscribeActionDefects = []Defect{
 	{
 		Name: "retained-at-granted-qos", Shows: Run,
 		About:  "A retained message is delivered at the granted QoS, even if it was published at a lower one.",
-		Breaks: []string{"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.1-5", "v5/MQTT-3.8.4-8"},
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		apply: func(f *faults) {
 			f.retainedQoS = func(_ *server.Message, sub *server.Subscription) byte { return sub.QoS }
 		},

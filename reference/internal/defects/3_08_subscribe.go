@@ -165,7 +165,7 @@ var subscribeDefects = []Defect{
 	{
 		Name: "no-local-late", Shows: Run,
 		About:  "No Local has no effect on the first message after SUBSCRIBE.",
-		Breaks: []string{"v5/MQTT-3.8.3-3", "v5/MQTT-3.8.4-3"},
+		Breaks: []string{"v5/MQTT-3.8.3-3"},
 		apply: func(f *faults) {
 			seen := map[*server.Subscription]bool{}
 			f.NoLocal = func(sub *server.Subscription, _ *server.Message, own bool) bool {

@@ -12,7 +12,6 @@ var pingDefects = []Defect{
 		About: "A PINGREQ right after another gets no PINGRESP, unless the Keep Alive is short.",
 		Breaks: []string{
 			"v311/MQTT-3.12.4-1", "v311/3.1.2.10-ping-any-time", "v5/MQTT-3.12.4-1", "v5/3.1.2.10-ping-any-time",
-			"v5/MQTT-3.3.4-10",
 		},
 		apply: func(f *faults) {
 			pinged := map[*server.Conn]bool{}

@@ -28,7 +28,7 @@ var qosDefects = []Defect{
 	{
 		Name: "qos1-forgotten", Shows: Run,
 		About:  "An unacknowledged QoS 1 message is not retransmitted.",
-		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.1.2-4"},
+		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"},
 		apply: func(f *faults) {
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool { return d.QoS == 1 }
 		},
@@ -129,7 +129,7 @@ var qosDefects = []Defect{
 		About: "The server's Packet Identifiers restart at 1 on each connection, even if they are in use.",
 		Breaks: []string{
 			"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v311/MQTT-2.3.1-4", "v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1",
-			"v5/MQTT-2.2.1-4", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1", "v5/MQTT-4.4.0-1",
+			"v5/MQTT-2.2.1-4",
 		},
 		apply: func(f *faults) {
 			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.NextID = 0 }
@@ -367,9 +367,9 @@ var qosDefects = []Defect{
 		},
 	},
 	{
-		Name: "downgraded-sent-twice", Shows: Run,
+		Name: "downgraded-sent-twice", Shows: Warn,
 		About:  "A message published at QoS 2 is sent twice to a QoS 0 subscription.",
-		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		apply: func(f *faults) {
 			downgraded := map[string]bool{} // by topic and payload
 			f.deliveredQoS = func(m *server.Message, granted byte) byte {

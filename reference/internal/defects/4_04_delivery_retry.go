@@ -55,11 +55,8 @@ var retryDefects = []Defect{
 	},
 	{
 		Name: "resent-once", Shows: Run,
-		About: "Messages in flight are retransmitted on the next connection, but not on later ones.",
-		Breaks: []string{
-			"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5", "v5/4.3-wrong-ack-type",
-			"v311/MQTT-3.1.2-4",
-		},
+		About:  "Messages in flight are retransmitted on the next connection, but not on later ones.",
+		Breaks: []string{"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-5"},
 		apply: func(f *faults) {
 			again := map[*server.Delivery]bool{}
 			f.SkipsRetransmission = func(_ *server.Conn, d *server.Delivery) bool {

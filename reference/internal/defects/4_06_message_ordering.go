@@ -47,16 +47,13 @@ var orderingDefects = []Defect{
 	{
 		Name: "queue-lifo", Shows: Run,
 		About:  "Queued messages are sent in reverse order.",
-		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5", "v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"},
+		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
 		apply:  func(f *faults) { f.NextInQueue = func(queue []*server.Delivery, _ int) int { return len(queue) - 1 } },
 	},
 	{
 		Name: "order-swapped", Shows: Run,
-		About: "Every second message of a client overtakes the one before it.",
-		Breaks: []string{
-			"v311/MQTT-4.6.0-6", "v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6", "v311/MQTT-4.6.0-1",
-			"v5/4.6-server-resend-order",
-		},
+		About:  "Every second message of a client overtakes the one before it.",
+		Breaks: []string{"v311/MQTT-4.6.0-6", "v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"},
 		apply: func(f *faults) {
 			f.routingDelay = 50 * time.Millisecond // longer than publishers take for the next
 			messages, late := map[string]int{}, map[uint64]bool{}
@@ -150,6 +147,22 @@ var orderingDefects = []Defect{
 			}
 			f.NextInQueue = func(queue []*server.Delivery, oldest int) int {
 				return max(oldest, slices.IndexFunc(queue, func(d *server.Delivery) bool { return !queuedOffline(d) }))
+			}
+		},
+	},
+	{
+		Name: "queued-before-retransmitted", Shows: Warn,
+		About:  "A resumed Session gets its queued messages before those that are retransmitted.",
+		Breaks: []string{"v311/MQTT-4.6.0-1", "v5/4.6-server-resend-order"},
+		apply: func(f *faults) {
+			dup := func(o server.Output) int {
+				if sent, ok := o.(server.Send); ok && packet.Type(sent.Bytes[0]>>4) == packet.PUBLISH {
+					return int(sent.Bytes[0] & 8)
+				}
+				return 0
+			}
+			f.Accepted = func(out []server.Output, _ int) {
+				slices.SortStableFunc(out, func(a, b server.Output) int { return dup(a) - dup(b) })
 			}
 		},
 	},

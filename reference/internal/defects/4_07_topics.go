@@ -342,10 +342,8 @@ var topicDefects = []Defect{
 	},
 	{
 		Name: "suback-only-if-granted", Shows: Warn,
-		About: "A SUBSCRIBE with a filter that is refused gets no SUBACK.",
-		Breaks: []string{
-			"v311/MQTT-4.7.1-2", "v311/MQTT-4.7.1-3", "v5/MQTT-4.7.1-1", "v5/MQTT-4.7.1-2", "v5/MQTT-4.8.2-2",
-		},
+		About:  "A SUBSCRIBE with a filter that is refused gets no SUBACK.",
+		Breaks: []string{"v311/MQTT-3.8.4-1", "v5/MQTT-3.8.4-1"},
 		apply: func(f *faults) {
 			f.OmitsSuback = func(p *packet.Subscribe) bool {
 				return slices.ContainsFunc(p.Subscriptions, func(sub packet.Subscription) bool {

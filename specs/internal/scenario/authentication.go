@@ -105,7 +105,11 @@ func ExpectAuthBytesRejected(b *probe.Broker, key, why string, broken func(x *pr
 
 		c.SendBytes(broken(x))
 
-		probe.Reaction(key).Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), m.Name+": the server sends no successful CONNACK for "+why)
-		probe.Reaction(key).Expect(c).To(probe.BeClosed(), m.Name+": "+why+" closes the connection")
+		a, closes := c.Answer(wire.CONNACK), probe.Reaction(key)
+		closes.Expect(a).NotTo(probe.BeSuccess(), m.Name+": the server sends no successful CONNACK for "+why)
+		if a.Came { // the server has detected it
+			closes = probe.For("v5/MQTT-3.2.2-7")
+		}
+		closes.Expect(c).To(probe.BeClosed(), m.Name+": "+why+" closes the connection")
 	})
 }

@@ -139,14 +139,15 @@ func WillDelivered(b *probe.Broker, topic string, exact *probe.Client) bool {
 // no order binds them to a sentinel.
 func PublishDollarAndPlain(b *probe.Broker, pub, c *probe.Client, topic, plain, filters string, want []int) []int {
 	GinkgoHelper()
-	payload, topics := b.ClientID(), []string{topic, plain}
-	for _, t := range topics {
-		TryPublish(b, wire.Publish{Topic: t, QoS: 1, Payload: payload + " for " + filters})
+	topics, tag := []string{topic, plain}, b.ClientID()+" for "+filters
+	payloads := []string{"$ " + tag, "plain " + tag}
+	for i, t := range topics {
+		TryPublish(b, wire.Publish{Topic: t, QoS: 1, Payload: payloads[i]})
 	}
 	count := func(got []wire.Publish) []int {
 		came := make([]int, len(topics))
 		for _, p := range got {
-			if i := slices.Index(topics, p.Topic); i >= 0 && strings.HasPrefix(p.Payload, payload) {
+			if i := slices.Index(payloads, p.Payload); i >= 0 {
 				came[i]++
 			}
 		}

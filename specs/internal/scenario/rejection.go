@@ -130,3 +130,14 @@ func ExpectWillPropertiesRejected(b *probe.Broker, judge Gomega, why string, pro
 	w.Properties = broken
 	ExpectNotAccepted(b, judge, why, b.ConnectPacket(probe.WithWill(w)))
 }
+
+// ExpectFilterRefused asserts on the answer to a SUBSCRIBE whose filter violates the statement
+// with this key. A server that neither answers nor closes has not granted it.
+func ExpectFilterRefused(b *probe.Broker, c *probe.Client, a probe.Answer, key, why string) {
+	GinkgoHelper()
+	if a.Came {
+		probe.Reaction(key).Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), why)
+		return
+	}
+	probe.Warns(b.Key("MQTT-3.8.4-1")).Expect(c).To(probe.BeClosed(), "the server answers a SUBSCRIBE with an invalid filter with SUBACK, or closes the connection")
+}

@@ -234,11 +234,7 @@ func ExpectNotGranted(b *probe.Broker, key, filter, why, twin, topic string) {
 	pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 1, Payload: "harm"}) // where the filter was granted, the first message may do it
 	pub.Within(b.Timeout, wire.PUBACK)
 	watch.Unharmed()
-	if a.Came {
-		probe.Reaction(key).Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), "%s: %q is not granted", why, filter)
-		return
-	}
-	probe.Reaction(key).Expect(c).To(probe.BeClosed(), "%s: the server sends a failure code in SUBACK or closes the connection", why)
+	ExpectFilterRefused(b, c, a, key, fmt.Sprintf("%s: %q is not granted", why, filter))
 }
 
 // meansShared is what meaning says of a shared subscription.

@@ -1,6 +1,8 @@
 package scenario
 
 import (
+	"fmt"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
@@ -156,4 +158,18 @@ func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes [
 	probe.Reaction(key).Expect(Collect(sub, After(b.Connect("later"), topic, 1))).To(BeEmpty(), "the server does not forward the invalid PUBLISH")
 	adviseCode(pub, key, codes...)
 	watch.Unharmed()
+}
+
+// RequireAliasReuse ends the check unless a Topic Alias that is set once can be used three times.
+func RequireAliasReuse(b *probe.Broker) {
+	GinkgoHelper()
+	twin, _ := AliasClient(b, "twin", 1)
+	for i, name := range []string{b.Topic(), "", "", ""} {
+		p := AliasedPublish(name, 1, fmt.Sprint("twin ", i))
+		p.ID = twin.NextID()
+		twin.Send(p)
+		if !twin.Answer(wire.PUBACK).Came {
+			probe.Blocked("v5/3.3.2.3.4-alias-set-and-use", "the broker does not accept repeated use of a Topic Alias")
+		}
+	}
 }
