@@ -87,9 +87,10 @@ peers:
 # Each defect is caught by the statements that it declares and by no other, in the
 # whole suite. PROOF=i/n tries a share, PROOF=sample:all each on a sample of the
 # checks, DEFECT=REGEXP those with such a name; UPDATE=1 writes the kill matrix.
+# RESUME=FILE notes there which are proven, and leaves out those that it names.
 PROOF ?= all
 proof:
-	MQTTCHECK_PROOF=$(PROOF) $(LONG) -run 'TestDefectsAreCaught/$(DEFECT)' ./test/proof $(if $(UPDATE),-update)
+	MQTTCHECK_PROOF=$(PROOF) MQTTCHECK_PROVEN=$(abspath $(RESUME)) $(LONG) -run 'TestDefectsAreCaught/$(DEFECT)' ./test/proof $(if $(UPDATE),-update)
 
 # Nothing fails under any value of any policy. POLICIES=i/n tries a share.
 POLICIES ?= all

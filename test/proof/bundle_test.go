@@ -11,20 +11,25 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 )
 
 // One run of the whole suite for each of some eight hundred defects would take hours.
 // So defects that have nothing to do with each other meet it together. That run gives
 // no kills, since one defect may change what another does: it only clears the checks that
-// it leaves undisturbed. Where many are left, each half of the bundle clears more of them.
+// it leaves undisturbed. A check that blames a statement of one defect is cleared for the others
+// by a run without that defect. Where many are left, each half of the bundle clears more of them.
 // Each defect then meets the rest alone. A failure that nothing explains is a false accusation.
+// A scenario that a family reports counts as a check, so a family is played once for a bundle.
 //
 // What that misses: a check of an undeclared statement that fails under one defect and
-// passes when another is added; and an undeclared violation that packet validation or the
-// judge would see, if another defect of the bundle causes it in an earlier check, since a
-// result names only the first.
+// passes when another is added; and an undeclared violation that packet validation, the
+// judge or a family would see, if another defect of the bundle causes it in an earlier check
+// or a smaller scenario, since a result names only the first.
 
 const (
 	bundleSize = 20 // the most defects in one run
@@ -32,7 +37,9 @@ const (
 	serialBundleSize = 4
 	// worthHalving is the number of checks, summed over the defects of a bundle, from which
 	// two more runs save time.
-	worthHalving = 600
+	worthHalving = 300
+	// runCost is what a run costs besides its checks, in checks.
+	runCost = 25
 )
 
 // claims returns what no other defect of a bundle may have: its statements, and the
@@ -103,6 +110,7 @@ func (p prover) tryBundle(bundle []core.Defect) []trial {
 		trials[i] = &trial{defect: d}
 	}
 	p.screen(trials, nil)
+	inParallel(len(trials), len(trials), func(i int) { p.complete(trials[i]) })
 	tried := make([]trial, len(trials))
 	for i, tr := range trials {
 		tried[i] = *tr
@@ -118,8 +126,10 @@ func (p prover) screen(trials []*trial, scope map[string]bool) {
 	case len(trials) == 1 && scope == nil:
 		p.try(trials[0], nil)
 		return
-	case scope != nil && (len(trials) <= 2 || len(trials)*len(scope) < worthHalving):
-		inParallel(len(trials), len(trials), func(i int) { p.try(trials[i], append(p.own(trials[i].defect), p.selecting(scope)...)) })
+	case scope != nil && (len(trials) <= 2 || len(trials)*len(p.selecting(scope)) < worthHalving):
+		inParallel(len(trials), len(trials), func(i int) {
+			p.try(trials[i], slices.Concat(p.own(trials[i].defect), trials[i].suspect, p.selecting(scope)))
+		})
 		return
 	case scope != nil:
 		p.halves(trials, func(half []*trial) { p.narrow(half, scope) })
@@ -139,10 +149,7 @@ func (p prover) narrow(trials []*trial, scope map[string]bool) {
 		p.screen(trials, scope)
 		return
 	}
-	var bundle []core.Defect
-	for _, tr := range trials {
-		bundle = append(bundle, tr.defect)
-	}
+	bundle := defectsOf(trials)
 	result, err := p.run(bundle, p.selecting(scope))
 	if err != nil {
 		p.screenApart(trials, scope)
@@ -152,22 +159,29 @@ func (p prover) narrow(trials []*trial, scope map[string]bool) {
 	var together trial
 	together.add(result, nil)
 	trials[0].errors = append(trials[0].errors, together.errors...)
-	p.screen(trials, open)
+	p.screen(trials, p.clearOthers(trials, result, open))
 	inParallel(len(trials), len(trials), func(i int) {
 		tr := trials[i]
 		// What lies outside the scope is left to the run that set it.
-		hidden := func(k kill) bool { return !open[k.target()] && (scope == nil || scope[k.target()]) }
+		hidden := func(k kill) bool {
+			return !k.generated() && !open[k.target()] && !open[k.where()] && (scope == nil || scope[k.where()])
+		}
 		if at := slices.IndexFunc(tr.kills, hidden); at >= 0 && !tr.whole {
 			p.t.Logf("%s is tried on more checks: its bundle hides %s", tr.defect.Name, tr.kills[at].target())
 			p.try(tr, p.selecting(scope))
 		}
 	})
 	// What no defect kills alone they may kill together.
-	left := unexplained(together.kills, trials)
-	if len(left) > 0 {
-		var again trial
-		again.add(p.run(bundle, p.selecting(open)))
-		left = unexplained(left, []*trial{&again})
+	declared := func(k kill) bool {
+		return slices.ContainsFunc(bundle, func(d core.Defect) bool { return violates(d, k.statement) })
+	}
+	left := slices.DeleteFunc(unexplained(together.kills, trials), func(k kill) bool { return k.generated() && declared(k) })
+	for _, checks := range []map[string]bool{left.places(), open} {
+		if selectors := p.selecting(checks); len(left) > 0 && len(selectors) > 0 {
+			var again trial
+			again.add(p.run(bundle, selectors))
+			left = unexplained(left, []*trial{&again})
+		}
 	}
 	if len(left) == 0 {
 		return
@@ -176,10 +190,62 @@ func (p prover) narrow(trials []*trial, scope map[string]bool) {
 	p.t.Logf("the bundle of %s is halved, since none of it alone kills %q", bundle[0].Name, sortedKeys(left.targets()))
 	p.halves(trials, func(half []*trial) { p.narrow(half, scope) })
 	for _, k := range unexplained(left, trials) {
-		if !slices.ContainsFunc(bundle, func(d core.Defect) bool { return violates(d, k.statement) }) {
-			trials[0].errors = append(trials[0].errors, fmt.Sprintf("surplus in its bundle, and with no defect of it alone: %s is %s for %s: %s", k.check, k.verdict, k.statement, together.evidence[k]))
+		if !declared(k) {
+			trials[0].errors = append(trials[0].errors, fmt.Sprintf("surplus in its bundle, and with no defect of it alone: %s is %s for %s: %s", k.where(), k.verdict, k.statement, together.evidence[k]))
 		}
 	}
+}
+
+func defectsOf(trials []*trial) (defects []core.Defect) {
+	for _, tr := range trials {
+		defects = append(defects, tr.defect)
+	}
+	return defects
+}
+
+// clearOthers runs the open checks that blame one defect with all the others. What is
+// undisturbed there is left to that defect. It returns what stays open for all.
+func (p prover) clearOthers(trials []*trial, result reports.Result, open map[string]bool) map[string]bool {
+	blames := blamed(result)
+	before := make([]int, len(trials))
+	inParallel(len(trials), len(trials), func(i int) {
+		tr, others := trials[i], slices.Delete(defectsOf(trials), i, i+1)
+		before[i] = len(tr.suspect)
+		its := maps.Clone(open)
+		maps.DeleteFunc(its, func(id string, _ bool) bool { return !violates(tr.defect, blames[id]) })
+		ids := p.selecting(its)
+		if len(ids)*(len(others)-1) < runCost {
+			return
+		}
+		if without, err := p.run(others, ids); err == nil {
+			still := p.uncleared(without, its)
+			tr.suspect = append(tr.suspect, slices.DeleteFunc(ids, func(id string) bool { return still[id] })...)
+		}
+	})
+	rest := maps.Clone(open)
+	for i, tr := range trials {
+		for _, id := range tr.suspect[before[i]:] {
+			delete(rest, id)
+		}
+	}
+	return rest
+}
+
+// blamed returns, by check, a statement that it has found violated or was blocked by.
+func blamed(result reports.Result) map[string]string {
+	keys := map[string]string{}
+	for _, st := range result.Statements {
+		for _, c := range st.Checks {
+			switch {
+			case c.BlockedBy != "":
+				keys[c.ID] = c.BlockedBy
+			case !c.Elsewhere && (c.Verdict == reports.Fail || c.Verdict == reports.Warn):
+				k := killOf("", st.ID, c)
+				keys[k.check], keys[k.where()] = st.ID, st.ID // a scenario may have stopped its family
+			}
+		}
+	}
+	return keys
 }
 
 // screenApart screens a bundle that the suite declines to test: without the defects under
@@ -210,7 +276,7 @@ func (p prover) uncleared(result reports.Result, scope map[string]bool) map[stri
 		for _, c := range st.Checks {
 			ran[c.ID] = true
 			if c.Verdict != reports.Pass && c.Verdict != reports.Info && c.Verdict != reports.Skip {
-				open[kill{statement: st.ID, check: c.ID}.target()] = true
+				open[killOf("", st.ID, c).target()] = true
 				open[cmp.Or(c.SeenIn, c.ID)] = true
 			}
 		}
@@ -220,19 +286,33 @@ func (p prover) uncleared(result reports.Result, scope map[string]bool) map[stri
 			open[id] = true
 		}
 	}
+	due := p.selecting(scope)
 	for _, c := range p.all {
-		if result.Run.Partial && !ran[c.ID] && (scope == nil || scope[c.ID]) {
-			open[c.ID] = true
+		if scope == nil && !c.Deep {
+			due = append(due, c.ID)
+		}
+	}
+	for _, id := range due {
+		if result.Run.Partial && !ran[id] {
+			open[id] = true
 		}
 	}
 	return open
 }
 
-// selecting returns the ids of the checks that are open.
+// selecting returns the ids of the checks and scenarios that are open.
 func (p prover) selecting(open map[string]bool) (ids []string) {
 	for _, c := range p.all {
 		if open[c.ID] {
 			ids = append(ids, c.ID)
+		}
+	}
+	for _, id := range sortedKeys(open) {
+		if _, generated := checkid.FamilySpec(id); !generated {
+			continue
+		}
+		if _, exists := specs.Scenario(id); exists {
+			ids = append(ids, id)
 		}
 	}
 	return ids
@@ -351,6 +431,50 @@ func TestALargeBundleIsNarrowedDown(t *testing.T) {
 	}
 	if each := int64(150 * len(bundle)); ran.Load() > each*2/3 {
 		t.Errorf("%d checks ran; without narrowing it would be %d", ran.Load(), each)
+	}
+}
+
+// The checks that blame one defect are not run with each of the others, unless another
+// disturbs them too.
+func TestChecksThatBlameADefectAreLeftToIt(t *testing.T) {
+	const wide, sly, hidden = "v5/0", "v5/3", "v5/0/check-7"
+	var bundle []core.Defect
+	var keys []string
+	for i := range 6 {
+		keys = append(keys, fmt.Sprintf("v5/%d", i))
+		bundle = append(bundle, core.Defect{Name: keys[i], Breaks: keys[i : i+1]})
+	}
+	all := checksOf(keys...)
+	for i := range 30 {
+		all = append(all, shard.Check{ID: fmt.Sprintf("%s/check-%d", wide, i), Keys: []string{wide}})
+	}
+	var wasted atomic.Int64
+	run := func(defects []core.Defect, selectors []string) (r reports.Result, _ error) {
+		has := func(name string) bool {
+			return slices.ContainsFunc(defects, func(d core.Defect) bool { return d.Name == name })
+		}
+		for _, c := range all {
+			if selectors != nil && !slices.Contains(selectors, c.ID) {
+				continue
+			}
+			verdict := reports.Pass
+			if has(c.Keys[0]) || c.ID == hidden && has(sly) {
+				verdict = reports.Fail
+			} else if len(defects) == 1 && c.Keys[0] == wide && c.ID != hidden {
+				wasted.Add(1)
+			}
+			r.Statements = append(r.Statements, reports.Statement{ID: c.Keys[0], Checks: []reports.Check{{ID: c.ID, Verdict: verdict}}})
+		}
+		return r, nil
+	}
+
+	for _, tr := range (prover{t: t, all: all, run: run}).tryBundle(bundle) {
+		if got := tr.problems(); (len(got) > 0) != (tr.defect.Name == sly) {
+			t.Errorf("%s: problems %q", tr.defect.Name, got)
+		}
+	}
+	if n := wasted.Load(); n > 0 {
+		t.Errorf("other defects ran %d checks that only %s disturbs", n, wide)
 	}
 }
 

@@ -3,6 +3,7 @@ package proof
 import (
 	"cmp"
 	"flag"
+	"io"
 	"os"
 	"regexp"
 	"slices"
@@ -29,40 +30,78 @@ const everydayShare = "sample:1/50"
 //
 // With MQTTCHECK_PROOF=all or i/n each defect meets the whole suite (see bundles); with
 // sample:all or sample:i/n its own checks and a few others. Single defects are chosen
-// with -run 'TestDefectsAreCaught/^(NAME|NAME)$'.
+// with -run 'TestDefectsAreCaught/^(NAME|NAME)$'. MQTTCHECK_PROVEN names a file to which each
+// defect is added that comes out as declared; those that it has already are left out.
 func TestDefectsAreCaught(t *testing.T) {
 	t.Parallel()
 	share, sampled := strings.CutPrefix(cmp.Or(os.Getenv("MQTTCHECK_PROOF"), everydayShare), "sample:")
-	defects := chosenDefects(t, share)
+	proven := openJournal(t, os.Getenv("MQTTCHECK_PROVEN"))
+	defects := slices.DeleteFunc(chosenDefects(t, share), func(d core.Defect) bool { return slices.Contains(proven.before, d.Name) })
+	finish := func(p prover, trials ...trial) {
+		if *update {
+			writeMatrix(t, trials)
+		}
+		for _, tr := range trials {
+			if p.report(tr) {
+				proven.add(t, tr.defect.Name)
+			}
+		}
+	}
 	if sampled {
 		p := newProver(t, runner.Config{})
-		defects = slices.DeleteFunc(defects, func(d core.Defect) bool { return !certain(d) })
-		inParallel(len(defects), int(smallRuns.most), func(i int) { p.report(p.trySample(defects[i])) })
+		defects = slices.DeleteFunc(defects, func(d core.Defect) bool { return !certain(d) || d.Shows == core.Deep })
+		inParallel(len(defects), int(smallRuns.most), func(i int) { finish(p, p.trySample(defects[i])) })
 		return
 	}
 	p, began := newProver(t, fast), time.Now()
 	var tried atomic.Int64
 	p.tryAll(defects, func(trials []trial) {
-		for _, tr := range trials {
-			p.report(tr)
-		}
-		if *update {
-			writeMatrix(t, trials)
-		}
-		t.Logf("%d of %d defects after %v, in %d runs of %d checks in all", tried.Add(int64(len(trials))), len(defects),
-			time.Since(began).Round(time.Second), runsMade.Load(), checksRun.Load())
+		finish(p, trials...)
+		t.Logf("%d of %d defects after %v, in %d runs of %d checks in all; %d scenarios played, %d left for lack of time", tried.Add(int64(len(trials))), len(defects),
+			time.Since(began).Round(time.Second), runsMade.Load(), checksRun.Load(), scenariosPlayed.Load(), scenariosUnplayed.Load())
 	})
 }
 
-// report makes a subtest of a trial that is finished.
-func (p prover) report(tr trial) {
-	p.t.Run(tr.defect.Name, func(t *testing.T) {
+// journal is a file with the names of the defects that are proven.
+type journal struct {
+	file   *os.File // nil for none
+	before []string
+}
+
+func openJournal(t *testing.T, path string) journal {
+	if path == "" {
+		return journal{}
+	}
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = file.Close() })
+	names, err := io.ReadAll(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return journal{file, strings.Fields(string(names))}
+}
+
+func (j journal) add(t *testing.T, name string) {
+	if j.file == nil {
+		return
+	}
+	if _, err := j.file.WriteString(name + "\n"); err != nil {
+		t.Error(err)
+	}
+}
+
+// report makes a subtest of a trial that is finished, and tells whether it passes.
+func (p prover) report(tr trial) bool {
+	return p.t.Run(tr.defect.Name, func(t *testing.T) {
 		for _, problem := range tr.problems() {
-			t.Error(problem)
+			t.Errorf("%s: %s", tr.defect.Name, problem)
 		}
 		for _, k := range p.lost(tr) {
 			if !*update {
-				t.Errorf("%s is no longer %s for %s; if that is meant, prove the defect with -update", k.check, k.verdict, k.statement)
+				t.Errorf("%s: lost: %s is no longer %s for %s; if that is meant, prove the defect with -update", k.defect, k.check, k.verdict, k.statement)
 			}
 		}
 	})
@@ -81,7 +120,10 @@ func TestReferenceConforms(t *testing.T) {
 
 	result := soundRun(t, c, nil, allowance{})
 
-	killed := readMatrix(t).targets()
+	killed := map[string]bool{}
+	for _, k := range readMatrix(t) {
+		killed[kill{statement: k.statement, check: k.check}.target()] = true // one kill is enough for a family's spec
+	}
 	for _, st := range result.Statements {
 		if known, _ := normative.Lookup(st.ID); known.Numbered && known.Observable() && st.Verdict != reports.Pass && st.Verdict != reports.Inconclusive {
 			t.Errorf("%s is %s: %s", st.ID, st.Verdict, st.Reason)

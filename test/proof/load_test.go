@@ -64,7 +64,7 @@ func hasIdleProcessor() bool {
 // procsFor is how many children a run gets: few, since other runs go on beside it.
 func procsFor(selectors []string) int {
 	if len(selectors) == 0 {
-		return 8
+		return 16
 	}
 	return min(1+len(selectors)/20, 8)
 }

@@ -22,9 +22,24 @@ const matrixHead = "defect\tstatement\tcheck\tverdict\tseen in\n"
 type kill struct {
 	defect, statement, check string
 	verdict                  reports.Verdict
-	// seenIn is, where ofAll, a check in which the broker shows it.
+	// seenIn is, where ofAll, a check in which the broker shows it, and for a family's spec a
+	// scenario that does. It is only an example: another one makes the same kill.
 	seenIn string
 }
+
+// killOf returns the kill that a check of a result would be.
+func killOf(defect, statement string, c reports.Check) kill {
+	if spec, ok := checkid.FamilySpec(c.ID); ok {
+		return kill{defect, statement, spec, c.Verdict, c.ID}
+	}
+	return kill{defect, statement, c.ID, c.Verdict, c.SeenIn}
+}
+
+// generated tells whether the kill is one of a family.
+func (k kill) generated() bool { return strings.HasPrefix(k.seenIn, k.check+"/") }
+
+// where returns the check or scenario that has to run for the kill to show.
+func (k kill) where() string { return cmp.Or(k.seenIn, k.check) }
 
 func (k kill) line() string {
 	return strings.Join([]string{k.defect, k.statement, k.check, string(k.verdict), cmp.Or(k.seenIn, "-")}, "\t")
@@ -34,9 +49,9 @@ func (k kill) line() string {
 // at every check.
 func (k kill) ofAll() bool { return checkid.SumsUp(k.check) }
 
-// target names what was killed: a check, or what looks at all checks for one statement.
+// target names what was killed: a check, or one statement of what judges many.
 func (k kill) target() string {
-	if k.ofAll() {
+	if k.ofAll() || k.generated() {
 		return k.check + " of " + k.statement
 	}
 	return k.check
@@ -58,6 +73,14 @@ func (list kills) targets() map[string]bool {
 	set := map[string]bool{}
 	for _, k := range list {
 		set[k.target()] = true
+	}
+	return set
+}
+
+func (list kills) places() map[string]bool {
+	set := map[string]bool{}
+	for _, k := range list {
+		set[k.where()] = true
 	}
 	return set
 }
@@ -130,8 +153,8 @@ func TestMatrixIsAsDeclared(t *testing.T) {
 			t.Errorf("%s is not proven as it is declared: %s", d.Name, problem)
 		}
 		for _, k := range recorded[d.Name] {
-			if id := cmp.Or(k.seenIn, k.check); !exists[id] {
-				t.Errorf("%s: there is no check %s", matrix, id)
+			if !exists[k.where()] && !(k.generated() && exists[k.check]) {
+				t.Errorf("%s: there is no check %s", matrix, k.where())
 			}
 		}
 		delete(recorded, d.Name)

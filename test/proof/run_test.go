@@ -32,6 +32,8 @@ func judge(t *testing.T, c runner.Config) reports.Result {
 var (
 	flawsSeen           sync.Map
 	runsMade, checksRun atomic.Int64
+
+	scenariosPlayed, scenariosUnplayed atomic.Int64
 )
 
 // attempt is judge for a broker that the suite may decline to test.
@@ -46,6 +48,8 @@ func attempt(t *testing.T, c runner.Config) (reports.Result, error) {
 	}
 	checksRun.Add(int64(result.Summary.Checks))
 	runsMade.Add(1)
+	scenariosPlayed.Add(int64(result.Run.Scenarios.Played))
+	scenariosUnplayed.Add(int64(result.Run.Scenarios.Unplayed))
 	return result, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
@@ -21,6 +22,7 @@ type trial struct {
 	evidence map[kill]string // what the check said
 	errors   []string        // of the suite itself
 	whole    bool            // it has met the whole suite
+	suspect  []string        // checks that its bundle disturbs, and no longer without it
 
 	declined  bool // a run had no result
 	incidents []reports.Finding
@@ -65,7 +67,7 @@ func (tr *trial) add(result reports.Result, err error) {
 	tr.incidents = append(tr.incidents, incidents(result)...)
 	for _, st := range result.Statements {
 		for _, c := range st.Checks {
-			k := kill{tr.defect.Name, st.ID, c.ID, c.Verdict, c.SeenIn}
+			k := killOf(tr.defect.Name, st.ID, c)
 			switch {
 			case c.Elsewhere, tr.kills.has(k), intermittent(c):
 			case late(c) && !slices.Contains(tr.defect.Breaks, st.ID):
@@ -109,7 +111,7 @@ func (tr trial) problems() []string {
 	}
 	for _, k := range tr.kills {
 		if !violates(tr.defect, k.statement) {
-			problems = append(problems, fmt.Sprintf("surplus: %s is not declared, and %s is %s: %s", k.statement, cmp.Or(k.seenIn, k.check), k.verdict, tr.evidence[k]))
+			problems = append(problems, fmt.Sprintf("surplus: %s is not declared, and %s is %s: %s", k.statement, k.where(), k.verdict, tr.evidence[k]))
 		}
 	}
 	named := slices.ContainsFunc(tr.incidents, func(f reports.Finding) bool { return len(f.Checks) > 0 })
@@ -136,16 +138,20 @@ var fast = runner.Config{Timeout: time.Second, Second: 250 * time.Millisecond}
 
 // newProver returns a prover whose runs have the timeout and second of pace.
 func newProver(t *testing.T, pace runner.Config) prover {
+	all := allChecks(t)
 	run := func(defects []core.Defect, selectors []string) (reports.Result, error) {
 		c := pace
 		c.Select, c.Procs = selectors, procsFor(selectors)
 		if slices.ContainsFunc(defects, harmsOthers) {
 			c.Procs = 1
 		}
+		if slices.ContainsFunc(all, func(check shard.Check) bool { return check.Deep && slices.Contains(selectors, check.ID) }) {
+			c.Depth = probe.DepthDeep
+		}
 		defer admit(c)()
 		return attemptWith(t, c, defects, nil)
 	}
-	return prover{t, allChecks(t), readMatrix(t).byDefect(), run}
+	return prover{t, all, readMatrix(t).byDefect(), run}
 }
 
 // try judges the reference broker with the defect of the trial alone.
@@ -166,7 +172,7 @@ func (p prover) try(tr *trial, selectors []string) {
 // awaited tells whether the trial still lacks a kill that this check should give.
 func (p prover) awaited(tr trial, id string) bool {
 	for _, k := range p.recorded[tr.defect.Name] {
-		if cmp.Or(k.seenIn, k.check) == id && !tr.kills.has(k) {
+		if k.where() == id && !tr.kills.has(k) {
 			return true
 		}
 	}
@@ -174,15 +180,47 @@ func (p prover) awaited(tr trial, id string) bool {
 	return i >= 0 && slices.ContainsFunc(tr.missing(), func(key string) bool { return slices.Contains(p.all[i].Keys, key) })
 }
 
-// own selects the checks that should catch a defect.
+// own selects the checks and scenarios that the matrix records for a defect, or else the
+// examples of its statements.
 func (p prover) own(d core.Defect) []string {
-	selectors := slices.Clone(d.Breaks)
+	recorded := map[string]bool{}
 	for _, k := range p.recorded[d.Name] {
-		if id := cmp.Or(k.seenIn, k.check); slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.ID == id }) {
-			selectors = append(selectors, id)
+		recorded[k.where()] = true
+	}
+	if ids := p.selecting(recorded); len(ids) > 0 {
+		return ids
+	}
+	return p.citing(d.Breaks, isExample)
+}
+
+func isExample(c shard.Check) bool { return !c.Family }
+
+// citing selects the checks of some kind that cite one of the statements.
+func (p prover) citing(keys []string, wanted func(shard.Check) bool) (ids []string) {
+	for _, c := range p.all {
+		if wanted(c) && !c.Slow && slices.ContainsFunc(c.Keys, func(key string) bool { return slices.Contains(keys, key) }) {
+			ids = append(ids, c.ID)
 		}
 	}
-	return selectors
+	return ids
+}
+
+// complete looks for the kills that a trial lacks where they cost more: in all checks and
+// families of a statement that is not caught, and in the family of a scenario that has changed.
+func (p prover) complete(tr *trial) {
+	deep := tr.defect.Shows == core.Deep
+	if tr.declined || tr.whole && !deep {
+		return
+	}
+	selectors := p.citing(tr.missing(), func(c shard.Check) bool { return c.Deep == deep })
+	for _, k := range p.lost(*tr) {
+		if k.generated() && slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.ID == k.check }) {
+			selectors = append(selectors, k.check)
+		}
+	}
+	if len(selectors) > 0 {
+		tr.add(p.run([]core.Defect{tr.defect}, selectors))
+	}
 }
 
 // sampleSize is how many other checks a defect meets when it does not meet all.
@@ -192,14 +230,15 @@ const sampleSize = 20
 // Those have the lowest hashes of its name and theirs, so that a new check changes
 // the sample of few defects.
 func (p prover) trySample(d core.Defect) trial {
-	others := slices.DeleteFunc(slices.Clone(p.all), func(c shard.Check) bool { return c.Timing || c.Slow })
+	others := slices.DeleteFunc(slices.Clone(p.all), func(c shard.Check) bool { return c.Timing || c.Slow || c.Family })
 	slices.SortFunc(others, func(a, b shard.Check) int { return cmp.Compare(hash(d.Name, a.ID), hash(d.Name, b.ID)) })
-	selectors := p.own(d)
+	selectors := append(p.own(d), p.citing(d.Breaks, isExample)...)
 	for _, c := range others[:min(sampleSize, len(others))] {
 		selectors = append(selectors, c.ID)
 	}
 	tr := trial{defect: d}
 	p.try(&tr, selectors)
+	p.complete(&tr)
 	return tr
 }
 
@@ -228,6 +267,31 @@ func TestASurplusFailureIsNotRetriedAway(t *testing.T) {
 	}
 	if got := tr.problems(); len(got) != 1 || !strings.HasPrefix(got[0], "surplus: "+other) {
 		t.Errorf("problems: %q, want the failure of %s", got, other)
+	}
+}
+
+// A statement that no example catches is looked for in the families of the defect's depth,
+// and the kill is that of the family's spec.
+func TestAFamilyCatchesADefect(t *testing.T) {
+	const key, plain, deep = "v5/MQTT-2.2.1-4", "v5/journey/plain", "v5/endurance/long"
+	all := append(checksOf(key),
+		shard.Check{ID: plain, Keys: []string{key}, Family: true},
+		shard.Check{ID: deep, Keys: []string{key}, Family: true, Deep: true})
+	run := func(_ []core.Defect, selectors []string) (reports.Result, error) {
+		st := reports.Statement{ID: key}
+		for _, spec := range []string{plain, deep} {
+			if slices.Contains(selectors, spec) {
+				st.Checks = append(st.Checks, reports.Check{ID: spec + "/smallest", Verdict: reports.Fail})
+			}
+		}
+		return reports.Result{Statements: []reports.Statement{st}}, nil
+	}
+	for shows, spec := range map[string]string{core.Run: plain, core.Deep: deep} {
+		tr := prover{t: t, all: all, run: run}.trySample(core.Defect{Name: "d", Breaks: []string{key}, Shows: shows})
+
+		if want := (kills{{"d", key, spec, reports.Fail, spec + "/smallest"}}); !slices.Equal(tr.kills, want) {
+			t.Errorf("%s: kills %v, want %v", shows, tr.kills, want)
+		}
 	}
 }
 
