@@ -109,7 +109,7 @@ func usedAliases(b *probe.Broker, v version) {
 	}
 
 	It("an alias can be remapped to another Topic Name", v.ID("3.3.2", "alias-remapped"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-change"), func() {
-		scenario.RequireAliasReuse(b)
+		scenario.ExpectAliasReusable(b)
 		topic := b.Topic()
 		pub, _ := scenario.AliasClient(b, "pub", 1)
 		sub := b.Connect("sub").Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
@@ -255,7 +255,7 @@ func givenAliases(b *probe.Broker, v version) {
 	})
 
 	It("the server's aliases are independent of the client's", v.ID("3.3.2", "alias-per-direction"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-directions-independent"), func() {
-		scenario.RequireAliasReuse(b)
+		scenario.ExpectAliasReusable(b)
 		topic := b.Topic()
 		client, _ := scenario.AliasClient(b, "client", 1, scenario.WithTopicAliasMaximum(1))
 		own, theirs := b.Connect("own").Subscribe(topic+"/own", 1), scenario.NewAliasReader(client.Subscribe(topic+"/theirs", 1))

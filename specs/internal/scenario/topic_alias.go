@@ -160,16 +160,11 @@ func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes [
 	watch.Unharmed()
 }
 
-// RequireAliasReuse ends the check unless a Topic Alias that is set once can be used three times.
-func RequireAliasReuse(b *probe.Broker) {
+// ExpectAliasReusable asserts the premise that a Topic Alias which is set once can be used three times.
+func ExpectAliasReusable(b *probe.Broker) {
 	GinkgoHelper()
 	twin, _ := AliasClient(b, "twin", 1)
 	for i, name := range []string{b.Topic(), "", "", ""} {
-		p := AliasedPublish(name, 1, fmt.Sprint("twin ", i))
-		p.ID = twin.NextID()
-		twin.Send(p)
-		if !twin.Answer(wire.PUBACK).Came {
-			probe.Blocked("v5/3.3.2.3.4-alias-set-and-use", "the broker does not accept repeated use of a Topic Alias")
-		}
+		ExpectAccepted(twin, "v5/3.3.2.3.4-alias-set-and-use", AliasedPublish(name, 1, fmt.Sprint("twin ", i)))
 	}
 }
