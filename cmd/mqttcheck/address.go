@@ -9,11 +9,11 @@ import (
 
 // tlsFlags adds the flags about mqtts:// and wss://, as mosquitto_pub has them.
 func tlsFlags(flags *pflag.FlagSet, f *target.TLSFlags) {
-	flags.StringVar(&f.CAFile, "cafile", "", "trust the authorities in `FILE` (PEM) with mqtts:// and wss://")
-	flags.StringVar(&f.Cert, "cert", "", "show the broker the client certificate in `FILE` (PEM)")
+	flags.StringVar(&f.CAFile, "cafile", "", "trust the certificate authorities in `FILE` (PEM) for mqtts:// and wss://")
+	flags.StringVar(&f.Cert, "cert", "", "present the client certificate in `FILE` (PEM)")
 	flags.StringVar(&f.Key, "key", "", "the private key of --cert is in `FILE` (PEM; default: the file of --cert)")
-	flags.StringVar(&f.ServerName, "server-name", "", "expect the broker's certificate to be for `NAME`, not for the host")
-	flags.BoolVar(&f.Insecure, "insecure", false, "trust any certificate of the broker")
+	flags.StringVar(&f.ServerName, "server-name", "", "verify the broker's certificate against `NAME` instead of the host name")
+	flags.BoolVar(&f.Insecure, "insecure", false, "do not verify the broker's certificate")
 }
 
 // loginFlags are -u and -P of the commands that connect to a broker.

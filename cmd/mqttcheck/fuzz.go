@@ -47,35 +47,13 @@ type fuzzFlags struct {
 	tls            target.TLSFlags
 }
 
-const fuzzHelp = `Has conversations with the broker at URL, legal ones and ones in which a client breaks
-the rules, and looks for crashes, hangs, leaks, malformed packets, and answers and
-deliveries that the specification does not allow. Each finding is made as small as
-possible and saved as a script that mqttcheck replay plays again.
-
-With --start the broker is started by mqttcheck, and again whenever it dies: then the
-campaign goes on, and what brings the broker down is made small. Without it the campaign ends
-there, and leaks and busy loops are not looked for.
-
-With --against a second broker has the same conversations, and where the two differ in
-what the specification fixes, that is reported too. With --corpus a later campaign of
-the same seed goes on where this one ends.
-
-A user name and password, from the address or -u and -P, are put into each CONNECT when
-it is sent. They are in no finding and no file: give them to mqttcheck replay again. A
-broker of --against takes those of its own address.
-
-Exit codes:
-  0    nothing was found
-  1    at least one finding
-  2    wrong usage, or a folder or file that cannot be written
-  3    the broker never answered
-  130  interrupted; all findings are saved`
+const fuzzHelp = "Runs generated test cases against the broker at URL: valid ones, and ones in which a client\nviolates the protocol. It looks for crashes, hangs, leaks, malformed packets, and responses or\ndeliveries that the specification does not allow. Each finding is minimised and saved as a\nscript for mqttcheck replay.\n\nWith --start, mqttcheck starts the broker and restarts it after a crash, so the campaign\ncontinues and the crashing input is minimised. Without it, a crash ends the campaign, and\nleaks and busy loops are not detected.\n\nWith --against, the same test cases run on a second broker, and differences in behaviour that\nthe specification defines are reported too. With --corpus, a later campaign with the same seed\ncontinues where this one ends.\n\nA user name and password, from the address or from -u and -P, are added to each CONNECT as it\nis sent. They are never saved, so pass them to mqttcheck replay again. The broker of --against\nuses the credentials in its own address.\n\nExit codes:\n  0    nothing was found\n  1    at least one finding\n  2    wrong usage, or a folder or file that cannot be written\n  3    the broker never answered\n  130  interrupted; all findings are saved"
 
 func (a *app) fuzzCommand() *cobra.Command {
 	var f fuzzFlags
 	cmd := &cobra.Command{
 		Use:     "fuzz URL",
-		Short:   "Look for crashes, hangs and wrong answers of a broker",
+		Short:   "Fuzz a broker for crashes, hangs and wrong responses",
 		GroupID: "check",
 		Long:    fuzzHelp,
 		Example: "  mqttcheck fuzz mqtt://localhost:1883 --duration 5m --out found\n  mqttcheck fuzz mqtt://localhost:1899 --start 'mosquitto -p 1899' --out found",
@@ -84,21 +62,21 @@ func (a *app) fuzzCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&f.start, "start", "", "start the broker with `COMMAND`, and again when it dies")
-	flags.StringVar(&f.against, "against", "", "have the same conversations with the broker at `URL`, and report differences")
-	flags.DurationVar(&f.duration, "duration", time.Minute, "go on for `D`")
-	flags.Uint64Var(&f.most, "max-conversations", 0, "have at most `N` conversations (default: no limit)")
-	flags.Uint64Var(&f.seed, "seed", 1, "`N` that decides the conversations")
-	flags.Uint64Var(&f.first, "first", 0, "begin with conversation `N`: machines share a campaign by ranges")
-	flags.IntVar(&f.workers, "workers", 4, "have `N` conversations at a time")
-	flags.Float64Var(&f.rate, "rate", 0, "have at most `N` conversations a second (default: no limit)")
+	flags.StringVar(&f.start, "start", "", "start the broker with `COMMAND`, and restart it after a crash")
+	flags.StringVar(&f.against, "against", "", "also run the test cases on the broker at `URL`, and report differences")
+	flags.DurationVar(&f.duration, "duration", time.Minute, "run for `D`")
+	flags.Uint64Var(&f.most, "max-conversations", 0, "run at most `N` test cases (default: no limit)")
+	flags.Uint64Var(&f.seed, "seed", 1, "generate the test cases from the seed `N`")
+	flags.Uint64Var(&f.first, "first", 0, "start at test case `N`, to split a campaign between machines")
+	flags.IntVar(&f.workers, "workers", 4, "run `N` test cases at a time")
+	flags.Float64Var(&f.rate, "rate", 0, "run at most `N` test cases per second (default: no limit)")
 	flags.StringVar(&f.dir, "out", "", "save the findings in `DIR`/findings")
-	flags.StringVar(&f.corpus, "corpus", "", "keep what is new in `DIR`, begin with what it holds, and go on where it ends")
+	flags.StringVar(&f.corpus, "corpus", "", "save test cases with new behaviour in `DIR`, and resume from those already there")
 	flags.StringVar(&f.json, "json", "", "write the summary to `FILE`")
-	flags.StringVar(&f.html, "html", "", "write the summary to `FILE` as one page")
-	flags.StringSliceVarP(&f.versions, "protocol-version", "V", nil, "`VERSIONS` to speak: 3.1.1, 5 (default: those that the broker offers)")
-	flags.DurationVar(&f.patience, "timeout", 2*time.Second, "wait `D` for an answer")
-	flags.DurationVar(&f.slim, "shrink", 20*time.Second, "spend at most `D` on making a finding small")
+	flags.StringVar(&f.html, "html", "", "write the summary to `FILE` as HTML")
+	flags.StringSliceVarP(&f.versions, "protocol-version", "V", nil, "MQTT `VERSIONS` to use: 3.1.1, 5 (default: those that the broker offers)")
+	flags.DurationVar(&f.patience, "timeout", 2*time.Second, "wait `D` for a response")
+	flags.DurationVar(&f.slim, "shrink", 20*time.Second, "spend at most `D` minimising each finding")
 	f.login.add(flags)
 	tlsFlags(flags, &f.tls)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "fuzz a broker on another machine: only with its owner's permission")
@@ -195,13 +173,13 @@ func (f fuzzFlags) write(s fuzzing.Summary, url string) error {
 func (f fuzzFlags) vet() error {
 	switch {
 	case f.workers < 1 || f.workers > 64:
-		return exitf(exitUsage, "--workers %d: between 1 and 64", f.workers)
+		return exitf(exitUsage, "--workers %d: must be between 1 and 64", f.workers)
 	case f.duration <= 0:
-		return exitf(exitUsage, "--duration %s: write how long, such as 5m", f.duration)
+		return exitf(exitUsage, "--duration %s: give a positive duration, such as 5m", f.duration)
 	case f.rate < 0:
-		return exitf(exitUsage, "--rate %g: at least 0", f.rate)
+		return exitf(exitUsage, "--rate %g: must be at least 0", f.rate)
 	case f.patience < 50*time.Millisecond || f.patience > time.Minute:
-		return exitf(exitUsage, "--timeout %s: between 50ms and 1m", f.patience)
+		return exitf(exitUsage, "--timeout %s: must be between 50ms and 1m", f.patience)
 	}
 	return nil
 }
@@ -217,7 +195,7 @@ func fuzzed(url string, as loginFlags, allowRemote bool, flags target.TLSFlags) 
 	case err != nil:
 		return address, wire.Address{}, nil, exitf(exitUsage, "%w", err)
 	case !allowRemote && !loopback(address.Host):
-		return address, wire.Address{}, nil, exitf(exitUsage, "%s is not on this machine: fuzz only what is yours, with --allow-remote", address.Host)
+		return address, wire.Address{}, nil, exitf(exitUsage, "%s is not on this machine: add --allow-remote if you have permission to fuzz it", address.Host)
 	}
 	var login *play.Login
 	if address.Username != "" {
@@ -312,7 +290,7 @@ func (a *app) tellFinding(f finding.File) {
 }
 
 func (a *app) tellProgress(s fuzzing.Summary) {
-	fmt.Fprintf(a.stderr, "%5.0f s  %d conversations, %d packets, %d situations, %d findings\n", s.Seconds, s.Conversations, s.Packets, s.Cells, len(s.Findings))
+	fmt.Fprintf(a.stderr, "%5.0f s  %d test cases, %d packets, %d situations, %d findings\n", s.Seconds, s.Conversations, s.Packets, s.Cells, len(s.Findings))
 }
 
 // tellSummary prints what was done, as the data of the command.
@@ -321,9 +299,9 @@ func (a *app) tellSummary(s fuzzing.Summary, url string, started bool) {
 	if started { // it is gone by then
 		broker += " --start COMMAND"
 	}
-	fmt.Fprintf(w, "%s: %d conversations in %.1f s (%.0f a second), %d packets sent, %d received, %d situations\n",
+	fmt.Fprintf(w, "%s: %d test cases in %.1f s (%.0f per second), %d packets sent, %d received, %d situations\n",
 		reports.MaskURL(url), s.Conversations, s.Seconds, float64(s.Conversations)/max(s.Seconds, 0.001), s.Packets, s.Received, s.Cells)
-	fmt.Fprintf(w, "  %.1f %% of the time went into waits that ran out\n", 100*s.Idle)
+	fmt.Fprintf(w, "  %.1f %% of the time was spent in timeouts\n", 100*s.Idle)
 	for _, line := range s.Profile {
 		fmt.Fprintln(w, "  saw", line)
 	}
@@ -331,15 +309,15 @@ func (a *app) tellSummary(s fuzzing.Summary, url string, started bool) {
 		fmt.Fprintln(w, "  note:", message.OneLine(note))
 	}
 	if s.Restarts > 0 {
-		fmt.Fprintf(w, "  the broker was started again %d times\n", s.Restarts)
+		fmt.Fprintf(w, "  the broker was restarted %d times\n", s.Restarts)
 	}
 	if s.Ended != "" {
 		fmt.Fprintln(w, "  ended early:", message.OneLine(s.Ended))
 	}
 	for _, f := range s.Findings {
-		fmt.Fprintf(w, "\n%s %s (conversation %s, seen %d times)\n  %s\n", f.Oracle, message.OneLine(f.Key), f.Seed, s.Seen[f.Oracle+"-"+f.Key], message.OneLine(f.About))
+		fmt.Fprintf(w, "\n%s %s (test case %s, seen %d times)\n  %s\n", f.Oracle, message.OneLine(f.Key), f.Seed, s.Seen[f.Oracle+"-"+f.Key], message.OneLine(f.About))
 		if f.File != "" {
-			fmt.Fprintf(w, "  play it again: mqttcheck replay %s %s\n", f.File, broker)
+			fmt.Fprintf(w, "  replay it: mqttcheck replay %s %s\n", f.File, broker)
 		}
 	}
 	if len(s.Findings) == 0 {
@@ -351,9 +329,9 @@ func (a *app) tellSummary(s fuzzing.Summary, url string, started bool) {
 func (a *app) fuzzMergeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "merge OUT DIR...",
-		Short:   "Put the findings of several campaigns into one folder",
+		Short:   "Merge the findings of several campaigns into one folder",
 		Example: "  mqttcheck fuzz merge all machine-1 machine-2",
-		Args:    arguments(2, 0, "fuzz merge takes the folder to write and at least one to read"),
+		Args:    arguments(2, 0, "fuzz merge takes an output folder and at least one input folder"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := (fuzzFlags{dir: args[0]}).outputs(); err != nil {
 				return err

@@ -51,13 +51,13 @@ func (a *app) listCommand() *cobra.Command {
 		Use:     "list [SELECTOR...]",
 		Short:   "List the statements and their checks",
 		GroupID: "understand",
-		Long: "Lists the statements of the specification, or those that the selectors name: v5 is a\n" +
-			"version, v5/3.3 a section, v5/MQTT-3.3.1-4 a statement; the id of a check names those that\n" +
-			"it cites. A key that begins with a section is a requirement without a number.\n\n" +
-			"The level is the word of the text: MUST, SHOULD or MAY. What has a number but none of\n" +
-			"them, and what the text calls an error, counts as MUST; STATED is what else it says.\n\n" +
-			"Below a statement without a check stands the reason. A Reason Code that is \"noted\" cannot\n" +
-			"be asked for: a run tells whether the broker has sent it.",
+		Long: "Lists the statements of the specification, or those that the selectors match: a version\n" +
+			"(v5), a section (v5/3.3), a statement (v5/MQTT-3.3.1-4), or a check id for the statements\n" +
+			"that it tests. A key that begins with a section is a requirement without an OASIS number.\n\n" +
+			"The level is the specification's keyword: MUST, SHOULD or MAY. A numbered statement without\n" +
+			"a keyword, and anything defined as an error, counts as MUST; other rules are STATED.\n\n" +
+			"A statement without a check is followed by the reason. A Reason Code that is \"noted\" cannot\n" +
+			"be provoked: a run only reports whether the broker sent it.",
 		Example: "  mqttcheck list v5/3.3\n  mqttcheck list -V 3.1.1 --untested\n  mqttcheck list --json statements.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			keys, err := protocol.Parse(versionFlag)
@@ -74,7 +74,7 @@ func (a *app) listCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringSliceVarP(&versionFlag, "protocol-version", "V", nil, "`VERSIONS` to list: 3.1.1, 5 (default: both)")
-	flags.BoolVar(&untested, "untested", false, "only what is neither checked nor noted")
+	flags.BoolVar(&untested, "untested", false, "list only statements that are neither checked nor noted")
 	flags.StringVar(&path, "json", "", "write the list as JSON to `FILE`, or - for stdout")
 	return cmd
 }

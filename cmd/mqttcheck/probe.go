@@ -35,9 +35,9 @@ func (a *app) probeCommand() *cobra.Command {
 		Use:     "probe [URL]",
 		Short:   "Show which features a broker has",
 		GroupID: "check",
-		Long: "Tries the plainest form of each feature, as run does before its checks. A feature works, is\n" +
-			"absent as the specification permits, or is broken: missing without being announced so. It is\n" +
-			"unknown where the trial did not get that far. Without a URL, -h and MQTTCHECK_URL it tries\n" +
+		Long: "Tries the simplest form of each feature, as run does before its checks. A feature works, is\n" +
+			"absent as the specification permits, or is broken: missing without being announced. It is\n" +
+			"unknown if the attempt did not get that far. Without a URL, -h or MQTTCHECK_URL it probes\n" +
 			"the embedded reference broker.\n\n" + urlHelp + "\n\n" + probeExitHelp,
 		Example: "  mqttcheck probe mqtt://localhost:1883\n  mqttcheck probe mqtts://localhost --cafile ca.pem --json -",
 		Args:    arguments(0, 1, "probe takes one address, such as mqtt://localhost:1883"),
@@ -50,7 +50,7 @@ func (a *app) probeCommand() *cobra.Command {
 	f.login.add(flags)
 	tlsFlags(flags, &f.tls)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to show: 3.1.1, 5 (default: both)")
-	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for a packet that must come")
+	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK, for clusters")
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
 	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
@@ -78,9 +78,9 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 	}
 	switch {
 	case f.Timeout < 50*time.Millisecond || f.Timeout > time.Minute:
-		return exitf(exitUsage, "--timeout %s: between 50ms and 1m", f.Timeout)
+		return exitf(exitUsage, "--timeout %s: must be between 50ms and 1m", f.Timeout)
 	case f.Settle < 0 || f.Settle > time.Minute:
-		return exitf(exitUsage, "--settle %s: between 0 and 1m", f.Settle)
+		return exitf(exitUsage, "--settle %s: must be between 0 and 1m", f.Settle)
 	}
 	stop, err := f.aim(cmd.Flags(), urls)
 	if err != nil {

@@ -74,7 +74,7 @@ func vetDefects(names []string) error {
 			return unknownDefect(name)
 		}
 		if d.Shows == core.Fuzz {
-			return exitf(exitUsage, "the defect %s ends the broker's process: give it to mqttcheck serve", name)
+			return exitf(exitUsage, "the defect %s crashes or hangs the broker's process: use it with mqttcheck serve", name)
 		}
 	}
 	return nil

@@ -36,25 +36,25 @@ func (a *app) replayCommand() *cobra.Command {
 	var f replayFlags
 	cmd := &cobra.Command{
 		Use:     "replay FILE [URL]",
-		Short:   "Play a finding of the fuzzer again",
+		Short:   "Replay a finding of the fuzzer",
 		GroupID: "check",
-		Long: "Plays the script of a finding on the broker at URL, or on the embedded reference broker,\n" +
-			"and says whether it still happens. A leak or a busy loop is only seen in a broker that is\n" +
-			"started with --start, a difference only with a second broker, --against. A finding tells no\n" +
-			"user name and password: give them again, in the address or by -u and -P.\n\nExit codes:\n  0    it does not happen\n  1    it still happens\n  2    wrong usage, or no such file\n  3    the broker did not answer before",
+		Long: "Replays the script of a finding against the broker at URL, or the embedded reference broker,\n" +
+			"and reports whether it still happens. A leak or a busy loop needs a broker started with\n" +
+			"--start, and a difference needs a second broker (--against). A finding does not contain the\n" +
+			"user name and password: pass them again, in the address or with -u and -P.\n\nExit codes:\n  0    it does not happen\n  1    it still happens\n  2    wrong usage, or no such file\n  3    the broker did not answer before the replay",
 		Example: "  mqttcheck replay found/findings/crash-process.mqr mqtt://localhost:1883",
-		Args:    arguments(1, 2, "replay takes a file of fuzz --out, and perhaps an address such as mqtt://localhost:1883"),
+		Args:    arguments(1, 2, "replay takes a file written by fuzz --out, and optionally an address such as mqtt://localhost:1883"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return a.replay(cmd.Context(), f, args) },
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.times, "times", 3, "play it up to `N` times until it happens")
-	flags.DurationVar(&f.timeout, "timeout", time.Second, "wait `D` for an answer")
+	flags.IntVar(&f.times, "times", 3, "replay up to `N` times, until the finding happens")
+	flags.DurationVar(&f.timeout, "timeout", time.Second, "wait `D` for a response")
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
 	flags.StringVar(&f.start, "start", "", "start the broker with `COMMAND`")
-	flags.StringVar(&f.against, "against", "", "play it on the broker at `URL` as well, for a finding that is a difference")
+	flags.StringVar(&f.against, "against", "", "also replay against the broker at `URL`, for a finding that is a difference")
 	f.login.add(flags)
 	tlsFlags(flags, &f.tls)
-	flags.BoolVar(&f.allowRemote, "allow-remote", false, "play it on a broker on another machine: only with its owner's permission")
+	flags.BoolVar(&f.allowRemote, "allow-remote", false, "replay against a broker on another machine: only with its owner's permission")
 	return cmd
 }
 
@@ -67,7 +67,7 @@ func (a *app) replay(ctx context.Context, f replayFlags, args []string) error {
 		return exitf(exitUsage, "%s: %w", args[0], err)
 	}
 	if f.times < 1 || f.times > 100 {
-		return exitf(exitUsage, "--times %d: between 1 and 100", f.times)
+		return exitf(exitUsage, "--times %d: must be between 1 and 100", f.times)
 	}
 	o, stop, err := f.options(args[1:])
 	if err != nil {
@@ -92,7 +92,7 @@ func (a *app) replay(ctx context.Context, f replayFlags, args []string) error {
 		fmt.Fprintf(a.stdout, "it still happens: %s %s: %s\n", file.Oracle, message.OneLine(file.Key), message.OneLine(again.About))
 		return exitWith(exitFail)
 	}
-	fmt.Fprintf(a.stdout, "it does not happen: %s %s, played %d times\n", file.Oracle, message.OneLine(file.Key), again.Times)
+	fmt.Fprintf(a.stdout, "it does not happen: %s %s, replayed %d times\n", file.Oracle, message.OneLine(file.Key), again.Times)
 	return nil
 }
 
@@ -125,7 +125,7 @@ func (f replayFlags) options(urls []string) (fuzzing.ReplayOptions, func(), erro
 		return o, stop, exitf(exitUsage, "-u and -P are for a broker at an address: add a URL")
 	}
 	if f.start != "" {
-		return o, stop, exitf(exitUsage, "--start needs the address at which the broker listens then: add a URL")
+		return o, stop, exitf(exitUsage, "--start needs the address at which the broker will listen: add a URL")
 	}
 	if err := vetDefects(f.defects); err != nil {
 		return o, stop, err

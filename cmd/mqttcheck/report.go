@@ -27,10 +27,10 @@ func newReport() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report RESULT.json",
 		Short: "Render a result.json as HTML, JUnit, Markdown or text",
-		Long: "Renders the result of an earlier run again, as run --json has written it. RESULT.json may\n" +
+		Long: "Renders the result of an earlier run, as written by run --json. RESULT.json may\n" +
 			"be - for standard input, FILE may be - for standard output. Without a FILE to write it\n" +
 			"prints the text report.\n\n" +
-			"It exits with 0 whatever the result says. With --baseline it exits as the run would have.",
+			"It exits with 0 whatever the result. With --baseline it exits as the run would have.",
 		Example: "  mqttcheck report --verbose result.json\n  mqttcheck report --html report.html result.json\n  mqttcheck report --baseline known.txt --markdown - result.json >> \"$GITHUB_STEP_SUMMARY\"",
 		GroupID: "reports",
 		Args:    arguments(1, 1, "report takes one result.json; write it with mqttcheck run --json result.json"),
@@ -38,7 +38,7 @@ func newReport() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&f.baseline, "baseline", "", "tell new from known failures by `FILE`, in place of the baseline of the run")
+	flags.StringVar(&f.baseline, "baseline", "", "read the known failures from `FILE` instead of the run's baseline")
 	flags.StringVar(&f.writeBaseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
 	flags.StringVar(&f.html, "html", "", "write the HTML report to `FILE`")
 	flags.StringVar(&f.junit, "junit", "", "write the JUnit report to `FILE`")

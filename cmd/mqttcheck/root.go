@@ -35,8 +35,8 @@ func mqttcheck(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "mqttcheck",
-		Short:         "Judges an MQTT broker, statement by statement",
-		Long:          "mqttcheck says of every normative statement of MQTT 3.1.1 and 5.0 whether a broker\nkeeps it, with the packets that prove it.\n\n" + exitHelp,
+		Short:         "Test an MQTT broker against the specification, statement by statement",
+		Long:          "mqttcheck reports which normative statements of MQTT 3.1.1 and 5.0 a broker violates,\nwith the packets that prove it.\n\n" + exitHelp,
 		Version:       version(),
 		SilenceErrors: true,
 		SilenceUsage:  true,

@@ -41,13 +41,13 @@ func (a *app) runCommand() *cobra.Command {
 	var f runFlags
 	cmd := &cobra.Command{
 		Use:     "run [URL] [SELECTOR...]",
-		Short:   "Judge a broker, statement by statement",
+		Short:   "Test a broker, statement by statement",
 		GroupID: "check",
-		Long: "Judges the broker at URL. Without a URL, -h and MQTTCHECK_URL it judges the embedded\n" +
-			"reference broker, with all its variants. A selector leaves only some checks: those of a\n" +
-			"version (v5), section (v5/3.3) or statement (v5/MQTT-3.3.1-4), or one by its id.\n\n" +
-			"The command of --start has to stay in the foreground and listen at URL within 30 seconds.\n" +
-			"To stop it, it gets SIGTERM, and SIGKILL ten seconds later.\n\n" + urlHelp + "\n\n" + exitHelp,
+		Long: "Tests the broker at URL. Without a URL, -h or MQTTCHECK_URL it tests the embedded\n" +
+			"reference broker, with all its variants. Selectors limit the run to the checks of a\n" +
+			"version (v5), section (v5/3.3) or statement (v5/MQTT-3.3.1-4), or to one check by its id.\n\n" +
+			"The --start command must stay in the foreground and listen at URL within 30 seconds.\n" +
+			"It is stopped with SIGTERM, followed by SIGKILL after ten seconds.\n\n" + urlHelp + "\n\n" + exitHelp,
 		Example: "  mqttcheck run\n  mqttcheck run mqtt://localhost:1883 -V 3.1.1 --html report.html\n  mqttcheck run mqtt://localhost v311/3.3 v311/MQTT-4.7.2-1\n  mqttcheck run mqtts://localhost --cafile ca.pem --also ws://localhost:8080/mqtt\n  mqttcheck run mqtt://localhost:1899 --start 'mosquitto -p 1899'",
 		RunE:    func(cmd *cobra.Command, args []string) error { return a.run(cmd, f, args) },
 	}
@@ -57,26 +57,26 @@ func (a *app) runCommand() *cobra.Command {
 	flags.IntVarP(&f.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
 	f.login.add(flags)
 	tlsFlags(flags, &f.tls)
-	flags.StringArrayVar(&f.Also, "also", nil, "a further listener of the same broker, such as ws://HOST:PORT/mqtt: `URL` (can be repeated)")
-	flags.StringVar(&f.Start, "start", "", "start the broker with `COMMAND`, restart it for checks of that, and end it; reports do not show it")
+	flags.StringArrayVar(&f.Also, "also", nil, "`URL` of another listener of the same broker, such as ws://HOST:PORT/mqtt (can be repeated)")
+	flags.StringVar(&f.Start, "start", "", "start, restart and stop the broker with `COMMAND`, which is not shown in reports")
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
-	flags.StringArrayVar(&f.Skip, "skip", nil, "leave out the checks that `SELECTOR` names (can be repeated)")
-	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick leaves out what waits, deep adds more scenarios and --slow")
-	flags.IntVar(&f.Procs, "procs", 0, "run at most `N` checks at a time (default: as suits the machine)")
-	flags.DurationVar(&f.Second, "second", 0, "let a second of the protocol last `D` on the embedded reference broker")
+	flags.StringArrayVar(&f.Skip, "skip", nil, "skip the checks that `SELECTOR` matches (can be repeated)")
+	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick skips checks that wait, deep adds more scenarios and --slow")
+	flags.IntVar(&f.Procs, "procs", 0, "run at most `N` checks at a time (default: chosen for this machine)")
+	flags.DurationVar(&f.Second, "second", 0, "make a protocol second last `D` on the embedded reference broker")
 	_ = flags.MarkHidden("second")
-	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for a packet that must come")
+	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` before a packet counts as absent, for clusters")
-	flags.Int64Var(&f.Seed, "seed", 1, "`N` that decides the order with --shuffle")
-	flags.BoolVar(&f.Shuffle, "shuffle", false, "run the checks in another order for each seed")
+	flags.Int64Var(&f.Seed, "seed", 1, "seed `N` for the order of --shuffle")
+	flags.BoolVar(&f.Shuffle, "shuffle", false, "run the checks in a random order, given by --seed")
 	flags.BoolVar(&f.Slow, "slow", false, "also run checks that wait longer than three seconds")
 	flags.BoolVar(&f.Strict, "strict", false, "count warnings as failures")
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
-	flags.StringArrayVar(&f.policies, "policy", nil, "set a permitted freedom of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
-	flags.StringVar(&f.Baseline, "baseline", "", "fail only for what is not among the known failures in `FILE`")
+	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
+	flags.StringVar(&f.Baseline, "baseline", "", "fail only on failures that are not listed in `FILE`")
 	flags.StringVar(&f.Reports.Baseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
-	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: what it says on $SYS/broker/version)")
+	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: its $SYS/broker/version)")
 	flags.StringVar(&f.Reports.JSON, "json", "", "write the result to `FILE` as JSON, or - for stdout")
 	flags.StringVar(&f.Reports.JUnit, "junit", "", "write a JUnit report to `FILE`")
 	flags.StringVar(&f.Reports.HTML, "html", "", "write an HTML report to `FILE`")
@@ -98,7 +98,7 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 		return err
 	}
 	if f.Timeout == 0 { // for the runner that would be the default
-		return exitf(exitUsage, "--timeout 0s: between 50ms and 1m")
+		return exitf(exitUsage, "--timeout 0s: must be between 50ms and 1m")
 	}
 	if !cmd.Flags().Changed("timeout") { // the default depends on the depth
 		f.Timeout = 0

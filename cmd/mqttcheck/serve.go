@@ -36,9 +36,9 @@ func (a *app) serveCommand() *cobra.Command {
 		Use:     "serve",
 		Short:   "Run the reference broker",
 		GroupID: "serve",
-		Long: "Runs the reference broker, which keeps all statements, until it is interrupted. A defect\n" +
-			"makes it break some of them, to see what finds that; a policy makes it use a freedom of\n" +
-			"the specification otherwise, to see that nothing takes that for a fault.",
+		Long: "Runs the reference broker, which conforms to every statement, until it is interrupted. A defect\n" +
+			"makes it violate some statements, to test a checker. A policy changes implementation-defined\n" +
+			"behaviour, to test that a checker or client tolerates it.",
 		Example: "  mqttcheck serve --listen 127.0.0.1:1883\n  mqttcheck serve --listen ws://127.0.0.1:8080/mqtt --listen mqtts://127.0.0.1:8883\n  mqttcheck serve --defect dup-forwarded\n  mqttcheck serve --policy overlap=each\n  mqttcheck serve --data /var/lib/mqttcheck",
 		Args:    arguments(0, 0, "serve takes no arguments: give the address with --listen"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -53,16 +53,16 @@ func (a *app) serveCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.listen, "listen", []string{"127.0.0.1:1883"}, "listen on `ADDRESS`, HOST:PORT or a URL with mqtt, mqtts, ws or wss (can be repeated)")
-	flags.StringVar(&f.data, "data", "", "keep Sessions and retained messages in the existing folder `DIR`, so that they outlive the broker")
-	flags.StringVar(&f.cert, "cert", "", "the certificate for mqtts and wss is in `FILE` (PEM; default: one is made)")
+	flags.StringVar(&f.data, "data", "", "store Sessions and retained messages in the existing folder `DIR`, so that they survive a restart")
+	flags.StringVar(&f.cert, "cert", "", "the certificate for mqtts and wss is in `FILE` (PEM; default: generate one)")
 	flags.StringVar(&f.key, "key", "", "the private key of --cert is in `FILE` (PEM)")
-	flags.StringVar(&f.cafile, "cafile", "", "demand a client certificate of an authority in `FILE` (PEM) with mqtts and wss")
+	flags.StringVar(&f.cafile, "cafile", "", "require a client certificate signed by an authority in `FILE` (PEM) for mqtts and wss")
 	flags.StringVarP(&f.username, "username", "u", "", "admit only the user `NAME`")
 	flags.StringVarP(&f.password, "password", "P", "", "the `PASSWORD` of that user")
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the broker the defect `NAME` (can be repeated)")
-	flags.StringArrayVar(&f.policies, "policy", nil, "set a permitted freedom, as `NAME=VALUE` (can be repeated)")
-	flags.BoolVar(&f.listDefects, "list-defects", false, "list the defects: name, statements, sentence, how it shows")
-	flags.BoolVar(&f.listPolicies, "list-policies", false, "list the policies, the default of each first: name=value, sections, sentence")
+	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy (implementation-defined behaviour), as `NAME=VALUE` (can be repeated)")
+	flags.BoolVar(&f.listDefects, "list-defects", false, "list the defects: name, violated statements, description, how it is detected")
+	flags.BoolVar(&f.listPolicies, "list-policies", false, "list the policies, each with its default first: name=value, sections, description")
 	return cmd
 }
 
@@ -90,7 +90,7 @@ func (a *app) serve(ctx context.Context, f serveFlags) error {
 		return exitf(exitUsage, "%s", message.Of(err))
 	}
 	if b.CA() != nil {
-		fmt.Fprintln(a.stderr, "mqttcheck: made a certificate for TLS: trust it with --insecure, or give one with --cert and --key")
+		fmt.Fprintln(a.stderr, "mqttcheck: generated a TLS certificate: accept it with --insecure, or supply one with --cert and --key")
 	}
 	for _, url := range b.URLs() {
 		fmt.Fprintln(a.stdout, "listening on", url)

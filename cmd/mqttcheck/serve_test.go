@@ -74,7 +74,7 @@ func TestServeOverTLSAndWebSocket(t *testing.T) {
 		}
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM)
-	if err := cmd.Wait(); err != nil || !strings.Contains(talk.String(), "made a certificate for TLS") {
+	if err := cmd.Wait(); err != nil || !strings.Contains(talk.String(), "generated a TLS certificate") {
 		t.Errorf("it ended with %v, and said %q", err, &talk)
 	}
 }

@@ -83,7 +83,7 @@ func (c *campaign) waits(ctx context.Context, worker int, k generate.Case, f ora
 // A few times it is looked for again.
 func (c *campaign) doubt(ctx context.Context, f oracle.Finding) {
 	if ctx.Err() != nil {
-		c.once("not reported, since there was no time to make sure of it: " + f.Key + ": " + c.hide(f.Text))
+		c.once("not reported, since there was no time to confirm it: " + f.Key + ": " + c.hide(f.Text))
 		return
 	}
 	c.mu.Lock()
@@ -91,7 +91,7 @@ func (c *campaign) doubt(ctx context.Context, f oracle.Finding) {
 	c.doubts[f.Name()]++
 	switch n := c.doubts[f.Name()]; {
 	case n == 1:
-		c.summary.Notes = append(c.summary.Notes, "not reported, since it did not show again when the conversation was had alone: "+f.Key+": "+c.hide(f.Text))
+		c.summary.Notes = append(c.summary.Notes, "not reported, since it did not recur when the test case ran alone: "+f.Key+": "+c.hide(f.Text))
 		fallthrough
 	case n < mostDoubts:
 		delete(c.summary.Seen, f.Name())

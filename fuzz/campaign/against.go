@@ -61,5 +61,5 @@ func (c *campaign) differs(ctx context.Context, k generate.Case, f oracle.Findin
 
 // alone notes that the other broker is not there.
 func (c *campaign) alone() {
-	c.once("the other broker takes no connection: differences are not judged from then on")
+	c.once("the other broker accepts no connection: differences are no longer checked")
 }

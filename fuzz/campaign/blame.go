@@ -40,7 +40,7 @@ func (c *campaign) blameAll(f oracle.Finding, suspects []generate.Case) {
 		all = append(all, suspects[i].Script...)
 	}
 	c.save(finding.File{
-		Oracle: f.Oracle, Key: f.Key, About: f.Text + "; the script is all that was sent since the last sign of life",
+		Oracle: f.Oracle, Key: f.Key, About: f.Text + "; the script has everything sent since the broker last responded",
 		Broker: c.broker(), Seed: fmt.Sprint(c.o.Seed), Script: all, Minimised: finding.Not,
 	})
 }
@@ -163,7 +163,7 @@ func (c *campaign) minimise(ctx context.Context, worker int, k generate.Case, f 
 		s = s[:f.Step+1]
 	} else if !twice(func() bool { return shows(s) }) {
 		if ctx.Err() == nil {
-			file.About += "; it did not show again when the conversation was had alone"
+			file.About += "; it did not recur when the test case ran alone"
 		}
 		return false
 	}

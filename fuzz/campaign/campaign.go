@@ -179,7 +179,7 @@ func (c *campaign) speak(ctx context.Context) error {
 	for _, v := range asked {
 		if err := oracle.Healthy(ctx, c.o.Address, c.o.Login, v, c.healthName("begin"), c.o.Patience); err != nil {
 			failed = errors.Join(failed, err)
-			c.note("not spoken: MQTT %s (%v)", script.VersionName(v), err)
+			c.note("not tested: MQTT %s (%v)", script.VersionName(v), err)
 			continue
 		}
 		c.o.Versions = append(c.o.Versions, v)
@@ -200,7 +200,7 @@ func (c *campaign) passes(ctx context.Context) {
 	for _, v := range c.o.Versions {
 		for _, kind := range oracle.Drops(ctx, v, "mqttcheck-fuzz/"+c.run, c.looking(c.o.Patience, nil)) {
 			c.profile.Drops(v, kind)
-			c.note("not judged: whether %s of clients of MQTT %s arrive (the broker does not pass them on)", kind, script.VersionName(v))
+			c.note("not checked: whether %s of MQTT %s clients arrive (the broker does not forward them)", kind, script.VersionName(v))
 		}
 	}
 }
@@ -277,7 +277,7 @@ func (c *campaign) one(ctx context.Context, worker int, k generate.Case) {
 	}
 	c.count(k, log)
 	if log.Short {
-		c.once("this machine had no port or descriptor left for a while, and the campaign waited")
+		c.once("this machine ran out of ports or file descriptors for a while, and the campaign waited")
 	}
 	if (len(found) > 0 || log.Refused()) && c.unwell(ctx) {
 		c.examineBroker(ctx)

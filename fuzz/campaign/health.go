@@ -23,7 +23,7 @@ func (c *campaign) healthName(what string) string {
 func (c *campaign) health(ctx context.Context, name string, patience time.Duration) error {
 	err := oracle.Healthy(ctx, c.o.Address, c.o.Login, c.o.Versions[0], c.healthName(name), patience)
 	if errors.Is(err, oracle.ErrRefused) {
-		c.once(err.Error() + " at times: that is not judged")
+		c.once(err.Error() + " at times: this is not reported")
 		idle(ctx, c.timing.healthEvery)
 		return nil
 	}
@@ -112,7 +112,7 @@ func (b *bystander) leave() {
 // blameBystander reports that a bystander was harmed by the conversations of
 // others, with all that was sent.
 func (c *campaign) blameBystander(ctx context.Context, err error) {
-	f := oracle.Finding{Oracle: oracle.Hang, Key: "bystander", Text: "a bystander that keeps to the rules is harmed, and a fresh client is not: " + err.Error()}
+	f := oracle.Finding{Oracle: oracle.Hang, Key: "bystander", Text: "an uninvolved, conforming client is affected, although a new client is not: " + err.Error()}
 	if strings.Contains(err.Error(), "ends the connection") {
 		f.Oracle = oracle.Crash
 	}

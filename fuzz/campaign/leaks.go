@@ -41,13 +41,13 @@ func (c *campaign) lookForLeak(ctx context.Context, m metric) {
 		}
 		each, ok := c.leaks(ctx, k.Script, k.Prefix, m, 0)
 		if ok && c.grows(ctx, k.Script, k.Prefix, m, each) {
-			c.once("not reported: " + m.what + " that rise as well with connections on which nothing happens, as for a cache or a pool")
+			c.once("not reported: " + m.what + " that also rise with idle connections, as for a cache or a pool")
 			break
 		}
 		if !ok || !c.isNew(f.Name()) {
 			continue
 		}
-		f.Text = fmt.Sprintf("each time the conversation is had again and cleared away, the broker has about %d more %s", max(1, each), m.what)
+		f.Text = fmt.Sprintf("each time the test case is repeated and cleaned up, the broker has about %d more %s", max(1, each), m.what)
 		file := c.fileOf(f, k)
 		take(&file, shrink.Script(c.shrinks, k.Script, shrink.Limits{Time: 2 * c.o.Shrink}, func(s script.Script) bool {
 			same := each / 8 // less than that is another leak, or none

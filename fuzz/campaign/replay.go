@@ -39,10 +39,10 @@ type Replayed struct {
 
 // What a finding needs that was not given.
 var (
-	ErrNeedsStart   = errors.New("what a broker takes is only known of one that mqttcheck starts: add --start COMMAND")
+	ErrNeedsStart   = errors.New("resource use can be measured only for a broker that mqttcheck starts: add --start COMMAND")
 	ErrNeedsAgainst = errors.New("a difference needs a second broker: add --against URL")
-	errUnplayed     = errors.New("the time was over before the script had been played once")
-	ErrNoFinding    = errors.New("this is a conversation of a corpus: nothing was wrong with it")
+	errUnplayed     = errors.New("the time ran out before the script had been replayed once")
+	ErrNoFinding    = errors.New("this is a test case from a corpus, not a finding")
 )
 
 // Replay plays a finding again, with the oracle that found it, until it happens
@@ -134,7 +134,7 @@ func (c *campaign) replayTaking(ctx context.Context, f finding.File, r *Replayed
 		log := play.Play(ctx, f.Script, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: c.o.Patience})
 		r.Observed = log.Text()
 		_, r.Happened, _ = c.sample(ctx)
-		r.About = "the broker works with nothing to do"
+		r.About = "the broker uses CPU while idle"
 		return
 	}
 	i := slices.IndexFunc(metrics, func(m metric) bool { return m.key == f.Key })
@@ -143,5 +143,5 @@ func (c *campaign) replayTaking(ctx context.Context, f finding.File, r *Replayed
 	}
 	each, leaks := c.leaks(ctx, f.Script, f.Prefix, metrics[i], 0)
 	r.Happened = leaks && !c.grows(ctx, f.Script, f.Prefix, metrics[i], each)
-	r.About = fmt.Sprintf("each playing takes about %d %s more", max(1, each), metrics[i].what)
+	r.About = fmt.Sprintf("each replay uses about %d %s more", max(1, each), metrics[i].what)
 }

@@ -147,14 +147,14 @@ func (r *resources) inVain(m metric) {
 func (c *campaign) judged() {
 	switch {
 	case c.process == nil:
-		c.note("not judged: leaks and busy loops (the broker is not started by mqttcheck: --start)")
+		c.note("not checked: leaks and busy loops (they need --start)")
 	default:
 		if _, err := c.process.Usage(); err != nil {
-			c.note("not judged: leaks and busy loops (%v)", err)
+			c.note("not checked: leaks and busy loops (%v)", err)
 		}
 	}
 	if c.o.Against == nil {
-		c.note("not judged: differences from another broker (--against)")
+		c.note("not checked: differences from another broker (--against)")
 	}
 }
 
@@ -274,7 +274,7 @@ func idle(ctx context.Context, d time.Duration) {
 func (c *campaign) foundBusy(ctx context.Context) {
 	f := oracle.Finding{
 		Oracle: oracle.Hang, Key: Busy,
-		Text: fmt.Sprintf("with no connection and nothing to do a thread of the broker works for more than %s", c.timing.busyTime),
+		Text: fmt.Sprintf("with no connection open, a thread of the broker stays busy for more than %s", c.timing.busyTime),
 	}
 	for begun := time.Now(); time.Since(begun) < c.timing.busyTime; {
 		busy, err := c.works(ctx, c.timing.busyWindow)
@@ -282,10 +282,10 @@ func (c *campaign) foundBusy(ctx context.Context) {
 		case err != nil:
 			return // it has ended: that is seen to elsewhere
 		case ctx.Err() != nil:
-			c.once("a thread of the broker worked with nothing to do when the time was over: that is not judged")
+			c.once("a thread of the idle broker was busy when the time ran out: this is not reported")
 			return
 		case !busy:
-			c.once("a thread of the broker works for some seconds at times, and comes to rest: that is not judged")
+			c.once("a thread of the broker is sometimes busy for a few seconds and then idle again: this is not reported")
 			return
 		}
 	}

@@ -88,7 +88,7 @@ func checkTitle(text string) error {
 	case strings.HasPrefix(first, name+" "):
 		return fmt.Errorf("the format is %.40q, and this mqttcheck reads %q: use a later version", first, title)
 	}
-	return fmt.Errorf("this is no finding of mqttcheck: the first line has to be %q", title)
+	return fmt.Errorf("this is not an mqttcheck finding: the first line must be %q", title)
 }
 
 // parse reads a text whose title has been checked.
@@ -120,7 +120,7 @@ func (f *File) readHeader(line string) error {
 	}
 	name, value, ok := strings.Cut(line, ":")
 	if !ok {
-		return fmt.Errorf("%.40q is no header: write NAME: VALUE, or %s", line, scriptMark)
+		return fmt.Errorf("%.40q is not a header: write NAME: VALUE, or %s", line, scriptMark)
 	}
 	name, value = strings.TrimSpace(name), strings.TrimSpace(value)
 	if name == "minimised" && value != "yes" {

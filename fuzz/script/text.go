@@ -207,7 +207,7 @@ func parseLine(line string) (st Step, ok bool, err error) {
 		return st, err == nil, err
 	}
 	if len(fields[0]) != 1 || fields[0][0] < 'A' || fields[0][0] >= 'A'+MaxClients {
-		return st, false, fmt.Errorf("%.40q is no client: they are called A to %s", fields[0], Name(MaxClients-1))
+		return st, false, fmt.Errorf("%.40q is not a client: they are called A to %s", fields[0], Name(MaxClients-1))
 	}
 	st.Client = int(fields[0][0] - 'A')
 	if len(fields) == 1 {
@@ -238,7 +238,7 @@ func (st *Step) parseOp(op string, rest []string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%.40q is no step: write open, >, fence, fin, rst or hold", op)
+	return fmt.Errorf("%.40q is not a step: write open, >, fence, fin, rst or hold", op)
 }
 
 func (st *Step) parseSend(count, rest string) error {
@@ -271,14 +271,14 @@ func parseBytes(word string) ([]byte, error) {
 	if strings.HasPrefix(word, `"`) {
 		text, err := strconv.Unquote(word)
 		if err != nil {
-			return nil, fmt.Errorf("%.40s is no text in quotes", word)
+			return nil, fmt.Errorf("%.40s is not a quoted text", word)
 		}
 		return []byte(text), nil
 	}
 	digits, times, repeated := strings.Cut(word, "*")
 	b, err := hex.DecodeString(digits)
 	if err != nil || len(b) == 0 {
-		return nil, fmt.Errorf("%.40q is no hex: write pairs of hex digits, \"text\" or 61*300", word)
+		return nil, fmt.Errorf("%.40q is not hex: write pairs of hex digits, \"text\" or 61*300", word)
 	}
 	if repeated {
 		n, err := strconv.ParseUint(times, 10, 32)
@@ -296,7 +296,7 @@ func nextWord(line string) (word, rest string, err error) {
 	line = strings.TrimLeft(line, " \t\r")
 	if strings.HasPrefix(line, `"`) {
 		if word, err = strconv.QuotedPrefix(line); err != nil {
-			return "", "", errors.New("a text in quotes does not end")
+			return "", "", errors.New("a quoted text has no closing quote")
 		}
 		return word, line[len(word):], nil
 	}

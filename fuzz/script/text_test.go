@@ -60,14 +60,14 @@ func TestTextIsReadable(t *testing.T) {
 
 func TestBrokenTextIsExplained(t *testing.T) {
 	for text, want := range map[string]string{
-		"Z open 5":          "line 1: \"Z\" is no client",
+		"Z open 5":          "line 1: \"Z\" is not a client",
 		"A":                 "does nothing",
-		"\n\nA dance":       "line 3: \"dance\" is no step",
+		"\n\nA dance":       "line 3: \"dance\" is not a step",
 		"A open 4":          "open 5 or open 3.1.1",
 		"A > zz":            "no hex",
 		"A > 61*x":          "how many times",
 		"A > 61*99999999":   "how many times",
-		`A > "abc`:          "does not end",
+		`A > "abc`:          "no closing quote",
 		"A >0 61":           "at a time",
 		"pause":             "pause 20ms",
 		"pause 3h":          "from 0 to 10s",

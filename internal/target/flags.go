@@ -64,7 +64,7 @@ func (a Address) vetLogin() error {
 	case a.HasPassword && !a.HasUsername:
 		return fmt.Errorf("-P without -u: a password needs a user name")
 	case !utf8.ValidString(a.Username) || strings.ContainsRune(a.Username, 0):
-		return fmt.Errorf("the user name is not text that MQTT can carry: write it in UTF-8, without U+0000")
+		return fmt.Errorf("the user name is not a valid MQTT string: write it in UTF-8, without U+0000")
 	case len(a.Username) > maxField:
 		return fmt.Errorf("the user name has %d bytes: give one of at most %d", len(a.Username), maxField)
 	case len(a.Password) > maxField:
@@ -82,7 +82,7 @@ func Also(texts []string) ([]Address, error) {
 			return nil, fmt.Errorf("--also: %w", err)
 		}
 		if a.HasUsername || a.HasPassword {
-			return nil, fmt.Errorf("--also %s: the user name and password of the broker hold for all its listeners: leave them out", shown(text))
+			return nil, fmt.Errorf("--also %s: the broker's user name and password apply to all its listeners: leave them out", shown(text))
 		}
 		all = append(all, a)
 	}

@@ -71,8 +71,8 @@ func TestLocateSaysWhatDoesNotGoTogether(t *testing.T) {
 		{nil, target.Flags{Host: ptr("u@b")}, "", `-h "***@b" is not a host name`},
 		{nil, target.Flags{Host: ptr("b\x1b[2J")}, "", `-h "b\x1b[2J" is not a host name`},
 		{[]string{"mqtt://a"}, target.Flags{Password: ptr("secret")}, "", "-P without -u: a password needs a user name"},
-		{[]string{"mqtt://a"}, target.Flags{Username: ptr("a\xff")}, "", "the user name is not text that MQTT can carry: write it in UTF-8, without U+0000"},
-		{[]string{"mqtt://u%00@a"}, target.Flags{}, "", "the user name is not text that MQTT can carry: write it in UTF-8, without U+0000"},
+		{[]string{"mqtt://a"}, target.Flags{Username: ptr("a\xff")}, "", "the user name is not a valid MQTT string: write it in UTF-8, without U+0000"},
+		{[]string{"mqtt://u%00@a"}, target.Flags{}, "", "the user name is not a valid MQTT string: write it in UTF-8, without U+0000"},
 		{[]string{"mqtt://a"}, target.Flags{Username: ptr(strings.Repeat("u", 65536))}, "", "the user name has 65536 bytes: give one of at most 65535"},
 		{[]string{"mqtt://u@a"}, target.Flags{Password: ptr(strings.Repeat("p", 65536))}, "", "the password has 65536 bytes: give one of at most 65535"},
 	} {

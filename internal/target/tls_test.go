@@ -168,7 +168,7 @@ func TestFurtherListeners(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"h:1":           `--also: "h:1" is not an address: write mqtt://h:1`,
-		"ws://u:cret@h": "--also ws://***@h: the user name and password of the broker hold for all its listeners: leave them out",
+		"ws://u:cret@h": "--also ws://***@h: the broker's user name and password apply to all its listeners: leave them out",
 	} {
 		if _, err := target.Also([]string{text}); err == nil || err.Error() != want {
 			t.Errorf("%s: %v, want %s", text, err, want)
