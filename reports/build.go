@@ -269,6 +269,8 @@ func (o *outcome) readEntry(name string, data []byte) error {
 			return err
 		}
 		o.leftovers = append(o.leftovers, list...)
+	case "exchange":
+		return json.Unmarshal(data, &o.exchange)
 	case "trace":
 		var events []numberedEvent
 		if err := json.Unmarshal(data, &events); err != nil {

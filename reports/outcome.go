@@ -74,6 +74,7 @@ type outcome struct {
 	leftovers        []Leftover
 	played           Scenarios
 	trace            []numberedEvent
+	exchange         []numberedEvent // the trace up to the clean-up, if the run records it
 	ms               float64
 }
 
@@ -104,7 +105,9 @@ func (o outcome) check(f judgement, subject string) Check {
 		DurationMs: o.ms, Subject: subject, Trace: []Event{}, Source: o.source,
 		Cause: f.Cause, BlockedBy: f.BlockedBy, Confirmation: f.second.Result, LateMs: millis(f.second.After),
 	}
-	if f.Verdict != Pass {
+	if o.exchange != nil && (f.Verdict == Pass || f.Verdict == Info) {
+		c.Trace = applyMarks(o.exchange, nil)
+	} else if f.Verdict != Pass {
 		c.Trace = applyMarks(o.trace, f.Marks)
 	}
 	return c

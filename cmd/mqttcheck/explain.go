@@ -9,23 +9,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mqttcheck/mqttcheck/internal/catalog"
+	"github.com/mqttcheck/mqttcheck/internal/layout"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 func (a *app) explainCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:     "explain STATEMENT",
-		Short:   "Show a statement, its checks and its defects",
-		Long:    "Shows a statement, its checks and the defects that violate it. The id of a check stands\nfor the statement that it is about.",
+		Use:   "explain STATEMENT",
+		Short: "Show a statement with an example exchange, its checks and its defects",
+		Long: "Shows a statement, an example exchange, its checks with the features that they need, and\n" +
+			"the defects that violate it. The example is recorded by running one of the checks against the\n" +
+			"embedded reference broker. Given a check id, it explains that check's statement and uses the\n" +
+			"check as the example.",
 		GroupID: "understand",
 		Example: "  mqttcheck explain v5/MQTT-3.3.1-3",
 		Args:    arguments(1, 1, "explain takes one statement, such as v5/MQTT-3.3.1-3"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			all, err := shard.Checks()
 			if err != nil {
 				return exitOf(err)
@@ -34,7 +39,26 @@ func (a *app) explainCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return written(a.stdout, func(w io.Writer) { explain(w, st, catalog.Citing(all, st.Key)) })
+			checks := catalog.Citing(all, st.Key)
+			candidates := checks
+			if i := slices.IndexFunc(checks, func(c shard.Check) bool { return c.ID == args[0] }); i >= 0 {
+				candidates = checks[i : i+1]
+			}
+			ctx, _, release := interruptible(cmd.Context())
+			defer release()
+			shown, err := record(ctx, st.Key, simplest(st.Key, candidates))
+			if err != nil {
+				return exitOf(err)
+			}
+			return printText(cmd, func(w io.Writer, o reports.TextOptions) error {
+				page := explanation{options: o}
+				page.rule(st)
+				page.example(shown)
+				page.checks(st, checks)
+				page.defects(st)
+				_, err := io.WriteString(w, page.String())
+				return err
+			})
 		},
 	}
 }
@@ -58,58 +82,84 @@ func statementOf(name string, all []shard.Check) (normative.Statement, error) {
 	return st, catalog.UnknownStatement(name)
 }
 
-// explain writes all that the catalogue knows of a statement.
-func explain(w io.Writer, st normative.Statement, checks []shard.Check) {
-	fmt.Fprintf(w, "%s  %s · section %s %s of MQTT %s\n\n", st.Key, st.Level(), st.Section, st.Title, protocol.Of(st.Version).Number)
-	for _, line := range wrapText(st.Summary, 96) {
-		fmt.Fprintf(w, "  %s\n", line)
+// explanation is the text of explain.
+type explanation struct {
+	strings.Builder
+	options reports.TextOptions
+}
+
+// hang writes a text after a head, and indents its further lines as far.
+func (e *explanation) hang(head, text string) {
+	for _, line := range layout.Wrap(text, max(e.options.Width-len(head), 30)) {
+		fmt.Fprintln(e, head+line)
+		head = strings.Repeat(" ", len(head))
 	}
-	fmt.Fprintln(w)
-	field := func(name, text string) {
-		for i, line := range wrapText(text, 80) {
-			if i > 0 {
-				name = ""
-			}
-			fmt.Fprintf(w, "  %-14s%s\n", name, line)
-		}
+}
+
+func (e *explanation) field(name, text string) {
+	if text != "" {
+		e.hang(fmt.Sprintf("  %-14s", name), text)
 	}
-	field("Binds", st.Actor)
-	field("Observable", observable(st))
+}
+
+func (e *explanation) rule(st normative.Statement) {
+	e.hang("", fmt.Sprintf("%s  %s · section %s %s of MQTT %s", st.Key, st.Level(), st.Section, st.Title, protocol.Of(st.Version).Number))
+	fmt.Fprintln(e)
+	e.hang("  ", st.Summary)
+	fmt.Fprintln(e)
+	e.field("Applies to", strings.Replace(st.Actor, "both", "client and server", 1))
+	e.field("Observable", observable(st))
 	if st.Basis != "" {
-		field("Basis", st.Basis+": what binds the server when a client breaks it")
+		e.field("Basis", st.Basis+" (why the server must react when a client violates it; see docs/grading.md)")
 	}
-	if len(st.Counterparts) > 0 {
-		field("Counterparts", strings.Join(st.Counterparts, ", "))
+	e.field("Counterparts", strings.Join(st.Counterparts, ", "))
+	e.field("Same as", strings.Join(st.DuplicateOf, ", "))
+	fmt.Fprintf(e, "  %-14s%s\n", "Text", reports.Link(st.Key))
+}
+
+func (e *explanation) example(x *example) {
+	if x == nil {
+		return
 	}
-	if len(st.DuplicateOf) > 0 {
-		field("Same as", strings.Join(st.DuplicateOf, ", "))
-	}
+	fmt.Fprintln(e)
+	e.hang("", "Example: "+x.check.ID+" against the reference broker")
+	e.hang("", x.check.Name)
+	fmt.Fprintln(e)
+	_ = reports.Exchange(e, x.result, x.statement, x.check, e.options) // a Builder does not fail
+}
+
+func (e *explanation) checks(st normative.Statement, checks []shard.Check) {
+	fmt.Fprintln(e)
 	name := "Checks"
 	for _, c := range checks {
-		field(name, c.ID)
-		field("", c.Name+" ("+c.Source+")"+marks(c))
+		e.field(name, c.ID)
+		e.hang(detailIndent, strings.TrimPrefix(c.Name, "MQTT "+protocol.Of(st.Version).Number+" ")+" ("+c.Source+")"+marks(c))
 		if len(c.Needs) > 0 {
-			field("", "needs "+titles(c.Needs))
+			e.hang(detailIndent, "needs "+titles(c.Needs))
 		}
 		name = ""
 	}
 	if id, check, ok := everywhere(st, len(checks)); ok {
-		field(name, id)
-		field("", check+" [beside the other checks of a run, not by itself]")
-		name = ""
+		e.field(name, id)
+		e.hang(detailIndent, check+" [applied to the packets of all other checks]")
+	} else if len(checks) == 0 {
+		e.field(name, "none")
 	}
-	if name != "" {
-		field(name, "none")
-	}
-	name = "Defects"
+}
+
+// detailIndent sets what is said of a check off from its id.
+var detailIndent = strings.Repeat(" ", 18)
+
+func (e *explanation) defects(st normative.Statement) {
+	name := "Defects"
 	for _, d := range core.Defects() {
 		if slices.Contains(d.Breaks, st.Key) {
-			field(name, d.Name+": "+d.About)
+			e.field(name, d.Name+": "+d.About)
 			name = ""
 		}
 	}
 	if name != "" {
-		field(name, "none")
+		e.field(name, "none")
 	}
 }
 
@@ -126,7 +176,7 @@ func observable(st normative.Statement) string {
 	case "restart":
 		return "with a broker that can be restarted"
 	case "client":
-		return strings.TrimSuffix("no, it binds clients only: "+st.Reason, ": ")
+		return strings.TrimSuffix("no, it applies only to clients: "+st.Reason, ": ")
 	default:
 		return strings.TrimSuffix("no: "+st.Reason, ": ")
 	}
@@ -136,13 +186,13 @@ func observable(st normative.Statement) string {
 func marks(c shard.Check) string {
 	var out []string
 	if c.Timing {
-		out = append(out, "waits")
+		out = append(out, "waits for a timer")
 	}
 	if c.Slow {
 		out = append(out, "with --slow only")
 	}
 	if c.Serial {
-		out = append(out, "alone")
+		out = append(out, "runs alone")
 	}
 	if len(out) == 0 {
 		return ""
@@ -159,21 +209,4 @@ func titles(features []probe.Feature) string {
 		}
 	}
 	return strings.Join(list, ", ")
-}
-
-// wrapText breaks a text into lines of at most width bytes, at spaces.
-func wrapText(text string, width int) []string {
-	var lines []string
-	line := ""
-	for word := range strings.FieldsSeq(text) {
-		if line != "" && len(line)+1+len(word) > width {
-			lines = append(lines, line)
-			line = ""
-		}
-		if line != "" {
-			line += " "
-		}
-		line += word
-	}
-	return append(lines, line)
 }

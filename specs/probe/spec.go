@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -163,6 +164,11 @@ func (b *Broker) End() {
 	s.over = true
 	clients, outcomes := slices.Clone(s.clients), slices.Clone(s.outcomes)
 	s.mu.Unlock()
+	if b.Record {
+		if sofar, err := s.trace.MarshalJSON(); err == nil { // an entry is encoded only when the spec is over
+			attach("exchange", json.RawMessage(sofar))
+		}
+	}
 	s.sentAway = b.witness.dropped()
 	b.witness.ask()
 	deadline := time.Now().Add(min(b.Timeout, 250*time.Millisecond))

@@ -72,6 +72,8 @@ type Target struct {
 	ScenariosAtOnce int `json:"scenariosAtOnce,omitempty"`
 	// ScenarioTime is for how long a family spec begins new scenarios (default a minute).
 	ScenarioTime time.Duration `json:"scenarioTime,omitempty"`
+	// Record has each spec attach its packets, without those of its clean-up, even if it passes.
+	Record bool `json:"record,omitempty"`
 
 	// Restart stops the broker, by signal or by kill, and starts it again.
 	Restart func(kill bool) error `json:"-"`

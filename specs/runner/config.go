@@ -71,6 +71,8 @@ type Config struct {
 	Shuffle bool
 	Seed    int64
 
+	// Record keeps the packets of checks that pass in the result, too.
+	Record bool
 	// Reports are the files to write.
 	Reports Reports
 	// Progress receives progress and warnings as lines of text (default: nobody).

@@ -112,7 +112,7 @@ func (p *plan) readTarget() error {
 	}
 	p.target = probe.Target{
 		URL: p.address.URL(), TLS: p.TLS, Username: user, Password: []byte(password),
-		Timeout: p.Timeout, Settle: p.Settle, Second: p.Second, Depth: p.Depth,
+		Timeout: p.Timeout, Settle: p.Settle, Second: p.Second, Depth: p.Depth, Record: p.Record,
 		Exclusive: p.Exclusive || p.Start != "" || p.Restart != nil,
 		Variants:  p.Variants, Users: p.Users, AuthMethods: p.AuthMethods,
 		// No other run on the broker has these topics and Client Identifiers.

@@ -152,7 +152,7 @@ func (j Transfer) PublishAsWill() {
 
 // The paths by name, for rules that hold along some of them only.
 var (
-	PathLive          = Path{ID: "live", Name: "that is forwarded live", deliverFunc: deliverLive}
+	PathLive          = Path{ID: "live", Name: "that is delivered at once", deliverFunc: deliverLive}
 	PathRetained      = Path{ID: "retained", Name: "that was retained", Needs: []probe.Feature{probe.Retain}, deliverFunc: deliverRetained}
 	PathQueued        = Path{ID: "queued", Name: "that was queued for an offline client", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverQueued}
 	PathRetransmitted = Path{ID: "retransmitted", Name: "that is retransmitted", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverRetransmitted}
