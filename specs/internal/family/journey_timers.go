@@ -14,13 +14,13 @@ const pastOneSecond = 3.2
 // timedJourneys let a timer of the broker run out, or come close to that.
 func timedJourneys() []*Family {
 	return []*Family{{
-		ID: "journey/message-expiry", Name: "A waiting message expires, and others are delivered", Timed: true,
+		ID: "journey/message-expiry", Name: "A queued message expires, and others are delivered", Timed: true,
 		Statements: []string{"v5/MQTT-3.3.2-5"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions}, generator: expiringMessages(),
 	}, {
 		ID: "journey/session-expiry", Name: "A Session lasts for the Session Expiry Interval that was set last", Timed: true,
 		Statements: []string{"v5/MQTT-3.1.2-23"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions}, generator: expiringSessions(),
 	}, {
-		ID: "journey/will-delay", Name: "A delayed will is published when its delay or its Session ends, unless the client is back", Timed: true,
+		ID: "journey/will-delay", Name: "A delayed will is published when its delay or its Session ends, unless the client reconnects", Timed: true,
 		Statements: []string{"v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions, probe.Wills}, generator: delayedWill(),
 	}, {
 		ID: "journey/keep-alive", Name: "Packets of any type keep a connection alive", Timed: true,
@@ -82,7 +82,7 @@ func expiringMessages() generator {
 			t.listen()
 			t.arrive()
 		}).with(probe.Retain),
-		route("behind-window", "it waits behind a Receive Maximum of 1", func(t *travel) {
+		route("behind-window", "it is queued because of a Receive Maximum of 1", func(t *travel) {
 			t.connecting = append(slices.Clip(t.connecting), having(number(wire.ReceiveMaximum, 1)))
 			t.prepare()
 			t.listen()

@@ -165,7 +165,7 @@ func aliasSequences() *Family {
 		newStep[state]("other-client", "another client sets alias 1 to b", nil, func(p *play, _ *clients) { p.connect("other").publish(aliased(p, "b", 1)) }).rare(),
 	}
 	return &Family{
-		ID: "sequence/aliases", Name: "A Topic Alias stands for the topic that its connection has last set",
+		ID: "sequence/aliases", Name: "A Topic Alias maps to the topic that its connection has last set",
 		Statements: []string{"v5/MQTT-3.3.2-12"}, Needs: []probe.Feature{probe.QoS1, probe.TopicAliases},
 		generator: sequences(3, steps, begin, func(p *play, c *clients) {
 			for alias, set := range c.set {
