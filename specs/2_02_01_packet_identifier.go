@@ -243,7 +243,7 @@ func sharedByCommands(b *probe.Broker) {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
-		pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 2, Payload: "valid twin"})
+		pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 2, Payload: "valid control"})
 		sub.Delivery()
 		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 1, Payload: "once"})
 		if !pub.Answer(wire.PUBREC).Came {

@@ -100,7 +100,7 @@ func validConnect(b *probe.Broker, v version) {
 		c := b.Open("client")
 		p := b.ConnectPacket()
 		p.Level = 0x7f
-		c.Send(p, wire.Publish{Topic: topic, QoS: 1, ID: 1, Retain: true, Payload: "behind a refusal"},
+		c.Send(p, wire.Publish{Topic: topic, QoS: 1, ID: 1, Retain: true, Payload: "after a refusal"},
 			wire.Subscribe{ID: 2, Subscriptions: []wire.Subscription{{Filter: topic}}})
 
 		if scenario.IsSuccess(c.Answer(wire.CONNACK)) {

@@ -92,8 +92,8 @@ func retain(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
 			sub.Disconnect()
-			scenario.PublishRetained(b.Connect("pub"), topic, 1, "while away")
-			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "while away")), "the server queues a message with RETAIN 1 for an offline Session")
+			scenario.PublishRetained(b.Connect("pub"), topic, 1, "while offline")
+			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "while offline")), "the server queues a message with RETAIN 1 for an offline Session")
 		})
 
 		It("RETAIN is 1 on retained messages that wait for earlier ones to be acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), Disruptive, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {

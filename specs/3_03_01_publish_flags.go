@@ -40,7 +40,7 @@ func publishFlags(b *probe.Broker, v version) {
 		It("the server closes the connection on a PUBLISH with QoS 0 and DUP 1", v.ID("3.3.1", "dup-on-qos0-closes"), v.Statement(keys...), func() {
 			topic := b.Topic()
 			watch, pub := b.Bystander(), b.Connect("pub")
-			pub.Publish(wire.Publish{Topic: topic, Payload: "valid twin"})
+			pub.Publish(wire.Publish{Topic: topic, Payload: "valid control"})
 			pub.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: topic, Dup: true, Payload: "broken"}))
 			probe.Warns(v.key(keys...)).Expect(pub).To(probe.BeClosed(), "the server closes the connection on a PUBLISH with QoS 0 and DUP 1")
 			watch.Unharmed()
@@ -129,8 +129,8 @@ func qosBits(b *probe.Broker, v version) {
 			topic, qos := b.Topic(), scenario.HighestQoS(b)
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub, watch := b.Connect("pub"), b.Bystander()
-			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "valid twin"})
-			scenario.AwaitNext(sub, "valid twin")
+			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "valid control"})
+			scenario.AwaitNext(sub, "valid control")
 
 			pub.Force(wire.Publish{Topic: topic, QoS: 3, ID: 77, Payload: "at QoS 3"})
 
@@ -155,7 +155,7 @@ func identifierAgain(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			pub := b.Connect("pub")
-			pub.Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "comes again"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "retransmitted"})
 			sub.Unacknowledged()
 			sub.Drop()
 			sub = resume("again")

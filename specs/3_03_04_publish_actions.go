@@ -107,7 +107,7 @@ func deniedPublish(b *probe.Broker, v version) {
 	for _, qos := range []byte{1, 2} {
 		It("3.3.5 PUBLISH actions: an unauthorized PUBLISH at QoS "+scenario.Digit(qos)+" is acknowledged normally or closes the connection", v.ID(v.section("3.3.5", "3.3.4"), "unauthorized-publish", qosLevel(qos)), v.Statement("v311/MQTT-3.3.5-2"), func() {
 			sub, pub, aside := scenario.UnauthorizedPublisher(b)
-			pub.Publish(wire.Publish{Topic: b.Topic(), QoS: qos, Payload: "allowed twin"})
+			pub.Publish(wire.Publish{Topic: b.Topic(), QoS: qos, Payload: "allowed control"})
 
 			a := scenario.PublishDenied(b, pub, qos)
 

@@ -96,7 +96,7 @@ func replacing(b *probe.Broker, v version) {
 		for range 5 {
 			sub.Awaits(wire.SUBACK)
 		}
-		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them all"})
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after them all"})
 		Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, 1), scenario.Distinct(21)))).To(ContainElements(scenario.Numbers(20)), "the server loses no message when a subscription is replaced")
 	})
 }

@@ -51,7 +51,7 @@ func disconnect(b *probe.Broker, v version) {
 		if !v.is5() {
 			It("a DISCONNECT with a body closes the connection", v.ID("3.14", "disconnect-with-body-closes"), Patient, v.Statement("v311/3.14-disconnect-length"), func() {
 				_, c := scenario.WillClient(b, "will of the clumsy")
-				twin := b.Connect("valid twin")
+				twin := b.Connect("valid control")
 
 				c.SendBytes([]byte{0xe0, 1, 0})
 				twin.Send(wire.Disconnect{})
@@ -67,7 +67,7 @@ func disconnect(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			c := b.Connect("client")
-			c.Send(wire.Disconnect{}, wire.Publish{Topic: topic, QoS: 1, ID: 1, Payload: "behind DISCONNECT"})
+			c.Send(wire.Disconnect{}, wire.Publish{Topic: topic, QoS: 1, ID: 1, Payload: "after DISCONNECT"})
 			c.Within(b.Timeout, wire.PUBACK)
 
 			got := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))

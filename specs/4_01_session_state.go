@@ -84,12 +84,12 @@ func stateAfterRestart(b *probe.Broker, v version) {
 			levels := scenario.QoSFrom(pub, 1)
 			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic+"/waits", scenario.QoSUpTo(pub, 2)).Disconnect()
 			for _, qos := range levels {
-				scenario.Barrier(b, pub, wire.Publish{Topic: topic + "/waits", QoS: qos, Payload: "what waited at QoS " + scenario.Digit(qos)})
+				scenario.Barrier(b, pub, wire.Publish{Topic: topic + "/waits", QoS: qos, Payload: "a queued message at QoS " + scenario.Digit(qos)})
 			}
 			before := []string{}
 			if b.Lacks[v.prefix+":retain"] == "" {
 				for _, qos := range []byte{0, 1} {
-					scenario.BarrierUnderTest(b, pub, scenario.Retained(topic+"/kept/"+scenario.Digit(qos), qos, "what was retained at QoS "+scenario.Digit(qos)))
+					scenario.BarrierUnderTest(b, pub, scenario.Retained(topic+"/kept/"+scenario.Digit(qos), qos, "a retained message at QoS "+scenario.Digit(qos)))
 				}
 				before = scenario.DistinctPayloads(scenario.RetainedOn(b, 2, topic+"/kept/0", topic+"/kept/1"))
 			}

@@ -324,7 +324,7 @@ func refusedIdentifier(b *probe.Broker) {
 		pub.Send(wire.Publish{Topic: b.Users.DeniedPublish[0], QoS: 2, ID: 9, Payload: "denied"})
 		a := pub.Answer(wire.PUBREC)
 		if rec, ok := a.Packet.(wire.Ack); !a.Came || !ok || rec.Code < 0x80 {
-			probe.Unsupported("the broker refuses no publication with a PUBREC: %s", a.GomegaString())
+			probe.Unsupported("the broker refuses no message with a PUBREC: %s", a.GomegaString())
 		}
 
 		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "allowed"})

@@ -26,8 +26,8 @@ func messageReceipt(b *probe.Broker, v version) {
 		It("every acknowledged message is forwarded, even if DISCONNECT follows at once", v.ID("4.5", "delivered-despite-disconnect"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
-			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "valid twin"})
-			scenario.AwaitNext(sub, "valid twin")
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "valid control"})
+			scenario.AwaitNext(sub, "valid control")
 			burst := []wire.Packet{}
 			for i := range min(5, pub.Limit(wire.ReceiveMaximum, 5)) {
 				burst = append(burst, wire.Publish{Topic: topic, QoS: 1, ID: uint16(101 + i), Payload: fmt.Sprint(101 + i)})
@@ -61,15 +61,15 @@ func messageReceipt(b *probe.Broker, v version) {
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "brief", Properties: wire.Properties{scenario.MessageExpiry(1)}})
 			sub.Unacknowledged()
 			sub.Drop()
-			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind it"})
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after it"})
 			scenario.Sleep(b, scenario.ExpiredSeconds)
 
 			again := scenario.Resume(b, "again", id, scenario.WithReceiveMaximum(1))
 
-			behind := func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), "behind it") }
+			behind := func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), "after it") }
 			got := scenario.Collect(again, scenario.Until(behind)) // "brief" had begun, and may be sent again
 			if !behind(got) {                                      // the statement has it stored, and names no time
-				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "behind them"})
+				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after them"})
 				got = scenario.Collect(again, scenario.Continuing(got), scenario.Until(behind))
 			}
 			key := "v5/MQTT-4.5.0-1"
@@ -79,7 +79,7 @@ func messageReceipt(b *probe.Broker, v version) {
 					key = scenario.Either(len(got) > 0, "v5/4.9-quota-puback-error", "v5/4.9-quota-reset")
 				}
 			}
-			probe.For(key).Expect(scenario.Payloads(got)).To(ContainElement("behind it"), "a message that has not expired is delivered")
+			probe.For(key).Expect(scenario.Payloads(got)).To(ContainElement("after it"), "a message that has not expired is delivered")
 		})
 	})
 }

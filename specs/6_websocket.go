@@ -52,7 +52,7 @@ func webSocket(b *probe.Broker, v version) {
 			c.SendFrames(slow(wire.Bytes(b.Version, ws.ConnectPacket())))
 			judge.Expect(c.Answer(wire.CONNACK)).To(probe.BeSuccess(), "CONNECT is accepted")
 			ping, pingreq := wire.WSFrame{Op: wire.OpPing, Payload: []byte("ping")}, scenario.BinaryFrame(wire.Bytes(b.Version, wire.Pingreq{}))
-			pinging := ws.Connect("twin with PING")
+			pinging := ws.Connect("control with PING")
 			pinging.SendFrames(ping, pingreq)
 			if pinging.Answer(wire.PINGRESP).Came { // else it is the matter of another check
 				ping.Slow = true

@@ -12,8 +12,8 @@ import (
 func TestRunStartsAndRestartsItsBroker(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ data, left string }{
-		{"", "nothing of what it had"},
-		{" --data '" + t.TempDir() + "'", "what was retained at QoS 0, what was retained at QoS 1, the Session, what waited at QoS 1, what waited at QoS 2"},
+		{"", "none of its state"},
+		{" --data '" + t.TempDir() + "'", "a retained message at QoS 0, a retained message at QoS 1, the Session, a queued message at QoS 1, a queued message at QoS 2"},
 	} {
 		port, err := proc.FreePort()
 		if err != nil {

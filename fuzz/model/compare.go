@@ -229,7 +229,7 @@ func (d *difference) messages(x, y *conn) {
 			continue
 		}
 		if one, other := x.Session.Received(m.Content) != nil, y.Session.Received(n.Content) != nil; one != other {
-			d.find(x, m.Taken, "message", "a message on %q at QoS %d comes at one broker only (at the first: %v)", m.Topic.Name, m.Packet.QoS, one)
+			d.find(x, m.Taken, "message", "a message on %q at QoS %d is delivered by one broker only (at the first: %v)", m.Topic.Name, m.Packet.QoS, one)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNoConnection says that the broker takes no connection.
-var ErrNoConnection = errors.New("the broker takes no connection")
+var ErrNoConnection = errors.New("the broker accepts no connection")
 
 // ErrRefused says that the broker answers, and does not take the client, as one that
 // is full.

@@ -117,7 +117,7 @@ func examine(ctx context.Context, s script.Script, prefix string, o Options) (*p
 	for i, e := range log.Events {
 		switch e.Kind {
 		case play.Refused:
-			return log, []Finding{{Oracle: Crash, Key: "no-connection", Step: e.Step, Text: "the broker takes no connection"}}
+			return log, []Finding{{Oracle: Crash, Key: "no-connection", Step: e.Step, Text: "the broker accepts no connection"}}
 		case play.Stuck:
 			f := Finding{Oracle: Hang, Key: "connection", absent: true, Step: e.Step, Text: fmt.Sprintf("client %s: PINGREQ is not answered", script.Name(log.Conns[e.Conn].Client))}
 			if !broken(log, i) {

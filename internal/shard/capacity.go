@@ -59,7 +59,7 @@ func (c *coordinator) throttle(came time.Time) {
 		return
 	}
 	if !c.capacity.crowded {
-		c.Progress.Say("the broker turns clients away: fewer checks run at a time")
+		c.Progress.Say("the broker rejects clients: fewer checks run at a time")
 	}
 	d.room = max(1, min(d.room, len(c.workers))/2)
 	c.capacity.crowded, c.doubts.changed = true, true
@@ -80,7 +80,7 @@ func (c *coordinator) turnedAway(a attempt) {
 	c.scheduler.again(a.kind, a.Check)
 }
 
-const noRoom = "the broker has no room for the clients of the check"
+const noRoom = "the broker has no capacity for the clients of the check"
 
 // limited tells whether a result may come from a limit of the broker: a client was
 // refused by one that is known to be full, or was disconnected for the load.
@@ -120,6 +120,6 @@ func (c *coordinator) slowDown(running int) {
 	d.pace = max(leastPace, running/2)
 	if !c.capacity.slow {
 		c.capacity.slow = true
-		c.Progress.Say("answers come slowly under load: fewer checks run at a time while that lasts")
+		c.Progress.Say("responses are slow under load: fewer checks run at a time while that lasts")
 	}
 }

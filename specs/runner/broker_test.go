@@ -171,7 +171,7 @@ func TestABrokerWithLittleCapacityIsJudged(t *testing.T) {
 
 	result, talk := judge(t, runner.Config{URL: broker.URL(), Select: []string{"v311/3.12", "v311/MQTT-3.1.2-8"}})
 
-	if result.Run.Partial || !strings.Contains(talk, "turns clients away") {
+	if result.Run.Partial || !strings.Contains(talk, "rejects clients") {
 		t.Errorf("the run ended early, or nothing is said of the limit: %q", talk)
 	}
 	// On a busy machine the connections of one check may still count when the next begins.

@@ -16,21 +16,21 @@ var observedUnderDefects = []struct {
 }{
 	{[]string{"share-name-ignored", "share-not-beside-plain", "share-counts-twice", "share-qos2-redelivered", "share-leading-slash-lost", "dollar-shared-matched"}, map[string]string{
 		"identity":      "groups of different names do not get a copy each",
-		"plain":         "a client with a group and a plain subscription gets each message once",
-		"resubscribe":   "a member that subscribed twice is still one after UNSUBSCRIBE",
-		"qos2-begun":    "a QoS 2 delivery that has begun goes to another member when the Session ends",
+		"plain":         "a client with a shared and a non-shared subscription gets each message once",
+		"resubscribe":   "a member that subscribed twice is still a member after UNSUBSCRIBE",
+		"qos2-begun":    "a QoS 2 delivery in flight goes to another member when the Session ends",
 		"leading-slash": "$share/g//t matches t",
 		"root-wildcard": "$share/g/+/t matches $x/t",
 	}},
 	{[]string{"share-name-case-blind", "share-once-per-client", "share-survives-members"}, map[string]string{
 		"case":    "groups whose names differ in case do not get a copy each",
 		"several": "a client alone in two groups gets each message once",
-		"last":    "messages that wait outlive the last member",
+		"last":    "queued messages survive the last member",
 	}},
 	{[]string{"share-filter-ignored", "share-remembers-session", "share-takes-from-plain"}, map[string]string{
 		"filters":         "groups of one name with different filters do not get a copy each",
-		"leaving":         "some messages are lost with a member that has gone",
-		"plain-elsewhere": "a plain subscriber that comes later and the group take messages from each other",
+		"leaving":         "some messages are lost when a member's Session ends",
+		"plain-elsewhere": "a non-shared subscriber that joins later competes with the group for messages",
 	}},
 }
 

@@ -37,7 +37,7 @@ func Refuses(a probe.Answer) bool {
 		return ack.Code >= 0x80
 	}
 	if !a.Closed {
-		probe.Inconclusive("a publication was not answered: %s", a.GomegaString())
+		probe.Inconclusive("a PUBLISH was not answered: %s", a.GomegaString())
 	}
 	return true
 }
@@ -47,12 +47,12 @@ func Refuses(a probe.Answer) bool {
 func ExpectRejectedAboveLimit(b *probe.Broker, key string, within, beyond wire.Publish) *probe.Client {
 	GinkgoHelper()
 	topic := b.Topic()
-	within.Topic, within.Payload = topic, "valid twin"
+	within.Topic, within.Payload = topic, "valid control"
 	beyond.Topic, beyond.Payload = topic, "beyond"
 	sub := b.Connect("sub").Subscribe(topic, 0)
 	pub, watch := b.Connect("pub"), b.Bystander()
 	pub.Publish(within)
-	AwaitNext(sub, "valid twin")
+	AwaitNext(sub, "valid control")
 
 	pub.Force(beyond)
 
@@ -68,7 +68,7 @@ func ExpectWillRejected(b *probe.Broker, keys []string, code byte, within, beyon
 	GinkgoHelper()
 	within.Topic, beyond.Topic = b.Topic("will"), b.Topic("will")
 	within.Payload, beyond.Payload = []byte("gone"), []byte("gone") // some refuse an empty one
-	b.Connect("valid twin", probe.WithWill(within)).Disconnect()
+	b.Connect("valid control", probe.WithWill(within)).Disconnect()
 	heir := b.Connect("heir")
 	heir.Send(SubscribePacket(heir, beyond.Topic, 2))
 	heir.Answer(wire.SUBACK) // at whatever QoS is granted

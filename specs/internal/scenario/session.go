@@ -213,7 +213,7 @@ func ControlSession(b *probe.Broker) func() {
 	b.Connect("stored", probe.ID(id), probe.Persistent).Subscribe(b.Topic("twin"), 1).Disconnect()
 	return func() {
 		GinkgoHelper()
-		Resume(b, "stored twin", id)
+		Resume(b, "stored control", id)
 	}
 }
 

@@ -143,12 +143,12 @@ func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes [
 	topic := b.Topic()
 	sub := b.Connect("sub").Subscribe(topic, 1)
 	watch := b.Bystander()
-	twin := wire.Publish{Topic: topic, QoS: 1, Payload: "valid twin"}
+	twin := wire.Publish{Topic: topic, QoS: 1, Payload: "valid control"}
 	if pub.Limit(wire.TopicAliasMaximum, 0) > 1 { // another is left that is not set
-		twin = AliasedPublish(topic, 1, "valid twin")
+		twin = AliasedPublish(topic, 1, "valid control")
 	}
 	pub.Publish(twin)
-	AwaitNext(sub, "valid twin")
+	AwaitNext(sub, "valid control")
 
 	p := broken(topic)
 	p.ID = 99
