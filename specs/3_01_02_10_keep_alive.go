@@ -79,6 +79,11 @@ func keepAliveCounts(b *probe.Broker, v version) {
 		{"unsubscribe", "UNSUBSCRIBE", func(topic string) wire.Packet { return wire.Unsubscribe{ID: 1, Filters: []string{topic}} }, wire.UNSUBACK},
 	} {
 		It(other.name+" restarts the Keep Alive timer", v.ID("3.1.2", "keep-alive-reset-by", other.id), Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/3.1.2.10-other-packets-count"), func() {
+			if other.answer != wire.PUBLISH { // the packet itself must not end the connection
+				twin := b.Connect("twin")
+				twin.Send(other.packet(b.Topic()))
+				twin.Awaits(other.answer)
+			}
 			scenario.ExpectStaysConnected(b, 0.4, other.packet(b.Topic()), other.answer)
 		})
 	}

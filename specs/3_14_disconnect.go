@@ -287,13 +287,13 @@ func expiryBroken(b *probe.Broker, v version) {
 	})
 
 	It("a non-zero interval after 0 in CONNECT does not keep the Session", v.ID("3.14.2", "expiry-raised-from-zero-session"), v.Statement(raised), func() {
-		twin := b.Connect("twin", scenario.ResumeOption).Subscribe(b.Topic(), 1)
-		twin.Disconnect()
-		scenario.RequireSessionOver(b, twin)
 		c, _, id, topic := scenario.RaiseExpiry(b)
 		if !scenario.DropNoticed(b, c) {
 			probe.Inconclusive("the server has not ended the connection")
 		}
+		twin := b.Connect("twin", scenario.ResumeOption).Subscribe(b.Topic(), 1)
+		twin.Disconnect()
+		scenario.RequireSessionOver(b, twin)
 
 		scenario.ExpectSessionEnded(b, probe.Reaction(raised), id, topic, "the Session has ended with its connection")
 	})

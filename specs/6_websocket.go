@@ -245,12 +245,13 @@ func closeFrames(b *probe.Broker, v version) {
 			has    string
 			status []byte
 		}{{"status code 1000", []byte{0x03, 0xe8}}, {"no status code", nil}} {
-			c := b.OverWebSocket().Connect("with " + frame.has)
+			c := b.OverWebSocket().Connect("client")
 
 			c.SendFrames(wire.WSFrame{Op: wire.OpClose, Payload: frame.status})
 
 			c.Within(b.Timeout) // for no packet, but the end
-			probe.Warns(key).Expect(c.GotCloseFrame()).To(BeTrue(), "the server sends a Close frame in answer to one with %s", frame.has)
+			answer := scenario.Either(c.GotCloseFrame(), "a Close frame", "no Close frame")
+			probe.Warns(key).Expect(answer).To(Equal("a Close frame"), "the server answers a Close frame with %s", frame.has)
 		}
 	})
 }

@@ -39,7 +39,7 @@ func TestMosquittoIsJudgedAsArgued(t *testing.T) {
 
 	tcp := judge(t, c)
 
-	argued.hold(t, tcp, map[string]int{"v311": 121, "v5": 189})
+	argued.hold(t, tcp, map[string]int{"v311": 121, "v5": 188})
 	for _, c.URL = range []string{web, secure} {
 		c.Versions = []string{"3.1.1"}
 		other := judge(t, c)

@@ -29,7 +29,8 @@ import (
 // What that misses: a check of an undeclared statement that fails under one defect and
 // passes when another is added; and an undeclared violation that packet validation, the
 // judge or a family would see, if another defect of the bundle causes it in an earlier check
-// or a smaller scenario, since a result names only the first.
+// or a smaller scenario, since a result names only the first. Nor does a family play the
+// scenarios that contain one which another defect of the bundle fails.
 
 const (
 	bundleSize = 20 // the most defects in one run
