@@ -49,7 +49,11 @@ func (r Result) reasons(v Verdict) []item {
 			continue
 		}
 		reason := clip(withoutRun(firstLine(s), r.Run.ID), maxTitle)
-		if by := s.decisive().BlockedBy; by != "" {
+		by := s.decisive().BlockedBy
+		if i := slices.IndexFunc(s.Checks, func(c Check) bool { return c.Elsewhere }); i >= 0 && v == Inconclusive {
+			by = cmp.Or(by, s.Checks[i].Subject)
+		}
+		if by != "" {
 			reason = "blocked by the violation of " + oneLine(clip(by, maxKeyBytes))
 		}
 		if keys[reason] == nil {

@@ -27,6 +27,9 @@ func (r Result) headline() headline {
 	if all.Fail > 0 && r.has(Critical) {
 		clauses = append(clauses, "it died during the run")
 	}
+	if _, refused := r.offered(); refused != "" {
+		clauses = append(clauses, "it does not offer "+refused)
+	}
 	if r.Run.Partial {
 		clauses = append(clauses, "the run ended early ("+r.whyPartial()+")")
 	}
@@ -86,7 +89,18 @@ func (r Result) outcomeInWords() headline {
 	case all.Pass == 0:
 		return headline{Mood: "open", Head: "Nothing was decided", Detail: "no statement passed and none failed"}
 	}
-	return headline{Mood: "good", Head: "Conformant", Detail: none + " of " + r.versions(" and ")}
+	offered, _ := r.offered()
+	return headline{Mood: "good", Head: "Conformant", Detail: none + " of " + offered}
+}
+
+// offered names the versions that were asked for: those that the broker offers, and the others.
+func (r Result) offered() (offered, refused string) {
+	names := map[bool][]string{}
+	for _, v := range r.Run.Versions[:min(len(r.Run.Versions), 2)] {
+		accepted, tried := r.Broker.Offered[v]
+		names[accepted || !tried] = append(names[accepted || !tried], VersionName(clip(v, 20)))
+	}
+	return strings.Join(names[true], " and "), strings.Join(names[false], " and ")
 }
 
 // failuresInWords counts the findings that are failures: " (3 findings: 1 new, 2 known)".
@@ -114,6 +128,9 @@ func (r Result) notTested() string {
 	}
 	if len(counts) > 0 {
 		sentences = append(sentences, "Statements not tested: "+strings.Join(counts, ", ")+".")
+	}
+	if n := r.Run.Scenarios.Unplayed; n > 0 {
+		sentences = append(sentences, plural(n, "scenario", "scenarios")+" did not run: the time was up, or the broker was full.")
 	}
 	if n := r.Summary.Blocked; n > 0 {
 		sentences = append(sentences, plural(n, "check was", "checks were")+" inconclusive where others decided the statement.")
@@ -145,7 +162,11 @@ func (r Result) versions(between string) string {
 
 // footer is how much was done in what time.
 func (r Result) footer() string {
-	return plural(r.Summary.Checks, "check", "checks") + " in " + duration(r.Run.DurationMs)
+	done := plural(r.Summary.Checks, "check", "checks")
+	if n := r.Run.Scenarios.Played; n > 0 {
+		done += " and " + plural(n, "generated scenario", "generated scenarios")
+	}
+	return done + " in " + duration(r.Run.DurationMs)
 }
 
 // broker is the name of the broker, or of its address.

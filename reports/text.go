@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/layout"
@@ -25,7 +26,7 @@ func IsTerminal(w io.Writer) bool { return layout.IsTerminal(w) }
 
 // maxLines is the length that the text report keeps to, unless the marked packets of
 // its failures alone need more.
-const maxLines = 280
+const maxLines = 290
 
 // Text writes the report for a terminal: the failures that the baseline does not
 // have with their packets, a line for each other finding, and the verdict.
@@ -37,19 +38,28 @@ func Text(w io.Writer, r Result, o TextOptions) error {
 	case o.Verbose:
 		t.everything()
 	default:
-		var page string
-		for _, d := range densities {
-			if page = textOf(r, o, func(t *textReport) { t.brief(d) }); t.height(page) <= maxLines {
-				break
-			}
-		}
-		t.printf("%s", page)
+		t.brief(t.fitting(o))
 	}
 	return t.b.Flush()
 }
 
+// fitting returns the first of the densities at which the report keeps to maxLines, and
+// how many findings then have room for the one before it.
+func (t *textReport) fitting(o TextOptions) (level, favoured int) {
+	fits := func(level, favoured int) bool {
+		return t.height(textOf(t.r, o, func(t *textReport) { t.brief(level, favoured) })) <= maxLines
+	}
+	for level := range densities {
+		if fits(level, 0) {
+			return level, sort.Search(len(t.r.Findings), func(n int) bool { return level == 0 || !fits(level, n+1) })
+		}
+	}
+	return len(densities) - 1, maxFewFindings // it is too long anyway
+}
+
 // brief prints the default report.
-func (t *textReport) brief(d density) {
+func (t *textReport) brief(level, favoured int) {
+	d := densities[level]
 	t.header()
 	failures, known, warnings := t.r.triage()
 	inFull := failures
@@ -57,7 +67,11 @@ func (t *textReport) brief(d density) {
 		inFull, warnings = slices.Concat(failures, warnings), nil
 	}
 	for i, f := range inFull {
-		t.finding(i+1, f, d)
+		if i < favoured {
+			t.finding(i+1, f, densities[level-1])
+		} else {
+			t.finding(i+1, f, d)
+		}
 	}
 	t.list("Warnings", findingItems(warnings), d)
 	t.list("Known failures", findingItems(known), d)
@@ -65,7 +79,7 @@ func (t *textReport) brief(d density) {
 	aside.items /= 4
 	t.list("Undecided", t.r.undecided(), aside)
 	t.list("Skipped", t.r.reasons(Skip), aside)
-	if len(t.r.Run.Selectors) > 0 {
+	if len(t.r.Run.Selectors) > 0 && len(failures) == 0 {
 		t.list("Not supported by the broker", t.r.reasons(Unsupported), aside)
 	}
 	t.fixed(d)

@@ -17,7 +17,7 @@ type density struct {
 	keys       int  // statements
 	items      int  // of a list of findings
 	rule, hint bool // the summary of its first statement; its hint
-	roomy      bool // gaps in a trace and second runs have a line, and lists are not cut at the margin
+	roomy      bool // gaps in a trace and second runs have a line, and the items of lists all have their note
 	verbose    bool // the time of every event, the bytes of marked ones, all checks, and a link
 }
 

@@ -16,7 +16,7 @@ func (t *textReport) list(heading string, items []item, d density) {
 	for _, it := range items[:min(len(items), most)] {
 		head, text := "  "+t.verdict(it.verdict, it.verdict.glyph()+" "+it.number), it.text
 		if room := t.width - layout.Columns(head); !d.roomy && layout.Columns(it.text+" ("+it.note+")") > room {
-			text, it.note = layout.Clip(it.text, room), ""
+			text, it.note = layout.Clip(it.text, 2*room), ""
 		}
 		if it.note != "" {
 			text += " " + t.paint(layout.Dim, "("+it.note+")")

@@ -88,12 +88,12 @@ func TestManyMarksAreThinned(t *testing.T) {
 }
 
 func TestQuietIsTheVerdictAlone(t *testing.T) {
-	r := Build(RunInfo{Versions: []string{"v5"}}, nil)
+	r := Build(RunInfo{Broker: Broker{Offered: map[string]bool{"v311": true, "v5": false}}}, nil)
 	r.Statements[0].Verdict, r.Statements[0].Checks = Pass, []Check{{Verdict: Pass}}
 	r.Statements[1].Verdict, r.Statements[1].Checks = Warn, []Check{{Verdict: Warn}}
 	r.Statements = r.Statements[:5]
 	r.Summary = summarize(r, 2)
-	want := "CONFORMANT: no violation in 2 tested statements of MQTT 5.0; 1 with warnings, 3 not tested.\n"
+	want := "CONFORMANT: no violation in 2 tested statements of MQTT 3.1.1; it does not offer MQTT 5.0; 1 with warnings, 3 not tested.\n"
 	if got := textAt(t, r, TextOptions{Quiet: true, Width: 60}); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -26,8 +26,12 @@ func (t *textReport) trace(v traceView, d density) {
 		clients = min(max(clients, layout.Columns(row.Client)), maxClientColumns)
 	}
 	for i, row := range rows {
-		if row.Gap > 0 && (d.verbose || i > 0 && d.roomy) {
+		if i == 0 && !d.verbose {
+			row.Gap = 0
+		}
+		if row.Gap > 0 && d.roomy {
 			t.gap(row.Gap)
+			row.Gap = 0
 		}
 		head := layout.Pad(clipName(row.Client, clients), clients) + " " + ways[row.Dir] + "  "
 		text := row.line()
@@ -38,8 +42,8 @@ func (t *textReport) trace(v traceView, d density) {
 		}
 		t.row(head, text, row, d)
 	}
-	if v.GapAfter > 0 && d.verbose {
-		t.gap(v.GapAfter)
+	if n := v.GapAfter + v.Routine; n > 0 && d.verbose {
+		t.printf("%s%s\n", label(""), t.paint(layout.Dim, plural(n, "more event", "more events")+" in the JSON result"))
 	}
 }
 
@@ -83,19 +87,21 @@ func (t *textReport) gap(n int) {
 	t.printf("%s%s\n", label(""), t.paint(layout.Dim, "⋮ "+plural(n, "event", "events")+" left out"))
 }
 
-// row prints one event. Only one that is there for context is ever cut short.
+// row prints one event, with a sign in the margin if it follows a gap. Only one that is
+// there for context is ever cut short.
 func (t *textReport) row(head, text string, row traceRow, d density) {
 	margin, style := label(""), layout.Style(nil)
-	switch row.Role {
-	case "":
-		if !d.verbose {
-			t.printf("%s%s\n", margin, t.paint(layout.Dim, noCommand(layout.Clip(head+text, t.width-len(margin)))))
-			return
+	if row.Role != "" {
+		if margin, style = ">"+label(string(row.Role))[1:], layout.Red.Bold(); row.Role == RoleTrigger {
+			style = layout.Bold
 		}
-	case RoleTrigger:
-		margin, style = "> "+label(string(row.Role))[2:], layout.Bold
-	default:
-		margin, style = "> "+label(string(row.Role))[2:], layout.Red.Bold()
+	}
+	if row.Gap > 0 {
+		margin = margin[:len(margin)-2] + "⋮ "
+	}
+	if row.Role == "" && !d.verbose {
+		t.printf("%s\n", t.paint(layout.Dim, noCommand(layout.Clip(margin+head+text, t.width))))
+		return
 	}
 	if layout.Columns(margin+head) > t.width*2/3 { // no room beside it
 		t.hang(t.paint(style, margin), head+text, style)
