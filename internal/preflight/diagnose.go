@@ -117,7 +117,7 @@ func alertError(t probe.Target, alert error) string {
 	text := strings.TrimPrefix(alert.Error(), "tls: ")
 	switch shown := len(t.TLS.Cert) > 0; {
 	case shown && strings.Contains(text, "certificate"):
-		return "it refuses the client certificate (" + text + "): --cert has to be valid, and of an authority that the broker trusts"
+		return "it refuses the client certificate (" + text + "): --cert must be valid and signed by an authority that the broker trusts"
 	case !shown && (strings.Contains(text, "certificate required") || strings.Contains(text, "handshake failure")):
 		return "it wants a client certificate (" + text + "): give one with --cert and --key"
 	}

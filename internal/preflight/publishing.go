@@ -38,7 +38,7 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 	}
 	if !came && qos == 0 && !pub.closed() {
 		if delay, late := t.comesLate(sub, topic, sent); late {
-			return worksBut("a message comes after %s", delay.Round(100*time.Millisecond))
+			return worksBut("a message arrives after %s", delay.Round(100*time.Millisecond))
 		}
 	}
 	// A delivery with a wrong length is a delivery.
@@ -174,7 +174,7 @@ func (t *trial) refusedRetain(pub *client, ack wire.Received) (probe.Support, bo
 	case !refuses(ack) && !pub.closed():
 		return probe.Support{}, false
 	case pub.overloaded():
-		return unknown("the broker sends the client away"), true
+		return unknown("the broker disconnects the client"), true
 	}
 	if other := t.connect(); other == nil || !t.control(other, other) {
 		return notDelivered, true
@@ -204,7 +204,7 @@ func (t *trial) topicAliases() probe.Support {
 		return works()
 	}
 	if pub.overloaded() {
-		return unknown("the broker sends the client away")
+		return unknown("the broker disconnects the client")
 	}
 	pub.leave()
 	if other := t.connect(); other == nil || !t.lacks(other, sub, payload) {

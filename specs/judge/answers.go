@@ -141,7 +141,7 @@ func (j *judge) prematurePubrel(c *conn) {
 	}
 	f := finding{
 		rule: pubrelUnasked, on: c, triggers: []place{early.First.At}, at: c.Garbled, general: true,
-		expected: "PUBREL follows only a PUBREC that says success", observed: say("it comes for Packet Identifier %d, which has had none", early.First.Packet.ID),
+		expected: "PUBREL follows only a successful PUBREC", observed: say("it arrives for Packet Identifier %d, which has had none", early.First.Packet.ID),
 	}
 	if early.Rejected {
 		f.rule, f.triggers = pubrelAfterRefusal, append(f.triggers, early.Acked)

@@ -42,7 +42,7 @@ func (j *judge) closed(c *conn) {
 	}
 	f := finding{
 		rule: closedWithoutNeed, on: c, triggers: []place{c.Asked}, at: end, absence: true, general: true,
-		expected: "the connection stays open, since the client has kept to the rules", observed: "the server closed it",
+		expected: "the connection stays open, since the client has followed the protocol", observed: "the server closed it",
 	}
 	if c.Dismissed < never {
 		f.observed = say("the server sent DISCONNECT 0x%02x, which says that the client has violated a rule", c.DismissCode)

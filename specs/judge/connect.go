@@ -100,7 +100,7 @@ func (j *judge) sessionPresent(c *conn) {
 		}
 		f.rule, f.at, f.absence, f.general, f.triggers = stateOutlives, d.At, true, true, append(f.triggers, c.Accepted)
 		f.expected = "after Session Present 0 the client has no subscriptions"
-		f.observed = say("%s comes, which only a subscription of the ended Session matches", named(d.Content))
+		f.observed = say("%s arrives, which only a subscription of the ended Session matches", named(d.Content))
 	default:
 		return
 	}

@@ -125,7 +125,7 @@ func (j *judge) unpublished(d *delivery) {
 	switch m := c.Server.FirstWithPayload(d.Payload); {
 	case m != nil && m.At < d.At && d.Payload != "" && (len(subs) > 0 || len(d.Topic.Messages) > 0 || !c.Session.OnlyExactFilters() || len(m.Topic.Filters(c.Session)) > 0):
 		f.rule, f.triggers = wrongTopic.under(byAlias(m)), []place{m.At}
-		f.expected, f.observed = say("%s keeps its Topic Name", named(m.Content)), say("it comes on %s", quote(d.Topic.Name))
+		f.expected, f.observed = say("%s keeps its Topic Name", named(m.Content)), say("it arrives on %s", quote(d.Topic.Name))
 	case !ok || len(subs) > 0 || len(d.Topic.Messages) > 0:
 		f.rule = unknownMessage
 		f.expected, f.observed = "the client gets messages as they were published", say("nobody has published %s", named(d.Content))
@@ -150,19 +150,19 @@ func (j *judge) unsubscribed(d *delivery, m *message) {
 	}
 	if c.Server.MatchesButForDollar(d.Topic, c.Session) {
 		f.rule, f.expected = dollarMatched, "a filter that begins with a wildcard matches no topic that begins with $"
-		f.observed, f.general = say("%s comes", named(d.Content)), len(d.Topic.Filters(c.Session)) > 0
+		f.observed, f.general = say("%s arrives", named(d.Content)), len(d.Topic.Filters(c.Session)) > 0
 	} else if s := lastOf(d.Topic.Filters(c.Session), d.At); s != nil && s.Unsubscribed {
 		// A server of several nodes may send UNSUBACK before all of them know.
 		f.rule, f.absence, f.general, f.triggers = afterUnsubscribe, true, s.Of.Shared, []place{s.Ending, s.Ended, m.At}
-		f.expected = say("no new message comes for %s after UNSUBACK", quote(s.Filter))
-		f.observed = say("%s comes, which was published later", named(d.Content))
+		f.expected = say("no new message arrives for %s after UNSUBACK", quote(s.Filter))
+		f.observed = say("%s arrives, which was published later", named(d.Content))
 	} else if s != nil {
 		f.general = true // it was refused
 	} else if s := lastOf(d.Topic.Filters(c.Session.Before), d.At); s != nil {
 		f.rule, f.absence, f.triggers = afterCleanStart, true, []place{s.Asked, c.Session.Conns[0].Asked, m.At}
 		f.general = s.Of.Shared || s.Granted == never || s.Ending < never
 		f.expected = "a new Session has none of the subscriptions and messages of the one before"
-		f.observed = say("%s comes, which only the discarded subscription %s matches", named(d.Content), quote(s.Filter))
+		f.observed = say("%s arrives, which only the discarded subscription %s matches", named(d.Content), quote(s.Filter))
 	} else {
 		f.general = c.Session.HasFilters() || c.Before != nil // a rule of section 4.7 may be more exact
 	}
@@ -186,7 +186,7 @@ func (j *judge) earlier(a *arrival) *finding {
 		!all(a.subs, func(s *subscription) bool { return j.settled(a.m, s.Asked) }) {
 		return nil
 	}
-	f := a.finding(beforeSubscribe, "a subscription brings only later messages, and the retained ones that it asks for", named(a.Content)+" comes, which was published before it")
+	f := a.finding(beforeSubscribe, "a subscription receives only later messages, and the retained ones that it asks for", named(a.Content)+" arrives, which was published before it")
 	f.absence, f.general = true, true
 	if len(a.Topic.Filters(a.Conn.Session.Before)) > 0 {
 		f.rule = f.under(afterCleanStart)
@@ -204,7 +204,7 @@ func (j *judge) noLocal(a *arrival) *finding {
 		!all(a.subs, func(s *subscription) bool { return s.NoLocal }) {
 		return nil
 	}
-	return a.ofOptions(ownMessage, "a subscription with No Local brings none of the client's own messages", named(a.Content)+" comes back to its publisher")
+	return a.ofOptions(ownMessage, "a subscription with No Local receives none of the client's own messages", named(a.Content)+" is delivered back to its publisher")
 }
 
 func (j *judge) qos(a *arrival) *finding {
@@ -226,8 +226,8 @@ func (j *judge) qos(a *arrival) *finding {
 	default:
 		return nil
 	}
-	f := a.ofOptions(r, say("a message published at QoS %d and granted QoS %d comes at QoS %d", published, most, want),
-		say("%s comes at QoS %d", named(a.Content), a.Packet.QoS))
+	f := a.ofOptions(r, say("a message published at QoS %d and granted QoS %d arrives at QoS %d", published, most, want),
+		say("%s arrives at QoS %d", named(a.Content), a.Packet.QoS))
 	f.general = f.general || r == qosTooLow && a.m.Conn.Version != a.Conn.Version
 	return f
 }

@@ -231,9 +231,9 @@ const clockSlack = 2
 // nothingCame says for how long something was missing.
 func (j *judge) nothingCame(from, to place) string {
 	if waited := j.Elapsed(from, to).Round(10 * time.Millisecond); waited > 0 {
-		return fmt.Sprintf("it did not come within %s", waited)
+		return fmt.Sprintf("it did not arrive within %s", waited)
 	}
-	return "it did not come"
+	return "it did not arrive"
 }
 
 // quote shows a string that may be long or hostile.

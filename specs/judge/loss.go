@@ -130,7 +130,7 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	case waited:
 		f.on, f.at, f.observed = w.On, w.At, j.nothingCame(max(taken, w.Since), w.At)
 	case overtaken:
-		f.on, f.at, f.observed = later.Conn, later.At, say("it did not come, and %s did, which was published after it", quote(later.Payload))
+		f.on, f.at, f.observed = later.Conn, later.At, say("it did not arrive, and %s did, which was published after it", quote(later.Payload))
 	default:
 		return
 	}
@@ -179,15 +179,15 @@ func (j *judge) overlap(m *message, taken place, s *subscription, last *delivery
 	f := finding{rule: overlapQoS, on: w.On, triggers: []place{s.Asked, m.At, last.At}, at: w.At, general: true}
 	if best < want {
 		f.missing = say("%s at QoS %d", publishOn(m), want)
-		f.expected = say("%s comes at QoS %d, since the subscription %s is among those that match", named(m.Content), want, quote(s.Filter))
-		f.observed = say("it comes only at QoS %d", best)
+		f.expected = say("%s arrives at QoS %d, since the subscription %s is among those that match", named(m.Content), want, quote(s.Filter))
+		f.observed = say("it arrives only at QoS %d", best)
 	} else {
 		if f.rule = overlapIdentifier; copies > 1 {
 			f.rule = copyIdentifier
 		}
 		f.missing = say("%s with Subscription Identifier %d", publishOn(m), s.Identifier)
-		f.expected = say("%s comes with Subscription Identifier %d, since the subscription %s is among those that match", named(m.Content), s.Identifier, quote(s.Filter))
-		f.observed = say("it comes %d time(s), and never with that identifier", copies)
+		f.expected = say("%s arrives with Subscription Identifier %d, since the subscription %s is among those that match", named(m.Content), s.Identifier, quote(s.Filter))
+		f.observed = say("it arrives %d time(s), and never with that identifier", copies)
 	}
 	if slices.ContainsFunc(m.Topic.Filters(to), func(f *filter) bool { return f.Shared }) {
 		f.rule = f.under(sharedLostToPlain)

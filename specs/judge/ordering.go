@@ -61,7 +61,7 @@ func (j *judge) order(a *arrival) *finding {
 		j.latest[key] = a
 		return nil
 	}
-	f := a.finding(outOfOrder, say("%s comes before %s, which was published after it", named(a.Content), quote(before.Payload)), say("%s comes first", quote(before.Payload)))
+	f := a.finding(outOfOrder, say("%s arrives before %s, which was published after it", named(a.Content), quote(before.Payload)), say("%s arrives first", quote(before.Payload)))
 	f.triggers = []place{a.m.At, before.m.At, before.At}
 	f.general = a.m.Packet.Retain || before.m.Packet.Retain || len(a.subs) > 1 || before.subs[0] != a.subs[0]
 	if a.Packet.Dup {

@@ -83,7 +83,7 @@ func (a *arrival) altered(r rule, id wire.PropertyID) *finding {
 	} else if a.Packet.Retain && !a.live() {
 		r.v5 = retainedProperties
 	}
-	return a.finding(r, say("%s comes with %s", named(a.Content), listed(a.m.Packet.Properties, id)), "it comes with "+listed(a.Packet.Properties, id))
+	return a.finding(r, say("%s arrives with %s", named(a.Content), listed(a.m.Packet.Properties, id)), "it arrives with "+listed(a.Packet.Properties, id))
 }
 
 // listed shows the properties with an identifier.
@@ -135,7 +135,7 @@ func (j *judge) expiry(a *arrival) *finding {
 	}
 	if held > float64(sent.Int)+clockSlack {
 		f := a.finding(expiredDelivered, say("%s is discarded when its Message Expiry Interval of %d s has passed", named(a.Content), sent.Int),
-			say("it comes after %.1f s in the server", held))
+			say("it arrives after %.1f s in the server", held))
 		if a.Packet.Retain && !a.live() {
 			f.v5 = retainedExpiry
 		}
@@ -153,8 +153,8 @@ func (j *judge) expiry(a *arrival) *finding {
 	if short {
 		bound = say("at least %.0f s", least)
 	}
-	f := a.finding(expiryNotReduced, say("%s comes with a Message Expiry Interval of %s", named(a.Content), bound),
-		"it comes with "+listed(a.Packet.Properties, wire.MessageExpiryInterval))
+	f := a.finding(expiryNotReduced, say("%s arrives with a Message Expiry Interval of %s", named(a.Content), bound),
+		"it arrives with "+listed(a.Packet.Properties, wire.MessageExpiryInterval))
 	f.general = short || blocked || a.m.Will && has && got.Int <= sent.Int
 	if a.m.Will {
 		f.v5 = willExpiry
@@ -186,7 +186,7 @@ func (j *judge) held(a *arrival, room place) float64 {
 func (j *judge) subscriptionIdentifiers(a *arrival) *finding {
 	got := a.Packet.Properties.Every(wire.SubscriptionIdentifier)
 	observed := func() string {
-		return say("%s comes with %s", named(a.Content), listed(got, wire.SubscriptionIdentifier))
+		return say("%s arrives with %s", named(a.Content), listed(got, wire.SubscriptionIdentifier))
 	}
 	if len(got) == 0 && a.Conn.V5() && all(a.subs, func(s *subscription) bool { return s.Identifier != 0 && s.Ending > a.At }) {
 		f := a.ofOptions(identifierMissing, say("a message for %s has its Subscription Identifier %d", quote(a.subs[0].Filter), a.subs[0].Identifier), observed())

@@ -40,7 +40,7 @@ func (j *judge) count(a *arrival) *finding {
 		if a.Flight.First.Conn.Run != a.Conn.Run || a.Flight.Released > a.At || a.Flight.Over < a.At && len(a.subs) > 1 {
 			return nil
 		}
-		f := a.finding(qos2Again, "after PUBREL the PUBLISH is not sent again", say("%s comes again with Packet Identifier %d", named(a.Content), a.Packet.ID))
+		f := a.finding(qos2Again, "after PUBREL the PUBLISH is not retransmitted", say("%s is retransmitted with Packet Identifier %d", named(a.Content), a.Packet.ID))
 		f.triggers = []place{a.Flight.First.At, a.Flight.Released}
 		return f
 	}
@@ -53,8 +53,8 @@ func (j *judge) count(a *arrival) *finding {
 	if c.n <= most || qos == 1 || a.Packet.QoS == 1 || c.first.Packet.QoS == 1 || a.m.Conn.Session.Doubt < a.At || a.At > j.Restarted || a.Packet.QoS == 0 && a.shared() {
 		return nil
 	}
-	f := a.finding(tooManyCopies, say("%s, published at QoS %d, comes at most once for each of %d matching subscription(s)", named(a.Content), qos, len(a.subs)),
-		say("it comes %d times", c.n))
+	f := a.finding(tooManyCopies, say("%s, published at QoS %d, arrives at most once for each of %d matching subscription(s)", named(a.Content), qos, len(a.subs)),
+		say("it arrives %d times", c.n))
 	f.triggers = append(f.triggers, c.first.At)
 	f.absence = a.m.Packet.Retain && c.n <= 2*len(a.subs)
 	f.general = f.absence || a.Packet.QoS != qos
@@ -94,7 +94,7 @@ func (j *judge) firstDup(a *arrival) *finding {
 	} else if a.Packet.QoS == 2 {
 		r = dupFirstQoS2
 	}
-	f := a.finding(r, "the first attempt to deliver a message has DUP 0", named(a.Content)+" comes with DUP 1")
+	f := a.finding(r, "the first attempt to deliver a message has DUP 0", named(a.Content)+" arrives with DUP 1")
 	f.general, f.absence = later, queued
 	return f
 }

@@ -45,7 +45,7 @@ func (j *judge) lookedUp(a *arrival) bool {
 func (j *judge) retainFlag(a *arrival) *finding {
 	switch published := a.m.Packet.Retain; {
 	case a.Packet.Retain && !published:
-		f := a.finding(retainStored, "a message published with RETAIN 0 is neither stored nor sent with RETAIN 1", named(a.Content)+" comes with RETAIN 1")
+		f := a.finding(retainStored, "a message published with RETAIN 0 is neither stored nor sent with RETAIN 1", named(a.Content)+" arrives with RETAIN 1")
 		switch {
 		case a.m.Will:
 			f.rule = retainWill
@@ -58,14 +58,14 @@ func (j *judge) retainFlag(a *arrival) *finding {
 	case a.Packet.Retain || !published:
 		return nil
 	case all(a.subs, asPublished):
-		f := a.ofOptions(retainCleared, "with Retain As Published a message keeps RETAIN 1", named(a.Content)+" comes with RETAIN 0")
+		f := a.ofOptions(retainCleared, "with Retain As Published a message keeps RETAIN 1", named(a.Content)+" arrives with RETAIN 0")
 		f.general = f.general || !a.live() || a.m.Will
 		if a.m.Will {
 			f.rule = f.under(willNotRetained)
 		}
 		return f
 	case all(a.subs, func(s *subscription) bool { return looksUp(s) && j.settled(a.m, s.Asked) }):
-		f := a.finding(lookupUnflagged, "a retained message that a new subscription brings has RETAIN 1", named(a.Content)+" comes with RETAIN 0")
+		f := a.finding(lookupUnflagged, "a retained message that a new subscription receives has RETAIN 1", named(a.Content)+" arrives with RETAIN 0")
 		f.absence, f.general = true, a.m.Will
 		return f
 	}
@@ -96,7 +96,7 @@ func (j *judge) retainedStore(a *arrival) *finding {
 		}
 	}
 	if from == never {
-		f := a.finding(retainForwarded, "a message that is forwarded to an existing subscription has RETAIN 0", named(a.Content)+" comes with RETAIN 1")
+		f := a.finding(retainForwarded, "a message that is forwarded to an existing subscription has RETAIN 0", named(a.Content)+" arrives with RETAIN 1")
 		f.absence, f.general = true, true
 		return f
 	}
@@ -104,7 +104,7 @@ func (j *judge) retainedStore(a *arrival) *finding {
 	if !ok || last.Droppable || !j.settled(last.message, from) || a.At > j.Restarted || !j.precedes(a.m, last) {
 		return nil
 	}
-	f := a.finding(retainedReplaced, say("%s has replaced the retained message before it", named(last.Content)), named(a.Content)+" still comes as retained")
+	f := a.finding(retainedReplaced, say("%s has replaced the retained message before it", named(last.Content)), named(a.Content)+" still arrives as retained")
 	if last.Payload == "" {
 		f.rule, f.expected = retainedDeleted, "an empty payload has deleted the retained message"
 	} else if last.Will {
@@ -132,7 +132,7 @@ func (j *judge) unwanted(a *arrival) *finding {
 	if !ok || j.lookups[key] <= asked && slices.ContainsFunc(a.subs, looksUp) {
 		return nil
 	}
-	observed := named(a.Content) + " comes with RETAIN 1"
+	observed := named(a.Content) + " arrives with RETAIN 1"
 	s := a.subs[0]
 	var f *finding
 	switch {
@@ -143,14 +143,14 @@ func (j *judge) unwanted(a *arrival) *finding {
 	case slices.ContainsFunc(a.subs, looksUp) && j.lookups[key] <= asked*len(a.Topic.Filters(key.session)):
 		return nil // each look-up may bring a copy for each matching subscription
 	case s.Of.Shared:
-		f = a.finding(lookupShared, "a Shared Subscription brings no retained messages", observed)
+		f = a.finding(lookupShared, "a Shared Subscription receives no retained messages", observed)
 	case s.RetainHandling == 2:
-		f = a.finding(lookupNever, "Retain Handling 2 brings no retained messages", observed)
+		f = a.finding(lookupNever, "Retain Handling 2 sends no retained messages", observed)
 	case !looksUp(s):
-		f = a.finding(lookupNotNew, "Retain Handling 1 brings no retained messages if the subscription exists", observed)
+		f = a.finding(lookupNotNew, "Retain Handling 1 sends no retained messages if the subscription exists", observed)
 	default:
-		f = a.finding(lookupTooOften, say("the retained message of a topic comes once for each of %d subscription(s) that ask for it", asked),
-			say("%s comes with RETAIN 1 %d times", named(a.Content), j.lookups[key]))
+		f = a.finding(lookupTooOften, say("the retained message of a topic arrives once for each of %d subscription(s) that ask for it", asked),
+			say("%s arrives with RETAIN 1 %d times", named(a.Content), j.lookups[key]))
 		if s.Several {
 			f.rule = f.under(oneOfSeveral)
 		}
@@ -171,7 +171,7 @@ func (j *judge) emptyRetained(d *delivery, sent []*message, subs []*subscription
 		j.report(finding{
 			rule: emptyStored, on: d.Conn, triggers: []place{last.At, subs[0].Asked}, at: d.At,
 			expected: "a message with an empty payload is not stored as retained",
-			observed: say("a new subscription brings one on %s with RETAIN 1", quote(d.Topic.Name)),
+			observed: say("a new subscription receives one on %s with RETAIN 1", quote(d.Topic.Name)),
 		})
 	}
 	return last.Packet.Retain

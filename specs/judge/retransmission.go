@@ -49,7 +49,7 @@ func (j *judge) resumed(c *conn, inherited []*flight) {
 		if first := d.Flight.First; d.Repeat && !d.Packet.Dup && first.Conn != c && first.At < c.Asked && came[d.Content] == d && j.kept(first, c) {
 			j.report(finding{
 				rule: retransmittedNoDup, on: c, triggers: []place{first.At, c.Asked}, at: d.At, general: !plainFlight(first),
-				expected: "a retransmitted PUBLISH has DUP 1", observed: named(d.Content) + " comes again with DUP 0",
+				expected: "a retransmitted PUBLISH has DUP 1", observed: named(d.Content) + " is retransmitted with DUP 0",
 			})
 		}
 		// Package wire judges identifiers that are in flight on the same connection.
@@ -95,7 +95,7 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 			!d.Content.Messages[0].Packet.Retain && other.At < c.Session.Doubt && (other.Packet.Dup || other.Packet.QoS == 2) {
 			found.rule, found.at, found.general = identifierChanged, other.At, !plainFlight(d)
 			found.expected = say("%s is retransmitted with its Packet Identifier %d", named(d.Content), id)
-			found.observed = say("it comes with Packet Identifier %d", other.Packet.ID)
+			found.observed = say("it arrives with Packet Identifier %d", other.Packet.ID)
 			j.report(found)
 		}
 		return
@@ -142,7 +142,7 @@ func (j *judge) acknowledged(a *arrival) *finding {
 	if over > a.Conn.Asked || on.RoundTrip(over) > on.Closing() || !j.settledAt(over, on.Closing()) || a.At > j.Restarted {
 		return nil
 	}
-	f := a.finding(acknowledgedAgain, "a message that the client has acknowledged is not sent again", named(a.Content)+" comes again when the Session is resumed")
+	f := a.finding(acknowledgedAgain, "a message that the client has acknowledged is not retransmitted", named(a.Content)+" is retransmitted when the Session is resumed")
 	if a.Flight.Rejected {
 		f.rule = rejectedAgain
 	}

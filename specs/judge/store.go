@@ -135,7 +135,7 @@ func (j *judge) retainedLoss(t *transcript.Topic, s *subscription) {
 	}
 	f := finding{
 		rule: retainedMissing, on: w.On, triggers: []place{m.At, s.Asked}, at: w.At, missing: publishOn(m) + " with RETAIN 1",
-		expected: say("the subscription %s brings %s, which is retained", quote(s.Filter), named(m.Content)), observed: j.nothingCame(s.Granted, w.At),
+		expected: say("the subscription %s receives %s, which is retained", quote(s.Filter), named(m.Content)), observed: j.nothingCame(s.Granted, w.At),
 		general: !shown || seen > s.Asked || s.Of.Wildcard() || j.unusual[s.Conn] || !s.First || m.Will || m.Expires() || len(t.Messages) > 1 ||
 			m.Conn.Closing() < w.At || w.On != s.Conn,
 	}

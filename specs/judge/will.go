@@ -22,14 +22,14 @@ func (j *judge) will(a *arrival) *finding {
 	if !a.m.Will || owner.Session.Doubt < never || j.Restarted < never || framed(owner) {
 		return nil
 	}
-	comes := named(a.Content) + " comes"
+	comes := named(a.Content) + " arrives"
 	served, delay := min(j.willFrom(owner), a.At), willDelay(a.m)
 	lifetime, _ := owner.Lifetime()
 	within := func(at place) bool { return j.seconds(served, at)+clockSlack < float64(min(delay, lifetime)) }
 	var f *finding
 	switch next := owner.Next; {
 	case owner.Lasted(a.At) && owner.Closing() > owner.LastServed():
-		f = a.finding(willWhileConnected, "a will is published only after its connection has closed", comes+", and the server goes on answering its client")
+		f = a.finding(willWhileConnected, "a will is published only after its connection has closed", comes+", and the server keeps answering its client")
 	case j.discardsWill(owner) && owner.Disconnected < a.At:
 		f = a.finding(willAfterDisconnect, "DISCONNECT discards the will", comes)
 		// A close of the client may reset the connection before DISCONNECT is read.
@@ -39,7 +39,7 @@ func (j *judge) will(a *arrival) *finding {
 	case (next == nil || next.Asked > a.At) && within(a.At):
 		f = a.finding(willBeforeDelay, say("the will waits for its Will Delay Interval of %d s", delay), say("%s within %.1f s", comes, j.seconds(served, a.At)))
 	case next != nil && next.Asked < a.At && next.Run == owner.Run && within(next.Accepted):
-		f = a.finding(willAfterReturn, say("no will is published if the client is back within the Will Delay Interval of %d s", delay), comes)
+		f = a.finding(willAfterReturn, say("no will is published if the client reconnects within the Will Delay Interval of %d s", delay), comes)
 		f.triggers, f.general = append(f.triggers, next.Asked), next.Closing() < a.At || !within(a.At)
 	default:
 		return nil

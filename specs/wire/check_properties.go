@@ -13,7 +13,7 @@ func (c *checker) text(r Received, what, s string) {
 
 // half judges the name or value of a User Property.
 func (c *checker) half(r Received, what, s string) {
-	c.judge(rulePair, r, utf8.ValidString(s) && strings.IndexByte(s, 0) < 0, "the %s of a User Property is a legal UTF-8 string", what)
+	c.judge(rulePair, r, utf8.ValidString(s) && strings.IndexByte(s, 0) < 0, "the %s of a User Property is a valid UTF-8 string", what)
 }
 
 // properties judges those of a packet: legal for it, not doubled, values in
@@ -33,11 +33,11 @@ func (c *checker) properties(r Received, t Type, ps Properties) {
 		known, ok := properties[p.ID]
 		if !ok || !known.in.has(t) {
 			legal = false
-			c.judge(ruleProperties, r, false, "%s has only properties that are legal in it, not %s", t, p.ID)
+			c.judge(ruleProperties, r, false, "%s has only properties that are valid in it, not %s", t, p.ID)
 			continue
 		}
 		if rule, ok := ruleValue[placed{t, p.ID}]; ok {
-			c.judge(rule, r, inRange(p), "%s has a legal value, not %d", p.ID, p.Int)
+			c.judge(rule, r, inRange(p), "%s has a valid value, not %d", p.ID, p.Int)
 		}
 		c.string(r, known.kind, p)
 	}
@@ -52,7 +52,7 @@ func (c *checker) properties(r Received, t Type, ps Properties) {
 	c.quiet(r, t, count)
 	if count[ServerReference] > 0 && properties[ServerReference].in.has(t) {
 		code := string(Codes(r.Packet))
-		c.judge(ruleServerReference, r, code == "\x9c" || code == "\x9d", "a Server Reference comes with the code 0x9C or 0x9D")
+		c.judge(ruleServerReference, r, code == "\x9c" || code == "\x9d", "a Server Reference is sent only with the code 0x9C or 0x9D")
 	}
 }
 

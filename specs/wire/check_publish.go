@@ -72,15 +72,15 @@ func (c *checker) identifier(r Received, p Publish) {
 	}
 	switch {
 	case again && !p.Dup && before == now:
-		c.judge(ruleDupAgain, r, false, "a message that is sent again has DUP 1")
+		c.judge(ruleDupAgain, r, false, "a retransmitted message has DUP 1")
 		fallthrough // with DUP 1 it would still be a breach
 	case p.Dup && (!again || before == now):
-		c.judge(ruleNoLiveResend, r, !again, "an open message is not sent again on the same connection")
+		c.judge(ruleNoLiveResend, r, !again, "a message in flight is not retransmitted on the same connection")
 	default:
 		c.judge(ruleFreeID, r, !again, "a new delivery has a Packet Identifier that is free")
 	}
 	if most, ok := c.announced(ReceiveMaximum); ok && most > 0 {
-		c.judge(ruleReceiveMaximum, r, len(c.open) <= int(most), "no more deliveries are open than the client's Receive Maximum of %d", most)
+		c.judge(ruleReceiveMaximum, r, len(c.open) <= int(most), "no more messages are in flight than the client's Receive Maximum of %d", most)
 	}
 }
 

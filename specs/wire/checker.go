@@ -84,7 +84,7 @@ func (c *checker) accuse(rule rule, r Received, expected, observed string) {
 // seq is the number of that packet.
 func (c *checker) dataFrame(op Opcode, seq int) {
 	if !c.holds(ruleBinary, op == OpBinary) {
-		c.accuse(ruleBinary, Received{Seq: seq}, "MQTT travels in binary frames", fmt.Sprintf("packet %d comes in a %s frame", seq, op))
+		c.accuse(ruleBinary, Received{Seq: seq}, "MQTT travels in binary frames", fmt.Sprintf("packet %d arrives in a %s frame", seq, op))
 	}
 }
 
@@ -151,9 +151,9 @@ func (c *checker) order(r Received) {
 	switch {
 	case limited && limit < connack && c.connacks == 0 && r.Type != CONNACK:
 	case r.Type == DISCONNECT && five:
-		c.judge(ruleNoEarlyBye, r, c.accepted, "a server sends no DISCONNECT before a success CONNACK")
+		c.judge(ruleNoEarlyBye, r, c.accepted, "a server sends no DISCONNECT before a successful CONNACK")
 	case five && r.Type != CONNACK && r.Type != AUTH:
-		c.judge(ruleConnackFirst, r, c.accepted, "a server sends a success CONNACK before any other packet than AUTH")
+		c.judge(ruleConnackFirst, r, c.accepted, "a server sends a successful CONNACK before any other packet than AUTH")
 	case five && r.Type == CONNACK && c.connacks == 0, !five && r.Seq == 1:
 		c.judge(ruleConnackFirst, r, r.Type == CONNACK, "CONNACK is the first packet that a server sends")
 	}
