@@ -151,7 +151,7 @@ func (j *judge) prematurePubrel(c *conn) {
 
 func (j *judge) missingAnswer(c *conn, r *request) {
 	w, waited := c.Waited(r.Awaits)
-	if !waited || !j.overdue(r.At, w.At, 0) || c.Garbled < never || framed(c) || j.discarded(c, r) {
+	if !waited || !j.overdue(r.At, w.At, 0) || c.Garbled < never || j.framed(c) || j.discarded(c, r) {
 		return
 	}
 	if c.Excuse < w.At && j.Second > 0 && c.LastServed() < w.At {
@@ -189,7 +189,7 @@ func answerTo(r *request) string {
 
 // framed tells whether the connection is a WebSocket. A history does not show its frames,
 // which may have violated a rule.
-func framed(c *conn) bool { return strings.HasPrefix(c.URL, "ws") }
+func (j *judge) framed(c *conn) bool { return !j.ValidFrames && strings.HasPrefix(c.URL, "ws") }
 
 // onlySuspect tells whether nothing but a request can have made the server stop serving a
 // connection: it had answered the packet before, and no client had violated a rule.
@@ -201,7 +201,7 @@ func (j *judge) onlySuspect(c *conn, r *request, at place) bool {
 func (j *judge) missingPubrel(c *conn) {
 	w, waited := c.Waited(wire.PUBREL)
 	for _, d := range c.Deliveries {
-		if f := d.Flight; waited && f != nil && f.Acked > d.At && f.First.Packet.QoS == 2 && !f.Rejected && f.Released == never && j.overdue(f.Acked, w.At, 0) && w.At < c.Session.Doubt && !framed(c) {
+		if f := d.Flight; waited && f != nil && f.Acked > d.At && f.First.Packet.QoS == 2 && !f.Rejected && f.Released == never && j.overdue(f.Acked, w.At, 0) && w.At < c.Session.Doubt && !j.framed(c) {
 			answer := say("PUBREL with Packet Identifier %d", f.First.Packet.ID)
 			j.starved[c.Session] = true
 			j.report(finding{

@@ -31,7 +31,7 @@ func falseReason(c *conn) bool {
 func (j *judge) closed(c *conn) {
 	end := min(c.Dismissed, c.Ended)
 	if end == never || end != c.Closing() || c.Accepted > end || c.Session.Doubt < end || c.Doubt < never || j.Restarted < never ||
-		framed(c) || j.fellSilent(c, end) || j.trespassed[c] {
+		j.framed(c) || j.fellSilent(c, end) || j.trespassed[c] {
 		return
 	}
 	if !falseReason(c) && (c.Excuse < end || c.Dismissed < never && !blamesClient(c.DismissCode) || hasPacketLimit(c)) {

@@ -32,6 +32,8 @@ type Profile struct {
 	TopicPrefixes []string
 	// ClientPrefix begins the Client Identifiers that had no Session before the history.
 	ClientPrefix string
+	// ValidFrames tells that the clients have sent only whole binary messages over WebSocket.
+	ValidFrames bool
 	// Patience is how long the server may take for what it owes.
 	Patience time.Duration
 	// ResumeDelay is how much longer it may take after it has resumed a Session.

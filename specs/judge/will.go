@@ -19,7 +19,7 @@ var (
 // will judges a Will Message that has come.
 func (j *judge) will(a *arrival) *finding {
 	owner := a.m.Conn
-	if !a.m.Will || owner.Session.Doubt < never || j.Restarted < never || framed(owner) {
+	if !a.m.Will || owner.Session.Doubt < never || j.Restarted < never || j.framed(owner) {
 		return nil
 	}
 	comes := named(a.Content) + " arrives"
@@ -57,7 +57,7 @@ func (j *judge) discardsWill(c *conn) bool { return c.Disconnect.Code == 0 && j.
 func (j *judge) willFrom(c *conn) place {
 	end := c.Closing()
 	if min(c.Doubt, c.Excuse, c.Garbled, c.Dismissed, c.Ended, j.Restarted) <= min(end, never-1) || c.Dismissed < never && c.Next == nil ||
-		j.trespassed[c] || framed(c) || j.fellSilent(c, min(end, place(len(j.Steps)-1))) {
+		j.trespassed[c] || j.framed(c) || j.fellSilent(c, min(end, place(len(j.Steps)-1))) {
 		return c.LastServed()
 	}
 	return end
@@ -88,7 +88,7 @@ func (j *judge) willDue(m *message) place {
 	}
 	said := slices.ContainsFunc(c.Sent, func(p sent) bool { return p.Type == wire.DISCONNECT })
 	switch {
-	case due == never || c.Accepted > c.Closing() || c.Garbled < never || framed(c):
+	case due == never || c.Accepted > c.Closing() || c.Garbled < never || j.framed(c):
 	case c.Doubt < never && (said || c.Ended > c.Cut || next != nil || j.Second <= 0):
 		// What the server has made of the client's bytes is not known.
 	case said && c.Disconnect.Code == 0:

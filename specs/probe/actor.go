@@ -19,6 +19,9 @@ func (a *Actor) Send(packets ...wire.Packet) { a.c.Force(packets...) }
 // SendBytes writes bytes as they are.
 func (a *Actor) SendBytes(raw []byte) { a.c.SendBytes(raw) }
 
+// SendFrames writes WebSocket frames as they are.
+func (a *Actor) SendFrames(frames ...wire.WSFrame) { a.c.SendFrames(frames...) }
+
 // Offered tells whether a packet keeps to the broker's profile and to the limits of its CONNACK.
 func (a *Actor) Offered(p wire.Packet) bool {
 	var used []Feature

@@ -22,6 +22,9 @@ type Stage struct {
 	arrived chan struct{}
 	actors  []*Actor
 	settle  time.Duration
+
+	breaches []committed
+	subject  string
 }
 
 // NewStage returns a stage in the running spec, or nil if that is ending. End it with End.
@@ -110,11 +113,12 @@ func (s *Stage) Suspicions() (causes []string) {
 // Flawless tells whether the judge has no suspicion and no warning, and the packet rules no violation.
 func (s *Stage) Flawless() bool {
 	return !slices.ContainsFunc(s.actors, func(a *Actor) bool { return len(a.c.conn.Violations()) > 0 }) &&
-		len(judge.Judge(s.waitedLong(), s.profile(time.Nanosecond))) == 0
+		len(judge.Judge(s.waitedLong(), s.profile(time.Nanosecond))) == 0 && len(s.undetected(s.b.spec.trace.History())) == 0
 }
 
 func (s *Stage) profile(settle time.Duration) judge.Profile {
 	profile := s.b.judgeProfile()
+	profile.ValidFrames = true
 	profile.TopicPrefixes, profile.Settle = []string{s.topic, "$" + s.topic}, settle
 	return profile
 }
@@ -143,10 +147,10 @@ func (s *Stage) judge(h wire.History) (violations []Outcome, owed bool) {
 		case v.Marks[len(v.Marks)-1].Event == madeUp:
 			owed = true
 		case !malformed(v, format):
-			violations = append(violations, outcomeOf(v))
+			violations = append(violations, outcomeOf(s.attributed(v)))
 		}
 	}
-	return violations, owed
+	return append(violations, s.undetected(h)...), owed
 }
 
 // owedTypes are the packets that a server may owe without having been asked.

@@ -27,6 +27,9 @@ type client struct {
 	held  []wire.Ack
 	// amend changes each acknowledgement of a delivery before it is sent.
 	amend func(*wire.Ack)
+	// write sends the bytes of its packets, if not all in one write, and observe sees what it reads.
+	write   func([]byte)
+	observe func(wire.Received)
 	// deliveries are the PUBLISH packets that it has read.
 	deliveries []wire.Publish
 
@@ -125,7 +128,11 @@ func (c *client) ask(packets ...wire.Packet) {
 		c.unconfirmed = message || len(c.awaited) == owed
 	}
 	c.p.settled = false
-	c.Send(packets...)
+	if c.write != nil {
+		c.write(wire.Bytes(c.v, packets...))
+	} else {
+		c.Send(packets...)
+	}
 }
 
 func (c *client) note(packet wire.Packet) wire.Packet {
@@ -202,6 +209,9 @@ func (c *client) read() bool {
 	c.packets += len(arrived)
 	var acks []wire.Ack
 	for _, r := range arrived {
+		if c.observe != nil {
+			c.observe(r)
+		}
 		if ack, due := c.receive(r); due {
 			acks = append(acks, ack)
 		}

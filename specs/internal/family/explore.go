@@ -55,6 +55,8 @@ type explorer struct {
 	b     *probe.Broker
 	until time.Time // no scenario begins later, but to reduce another
 
+	claims claims
+
 	resultsMu sync.Mutex
 	results   map[string]*result
 	cleared   cleared
@@ -163,7 +165,10 @@ func (e *explorer) playOnce(t *ticket, r *result, pace time.Duration) {
 	defer stage.End()
 	ctx, cancel := context.WithTimeout(e.ctx, e.longest())
 	defer cancel()
-	p := &play{v: e.b.Version, target: e.b.Target, ctx: ctx, stage: stage, turn: t, pacing: pacing{pace: pace, cleared: &e.cleared}}
+	p := &play{
+		v: e.b.Version, target: e.b.Target, ctx: ctx, stage: stage, turn: t, pacing: pacing{pace: pace, cleared: &e.cleared},
+		scenario: r.scenario, claims: &e.claims,
+	}
 	stage.Pace(pace)
 	r.stop = p.perform(func() { e.run(p, r.scenario) })
 	r.played, r.violations = r.ending != interrupted, p.violations

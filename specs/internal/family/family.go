@@ -33,6 +33,8 @@ type Family struct {
 	// Timed tells that its scenarios wait for timers, Deep that they run only at probe.DepthDeep,
 	// and Disruptive that they can stall or kill a broker.
 	Timed, Deep, Disruptive bool
+	// WebSocket tells that it needs such a listener.
+	WebSocket bool
 
 	generator
 }
@@ -68,6 +70,7 @@ var All = sync.OnceValue(func() []*Family {
 	return slices.Concat(
 		timedJourneys(), journeys(),
 		[]*Family{outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), willSequences(), aliasSequences()},
+		sweeps(), endurance(),
 	)
 })
 

@@ -20,6 +20,8 @@ type play struct {
 	ctx      context.Context
 	stage    *probe.Stage
 	turn     turn
+	scenario scenario
+	claims   *claims
 	clients  []*client
 	payloads int
 	// violations are those of the history when it was last judged, and settled tells that

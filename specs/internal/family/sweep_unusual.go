@@ -1,0 +1,408 @@
+package family
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+func unusualInput() []row {
+	return slices.Concat(unusualStrings(), userProperties(), legalCodes(), packetIdentifiers(), filterCounts(),
+		lengths(), smallPackets(), segments(), similarClients())
+}
+
+// echo has a client subscribe to the topic of a message and publish it.
+func (c *client) echo(m wire.Publish) {
+	c.subscribe(wire.Subscription{Filter: m.Topic, QoS: max(1, m.QoS)})
+	c.publish(m)
+}
+
+// attempt returns a client whose CONNECT the broker may refuse or leave unanswered.
+func (p *play) attempt(name string, options ...option) *client {
+	c := p.dial(name, p.v)
+	c.hello(p.stage.ConnectPacket(), options)
+	c.admitted()
+	return c
+}
+
+func (c *client) admitted() {
+	if c.p.await(wire.CONNACK, prompt, func() bool { return len(c.awaited) == 0 || !c.Open() }); !c.open() {
+		c.p.stop(unsupported, "the broker does not accept the CONNECT of the scenario")
+	}
+}
+
+var unaltered = both("MQTT-4.7.3-4")
+
+// legalStrings has a string of each class that every server has to take, with one that a
+// server might confuse it with.
+var legalStrings = []struct {
+	id, words, text, twin string
+	subject               keys
+}{
+	{"bom-start", "U+FEFF at the start", "\ufeffa", "a", keys{"MQTT-1.5.3-3", "MQTT-1.5.4-3"}},
+	{"bom-middle", "U+FEFF in the middle", "a\ufeffb", "ab", keys{"MQTT-1.5.3-3", "MQTT-1.5.4-3"}},
+	{"bom-end", "U+FEFF at the end", "a\ufeff", "a", keys{"MQTT-1.5.3-3", "MQTT-1.5.4-3"}},
+	{"upper-case", "upper case", "Ab", "ab", both("4.7.3-case-sensitive")},
+	{"upper-case-accent", "an upper-case letter outside ASCII", "\u00c9", "\u00e9", both("4.7.3-case-sensitive")},
+	{"space-start", "a leading space", " a", "a", both("4.7.3-spaces")},
+	{"space-end", "a trailing space", "a ", "a", both("4.7.3-spaces")},
+	{"spaces", "two spaces", "a  b", "a b", both("4.7.3-spaces")},
+	{"combining", "a combining accent", "e\u0301", "\u00e9", unaltered},
+	{"ligature", "a ligature", "\ufb01", "fi", unaltered},
+	{"no-break-space", "U+00A0", "a\u00a0b", "a b", unaltered},
+	{"zero-width", "U+200B", "a\u200bb", "ab", unaltered},
+	{"two-bytes", "U+07FF", "\u07ff", "?", unaltered},
+	{"three-bytes", "U+0800", "\u0800", "?", unaltered},
+	{"around-surrogates", "U+D7FF and U+E000", "\ud7ff\ue000", "??", unaltered},
+	{"replacement", "U+FFFD", "\ufffd", "?", unaltered},
+	{"four-bytes", "U+10000 and U+1F600", "\U00010000\U0001f600", "\U00010000\U0001f601", unaltered},
+	{"highest", "U+10FFFD", "\U0010fffd", "\ufffd", unaltered},
+	{"low-bytes", "code points that end in the bytes of +, #, / and U+0000", "\u012b\u0123\u012f\u0100", "a", unaltered},
+	{"full-width", "a full-width +", "\uff0b", "a", unaltered},
+	{"dot", "a dot", "a.b", "a/b", unaltered},
+	{"dots", "the level ..", "b/../a", "a", unaltered},
+	{"star", "an asterisk", "*", "a", unaltered},
+	{"greater", "a greater-than sign", ">", "a", unaltered},
+	{"backslash", "a backslash", `a\b`, "a/b", unaltered},
+	{"percent", "a percent escape", "a%2Fb", "a/b", unaltered},
+	{"format", "format verbs", "%s%c%u", "a", unaltered},
+	{"pattern", "a regular expression", "[ab]?(a|b)", "a", unaltered},
+	{"punctuation", "punctuation", `a,b;c:d='e'&"f"`, "a", unaltered},
+	{"number", "leading zeros", "007", "7", unaltered},
+}
+
+func unusualStrings() (list []row) {
+	for _, s := range legalStrings {
+		add := func(group, where string, run func(*play), needs ...probe.Feature) {
+			list = append(list, newRow(group, s.id, s.words+" in "+where, run).about(s.subject).with(needs...))
+		}
+		twins := func(p *play) []wire.Publish { return []wire.Publish{p.message(s.text, 1), p.message(s.twin, 1)} }
+		add("topic", "a Topic Name and a Topic Filter", func(p *play) {
+			c := p.connect("client")
+			c.subscribe(p.filter(s.text, 1))
+			p.connect("other").subscribe(p.filter(s.twin, 1))
+			c.publish(twins(p)...)
+		})
+		add("unsubscribe", "an UNSUBSCRIBE", func(p *play) {
+			c := p.connect("client")
+			c.subscribe(p.filter(s.text, 1), p.filter(s.twin, 1))
+			c.unsubscribe(p.topic(s.text))
+			c.publish(twins(p)...)
+		})
+		add("retained", "the topic of a retained message", func(p *play) {
+			c, messages := p.connect("client"), twins(p)
+			c.publish(retained(messages[0]), retained(messages[1]))
+			p.barrier()
+			c.subscribe(p.filter(s.text, 1))
+		}, probe.Retain)
+		add("will", "a Will Topic", func(p *play) {
+			p.connect("subscriber").subscribe(p.filter(s.text, 1))
+			p.attempt("client", withWill(p.message(s.text, 1))).drop()
+		}, probe.Wills)
+		list = append(list, newRow("properties", s.id, s.words+" in each property of a PUBLISH", func(p *play) {
+			p.connect("client").echo(described(p.message("a", 1), s.text, p.topic(s.text)))
+		}).only(wire.V5), newRow("will-properties", s.id, s.words+" in each Will Property", func(p *play) {
+			p.connect("subscriber").subscribe(p.filter("a", 1))
+			p.attempt("client", withWill(described(p.message("a", 1), s.text, p.topic(s.text)))).drop()
+		}).only(wire.V5).with(probe.Wills))
+	}
+	return append(list, newRow("properties", "empty", "an empty string in each property of a PUBLISH that can have one", func(p *play) {
+		p.connect("client").echo(described(p.message("a", 1), "", p.topic("reply")))
+	}).only(wire.V5))
+}
+
+// described returns a message with a string in its payload and in each property that has one.
+func described(m wire.Publish, s, responseTopic string) wire.Publish {
+	m.Payload = s + m.Payload
+	m.Properties = wire.Properties{
+		number(wire.PayloadFormatIndicator, 1), text(wire.ContentType, s), text(wire.ResponseTopic, responseTopic),
+		{ID: wire.CorrelationData, Bin: []byte(s)}, userProperty(s, "value"), userProperty("name", s),
+	}
+	return m
+}
+
+// proceed sends the packet of a carrier, and has the connection carry another message.
+func proceed(c *client, packet wire.Packet) {
+	if connect, ok := packet.(wire.Connect); ok {
+		c.p.connect("control") // the broker has room
+		c.hello(connect, nil)
+		c.admitted()
+	} else {
+		c.request(packet)
+	}
+	c.echo(c.p.message("next", 1))
+}
+
+// leaveWith ends a connection whose will has a subscriber.
+func (p *play) leaveWith(packet wire.Disconnect) {
+	p.connect("subscriber").subscribe(p.filter("will", 1))
+	p.connect("client", withWill(p.message("will", 1))).disconnectWith(packet)
+}
+
+func userProperties() (list []row) {
+	pair := userProperty("name", "value")
+	for _, form := range []struct {
+		id, words  string
+		properties wire.Properties
+	}{
+		{"empty-name", "a User Property with an empty name", wire.Properties{userProperty("", "value")}},
+		{"empty-value", "a User Property with an empty value", wire.Properties{userProperty("name", "")}},
+		{"empty-pair", "an empty User Property before another", wire.Properties{userProperty("", ""), pair}},
+		{"repeated", "the same User Property three times", wire.Properties{pair, pair, pair}},
+		{"unusual", "a User Property with unusual characters", wire.Properties{userProperty("\ufeff#+", "\ufffd\U0001f600")}},
+		{"length-127", "a Property Length of 127", wire.Properties{userProperty("n", strings.Repeat("v", 121))}},
+		{"length-128", "a Property Length of 128", wire.Properties{userProperty("n", strings.Repeat("v", 122))}},
+		{"none", "an explicit Property Length of 0", wire.Properties{}},
+	} {
+		for _, in := range carriers {
+			list = append(list, newRow(in.id+".user-property", form.id, in.name+" with "+form.words, func(p *play) {
+				proceed(in.prepare(p, form.properties))
+			}).only(wire.V5).with(in.needs...))
+		}
+		list = append(list, newRow("disconnect.user-property", form.id, "a DISCONNECT with "+form.words, func(p *play) {
+			p.leaveWith(wire.Disconnect{Properties: form.properties})
+		}).only(wire.V5).with(probe.Wills))
+	}
+	return list
+}
+
+// legalCodes are the Reason Codes that a client may send, with and without a Reason String.
+func legalCodes() (list []row) {
+	for _, form := range []struct {
+		id, words  string
+		properties wire.Properties
+	}{{"", "", nil}, {".reason", " and a Reason String", wire.Properties{text(wire.ReasonString, "a reason")}}, {".empty-reason", " and an empty Reason String", wire.Properties{text(wire.ReasonString, "")}}} {
+		for _, in := range inAcks {
+			for _, code := range ackCodes(in.kind) {
+				if code == 0x10 { // only a server sends it
+					continue
+				}
+				list = append(list, newRow(in.id+".code", hex(code)+form.id, fmt.Sprintf("%s with Reason Code 0x%02x%s", in.name, code, form.words), func(p *play) {
+					c, packet := in.prepare(p, form.properties)
+					ack := packet.(wire.Ack)
+					ack.Code = code
+					proceed(c, ack)
+				}).only(wire.V5).with(in.needs...).deepIf(code > 0x80 && form.properties != nil))
+			}
+		}
+		for _, code := range []byte{0x00, 0x04, 0x80, 0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99} {
+			list = append(list, newRow("disconnect.code", hex(code)+form.id, fmt.Sprintf("a DISCONNECT with Reason Code 0x%02x%s", code, form.words), func(p *play) {
+				p.leaveWith(wire.Disconnect{Code: code, Properties: form.properties})
+			}).only(wire.V5).with(probe.Wills).deepIf(code > 0x80 && form.properties != nil))
+		}
+	}
+	return list
+}
+
+// packetIdentifiers are those at which a byte or a sign changes, and Subscription Identifiers at which the length does.
+func packetIdentifiers() (list []row) {
+	for _, id := range []uint16{0x007f, 0x0080, 0x00ff, 0x0100, 0x7fff, 0x8000, 0xff00, 0xffff} {
+		for i, needs := range []probe.Feature{probe.QoS1, probe.QoS2} {
+			list = append(list, newRow(fmt.Sprintf("identifier.qos%d", i+1), strconv.Itoa(int(id)), fmt.Sprintf("Packet Identifier %d in each packet, at QoS %d", id, i+1), func(p *play) {
+				c, qos := p.connect("client"), byte(i+1)
+				c.subscribeWith(wire.Subscribe{ID: id, Subscriptions: []wire.Subscription{p.filter("a", qos)}})
+				// The others have only one byte in common with it, and are in flight at the same time.
+				messages := []wire.Publish{p.message("a", qos), p.message("a", qos), p.message("a", qos)}
+				messages[0].ID, messages[1].ID, messages[2].ID = id, id^0x0200, id^0x0002
+				p.connect("publisher").publish(messages...)
+				p.settle()
+				c.request(wire.Unsubscribe{ID: id, Filters: []string{p.topic("a")}})
+			}).with(needs))
+		}
+	}
+	for _, id := range []uint32{127, 128, 255, 256, 16_383, 16_384, 65_535, 65_536, 2_097_151, 2_097_152, 268_435_455} {
+		list = append(list, newRow("subscription-identifier", strconv.Itoa(int(id)), fmt.Sprintf("Subscription Identifier %d", id), func(p *play) {
+			c := p.connect("client")
+			c.subscribeWith(wire.Subscribe{Properties: wire.Properties{number(wire.SubscriptionIdentifier, id)}, Subscriptions: []wire.Subscription{p.filter("a", 1)}})
+			c.publish(p.message("a", 1))
+		}).only(wire.V5).with(probe.SubscriptionIDs))
+	}
+	for _, below := range []uint32{0, 1} {
+		list = append(list, newRow("alias", strconv.Itoa(int(below)), fmt.Sprintf("a Topic Alias %d below the server's maximum", below), func(p *play) {
+			c := p.connect("client")
+			c.subscribe(p.filter("a", 1), p.filter("b", 1))
+			most := c.Limit(wire.TopicAliasMaximum, 0)
+			alias := max(most, 1+below) - below
+			c.publish(aliasedAs(p.message("a", 1), alias), aliasedAs(p.message("b", 1), max(1, alias&0xff)), p.byAlias(alias))
+		}).only(wire.V5).with(probe.TopicAliases).about(keys{v5: "MQTT-3.3.2-12"}))
+	}
+	return list
+}
+
+// byAlias returns a new message that has a Topic Alias in place of its Topic Name.
+func (p *play) byAlias(alias uint32) wire.Publish {
+	return aliasedAs(wire.Publish{QoS: 1, Payload: p.payload()}, alias)
+}
+
+// filterCounts include those at which the Remaining Length of SUBACK and UNSUBACK needs two bytes.
+func filterCounts() (list []row) {
+	for _, n := range []int{2, 3, 4, 5, 8, 9, 16, 17, 33, 65, 125, 126} {
+		subscribed := func(p *play) (c *client, filters []string, some []wire.Publish) {
+			var subscriptions []wire.Subscription
+			for i := range n {
+				// The QoS differs, so that the order of the codes shows.
+				s := p.filter(strconv.Itoa(i), byte(1-i%3%2))
+				subscriptions, filters = append(subscriptions, s), append(filters, s.Filter)
+			}
+			for _, i := range slices.Compact([]int{0, n / 2, max(n/2, n-2), n - 1}) {
+				some = append(some, p.message(strconv.Itoa(i), 1))
+			}
+			c = p.connect("client")
+			c.subscribe(subscriptions...)
+			return c, filters, some
+		}
+		list = append(list, newRow("subscribe.filters", strconv.Itoa(n), fmt.Sprintf("a SUBSCRIBE with %d Topic Filters", n), func(p *play) {
+			c, _, some := subscribed(p)
+			c.publish(some...)
+		}).about(keys{"MQTT-3.8.4-4", "MQTT-3.8.4-5"}), newRow("unsubscribe.filters", strconv.Itoa(n), fmt.Sprintf("an UNSUBSCRIBE with %d Topic Filters", n), func(p *play) {
+			c, filters, some := subscribed(p)
+			c.unsubscribe(slices.Concat([]string{p.topic("none")}, filters[1:])...)
+			c.publish(some...)
+		}).about(both("MQTT-3.10.4-6")))
+	}
+	return list
+}
+
+// around returns the numbers within a distance of some others.
+func around(distance int, centres ...int) (list []int) {
+	for _, centre := range centres {
+		for n := centre - distance; n <= centre+distance; n++ {
+			list = append(list, n)
+		}
+	}
+	return list
+}
+
+// lengths are those at which a Variable Byte Integer grows, or a usual buffer is full.
+func lengths() (list []row) {
+	for _, n := range slices.Concat(around(3, 128, 16_384), around(1, 256, 1021, 1024, 2048, 4093, 4096, 8192, 65_536)) {
+		for granted := range byte(2) { // at QoS 0 the delivery is two bytes shorter
+			list = append(list, newRow(fmt.Sprintf("remaining-length.qos%d", granted), strconv.Itoa(n), fmt.Sprintf("a PUBLISH with Remaining Length %d for a subscription at QoS %d", n, granted), func(p *play) {
+				c, m := p.connect("client"), p.message("a", 1)
+				m.Payload += strings.Repeat(".", max(0, n-len(wire.Body(m.Append(nil, p.v)))))
+				c.subscribe(p.filter("a", granted))
+				c.publish(m, p.message("a", 1))
+			}).deepIf(n > 20_000 || granted == 0 && n > 200 && n < 16_000))
+		}
+	}
+	for _, n := range around(2, 128, 16_384) {
+		list = append(list, newRow("property-length", strconv.Itoa(n), fmt.Sprintf("a PUBLISH with Property Length %d for a subscription with an identifier", n), func(p *play) {
+			c, m := p.connect("client"), p.message("a", 1)
+			m.Properties = wire.Properties{userProperty("n", strings.Repeat("v", n-userProperty("n", "").Size()))}
+			c.subscribeWith(wire.Subscribe{Properties: wire.Properties{number(wire.SubscriptionIdentifier, 1)}, Subscriptions: []wire.Subscription{p.filter("a", 1)}})
+			c.publish(m)
+		}).only(wire.V5).with(probe.SubscriptionIDs))
+	}
+	for _, n := range slices.Concat(around(6, 123), []int{255, 256}) {
+		list = append(list, newRow("topic-length", strconv.Itoa(n), fmt.Sprintf("a Topic Name and a Topic Filter of %d bytes", n), func(p *play) {
+			c, stem := p.connect("client"), strings.Repeat("t", max(0, n-len(p.topic("a"))))
+			c.echo(p.message(stem+"a", 1))
+			c.publish(p.message(stem+"b", 1))
+			p.settle()
+			c.unsubscribe(p.topic(stem + "a"))
+		}))
+	}
+	for _, v := range []struct {
+		id     wire.PropertyID
+		values []uint32
+	}{
+		{wire.ReceiveMaximum, []uint32{256, 0x8000, math.MaxUint16}},
+		{wire.TopicAliasMaximum, []uint32{256, 0x8000, math.MaxUint16}},
+		{wire.MaximumPacketSize, []uint32{0x1_0000, 0x1000_0004, 0x8000_0000, math.MaxUint32}},
+	} {
+		for _, n := range v.values {
+			list = append(list, newRow(slug(v.id.String()), fmt.Sprint(n), fmt.Sprintf("a CONNECT with %s %d", v.id, n), func(p *play) {
+				proceed(inConnect.prepare(p, wire.Properties{number(v.id, n)}))
+			}).only(wire.V5))
+		}
+	}
+	for _, n := range []uint32{0x1_0000, 4_294_968, math.MaxInt32, 0x8000_0000, math.MaxUint32} { // the second overflows as milliseconds
+		list = append(list, newRow("message-expiry", fmt.Sprint(n), fmt.Sprintf("a Message Expiry Interval of %d", n), func(p *play) {
+			m := p.message("a", 1)
+			m.Properties = wire.Properties{number(wire.MessageExpiryInterval, n)}
+			p.connect("client").echo(m)
+		}).only(wire.V5))
+	}
+	return list
+}
+
+// smallPackets set a Maximum Packet Size against each kind of answer, with requests that invite a long one.
+func smallPackets() (list []row) {
+	long := userProperty("name", strings.Repeat("v", 140))
+	for _, size := range []uint32{32, 40, 48, 64, 96, 127, 128} {
+		add := func(group, words string, run func(p *play, limit option)) {
+			list = append(list, newRow("size-limit."+group, fmt.Sprint(size), fmt.Sprintf("a Maximum Packet Size of %d and %s", size, words), func(p *play) {
+				run(p, having(number(wire.MaximumPacketSize, size)))
+			}).only(wire.V5))
+		}
+		add("connack", "a CONNECT with a User Property that asks for Response Information", func(p *play, limit option) {
+			p.attempt("client", limit, having(long), having(number(wire.RequestResponseInformation, 1)))
+		})
+		add("answers", "requests with User Properties", func(p *play, limit option) {
+			c, ps := p.attempt("client", limit), wire.Properties{long}
+			c.request(wire.Subscribe{Properties: ps, Subscriptions: []wire.Subscription{p.filter("a", 1)}})
+			c.request(wire.Unsubscribe{Properties: ps, Filters: []string{p.topic("none")}})
+			c.publish(wire.Publish{Topic: p.topic("none"), QoS: 1, Payload: p.payload(), Properties: ps})
+			c.publish(wire.Publish{Topic: p.topic("none"), QoS: 2, Payload: p.payload(), Properties: ps})
+			c.request(wire.Ack{Type: wire.PUBREL, ID: 999, Properties: ps})
+		})
+		add("takeover", "a take-over", func(p *play, limit option) {
+			c := p.attempt("client", limit)
+			c.again()
+			c.replaced()
+		})
+	}
+	return list
+}
+
+// similarClients do at the same time what a server might take for one client's.
+func similarClients() (list []row) {
+	keepApart := func(p *play, clients ...*client) {
+		for i, c := range clients {
+			c.subscribe(p.filter(strconv.Itoa(i), 1))
+		}
+		for i := range clients {
+			clients[0].publish(p.message(strconv.Itoa(i), 1))
+		}
+	}
+	const longest = 23
+	for _, pair := range []struct{ id, words, one, other string }{
+		{"last", "their last character", "aa", "ab"}, {"last-but-one", "their last character but one", "aa", "ba"},
+		{"case", "the case of a letter", "aa", "aA"}, {"length", "their length", "aa", "a"}, {"same-hash", "characters with the same hash code", "Aa", "BB"},
+	} {
+		list = append(list, newRow("client-ids", pair.id, "two Client Identifiers of up to 23 characters that differ in "+pair.words, func(p *play) {
+			stem := p.stage.ConnectPacket().ClientID
+			if len(stem) > longest-len(pair.one) {
+				p.stop(unsupported, "the Client Identifiers of the run leave no room")
+			}
+			stem += strings.Repeat("z", longest-len(pair.one)-len(stem))
+			keepApart(p, p.connect("one", identifiedAs(stem+pair.one)), p.connect("other", identifiedAs(stem+pair.other)))
+		}).about(both("MQTT-3.1.3-2")))
+	}
+	return append(list, newRow("client-ids", "empty", "three clients with an empty Client Identifier", func(p *play) {
+		keepApart(p, p.attempt("one", identifiedAs("")), p.attempt("two", identifiedAs("")), p.attempt("three", identifiedAs("")))
+	}).about(both("MQTT-3.1.3-6")), newRow("same-identifier", "", "three clients with the same Packet Identifier in flight at QoS 2", func(p *play) {
+		p.connect("subscriber").subscribe(p.filter("a", 2))
+		clients := []*client{p.connect("one"), p.connect("two"), p.connect("three")}
+		for _, c := range clients {
+			c.hold(wire.PUBREL).publish(p.message("a", 2))
+		}
+		for _, c := range slices.Backward(clients) {
+			c.release()
+		}
+	}).with(probe.QoS2), newRow("same-alias", "", "two clients with the same Topic Alias", func(p *play) {
+		p.connect("subscriber").subscribe(p.filter("a", 1), p.filter("b", 1))
+		one, other := p.connect("one"), p.connect("other")
+		one.publish(aliasedAs(p.message("a", 1), 1))
+		other.publish(aliasedAs(p.message("b", 1), 1))
+		one.publish(p.byAlias(1))
+		other.publish(p.byAlias(1))
+	}).only(wire.V5).with(probe.TopicAliases))
+}
+
+func identifiedAs(id string) option { return func(c *wire.Connect) { c.ClientID = id } }
