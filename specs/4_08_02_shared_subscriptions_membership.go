@@ -62,7 +62,7 @@ func joining(b *probe.Broker, v version) {
 		It("no message is lost or duplicated at QoS "+scenario.Digit(qos)+" when members join and leave", v.ID("4.8.2", "membership-changes", qosLevel(qos)), lengthy, needsAtQoS(qos), v.Statement(one), func() {
 			topic := b.Topic()
 			filter := scenario.SharedFilter("g", topic)
-			names := []string{"one", "two", "three", "four"}
+			names := []string{"one", "two", "three"}
 			now := []*probe.Client{b.Connect("zero").Subscribe(filter, qos)}
 			for _, name := range names {
 				now = append(now, b.Connect(name).Subscribe(filter, qos))

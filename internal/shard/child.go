@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -91,6 +92,11 @@ func (c *child) run() error {
 func (c *child) runBatch(b batch) error {
 	c.running.Store(true)
 	defer c.running.Store(false)
+	if b.Busy {
+		debug.SetGCPercent(busyGC)
+	} else {
+		debug.SetGCPercent(waitingGC)
+	}
 	target := b.Target
 	if b.Restart {
 		target.Restart = func(kill bool) error { return c.ask(line{Ask: askRestart, Kill: kill}) }

@@ -52,6 +52,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 		c.checks[ch.Name] = ch
 	}
 	c.scheduler = newScheduler(checks, c.room(), c.Shuffle, c.Seed)
+	c.scheduler.far = c.Idle >= farAway
 	c.seenTypes = newSeenTypes()
 	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
 	c.watch.results = make(chan look, 1)
@@ -126,7 +127,7 @@ func (c *coordinator) wait() {
 	}
 }
 
-// dispatch gives work to workers, and lets those go whose clients are in the way.
+// dispatch gives work to workers, and lets those go whose clients or memory are in the way.
 func (c *coordinator) dispatch(now time.Time) {
 	c.scheduler.silent = c.silent(now)
 	if c.proceeds() && c.quiet(now) {
@@ -140,7 +141,7 @@ func (c *coordinator) dispatch(now time.Time) {
 		if !ok {
 			break
 		}
-		w, err := c.idle(k)
+		w, err := c.idle(k, checks[0].Version)
 		if err != nil {
 			c.end(err.Error())
 			break
@@ -155,8 +156,14 @@ func (c *coordinator) dispatch(now time.Time) {
 	if leaving {
 		c.capacity.throttled = now
 	}
+	spare := 0
 	for w := range c.workers {
-		if !w.busy && !w.finished && (leaving || c.scheduler.running[last] > 0 && w.kind != last) {
+		if w.busy || w.finished {
+			continue
+		}
+		spare++
+		surplus := spare > secondWidth/2 && c.scheduler.left(plain, timing) == 0 && w.kind != last
+		if leaving || surplus || c.scheduler.running[last] > 0 && w.kind != last {
 			w.finish()
 		}
 	}
@@ -175,7 +182,7 @@ const (
 // further child would make more of them late.
 func (c *coordinator) silent(now time.Time) int {
 	after := starvedFor
-	if c.seenTypes.expiredWaits() >= unseenAfter || c.scheduler.mean > starvedFor/2 {
+	if c.seenTypes.expiredWaits() >= unseenAfter || c.scheduler.mean > starvedFor/2 || c.scheduler.far {
 		after = silentAfter
 	}
 	n := 0
@@ -190,14 +197,23 @@ func (c *coordinator) silent(now time.Time) int {
 // idle returns a worker without work for a kind of batch: a new one for a lone check or
 // where there is no other. Of the others it takes the one that has just had a batch of
 // that kind, so that ordinary checks stay with a few whose memory has grown to fit them.
-func (c *coordinator) idle(k kind) (*worker, error) {
+func (c *coordinator) idle(k kind, version string) (*worker, error) {
+	fit := func(w *worker) (n int) {
+		if w.kind == k {
+			n += 2
+		}
+		if w.version == version { // its witness is connected
+			n++
+		}
+		return n
+	}
 	var best *worker
 	for w := range c.workers {
 		switch {
 		case w.busy || w.finished:
 		case k == lone:
 			w.finish()
-		case best == nil, w.kind == k && (best.kind != k || w.heard.After(best.heard)):
+		case best == nil || cmp.Or(fit(w)-fit(best), w.heard.Compare(best.heard)) > 0:
 			best = w
 		}
 	}
@@ -214,7 +230,7 @@ func (c *coordinator) idle(k kind) (*worker, error) {
 func (c *coordinator) give(w *worker, k kind, checks []Check) {
 	c.batches++
 	w.kind, w.busy, w.current, w.heard = k, true, "", time.Now()
-	w.began, w.asked = w.heard, false
+	w.began, w.asked, w.version = w.heard, false, checks[0].Version
 	w.pending = map[string]bool{}
 	for _, ch := range checks {
 		w.pending[ch.Name] = true
@@ -239,7 +255,7 @@ func (c *coordinator) give(w *worker, k kind, checks []Check) {
 	target.Unseen = w.unseen
 	w.send(order{Batch: &batch{
 		Target: target, Names: names(checks), Version: checks[0].Version, Sections: sectionsOf(checks),
-		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Restart != nil,
+		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Restart != nil, Busy: (k == plain || k == family) && !c.scheduler.far,
 	}})
 }
 

@@ -38,13 +38,13 @@ func (c Check) Scenario(id string) Check {
 func (c *coordinator) familyTime() time.Duration {
 	switch {
 	case c.Target.Depth == probe.DepthDeep:
-		return 110 * time.Second
-	case c.Target.Depth == probe.DepthQuick:
+		return 100 * time.Second
+	case c.scheduler.far:
 		return 2 * time.Second
-	case c.Idle >= farAway:
-		return 6 * time.Second
+	case c.Target.Depth == probe.DepthQuick:
+		return 10 * time.Second
 	}
-	return 40 * time.Second
+	return 45 * time.Second
 }
 
 // scenarioRoom is how many scenarios the broker is given at a time.
@@ -60,7 +60,13 @@ func (c *coordinator) scenarioRoom() int {
 }
 
 // familySlots is how many family specs may run at a time.
-func (d *scheduler) familySlots() int { return min(familyWidth, max(1, d.slots()/4)) }
+// Over a long link even one scenario takes a second, so most specs have to begin at once.
+func (d *scheduler) familySlots() int {
+	if d.far {
+		return min(4*familyWidth, max(1, d.slots()/4))
+	}
+	return min(familyWidth, max(1, d.slots()/4))
+}
 
 // bounds returns how many scenarios a family spec that begins now plays at a time, and for
 // how long: its share of the time that is left. Among the last checks it runs alone.
@@ -74,6 +80,9 @@ func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Dur
 	}
 	left := c.familyTime() - now.Sub(c.families.since)
 	rounds := 1 + d.left(family)/d.familySlots()
+	if !c.capacity.slow && c.Target.Depth != probe.DepthDeep { // all are expected to fit, also on busy processors
+		rounds = min(rounds, 2)
+	}
 	return max(1, c.scenarioRoom()/d.familySlots()), max(left/time.Duration(rounds), leastScenarioTime)
 }
 

@@ -37,13 +37,18 @@ func init() {
 	os.Exit(0)
 }
 
+// The garbage collector's percentages. Few children are at work, and spend memory to save
+// processor time. Many wait, and each percent counts as many times.
+const (
+	busyGC    = 300
+	waitingGC = 100
+)
+
 // serve is the whole life of a child.
 func serve(arg string) error {
 	out := os.Stdout
 	// What a library prints must not fall among the lines of the protocol.
 	os.Stdout = os.Stderr
-	// Most of what a short batch costs is garbage from Ginkgo building its tree.
-	debug.SetGCPercent(300)
 	// When the parent is gone, writing to it must not end the child before it has
 	// cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
@@ -53,6 +58,7 @@ func serve(arg string) error {
 	if arg == runArg {
 		return newChild(os.Stdin, out).run()
 	}
+	debug.SetGCPercent(busyGC)
 	var previews []*specResult
 	for _, r := range previewSpecs() {
 		previews = append(previews, lineOf(r).Spec)

@@ -32,6 +32,8 @@ type batch struct {
 	Sections []int  `json:"sections"`
 	Seed     int64  `json:"seed"`
 	Shuffle  bool   `json:"shuffle,omitempty"`
+	// Busy tells that the specs are expected to work rather than to wait.
+	Busy bool `json:"busy,omitempty"`
 	// Restart tells that the parent can restart the broker.
 	Restart bool `json:"restart,omitempty"`
 }

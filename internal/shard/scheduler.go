@@ -29,12 +29,15 @@ func (k kind) ordinary() bool { return k < second }
 const MaxProcs = 64
 
 // farProcs is MaxProcs over a long link, where every check mostly waits.
-const farProcs = 160
+const farProcs = 224
 
 // batchAim is how long a batch of ordinary checks should take. Setting Ginkgo
 // up for one costs some 10 ms of CPU, so much shorter ones are waste, and much
 // longer ones leave a tail and learn late what the run has not seen.
 const batchAim = 400 * time.Millisecond
+
+// farBatch is the most checks in a batch over a long link, where each takes longer than batchAim.
+const farBatch = 3
 
 // scheduler decides which checks run next, and how many at a time.
 type scheduler struct {
@@ -42,6 +45,7 @@ type scheduler struct {
 	room    int           // for children: by --procs, the link, and a broker that is full
 	pace    int           // how many of them a slow broker keeps up with
 	mean    time.Duration // of the ordinary checks so far
+	far     bool          // the link is long: every check mostly waits
 	running map[kind]int  // workers
 	silent  int           // workers with ordinary checks that wait for the broker
 }
@@ -74,8 +78,9 @@ func newScheduler(checks []Check, room int, shuffle bool, seed int64) *scheduler
 		}
 	}
 	d.queues[timing] = slices.Concat(longest, d.queues[timing], patient)
+	slices.SortStableFunc(d.queues[family], func(a, b Check) int { return cmp.Compare(a.briefness(), b.briefness()) })
 	slices.SortStableFunc(d.queues[last], func(a, b Check) int {
-		return cmp.Or(cmp.Compare(a.danger(), b.danger()), cmp.Compare(a.Version, b.Version))
+		return cmp.Or(cmp.Compare(a.danger(), b.danger()), cmp.Compare(a.briefness(), b.briefness()), cmp.Compare(a.Version, b.Version))
 	})
 	return d
 }
@@ -92,6 +97,17 @@ func (c Check) danger() int {
 		return 1
 	}
 	return 0
+}
+
+// briefness puts those last checks and families first that wait: others begin beside them.
+func (c Check) briefness() int {
+	switch {
+	case c.Timing:
+		return 0
+	case c.Patient && c.Disruptive:
+		return 1
+	}
+	return 2
 }
 
 // slots is how many children there may be at a time.
@@ -147,6 +163,8 @@ func (d *scheduler) next() (k kind, batch []Check, ok bool) {
 		return timing, d.take(timing, 1), true
 	case len(d.queues[plain]) > 0 && d.running[plain]-d.silent < d.plainSlots():
 		return plain, d.take(plain, d.size()), true
+	case len(d.queues[family]) > 0 && d.onlyWaits() && d.queues[family][0].Timing:
+		return timing, d.take(family, 1), true
 	case len(d.queues[family]) > 0 && d.onlyWaits() && d.running[family] < d.familySlots():
 		return family, d.take(family, 1), true
 	case len(d.queues[plain]) == 0 && len(d.queues[lone]) > 0 && d.running[lone] < d.plainSlots():
@@ -166,6 +184,9 @@ func (d *scheduler) onlyWaits() bool {
 // at about the same time.
 func (d *scheduler) size() int {
 	left := len(d.queues[plain])
+	if d.far {
+		return max(1, min(farBatch, left/(2*d.slots())))
+	}
 	n := int(batchAim / max(d.mean, time.Millisecond))
 	fair := left / (2 * d.plainSlots())
 	floor := int(batchAim / 8 / max(d.mean, time.Millisecond))

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // dealt plays a coordinator on paper: every batch that may start does, the oldest
@@ -180,6 +182,31 @@ func TestALateCheckWaitsOnlyOnABrokerThatKeepsChecksWaiting(t *testing.T) {
 		c := coordinator{workers: map[*worker]bool{w: true}, scheduler: &scheduler{mean: tt.mean}, seenTypes: &seenTypes{expired: map[string]int{"PUBLISH": tt.expiredWaits}}}
 		if got := c.silent(w.heard.Add(tt.late)); got != tt.want {
 			t.Errorf("%s: %d children wait, want %d", name, got, tt.want)
+		}
+	}
+}
+
+func TestALastCheckThatWaitsGoesAheadOfItsKind(t *testing.T) {
+	checks := actors("passes", "passes", "passes")
+	checks[0].Disruptive, checks[1].Disruptive, checks[1].Timing, checks[2].Serial = true, true, true, true
+
+	got := names(newScheduler(checks, MaxProcs, false, 1).queues[last])
+
+	if want := names([]Check{checks[2], checks[1], checks[0]}); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOnlyTheSecondRunOfAWarningLetsADisruptiveCheckBegin(t *testing.T) {
+	now := time.Now()
+	for verdict, waits := range map[string]bool{"warn": false, "fail": true, "inconclusive": true} {
+		first := unreported(actors("lacks")[0]).with(probe.Outcome{Verdict: verdict, Absence: true})
+		c := &coordinator{
+			results: map[string]*result{first.Name: {attempt: first}},
+			workers: map[*worker]bool{{busy: true, kind: second, current: first.Name, heard: now.Add(-time.Minute)}: true},
+		}
+		if got := c.precedes(Check{Disruptive: true}, now); got != waits {
+			t.Errorf("a disruptive check waits for the second run of %s: %v", verdict, got)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // turns lets second runs and the last checks have the broker one after the other. The
@@ -40,11 +41,11 @@ const (
 
 // quiet tells whether the ordinary checks are done, but for a few in a long wait.
 func (c *coordinator) quiet(now time.Time) bool {
-	if d := c.scheduler; d.left(plain, timing, family, lone)+d.running[family] > 0 || d.running[plain]+d.running[timing] > quietWidth {
+	if d := c.scheduler; d.left(plain, timing, family, lone) > 0 || d.running[plain]+d.running[timing] > quietWidth {
 		return false
 	}
 	for w := range c.workers {
-		if w.busy && w.kind.ordinary() && (len(w.pending) > 1 || now.Sub(w.heard) < c.Target.Timeout/2) {
+		if w.busy && w.kind.ordinary() && (len(w.pending) > 1 || w.plays > 0 || now.Sub(w.heard) < c.Target.Timeout/2) {
 			return false
 		}
 	}
@@ -81,24 +82,37 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 		t.since = now
 	}
 	budget := lastNear * c.Target.Timeout
-	if c.Idle >= farAway {
+	if d.far {
 		budget = lastFar * c.Target.Timeout
 	}
 	share := max(budget-now.Sub(t.since), 0) / time.Duration(d.left(last))
+	if next.Timing { // it is known to be waiting by then
+		share = 0
+	}
 	t.ends, t.alone = now.Add(min(max(share, 2*secondTurn), c.Target.Timeout/4)), alone
 	t.whose, t.loaded = next.Name, next.Family
 	return last, d.take(last, 1), true
 }
 
 // precedes tells whether an ordinary check or its second run has to end before a last
-// check begins. One that disrupts nobody may begin beside those in a long wait.
+// check begins. One that disrupts nobody may begin beside those in a long wait, and any
+// beside a long wait on which no verdict depends.
 func (c *coordinator) precedes(next Check, now time.Time) bool {
 	for w := range c.workers {
-		if w.busy && w.kind != last && (next.Disruptive || !next.Serial || now.Sub(w.heard) < c.Target.Timeout/2) {
+		mayHarm := next.Disruptive && !c.onlyWarns(w) || !next.Disruptive && !next.Serial
+		if w.busy && w.kind != last && (mayHarm || now.Sub(w.heard) < c.Target.Timeout/2) {
 			return true
 		}
 	}
 	return slices.ContainsFunc(c.watch.held, func(a attempt) bool { return a.kind != last })
+}
+
+// onlyWarns tells whether a worker has the second run of a warning, which stays one whether
+// the packet is missing again, late or in time.
+func (c *coordinator) onlyWarns(w *worker) bool {
+	r := c.results[w.current]
+	return w.kind == second && r != nil && r.verdict == reports.Warn && !c.limited(r) &&
+		!slices.ContainsFunc(r.accusations(), func(o probe.Outcome) bool { return reports.Verdict(o.Verdict) == reports.Fail })
 }
 
 // needsAlone tells whether a last check must not run beside one that waits.

@@ -22,6 +22,7 @@ type worker struct {
 	log   *tail
 
 	kind     kind            // of the batch it runs
+	version  string          // of that batch
 	pending  map[string]bool // what the batch has not reported yet
 	unseen   map[string]bool // what the batch was told
 	current  string          // the running spec

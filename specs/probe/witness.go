@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"strings"
 	"sync"
 	"time"
@@ -43,7 +44,8 @@ func (w *witness) attend(b *Broker) {
 	if w.client != nil && !w.client.Gone() {
 		return
 	}
-	w.late = w.told()
+	w.dismissOthers(b.URL)
+	w.late = cmp.Or(w.told(), w.late)
 	w.client = b.quiet(b.URL, b.Version, b.ClientID())
 	if w.client == nil {
 		return
@@ -53,6 +55,21 @@ func (w *witness) attend(b *Broker) {
 	w.client.conn.EndWith(w.foreign)
 	_ = w.client.conn.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: w.topic}}})
 	w.client.take(b.Timeout, wire.SUBACK)
+}
+
+// dismissOthers ends the connection of the witness in the other version: with hundreds of
+// processes, two each would use up the descriptors of a broker.
+func (w *witness) dismissOthers(url string) {
+	witnesses.Lock()
+	defer witnesses.Unlock()
+	for at, other := range witnesses.at {
+		if at.url == url && other != w && other.client != nil {
+			other.late = cmp.Or(other.told(), other.late)
+			_ = other.client.conn.Send(wire.Disconnect{})
+			_ = other.client.conn.Close()
+			other.client = nil
+		}
+	}
 }
 
 // foreign tells whether a packet is a message of the suite that the witness did not

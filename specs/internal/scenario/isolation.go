@@ -1,6 +1,8 @@
 package scenario
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -94,12 +96,14 @@ func ClosingSamples(b *probe.Broker) []wire.Packet {
 func ToleratedSamples(b *probe.Broker, list []wire.Packet) []wire.Packet {
 	GinkgoHelper()
 	var borne []wire.Packet
-	for _, p := range list {
-		c := b.Connect("whole")
-		c.SendBytes(wire.Bytes(b.Version, p))
+	clients := ConnectNamed(b, slices.Repeat([]string{"whole"}, len(list))...)
+	for i, c := range clients {
+		c.SendBytes(wire.Bytes(b.Version, list[i]))
 		c.SendBytes(wire.Bytes(b.Version, wire.Pingreq{}))
+	}
+	for i, c := range clients {
 		if c.Answer(wire.PINGRESP).Came {
-			borne = append(borne, p)
+			borne = append(borne, list[i])
 		}
 	}
 	if len(borne) == 0 {
