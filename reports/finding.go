@@ -30,7 +30,7 @@ const (
 type Finding struct {
 	// ID is unique in a result, and the same in every run that shows the fault in the same checks.
 	ID string `json:"id"`
-	// Kind is "violation", an incident ("died", "stalled", "stopped-routing"), or "late-resume".
+	// Kind is "violation", an incident ("died", "stalled", "stopped-routing"), "late-resume" or "late-qos0".
 	Kind string `json:"kind"`
 	// Title says what the broker did.
 	Title string `json:"title"`
@@ -132,11 +132,14 @@ const (
 
 var severities = []Severity{Critical, Failure, Warning}
 
-// lateResume is the kind of the finding that a resumed Session delivers late.
-const lateResume = "late-resume"
+// The kinds of the findings that the profile has measured a delay.
+const (
+	lateResume = "late-resume"
+	lateQoS0   = "late-qos0"
+)
 
 // acceptable are the kinds of findings that a baseline may have.
-var acceptable = []string{string(Stalled), string(StoppedRouting), lateResume}
+var acceptable = []string{string(Stalled), string(StoppedRouting), lateResume, lateQoS0}
 
 // verdict returns the verdict whose sign and colour a finding is shown with.
 func (f Finding) verdict() Verdict {
@@ -152,10 +155,19 @@ func incidentFindings(info RunInfo, outcomes []outcome) []Finding {
 	for _, incident := range info.Incidents {
 		list = append(list, incident.finding(outcomes))
 	}
-	if ms := info.Broker.ResumeDelayMs; ms > 0 {
+	for _, delay := range []struct {
+		ms                     float64
+		kind, title, statement string
+	}{
+		{info.Broker.ResumeDelayMs, lateResume, "A resumed Session delivers its queued messages", "MQTT-4.4.0-1"},
+		{info.Broker.QoS0DelayMs, lateQoS0, "A message at QoS 0 is delivered", "MQTT-4.5.0-1"},
+	} {
+		if delay.ms <= 0 {
+			continue
+		}
 		f := Finding{
-			Kind: lateResume, Category: timing, Severity: Warning, Checks: []string{},
-			Title:    "A resumed Session delivers its queued messages only after " + duration(ms),
+			Kind: delay.kind, Category: timing, Severity: Warning, Checks: []string{},
+			Title:    delay.title + " only after " + duration(delay.ms),
 			Observed: "The specification sets no time for this, so the checks waited that much longer.",
 		}
 		if info.Strict {
@@ -163,7 +175,7 @@ func incidentFindings(info RunInfo, outcomes []outcome) []Finding {
 		}
 		for _, version := range info.Versions {
 			if _, missing := info.NotOffered[version]; !missing {
-				f.Statements = append(f.Statements, version+"/MQTT-4.4.0-1")
+				f.Statements = append(f.Statements, version+"/"+delay.statement)
 			}
 		}
 		list = append(list, f)

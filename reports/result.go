@@ -94,6 +94,8 @@ type Broker struct {
 	// ResumeDelayMs is how long a resumed Session held back its queued messages, if
 	// that was late.
 	ResumeDelayMs float64 `json:"resumeDelayMs,omitempty"`
+	// QoS0DelayMs is how long a message at QoS 0 took, if that was late.
+	QoS0DelayMs float64 `json:"qos0DelayMs,omitempty"`
 }
 
 // Feature is what came of trying the plainest form of a feature once.

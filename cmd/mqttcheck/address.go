@@ -7,6 +7,14 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
+// addAddress adds the flags that say where the broker is and how to log in.
+func (f *runFlags) addAddress(flags *pflag.FlagSet) {
+	flags.StringVarP(&f.host, "host", "h", "", "`HOST` of the broker, instead of a URL")
+	flags.IntVarP(&f.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
+	f.login.add(flags)
+	tlsFlags(flags, &f.tls)
+}
+
 // tlsFlags adds the flags about mqtts:// and wss://, as mosquitto_pub has them.
 func tlsFlags(flags *pflag.FlagSet, f *target.TLSFlags) {
 	flags.StringVar(&f.CAFile, "cafile", "", "trust the certificate authorities in `FILE` (PEM) for mqtts:// and wss://")

@@ -16,7 +16,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
-	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -45,10 +44,7 @@ func (a *app) probeCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVarP(&f.host, "host", "h", "", "`HOST` of the broker, instead of a URL")
-	flags.IntVarP(&f.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
-	f.login.add(flags)
-	tlsFlags(flags, &f.tls)
+	f.addAddress(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to show: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK, for clusters")
@@ -66,6 +62,7 @@ type profile struct {
 	Announced        map[string]string `json:"announced"`
 	RoundTripMs      float64           `json:"roundTripMs"`
 	ResumeDelayMs    float64           `json:"resumeDelayMs,omitempty"`
+	QoS0DelayMs      float64           `json:"qos0DelayMs,omitempty"`
 	ReconnectPauseMs float64           `json:"reconnectPauseMs,omitempty"`
 	Features         []reports.Feature `json:"features"`
 }
@@ -120,7 +117,7 @@ func profileOf(url string, m preflight.Profile, versions []string) profile {
 	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 	return profile{
 		URL: reports.MaskURL(url), Name: m.Name, Offered: m.Offered, Announced: m.Announced,
-		RoundTripMs: ms(m.RoundTrip), ResumeDelayMs: ms(m.ResumeDelay), ReconnectPauseMs: ms(m.ReconnectPause),
+		RoundTripMs: ms(m.RoundTrip), ResumeDelayMs: ms(m.ResumeDelay), QoS0DelayMs: ms(m.QoS0Delay), ReconnectPauseMs: ms(m.ReconnectPause),
 		Features: m.Report(versions),
 	}
 }

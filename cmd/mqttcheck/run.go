@@ -45,7 +45,8 @@ func (a *app) runCommand() *cobra.Command {
 		GroupID: "check",
 		Long: "Tests the broker at URL. Without a URL, -h or MQTTCHECK_URL it tests the embedded\n" +
 			"reference broker, with all its variants. Selectors limit the run to the checks of a\n" +
-			"version (v5), section (v5/3.3) or statement (v5/MQTT-3.3.1-4), or to one check by its id.\n\n" +
+			"version (v5), section (v5/3.3) or statement (v5/MQTT-3.3.1-4), to a family of generated\n" +
+			"scenarios (v5/journey), or to one check or scenario by its id.\n\n" +
 			"The --start command must stay in the foreground and listen at URL within 30 seconds.\n" +
 			"It is stopped with SIGTERM, followed by SIGKILL after ten seconds.\n\n" + urlHelp + "\n\n" + exitHelp,
 		Example: "  mqttcheck run\n  mqttcheck run mqtt://localhost:1883 -V 3.1.1 --html report.html\n  mqttcheck run mqtt://localhost v311/3.3 v311/MQTT-4.7.2-1\n  mqttcheck run mqtts://localhost --cafile ca.pem --also ws://localhost:8080/mqtt\n  mqttcheck run mqtt://localhost:1899 --start 'mosquitto -p 1899'",
@@ -53,10 +54,7 @@ func (a *app) runCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVarP(&f.host, "host", "h", "", "`HOST` of the broker, instead of a URL")
-	flags.IntVarP(&f.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
-	f.login.add(flags)
-	tlsFlags(flags, &f.tls)
+	f.addAddress(flags)
 	flags.StringArrayVar(&f.Also, "also", nil, "`URL` of another listener of the same broker, such as ws://HOST:PORT/mqtt (can be repeated)")
 	flags.StringVar(&f.Start, "start", "", "start, restart and stop the broker with `COMMAND`, which is not shown in reports")
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")

@@ -26,8 +26,8 @@ type Profile struct {
 
 	Features       map[string]probe.Support // as in probe.Target
 	RoundTrip      time.Duration            // the shortest wait for a SUBACK
-	QoS0Delay      time.Duration            // as in probe.Target
-	ResumeDelay    time.Duration            // as in probe.Target
+	QoS0Delay      time.Duration            // how long a message at QoS 0 took, if longer than the timeout
+	ResumeDelay    time.Duration            // the same for what was queued for a resumed Session
 	ReconnectPause time.Duration            // as in probe.Target
 }
 
@@ -38,7 +38,8 @@ var ErrNoVersion = errors.New("offers none of the versions asked for")
 // Apply returns the target with what the checks have to know of the profile.
 func (o Profile) Apply(t probe.Target) probe.Target {
 	t.Offered, t.Lacks, t.Features = o.Offered, o.Lacks, o.Features
-	t.QoS0Delay, t.ResumeDelay, t.ReconnectPause = o.QoS0Delay, o.ResumeDelay, o.ReconnectPause
+	// With a margin. What is sent periodically was measured at any point of the period.
+	t.QoS0Delay, t.ResumeDelay, t.ReconnectPause = 2*o.QoS0Delay, o.ResumeDelay*5/4, o.ReconnectPause
 	return t
 }
 

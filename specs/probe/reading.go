@@ -165,9 +165,9 @@ func (c *Client) leisure(k wire.Type) time.Duration {
 	case k == wire.CONNACK: // some refuse late on purpose
 		return 2 * c.b.Timeout
 	case c.resumed && (k == wire.PUBLISH || k == wire.PUBREL): // some look only now and then for what waits
-		return 2*c.b.Timeout + c.b.ResumeDelay*5/4 + 2*c.b.QoS0Delay
+		return 2*c.b.Timeout + c.b.ResumeDelay + c.b.QoS0Delay
 	case k == wire.PUBLISH && c.b.QoS0Delay > 0:
-		return 2 * c.b.QoS0Delay
+		return c.b.QoS0Delay
 	case k >= wire.PUBACK && k <= wire.PUBCOMP: // the disk may be busy
 		return c.b.Timeout
 	}

@@ -52,9 +52,10 @@ type Target struct {
 	// Features is the measured profile: by "v311:retain", "v5:shared" and the like. What
 	// was not measured counts as working.
 	Features map[string]Support `json:"features,omitempty"`
-	// QoS0Delay is how long a message at QoS 0 was measured to take, if longer than Timeout.
+	// QoS0Delay is how much longer than Timeout a message at QoS 0 may take on a broker that was
+	// measured to send it late.
 	QoS0Delay time.Duration `json:"qos0Delay,omitempty"`
-	// ResumeDelay is how long a resumed Session was measured to hold back what is queued.
+	// ResumeDelay is the same for what is queued for a resumed Session.
 	ResumeDelay time.Duration `json:"resumeDelay,omitempty"`
 	// ReconnectPause is how long after a CONNECT the broker refuses another one with the
 	// same Client Identifier.

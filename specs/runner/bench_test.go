@@ -1,23 +1,36 @@
 package runner_test
 
 import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
-// BenchmarkRun times a whole default run.
+// BenchmarkRun times whole runs, and reports the most memory that their processes took
+// together and the scenarios that they played.
 func BenchmarkRun(b *testing.B) {
 	run := func(b *testing.B, c runner.Config) {
+		peak := watchMemory()
+		var result reports.Result
 		for b.Loop() {
-			if _, err := runner.Run(b.Context(), c); err != nil {
-				b.Fatal(err)
+			var err error
+			if result, err = runner.Run(b.Context(), c); err != nil {
+				b.Error(err)
 			}
 		}
+		b.ReportMetric(float64(peak())/1024, "MB-PSS")
+		b.ReportMetric(float64(result.Run.Scenarios.Played), "played")
+		b.ReportMetric(float64(result.Run.Scenarios.Unplayed), "unplayed")
 	}
 	b.Run("reference", func(b *testing.B) {
 		var c runner.Config
@@ -40,7 +53,50 @@ func BenchmarkRun(b *testing.B) {
 	b.Run("mosquitto", func(b *testing.B) {
 		run(b, runner.Config{URL: mosquitto(b), Exclusive: true})
 	})
+	for _, depth := range []probe.Depth{probe.DepthQuick, probe.DepthDeep} {
+		b.Run("mosquitto-"+string(depth), func(b *testing.B) {
+			run(b, runner.Config{URL: mosquitto(b), Exclusive: true, Depth: depth})
+		})
+	}
 	b.Run("mosquitto-100ms", func(b *testing.B) {
 		run(b, runner.Config{URL: brokertest.Distant(b, mosquitto(b), 100*time.Millisecond), Exclusive: true})
 	})
+}
+
+// watchMemory samples the memory of this process and its children, a started broker among
+// them, until the function that it returns is called. That gives the peak in kB.
+func watchMemory() (peak func() int) {
+	stop, most := make(chan struct{}), make(chan int)
+	go func() {
+		for kB := 0; ; {
+			select {
+			case <-time.After(time.Second):
+				kB = max(kB, proportionalSetSize("self"))
+			case <-stop:
+				most <- kB
+				return
+			}
+		}
+	}()
+	return func() int {
+		close(stop)
+		return <-most
+	}
+}
+
+// proportionalSetSize is that of a process and its descendants in kB; 0 without Linux's
+// /proc, or if it has ended.
+func proportionalSetSize(pid string) (kB int) {
+	rollup, _ := os.ReadFile(filepath.Join("/proc", pid, "smaps_rollup"))
+	if _, rest, ok := strings.Cut(string(rollup), "\nPss:"); ok {
+		kB, _ = strconv.Atoi(strings.Fields(rest)[0])
+	}
+	lists, _ := filepath.Glob(filepath.Join("/proc", pid, "task", "*", "children"))
+	for _, list := range lists {
+		children, _ := os.ReadFile(list)
+		for _, child := range strings.Fields(string(children)) {
+			kB += proportionalSetSize(child)
+		}
+	}
+	return kB
 }

@@ -43,7 +43,7 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 // first; the embedded one has its own there.
 func (p plan) describe(profile preflight.Profile) reports.Broker {
 	b := reports.Broker{Announced: profile.Announced, Offered: profile.Offered, Features: profile.Report(p.selection.Versions)}
-	b.ResumeDelayMs = float64(profile.ResumeDelay.Milliseconds())
+	b.ResumeDelayMs, b.QoS0DelayMs = float64(profile.ResumeDelay.Milliseconds()), float64(profile.QoS0Delay.Milliseconds())
 	first, _ := utf8.DecodeRuneInString(profile.Name)
 	switch {
 	case p.Name != "":

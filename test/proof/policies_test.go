@@ -107,7 +107,7 @@ type allowance struct {
 var allowances = map[string]allowance{
 	"resumption=paced":            {finding: "late-resume", blocked: 50}, // a long backlog takes minutes
 	"empty-will=refused":          {},                                    // with refusals=close it is the defect empty-will-closes
-	"qos0-pace=slow":              {blocked: 27},                         // they wait for many such messages
+	"qos0-pace=slow":              {finding: "late-qos0", blocked: 27},   // they wait for many such messages
 	"throughput=1000":             {},
 	"subscribe-timing=uneven":     {},
 	"closes=delayed":              {},

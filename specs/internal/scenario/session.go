@@ -277,7 +277,7 @@ func AwaitRetransmission(b *probe.Broker, c *probe.Client, kinds ...wire.Type) p
 	b.Connect("control pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "control"})
 	control.Unacknowledged()
 	control.Drop()
-	if !Resume(b, "control again", id).Within(b.Timeout+b.ResumeDelay*5/4, wire.PUBLISH).Came {
+	if !Resume(b, "control again", id).Within(b.Timeout+b.ResumeDelay, wire.PUBLISH).Came {
 		probe.Blocked(b.Key("MQTT-4.4.0-1"), "the broker retransmits no unacknowledged message when a Session is resumed")
 	}
 	return a

@@ -37,7 +37,7 @@ func sweepWait(b *probe.Broker, due float64) time.Duration {
 func promptWait(b *probe.Broker, due float64) time.Duration { return b.Seconds(due+2) + b.Timeout/2 }
 
 // resumeWait is for the first queued message of a resumed Session.
-func resumeWait(b *probe.Broker) time.Duration { return 3*b.Timeout + b.ResumeDelay*5/4 }
+func resumeWait(b *probe.Broker) time.Duration { return 3*b.Timeout + b.ResumeDelay }
 
 // drainLimit is how long a check reads a long queue.
 func drainLimit(b *probe.Broker) time.Duration { return resumeWait(b) + 2*b.Timeout }
