@@ -32,6 +32,15 @@ func (k Known) id() string {
 	return checkid.ForStatement(k.Statement, k.Check)
 }
 
+// inBaseline returns how a baseline names a check. Of a scenario it has only the family:
+// which is the smallest that fails may change from run to run.
+func (c Check) inBaseline() string {
+	if family, ok := checkid.FamilySpec(c.ID); ok {
+		return family + "/*"
+	}
+	return cmp.Or(c.ID, c.Name)
+}
+
 // covered returns the checks that the line is about, whatever came of them, of
 // those of its statement as [checksByKey] has them.
 func (k Known) covered(checks map[string][]*Check) []*Check {

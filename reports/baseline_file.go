@@ -39,8 +39,13 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 	}
 	reasons := reasonsIn(old)
 	b := bufio.NewWriter(w)
+	written := map[string]bool{}
 	write := func(k Known) {
 		line := k.String()
+		if written[line] {
+			return
+		}
+		written[line] = true
 		if reason := cmp.Or(reasons[[2]string{k.Statement, k.Check}], reasons[[2]string{k.Statement, ""}], k.Reason); reason != "" {
 			line += "  # " + oneLine(reason)
 		}
@@ -66,7 +71,7 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 			if !c.Elsewhere && (c.Verdict == Fail || c.Verdict == Inconclusive) {
 				b.WriteString(heading)
 				heading = ""
-				write(Known{c.Verdict, oneLine(s.ID), oneLine(cmp.Or(c.ID, c.Name)), c.KnownReason})
+				write(Known{c.Verdict, oneLine(s.ID), oneLine(c.inBaseline()), c.KnownReason})
 			}
 		}
 	}

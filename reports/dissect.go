@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/mqttcheck/mqttcheck/internal/words"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -176,7 +177,7 @@ func (d *dissector) code(t wire.Type) {
 		name = "Reason Code"
 	}
 	if b, ok := d.take(1, name); ok {
-		d.add(name, codeText(t, b[0], d.v5), d.at-1)
+		d.add(name, words.Code(t.String(), b[0], d.v5), d.at-1)
 	}
 }
 

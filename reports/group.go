@@ -113,7 +113,7 @@ func clusters(all []*offence) []*cluster {
 	}
 	for _, c := range causes() {
 		if g := byID[c.id]; g != nil {
-			g.absorb(list, func(o *offence) bool { return o.among(c.consequences) })
+			g.absorb(list, func(o *offence) bool { return o.among(c.consequences) && c.mayExplain(o) })
 		}
 	}
 	owner := map[string]*cluster{}
@@ -138,6 +138,15 @@ func clusters(all []*offence) []*cluster {
 		}
 	}
 	return slices.DeleteFunc(list, func(g *cluster) bool { return g.taken })
+}
+
+// mayExplain tells whether a consequence of the cause could look like the offence. What has a
+// known cause of its own must do the same harm, or pass on what the broker has wrongly accepted.
+func (c *cause) mayExplain(o *offence) bool {
+	if !o.known || c.category == missingValidation && o.circumstances["format"] {
+		return true
+	}
+	return o.cause.category == c.category && slices.Contains(c.acts, string(o.act))
 }
 
 // ties returns what the offence may have in common with others of the same fault: a
@@ -210,6 +219,11 @@ func (r Result) finding(all *cluster) Finding {
 		f.Title = "In one of two runs, t" + strings.TrimPrefix(f.Title, "T")
 		if c.Confirmation == late {
 			f.Title = "The broker reacts late, after " + duration(c.LateMs) + " (" + Visible(clip(shown.statement.Title, maxKeyBytes)) + ")"
+		}
+	}
+	for _, other := range append([]*cluster{all}, all.absorbed...) {
+		if other != g && other.own[0].known {
+			f.Observed += "\nProbably for the same reason, t" + strings.TrimPrefix(other.cause.titleOf(other.own), "T") + "."
 		}
 	}
 	listed := map[string]bool{"": true}

@@ -192,6 +192,7 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 		note("alias", row.value("Topic Alias") != "")
 		if row.Conn == victim {
 			note("resumed", row.value("Session Present") == "1")
+			note("no-session", row.value("Session Present") == "0")
 			note("size", row.Dir == "send" && row.value("Maximum Packet Size") != "")
 			note("refused", row.refusal() != "")
 		}

@@ -167,7 +167,7 @@ func (row traceRow) weight() weight {
 		return routine
 	case row.Type == "PUBLISH":
 		return traffic
-	case row.acknowledges(), row.Dir == "note" && row.Conn >= 0 && !row.ends():
+	case row.acknowledges(), row.Type == "" && row.Dir != "note", row.Dir == "note" && row.Conn >= 0 && !row.ends():
 		return detail
 	}
 	return premise

@@ -23,15 +23,16 @@ const module = "github.com/mqttcheck/mqttcheck/"
 var arrows = map[string][]string{
 	// Data, and the tester's own codec: fuzz uses both without a suite.
 	"specs/normative": {},
+	"internal/words":  {},
 	"specs/checkid":   {},
-	"specs/wire":      {"github.com/gobwas/ws/..."},
+	"specs/wire":      {"internal/words", "github.com/gobwas/ws/..."},
 
 	// The model of the specification, for the suite and the fuzzer.
 	"internal/transcript": {"specs/wire"},
-	"specs/judge":         {"internal/transcript", "specs/wire"},
+	"specs/judge":         {"internal/words", "internal/transcript", "specs/wire"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
@@ -50,7 +51,7 @@ var arrows = map[string][]string{
 	"reference":                  {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"github.com/onsi/ginkgo/v2/types", "internal/capture", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"internal/words", "github.com/onsi/ginkgo/v2/types", "internal/capture", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":   {"specs/wire"},
 	"fuzz/play":     {"fuzz/script", "specs/wire"},

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/words"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -238,14 +239,7 @@ func (j *judge) nothingCame(from, to place) string {
 	return "it did not arrive"
 }
 
-// quote shows a string that may be long or hostile.
-func quote(s string) string {
-	const most = 80
-	if len(s) > most {
-		return fmt.Sprintf("%q... (%d bytes)", s[:most], len(s))
-	}
-	return fmt.Sprintf("%q", s)
-}
+var quote = words.Quote
 
 // named is how a sentence speaks of a message.
 func named(c *transcript.Content) string {

@@ -48,7 +48,7 @@ func TestNoEntryShowsASecretOfTheTarget(t *testing.T) {
 }
 
 func TestNoAssertionShowsAnotherClientsMessage(t *testing.T) {
-	foreign := wire.Publish{Topic: "$plant/private/1", Payload: "{\n  \"private\": true\n}" + strings.Repeat(" ", longestShown), Retain: true,
+	foreign := wire.Publish{Topic: "$plant/private/1", Payload: "{\n  \"private\": true\n}" + strings.Repeat(" ", 100), Retain: true,
 		Properties: wire.Properties{{ID: wire.CorrelationData, Bin: []byte{0, 201, 202, 203}}, {ID: wire.ContentType, Str: "private/type"}}}
 	b := begin(t, wire.V5, func(p wire.Packet) ([]wire.Packet, bool) {
 		if s, ok := p.(wire.Subscribe); ok {

@@ -55,7 +55,7 @@ func (e evidence) violation(reads ...read) proof {
 	if p, ok := first.packet.Packet.(wire.Publish); ok {
 		payload = p.Payload
 	}
-	p := proof{marks: e.trigger(first.client, first.packet.Type, payload, first.packet.Event)}
+	p := proof{marks: e.trigger(first.client, first.packet.Type, payload, e.afterRequest(first))}
 	var packets []any
 	for _, r := range reads {
 		p.marks = append(p.marks, wire.Mark{Event: r.packet.Event, Role: wire.RoleViolation})
@@ -63,6 +63,21 @@ func (e evidence) violation(reads ...read) proof {
 	}
 	p.observed = first.client.name + " received " + phrases(packets, "", "; ")
 	return p
+}
+
+// afterRequest returns the event after the request with the Packet Identifier of a SUBACK or
+// UNSUBACK, which need not be the latest request. Of any other packet it returns the event.
+func (e evidence) afterRequest(r read) wire.EventID {
+	if t := r.packet.Type; t == wire.SUBACK || t == wire.UNSUBACK {
+		id := wire.Body(r.packet.Raw)
+		if s, ok := e.last(r.packet.Event, func(s wire.Step) bool {
+			return s.Kind == wire.StepSent && s.Conn == r.client.conn.Index() && len(s.Bytes) > 2 && len(id) > 1 &&
+				wire.Type(s.Bytes[0]>>4) == requests[t] && bytes.HasPrefix(wire.Body(s.Bytes), id[:2])
+		}); ok {
+			return s.Event + 1
+		}
+	}
+	return r.packet.Event
 }
 
 // missing is the proof that a packet has not come to a client. payload is that of a

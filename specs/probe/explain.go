@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"github.com/onsi/gomega/matchers"
 	"github.com/onsi/gomega/types"
@@ -21,22 +23,58 @@ type claim struct {
 	fails   bool // it is more than a warning
 }
 
-// expected says what the claim asks for: its note, and the values.
-func (c claim) expected() string {
-	values := phrase(c.matcher, "")
+// values says what the matcher of the claim asks for; "" where that cannot be said.
+func (c claim) values() string {
 	if contains, ok := c.matcher.(*matchers.ContainElementMatcher); ok && !c.want {
-		values = joined("none with ", phrase(contains.Element, ""))
-	} else if !c.want {
-		values = joined("not ", values)
+		return joined("none with ", phrase(contains.Element, ""))
 	}
+	if !c.want {
+		return joined("not ", phrase(c.matcher, ""))
+	}
+	return phrase(c.matcher, "")
+}
+
+// longestAside bounds in bytes the values that follow a note.
+const longestAside = 80
+
+var (
+	quotedOrNumber = regexp.MustCompile(`"[^"]*"|\b(0x[0-9A-Fa-f]{2}|[0-9]+)\b`)
+	fieldOrText    = regexp.MustCompile(`"|[A-Z][A-Za-z]{2}|payload|code`)
+)
+
+// expected says what the claim asks for: its note, and the fields and texts that the note
+// does not name. A number says nothing here; [claim.contrast] has it.
+func (c claim) expected() string {
+	values := c.values()
 	_, plain := c.matcher.(worded)
-	switch {
+	adds := slices.ContainsFunc(quotedOrNumber.FindAllString(values, -1), func(value string) bool {
+		return !strings.Contains(c.note, strings.Trim(value, `"`)) || len(value) > len(`"0x00"`) || value[0] == '"' && !strings.HasPrefix(value, `"0x`)
+	})
+	switch named := fieldOrText.MatchString(values); {
+	case c.note == "" && (named || plain):
+		return values
 	case c.note == "":
-		return cmp.Or(values, "what the statement requires")
-	case values == "" || plain:
+		return cmp.Or(joined("the value is ", values), "what the statement requires")
+	case plain || !named || !adds || len(values) > longestAside:
 		return c.note
 	}
 	return c.note + " (" + values + ")"
+}
+
+// contrast holds a value that a check has derived against the claim, before what was observed.
+func (c claim) contrast(v any, observed string) string {
+	subject := "the value is "
+	if list, ok := elements(v); ok && len(list) == 0 {
+		return "there is none; " + observed
+	} else if len(list) > 1 {
+		subject = "the values are "
+	} else if _, count := v.(int); count {
+		subject = "the number is "
+	}
+	if code := strings.Trim(show(v), `"`); strings.HasPrefix(code, "0x") && strings.Contains(observed, code) {
+		return observed
+	}
+	return subject + show(v) + joined(" and should be ", strings.TrimPrefix(c.values(), "including ")) + "; " + observed
 }
 
 // explain makes the outcome of a claim that does not hold for a value. What cannot be
@@ -55,7 +93,7 @@ func (s *spec) explain(c claim, actual any) Outcome {
 		if list, ok := elements(v); ok {
 			p = e.ofList(c, list)
 		} else {
-			p = e.ofValue(v)
+			p = e.ofValue(c, v)
 		}
 	}
 	if p.absence && !p.awaited && e.holdsBack() {
@@ -92,7 +130,7 @@ func (e evidence) ofPacket(c claim, v any) proof {
 	if r, ok := e.find(v); ok && v != "" {
 		return e.ofRead(c, r)
 	}
-	return e.ofValue(v)
+	return e.ofValue(c, v)
 }
 
 // ofRead explains a packet that is not as claimed. Another message than the one that was
@@ -144,7 +182,10 @@ func (e evidence) ofList(c claim, list []any) proof {
 		}
 		return p
 	}
-	p.observed = fmt.Sprintf("the check found %s; %s", show(list), p.observed)
+	if len(list) > 0 {
+		p = e.lastOf(list[0], p)
+	}
+	p.observed = c.contrast(list, p.observed)
 	return p
 }
 
@@ -185,7 +226,7 @@ func ofMessages(lists ...[]any) bool {
 }
 
 // ofValue explains a value that the check has taken from what it read last.
-func (e evidence) ofValue(v any) proof {
+func (e evidence) ofValue(c claim, v any) proof {
 	p := e.latest()
 	switch v.(type) {
 	case bool:
@@ -193,7 +234,27 @@ func (e evidence) ofValue(v any) proof {
 	case byte, uint16, uint32, string: // a field of that packet, and no count
 		p.absence = p.marks == nil || slices.ContainsFunc(p.marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing })
 	}
-	p.observed = fmt.Sprintf("the check found %s; %s", show(v), p.observed)
+	p = e.lastOf(v, p)
+	p.observed = c.contrast(v, p.observed)
+	return p
+}
+
+// lastOf corrects the proof by the wait that ends a collection of messages, if the value is no
+// count but a field of one of them.
+func (e evidence) lastOf(v any, p proof) proof {
+	switch v.(type) {
+	case byte, uint16, uint32, []uint32:
+	default:
+		return p
+	}
+	i := slices.IndexFunc(p.marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing && m.Text == wire.PUBLISH.String() })
+	for _, r := range slices.Backward(e.reads) {
+		if i >= 0 && r.client.name == p.marks[i].Client && r.packet.Type == wire.PUBLISH && !e.incidental(r) {
+			found := e.violation(r)
+			p.observed, p.marks = found.observed, found.marks
+			break
+		}
+	}
 	return p
 }
 
@@ -307,6 +368,16 @@ func (e evidence) find(v any) (read, bool) {
 		if is(r) {
 			found = append(found, r)
 		}
+	}
+	// Several clients may have got the same message, but each has a copy of its own.
+	if message, ok := v.(wire.Publish); ok {
+		text = message.Payload
+	}
+	if i := slices.IndexFunc(found, func(r read) bool {
+		p, _ := r.packet.Packet.(wire.Publish)
+		return len(text) > 1 && unsafe.StringData(p.Payload) == unsafe.StringData(text)
+	}); i >= 0 {
+		return found[i], true
 	}
 	// CONNACKs are much alike, and one that is judged is rarely that of a clean Session.
 	if i := slices.IndexFunc(found, func(r read) bool { return r.packet.Type == wire.CONNACK && !r.client.connect.CleanStart }); i >= 0 {

@@ -62,13 +62,13 @@ func TestAFailureHasValuesAndMarkedEvents(t *testing.T) {
 		},
 		"a message that must not come": {
 			func(c *Client) any { return two(c) }, claim{g.ContainElement(g.HaveField("Payload", "a")), false, "it is discarded", true},
-			`it is discarded (none with payload "a")`, `sub received PUBLISH q0`, first, false,
+			`it is discarded (none with payload "a")`, `sub received PUBLISH QoS 0`, first, false,
 		},
 		"payloads out of order": {
 			payloads, claim{g.Equal([]string{"b", "a"}), true, "in order", true}, `in order ("b", "a")`, `sub received "a", "b"`, first, false,
 		},
 		"a payload too many": {
-			payloads, claim{g.ConsistOf("a"), true, "one", true}, `one (in any order: "a")`, `sub received "a", "b"`, second, false,
+			payloads, claim{g.ConsistOf("a"), true, "one", true}, `one (in any order "a")`, `sub received "a", "b"`, second, false,
 		},
 		"a payload that is missing": {
 			payloads, claim{g.ContainElements("a", "c"), true, "both", true}, `both (including "a", "c")`, `sub received only "a", "b"`,
@@ -76,10 +76,14 @@ func TestAFailureHasValuesAndMarkedEvents(t *testing.T) {
 		},
 		"a value taken from a packet": {
 			func(c *Client) any { return two(c)[1].QoS }, claim{g.BeNumerically(">=", 1), true, "QoS is kept", true},
-			"QoS is kept (at least 1)", `the check found 0; sub received PUBLISH q0`, second, false,
+			"QoS is kept", `the value is 0 and should be at least 1; sub received PUBLISH QoS 0`, second, false,
+		},
+		"values of messages that were collected until none came": {
+			func(c *Client) any { got := two(c); c.Within(1, wire.PUBLISH); return []byte{got[1].QoS} }, claim{g.ContainElement(byte(2)), true, "one has QoS 2", true},
+			"one has QoS 2", `the value is 0 and should be 2; sub received PUBLISH QoS 0`, second, true,
 		},
 		"a truth": {
-			func(c *Client) any { return c.Delivery().Retain }, claim{g.BeTrue(), true, "RETAIN is 1", true}, "RETAIN is 1", `sub received PUBLISH q0`, first, true,
+			func(c *Client) any { return c.Delivery().Retain }, claim{g.BeTrue(), true, "RETAIN is 1", true}, "RETAIN is 1", `sub received PUBLISH QoS 0`, first, true,
 		},
 		"a connection that stays open": {
 			func(c *Client) any { c.Ping(); return c }, claim{BeClosed(), true, "the server closes", true}, "the server closes",

@@ -9,6 +9,7 @@ import (
 	"github.com/onsi/gomega/matchers"
 	"github.com/onsi/gomega/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/words"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -55,15 +56,15 @@ func phrase(expected any, field string) string {
 	case *matchers.HaveLenMatcher:
 		return fmt.Sprintf("%d in all", m.Count)
 	case *matchers.HaveEachMatcher:
-		return joined("each: ", phrase(m.Element, field))
+		return joined("all ", phrase(m.Element, field))
 	case *matchers.ContainElementMatcher:
 		return joined("including ", phrase(m.Element, field))
 	case *matchers.ContainElementsMatcher:
 		return joined("including ", phrases(flat(m.Elements), field, ", "))
 	case *matchers.ConsistOfMatcher:
-		return joined("in any order: ", phrases(flat(m.Elements), field, ", "))
+		return joined("in any order ", phrases(flat(m.Elements), field, ", "))
 	case *matchers.HaveExactElementsMatcher:
-		return joined("exactly: ", phrases(flat(m.Elements), field, ", "))
+		return joined("only ", phrases(flat(m.Elements), field, ", "))
 	case types.GomegaMatcher:
 		return ""
 	}
@@ -82,16 +83,16 @@ func joined(before, phrase string) string {
 const mostShown = 8
 
 func phrases(list []any, field, between string) string {
-	var words []string
+	var parts []string
 	for _, e := range list[:min(len(list), mostShown)] {
 		if p := phrase(e, field); p != "" {
-			words = append(words, p)
+			parts = append(parts, p)
 		}
 	}
-	if more := len(list) - mostShown; more > 0 && len(words) > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(words, between), more)
+	if more := len(list) - mostShown; more > 0 && len(parts) > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(parts, between), more)
 	}
-	return strings.Join(words, between)
+	return strings.Join(parts, between)
 }
 
 // flat returns the elements that a matcher was given: one by one, or as a single list.
@@ -118,9 +119,8 @@ func elements(v any) (list []any, ok bool) {
 
 func show(v any) string { return showField(v, "") }
 
-// longestShown is how many bytes of a text are shown. Package wire cuts at the same
-// place, so its redaction recognises what is left.
-const longestShown = 60
+// highestQoS is the highest that two bits hold. A byte above it is a code.
+const highestQoS = 3
 
 // showField puts a value on one line of bounded length.
 func showField(v any, field string) string {
@@ -130,7 +130,7 @@ func showField(v any, field string) string {
 	case interface{ GomegaString() string }:
 		return v.GomegaString()
 	case wire.Property:
-		return strings.TrimSpace(wire.Properties{v}.String())
+		return wire.Properties{v}.String()
 	case fmt.Stringer:
 		return cmp.Or(strings.TrimSpace(v.String()), "none")
 	case bool:
@@ -139,17 +139,14 @@ func showField(v any, field string) string {
 		}
 		return "0"
 	case string:
-		if len(v) > longestShown {
-			return fmt.Sprintf("%q... (%d bytes)", v[:longestShown], len(v))
-		}
-		return fmt.Sprintf("%q", v)
+		return words.Quote(v)
 	case []byte:
 		if len(v) > mostShown && field != "Codes" {
 			return show(string(v))
 		}
 	case byte, int:
-		if strings.HasPrefix(field, "Code") {
-			return fmt.Sprintf("0x%02x", v)
+		if b, _ := v.(byte); strings.HasPrefix(field, "Code") || b > highestQoS {
+			return fmt.Sprintf("0x%02X", v)
 		}
 	}
 	if list, ok := elements(v); ok {

@@ -58,7 +58,7 @@ func (c *checker) judge(rule rule, r Received, kept bool, expected string, args 
 	if c.holds(rule, kept) {
 		return
 	}
-	c.accuse(rule, r, fmt.Sprintf(expected, args...), fmt.Sprintf("packet %d is %s", r.Seq, brief(r.Packet)))
+	c.accuse(rule, r, fmt.Sprintf(expected, args...), "the broker sent "+brief(r.Packet))
 }
 
 // holds notes that something could have broken the rule, and returns kept.
@@ -84,7 +84,7 @@ func (c *checker) accuse(rule rule, r Received, expected, observed string) {
 // seq is the number of that packet.
 func (c *checker) dataFrame(op Opcode, seq int) {
 	if !c.holds(ruleBinary, op == OpBinary) {
-		c.accuse(ruleBinary, Received{Seq: seq}, "MQTT travels in binary frames", fmt.Sprintf("packet %d arrives in a %s frame", seq, op))
+		c.accuse(ruleBinary, Received{Seq: seq}, "MQTT travels in binary frames", fmt.Sprintf("the broker sent a packet in a %s frame", op))
 	}
 }
 

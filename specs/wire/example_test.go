@@ -17,7 +17,7 @@ func Example() {
 	}
 	// Output:
 	// 32 09 00 03 61 2f 62 00 07 68 69
-	// PUBLISH q1 d0 r0 id=7 t="a/b" "hi"
+	// PUBLISH QoS 1, "a/b", id 7, payload "hi"
 	// error: <nil>
 	// 32 06 00 03 61 2f 62 00
 	// PUBLISH flags 0x2, 6 bytes that do not parse

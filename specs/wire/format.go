@@ -4,6 +4,8 @@ import (
 	"encoding/hex"
 	"fmt"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/words"
 )
 
 var typeNames = [16]string{"type 0", "CONNECT", "CONNACK", "PUBLISH", "PUBACK", "PUBREC", "PUBREL", "PUBCOMP",
@@ -14,14 +16,7 @@ func (t Type) String() string { return typeNames[t&0x0f] }
 
 func hexByte(b byte) string { return hex.EncodeToString([]byte{b}) }
 
-// quote shows text of a broker on one line, cut where it is long.
-func quote(s string) string {
-	const longest = 60
-	if len(s) > longest {
-		return fmt.Sprintf("%q... (%d bytes)", s[:longest], len(s))
-	}
-	return fmt.Sprintf("%q", s)
-}
+var quote = words.Quote
 
 // most is how many elements of a list are shown.
 const most = 16
@@ -42,12 +37,36 @@ func brief(p Packet) string {
 	return short(fmt.Sprint(p), maxEventText)
 }
 
-// codes shows the codes of a SUBACK or UNSUBACK.
-func codes(list []byte) string {
-	if len(list) > most {
-		return fmt.Sprintf("[% x ...%d]", list[:most], len(list))
+// line is a packet in words: its type, then its fields.
+type line []string
+
+func (l line) add(shown bool, format string, args ...any) line {
+	if !shown {
+		return l
 	}
-	return fmt.Sprintf("[% x]", list)
+	return append(l, fmt.Sprintf(format, args...))
+}
+
+// of returns the line of a packet of a type with its properties.
+func (l line) of(t Type, ps Properties) string {
+	return strings.TrimSpace(t.String() + " " + strings.Join(l.add(len(ps) > 0, "%s", ps), ", "))
+}
+
+// code adds a code of a packet. A packet does not know its version, but only one of the two
+// defines a CONNACK code from 1 to 5, and a code of 0x80 means the same in both.
+func (l line) code(t Type, code byte) line {
+	return append(l, words.Code(t.String(), code, t != CONNACK || code == 0 || code >= 0x80))
+}
+
+// codes adds those of a SUBACK or UNSUBACK; of a long list only the number.
+func (l line) codes(t Type, list []byte) line {
+	if len(list) > most {
+		return l.add(true, "%d codes", len(list))
+	}
+	for _, code := range list {
+		l = l.code(t, code)
+	}
+	return l
 }
 
 func (p Raw) String() string { return fmt.Sprintf("%d raw bytes", len(p)) }
@@ -57,108 +76,90 @@ func (p Frame) String() string {
 }
 
 func (p Connect) String() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "CONNECT %s clean=%d keepalive=%d", quote(p.ClientID), bit(p.CleanStart, 0), p.KeepAlive)
-	if p.ProtocolName != "" || p.Level != 0 {
-		fmt.Fprintf(&b, " protocol=%s level=%d", quote(p.ProtocolName), p.Level)
-	}
+	l := line{quote(p.ClientID)}.add(true, "Clean Start %d", bit(p.CleanStart, 0)).add(true, "Keep Alive %d", p.KeepAlive).
+		add(p.ProtocolName != "" && p.ProtocolName != "MQTT", "Protocol Name %s", quote(p.ProtocolName)).add(p.Level != 0, "Protocol Level %d", p.Level)
 	if w := p.Will; w != nil {
-		fmt.Fprintf(&b, " will(q%d r%d t=%s %s)%s", w.QoS, bit(w.Retain, 0), quote(w.Topic), quote(string(w.Payload)), w.Properties)
+		will := line{}.add(true, "QoS %d", w.QoS).add(w.Retain, "RETAIN 1").add(true, "%s, payload %s", quote(w.Topic), quote(string(w.Payload)))
+		l = l.add(true, "will (%s)", strings.Join(will.add(len(w.Properties) > 0, "%s", w.Properties), ", "))
 	}
-	if p.Username != nil {
-		b.WriteString(" user=***")
-	}
-	if p.Password != nil {
-		b.WriteString(" password=***")
-	}
-	b.WriteString(p.Properties.String())
-	return b.String()
+	return l.add(p.Username != nil, "User Name %s", mask).add(p.Password != nil, "Password %s", mask).of(CONNECT, p.Properties)
 }
 
 func (p Connack) String() string {
-	return fmt.Sprintf("CONNACK code=0x%02x flags=0x%02x%s", p.Code, p.Flags, p.Properties)
+	return line{}.code(CONNACK, p.Code).add(true, "Session Present %d", p.Flags&1).add(p.Flags > 1, "flags 0x%02x", p.Flags).of(CONNACK, p.Properties)
 }
 
 func (p Publish) String() string {
-	id := ""
-	if p.QoS > 0 {
-		id = fmt.Sprintf(" id=%d", p.ID)
-	}
-	return fmt.Sprintf("PUBLISH q%d d%d r%d%s t=%s %s%s", p.QoS, bit(p.Dup, 0), bit(p.Retain, 0), id, quote(p.Topic), quote(p.Payload), p.Properties)
+	return line{}.add(true, "QoS %d", p.QoS).add(p.Dup, "DUP 1").add(p.Retain, "RETAIN 1").add(true, "%s", quote(p.Topic)).
+		add(p.QoS > 0, "id %d", p.ID).add(true, "payload %s", quote(p.Payload)).of(PUBLISH, p.Properties)
 }
 
+// String leaves the code out where it is 0, which MQTT 5.0 may do and MQTT 3.1.1 always does.
 func (p Ack) String() string {
-	return fmt.Sprintf("%s id=%d code=0x%02x%s", p.Type, p.ID, p.Code, p.Properties)
+	l := line{}.add(true, "id %d", p.ID)
+	if p.Code != 0 {
+		l = l.code(p.Type, p.Code)
+	}
+	return l.of(p.Type, p.Properties)
 }
 
 func (p Subscribe) String() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "SUBSCRIBE id=%d%s", p.ID, p.Properties)
-	for i, s := range p.Subscriptions {
-		if i == most {
-			fmt.Fprintf(&b, " ... (%d filters)", len(p.Subscriptions))
-			break
-		}
-		fmt.Fprintf(&b, " %s=0x%02x", quote(s.Filter), s.options())
+	l := line{}.add(true, "id %d", p.ID)
+	for _, s := range p.Subscriptions[:min(len(p.Subscriptions), most)] {
+		l = l.add(true, "%s, QoS %d", quote(s.Filter), s.QoS).add(s.NoLocal, "No Local 1").add(s.RetainAsPublished, "Retain As Published 1").
+			add(s.RetainHandling != 0, "Retain Handling %d", s.RetainHandling).add(s.Reserved != 0, "reserved bits 0x%02x", s.Reserved)
 	}
-	return b.String()
+	return l.add(len(p.Subscriptions) > most, "... (%d filters)", len(p.Subscriptions)).of(SUBSCRIBE, p.Properties)
 }
 
 func (p Suback) String() string {
-	return fmt.Sprintf("SUBACK id=%d codes=%s%s", p.ID, codes(p.Codes), p.Properties)
+	return line{}.add(true, "id %d", p.ID).codes(SUBACK, p.Codes).of(SUBACK, p.Properties)
 }
 
 func (p Unsubscribe) String() string {
-	var quoted []string
-	for i, f := range p.Filters {
-		if i == most {
-			quoted = append(quoted, fmt.Sprintf("... (%d filters)", len(p.Filters)))
-			break
-		}
-		quoted = append(quoted, quote(f))
+	l := line{}.add(true, "id %d", p.ID)
+	for _, f := range p.Filters[:min(len(p.Filters), most)] {
+		l = append(l, quote(f))
 	}
-	return fmt.Sprintf("UNSUBSCRIBE id=%d %s%s", p.ID, strings.Join(quoted, " "), p.Properties)
+	return l.add(len(p.Filters) > most, "... (%d filters)", len(p.Filters)).of(UNSUBSCRIBE, p.Properties)
 }
 
 func (p Unsuback) String() string {
-	return fmt.Sprintf("UNSUBACK id=%d codes=%s%s", p.ID, codes(p.Codes), p.Properties)
+	return line{}.add(true, "id %d", p.ID).codes(UNSUBACK, p.Codes).of(UNSUBACK, p.Properties)
 }
 
 func (Pingreq) String() string  { return "PINGREQ" }
 func (Pingresp) String() string { return "PINGRESP" }
 
+// String leaves the code out as that of [Ack] does.
 func (p Disconnect) String() string {
-	return fmt.Sprintf("DISCONNECT code=0x%02x%s", p.Code, p.Properties)
+	var l line
+	if p.Code != 0 {
+		l = l.code(DISCONNECT, p.Code)
+	}
+	return l.of(DISCONNECT, p.Properties)
 }
 
-func (p Auth) String() string { return fmt.Sprintf("AUTH code=0x%02x%s", p.Code, p.Properties) }
+func (p Auth) String() string { return line{}.code(AUTH, p.Code).of(AUTH, p.Properties) }
 
 // String lists the properties; Authentication Data is a secret.
 func (ps Properties) String() string {
-	var b strings.Builder
-	for i, p := range ps {
-		if i == most {
-			fmt.Fprintf(&b, " ... (%d properties)", len(ps))
-			break
+	var l line
+	for _, p := range ps[:min(len(ps), most)] {
+		value := fmt.Sprint(p.Int)
+		switch kind := kindOf(p.ID); {
+		case p.ID == AuthenticationData:
+			value = mask
+		case kind == kindString:
+			value = quote(p.Str)
+		case kind == kindPair:
+			value = quote(p.Pair[0]) + ": " + quote(p.Pair[1])
+		case kind == kindBinary, kind == kindUnknown:
+			value = quote(string(p.Bin))
 		}
-		b.WriteString(" [" + p.ID.String() + "=")
-		switch kindOf(p.ID) {
-		case kindString:
-			b.WriteString(quote(p.Str))
-		case kindPair:
-			b.WriteString(quote(p.Pair[0]) + ":" + quote(p.Pair[1]))
-		case kindBinary, kindUnknown:
-			if p.ID == AuthenticationData {
-				b.WriteString("***")
-			} else {
-				b.WriteString(quote(string(p.Bin)))
-			}
-		default:
-			fmt.Fprint(&b, p.Int)
-		}
-		b.WriteString("]")
+		l = l.add(true, "%s %s", p.ID, value)
 	}
-	return b.String()
+	return strings.Join(l.add(len(ps) > most, "... (%d properties)", len(ps)), ", ")
 }
 
 // GomegaString methods are what a failed assertion shows of a packet.

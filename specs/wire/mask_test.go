@@ -161,7 +161,7 @@ func TestCredentialsAreMaskedAcrossWritesAndFrames(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sameForAllLogins(t, "user=*** password=***", func(l login) string {
+			sameForAllLogins(t, "User Name ***, Password ***", func(l login) string {
 				trace := NewPrivateTrace(l.privacy())
 				send(fakeWS(t, Options{Version: V5, Trace: trace}, func(_ *net.TCPConn, in *bufio.Reader) { _, _ = in.WriteTo(io.Discard) }), l.connect().Append(nil, V5))
 				return shownOf(trace)

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/gobwas/ws"
+
+	"github.com/mqttcheck/mqttcheck/internal/words"
 )
 
 // exchange sends packets to a broker that answers with some bytes and closes.
@@ -134,17 +136,17 @@ func TestOtherClientsMessagesAreHidden(t *testing.T) {
 		want   string
 	}{
 		"retained": {Bytes(V5, Publish{Topic: "plant/private/1", Retain: true, Payload: "private data", Properties: append(private, Property{ID: SubscriptionIdentifier, Int: 4})}),
-			`PUBLISH q0 d0 r1 t="plant/***" "***" [Subscription Identifier=4]`},
-		"long":                    {Bytes(V5, long), `t="plant/***" "***"`},
-		"with a violation":        {Bytes(V5, Publish{Topic: "plant/private/#", QoS: 1, Payload: "private"}), `no wildcard, but packet 2 is PUBLISH q1 d0 r0 id=0 t="plant/***"`},
-		"on a topic of the check": {Bytes(V5, Publish{Topic: "/", Payload: "private data"}), `t="/" "***"`},
-		"with a common payload":   {Bytes(V5, Publish{Topic: "plant/private", Payload: "1"}), `t="plant/***" "***"`},
-		"of another run":          {Bytes(V5, Publish{Topic: "mqttcheck/private/0-1", Payload: "private"}), `t="mqttcheck/***"`},
+			`PUBLISH QoS 0, RETAIN 1, "plant/***", payload "***", Subscription Identifier 4`},
+		"long":                    {Bytes(V5, long), `"plant/***", payload "***"`},
+		"with a violation":        {Bytes(V5, Publish{Topic: "plant/private/#", QoS: 1, Payload: "private"}), `no wildcard, but the broker sent PUBLISH QoS 1, "plant/***", id 0`},
+		"on a topic of the check": {Bytes(V5, Publish{Topic: "/", Payload: "private data"}), `"/", payload "***"`},
+		"with a common payload":   {Bytes(V5, Publish{Topic: "plant/private", Payload: "1"}), `"plant/***", payload "***"`},
+		"of another run":          {Bytes(V5, Publish{Topic: "mqttcheck/private/0-1", Payload: "private"}), `"mqttcheck/***"`},
 		"by a Topic Alias": {Bytes(V5, Publish{Topic: "$SYS/private", Properties: Properties{{ID: TopicAlias, Int: 1}}},
-			Publish{Payload: "private data", Properties: Properties{{ID: TopicAlias, Int: 1}}}), `t="" "***" [Topic Alias=1]`},
+			Publish{Payload: "private data", Properties: Properties{{ID: TopicAlias, Int: 1}}}), `"", payload "***", Topic Alias 1`},
 		"malformed":           {Shorten(Bytes(V5, long), 12), "PUBLISH flags 0x0 ***"},
 		"cut off":             {Bytes(V5, long)[:100], "not a whole packet"},
-		"with a wrong length": {withRemainingLength(Bytes(V5, long), 20), `t="plant/***"`},
+		"with a wrong length": {withRemainingLength(Bytes(V5, long), 20), `"plant/***"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			send := []Packet{Connect{}, Subscribe{ID: 1, Subscriptions: []Subscription{{Filter: "#"}}}, Publish{Topic: "/", Payload: "ours"}, Publish{Topic: "mqttcheck/run7/1", Payload: "1"}}
@@ -152,7 +154,7 @@ func TestOtherClientsMessagesAreHidden(t *testing.T) {
 			got := reported(c, trace)
 			for _, r := range c.All() {
 				if p, ok := r.Packet.(Publish); ok {
-					got += trace.Redact(fmt.Sprintf("Topic %s, Payload %s\n", p.Topic, p.Payload))
+					got += trace.Redact(fmt.Sprintf("%s on %s, or %q\n", words.Quote(p.Payload), p.Topic, p.Payload))
 				}
 			}
 			if strings.Contains(got, "priv") || !strings.Contains(got, tt.want) {

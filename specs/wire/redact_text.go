@@ -137,27 +137,14 @@ func (h *hidden) addPacket(came, shown Packet, named map[string]bool) {
 			h.addValue(text, with)
 		}
 	}
-	if !kept[message.Payload] {
-		h.add("Payload "+message.Payload, "Payload "+mask, true)
-	}
 }
 
-// addValue adds a value as fmt and Gomega write it. Without quotation marks a very short
-// one cannot be told from the words around it.
+// addValue adds a value, quoted and bare. Without quotation marks a very short one cannot
+// be told from the words around it.
 func (h *hidden) addValue(value, with string) {
-	const mostShown = 4 << 10 // by Gomega
 	h.add(quote(value), quote(with), false)
 	h.add(strconv.Quote(value), quote(with), false)
-	if len(value) < telltale && with == mask {
-		return
-	}
-	h.add(value, with, true)
-	begin := value[:min(len(value), mostShown)]
-	h.add(strings.ReplaceAll(fmt.Sprint([]byte(begin)), " ", ", "), with, false)
-	h.add(strings.Join(strings.Fields(begin), " "), with, true)
-	for line := range strings.Lines(begin) {
-		if line = strings.TrimSpace(line); len(line) >= telltale {
-			h.add(line, with, true)
-		}
+	if len(value) >= telltale || with != mask {
+		h.add(value, with, true)
 	}
 }

@@ -203,7 +203,7 @@ func came(client string, raw []byte, v Version) Event {
 func sent(client string, raw []byte, v Version) Event {
 	e := Event{Client: client, Dir: "send", Bytes: raw}
 	if size, ok := FrameSize(raw); !ok || size != len(raw) {
-		e.Text = fmt.Sprintf("%d bytes that are not a whole packet", len(raw))
+		e.Text = fragment(raw)
 		return e
 	}
 	r := receive(raw, v)
@@ -215,6 +215,14 @@ func sent(client string, raw []byte, v Version) Event {
 		e.Text += " (a length with more bytes than it needs)"
 	}
 	return e
+}
+
+// fragment describes bytes that are not a whole packet.
+func fragment(raw []byte) string {
+	if len(raw) == 1 {
+		return "1 byte that is not a whole packet"
+	}
+	return fmt.Sprintf("%d bytes that are not a whole packet", len(raw))
 }
 
 // words returns the packet on one line, with what is wrong with it.

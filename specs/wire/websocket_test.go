@@ -107,7 +107,7 @@ func TestATextFrameIsReadAndAccused(t *testing.T) {
 		t.Fatal(status)
 	}
 	found := c.Violations()
-	if len(found) == 0 || found[0].Key != "v5/MQTT-6.0.0-1" || found[0].Text != "MQTT travels in binary frames, but packet 1 arrives in a text frame" {
+	if len(found) == 0 || found[0].Key != "v5/MQTT-6.0.0-1" || found[0].Text != "MQTT travels in binary frames, but the broker sent a packet in a text frame" {
 		t.Errorf("%+v", found)
 	}
 }

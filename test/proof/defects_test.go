@@ -54,12 +54,20 @@ func TestDefectsAreCaught(t *testing.T) {
 		return
 	}
 	p, began := newProver(t, fast), time.Now()
-	var tried atomic.Int64
+	var tried, single atomic.Int64
 	p.tryAll(defects, func(trials []trial) {
+		for _, tr := range trials {
+			if tr.findings == 1 {
+				single.Add(1)
+			} else {
+				t.Logf("%s gives %d findings", tr.defect.Name, tr.findings)
+			}
+		}
 		finish(p, trials...)
 		t.Logf("%d of %d defects after %v, in %d runs of %d checks in all; %d scenarios played, %d left for lack of time", tried.Add(int64(len(trials))), len(defects),
 			time.Since(began).Round(time.Second), runsMade.Load(), checksRun.Load(), scenariosPlayed.Load(), scenariosUnplayed.Load())
 	})
+	t.Logf("%d of %d defects give exactly one finding", single.Load(), tried.Load())
 }
 
 // journal is a file with the names of the defects that are proven.

@@ -26,6 +26,7 @@ type trial struct {
 
 	declined  bool // a run had no result
 	incidents []reports.Finding
+	findings  int // the most that one run had, without those that a second run did not confirm
 }
 
 // alsoViolated are statements that a defect does violate, and that a run charges or not as
@@ -65,6 +66,7 @@ func (tr *trial) add(result reports.Result, err error) {
 		tr.evidence = map[kill]string{}
 	}
 	tr.incidents = append(tr.incidents, incidents(result)...)
+	tr.findings = max(tr.findings, len(slices.DeleteFunc(slices.Clone(result.Findings), func(f reports.Finding) bool { return f.Confirmation == "intermittent" })))
 	for _, st := range result.Statements {
 		for _, c := range st.Checks {
 			k := killOf(tr.defect.Name, st.ID, c)

@@ -1,10 +1,6 @@
-package reports
+package words
 
-import (
-	"fmt"
-
-	"github.com/mqttcheck/mqttcheck/specs/wire"
-)
+import "fmt"
 
 // reasonCodes are the names of table 2-6 of MQTT 5.0.
 var reasonCodes = map[byte]string{
@@ -28,17 +24,18 @@ var returnCodes = map[byte]string{
 	4: "Bad user name or password", 5: "Not authorized",
 }
 
-// codeText returns a Reason Code or Return Code with its name in a packet of the type.
-func codeText(t wire.Type, code byte, v5 bool) string {
+// Code returns a Reason Code of MQTT 5.0, or a Return Code of MQTT 3.1.1, with the name that
+// it has in a type of packet such as "SUBACK".
+func Code(packet string, code byte, v5 bool) string {
 	var name string
 	switch {
-	case t == wire.SUBACK && code <= 2:
+	case packet == "SUBACK" && code <= 2:
 		name = fmt.Sprintf("Granted QoS %d", code)
-	case t == wire.DISCONNECT && code == 0:
+	case packet == "DISCONNECT" && code == 0:
 		name = "Normal disconnection"
 	case v5:
 		name = reasonCodes[code]
-	case t == wire.CONNACK:
+	case packet == "CONNACK":
 		name = returnCodes[code]
 	case code == 0x80:
 		name = "Failure"
