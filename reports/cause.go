@@ -103,7 +103,7 @@ func plainCause(o *offence) *cause {
 		c.title = "violates " + Visible(o.statement.ID)
 	}
 	if o.act != unmarked {
-		c.title += ", against " + Visible(bareID(o.statement.ID))
+		c.title += " (" + Visible(bareID(o.statement.ID)) + ")"
 	}
 	return c
 }

@@ -108,8 +108,9 @@ func publication(rows []traceRow, delivery traceRow) (traceRow, bool) {
 	if delivery.Type != "PUBLISH" {
 		return traceRow{}, false
 	}
+	payload := delivery.value("Payload")
 	for _, row := range slices.Backward(rows) {
-		if row.Ms <= delivery.Ms && row.publishes() && row.messageField("Payload") == delivery.value("Payload") {
+		if row.Ms <= delivery.Ms && row.publishes() && row.messageField("Payload") == payload {
 			return row, true
 		}
 	}
@@ -187,6 +188,7 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 	}
 	note := func(circumstance string, holds bool) { is[circumstance] = is[circumstance] || holds }
 	ended, identifiers := false, 0
+	packetID, clientID := source.value("Packet Identifier"), source.value("Client Identifier")
 	for _, row := range rows {
 		note("shared", strings.HasPrefix(row.value("Topic Filter"), "$share/"))
 		note("alias", row.value("Topic Alias") != "")
@@ -196,7 +198,7 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 			note("size", row.Dir == "send" && row.value("Maximum Packet Size") != "")
 			note("refused", row.refusal() != "")
 		}
-		if row.Conn == source.Conn && row.Type == "PUBLISH" && row.Dir == "send" && row.value("Packet Identifier") == source.value("Packet Identifier") {
+		if row.Conn == source.Conn && row.Type == "PUBLISH" && row.Dir == "send" && row.value("Packet Identifier") == packetID {
 			identifiers++
 			note("reused", identifiers > 1)
 		}
@@ -205,7 +207,7 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 			continue
 		}
 		own := row.Conn == source.Conn
-		note("takeover", !own && row.Type == "CONNECT" && row.value("Client Identifier") == source.value("Client Identifier"))
+		note("takeover", !own && row.Type == "CONNECT" && row.value("Client Identifier") == clientID)
 		note("disconnect", own && row.Type == "DISCONNECT" && row.Dir == "send")
 		note("closed", own && row.Dir == "note" && strings.HasPrefix(row.Label, "the broker"))
 		ended = is["takeover"] || is["disconnect"] || own && row.ends()

@@ -100,7 +100,7 @@ func decode(events []Event, key string) (conns []traceConn, rows []traceRow) {
 		conn, count  int
 		begun, ended bool
 	}
-	uses := map[string]*use{}
+	uses, fields := map[string]*use{}, 0
 	for _, e := range events {
 		row := e.row()
 		if e.Client != "" {
@@ -119,13 +119,17 @@ func decode(events []Event, key string) (conns []traceConn, rows []traceRow) {
 			}
 			row.Conn, row.Client, u.ended = u.conn, conns[u.conn].Name, u.ended || row.ends()
 		}
-		if row.Type != "" && row.Conn >= 0 {
+		if row.Type != "" && row.Conn >= 0 && fields < maxFields {
 			row.Fields = dissect(row.Bytes, row.Size, conns[row.Conn].Version)
+			fields += len(row.Fields)
 		}
 		rows = append(rows, row)
 	}
 	return conns, rows
 }
+
+// maxFields bounds the decoded fields of a trace. Later packets are shown by their text.
+const maxFields = 50_000
 
 // Bounds in bytes of what a view shows.
 const (

@@ -78,7 +78,7 @@ func (c *Conn) traceTorn(raw []byte) EventID {
 		return 0
 	}
 	shown := c.trace.redactor.torn(raw, c.version, c.foreign)
-	return c.trace.add(Event{Client: c.name, Dir: "recv", Text: fragment(shown), Bytes: shown})
+	return c.trace.add(Event{Client: c.name, Dir: "recv", Text: partOfPacket(shown), Bytes: shown})
 }
 
 // traceText tells the trace of a text that the broker sent outside of MQTT packets.

@@ -203,7 +203,7 @@ func came(client string, raw []byte, v Version) Event {
 func sent(client string, raw []byte, v Version) Event {
 	e := Event{Client: client, Dir: "send", Bytes: raw}
 	if size, ok := FrameSize(raw); !ok || size != len(raw) {
-		e.Text = fragment(raw)
+		e.Text = partOfPacket(raw)
 		return e
 	}
 	r := receive(raw, v)
@@ -217,8 +217,8 @@ func sent(client string, raw []byte, v Version) Event {
 	return e
 }
 
-// fragment describes bytes that are not a whole packet.
-func fragment(raw []byte) string {
+// partOfPacket describes bytes that are not a whole packet.
+func partOfPacket(raw []byte) string {
 	if len(raw) == 1 {
 		return "1 byte that is not a whole packet"
 	}

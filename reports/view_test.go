@@ -1,0 +1,177 @@
+package reports
+
+import (
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+const (
+	runID    = "r7"
+	ownTopic = "mqttcheck/r7/3-1/a"
+)
+
+// exchange writes a trace of one version.
+type exchange struct {
+	version wire.Version
+	events  []Event
+}
+
+func (x *exchange) add(client, dir string, role Role, p wire.Packet) *exchange {
+	raw := wire.Bytes(x.version, p)
+	x.events = append(x.events, Event{
+		Ms: float64(len(x.events)), Client: client, Dir: dir, Type: wire.Type(raw[0] >> 4).String(), Text: fmt.Sprint(p),
+		Hex: hex.EncodeToString(raw), Size: len(raw), Role: role,
+	})
+	return x
+}
+
+func (x *exchange) note(client string, role Role, text string) *exchange {
+	x.events = append(x.events, Event{Ms: float64(len(x.events)), Client: client, Dir: "note", Text: text, Role: role})
+	return x
+}
+
+func (x *exchange) connect(client string, p wire.Connect) *exchange {
+	p.KeepAlive = 600
+	return x.add(client, "send", "", p).add(client, "recv", "", wire.Connack{})
+}
+
+func plainClient(id string) wire.Connect {
+	return wire.Connect{ClientID: "mcr7x3x" + id, CleanStart: true}
+}
+
+func linesOf(v traceView) (lines []string) {
+	for _, row := range v.Rows {
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s: %s", row.Role, row.Client, row.line())))
+	}
+	return lines
+}
+
+func TestAViewHasWhatExplainsTheMarks(t *testing.T) {
+	limited := plainClient("1")
+	limited.Properties = wire.Properties{{ID: wire.MaximumPacketSize, Int: 20}}
+	message := wire.Publish{QoS: 1, ID: 2, Topic: ownTopic, Payload: "large"}
+	x := &exchange{version: wire.V5}
+	x.connect("sub", limited).connect("pub", plainClient("2")).connect("other", plainClient("3")).
+		add("sub", "send", "", wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: ownTopic, QoS: 1, NoLocal: true}}}).
+		add("sub", "recv", "", wire.Suback{ID: 1, Codes: []byte{1}}).
+		add("other", "send", "", wire.Publish{Topic: "mqttcheck/r7/3-2/control"}).
+		add("pub", "send", "", wire.Publish{QoS: 1, ID: 1, Topic: ownTopic, Payload: "sentinel-1"}).
+		add("pub", "recv", "", wire.Ack{Type: wire.PUBACK, ID: 1}).
+		add("pub", "send", "", wire.Pingreq{}).add("pub", "recv", "", wire.Pingresp{}).
+		add("pub", "send", RoleTrigger, message).
+		add("pub", "recv", "", wire.Ack{Type: wire.PUBACK, ID: 2, Code: 0x10}).
+		add("sub", "recv", RoleViolation, message).
+		add("sub", "send", "", wire.Disconnect{})
+	r, f := Result{Run: Run{ID: runID}}, Finding{Statements: []string{keyA}, Title: "the Maximum Packet Size is exceeded", Trace: x.events}
+	want := []string{
+		`sub: CONNECT Clean Start 1, Maximum Packet Size 20, "c1"`,
+		`sub: SUBSCRIBE id 1, "t1/a", QoS 1, No Local 1`,
+		`trigger pub: PUBLISH QoS 1, "t1/a", id 2, payload "large", Packet size 30 bytes`,
+		`pub: PUBACK id 2, 0x10 No matching subscribers`,
+		`violation sub: PUBLISH QoS 1, "t1/a", id 2, payload "large", Packet size 30 bytes`,
+	}
+	if got := linesOf(r.view(f, 20)); !slices.Equal(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+	for most, rows := range map[int]int{0: 2, 3: 3, 20: len(want), everyEvent: len(x.events)} {
+		v := r.view(f, most)
+		accounted := len(v.Rows) + v.GapAfter + v.Routine
+		for _, row := range v.Rows {
+			accounted += row.Gap
+		}
+		if len(v.Rows) != rows || accounted != len(x.events) {
+			t.Errorf("at most %d: %d rows, and %d of %d events accounted for", most, len(v.Rows), accounted, len(x.events))
+		}
+	}
+}
+
+func TestAReleasedTraceGetsDistinctConnections(t *testing.T) {
+	x := &exchange{version: wire.V311}
+	x.connect("client", wire.Connect{}).add("client", "send", "", wire.Connect{}).note("client", "", "the broker closed the connection")
+	x.version = wire.V5
+	x.connect("client", wire.Connect{})
+
+	v := newView(x.events, "v311/MQTT-3.1.0-2", "", "", everyEvent)
+
+	if want := []traceConn{{"client", wire.V311}, {"client #2", wire.V5}}; !slices.Equal(v.Conns, want) {
+		t.Errorf("got %v, want %v", v.Conns, want)
+	}
+}
+
+func TestPacketsInWords(t *testing.T) {
+	for _, c := range []struct {
+		version wire.Version
+		packet  wire.Packet
+		want    string
+	}{
+		{wire.V311, wire.Ack{Type: wire.PUBACK, ID: 1}, "PUBACK id 1"},
+		{wire.V311, wire.Connack{Code: 2}, "CONNACK Session Present 0, 0x02 Identifier rejected"},
+		{wire.V311, wire.Suback{ID: 1, Codes: []byte{0, 0, 0x80}}, "SUBACK id 1, 0x00 Granted QoS 0 (2 times), 0x80 Failure"},
+		{wire.V311, wire.Raw{0xc1, 0}, "PINGREQ Fixed header flags 0001"},
+		{wire.V311, wire.Raw{0x40, 3, 0, 1, 0x10}, `PUBACK id 1, Surplus bytes "\x10"`},
+		{wire.V311, wire.Raw{0x30, 3, 0, 9, 'a'}, "PUBLISH QoS 0, malformed: its Topic Name announces 9 bytes, and 1 follow"},
+		{wire.V5, wire.Raw{0xc0, 0x80, 0}, "PINGREQ Remaining Length 0 in 2 bytes"},
+		{wire.V5, wire.Disconnect{Code: 0x8e}, "DISCONNECT 0x8E Session taken over"},
+		{
+			wire.V5, wire.Publish{Topic: "\x1b", Payload: strings.Repeat("a", 99) + "z", Properties: wire.Properties{{ID: wire.UserProperty, Pair: [2]string{"k", "v"}}}},
+			`PUBLISH QoS 0, "\x1b", User Property name "k", User Property value "v", payload "aaaaaaaaaaaaaaaaaaaaaaaa…aaaaaaaaaaaz" (100 bytes)`,
+		},
+		{
+			wire.V5, wire.Connect{KeepAlive: 5, Will: &wire.Will{Topic: "w", Retain: true, Properties: wire.Properties{{ID: wire.WillDelayInterval, Int: 3}}}},
+			`CONNECT Clean Start 0, Will Retain 1, Keep Alive 5, "", Will Delay Interval 3, Will Topic "w", Will Payload ""`,
+		},
+	} {
+		x := (&exchange{version: c.version}).add("c", "send", RoleTrigger, c.packet)
+		key := map[wire.Version]string{wire.V311: "v311/", wire.V5: "v5/"}[c.version]
+		if got := newView(x.events, key, "", "", 1).Rows[0].line(); got != c.want {
+			t.Errorf("got  %s\nwant %s", got, c.want)
+		}
+	}
+}
+
+func TestADecidingFieldIsNeverLeftOut(t *testing.T) {
+	p := wire.Publish{Topic: "t"}
+	for i := range 40 {
+		p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: [2]string{"k", fmt.Sprint(i)}})
+	}
+	p.Properties = append(p.Properties, wire.Property{ID: wire.TopicAlias, Int: 258})
+	x := (&exchange{version: wire.V5}).add("sub", "recv", RoleViolation, p)
+
+	row := newView(x.events, keyA, "", "no Topic Alias is sent, and DUP is 1", 1).Rows[0]
+
+	for _, text := range []string{row.Label, row.line()} {
+		if !strings.Contains(text, "Topic Alias 258") || !strings.Contains(text, "DUP 0") {
+			t.Errorf("the deciding fields are not in %s", text)
+		}
+	}
+	f := row.Fields[slices.IndexFunc(row.Fields, func(f packetField) bool { return f.Name == "Topic Alias" })]
+	if got := hex.EncodeToString(row.Bytes[f.From:f.To]); got != "230102" {
+		t.Errorf("its bytes are %s", got)
+	}
+}
+
+func FuzzDissect(f *testing.F) {
+	ps := wire.Properties{{ID: wire.UserProperty}, {ID: wire.SubscriptionIdentifier, Int: 300}, {ID: wire.CorrelationData}, {ID: 0x7f}}
+	for _, p := range []wire.Packet{
+		wire.Connect{Will: &wire.Will{Properties: ps}, Password: []byte("p")}, wire.Publish{QoS: 1, Properties: ps[:3], Payload: "payload"},
+		wire.Subscribe{Subscriptions: make([]wire.Subscription, 2)}, wire.Unsuback{Codes: []byte{1}}, wire.Auth{Properties: ps},
+	} {
+		raw := wire.Bytes(wire.V5, p)
+		for n := range raw {
+			f.Add(raw[:n+1], uint16(len(raw)-n-1), true)
+			f.Add(raw[:n+1], uint16(0), n%2 == 0)
+		}
+	}
+	f.Fuzz(func(t *testing.T, raw []byte, unrecorded uint16, v5 bool) {
+		for _, field := range dissect(raw, len(raw)+int(unrecorded), map[bool]wire.Version{false: wire.V311, true: wire.V5}[v5]) {
+			if field.From < 0 || field.From > field.To || field.To > len(raw) {
+				t.Errorf("%s is at %d to %d of %d bytes", field.Name, field.From, field.To, len(raw))
+			}
+		}
+	})
+}
