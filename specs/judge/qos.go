@@ -44,7 +44,9 @@ func (j *judge) count(a *arrival) *finding {
 		f.triggers = []place{a.Flight.First.At, a.Flight.Released}
 		return f
 	}
-	c.n++
+	if c.n++; a.m.Packet.Retain && j.lookedUp(a) {
+		return nil // look-ups have a count of their own
+	}
 	most := len(a.subs)
 	if a.m.Packet.Retain && slices.ContainsFunc(a.subs, func(s *subscription) bool { return !j.settledAt(s.Granted, j.routedFrom(a.m)) }) {
 		most *= 2

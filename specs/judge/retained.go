@@ -96,7 +96,7 @@ func (j *judge) retainedStore(a *arrival) *finding {
 		}
 	}
 	if from == never {
-		f := a.finding(retainForwarded, "a message that is forwarded to an existing subscription has RETAIN 0", named(a.Content)+" arrives with RETAIN 1")
+		f := a.ofOptions(retainForwarded, "a message that is forwarded to an existing subscription has RETAIN 0", named(a.Content)+" arrives with RETAIN 1")
 		f.absence, f.general = true, true
 		return f
 	}

@@ -151,7 +151,7 @@ func (j *judge) retainedLoss(t *transcript.Topic, s *subscription) {
 		f.rule = retainedMissingIf
 	case s.Replaces:
 		f.rule = f.under(lostInReplacing)
-	case s.Several && f.general:
+	case s.Several && shown:
 		f.rule = f.under(oneOfSeveral)
 	case !shown && len(t.Retained) > 1:
 		f.rule = f.under(notStored)
