@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/leanovate/gopter"
 	"github.com/leanovate/gopter/gen"
@@ -62,7 +63,11 @@ func nothingIsFound(lagging bool) gopter.Prop {
 		if err != nil {
 			return err.Error()
 		}
-		h, err := (&world{lagging: lagging}).play(core.Config{Policy: policy}, moves)
+		w := &world{lagging: lagging}
+		if slices.Contains(chosen, "resumption=paced") { // each message takes its turn, also one that has expired
+			w.lastWait = 30 * time.Minute
+		}
+		h, err := w.play(core.Config{Policy: policy}, moves)
 		if err != nil {
 			return err.Error()
 		}

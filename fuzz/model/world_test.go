@@ -15,14 +15,15 @@ import (
 // world is the reference broker's core with some clients and a clock of its own. It
 // records a history without a socket.
 type world struct {
-	server  *core.Server
-	now     time.Duration
-	history wire.History
-	peers   []*peer
-	clients [3]*peer // the latest connection of each
-	queue   []core.Output
-	sent    int
-	lagging bool // some connections are read late
+	server   *core.Server
+	now      time.Duration
+	history  wire.History
+	peers    []*peer
+	clients  [3]*peer // the latest connection of each
+	queue    []core.Output
+	sent     int
+	lagging  bool // some connections are read late
+	lastWait time.Duration
 }
 
 // peer is one connection of a client.
@@ -60,7 +61,7 @@ func (w *world) play(cfg core.Config, moves []uint64) (wire.History, error) {
 	for _, n := range moves {
 		w.move(rand.New(rand.NewPCG(n, 0)))
 	}
-	w.wait(time.Minute, w.peers...)
+	w.wait(max(time.Minute, w.lastWait), w.peers...)
 	return w.history, nil
 }
 
