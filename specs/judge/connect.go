@@ -92,6 +92,8 @@ func (j *judge) sessionPresent(c *conn) {
 		if d := j.fromEarlierState(c); d != nil {
 			f.rule, f.absence, f.general, f.triggers = presentDenied, false, false, append(f.triggers, d.At)
 			f.observed += ", although a subscription of that Session still delivers"
+		} else if !c.Session.HasFilters() {
+			f.rule = f.under(presentDenied)
 		}
 	case !present:
 		d := j.fromEarlierState(c)

@@ -74,6 +74,9 @@ var violations = []violation{
 	{"session-present-unknown MQTT-3.2.2-3 MQTT-3.2.2-3", func(s *stage) { s.resume("c1").violates() }},
 	{"session-present-ended MQTT-3.1.2-6 - absence", func(s *stage) { s.connect("c1").leave().resume("c1").violates() }},
 	{"session-lost MQTT-3.1.2-4 MQTT-3.1.2-23 absence general", func(s *stage) {
+		s.connect("c1", persistent).subscribe(topic, 0).leave().connect("c1", persistent).violates()
+	}},
+	{"session-lost MQTT-3.2.2-2 MQTT-3.2.2-3 absence general", func(s *stage) { // it held nothing
 		s.connect("c1", persistent).leave().connect("c1", persistent).violates()
 	}},
 	{"session-present-denied MQTT-3.2.2-2 MQTT-3.2.2-3", func(s *stage) {

@@ -22,6 +22,7 @@ type Stage struct {
 	arrived chan struct{}
 	actors  []*Actor
 	settle  time.Duration
+	cramped bool
 
 	breaches []committed
 	subject  string
@@ -99,6 +100,9 @@ func (s *Stage) Owed() (owed bool, violations []Outcome) {
 // Otherwise it has a whole timeout for that.
 func (s *Stage) Pace(settle time.Duration) { s.settle = settle }
 
+// Cramp tells the judge that the retained store may be full.
+func (s *Stage) Cramp() { s.cramped = true }
+
 // Suspicions returns the causes of what would be wrong or owed if all that the broker has
 // acknowledged took effect at once. They prove nothing.
 func (s *Stage) Suspicions() (causes []string) {
@@ -119,6 +123,7 @@ func (s *Stage) Flawless() bool {
 func (s *Stage) profile(settle time.Duration) judge.Profile {
 	profile := s.b.judgeProfile()
 	profile.ValidFrames = true
+	profile.Retains = profile.Retains && !s.cramped
 	profile.TopicPrefixes, profile.Settle = []string{s.topic, "$" + s.topic}, settle
 	return profile
 }

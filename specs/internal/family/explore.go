@@ -60,6 +60,7 @@ type explorer struct {
 	resultsMu sync.Mutex
 	results   map[string]*result
 	cleared   cleared
+	store     store
 }
 
 // result is how a scenario came out. It is played once.
@@ -140,11 +141,10 @@ func (e *explorer) play(t *ticket) *result {
 	r := e.resultOf(t.scenario)
 	r.once.Do(func() {
 		for try := 1; ; try++ {
-			if e.playOnce(t, r, 0); r.ending == unproved {
-				cause := r.reason
-				if e.playOnce(t, r, paceOf(e.b.Target)); r.ending != violated {
-					e.cleared.add(cause)
-				}
+			roomy := !e.store.small.Load()
+			e.playPaced(t, r)
+			if roomy && slices.ContainsFunc(r.violations, missesRetained) && e.smallStore(t) {
+				e.playPaced(t, r)
 			}
 			if r.ending != noRoom || len(r.violations) > 0 || try == tries {
 				return
@@ -154,6 +154,17 @@ func (e *explorer) play(t *ticket) *result {
 	})
 	e.leave()
 	return r
+}
+
+// playPaced plays a scenario quickly, and again with pauses if only that can tell.
+func (e *explorer) playPaced(t *ticket, r *result) {
+	if e.playOnce(t, r, 0); r.ending != unproved {
+		return
+	}
+	cause := r.reason
+	if e.playOnce(t, r, paceOf(e.b.Target)); r.ending != violated {
+		e.cleared.add(cause)
+	}
 }
 
 func (e *explorer) playOnce(t *ticket, r *result, pace time.Duration) {
@@ -170,6 +181,9 @@ func (e *explorer) playOnce(t *ticket, r *result, pace time.Duration) {
 		scenario: r.scenario, claims: &e.claims,
 	}
 	stage.Pace(pace)
+	if e.store.small.Load() {
+		stage.Cramp()
+	}
 	r.stop = p.perform(func() { e.run(p, r.scenario) })
 	r.played, r.violations = r.ending != interrupted, p.violations
 	if p.failed() {
