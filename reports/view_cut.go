@@ -55,6 +55,8 @@ func weigh(rows []traceRow) []weight {
 			weights[i] = proof
 		case i > f.last, row.isAid(), row.ends() && left[row.Conn], row.Conn != f.victim && f.elsewhere(row):
 		case answers && (weights[request] == routine || f.messages && row.refusal() == "" && f.takenForGranted(rows[request], row)):
+		case answers && rows[request].Role != "" && !f.messages:
+			weights[i] = premise
 		case f.involved == nil, row.Conn < 0, f.involved[row.Conn]:
 			weights[i] = row.weight()
 		case f.messages && (row.publishes() || row.Type == "PUBLISH" || strings.HasSuffix(row.Type, "SUBSCRIBE")):
@@ -212,8 +214,8 @@ func keepRequests(rows []traceRow, weights []weight) {
 // everywhere are fields that a text may name without their being the point.
 var everywhere = []string{"Packet Type", "Topic Name", "Topic Filter", "Client Identifier", "Packet Identifier", "QoS", "Reason Code", "Return Code", "Payload", "Will Flag"}
 
-// connackCode is the place of the code among the fields of a CONNACK. What follows is the same in each.
-const connackCode = 4
+// essentials are the fields that matter in an unmarked response of the broker.
+var essentials = []string{"Packet Identifier", "Session Present", "Reason Code", "Return Code"}
 
 // decideFields marks the fields that the verdict rests on: those that are illegal, those in which a
 // marked delivery differs from its publication, and those that the text about names.
@@ -231,7 +233,7 @@ func decideFields(rows []traceRow, about string) {
 			if f.illegal || row.Role != "" && (named || slices.Contains(altered, row.inMessage(f))) ||
 				named && state && !slices.Contains(everywhere, f.Name) && !(f.Routine && row.Type == "CONNECT") && !strings.HasPrefix(f.Name, "Clean ") {
 				row.Fields[j].Deciding, row.Fields[j].Routine = true, false
-			} else if row.Type == "CONNACK" && row.Role == "" && j > connackCode {
+			} else if row.Role == "" && row.Dir == "recv" && row.Type != "PUBLISH" && !slices.Contains(essentials, f.Name) {
 				row.Fields[j].Routine = true
 			}
 		}

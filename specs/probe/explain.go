@@ -90,7 +90,9 @@ func (s *spec) explain(c claim, actual any) Outcome {
 	case wire.Received, wire.Packet, string:
 		p = e.ofPacket(c, v)
 	default:
-		if list, ok := elements(v); ok {
+		if r, ok := e.withCodes(v); ok {
+			p = e.violation(r)
+		} else if list, ok := elements(v); ok {
 			p = e.ofList(c, list)
 		} else {
 			p = e.ofValue(c, v)
@@ -387,6 +389,17 @@ func (e evidence) find(v any) (read, bool) {
 		return read{}, false
 	}
 	return found[0], true
+}
+
+// withCodes returns the latest SUBACK or UNSUBACK whose list of codes is the value itself.
+func (e evidence) withCodes(v any) (read, bool) {
+	codes, _ := v.([]byte)
+	for _, r := range slices.Backward(e.reads) {
+		if its := wire.Codes(r.packet.Packet); len(codes) > 0 && len(its) == len(codes) && &its[0] == &codes[0] {
+			return r, true
+		}
+	}
+	return read{}, false
 }
 
 // named returns the client that a value is, or is the name of.

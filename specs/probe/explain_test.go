@@ -105,6 +105,30 @@ func TestAFailureHasValuesAndMarkedEvents(t *testing.T) {
 	}
 }
 
+func TestTheVeryPacketIsMarkedThatAValueComesFrom(t *testing.T) {
+	b := begin(t, wire.V311, func(p wire.Packet) ([]wire.Packet, bool) {
+		if s, ok := p.(wire.Subscribe); ok {
+			return []wire.Packet{wire.Suback{ID: s.ID, Codes: []byte{0}}, wire.Publish{Topic: s.Subscriptions[0].Filter, Payload: "same"}}, true
+		}
+		return healthy(p)
+	})
+	var codes [][]byte
+	var messages []wire.Publish
+	subscribe := wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}}
+	for range 2 {
+		c := b.Connect("sub")
+		c.Send(subscribe)
+		codes, messages = append(codes, wire.Codes(c.Answer(wire.SUBACK).Packet)), append(messages, c.Delivery())
+	}
+	for want, actual := range map[string]any{
+		"sub received SUBACK": codes[0], "sub #2 received SUBACK": codes[1], "sub received PUBLISH": messages[:1], "sub #2 received PUBLISH": messages[1:],
+	} {
+		if got := b.spec.explain(claim{g.BeEmpty(), true, "nothing", true}, actual).Observed; !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestEachOfNoElementsHolds(t *testing.T) {
 	if !(assertion{actual: []byte{}}).To(g.HaveEach(g.BeNumerically(">=", 0x80))) {
 		t.Error("a SUBACK without codes grants something")
