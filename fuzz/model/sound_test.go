@@ -2,6 +2,7 @@ package model
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -42,22 +44,35 @@ func TestTheModelAccusesNobodyWrongly(t *testing.T) {
 		"window":   {"window": "1", "packet-ids": "lowest", "acknowledges": "first", "retained-delivery": "before-suback"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			url := os.Getenv("MQTTCHECK_SOUND_URL")
-			if url == "" {
+			watch(t, cases(t), func() string {
+				if url := os.Getenv("MQTTCHECK_SOUND_URL"); url != "" {
+					return url
+				}
 				b, err := reference.Start(reference.Options{Policies: policies})
 				if err != nil {
-					t.Fatal(err)
+					t.Error(err)
+					return ""
 				}
-				defer b.Close()
-				url = b.URL()
-			}
-			watch(t, url, cases(t))
+				t.Cleanup(func() { b.Close() })
+				return b.URL()
+			})
 		})
 	}
 }
 
-func watch(t *testing.T, url string, n uint64) {
+// unhurried returns a script with a pause after each step.
+func unhurried(s script.Script) (slow script.Script) {
+	for _, step := range s {
+		slow = append(slow, step, script.Step{Op: script.Pause, Pause: 200 * time.Millisecond})
+	}
+	return slow
+}
+
+// watch plays conversations on a broker. A fence on one connection may overtake the close of
+// another, so an absence counts, as in a campaign, only if it shows without hurry too.
+func watch(t *testing.T, n uint64, start func() (url string)) {
 	t.Helper()
+	url := start()
 	g := generate.New(generate.Options{Seed: seed()})
 	var profile Profile
 	var wg sync.WaitGroup
@@ -67,7 +82,12 @@ func watch(t *testing.T, url string, n uint64) {
 			for i := k; i < n && !t.Failed(); i += 4 {
 				c := g.Case(i)
 				log := play.Play(t.Context(), c.Script, play.Options{Address: wire.Address{URL: url}, Patience: 30 * time.Second})
-				for _, f := range Judge(log, c.Prefix, &profile) {
+				found := Judge(log, c.Prefix, &profile)
+				if len(found) > 0 && !slices.ContainsFunc(found, func(f Finding) bool { return !f.Absence }) {
+					log = play.Play(t.Context(), unhurried(c.Script), play.Options{Address: wire.Address{URL: start()}, Patience: 30 * time.Second})
+					found = Judge(log, c.Prefix, nil)
+				}
+				for _, f := range found {
 					t.Errorf("case %d, step %d: %s: %s\n%s\n%s", i, f.Step, f.Key, f.Text, c.Script, show(log))
 				}
 				for _, conn := range log.Conns {
