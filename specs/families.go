@@ -40,8 +40,9 @@ func families(b *probe.Broker, v version) {
 			labelIf(f.Timed, Timing), labelIf(f.Deep, Deep), labelIf(f.Disruptive, Disruptive))
 
 		It(f.Name+", in generated scenarios", labels, func(ctx SpecContext) {
-			if f.WebSocket && b.WebSocketURL() == "" {
-				probe.SkipFor("needs a WebSocket listener: add --also ws://HOST:PORT/mqtt")
+			b := b
+			if f.WebSocket {
+				b = b.OverWebSocket()
 			}
 			result := f.Play(ctx, b)
 

@@ -13,16 +13,6 @@ func (b *Broker) OverWebSocket() *Broker {
 	return b.over("a WebSocket listener: add --also ws://HOST:PORT/mqtt", "ws", "ws", "wss")
 }
 
-// WebSocketURL returns a WebSocket listener of the broker, or "" if none is known.
-func (t Target) WebSocketURL() string {
-	for _, url := range append([]string{t.URL}, t.Also...) {
-		if strings.HasPrefix(url, "ws://") || strings.HasPrefix(url, "wss://") {
-			return url
-		}
-	}
-	return ""
-}
-
 // OverTLS returns the broker at a TLS listener. The spec ends as a skip where
 // none is known.
 func (b *Broker) OverTLS() *Broker {

@@ -33,7 +33,7 @@ type Family struct {
 	// Timed tells that its scenarios wait for timers, Deep that they run only at probe.DepthDeep,
 	// and Disruptive that they can stall or kill a broker.
 	Timed, Deep, Disruptive bool
-	// WebSocket tells that it needs such a listener.
+	// WebSocket tells that its clients connect to such a listener.
 	WebSocket bool
 
 	generator

@@ -25,7 +25,7 @@ func sweeps() []*Family {
 		}, {
 			ID: "sweep/websocket", Name: "Packets over WebSocket need not be aligned with frames",
 			Statements: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"}, Needs: []probe.Feature{probe.QoS1}, WebSocket: true,
-			generator: table(func(p *play) { p.converse(p.dialWebSocket("client")) }, frameBoundaries()),
+			generator: table(func(p *play) { p.converse(p.dial("client", p.v)) }, frameBoundaries()),
 		},
 	}
 }

@@ -78,15 +78,11 @@ func segments() (list []row) {
 	return list
 }
 
-func (p *play) dialWebSocket(name string) *client {
-	return p.dialAt(p.target.WebSocketURL(), name, p.v)
-}
-
 // frameBoundaries are packets in several WebSocket messages, and messages of several packets [section 6].
 func frameBoundaries() (list []row) {
 	add := func(group, value, words string, divide func(raw []byte) [][]byte) {
 		list = append(list, newRow(group, value, words, func(p *play) {
-			c := p.dialWebSocket("client")
+			c := p.dial("client", p.v)
 			c.write = func(raw []byte) {
 				var frames []wire.WSFrame
 				for _, part := range divide(raw) {
@@ -109,11 +105,9 @@ func frameBoundaries() (list []row) {
 	}
 	// The server's own frames have a longer header from 126 bytes on.
 	for _, n := range around(2, 126) {
-		list = append(list, newRow("delivery", strconv.Itoa(n), fmt.Sprintf("a PUBLISH of %d bytes from another listener", n), func(p *play) {
-			c, m := p.dialWebSocket("subscriber"), p.message("a", 1)
+		list = append(list, newRow("delivery", strconv.Itoa(n), fmt.Sprintf("a delivery of %d bytes", n), func(p *play) {
+			c, m := p.connect("subscriber"), p.message("a", 1)
 			m.Payload += strings.Repeat(".", max(0, n-len(m.Append(nil, p.v))))
-			c.hello(p.stage.ConnectPacket(), nil)
-			c.answered()
 			c.subscribe(p.filter("a", 1))
 			p.connect("publisher").publish(m, p.message("a", 1))
 		}))
