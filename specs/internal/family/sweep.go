@@ -17,18 +17,21 @@ func sweeps() []*Family {
 		{
 			ID: "sweep/unusual-input", Name: "The server handles valid input",
 			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, Needs: []probe.Feature{probe.QoS1},
-			generator: table(func(p *play) { p.connect("client").echo(p.message("a", 1)) }, unusualInput()),
+			generator: table(echoOne, unusualInput()),
 		}, {
 			ID: "sweep/matching", Name: "A Topic Filter matches the right Topic Names",
 			Statements: []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"}, Needs: []probe.Feature{probe.QoS1},
-			generator: table(func(p *play) { p.connect("client").echo(p.message("a", 1)) }, matching()),
+			generator: table(echoOne, matching()),
 		}, {
 			ID: "sweep/websocket", Name: "Packets over WebSocket need not be aligned with frames",
 			Statements: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"}, Needs: []probe.Feature{probe.QoS1}, WebSocket: true,
-			generator: table(func(p *play) { p.converse(p.dial("client", p.v)) }, frameBoundaries()),
+			generator: table(echoOne, frameBoundaries()),
 		},
 	}
 }
+
+// echoOne is the control of the sweeps of valid input.
+func echoOne(p *play) { p.connect("client").echo(p.message("a", 1)) }
 
 // A row is a scenario of a table.
 type row struct {

@@ -64,19 +64,26 @@ func (b *breach) commit(p *play) {
 	p.yieldTo(suspicion, false)
 	c, packet := b.prepare(p)
 	connected := c.accepted
-	var decided, served bool
+	var decided bool
+	var pongs int
 	c.observe = func(r wire.Received) {
 		decided = decided || declared.RefusedBy(r.Packet) || declared.GrantedBy(r.Packet)
-		served = served || r.Type == wire.PINGRESP
+		// A broker may answer a PINGREQ ahead of the packet before it, so a second one follows.
+		if r.Type == wire.PINGRESP {
+			if pongs++; pongs == 1 {
+				c.Send(wire.Pingreq{})
+			}
+		}
 	}
 	defer func() { c.accepted, p.settled = false, false }() // no barrier uses it again
 	reacted := func() bool { return decided || !c.Open() }
+	known := func() bool { return pongs > 1 || reacted() }
 
 	p.stage.Violate(c.Actor, declared, b.strict, packet.Append(nil, p.v))
 
 	if declared.Statement == "" { // any reaction will do that keeps to the packet rules
 		c.Send(wire.Pingreq{})
-		p.until(prompt, func() bool { return served || reacted() })
+		p.until(p.target.Timeout, known)
 		return
 	}
 	if p.until(closeAtOnce, reacted) {
@@ -89,11 +96,11 @@ func (b *breach) commit(p *play) {
 	}
 	began := time.Now()
 	defer p.turn.pause(false)()
-	if p.until(p.target.Timeout, func() bool { return served || reacted() }); reacted() {
+	if p.until(p.target.Timeout, known); reacted() {
 		return
 	}
 	p.yieldTo(suspicion, true)
-	p.until(wait-time.Since(began), func() bool { return served || reacted() })
+	p.until(wait-time.Since(began), known)
 	if p.until(max(min(closeAfterServing, p.target.Timeout), p.target.Timeout/4), reacted) {
 		p.claims.clear(suspicion, p.scenario)
 		return

@@ -93,6 +93,7 @@ func frameBoundaries() (list []row) {
 			p.converse(c)
 		}).about(both("MQTT-6.0.0-2")))
 	}
+	add("joined", "", "several packets in one frame", func(raw []byte) [][]byte { return [][]byte{raw} })
 	cuts(func(n int, value, words string) {
 		add("split", value, "each write in two frames, split "+words, func(raw []byte) [][]byte {
 			head, tail := cut(raw, n)
