@@ -14,15 +14,13 @@ func dataRepresentation(b *probe.Broker, v version) {
 	Describe("1.5 UTF-8 encoded strings:", func() {
 		unusualStrings(b, v)
 
-		for _, bad := range scenario.IllFormedStrings[:3] {
-			It("the server closes the connection on a Topic Name with "+bad.What, v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-name", bad.ID),
-				v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
-					scenario.ExpectPublishRejected(b, v.key("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"), "an ill-formed string closes the connection",
-						func(topic string) []byte {
-							return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/" + bad.Bytes, QoS: 1, ID: 9})
-						})
-				})
-		}
+		It("the server closes the connection on a Topic Name with a surrogate (ED A0 80)", v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-name", "surrogate"),
+			v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
+				scenario.ExpectPublishRejected(b, v.key("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1"), "an ill-formed string closes the connection",
+					func(topic string) []byte {
+						return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/\xed\xa0\x80", QoS: 1, ID: 9})
+					})
+			})
 
 		It("the server closes the connection on a Topic Filter that is ill-formed UTF-8", v.ID(v.section("1.5.3", "1.5.4"), "ill-formed-topic-filter"),
 			v.Statement("v311/MQTT-1.5.3-1", "v5/MQTT-1.5.4-1", "v5/1.5.4-ill-formed-utf8-malformed"), func() {
@@ -174,31 +172,14 @@ func fiveBytePropertyLength(b *probe.Broker, v version) {
 func brokenPairs(b *probe.Broker, v version) {
 	const key = "v5/MQTT-1.5.7-1"
 	const why = "the name and the value of a User Property are valid UTF-8 strings"
-	for _, bad := range scenario.InvalidStrings {
-		for i, p := range []wire.Property{scenario.UserProperty(bad.Bytes, "value"), scenario.UserProperty("name", bad.Bytes)} {
-			It("a User Property in PUBLISH with "+bad.What+" in its "+[]string{"name", "value"}[i]+" closes the connection", v.ID("1.5.7", "invalid-pair-publish", []string{"name", "value"}[i], bad.ID), v.Statement(key, "v5/1.5.7-string-pair-malformed"), func() {
-				scenario.ExpectPublishRejected(b, key, why, func(topic string) []byte { return scenario.PublishBytes(b, topic, p) })
-			})
-		}
-	}
-
-	ill := wire.Properties{scenario.UserProperty("name", "a\xff")}
-	It("an ill-formed User Property in SUBSCRIBE closes the connection", v.ID("1.5.7", "invalid-pair-subscribe"), v.Statement(key), func() {
-		scenario.ExpectSubscribeRejected(b, key, why, wire.Bytes(b.Version,
-			wire.Subscribe{ID: 9, Properties: ill, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}}))
-	})
-
-	It("an ill-formed User Property in UNSUBSCRIBE closes the connection", v.ID("1.5.7", "invalid-pair-unsubscribe"), v.Statement(key), func() {
-		scenario.ExpectPacketRejected(b, key, why, wire.Bytes(b.Version, wire.Unsubscribe{ID: 9, Properties: ill, Filters: []string{b.Topic()}}))
+	ill := wire.Properties{scenario.UserProperty("a\xff", "value")}
+	It("a User Property in PUBLISH with an invalid byte (FF) in its name closes the connection", v.ID("1.5.7", "invalid-pair-publish", "name", "invalid-byte"), v.Statement(key, "v5/1.5.7-string-pair-malformed"), func() {
+		scenario.ExpectPublishRejected(b, key, why, func(topic string) []byte { return scenario.PublishBytes(b, topic, ill...) })
 	})
 
 	// Of CONNECT the server has to check the format [v5/MQTT-3.1.4-1].
 	It("a CONNECT with an ill-formed User Property is refused", v.ID("1.5.7", "invalid-pair-connect"), v.Statement(key), func() {
 		b.Connect("twin", probe.Properties(scenario.UserProperty("name", "value"))).Disconnect()
 		scenario.ExpectNotAccepted(b, probe.For(key), why, b.ConnectPacket(probe.Properties(ill...)))
-	})
-
-	It("a CONNECT with an ill-formed User Property in the Will Properties is refused", v.ID("1.5.7", "invalid-pair-will"), v.Statement(key), func() {
-		scenario.ExpectWillPropertiesRejected(b, probe.For(key), why, wire.Properties{scenario.UserProperty("name", "value")}, ill)
 	})
 }

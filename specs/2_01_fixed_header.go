@@ -66,13 +66,10 @@ func unnumberedTypes(b *probe.Broker, v version) {
 
 // reservedFlags are the statements on the flag bits of the packets that a client
 // sends, by their place among the carriers. PUBLISH has none that are reserved;
-// DISCONNECT and AUTH stand in their sections.
+// DISCONNECT and AUTH stand in their sections, and the family sweep/invalid-fields has the rest.
 var reservedFlags = map[string][]string{
-	"CONNECT":     {"v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"},
 	"PUBACK":      {"v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"},
-	"PUBREC":      {"v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"},
 	"PUBREL":      {"v311/MQTT-3.6.1-1", "v5/MQTT-3.6.1-1"},
-	"PUBCOMP":     {"v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"},
 	"SUBSCRIBE":   {"v311/MQTT-3.8.1-1", "v5/MQTT-3.8.1-1"},
 	"UNSUBSCRIBE": {"v311/MQTT-3.10.1-1", "v5/MQTT-3.10.1-1"},
 	"PINGREQ":     {"v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"},

@@ -78,19 +78,9 @@ func packetIdentifier(b *probe.Broker, v version) {
 // bound, so a server that takes them is lenient.
 func zeroIdentifiers(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-3"}
-	for _, c := range []struct {
-		id     string
-		what   string
-		packet func(topic string) wire.Packet
-	}{
-		{"publish", "PUBLISH at QoS 1", func(t string) wire.Packet { return wire.Publish{Topic: t, QoS: 1, Payload: "zero"} }},
-		{"subscribe", "SUBSCRIBE", func(t string) wire.Packet { return wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: t}}} }},
-		{"unsubscribe", "UNSUBSCRIBE", func(t string) wire.Packet { return wire.Unsubscribe{Filters: []string{t}} }},
-	} {
-		It("2.2.1 Packet Identifier: the server closes the connection on "+c.what+" with Packet Identifier 0", v.ID(v.section("2.3.1", "2.2.1"), "zero-identifier", c.id), v.Statement(keys...), func() {
-			scenario.ExpectPacketRejected(b, v.key(keys...), c.what+" with Packet Identifier 0 closes the connection", wire.Bytes(b.Version, c.packet(b.Topic())))
-		})
-	}
+	It("2.2.1 Packet Identifier: the server closes the connection on PUBLISH at QoS 1 with Packet Identifier 0", v.ID(v.section("2.3.1", "2.2.1"), "zero-identifier", "publish"), v.Statement(keys...), func() {
+		scenario.ExpectPacketRejected(b, v.key(keys...), "PUBLISH at QoS 1 with Packet Identifier 0 closes the connection", wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "zero"}))
+	})
 }
 
 // ownIdentifiers are the identifiers that the server chooses.

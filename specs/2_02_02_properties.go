@@ -17,7 +17,9 @@ func properties(b *probe.Broker, v version) {
 	Describe("2.2.2 Properties:", func() {
 		for _, c := range scenario.PacketCases {
 			noticesAll(b, v, c, "misplaced-property", "a property that is not allowed in that packet", c.Key, scenario.MisplacedProperties(c))
-			noticesAll(b, v, c, "unknown-property", "an undefined property", "v5/2.2.2-unknown-property", scenario.UndefinedProperties)
+			if c.ID == "publish" || c.ID == "disconnect" { // the family sweep/invalid-properties has the others
+				noticesAll(b, v, c, "unknown-property", "an undefined property", "v5/2.2.2-unknown-property", scenario.UndefinedProperties)
+			}
 			noticesAll(b, v, c, "truncated-value", "a truncated property value", "v5/2.2.2-property-value-wrong-size", scenario.TruncatedProperties(c))
 			noticesAll(b, v, c, "length-beyond-packet", "a Property Length that exceeds the packet", "v5/2.2.2-property-length-beyond-packet", overlongProperties)
 		}
@@ -30,9 +32,6 @@ func properties(b *probe.Broker, v version) {
 				It("the server rejects "+c.What+" with "+p.id.String()+" twice, the first time zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", c.ID, propertyLevel(p.id)), Needs(c.Needs()...), v.Statement(p.key), func() {
 					watch := b.Bystander()
 					none, some := wire.Property{ID: p.id}.Bytes(), scenario.ValidProperty(p.id).Bytes()
-					if p.id == wire.MaximumPacketSize { // with room for CONNACK
-						some = wire.Property{ID: p.id, Int: 100_000}.Bytes()
-					}
 					faults := []scenario.Fault{
 						{What: "an empty or zero value, then another value", Properties: scenario.Concat(none, some)},
 						{What: "an empty or zero value twice", Properties: scenario.Concat(none, none)},
@@ -113,40 +112,13 @@ func freeOrder(b *probe.Broker, v version) {
 	})
 }
 
-// singleProperties are the properties that stand once in a packet, by its place among the
-// carriers, each with the key of the statement that says so.
+// singleProperties are properties that stand once in a packet, each with the key of the statement
+// that says so. The family sweep/invalid-properties has the others.
 var singleProperties = map[string][]struct {
 	id  wire.PropertyID
 	key string
 }{
-	"CONNECT": {
-		{wire.SessionExpiryInterval, "v5/3.1.2.11.2-connect-session-expiry-interval-twice"},
-		{wire.ReceiveMaximum, "v5/3.1.2.11.3-connect-receive-maximum-twice"},
-		{wire.MaximumPacketSize, "v5/3.1.2.11.4-connect-maximum-packet-size-twice"},
-		{wire.TopicAliasMaximum, "v5/3.1.2.11.5-connect-topic-alias-maximum-twice"},
-		{wire.RequestResponseInformation, "v5/3.1.2.11.6-connect-request-response-information-twice"},
-		{wire.RequestProblemInformation, "v5/3.1.2.11.7-connect-request-problem-information-twice"},
-	},
-	"the Will Properties": {
-		{wire.WillDelayInterval, "v5/3.1.3.2.2-will-will-delay-interval-twice"},
-		{wire.PayloadFormatIndicator, "v5/3.1.3.2.3-will-payload-format-indicator-twice"},
-		{wire.MessageExpiryInterval, "v5/3.1.3.2.4-will-message-expiry-interval-twice"},
-		{wire.ContentType, "v5/3.1.3.2.5-will-content-type-twice"},
-		{wire.ResponseTopic, "v5/3.1.3.2.6-will-response-topic-twice"},
-		{wire.CorrelationData, "v5/3.1.3.2.7-will-correlation-data-twice"},
-	},
-	"PUBLISH": {
-		{wire.PayloadFormatIndicator, "v5/3.3.2.3.2-publish-payload-format-indicator-twice"},
-		{wire.MessageExpiryInterval, "v5/3.3.2.3.3-publish-message-expiry-interval-twice"},
-		{wire.TopicAlias, "v5/3.3.2.3.4-publish-topic-alias-twice"},
-		{wire.ResponseTopic, "v5/3.3.2.3.5-publish-response-topic-twice"},
-		{wire.CorrelationData, "v5/3.3.2.3.6-publish-correlation-data-twice"},
-		{wire.ContentType, "v5/3.3.2.3.9-publish-content-type-twice"},
-	},
-	"PUBACK":    {{wire.ReasonString, "v5/3.4.2.2.2-puback-reason-string-twice"}},
-	"PUBREC":    {{wire.ReasonString, "v5/3.5.2.2.2-pubrec-reason-string-twice"}},
-	"PUBREL":    {{wire.ReasonString, "v5/3.6.2.2.2-pubrel-reason-string-twice"}},
-	"PUBCOMP":   {{wire.ReasonString, "v5/3.7.2.2.2-pubcomp-reason-string-twice"}},
+	"PUBLISH":   {{wire.TopicAlias, "v5/3.3.2.3.4-publish-topic-alias-twice"}},
 	"SUBSCRIBE": {{wire.SubscriptionIdentifier, "v5/3.8.2.1.2-subscribe-subscription-identifier-twice"}},
 	"DISCONNECT": {
 		{wire.SessionExpiryInterval, "v5/3.14.2.2.2-disconnect-session-expiry-interval-twice"},

@@ -70,20 +70,18 @@ func connectPayload(b *probe.Broker, v version) {
 			f.set(&p, b.Topic(s))
 			return wire.Bytes(b.Version, p)
 		}
-		for _, bad := range []struct{ id, what, bytes string }{{"invalid-byte", "FF", "\xff"}, {"surrogate", "ED A0 80", "\xed\xa0\x80"}, {"null", "U+0000", "\x00"}} {
-			It("a CONNECT with "+bad.what+" in the "+f.what+" is refused", v.ID("3.1.3", "invalid-string", f.id, bad.id), v.Statement(f.keys...), func() {
-				b.Connect("twin").Disconnect()
-				key, why := v.key(f.keys...), "CONNECT with "+bad.what+" in the "+f.what
-				if f.what == "Will Topic" {
-					scenario.ExpectMalformedConnectRejected(b, key, why, with("x"+bad.bytes))
-					return
-				}
-				said := scenario.ExpectConnectRejected(b, key, why, with("x"+bad.bytes))
-				if f.what == "User Name" {
-					scenario.RequireKnownUser(b, said, with("x"))
-				}
-			})
-		}
+		It("a CONNECT with FF in the "+f.what+" is refused", v.ID("3.1.3", "invalid-string", f.id, "invalid-byte"), v.Statement(f.keys...), func() {
+			b.Connect("twin").Disconnect()
+			key, why := v.key(f.keys...), "CONNECT with FF in the "+f.what
+			if f.what == "Will Topic" {
+				scenario.ExpectMalformedConnectRejected(b, key, why, with("x\xff"))
+				return
+			}
+			said := scenario.ExpectConnectRejected(b, key, why, with("x\xff"))
+			if f.what == "User Name" {
+				scenario.RequireKnownUser(b, said, with("x"))
+			}
+		})
 	}
 
 	It("a CONNECT without a payload is refused", v.ID("3.1.3", "missing-payload"), v.Statement("v311/MQTT-3.1.3-3", "v5/MQTT-3.1.3-3"), func() {

@@ -159,24 +159,19 @@ func brokenTexts(b *probe.Broker, v version) {
 		{wire.ResponseTopic, "v5/MQTT-3.3.2-13"},
 		{wire.ContentType, "v5/MQTT-3.3.2-19"},
 	} {
-		for _, bad := range scenario.InvalidStrings {
-			It(s.id.String()+" with "+bad.What+" closes the connection", v.ID("3.3.2", "invalid-string", propertyLevel(s.id), bad.ID), v.Statement(s.key), func() {
-				scenario.ExpectPublishRejected(b, s.key, s.id.String()+" is a valid UTF-8 string", func(topic string) []byte {
-					return scenario.PublishBytes(b, topic, wire.Property{ID: s.id, Str: bad.Bytes})
-				})
-			})
-		}
-	}
-
-	const wild = "v5/MQTT-3.3.2-14"
-	for _, c := range []textCase{{"plus", "mqttcheck/a/+"}, {"hash", "mqttcheck/a/#"}, {"plus-within-level", "mqttcheck/a+b"}} {
-		filter := c.text
-		It("the Response Topic '"+filter+"' closes the connection", v.ID("3.3.2", "wildcard-in-response-topic", c.id), v.Statement(wild), func() {
-			scenario.ExpectTopicRejected(b, wild, "the Response Topic has no wildcard", func(topic string) []byte {
-				return scenario.PublishBytes(b, topic, wire.Property{ID: wire.ResponseTopic, Str: filter})
+		It(s.id.String()+" with an invalid byte (FF) closes the connection", v.ID("3.3.2", "invalid-string", propertyLevel(s.id), "invalid-byte"), v.Statement(s.key), func() {
+			scenario.ExpectPublishRejected(b, s.key, s.id.String()+" is a valid UTF-8 string", func(topic string) []byte {
+				return scenario.PublishBytes(b, topic, wire.Property{ID: s.id, Str: "\xff"})
 			})
 		})
 	}
+
+	const wild = "v5/MQTT-3.3.2-14"
+	It("the Response Topic 'mqttcheck/a/+' closes the connection", v.ID("3.3.2", "wildcard-in-response-topic", "plus"), v.Statement(wild), func() {
+		scenario.ExpectTopicRejected(b, wild, "the Response Topic has no wildcard", func(topic string) []byte {
+			return scenario.PublishBytes(b, topic, wire.Property{ID: wire.ResponseTopic, Str: "mqttcheck/a/+"})
+		})
+	})
 }
 
 func brokenMessage(b *probe.Broker, v version) {

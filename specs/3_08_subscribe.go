@@ -72,11 +72,9 @@ func subscribe(b *probe.Broker, v version) {
 
 func brokenSubscribe(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.3-1", "v5/MQTT-3.8.3-1"}
-	for _, bad := range scenario.IllFormedStrings {
-		It("a Topic Filter with "+bad.What+" closes the connection", v.ID("3.8.3", "ill-formed-filter", bad.ID), v.Statement(keys...), func() {
-			scenario.ExpectSubscribeRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", scenario.SubscribeBytes(b, b.Topic(bad.Bytes), 0))
-		})
-	}
+	It("a Topic Filter with an invalid byte (FF) closes the connection", v.ID("3.8.3", "ill-formed-filter", "invalid-byte"), v.Statement(keys...), func() {
+		scenario.ExpectSubscribeRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", scenario.SubscribeBytes(b, b.Topic("\xff"), 0))
+	})
 
 	It("an ill-formed filter after a valid one closes the connection", v.ID("3.8.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
 		raw := wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic()}, {Filter: b.Topic("\xff")}}})

@@ -103,11 +103,9 @@ func brokenUnsubscribe(b *probe.Broker, v version) {
 		return wire.Bytes(b.Version, wire.Unsubscribe{ID: 9, Filters: filters})
 	}
 	keys := []string{"v311/MQTT-3.10.3-1", "v5/MQTT-3.10.3-1"}
-	for _, bad := range scenario.IllFormedStrings {
-		It("a Topic Filter with "+bad.What+" closes the connection", v.ID("3.10.3", "ill-formed-filter", bad.ID), v.Statement(keys...), func() {
-			scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw(b.Topic(bad.Bytes)))
-		})
-	}
+	It("a Topic Filter with an invalid byte (FF) closes the connection", v.ID("3.10.3", "ill-formed-filter", "invalid-byte"), v.Statement(keys...), func() {
+		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw(b.Topic("\xff")))
+	})
 
 	It("an ill-formed filter after a valid one closes the connection", v.ID("3.10.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
 		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw(b.Topic(), b.Topic("\xff")))

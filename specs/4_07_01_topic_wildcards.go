@@ -73,15 +73,9 @@ func badFilters(b *probe.Broker, v version) {
 		{"#", []string{"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1", "v5/3.9.3-suback-code-8f"}, []string{"/a/#"}, []textCase{
 			{"hash-after-text", "/a#"},
 			{"hash-before-level", "/a/#/b"},
-			{"hash-before-slash", "/#/"},
-			{"hash-twice", "/#/a/#"},
-			{"hash-after-text-nested", "/a/b#"},
 		}},
 		{"+", []string{"v311/MQTT-4.7.1-3", "v5/MQTT-4.7.1-2"}, []string{"/a/+", "/a/+/b"}, []textCase{
 			{"plus-after-text", "/a+"},
-			{"plus-before-text", "/+a"},
-			{"plus-in-inner-level", "/a/b+/c"},
-			{"plus-after-valid-plus", "/+/b+"},
 		}},
 	} {
 		for _, bad := range set.illegal {

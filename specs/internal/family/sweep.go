@@ -12,11 +12,11 @@ import (
 func sweeps() []*Family {
 	return []*Family{
 		invalidSweep("sweep/invalid-strings", "The server rejects an invalid string", invalidStrings()),
-		invalidSweep("sweep/invalid-fields", "The server rejects an invalid field", invalidFields()),
+		invalidSweep("sweep/invalid-fields", "The server rejects an invalid field", invalidFields(), "v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"),
 		invalidSweep("sweep/invalid-properties", "The server rejects invalid properties", invalidProperties()),
 		{
 			ID: "sweep/unusual-input", Name: "The server handles valid input",
-			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, Needs: []probe.Feature{probe.QoS1},
+			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/MQTT-3.2.2-20"}, Needs: []probe.Feature{probe.QoS1},
 			generator: table(echoOne, unusualInput()),
 		}, {
 			ID: "sweep/matching", Name: "A Topic Filter matches the right Topic Names",

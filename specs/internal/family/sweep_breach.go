@@ -29,9 +29,10 @@ func invalid(kind, group, value, words string, violates keys, prepare func(*play
 	}
 }
 
-// invalidSweep returns the family of some breaches. It cites the statements that every broker is tried on.
-func invalidSweep(id, name string, breaches []breach) *Family {
-	f := &Family{ID: id, Name: name}
+// invalidSweep returns the family of some breaches. It cites the statements that every broker is
+// tried on, and others that an answer can violate.
+func invalidSweep(id, name string, breaches []breach, others ...string) *Family {
+	f := &Family{ID: id, Name: name, Statements: others}
 	rows := make([]row, len(breaches))
 	for i := range breaches {
 		b := &breaches[i]

@@ -83,12 +83,18 @@ var (
 	nullInFilter    = both("MQTT-4.7.3-2")
 )
 
+// watch adds a subscriber: a server that forwards an invalid string violates the statement as its sender.
+func (p *play) watch(levels string) { p.connect("subscriber").subscribe(p.filter(levels, 0)) }
+
 func headerStrings() []stringField {
 	topicName := func(id, what string, m wire.Publish, needs ...probe.Feature) stringField {
 		return stringField{id, what + " with %s its Topic Name", malformedString, nullInString, id == "topic-name", func(b *breach) { b.needs = needs },
 			func(p *play, s string) (*client, wire.Packet) {
 				m := m
 				m.Topic, m.ID = p.topic(s), 1
+				if p.target.Has(p.v, probe.Wildcards) {
+					p.watch("#")
+				}
 				return p.connect("client"), m
 			}}
 	}
@@ -135,7 +141,12 @@ func propertyStrings() (list []stringField) {
 						b.Kind = "string-in-connect"
 					}
 				},
-				func(p *play, s string) (*client, wire.Packet) { return in.prepare(p, properties(p, s)) }})
+				func(p *play, s string) (*client, wire.Packet) {
+					if in.kind == wire.PUBLISH {
+						p.watch("a")
+					}
+					return in.prepare(p, properties(p, s))
+				}})
 		}
 		addText := func(id wire.PropertyID, inPublish string) {
 			malformed, null := keys{v5: malformedString.v5}, keys{v5: nullInString.v5}
