@@ -159,7 +159,7 @@ var packetSizeDefects = []Defect{
 	{
 		Name: "connack-echoes-user-properties", Shows: Run,
 		About:  "CONNACK repeats the User Properties of CONNECT, whatever the client's Maximum Packet Size is.",
-		Breaks: []string{"v5/MQTT-3.2.2-20", "v5/MQTT-3.1.2-24"},
+		Breaks: []string{"v5/MQTT-3.2.2-20"},
 		apply: func(f *faults) {
 			f.Encoded = func(c *server.Conn, p packet.Packet, b []byte) []byte {
 				ack, ok := p.(*packet.Connack)
