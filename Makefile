@@ -12,7 +12,7 @@ LONG = $(TEST) -count=1 -v -timeout 3h
 # Debian keeps servers where the PATH of a user may not lead.
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
-.PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain
+.PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain mutation
 .PHONY: fuzz planted soak cells scripts corpora mutants mochi bench browser picture
 
 # The quick tests of both modules, also when the first fails. With
@@ -118,6 +118,12 @@ stable:
 PLAIN ?= all
 plain:
 	MQTTCHECK_PLAIN=$(PLAIN) $(LONG) -run TestPlainRun ./test/proof
+
+# How many of MUTANTS mechanical mutants of the reference server, drawn from SEED, the
+# suite kills. Survivors need a row in test/mutation/labels.tsv.
+MUTANTS ?= 150
+mutation:
+	$(GO) run ./test/mutation -seed $(SEED) -n $(MUTANTS)
 
 # Every native fuzz target in turn, FUZZTIME each: a time, or a number of inputs
 # such as 15000x. Minimising is bounded: the engine fails a target whose time runs
