@@ -152,7 +152,7 @@ var detailIndent = strings.Repeat(" ", 18)
 
 func (e *explanation) defects(st normative.Statement) {
 	name := "Defects"
-	for _, d := range core.Defects() {
+	for _, d := range core.CurrentDefects() {
 		if slices.Contains(d.Breaks, st.Key) {
 			e.field(name, d.Name+": "+d.About)
 			name = ""

@@ -73,10 +73,10 @@ func TestTextsFollowTheGlossary(t *testing.T) {
 	for _, st := range normative.All(normative.V311, normative.V5) {
 		texts["statement "+st.Key] = st.Summary + " " + st.Reason
 	}
-	for _, d := range core.Defects() {
+	for _, d := range core.CurrentDefects() {
 		texts["defect "+d.Name] = strings.ReplaceAll(d.Name, "-", " ") + ": " + d.About
 	}
-	for _, p := range core.Policies() {
+	for _, p := range core.CurrentPolicies() {
 		texts["policy "+p.Name] = strings.ReplaceAll(p.Name+" "+strings.Join(p.Values, " "), "-", " ") + ": " + p.About
 	}
 	for owner, text := range texts {

@@ -19,7 +19,7 @@ func unknownName(kind, name, list string, names []string) error {
 // unknownDefect is the error for a defect that does not exist.
 func unknownDefect(name string) error {
 	var names []string
-	for _, d := range core.Defects() {
+	for _, d := range core.CurrentDefects() {
 		names = append(names, d.Name)
 	}
 	return unknownName("defect", name, "--list-defects", names)
@@ -42,7 +42,7 @@ func setPolicy(policies map[string]string, setting string) error {
 	if !ok || name == "" || value == "" {
 		return exitf(exitUsage, "--policy %q: write NAME=VALUE", setting)
 	}
-	all := core.Policies()
+	all := core.CurrentPolicies()
 	at := slices.IndexFunc(all, func(p core.PolicyInfo) bool { return p.Name == name || p.ReleasedName == name })
 	if at < 0 {
 		var names []string

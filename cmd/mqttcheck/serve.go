@@ -168,7 +168,7 @@ func (f serveFlags) secure(o *reference.Options) error {
 // printDefects lists the defects, and then the former names that are still accepted.
 func printDefects(w io.Writer) {
 	var former strings.Builder
-	for _, d := range core.Defects() {
+	for _, d := range core.CurrentDefects() {
 		breaks := strings.Join(d.Breaks, ",")
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", d.Name, breaks, d.About, d.Shows)
 		if d.FormerName != "" {
@@ -181,7 +181,7 @@ func printDefects(w io.Writer) {
 // printPolicies lists each value of each policy, and then the former names that are still accepted.
 func printPolicies(w io.Writer) {
 	var former strings.Builder
-	for _, p := range core.Policies() {
+	for _, p := range core.CurrentPolicies() {
 		for i, value := range p.Values {
 			setting := p.Name + "=" + value
 			fmt.Fprintf(w, "%s\t%s\t%s\n", setting, p.Permits, p.About)

@@ -117,8 +117,8 @@ func TestListsOfServe(t *testing.T) {
 	printDefects(&out)
 	defect := regexp.MustCompile(`^[a-z0-9-]+\t[^\t ]+\t[^\t]+\.\t(run|warn|hook|deep|fuzz|incident|rare)$`)
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
-	if n := len(lines) - strings.Count(out.String(), "\tFormer name of "); n != len(core.Defects()) {
-		t.Errorf("%d lines for %d defects", n, len(core.Defects()))
+	if n := len(lines) - strings.Count(out.String(), "\tFormer name of "); n != len(core.CurrentDefects()) {
+		t.Errorf("%d lines for %d defects", n, len(core.CurrentDefects()))
 	}
 	for _, line := range lines {
 		if !defect.MatchString(line) {

@@ -38,7 +38,7 @@ var (
 func randomPolicy(seed uint64) (p core.Policy, chosen []string, err error) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	oneIn := oneOf(r, 4, 16, 64)
-	for _, info := range core.Policies() {
+	for _, info := range core.CurrentPolicies() {
 		// A run does not begin where the access rules deny the tester's topics.
 		if value := oneOf(r, info.Values...); r.IntN(oneIn) == 0 && info.Name != "topic-access" {
 			chosen = append(chosen, info.Name+"="+value)

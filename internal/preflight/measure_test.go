@@ -154,7 +154,7 @@ const deniedTopics = "topic-access=bench"
 func TestNoPolicyBreaksAFeature(t *testing.T) {
 	t.Parallel()
 	var values []string
-	for _, p := range core.Policies() {
+	for _, p := range core.CurrentPolicies() {
 		for _, value := range p.Values[1:] {
 			if v := p.Name + "=" + value; sampled(v, 8) && v != deniedTopics && v != "server-reference=connect" {
 				values = append(values, v)
@@ -177,7 +177,7 @@ func TestNoPolicyBreaksAFeature(t *testing.T) {
 // that it declares.
 func TestADefectBreaksOnlyWhatItDeclares(t *testing.T) {
 	t.Parallel()
-	defects := slices.DeleteFunc(core.Defects(), func(d core.Defect) bool { return !sampled(d.Name, 40) })
+	defects := slices.DeleteFunc(core.CurrentDefects(), func(d core.Defect) bool { return !sampled(d.Name, 40) })
 	each(t, defects, func(d core.Defect) string { return d.Name }, func(t *testing.T, d core.Defect) {
 		p, _, err := measured(t, reference.Options{Defects: []string{d.Name}})
 

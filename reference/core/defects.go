@@ -1,6 +1,10 @@
 package core
 
-import "github.com/mqttcheck/mqttcheck/reference/internal/defects"
+import (
+	"cmp"
+
+	"github.com/mqttcheck/mqttcheck/reference/internal/defects"
+)
 
 // Defect is a deliberate fault. It proves that the checks of the statements it
 // breaks can fail. docs/reference.md says how to add one.
@@ -35,19 +39,32 @@ const (
 	Rare     = defects.Rare     // a run may miss it
 )
 
-// Defects lists the defects.
-func Defects() []Defect { return convertAll(defects.All(), publicDefect) }
+// CurrentDefects lists the defects.
+func CurrentDefects() []Defect { return convertAll(defects.All(), publicDefect) }
 
-// LookupDefect returns the defect with a name.
+// Defects is CurrentDefects with each Name as it was first released.
+func Defects() []Defect { return convertAll(CurrentDefects(), Defect.released) }
+
+func (d Defect) released() Defect {
+	d.Name = cmp.Or(d.FormerName, d.Name)
+	return d
+}
+
+// LookupDefect returns the defect with a current or former name, under that name.
 func LookupDefect(name string) (Defect, error) {
 	d, err := defects.Lookup(name)
+	if name == d.FormerName() {
+		return publicDefect(d).released(), err
+	}
 	return publicDefect(d), err
 }
 
 // Omissions lists the defects that only leave out a check of what clients send, and
 // show as a warning: MQTT 5.0 leaves the depth of validation to the server (section
 // 4.13.1). The policy validation=lenient leaves out the same checks.
-func Omissions() []Defect { return convertAll(defects.Omissions(), publicDefect) }
+func Omissions() []Defect {
+	return convertAll(convertAll(defects.Omissions(), publicDefect), Defect.released)
+}
 
 // Replaces names the decisions of the server that the defect overrides. Where a
 // server is given two defects that replace the same one, the earlier may have no

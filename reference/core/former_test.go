@@ -2,6 +2,7 @@ package core
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -18,7 +19,7 @@ func released(t *testing.T, name string) []string {
 
 func TestReleasedDefectNamesAreAccepted(t *testing.T) {
 	for _, name := range released(t, "defects.txt") {
-		if d, err := LookupDefect(name); err != nil || d.Name != name && d.FormerName != name {
+		if d, err := LookupDefect(name); err != nil || d.Name != name || !slices.ContainsFunc(Defects(), func(d Defect) bool { return d.Name == name }) {
 			t.Errorf("%s: got %s, %v", name, d.Name, err)
 		}
 		if _, err := New(Config{Defects: []string{name}}); err != nil {

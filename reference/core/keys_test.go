@@ -67,7 +67,7 @@ var defectName = regexp.MustCompile(`^[a-z0-9-]+$`)
 
 func TestDefectsAreWellFormed(t *testing.T) {
 	seen := map[string]bool{}
-	for _, d := range Defects() {
+	for _, d := range CurrentDefects() {
 		if !defectName.MatchString(d.Name) || seen[d.Name] {
 			t.Errorf("the name %q is ill-formed or there twice", d.Name)
 		}
@@ -114,7 +114,7 @@ func TestDefectsDoNotCrash(t *testing.T) {
 		}
 		scripts = append(scripts, script)
 	}
-	for _, d := range Defects() {
+	for _, d := range CurrentDefects() {
 		if d.Shows == Fuzz {
 			continue
 		}
@@ -128,7 +128,7 @@ func TestDefectsDoNotCrash(t *testing.T) {
 
 func TestPoliciesAreWellFormed(t *testing.T) {
 	value := regexp.MustCompile(`^[A-Za-z0-9.:-]+$`)
-	for _, info := range Policies() {
+	for _, info := range CurrentPolicies() {
 		for _, v := range info.Values {
 			var p Policy
 			if err := p.SetPolicy(info.Name, v); err != nil || !value.MatchString(v) {

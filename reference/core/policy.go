@@ -149,8 +149,16 @@ type PolicyInfo struct {
 	ReleasedValues []string
 }
 
-// Policies lists the policies.
+// Policies is CurrentPolicies with each Name and its Values as they were first released.
 func Policies() []PolicyInfo {
+	return convertAll(CurrentPolicies(), func(p PolicyInfo) PolicyInfo {
+		p.Name, p.Values = p.ReleasedName, p.ReleasedValues
+		return p
+	})
+}
+
+// CurrentPolicies lists the policies.
+func CurrentPolicies() []PolicyInfo {
 	var list []PolicyInfo
 	for _, info := range policy.All() {
 		list = append(list, PolicyInfo{

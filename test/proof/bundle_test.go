@@ -482,7 +482,7 @@ func TestChecksThatBlameADefectAreLeftToIt(t *testing.T) {
 // TestBundlesAreDisjoint holds what bundles promises on the defects there are.
 func TestBundlesAreDisjoint(t *testing.T) {
 	total := 0
-	for _, b := range bundles(core.Defects()) {
+	for _, b := range bundles(core.CurrentDefects()) {
 		if total += len(b); len(b) > bundleSize {
 			t.Errorf("%d defects in a bundle", len(b))
 		}
@@ -496,7 +496,7 @@ func TestBundlesAreDisjoint(t *testing.T) {
 			}
 		}
 	}
-	if total != len(core.Defects()) {
-		t.Errorf("%d defects of %d are in a bundle", total, len(core.Defects()))
+	if total != len(core.CurrentDefects()) {
+		t.Errorf("%d defects of %d are in a bundle", total, len(core.CurrentDefects()))
 	}
 }

@@ -126,7 +126,7 @@ func writeMatrix(t *testing.T, trials []trial) {
 		}
 	}
 	var lines []string
-	for _, d := range core.Defects() {
+	for _, d := range core.CurrentDefects() {
 		for _, k := range rows[d.Name] {
 			lines = append(lines, k.line()+"\n")
 		}

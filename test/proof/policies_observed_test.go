@@ -215,7 +215,7 @@ func TestEmbeddedBrokerIsObserved(t *testing.T) {
 // TestPoliciesAreAllObserved holds the table against the policies.
 func TestPoliciesAreAllObserved(t *testing.T) {
 	known := map[string]bool{}
-	for _, info := range core.Policies() {
+	for _, info := range core.CurrentPolicies() {
 		for _, value := range info.Values[1:] {
 			setting := info.Name + "=" + value
 			known[setting] = true

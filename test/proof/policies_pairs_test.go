@@ -79,11 +79,11 @@ func covering(t *testing.T) []map[string]string {
 	t.Helper()
 	values := make([][]string, len(deliveryPolicies))
 	for i, name := range deliveryPolicies {
-		at := slices.IndexFunc(core.Policies(), func(p core.PolicyInfo) bool { return p.Name == name })
+		at := slices.IndexFunc(core.CurrentPolicies(), func(p core.PolicyInfo) bool { return p.Name == name })
 		if at < 0 {
 			t.Fatalf("there is no policy %q", name)
 		}
-		values[i] = core.Policies()[at].Values
+		values[i] = core.CurrentPolicies()[at].Values
 	}
 	return coveringRuns(deliveryPolicies, values)
 }
@@ -107,7 +107,7 @@ func TestPoliciesCoveringRunsHaveEveryPair(t *testing.T) {
 }
 
 func valuesOf(name string) int {
-	for _, p := range core.Policies() {
+	for _, p := range core.CurrentPolicies() {
 		if p.Name == name {
 			return len(p.Values)
 		}

@@ -77,7 +77,7 @@ func TestPoliciesAreNoFailure(t *testing.T) {
 
 // policyValues lists each value but the default of each policy, as NAME=VALUE.
 func policyValues() (list []string) {
-	for _, info := range core.Policies() {
+	for _, info := range core.CurrentPolicies() {
 		for _, value := range info.Values[1:] {
 			list = append(list, info.Name+"="+value)
 		}

@@ -17,10 +17,10 @@ import (
 func TestSemanticsNamesWhatThereIs(t *testing.T) {
 	text := document(t, "semantics.md")
 	var defects, policies []string
-	for _, d := range core.Defects() {
+	for _, d := range core.CurrentDefects() {
 		defects = append(defects, d.Name)
 	}
-	for _, p := range core.Policies() {
+	for _, p := range core.CurrentPolicies() {
 		policies = append(policies, p.Name)
 	}
 	named := func(kind, row string, known []string) {
