@@ -66,6 +66,11 @@ var leftovers = []violation{
 		other.deliver(msg("m", 1)).ping()
 		one.ping()
 	}},
+	{"will-after-disconnect MQTT-3.1.2-10 MQTT-3.1.2-10 general", func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 1)
+		s.connect("c2", persistent, will()).leave().resume("c2").cut()
+		sub.deliver(msg("will", 1))
+	}},
 	{"will-after-return - MQTT-3.1.3-9 general", func(s *stage) { // when the delay is over
 		sub := s.connect("c1").subscribe(topic, 1)
 		s.connect("c2", persistent, will(number(wire.WillDelayInterval, 5))).cut().resume("c2").later()

@@ -34,6 +34,9 @@ func (j *judge) will(a *arrival) *finding {
 		f = a.finding(willAfterDisconnect, "DISCONNECT discards the will", comes)
 		// A close of the client may reset the connection before DISCONNECT is read.
 		f.triggers, f.absence = append(f.triggers, owner.Disconnected), owner.Dropped < owner.Ended
+		if next != nil && next.Asked < a.At { // the Session may have kept it
+			f.rule, f.general = f.under(willTwice), true
+		}
 	case j.Second <= 0:
 		return nil
 	case (next == nil || next.Asked > a.At) && within(a.At):
