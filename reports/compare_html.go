@@ -19,12 +19,21 @@ func CompareHTML(w io.Writer, results []Named) error {
 type heatCell struct {
 	Verdict Verdict
 	Text    string
-	Shade   int // 0 to 2: deeper with more violations
+	Of      string // how many statements were tested
+	Shade   int    // 0 to 2: deeper with more violations
 }
 
+// testedIn counts as the verdict sentence of a report does.
+func testedIn(c Counts) int { return c.Judged() + c.Info }
+
 func newHeatCell(c Counts) heatCell {
-	cell := heatCell{}
-	cell.Verdict, cell.Text = heat(c)
+	var cell heatCell
+	switch cell.Verdict, cell.Text = heat(c); cell.Verdict {
+	case Fail, Warn:
+		cell.Of = fmt.Sprint("of ", testedIn(c))
+	case Pass, Info:
+		cell.Of = fmt.Sprint(testedIn(c))
+	}
 	switch {
 	case c.Fail >= 6:
 		cell.Shade = 2

@@ -11,7 +11,7 @@ import (
 
 // Bounds of what the page shows of one trace.
 const (
-	diagramRows    = 18
+	diagramRows    = 16
 	lanesOnOneSide = 3
 	decodedPackets = 4
 	decodedRows    = 24 // of one packet, beside the deciding ones
@@ -39,8 +39,9 @@ type lane struct {
 type arrow struct {
 	Gap        int
 	Ms         float64
-	Place      string // of its lane; "" for a note on no connection
-	Way        string // "send", "recv" or "note"
+	PauseMs    float64 // before it, if that was long
+	Place      string  // of its lane; "" for a note on no connection
+	Way        string  // "send", "recv" or "note"
 	Role       Role
 	Client     string
 	Shared     bool // its lane does not name the client
@@ -53,7 +54,7 @@ type decodedPacket struct {
 	arrow
 	Size    int
 	Spans   []byteSpan
-	LeftOut int // spans
+	LeftOut int // fields
 }
 
 // byteSpan is some bytes of a packet and the fields that they hold.
@@ -61,6 +62,7 @@ type byteSpan struct {
 	Hex      string
 	Fields   []packetField
 	Deciding bool
+	Times    int // that the same follows in a row
 }
 
 func newDiagram(v traceView) diagram {
@@ -81,6 +83,9 @@ func newDiagram(v traceView) diagram {
 	for i, row := range v.Rows {
 		a := arrow{Gap: row.Gap, Ms: row.Ms, Way: row.Dir, Role: row.Role, Client: row.Client, Type: row.Type}
 		a.Text = strings.TrimSpace(strings.TrimPrefix(row.line(), row.Type))
+		if i > 0 && row.Ms-v.Rows[i-1].Ms >= pauseMs {
+			a.PauseMs = row.Ms - v.Rows[i-1].Ms
+		}
 		if row.Conn >= 0 {
 			a.Place, a.Shared = place(row.Conn), crowded && row.Conn >= lanes-1
 		}
@@ -119,31 +124,52 @@ func packetsToDecode(rows []traceRow) []int {
 }
 
 func decodePacket(a arrow, row traceRow) decodedPacket {
-	fields := row.Fields
+	p := decodedPacket{arrow: a, Size: row.Size}
+	for _, span := range byteSpans(row) {
+		if n := len(p.Spans); n < decodedRows || span.Deciding && n < 2*decodedRows {
+			p.Spans = append(p.Spans, span)
+		} else {
+			p.LeftOut += span.Times * len(span.Fields)
+		}
+	}
+	return p
+}
+
+// byteSpans groups the fields of a packet by the bytes that hold them.
+func byteSpans(row traceRow) []byteSpan {
+	fields := slices.Clone(row.Fields)
 	if len(fields) == 0 {
 		fields = []packetField{{Value: row.Label, To: len(row.Bytes), Deciding: true}}
 	}
-	p := decodedPacket{arrow: a, Size: row.Size}
+	for i, f := range fields {
+		if f.text != nil { // beside its bytes a topic keeps the prefix of the run
+			fields[i].Value = quoted(*f.text, len(*f.text) == f.size, f.size, maxDecidingValue)
+		}
+	}
+	var spans []byteSpan
 	for len(fields) > 0 {
-		from, to := fields[0].From, fields[0].To
-		n := 1
+		from, to, n := fields[0].From, fields[0].To, 1
 		for n < len(fields) && fields[n].From == from && fields[n].To == to {
 			n++
 		}
-		span := byteSpan{Fields: fields[:n], Deciding: slices.ContainsFunc(fields[:n], func(f packetField) bool { return f.Deciding })}
-		fields = fields[n:]
-		most, room := fieldBytes, decodedRows
-		if span.Deciding {
-			most, room = decidingBytes, 2*decodedRows
-		}
-		if len(p.Spans) >= room {
-			p.LeftOut++
-			continue
+		span, most := byteSpan{Fields: fields[:n], Times: 1}, fieldBytes
+		if fields = fields[n:]; slices.ContainsFunc(span.Fields, func(f packetField) bool { return f.Deciding }) {
+			span.Deciding, most = true, decidingBytes
 		}
 		span.Hex = spacedHex(row.Bytes[from:max(from, to)], most)
-		p.Spans = append(p.Spans, span)
+		if last := len(spans) - 1; last >= 0 && spans[last].same(span) {
+			spans[last].Times++
+		} else {
+			spans = append(spans, span)
+		}
 	}
-	return p
+	return spans
+}
+
+func (s byteSpan) same(other byteSpan) bool {
+	return s.Hex == other.Hex && slices.EqualFunc(s.Fields, other.Fields, func(a, b packetField) bool {
+		return a.Name == b.Name && a.Value == b.Value && a.Deciding == b.Deciding
+	})
 }
 
 // spacedHex returns at most most bytes in hexadecimal: of more, both ends.

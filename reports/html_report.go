@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"fmt"
 	"html/template"
 	"io"
 	"maps"
@@ -81,9 +82,12 @@ func newReportPage(r Result) *reportPage {
 		Levels: levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
 	}
 	lookUp, again := statementsByID(r), r.rerun()
-	findingsOf := map[string][]*findingCard{}
+	findingsOf, taken := map[string][]*findingCard{}, map[string]int{}
 	for _, f := range slices.Concat(r.triage()) {
 		card := r.findingCard(f, lookUp)
+		if taken[card.Anchor]++; taken[card.Anchor] > 1 {
+			card.Anchor += fmt.Sprint("_", taken[card.Anchor])
+		}
 		for _, key := range f.Statements {
 			findingsOf[key] = append(findingsOf[key], card)
 		}

@@ -136,3 +136,22 @@ func TestConnectionsWithoutALaneAreNamedOnTheirArrows(t *testing.T) {
 		}
 	}
 }
+
+func TestADecodedPacketShowsWhatItsBytesHold(t *testing.T) {
+	const topic = "mqttcheck/run/4-7/a"
+	f := Finding{Statements: []string{"v311/MQTT-3.8.4-5"}, Trace: []Event{
+		{Client: "sub", Dir: "send", Type: "SUBSCRIBE", Hex: "821800010013" + hex.EncodeToString([]byte(topic)) + "00", Size: 26, Role: RoleTrigger},
+		{Ms: 2000, Client: "sub", Dir: "recv", Type: "SUBACK", Hex: "90050001000000", Size: 7, Role: RoleViolation},
+	}}
+	page, err := execute("diagram", newDiagram(Result{Run: Run{ID: "run"}}.view(f, diagramRows)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	arrows, packets, _ := strings.Cut(string(page), `class="packets"`)
+	if strings.Contains(arrows, topic) || !strings.Contains(arrows, "t7/a") || !strings.Contains(arrows, "2.0 s later") {
+		t.Errorf("want a short topic and the pause in %s", arrows)
+	}
+	if !strings.Contains(packets, topic) || strings.Count(packets, "Return Code") != 1 || !strings.Contains(packets, "(3 times)") {
+		t.Errorf("want the whole topic, and equal codes once, in %s", packets)
+	}
+}

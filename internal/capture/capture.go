@@ -1,7 +1,7 @@
 // Package capture writes an exchange between clients and a broker as a pcapng file
 // for Wireshark.
 //
-// Only the MQTT bytes and their times are real. The IP and TCP headers are made up,
+// Only the MQTT bytes and the intervals between them are real. The IP and TCP headers are made up,
 // with the broker on port 1883, so that Wireshark dissects the bytes as MQTT whatever
 // the transport was.
 package capture
