@@ -68,7 +68,7 @@ apidiff:
 BROWSER_TOOLS = test/browser/node_modules/.package-lock.json
 browser: $(BROWSER_TOOLS)
 	test/browser/node_modules/.bin/eslint --config test/browser/eslint.config.js reports/web test/browser
-	GO=$(GO) node --test test/browser/pages.test.js
+	GO=$(GO) node --test --test-reporter=spec test/browser/pages.test.js
 
 $(BROWSER_TOOLS): test/browser/package-lock.json
 	cd test/browser && npm ci

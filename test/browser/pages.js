@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 const repository = fileURLToPath(new URL("../..", import.meta.url));
 
 // A wrong packet, a missing packet, an accepted malformed packet, and a choice of the broker.
-const selection = ["v5/MQTT-3.3.1-3", "v311/MQTT-3.3.1-10", "v311/MQTT-3.3.1-4", "v311/3.1.2/qos0-queued-offline"];
+const selection = ["v5/3.3.1/dup-first-delivery/qos1", "v311/3.3.1/retained-deleted/qos1/same-version", "v311/3.3.1/qos3-closes", "v311/3.1.2/qos0-queued-offline"];
 
 export const hostile = `<img src=x onerror="document.title='attacked'"></script>`;
 
