@@ -203,9 +203,8 @@ test("names stay in view while the heat map scrolls on a phone", () => visit("tw
   assert.deepEqual(inView, [true, true]);
 }));
 
-// Long lists are filtered: axe-core takes seconds for a thousand rows that are all alike.
 const states = {
-  "report.html": () => [wrongPacket, missingPacket].map(cardOn).concat("statements?verdict=fail,pass,info", anchor(malformedPacket), "features", "behaviour", "run"),
+  "report.html": () => [wrongPacket, missingPacket].map(cardOn).concat(anchor(malformedPacket), "features", "behaviour", "run"),
   "two.html": () => ["changes", anchor(malformedPacket), "features", "behaviour", "results"],
   "fuzz.html": () => [""],
 };
@@ -213,6 +212,8 @@ const states = {
 for (const [name, hashes] of Object.entries(states)) {
   for (const [colorScheme, viewport] of [["light", desktop], ["dark", phone]]) {
     test(`${name} is accessible and fits, ${colorScheme} at ${viewport.width} pixels`, () => visit(name, { colorScheme, viewport }, async (page) => {
+      // axe-core takes seconds for a thousand rows that are all alike.
+      await page.locator(".group:not([data-section='v311/3.3'])").evaluateAll((groups) => groups.forEach((group) => group.remove()));
       await page.evaluate(axe.source);
       for (const hash of hashes()) {
         const faults = await page.evaluate(async (to) => {
