@@ -86,6 +86,13 @@ func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Dur
 	return max(1, c.scenarioRoom()/d.familySlots()), max(left/time.Duration(rounds), leastScenarioTime)
 }
 
+// loads tells whether a worker has a family spec that keeps the broker busy. One that waits
+// for timers has played its scenarios after three timeouts, and is left with those that fail.
+func (c *coordinator) loads(w *worker, now time.Time) bool {
+	stretched := c.Target.Depth == probe.DepthDeep || c.capacity.slow || c.capacity.crowded || c.Procs > 0
+	return w.plays > 0 && (w.kind != timing || stretched || now.Sub(w.began) < 3*c.Target.Timeout)
+}
+
 // adopt makes each scenario that a family spec has reported a check with a result of its
 // own, and returns the attempt without them.
 func (c *coordinator) adopt(a attempt) attempt {

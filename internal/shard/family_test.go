@@ -85,3 +85,24 @@ func TestFamiliesShareTheBrokerAndTheTime(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondRunsWaitForAFamilyThatKeepsTheBrokerBusy(t *testing.T) {
+	now := time.Now()
+	for _, tc := range []struct {
+		kind  kind
+		since time.Duration
+		quiet bool
+	}{{family, time.Minute, false}, {timing, actTimeout, false}, {timing, time.Minute, true}} {
+		began := now.Add(-tc.since)
+		c := &coordinator{scheduler: newScheduler(nil, MaxProcs, false, 1)}
+		c.Target.Timeout = actTimeout
+		c.workers = map[*worker]bool{{busy: true, kind: tc.kind, plays: time.Hour, began: began, heard: began}: true}
+
+		if got := c.quiet(now); got != tc.quiet {
+			t.Errorf("%+v: second runs begin: %v", tc, got)
+		}
+		if !c.precedes(Check{Serial: true}, now) {
+			t.Errorf("%+v: a last check begins", tc)
+		}
+	}
+}

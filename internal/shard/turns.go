@@ -45,7 +45,7 @@ func (c *coordinator) quiet(now time.Time) bool {
 		return false
 	}
 	for w := range c.workers {
-		if w.busy && w.kind.ordinary() && (len(w.pending) > 1 || w.plays > 0 || now.Sub(w.heard) < c.Target.Timeout/2) {
+		if w.busy && w.kind.ordinary() && (len(w.pending) > 1 || c.loads(w, now) || now.Sub(w.heard) < c.Target.Timeout/2) {
 			return false
 		}
 	}
@@ -100,7 +100,7 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 func (c *coordinator) precedes(next Check, now time.Time) bool {
 	for w := range c.workers {
 		mayHarm := next.Disruptive && !c.onlyWarns(w) || !next.Disruptive && !next.Serial
-		if w.busy && w.kind != last && (mayHarm || now.Sub(w.heard) < c.Target.Timeout/2) {
+		if w.busy && w.kind != last && (mayHarm || w.plays > 0 || now.Sub(w.heard) < c.Target.Timeout/2) {
 			return true
 		}
 	}
