@@ -46,14 +46,6 @@ func (c Check) qualified(text string) string {
 	return text
 }
 
-// command returns the command that runs the likeliest cause of a finding again, or "".
-func (f Finding) command(again rerun) string {
-	if len(f.Checks) == 0 {
-		return ""
-	}
-	return again.Of(clip(f.Checks[0], maxKeyBytes))
-}
-
 // profile says in a line for each version which features do not work.
 func (r Result) profile() []pair {
 	var list []pair

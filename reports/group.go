@@ -141,9 +141,9 @@ func clusters(all []*offence) []*cluster {
 }
 
 // mayExplain tells whether a consequence of the cause could look like the offence. What has a
-// known cause of its own must do the same harm, or pass on what the broker has wrongly accepted.
+// known cause of its own must do the same harm, or be a packet that violates a format rule.
 func (c *cause) mayExplain(o *offence) bool {
-	if !o.known || c.category == missingValidation && o.circumstances["format"] {
+	if !o.known || o.circumstances["format"] {
 		return true
 	}
 	return o.cause.category == c.category && slices.Contains(c.acts, string(o.act))
