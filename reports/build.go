@@ -244,6 +244,8 @@ func (o *outcome) readEntry(name string, data []byte) error {
 			return err
 		}
 		o.confirmations = append(o.confirmations, c)
+	case "traits":
+		return json.Unmarshal(data, &o.traits)
 	case "observation":
 		var obs Observation
 		if err := json.Unmarshal(data, &obs); err != nil {

@@ -6,42 +6,53 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-// deferGeneral keeps a general violation from accusing its statement where another failure
-// of the run may explain it. Without one, the general violations with the first cause stand.
+// An explanation is a failure, and the traits of the history in which it showed.
+type explanation struct {
+	statement string
+	traits    []string
+	cause     string // of a general violation: it does not explain another of its own kind
+}
+
+// deferGeneral keeps a general violation from accusing its statement where another failure of
+// the run may explain it: one whose history has no trait that its own lacks.
 func deferGeneral(outcomes []outcome) {
-	explanation, cause := exactFailure(outcomes), ""
+	var known []explanation
+	for _, o := range outcomes {
+		known = append(known, o.exactFailures()...)
+	}
 	for _, o := range outcomes {
 		for i, f := range o.judgements {
-			switch {
-			case !f.General || !f.Verdict.accuses() || f.Cause == cause && cause != "":
-			case explanation != "":
-				f.Verdict, f.BlockedBy = Inconclusive, explanation
-				f.Reason = "the violation of " + explanation + " may explain this: " + f.Reason
+			if !f.General || !f.Verdict.accuses() {
+				continue
+			}
+			at := slices.IndexFunc(known, func(e explanation) bool {
+				return e.cause != f.Cause && !slices.ContainsFunc(e.traits, func(t string) bool { return !slices.Contains(o.traits, t) })
+			})
+			if at >= 0 {
+				f.Verdict, f.BlockedBy = Inconclusive, known[at].statement
+				f.Reason = "the violation of " + f.BlockedBy + " may explain this: " + f.Reason
 				o.judgements[i] = f
-			case f.Verdict == Fail:
-				explanation, cause = f.Statement, f.Cause
+			} else if f.Verdict == Fail {
+				known = append(known, explanation{f.Statement, o.traits, f.Cause})
 			}
 		}
 	}
 }
 
-// exactFailure returns the first statement on what a server does that has failed, or "".
-func exactFailure(outcomes []outcome) string {
-	for _, o := range outcomes {
-		var failed []string
-		for _, f := range slices.Concat(o.judgements, o.standing.Judged) {
-			if f.Verdict == Fail && !f.General {
-				failed = append(failed, o.subject(f))
-			}
-		}
-		for _, v := range o.standing.Violations {
-			failed = append(failed, v.Key)
-		}
-		for _, key := range failed {
-			if s, ok := normative.Lookup(key); ok && s.Actor != "client" {
-				return key
-			}
+// exactFailures returns the failures of statements on what a server does.
+func (o outcome) exactFailures() (list []explanation) {
+	add := func(key string) {
+		if s, ok := normative.Lookup(key); ok && s.Actor != "client" {
+			list = append(list, explanation{statement: key, traits: o.traits})
 		}
 	}
-	return ""
+	for _, f := range slices.Concat(o.judgements, o.standing.Judged) {
+		if f.Verdict == Fail && !f.General {
+			add(o.subject(f))
+		}
+	}
+	for _, v := range o.standing.Violations {
+		add(v.Key)
+	}
+	return list
 }

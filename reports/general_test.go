@@ -7,23 +7,25 @@ import (
 )
 
 func TestAGeneralViolationFailsOnlyIfNothingExplainsIt(t *testing.T) {
-	failing := func(label string, f judgement) types.SpecReport {
+	failing := func(label string, f judgement, traits ...string) types.SpecReport {
 		f.Verdict, f.Observed = Fail, "x"
-		return spec(t, label, "1", types.SpecStateFailed, []string{label}, verdict(f))
+		return spec(t, label, "1", types.SpecStateFailed, []string{label}, verdict(f), entry{"traits", traits})
 	}
-	general := failing(labelA, judgement{Statement: keyA, General: true, Cause: "lost"})
+	general := failing(labelA, judgement{Statement: keyA, General: true, Cause: "lost"}, "v5", "will")
 
 	wantVerdict(t, build(t, general), keyA, Fail)
 	// That the broker accepts what a client must not send explains nothing.
 	wantVerdict(t, build(t, general, failing("v5:MQTT-3.8.3-2", judgement{})), keyA, Fail)
+	// Nor does a fault that needs what the scenario does not use.
+	wantVerdict(t, build(t, general, failing(labelB, judgement{}, "v5", "shared")), keyA, Fail)
 
-	s := wantVerdict(t, build(t, general, failing(labelB, judgement{})), keyA, Inconclusive)
+	s := wantVerdict(t, build(t, general, failing(labelB, judgement{}, "v5")), keyA, Inconclusive)
 	if s.Checks[0].BlockedBy != keyB {
 		t.Errorf("it is blocked by %q, want %s", s.Checks[0].BlockedBy, keyB)
 	}
 
 	r := build(t, general, failing(labelB, judgement{Statement: keyB, General: true, Cause: "lost"}),
-		failing(labelC, judgement{Statement: keyC, General: true, Cause: "doubled"}))
+		failing(labelC, judgement{Statement: keyC, General: true, Cause: "doubled"}, "v5", "will"))
 	wantVerdict(t, r, keyB, Fail)
 	wantVerdict(t, r, keyC, Inconclusive)
 }

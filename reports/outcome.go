@@ -73,6 +73,7 @@ type outcome struct {
 	observations     []Observation
 	leftovers        []Leftover
 	played           Scenarios
+	traits           []string // of its history, if it has a trace
 	trace            []numberedEvent
 	exchange         []numberedEvent // the trace up to the clean-up, if the run records it
 	ms               float64

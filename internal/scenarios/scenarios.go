@@ -20,6 +20,7 @@ type scenario struct {
 	Outcomes []json.RawMessage `json:"outcomes"`
 	Waits    json.RawMessage   `json:"waits"`
 	Duration time.Duration     `json:"duration"`
+	Traits   json.RawMessage   `json:"traits"`
 	Trace    json.RawMessage   `json:"trace"`
 }
 
@@ -112,6 +113,7 @@ func (s scenario) report(spec types.SpecReport) types.SpecReport {
 		add("verdict", o)
 	}
 	add("waits", s.Waits)
+	add("traits", s.Traits)
 	add("trace", s.Trace)
 	return r
 }

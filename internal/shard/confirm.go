@@ -160,7 +160,7 @@ func (c *coordinator) secondRun(first *result, a attempt) {
 	if doubted && len(a.accusations()) == 0 {
 		// What the judge found in the first run stays, with its trace.
 		a.report.ReportEntries = slices.Concat(entriesNamed(a.report, "verdict", "observation"),
-			entriesNamed(first.report, "standing", "trace", "confirmation"))
+			entriesNamed(first.report, "standing", "traits", "trace", "confirmation"))
 	}
 	c.keep(a)
 }

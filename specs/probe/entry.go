@@ -46,7 +46,7 @@ func redactedText(text string) string {
 // redacted returns an entry of any type with all its texts redacted by the trace.
 func redacted(trace *wire.Trace, entry any) any {
 	switch entry.(type) {
-	case *wire.Trace, ScenarioReport, Waits: // they are redacted already, or have no text
+	case *wire.Trace, ScenarioReport, Waits, traits: // they are redacted already, or have no text that was sent
 		return entry
 	}
 	b, err := json.Marshal(entry)

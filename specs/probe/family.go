@@ -44,5 +44,6 @@ type ScenarioReport struct {
 	Outcomes []Outcome       `json:"outcomes,omitempty"`
 	Waits    Waits           `json:"waits"`
 	Duration time.Duration   `json:"duration"`
-	Trace    json.RawMessage `json:"trace,omitempty"` // as the entry "trace"
+	Traits   []string        `json:"traits,omitempty"` // see judge.Traits
+	Trace    json.RawMessage `json:"trace,omitempty"`  // as the entry "trace"
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -99,6 +100,9 @@ type Standing struct {
 	Sent       []string         `json:"sent,omitempty"`   // the keys of the Reason Codes that came
 	Judged     []Outcome        `json:"judged,omitempty"` // what the judge found in the whole history
 }
+
+// traits are those of the history of a spec, as they travel in the report entry "traits".
+type traits []string
 
 // Waits tells the parent which packets were waited for in vain, and which came, and
 // whether the broker had no room for a client.
@@ -201,6 +205,7 @@ func (b *Broker) End() {
 	}
 	failed := ginkgo.CurrentSpecReport().Failed()
 	if len(outcomes) > 0 || len(standing.Violations) > 0 || len(standing.Judged) > 0 || failed {
+		attach("traits", traits(judge.Traits(s.trace.History())))
 		attach("trace", s.trace)
 	}
 }

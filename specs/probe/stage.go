@@ -120,9 +120,14 @@ func (s *Stage) Flawless() bool {
 		len(judge.Judge(s.waitedLong(), s.profile(time.Nanosecond))) == 0 && len(s.undetected(s.b.spec.trace.History())) == 0
 }
 
+// ordinarySize is the size in bytes of a PUBLISH that no server is taken to find too large.
+const ordinarySize = 4096
+
 func (s *Stage) profile(settle time.Duration) judge.Profile {
 	profile := s.b.judgeProfile()
 	profile.ValidFrames = true
+	// A server of MQTT 3.1.1 cannot announce a limit on the size of messages, nor refuse one.
+	profile.Drops = func(v wire.Version, _ wire.Publish, size int) bool { return v == wire.V311 && size > ordinarySize }
 	profile.Retains = profile.Retains && !s.cramped
 	profile.TopicPrefixes, profile.Settle = []string{s.topic, "$" + s.topic}, settle
 	return profile
@@ -199,7 +204,10 @@ func (s *Stage) Report(outcomes []Outcome) ScenarioReport {
 	if err = errors.Join(err, traceErr); err != nil {
 		r.Outcomes = []Outcome{{Verdict: "error", Reason: "the scenario cannot be recorded: " + err.Error()}}
 	}
-	r.Trace = trace
+	r.Trace, r.Traits = trace, judge.Traits(own.trace.History())
+	if len(s.breaches) > 0 {
+		r.Traits = append(r.Traits, "invalid")
+	}
 	return r
 }
 
