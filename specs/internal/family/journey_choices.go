@@ -88,6 +88,7 @@ func contents() []choice[journey] {
 		choose("payload count retain limit", "empty-payload", "its payload is empty", func(j *journey) { j.body = func(string) string { return "" } }),
 		payload("utf8", "binary-payload", "its payload has zero bytes and is not UTF-8", "\x00\xff\xc0\x80\r\n\x00"),
 		payload("payload-size", "large-payload", "its payload has 20,000 bytes", strings.Repeat("0123456789", 2000)),
+		payload("payload-size", "huge-payload", "its payload has 70,000 bytes", strings.Repeat("0123456789", 7000)),
 		properties("user", "user-properties", "it has User Properties with repeated and empty names",
 			userProperty("z", "1"), userProperty("a", "2"), userProperty("z", "3"), userProperty("", ""), userProperty("z", "1")),
 		properties("user", "long-properties", "its properties are longer than 127 bytes", userProperty("name", strings.Repeat("v", 200))),
@@ -329,6 +330,10 @@ func sequels() []choice[journey] {
 		then("then-subscribe", "then the subscriber repeats its SUBSCRIBE", func(t *travel) { t.subscriber.subscribeWith(t.request()) }),
 		then("then-unsubscribe", "then the subscriber unsubscribes and another message is published", func(t *travel) {
 			t.subscriber.unsubscribe(filtersOf(t.wanted(t.group))...)
+			t.publisher().publish(t.next(0))
+		}),
+		then("then-unsubscribe-several", "then one UNSUBSCRIBE names it among unknown filters and another message is published", func(t *travel) {
+			t.subscriber.unsubscribe(slices.Concat([]string{t.topic("unknown")}, filtersOf(t.wanted(t.group)), []string{t.topic("unknown/too")})...)
 			t.publisher().publish(t.next(0))
 		}),
 		then("then-reconnect", "then the subscriber reconnects and another message is published", func(t *travel) {

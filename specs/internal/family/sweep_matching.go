@@ -48,7 +48,9 @@ func (r route) row(group, value, words string, run func(*play)) row {
 	return newRow(r.id+"."+group, value, words+", against "+r.words, run).only(r.only).with(r.needs...)
 }
 
-func matching() []row { return slices.Concat(everyFilter(), filterGroups(), dollarTopics()) }
+func matching() []row {
+	return slices.Concat(everyFilter(), filterGroups(), filterPairs(), dollarTopics())
+}
 
 // root is the level above those that a sweep varies, so that a filter has a parent to match.
 const root = "t"
@@ -131,6 +133,25 @@ func filterGroups() (list []row) {
 			clients[i].unsubscribe(p.topic(leaving))
 			clients[i].publish(p.messages([]string{"t", "t/a", "t/b", "t/a/a", "t/a/b", "t/b/a"})...)
 		}).with(probe.Wildcards))
+	}
+	return list
+}
+
+// filterPairs have one Session with two related filters, in either order.
+func filterPairs() (list []row) {
+	related := []string{"t/a", "t/+", "t/#", "t/a/a", "t/+/a", "t/a/+", "t/+/+", "t/+/#", "t/+/a/+"}
+	for i, first := range related {
+		for j, second := range related {
+			if i == j {
+				continue
+			}
+			list = append(list, newRow("pair", spelled(first)+".and."+spelled(second), fmt.Sprintf("the filters %q and %q of one client", first, second), func(p *play) {
+				c := p.connect("client")
+				c.subscribe(p.filter(first, 1))
+				c.subscribe(p.filter(second, 1))
+				c.publish(p.messages([]string{"t", "t/a", "t/b", "t/a/a", "t/a/b", "t/b/a", "t/b/a/b"})...)
+			}).with(probe.Wildcards).deepIf(i > j && (i+j)%2 == 0))
+		}
 	}
 	return list
 }

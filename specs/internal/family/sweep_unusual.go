@@ -13,7 +13,7 @@ import (
 
 func unusualInput() []row {
 	return slices.Concat(unusualStrings(), userProperties(), legalCodes(), packetIdentifiers(), filterCounts(),
-		lengths(), smallPackets(), segments(), similarClients())
+		lengths(), smallPackets(), segments(), similarClients(), cycles())
 }
 
 // echo has a client subscribe to the topic of a message and publish it.
@@ -382,6 +382,14 @@ func similarClients() (list []row) {
 			}
 			stem += strings.Repeat("z", longest-len(pair.one)-len(stem))
 			keepApart(p, p.connect("one", identifiedAs(stem+pair.one)), p.connect("other", identifiedAs(stem+pair.other)))
+		}).about(both("MQTT-3.1.3-2")))
+	}
+	for _, length := range []int{24, 37, 65, 129, 257} {
+		n := strconv.Itoa(length)
+		list = append(list, newRow("client-ids", "long-"+n, "two Client Identifiers that differ in the last of "+n+" characters", func(p *play) {
+			stem := p.stage.ConnectPacket().ClientID
+			stem += strings.Repeat("z", length-1-len(stem))
+			keepApart(p, p.attempt("one", identifiedAs(stem+"a")), p.attempt("other", identifiedAs(stem+"b")))
 		}).about(both("MQTT-3.1.3-2")))
 	}
 	return append(list, newRow("client-ids", "empty", "three clients with an empty Client Identifier", func(p *play) {

@@ -1,0 +1,59 @@
+package family
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// turns is more often than the usual limits on messages in flight, of 10, 20 and 32.
+const turns = 36
+
+// cycles repeat something that has to leave a Session as it was, so that a leak uses up a limit.
+func cycles() (list []row) {
+	for qos := byte(1); qos <= 2; qos++ {
+		add := func(id, words string, connect []option, turn func(*play, *pair)) *row {
+			list = append(list, newRow("cycle", id+"-qos"+strconv.Itoa(int(qos)), fmt.Sprintf("%d times %s at QoS %d", turns, words, qos), func(p *play) {
+				if p.target.ReconnectPause > 0 || p.target.ResumeDelay > 0 {
+					p.stop(unsupported, "the broker is too slow to resume a Session dozens of times")
+				}
+				c := pair{p.connect("subscriber", append(connect, persistent)...), p.connect("publisher")}
+				c.client.subscribe(p.filter("a", qos))
+				for range turns {
+					turn(p, &c)
+				}
+				c.other.publish(p.message("a", qos))
+			}).with(probe.Sessions, []probe.Feature{1: probe.QoS1, 2: probe.QoS2}[qos]))
+			return &list[len(list)-1]
+		}
+		deliver := func(p *play, c *pair) {
+			c.other.publish(p.message("a", qos))
+			p.settle()
+		}
+		add("resumed", "a reconnection after a delivery", nil, func(p *play, c *pair) {
+			deliver(p, c)
+			c.client.disconnect()
+			c.reconnect(nil, persistent)
+		})
+		add("retransmitted", "a reconnection during a delivery", nil, func(p *play, c *pair) {
+			c.client.hold(wire.PUBACK, wire.PUBCOMP)
+			deliver(p, c)
+			c.client.drop()
+			c.reconnect(nil, persistent)
+			p.settle()
+		})
+		add("refused", "a message that the subscriber refuses", nil, func(p *play, c *pair) {
+			c.client.amend = func(ack *wire.Ack) { ack.Code = 0x80 }
+			deliver(p, c)
+		}).token.only = wire.V5
+		add("too-large", "a message too large for the subscriber", []option{having(number(wire.MaximumPacketSize, padding))}, func(p *play, c *pair) {
+			m := p.message("a", qos)
+			m.Payload += strings.Repeat(".", padding)
+			c.other.publish(m)
+		}).token.only = wire.V5
+	}
+	return list
+}
