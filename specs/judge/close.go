@@ -10,11 +10,13 @@ import (
 // Sections 3.1.2.10 and 4.1: when a server may not close a connection.
 var (
 	closedWithoutNeed = rule{"closed-for-nothing", "MQTT-4.1.0-2", "MQTT-4.1.0-1"}
+	closedAsTakenOver = rule{v5: "MQTT-3.1.3-2"}
 	closedAsSilent    = rule{v311: "MQTT-3.1.2-24", v5: "3.1.2.10-other-packets-count"}
 )
 
 const (
 	keepAliveTimeout       = 0x8d
+	sessionTakenOver       = 0x8e
 	receiveMaximumExceeded = 0x93
 	topicAliasInvalid      = 0x94
 )
@@ -23,7 +25,7 @@ const (
 // shows. No limit of the server excuses that.
 func falseReason(c *conn) bool {
 	code := c.DismissCode
-	return c.Dismissed < never && (code == keepAliveTimeout || code == topicAliasInvalid || code == receiveMaximumExceeded && !c.Resumed())
+	return c.Dismissed < never && (code == keepAliveTimeout || code == sessionTakenOver || code == topicAliasInvalid || code == receiveMaximumExceeded && !c.Resumed())
 }
 
 // closed judges a server that closes the connection of a client which has kept to the
@@ -54,6 +56,9 @@ func (j *judge) closed(c *conn) {
 	if limit := keepAliveOf(c); c.DismissCode == keepAliveTimeout || c.Dismissed == never && limit > 0 && j.seconds(c.Asked, end) > limit {
 		f.rule = f.under(closedAsSilent)
 		f.expected = say("the connection stays open, since the client has never been silent for its Keep Alive of %.0f s", limit)
+	} else if c.DismissCode == sessionTakenOver {
+		f.rule = f.under(closedAsTakenOver)
+		f.observed = "the server sent DISCONNECT 0x8e, Session taken over, although no other connection has its Client Identifier"
 	} else if c.DismissCode == topicAliasInvalid {
 		f.rule = f.under(aliasNotTaken)
 	} else if i >= 0 && c.Requests[i].At < end && c.Requests[i].Type != wire.PINGREQ {

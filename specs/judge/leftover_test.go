@@ -107,6 +107,11 @@ var leftovers = []violation{
 		}
 		c.ended().violates()
 	}},
+	{"closed-for-nothing - MQTT-3.1.3-2 absence general", func(s *stage) {
+		c := s.connect("c1")
+		s.connect("c2")
+		c.get(wire.Disconnect{Code: 0x8e}).violates().ended()
+	}},
 	{"closed-for-nothing - MQTT-3.3.2-12 absence general", func(s *stage) {
 		c := s.open("c1").get(wire.Connack{Properties: wire.Properties{number(wire.TopicAliasMaximum, 1)}})
 		c.publish(msg("m", 0, alias)).get(wire.Disconnect{Code: 0x94}).violates().ended()
