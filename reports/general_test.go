@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 )
 
 func TestAGeneralViolationFailsOnlyIfNothingExplainsIt(t *testing.T) {
@@ -28,4 +30,13 @@ func TestAGeneralViolationFailsOnlyIfNothingExplainsIt(t *testing.T) {
 		failing(labelC, judgement{Statement: keyC, General: true, Cause: "doubled"}, "v5", "will"))
 	wantVerdict(t, r, keyB, Fail)
 	wantVerdict(t, r, keyC, Inconclusive)
+}
+
+func TestAScenarioThatPassesAloneAccusesNobody(t *testing.T) {
+	for id, want := range map[string]Verdict{"v5/journey/live/qos2": Inconclusive, "v5/3.3.1/example": Warn} {
+		missing := spec(t, "one", "1", types.SpecStateFailed, []string{checkid.Label(id), labelA},
+			verdict(judgement{Verdict: Fail, Absence: true, Cause: "lost"}), entry{"confirmation", confirmation{Cause: "lost", Result: intermittent}})
+
+		wantVerdict(t, build(t, missing), keyA, want)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -57,6 +58,9 @@ func (o *outcome) confirm(f judgement) judgement {
 	switch f.second = o.confirmations[i]; f.second.Result {
 	case intermittent, late:
 		f.Verdict = Warn
+		if _, generated := checkid.FamilySpec(o.id); generated && f.second.Result == intermittent {
+			f.Verdict, f.Reason = Inconclusive, "it passed alone, so the load of the other scenarios may explain this: "+f.Reason
+		}
 	case unconfirmed:
 		f.Verdict = Inconclusive
 		f.Reason = "not confirmed: " + visibleLines(cmp.Or(f.second.Reason, "the second run did not get as far as the first"))

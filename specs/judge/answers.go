@@ -85,7 +85,8 @@ func (j *judge) acknowledgement(c *conn, r *request, ack wire.Ack) {
 	f.observed = say("%s has Reason Code 0x91, Packet Identifier in use", ack.Type)
 	switch before := r.Publication.Before; {
 	case r.Repeat && r.Publication.Conn != c:
-		f.rule, f.triggers = repeatRefused, append(f.triggers, r.Publication.At)
+		// The statement demands a PUBREC, and names no Reason Code.
+		f.rule, f.triggers, f.warning = repeatRefused, append(f.triggers, r.Publication.At), true
 		f.expected = say("a retransmitted PUBLISH with Packet Identifier %d is acknowledged like the first", r.ID)
 	case r.Repeat || before == nil || before.Over > r.At:
 		return

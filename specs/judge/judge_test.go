@@ -116,7 +116,7 @@ var violations = []violation{
 	{"wrong-acknowledgement MQTT-3.3.4-1 MQTT-3.3.4-1", func(s *stage) {
 		s.connect("c1").send(msg("m", 2)).triggers().get(ack(wire.PUBACK, 1)).violates().wait(wire.PUBREC)
 	}},
-	{"retransmission-refused - MQTT-4.3.3-10", func(s *stage) {
+	{"retransmission-refused - MQTT-4.3.3-10 warning", func(s *stage) {
 		c := s.connect("c1", persistent).send(msg("m", 2)).get(ack(wire.PUBREC, 1)).cut().resume("c1")
 		c.send(dup(msg("m", 2))).triggers().get(wire.Ack{Type: wire.PUBREC, ID: 1, Code: 0x91}).violates()
 	}},
