@@ -81,8 +81,9 @@ picture: build $(BROWSER_TOOLS)
 	node test/browser/picture.js mqttcheck-out/mosquitto.html docs/report.png
 
 # Whole runs on mosquitto and mochi-mqtt come out as docs/findings argues.
+# FAMILIES=1 adds the generated scenarios of valid input.
 peers:
-	$(PEERS) MQTTCHECK_PEERS=all $(TEST) -count=1 -run 'IsJudgedAsArgued' .
+	$(PEERS) MQTTCHECK_PEERS=$(if $(FAMILIES),families,all) $(TEST) -count=1 -run 'IsJudgedAsArgued' .
 
 # Each defect is caught by the statements that it declares and by no other, in the
 # whole suite. PROOF=i/n tries a share, PROOF=sample:all each on a sample of the

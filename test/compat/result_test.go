@@ -35,7 +35,8 @@ func stored(t *testing.T, name string) string {
 // healthy reference broker, and of a few checks with a defect.
 func TestAWholeRun(t *testing.T) {
 	everyCheck := stored(t, "baseline-every-check.txt.gz")
-	healthy := exits(t, 0, "run", "--baseline", everyCheck, "--json", "-")
+	healthy := exits(t, 0, "run", "--baseline", everyCheck, "--json", "-", // no released check became a journey or a sequence
+		"--skip", "v311/journey", "--skip", "v5/journey", "--skip", "v311/sequence", "--skip", "v5/sequence")
 	faulty := exits(t, 0, slices.Concat(faultyRun, []string{"--baseline", stored(t, "baseline.txt"), "--json", "-"})...)
 	whole := decode[result](t, []byte(healthy.stdout))
 

@@ -23,6 +23,12 @@ func needWholeRuns(t *testing.T) {
 	}
 }
 
+// withFamilies tells whether a whole run has all generated scenarios. Otherwise it has those of
+// invalid input, which take the place of hand-written checks.
+func withFamilies() bool { return os.Getenv("MQTTCHECK_PEERS") == "families" }
+
+var familiesOfValidInput = []string{"journey", "sequence", "sweep/unusual-input", "sweep/matching"}
+
 // verdicts is what a run has found.
 type verdicts struct {
 	statements map[string]reports.Statement
@@ -34,6 +40,11 @@ type verdicts struct {
 func judge(t *testing.T, c runner.Config) verdicts {
 	t.Helper()
 	v := verdicts{map[string]reports.Statement{}, map[string]string{}}
+	if !withFamilies() {
+		for _, id := range familiesOfValidInput {
+			c.Skip = append(slices.Clip(c.Skip), "v311/"+id, "v5/"+id)
+		}
+	}
 	if c.Select = v.add(t, c); len(c.Select) > 0 {
 		t.Logf("run again, since they were inconclusive: %q", c.Select)
 		v.add(t, c)
@@ -128,7 +139,8 @@ func readArguments(t *testing.T, broker string) arguments {
 			if a.verdicts[m[1]] != reports.Fail {
 				a.verdicts[m[1]] = verdict
 			}
-			a.races[m[1]] = a.races[m[1]] || strings.HasSuffix(line, "now and then")
+			a.races[m[1]] = a.races[m[1]] || strings.HasSuffix(line, "now and then") ||
+				strings.HasSuffix(line, "in a generated scenario") && !withFamilies()
 		}
 	}
 	for line := range strings.Lines(read("testdata/" + broker + "-choices.tsv")) {
