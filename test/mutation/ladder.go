@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -23,10 +24,11 @@ const (
 	whole = "whole"
 )
 
-const (
-	healthy  = -1              // the number of no mutant
-	runLimit = 5 * time.Minute // a run that takes longer kills nothing
-)
+// limits end the run of a mutant that hangs.
+var limits = map[string]time.Duration{cited: 2 * time.Minute, quick: 2 * time.Minute, whole: 5 * time.Minute}
+
+// healthy is the number of no mutant.
+const healthy = -1
 
 // ladder runs the suite on the mutants of one binary. It keeps what each run wrote in
 // dir, and makes no run twice.
@@ -83,7 +85,7 @@ func (l *ladder) run(n int, rung string, cites []string) ([]string, error) {
 	result, log := l.path(n, rung, "json"), l.path(n, rung, "log")
 	said, err := os.ReadFile(log)
 	if errors.Is(err, fs.ErrNotExist) {
-		ctx, cancel := context.WithTimeout(context.Background(), runLimit)
+		ctx, cancel := context.WithTimeout(context.Background(), limits[rung])
 		defer cancel()
 		cmd := exec.CommandContext(ctx, l.binary, "run", "--quiet", "--json", result)
 		if rung != whole {
@@ -96,7 +98,8 @@ func (l *ladder) run(n int, rung string, cites []string) ([]string, error) {
 		if n == healthy {
 			cmd.Env = append(cmd.Env, "MQTTCHECK_REACHED="+l.path(n, rung, "reached"))
 		}
-		cmd.WaitDelay = time.Second
+		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) } // it prints its stacks
+		cmd.WaitDelay = 10 * time.Second
 		if said, err = cmd.CombinedOutput(); cmd.ProcessState == nil {
 			return nil, err
 		}
@@ -107,19 +110,29 @@ func (l *ladder) run(n int, rung string, cites []string) ([]string, error) {
 		return nil, err
 	}
 	text, err := os.ReadFile(result)
-	switch {
-	case err == nil:
+	if err == nil {
 		r, err := reports.Read(bytes.NewReader(text))
 		return complaintsOf(r), err
-	case n == healthy:
-	case bytes.Contains(said, []byte("\ngoroutine ")) && bytes.Contains(said, []byte("/reference/")):
-		return []string{"died: the broker panics, and the run with it"}, nil
-	case bytes.HasSuffix(said, []byte("exit status 3\n")):
-		return []string{"stalled: the first round trip fails"}, nil
-	case bytes.HasSuffix(said, []byte("exit status 5\n")), bytes.HasSuffix(said, []byte("signal: killed\n")):
-		return nil, nil // no check matches, or the time is up
+	}
+	if complaints, ok := complaintsWithoutResult(string(said)); ok && n != healthy {
+		return complaints, nil
 	}
 	return nil, fmt.Errorf("a run gave no result: see %s", log)
+}
+
+// complaintsWithoutResult reads the output of a run that wrote no result. The broker is
+// in the same process, so its panic ends the run, and its endless loop keeps it from ending.
+func complaintsWithoutResult(said string) (complaints []string, ok bool) {
+	timedOut := strings.Contains(said, "SIGQUIT: quit")
+	switch {
+	case strings.HasSuffix(said, "exit status 3\n"), timedOut && strings.Contains(said, "reference.(*Fleet).Close"):
+		return []string{"stalled: the first round trip fails"}, true
+	case timedOut, strings.HasSuffix(said, "exit status 5\n"): // no check matches
+		return nil, true
+	case strings.Contains(said, "\ngoroutine ") && strings.Contains(said, "/reference/"):
+		return []string{"died: the broker panics, and the run with it"}, true
+	}
+	return nil, false
 }
 
 // complaintsOf returns the failures, warnings and incidents of a result, without

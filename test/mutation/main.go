@@ -95,15 +95,15 @@ func measure(seed, size int) error {
 	outcomes, errs := make([]outcome, len(mutants)), make([]error, len(mutants))
 	var running sync.WaitGroup
 	slots := make(chan struct{}, 2)
-	var first, last []int // those that change nothing only test their labels
-	for n, m := range mutants {
-		if labels[m.id] == same {
-			last = append(last, n)
-		} else {
-			first = append(first, n)
+	var order []int // the most telling first
+	for _, label := range []label{violation, "", permitted, same} {
+		for n, m := range mutants {
+			if labels[m.id] == label {
+				order = append(order, n)
+			}
 		}
 	}
-	for _, n := range append(first, last...) {
+	for _, n := range order {
 		m := mutants[n]
 		slots <- struct{}{}
 		running.Go(func() {

@@ -69,6 +69,27 @@ func TestOnlyConfirmedComplaintsKill(t *testing.T) {
 	}
 }
 
+func TestARunWithoutResultKillsOnlyIfTheBrokerEndedIt(t *testing.T) {
+	const stack = "\ngoroutine 7 [running]:\nmqttcheck/reference/topic.Match()\n"
+	for said, want := range map[string]string{
+		"panic: nil" + stack: "died",
+		"exit status 3\n":    "stalled",
+		"SIGQUIT: quit" + stack + "reference.(*Fleet).Close()": "stalled",
+		"SIGQUIT: quit" + stack:                                "",
+		"exit status 5\n":                                      "",
+		"exit status 2\n":                                      "error",
+	} {
+		complaints, ok := complaintsWithoutResult(said)
+		got, _, _ := strings.Cut(strings.Join(complaints, ""), ":")
+		if !ok {
+			got = "error"
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", said, got, want)
+		}
+	}
+}
+
 func TestFiguresNeedLabelsThatFit(t *testing.T) {
 	if _, err := parseLabels(labelRows); err != nil {
 		t.Error(err)
