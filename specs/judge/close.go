@@ -67,6 +67,9 @@ func (j *judge) closed(c *conn) {
 		f.expected = say("a valid %s is answered with %s", r.Type, answerTo(r))
 		f.general = falseReason(c) || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, end) ||
 			slices.ContainsFunc(c.Sent[r.Nth+1:], func(p sent) bool { return p.At < end && p.Type != wire.PINGREQ })
+		if p := r.Publication; r.Type == wire.PUBLISH && p != nil && byAlias(p.Message) != (rule{}) {
+			f.rule, f.general = f.under(byAlias(p.Message)), true
+		}
 		if c.Dismissed == never {
 			f.observed = "the server closed the connection"
 		}

@@ -45,11 +45,23 @@ func (a *arrival) live() bool {
 	return all(a.subs, func(s *subscription) bool { return s.Granted < a.m.At })
 }
 
-// ofOptions is finding for a rule about the options of a subscription. Where that has
-// replaced another, the server may have failed to replace it [v5/MQTT-3.8.4-3].
+// inherited tells whether all its subscriptions were made on earlier connections.
+func (a *arrival) inherited() bool {
+	return all(a.subs, func(s *subscription) bool { return s.Conn != a.Conn })
+}
+
+// afterUnsubscribe tells whether a subscription that the client has removed matches it too.
+func (a *arrival) afterUnsubscribe() bool {
+	ever, _ := during(a.delivery, 0)
+	return slices.ContainsFunc(ever, func(s *subscription) bool { return s.Unsubscribed && s.Ending < a.At })
+}
+
+// ofOptions is finding for a rule about the options of a subscription. The server may instead
+// have kept one that was replaced [v5/MQTT-3.8.4-3], removed, or discarded with its Session.
 func (a *arrival) ofOptions(r rule, expected, observed string) *finding {
 	f := a.finding(r, expected, observed)
-	f.general = !all(a.subs, func(s *subscription) bool { return s.First })
+	f.general = !all(a.subs, func(s *subscription) bool { return s.First }) ||
+		a.afterUnsubscribe() || len(a.Topic.Filters(a.Conn.Session.Before)) > 0
 	if all(a.subs, func(s *subscription) bool { return s.Replaces }) {
 		f.rule = f.under(notReplaced)
 	}

@@ -128,6 +128,11 @@ var violations = []violation{
 	{"closed-for-nothing - MQTT-3.3.4-1 absence", func(s *stage) {
 		s.connect("c1").send(msg("m", 1)).triggers().get(wire.Disconnect{Code: 0x82}).violates().ended()
 	}},
+	{"closed-for-nothing - MQTT-3.3.2-12 absence general", func(s *stage) {
+		alias := number(wire.TopicAlias, 1)
+		c := s.open("c1").get(wire.Connack{Properties: wire.Properties{number(wire.TopicAliasMaximum, 1)}}).publish(msg("m", 1, alias))
+		c.send(numbered(9, on("", msg("n", 1, alias)))).triggers().get(wire.Disconnect{Code: 0x82}).violates().ended()
+	}},
 	{"closed-for-nothing MQTT-4.1.0-2 MQTT-4.1.0-1 absence general", func(s *stage) { s.connect("c1").ended().violates() }},
 	{"quota-raised-by-stray-acknowledgement - MQTT-3.3.4-9", func(s *stage) {
 		sub := s.connect("c1", with(number(wire.ReceiveMaximum, 1))).subscribe(topic, 1)
@@ -152,6 +157,13 @@ var violations = []violation{
 		s.connect("c1").subscribeWith(wire.Subscription{Filter: topic, NoLocal: true}).publish(msg("m", 0)).triggers().deliver(msg("m", 0))
 	}},
 	{"qos-too-high MQTT-3.8.4-6 MQTT-3.8.4-8", forward(2, msg("m", 1), msg("m", 2))},
+	{"qos-too-high MQTT-3.8.4-6 MQTT-3.8.4-8 general", func(s *stage) {
+		s.connect("c1").subscribe(topic+"/#", 1).unsubscribe(topic+"/#").subscribe(topic, 0).publish(msg("m", 1)).deliver(msg("m", 1))
+	}},
+	{"qos-too-high MQTT-3.8.4-6 MQTT-3.8.4-8 general", func(s *stage) {
+		s.connect("c1", persistent).subscribe(topic, 1).leave()
+		s.connect("c1").subscribe(topic, 0).publish(msg("m", 1)).deliver(msg("m", 1))
+	}},
 	{"qos-too-low MQTT-3.8.4-6 MQTT-3.8.4-8", forward(2, msg("m", 1), msg("m", 0))},
 	{"qos-too-high - MQTT-4.8.2-3", func(s *stage) {
 		s.connect("c1").subscribe("$share/g/"+topic, 0).publish(msg("m", 1)).deliver(msg("m", 1))
@@ -182,6 +194,10 @@ var violations = []violation{
 	{"subscription-identifier-missing - MQTT-3.3.4-3", func(s *stage) {
 		s.connect("c1").subscribeWith(plainly, number(wire.SubscriptionIdentifier, 7)).publish(msg("m", 0)).deliver(msg("m", 0))
 	}},
+	{"subscription-identifier-missing - 3.8.4-subscription-ids-in-session general", func(s *stage) {
+		s.connect("c1", persistent).subscribeWith(plainly, number(wire.SubscriptionIdentifier, 7)).leave().
+			resume("c1").publish(msg("m", 0)).deliver(msg("m", 0))
+	}},
 	{"subscription-identifier-foreign - 3.3.4-subscription-id-foreign", forward(0, msg("m", 0), msg("m", 0, number(wire.SubscriptionIdentifier, 7)))},
 	{"subscription-identifier-stale - 3.8.4-subscription-ids-removed absence", func(s *stage) {
 		id := number(wire.SubscriptionIdentifier, 7)
@@ -195,6 +211,11 @@ var violations = []violation{
 	}},
 	{"retained-without-flag MQTT-3.3.1-8 3.3.1.3-retained-flag-on-subscribe absence", lookUp(plainly, retained(msg("m", 1)), msg("m", 1))},
 	{"retained-unwanted - MQTT-3.3.1-11", lookUp(wire.Subscription{Filter: topic, QoS: 1, RetainHandling: 2}, retained(msg("m", 1)), retained(msg("m", 1)))},
+	{"retained-unwanted - MQTT-3.3.1-11 general", func(s *stage) {
+		m := retained(msg("m", 1))
+		s.connect("c2").publish(m)
+		s.later().connect("c1", persistent).subscribeWith(wire.Subscription{Filter: topic, QoS: 1, RetainHandling: 2}).leave().resume("c1").deliver(m)
+	}},
 	{"retained-unwanted - MQTT-3.3.1-10", func(s *stage) {
 		once, m := wire.Subscription{Filter: topic, QoS: 2, RetainHandling: 1}, retained(msg("m", 2))
 		s.connect("c1").publish(m).subscribeWith(once).deliver(m).subscribeWith(once).deliver(m)

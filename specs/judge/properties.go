@@ -31,7 +31,7 @@ var (
 	identifierStale   = rule{"subscription-identifier-stale", "", "3.8.4-subscription-ids-removed"}
 )
 
-// The statements on the properties of wills and retained messages.
+// The statements on the properties of messages that take a particular route.
 const (
 	willProperties     = "3.1.3.2-will-properties-forwarded"
 	willPropertyOrder  = "MQTT-3.1.3-10"
@@ -39,6 +39,7 @@ const (
 	retainedProperties = "3.3.1.3-retained-properties-kept"
 	retainedExpiry     = "3.3.1.3-retained-message-expiry"
 	sharedIdentifier   = "3.3.4-subscription-id-shared"
+	resumedIdentifier  = "3.8.4-subscription-ids-in-session"
 )
 
 func travels(p wire.Property) bool {
@@ -190,7 +191,9 @@ func (j *judge) subscriptionIdentifiers(a *arrival) *finding {
 	}
 	if len(got) == 0 && a.Conn.V5() && all(a.subs, func(s *subscription) bool { return s.Identifier != 0 && s.Ending > a.At }) {
 		f := a.ofOptions(identifierMissing, say("a message for %s has its Subscription Identifier %d", quote(a.subs[0].Filter), a.subs[0].Identifier), observed())
-		if a.shared() {
+		if a.inherited() {
+			f.v5, f.general = resumedIdentifier, true
+		} else if a.shared() {
 			f.v5 = sharedIdentifier
 		}
 		return f
@@ -205,7 +208,7 @@ func (j *judge) subscriptionIdentifiers(a *arrival) *finding {
 			f.rule, f.absence = identifierStale, true
 			f.expected = say("Subscription Identifier %d ends with its subscription", id.Int)
 		}
-		f.general = a.shared() || a.Conn.Session.Before != nil
+		f.general = a.shared() || a.Conn.Session.Before != nil || a.afterUnsubscribe()
 		return f
 	}
 	return nil

@@ -138,7 +138,7 @@ func (j *judge) unwanted(a *arrival) *finding {
 	switch {
 	case a.live():
 		f = a.ofOptions(retainForwarded, "a message that is forwarded to an existing subscription has RETAIN 0", observed)
-		f.general = f.general || j.copiesOf(a).n > 1
+		f.general = f.general || j.copiesOf(a).n > 1 || a.inherited()
 		return f
 	case slices.ContainsFunc(a.subs, looksUp) && j.lookups[key] <= asked*len(a.Topic.Filters(key.session)):
 		return nil // each look-up may bring a copy for each matching subscription
@@ -157,7 +157,8 @@ func (j *judge) unwanted(a *arrival) *finding {
 		f.general = true
 		return f
 	}
-	f.general = slices.ContainsFunc(a.subs, asPublished) || s.Of.Shared || len(ever) > 2 || !all(ever, func(other *subscription) bool { return other.Of == s.Of })
+	f.general = slices.ContainsFunc(a.subs, asPublished) || s.Of.Shared || a.inherited() ||
+		len(ever) > 2 || !all(ever, func(other *subscription) bool { return other.Of == s.Of })
 	return f
 }
 

@@ -30,7 +30,8 @@ type trial struct {
 }
 
 // alsoViolated are statements that a defect does violate, and that a run charges or not as
-// its connections happen to fall. The matrix leaves them out.
+// its connections happen to fall, or as the families get to a rare combination. The matrix
+// leaves them out.
 var alsoViolated = map[string][]string{
 	"retained-local-to-node": {
 		"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v311/MQTT-3.3.1-10", "v311/3.8.4-new-subscription-retained",
@@ -38,6 +39,12 @@ var alsoViolated = map[string][]string{
 	},
 	"qos2-unacknowledged":      {"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-8"},
 	"empty-topic-to-everybody": {"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v5/4.13.1-other-sessions-unharmed"},
+
+	"will-of-another": {
+		"v311/MQTT-3.1.2-8", "v311/MQTT-3.1.2-10", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3",
+	},
+	"will-of-the-last":     {"v5/MQTT-3.1.2-8"},
+	"qos2-properties-lost": {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
 }
 
 // violates tells whether a run may hold a statement against a defect.
