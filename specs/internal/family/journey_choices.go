@@ -11,7 +11,7 @@ import (
 )
 
 // The factors of a journey but its origin. The factor "many" keeps dozens of messages from
-// origins that take a connection or an open exchange for each.
+// origins that take a connection or an open exchange for each, and from a payload that no will can have.
 
 func qualities() []choice[journey] {
 	qos := func(id, words string, published, granted byte) choice[journey] {
@@ -88,7 +88,7 @@ func contents() []choice[journey] {
 		choose("payload count retain limit", "empty-payload", "its payload is empty", func(j *journey) { j.body = func(string) string { return "" } }),
 		payload("utf8", "binary-payload", "its payload has zero bytes and is not UTF-8", "\x00\xff\xc0\x80\r\n\x00"),
 		payload("payload-size", "large-payload", "its payload has 20,000 bytes", strings.Repeat("0123456789", 2000)),
-		payload("payload-size", "huge-payload", "its payload has 70,000 bytes", strings.Repeat("0123456789", 7000)),
+		payload("payload-size many", "huge-payload", "its payload has 70,000 bytes", strings.Repeat("0123456789", 7000)),
 		properties("user", "user-properties", "it has User Properties with repeated and empty names",
 			userProperty("z", "1"), userProperty("a", "2"), userProperty("z", "3"), userProperty("", ""), userProperty("z", "1")),
 		properties("user", "long-properties", "its properties are longer than 127 bytes", userProperty("name", strings.Repeat("v", 200))),
@@ -129,6 +129,10 @@ func subscriptions() []choice[journey] {
 			s.Subscriptions = slices.Concat([]wire.Subscription{t.filter("x", 0)}, s.Subscriptions, []wire.Subscription{t.filter("y", 0)})
 			c.subscribeWith(s)
 		}),
+		history("beside-identified", "a wildcard subscription at QoS 1 with another Subscription Identifier matches too", func(t *travel, c *client, s wire.Subscribe) {
+			c.subscribeWith(wire.Subscribe{Properties: wire.Properties{number(wire.SubscriptionIdentifier, 99)}, Subscriptions: []wire.Subscription{t.filter("#", 1)}})
+			c.subscribeWith(s)
+		}).v5().with(probe.SubscriptionIDs, probe.Wildcards),
 		history("subscribed-twice", "the same SUBSCRIBE is sent twice", func(t *travel, c *client, s wire.Subscribe) {
 			c.subscribeWith(s)
 			t.settle()

@@ -23,7 +23,7 @@ func timedJourneys() []*Family {
 		ID: "journey/will-delay", Name: "A delayed will is published when its delay or its Session ends, unless the client reconnects", Timed: true,
 		Statements: []string{"v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions, probe.Wills}, generator: delayedWill(),
 	}, {
-		ID: "journey/keep-alive", Name: "Packets of any type keep a connection alive", Timed: true,
+		ID: "journey/keep-alive", Name: "Keep Alive ends a connection only if it is silent, and its will is then published", Timed: true,
 		Statements: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}, Needs: []probe.Feature{probe.QoS1}, generator: keptAlive(),
 	}}
 }
@@ -61,14 +61,15 @@ func expiringMessages() generator {
 			t.listen()
 			t.arrive()
 		}).with(probe.Retain),
-		route("retained-twice", "it is retained, and looked up before and after", func(t *travel) {
+		route("retained-often", "it is retained, and looked up again and again", func(t *travel) {
 			t.retain, t.spread = true, true
 			t.prepare()
 			t.send()
-			t.sleep(0.5)
-			t.connect("earlier").subscribe(t.wanted("")...)
-			t.settle()
-			t.sleep(pastOneSecond)
+			const lookUps = 5
+			for i := range lookUps {
+				t.sleep(pastOneSecond / lookUps)
+				t.connect("earlier " + strconv.Itoa(i+1)).subscribe(t.wanted("")...)
+			}
 			t.listen()
 			t.arrive()
 		}).with(probe.Retain),
@@ -230,23 +231,38 @@ func delayedWill() generator {
 
 func keptAlive() generator {
 	const seconds, interval, rounds = 2, 0.5, 8
-	type beat func(p *play, c *pair, n int)
-	by := func(id, words string, b beat) choice[beat] {
-		return choose("packet", id, "the client sends only "+words, func(set *beat) { *set = b })
+	type script func(*play)
+	playing := func(id, words string, s script) choice[script] {
+		return choose("script", id, words, func(set *script) { *set = s })
 	}
-	// The deliveries that it acknowledges; the barrier of a play would send PINGREQ.
-	delivered := func(qos byte) beat {
+	by := func(id, words string, beat func(p *play, c *pair, n int)) choice[script] {
+		return playing(id, "the client sends only "+words, func(p *play) {
+			c := pair{p.connect("client", keepAlive(seconds)), p.connect("publisher")}
+			c.client.subscribe(p.filter("a", p.highestQoS()))
+			for n := range rounds {
+				if p.sleep(interval); c.client.open() {
+					beat(p, &c, n)
+				}
+			}
+		})
+	}
+	delivered := func(qos byte) func(*play, *pair, int) {
 		return func(p *play, c *pair, _ int) { c.other.publish(p.message("a", qos)) }
 	}
-	return product(func(p *play, b beat) {
-		c := pair{p.connect("client", keepAlive(seconds)), p.connect("publisher")}
-		c.client.subscribe(p.filter("a", p.highestQoS()))
-		for n := range rounds {
-			if p.sleep(interval); c.client.open() {
-				b(p, &c, n)
+	silent := func(id, words string, qos byte, retain bool, options ...option) choice[script] {
+		return playing(id, "a silent client has "+words, func(p *play) {
+			will := p.message("will", qos)
+			will.Retain = retain
+			p.connect("watcher").subscribe(p.filter("will", qos))
+			owner := p.attempt("owner", append(slices.Clip(options), keepAlive(1), withWill(will))...)
+			if !owner.closed(2 * seconds * p.target.Second) {
+				p.stop(unsupported, "the broker has not closed the silent connection yet")
 			}
-		}
-	}, []choice[beat]{
+			p.settle()
+			p.connect("newcomer").subscribe(p.filter("will", qos))
+		}).with(probe.Wills)
+	}
+	return product(func(p *play, s script) { s(p) }, []choice[script]{
 		by("publish-qos0", "PUBLISH at QoS 0", func(p *play, c *pair, _ int) { c.client.publish(p.message("b", 0)) }),
 		by("publish-qos1", "PUBLISH at QoS 1", func(p *play, c *pair, _ int) { c.client.publish(p.message("b", 1)) }),
 		by("subscribe", "SUBSCRIBE", func(p *play, c *pair, n int) {
@@ -255,5 +271,7 @@ func keptAlive() generator {
 		by("unsubscribe", "UNSUBSCRIBE", func(p *play, c *pair, _ int) { c.client.request(wire.Unsubscribe{Filters: []string{p.topic("b")}}) }),
 		by("puback", "PUBACK", delivered(1)),
 		by("pubrec", "PUBREC and PUBCOMP", delivered(2)).with(probe.QoS2),
+		silent("will-retained", "a will with Will Retain 1", 1, true).with(probe.Retain),
+		silent("will-qos2", "a will at QoS 2 and a persistent Session", 2, false, persistent).with(probe.QoS2, probe.Sessions),
 	})
 }

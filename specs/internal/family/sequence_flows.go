@@ -137,7 +137,9 @@ func outboundSequences() *Family {
 			}
 			c.releaseOne()
 		}).rare().v5(),
-		deliver(0).rare(),
+		inFlight("qos0", "two messages at QoS 1 and two at QoS 0", func(p *play, c *pair) {
+			c.other.publish(p.message("a", 1), p.message("a", 1), p.message("a", 0), p.message("a", 0))
+		}).rare(),
 		inFlight("take-over", "the subscriber's connection is taken over", func(_ *play, c *pair) { c.reconnect(allAcks, persistent, window(2)) }).rare(),
 		inFlight("resume-narrower", "the subscriber resumes with Receive Maximum 1", resume(1)).rare().v5(),
 		inFlight("subscribe-again", "the subscriber repeats its SUBSCRIBE", func(p *play, c *pair) { c.client.subscribe(p.filter("a", p.highestQoS())) }).rare(),

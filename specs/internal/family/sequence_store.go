@@ -27,6 +27,19 @@ func retainedSequences() *Family {
 	empty := func(levels string, qos byte, retain bool) func(*play, *client) {
 		return func(p *play, c *client) { c.publish(wire.Publish{Topic: p.topic(levels), QoS: qos, Retain: retain}) }
 	}
+	asWill := func(retain, empty bool) func(*play, *client) {
+		return func(p *play, _ *client) {
+			will := p.message("a", 1)
+			if will.Retain = retain; empty {
+				will.Payload = ""
+			}
+			watcher := p.connect("watcher") // it shows when the will has been published
+			watcher.subscribe(p.filter("a", 1))
+			p.attempt("owner", withWill(will)).drop()
+			p.settle()
+			watcher.disconnect()
+		}
+	}
 	steps := []step[state, clients]{
 		retain("retain", "a", 1, ""),
 		retain("retain-below", "a/b", 1, ""),
@@ -37,6 +50,9 @@ func retainedSequences() *Family {
 		other("delete-qos0", "the retained message of a is deleted at QoS 0", empty("a", 0, true)).rare(),
 		other("publish", "a message with RETAIN 0 is published on a", func(p *play, c *client) { c.publish(p.message("a", 1)) }).rare(),
 		other("publish-empty", "an empty message with RETAIN 0 is published on a", empty("a", 1, false)).rare(),
+		other("will", "a will with Will Retain 1 is published on a", asWill(true, false)).rare().with(probe.Wills),
+		other("will-empty", "an empty will with Will Retain 0 is published on a", asWill(false, true)).rare().with(probe.Wills),
+		other("will-deleting", "an empty will with Will Retain 1 is published on a", asWill(true, true)).rare().with(probe.Wills),
 		other("look-up", "a client subscribes to a and unsubscribes", func(p *play, c *client) {
 			c.subscribe(p.filter("a", 1))
 			p.settle()

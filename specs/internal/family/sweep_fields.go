@@ -213,7 +213,10 @@ func wildcardNames() (list []breach) {
 			b.needs, b.Refusable = needs, qos > 0
 			list = append(list, b)
 		}
-		list = append(list, invalid("wildcard-in-name", "will.topic", id, "a CONNECT with the Will Topic "+quoted, inName, func(p *play) (*client, wire.Packet) {
+		aliased := invalid("wildcard-in-name", "publish-aliased.topic", id, "a PUBLISH with a Topic Alias to "+quoted, keys{v5: "MQTT-3.3.2-2"},
+			sending(func(p *play) wire.Packet { return aliasedAs(p.message(name, 0), 1) }))
+		aliased.needs = []probe.Feature{probe.TopicAliases}
+		list = append(list, aliased, invalid("wildcard-in-name", "will.topic", id, "a CONNECT with the Will Topic "+quoted, inName, func(p *play) (*client, wire.Packet) {
 			return p.beforeConnect(withWill(p.message(name, 0)))
 		}))
 		b := invalid("wildcard-in-name", "publish.response-topic", id, "a PUBLISH with the Response Topic "+quoted, keys{v5: "MQTT-3.3.2-14"}, sending(func(p *play) wire.Packet {

@@ -13,7 +13,7 @@ import (
 
 func unusualInput() []row {
 	return slices.Concat(unusualStrings(), userProperties(), legalCodes(), packetIdentifiers(), filterCounts(),
-		lengths(), smallPackets(), segments(), similarClients(), cycles())
+		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers())
 }
 
 // echo has a client subscribe to the topic of a message and publish it.

@@ -1,0 +1,68 @@
+package family
+
+import (
+	"math"
+	"strconv"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// largeSeconds overflow 16 or 32 bits, signed or not, as seconds or as milliseconds.
+var largeSeconds = []uint32{1 << 16, math.MaxInt32/1000 + 1, math.MaxUint32/1000 + 1, math.MaxInt32, math.MaxInt32 + 1, math.MaxUint32 - 1}
+
+// largeNumbers are intervals and limits that a server may take for negative, zero or very short.
+func largeNumbers() (list []row) {
+	add := func(group string, n uint32, words string, run func(*play)) *row {
+		value := strconv.FormatUint(uint64(n), 10)
+		list = append(list, newRow(group, value, words+" of "+value, run))
+		return &list[len(list)-1]
+	}
+	// away lets a timer fire that is a moment long, and then has a message wait for the subscriber.
+	away := func(p *play, c *client, m wire.Publish, leave wire.Disconnect) {
+		c.subscribe(p.filter("a", 1))
+		c.disconnectWith(leave)
+		p.connect("publisher").publish(m)
+		p.sleep(0.1)
+		c.again(persistent)
+	}
+	for _, n := range largeSeconds {
+		first := len(list)
+		add("session-expiry", n, "a Session Expiry Interval", func(p *play) {
+			away(p, p.connect("subscriber", persistent, expiring(n)), p.message("a", 1), wire.Disconnect{})
+		})
+		add("disconnect.session-expiry", n, "a DISCONNECT with a Session Expiry Interval", func(p *play) {
+			away(p, p.connect("subscriber", persistent), p.message("a", 1), wire.Disconnect{Properties: set(nil, number(wire.SessionExpiryInterval, n))})
+		})
+		add("message-expiry", n, "a queued message with a Message Expiry Interval", func(p *play) {
+			m := p.message("a", 1)
+			m.Properties = set(nil, number(wire.MessageExpiryInterval, n))
+			away(p, p.connect("subscriber", persistent), m, wire.Disconnect{})
+		})
+		add("will-delay", n, "a Will Delay Interval", func(p *play) {
+			will := p.message("will", 1)
+			will.Properties = set(nil, number(wire.WillDelayInterval, n))
+			p.connect("subscriber").subscribe(p.filter("will", 1))
+			p.connect("owner", persistent, withWill(will)).drop()
+			p.sleep(0.1)
+		})
+		add("maximum-packet-size", n, "a Maximum Packet Size", func(p *play) {
+			p.connect("client", having(number(wire.MaximumPacketSize, n))).echo(p.message("a", 1))
+		})
+		for i := first; i < len(list); i++ {
+			list[i] = list[i].only(wire.V5).with(probe.Sessions)
+		}
+	}
+	// One and a half times 43,691 overflows 16 bits.
+	for _, n := range []uint16{math.MaxInt16 + 1, 43691, math.MaxUint16} {
+		add("keep-alive", uint32(n), "a Keep Alive", func(p *play) {
+			c := p.attempt("client", keepAlive(n))
+			p.sleep(0.1)
+			c.echo(p.message("a", 1))
+		})
+		add("receive-maximum", uint32(n), "a Receive Maximum", func(p *play) {
+			p.connect("client", having(number(wire.ReceiveMaximum, uint32(n)))).echo(p.message("a", 1))
+		}).token.only = wire.V5
+	}
+	return list
+}
