@@ -26,12 +26,6 @@ func (c choice[P]) v5() choice[P] {
 	return c
 }
 
-// v311 returns the choice for MQTT 3.1.1 only.
-func (c choice[P]) v311() choice[P] {
-	c.only = wire.V311
-	return c
-}
-
 // with returns the choice for brokers that have the features.
 func (c choice[P]) with(needs ...probe.Feature) choice[P] {
 	c.needs = slices.Concat(c.needs, needs)

@@ -45,15 +45,17 @@ func cycles() (list []row) {
 			c.reconnect(nil, persistent)
 			p.settle()
 		})
-		add("refused", "a message that the subscriber refuses", nil, func(p *play, c *pair) {
+		refused := add("refused", "a message that the subscriber refuses", nil, func(p *play, c *pair) {
 			c.client.amend = func(ack *wire.Ack) { ack.Code = 0x80 }
 			deliver(p, c)
-		}).token.only = wire.V5
-		add("too-large", "a message too large for the subscriber", []option{having(number(wire.MaximumPacketSize, padding))}, func(p *play, c *pair) {
+		})
+		*refused = refused.only(wire.V5).about(keys{v5: []string{1: "4.9-quota-puback-error", 2: "4.9-quota-pubrec-error"}[qos]})
+		tooLarge := add("too-large", "a message too large for the subscriber", []option{having(number(wire.MaximumPacketSize, padding))}, func(p *play, c *pair) {
 			m := p.message("a", qos)
 			m.Payload += strings.Repeat(".", padding)
 			c.other.publish(m)
-		}).token.only = wire.V5
+		})
+		*tooLarge = tooLarge.only(wire.V5).about(keys{v5: "MQTT-3.1.2-25"})
 	}
 	return list
 }
