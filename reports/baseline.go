@@ -151,7 +151,7 @@ func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 	var fixed []string
 	for _, k := range lines {
 		for _, c := range history {
-			if c.Known = c.Verdict != Warn; c.Known {
+			if c.Verdict != Warn && (!c.generated() || k.expects(c.Verdict)) {
 				c.acceptFor(k)
 			}
 		}

@@ -54,4 +54,8 @@ func TestABaselineAcceptsAnyScenarioOfAStatement(t *testing.T) {
 	if r := familyRun(info); len(r.Baseline.Fixed) != 1 {
 		t.Errorf("no scenario fails: fixed %q", r.Baseline.Fixed)
 	}
+	info.Known[1].Verdict = Inconclusive
+	if r := familyRun(info, failedScenario); r.ExitCode() != 1 {
+		t.Errorf("a line for an inconclusive check accepts a failure: exit code %d", r.ExitCode())
+	}
 }

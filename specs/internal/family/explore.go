@@ -26,7 +26,7 @@ type Result struct {
 func (f *Family) Play(ctx context.Context, b *probe.Broker) Result {
 	e := &explorer{
 		Family: f, ctx: ctx, b: b, results: map[string]*result{},
-		scheduler: newScheduler(b.ScenariosAtOnce, f.Timed), until: time.Now().Add(b.ScenarioTime),
+		scheduler: newScheduler(b.ScenariosAtOnce, f.Timed),
 	}
 	var asked []scenario
 	for _, id := range b.Scenarios {
@@ -36,6 +36,10 @@ func (f *Family) Play(ctx context.Context, b *probe.Broker) Result {
 	}
 	if len(asked) == 0 {
 		list := f.scenarios(b.Target, b.Version)
+		e.until = time.Now().Add(b.ScenarioTime)
+		var cancel func()
+		e.ctx, cancel = context.WithDeadline(ctx, e.until.Add(overtime))
+		defer cancel()
 		e.explore(list)
 		return e.summary(list, e.smallest())
 	}
@@ -46,6 +50,10 @@ func (f *Family) Play(ctx context.Context, b *probe.Broker) Result {
 	}
 	return e.summary(asked, reports)
 }
+
+// overtime is how long after its time a family may still finish and reduce scenarios. The
+// engine takes a spec for hung after 90 seconds.
+const overtime = 75 * time.Second
 
 // explorer plays the scenarios of one family in one version.
 type explorer struct {
@@ -168,9 +176,12 @@ func (e *explorer) playPaced(t *ticket, r *result) {
 }
 
 func (e *explorer) playOnce(t *ticket, r *result, pace time.Duration) {
-	stage := e.b.NewStage()
+	var stage *probe.Stage
+	if e.ctx.Err() == nil {
+		stage = e.b.NewStage()
+	}
 	if stage == nil {
-		r.ending = interrupted
+		r.stop = stop{interrupted, "the time for the scenarios was over"}
 		return
 	}
 	defer stage.End()

@@ -34,20 +34,19 @@ func (e *explorer) smallStore(t *ticket) bool {
 		ctx, cancel := context.WithTimeout(e.ctx, e.longest())
 		defer cancel()
 		p := &play{v: e.b.Version, target: e.b.Target, ctx: ctx, stage: stage, turn: t, pacing: pacing{cleared: &e.cleared}, claims: &e.claims}
-		roomy := false
 		p.perform(func() {
 			c := p.connect("client")
+			e.store.small.Store(true) // a broker may also close the connection when its store is full
 			for i := range roomyTopics {
 				c.publish(retained(p.message(strconv.Itoa(i), 1)))
 			}
 			p.until(paceOf(p.target), func() bool { return false })
-			roomy = !slices.ContainsFunc([]int{0, roomyTopics - 1}, func(i int) bool {
+			e.store.small.Store(slices.ContainsFunc([]int{0, roomyTopics - 1}, func(i int) bool {
 				before := len(c.deliveries)
 				c.subscribe(p.filter(strconv.Itoa(i), 1))
 				return !p.until(p.target.Timeout, func() bool { return len(c.deliveries) > before })
-			})
+			}))
 		})
-		e.store.small.Store(!roomy)
 	})
 	return e.store.small.Load()
 }
