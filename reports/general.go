@@ -2,6 +2,7 @@ package reports
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
@@ -16,6 +17,7 @@ type explanation struct {
 // deferGeneral keeps a general violation from accusing its statement where another failure of
 // the run may explain it: one whose history has no trait that its own lacks.
 func deferGeneral(outcomes []outcome) {
+	deferMissingWills(outcomes)
 	var known []explanation
 	for _, o := range outcomes {
 		known = append(known, o.exactFailures()...)
@@ -29,14 +31,38 @@ func deferGeneral(outcomes []outcome) {
 				return e.cause != f.Cause && !slices.ContainsFunc(e.traits, func(t string) bool { return !slices.Contains(o.traits, t) })
 			})
 			if at >= 0 {
-				f.Verdict, f.BlockedBy = Inconclusive, known[at].statement
-				f.Reason = "the violation of " + f.BlockedBy + " may explain this: " + f.Reason
-				o.judgements[i] = f
+				o.judgements[i] = f.explainedBy(known[at].statement)
 			} else if f.Verdict == Fail {
 				known = append(known, explanation{f.Statement, o.traits, f.Cause})
 			}
 		}
 	}
+}
+
+// deferMissingWills keeps a scenario from failing for a will that has not arrived, where a check
+// that waits longer has seen the broker publish wills late: that is only a warning.
+func deferMissingWills(outcomes []outcome) {
+	late := ""
+	for _, o := range outcomes {
+		for _, f := range o.judgements {
+			if f.Verdict == Warn && strings.HasSuffix(o.subject(f), "/3.1.2.5-will-promptly") {
+				late = o.subject(f)
+			}
+		}
+	}
+	for _, o := range outcomes {
+		for i, f := range o.judgements {
+			if late != "" && f.Cause == "will-missing" && f.Verdict.accuses() {
+				o.judgements[i] = f.explainedBy(late)
+			}
+		}
+	}
+}
+
+func (f judgement) explainedBy(statement string) judgement {
+	f.Verdict, f.BlockedBy = Inconclusive, statement
+	f.Reason = "the violation of " + statement + " may explain this: " + f.Reason
+	return f
 }
 
 // exactFailures returns the failures of statements on what a server does.

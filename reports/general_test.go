@@ -40,3 +40,13 @@ func TestAScenarioThatPassesAloneAccusesNobody(t *testing.T) {
 		wantVerdict(t, build(t, missing), keyA, want)
 	}
 }
+
+func TestALateWillExplainsAMissingOne(t *testing.T) {
+	const promptly = "v5:3.1.2.5-will-promptly"
+	missing := spec(t, "missing", "1", types.SpecStateFailed, []string{labelA},
+		verdict(judgement{Statement: keyA, Verdict: Fail, Observed: "x", Cause: "will-missing"}))
+	late := spec(t, "late", "1", types.SpecStatePassed, []string{promptly}, verdict(judgement{Verdict: Warn, Observed: "x"}))
+
+	wantVerdict(t, build(t, missing), keyA, Fail)
+	wantVerdict(t, build(t, missing, late), keyA, Inconclusive)
+}

@@ -164,6 +164,9 @@ var violations = []violation{
 		s.connect("c1", persistent).subscribe(topic, 1).leave()
 		s.connect("c1").subscribe(topic, 0).publish(msg("m", 1)).deliver(msg("m", 1))
 	}},
+	{"too-many-copies MQTT-3.8.4-6 MQTT-3.8.4-8 general warning", func(s *stage) {
+		s.connect("c1").subscribe(topic, 0).publish(msg("m", 2)).get(msg("m", 0)).triggers().deliver(msg("m", 0))
+	}},
 	{"qos-too-low MQTT-3.8.4-6 MQTT-3.8.4-8", forward(2, msg("m", 1), msg("m", 0))},
 	{"qos-too-high - MQTT-4.8.2-3", func(s *stage) {
 		s.connect("c1").subscribe("$share/g/"+topic, 0).publish(msg("m", 1)).deliver(msg("m", 1))

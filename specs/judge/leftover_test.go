@@ -43,9 +43,6 @@ var leftovers = []violation{
 		pub.publish(msg("n", 1))
 		sub.deliver(msg("n", 1)).deliver(msg("m", 1))
 	}},
-	{"too-many-copies MQTT-4.3.3-2 MQTT-4.3.3-10 general", func(s *stage) {
-		s.connect("c1").subscribe(topic, 0).publish(msg("m", 2)).deliver(msg("m", 0)).deliver(msg("m", 0))
-	}},
 	{"qos-too-high MQTT-3.8.4-3 MQTT-3.8.4-3 general", func(s *stage) {
 		s.connect("c1").subscribe(topic, 1).subscribe(topic, 0).publish(msg("m", 1)).deliver(msg("m", 1))
 	}},

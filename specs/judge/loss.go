@@ -148,6 +148,10 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	if f.general {
 		f.rule = f.under(j.suspect(m, s, f.on, f.at))
 	}
+	if owner := m.Conn; m.Will && m.Seen == never && j.mayBeTakenOver(owner) {
+		// MQTT 5.0 can be read so that the new connection cancels even a will without delay.
+		f.rule, f.warning = f.under(willOnTakeOver), owner.V5()
+	}
 	j.starved[s.Conn.Session] = true
 	j.report(f)
 }

@@ -11,6 +11,8 @@ var (
 	dupForwarded  = rule{"dup-first", "MQTT-3.3.1-3", "MQTT-3.3.1-3"}
 	dupFirstQoS1  = rule{"dup-first", "MQTT-4.3.2-1", "MQTT-4.3.2-2"}
 	dupFirstQoS2  = rule{"dup-first", "MQTT-4.3.3-1", "MQTT-4.3.3-2"}
+	// Only a comment of section 3.8.4 rules out a duplicate after a downgrade from QoS 2 to 0.
+	downgradedTwice = rule{v311: "MQTT-3.8.4-6", v5: "MQTT-3.8.4-8"}
 )
 
 type copyKey struct {
@@ -71,6 +73,8 @@ func (j *judge) count(a *arrival) *finding {
 		f.triggers = append(f.triggers, a.m.Repeated)
 	case slices.ContainsFunc(a.subs, func(s *subscription) bool { return s.Replaces }):
 		f.rule, f.general = f.under(notReplaced), true
+	case qos == 2 && a.Packet.QoS == 0 && c.first.Packet.QoS == 0:
+		f.rule, f.warning = f.under(downgradedTwice), true
 	case qos == 0:
 		f.rule, f.general = qos0Twice, true
 	default:

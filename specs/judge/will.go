@@ -14,6 +14,7 @@ var (
 	willBeforeDelay     = rule{"will-before-delay", "", "MQTT-3.1.2-8"}
 	willAfterReturn     = rule{"will-after-return", "", "MQTT-3.1.3-9"}
 	willMissing         = rule{"will-missing", "MQTT-3.1.2-8", "MQTT-3.1.2-8"}
+	willOnTakeOver      = rule{v311: "3.1.2.5-will-on-takeover", v5: "3.1.4-takeover-will"}
 )
 
 // will judges a Will Message that has come.
@@ -64,6 +65,11 @@ func (j *judge) willFrom(c *conn) place {
 		return c.LastServed()
 	}
 	return end
+}
+
+// mayBeTakenOver tells whether the client connected again before the server had surely seen a connection end.
+func (j *judge) mayBeTakenOver(c *conn) bool {
+	return c.Next != nil && c.Ended > c.Next.Asked && !j.settledAt(gone(c), c.Next.Asked)
 }
 
 // longestDelay is the Will Delay Interval up to which a will is waited for, in seconds.
