@@ -14,7 +14,7 @@ func familyOf(what string) Check {
 }
 
 func TestAScenarioIsConfirmedLikeACheck(t *testing.T) {
-	for what, want := range map[string]string{"lacks": "a: fail", "flaky": "a: warn"} {
+	for what, want := range map[string]string{"lacks": "a: fail", "flaky": "a: inconclusive"} {
 		c := &coordinator{}
 
 		got := conduct(t.Context(), t, c, 0, []Check{familyOf(what)})
