@@ -52,11 +52,11 @@ func TestWhatABrokerSaidStaysOnItsLine(t *testing.T) {
 
 func TestBrokenFilesAreExplained(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                         "no finding of mqttcheck",
-		"{}":                       "no finding of mqttcheck",
+		"":                         "not an mqttcheck finding",
+		"{}":                       "not an mqttcheck finding",
 		"mqttcheck-replay 2":       "a later version",
 		title:                      "is missing",
-		title + "\noracle crash\n": "no header",
+		title + "\noracle crash\n": "not a header",
 		title + "\noracle: crash\n-- script --\nA dance\n": "line 4",
 		title + "\noracle: crash\n-- script --\n":          "empty",
 		title + "\n" + strings.Repeat("#\n", maxHeader):    "longer",
@@ -76,7 +76,7 @@ func TestAFileThatIsTooLongIsNotReadInPart(t *testing.T) {
 
 func TestAnotherKindOfFileIsRefusedByItsBeginning(t *testing.T) {
 	r := io.MultiReader(bytes.NewReader(make([]byte, 1<<16)), iotest.ErrReader(errors.New("read too far")))
-	if _, err := Read(r); err == nil || !strings.Contains(err.Error(), "no finding of mqttcheck") {
+	if _, err := Read(r); err == nil || !strings.Contains(err.Error(), "not an mqttcheck finding") {
 		t.Errorf("the error is %v", err)
 	}
 }

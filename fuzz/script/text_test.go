@@ -64,7 +64,7 @@ func TestBrokenTextIsExplained(t *testing.T) {
 		"A":                 "does nothing",
 		"\n\nA dance":       "line 3: \"dance\" is not a step",
 		"A open 4":          "open 5 or open 3.1.1",
-		"A > zz":            "no hex",
+		"A > zz":            "not hex",
 		"A > 61*x":          "how many times",
 		"A > 61*99999999":   "how many times",
 		`A > "abc`:          "no closing quote",
@@ -72,9 +72,9 @@ func TestBrokenTextIsExplained(t *testing.T) {
 		"pause":             "pause 20ms",
 		"pause 3h":          "from 0 to 10s",
 		"pause x":           "such as 20ms",
-		"A fence now":       "no step",
-		"A > 6":             "no hex",
-		"Aopen 5 # comment": "no client",
+		"A fence now":       "not a step",
+		"A > 6":             "not hex",
+		"Aopen 5 # comment": "not a client",
 	} {
 		if _, err := Parse(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v, want %q in it", text, err, want)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
 // result is what these tests read of a result.json.
@@ -83,12 +84,15 @@ func TestAWholeRun(t *testing.T) {
 			key, name := words[1], words[2]
 			version, _, _ := strings.Cut(key, "/")
 			successor, renamed := checkid.Successor(version, name)
-			i := slices.IndexFunc(checks[key], func(c check) bool {
-				return c.Name == name || renamed && (c.ID == checkid.ForStatement(key, successor) || key == successor)
+			_, merged := normative.Lookup(successor) // the line then covers its own statement
+			covered := slices.DeleteFunc(slices.Clone(checks[key]), func(c check) bool {
+				return c.Name != name && !merged && !(renamed && c.ID == checkid.ForStatement(key, successor))
 			})
-			if i < 0 {
+			// Only a run without selectors can call the sum over all checks fixed.
+			open := func(c check) bool { return c.Verdict == "skip" || checkid.SumsUp(c.ID) }
+			if len(covered) == 0 {
 				t.Errorf("no check of today stands for %q", line)
-			} else if checks[key][i].Verdict != "skip" {
+			} else if !slices.ContainsFunc(covered, open) {
 				ran++
 			}
 		}

@@ -28,13 +28,13 @@ func largeNumbers() (list []row) {
 	}
 	for _, n := range largeSeconds {
 		first := len(list)
-		add("session-expiry", n, "a Session Expiry Interval", func(p *play) {
+		add("connect.session-expiry", n, "a Session Expiry Interval", func(p *play) {
 			away(p, p.connect("subscriber", persistent, expiring(n)), p.message("a", 1), wire.Disconnect{})
 		})
 		add("disconnect.session-expiry", n, "a DISCONNECT with a Session Expiry Interval", func(p *play) {
 			away(p, p.connect("subscriber", persistent), p.message("a", 1), wire.Disconnect{Properties: set(nil, number(wire.SessionExpiryInterval, n))})
 		})
-		add("message-expiry", n, "a queued message with a Message Expiry Interval", func(p *play) {
+		add("queued.message-expiry", n, "a queued message with a Message Expiry Interval", func(p *play) {
 			m := p.message("a", 1)
 			m.Properties = set(nil, number(wire.MessageExpiryInterval, n))
 			away(p, p.connect("subscriber", persistent), m, wire.Disconnect{})
