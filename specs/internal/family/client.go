@@ -102,6 +102,10 @@ func (c *client) hello(packet wire.Connect, options []option) {
 	for _, o := range options {
 		o(&packet)
 	}
+	// Such a broker may also take that long for each further message.
+	if c.p.target.ResumeDelay > 0 && c.nth > 1 && !packet.CleanStart {
+		c.p.stop(unsupported, "a resumed Session of the broker delivers too late for generated scenarios")
+	}
 	c.connect = packet
 	c.ask(packet)
 }

@@ -17,7 +17,7 @@ func cycles() (list []row) {
 	for qos := byte(1); qos <= 2; qos++ {
 		add := func(id, words string, connect []option, turn func(*play, *pair)) *row {
 			list = append(list, newRow("cycle", id+"-qos"+strconv.Itoa(int(qos)), fmt.Sprintf("%d times %s at QoS %d", turns, words, qos), func(p *play) {
-				if p.target.ReconnectPause > 0 || p.target.ResumeDelay > 0 {
+				if p.target.ReconnectPause > 0 {
 					p.stop(unsupported, "the broker is too slow to resume a Session dozens of times")
 				}
 				c := pair{p.connect("subscriber", append(connect, persistent)...), p.connect("publisher")}

@@ -39,14 +39,14 @@ func largeNumbers() (list []row) {
 			m.Properties = set(nil, number(wire.MessageExpiryInterval, n))
 			away(p, p.connect("subscriber", persistent), m, wire.Disconnect{})
 		})
-		add("will-delay", n, "a Will Delay Interval", func(p *play) {
+		add("will.delay", n, "a Will Delay Interval", func(p *play) {
 			will := p.message("will", 1)
 			will.Properties = set(nil, number(wire.WillDelayInterval, n))
 			p.connect("subscriber").subscribe(p.filter("will", 1))
 			p.connect("owner", persistent, withWill(will)).drop()
 			p.sleep(0.1)
 		})
-		add("maximum-packet-size", n, "a Maximum Packet Size", func(p *play) {
+		add("connect.maximum-packet-size", n, "a Maximum Packet Size", func(p *play) {
 			p.connect("client", having(number(wire.MaximumPacketSize, n))).echo(p.message("a", 1))
 		})
 		for i := first; i < len(list); i++ {
@@ -55,12 +55,12 @@ func largeNumbers() (list []row) {
 	}
 	// One and a half times 43,691 overflows 16 bits.
 	for _, n := range []uint16{math.MaxInt16 + 1, 43691, math.MaxUint16} {
-		add("keep-alive", uint32(n), "a Keep Alive", func(p *play) {
+		add("connect.keep-alive", uint32(n), "a Keep Alive", func(p *play) {
 			c := p.attempt("client", keepAlive(n))
 			p.sleep(0.1)
 			c.echo(p.message("a", 1))
 		})
-		add("receive-maximum", uint32(n), "a Receive Maximum", func(p *play) {
+		add("connect.receive-maximum", uint32(n), "a Receive Maximum", func(p *play) {
 			p.connect("client", having(number(wire.ReceiveMaximum, uint32(n)))).echo(p.message("a", 1))
 		}).token.only = wire.V5
 	}
