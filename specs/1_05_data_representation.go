@@ -180,6 +180,6 @@ func brokenPairs(b *probe.Broker, v version) {
 	// Of CONNECT the server has to check the format [v5/MQTT-3.1.4-1].
 	It("a CONNECT with an ill-formed User Property is refused", v.ID("1.5.7", "invalid-pair-connect"), v.Statement(key), func() {
 		b.Connect("twin", probe.Properties(scenario.UserProperty("name", "value"))).Disconnect()
-		scenario.ExpectNotAccepted(b, probe.For(key), why, b.ConnectPacket(probe.Properties(ill...)))
+		scenario.ExpectNotAccepted(b, probe.For(key), why, b.ConnectPacket(probe.Properties(scenario.UserProperty("name", "a\xff"))))
 	})
 }

@@ -11,8 +11,8 @@ func (c *checker) ack(r Received, p Ack) {
 	}
 	// A resumed session brings identifiers along that this connection has not
 	// seen, and a late acknowledgement may belong to the connection before.
-	// No delivery has the identifier 0, whatever the client has acknowledged.
-	if zero := p.Type == PUBREL && p.ID == 0; !zero && (c.broke || c.connect == nil || !c.connect.CleanStart) {
+	// A client's invalid PUBREC does not excuse a PUBREL with the identifier 0.
+	if zero := p.Type == PUBREL && p.ID == 0; c.broke && !zero || c.connect == nil || !c.connect.CleanStart {
 		return
 	}
 	switch p.Type {

@@ -37,6 +37,7 @@ var alsoViolated = map[string][]string{
 		"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v311/MQTT-3.3.1-10", "v311/3.8.4-new-subscription-retained",
 		"v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-10", "v5/3.8.4-retained-for-new-subscription",
 	},
+	"short-packets-accepted":   {"v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"}, // it answers a truncated PUBREC with PUBREL 0
 	"qos2-unacknowledged":      {"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-8"},
 	"empty-topic-to-everybody": {"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v5/4.13.1-other-sessions-unharmed"},
 
