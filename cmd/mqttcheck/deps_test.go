@@ -77,6 +77,8 @@ var arrows = map[string][]string{
 	"internal/proc":      {},
 	"internal/target":    {"golang.org/x/text/..."},
 	"internal/version":   {},
+	"internal/setup":     {},
+	"internal/settings":  {"internal/setup", "internal/target", "specs/normative", "go.yaml.in/yaml/v3"},
 
 	// Where the suite and the reference broker meet.
 	"internal/embedded":   {"reference", "specs/probe", "specs/runner"},

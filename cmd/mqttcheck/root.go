@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	stamped "github.com/mqttcheck/mqttcheck/internal/version"
 )
 
@@ -17,6 +18,7 @@ type app struct {
 	args           []string // as typed, with the name of the program
 	stdin          io.Reader
 	stdout, stderr io.Writer
+	targetFile     *settings.File // of --config, or nil
 }
 
 // mqttcheck is the whole program: it can run more than once in a process.
@@ -66,7 +68,7 @@ func (a *app) root() *cobra.Command {
 
 // commands returns the commands in the order of the help.
 func (a *app) commands() []*cobra.Command {
-	return []*cobra.Command{
+	return a.withSettings([]*cobra.Command{
 		a.runCommand(),
 		a.probeCommand(),
 		a.fuzzCommand(),
@@ -77,7 +79,7 @@ func (a *app) commands() []*cobra.Command {
 		newCompare(),
 		a.serveCommand(),
 		a.versionCommand(),
-	}
+	})
 }
 
 // noCommand refuses arguments of the root: what stands there is a command that

@@ -28,6 +28,7 @@ type runFlags struct {
 	defects  []string
 	policies []string
 	display  displayFlags
+	setup    setupFlags
 }
 
 // urlHelp explains the addresses.
@@ -58,6 +59,7 @@ func (a *app) runCommand() *cobra.Command {
 	flags.StringArrayVar(&f.Also, "also", nil, "`URL` of another listener of the same broker, such as ws://HOST:PORT/mqtt (can be repeated)")
 	flags.StringVar(&f.Start, "start", "", "start, restart and stop the broker with `COMMAND`, which is not shown in reports")
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
+	f.setup.add(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
 	flags.StringArrayVar(&f.Skip, "skip", nil, "skip the checks that `SELECTOR` matches (can be repeated)")
 	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick skips checks that wait, deep adds more scenarios and --slow")
@@ -109,11 +111,17 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	if err := files.Check([]string{f.tls.CAFile, f.tls.Cert, f.tls.Key}, outputs); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
+	if err := f.setup.into(&f.Config, a.targetFile); err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
 	stop, err := f.aim(cmd.Flags(), urls)
 	if err != nil {
 		return err
 	}
 	defer stop()
+	if f.Origin.Embedded && f.setup.given(a.targetFile) {
+		return exitf(exitUsage, "variants, users and Authentication Methods are for a broker at an address: give its URL")
+	}
 
 	ctx, abort, release := interruptible(cmd.Context())
 	defer release()

@@ -36,6 +36,11 @@ type Config struct {
 	// Variants are the addresses of the same broker in other configurations, by the
 	// names that skipped checks ask for, such as "no-retain" or "users".
 	Variants map[string]string
+	// VariantHooks start and stop variants, by the same names.
+	VariantHooks map[string]VariantHooks
+	// ChecksPasswords says that the broker is set up to check the user's password, so
+	// that accepting a wrong one is a failure.
+	ChecksPasswords bool
 	// Users is what the variant "users" was set up with.
 	Users *probe.Users
 	// AuthMethods are the Authentication Methods of the variant "auth".

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
+)
+
+// settable are the commands that take a target file and environment variables. The keys
+// of the first are the file's top level.
+var settable = []string{"run", "probe", "fuzz", "replay", "soak"}
+
+// withSettings gives --config and the environment to the settable ones among the commands.
+func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
+	keys := keysOf(commands)
+	for _, cmd := range commands {
+		if !slices.Contains(settable, cmd.Name()) {
+			continue
+		}
+		path := cmd.Flags().String(settings.ConfigFlag, "", "take the flags that are not given from the target file `FILE` (YAML; see mqttcheck init)")
+		// The arguments are counted only once the address has been added.
+		count, run := cmd.Args, cmd.RunE
+		cmd.Args = cobra.ArbitraryArgs
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			applied, err := a.applySettings(cmd, args, keys, *path)
+			if err != nil {
+				return exitf(exitUsage, "%w", err)
+			}
+			if args = append(args, applied.Select...); applied.URL != "" && len(args) >= addressAt(cmd) {
+				args = append(args, applied.URL)
+			}
+			if count != nil {
+				if err := count(cmd, args); err != nil {
+					return err
+				}
+			}
+			return withSource(run(cmd, args), applied.Where)
+		}
+	}
+	return commands
+}
+
+func keysOf(commands []*cobra.Command) settings.Keys {
+	var list []settings.Command
+	for _, cmd := range commands {
+		if slices.Contains(settable, cmd.Name()) {
+			list = append(list, settings.Command{Name: cmd.Name(), Flags: cmd.Flags()})
+		}
+	}
+	return settings.KeysOf(list)
+}
+
+// applySettings sets the flags that the command line leaves out.
+func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Keys, path string) (_ settings.Applied, err error) {
+	if cmd.Flags().Changed(settings.ConfigFlag) && path == "" {
+		return settings.Applied{}, fmt.Errorf("--config needs the path of a file")
+	}
+	layers := keys.Environment(cmd.Name())
+	if path = cmp.Or(path, os.Getenv(settings.Variable(settings.ConfigFlag))); path != "" {
+		if a.targetFile, err = settings.Load(path, keys); err != nil {
+			return settings.Applied{}, err
+		}
+		layers = append(layers, a.targetFile.Layers(cmd.Name())...)
+	}
+	applied, err := settings.Apply(cmd.Flags(), argumentsOf(cmd, args), layers...)
+	if err != nil || path == "" {
+		return applied, err
+	}
+	for _, name := range []string{"json", "junit", "html", "markdown", "write-baseline"} {
+		if f := cmd.Flags().Lookup(name); f != nil && err == nil {
+			err = files.Check([]string{path}, []string{f.Value.String()})
+		}
+	}
+	return applied, err
+}
+
+// addressAt returns how many arguments of a command stand before its address.
+func addressAt(cmd *cobra.Command) int {
+	return slices.IndexFunc(strings.Fields(cmd.Use)[1:], func(word string) bool { return strings.Trim(word, "[]") == "URL" })
+}
+
+// argumentsOf tells the address among the arguments from the selectors.
+func argumentsOf(cmd *cobra.Command, args []string) (given settings.Arguments) {
+	for _, arg := range args[min(len(args), addressAt(cmd)):] {
+		if strings.Contains(cmd.Use, "SELECTOR") && !strings.Contains(arg, "://") {
+			given.Select = append(given.Select, arg)
+		} else {
+			given.URL = arg
+		}
+	}
+	return given
+}
+
+// withSource adds to an error of usage where the flags that it names were set, if not on
+// the command line.
+func withSource(err error, where map[string]string) error {
+	code, text := exitCode(err)
+	if code != exitUsage {
+		return err
+	}
+	var sources []string
+	for _, name := range slices.Sorted(maps.Keys(where)) {
+		if regexp.MustCompile(`--` + regexp.QuoteMeta(name) + `($|[^\w-])`).MatchString(text) {
+			sources = append(sources, fmt.Sprintf("%s is set in %s", name, where[name]))
+		}
+	}
+	if len(sources) == 0 {
+		return err
+	}
+	return exitf(exitUsage, "%w (%s)", err, strings.Join(sources, "; "))
+}
