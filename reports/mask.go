@@ -45,7 +45,7 @@ func maskUser(raw string) string {
 }
 
 // secretFlags are those whose value is a credential.
-var secretFlags = []string{"-u", "-P", "--username", "--password", "--second-username", "--second-password", "--start"}
+var secretFlags = []string{"-u", "-P", "--username", "--password", "--second-username", "--second-password", "--ws-header", "--start"}
 
 // MaskCommand returns a command line without credentials.
 func MaskCommand(args []string) []string {

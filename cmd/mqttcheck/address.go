@@ -1,92 +1,175 @@
 package main
 
 import (
+	"os"
+	"slices"
+
 	"github.com/spf13/pflag"
 
+	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// addAddress adds the flags that say where the broker is and how to log in.
-func (f *runFlags) addAddress(flags *pflag.FlagSet) {
-	flags.StringVarP(&f.host, "host", "h", "", "`HOST` of the broker, instead of a URL")
-	flags.IntVarP(&f.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
-	f.login.add(flags)
-	tlsFlags(flags, &f.tls)
+// connectionFlags are the flags of every command that connects to a broker: where it is,
+// how to log in, and which topics and Client Identifiers may be used.
+type connectionFlags struct {
+	flags                 *pflag.FlagSet
+	host                  string
+	port                  int
+	username, password    string
+	passwordFile          string
+	topicPrefix, idPrefix string
+	tls                   target.TLSFlags
+	headers               []string
 }
 
-// tlsFlags adds the flags about mqtts:// and wss://, as mosquitto_pub has them.
-func tlsFlags(flags *pflag.FlagSet, f *target.TLSFlags) {
-	flags.StringVar(&f.CAFile, "cafile", "", "trust the certificate authorities in `FILE` (PEM) for mqtts:// and wss://")
-	flags.StringVar(&f.Cert, "cert", "", "present the client certificate in `FILE` (PEM)")
-	flags.StringVar(&f.Key, "key", "", "the private key of --cert is in `FILE` (PEM; default: the file of --cert)")
-	flags.StringVar(&f.ServerName, "server-name", "", "verify the broker's certificate against `NAME` instead of the host name")
-	flags.BoolVar(&f.Insecure, "insecure", false, "do not verify the broker's certificate")
+// passphraseVariable holds the passphrase of an encrypted key.
+const passphraseVariable = "MQTTCHECK_KEY_PASSPHRASE"
+
+func (c *connectionFlags) add(flags *pflag.FlagSet) {
+	c.flags = flags
+	flags.StringVarP(&c.host, "host", "h", "", "`HOST` of the broker, instead of a URL")
+	flags.IntVarP(&c.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
+	flags.StringVarP(&c.username, "username", "u", "", "user `NAME` to connect with")
+	flags.StringVarP(&c.password, "password", "P", "", "`PASSWORD` to connect with")
+	flags.StringVar(&c.passwordFile, "password-file", "", "read the password from `FILE`")
+	flags.StringVar(&c.topicPrefix, "topic-prefix", "", "use only topics below `PREFIX`, such as bench/")
+	flags.StringVar(&c.idPrefix, "id-prefix", "", "begin Client Identifiers with `PREFIX`")
+	flags.StringVar(&c.tls.CAFile, "cafile", "", "trust the certificate authorities in `FILE` (PEM) for mqtts:// and wss://")
+	flags.StringVar(&c.tls.CAPath, "capath", "", "trust the certificate authorities in the files of `DIR` (PEM)")
+	flags.StringVar(&c.tls.Cert, "cert", "", "present the client certificate in `FILE` (PEM)")
+	flags.StringVar(&c.tls.Key, "key", "", "the private key of --cert is in `FILE` (PEM; default: the file of --cert)")
+	flags.StringVar(&c.tls.PassphraseFile, "key-passphrase-file", "", "read the passphrase of an encrypted key from `FILE` (default: $"+passphraseVariable+")")
+	flags.StringVar(&c.tls.ServerName, "server-name", "", "verify the broker's certificate against `NAME` instead of the host name")
+	flags.BoolVar(&c.tls.Insecure, "insecure", false, "do not verify the broker's certificate")
+	flags.StringSliceVar(&c.tls.ALPN, "alpn", nil, "offer the `PROTOCOLS` by ALPN, such as mqtt (also written --tls-alpn)")
+	flags.StringArrayVar(&c.headers, "ws-header", nil, "add `HEADER`, as 'Name: value', to the WebSocket handshake (can be repeated)")
+	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "tls-alpn" { // as in mosquitto_pub
+			name = "alpn"
+		}
+		return pflag.NormalizedName(name)
+	})
 }
 
-// loginFlags are -u and -P of the commands that connect to a broker.
-type loginFlags struct {
-	username, password string
-	flags              *pflag.FlagSet
+// inputs returns the files that the flags name, which no output may replace.
+func (c connectionFlags) inputs() []string {
+	return []string{c.passwordFile, c.tls.CAFile, c.tls.Cert, c.tls.Key, c.tls.PassphraseFile}
 }
 
-func (l *loginFlags) add(flags *pflag.FlagSet) {
-	l.flags = flags
-	flags.StringVarP(&l.username, "username", "u", "", "user `NAME` to connect with")
-	flags.StringVarP(&l.password, "password", "P", "", "`PASSWORD` to connect with")
+// hasLogin tells whether a user name or password was given.
+func (c connectionFlags) hasLogin() bool {
+	return slices.ContainsFunc([]string{"username", "password", "password-file"}, c.flags.Changed)
 }
 
-// given tells whether one of the two is there.
-func (l loginFlags) given() bool {
-	return l.flags != nil && (l.flags.Changed("username") || l.flags.Changed("password"))
+// connection is a broker and how to connect to it.
+type connection struct {
+	// named is false where no address was given: then only the login and the prefixes are set.
+	named   bool
+	address target.Address
+	// Target has the URL, the login, TLS, the headers and the prefixes.
+	probe.Target
 }
 
-// into sets what was given.
-func (l loginFlags) into(given *target.Flags) {
-	if l.flags != nil && l.flags.Changed("username") {
-		given.Username = &l.username
-	}
-	if l.flags != nil && l.flags.Changed("password") {
-		given.Password = &l.password
-	}
-}
-
-// locate returns the address of a URL, with -u and -P.
-func (l loginFlags) locate(url string) (target.Address, error) {
-	var given target.Flags
-	l.into(&given)
-	address, _, err := target.Locate([]string{url}, given, "")
-	return address, err
-}
-
-// locate returns the address that the arguments, -h, -p, -u, -P and the
-// environment name; false when they name none.
-func (f runFlags) locate(flags *pflag.FlagSet, urls []string, env string) (target.Address, bool, error) {
-	given := target.Flags{TLS: f.tls}
-	if flags.Changed("host") {
-		given.Host = &f.host
-	}
-	if flags.Changed("port") {
-		given.Port = &f.port
-	}
-	f.login.into(&given)
-	address, named, err := target.Locate(urls, given, env)
+// resolve returns the connection that the flags name together with the URLs among the
+// arguments, or else with the URL env. It reads their files. further are the other
+// addresses that the command connects to, for which TLS or headers may be meant.
+func (c connectionFlags) resolve(urls []string, env string, further ...target.Address) (connection, error) {
+	to, err := c.read(urls, env, further)
 	if err != nil {
-		return target.Address{}, false, exitf(exitUsage, "%w", err)
+		return connection{}, exitf(exitUsage, "%w", err)
 	}
-	return address, named, nil
+	switch {
+	case to.named:
+	case c.tls.Given() != "":
+		err = exitf(exitUsage, "the TLS flags are for a broker at an address: write one, such as mqtts://HOST:PORT")
+	case len(c.headers) > 0:
+		err = exitf(exitUsage, "--ws-header is for a broker at an address: write one, such as ws://HOST:PORT/mqtt")
+	}
+	return to, err
 }
 
-// trust reads the files of the TLS flags, which are for the broker's own address
-// and those of --also.
-func (f runFlags) trust(own target.Address) (wire.TLS, error) {
-	also, err := target.Also(f.Also)
-	if err != nil {
-		return wire.TLS{}, exitf(exitUsage, "%w", err)
+func (c connectionFlags) read(urls []string, env string, further []target.Address) (to connection, err error) {
+	given := target.Flags{TLS: c.tls, PasswordFile: c.passwordFile}
+	if c.flags.Changed("host") {
+		given.Host = &c.host
 	}
-	t, err := f.tls.Read(append(also, own)...)
-	if err != nil {
-		return wire.TLS{}, exitf(exitUsage, "%w", err)
+	if c.flags.Changed("port") {
+		given.Port = &c.port
 	}
-	return wire.TLS(t), nil
+	if c.flags.Changed("username") {
+		given.Username = &c.username
+	}
+	if c.flags.Changed("password") {
+		given.Password = &c.password
+	}
+	if to.address, to.named, err = target.Locate(urls, given, env); err != nil {
+		return to, err
+	}
+	to.Username, to.Password = to.address.Username, []byte(to.address.Password)
+	if to.TopicPrefix, to.IDPrefix, err = target.Prefixes(c.topicPrefix, c.idPrefix); err != nil || !to.named {
+		return to, err
+	}
+	to.URL = to.address.URL()
+	listeners := append([]target.Address{to.address}, further...)
+	if to.Headers, err = target.Headers(c.headers, listeners...); err != nil {
+		return to, err
+	}
+	c.tls.Passphrase = os.Getenv(passphraseVariable)
+	trust, err := c.tls.Read(listeners...)
+	to.TLS = wire.TLS(trust)
+	return to, err
+}
+
+// login returns the user name and password for the fuzzer, nil without any.
+func (c connection) login() *play.Login {
+	if c.Username == "" {
+		return nil
+	}
+	return &play.Login{Username: c.Username, Password: string(c.Password)}
+}
+
+// permitted refuses a broker on another machine unless --allow-remote was given.
+func permitted(a target.Address, allowRemote bool) error {
+	if allowRemote || a.Local() {
+		return nil
+	}
+	return exitf(exitUsage, "%s is not on this machine: add --allow-remote if you have permission to fuzz it", a.Host)
+}
+
+// fuzzed returns the broker that fuzz or replay talk to, and that of --against, which is
+// not named if against is empty. The other one has the same TLS files and prefixes, but
+// only the credentials in its own address.
+func (c connectionFlags) fuzzed(urls []string, against string, allowRemote bool) (own, other connection, err error) {
+	var further []target.Address
+	if against != "" {
+		if other.address, other.named, err = target.Locate([]string{against}, target.Flags{}, ""); err != nil {
+			return own, other, exitf(exitUsage, "%w", err)
+		}
+		further = append(further, other.address)
+	}
+	if own, err = c.resolve(urls, "", further...); err != nil {
+		return own, other, err
+	}
+	other.Target = probe.Target{
+		URL: other.address.URL(), Username: other.address.Username, Password: []byte(other.address.Password),
+		TLS: own.TLS, TopicPrefix: own.TopicPrefix, IDPrefix: own.IDPrefix,
+	}
+	for _, to := range []connection{own, other} {
+		if to.named && err == nil {
+			err = permitted(to.address, allowRemote)
+		}
+	}
+	return own, other, err
+}
+
+// optional returns the address and login of a connection, or nil if none is named.
+func (c connection) optional() (*wire.Address, *play.Login) {
+	if !c.named {
+		return nil, nil
+	}
+	address := c.Address()
+	return &address, c.login()
 }

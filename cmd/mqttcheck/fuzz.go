@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -18,7 +17,6 @@ import (
 
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
-	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
@@ -43,8 +41,7 @@ type fuzzFlags struct {
 	allowRemote    bool
 	versions       []string
 	patience, slim time.Duration
-	login          loginFlags
-	tls            target.TLSFlags
+	conn           connectionFlags
 }
 
 const fuzzHelp = "Runs generated test cases against the broker at URL: valid ones, and ones in which a client\nviolates the protocol. It looks for crashes, hangs, leaks, malformed packets, and responses or\ndeliveries that the specification does not allow. Each finding is minimised and saved as a\nscript for mqttcheck replay.\n\nWith --start, mqttcheck starts the broker and restarts it after a crash, so the campaign\ncontinues and the crashing input is minimised. Without it, a crash ends the campaign, and\nleaks and busy loops are not detected.\n\nWith --against, the same test cases run on a second broker, and differences in behaviour that\nthe specification defines are reported too. With --corpus, a later campaign with the same seed\ncontinues where this one ends.\n\nA user name and password, from the address or from -u and -P, are added to each CONNECT as it\nis sent. They are never saved, so pass them to mqttcheck replay again. The broker of --against\nuses the credentials in its own address.\n\nExit codes:\n  0    nothing was found\n  1    at least one finding\n  2    wrong usage, or a folder or file that cannot be written\n  3    the broker never answered\n  130  interrupted; all findings are saved"
@@ -57,8 +54,8 @@ func (a *app) fuzzCommand() *cobra.Command {
 		GroupID: "check",
 		Long:    fuzzHelp,
 		Example: "  mqttcheck fuzz mqtt://localhost:1883 --duration 5m --out found\n  mqttcheck fuzz mqtt://localhost:1899 --start 'mosquitto -p 1899' --out found",
-		Args:    arguments(1, 1, "fuzz takes one address, such as mqtt://localhost:1883"),
-		RunE:    func(cmd *cobra.Command, args []string) error { return a.fuzz(cmd.Context(), f, args[0]) },
+		Args:    arguments(0, 1, fuzzTakes),
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.fuzz(cmd.Context(), f, args) },
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
@@ -77,36 +74,39 @@ func (a *app) fuzzCommand() *cobra.Command {
 	flags.StringSliceVarP(&f.versions, "protocol-version", "V", nil, "MQTT `VERSIONS` to use: 3.1.1, 5 (default: those that the broker offers)")
 	flags.DurationVar(&f.patience, "timeout", 2*time.Second, "wait `D` for a response")
 	flags.DurationVar(&f.slim, "shrink", 20*time.Second, "spend at most `D` minimising each finding")
-	f.login.add(flags)
-	tlsFlags(flags, &f.tls)
+	f.conn.add(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "fuzz a broker on another machine: only with its owner's permission")
 	cmd.AddCommand(a.fuzzMergeCommand())
 	return cmd
 }
 
+const fuzzTakes = "fuzz takes one address, such as mqtt://localhost:1883"
+
 // fuzz runs a campaign.
-func (a *app) fuzz(ctx context.Context, f fuzzFlags, url string) error {
+func (a *app) fuzz(ctx context.Context, f fuzzFlags, urls []string) error {
 	if err := f.vet(); err != nil {
 		return err
 	}
-	address, broker, login, err := fuzzed(url, f.login, f.allowRemote, f.tls)
+	to, other, err := f.conn.fuzzed(urls, f.against, f.allowRemote)
 	if err != nil {
 		return err
 	}
+	if !to.named {
+		return exitf(exitUsage, fuzzTakes)
+	}
+	address := to.address
 	if err := f.outputs(); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	o := fuzzing.Options{
-		Address: broker, Login: login, Broker: reports.MaskURL(address.URL()), Seed: f.seed, First: f.first, Most: f.most, Duration: f.duration, Workers: f.workers, Rate: f.rate,
+		Address: to.Address(), Login: to.login(), Broker: reports.MaskURL(address.URL()), Seed: f.seed, First: f.first, Most: f.most, Duration: f.duration, Workers: f.workers, Rate: f.rate,
 		Dir: f.dir, Corpus: f.corpus, Patience: f.patience, Shrink: f.slim, Found: a.tellFinding, Progress: a.tellProgress,
 		Start: started(f.start, address),
 	}
-	if o.Against, o.AsOther, err = f.other(); err != nil {
-		return err
-	}
-	if o.Versions, err = f.spoken(ctx, broker, login); err != nil {
+	o.Against, o.AsOther = other.optional()
+	if o.Versions, err = f.spoken(ctx, to.Target); err != nil {
 		return err
 	}
 	s, err := fuzzing.Run(ctx, o)
@@ -139,16 +139,6 @@ func started(line string, address target.Address) *proc.Command {
 
 // startTime is how long a broker may take to listen.
 const startTime = 30 * time.Second
-
-// other is the broker to compare with, nil for none. What it asks for stands in its
-// address: -u and -P are for the one that is fuzzed.
-func (f fuzzFlags) other() (*wire.Address, *play.Login, error) {
-	if f.against == "" {
-		return nil, nil, nil
-	}
-	_, other, login, err := fuzzed(f.against, loginFlags{}, f.allowRemote, f.tls)
-	return &other, login, err
-}
 
 // write writes the summary to the files that were asked for.
 func (f fuzzFlags) write(s fuzzing.Summary, url string) error {
@@ -184,39 +174,10 @@ func (f fuzzFlags) vet() error {
 	return nil
 }
 
-// fuzzed returns the broker at a URL that the fuzzer may talk to.
-func fuzzed(url string, as loginFlags, allowRemote bool, flags target.TLSFlags) (target.Address, wire.Address, *play.Login, error) {
-	address, err := as.locate(url)
-	var trust target.TLS
-	if err == nil {
-		trust, err = flags.Read(address)
-	}
-	switch {
-	case err != nil:
-		return address, wire.Address{}, nil, exitf(exitUsage, "%w", err)
-	case !allowRemote && !loopback(address.Host):
-		return address, wire.Address{}, nil, exitf(exitUsage, "%s is not on this machine: add --allow-remote if you have permission to fuzz it", address.Host)
-	}
-	var login *play.Login
-	if address.Username != "" {
-		login = &play.Login{Username: address.Username, Password: address.Password}
-	}
-	return address, wire.Address{URL: address.URL(), TLS: wire.TLS(trust)}, login, nil
-}
-
-// loopback tells whether a host is this machine.
-func loopback(host string) bool {
-	if host == "localhost" {
-		return true
-	}
-	ip := net.ParseIP(host)
-	return ip != nil && ip.IsLoopback()
-}
-
 // outputs checks where the results go, and makes the folders of the findings and
 // of the corpus.
 func (f fuzzFlags) outputs() error {
-	if err := files.Check([]string{f.tls.CAFile, f.tls.Cert, f.tls.Key}, []string{f.json, f.html}); err != nil {
+	if err := files.Check(f.conn.inputs(), []string{f.json, f.html}); err != nil {
 		return err
 	}
 	if err := makeFolder("--out", f.dir, fuzzing.FindingsDir(f.dir)); err != nil {
@@ -243,7 +204,7 @@ func makeFolder(flag, dir, inner string) error {
 // spoken returns the versions to speak: those that were asked for, and of a broker
 // that runs already those that it offers. One that is yet to be started is asked
 // by the campaign.
-func (f fuzzFlags) spoken(ctx context.Context, address wire.Address, login *play.Login) ([]wire.Version, error) {
+func (f fuzzFlags) spoken(ctx context.Context, t probe.Target) ([]wire.Version, error) {
 	asked, err := protocol.Parse(f.versions)
 	if err != nil {
 		return nil, err
@@ -253,10 +214,7 @@ func (f fuzzFlags) spoken(ctx context.Context, address wire.Address, login *play
 		offered[key] = true
 	}
 	if f.start == "" {
-		t := probe.Target{URL: address.URL, TLS: address.TLS, Timeout: f.patience}
-		if login != nil {
-			t.Username, t.Password = login.Username, []byte(login.Password)
-		}
+		t.Timeout = f.patience
 		found, err := preflight.Reach(ctx, t, asked)
 		switch {
 		case ctx.Err() != nil:

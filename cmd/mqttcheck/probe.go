@@ -44,7 +44,7 @@ func (a *app) probeCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	f.addAddress(flags)
+	f.conn.add(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to show: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK, for clusters")
@@ -70,7 +70,7 @@ type profile struct {
 // probe is the command probe.
 func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 	versions, err := protocol.Parse(f.Versions)
-	if err = errors.Join(err, needPaths(cmd), files.Check([]string{f.tls.CAFile, f.tls.Cert, f.tls.Key}, []string{f.Reports.JSON})); err != nil {
+	if err = errors.Join(err, needPaths(cmd), files.Check(f.conn.inputs(), []string{f.Reports.JSON})); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
 	switch {
@@ -79,7 +79,7 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 	case f.Settle < 0 || f.Settle > time.Minute:
 		return exitf(exitUsage, "--settle %s: must be between 0 and 1m", f.Settle)
 	}
-	stop, err := f.aim(cmd.Flags(), urls)
+	stop, err := f.aim(urls)
 	if err != nil {
 		return err
 	}
@@ -89,6 +89,7 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 
 	measured, err := preflight.Run(ctx, probe.Target{
 		URL: f.URL, TLS: f.TLS, Username: f.Username, Password: []byte(f.Password),
+		Headers: f.Headers, TopicPrefix: f.TopicPrefix, IDPrefix: f.IDPrefix,
 		Timeout: f.Timeout, Settle: f.Settle, RunID: strings.ToLower(rand.Text()[:6]),
 	}, versions)
 	switch {

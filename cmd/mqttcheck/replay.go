@@ -14,10 +14,8 @@ import (
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/internal/message"
-	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // replayFlags are the flags of replay.
@@ -28,8 +26,7 @@ type replayFlags struct {
 	defects     []string
 	start       string
 	against     string
-	login       loginFlags
-	tls         target.TLSFlags
+	conn        connectionFlags
 }
 
 func (a *app) replayCommand() *cobra.Command {
@@ -52,8 +49,7 @@ func (a *app) replayCommand() *cobra.Command {
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
 	flags.StringVar(&f.start, "start", "", "start the broker with `COMMAND`")
 	flags.StringVar(&f.against, "against", "", "also replay against the broker at `URL`, for a finding that is a difference")
-	f.login.add(flags)
-	tlsFlags(flags, &f.tls)
+	f.conn.add(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "replay against a broker on another machine: only with its owner's permission")
 	return cmd
 }
@@ -104,24 +100,20 @@ const replayTime = 15 * time.Second
 func (f replayFlags) options(urls []string) (fuzzing.ReplayOptions, func(), error) {
 	o := fuzzing.ReplayOptions{Patience: f.timeout, Times: f.times}
 	stop := func() {}
-	var err error
-	if f.against != "" {
-		if o.Against, o.AsOther, err = (fuzzFlags{against: f.against, allowRemote: f.allowRemote, tls: f.tls}).other(); err != nil {
-			return o, stop, err
-		}
+	to, other, err := f.conn.fuzzed(urls, f.against, f.allowRemote)
+	if err != nil {
+		return o, stop, err
 	}
-	if len(urls) == 1 {
+	o.Address, o.Login = to.Address(), to.login()
+	o.Against, o.AsOther = other.optional()
+	if to.named {
 		if len(f.defects) > 0 {
 			return o, stop, exitf(exitUsage, "--defect is for the embedded reference broker: leave the address out")
 		}
-		var address target.Address
-		address, o.Address, o.Login, err = fuzzed(urls[0], f.login, f.allowRemote, f.tls)
-		if err == nil {
-			o.Start = started(f.start, address)
-		}
-		return o, stop, err
+		o.Start = started(f.start, to.address)
+		return o, stop, nil
 	}
-	if f.login.given() {
+	if f.conn.hasLogin() {
 		return o, stop, exitf(exitUsage, "-u and -P are for a broker at an address: add a URL")
 	}
 	if f.start != "" {
@@ -134,6 +126,6 @@ func (f replayFlags) options(urls []string) (fuzzing.ReplayOptions, func(), erro
 	if err != nil {
 		return o, stop, exitf(exitUnsure, "the embedded reference broker does not start: %w", err)
 	}
-	o.Address = wire.Address{URL: b.URL()}
+	o.Address.URL = b.URL()
 	return o, func() { _ = b.Close() }, nil
 }

@@ -9,7 +9,6 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/files"
@@ -21,10 +20,7 @@ import (
 // runFlags are the flags of run. Most are fields of the configuration.
 type runFlags struct {
 	runner.Config
-	host     string
-	port     int
-	login    loginFlags
-	tls      target.TLSFlags
+	conn     connectionFlags
 	defects  []string
 	policies []string
 	display  displayFlags
@@ -55,7 +51,7 @@ func (a *app) runCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	f.addAddress(flags)
+	f.conn.add(flags)
 	flags.StringArrayVar(&f.Also, "also", nil, "`URL` of another listener of the same broker, such as ws://HOST:PORT/mqtt (can be repeated)")
 	flags.StringVar(&f.Start, "start", "", "start, restart and stop the broker with `COMMAND`, which is not shown in reports")
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
@@ -108,13 +104,13 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	}
 	r := f.Reports
 	outputs := []string{r.JSON, r.JUnit, r.HTML, r.Markdown, r.Baseline}
-	if err := files.Check([]string{f.tls.CAFile, f.tls.Cert, f.tls.Key}, outputs); err != nil {
+	if err := files.Check(f.conn.inputs(), outputs); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
 	if err := f.setup.into(&f.Config, a.targetFile); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
-	stop, err := f.aim(cmd.Flags(), urls)
+	stop, err := f.aim(urls)
 	if err != nil {
 		return err
 	}
@@ -159,13 +155,18 @@ func exitOf(err error) error {
 
 // aim points the configuration at the broker at an address or, without one, at the
 // embedded broker. The function that it returns stops the embedded one.
-func (f *runFlags) aim(flags *pflag.FlagSet, urls []string) (stop func(), err error) {
-	address, named, err := f.locate(flags, urls, os.Getenv("MQTTCHECK_URL"))
+func (f *runFlags) aim(urls []string) (stop func(), err error) {
+	further, err := target.Also(f.Also)
+	if err != nil {
+		return nil, exitf(exitUsage, "%w", err)
+	}
+	to, err := f.conn.resolve(urls, os.Getenv("MQTTCHECK_URL"), further...)
 	if err != nil {
 		return nil, err
 	}
-	f.Username, f.Password = address.Username, address.Password
-	if !named {
+	f.URL, f.Username, f.Password, f.TLS, f.Headers = to.URL, to.Username, string(to.Password), to.TLS, to.Headers
+	f.TopicPrefix, f.IDPrefix = to.TopicPrefix, to.IDPrefix
+	if !to.named {
 		return f.startEmbedded()
 	}
 	switch {
@@ -176,17 +177,13 @@ func (f *runFlags) aim(flags *pflag.FlagSet, urls []string) (stop func(), err er
 	case len(f.policies) > 0:
 		return nil, exitf(exitUsage, "--policy is for the embedded reference broker: leave the address out")
 	}
-	f.URL = address.URL()
-	f.TLS, err = f.trust(address)
-	return func() {}, err
+	return func() {}, nil
 }
 
 func (f *runFlags) startEmbedded() (stop func(), err error) {
 	switch {
 	case len(f.Also) > 0:
 		return nil, exitf(exitUsage, "--also is for a broker at an address: the embedded one has all listeners")
-	case f.tls != (target.TLSFlags{}):
-		return nil, exitf(exitUsage, "the TLS flags are for a broker at an address: write one, such as mqtts://HOST:PORT")
 	case f.Second < 0:
 		return nil, exitf(exitUsage, "--second %s: write a time above 0", f.Second)
 	case f.Start != "":

@@ -32,16 +32,16 @@ var clients atomic.Int64
 func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Duration) (*client, *Fault) {
 	n := clients.Add(1)
 	wait = wait.Round(100 * time.Millisecond) // it is shown
-	c := &client{topic: fmt.Sprintf("mqttcheck/%s/c%d", t.RunID, n), qos: 1, wait: wait, deadline: time.Now().Add(wait)}
+	c := &client{topic: fmt.Sprintf("%s%s/c%d", t.TopicRoot(), t.RunID, n), qos: 1, wait: wait, deadline: time.Now().Add(wait)}
 	dialing, cancel := context.WithDeadline(ctx, c.deadline)
 	defer cancel()
-	conn, err := wire.Dial(dialing, wire.Address{URL: t.URL, TLS: t.TLS}, wire.Options{Name: "control", Version: v})
+	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "control", Version: v})
 	if err != nil {
 		return nil, unreachable(err, wait)
 	}
 	c.conn, c.release = conn, context.AfterFunc(ctx, func() { _ = conn.Close() })
 
-	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: fmt.Sprintf("mc%sxc%d", t.RunID, n)}
+	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: fmt.Sprintf("%s%sxc%d", t.IDRoot(), t.RunID, n)}
 	if t.Username != "" {
 		p.Username = &t.Username
 	}

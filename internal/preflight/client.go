@@ -26,7 +26,7 @@ var serial atomic.Uint32
 
 // newID returns a Client Identifier that the broker has not seen: some refuse one that
 // comes back too soon.
-func newID(t probe.Target) string { return fmt.Sprintf("mc%sp%d", t.RunID, serial.Add(1)) }
+func newID(t probe.Target) string { return fmt.Sprintf("%s%sp%d", t.IDRoot(), t.RunID, serial.Add(1)) }
 
 // plainConnect returns the CONNECT of an ordinary client.
 func plainConnect(t probe.Target) wire.Connect {
@@ -46,7 +46,7 @@ func admit(ctx context.Context, t probe.Target, v wire.Version, p wire.Connect) 
 	wait := max(t.Timeout, probe.DefaultTimeout)
 	dialing, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	conn, err := wire.Dial(dialing, wire.Address{URL: t.URL, TLS: t.TLS}, wire.Options{Name: "preflight", Version: v, MaxPacket: replyLimit, WriteTimeout: wait})
+	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "preflight", Version: v, MaxPacket: replyLimit, WriteTimeout: wait})
 	if err != nil {
 		return nil
 	}

@@ -44,7 +44,7 @@ type reply struct {
 func greet(ctx context.Context, t probe.Target, v wire.Version) reply {
 	limited, cancel := context.WithTimeout(ctx, max(t.Timeout, probe.DefaultTimeout))
 	defer cancel()
-	conn, err := wire.Open(limited, wire.Address{URL: t.URL, TLS: t.TLS})
+	conn, err := wire.Open(limited, t.Address())
 	if err != nil {
 		return reply{shape: unreachable, seen: dialError(t, err)}
 	}

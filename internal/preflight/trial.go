@@ -58,7 +58,7 @@ func (t *trial) key(in311, in5 string) string {
 
 // topic returns a Topic Name that nobody else uses. None is the beginning of another.
 func (t *trial) topic() string {
-	return fmt.Sprintf("mqttcheck/%s/profile/%dt", t.target.RunID, serial.Add(1))
+	return fmt.Sprintf("%s%s/profile/%dt", t.target.TopicRoot(), t.target.RunID, serial.Add(1))
 }
 
 // reliableQoS returns 1 where that QoS works, and else 0.

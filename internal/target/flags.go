@@ -12,6 +12,7 @@ type Flags struct {
 	Host               *string
 	Port               *int
 	Username, Password *string
+	PasswordFile       string
 	TLS                TLSFlags
 }
 
@@ -47,6 +48,18 @@ func Locate(urls []string, f Flags, env string) (Address, bool, error) {
 	}
 	if f.Password != nil {
 		a.Password, a.HasPassword = *f.Password, true
+	}
+	if f.PasswordFile != "" {
+		if f.Password != nil {
+			return Address{}, false, fmt.Errorf("both -P and --password-file name the password: give only one")
+		}
+		if !a.HasUsername {
+			return Address{}, false, fmt.Errorf("--password-file without -u: a password needs a user name")
+		}
+		if a.Password, err = ReadSecret("--password-file", f.PasswordFile); err != nil {
+			return Address{}, false, err
+		}
+		a.HasPassword = true
 	}
 	if err := a.vetLogin(); err != nil {
 		return Address{}, false, err
@@ -93,7 +106,7 @@ func Also(texts []string) ([]Address, error) {
 // of TLS makes it one of TLS, as in mosquitto_pub.
 func (f Flags) address() (Address, error) {
 	a := Address{Scheme: "mqtt", Host: "localhost", Port: DefaultPort}
-	if f.TLS.given() != "" {
+	if f.TLS.Given() != "" {
 		a.Scheme, a.Port = "mqtts", transports["mqtts"].port
 	}
 	if f.Port != nil {

@@ -195,3 +195,9 @@ func (a Address) In(scheme string) Address {
 
 // HostPort returns the address to dial.
 func (a Address) HostPort() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
+
+// Local tells whether the address is on this machine.
+func (a Address) Local() bool {
+	ip := net.ParseIP(a.Host)
+	return strings.EqualFold(a.Host, "localhost") || ip != nil && ip.IsLoopback()
+}

@@ -9,12 +9,15 @@ import (
 	"strings"
 )
 
-// TLSFlags are --cafile, --cert, --key, --server-name and --insecure as they
-// were given; "" stands for not given.
+// TLSFlags are the flags about TLS as they were given; "" stands for not given.
 type TLSFlags struct {
-	CAFile, Cert, Key string
-	ServerName        string
-	Insecure          bool
+	CAFile, CAPath string
+	Cert, Key      string
+	// PassphraseFile, or else Passphrase, decrypts the key.
+	PassphraseFile, Passphrase string
+	ALPN                       []string
+	ServerName                 string
+	Insecure                   bool
 }
 
 // TLS is what the flags stand for: the content of the files, as PEM.
@@ -23,16 +26,18 @@ type TLS struct {
 	Cert, Key  []byte
 	ServerName string
 	Insecure   bool
+	ALPN       []string
 }
 
-// given returns the first flag that was given, "" when none was.
-func (f TLSFlags) given() string {
+// Given returns the first flag that was given, "" when none was.
+func (f TLSFlags) Given() string {
 	for _, flag := range []struct {
 		name  string
 		given bool
 	}{
 		{"--cafile", f.CAFile != ""}, {"--cert", f.Cert != ""}, {"--key", f.Key != ""},
-		{"--server-name", f.ServerName != ""}, {"--insecure", f.Insecure},
+		{"--server-name", f.ServerName != ""}, {"--insecure", f.Insecure}, {"--capath", f.CAPath != ""},
+		{"--key-passphrase-file", f.PassphraseFile != ""}, {"--alpn", len(f.ALPN) > 0},
 	} {
 		if flag.given {
 			return flag.name
@@ -43,14 +48,14 @@ func (f TLSFlags) given() string {
 
 // Read reads the files for a run on the listeners.
 func (f TLSFlags) Read(listeners ...Address) (TLS, error) {
-	name := f.given()
+	name := f.Given()
 	switch {
 	case name == "":
 		return TLS{}, nil
 	case !slices.ContainsFunc(listeners, Address.Secure):
 		return TLS{}, fmt.Errorf("%s is for mqtts:// and wss://: write such an address, or leave it out", name)
 	}
-	t := TLS{ServerName: f.ServerName, Insecure: f.Insecure}
+	t := TLS{ServerName: f.ServerName, Insecure: f.Insecure, ALPN: f.ALPN}
 	var err error
 	if t.CA, err = ReadCA(f.CAFile); err != nil {
 		return TLS{}, err

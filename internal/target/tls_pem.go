@@ -21,14 +21,24 @@ const maxPEM = 4 << 20
 // readPEM reads the file of a flag and returns it in the form that encoding/pem
 // understands.
 func readPEM(flag, file string) ([]byte, error) {
+	b, err := readFile(flag, file)
+	return normalPEM(b), err
+}
+
+// readFile reads the file of a flag.
+func readFile(flag, file string) ([]byte, error) {
 	b, err := readBounded(file)
 	if err != nil {
-		if cause := (*fs.PathError)(nil); errors.As(err, &cause) {
-			err = cause.Err
-		}
-		return nil, fmt.Errorf("%s %s: %w", flag, printable(file), err)
+		return nil, fileError(flag, file, err)
 	}
-	return normalPEM(b), nil
+	return b, nil
+}
+
+func fileError(flag, file string, err error) error {
+	if cause := (*fs.PathError)(nil); errors.As(err, &cause) {
+		err = cause.Err
+	}
+	return fmt.Errorf("%s %s: %w", flag, printable(file), err)
 }
 
 func readBounded(file string) ([]byte, error) {
@@ -68,6 +78,10 @@ func fromUTF16(b []byte) string {
 	if at%2 == 1 {
 		order = binary.BigEndian
 	}
+	return decodeUTF16(b, order)
+}
+
+func decodeUTF16(b []byte, order binary.ByteOrder) string {
 	units := make([]uint16, len(b)/2)
 	for i := range units {
 		units[i] = order.Uint16(b[2*i:])

@@ -36,7 +36,7 @@ type Broker struct {
 func New(t Target, v wire.Version) *Broker {
 	t = t.withDefaults()
 	t.Restart = recordingRestarts(t.Restart)
-	topics := fmt.Sprintf("mqttcheck/%s/%d-", t.RunID, t.Shard)
+	topics := fmt.Sprintf("%s%s/%d-", t.TopicRoot(), t.RunID, t.Shard)
 	return &Broker{Target: t, Version: v, witness: witnessAt(t.URL, v), topics: topics, count: new(int), pacer: new(pacer)}
 }
 
@@ -133,7 +133,7 @@ func (b *Broker) ClientID() string {
 const longestID = 23
 
 // clientIDs returns how the Client Identifiers of the batch begin.
-func (b *Broker) clientIDs() string { return fmt.Sprintf("mc%sx%dx", b.RunID, b.Shard) }
+func (b *Broker) clientIDs() string { return fmt.Sprintf("%s%sx%dx", b.IDRoot(), b.RunID, b.Shard) }
 
 // Option changes the CONNECT of an ordinary client.
 type Option func(b *Broker, p *wire.Connect)
@@ -285,7 +285,9 @@ func (b *Broker) dialContext(ctx context.Context, url, name string, trace *wire.
 
 func (b *Broker) dialWith(ctx context.Context, url string, o wire.Options) (*Client, error) {
 	o.Version = b.Version
-	conn, err := wire.Dial(ctx, wire.Address{URL: url, TLS: b.TLS, Subprotocols: b.offer}, o)
+	address := b.Address()
+	address.URL, address.Subprotocols = url, b.offer
+	conn, err := wire.Dial(ctx, address, o)
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,12 @@ type Target struct {
 	Also []string `json:"also,omitempty"`
 	// TLS is for all listeners over TLS.
 	TLS wire.TLS `json:"tls,omitzero"`
+	// Headers are added to each WebSocket handshake, each as "Name: value".
+	Headers []string `json:"headers,omitempty"`
+	// TopicPrefix, which ends with a slash, and IDPrefix are what the user wants all topics
+	// and Client Identifiers to begin with; see TopicRoot and IDRoot.
+	TopicPrefix string `json:"topicPrefix,omitempty"`
+	IDPrefix    string `json:"idPrefix,omitempty"`
 	// Username and Password are sent in every ordinary CONNECT when not empty.
 	// A password is Binary Data, which a string of JSON would not keep.
 	Username string `json:"username,omitempty"`

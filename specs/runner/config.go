@@ -11,7 +11,7 @@ import (
 // Config describes a run. Only URL is required. A field that has a flag of
 // `mqttcheck run` means what the flag does, and errors name it by the flag.
 type Config struct {
-	// URL is the address of the broker: mqtt://, mqtts://, ws:// or wss://.
+	// URL is the address of the broker: mqtt://, mqtts://, ws://, wss:// or unix://.
 	URL string
 	// Also are further listeners of the same broker.
 	Also []string
@@ -19,6 +19,11 @@ type Config struct {
 	Username, Password string
 	// TLS applies to all listeners over TLS.
 	TLS wire.TLS
+	// Headers are added to each WebSocket handshake, each as "Name: value".
+	Headers []string
+	// TopicPrefix and IDPrefix are what all topics and Client Identifiers begin with, for
+	// a broker with access rules. Checks that need others are skipped.
+	TopicPrefix, IDPrefix string
 	// Name is the broker's name in the reports (default: what it publishes on
 	// $SYS/broker/version).
 	Name string

@@ -121,7 +121,11 @@ func (p *plan) readTarget() error {
 	for _, a := range also {
 		p.target.Also = append(p.target.Also, a.URL())
 	}
-	return nil
+	if p.target.Headers, err = target.Headers(p.Headers); err != nil {
+		return err
+	}
+	p.target.TopicPrefix, p.target.IDPrefix, err = target.Prefixes(p.TopicPrefix, p.IDPrefix)
+	return err
 }
 
 func (p *plan) checkOutputs() error {

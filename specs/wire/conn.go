@@ -28,6 +28,11 @@ type Address struct {
 	// Subprotocols are what the handshake of a WebSocket offers; nil stands for
 	// mqtt.
 	Subprotocols []string
+	// Headers are added to the handshake of a WebSocket, each as "Name: value".
+	Headers []string
+	// TopicPrefix, which ends with a slash, and IDPrefix are what the broker's access rules
+	// want topics and Client Identifiers to begin with. Dial leaves them to its caller.
+	TopicPrefix, IDPrefix string
 }
 
 // Options of a connection.

@@ -14,6 +14,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -53,7 +54,7 @@ func upgrade(ctx context.Context, nc net.Conn, a Address, u *url.URL) (net.Conn,
 
 func shakeHands(nc net.Conn, a Address, u *url.URL) (*webSocket, error) {
 	key := base64.StdEncoding.EncodeToString([]byte(rand.Text()[:16]))
-	request := handshake(u, key, a.Subprotocols)
+	request := handshake(u, key, a)
 	if _, err := nc.Write(request); err != nil {
 		return nil, err
 	}
@@ -77,19 +78,35 @@ func shakeHands(nc net.Conn, a Address, u *url.URL) (*webSocket, error) {
 	}, nil
 }
 
-// handshake returns the request; nil subprotocols stand for mqtt.
-func handshake(u *url.URL, key string, subprotocols []string) []byte {
+// handshake returns the request.
+func handshake(u *url.URL, key string, a Address) []byte {
+	subprotocols := a.Subprotocols
 	if subprotocols == nil {
 		subprotocols = []string{Subprotocol}
 	}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "GET %s HTTP/1.1\r\nHost: %s\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n", u.RequestURI(), u.Host)
+	fmt.Fprintf(&b, "GET %s HTTP/1.1\r\n", u.RequestURI())
+	if !slices.ContainsFunc(a.Headers, func(h string) bool { return strings.HasPrefix(strings.ToLower(h), "host:") }) {
+		fmt.Fprintf(&b, "Host: %s\r\n", hostHeader(u))
+	}
+	for _, header := range a.Headers {
+		b.WriteString(header + "\r\n")
+	}
+	b.WriteString("Upgrade: websocket\r\nConnection: Upgrade\r\n")
 	fmt.Fprintf(&b, "Sec-WebSocket-Key: %s\r\nSec-WebSocket-Version: 13\r\n", key)
 	if len(subprotocols) > 0 {
 		fmt.Fprintf(&b, "Sec-WebSocket-Protocol: %s\r\n", strings.Join(subprotocols, ", "))
 	}
 	b.WriteString("\r\n")
 	return b.Bytes()
+}
+
+// hostHeader leaves out the default port (RFC 6455, 4.1), as a presigned URL does in what it signs.
+func hostHeader(u *url.URL) string {
+	if u.Scheme == "wss" {
+		return strings.TrimSuffix(u.Host, ":443")
+	}
+	return strings.TrimSuffix(u.Host, ":80")
 }
 
 // judgeHandshake tells whether the answer makes the connection a WebSocket. The

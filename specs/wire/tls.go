@@ -23,10 +23,12 @@ type TLS struct {
 	ServerName string `json:"serverName,omitempty"`
 	// Insecure takes any certificate.
 	Insecure bool `json:"insecure,omitempty"`
+	// ALPN lists the application protocols that are offered.
+	ALPN []string `json:"alpn,omitempty"`
 }
 
 func (t TLS) config(host string) (*tls.Config, error) {
-	c := &tls.Config{ServerName: t.ServerName, InsecureSkipVerify: t.Insecure, MinVersion: tls.VersionTLS12}
+	c := &tls.Config{ServerName: t.ServerName, InsecureSkipVerify: t.Insecure, MinVersion: tls.VersionTLS12, NextProtos: t.ALPN}
 	if c.ServerName == "" {
 		c.ServerName = host
 	}
