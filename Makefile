@@ -13,6 +13,7 @@ LONG = $(TEST) -count=1 -v -timeout 3h
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
 .PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain mutation
+.PHONY: actionlint package installed matrix
 .PHONY: fuzz planted soak cells scripts corpora mutants mochi bench browser picture
 
 # The quick tests of both modules, also when the first fails. With
@@ -49,6 +50,21 @@ lint: vet
 cross:
 	GOOS=darwin GOARCH=arm64 $(GO) build -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/mqttcheck
 	GOOS=windows GOARCH=amd64 $(GO) build -gcflags='all=-N -l -dwarf=false' -o /dev/null ./cmd/mqttcheck
+
+# The workflows, and action.yml, which one of them uses. Needs the module proxy once.
+ACTIONLINT ?= $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+actionlint:
+	$(ACTIONLINT) -shellcheck= -pyflakes= .github/workflows/*.yml
+
+# The archive and the Debian package for this machine, in dist/release. Needs goreleaser 2.
+GORELEASER ?= goreleaser
+package:
+	sed "s/^\( *goos:\) .*/\1 [$$($(GO) env GOOS)]/; s/^\( *goarch:\) .*/\1 [$$($(GO) env GOARCH)]/" .goreleaser.yaml | \
+	  $(GORELEASER) release --snapshot --clean --config -
+
+# Installed from the package, from the archive and with go install, it finds a fault.
+installed: package
+	PORT=$(PORT) test/packaging/installed.sh
 
 # The packages that have goroutines, under the race detector. Needs a C compiler.
 race:

@@ -1,15 +1,14 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/settings"
-	stamped "github.com/mqttcheck/mqttcheck/internal/version"
 )
 
 // app is what every command has: the three streams of the process. Data goes
@@ -26,6 +25,9 @@ func mqttcheck(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	a := &app{args: append([]string{"mqttcheck"}, args...), stdin: stdin, stdout: stdout, stderr: stderr}
 	root := a.root()
 	root.SetArgs(args)
+	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
+		addCompletions(root)
+	}
 	code, text := exitCode(root.Execute())
 	if text != "" {
 		fmt.Fprintln(stderr, "mqttcheck:", message.OneLine(text))
@@ -55,7 +57,6 @@ func (a *app) root() *cobra.Command {
 	root.SetVersionTemplate("mqttcheck {{.Version}}\n")
 	root.Flags().Bool("version", false, "show the version")
 	root.SetHelpCommand(&cobra.Command{Use: "no-help", Hidden: true})
-	root.CompletionOptions.HiddenDefaultCmd = true
 	root.AddGroup(
 		&cobra.Group{ID: "check", Title: "Check a broker"},
 		&cobra.Group{ID: "understand", Title: "Understand"},
@@ -78,6 +79,7 @@ func (a *app) commands() []*cobra.Command {
 		newReport(),
 		newCompare(),
 		a.serveCommand(),
+		a.completionCommand(),
 		a.versionCommand(),
 	})
 }
@@ -104,18 +106,3 @@ func arguments(least, most int, message string) cobra.PositionalArgs {
 		return nil
 	}
 }
-
-func (a *app) versionCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "version",
-		Short: "Show the version",
-		Args:  arguments(0, 0, "version takes no arguments"),
-		Run:   func(*cobra.Command, []string) { fmt.Fprintln(a.stdout, "mqttcheck", version()) },
-	}
-}
-
-// release is set by the linker where the program is packaged (-X main.release=VERSION).
-var release string
-
-// version returns the version that the packager or Go stamped on the program.
-func version() string { return cmp.Or(release, stamped.Module()) }

@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# The second step of action.yml: runs the suite, and ends with its exit code.
+set -euo pipefail
+
+fail() {
+  echo "::error title=mqttcheck::$1"
+  exit 2
+}
+
+# Without an address mqttcheck would test its own broker, and the step would pass.
+[[ -n ${INPUT_URL:-}${INPUT_CONFIG:-}${MQTTCHECK_URL:-} ]] || fail "give the input url or config"
+out=${INPUT_OUT:-mqttcheck-out}
+[[ $out != *[$'\r\n']* ]] || fail "the input out has a line break"
+
+args=(--annotations "--json=$out/result.json" "--html=$out/report.html" "--markdown=$out/report.md" "--junit=$out/junit.xml")
+if [[ -n ${INPUT_URL:-} ]]; then args+=("$INPUT_URL"); fi
+if [[ -n ${INPUT_CONFIG:-} ]]; then args+=("--config=$INPUT_CONFIG"); fi
+if [[ -n ${INPUT_START:-} ]]; then args+=("--start=$INPUT_START"); fi
+if [[ -n ${INPUT_BASELINE:-} ]]; then args+=("--baseline=$INPUT_BASELINE"); fi
+more=${INPUT_ARGS:-}
+if [[ $more == *[![:space:]]* ]]; then
+  # xargs understands quotes, and expands nothing.
+  words=$(xargs printf '%s\n' <<<"$more") || fail "the input args has an unmatched quote"
+  while IFS= read -r word; do args+=("$word"); done <<<"$words"
+fi
+
+mkdir -p -- "$out"
+rm -f -- "$out"/{result.json,report.html,report.md,junit.xml} # of an earlier step
+status=0
+mqttcheck run "${args[@]}" || status=$?
+
+echo "exit-code=$status" >>"$GITHUB_OUTPUT"
+if [[ -f $out/result.json ]]; then echo "result=$out/result.json" >>"$GITHUB_OUTPUT"; fi
+if [[ -f $out/report.md ]]; then cat -- "$out/report.md" >>"$GITHUB_STEP_SUMMARY"; fi
+exit "$status"
