@@ -13,7 +13,7 @@ import (
 // a run failing for it.
 type Known struct {
 	Verdict   Verdict // Fail, which covers Inconclusive, or Inconclusive alone
-	Statement string  // or the kind of a [Finding]
+	Statement string  // or the kind of a [Finding] or a [Campaign]
 	Check     string  // its id, or its name in a released version; "": every check of the statement
 	Reason    string  // why it is accepted: the comment at the end of the line
 }
@@ -23,9 +23,23 @@ func (k Known) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%s %s %s", k.Verdict, k.Statement, k.Check))
 }
 
+// withReason returns the whole line.
+func (k Known) withReason() string {
+	if k.Reason == "" {
+		return k.String()
+	}
+	return k.String() + "  # " + oneLine(k.Reason)
+}
+
+// ofCampaign tells whether the line is about a finding of fuzz or soak.
+func (k Known) ofCampaign() bool { return slices.Contains(campaignKinds, k.Statement) }
+
 // id returns the id of the check that the line is about, or "" when it is about
 // every check of the statement.
 func (k Known) id() string {
+	if k.ofCampaign() {
+		return k.Check
+	}
 	if id, released := successor(versionOf(k.Statement), k.Check); released {
 		return checkid.ForStatement(k.Statement, id)
 	}
@@ -85,6 +99,12 @@ type Baseline struct {
 // WithBaseline returns the result as it would be had the run been given that baseline,
 // in place of the one that it had, if any. The name of the file is only shown.
 func (r Result) WithBaseline(file string, known []Known) Result {
+	if r.Campaign != nil {
+		r.Findings = slices.Clone(r.Findings)
+		r.compareCampaign(file, known)
+		r.Run.ExitCode = r.ExitCode()
+		return r
+	}
 	r.Findings, r.Statements = r.incidents(), slices.Clone(r.Statements)
 	for i := range r.Findings {
 		r.Findings[i].Known, r.Findings[i].KnownReason = false, ""

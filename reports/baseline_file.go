@@ -29,15 +29,23 @@ func WriteBaseline(w io.Writer, r Result) error { return RewriteBaseline(w, r, s
 
 // RewriteBaseline is [WriteBaseline] for a file that is replaced: each entry keeps the
 // reason that old has for it, or for its whole statement. Lines of old that are no
-// entries are ignored.
+// entries are ignored. Entries of other commands stay, so run, fuzz and soak can share a file.
+// A campaign is a sample, so it also keeps all that the baseline which it was given has for it.
 func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 	switch _, recurs := r.ending(); {
+	case r.Campaign != nil && !r.Run.Interrupted && (!r.Run.Partial || r.has(Failure)):
 	case !recurs && (r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone):
 		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
 	case !r.tested():
 		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the broker", ErrIncomplete)
 	}
-	reasons := reasonsIn(old)
+	former := entriesIn(old)
+	reasons := map[[2]string]string{}
+	for _, k := range former {
+		if k.Reason != "" {
+			reasons[[2]string{k.Statement, k.id()}] = k.Reason
+		}
+	}
 	b := bufio.NewWriter(w)
 	written := map[string]bool{}
 	write := func(k Known) {
@@ -46,24 +54,27 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 			return
 		}
 		written[line] = true
-		if reason := cmp.Or(reasons[[2]string{k.Statement, k.Check}], reasons[[2]string{k.Statement, ""}], k.Reason); reason != "" {
-			line += "  # " + oneLine(reason)
-		}
-		fmt.Fprintln(b, line)
+		k.Reason = cmp.Or(reasons[[2]string{k.Statement, k.Check}], reasons[[2]string{k.Statement, ""}], k.Reason)
+		fmt.Fprintln(b, k.withReason())
 	}
 	fmt.Fprintf(b, "# Known failures of %s: with --baseline, mqttcheck fails only for others.\n", r.broker())
-	fmt.Fprintf(b, "# An entry is a verdict, a statement and a check id; without an id it covers the whole statement.\n")
+	if r.Campaign == nil {
+		fmt.Fprintf(b, "# An entry is a verdict, a statement and a check id; without an id it covers the whole statement.\n")
+	}
 	fmt.Fprintf(b, "# A comment at the end of an entry is its reason, and --write-baseline keeps it.\n")
 	if len(r.Run.Selectors) > 0 {
 		fmt.Fprintf(b, "# Only of what was selected: %s\n", oneLine(strings.Join(r.Run.Selectors, " ")))
 	}
-	for _, f := range r.Findings {
-		for i, k := range f.lines() {
+	writeAll := func(heading string, list []Known) {
+		for i, k := range list {
 			if i == 0 {
-				fmt.Fprintf(b, "\n# %s\n", f.title())
+				fmt.Fprintf(b, "\n# %s\n", heading)
 			}
 			write(k)
 		}
+	}
+	for _, f := range r.Findings {
+		writeAll(f.title(), r.linesOf(f))
 	}
 	for _, s := range r.Statements {
 		heading := "\n# " + oneLine(s.Summary) + "\n"
@@ -75,20 +86,36 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 			}
 		}
 	}
+	own := func(k Known) bool { return !k.ofCampaign() }
+	if c := r.Campaign; c != nil {
+		own = func(k Known) bool { return k.Statement == c.Kind }
+		writeAll("Not met by the last campaign", entriesIn(strings.NewReader(strings.Join(c.Unseen, "\n"))))
+	}
+	writeAll("Of other commands", slices.DeleteFunc(former, own))
 	return b.Flush()
 }
 
-// reasonsIn returns the reasons in a baseline by statement and check id. What cannot be
-// read as one has none: it is about to be replaced, and a typo must not cost the others.
-func reasonsIn(baseline io.Reader) map[[2]string]string {
-	reasons := map[[2]string]string{}
+// linesOf returns the baseline that accepts a finding, unless its checks stand for it.
+func (r Result) linesOf(f Finding) (list []Known) {
+	if r.Campaign == nil || f.Severity != Failure {
+		return f.lines()
+	}
+	for _, key := range f.Checks {
+		list = append(list, Known{Fail, oneLine(r.Campaign.Kind), oneLine(key), f.KnownReason})
+	}
+	return list
+}
+
+// entriesIn returns the entries of a baseline that is about to be replaced. What cannot be
+// read is left out: a typo must not cost the others.
+func entriesIn(baseline io.Reader) (list []Known) {
 	data, _ := readText(baseline, "baseline", maxBaselineBytes, "")
 	for _, line := range entries(data) {
-		if k, err := parseKnown(line); err == nil && k.Reason != "" {
-			reasons[[2]string{k.Statement, k.id()}] = k.Reason
+		if k, err := parseKnown(line); err == nil {
+			list = append(list, k)
 		}
 	}
-	return reasons
+	return list
 }
 
 // entries yields the lines of a baseline that are not empty or a comment, with their numbers.
@@ -154,18 +181,21 @@ func parseKnown(line string) (Known, error) {
 		return Known{}, fmt.Errorf("write fail or inconclusive, a statement and a check id, not %s", quote(line))
 	}
 	statement, _, commented := strings.Cut(words[1], "#")
-	if _, ok := normative.Lookup(statement); !ok && !slices.Contains(acceptable, statement) {
+	if _, ok := normative.Lookup(statement); !ok && !slices.Contains(acceptable, statement) && !slices.Contains(campaignKinds, statement) {
 		return Known{}, fmt.Errorf("no statement is called %s: mqttcheck list shows them", quote(words[1]))
 	}
 	k, rest := Known{Verdict: verdict, Statement: statement}, strings.Join(words[2:], " ")
 	switch {
 	case commented:
 		rest = strings.Join(words[1:], " ")[len(statement):]
-	case slices.Contains(acceptable, statement):
+	case slices.Contains(acceptable, statement) || k.ofCampaign():
 		id, _, _ := strings.Cut(rest, "#")
 		k.Check = strings.TrimSpace(id)
 	default:
 		k.Check = withoutComment(versionOf(statement), rest)
+	}
+	if k.ofCampaign() && k.Check == "" {
+		return Known{}, fmt.Errorf("write the key of a finding after %s", k)
 	}
 	k.Reason = strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(rest[len(k.Check):]), "#"))
 	return k, nil
@@ -205,7 +235,7 @@ func CheckBaseline(known []Known, cites map[string][]string) (warnings []string)
 func (k Known) problem(cites map[string][]string) string {
 	const remedy = "correct or remove the line, or write the baseline again with --write-baseline"
 	id := k.id()
-	if cites == nil || id == "" || checkid.SumsUp(id) {
+	if cites == nil || k.ofCampaign() || id == "" || checkid.SumsUp(id) {
 		return ""
 	}
 	if spec, ok := checkid.FamilySpec(id); ok && cites[spec] != nil {

@@ -66,29 +66,9 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	l.addFormat(outcomes)
 	l.addHistory(outcomes)
 	l.addSent(outcomes)
-	r := Result{
-		SchemaVersion: SchemaVersion,
-		Tool:          Tool{Name: "mqttcheck", Version: info.Tool},
-		Run: Run{
-			ID: info.ID, Seed: info.Seed, Command: MaskCommand(info.Command),
-			Started: info.Started.UTC(), DurationMs: millis(info.Duration),
-			Versions: info.Versions, Selectors: info.Selectors, Depth: info.Depth, Strict: info.Strict,
-			Partial:       info.PartialReason != "" || info.Interrupted || info.BrokerGone,
-			PartialReason: info.PartialReason, Interrupted: info.Interrupted, BrokerGone: info.BrokerGone,
-		},
-		Target: info.Target, Broker: info.Broker,
-		Findings:     incidentFindings(info, outcomes),
-		Statements:   statements(info, l),
-		Observations: observations(outcomes),
-	}
+	r := newResult(info)
+	r.Findings, r.Statements, r.Observations = incidentFindings(info, outcomes), statements(info, l), observations(outcomes)
 	r.Leftovers, r.LeftoversOmitted = leftovers(all)
-	r.Target.URL = MaskURL(r.Target.URL)
-	for i, u := range r.Target.Also {
-		r.Target.Also[i] = MaskURL(u)
-	}
-	if r.Run.Partial && r.Run.PartialReason == "" {
-		r.Run.PartialReason = r.whyPartial()
-	}
 	for _, o := range outcomes {
 		r.Run.Scenarios.add(o.played)
 	}
@@ -100,6 +80,30 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	r.Summary = summarize(r, len(outcomes))
 	r.Run.ExitCode = r.ExitCode()
 	r.Summary.Conformant = r.conformant()
+	return r
+}
+
+// newResult returns a result that has only what info says of the run.
+func newResult(info RunInfo) Result {
+	r := Result{
+		SchemaVersion: SchemaVersion,
+		Tool:          Tool{Name: "mqttcheck", Version: info.Tool},
+		Run: Run{
+			ID: info.ID, Seed: info.Seed, Command: MaskCommand(info.Command),
+			Started: info.Started.UTC(), DurationMs: millis(info.Duration),
+			Versions: info.Versions, Selectors: info.Selectors, Depth: info.Depth, Strict: info.Strict,
+			Partial:       info.PartialReason != "" || info.Interrupted || info.BrokerGone,
+			PartialReason: info.PartialReason, Interrupted: info.Interrupted, BrokerGone: info.BrokerGone,
+		},
+		Target: info.Target, Broker: info.Broker,
+	}
+	r.Target.URL = MaskURL(r.Target.URL)
+	for i, u := range r.Target.Also {
+		r.Target.Also[i] = MaskURL(u)
+	}
+	if r.Run.Partial && r.Run.PartialReason == "" {
+		r.Run.PartialReason = r.whyPartial()
+	}
 	return r
 }
 

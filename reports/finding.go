@@ -31,6 +31,7 @@ type Finding struct {
 	// ID is unique in a result, and the same in every run that shows the fault in the same checks.
 	ID string `json:"id"`
 	// Kind is "violation", an incident ("died", "stalled", "stopped-routing"), "late-resume" or "late-qos0".
+	// A campaign has "defect" for what violates no statement, such as a crash or a leak.
 	Kind string `json:"kind"`
 	// Title says what the broker did.
 	Title string `json:"title"`
@@ -51,7 +52,8 @@ type Finding struct {
 	// Links has the address in the OASIS text of the section of each statement.
 	Links map[string]string `json:"links,omitempty"`
 	// Checks are the ids of those that show it, first that of the trace. Of an incident
-	// they are those that may have caused it, the most likely first.
+	// they are those that may have caused it, the most likely first. Of a campaign they
+	// are its keys in a baseline.
 	Checks []string `json:"checks"`
 	// Command runs only the first of the checks again.
 	Command string `json:"command,omitempty"`
@@ -65,6 +67,10 @@ type Finding struct {
 	KnownReason string `json:"knownReason,omitempty"`
 	// Trace is the smallest trace that shows it.
 	Trace []Event `json:"trace,omitempty"`
+	// Facts are what a campaign adds, such as how often it recurs.
+	Facts []Fact `json:"facts,omitempty"`
+	// Output is what the broker wrote about it, such as a stack.
+	Output string `json:"output,omitempty"`
 }
 
 // Violation is the kind of a finding that sums up failed checks and warnings.
@@ -95,7 +101,14 @@ func (r Result) incidents() []Finding {
 
 // addViolations adds the findings that sum up the checks, and completes and orders all.
 func (r *Result) addViolations() {
-	r.Findings = append(r.incidents(), r.violations()...)
+	if r.Campaign == nil {
+		r.Findings = append(r.incidents(), r.violations()...)
+		r.orderFindings()
+	}
+}
+
+// orderFindings gives the findings their ids, commands and links, and orders them.
+func (r *Result) orderFindings() {
 	again, taken := r.rerun(), map[string]int{}
 	for i := range r.Findings {
 		f := &r.Findings[i]
@@ -103,7 +116,7 @@ func (r *Result) addViolations() {
 		if taken[f.ID]++; taken[f.ID] > 1 {
 			f.ID += fmt.Sprintf("-%d", taken[f.ID])
 		}
-		if selectors := slices.Concat(f.Checks, f.Statements); len(f.Checks) > 0 || f.Kind == Violation {
+		if selectors := slices.Concat(f.Checks, f.Statements); r.Campaign == nil && (len(f.Checks) > 0 || f.Kind == Violation) {
 			f.Command = again.Of(clip(selectors[0], maxKeyBytes))
 		}
 		f.Links = map[string]string{}

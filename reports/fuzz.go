@@ -1,114 +1,219 @@
 package reports
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
-// fuzzSummary is what fuzz --json writes, as far as the page shows it.
+// fuzzFile is what fuzz --json writes, as far as the reports show it.
+type fuzzFile struct {
+	Broker  string
+	Seed    uint64
+	Seeds   []uint64 // of merged campaigns
+	Summary fuzzSummary
+}
+
 type fuzzSummary struct {
-	Broker  string `json:"broker"`
-	Seed    uint64 `json:"seed"`
-	Summary struct {
-		Conversations int            `json:"conversations"`
-		Packets       int            `json:"packets"`
-		Received      int            `json:"received"`
-		Seconds       float64        `json:"seconds"`
-		Restarts      int            `json:"restarts"`
-		Cells         int            `json:"cells"`
-		Next          uint64         `json:"next"`
-		Answers       map[string]int `json:"answers"`
-		Seen          map[string]int `json:"seen"`
-		Findings      []fuzzFinding  `json:"findings"`
-		Coverage      []fuzzCell     `json:"coverage"`
-		Profile       []string       `json:"profile"`
-		Notes         []string       `json:"notes"`
-		Ended         string         `json:"ended"`
-	} `json:"summary"`
+	Conversations, Packets, Received, Restarts, Cells int
+	Seconds, Idle                                     float64
+	Time                                              struct{ Search, Corpus, Minimising, Resources, Recovery, Finishing, Beside float64 }
+	Next                                              uint64
+	Answers, Seen                                     map[string]int
+	Findings                                          []fuzzFinding
+	Coverage                                          []struct {
+		Version, State, Packet, Validity string
+		Times                            int
+	}
+	Profile, Notes []string
+	Ended          string
 }
 
-// fuzzFinding is one finding.
 type fuzzFinding struct {
-	Oracle    string `json:"oracle"`
-	Key       string `json:"key"`
-	About     string `json:"about"`
-	Seed      string `json:"seed"`
-	Packets   int    `json:"packets"`
-	Bytes     int    `json:"bytes"`
-	Minimised bool   `json:"minimised"`
-	Script    string `json:"script"`
-	File      string `json:"file"`
-}
-
-// fuzzCell is one situation of the coverage.
-type fuzzCell struct {
-	Version  string `json:"version"`
-	State    string `json:"state"`
-	Packet   string `json:"packet"`
-	Validity string `json:"validity"`
-	Times    int    `json:"times"`
-}
-
-// fuzzPage is what the template sees.
-type fuzzPage struct {
-	fuzzSummary
-	Columns []string // states
-	Rows    []fuzzRow
-	Answers []fuzzCount
-}
-
-// fuzzRow is one kind of packet over the states: how often in each.
-type fuzzRow struct {
-	Name  string
-	Times []int
-}
-
-type fuzzCount struct {
-	Name  string
-	Times int
+	Oracle, Key, About, Seed, File       string
+	Statement, Cause, Expected, Observed string
+	Recurs, Output                       string
+	IDs                                  []string
+	Packets, Times, Avoided              int
+	Minimised, Known, Intermittent       bool
+	Trace                                []Event
 }
 
 // FuzzHTML writes the summary of a fuzz campaign, in the JSON that fuzz --json
-// writes, as one file that asks for nothing from outside and runs no script.
+// writes, as the page of [HTML].
 func FuzzHTML(w io.Writer, summary []byte) error {
-	var p fuzzPage
-	if err := json.Unmarshal(summary, &p.fuzzSummary); err != nil {
-		return fmt.Errorf("reports: read the summary: %w", err)
+	r, err := FuzzResult(RunInfo{}, summary)
+	if err != nil {
+		return err
 	}
-	p.table()
-	for _, name := range slices.Sorted(maps.Keys(p.Summary.Answers)) {
-		p.Answers = append(p.Answers, fuzzCount{name, p.Summary.Answers[name]})
-	}
-	return writePage(w, "fuzz.gohtml", p)
+	return HTML(w, r)
 }
 
-// table lays the coverage out: kinds of packets by version and validity over
-// states.
-func (p *fuzzPage) table() {
-	for _, c := range p.Summary.Coverage {
-		if !slices.Contains(p.Columns, c.State) {
-			p.Columns = append(p.Columns, c.State)
+// FuzzResult makes the result of a fuzz campaign from the JSON that fuzz --json writes.
+// That has the broker, the seed and the duration, which info need not have.
+func FuzzResult(info RunInfo, summary []byte) (Result, error) {
+	var file fuzzFile
+	if err := json.Unmarshal(summary, &file); err != nil {
+		return Result{}, fmt.Errorf("reports: read the summary: %w", err)
+	}
+	s := file.Summary
+	info.Target.URL, info.Seed, info.Duration = file.Broker, int64(file.Seed), time.Duration(s.Seconds*float64(time.Second))
+	if s.Ended != "" {
+		info.BrokerGone, info.PartialReason = true, s.Ended
+	}
+	flags := replayFlags(MaskCommand(info.Command))
+	var faults []Fault
+	for _, f := range s.Findings {
+		f.Times = cmp.Or(f.Times, s.Seen[f.Oracle+"-"+f.Key])
+		fault := f.fault()
+		if f.File != "" {
+			fault.Command = shellJoin(append([]string{"mqttcheck", "replay", f.File, MaskURL(file.Broker)}, flags...))
+		}
+		faults = append(faults, fault)
+	}
+	c := Campaign{
+		Kind: "fuzz", Done: plural(s.Conversations, "test case", "test cases"), Facts: file.facts(), Notes: s.Notes,
+		Tables: []Table{s.coverage(), s.answers()},
+	}
+	return BuildCampaign(info, c, faults), nil
+}
+
+// replayFlags returns those arguments of fuzz that replay needs too.
+func replayFlags(args []string) (flags []string) {
+	for i := 0; i < len(args); i++ {
+		name, _, assigned := strings.Cut(args[i], "=")
+		switch {
+		case name == "--allow-remote" || slices.Contains(keptSwitches, name):
+			flags = append(flags, args[i])
+		case name != "--against" && !valueFlags[name].keep:
+		case assigned || i+1 == len(args):
+			flags = append(flags, args[i])
+		default:
+			flags, i = append(flags, name, args[i+1]), i+1
 		}
 	}
-	slices.Sort(p.Columns)
-	rows := map[string][]int{}
-	for _, c := range p.Summary.Coverage {
+	return flags
+}
+
+// fuzzTitles are those of findings without a statement, by oracle and key or by oracle.
+var fuzzTitles = map[string]string{
+	"crash":            "The broker crashes",
+	"crash-bystander":  "The broker closes the connection of an uninvolved client",
+	"hang":             "The broker stops answering its clients",
+	"hang-bystander":   "The broker stops answering an uninvolved client",
+	"hang-busy-loop":   "The broker stays busy with no client connected",
+	"leak-memory":      "The broker leaks memory",
+	"leak-threads":     "The broker leaks threads",
+	"leak-descriptors": "The broker leaks file descriptors",
+	"sanitizer":        "A sanitizer reports an error in the broker",
+	"differ":           "Two brokers respond differently",
+}
+
+func (f fuzzFinding) fault() Fault {
+	name := f.Oracle + "-" + f.Key
+	fault := Fault{
+		Keys: f.IDs, Statement: f.Statement, Cause: f.Cause, Expected: f.Expected, Observed: cmp.Or(f.Observed, f.About),
+		Warning: f.Intermittent, Trace: f.Trace, Output: f.Output,
+	}
+	if len(f.IDs) == 0 {
+		fault.Keys = []string{name}
+	}
+	if f.Statement == "" {
+		fault.Title = cmp.Or(fuzzTitles[name], fuzzTitles[f.Oracle])
+	}
+	if fault.Title != "" && fuzzTitles[name] == "" && f.Key != "broker" {
+		fault.Title += " (" + strings.TrimPrefix(f.Key, "process-") + ")"
+	}
+	fact := func(name, value string) { fault.Facts = append(fault.Facts, Fact{name, value}) }
+	if f.Times > 0 {
+		fact("Seen", plural(f.Times, "time", "times")+", as in test case "+f.Seed)
+	}
+	if f.Avoided > 0 {
+		fact("Not sent", plural(f.Avoided, "test case", "test cases")+" that would probably cause it")
+	}
+	if f.Known {
+		return fault
+	}
+	script := plural(f.Packets, "packet", "packets") + ", minimised"
+	if !f.Minimised {
+		script = plural(f.Packets, "packet", "packets") + ", not fully minimised"
+	}
+	if fact("Script", script); f.Recurs != "" {
+		fact("Recurs", f.Recurs)
+	}
+	return fault
+}
+
+func (file fuzzFile) facts() []Fact {
+	s, seconds := file.Summary, max(file.Summary.Seconds, 0.001)
+	facts := []Fact{{"Test cases", fmt.Sprintf("%d (%.0f per second) in %d situations; %d packets sent, %d received",
+		s.Conversations, float64(s.Conversations)/seconds, s.Cells, s.Packets, s.Received)}}
+	if len(file.Seeds) > 0 {
+		facts = append(facts, Fact{"Seeds", strings.Trim(fmt.Sprint(file.Seeds), "[]")})
+	} else {
+		facts = append(facts, Fact{"Seed", fmt.Sprintf("%d; the next test case is number %d", file.Seed, s.Next)})
+	}
+	var shares []string
+	for _, part := range []struct {
+		seconds float64
+		what    string
+	}{
+		{s.Time.Search, "new test cases"}, {s.Time.Corpus, "the corpus"}, {s.Time.Minimising, "minimising with the broker alone"},
+		{s.Time.Resources, "checking resources"}, {s.Time.Recovery, "health checks and restarts"}, {s.Time.Finishing, "finishing"},
+	} {
+		if share := 100 * part.seconds / seconds; share >= 0.5 {
+			shares = append(shares, fmt.Sprintf("%.0f %% %s", share, part.what))
+		}
+	}
+	if len(shares) > 0 {
+		facts = append(facts, Fact{"Time", strings.Join(shares, ", ")})
+	}
+	if s.Time.Beside > 0 {
+		facts = append(facts, Fact{"Minimising", duration(1000*s.Time.Beside) + " beside the search, summed over all findings"})
+	}
+	facts = append(facts, Fact{"Timeouts", fmt.Sprintf("%.1f %% of the workers' time", 100*s.Idle)})
+	if s.Restarts > 0 {
+		facts = append(facts, Fact{"Restarts", fmt.Sprint(s.Restarts, " after a crash or hang")})
+	}
+	for _, line := range s.Profile {
+		facts = append(facts, Fact{"Saw", line})
+	}
+	return facts
+}
+
+// coverage has a row for each kind of packet, and a column for each state of a client.
+func (s fuzzSummary) coverage() Table {
+	states, times := map[string]bool{}, map[string]map[string]string{}
+	for _, c := range s.Coverage {
 		name := strings.Join([]string{c.Packet, c.Validity, c.Version}, " ")
-		if rows[name] == nil {
-			rows[name] = make([]int, len(p.Columns))
+		if times[name] == nil {
+			times[name] = map[string]string{}
 		}
-		rows[name][slices.Index(p.Columns, c.State)] = c.Times
+		states[c.State], times[name][c.State] = true, strconv.Itoa(c.Times)
 	}
-	for _, name := range slices.Sorted(maps.Keys(rows)) {
-		p.Rows = append(p.Rows, fuzzRow{name, rows[name]})
+	columns := slices.Sorted(maps.Keys(states))
+	columns = columns[:min(len(columns), maxFacts)]
+	t := Table{Title: "Packets sent, by the state of the client", Rows: [][]string{append([]string{"Packet"}, columns...)}}
+	for _, name := range slices.Sorted(maps.Keys(times)) {
+		row := []string{name}
+		for _, state := range columns {
+			row = append(row, times[name][state])
+		}
+		t.Rows = append(t.Rows, row)
 	}
+	return t
 }
 
-// Rate returns how many of n fall to a second of the campaign.
-func (p fuzzPage) Rate(n int) string {
-	return fmt.Sprintf("%.0f", float64(n)/max(p.Summary.Seconds, 0.001))
+func (s fuzzSummary) answers() Table {
+	t := Table{Title: "Packets received", Rows: [][]string{{"Packet and code", "Times"}}}
+	for _, name := range slices.Sorted(maps.Keys(s.Answers)) {
+		t.Rows = append(t.Rows, []string{name, strconv.Itoa(s.Answers[name])})
+	}
+	return t
 }

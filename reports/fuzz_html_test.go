@@ -16,7 +16,7 @@ func TestFuzzHTML(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := b.String()
-	for _, want := range []string{"1 found", "crash: process", "seen 3 times", "&lt;b&gt;panic", "not judged: leaks", "60 a second", "CONNECT malformed 5", "&#39;found/x y.mqr&#39;", "A open 5\nA &gt; 10 00", "CONNACK 00"} {
+	for _, want := range []string{"1 finding in 120 test cases", "The broker crashes", "3 times", "&lt;b&gt;panic", "not judged: leaks", "60 per second", "CONNECT malformed 5", "&#39;found/x y.mqr&#39;", "CONNACK 00"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q", want)
 		}

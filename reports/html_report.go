@@ -34,6 +34,7 @@ type reportPage struct {
 	Announced               []pair
 	Behaviours              []behaviour
 	Left                    *leftoverNote
+	Facts                   []pair // of a campaign
 }
 
 // findingCard is a finding with what the page shows beside its fields.
@@ -45,6 +46,7 @@ type findingCard struct {
 	Rules        []Statement
 	Details      []pair
 	MoreChecks   int
+	OfCampaign   bool
 	Evidence     template.HTML
 	Capture      template.URL
 }
@@ -80,6 +82,7 @@ func newReportPage(r Result) *reportPage {
 	p := &reportPage{
 		Result: r, Head: r.headline(), Name: r.broker(), Versions: r.versions(" and "), Command: shellJoin(r.Run.Command),
 		Levels: levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
+		Facts: r.campaignFacts(),
 	}
 	lookUp, again := statementsByID(r), r.rerun()
 	findingsOf, taken := map[string][]*findingCard{}, map[string]int{}
@@ -124,6 +127,7 @@ func (r Result) findingCard(f Finding, lookUp func(string) Statement) *findingCa
 	if f.Confirmation != late { // the title says how late
 		card.Details = Check{Confirmation: f.Confirmation}.details()
 	}
+	card.Details, card.OfCampaign = append(card.Details, shownFacts(f.Facts)...), r.Campaign != nil
 	return card
 }
 

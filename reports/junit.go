@@ -134,7 +134,11 @@ func junitRun(r Result) *junitSuite {
 		c.Error = &junitOutcome{Message: message, Type: fmt.Sprintf("exit code %d", code), Body: junitUndecided(r)}
 	}
 	s := &junitSuite{Name: "mqttcheck", Package: "mqttcheck.run", Time: seconds(0)}
-	for _, f := range r.incidents() {
+	findings := r.incidents()
+	if r.Campaign != nil { // it has no checks
+		findings, s.Package = r.Findings, "mqttcheck."+anchorText(r.Campaign.Kind)
+	}
+	for _, f := range findings {
 		s.add(junitFinding(r, f), 0)
 	}
 	s.add(c, 0)

@@ -49,13 +49,14 @@ var resultShape = func() shape {
 	checks := shape{&quota{"checks", maxResultChecks}, map[string]shape{"trace": events}}
 	return shape{fields: map[string]shape{
 		"statements":   {&quota{"statements", maxStatements}, map[string]shape{"checks": checks}},
-		"findings":     {other.quota, map[string]shape{"statements": other, "checks": other, "links": other, "trace": events}},
+		"findings":     {other.quota, map[string]shape{"statements": other, "checks": other, "links": other, "facts": other, "trace": events}},
 		"observations": {quota: &quota{"observations", maxObservations}},
 		"leftovers":    other,
 		"run":          {fields: map[string]shape{"command": other, "versions": other, "selectors": other}},
 		"target":       {fields: map[string]shape{"also": other}},
 		"broker":       {fields: map[string]shape{"announced": other, "offered": other, "features": other}},
 		"summary":      {fields: map[string]shape{"byLevel": other, "bySection": other}},
+		"campaign":     {fields: map[string]shape{"facts": other, "notes": other, "unseen": other, "tables": {other.quota, map[string]shape{"rows": other}}}},
 		"baseline":     {fields: map[string]shape{"fixed": other}},
 	}}
 }()

@@ -89,6 +89,11 @@ func markdownLists(r Result, room int) string {
 	list(plural(len(fixed), "baseline entry is", "baseline entries are")+" fixed, and can be removed", fixed)
 	list(plural(len(known), "known failure", "known failures"), findingItems(known))
 	list(plural(len(warnings), "warning", "warnings"), findingItems(warnings))
+	var facts []item
+	for _, p := range r.campaignFacts() {
+		facts = append(facts, item{verdict: Info, text: p.Name + ": " + p.Value})
+	}
+	list("This run", facts)
 	list("Undecided", r.undecided())
 	list("Skipped", r.reasons(Skip))
 	list("Not supported by the broker", r.reasons(Unsupported))

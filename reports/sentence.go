@@ -21,6 +21,9 @@ func (h headline) verdict() Verdict {
 }
 
 func (r Result) headline() headline {
+	if r.Campaign != nil {
+		return r.campaignHeadline()
+	}
 	h := r.outcomeInWords()
 	all := r.Summary.ByVerdict
 	clauses := []string{h.Detail}
@@ -165,6 +168,9 @@ func (r Result) footer() string {
 	done := plural(r.Summary.Checks, "check", "checks")
 	if n := r.Run.Scenarios.Played; n > 0 {
 		done += " and " + plural(n, "generated scenario", "generated scenarios")
+	}
+	if r.Campaign != nil {
+		done = oneLine(clip(r.Campaign.Done, maxTitle))
 	}
 	return done + " in " + duration(r.Run.DurationMs)
 }

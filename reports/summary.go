@@ -15,16 +15,21 @@ func statements(info RunInfo, l ledger) []Statement {
 	all := normative.All(info.Versions...)
 	list := make([]Statement, 0, len(all))
 	for _, n := range all {
-		s := Statement{
-			ID: n.Key, Section: n.Section, Title: n.Title, Level: n.Level(),
-			Actor: n.Actor, Testability: n.Testable, Summary: n.Summary,
-		}
+		s := statementOf(n)
 		if l.settle(&s, n); len(s.Checks) == 0 {
 			s.Verdict, s.Reason = untested(info, l, n)
 		}
 		list = append(list, s)
 	}
 	return list
+}
+
+// statementOf returns a statement that has no verdict yet.
+func statementOf(n normative.Statement) Statement {
+	return Statement{
+		ID: n.Key, Section: n.Section, Title: n.Title, Level: n.Level(),
+		Actor: n.Actor, Testability: n.Testable, Summary: n.Summary,
+	}
 }
 
 // untested says why no check of a statement ran.
@@ -168,6 +173,9 @@ func (r Result) ExitCode() int { return r.exitCode(true) }
 
 // exitCode is ExitCode with or without the baseline.
 func (r Result) exitCode(baseline bool) int {
+	if r.Campaign != nil {
+		return r.campaignExitCode(baseline)
+	}
 	var failed, unsure bool
 	for _, f := range r.incidents() {
 		failed = failed || f.Severity == Failure && !(baseline && f.Known)

@@ -84,6 +84,7 @@ func (t *textReport) brief(level, favoured int) {
 	}
 	t.fixed(d)
 	t.leftovers()
+	t.campaign()
 	if len(failures) > 1 { // they have scrolled off by now
 		t.list("Failures", numbered(failures), d)
 	}
@@ -114,6 +115,9 @@ func (t *textReport) header() {
 		parts = append(parts, Visible(clip(MaskURL(t.r.Target.URL), 200)))
 	}
 	selection := oneLine(clip(strings.Join(t.r.Run.Selectors, " "), maxTitle))
+	if t.r.Campaign != nil {
+		selection = oneLine(clip(t.r.Campaign.Kind, 20))
+	}
 	t.hang("", strings.Join(append(parts, cmp.Or(selection, t.r.versions(" and "))), " · "), nil)
 	t.printf("\n")
 }

@@ -67,7 +67,13 @@ func (t *textReport) findingBody(f Finding, d density) {
 	t.trace(t.r.view(f, rows), d)
 	t.field("Second run", secondRun(f.Confirmation, d))
 	t.violated(f, d)
-	if f.Kind != Violation && len(f.Checks) > 1 {
+	t.output(f.Output, d)
+	for _, p := range shownFacts(f.Facts) {
+		t.field(p.Name, p.Value)
+	}
+	if t.r.Campaign != nil {
+		t.field("Key", some(f.Checks, d.keys))
+	} else if f.Kind != Violation && len(f.Checks) > 1 {
 		t.field("Suspects", some(f.Checks, d.keys))
 	} else if d.verbose {
 		t.field("Checks", some(f.Checks, d.keys))
@@ -77,6 +83,19 @@ func (t *textReport) findingBody(f Finding, d density) {
 	}
 	t.field("Known", d.sentence(f.KnownReason))
 	t.verbatim("Run it", Visible(clip(f.Command, maxRerun+maxKeyBytes)))
+}
+
+// output prints the first lines of what the broker wrote.
+func (t *textReport) output(text string, d density) {
+	name, left := "Output", 2*d.rows
+	for line := range strings.Lines(text) {
+		if left--; left < 0 {
+			t.verbatim("", "…")
+			return
+		}
+		t.verbatim(name, Visible(clip(strings.TrimRight(strings.ReplaceAll(line, "\t", "  "), "\r\n"), maxTitle)))
+		name = ""
+	}
 }
 
 // secondRun says what running a check again has shown.

@@ -12,11 +12,18 @@ import (
 // everything prints the verbose report.
 func (t *textReport) everything() {
 	t.header()
-	t.profile()
+	if t.r.Campaign == nil {
+		t.profile()
+	}
 	failures, known, warnings := t.r.triage()
 	findings := slices.Concat(failures, known, warnings)
 	for i, f := range findings {
 		t.finding(i+1, f, complete)
+	}
+	if t.r.Campaign != nil {
+		t.campaign()
+		t.conclusion()
+		return
 	}
 	for _, s := range attention(t.r) {
 		t.statement(s)

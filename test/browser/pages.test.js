@@ -206,7 +206,7 @@ test("names stay in view while the heat map scrolls on a phone", () => visit("tw
 const states = {
   "report.html": () => [wrongPacket, missingPacket].map(cardOn).concat(anchor(malformedPacket), "features", "behaviour", "run"),
   "two.html": () => ["changes", anchor(malformedPacket), "features", "behaviour", "results"],
-  "fuzz.html": () => [""],
+  "fuzz.html": () => ["", "run"],
 };
 
 for (const [name, hashes] of Object.entries(states)) {

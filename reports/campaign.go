@@ -1,0 +1,251 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+)
+
+// Campaign is what a fuzz campaign or a soak test did. Its result has findings, and of
+// the statements only those that were violated.
+type Campaign struct {
+	Kind   string   `json:"kind"`             // the command: "fuzz" or "soak"
+	Done   string   `json:"done"`             // how much it did, such as "12000 test cases"
+	Facts  []Fact   `json:"facts,omitempty"`  // its figures
+	Notes  []string `json:"notes,omitempty"`  // what was not checked, or not reported
+	Tables []Table  `json:"tables,omitempty"` // further figures, which only the page shows
+	Unseen []string `json:"unseen,omitempty"` // its entries in the baseline that it did not meet, with their reasons
+}
+
+// campaignKinds are the commands that have a [Campaign]. In a baseline they stand in
+// the place of the statement.
+var campaignKinds = []string{"fuzz", "soak"}
+
+// Fact is a figure or remark with its name.
+type Fact struct {
+	Name  string `json:"name"`  // a word or two
+	Value string `json:"value"` // one line
+}
+
+// Table is figures in rows and columns.
+type Table struct {
+	Title string     `json:"title"` // its heading
+	Rows  [][]string `json:"rows"`  // the first has the names of the columns
+}
+
+// Fault is one thing that a campaign found.
+type Fault struct {
+	// Keys name it in a baseline, each with one word. The first is its id.
+	Keys []string
+	// Statement is the key of the statement that it violates, if there is one.
+	Statement string
+	// Cause is that of the judge. Faults without a Title that have the same cause become one finding.
+	Cause string
+	// Title says what the broker did. Without one, the statement and the marks of the trace decide.
+	Title              string
+	Expected, Observed string
+	Warning            bool // it fails nothing
+	Trace              []Event
+	Command            string // shows it again
+	Facts              []Fact
+	Output             string // of the broker, such as a stack
+}
+
+// defect is the kind of a campaign's finding that violates no statement, such as a crash.
+const defect = "defect"
+
+// BuildCampaign makes the result of a fuzz campaign or a soak test.
+func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
+	r := newResult(info)
+	r.Campaign = &c
+	r.Campaign.Unseen = nil
+	type group struct {
+		id    string
+		known bool
+	}
+	index, offences := map[group]int{}, map[int][]*offence{}
+	for _, fault := range faults {
+		f, o := r.addFault(fault)
+		f.accept(c.Kind, info.Known)
+		if o == nil || fault.Title != "" {
+			r.Findings = append(r.Findings, f)
+			continue
+		}
+		g := group{o.cause.id + " " + fault.Cause + " " + string(f.Severity), f.Known}
+		i, grouped := index[g]
+		if !grouped {
+			i, r.Findings = len(r.Findings), append(r.Findings, f)
+		}
+		index[g], offences[i] = i, append(offences[i], o)
+		all := &r.Findings[i]
+		all.Title = o.cause.titleOf(offences[i])
+		if grouped {
+			all.Checks = append(all.Checks, f.Checks...)
+			if !slices.Contains(all.Statements, fault.Statement) {
+				all.Statements = append(all.Statements, fault.Statement)
+			}
+		}
+	}
+	if info.BaselineFile != "" {
+		r.compareCampaign(info.BaselineFile, info.Known)
+	}
+	fillLists(&r)
+	r.orderFindings()
+	r.Summary = summarize(r, 0)
+	r.Run.ExitCode = r.ExitCode()
+	return r
+}
+
+// addFault adds the statement of a fault, and returns its finding. The offence is nil if it
+// has no statement.
+func (r *Result) addFault(fault Fault) (Finding, *offence) {
+	f := Finding{
+		Kind: defect, Title: fault.Title, Severity: Failure, Category: crash, Expected: fault.Expected, Observed: fault.Observed,
+		Checks: slices.Clone(fault.Keys), Command: fault.Command, Trace: fault.Trace, Facts: fault.Facts, Output: fault.Output,
+	}
+	if len(f.Checks) > 0 {
+		f.ID = f.Checks[0]
+	}
+	if fault.Warning {
+		f.Severity = Warning
+	}
+	n, ok := normative.Lookup(fault.Statement)
+	if !ok {
+		if f.Title == "" {
+			f.Title, f.Category = "The broker responds wrongly ("+f.ID+")", wrongResponse
+		}
+		return f, nil
+	}
+	i := slices.IndexFunc(r.Statements, func(s Statement) bool { return s.ID == n.Key })
+	if i < 0 {
+		i, r.Statements = len(r.Statements), append(r.Statements, statementOf(n))
+	}
+	s := &r.Statements[i]
+	if s.Verdict != Fail {
+		s.Verdict = f.verdict()
+	}
+	o := newOffence(s, &Check{Cause: fault.Cause, Trace: fault.Trace}, "")
+	if o.cause = knownCause(o); o.cause == nil {
+		o.cause = plainCause(o)
+	}
+	f.Kind, f.Statements, f.Category, f.Hint = Violation, []string{n.Key}, o.cause.category, o.cause.hint
+	return f, o
+}
+
+// accept marks a finding of a campaign as known if the baseline has its id, or each of its
+// statements as a whole.
+func (f *Finding) accept(kind string, known []Known) {
+	f.Known, f.KnownReason = false, ""
+	whole := map[string]bool{}
+	for _, k := range known {
+		own := k.Statement == kind && slices.Contains(f.Checks, k.Check)
+		if k.Verdict != Fail || !own && (k.Check != "" || !slices.Contains(f.Statements, k.Statement)) {
+			continue
+		}
+		whole[k.Statement] = true
+		f.Known = f.Known || own || len(whole) == len(f.Statements)
+		f.KnownReason = cmp.Or(f.KnownReason, k.Reason)
+	}
+	if !f.Known {
+		f.KnownReason = ""
+	}
+}
+
+// compareCampaign is compareWith for a campaign. That is a sample, so an entry that it
+// has not met is not called fixed.
+func (r *Result) compareCampaign(file string, known []Known) {
+	c := *r.Campaign
+	r.Campaign, r.Baseline, c.Unseen = &c, &Baseline{File: file, Fixed: []string{}}, nil
+	met := map[string]bool{}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		f.accept(c.Kind, known)
+		for _, key := range f.Checks {
+			met[key] = met[key] || f.Severity == Failure
+		}
+	}
+	for _, k := range known {
+		if k.Statement == c.Kind && !met[k.Check] {
+			met[k.Check], c.Unseen = true, append(c.Unseen, k.withReason())
+		}
+	}
+}
+
+// campaignExitCode is exitCode for a campaign, which goes on after a death if it can.
+func (r Result) campaignExitCode(baseline bool) int {
+	switch failures, known, _ := r.triage(); {
+	case r.Run.Interrupted:
+		return exitInterrupted
+	case len(failures) > 0 || !baseline && len(known) > 0:
+		return exitFail
+	case r.Run.BrokerGone:
+		return exitBroker
+	}
+	return 0
+}
+
+func (r Result) campaignHeadline() headline {
+	failures, known, warnings := r.triage()
+	done := " in " + oneLine(clip(r.Campaign.Done, maxTitle))
+	h := headline{Mood: "good", Head: "Nothing found", Detail: "no failure" + done}
+	switch {
+	case len(failures) > 0:
+		h = headline{Mood: "bad", Head: "The broker failed", Detail: plural(len(failures), "finding", "findings") + done}
+		if r.Baseline != nil {
+			h.Detail = plural(len(failures), "new finding", "new findings") + done
+		}
+	case r.Run.Partial:
+		h.Mood, h.Head = "open", "Partial run"
+	case len(known) > 0:
+		h.Head, h.Detail = "Nothing new", "no new failure"+done
+	}
+	if len(known) > 0 {
+		h.Detail += "; " + plural(len(known), "known failure", "known failures")
+	}
+	if len(warnings) > 0 {
+		h.Detail += "; " + plural(len(warnings), "warning", "warnings")
+	}
+	if r.Run.Partial {
+		h.Detail += "; it ended early (" + r.whyPartial() + ")"
+	}
+	h.Detail += "."
+	return h
+}
+
+// maxFacts bounds the facts and the notes that are shown of a campaign or a finding.
+const maxFacts = 40
+
+// shownFacts returns facts as visible lines.
+func shownFacts(facts []Fact) (list []pair) {
+	for _, f := range facts[:min(len(facts), maxFacts)] {
+		list = append(list, pair{oneLine(clip(f.Name, 40)), oneLine(clip(f.Value, 1000))})
+	}
+	return list
+}
+
+// campaignFacts returns the facts and notes of a campaign, and nothing for a run of the suite.
+func (r Result) campaignFacts() []pair {
+	if r.Campaign == nil {
+		return nil
+	}
+	var notes []Fact
+	for _, note := range r.Campaign.Notes {
+		notes = append(notes, Fact{"Note", note})
+	}
+	if n := len(r.Campaign.Unseen); n > 0 {
+		notes = append(notes, Fact{"Baseline", plural(n, "entry was", "entries were") + " not met this time"})
+	}
+	return append(shownFacts(r.Campaign.Facts), shownFacts(notes)...)
+}
+
+// campaign prints the facts and notes of a campaign.
+func (t *textReport) campaign() {
+	facts := t.r.campaignFacts()
+	for _, p := range facts {
+		t.field(p.Name, p.Value)
+	}
+	if len(facts) > 0 {
+		t.printf("\n")
+	}
+}
