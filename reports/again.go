@@ -16,6 +16,7 @@ var valueFlags = map[string]struct{ keep bool }{
 	"-h": {}, "--host": {}, "-p": {}, "--port": {}, // the URL stands there
 	"-u": {true}, "--username": {true}, "-P": {true}, "--password": {true}, "--start": {true},
 	"--cafile": {true}, "--cert": {true}, "--key": {true}, "--server-name": {true}, "--also": {true},
+	"--stop": {true}, "--kill": {true}, "--start-timeout": {true}, "--node": {true},
 }
 
 // defaultSeed is that of a run without --seed.

@@ -45,7 +45,7 @@ func maskUser(raw string) string {
 }
 
 // secretFlags are those whose value is a credential.
-var secretFlags = []string{"-u", "-P", "--username", "--password", "--second-username", "--second-password", "--ws-header", "--start"}
+var secretFlags = []string{"-u", "-P", "--username", "--password", "--second-username", "--second-password", "--ws-header", "--start", "--stop", "--kill"}
 
 // MaskCommand returns a command line without credentials.
 func MaskCommand(args []string) []string {
@@ -70,10 +70,10 @@ func MaskCommand(args []string) []string {
 	return out
 }
 
-// standIn returns what is shown for the value of a secret flag. That of --start goes to a
+// standIn returns what is shown for the value of a secret flag. That of a hook goes to a
 // shell when the line is pasted, which would make stars the name of some file and run that.
 func standIn(flag string) string {
-	if flag == "--start" {
+	if flag == "--start" || flag == "--stop" || flag == "--kill" {
 		return "COMMAND"
 	}
 	return masked

@@ -8,9 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,9 +18,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
-	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -30,7 +26,8 @@ import (
 
 // fuzzFlags are the flags of fuzz.
 type fuzzFlags struct {
-	start, against string
+	hooks          hookFlags
+	against        string
 	duration       time.Duration
 	most           uint64
 	seed, first    uint64
@@ -59,7 +56,7 @@ func (a *app) fuzzCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&f.start, "start", "", "start the broker with `COMMAND`, and restart it after a crash")
+	f.hooks.add(flags)
 	flags.StringVar(&f.against, "against", "", "also run the test cases on the broker at `URL`, and report differences")
 	flags.DurationVar(&f.duration, "duration", time.Minute, "run for `D`")
 	flags.Uint64Var(&f.most, "max-conversations", 0, "run at most `N` test cases (default: no limit)")
@@ -98,12 +95,15 @@ func (a *app) fuzz(ctx context.Context, f fuzzFlags, urls []string) error {
 	if err := f.outputs(); err != nil {
 		return err
 	}
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
+	if err := f.hooks.check(true); err != nil {
+		return err
+	}
+	ctx, abort, release := interruptible(ctx)
+	defer release()
 	o := fuzzing.Options{
 		Address: to.Address(), Login: to.login(), Broker: reports.MaskURL(address.URL()), Seed: f.seed, First: f.first, Most: f.most, Duration: f.duration, Workers: f.workers, Rate: f.rate,
 		Dir: f.dir, Corpus: f.corpus, Patience: f.patience, Shrink: f.slim, Found: a.tellFinding, Progress: a.tellProgress,
-		Start: started(f.start, address),
+		Start: a.supervised(f.hooks, to.Target, abort),
 	}
 	o.Against, o.AsOther = other.optional()
 	if o.Versions, err = f.spoken(ctx, to.Target); err != nil {
@@ -116,7 +116,7 @@ func (a *app) fuzz(ctx context.Context, f fuzzFlags, urls []string) error {
 	if err != nil && ctx.Err() == nil {
 		return exitf(exitBroker, "cannot fuzz %s: %s", reports.MaskURL(address.URL()), message.Of(plainReason(err)))
 	}
-	a.tellSummary(s, address.URL(), f.start != "")
+	a.tellSummary(s, address.URL(), f.hooks.Start != "")
 	if err := f.write(s, address.URL()); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
@@ -128,17 +128,6 @@ func (a *app) fuzz(ctx context.Context, f fuzzFlags, urls []string) error {
 	}
 	return nil
 }
-
-// started is the command that starts the broker, nil for none.
-func started(line string, address target.Address) *proc.Command {
-	if line == "" {
-		return nil
-	}
-	return &proc.Command{Args: proc.Shell(line), Address: address.HostPort(), Grace: 2 * time.Second, Ready: startTime}
-}
-
-// startTime is how long a broker may take to listen.
-const startTime = 30 * time.Second
 
 // write writes the summary to the files that were asked for.
 func (f fuzzFlags) write(s fuzzing.Summary, url string) error {
@@ -213,7 +202,7 @@ func (f fuzzFlags) spoken(ctx context.Context, t probe.Target) ([]wire.Version, 
 	for _, key := range asked {
 		offered[key] = true
 	}
-	if f.start == "" {
+	if f.hooks.Start == "" {
 		t.Timeout = f.patience
 		found, err := preflight.Reach(ctx, t, asked)
 		switch {

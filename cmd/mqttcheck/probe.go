@@ -16,6 +16,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -45,6 +46,8 @@ func (a *app) probeCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	f.conn.add(flags)
+	f.addNodes(flags)
+	f.hooks.add(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to show: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK, for clusters")
@@ -84,14 +87,26 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 		return err
 	}
 	defer stop()
-	ctx, _, release := interruptible(cmd.Context())
+	ctx, abort, release := interruptible(cmd.Context())
 	defer release()
 
-	measured, err := preflight.Run(ctx, probe.Target{
+	t := probe.Target{
 		URL: f.URL, TLS: f.TLS, Username: f.Username, Password: []byte(f.Password),
 		Headers: f.Headers, TopicPrefix: f.TopicPrefix, IDPrefix: f.IDPrefix,
 		Timeout: f.Timeout, Settle: f.Settle, RunID: strings.ToLower(rand.Text()[:6]),
-	}, versions)
+	}
+	own, _ := target.Parse(f.URL) // aim has read it
+	own.Username, own.Password = f.Username, f.Password
+	if t.Nodes, err = target.Nodes(own, f.Nodes); err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
+	broker, err := a.startBroker(ctx, f.hooks, t, abort)
+	if err != nil {
+		return err
+	}
+	defer broker.Close()
+
+	measured, err := preflight.Run(ctx, t, versions)
 	switch {
 	case ctx.Err() != nil:
 		return exitWith(exitInterrupted)

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,7 +22,7 @@ type replayFlags struct {
 	timeout     time.Duration
 	allowRemote bool
 	defects     []string
-	start       string
+	hooks       hookFlags
 	against     string
 	conn        connectionFlags
 }
@@ -47,7 +45,7 @@ func (a *app) replayCommand() *cobra.Command {
 	flags.IntVar(&f.times, "times", 3, "replay up to `N` times, until the finding happens")
 	flags.DurationVar(&f.timeout, "timeout", time.Second, "wait `D` for a response")
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
-	flags.StringVar(&f.start, "start", "", "start the broker with `COMMAND`")
+	f.hooks.add(flags)
 	flags.StringVar(&f.against, "against", "", "also replay against the broker at `URL`, for a finding that is a difference")
 	f.conn.add(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "replay against a broker on another machine: only with its owner's permission")
@@ -65,23 +63,29 @@ func (a *app) replay(ctx context.Context, f replayFlags, args []string) error {
 	if f.times < 1 || f.times > 100 {
 		return exitf(exitUsage, "--times %d: must be between 1 and 100", f.times)
 	}
-	o, stop, err := f.options(args[1:])
+	to, other, err := f.conn.fuzzed(args[1:], f.against, f.allowRemote)
+	if err != nil {
+		return err
+	}
+	if err := f.hooks.check(to.named); err != nil {
+		return err
+	}
+	o, stop, err := f.options(to, other)
 	if err != nil {
 		return err
 	}
 	defer stop()
-	ctx, cancel := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
-	defer cancel()
-	limited, over := context.WithTimeout(ctx, replayTime)
-	defer over()
-	again, err := fuzzing.Replay(limited, file, o)
+	ctx, abort, release := interruptible(ctx)
+	defer release()
+	o.Start = a.supervised(f.hooks, to.Target, abort)
+	again, err := fuzzing.Replay(ctx, file, o)
 	switch {
 	case ctx.Err() != nil:
 		return exitWith(exitInterrupted)
 	case errors.Is(err, fuzzing.ErrNeedsStart), errors.Is(err, fuzzing.ErrNeedsAgainst), errors.Is(err, fuzzing.ErrNoFinding):
 		return exitf(exitUsage, "%s: %w", args[0], err)
 	case err != nil:
-		return exitf(exitBroker, "%s: %w", reports.MaskURL(o.Address.URL), err)
+		return exitf(exitBroker, "%s: %s", reports.MaskURL(o.Address.URL), message.Of(err))
 	}
 	fmt.Fprint(a.stdout, again.Observed)
 	if again.Happened {
@@ -97,27 +101,19 @@ const replayTime = 15 * time.Second
 
 // options say on what it is played: on the broker at the address that was given,
 // or on the reference broker, which is started here.
-func (f replayFlags) options(urls []string) (fuzzing.ReplayOptions, func(), error) {
-	o := fuzzing.ReplayOptions{Patience: f.timeout, Times: f.times}
+func (f replayFlags) options(to, other connection) (fuzzing.ReplayOptions, func(), error) {
+	o := fuzzing.ReplayOptions{Patience: f.timeout, Times: f.times, Limit: replayTime}
 	stop := func() {}
-	to, other, err := f.conn.fuzzed(urls, f.against, f.allowRemote)
-	if err != nil {
-		return o, stop, err
-	}
 	o.Address, o.Login = to.Address(), to.login()
 	o.Against, o.AsOther = other.optional()
 	if to.named {
 		if len(f.defects) > 0 {
 			return o, stop, exitf(exitUsage, "--defect is for the embedded reference broker: leave the address out")
 		}
-		o.Start = started(f.start, to.address)
 		return o, stop, nil
 	}
 	if f.conn.hasLogin() {
 		return o, stop, exitf(exitUsage, "-u and -P are for a broker at an address: add a URL")
-	}
-	if f.start != "" {
-		return o, stop, exitf(exitUsage, "--start needs the address at which the broker will listen: add a URL")
 	}
 	if err := vetDefects(f.defects); err != nil {
 		return o, stop, err

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -21,6 +19,7 @@ import (
 type runFlags struct {
 	runner.Config
 	conn     connectionFlags
+	hooks    hookFlags
 	defects  []string
 	policies []string
 	display  displayFlags
@@ -44,8 +43,7 @@ func (a *app) runCommand() *cobra.Command {
 			"reference broker, with all its variants. Selectors limit the run to the checks of a\n" +
 			"version (v5), section (v5/3.3) or statement (v5/MQTT-3.3.1-4), to a family of generated\n" +
 			"scenarios (v5/journey), or to one check or scenario by its id.\n\n" +
-			"The --start command must stay in the foreground and listen at URL within 30 seconds.\n" +
-			"It is stopped with SIGTERM, followed by SIGKILL after ten seconds.\n\n" + urlHelp + "\n\n" + exitHelp,
+			hookHelp + "\n\n" + urlHelp + "\n\n" + exitHelp,
 		Example: "  mqttcheck run\n  mqttcheck run mqtt://localhost:1883 -V 3.1.1 --html report.html\n  mqttcheck run mqtt://localhost v311/3.3 v311/MQTT-4.7.2-1\n  mqttcheck run mqtts://localhost --cafile ca.pem --also ws://localhost:8080/mqtt\n  mqttcheck run mqtt://localhost:1899 --start 'mosquitto -p 1899'",
 		RunE:    func(cmd *cobra.Command, args []string) error { return a.run(cmd, f, args) },
 	}
@@ -53,7 +51,8 @@ func (a *app) runCommand() *cobra.Command {
 	flags.SortFlags = false
 	f.conn.add(flags)
 	flags.StringArrayVar(&f.Also, "also", nil, "`URL` of another listener of the same broker, such as ws://HOST:PORT/mqtt (can be repeated)")
-	flags.StringVar(&f.Start, "start", "", "start, restart and stop the broker with `COMMAND`, which is not shown in reports")
+	f.addNodes(flags)
+	f.hooks.add(flags)
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
 	f.setup.add(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
@@ -121,10 +120,7 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 
 	ctx, abort, release := interruptible(cmd.Context())
 	defer release()
-	if f.Start != "" {
-		// Who reads the output may leave early: that must not leave the broker running.
-		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	}
+	f.Start, f.Stop, f.Kill, f.StartTimeout = f.hooks.Start, f.hooks.Stop, f.hooks.Kill, f.hooks.Timeout
 	f.Abort, f.Progress, f.Quiet = abort, a.stderr, f.display.quiet
 	f.Origin.Version, f.Origin.Command = version(), a.args
 	result, err := runner.Run(ctx, f.Config)
@@ -160,8 +156,15 @@ func (f *runFlags) aim(urls []string) (stop func(), err error) {
 	if err != nil {
 		return nil, exitf(exitUsage, "%w", err)
 	}
-	to, err := f.conn.resolve(urls, os.Getenv("MQTTCHECK_URL"), further...)
+	nodes, err := f.nodes()
 	if err != nil {
+		return nil, err
+	}
+	to, err := f.conn.resolve(f.orFirstNode(urls), os.Getenv("MQTTCHECK_URL"), append(further, nodes...)...)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.hooks.check(to.named); err != nil {
 		return nil, err
 	}
 	f.URL, f.Username, f.Password, f.TLS, f.Headers = to.URL, to.Username, string(to.Password), to.TLS, to.Headers
@@ -186,8 +189,6 @@ func (f *runFlags) startEmbedded() (stop func(), err error) {
 		return nil, exitf(exitUsage, "--also is for a broker at an address: the embedded one has all listeners")
 	case f.Second < 0:
 		return nil, exitf(exitUsage, "--second %s: write a time above 0", f.Second)
-	case f.Start != "":
-		return nil, exitf(exitUsage, "--start needs the address at which the broker will listen, such as mqtt://localhost:1883")
 	}
 	policies, err := parsePolicies(f.policies)
 	if err != nil {

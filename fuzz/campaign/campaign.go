@@ -115,7 +115,7 @@ type campaign struct {
 func Run(ctx context.Context, o Options) (Summary, error) {
 	c, err := begin(ctx, o)
 	if c.process != nil {
-		defer func() { _ = c.process.Stop() }()
+		defer c.process.Close()
 	}
 	if err != nil {
 		return c.summary, err

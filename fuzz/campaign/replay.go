@@ -25,6 +25,8 @@ type ReplayOptions struct {
 	AsOther  *play.Login   // what that one asks for
 	Patience time.Duration
 	Times    int // how often it is played until it happens
+	// Limit bounds all playings, from when the broker is ready; 0 for no bound.
+	Limit time.Duration
 
 	timing *timing // nil for the default
 }
@@ -67,10 +69,15 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 	}
 	c, err := begin(ctx, Options{Address: o.Address, Login: o.Login, Start: o.Start, Against: o.Against, AsOther: o.AsOther, Patience: o.Patience, Versions: versions, Workers: 1, timing: o.timing})
 	if c.process != nil {
-		defer func() { _ = c.process.Stop() }()
+		defer c.process.Close()
 	}
 	if err != nil {
 		return r, err
+	}
+	if o.Limit > 0 {
+		var over context.CancelFunc
+		ctx, over = context.WithTimeout(ctx, o.Limit)
+		defer over()
 	}
 	for r.Times < o.Times && !r.Happened && ctx.Err() == nil {
 		r.Times++

@@ -37,6 +37,7 @@ type reply struct {
 	shape   shape
 	seen    string
 	connack wire.Connack // of accepted
+	err     error        // of a dial that failed
 }
 
 // greet connects, sends a CONNECT of the version, and tells what came. It
@@ -46,7 +47,7 @@ func greet(ctx context.Context, t probe.Target, v wire.Version) reply {
 	defer cancel()
 	conn, err := wire.Open(limited, t.Address())
 	if err != nil {
-		return reply{shape: unreachable, seen: dialError(t, err)}
+		return reply{shape: unreachable, seen: dialError(t, err), err: err}
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(limited, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })

@@ -136,7 +136,7 @@ func slowHandshake(ctx context.Context, t probe.Target, v wire.Version) reply {
 // further greets the other listeners of the broker, in the versions that it
 // offers until one is accepted: an address that does not answer is a mistake, and no skip.
 func (o Profile) further(ctx context.Context, t probe.Target) error {
-	for _, url := range t.Also {
+	for _, url := range slices.Concat(t.Nodes[min(1, len(t.Nodes)):], t.Also) {
 		at := t
 		at.URL = url
 		h := reply{shape: unreachable}

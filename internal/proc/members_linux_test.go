@@ -17,14 +17,14 @@ func TestAZombieDoesNotKeepItsGroupRunning(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer cmd.Wait() // nobody reaps it before
-	if !groupRuns(cmd) {
+	if !group(cmd.Process.Pid).runs() {
 		t.Error("the group does not run while its process does")
 	}
 
 	_ = input.Close()
 	(&run{cmd: cmd}).awaitGroup(time.Minute)
 
-	if list, err := members(cmd.Process.Pid); len(list) != 1 || groupRuns(cmd) {
-		t.Errorf("a group of one zombie runs: %v, members %v, %v", groupRuns(cmd), list, err)
+	if list, err := members(cmd.Process.Pid); len(list) != 1 || group(cmd.Process.Pid).runs() {
+		t.Errorf("a group of one zombie runs: %v, members %v, %v", group(cmd.Process.Pid).runs(), list, err)
 	}
 }

@@ -1,279 +1,266 @@
-// Package proc runs a broker as a child process: it starts the command, waits
-// until the broker answers at its address, keeps the end of what it says,
-// notices when it dies, stops it with all its children, and starts it again.
+// Package proc supervises a broker: it runs the start command, waits until the broker
+// answers at its addresses, keeps the end of what it says, notices when it dies, ends it
+// by signals or by the stop and kill commands, and starts it again.
 package proc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"os"
-	"os/exec"
-	"strings"
+	"slices"
 	"sync"
-	"syscall"
 	"time"
 )
 
-// Defaults of a Command, and the bounds on what is kept.
+// Defaults of a Command, and the bounds of waits.
 const (
 	DefaultReady = 120 * time.Second // slow brokers need more than a minute
 	DefaultGrace = 10 * time.Second  // between SIGTERM and SIGKILL
 	dialTimeout  = 500 * time.Millisecond
 	pollInterval = 20 * time.Millisecond
-	pipeDelay    = time.Second // for grandchildren that hold the output open
-	killDelay    = time.Second // for killed processes to disappear
+	knockPause   = 200 * time.Millisecond // between connections to something that accepts them
+	slowStart    = 10 * time.Second       // after which the user is told what is waited for
+	pipeDelay    = time.Second            // for grandchildren that hold the output open
+	killDelay    = time.Second            // for killed processes to disappear
 )
 
-// Command tells how a broker is started.
+// Command tells how a broker is started and ended.
 type Command struct {
-	// Args are the program and its arguments.
+	// Args are the program and its arguments. It stays in the foreground, unless there is Stop.
 	Args []string
+	// Stop and Kill are programs that end the broker, in place of SIGTERM and SIGKILL.
+	Stop, Kill []string
 	// Dir is the working folder; empty for that of this process.
 	Dir string
 	// Env is added to the environment of this process.
 	Env []string
+	// Scratch adds the variable MQTTCHECK_DIR: a new folder, kept until Close.
+	Scratch bool
 	// Address is the host:port at which the broker listens once it is ready.
 	Address string
-	// Ready bounds the wait for it (default DefaultReady).
+	// Listeners replace Address: the broker is ready when all of them answer.
+	Listeners []Listener
+	// Ready bounds the wait for that (default DefaultReady), and for Stop and Kill.
 	Ready time.Duration
 	// Grace bounds the wait between SIGTERM and SIGKILL (default DefaultGrace).
 	Grace time.Duration
+	// Abort, once closed, turns an orderly stop into a kill.
+	Abort <-chan struct{}
+	// Say receives a line about a slow start, and the error of Close.
+	Say func(line string)
 }
 
-// Shell returns the arguments that run a command line by the shell. The program
-// may be a child of the shell: dash does not exec a simple command.
-func Shell(line string) []string { return []string{"/bin/sh", "-c", line} }
+// hooked tells whether the broker may run outside the processes of its start command.
+func (c Command) hooked() bool { return c.Stop != nil || c.Kill != nil }
 
 // ErrInUse is the error of Start when something listens at the address before
 // the broker was started: what one would then talk to is another broker.
 var ErrInUse = errors.New("something listens there already")
 
+// failure is a whole message of one line, which matches a kind of error.
+type failure struct {
+	text string
+	kind error
+}
+
+func (f failure) Error() string        { return "proc: " + f.text }
+func (f failure) Is(target error) bool { return target == f.kind }
+
+func failf(kind error, format string, args ...any) error {
+	return failure{fmt.Sprintf(format, args...), kind}
+}
+
 // Process is a broker that was started. It is safe for concurrent use.
 type Process struct {
 	command Command
 	output  *tail
+	scratch string // the folder of Command.Scratch
+	// idle is, for each listener, the most that it shows without the broker: a
+	// forwarder in front of it goes on accepting.
+	idle []State
 
-	mu  sync.Mutex
-	run *run
+	turn   sync.Mutex // held while the broker is started or ended
+	closed bool       // by Close
+
+	mu   sync.Mutex
+	life *life
 }
 
-// run is one life of the process.
-type run struct {
-	cmd    *exec.Cmd
-	output *tail         // of this life
-	done   chan struct{} // closed when it has ended
-	err    error         // of Wait; valid once done is closed
+// life is the time from one start of the broker to its end.
+type life struct {
+	*job // of the start command
+
+	once  sync.Once
+	gone  chan struct{} // closed when the broker is known to have ended
+	cause error         // valid once gone is closed
+
+	over bool // by Stop or Kill; under Process.turn
 }
 
-// Start starts a broker and waits until its address accepts connections. The
-// error holds the end of what the broker said. The context bounds the wait
-// only: the process lives until Stop or Kill.
+func (l *life) die(cause error) {
+	l.once.Do(func() {
+		l.cause = cause
+		close(l.gone)
+	})
+}
+
+// Start starts a broker and waits until it is ready. After an error nothing of it is left
+// running. The context bounds the wait only: the broker lives until Close, Stop or Kill.
 func Start(ctx context.Context, c Command) (*Process, error) {
 	if len(c.Args) == 0 {
 		return nil, errors.New("proc: no command")
 	}
-	if c.Ready == 0 {
-		c.Ready = DefaultReady
+	c.Ready, c.Grace = cmp.Or(c.Ready, DefaultReady), cmp.Or(c.Grace, DefaultGrace)
+	if c.Listeners == nil {
+		c.Listeners = []Listener{port(c.Address)}
 	}
-	if c.Grace == 0 {
-		c.Grace = DefaultGrace
+	if c.Say == nil {
+		c.Say = func(string) {}
 	}
 	p := &Process{command: c, output: &tail{}}
+	for _, l := range c.Listeners {
+		state, _ := l.State(ctx)
+		if state == Answers || state == Accepts && c.Stop == nil {
+			return nil, failf(ErrInUse, "%s: %s: stop it, or leave out --start to test it as it runs", l.Name, ErrInUse)
+		}
+		p.idle = append(p.idle, max(state, Unreachable))
+	}
+	if c.Scratch {
+		var err error
+		if p.scratch, err = os.MkdirTemp("", "mqttcheck-"); err != nil {
+			return nil, fmt.Errorf("proc: %w", err)
+		}
+		p.command.Env = append(slices.Clip(c.Env), "MQTTCHECK_DIR="+p.scratch)
+	}
 	if err := p.start(ctx); err != nil {
+		_ = os.RemoveAll(p.scratch)
 		return nil, err
 	}
 	return p, nil
 }
 
 func (p *Process) start(ctx context.Context) error {
-	c := p.command
-	if answers(ctx, c.Address) {
-		return fmt.Errorf("proc: %s: %w", c.Address, ErrInUse)
+	if err := ctx.Err(); err != nil {
+		return err
 	}
-	cmd := exec.Command(c.Args[0], c.Args[1:]...)
-	cmd.Dir = c.Dir
-	cmd.Env = append(os.Environ(), c.Env...)
-	r := &run{cmd: cmd, output: &tail{}, done: make(chan struct{})}
-	if err := r.launch(io.MultiWriter(p.output, r.output)); err != nil {
+	c := p.command
+	j, err := c.launch(c.Args, p.output)
+	if err != nil {
 		return fmt.Errorf("proc: %w", err)
 	}
+	l := &life{job: j, gone: make(chan struct{})}
+	go func() {
+		// With a stop command, one that returns has left the broker running.
+		if <-j.done; j.err != nil || c.Stop == nil {
+			l.die(p.exit(j))
+		}
+	}()
 	p.mu.Lock()
-	p.run = r
+	p.life = l
 	p.mu.Unlock()
-	if err := p.awaitReady(ctx, r); err != nil {
-		KillGroup(cmd)
-		<-r.done
+	if err := p.awaitReady(ctx, l); err != nil {
+		p.abandon(l)
 		return err
 	}
 	return nil
 }
 
-// launch starts the command in a group of its own. The output is read for as long
-// as any process writes it: exec.Cmd would close the pipe after the leader has
-// ended, and a broker that logs while it shuts down would die of SIGPIPE.
-func (r *run) launch(output io.Writer) error {
-	in, out, err := os.Pipe()
-	if err != nil {
-		return err
-	}
-	defer out.Close()
-	r.cmd.Stdout, r.cmd.Stderr = out, out
-	OwnGroup(r.cmd)
-	if err := r.cmd.Start(); err != nil {
-		_ = in.Close()
-		return err
-	}
-	copied := make(chan struct{})
-	go func() {
-		defer close(copied)
-		defer in.Close()
-		_, _ = io.Copy(output, in)
-	}()
-	go func() {
-		defer close(r.done)
-		r.err = r.cmd.Wait()
-		select {
-		case <-copied:
-		case <-time.After(pipeDelay):
-		}
-	}()
-	return nil
+func (p *Process) exit(j *job) error {
+	return fmt.Errorf("proc: %s has ended: %s", p.command.Args[0], describe(j.err))
 }
 
-// awaitReady waits until the broker accepts a connection.
-func (p *Process) awaitReady(ctx context.Context, r *run) error {
-	ctx, cancel := context.WithTimeout(ctx, p.command.Ready)
+// awaitReady waits until every listener has answered.
+func (p *Process) awaitReady(ctx context.Context, l *life) error {
+	c := p.command
+	limited, cancel := context.WithTimeout(ctx, c.Ready)
 	defer cancel()
-	ticker := time.NewTicker(pollInterval)
-	defer ticker.Stop()
-	for {
-		if answers(ctx, p.command.Address) {
-			return nil
+	slow := time.After(slowStart)
+	seen := "no answer"
+	for waiting := c.Listeners; len(waiting) > 0; {
+		at, pause := waiting[0], pollInterval
+		state, now := at.State(limited)
+		if state == Answers {
+			waiting = waiting[1:]
+			continue
+		}
+		if state == Accepts {
+			pause = knockPause
+		}
+		if limited.Err() == nil {
+			seen = now
 		}
 		select {
-		case <-r.done:
-			return fmt.Errorf("proc: %s ended before it listened on %s: %s%s", p.command.Args[0], p.command.Address, describe(r.err), p.said())
-		case <-ctx.Done():
-			return fmt.Errorf("proc: %s does not listen on %s: %w%s", p.command.Args[0], p.command.Address, context.Cause(ctx), p.said())
-		case <-ticker.C:
+		case <-l.gone:
+			if l.err == nil {
+				return failf(nil, "the start command returned before %s answered: keep the broker in the foreground, or add --stop COMMAND%s", at.Name, l.said())
+			}
+			return failf(nil, "the start command failed before %s answered (%s)%s", at.Name, describe(l.err), l.said())
+		case <-limited.Done():
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			return failf(context.DeadlineExceeded, "%s is not ready %s after the start command (%s): check the address, or raise --start-timeout%s", at.Name, c.Ready, seen, l.said())
+		case <-slow:
+			c.Say(fmt.Sprintf("waiting up to %s for the broker to start at %s (%s)", c.Ready, at.Name, seen))
+		case <-time.After(pause):
 		}
 	}
+	return nil
 }
 
-// answers tells whether an address accepts connections.
-func answers(ctx context.Context, address string) bool {
-	d := net.Dialer{Timeout: dialTimeout}
-	nc, err := d.DialContext(ctx, "tcp", address)
-	if err != nil {
-		return false
-	}
-	_ = nc.Close()
-	return true
-}
-
-// said is the last line of the output, for an error.
-func (p *Process) said() string {
-	lines := strings.Split(strings.TrimSpace(p.Output()), "\n")
-	if last := strings.TrimSpace(lines[len(lines)-1]); last != "" {
-		return ": " + last
-	}
-	return ""
-}
-
-func (p *Process) current() *run {
+func (p *Process) current() *life {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.run
+	return p.life
 }
 
-// Done is closed when the process has ended; Restart makes a new one.
-func (p *Process) Done() <-chan struct{} { return p.current().done }
+// Done is closed when the broker has ended; Restart makes a new one. The death of a broker
+// whose start command has returned shows only when Alive is called.
+func (p *Process) Done() <-chan struct{} { return p.current().gone }
 
-// PID returns the process id.
-func (p *Process) PID() int { return p.current().cmd.Process.Pid }
+// PID returns the process id of the start command.
+func (p *Process) PID() int { return p.current().pid }
 
-// Alive returns nil while the process runs, and otherwise an error that says
+// Alive returns nil while the broker runs, and otherwise an error that says
 // how it ended.
 func (p *Process) Alive() error {
-	r := p.current()
-	select {
-	case <-r.done:
-		return fmt.Errorf("proc: %s has ended: %s", p.command.Args[0], describe(r.err))
-	default:
-		return nil
+	l := p.current()
+	if closed(l.done) && !closed(l.gone) {
+		if l.err != nil || p.command.Stop == nil {
+			l.die(p.exit(l.job))
+		} else if i := slices.IndexFunc(p.command.Listeners, refuses); i >= 0 {
+			l.die(failf(nil, "the broker no longer listens at %s", p.command.Listeners[i].Name))
+		}
 	}
+	if closed(l.gone) {
+		return l.cause
+	}
+	return nil
 }
 
-// Output returns what the process wrote on stdout and stderr, over all its
+func refuses(l Listener) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), dialTimeout)
+	defer cancel()
+	state, _ := l.State(ctx)
+	return state == Closed
+}
+
+// Output returns what the start command wrote on stdout and stderr, over all its
 // lives: the beginning and the end where it is long.
 func (p *Process) Output() string { return p.output.String() }
 
-// Stop asks the process and its children to end, waits until all of them have,
-// and kills those that remain when the grace is over. A process that has ended
-// already is no error.
-func (p *Process) Stop() error {
-	r := p.current()
-	terminateGroup(r.cmd)
-	r.awaitGroup(p.command.Grace)
-	return p.end(r)
-}
-
-// Kill ends the process and its children at once, and waits.
-func (p *Process) Kill() error { return p.end(p.current()) }
-
-// awaitGroup waits until no process of the group runs, or the time is over. The
-// leader says nothing about the others: a shell ends on SIGTERM while the broker
-// that it started is still saving its state.
-func (r *run) awaitGroup(limit time.Duration) {
-	over := time.After(limit)
-	for groupRuns(r.cmd) {
-		select {
-		case <-over:
-			return
-		case <-time.After(pollInterval):
-		}
-	}
-}
-
-// end kills what is left of the group, also children of a parent that ended, and
-// waits for them: they hold the address that Restart needs.
-func (p *Process) end(r *run) error {
-	KillGroup(r.cmd)
-	<-r.done
-	r.awaitGroup(killDelay)
-	if e := (*exec.ExitError)(nil); r.err == nil || errors.As(r.err, &e) {
-		return nil
-	}
-	return fmt.Errorf("proc: %w", r.err)
-}
-
-// Restart ends the process, by signal or by kill, starts the same command
-// again and waits until it is ready.
+// Restart ends the broker, in an orderly way or by a kill, starts it again and waits
+// until it is ready.
 func (p *Process) Restart(ctx context.Context, kill bool) error {
-	end := p.Stop
-	if kill {
-		end = p.Kill
+	p.turn.Lock()
+	defer p.turn.Unlock()
+	if p.closed {
+		return errors.New("proc: the broker has been stopped for good")
 	}
-	if err := end(); err != nil {
+	if err := p.end(p.current(), kill); err != nil {
 		return err
 	}
 	return p.start(ctx)
-}
-
-// describe says how a process ended.
-func describe(err error) string {
-	if err == nil {
-		return "exit 0"
-	}
-	var e *exec.ExitError
-	if !errors.As(err, &e) {
-		return err.Error()
-	}
-	if status, ok := e.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return "signal: " + status.Signal().String()
-	}
-	return fmt.Sprintf("exit %d", e.ExitCode())
 }

@@ -105,6 +105,11 @@ func start(t *testing.T, c Command) *Process {
 	return p
 }
 
+func answers(ctx context.Context, address string) bool {
+	state, _ := port(address).State(ctx)
+	return state == Answers
+}
+
 func TestStartWaitsForThePort(t *testing.T) {
 	c := play(t, "listen")
 	p := start(t, c)

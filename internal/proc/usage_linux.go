@@ -1,6 +1,7 @@
 package proc
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +16,9 @@ const clockTick = 10 * time.Millisecond
 // Usage reads what the process and its children take at this moment.
 func (p *Process) Usage() (Usage, error) {
 	u := Usage{Wanted: map[string]time.Duration{}}
+	if p.command.hooked() {
+		return u, errors.New("with --stop or --kill the broker need not be a process of the start command")
+	}
 	group, err := members(p.PID())
 	if err != nil {
 		return u, fmt.Errorf("proc: %w", err)

@@ -13,6 +13,8 @@ import (
 	"syscall"
 
 	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
 // child runs the batches that its parent sends, one after the other.
@@ -51,8 +53,8 @@ func (c *child) read(in *json.Decoder) {
 		if err := in.Decode(&o); err != nil {
 			close(c.answers)
 			c.enough.Store(true)
-			if c.running.Load() {
-				interruptSelf()
+			if c.running.Load() && proc.Interrupt() != nil {
+				os.Exit(1)
 			}
 			return
 		}

@@ -16,6 +16,8 @@ type Target struct {
 	URL string `json:"url"`
 	// Also holds further listeners of the same broker.
 	Also []string `json:"also,omitempty"`
+	// Nodes are the addresses of all nodes of a cluster, URL first; nil for a single broker.
+	Nodes []string `json:"nodes,omitempty"`
 	// TLS is for all listeners over TLS.
 	TLS wire.TLS `json:"tls,omitzero"`
 	// Headers are added to each WebSocket handshake, each as "Name: value".
@@ -84,6 +86,8 @@ type Target struct {
 
 	// Restart stops the broker, by signal or by kill, and starts it again.
 	Restart func(kill bool) error `json:"-"`
+	// NoKill tells that Restart cannot kill the broker, and stops it instead.
+	NoKill bool `json:"noKill,omitempty"`
 	// Alive returns an error when the broker process is no longer there.
 	Alive func() error `json:"-"`
 }

@@ -20,22 +20,20 @@ import (
 type broker struct {
 	preflight.Profile
 	target  probe.Target
-	abort   <-chan struct{}
 	process *proc.Process                              // of Config.Start, or nil
 	hook    func(ctx context.Context, kill bool) error // restarts it; nil if nothing can
 	control *control.Control
 }
 
-// A started broker has listenTime to open its port, and then loadTime to serve clients.
+// A started broker that answers CONNECT has loadTime to serve clients in full.
 const (
-	listenTime = 30 * time.Second
-	loadTime   = 10 * time.Second
-	loadPause  = 200 * time.Millisecond
+	loadTime  = 10 * time.Second
+	loadPause = 200 * time.Millisecond
 )
 
 // connect starts the broker if the plan says so, and runs the preflight.
-func (p plan) connect(ctx context.Context) (_ *broker, err error) {
-	b := &broker{target: p.target, abort: p.Abort}
+func (p plan) connect(ctx context.Context, show *progress) (_ *broker, err error) {
+	b := &broker{target: p.target}
 	if p.Origin.Embedded {
 		b.target.Also = nil // its listeners are known to be right
 	}
@@ -49,9 +47,7 @@ func (p plan) connect(ctx context.Context) (_ *broker, err error) {
 		}
 		return b, ask()
 	}
-	// The whole grace: what a broker saves when it stops is checked.
-	command := proc.Command{Args: proc.Shell(p.Start), Address: p.address.HostPort(), Grace: proc.DefaultGrace, Ready: listenTime}
-	if b.process, err = proc.Start(ctx, command); err != nil {
+	if b.process, err = p.start(ctx, p.hooks(), b.target, show); err != nil {
 		return nil, fmt.Errorf("cannot start the broker: %s", preflight.Redact(b.target, message.Of(err)))
 	}
 	b.hook = b.process.Restart
@@ -60,6 +56,12 @@ func (p plan) connect(ctx context.Context) (_ *broker, err error) {
 		return nil, err
 	}
 	return b, nil
+}
+
+// start starts the broker of a target by its hooks.
+func (p plan) start(ctx context.Context, hooks proc.Hooks, t probe.Target, show *progress) (*proc.Process, error) {
+	say := func(line string) { show.Say("%s", message.OneLine(line)) }
+	return proc.Start(ctx, *preflight.Supervised(hooks, t, p.Abort, say))
 }
 
 // awaitLoaded asks a broker that has just begun to listen until it answers as it should.
@@ -72,23 +74,8 @@ func (b *broker) awaitLoaded(ctx context.Context, ask func() error) error {
 	}
 }
 
-// stop ends the broker if the run has started it; after an abort without its grace.
-func (b *broker) stop() {
-	if b.process == nil {
-		return
-	}
-	stopped := make(chan struct{})
-	go func() {
-		defer close(stopped)
-		_ = b.process.Stop() // it may have ended by itself
-	}()
-	select {
-	case <-stopped:
-	case <-b.abort:
-		_ = b.process.Kill()
-		<-stopped
-	}
-}
+// stop ends the broker if the run has started it.
+func (b *broker) stop() { b.process.Close() }
 
 // restart returns when the broker serves clients again.
 func (b *broker) restart(ctx context.Context, kill bool) error {
@@ -111,7 +98,10 @@ func (b *broker) restart(ctx context.Context, kill bool) error {
 // ended, the fault says how.
 func (b *broker) roundTrip(ctx context.Context, wait time.Duration) *control.Fault {
 	fault := b.control.RoundTrip(ctx, wait)
-	if exit := b.exited(); fault != nil && exit != nil {
+	if fault == nil {
+		return nil
+	}
+	if exit := b.exited(); exit != nil {
 		return &control.Fault{State: control.Dead, Seen: message.Of(exit) + lastWords(b.target, b.process.Output())}
 	}
 	return fault
@@ -148,7 +138,7 @@ func lastWords(t probe.Target, output string) string {
 func credentials(t probe.Target) []string {
 	const leastToken = 8 // a shorter value is an option
 	list := []string{t.Username, string(t.Password)}
-	for _, address := range append([]string{t.URL}, t.Also...) {
+	for _, address := range slices.Concat([]string{t.URL}, t.Also, t.Nodes) {
 		_, query, _ := strings.Cut(address, "?")
 		list = append(list, query)
 		for pair := range strings.SplitSeq(query, "&") {

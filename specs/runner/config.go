@@ -15,6 +15,9 @@ type Config struct {
 	URL string
 	// Also are further listeners of the same broker.
 	Also []string
+	// Nodes are the other nodes of the cluster that URL belongs to. The clients of each
+	// check are spread over all of them.
+	Nodes []string
 	// Username and Password replace those of the URL.
 	Username, Password string
 	// TLS applies to all listeners over TLS.
@@ -34,7 +37,13 @@ type Config struct {
 	// Start is a shell command that runs the broker in the foreground. The run
 	// starts it, restarts it for the checks of stored state, and stops it.
 	Start string
-	// Restart does the same for a broker that the caller runs: it stops it, without
+	// Stop and Kill are shell commands that end the broker in place of SIGTERM and SIGKILL,
+	// such as docker stop and docker kill. With Stop, Start may return at once.
+	Stop, Kill string
+	// StartTimeout bounds the wait for a started broker to answer, and for Stop and Kill
+	// (default: 2 minutes).
+	StartTimeout time.Duration
+	// Restart replaces Start for a broker that the caller runs: it stops it, without
 	// warning if kill is set, and returns when it listens at URL again.
 	Restart func(kill bool) error
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/catalog"
 	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/internal/target"
@@ -90,6 +91,9 @@ func (p *plan) readTarget() error {
 	case p.Start != "" && p.Restart != nil:
 		return errors.New("both Start and Restart are set: leave Restart out for a broker that the run starts")
 	}
+	if err := p.hooks().Check(); err != nil {
+		return err
+	}
 	own, err := target.Parse(p.URL)
 	if err != nil {
 		return err
@@ -121,11 +125,19 @@ func (p *plan) readTarget() error {
 	for _, a := range also {
 		p.target.Also = append(p.target.Also, a.URL())
 	}
+	p.target.NoKill = p.Start != "" && !p.hooks().CanKill()
+	if p.target.Nodes, err = target.Nodes(p.address, p.Nodes); err != nil {
+		return err
+	}
 	if p.target.Headers, err = target.Headers(p.Headers); err != nil {
 		return err
 	}
 	p.target.TopicPrefix, p.target.IDPrefix, err = target.Prefixes(p.TopicPrefix, p.IDPrefix)
 	return err
+}
+
+func (p plan) hooks() proc.Hooks {
+	return proc.Hooks{Start: p.Start, Stop: p.Stop, Kill: p.Kill, Timeout: p.StartTimeout}
 }
 
 func (p *plan) checkOutputs() error {

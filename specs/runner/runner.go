@@ -61,7 +61,7 @@ func Run(ctx context.Context, c Config) (reports.Result, error) {
 
 // run takes the broker from its start to its stop.
 func (p plan) run(ctx context.Context, started time.Time, show *progress) (reports.Result, error) {
-	b, err := p.connect(ctx)
+	b, err := p.connect(ctx, show)
 	if errors.Is(err, preflight.ErrNoVersion) {
 		return reports.Result{}, runError{ErrNoChecks, err}
 	} else if err != nil {

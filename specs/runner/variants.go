@@ -26,8 +26,10 @@ func (p *plan) startVariants(ctx context.Context, show *progress) (stop func()) 
 		if hooks.Start == "" || err != nil {
 			continue
 		}
-		b := &broker{abort: p.Abort}
-		b.process, err = proc.Start(ctx, proc.Command{Args: proc.Shell(hooks.Start), Address: address.HostPort(), Ready: listenTime})
+		t := p.target
+		t.URL, t.Nodes = address.URL(), nil
+		b := &broker{}
+		b.process, err = p.start(ctx, proc.Hooks{Start: hooks.Start, Stop: hooks.Stop, Timeout: p.StartTimeout}, t, show)
 		if err != nil {
 			show.Say("warning: the variant %s is not used: %s", name, preflight.Redact(p.target, message.Of(err)))
 			delete(p.target.Variants, name)
