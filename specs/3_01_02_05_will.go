@@ -7,6 +7,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -269,11 +270,14 @@ func willRefused(b *probe.Broker, v version) {
 	})
 
 	It("the will of a client with a wrong password is not published", v.ID("3.1.2", "no-will-after-wrong-password"), v.Statement(keys...), func() {
-		guarded := b.Variant("users")
-		topic, known := b.Topic("will"), probe.Credentials(b.Users.Username, b.Users.Password)
-		sub := guarded.Connect("sub", known).Subscribe(topic, 1)
-		scenario.RejectedWithWill(guarded, guarded.ConnectPacket(scenario.WithWill(topic), probe.Credentials(b.Users.Username, "wrong")))
-		Expect(scenario.Collect(sub, scenario.After(guarded.Connect("pub", known), topic, 1))).To(BeEmpty(), "the server does not publish the will of a CONNECT that it refused")
+		guarded, topic := scenario.WithPassword(b), b.Topic("will")
+		sub := guarded.Connect("sub").Subscribe(topic, 1)
+		c := scenario.RefusedPassword(guarded, scenario.WithWill(topic))
+		if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
+			probe.Inconclusive("the CONNECT that should be refused was accepted")
+		}
+		c.Drop()
+		Expect(scenario.Collect(sub, scenario.After(guarded.Connect("pub"), topic, 1))).To(BeEmpty(), "the server does not publish the will of a CONNECT that it refused")
 	})
 }
 
@@ -282,7 +286,7 @@ func willAfterRestart(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.2.5-will-after-restart", "v5/3.1.2.5-will-after-restart"}
 	It("the server may or may not publish wills when it is restarted", v.ID("3.1.2", "will-after-restart"), Needs(probe.Wills, probe.Sessions), Serial, v.Observation(keys...), func() {
 		if b.Restart == nil {
-			probe.SkipFor("needs a way to restart the broker: --start")
+			probe.SkipFor("needs a way to restart the broker: %s", setup.Add("start", "COMMAND"))
 		}
 		topic, id := b.Topic("will"), b.ClientID()
 		b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)

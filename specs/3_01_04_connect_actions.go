@@ -7,6 +7,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -167,17 +168,20 @@ func takeOver(b *probe.Broker, v version) {
 func credentials(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.4-checks-fail-close", "v5/MQTT-3.1.4-2", "v5/3.1.4-authenticate", "v5/4.12-basic-authentication"}
 	It("a client with a wrong password is refused", v.ID("3.1.4", "wrong-password-rejected"), v.Statement(keys...), func() {
-		c := scenario.WrongPassword.Refused(b)
+		guarded := scenario.WithPassword(b)
+		c, accepted := scenario.WrongLogin(guarded, "client", scenario.WrongSecret, probe.Persistent)
+		if accepted && !scenario.MustCheckPasswords(guarded) {
+			probe.Warns(v.key(keys...)).Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "a server that refuses other logins also refuses a wrong password; if it must, %s", setup.Add("checks-passwords", ""))
+			return
+		}
 		Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), "the server sends no successful CONNACK for a wrong password")
 		Expect(c).To(probe.BeClosed(), "the server closes the connection")
 	})
 
 	It("a client without a User Name is refused if the server requires one", v.ID("3.1.4", "anonymous-rejected"), v.Statement(keys...), func() {
-		guarded := b.Variant("users")
-		c := guarded.Open("client")
-		c.Send(guarded.ConnectPacket())
+		c, _ := scenario.WrongLogin(scenario.WithPassword(b), "client", scenario.Anonymous)
 		if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
-			probe.Unsupported("the broker configured with users admits others as well")
+			probe.Unsupported("the broker admits anonymous clients")
 		}
 		Expect(c).To(probe.BeClosed(), "the server closes the connection")
 	})

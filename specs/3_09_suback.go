@@ -111,7 +111,7 @@ func trueCodes(b *probe.Broker, v version) {
 		if granted || c.Gone() {
 			probe.Unsupported("the broker does not refuse the filter %q alone: %s", denied, said)
 		}
-		pub.Publish(wire.Publish{Topic: denied, QoS: 1, Payload: "secret"})
+		scenario.PublishUnder(pub, denied)
 		Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the server forwards no message for a filter that it refused")
 	})
 

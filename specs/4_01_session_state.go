@@ -7,6 +7,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -78,7 +79,7 @@ func stateAfterRestart(b *probe.Broker, v version) {
 		how := map[bool]string{false: "stopped", true: "killed"}[kill]
 		It("the server may keep its state when it is "+how, v.ID("4.1", "state-after-restart", scenario.Either(kill, "killed", "stopped")), Serial, Patient, v.Observation("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1"), func() {
 			if b.Restart == nil {
-				probe.SkipFor("needs a way to restart the broker: --start")
+				probe.SkipFor("needs a way to restart the broker: %s", setup.Add("start", "COMMAND"))
 			}
 			topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
 			levels := scenario.QoSFrom(pub, 1)

@@ -206,9 +206,9 @@ func manyLevels(b *probe.Broker, v version) {
 func permissions(b *probe.Broker, v version) {
 	key := "v311/4.7.3-selective-authorization"
 	It("the server may refuse or silently ignore an unauthorized filter", v.ID("4.7.3", "unauthorized-filter"), v.Observation(key), func() {
-		guarded := b.Variant("users")
-		c := guarded.Connect("client", probe.Credentials(b.Users.Username, b.Users.Password)).Subscribe(b.Topic(), 1)
-		said, _ := scenario.RequestOutcome(c, scenario.SubscribePacket(c, b.Users.DeniedSubscribe[0], 1))
+		guarded, denied := scenario.DeniedFilter(b)
+		c := guarded.Connect("client").Subscribe(b.Topic(), 1)
+		said, _ := scenario.RequestOutcome(c, scenario.SubscribePacket(c, denied, 1))
 		probe.ObserveChoice(key, said.Choice, "a filter that the user may not subscribe to: %s", said)
 	})
 }

@@ -140,7 +140,7 @@ func withoutMethod(b *probe.Broker, v version) {
 	})
 
 	It("a server that supports it does not start it if CONNECT has no Authentication Method", v.ID("4.12", "not-started-when-offered"), v.Statement("v5/MQTT-4.12.0-6"), func() {
-		b := b.Variant("auth")
+		b := b.WithMethods()
 		c := b.Open("client")
 		c.Send(b.ConnectPacket())
 		c.Connack()

@@ -169,13 +169,10 @@ func errorAcks(b *probe.Broker, v version) {
 	}
 
 	It("an error code in the server's PUBACK does not close the connection", v.ID("4.13.2", "server-error-ack-keeps-connection"), v.Statement(key), func() {
-		guarded := b.Variant("users")
-		if b.Users == nil || len(b.Users.DeniedPublish) == 0 {
-			probe.SkipFor("needs a topic that may not be published to, at the broker configured as %q", "users")
-		}
+		guarded, denied := scenario.DeniedTopic(b)
 		topic := guarded.Topic()
-		c := guarded.Connect("client", probe.Credentials(b.Users.Username, b.Users.Password)).Subscribe(topic, 0)
-		c.Send(wire.Publish{Topic: b.Users.DeniedPublish[0], QoS: 1, ID: 9, Payload: "denied"})
+		c := guarded.Connect("client").Subscribe(topic, 0)
+		c.Send(wire.Publish{Topic: denied, QoS: 1, ID: 9, Payload: "denied"})
 		a := c.Answer(wire.PUBACK)
 		if ack, ok := a.Packet.(wire.Ack); !ok || ack.Code < 0x80 {
 			probe.Unsupported("the server sends no PUBACK with an error code: %s", a.GomegaString())
@@ -216,12 +213,9 @@ func observedEnds(b *probe.Broker, v version) {
 	})
 
 	It("the server may report an unauthorized PUBLISH at QoS 0", v.ID("4.13.2", "unauthorized-qos0-publish"), Patient, v.Observation("v5/3.14.2.1-disconnect-code-87"), func() {
-		guarded := b.Variant("users")
-		if b.Users == nil || len(b.Users.DeniedPublish) == 0 {
-			probe.SkipFor("needs a topic that may not be published to, at the broker configured as %q", "users")
-		}
-		c := guarded.Connect("client", probe.Credentials(b.Users.Username, b.Users.Password))
-		c.Send(wire.Publish{Topic: b.Users.DeniedPublish[0], Payload: "denied"})
+		guarded, denied := scenario.DeniedTopic(b)
+		c := guarded.Connect("client")
+		c.Send(wire.Publish{Topic: denied, Payload: "denied"})
 		end := scenario.HowEnded(c)
 		probe.ObserveChoice("v5/3.14.2.1-disconnect-code-87", end.Choice, "on a PUBLISH at QoS 0 that is not allowed: %s", end)
 	})

@@ -32,12 +32,12 @@ var arrows = map[string][]string{
 	"specs/judge":         {"internal/words", "internal/transcript", "specs/wire"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative", "specs/judge"},
-	"specs":       {"github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
+	"specs/probe": {"internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative", "specs/judge"},
+	"specs":       {"internal/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
 	"specs/internal/family":   {"specs/wire", "specs/probe", "specs/judge"},
-	"specs/internal/scenario": {"github.com/onsi/ginkgo/v2", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
+	"specs/internal/scenario": {"internal/setup", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
 	// codecs, so that the bug of one shows.
@@ -63,11 +63,11 @@ var arrows = map[string][]string{
 	"fuzz/campaign": {"fuzz/...", "internal/proc", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":       {"internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":       {"internal/setup", "internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
 	"internal/shard":     {"internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
-	"internal/preflight": {"internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
+	"internal/preflight": {"internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
 	"internal/control":   {"internal/protocol", "specs/probe", "specs/wire"},
 	"internal/capture":   {"github.com/gopacket/gopacket/..."},
 	"internal/files":     {"internal/message", "reports"},

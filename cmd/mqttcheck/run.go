@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -160,7 +159,7 @@ func (f *runFlags) aim(urls []string) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	to, err := f.conn.resolve(f.orFirstNode(urls), os.Getenv("MQTTCHECK_URL"), append(further, nodes...)...)
+	to, err := f.conn.resolve(f.orFirstNode(urls), "", slices.Concat(further, nodes, variantAddresses(f.Variants))...)
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ func (s *setupFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&s.second.Username, "second-username", "", "`NAME` of a second user of the broker")
 	flags.StringVar(&s.second.Password, "second-password", "", "`PASSWORD` of the second user")
 	flags.StringArrayVar(&s.deniedPublish, "denied-publish", nil, "the user may subscribe to `TOPIC`, but not publish to it")
-	flags.StringArrayVar(&s.deniedSubscribe, "denied-subscribe", nil, "the user may publish to `TOPIC`, but not subscribe to it")
+	flags.StringArrayVar(&s.deniedSubscribe, "denied-subscribe", nil, "the user may not subscribe to `FILTER`")
 	flags.StringArrayVar(&s.methods, "auth-method", nil, "the broker offers the Authentication Method `NAME`, such as SCRAM-SHA-256, to the user (can be repeated)")
 }
 
@@ -87,6 +87,15 @@ func (s setupFlags) variantsInto(c *runner.Config, filed []settings.Variant) err
 		}
 	}
 	return nil
+}
+
+// variantAddresses returns those of variants that have been vetted.
+func variantAddresses(variants map[string]string) (list []target.Address) {
+	for _, url := range variants {
+		address, _ := target.Parse(url)
+		list = append(list, address)
+	}
+	return list
 }
 
 func vetVariant(name, url string) error {

@@ -17,7 +17,7 @@ func Start(c *runner.Config, defects []string, policies map[string]string) (*ref
 		return nil, err
 	}
 	c.URL, c.Also, c.Variants, c.TLS.CA = fleet.URL(), fleet.Also(), fleet.Variants(), fleet.CA()
-	c.Exclusive, c.Origin.Embedded = true, true
+	c.Exclusive, c.ChecksPasswords, c.Origin.Embedded = true, true, true
 	c.Users = &probe.Users{
 		Username: reference.Username, Password: reference.Password,
 		DeniedPublish: []string{reference.DeniedTopic}, DeniedSubscribe: []string{reference.DeniedFilter},

@@ -1,6 +1,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -34,7 +35,14 @@ func introduce(ctx context.Context, t probe.Target, v wire.Version) string {
 	return ""
 }
 
-// Redact masks the password in a text of the broker, which may repeat what it was sent.
+// Redact masks the passwords in a text of the broker, which may repeat what it was sent.
 func Redact(t probe.Target, text string) string {
-	return wire.NewPrivateTrace(wire.Privacy{Secrets: []string{string(t.Password)}}).Redact(text)
+	secrets := []string{string(t.Password)}
+	if u := t.Users; u != nil {
+		secrets = append(secrets, u.Password, cmp.Or(u.Other, &probe.Login{}).Password)
+	}
+	for _, m := range t.AuthMethods {
+		secrets = append(secrets, m.Password)
+	}
+	return wire.NewPrivateTrace(wire.Privacy{Secrets: secrets}).Redact(text)
 }

@@ -63,7 +63,7 @@ func (k Keys) Environment(command string) []Layer {
 }
 
 // rivals are pairs of keys that say the same in two ways: one overrides both in lower layers.
-var rivals = [][2]string{{URL, "host"}, {URL, "port"}, {"password", "password-file"}, {"verbose", "quiet"}}
+var rivals = [][2]string{{URL, "host"}, {URL, "port"}, {URL, "node"}, {"password", "password-file"}, {"verbose", "quiet"}}
 
 // Arguments are the settings that are no flags.
 type Arguments struct {

@@ -2,39 +2,57 @@
 // user provides it.
 package setup
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // Variant is a configuration of the broker that some checks need.
 type Variant struct {
 	Name string
 	// Does completes "a broker that".
 	Does string
+	// Property is the one of CONNACK that shows the configuration, if any, by a value from
+	// Least to Most.
+	Property    string
+	Least, Most uint64
 }
 
-// The variants that need more than an address.
+// The variants that are treated on their own.
 const (
-	Users = "users"
-	Auth  = "auth"
+	Users       = "users"
+	Auth        = "auth"
+	Redirects   = "redirects"
+	NoWildcards = "no-wildcards"
+	MaxQoS0     = "max-qos-0"
+	MaxQoS1     = "max-qos-1"
+	NoAliases   = "no-topic-aliases"
+	WebSocket   = "ws"
+	TLS         = "tls"
 )
 
 // Variants are all that checks ask for.
 var Variants = []Variant{
-	{"max-qos-0", "announces Maximum QoS 0"},
-	{"max-qos-1", "announces Maximum QoS 1"},
-	{"no-retain", "announces Retain Available 0"},
-	{"no-wildcards", "announces Wildcard Subscription Available 0"},
-	{"no-shared", "announces Shared Subscription Available 0"},
-	{"no-subscription-ids", "announces Subscription Identifiers Available 0"},
-	{"no-topic-aliases", "announces Topic Alias Maximum 0, or none"},
-	{"small-packets", "announces a Maximum Packet Size between 512 bytes and 1 MiB"},
-	{"small-window", "announces a Receive Maximum of at most 100"},
-	{"no-assigned-ids", "refuses an empty Client Identifier"},
-	{"overlap-each", "sends a copy of a message for each matching subscription"},
-	{"redirects", "refuses each client with a Server Reference"},
-	{Users, "checks passwords"},
-	{Auth, "offers enhanced authentication"},
-	{"ws", "listens on WebSocket"},
-	{"tls", "listens on TLS"},
+	announcing(MaxQoS0, "Maximum QoS", 0),
+	announcing(MaxQoS1, "Maximum QoS", 1),
+	announcing("no-retain", "Retain Available", 0),
+	announcing(NoWildcards, "Wildcard Subscription Available", 0),
+	announcing("no-shared", "Shared Subscription Available", 0),
+	announcing("no-subscription-ids", "Subscription Identifiers Available", 0),
+	{NoAliases, "announces Topic Alias Maximum 0, or none", "Topic Alias Maximum", 0, 0},
+	{"small-packets", "announces a Maximum Packet Size of at most 1 MiB", "Maximum Packet Size", 1, 1 << 20},
+	{"small-window", "announces a Receive Maximum of at most 100", "Receive Maximum", 1, 100},
+	{Name: "no-assigned-ids", Does: "refuses an empty Client Identifier"},
+	{Name: "overlap-each", Does: "sends a copy of a message for each matching subscription"},
+	{Name: Redirects, Does: "refuses each client with a Server Reference"},
+	{Name: Users, Does: "checks passwords"},
+	{Name: Auth, Does: "offers enhanced authentication"},
+	{Name: WebSocket, Does: "listens on WebSocket"},
+	{Name: TLS, Does: "listens on TLS"},
+}
+
+func announcing(name, property string, value uint64) Variant {
+	return Variant{name, fmt.Sprintf("announces %s %d", property, value), property, value, value}
 }
 
 // VariantNames returns the names of the Variants.
@@ -46,11 +64,12 @@ func VariantNames() []string {
 	return names
 }
 
-// VariantNamed returns the Variant with a name.
-func VariantNamed(name string) (Variant, bool) {
+// VariantNamed returns the Variant with a name. A check outside this module may ask for one
+// that is not known here.
+func VariantNamed(name string) (_ Variant, known bool) {
 	i := slices.Index(VariantNames(), name)
 	if i < 0 {
-		return Variant{}, false
+		return Variant{Name: name, Does: fmt.Sprintf("is configured as %q", name)}, false
 	}
 	return Variants[i], true
 }

@@ -8,10 +8,11 @@ import (
 
 	"github.com/xdg-go/scram"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// AuthMethod is an enhanced authentication of MQTT 5.0 that the variant "auth"
+// AuthMethod is an enhanced authentication of MQTT 5.0 that the broker
 // was set up with, and what a client needs for it.
 //
 // Of the methods SCRAM-SHA-1, SCRAM-SHA-256 and SCRAM-SHA-512, which take user
@@ -36,7 +37,7 @@ func (m AuthMethod) Impostor() AuthMethod {
 		return m
 	}
 	if m.WrongSteps == nil {
-		SkipFor("needs data that the broker rejects with the method %q", m.Name)
+		SkipFor("needs data that the broker rejects with the method %q: %s", m.Name, setup.AddSteps("wrong-steps"))
 	}
 	m.Steps = m.WrongSteps
 	return m
@@ -51,13 +52,24 @@ type Exchange struct {
 	next func(data []byte) []byte // from the server's data to the client's
 }
 
+// WithMethods returns the broker that offers enhanced authentication: the variant "auth", or
+// else the broker itself. Its clients have no other login.
+func (b *Broker) WithMethods() *Broker {
+	other := *b
+	if _, given := b.Variants[setup.Auth]; given {
+		other = *b.Variant(setup.Auth)
+	}
+	if len(b.AuthMethods) == 0 {
+		SkipFor("needs an Authentication Method that the broker offers%s", setup.Instead(b.Unfit, "auth-method", "NAME"))
+	}
+	other.Username, other.Password = "", nil
+	return &other
+}
+
 // EachMethod calls do with the broker that offers enhanced authentication and
 // each method that it was set up with. Without any the spec ends as a skip.
 func (b *Broker) EachMethod(do func(b *Broker, m AuthMethod)) {
-	variant := b.Variant("auth")
-	if len(b.AuthMethods) == 0 {
-		SkipFor("needs to know an Authentication Method of the broker configured as %q", "auth")
-	}
+	variant := b.WithMethods()
 	for _, m := range b.AuthMethods {
 		do(variant, m)
 	}
@@ -81,7 +93,7 @@ func (m AuthMethod) Exchange() *Exchange {
 	case isScram:
 		client, err := m.scramClient(hash)
 		if err != nil {
-			SkipFor("needs a user name and password that %s accepts: %v", m.Name, err)
+			SkipFor("needs a user name and password that are valid for %s: %s", m.Name, setup.AddSteps("username and password"))
 		}
 		conversation := client.NewConversation()
 		x.next = func(data []byte) []byte {
@@ -97,7 +109,7 @@ func (m AuthMethod) Exchange() *Exchange {
 	case m.Name == "mqttcheck-hmac":
 		x.next = m.hmac
 	default:
-		SkipFor("the method %q needs its steps in the target", m.Name)
+		SkipFor("needs the client's data for the method %q: %s", m.Name, setup.AddSteps("steps"))
 	}
 	return x
 }

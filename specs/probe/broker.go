@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -57,23 +58,32 @@ func (b *Broker) In(v wire.Version) *Broker {
 // Variant returns the broker of the same kind with another configuration. The
 // spec ends as a skip where there is none.
 func (b *Broker) Variant(name string) *Broker {
-	url, ok := b.Variants[name]
-	if !ok {
-		SkipFor("needs a broker configured as %q", name)
+	url, given := b.Variants[name]
+	variant, _ := setup.VariantNamed(name)
+	if !given {
+		SkipFor("needs a broker that %s: %s", variant.Does, setup.AddVariant(name))
+	}
+	if why := b.unfit(name); why != "" {
+		SkipFor("needs a broker that %s, but the variant %s %s: correct --variant %[2]s (target file: variants.%[2]s)", variant.Does, name, why)
 	}
 	other := *b
 	other.URL = url
-	other.Username, other.Password = "", nil
+	if name == setup.Users || name == setup.Auth { // they have logins of their own
+		other.Username, other.Password = "", nil
+	}
 	// Another configuration may have what this one lacks, but fixes nothing that is broken.
 	other.Lacks, other.Features, other.variant = nil, maps.Clone(b.Features), true
 	maps.DeleteFunc(other.Features, func(_ string, s Support) bool { return s.State != Broken })
 	return &other
 }
 
+// unfit says why a variant cannot be used in the broker's version, if it cannot.
+func (b *Broker) unfit(name string) string { return b.Unfit[Prefix(b.Version)+":"+name] }
+
 // Either returns the variant where there is one, and otherwise the broker
 // itself: for specs whose matter most brokers do not show by default.
 func (b *Broker) Either(name string) *Broker {
-	if _, ok := b.Variants[name]; ok {
+	if _, ok := b.Variants[name]; ok && b.unfit(name) == "" {
 		return b.Variant(name)
 	}
 	return b

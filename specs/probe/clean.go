@@ -109,7 +109,7 @@ func (k cleaner) connect(at stored, owner *Client) *Client {
 	switch users := k.b.Users; {
 	case owner != nil:
 		p.Username, p.Password = owner.connect.Username, owner.connect.Password
-	case users != nil && at.url == k.b.Variants["users"]:
+	case users != nil && users.Username != "" && at.url == k.b.Variants["users"]:
 		Credentials(users.Username, users.Password)(k.b, &p)
 	case k.b.Username != "":
 		p.Username, p.Password = &k.b.Username, k.b.Password

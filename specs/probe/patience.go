@@ -74,7 +74,7 @@ func (b *Broker) greet(url string, v wire.Version, id string) (*Client, error) {
 		return nil, err
 	}
 	p := view.ConnectPacket(ID(id))
-	if b.Users != nil && url == b.Variants["users"] {
+	if b.Users != nil && b.Users.Username != "" && url == b.Variants["users"] {
 		Credentials(b.Users.Username, b.Users.Password)(view, &p)
 	}
 	if err := c.conn.Send(p); err != nil {

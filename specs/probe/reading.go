@@ -187,6 +187,28 @@ func (c *Client) WithinWhere(wait time.Duration, match func(wire.Received) bool,
 	return c.answer(got, status, wait, false, kinds)
 }
 
+// Peek waits for the first packet of a kind and leaves it to be read. It returns nil if
+// the wait or the connection ends first.
+func (c *Client) Peek(wait time.Duration, kind wire.Type) wire.Packet {
+	expired := time.After(wait)
+	for seen, over := 0, false; ; {
+		list, arrived := c.conn.From(seen)
+		seen += len(list)
+		if i := slices.IndexFunc(list, func(r wire.Received) bool { return r.Type == kind }); i >= 0 {
+			return list[i].Packet
+		} else if over {
+			return nil
+		}
+		select {
+		case <-arrived:
+		case <-c.conn.Done():
+			over = true
+		case <-expired:
+			over = true
+		}
+	}
+}
+
 // take is Within for connections that belong to no spec.
 func (c *Client) take(wait time.Duration, kind wire.Type) {
 	c.conn.Take(time.Now().Add(wait), func(r wire.Received) bool { return r.Type == kind })

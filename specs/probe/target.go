@@ -46,9 +46,14 @@ type Target struct {
 	Exclusive bool `json:"exclusive,omitempty"`
 	// Variants are brokers of the same kind with another configuration, by name.
 	Variants map[string]string `json:"variants,omitempty"`
-	// Users tells what the variant "users" was set up with.
+	// Unfit says why something that was given cannot be used: a variant by "v5:no-retain" and
+	// the like, in a text that continues "the variant NAME", and anything else by its flag.
+	Unfit map[string]string `json:"unfit,omitempty"`
+	// ChecksPasswords tells that the broker was set up to check the user's password.
+	ChecksPasswords bool `json:"checksPasswords,omitempty"`
+	// Users tells what the variant "users" was set up with, or else the broker itself.
 	Users *Users `json:"users,omitempty"`
-	// AuthMethods are the Authentication Methods of the variant "auth".
+	// AuthMethods are the Authentication Methods of the variant "auth", or else of the broker itself.
 	AuthMethods []AuthMethod `json:"authMethods,omitempty"`
 	// Offered tells which versions the broker offers, by "v311" and "v5". All are
 	// tried: one that is missing was not accepted, and was not asked for either.

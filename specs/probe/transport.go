@@ -4,19 +4,20 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // OverWebSocket returns the broker at a WebSocket listener. The spec ends as a
 // skip where none is known.
 func (b *Broker) OverWebSocket() *Broker {
-	return b.over("a WebSocket listener: add --also ws://HOST:PORT/mqtt", "ws", "ws", "wss")
+	return b.over("a WebSocket listener: "+setup.Add("also", "ws://HOST:PORT/mqtt"), "ws", "ws", "wss")
 }
 
 // OverTLS returns the broker at a TLS listener. The spec ends as a skip where
 // none is known.
 func (b *Broker) OverTLS() *Broker {
-	return b.over("a TLS listener: add --also mqtts://HOST:PORT", "tls", "mqtts")
+	return b.over("a TLS listener: "+setup.Add("also", "mqtts://HOST:PORT"), "tls", "mqtts")
 }
 
 // over returns the broker at the first of its listeners with one of the

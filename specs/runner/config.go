@@ -48,16 +48,19 @@ type Config struct {
 	Restart func(kill bool) error
 
 	// Variants are the addresses of the same broker in other configurations, by the
-	// names that skipped checks ask for, such as "no-retain" or "users".
+	// names that skipped checks ask for, such as "no-retain" or "users". One that does not
+	// work, or is not as its name says, gets a warning and its checks are skipped.
 	Variants map[string]string
 	// VariantHooks start and stop variants, by the same names.
 	VariantHooks map[string]VariantHooks
 	// ChecksPasswords says that the broker is set up to check the user's password, so
 	// that accepting a wrong one is a failure.
 	ChecksPasswords bool
-	// Users is what the variant "users" was set up with.
+	// Users is what the variant "users" was set up with, or else the broker itself. Its
+	// login is by default that of the broker.
 	Users *probe.Users
-	// AuthMethods are the Authentication Methods of the variant "auth".
+	// AuthMethods are the Authentication Methods of the variant "auth", or else of the
+	// broker itself. Their logins are by default that of Users.
 	AuthMethods []probe.AuthMethod
 
 	// Versions are the protocol versions to check: "3.1.1", "5" (default: both).

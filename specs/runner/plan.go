@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -40,7 +39,7 @@ func newPlan(c Config) (plan, error) {
 	}
 	c.Timeout = cmp.Or(c.Timeout, probe.DefaultTimeout)
 	p := plan{Config: c}
-	for _, step := range []func() error{p.checkNumbers, p.readSelection, p.readTarget, p.checkOutputs} {
+	for _, step := range []func() error{p.checkNumbers, p.readSelection, p.readTarget, p.readSetup, p.checkOutputs} {
 		if err := step(); err != nil {
 			return plan{}, err
 		}
@@ -105,11 +104,6 @@ func (p *plan) readTarget() error {
 	if user == "" && password != "" && slices.Contains(p.selection.Versions, normative.V311) {
 		return errors.New("a password needs a user name in MQTT 3.1.1: give one, or check 5.0 alone")
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.Variants)) {
-		if _, err := target.Parse(p.Variants[name]); err != nil {
-			return fmt.Errorf("the variant %s: %w", name, err)
-		}
-	}
 	also, err := target.Also(p.Also)
 	if err != nil {
 		return err
@@ -118,7 +112,6 @@ func (p *plan) readTarget() error {
 		URL: p.address.URL(), TLS: p.TLS, Username: user, Password: []byte(password),
 		Timeout: p.Timeout, Settle: p.Settle, Second: p.Second, Depth: p.Depth, Record: p.Record,
 		Exclusive: p.Exclusive || p.Start != "" || p.Restart != nil,
-		Variants:  p.Variants, Users: p.Users, AuthMethods: p.AuthMethods,
 		// No other run on the broker has these topics and Client Identifiers.
 		RunID: strings.ToLower(rand.Text()[:6]),
 	}

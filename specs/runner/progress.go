@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/layout"
@@ -21,6 +22,8 @@ const (
 // progress shows how far a run is: on a terminal as a bar that is written over,
 // elsewhere with a line now and then.
 type progress struct {
+	saying sync.Mutex // variants start and stop at the same time
+
 	out             io.Writer
 	terminal, quiet bool
 	done, total     int
@@ -62,6 +65,8 @@ func (p *progress) Found() { p.total++ }
 
 // Say prints a line of text.
 func (p *progress) Say(format string, args ...any) {
+	p.saying.Lock()
+	defer p.saying.Unlock()
 	drawn := p.drawn
 	p.clear()
 	fmt.Fprintln(p.out, "mqttcheck:", message.OneLine(fmt.Sprintf(format, args...)))

@@ -78,10 +78,11 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 		return reports.Result{}, runError{ErrNoChecks, errors.New("the broker offers none of the versions that the selected checks are about")}
 	}
 
-	defer p.startVariants(ctx, show)()
+	prepared, stopVariants := p.prepare(ctx, b.Offered, show)
+	defer stopVariants()
 
 	o := shard.Options{
-		Target: b.Apply(p.target), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle, Strict: p.Strict,
+		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle, Strict: p.Strict,
 		Bound: runBound, Control: b.roundTrip, Abort: p.Abort, Progress: show,
 	}
 	b.control = control.Calibrate(ctx, o.Target)

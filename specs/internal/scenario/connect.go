@@ -103,10 +103,7 @@ type InvalidConnect struct {
 // WrongPassword is a CONNECT of a known user that a server with users refuses.
 var WrongPassword = InvalidConnect{"wrong-password", "a wrong password", func(b *probe.Broker) *probe.Client {
 	GinkgoHelper()
-	guarded := b.Variant("users")
-	c := guarded.Open("client")
-	c.Send(guarded.ConnectPacket(probe.Credentials(b.Users.Username, "wrong"), probe.Persistent))
-	return c
+	return RefusedPassword(WithPassword(b), probe.Persistent)
 }}
 
 // ConnectAssigned connects a client with an empty Client Identifier, and returns the

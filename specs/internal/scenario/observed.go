@@ -106,7 +106,7 @@ func SubscribeOutcome(c, pub *probe.Client, filter, topic string) Observed {
 	if !granted {
 		return said
 	}
-	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "secret"})
+	PublishUnder(pub, topic)
 	if len(Collect(c, Aside(pub))) > 0 {
 		return said.Then(Observed{"delivered", "its messages are delivered"})
 	}

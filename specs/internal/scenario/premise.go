@@ -3,6 +3,7 @@ package scenario
 import (
 	. "github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -12,6 +13,6 @@ import (
 func RequireExclusive(b *probe.Broker, harm string) {
 	GinkgoHelper()
 	if !b.Exclusive {
-		probe.SkipFor("%s: give --exclusive if nobody else uses the broker", harm)
+		probe.SkipFor("%s; if nobody else uses the broker, %s", harm, setup.Add("exclusive", ""))
 	}
 }

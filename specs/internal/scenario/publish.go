@@ -65,12 +65,8 @@ func QoSOfCopies(sub, pub *probe.Client, highest byte) []byte {
 // publish to it.
 func UnauthorizedPublisher(b *probe.Broker) (sub, pub, aside *probe.Client) {
 	GinkgoHelper()
-	guarded := b.Variant("users")
-	if b.Users == nil || len(b.Users.DeniedPublish) == 0 {
-		probe.SkipFor("needs a topic that may not be published to, at the broker configured as %q", "users")
-	}
-	user := probe.Credentials(b.Users.Username, b.Users.Password)
-	return guarded.Connect("sub", user).Subscribe(b.Users.DeniedPublish[0], 1), guarded.Connect("pub", user), guarded.Connect("aside", user)
+	guarded, denied := DeniedTopic(b)
+	return guarded.Connect("sub").Subscribe(denied, 1), guarded.Connect("pub"), guarded.Connect("aside")
 }
 
 // PublishDenied publishes what the user may not, and returns when the server has

@@ -149,22 +149,18 @@ func describeOfflineQoS0(b *probe.Broker) Observed {
 
 // describeOtherUser tells whether a user gets messages of a group that another user has made.
 func describeOtherUser(b *probe.Broker) Observed {
-	guarded := b.Variant("users")
-	if b.Users == nil || b.Users.Other == nil {
-		probe.SkipFor("needs a broker with two users")
-	}
-	owner := probe.Credentials(b.Users.Username, b.Users.Password)
+	guarded, second := SecondUser(b)
 	topic := b.Topic()
 	filter := SharedFilter("g", topic)
-	owns, joins := Member(guarded, "owner", filter, owner, probe.Persistent), guarded.Connect("stranger", probe.Credentials(b.Users.Other.Username, b.Users.Other.Password))
+	owns, joins := Member(guarded, "owner", filter, probe.Persistent), guarded.Connect("stranger", second)
 	if said, granted := RequestOutcome(joins, SubscribePacket(joins, filter, 1)); !granted {
 		return Observed{"rejected-" + said.Choice, "a user may not join another user's group: " + said.Text}
 	}
 	owns.Disconnect()   // away: the group is still the owner's, and who of two gets a message is another matter
 	for i := range 10 { // who gets a message may depend on its publisher
-		PublishBurst(guarded.Connect("pub", owner), topic, 2*i, 2*i+2)
+		PublishBurst(guarded.Connect("pub"), topic, 2*i, 2*i+2)
 	}
-	if CollectEach(b, guarded.Connect("end", owner), 20, joins).Total() == 0 {
+	if CollectEach(b, guarded.Connect("end"), 20, joins).Total() == 0 {
 		return Observed{"not-delivered", "a user that joins another user's group gets no messages"}
 	}
 	return Observed{"delivered", "a user that joins another user's group gets its messages"}

@@ -117,12 +117,8 @@ func SubackCode(c *probe.Client, filter string, qos byte) byte {
 // UnauthorizedSubscriber connects two clients as a user that may not subscribe to a filter.
 func UnauthorizedSubscriber(b *probe.Broker) (c, pub *probe.Client, denied string) {
 	GinkgoHelper()
-	guarded := b.Variant("users")
-	if len(b.Users.DeniedSubscribe) == 0 {
-		probe.SkipFor("needs a filter that the user may not subscribe to")
-	}
-	user := probe.Credentials(b.Users.Username, b.Users.Password)
-	return guarded.Connect("client", user), guarded.Connect("pub", user), b.Users.DeniedSubscribe[0]
+	guarded, denied := DeniedFilter(b)
+	return guarded.Connect("client"), guarded.Connect("pub"), denied
 }
 
 // UnsubackCodes unsubscribes and returns the codes of the UNSUBACK, one for each filter.

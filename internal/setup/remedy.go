@@ -1,0 +1,32 @@
+package setup
+
+import "strings"
+
+// Add tells a user to give flags, and their keys in a target file. The arguments are the
+// name of each flag and the placeholder of its value, which is empty for a switch.
+func Add(flagsAndValues ...string) string {
+	var flags, keys []string
+	for i := 0; i+1 < len(flagsAndValues); i += 2 {
+		flags = append(flags, strings.TrimSpace("--"+flagsAndValues[i]+" "+flagsAndValues[i+1]))
+		keys = append(keys, flagsAndValues[i])
+	}
+	return remedy(strings.Join(flags, " "), strings.Join(keys, ", "))
+}
+
+// Instead continues "needs X": with Add, or with why the value of the first flag is unfit.
+func Instead(unfit map[string]string, flagsAndValues ...string) string {
+	if flag := flagsAndValues[0]; unfit[flag] != "" {
+		return ", but " + unfit[flag] + ": correct --" + flag + " (target file: " + flag + ")"
+	}
+	return ": " + Add(flagsAndValues...)
+}
+
+// AddVariant is Add for a variant.
+func AddVariant(name string) string { return remedy("--variant "+name+"=URL", "variants."+name) }
+
+// AddSteps is Add for a key of an Authentication Method, which has no flag.
+func AddSteps(key string) string {
+	return "add " + key + " to its item of auth-methods in a target file"
+}
+
+func remedy(flags, keys string) string { return "add " + flags + " (target file: " + keys + ")" }
