@@ -17,13 +17,15 @@ var valueFlags = map[string]struct{ keep bool }{
 	"-u": {true}, "--username": {true}, "-P": {true}, "--password": {true}, "--start": {true},
 	"--cafile": {true}, "--cert": {true}, "--key": {true}, "--server-name": {true}, "--also": {true},
 	"--stop": {true}, "--kill": {true}, "--start-timeout": {true}, "--node": {true},
+	"--config": {true}, "--variant": {true}, "--second-username": {true}, "--second-password": {true},
+	"--denied-publish": {true}, "--denied-subscribe": {true}, "--auth-method": {true},
 }
 
 // defaultSeed is that of a run without --seed.
 const defaultSeed = 1
 
 // keptSwitches are the flags without a value that change what is checked.
-var keptSwitches = []string{"--strict", "--slow", "--shuffle", "--insecure", "--exclusive"}
+var keptSwitches = []string{"--strict", "--slow", "--shuffle", "--insecure", "--exclusive", "--checks-passwords"}
 
 // Again returns the command that checks only the given statement, as this run
 // did it.
@@ -63,7 +65,7 @@ func (c rerun) Of(selector string) string {
 
 func (r Result) rerun() rerun {
 	words := []string{"mqttcheck", "run"}
-	if r.Target.URL != "" && !r.Target.Embedded {
+	if r.Target.URL != "" && !r.Target.Embedded && !r.addressInFile() {
 		words = append(words, r.Target.URL)
 	}
 	before := shellJoin(words)
@@ -92,6 +94,25 @@ func (r Result) rerun() rerun {
 		return rerun{before, after}
 	}
 	return rerun{"mqttcheck run URL", "# and the flags of the run, which are too long to repeat"}
+}
+
+// addressInFile tells whether the run had a target file and no address on its command line.
+// The file may have more of the address than a result shows.
+func (r Result) addressInFile() bool {
+	inFile, args := false, r.Run.Command
+	for i := 0; i < len(args); i++ {
+		name, _, assigned := strings.Cut(args[i], "=")
+		_, takesValue := valueFlags[name]
+		switch {
+		case name == "--host", name == "--port", strings.HasPrefix(name, "-h"), strings.HasPrefix(name, "-p"),
+			!strings.HasPrefix(name, "-") && strings.Contains(name, "://"):
+			return false
+		case takesValue && !assigned:
+			i++
+		}
+		inFile = inFile || name == "--config"
+	}
+	return inFile
 }
 
 // shellJoin quotes words for a POSIX shell.
