@@ -18,6 +18,7 @@ func connectActions(b *probe.Broker, v version) {
 	Describe("3.1 CONNECT:", func() { brokenConnect(b, v) })
 	Describe("3.1.4 CONNECT actions:", func() {
 		validConnect(b, v)
+		refusedConnect(b, v)
 		credentials(b, v)
 		otherVersions(b, v)
 	})
@@ -94,22 +95,46 @@ func validConnect(b *probe.Broker, v version) {
 			c.Disconnect()
 		}
 	})
+}
 
+// refusedConnect is about what a CONNECT must not bring about, at whatever stage it is refused.
+func refusedConnect(b *probe.Broker, v version) {
 	It("packets sent after a refused CONNECT are not processed", v.ID("3.1.4", "nothing-processed-after-rejection"), v.Statement("v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
-		c := b.Open("client")
-		p := b.ConnectPacket()
-		p.Level = 0x7f
-		c.Send(p, wire.Publish{Topic: topic, QoS: 1, ID: 1, Retain: true, Payload: "after a refusal"},
-			wire.Subscribe{ID: 2, Subscriptions: []wire.Subscription{{Filter: topic}}})
-
-		if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
-			probe.Inconclusive("the CONNECT that should be refused was accepted")
+		var clients []*probe.Client
+		for _, r := range scenario.Refusals(b) {
+			c := b.Open("client with " + r.What)
+			c.Send(r.Change(b.ConnectPacket()), wire.Publish{Topic: topic, QoS: 1, ID: 1, Retain: true, Payload: c.Name()},
+				wire.Subscribe{ID: 2, Subscriptions: []wire.Subscription{{Filter: topic}}})
+			clients = append(clients, c)
 		}
-		Expect(c.Answer(wire.SUBACK, wire.PUBACK)).NotTo(probe.BePacket(Not(BeNil())), "the server answers no packet sent after a refused CONNECT")
-		pub := b.Connect("pub")
-		Expect(scenario.Collect(sub, scenario.After(pub, topic, 1))).To(BeEmpty(), "the server processes no packet sent after a refused CONNECT")
+
+		refused := scenario.Refused(b, clients)
+
+		for _, i := range refused {
+			Expect(clients[i].Answer(wire.SUBACK, wire.PUBACK)).NotTo(probe.BePacket(Not(BeNil())), "the server answers no packet sent after a refused CONNECT")
+		}
+		got := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
+		for _, i := range refused {
+			Expect(got).NotTo(ContainElement(HaveField("Payload", clients[i].Name())), "the server processes no packet sent after a refused CONNECT")
+		}
+	})
+
+	// Only the order of the steps in 3.1.4 says so, hence a warning.
+	takeOver := []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"}
+	It("a refused CONNECT does not take over the connection of its Client Identifier", v.ID("3.1.4", "no-takeover-by-rejected"), v.Statement(takeOver...), func() {
+		var owners, clients []*probe.Client
+		for _, r := range scenario.Refusals(b) {
+			id := b.ClientID()
+			owner, c := b.Connect(fmt.Sprint("owner ", len(owners)+1), probe.ID(id)), b.Open("client with "+r.What)
+			c.Send(r.Change(b.ConnectPacket(probe.ID(id))))
+			owners, clients = append(owners, owner), append(clients, c)
+		}
+
+		for _, i := range scenario.Refused(b, clients) {
+			probe.Warns(v.key(takeOver...)).Expect(owners[i]).To(probe.BeAlive(), "the server closes the existing connection only after it has validated the CONNECT")
+		}
 	})
 }
 

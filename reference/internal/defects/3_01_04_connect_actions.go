@@ -50,7 +50,7 @@ var connectActionDefects = []Defect{
 	{
 		Name: "acts-after-refusal", Shows: Run,
 		About:  "Packets after a refused CONNECT are processed before the connection is closed.",
-		Breaks: []string{"v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6"},
+		Breaks: []string{"v311/MQTT-3.1.4-5", "v5/MQTT-3.1.4-6", "v5/MQTT-3.2.0-1"},
 		apply: func(f *faults) {
 			f.AfterRefusal = func(s *server.Server, c *server.Conn) {
 				rest := c.Buf
@@ -68,6 +68,26 @@ var connectActionDefects = []Defect{
 					}
 				}
 				s.Close(c, server.Failed)
+			}
+		},
+	},
+	{
+		Name: "takeover-before-validation", Shows: Warn,
+		About:  "A CONNECT with bytes after its last field closes the existing connection of its Client Identifier.",
+		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"},
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				if packet.Type(first>>4) != packet.CONNECT || c.State != server.AwaitingConnect {
+					return false
+				}
+				lenient := packet.Decoder{Tolerate: func(r packet.Rule) bool { return r == packet.RuleSurplusConnect }}
+				_, broken := new(packet.Decoder).Decode(first, body)
+				if p, err := lenient.Decode(first, body); broken != nil && err == nil {
+					if se := s.Sessions[p.(*packet.Connect).ClientID]; se != nil && se.Conn != nil {
+						s.Close(se.Conn, server.Dropped)
+					}
+				}
+				return false
 			}
 		},
 	},

@@ -34,7 +34,7 @@ var connackDefects = []Defect{
 		Breaks: []string{
 			"v311/MQTT-3.2.2-5", "v311/3.1.4-checks-fail-close", "v311/MQTT-3.1.4-5", "v311/MQTT-3.1.3-8",
 			"v311/MQTT-3.1.2-2", "v311/MQTT-3.1.3-9", "v5/MQTT-3.1.2-2", "v5/MQTT-3.1.4-6", "v5/MQTT-3.1.4-2",
-			"v5/MQTT-3.2.2-7", "v5/MQTT-4.12.0-1", "v5/MQTT-4.12.0-4", "v5/MQTT-3.1.3-8",
+			"v5/MQTT-3.2.2-7", "v5/MQTT-4.12.0-1", "v5/MQTT-4.12.0-4", "v5/MQTT-3.1.3-8", "v5/MQTT-3.2.0-1",
 		},
 		apply: func(f *faults) { f.AfterRefusal = func(s *server.Server, c *server.Conn) { adopt(s, c) } },
 	},
