@@ -36,7 +36,7 @@ var arrows = map[string][]string{
 	"specs":       {"internal/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
-	"specs/internal/family":   {"specs/wire", "specs/probe", "specs/judge"},
+	"specs/internal/family":   {"internal/proc", "specs/wire", "specs/probe", "specs/judge"},
 	"specs/internal/scenario": {"internal/setup", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two

@@ -12,6 +12,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -248,7 +249,7 @@ func (c *coordinator) give(w *worker, k kind, checks []Check) {
 	switch first := checks[0]; {
 	case first.Family:
 		target.ScenariosAtOnce, target.ScenarioTime = c.bounds(k, w.began)
-		w.plays = target.ScenarioTime
+		w.plays, w.starved = target.ScenarioTime, proc.Starved(w.cmd.Process.Pid)
 	case first.spec != "":
 		w.scenario, target.Scenarios = first.ID, []string{first.ID}
 	}
@@ -352,6 +353,7 @@ func (c *coordinator) release(w *worker, how string) {
 	}
 	w.busy = false
 	c.scheduler.running[w.kind]--
+	c.refund(w)
 	for _, name := range slices.Sorted(maps.Keys(w.pending)) {
 		a := unreported(c.checks[name])
 		a.kind, a.began = w.kind, w.began

@@ -6,6 +6,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/scenarios"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -15,6 +16,8 @@ import (
 type families struct {
 	since time.Time // when the first began
 	found []Check   // the scenarios that they have reported
+	// starved is for how long they have waited for a processor, for each of their slots.
+	starved time.Duration
 }
 
 const (
@@ -26,6 +29,8 @@ const (
 	mostScenarios = 96
 	// leastScenarioTime is what a family spec gets when the time for all is used up.
 	leastScenarioTime = 250 * time.Millisecond
+	// mostStretch is how many times their time the families get in addition on a busy machine.
+	mostStretch = 3
 )
 
 // Scenario returns the check that plays one scenario of a family spec.
@@ -75,15 +80,26 @@ func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Dur
 	if k == last {
 		return min(c.scenarioRoom(), mostScenarios/familyWidth), max(c.familyTime()/8, leastScenarioTime)
 	}
+	if k == timing { // it begins with the run
+		return max(1, c.scenarioRoom()/d.familySlots()), c.familyTime() / 2
+	}
 	if c.families.since.IsZero() {
 		c.families.since = now
 	}
-	left := c.familyTime() - now.Sub(c.families.since)
+	left := c.familyTime() - now.Sub(c.families.since) + min(c.families.starved, mostStretch*c.familyTime())
 	rounds := 1 + d.left(family)/d.familySlots()
 	if !c.capacity.slow && c.Target.Depth != probe.DepthDeep { // all are expected to fit, also on busy processors
 		rounds = min(rounds, 2)
 	}
 	return max(1, c.scenarioRoom()/d.familySlots()), max(left/time.Duration(rounds), leastScenarioTime)
+}
+
+// refund gives the families back the time for which a worker's spec has waited for a processor:
+// a busy machine is to find what an idle one finds.
+func (c *coordinator) refund(w *worker) {
+	if w.kind == family {
+		c.families.starved += max(0, proc.Starved(w.cmd.Process.Pid)-w.starved) / time.Duration(c.scheduler.familySlots())
+	}
 }
 
 // loads tells whether a worker has a family spec that keeps the broker busy. One that waits

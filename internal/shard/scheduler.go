@@ -157,14 +157,14 @@ func (d *scheduler) next() (k kind, batch []Check, ok bool) {
 		return 0, nil, false
 	}
 	switch {
+	case len(d.queues[family]) > 0 && d.queues[family][0].Timing && (d.roomy() || d.onlyWaits()):
+		return timing, d.take(family, 1), true
 	case len(d.queues[timing]) > 0 && d.running[timing] < d.timingSlots():
 		// One at a time: beside seconds of waiting the cost of a batch is nothing,
 		// and all children are done with them at about the same time.
 		return timing, d.take(timing, 1), true
 	case len(d.queues[plain]) > 0 && d.running[plain]-d.silent < d.plainSlots():
 		return plain, d.take(plain, d.size()), true
-	case len(d.queues[family]) > 0 && d.onlyWaits() && d.queues[family][0].Timing:
-		return timing, d.take(family, 1), true
 	case len(d.queues[family]) > 0 && d.onlyWaits() && d.running[family] < d.familySlots():
 		return family, d.take(family, 1), true
 	case len(d.queues[plain]) == 0 && len(d.queues[lone]) > 0 && d.running[lone] < d.plainSlots():
@@ -172,6 +172,9 @@ func (d *scheduler) next() (k kind, batch []Check, ok bool) {
 	}
 	return 0, nil, false
 }
+
+// roomy tells whether the families that wait for timers may begin ahead of the ordinary checks.
+func (d *scheduler) roomy() bool { return d.slots() >= MaxProcs }
 
 // onlyWaits tells whether the ordinary checks that are left wait, and so have no use for
 // the processors, connections and retained messages that the families take.

@@ -28,6 +28,7 @@ type worker struct {
 	current  string          // the running spec
 	scenario string          // the id, if that is all that the batch plays
 	plays    time.Duration   // for how long its family spec begins scenarios
+	starved  time.Duration   // for how long it had waited for a processor by then
 	began    time.Time       // when it got the batch
 	shard    int             // the number of the batch
 	asked    bool            // to give the batch back
