@@ -3,10 +3,12 @@ package family
 import (
 	"context"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -25,7 +27,7 @@ type Result struct {
 // Play plays the scenarios of the family that apply to a broker, within the running spec.
 func (f *Family) Play(ctx context.Context, b *probe.Broker) Result {
 	e := &explorer{
-		Family: f, ctx: ctx, b: b, results: map[string]*result{},
+		Family: f, ctx: ctx, b: b, results: map[string]*result{}, causes: map[cause]bool{},
 		scheduler: newScheduler(b.ScenariosAtOnce, f.Timed),
 	}
 	var asked []scenario
@@ -36,7 +38,7 @@ func (f *Family) Play(ctx context.Context, b *probe.Broker) Result {
 	}
 	if len(asked) == 0 {
 		list := f.scenarios(b.Target, b.Version)
-		e.until = time.Now().Add(b.ScenarioTime)
+		e.until, e.starved = time.Now().Add(b.ScenarioTime), proc.Starved(os.Getpid())
 		var cancel func()
 		e.ctx, cancel = context.WithDeadline(ctx, e.until.Add(overtime))
 		defer cancel()
@@ -62,8 +64,11 @@ type explorer struct {
 	ctx   context.Context
 	b     *probe.Broker
 	until time.Time // no scenario begins later, but to reduce another
+	// starved is for how long the process had waited for a processor when until was set.
+	starved time.Duration
 
 	claims claims
+	causes map[cause]bool // of the scenarios that were reduced; only the one that reduces uses it
 
 	resultsMu sync.Mutex
 	results   map[string]*result
@@ -96,7 +101,7 @@ func (e *explorer) resultOf(s scenario) *result {
 func (e *explorer) explore(list []scenario) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for pending := slices.Clone(list); e.ctx.Err() == nil && time.Now().Before(e.until); {
+	for pending := slices.Clone(list); e.ctx.Err() == nil && e.inTime(); {
 		var t *ticket
 		if t, pending = e.next(pending); t == nil {
 			return
@@ -111,22 +116,11 @@ func (e *explorer) explore(list []scenario) {
 	}
 }
 
-// reduce plays all parts of a scenario that did not pass, side by side: one after the other
-// each would cost a timeout.
-func (e *explorer) reduce(r *result) {
-	if !e.startReducing(r.scenario) {
-		return
-	}
-	defer e.stopReducing()
-	parts := slices.DeleteFunc(r.parts(), func(s scenario) bool { return !e.valid(s) })
-	slices.SortFunc(parts, simpler)
-	parts = slices.CompactFunc(parts, slices.Equal)
-	e.playAll(parts)
-	for _, part := range append(parts, r.scenario) {
-		if found := e.resultOf(part); found.ending == violated || found.ending == blocked {
-			e.exclude(part)
-		}
-	}
+// inTime tells whether another scenario may begin. The limit is for slow brokers, so the wait
+// for a processor on a busy machine does not count, as far as the overtime allows.
+func (e *explorer) inTime() bool {
+	over := time.Since(e.until)
+	return over < 0 || over < min(proc.Starved(os.Getpid())-e.starved, overtime*2/3)
 }
 
 func (e *explorer) playAll(list []scenario) {

@@ -7,7 +7,8 @@
 //
 //	family.go, grid.go, sequence.go   how scenarios are generated
 //	play.go, client.go, packets.go    the steps that they are written in
-//	explore.go, schedule.go           playing, reducing and choosing what to report
+//	explore.go, schedule.go           playing, and choosing what to report
+//	reduce.go                         the smallest form of a scenario that fails
 //	journey*.go, sequence_*.go, ...   the families
 package family
 
@@ -98,7 +99,7 @@ func (f *Family) name(s scenario) string {
 }
 
 // longestScenario bounds the tokens in an id that a user gives.
-const longestScenario = 12
+const longestScenario = walkLength
 
 // parse returns the scenario with an id, if that is one of the family in the version.
 func (f *Family) parse(v wire.Version, id string) (scenario, bool) {
@@ -157,21 +158,6 @@ func (s scenario) contains(part scenario) bool {
 		}
 	}
 	return len(part) == 0
-}
-
-// parts returns what leaving out tokens makes of a scenario, without itself.
-func (s scenario) parts() []scenario {
-	var list []scenario
-	for kept := range 1<<len(s) - 1 {
-		part := scenario{}
-		for i, t := range s {
-			if kept>>i&1 == 1 {
-				part = append(part, t)
-			}
-		}
-		list = append(list, part)
-	}
-	return list
 }
 
 // simpler orders scenarios by their size, and then by the order of their tokens.

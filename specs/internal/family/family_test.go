@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -77,20 +78,49 @@ func TestCoverHasEveryCombinationThatDoesNotClash(t *testing.T) {
 		tokens = append(tokens, 2*i)
 	}
 	clash := func(a, b int) bool { return a/6 == b/6 }
+	masks := func(t int) bool { return t == 8 || t == 30 }
 	for strength := 2; strength <= 3; strength++ {
-		rows := cover(tokens, clash, strength, 5)
+		rows := cover(tokens, clash, masks, strength, 5)
 		wanted := coverage{n: len(tokens), strength: strength, clash: make([]bool, 400)}.combinations()
 		for _, combination := range wanted {
 			for i, n := range combination {
 				combination[i] = tokens[n]
 			}
 			possible := !clash(combination[0], combination[1]) && !clash(combination[strength-2], combination[strength-1])
-			if has := slices.ContainsFunc(rows, func(row scenario) bool { return row.contains(combination) }); has != possible {
+			shows := func(row scenario) bool {
+				return row.contains(combination) && !slices.ContainsFunc(row, func(t int) bool { return masks(t) && !slices.Contains(combination, t) })
+			}
+			if has := slices.ContainsFunc(rows, shows); has != possible {
 				t.Errorf("some row has %v: %t, want %t", combination, has, possible)
 			}
 		}
 		if len(rows) > len(wanted)/4 || slices.ContainsFunc(rows, func(row scenario) bool { return len(row) > 5 }) {
 			t.Errorf("strength %d: %d rows for %d combinations, or one is too wide", strength, len(rows), len(wanted))
 		}
+	}
+}
+
+func TestAWalkIsCutToTheStepsThatMatter(t *testing.T) {
+	f := subscriptionSequences()
+	list := f.scenarios(probe.Target{Depth: probe.DepthDefault}, wire.V311)
+	fault, _ := f.parse(wire.V311, "v311/sequence/subscriptions/subscribe-wildcard/resume/unsubscribe-wildcard/resume")
+	first := slices.IndexFunc(list, func(s scenario) bool { return s.contains(fault) })
+	if first < 0 || !list[first].long() {
+		t.Fatalf("scenario %d is the first with these steps, want a walk", first)
+	}
+	e := &explorer{Family: f, scheduler: newScheduler(4, false), until: time.Now().Add(time.Hour), results: map[string]*result{}, causes: map[cause]bool{}}
+	for _, s := range append(list[first].parts(), list[first]) {
+		r := e.resultOf(s)
+		r.once.Do(func() {
+			if s.contains(fault) {
+				r.ending = violated
+			}
+		})
+	}
+
+	e.reduce(e.resultOf(list[first]))
+
+	if len(e.failed) == 0 || !slices.Equal(e.failed[0], fault) {
+		t.Errorf("reduced to %v, want %v", e.failed, fault)
 	}
 }

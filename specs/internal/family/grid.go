@@ -13,11 +13,12 @@ type choice[P any] struct {
 	token
 	factors []string // choices that share a factor exclude each other
 	set     func(*P)
+	masks   bool
 }
 
 // choose returns a choice. Its factors are separated by spaces.
 func choose[P any](factors, id, words string, set func(*P)) choice[P] {
-	return choice[P]{token{id: id, words: words}, strings.Fields(factors), set}
+	return choice[P]{token{id: id, words: words}, strings.Fields(factors), set, false}
 }
 
 // v5 returns the choice for MQTT 5.0 only.
@@ -29,6 +30,13 @@ func (c choice[P]) v5() choice[P] {
 // with returns the choice for brokers that have the features.
 func (c choice[P]) with(needs ...probe.Feature) choice[P] {
 	c.needs = slices.Concat(c.needs, needs)
+	return c
+}
+
+// masking returns the choice as one after which nothing has to arrive, so that it hides the
+// faults of other choices.
+func (c choice[P]) masking() choice[P] {
+	c.masks = true
 	return c
 }
 
@@ -64,16 +72,17 @@ func grid[P any](defaults P, choices []choice[P], run func(*play, P)) (g generat
 // leaves the judge more to be sure of than one that changes every factor.
 func covering[P any](width int, defaults P, choices []choice[P], run func(*play, P)) generator {
 	g, clash := grid(defaults, choices, run)
+	masks := func(t int) bool { return choices[t].masks }
 	g.generate = func(usable []int, depth probe.Depth) []scenario {
 		list := []scenario{{}}
 		for _, t := range usable {
 			list = append(list, scenario{t})
 		}
 		if depth != probe.DepthQuick {
-			list = append(list, cover(usable, clash, 2, width)...)
+			list = append(list, cover(usable, clash, masks, 2, width)...)
 		}
 		if depth == probe.DepthDeep {
-			list = append(list, cover(usable, clash, 3, width+2)...)
+			list = append(list, cover(usable, clash, masks, 3, width+2)...)
 		}
 		return list
 	}

@@ -16,7 +16,7 @@ import (
 func qualities() []choice[journey] {
 	qos := func(id, words string, published, granted byte) choice[journey] {
 		c := choose("published", id, words, func(j *journey) { j.published, j.granted = published, granted })
-		if max(published, granted) == 2 {
+		if c.masks = min(published, granted) == 0; max(published, granted) == 2 {
 			return c.with(probe.QoS2)
 		}
 		return c
@@ -243,8 +243,8 @@ func receivers() []choice[journey] {
 		connecting("aliases", "aliases-1", "the subscriber's Topic Alias Maximum is 1", wire.TopicAliasMaximum, 1),
 		connecting("problems", "no-problem-information", "the subscriber's Request Problem Information is 0", wire.RequestProblemInformation, 0),
 		limited("fits-exactly", "it is as large as the subscriber's Maximum Packet Size", 0),
-		limited("one-byte-too-large", "it exceeds the subscriber's Maximum Packet Size by a byte", 1),
-		limited("too-large", "it exceeds the subscriber's Maximum Packet Size", 50),
+		limited("one-byte-too-large", "it exceeds the subscriber's Maximum Packet Size by a byte", 1).masking(),
+		limited("too-large", "it exceeds the subscriber's Maximum Packet Size", 50).masking(),
 		choose("pace", "slow", "the subscriber acknowledges only when no more arrives", func(j *journey) { j.slow = true }),
 		acknowledging("refused", "the subscriber refuses it with Reason Code 0x80", 0x80),
 		acknowledging("long-acknowledgements", "the subscriber's acknowledgements have properties", 0, text(wire.ReasonString, "fine"), userProperty("", "x")),
@@ -274,7 +274,7 @@ func returns() []choice[journey] {
 		choose("leave", "reset", "the subscriber resets its connection", func(j *journey) { j.leave = (*client).reset }),
 		choose("away", "unsubscribed", "the subscriber unsubscribes before it leaves", func(j *journey) {
 			j.away = func(t *travel) { t.subscriber.unsubscribe(filtersOf(t.wanted(t.group))...) }
-		}),
+		}).masking(),
 		back("", "resumed-twice", "the subscriber leaves again without acknowledging", func(t *travel) {
 			t.resume(nil, firstAcks...)
 			t.settle()
@@ -295,9 +295,10 @@ func returns() []choice[journey] {
 			t.resume(nil, firstAcks...)
 			t.subscriber.subscribeWith(t.request())
 		}),
-		back("", "clean-start", "the subscriber discards its Session", func(t *travel) { t.resume([]option{cleanStart}) }),
-		back("", "smaller-window", "the subscriber returns with Receive Maximum 1", func(t *travel) {
+		back("", "clean-start", "the subscriber discards its Session", func(t *travel) { t.resume([]option{cleanStart}) }).masking(),
+		back("", "smaller-window", "the subscriber returns with Receive Maximum 1 and another message is published", func(t *travel) {
 			t.resume([]option{having(number(wire.ReceiveMaximum, 1))}, firstAcks...)
+			t.publisher().publish(t.next(0))
 		}).v5(),
 		back("", "without-limits", "the subscriber returns without the properties of its first CONNECT", func(t *travel) {
 			t.connecting = nil

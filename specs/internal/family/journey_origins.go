@@ -47,11 +47,11 @@ func origins() []choice[journey] {
 		will("will-persistent", "it is the will of a persistent Session", nil, owner(persistent), (*client).drop).with(probe.Sessions),
 		will("will-resumed-over", "it is the will of a connection whose Session is resumed by another", nil, owner(persistent), takeOver(persistent)).with(probe.Sessions),
 		will("will-second", "it is the will of a Session's second connection", owner(persistent), owner(persistent), (*client).drop).with(probe.Sessions),
-		will("will-discarded", "it is a will that DISCONNECT discards", nil, owner(), (*client).disconnect),
+		will("will-discarded", "it is a will that DISCONNECT discards", nil, owner(), (*client).disconnect).masking(),
 		will("will-not-inherited", "it is the will of a Session's first connection, and the second has none", nil, owner(persistent), func(c *client) {
 			c.disconnect()
 			c.again(persistent).drop()
-		}).with(probe.Sessions),
+		}).with(probe.Sessions).masking(),
 		from("many writes identifier version", "will-requested", "it is a will that DISCONNECT 0x04 asks for", wills(nil, owner(), func(c *client) {
 			c.disconnectWith(wire.Disconnect{Code: 0x04})
 		})).v5().with(probe.Wills),

@@ -209,6 +209,10 @@ func delayedWill() generator {
 			c.reconnect(nil, persistent, will(p, base))
 			c.client.drop()
 		}),
+		then("later-will", "the client resumes with a will of a long delay and closes its connection", func(p *play, c *pair) {
+			c.reconnect(nil, persistent, will(p, parameters{delay: sessionSeconds}))
+			c.client.drop()
+		}),
 		then("clean-start", "the client discards its Session", func(_ *play, c *pair) { c.reconnect(nil, persistent, cleanStart) }),
 		then("and-another", "another client's will has a shorter delay", func(p *play, _ *pair) {
 			p.connect("other owner", persistent, will(p, parameters{delay: 1})).drop()

@@ -214,7 +214,8 @@ func (p *play) settle() {
 		if p.violations = p.stage.Violations(); p.failed() {
 			p.stop(violated, "")
 		}
-		if waited > 4*p.target.Timeout+p.target.ResumeDelay {
+		warned := slices.ContainsFunc(p.violations, func(o probe.Outcome) bool { return o.Absence })
+		if warned || waited > 4*p.target.Timeout+p.target.ResumeDelay {
 			p.stop(blocked, "a message is still missing after %s", waited)
 		}
 	}

@@ -79,7 +79,7 @@ func (s *scheduler) next(pending []scenario) (*ticket, []scenario) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for {
-		for len(pending) > 0 && slices.ContainsFunc(s.failed, pending[0].contains) {
+		for len(pending) > 0 && s.explained(pending[0]) {
 			pending = pending[1:]
 		}
 		if len(pending) == 0 {
@@ -96,8 +96,14 @@ func (s *scheduler) next(pending []scenario) (*ticket, []scenario) {
 	}
 }
 
+// explained tells whether a scenario contains a failed one. A walk is taken to run into any
+// fault that is known, in some form.
+func (s *scheduler) explained(sc scenario) bool {
+	return slices.ContainsFunc(s.failed, sc.contains) || sc.long() && len(s.failed) > 0
+}
+
 func (s *scheduler) unsuspected(sc scenario) bool {
-	return !slices.ContainsFunc(s.failed, sc.contains) &&
+	return !s.explained(sc) &&
 		!slices.ContainsFunc(s.tickets, func(t *ticket) bool {
 			return (t.suspect || len(t.scenario) == 0 && !s.timed) && sc.contains(t.scenario)
 		})
@@ -124,7 +130,7 @@ func (s *scheduler) startReducing(sc scenario) bool {
 	for s.reducing {
 		s.changed.Wait()
 	}
-	s.reducing = !slices.ContainsFunc(s.failed, sc.contains)
+	s.reducing = !s.explained(sc)
 	return s.reducing
 }
 
@@ -142,7 +148,7 @@ func (s *scheduler) exclude(sc scenario) {
 func (s *scheduler) excluded(sc scenario) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.failed, sc.contains)
+	return s.explained(sc)
 }
 
 // backOff plays fewer scenarios at a time for a broker that has refused a connection, and

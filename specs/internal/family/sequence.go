@@ -1,6 +1,7 @@
 package family
 
 import (
+	"math/rand/v2"
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -41,8 +42,26 @@ func (s step[S, C]) with(needs ...probe.Feature) step[S, C] {
 	return s
 }
 
+// walkLength is the number of steps in a walk: a long sequence, drawn at random, in which many
+// shorter ones are interleaved.
+const walkLength = 16
+
+// walks is how many a family has at each depth.
+var walks = map[probe.Depth]int{probe.DepthDefault: 24, probe.DepthDeep: 200}
+
+// walk returns the same walk for the same seed and tokens.
+func walk(seed int, usable []int, valid func(scenario) bool) (s scenario) {
+	random := rand.New(rand.NewPCG(uint64(seed), 0))
+	for try := 0; len(s) < walkLength && try < 20*walkLength; try++ {
+		if longer := append(slices.Clip(s), usable[random.IntN(len(usable))]); valid(longer) {
+			s = longer
+		}
+	}
+	return s
+}
+
 // sequences generates every sequence of up to length steps, one more at probe.DepthDeep and two
-// at probe.DepthQuick. Each is played between begin and a read-out of the whole state.
+// at probe.DepthQuick, and some walks. Each is played between begin and a read-out of the whole state.
 // Begin is told the state that the steps will lead to.
 func sequences[S, C any](length int, steps []step[S, C], begin func(*play, *C, S), readOut func(*play, *C)) generator {
 	g := generator{lead: " after these steps: ", joint: "; "}
@@ -70,6 +89,11 @@ func sequences[S, C any](length int, steps []step[S, C], begin func(*play, *C, S
 				if _, size, possible := follow(longer); possible && size <= most {
 					list = append(list, longer)
 				}
+			}
+		}
+		for seed := range walks[depth] {
+			if s := walk(seed, usable, g.valid); len(s) > most {
+				list = append(list, s)
 			}
 		}
 		return list

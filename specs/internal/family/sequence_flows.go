@@ -142,6 +142,9 @@ func outboundSequences() *Family {
 		}).rare(),
 		inFlight("take-over", "the subscriber's connection is taken over", func(_ *play, c *pair) { c.reconnect(allAcks, persistent, window(2)) }).rare(),
 		inFlight("resume-narrower", "the subscriber resumes with Receive Maximum 1", resume(1)).rare().v5(),
+		inFlight("take-over-narrower", "the subscriber's connection is taken over with Receive Maximum 1", func(_ *play, c *pair) {
+			c.reconnect(allAcks, persistent, window(1))
+		}).rare().v5(),
 		inFlight("subscribe-again", "the subscriber repeats its SUBSCRIBE", func(p *play, c *pair) { c.client.subscribe(p.filter("a", p.highestQoS())) }).rare(),
 	}
 	return &Family{

@@ -107,7 +107,7 @@ func subscriptionSequences() *Family {
 	reconnect := func(id, words string, options ...option) step[state, clients] {
 		return newStep(id, words, func(s *state) bool {
 			s.reconnects = true
-			return s.active != [4]bool{}
+			return s.active != [4]bool{} || s.fresh
 		}, func(_ *play, c *clients) {
 			c.c.disconnect()
 			c.c = c.c.again(options...)
