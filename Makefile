@@ -13,7 +13,7 @@ LONG = $(TEST) -count=1 -v -timeout 3h
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
 .PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain mutation
-.PHONY: actionlint package installed matrix
+.PHONY: limits actionlint package installed matrix
 .PHONY: fuzz planted soak cells scripts corpora mutants mochi bench browser picture
 
 # The quick tests of both modules, also when the first fails. With
@@ -120,6 +120,12 @@ PAIRS ?= 60
 SEED ?= 1
 pairs:
 	MQTTCHECK_PAIRS='$(PAIRS) $(SEED)' $(LONG) -run TestPairsFail ./test/proof
+
+# Whole runs with --safe, with limits on connections and with each preset, through a forwarder
+# that counts. LIMITS is a pattern for go test -run.
+LIMITS ?= WithinTheLimits|ASafeRun|APreset
+limits:
+	MQTTCHECK_LIMITS=all $(LONG) -run '$(LIMITS)' ./specs/runner
 
 # Brokers that do next to nothing pass next to nothing.
 null:

@@ -134,7 +134,7 @@ func (r *Result) compareWith(file string, list []Known) {
 			of[k.Statement] = append(of[k.Statement], k)
 		}
 	}
-	whole := !r.Run.Partial && len(r.Run.Selectors) == 0
+	whole := !r.Run.Partial && !r.Run.Safe && len(r.Run.Selectors) == 0
 	for _, kind := range acceptable {
 		r.compareFindings(of[kind], whole)
 	}
@@ -177,7 +177,7 @@ func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 		}
 		// What the packets of all checks show may not have been asked for in a part of them.
 		_, scenario := checkid.FamilySpec(k.id())
-		ran, well := (k.id() == historyID || scenario && r.Run.Scenarios.Unplayed == 0) && whole && !s.Verdict.accuses(), true
+		ran, well := (k.id() == historyID || scenario && r.Run.Scenarios.Unplayed+r.Run.Scenarios.Skipped == 0) && whole && !s.Verdict.accuses(), true
 		for _, c := range k.covered(checks) {
 			bad := c.Verdict == Fail || c.Verdict == Inconclusive
 			ran, well = true, well && !bad && c.Verdict != Error && c.Verdict != Skip && c.Confirmation != intermittent && (whole || !c.sumsUp())

@@ -28,6 +28,8 @@ type RunInfo struct {
 	Selectors     []string          // also those of --skip; empty: the whole suite
 	Depth         string            // "quick", "default" or "deep"
 	Strict        bool              // warnings count as failures
+	Safe          bool              // only what is safe for a broker in use was sent
+	Limits        Limits            // that the run kept to
 	PartialReason string            // why the run ended early; "" when it did not
 	Interrupted   bool              // Ctrl-C or SIGTERM
 	BrokerGone    bool              // the broker died and was not started again
@@ -91,7 +93,7 @@ func newResult(info RunInfo) Result {
 		Run: Run{
 			ID: info.ID, Seed: info.Seed, Command: MaskCommand(info.Command),
 			Started: info.Started.UTC(), DurationMs: millis(info.Duration),
-			Versions: info.Versions, Selectors: info.Selectors, Depth: info.Depth, Strict: info.Strict,
+			Versions: info.Versions, Selectors: info.Selectors, Depth: info.Depth, Strict: info.Strict, Safe: info.Safe, Limits: info.Limits,
 			Partial:       info.PartialReason != "" || info.Interrupted || info.BrokerGone,
 			PartialReason: info.PartialReason, Interrupted: info.Interrupted, BrokerGone: info.BrokerGone,
 		},

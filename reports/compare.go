@@ -110,6 +110,9 @@ func (r Result) caveats() []string {
 			list = append(list, VersionName(version)+" was not tested")
 		}
 	}
+	if r.Run.Safe {
+		list = append(list, safeRun)
+	}
 	if r.Run.Strict {
 		list = append(list, "strict: warnings count as failures")
 	}

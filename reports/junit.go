@@ -75,6 +75,9 @@ func JUnit(w io.Writer, r Result) error {
 		{"mqttcheck.version", Visible(clip(r.Tool.Version, 200))}, {"broker", clip(r.broker(), 200)},
 		{"seed", strconv.FormatInt(r.Run.Seed, 10)},
 	}
+	if r.Run.Safe {
+		properties = append(properties, junitProperty{"safe", "true"})
+	}
 	for _, s := range suites {
 		if s.Tests == 0 {
 			continue

@@ -58,16 +58,21 @@ type Run struct {
 	// Depth is "quick", "default" or "deep". A quick run has "--depth quick" among its
 	// selectors, since it is a part of the suite.
 	Depth string `json:"depth,omitempty"`
+	// Safe tells that only valid packets were sent, below the prefixes. The other checks are skipped.
+	Safe bool `json:"safe,omitempty"`
+	// Limits are the bounds on connections that the run kept to.
+	Limits Limits `json:"limits,omitzero"`
 	// Scenarios counts the generated scenarios.
 	Scenarios Scenarios `json:"scenarios,omitzero"`
 }
 
 // Scenarios is the number of generated scenarios, by what became of them.
 type Scenarios struct {
-	Played      int `json:"played"`      // judged, whatever the verdict
-	Unsupported int `json:"unsupported"` // they need what the broker does not offer
-	Blocked     int `json:"blocked"`     // they contain a smaller scenario that failed, or ended early
-	Unplayed    int `json:"unplayed"`    // the time was up, or the broker was full
+	Played      int `json:"played"`            // judged, whatever the verdict
+	Unsupported int `json:"unsupported"`       // they need what the broker does not offer
+	Blocked     int `json:"blocked"`           // they contain a smaller scenario that failed, or ended early
+	Unplayed    int `json:"unplayed"`          // the time was up, or the broker was full
+	Skipped     int `json:"skipped,omitempty"` // they are not safe, or exceed the limits of the run
 }
 
 func (s *Scenarios) add(more Scenarios) {
@@ -75,6 +80,7 @@ func (s *Scenarios) add(more Scenarios) {
 	s.Unsupported += more.Unsupported
 	s.Blocked += more.Blocked
 	s.Unplayed += more.Unplayed
+	s.Skipped += more.Skipped
 }
 
 // Target is where the broker was reached.

@@ -89,6 +89,8 @@ func (r Result) outcomeInWords() headline {
 		return headline{Mood: "good", Head: "No violation", Detail: "the checks found only missing optional features or implementation-defined behaviour"}
 	case len(r.Run.Selectors) > 0:
 		return headline{Mood: "good", Head: "No violation", Detail: "the selected checks cover " + plural(all.Judged()+all.Info, "statement", "statements")}
+	case r.Run.Safe && all.Pass > 0:
+		return headline{Mood: "good", Head: "No violation", Detail: "the safe checks cover " + plural(all.Judged()+all.Info, "statement", "statements")}
 	case all.Pass == 0:
 		return headline{Mood: "open", Head: "Nothing was decided", Detail: "no statement passed and none failed"}
 	}
@@ -134,6 +136,12 @@ func (r Result) notTested() string {
 	}
 	if n := r.Run.Scenarios.Unplayed; n > 0 {
 		sentences = append(sentences, plural(n, "scenario", "scenarios")+" did not run: the time was up, or the broker was full.")
+	}
+	if n := r.Run.Scenarios.Skipped; n > 0 {
+		sentences = append(sentences, plural(n, "scenario was", "scenarios were")+" skipped.")
+	}
+	if restraint := r.restraint(); restraint != "" {
+		sentences = append(sentences, restraint)
 	}
 	if n := r.Summary.Blocked; n > 0 {
 		sentences = append(sentences, plural(n, "check was", "checks were")+" inconclusive where others decided the statement.")

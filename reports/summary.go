@@ -228,7 +228,7 @@ func (r Result) anyCheck(verdicts ...Verdict) bool {
 // conformant tells whether the whole suite ran to its end and found nothing
 // that the broker breaks or that stayed open, known or not.
 func (r Result) conformant() bool {
-	return r.exitCode(false) == 0 && !r.Run.Partial && len(r.Run.Selectors) == 0 && r.Summary.ByVerdict.Pass > 0 && r.judged()
+	return r.exitCode(false) == 0 && !r.Run.Partial && !r.Run.Safe && len(r.Run.Selectors) == 0 && r.Summary.ByVerdict.Pass > 0 && r.judged()
 }
 
 // fillLists makes every list and map of r non-nil, so that none is null in

@@ -51,6 +51,8 @@ func families(b *probe.Broker, v version) {
 			case result.Completed > 0:
 			case result.Played == probe.Played{Unsupported: result.Played.Unsupported}:
 				probe.Unsupported("%s", cmp.Or(result.Reason, "each scenario needs what the broker does not offer"))
+			case result.Played.Skipped > 0 && result.Played.Played+result.Played.Blocked == 0:
+				probe.SkipFor("%s", result.Reason)
 			case result.Played == probe.Played{Unplayed: result.Played.Unplayed}:
 				probe.Inconclusive("no scenario was played: %s", cmp.Or(result.Reason, "the time for the scenarios was over"))
 			default:

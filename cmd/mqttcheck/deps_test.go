@@ -25,18 +25,23 @@ var arrows = map[string][]string{
 	"specs/normative": {},
 	"internal/words":  {},
 	"specs/checkid":   {},
-	"specs/wire":      {"internal/words", "github.com/gobwas/ws/..."},
+	"specs/wire":      {"internal/permit", "internal/words", "github.com/gobwas/ws/..."},
 
 	// The model of the specification, for the suite and the fuzzer.
 	"internal/transcript": {"specs/wire"},
 	"specs/judge":         {"internal/words", "internal/transcript", "specs/wire"},
 
+	// What a run may do to a broker.
+	"internal/permit":  {},
+	"internal/guard":   {"internal/transcript", "specs/wire"},
+	"internal/manners": {"internal/guard", "internal/permit", "internal/target", "specs/probe"},
+
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/guard", "internal/permit", "internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
-	"specs/internal/family":   {"internal/proc", "specs/wire", "specs/probe", "specs/judge"},
+	"specs/internal/family":   {"internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
 	"specs/internal/scenario": {"internal/setup", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
@@ -63,11 +68,11 @@ var arrows = map[string][]string{
 	"fuzz/campaign": {"fuzz/...", "internal/proc", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":       {"internal/setup", "internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":       {"internal/manners", "internal/setup", "internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/shard":     {"internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/shard":     {"internal/permit", "internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
-	"internal/preflight": {"internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
+	"internal/preflight": {"internal/guard", "internal/permit", "internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
 	"internal/control":   {"internal/protocol", "specs/probe", "specs/wire"},
 	"internal/capture":   {"github.com/gopacket/gopacket/..."},
 	"internal/files":     {"internal/message", "reports"},

@@ -46,6 +46,7 @@ func (a *app) probeCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	f.conn.add(flags)
+	f.addLimits(cmd)
 	f.addNodes(flags)
 	f.hooks.add(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to show: 3.1.1, 5 (default: both)")
@@ -98,6 +99,9 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 	own, _ := target.Parse(f.URL) // aim has read it
 	own.Username, own.Password = f.Username, f.Password
 	if t.Nodes, err = target.Nodes(own, f.Nodes); err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
+	if t, err = f.manners().Apply(t); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
 	broker, err := a.startBroker(ctx, f.hooks, t, abort)

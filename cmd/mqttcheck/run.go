@@ -53,6 +53,7 @@ func (a *app) runCommand() *cobra.Command {
 	f.addNodes(flags)
 	f.hooks.add(flags)
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
+	f.addLimits(cmd)
 	f.setup.add(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
 	flags.StringArrayVar(&f.Skip, "skip", nil, "skip the checks that `SELECTOR` matches (can be repeated)")

@@ -35,7 +35,7 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 	c := &client{topic: fmt.Sprintf("%s%s/c%d", t.TopicRoot(), t.RunID, n), qos: 1, wait: wait, deadline: time.Now().Add(wait)}
 	dialing, cancel := context.WithDeadline(ctx, c.deadline)
 	defer cancel()
-	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "control", Version: v})
+	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "control", Version: v, Guard: t.Guard(v)})
 	if err != nil {
 		return nil, unreachable(err, wait)
 	}

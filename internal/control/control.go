@@ -113,6 +113,11 @@ func (c *Control) each(ctx context.Context, wait time.Duration) []result {
 }
 
 func (c *Control) try(ctx context.Context, r route, wait time.Duration) result {
+	ctx, done, err := c.target.Permits.Await(ctx)
+	if err != nil {
+		return result{fault: unreachable(err, wait)}
+	}
+	defer done()
 	start := time.Now()
 	client, fault := connect(ctx, c.target, r.version, wait)
 	if fault == nil {

@@ -3,10 +3,12 @@ package preflight
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -19,6 +21,7 @@ type client struct {
 	timeout time.Duration // for an answer
 	lastID  uint16
 	release func() bool
+	refusal atomic.Pointer[guard.Refusal] // of a packet that the limits of the run kept back
 }
 
 // serial numbers the Client Identifiers and topics of the preflight.
@@ -44,9 +47,14 @@ func plainConnect(t probe.Target) wire.Connect {
 // disconnects, and waits for the close: what it has sent must not overtake the clean-up.
 func admit(ctx context.Context, t probe.Target, v wire.Version, p wire.Connect) *client {
 	wait := max(t.Timeout, probe.DefaultTimeout)
-	dialing, cancel := context.WithTimeout(ctx, wait)
+	dialing, done, err := t.Permits.Await(ctx)
+	if err != nil {
+		return nil
+	}
+	defer done()
+	dialing, cancel := context.WithTimeout(dialing, wait)
 	defer cancel()
-	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "preflight", Version: v, MaxPacket: replyLimit, WriteTimeout: wait})
+	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "preflight", Version: v, MaxPacket: replyLimit, WriteTimeout: wait, Guard: t.Guard(v)})
 	if err != nil {
 		return nil
 	}
@@ -100,7 +108,11 @@ func (c *client) acknowledge() {
 }
 
 // send writes packets. That a write fails shows in what does not come.
-func (c *client) send(packets ...wire.Packet) { _ = c.conn.Send(packets...) }
+func (c *client) send(packets ...wire.Packet) {
+	if r := (*guard.Refusal)(nil); errors.As(c.conn.Send(packets...), &r) {
+		c.refusal.Store(r)
+	}
+}
 
 func (c *client) await(wait time.Duration, match func(wire.Received) bool) (wire.Received, bool) {
 	r, status := c.conn.Take(time.Now().Add(wait), match)

@@ -188,7 +188,12 @@ func suggest(ctx context.Context, t probe.Target, results []reply) {
 			return
 		}
 	}
-	if !speaksTLS(ctx, a) {
+	if t.Rules.Safe { // a TLS handshake is a malformed packet to a plain listener
+		return
+	}
+	ctx, done, err := t.Permits.Await(ctx)
+	defer done()
+	if err != nil || !speaksTLS(ctx, a) {
 		return
 	}
 	scheme := "mqtts"

@@ -43,6 +43,11 @@ type reply struct {
 // greet connects, sends a CONNECT of the version, and tells what came. It
 // bounds the time and the bytes that it reads.
 func greet(ctx context.Context, t probe.Target, v wire.Version) reply {
+	ctx, done, err := t.Permits.Await(ctx)
+	if err != nil {
+		return reply{shape: unreachable, seen: err.Error()}
+	}
+	defer done()
 	limited, cancel := context.WithTimeout(ctx, max(t.Timeout, probe.DefaultTimeout))
 	defer cancel()
 	conn, err := wire.Open(limited, t.Address())
@@ -65,7 +70,7 @@ func greet(ctx context.Context, t probe.Target, v wire.Version) reply {
 	h.seen = Redact(t, h.seen)
 	switch h.shape {
 	case silent:
-		if ctx.Err() == nil && speaksHTTP(conn) {
+		if ctx.Err() == nil && !t.Rules.Safe && speaksHTTP(conn) {
 			h = reply{shape: foreign, seen: seenHTTP}
 		}
 	case accepted:

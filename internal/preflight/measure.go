@@ -142,8 +142,13 @@ func (s *survey) decide(e experiment, v wire.Version) probe.Support {
 	return second
 }
 
-// announcedAbsent tells whether CONNACK has ruled a feature out.
+// announcedAbsent tells whether CONNACK, or a preset, has ruled a feature out.
 func (s *survey) announcedAbsent(f probe.Feature, v wire.Version) (why string, announced bool) {
+	if service := s.target.Rules.Service; f == probe.QoS2 && service.NoQoS2 {
+		why = "the service has no QoS 2 (--preset " + service.Preset + ")"
+		s.note(func() { s.profile.Lacks[f.Key(v)] = why })
+		return why, true
+	}
 	if v != wire.V5 {
 		return "", false
 	}
@@ -160,8 +165,8 @@ func (s *survey) attempt(e experiment, v wire.Version, second bool) probe.Suppor
 		turn.Lock()
 		defer turn.Unlock()
 		t := &trial{survey: s, version: v, second: second, alone: alone}
-		defer t.end()
-		return e.try(t), t.turnedAway
+		support := t.perform(e.try)
+		return support, t.turnedAway
 	}
 	support, turnedAway := try(s.turn.RLocker(), false)
 	if turnedAway && support.State != probe.Works && s.ctx.Err() == nil {
@@ -190,20 +195,26 @@ func (o *Profile) noteGrants(codes map[byte]byte) {
 
 // cleanUp removes what the trials have stored on the broker, also after an interruption.
 func (s *survey) cleanUp() {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), s.profile.ReconnectPause+cleanUpTime)
+	pause, bound := max(s.profile.ReconnectPause, s.target.ReconnectGap), cleanUpTime
+	if s.target.Permits != nil { // each visit may have to wait for the one before
+		bound += time.Duration(len(s.stored)+len(s.retained)) * (pause + 2*time.Second)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), pause+bound)
 	defer cancel()
 	s.ctx = ctx
 	var wg sync.WaitGroup
 	visit := func(v wire.Version, do func(*trial)) {
 		wg.Go(func() {
 			t := &trial{survey: s, version: v, alone: true}
-			defer t.end()
-			do(t)
+			t.perform(func(t *trial) probe.Support {
+				do(t)
+				return works()
+			})
 		})
 	}
 	for id, v := range s.stored {
 		visit(v, func(t *trial) {
-			t.pause(s.profile.ReconnectPause)
+			t.pause(pause)
 			t.connect(func(p *wire.Connect) { p.ClientID = id })
 		})
 	}

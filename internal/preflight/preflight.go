@@ -66,7 +66,7 @@ func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
 		return o, err
 	}
 	err = o.measure(ctx, t)
-	if err == nil {
+	if err == nil && !t.Rules.Safe && !t.Rules.Service.NoDollarTopics {
 		o.Name = introduce(ctx, t, o.latest())
 	}
 	if ctx.Err() != nil {

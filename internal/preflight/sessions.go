@@ -82,6 +82,8 @@ func (t *trial) resumedAfter(delay time.Duration) probe.Support {
 // reconnect connects with a Client Identifier that has just been used. Where the broker
 // refuses that although it has room, it finds the pause after which it does not.
 func (t *trial) reconnect(option func(*wire.Connect)) *client {
+	gap := t.target.ReconnectGap
+	t.pause(gap)
 	if c := t.connectOnce(option); c != nil {
 		return c
 	}
@@ -94,14 +96,14 @@ func (t *trial) reconnect(option func(*wire.Connect)) *client {
 	if t.turnedAway = true; !t.alone {
 		return nil
 	}
-	if t.pause(t.target.Second / 10) {
+	if t.pause(max(t.target.Second/10, gap)) {
 		if c := t.connectOnce(option); c != nil {
 			return c
 		}
 	}
 	// A refused CONNECT may count as well, so each pause begins at the last one.
 	for _, tenths := range []time.Duration{12, 24, 54} {
-		pause := tenths * t.target.Second / 10
+		pause := max(tenths*t.target.Second/10, gap)
 		if !t.pause(pause) {
 			return nil
 		}
@@ -128,7 +130,10 @@ func (t *trial) wills() probe.Support {
 			c.await(t.glance(), ofType(wire.DISCONNECT))
 			c.drop()
 		}
-		endings, patience = append(endings, reset, secondConnect), max(5*t.target.Timeout, 10*t.target.Second)
+		endings, patience = append(endings, reset), max(5*t.target.Timeout, 10*t.target.Second)
+		if !t.target.Rules.Safe {
+			endings = append(endings, secondConnect)
+		}
 	}
 	topic, qos := t.topic(), t.qos()
 	t.subscribe(sub, wire.Subscription{Filter: topic, QoS: qos})

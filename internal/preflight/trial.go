@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -18,8 +19,37 @@ type trial struct {
 	second  bool // the first trial did not show that the feature works: try another way
 	alone   bool // no other trial is running
 
+	permits    *permit.Pool // its share of those of the target
 	clients    []*client
 	turnedAway bool
+}
+
+// trialPermits are enough for the most connections that a trial has at a time.
+var trialPermits = permit.Size{Connections: 1 + nodes, Rate: 1 + nodes}
+
+// perform runs a trial with permits of its own. It shows nothing if the limits of the run have
+// kept one of its packets back.
+func (t *trial) perform(try func(*trial) probe.Support) probe.Support {
+	var err error
+	if t.permits, err = t.target.Permits.Split(t.ctx, trialPermits); err != nil {
+		return notAccepted
+	}
+	defer t.target.Permits.Join(t.permits)
+	defer t.end()
+	support := try(t)
+	for _, c := range t.clients {
+		if r := c.refusal.Load(); r != nil && support.State != probe.Works {
+			return unknown("%s", r.Reason)
+		}
+	}
+	return support
+}
+
+// admit connects under the permits of the trial.
+func (t *trial) admit(p wire.Connect) *client {
+	own := t.target
+	own.Permits = t.permits
+	return admit(t.ctx, own, t.version, p)
 }
 
 func works() probe.Support { return probe.Support{State: probe.Works} }
@@ -87,7 +117,7 @@ func (t *trial) qos() byte {
 // while: the broker may not have noticed yet that other connections have ended.
 func (t *trial) connect(options ...func(*wire.Connect)) *client {
 	deadline := time.Now().Add(t.target.Timeout)
-	for pause := 20 * time.Millisecond; ; pause *= 2 {
+	for pause := max(20*time.Millisecond, t.target.ReconnectGap); ; pause *= 2 {
 		if c := t.connectOnce(options...); c != nil {
 			return c
 		}
@@ -99,13 +129,16 @@ func (t *trial) connect(options ...func(*wire.Connect)) *client {
 }
 
 func (t *trial) connectOnce(options ...func(*wire.Connect)) *client {
+	if !t.permits.Fits(1) {
+		return nil
+	}
 	p := plainConnect(t.target)
 	for _, o := range options {
 		o(&p)
 	}
 	t.dialing.RLock()
 	defer t.dialing.RUnlock()
-	c := admit(t.ctx, t.target, t.version, p)
+	c := t.admit(p)
 	if c != nil {
 		t.clients = append(t.clients, c)
 	}
@@ -125,10 +158,13 @@ func (t *trial) pair() (sub, pub *client, ok bool) {
 func (t *trial) consecutive(n int) []*client {
 	t.dialing.Lock()
 	defer t.dialing.Unlock()
+	for !t.permits.Fits(n) {
+		n--
+	}
 	clients := make([]*client, n)
 	var wg sync.WaitGroup
 	for i := range n {
-		wg.Go(func() { clients[i] = admit(t.ctx, t.target, t.version, plainConnect(t.target)) })
+		wg.Go(func() { clients[i] = t.admit(plainConnect(t.target)) })
 	}
 	wg.Wait()
 	clients = slices.DeleteFunc(clients, func(c *client) bool { return c == nil })

@@ -3,6 +3,7 @@ package shard
 import (
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -11,9 +12,10 @@ import (
 type capacity struct {
 	crowded    bool // it has turned away a CONNECT that it accepts otherwise
 	slow       bool
-	rejections map[string]int // how often a check was turned away
-	throttled  time.Time      // when there were last more children than it has room for
-	resized    time.Time      // when the room was last changed
+	rejections map[string]int         // how often a check was turned away
+	needs      map[string]permit.Size // of the checks that were short of permits
+	throttled  time.Time              // when there were last more children than it has room for
+	resized    time.Time              // when the room was last changed
 
 	// At the last good control round trip: a dying broker turns clients away too.
 	lastRoom    int
@@ -31,13 +33,14 @@ const (
 
 // room is how many children the run begins with.
 func (c *coordinator) room() int {
+	most := MaxProcs
 	switch {
 	case c.Procs > 0:
-		return min(c.Procs, MaxProcs)
+		most = min(c.Procs, MaxProcs)
 	case c.Idle >= farAway:
-		return farProcs
+		most = farProcs
 	}
-	return MaxProcs
+	return rations(c.Target.Permits.Size(), c.ration(), most)
 }
 
 // hasRoom tells whether the broker can take another check now.

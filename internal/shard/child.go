@@ -14,6 +14,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
@@ -100,6 +101,7 @@ func (c *child) runBatch(b batch) error {
 		debug.SetGCPercent(waitingGC)
 	}
 	target := b.Target
+	target.Permits = permit.Of(b.Permits)
 	if b.Restart {
 		target.Restart = func(kill bool) error { return c.ask(line{Ask: askRestart, Kill: kill}) }
 		target.Alive = func() error { return c.ask(line{Ask: askAlive}) }
@@ -108,9 +110,9 @@ func (c *child) runBatch(b batch) error {
 		func(name string) { _ = c.write(line{Start: name}) },
 		func(r types.SpecReport) { _ = c.write(lineOf(r)) })
 	if err != nil {
-		return c.write(line{Fault: err.Error(), Done: true})
+		return c.write(line{Fault: err.Error(), Done: true, Permits: surrender(target.Permits)})
 	}
-	return c.write(line{Done: true})
+	return c.write(line{Done: true, Permits: surrender(target.Permits)})
 }
 
 // write sends one line. An error means that the parent is gone; the end of

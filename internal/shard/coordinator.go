@@ -12,6 +12,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -57,7 +58,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.seenTypes = newSeenTypes()
 	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
 	c.watch.results = make(chan look, 1)
-	c.capacity = capacity{rejections: map[string]int{}, lastRoom: c.scheduler.room}
+	c.capacity = capacity{rejections: map[string]int{}, needs: map[string]permit.Size{}, lastRoom: c.scheduler.room}
 	c.doubts.known = map[claim]belief{}
 	c.incidents.isolation, c.incidents.voided = map[string]isolation{}, map[string]bool{}
 	c.leftovers = map[string]types.ReportEntries{}
@@ -142,12 +143,17 @@ func (c *coordinator) dispatch(now time.Time) {
 		if !ok {
 			break
 		}
+		permits, ok := c.allot(checks)
+		if !ok {
+			c.scheduler.first(k, checks...)
+			break
+		}
 		w, err := c.idle(k, checks[0].Version)
 		if err != nil {
 			c.end(err.Error())
 			break
 		}
-		c.give(w, k, checks)
+		c.give(w, k, checks, permits)
 	}
 	if c.scheduler.busy() > 1 {
 		c.shared = now
@@ -228,8 +234,9 @@ func (c *coordinator) idle(k kind, version string) (*worker, error) {
 	return w, err
 }
 
-func (c *coordinator) give(w *worker, k kind, checks []Check) {
+func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Share) {
 	c.batches++
+	w.permits = permits.Size()
 	w.kind, w.busy, w.current, w.heard = k, true, "", time.Now()
 	w.began, w.asked, w.version = w.heard, false, checks[0].Version
 	w.pending = map[string]bool{}
@@ -250,12 +257,14 @@ func (c *coordinator) give(w *worker, k kind, checks []Check) {
 	case first.Family:
 		target.ScenariosAtOnce, target.ScenarioTime = c.bounds(k, w.began)
 		w.plays, w.starved = target.ScenarioTime, proc.Starved(w.cmd.Process.Pid)
+		target.ScenariosAtOnce = rations(w.permits, permit.Size{Connections: 4, Rate: 4}.Within(w.permits), target.ScenariosAtOnce)
 	case first.spec != "":
 		w.scenario, target.Scenarios = first.ID, []string{first.ID}
 	}
 	target.Unseen = w.unseen
 	w.send(order{Batch: &batch{
 		Target: target, Names: names(checks), Version: checks[0].Version, Sections: sectionsOf(checks),
+		Permits: permits, Rest: c.Target.Permits != nil && c.rests(checks),
 		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Restart != nil, Busy: (k == plain || k == family) && !c.scheduler.far,
 	}})
 }
@@ -283,6 +292,7 @@ func (c *coordinator) handle(ev event) {
 		w.cause = ev.line.Fault
 	}
 	if ev.line.Done {
+		c.collect(w, ev.line.Permits)
 		if w.asked && c.proceeds() {
 			c.takeBack(w, "")
 		}
@@ -404,5 +414,8 @@ func (c *coordinator) exited(w *worker, err error) {
 		how += "\n" + log
 	}
 	c.release(w, how)
+	if w.permits != (permit.Size{}) {
+		c.Target.Permits.Reclaim(w.permits)
+	}
 	delete(c.workers, w)
 }

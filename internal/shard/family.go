@@ -77,7 +77,8 @@ func (d *scheduler) familySlots() int {
 // how long: its share of the time that is left. Among the last checks it runs alone.
 func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Duration) {
 	d := c.scheduler
-	if k == last {
+	limited := c.Target.Permits != nil
+	if k == last || k == timing && limited { // scenarios that wait keep their permits
 		return min(c.scenarioRoom(), mostScenarios/familyWidth), max(c.familyTime()/8, leastScenarioTime)
 	}
 	if k == timing { // it begins with the run
@@ -88,7 +89,7 @@ func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Dur
 	}
 	left := c.familyTime() - now.Sub(c.families.since) + min(c.families.starved, mostStretch*c.familyTime())
 	rounds := 1 + d.left(family)/d.familySlots()
-	if !c.capacity.slow && c.Target.Depth != probe.DepthDeep { // all are expected to fit, also on busy processors
+	if !c.capacity.slow && !limited && c.Target.Depth != probe.DepthDeep { // all are expected to fit, also on busy processors
 		rounds = min(rounds, 2)
 	}
 	return max(1, c.scenarioRoom()/d.familySlots()), max(left/time.Duration(rounds), leastScenarioTime)
@@ -105,7 +106,7 @@ func (c *coordinator) refund(w *worker) {
 // loads tells whether a worker has a family spec that keeps the broker busy. One that waits
 // for timers has played its scenarios after three timeouts, and is left with those that fail.
 func (c *coordinator) loads(w *worker, now time.Time) bool {
-	stretched := c.Target.Depth == probe.DepthDeep || c.capacity.slow || c.capacity.crowded || c.Procs > 0
+	stretched := c.Target.Depth == probe.DepthDeep || c.capacity.slow || c.capacity.crowded || c.Procs > 0 || c.Target.Permits != nil
 	return w.plays > 0 && (w.kind != timing || stretched || now.Sub(w.began) < 3*c.Target.Timeout)
 }
 

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -47,6 +48,9 @@ func runSpecs(target probe.Target, b batch, enough func() bool, start func(name 
 			ginkgo.Skip(leftOut)
 		}
 	})
+	if b.Rest {
+		ginkgo.JustBeforeEach(func() { target.Permits.Rest(context.Background()) })
+	}
 	ginkgo.ReportAfterEach(func(r types.SpecReport) {
 		if !filtered(r) && r.FailureMessage() != leftOut {
 			done(r)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -32,6 +33,9 @@ type batch struct {
 	Sections []int  `json:"sections"`
 	Seed     int64  `json:"seed"`
 	Shuffle  bool   `json:"shuffle,omitempty"`
+	// Permits bound its connections, and Rest has each spec begin when all of them are usable.
+	Permits permit.Share `json:"permits,omitzero"`
+	Rest    bool         `json:"rest,omitempty"`
 	// Busy tells that the specs are expected to work rather than to wait.
 	Busy bool `json:"busy,omitempty"`
 	// Restart tells that the parent can restart the broker.
@@ -52,6 +56,8 @@ type line struct {
 	Ask   string      `json:"ask,omitempty"`   // askRestart or askAlive
 	Kill  bool        `json:"kill,omitempty"`  // with askRestart: without warning
 	Fault string      `json:"fault,omitempty"` // the batch could not be run
+
+	Permits *permit.Share `json:"permits,omitempty"` // with Done: those of the batch
 }
 
 // What a child can ask of its parent.

@@ -30,6 +30,7 @@ func (c *coordinator) accept(a attempt) {
 	case c.incidents.hunting:
 	case a.waits.TurnedAway:
 		c.turnedAway(a)
+	case c.outgrew(a):
 	case first != nil:
 		c.secondRun(first, a)
 	default:

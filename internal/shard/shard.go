@@ -13,6 +13,7 @@ import (
 	"github.com/onsi/ginkgo/v2/types"
 
 	"github.com/mqttcheck/mqttcheck/internal/control"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -30,6 +31,8 @@ type Options struct {
 	// long that takes on the idle broker.
 	Control func(ctx context.Context, wait time.Duration) *control.Fault
 	Idle    time.Duration
+	// ControlPermits are those of Control. The checks share Target.Permits.
+	ControlPermits *permit.Pool
 	// Restart stops or kills the broker and starts it again; nil if it cannot.
 	Restart func(kill bool) error
 	// Abort, once closed, kills children that are still cleaning up.

@@ -29,6 +29,9 @@ const slowLimit = 15 * time.Minute
 func (c *coordinator) supervise(now time.Time) {
 	for w := range c.workers {
 		limit := cmp.Or(c.limit, specLimit) + w.plays
+		if c.Target.Permits != nil || c.Target.ReconnectGap > 0 { // it also waits to connect, and so does its clean-up
+			limit *= 3
+		}
 		if ch, ok := c.checks[w.current]; ok && ch.Slow {
 			limit = slowLimit
 		}

@@ -16,7 +16,8 @@ type watch struct {
 
 	looking bool // a round trip is under way
 	began   time.Time
-	covers  int // how many of the held attempts it is for
+	waited  time.Duration // by all round trips for permits, when it began
+	covers  int           // how many of the held attempts it is for
 	cancel  context.CancelFunc
 	ended   bool // no more are made
 
@@ -62,10 +63,11 @@ func (c *coordinator) beginLook(now time.Time) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	w.looking, w.began, w.covers, w.cancel = true, now, len(w.held), cancel
+	w.waited = c.ControlPermits.Waited()
 	go func() {
-		start := time.Now()
+		start, waited := time.Now(), c.ControlPermits.Waited()
 		fault := c.Control(ctx, wait)
-		w.results <- look{fault, time.Since(start)}
+		w.results <- look{fault, time.Since(start) - (c.ControlPermits.Waited() - waited)}
 	}()
 }
 
@@ -132,7 +134,7 @@ func (c *coordinator) lag(now time.Time) time.Duration {
 	if !c.watch.looking {
 		return 0
 	}
-	return now.Sub(c.watch.began) - c.Idle
+	return now.Sub(c.watch.began) - c.Idle - (c.ControlPermits.Waited() - c.watch.waited)
 }
 
 // forget drops the round trip that is under way.

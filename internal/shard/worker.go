@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
@@ -33,6 +34,7 @@ type worker struct {
 	shard    int             // the number of the batch
 	asked    bool            // to give the batch back
 	heard    time.Time       // when it last sent something
+	permits  permit.Size     // that it has not given back
 	busy     bool
 	finished bool      // it gets no more work
 	stopped  time.Time // when it was told to stop, zero when it was not

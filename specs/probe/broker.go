@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -281,7 +282,12 @@ func (b *Broker) enlist(c *Client) {
 }
 
 func (b *Broker) dial(url, name string, trace *wire.Trace) (*Client, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), b.Timeout+DefaultTimeout)
+	if b.Rules.Safe && b.offer != nil && !slices.Contains(b.offer, wire.Subprotocol) {
+		b.refuse(guard.Unsafe("open a WebSocket without the subprotocol mqtt"))
+	}
+	ctx, done := b.permit(context.Background())
+	defer done()
+	ctx, cancel := context.WithTimeout(ctx, b.Timeout+DefaultTimeout)
 	defer cancel()
 	return b.dialContext(ctx, url, name, trace)
 }
@@ -294,14 +300,14 @@ func (b *Broker) dialContext(ctx context.Context, url, name string, trace *wire.
 }
 
 func (b *Broker) dialWith(ctx context.Context, url string, o wire.Options) (*Client, error) {
-	o.Version = b.Version
+	o.Version, o.Guard = b.Version, b.Guard(b.Version)
 	address := b.Address()
 	address.URL, address.Subprotocols = url, b.offer
 	conn, err := wire.Dial(ctx, address, o)
 	if err != nil {
 		return nil, err
 	}
-	return &Client{b: b, name: o.Name, url: url, conn: conn, granted: map[string]byte{}, aliases: map[uint32]string{}}, nil
+	return &Client{b: b, name: o.Name, url: url, conn: conn, guard: o.Guard, granted: map[string]byte{}, aliases: map[uint32]string{}}, nil
 }
 
 // Seconds returns n seconds of the protocol as time.

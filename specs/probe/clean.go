@@ -36,16 +36,20 @@ type leftover struct {
 // cleaner removes what a spec has stored. The body of the spec has come to rest: nobody
 // else touches what it noted.
 type cleaner struct {
-	b        *Broker
-	s        *spec
-	deadline time.Time
+	b      *Broker
+	s      *spec
+	until  time.Time
+	waited time.Duration // for permits, before it began
 }
+
+// deadline is when the clean-up gives up. Waiting for permits puts it off.
+func (k cleaner) deadline() time.Time { return k.until.Add(k.b.Permits.Waited() - k.waited) }
 
 // clean ends the Sessions and clears the retained messages that the spec made, and
 // returns what is left at the deadline. The Sessions come first: ending one may publish
 // a retained will.
 func (s *spec) clean(b *Broker, deadline time.Time) []leftover {
-	k := cleaner{b, s, deadline}
+	k := cleaner{b, s, deadline.Add(b.ReconnectGap * time.Duration(1+len(s.sessions)/cleaners)), b.Permits.Waited()}
 	left := append(k.endSessions(), k.clearRetained()...)
 	slices.SortFunc(left, func(x, y leftover) int { return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Name, y.Name)) })
 	return slices.Compact(left)
@@ -63,7 +67,7 @@ func (k cleaner) due(t wire.Type) time.Time {
 	if k.neverSends(t) {
 		wait = min(wait, unseenTimeout)
 	}
-	return time.Now().Add(min(wait, time.Until(k.deadline)))
+	return time.Now().Add(min(wait, time.Until(k.deadline())))
 }
 
 // endSessions discards each Session by a CONNECT with Clean Start. One whose clients were
@@ -114,10 +118,17 @@ func (k cleaner) connect(at stored, owner *Client) *Client {
 	case k.b.Username != "":
 		p.Username, p.Password = &k.b.Username, k.b.Password
 	}
+	if owner != nil && k.b.Rules.Safe { // the guard allows the login of the owner's broker
+		k.b = owner.b
+	}
 	k.b.pacer.wait(at.id, k.b.ReconnectPause)
 	due := k.due(wire.CONNACK)
 	for pause := firstBackoff; ; pause *= 2 {
-		c, err := k.attempt(at, p, due)
+		began := time.Now()
+		ctx, done, _ := k.b.Permits.Await(context.Background())
+		due = due.Add(time.Since(began))
+		c, err := k.attempt(ctx, at, p, due)
+		done()
 		if !errors.Is(err, errRefused) || owner == nil || time.Until(due) < max(pause, k.b.ReconnectPause) {
 			return c
 		}
@@ -131,13 +142,14 @@ var (
 	errUnanswered = errors.New("the broker does not answer the CONNECT")
 )
 
-func (k cleaner) attempt(at stored, p wire.Connect, due time.Time) (*Client, error) {
-	ctx, cancel := context.WithDeadline(context.Background(), due)
+func (k cleaner) attempt(ctx context.Context, at stored, p wire.Connect, due time.Time) (*Client, error) {
+	ctx, cancel := context.WithDeadline(ctx, due)
 	defer cancel()
 	c, err := k.b.In(at.version).dialContext(ctx, at.url, "cleaner", nil)
 	if err != nil {
 		return nil, err
 	}
+	k.b.pacer.sending(c, p.ClientID)
 	k.send(c, p)
 	r, status := c.conn.Take(due, func(r wire.Received) bool { return r.Type == wire.CONNACK })
 	if status == wire.Got && success(r) {
@@ -158,7 +170,7 @@ func success(connack wire.Received) bool {
 
 // send writes packets; a broker that does not read holds it up until the deadline at most.
 func (k cleaner) send(c *Client, packets ...wire.Packet) {
-	stop := time.AfterFunc(time.Until(k.deadline), func() { _ = c.conn.Close() })
+	stop := time.AfterFunc(time.Until(k.deadline()), func() { _ = c.conn.Close() })
 	defer stop.Stop()
 	_ = c.conn.Send(packets...)
 }
@@ -232,7 +244,7 @@ func (k cleaner) clear(at stored, owner *Client, topics []string) map[string]fat
 			case n > 1: // a topic that no client may publish to ends the connection: which?
 				batch = 1
 				topics = slices.DeleteFunc(slices.Clone(topics), func(t string) bool { return answers[t] == accepted })
-			case time.Now().Before(k.deadline):
+			case time.Now().Before(k.deadline()):
 				cleared[topics[0]], topics = refused, topics[1:]
 			}
 		}

@@ -9,10 +9,11 @@ import (
 
 // Client is one network connection to the broker.
 type Client struct {
-	b    *Broker
-	name string
-	url  string
-	conn *wire.Conn
+	b     *Broker
+	name  string
+	url   string
+	conn  *wire.Conn
+	guard wire.Guard // of conn, or nil
 
 	connect   wire.Connect // as sent
 	plain     bool         // and is that of an ordinary client
@@ -55,9 +56,9 @@ func (c *Client) Send(packets ...wire.Packet) {
 
 // Force is Send also for what the broker said that it does not offer.
 func (c *Client) Force(packets ...wire.Packet) {
-	var all []byte
+	all := wire.Bytes(c.b.Version, packets...)
+	c.vet(all, nil)
 	for _, p := range packets {
-		all = p.Append(all, c.b.Version)
 		c.note(p)
 	}
 	c.frame(all)
@@ -70,12 +71,14 @@ func (c *Client) SendBytes(raw ...[]byte) {
 	for _, r := range raw {
 		all = append(all, r...)
 	}
+	c.vet(all, nil)
 	c.noteBytes(c.frame(all))
 	_ = c.conn.SendBytes(all)
 }
 
 // SendSplit writes the bytes n at a time.
 func (c *Client) SendSplit(raw []byte, n int) {
+	c.vet(raw, nil)
 	c.noteBytes(c.frame(raw))
 	_ = c.conn.SendSplit(raw, n)
 }

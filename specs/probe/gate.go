@@ -13,7 +13,7 @@ import (
 func (c *Client) gate(p wire.Packet) {
 	if c.b.stage != "" { // a scenario asks Actor.Offered
 		if connect, ok := p.(wire.Connect); ok {
-			c.b.pacer.wait(connect.ClientID, c.b.ReconnectPause)
+			c.pace(connect.ClientID)
 		}
 		return
 	}

@@ -89,12 +89,12 @@ func (c *Client) closes() bool {
 		if len(c.conn.All()) == 0 {
 			most = endsUnserved
 		}
-		if !c.pushed && len(c.tail) == 0 && most == endsUnserved && time.Since(start) > c.b.Timeout {
+		if !c.pushed && !c.b.Rules.Safe && len(c.tail) == 0 && most == endsUnserved && time.Since(start) > c.b.Timeout {
 			c.pushed = true
 			// A broker that threw the first packet away accepts this one.
 			_ = c.conn.Send(c.second, c.behind())
 		}
-		if time.Since(start) > max(c.b.Timeout, min(most*c.b.Timeout, specBudget-time.Since(c.b.spec.started))) {
+		if time.Since(start) > max(c.b.Timeout, min(most*c.b.Timeout, time.Until(c.b.spec.deadline()))) {
 			return false
 		}
 	}

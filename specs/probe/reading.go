@@ -96,7 +96,7 @@ func (c *Client) AnswerWhere(match func(wire.Received) bool, kinds ...wire.Type)
 		wait = time.Since(began)
 	}
 	if status == wire.Got && !c.heldBack(got.Type) {
-		c.b.spec.took(got.Type.String(), time.Since(began))
+		c.b.spec.took(got.Type.String(), got.At.Sub(began)) // lookRound may have waited for a permit since
 	}
 	if status == wire.TimedOut {
 		c.b.spec.expire(kinds)
@@ -128,7 +128,7 @@ func (c *Client) waitOn(wanted func(wire.Received) bool, kinds []wire.Type) (got
 	for _, k := range kinds {
 		more = min(more, c.leisure(k))
 	}
-	deadline, limit := time.Now().Add(more), c.b.spec.started.Add(specBudget)
+	deadline, limit := time.Now().Add(more), c.b.spec.deadline()
 	for range 1 + extensions {
 		if deadline.After(limit) {
 			if got, status = c.next(limit, wanted); status == wire.TimedOut {

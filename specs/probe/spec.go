@@ -27,6 +27,9 @@ type spec struct {
 	started time.Time
 	ended   atomic.Bool    // End is through
 	stages  sync.WaitGroup // those that have not ended
+	timed   atomic.Bool    // a wait for a permit would change what it measures
+	short   atomic.Bool    // it has ended for want of permits
+	heldUp  time.Duration  // by waits for permits; only its body writes it
 	earlier span           // the numbers of the topics of the specs before it
 
 	mu         sync.Mutex
@@ -112,6 +115,8 @@ type Waits struct {
 	NoRoom     bool            `json:"noRoom,omitempty"`     // a client was refused, maybe for that
 	TurnedAway bool            `json:"turnedAway,omitempty"` // and one surely
 	SentAway   bool            `json:"sentAway,omitempty"`   // one that was accepted, for no fault of its own
+	// ShortOfPermits tells that the check might come out differently with more connections.
+	ShortOfPermits bool `json:"shortOfPermits,omitempty"`
 	// Aftermath is for how long the broker may yet die of what it has accepted.
 	Aftermath time.Duration `json:"aftermath,omitempty"`
 	// Longest is the longest wait for a packet, or a close, that did come.
@@ -155,7 +160,7 @@ func (b *Broker) Begin() {
 	b.spec = newSpec(b.Target)
 	b.spec.earlier = earlier
 	current.Store(b.spec)
-	b.witness.attend(b)
+	b.beginLimits()
 }
 
 // End drains every connection, judges every packet that came by the standing
@@ -196,6 +201,7 @@ func (b *Broker) End() {
 	}
 	attach("standing", standing)
 	waits.Aftermath = b.aftermath(clients)
+	waits.ShortOfPermits = s.wantsPermits(slices.Concat(outcomes, standing.Judged))
 	attach("waits", waits)
 	if len(left) > 0 {
 		attach("leftovers", left)
@@ -300,7 +306,7 @@ func (s *spec) took(what string, wait time.Duration) {
 
 // overdue ends a spec that has used up its budget.
 func (s *spec) overdue() {
-	if d := time.Since(s.started); d > specBudget {
+	if time.Now().After(s.deadline()) {
 		Inconclusive("the check took longer than %s; the broker answers too slowly", specBudget)
 	}
 }

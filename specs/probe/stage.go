@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -18,6 +19,7 @@ import (
 type Stage struct {
 	b       *Broker
 	parent  *spec
+	pool    *permit.Pool // of the family
 	topic   string
 	arrived chan struct{}
 	actors  []*Actor
@@ -39,7 +41,8 @@ func (b *Broker) NewStage() *Stage {
 	*b.count++
 	own := *b
 	own.spec, own.count, own.stage = newSpec(b.Target), new(int), fmt.Sprintf("%ds", *b.count)
-	return &Stage{b: &own, parent: b.spec, topic: fmt.Sprintf("%s%d/", b.topics, *b.count), arrived: make(chan struct{}, 1)}
+	own.Permits = nil // until Reserve
+	return &Stage{b: &own, parent: b.spec, pool: b.Permits, topic: fmt.Sprintf("%s%d/", b.topics, *b.count), arrived: make(chan struct{}, 1)}
 }
 
 // Has tells whether the profile lets a scenario use the features in a version.
@@ -68,6 +71,11 @@ func (s *Stage) Endure() { s.b.spec.trace.Endure() }
 
 // Open opens a network connection to one of the broker's listeners, and sends nothing.
 func (s *Stage) Open(ctx context.Context, url, name string, v wire.Version) (*Actor, error) {
+	if s.pool != nil && s.b.Permits == nil {
+		return nil, errors.New("the stage has no permits: call Reserve first")
+	}
+	ctx, done := s.b.permit(ctx)
+	defer done()
 	ctx, cancel := context.WithTimeout(ctx, s.b.Timeout+DefaultTimeout)
 	defer cancel()
 	c, err := s.b.In(v).dialWith(ctx, url, wire.Options{Name: name, Trace: s.b.spec.trace, Arrived: s.arrived})
@@ -225,6 +233,7 @@ func (s *Stage) End() {
 		a.c.noteAssigned()
 	}
 	left := s.b.spec.clean(s.b, time.Now().Add(cleanBudget))
+	s.pool.Join(s.b.Permits)
 	s.parent.mu.Lock()
 	defer s.parent.mu.Unlock()
 	s.parent.left = append(s.parent.left, left...)
@@ -233,7 +242,11 @@ func (s *Stage) End() {
 // hangUp ends a connection after DISCONNECT without being the first to send FIN: the side
 // that does keeps its port for a minute, and a run has tens of thousands of connections.
 func (c *Client) hangUp(wait time.Duration) {
-	if !c.Gone() && !c.awaitEnd(wait) {
+	switch {
+	case c.Gone() || c.awaitEnd(wait):
+	case c.b.Permits != nil: // a reset does not show when the broker has noticed it
+		_ = c.conn.Close()
+	default:
 		_ = c.conn.Reset()
 	}
 }

@@ -30,6 +30,9 @@ type retention struct {
 // client asks for.
 func (c *Client) note(p wire.Packet) {
 	c.gate(p)
+	if startsTimer(p) {
+		c.b.spec.timed.Store(true)
+	}
 	c.b.spec.enter()
 	defer c.b.spec.mu.Unlock()
 	switch p := p.(type) {

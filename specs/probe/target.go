@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/guard"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -73,6 +75,12 @@ type Target struct {
 	// ReconnectPause is how long after a CONNECT the broker refuses another one with the
 	// same Client Identifier.
 	ReconnectPause time.Duration `json:"reconnectPause,omitempty"`
+	// ReconnectGap is such a pause that the user has asked for.
+	ReconnectGap time.Duration `json:"reconnectGap,omitempty"`
+	// Rules say which packets the run must not send, and Permits bound the connections of this
+	// process. Package runner sets them.
+	Rules   guard.Rules  `json:"rules,omitzero"`
+	Permits *permit.Pool `json:"-"`
 	// Unseen names the kinds of packet that a run has waited for in vain and
 	// never seen: the wait for them is short, and what then expires is
 	// inconclusive.
@@ -129,6 +137,7 @@ func (t Target) withDefaults() Target {
 	if t.RunID == "" {
 		t.RunID = "run"
 	}
+	t.ReconnectPause = max(t.ReconnectPause, t.ReconnectGap)
 	t.Depth = cmp.Or(t.Depth, DepthDefault)
 	t.ScenariosAtOnce = cmp.Or(t.ScenariosAtOnce, defaultScenariosAtOnce)
 	t.ScenarioTime = cmp.Or(t.ScenarioTime, defaultScenarioTime)

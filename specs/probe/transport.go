@@ -81,6 +81,7 @@ func (c *Client) SendFrames(frames ...wire.WSFrame) {
 			data = append(data, f.Payload...)
 		}
 	}
+	c.vet(data, frames)
 	c.noteBytes(c.frame(data))
 	_ = c.conn.SendFrames(frames...)
 }

@@ -63,12 +63,19 @@ func (w *witness) dismissOthers(url string) {
 	witnesses.Lock()
 	defer witnesses.Unlock()
 	for at, other := range witnesses.at {
-		if at.url == url && other != w && other.client != nil {
-			other.late = cmp.Or(other.told(), other.late)
-			_ = other.client.conn.Send(wire.Disconnect{})
-			_ = other.client.conn.Close()
-			other.client = nil
+		if at.url == url && other != w {
+			other.dismiss()
 		}
+	}
+}
+
+// dismiss ends the connection of the witness, if it has one.
+func (w *witness) dismiss() {
+	if w.client != nil {
+		w.late = cmp.Or(w.told(), w.late)
+		_ = w.client.conn.Send(wire.Disconnect{})
+		_ = w.client.conn.Close()
+		w.client = nil
 	}
 }
 

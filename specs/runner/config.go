@@ -34,6 +34,18 @@ type Config struct {
 	// that could disturb one. Start and Restart imply it.
 	Exclusive bool
 
+	// Safe is for a broker in use: only valid packets are sent, below the prefixes, and the
+	// broker is not restarted. Other checks are skipped.
+	Safe bool
+	// Preset names a hosted broker whose documented limits the run keeps to, such as
+	// "aws-iot-core". It gives the defaults of the next three fields and of Settle.
+	Preset string
+	// MaxConnections and ConnectRate bound the connections of the whole run: how many are open
+	// at a time, and how many are opened in any second.
+	MaxConnections, ConnectRate int
+	// ReconnectGap is the least time between two CONNECT packets with one Client Identifier.
+	ReconnectGap time.Duration
+
 	// Start is a shell command that runs the broker in the foreground. The run
 	// starts it, restarts it for the checks of stored state, and stops it.
 	Start string

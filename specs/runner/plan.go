@@ -39,7 +39,7 @@ func newPlan(c Config) (plan, error) {
 	}
 	c.Timeout = cmp.Or(c.Timeout, probe.DefaultTimeout)
 	p := plan{Config: c}
-	for _, step := range []func() error{p.checkNumbers, p.readSelection, p.readTarget, p.readSetup, p.checkOutputs} {
+	for _, step := range []func() error{p.checkNumbers, p.readSelection, p.readTarget, p.readSetup, p.readLimits, p.checkOutputs} {
 		if err := step(); err != nil {
 			return plan{}, err
 		}

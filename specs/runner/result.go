@@ -22,6 +22,7 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 	info := reports.RunInfo{
 		ID: p.target.RunID, Tool: cmp.Or(p.Origin.Version, version.Module()), Seed: p.Seed, Command: p.Origin.Command,
 		Versions: p.selection.Versions, Selectors: slices.Clone(p.Select), Strict: p.Strict, Depth: string(p.Depth),
+		Safe: p.Safe, Limits: p.limits(),
 		NotOffered:   profile.NotOffered,
 		Target:       reports.Target{URL: p.target.URL, Also: p.target.Also, Embedded: p.Origin.Embedded, TimeoutMs: float64(p.Timeout.Milliseconds())},
 		Broker:       p.describe(profile),

@@ -12,10 +12,12 @@ package runner
 import (
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/control"
+	"github.com/mqttcheck/mqttcheck/internal/manners"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -48,6 +50,9 @@ func Run(ctx context.Context, c Config) (reports.Result, error) {
 	show := newProgress(c.Progress, c.Quiet)
 	if err := p.readBaseline(show); err != nil {
 		return reports.Result{}, runError{ErrConfig, err}
+	}
+	if notice := manners.Notice(ctx, net.DefaultResolver, p.target); notice != "" {
+		show.Say("%s", notice)
 	}
 	result, err := p.run(ctx, started, show)
 	switch {
@@ -85,12 +90,19 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle, Strict: p.Strict,
 		Bound: runBound, Control: b.roundTrip, Abort: p.Abort, Progress: show,
 	}
-	b.control = control.Calibrate(ctx, o.Target)
+	watched, err := limit(ctx, &o)
+	if err != nil {
+		return reports.Result{}, err
+	}
+	b.control = control.Calibrate(ctx, watched)
 	o.Idle = b.control.Idle
 	if p.selection.Slow {
 		o.Bound = slowBound
 	}
-	if b.hook != nil {
+	if o.Target.Permits != nil {
+		o.Bound = limitedBound
+	}
+	if b.hook != nil && !p.Safe {
 		o.Restart = func(kill bool) error { return b.restart(ctx, kill) }
 	}
 	show.begin(len(checks))

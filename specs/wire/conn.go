@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,8 @@ type Options struct {
 	WriteTimeout time.Duration
 	// Arrived gets a value, if it has room, after each packet and at the end of the connection.
 	Arrived chan<- struct{}
+	// Guard is asked before each write; nil allows everything.
+	Guard Guard
 
 	url string
 }
@@ -95,6 +98,7 @@ type Conn struct {
 	nc      net.Conn
 	done    chan struct{}
 	notify  chan<- struct{}
+	guard   Guard
 
 	maxPacket    int
 	writeTimeout time.Duration
@@ -128,7 +132,7 @@ func newConn(nc net.Conn, o Options) *Conn {
 		name: o.Name, version: o.Version, trace: o.Trace, nc: nc,
 		done: make(chan struct{}), arrived: make(chan struct{}), notify: o.Arrived,
 		maxPacket: o.MaxPacket, writeTimeout: o.WriteTimeout,
-		checker: newChecker(o.Version),
+		checker: newChecker(o.Version), guard: cmp.Or[Guard](o.Guard, unguarded{}),
 	}
 	c.index = c.trace.opened(ConnInfo{Name: o.Name, Version: o.Version, URL: o.url})
 	if c.maxPacket <= 0 {
@@ -148,16 +152,25 @@ func newConn(nc net.Conn, o Options) *Conn {
 // Send writes packets, all in one write.
 func (c *Conn) Send(packets ...Packet) error {
 	var all []byte
+	borders := []int{0}
 	for _, p := range packets {
-		start := len(all)
 		all = p.Append(all, c.version)
-		c.record(all[start:])
+		borders = append(borders, len(all))
+	}
+	if err := c.guard.Sending(all, nil); err != nil {
+		return err
+	}
+	for i := range packets {
+		c.record(all[borders[i]:borders[i+1]])
 	}
 	return c.write(all)
 }
 
 // SendBytes writes bytes as they are, in one write.
 func (c *Conn) SendBytes(b []byte) error {
+	if err := c.guard.Sending(b, nil); err != nil {
+		return err
+	}
 	c.record(b)
 	return c.write(b)
 }
@@ -169,6 +182,9 @@ const segmentPause = time.Millisecond
 // SendSplit writes the bytes n at a time, each in a segment of its own as far
 // as the network keeps them apart.
 func (c *Conn) SendSplit(b []byte, n int) error {
+	if err := c.guard.Sending(b, nil); err != nil {
+		return err
+	}
 	c.trace.Note(c.name, "the next packet goes out %d byte(s) at a time", n)
 	c.record(b)
 	for part := range slices.Chunk(b, max(n, 1)) {

@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 )
 
 // dialers open the byte streams of the transports, by the scheme of their URLs.
@@ -44,7 +46,7 @@ func dialTCP(ctx context.Context, _ Address, u *url.URL) (net.Conn, error) {
 
 func dialTCPAt(ctx context.Context, hostPort string) (net.Conn, error) {
 	d := net.Dialer{KeepAlive: -1} // each wait has its deadline
-	return d.DialContext(ctx, "tcp", hostPort)
+	return permit.Dial(ctx, func() (net.Conn, error) { return d.DialContext(ctx, "tcp", hostPort) })
 }
 
 // hostPort returns the address of the URL with the usual port of its scheme

@@ -104,6 +104,7 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 	}
 	c.partial.Add(-int64(len(raw)))
 	r := receive(raw, c.version)
+	c.guard.Received(r.Packet)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

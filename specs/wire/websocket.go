@@ -297,6 +297,9 @@ func (c *Conn) SendFrames(frames ...WSFrame) error {
 			all = append(all, f.Payload...)
 		}
 	}
+	if err := c.guard.Sending(all, frames); err != nil {
+		return err
+	}
 	c.traceFrames(frames, all)
 	if len(all) > 0 {
 		// In one piece, in which secrets are found.

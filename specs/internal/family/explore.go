@@ -169,16 +169,30 @@ func (e *explorer) playPaced(t *ticket, r *result) {
 	}
 }
 
+// playOnce begins a scenario anew only while it is short of permits that it can have.
 func (e *explorer) playOnce(t *ticket, r *result, pace time.Duration) {
+	for round := 0; e.playWith(round, t, r, pace) && r.ending == short; round++ {
+	}
+	if r.ending == short {
+		r.ending = skipped
+	}
+}
+
+func (e *explorer) playWith(round int, t *ticket, r *result, pace time.Duration) (morePermits bool) {
 	var stage *probe.Stage
 	if e.ctx.Err() == nil {
 		stage = e.b.NewStage()
 	}
 	if stage == nil {
-		r.stop = stop{interrupted, "the time for the scenarios was over"}
-		return
+		r.stop = timeOver
+		return false
 	}
 	defer stage.End()
+	morePermits, err := stage.Reserve(e.ctx, round, e.Timed)
+	if err != nil {
+		r.stop = timeOver
+		return false
+	}
 	ctx, cancel := context.WithTimeout(e.ctx, e.longest())
 	defer cancel()
 	p := &play{
@@ -197,7 +211,10 @@ func (e *explorer) playOnce(t *ticket, r *result, pace time.Duration) {
 	if r.played {
 		r.report = stage.Report(r.violations)
 	}
+	return morePermits
 }
+
+var timeOver = stop{interrupted, "the time for the scenarios was over"}
 
 // longest bounds one scenario: a broker that answers each packet at the last moment must not
 // hold up the run.
@@ -267,8 +284,11 @@ func (e *explorer) report(r *result, wanted func(probe.Outcome) bool) probe.Scen
 	report.Outcomes = slices.DeleteFunc(slices.Clone(report.Outcomes), func(o probe.Outcome) bool { return !wanted(o) })
 	if len(r.violations) == 0 && (r.ending != completed || !r.played) {
 		report.Outcomes = []probe.Outcome{{Verdict: "inconclusive", Reason: r.reason}}
-		if r.ending == unsupported {
+		switch r.ending {
+		case unsupported:
 			report.Outcomes[0].Verdict = "unsupported"
+		case skipped:
+			report.Outcomes[0].Verdict = "skip"
 		}
 	}
 	return report
@@ -286,6 +306,8 @@ func (e *explorer) summary(list []scenario, reports []probe.ScenarioReport) Resu
 			sum.Played.Played++
 		case r.ending == unsupported:
 			sum.Played.Unsupported++
+		case r.ending == skipped:
+			sum.Played.Skipped++
 		case r.ending == blocked, !r.played && e.excluded(s):
 			sum.Played.Blocked++
 		default:

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -49,6 +50,8 @@ const (
 	noRoom             // the broker refused a connection
 	unproved           // something would be wrong if the broker had had more time: see pacing
 	interrupted
+	skipped // it is not safe, or exceeds the limits of the run
+	short   // it might go on with more permits for connections
 )
 
 // stop is what a step panics with to end the play.
@@ -70,6 +73,10 @@ func (p *play) perform(script func()) (end stop) {
 			end = r
 			if end.ending == blocked || end.ending == unsupported && len(p.clients) > 0 {
 				p.violations = p.stage.Violations()
+			}
+		case *guard.Refusal:
+			if end = (stop{skipped, r.Reason}); r.Short {
+				end.ending = short
 			}
 		default:
 			panic(r)

@@ -30,6 +30,9 @@ func (e *explorer) smallStore(t *ticket) bool {
 			return
 		}
 		defer stage.End()
+		if _, err := stage.Reserve(e.ctx, 0, false); err != nil {
+			return
+		}
 		stage.Cramp()
 		ctx, cancel := context.WithTimeout(e.ctx, e.longest())
 		defer cancel()

@@ -1,0 +1,24 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mqttcheck/mqttcheck/internal/manners"
+)
+
+// addLimits adds the flags that spare a broker, for run and probe.
+func (f *runFlags) addLimits(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.BoolVar(&f.Safe, "safe", false, "for a broker in use: send only valid packets, below the prefixes, and skip the other checks")
+	flags.StringVar(&f.Preset, "preset", "", "keep to the documented limits of `SERVICE`: "+strings.Join(manners.Presets(), ", "))
+	flags.IntVar(&f.MaxConnections, "max-connections", 0, "keep at most `N` connections open at a time (default: no limit)")
+	flags.IntVar(&f.ConnectRate, "connect-rate", 0, "open at most `N` connections in any second (default: no limit)")
+	flags.DurationVar(&f.ReconnectGap, "reconnect-gap", 0, "wait `D` before a Client Identifier connects again (default: as measured)")
+	_ = cmd.RegisterFlagCompletionFunc("preset", cobra.FixedCompletions(manners.Presets(), cobra.ShellCompDirectiveNoFileComp))
+}
+
+func (f *runFlags) manners() manners.Settings {
+	return manners.Settings{Safe: f.Safe, Preset: f.Preset, MaxConnections: f.MaxConnections, ConnectRate: f.ConnectRate, ReconnectGap: f.ReconnectGap}
+}
