@@ -16,6 +16,8 @@ var valueFlags = map[string]struct{ keep bool }{
 	"-h": {}, "--host": {}, "-p": {}, "--port": {}, // the URL stands there
 	"-u": {true}, "--username": {true}, "-P": {true}, "--password": {true}, "--start": {true},
 	"--cafile": {true}, "--cert": {true}, "--key": {true}, "--server-name": {true}, "--also": {true},
+	"--capath": {true}, "--key-passphrase-file": {true}, "--alpn": {true}, "--tls-alpn": {true}, "--ws-header": {true},
+	"--password-file": {true}, "--topic-prefix": {true}, "--id-prefix": {true},
 	"--stop": {true}, "--kill": {true}, "--start-timeout": {true}, "--node": {true},
 	"--config": {true}, "--variant": {true}, "--second-username": {true}, "--second-password": {true},
 	"--denied-publish": {true}, "--denied-subscribe": {true}, "--auth-method": {true},

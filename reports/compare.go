@@ -190,7 +190,7 @@ func comparedSections(results []Named) []comparedSection {
 func (r Result) whatHappened(s Statement) string {
 	for _, c := range s.Checks {
 		if c.Verdict == s.Verdict && c.Observed != "" {
-			return oneLine(withoutRun(c.Observed, r.Run.ID))
+			return oneLine(withoutRun(c.Observed, r.names()))
 		}
 	}
 	return oneLine(s.Reason)

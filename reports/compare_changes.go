@@ -48,7 +48,7 @@ func changesBetween(before, after Result) changes {
 			c.New = append(c.New, changeOf(s, fmt.Sprintf("before: %s; now: %s", was.Verdict, after.whatHappened(s))))
 		default:
 			if check, ok := newlyFailed(was, s); ok {
-				c.New = append(c.New, changeOf(s, fmt.Sprintf("violated before too; now also by %s: %s", check.ID, withoutRun(check.Observed, after.Run.ID))))
+				c.New = append(c.New, changeOf(s, fmt.Sprintf("violated before too; now also by %s: %s", check.ID, withoutRun(check.Observed, after.names()))))
 			}
 		}
 	}

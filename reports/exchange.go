@@ -23,7 +23,7 @@ func Exchange(w io.Writer, r Result, s Statement, c Check, o TextOptions) error 
 	for i := range events {
 		events[i].Role = RoleTrigger // a view shows the fields that the text names only in marked packets
 	}
-	v := newView(events, s.ID, r.Run.ID, about, everyEvent)
+	v := newView(events, s.ID, r.names(), about, everyEvent)
 	rows := worthShowing(v.Rows, about)
 	clients := 0
 	for _, row := range rows {

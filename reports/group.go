@@ -211,7 +211,7 @@ func (r Result) finding(all *cluster) Finding {
 	f := Finding{
 		ID: g.cause.id, Kind: Violation, Severity: Warning, Category: g.cause.category, Hint: g.cause.hint,
 		Title:    g.cause.titleOf(g.own),
-		Expected: withoutRun(c.Expected, r.Run.ID), Observed: withoutRun(cmp.Or(c.Observed, c.Reason), r.Run.ID),
+		Expected: withoutRun(c.Expected, r.names()), Observed: withoutRun(cmp.Or(c.Observed, c.Reason), r.names()),
 		Confirmation: c.Confirmation, Trace: c.Trace, Known: true,
 	}
 	if shown.unsteady() {

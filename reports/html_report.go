@@ -138,7 +138,7 @@ func (r Result) statementCard(s Statement, again rerun) *statementCard {
 		return cmp.Compare(slices.Index(ofCheck, a.Verdict), slices.Index(ofCheck, b.Verdict))
 	})
 	for _, c := range checks[:len(checks)-card.More] {
-		c.Expected, c.Observed = withoutRun(c.Expected, r.Run.ID), withoutRun(c.Observed, r.Run.ID)
+		c.Expected, c.Observed = withoutRun(c.Expected, r.names()), withoutRun(c.Observed, r.names())
 		card.Listed = append(card.Listed, checkCard{c, c.ownReason(), c.details()})
 	}
 	if len(checks) > 0 && slices.Contains([]Verdict{Fail, Error, Inconclusive, Warn}, s.Verdict) {

@@ -48,7 +48,7 @@ func (r Result) reasons(v Verdict) []item {
 		if s.Verdict != v || r.since(s) == "known" {
 			continue
 		}
-		reason := clip(withoutRun(firstLine(s), r.Run.ID), maxTitle)
+		reason := clip(withoutRun(firstLine(s), r.names()), maxTitle)
 		by := s.decisive().BlockedBy
 		if i := slices.IndexFunc(s.Checks, func(c Check) bool { return c.Elsewhere }); i >= 0 && v == Inconclusive {
 			by = cmp.Or(by, s.Checks[i].Subject)

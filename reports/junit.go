@@ -243,7 +243,7 @@ func junitGroup(r Result, g *group, timed map[string]bool) *junitSuite {
 func junitCheck(r Result, st Statement, c Check) junitCase {
 	name := "check: " + oneLine(c.Name)
 	jc := junitCase{Name: Visible(bareID(st.ID) + " " + cmp.Or(c.ID, c.Name)), Out: name}
-	line := withoutRun(c.line(), r.Run.ID)
+	line := withoutRun(c.line(), r.names())
 	evidence := func() string {
 		return "\n" + textOf(r, TextOptions{}, func(t *textReport) {
 			t.field("Rule", visibleLines(st.Summary))

@@ -89,6 +89,9 @@ type Target struct {
 	Embedded  bool     `json:"embedded"`  // the reference broker inside the program
 	Also      []string `json:"also"`      // further listeners
 	TimeoutMs float64  `json:"timeoutMs"` // the wait for a packet that must come
+
+	TopicPrefix string `json:"topicPrefix,omitempty"` // of --topic-prefix
+	IDPrefix    string `json:"idPrefix,omitempty"`    // of --id-prefix
 }
 
 // Broker is what the broker said of itself, and what was measured before the suite.

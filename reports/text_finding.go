@@ -146,7 +146,7 @@ func some(keys []string, most int) string {
 // checkBody prints what one check says of a statement.
 func (t *textReport) checkBody(s Statement, c Check, withTrace bool) {
 	d := complete
-	said := func(text string) string { return d.sentence(withoutRun(text, t.r.Run.ID)) }
+	said := func(text string) string { return d.sentence(withoutRun(text, t.r.names())) }
 	t.field("Check", d.sentence(c.Name)+" ("+string(c.Verdict)+")")
 	t.verbatim("Check id", Visible(clip(c.ID, maxKeyBytes)))
 	t.field("Reason", said(c.ownReason()))

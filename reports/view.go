@@ -3,7 +3,6 @@ package reports
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -48,17 +47,17 @@ func (r Result) view(f Finding, most int) traceView {
 	if len(f.Statements) > 0 {
 		first = f.Statements[0]
 	}
-	return newView(f.Trace, first, r.Run.ID, f.Title+"\n"+f.Expected, most)
+	return newView(f.Trace, first, r.names(), f.Title+"\n"+f.Expected, most)
 }
 
 // viewOfCheck is view for one check of a statement.
 func (r Result) viewOfCheck(s Statement, c Check, most int) traceView {
-	return newView(c.Trace, s.ID, r.Run.ID, s.Summary+"\n"+c.Expected, most)
+	return newView(c.Trace, s.ID, r.names(), s.Summary+"\n"+c.Expected, most)
 }
 
 // newView makes the view of a trace that is evidence on the statement key. The fields
 // that about names are the deciding ones.
-func newView(events []Event, key, run, about string, most int) traceView {
+func newView(events []Event, key string, run runNames, about string, most int) traceView {
 	conns, rows := decode(events, key)
 	decideFields(rows, about)
 	var v traceView
@@ -195,7 +194,7 @@ func (f packetField) raw() string {
 }
 
 // word gives a row its texts.
-func (row *traceRow) word(run string) {
+func (row *traceRow) word(run runNames) {
 	for i, f := range row.Fields {
 		if f.text == nil {
 			continue
@@ -277,24 +276,4 @@ func (f packetField) brief() string {
 		return strings.ToLower(f.Name) + ": " + f.Value
 	}
 	return f.Name + " " + f.Value
-}
-
-// ownName matches the beginning of a topic or Client Identifier of a run, once the id of
-// the run is replaced by the rune U+E000.
-var ownName = regexp.MustCompile(`mqttcheck/\x{e000}/[0-9]+-|mc\x{e000}x[0-9]+x`)
-
-// withoutRun shortens the names of a run in a text: the topic "mqttcheck/RUN/4-7/a"
-// becomes "t7/a", and the Client Identifier "mcRUNx4x2" becomes "c2".
-func withoutRun(text, run string) string {
-	const place = "\ue000"
-	if run == "" || !strings.Contains(text, run) || strings.Contains(text, place) {
-		return text
-	}
-	text = ownName.ReplaceAllStringFunc(strings.ReplaceAll(text, run, place), func(name string) string {
-		if strings.HasPrefix(name, "mc") {
-			return "c"
-		}
-		return "t"
-	})
-	return strings.ReplaceAll(text, place, run)
 }

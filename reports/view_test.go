@@ -96,7 +96,7 @@ func TestAReleasedTraceGetsDistinctConnections(t *testing.T) {
 	x.version = wire.V5
 	x.connect("client", wire.Connect{})
 
-	v := newView(x.events, "v311/MQTT-3.1.0-2", "", "", everyEvent)
+	v := newView(x.events, "v311/MQTT-3.1.0-2", runNames{}, "", everyEvent)
 
 	if want := []traceConn{{"client", wire.V311}, {"client #2", wire.V5}}; !slices.Equal(v.Conns, want) {
 		t.Errorf("got %v, want %v", v.Conns, want)
@@ -128,7 +128,7 @@ func TestPacketsInWords(t *testing.T) {
 	} {
 		x := (&exchange{version: c.version}).add("c", "send", RoleTrigger, c.packet)
 		key := map[wire.Version]string{wire.V311: "v311/", wire.V5: "v5/"}[c.version]
-		if got := newView(x.events, key, "", "", 1).Rows[0].line(); got != c.want {
+		if got := newView(x.events, key, runNames{}, "", 1).Rows[0].line(); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}
@@ -142,7 +142,7 @@ func TestADecidingFieldIsNeverLeftOut(t *testing.T) {
 	p.Properties = append(p.Properties, wire.Property{ID: wire.TopicAlias, Int: 258})
 	x := (&exchange{version: wire.V5}).add("sub", "recv", RoleViolation, p)
 
-	row := newView(x.events, keyA, "", "no Topic Alias is sent, and DUP is 1", 1).Rows[0]
+	row := newView(x.events, keyA, runNames{}, "no Topic Alias is sent, and DUP is 1", 1).Rows[0]
 
 	for _, text := range []string{row.Label, row.line()} {
 		if !strings.Contains(text, "Topic Alias 258") || !strings.Contains(text, "DUP 0") {

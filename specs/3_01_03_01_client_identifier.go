@@ -3,6 +3,7 @@ package specs
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -51,13 +52,17 @@ func clientIdentifier(b *probe.Broker, v version) {
 func clientIDs(b *probe.Broker, v version) {
 	It("an identifier of 1 to 23 letters and digits is accepted", v.ID("3.1.3", "client-id-23-characters"), v.Statement("v311/MQTT-3.1.3-5", "v5/MQTT-3.1.3-5"), func() {
 		b.Connect("twin").Disconnect()
-		// Each has 23 characters and ends in a name of the run's own. Together they
-		// have every letter and digit.
+		// Each has 23 characters, begins with the user's prefix and ends in a name of the
+		// run's own. Together they have every letter and digit.
 		const characters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-		own := b.ClientID()
+		own := b.ClientID()[len(b.IDPrefix):]
 		own = own[max(0, len(own)-18):]
-		for some := range slices.Chunk([]byte(characters), 23-len(own)) {
-			scenario.ExpectClientIDAccepted(b, (string(some) + characters)[:23-len(own)]+own)
+		room := 23 - len(b.IDPrefix) - len(own)
+		if room < 1 || strings.Trim(b.IDPrefix, characters) != "" {
+			probe.SkipFor("needs Client Identifiers of 23 letters and digits: run it without --id-prefix, or with a short one of letters and digits")
+		}
+		for some := range slices.Chunk([]byte(characters), room) {
+			scenario.ExpectClientIDAccepted(b, b.IDPrefix+(string(some) + characters)[:room]+own)
 		}
 	})
 

@@ -59,7 +59,7 @@ func connectPayload(b *probe.Broker, v version) {
 		set  func(p *wire.Connect, s string)
 	}
 	for _, f := range []field{
-		{"client-id", "Client Identifier", []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"}, func(p *wire.Connect, s string) { p.ClientID = s }},
+		{"client-id", "Client Identifier", []string{"v311/MQTT-3.1.3-4", "v5/MQTT-3.1.3-4"}, func(p *wire.Connect, s string) { p.ClientID = b.IDPrefix + s }},
 		{"will-topic", "Will Topic", []string{"v311/MQTT-3.1.3-10", "v5/MQTT-3.1.3-11"}, func(p *wire.Connect, s string) {
 			p.Will = &wire.Will{Topic: s, Payload: []byte("gone")}
 		}},

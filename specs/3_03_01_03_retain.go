@@ -53,7 +53,7 @@ func retain(b *probe.Broker, v version) {
 			scenario.AwaitPayload(c, "live") // QoS 0 is not merely slow
 
 			a := c.WithinWhere(b.Timeout, scenario.HasPayload(topic), wire.PUBLISH)
-			Expect(scenario.AmongForeign(c, a)).To(probe.BeA(wire.PUBLISH), "the server sends a retained message to a new subscription with the filter #")
+			Expect(scenario.AmongForeign(b, c, a)).To(probe.BeA(wire.PUBLISH), "the server sends a retained message to a new subscription with the filter #")
 		})
 
 		It("a subscription receives all of 150 matching retained messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, Needs(probe.Wildcards), found, func() {

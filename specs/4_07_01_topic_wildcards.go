@@ -95,7 +95,7 @@ func badFilters(b *probe.Broker, v version) {
 
 	It("the server grants the filters /# and +/...", v.ID("4.7.1", "leading-wildcard"), v.Statement("v311/4.7.1-wildcards-combined", "v5/4.7.1-wildcards-combined"), func() {
 		topic := b.Topic()
-		scenario.ExpectMatches(b, "+/"+topic[len("mqttcheck/"):]+"/+/#", []string{topic + "/a", topic + "/a/b"}, []string{topic})
+		scenario.ExpectMatches(b, scenario.FirstLevelWildcard(topic)+"/+/#", []string{topic + "/a", topic + "/a/b"}, []string{topic})
 	})
 }
 
@@ -142,7 +142,7 @@ func matching(b *probe.Broker, v version) {
 		scenario.PublishTopicNames(b, names)
 
 		for _, name := range names {
-			Expect(scenario.AmongForeign(root, root.AnswerWhere(scenario.HasPayload(name), wire.PUBLISH))).To(probe.BeA(wire.PUBLISH), "# matches %q", name)
+			Expect(scenario.AmongForeign(b, root, root.AnswerWhere(scenario.HasPayload(name), wire.PUBLISH))).To(probe.BeA(wire.PUBLISH), "# matches %q", name)
 		}
 	})
 }

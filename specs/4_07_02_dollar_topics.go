@@ -142,7 +142,7 @@ func dollarNamed(b *probe.Broker, v version) {
 		topic := b.DollarTopic("x")
 		scenario.ExactSubscribers(b, topic) // some end the connection of a client that asks for them
 		above := strings.TrimSuffix(topic, "/x")
-		for _, filter := range []string{topic, above + "/#", above + "/+", "$mqttcheck/+" + topic[strings.LastIndex(above, "/"):]} {
+		for _, filter := range []string{topic, above + "/#", above + "/+", "$" + b.TopicRoot() + "+" + topic[strings.LastIndex(above, "/"):]} {
 			sub := b.Connect("sub").Subscribe(filter, 1)
 			scenario.PublishAnywhere(b, sub, topic)
 			if filter == topic {
@@ -189,7 +189,9 @@ func dollarNamed(b *probe.Broker, v version) {
 			plus, hash, root := b.Topic(), b.Topic(), b.Topic()
 			scenario.ExpectMatches(b, plus+"/+", []string{plus + "/$x"}, nil)
 			scenario.ExpectMatches(b, hash+"/#", []string{hash + "/$x"}, nil)
-			scenario.ExpectMatches(b, "+/"+strings.TrimPrefix(root, "mqttcheck/")+"/$x", []string{root + "/$x"}, nil)
+			if b.TopicPrefix == "" {
+				scenario.ExpectMatches(b, scenario.FirstLevelWildcard(root)+"/$x", []string{root + "/$x"}, nil)
+			}
 		})
 	}
 }

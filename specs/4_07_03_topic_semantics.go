@@ -167,7 +167,7 @@ func slash(b *probe.Broker, v version) {
 		own := b.Topic()
 		barred := func() bool { // a user may have no topics but those of the suite
 			GinkgoHelper()
-			return !scenario.RoundTrips(b, strings.TrimPrefix(own, "mqttcheck/"))
+			return !scenario.RoundTrips(b, strings.TrimPrefix(own, b.TopicRoot()))
 		}
 		sub, pub := b.Connect("sub").Subscribe("/", 1), b.Connect("pub")
 
@@ -181,7 +181,7 @@ func slash(b *probe.Broker, v version) {
 		mine := func(p wire.Publish) bool { return p.Payload == own } // others publish there too
 		got := scenario.Collect(sub, scenario.Until(func(got []wire.Publish) bool { return slices.ContainsFunc(got, mine) }))
 		if !slices.ContainsFunc(got, mine) && barred() {
-			probe.Unsupported("the broker forwards no message outside mqttcheck/")
+			probe.Unsupported("the broker forwards no message outside %s", b.TopicRoot())
 		}
 		Expect(got).To(ContainElement(And(HaveField("Payload", own), HaveField("Topic", "/"))), "the filter / matches the topic /")
 	})
@@ -193,7 +193,8 @@ func manyLevels(b *probe.Broker, v version) {
 		defer scenario.AwaitIdle(b)
 		most := "none"
 		for _, n := range []string{"100", "300", "1000", "10000"} {
-			topic := b.Topic() + strings.Repeat("/l", map[string]int{"100": 97, "300": 297, "1000": 997, "10000": 9997}[n])
+			topic, levels := b.Topic(), map[string]int{"100": 100, "300": 300, "1000": 1000, "10000": 10000}[n]
+			topic += strings.Repeat("/l", max(0, levels-1-strings.Count(topic, "/")))
 			if !scenario.RoundTrips(b, topic) {
 				break
 			}

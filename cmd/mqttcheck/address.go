@@ -25,8 +25,7 @@ type connectionFlags struct {
 	headers               []string
 }
 
-// passphraseVariable holds the passphrase of an encrypted key.
-const passphraseVariable = "MQTTCHECK_KEY_PASSPHRASE"
+const passphraseHelp = "read the passphrase of an encrypted key from `FILE` (default: $" + target.PassphraseVariable + ")"
 
 func (c *connectionFlags) add(flags *pflag.FlagSet) {
 	c.flags = flags
@@ -41,7 +40,7 @@ func (c *connectionFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&c.tls.CAPath, "capath", "", "trust the certificate authorities in the files of `DIR` (PEM)")
 	flags.StringVar(&c.tls.Cert, "cert", "", "present the client certificate in `FILE` (PEM)")
 	flags.StringVar(&c.tls.Key, "key", "", "the private key of --cert is in `FILE` (PEM; default: the file of --cert)")
-	flags.StringVar(&c.tls.PassphraseFile, "key-passphrase-file", "", "read the passphrase of an encrypted key from `FILE` (default: $"+passphraseVariable+")")
+	flags.StringVar(&c.tls.PassphraseFile, "key-passphrase-file", "", passphraseHelp)
 	flags.StringVar(&c.tls.ServerName, "server-name", "", "verify the broker's certificate against `NAME` instead of the host name")
 	flags.BoolVar(&c.tls.Insecure, "insecure", false, "do not verify the broker's certificate")
 	flags.StringSliceVar(&c.tls.ALPN, "alpn", nil, "offer the `PROTOCOLS` by ALPN, such as mqtt (also written --tls-alpn)")
@@ -117,7 +116,7 @@ func (c connectionFlags) read(urls []string, env string, further []target.Addres
 	if to.Headers, err = target.Headers(c.headers, listeners...); err != nil {
 		return to, err
 	}
-	c.tls.Passphrase = os.Getenv(passphraseVariable)
+	c.tls.Passphrase = os.Getenv(target.PassphraseVariable)
 	trust, err := c.tls.Read(listeners...)
 	to.TLS = wire.TLS(trust)
 	return to, err

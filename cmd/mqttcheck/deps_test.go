@@ -81,7 +81,7 @@ var arrows = map[string][]string{
 	"internal/protocol":  {"specs/wire"},
 	"internal/proc":      {"internal/sockerr", "golang.org/x/sys/windows"},
 	"internal/sockerr":   {},
-	"internal/target":    {"golang.org/x/text/..."},
+	"internal/target":    {"github.com/youmark/pkcs8", "golang.org/x/text/..."},
 	"internal/version":   {},
 	"internal/setup":     {},
 	"internal/settings":  {"internal/setup", "internal/target", "specs/normative", "go.yaml.in/yaml/v3"},

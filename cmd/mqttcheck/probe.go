@@ -25,7 +25,7 @@ const probeExitHelp = `Exit codes:
   0    no feature is broken
   1    a feature is broken: mqttcheck run shows the packets
   2    wrong usage, file or output path
-  3    the broker cannot be reached, refuses the credentials or delivers nothing on mqttcheck/#
+  3    the broker cannot be reached, refuses the credentials or delivers no message
   5    it offers no version that is asked for
   130  interrupted`
 

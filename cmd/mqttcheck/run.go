@@ -30,7 +30,8 @@ const urlHelp = `URL is one of, with the usual port where none is given:
   mqtt://[USER:PASSWORD@]HOST[:1883]        TCP
   mqtts://[USER:PASSWORD@]HOST[:8883]       TLS
   ws://[USER:PASSWORD@]HOST[:80][/mqtt]     WebSocket
-  wss://[USER:PASSWORD@]HOST[:443][/mqtt]   WebSocket over TLS`
+  wss://[USER:PASSWORD@]HOST[:443][/mqtt]   WebSocket over TLS
+  unix://[USER:PASSWORD@]/PATH              Unix socket`
 
 func (a *app) runCommand() *cobra.Command {
 	var f runFlags

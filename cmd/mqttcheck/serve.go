@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/signal"
 	"slices"
 	"strings"
@@ -24,6 +25,7 @@ import (
 type serveFlags struct {
 	listen, defects, policies []string
 	cafile, cert, key         string
+	passphraseFile            string
 	username, password        string
 	data                      string
 	listDefects, listPolicies bool
@@ -43,7 +45,7 @@ func (a *app) serveCommand() *cobra.Command {
 		Args:    arguments(0, 0, "serve takes no arguments: give the address with --listen"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			// An unset variable of the shell must not make a broker open, or forgetful.
-			for _, name := range []string{"username", "password", "data", "cafile", "cert", "key"} {
+			for _, name := range []string{"username", "password", "data", "cafile", "cert", "key", "key-passphrase-file"} {
 				if flag := cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
 					return exitf(exitUsage, "--%s is empty: give it a value, or leave it out", name)
 				}
@@ -56,6 +58,7 @@ func (a *app) serveCommand() *cobra.Command {
 	flags.StringVar(&f.data, "data", "", "store Sessions and retained messages in the existing folder `DIR`, so that they survive a restart")
 	flags.StringVar(&f.cert, "cert", "", "the certificate for mqtts and wss is in `FILE` (PEM; default: generate one)")
 	flags.StringVar(&f.key, "key", "", "the private key of --cert is in `FILE` (PEM)")
+	flags.StringVar(&f.passphraseFile, "key-passphrase-file", "", passphraseHelp)
 	flags.StringVar(&f.cafile, "cafile", "", "require a client certificate signed by an authority in `FILE` (PEM) for mqtts and wss")
 	flags.StringVarP(&f.username, "username", "u", "", "admit only the user `NAME`")
 	flags.StringVarP(&f.password, "password", "P", "", "the `PASSWORD` of that user")
@@ -144,7 +147,7 @@ func (f serveFlags) secure(o *reference.Options) error {
 	if err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
-	cert, key, err := target.ReadPair(f.cert, f.key)
+	cert, key, err := target.TLSFlags{Cert: f.cert, Key: f.key, PassphraseFile: f.passphraseFile, Passphrase: os.Getenv(target.PassphraseVariable)}.ReadPair()
 	switch {
 	case err != nil:
 		return exitf(exitUsage, "%w", err)

@@ -187,6 +187,12 @@ func (c *client) overloaded() bool {
 	return len(codes) > 0 && bytes.IndexByte([]byte("\x87\x89\x8b\x96\x97\x98\x9c\x9d\x9f"), codes[0]) >= 0
 }
 
+// unauthorized tells whether the broker has disconnected the client as not authorized.
+func (c *client) unauthorized() bool {
+	r, _ := c.conn.Find(ofType(wire.DISCONNECT))
+	return bytes.HasPrefix(wire.Codes(r.Packet), []byte{0x87})
+}
+
 // leave disconnects and waits a moment for the close, so that the next client does not
 // find the broker full.
 func (c *client) leave() {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"os"
 	"slices"
@@ -32,10 +33,14 @@ func dialError(t probe.Target, err error) string {
 		return "connection refused"
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded):
 		return "no answer in time"
+	case strings.HasPrefix(t.URL, "unix:") && errors.Is(err, fs.ErrNotExist):
+		return "there is no such socket"
+	case strings.HasPrefix(t.URL, "unix:") && errors.Is(err, fs.ErrPermission):
+		return "permission denied: this user needs write access to the socket"
 	case errors.As(err, &dns):
 		return "there is no host " + dns.Name
 	case errors.As(err, &handshake):
-		return handshakeError(t.URL, handshake)
+		return handshakeError(t, handshake)
 	case errors.As(err, &secured):
 		return tlsError(t, secured.Err)
 	case alerts: // TLS 1.3 refuses a client behind its handshake, so in that of the WebSocket
@@ -50,11 +55,18 @@ func dialError(t probe.Target, err error) string {
 
 // handshakeError is about an HTTP server that makes no WebSocket of the
 // connection.
-func handshakeError(url string, err *wire.HandshakeError) string {
+func handshakeError(t probe.Target, err *wire.HandshakeError) string {
 	text := err.Text
-	if a, wrong := target.Parse(url); err.Status == 404 && wrong == nil {
+	if a, wrong := target.Parse(t.URL); err.Status == 404 && wrong == nil {
 		path, _, _ := strings.Cut(a.Path, "?")
 		text += fmt.Sprintf(": is %s the path of MQTT?", path)
+	}
+	switch {
+	case err.Status != 401 && err.Status != 403:
+	case len(t.Headers) > 0:
+		text += ": check the credentials in --ws-header"
+	default:
+		text += ": if it wants credentials in a header, give --ws-header 'Name: value'"
 	}
 	return text
 }
@@ -70,6 +82,10 @@ func tlsError(t probe.Target, err error) string {
 	switch {
 	case errors.As(err, &unknown):
 		return "its certificate is signed by an authority that is not trusted: name the authority with --cafile, or trust any certificate with --insecure"
+	case errors.As(err, &name) && len(name.Certificate.DNSNames)+len(name.Certificate.IPAddresses) == 0:
+		return "its certificate has no subjectAltName: name its authority with --cafile so that the Common Name counts, or issue it again with one"
+	case errors.As(err, &name) && t.TLS.ServerName != "":
+		return fmt.Sprintf("its certificate is for %s and not for %s: give that name with --server-name", namesOf(name.Certificate), name.Host)
 	case errors.As(err, &name):
 		return fmt.Sprintf("its certificate is for %s and not for %s: connect to that name, or give --server-name", namesOf(name.Certificate), name.Host)
 	case errors.As(err, &invalid):
@@ -98,9 +114,6 @@ func namesOf(c *x509.Certificate) string {
 	for _, ip := range c.IPAddresses {
 		names = append(names, ip.String())
 	}
-	if len(names) == 0 {
-		return "no host"
-	}
 	if len(names) > 3 {
 		names = append(names[:3], "others")
 	}
@@ -116,6 +129,10 @@ func namesOf(c *x509.Certificate) string {
 func alertError(t probe.Target, alert error) string {
 	text := strings.TrimPrefix(alert.Error(), "tls: ")
 	switch shown := len(t.TLS.Cert) > 0; {
+	case strings.Contains(text, "application protocol") && len(t.TLS.ALPN) > 0:
+		return "it accepts no protocol of --alpn (" + text + "): give the one that its listener is set up with, such as mqtt"
+	case strings.Contains(text, "application protocol"):
+		return "it demands ALPN (" + text + "): give the protocol of its listener with --alpn"
 	case shown && strings.Contains(text, "certificate"):
 		return "it refuses the client certificate (" + text + "): --cert must be valid and signed by an authority that the broker trusts"
 	case !shown && (strings.Contains(text, "certificate required") || strings.Contains(text, "handshake failure")):
@@ -148,7 +165,7 @@ func speaksHTTP(conn net.Conn) bool {
 // speaksTLS tells whether there is TLS at an address where it was not expected,
 // whosever certificate it has.
 func speaksTLS(ctx context.Context, a target.Address) bool {
-	if a.Secure() {
+	if a.Secure() || a.Unix() {
 		return false
 	}
 	limited, cancel := context.WithTimeout(ctx, time.Second)
@@ -172,6 +189,12 @@ func suggest(ctx context.Context, t probe.Target, results []reply) {
 	if err != nil {
 		return
 	}
+	if name := demandedALPN(ctx, t, a, results); name != "" {
+		for i := range results {
+			results[i] = reply{shape: unreachable, seen: "it serves MQTT only with ALPN: give --alpn " + name}
+		}
+		return
+	}
 	for i, h := range results {
 		switch {
 		case h.shape == unreachable && a.WebSocket():
@@ -179,7 +202,10 @@ func suggest(ctx context.Context, t probe.Target, results []reply) {
 		default:
 			return
 		}
-		if h.seen == seenHTTP && !a.WebSocket() {
+		if h.shape == closed && a.Secure() && len(t.TLS.ALPN) == 0 {
+			results[i].seen += "; if its listener demands ALPN, give the protocol with --alpn"
+		}
+		if h.seen == seenHTTP && !a.WebSocket() && !a.Unix() {
 			scheme := "ws"
 			if a.Secure() {
 				scheme = "wss"
@@ -203,6 +229,25 @@ func suggest(ctx context.Context, t probe.Target, results []reply) {
 	for i := range results {
 		results[i] = reply{shape: foreign, seen: "it speaks TLS: write " + target.Mask(a.In(scheme).URL())}
 	}
+}
+
+// demandedALPN returns a customary protocol of ALPN with which there is a broker at an
+// address where there was none without, or "". The second is that of AWS IoT Core.
+func demandedALPN(ctx context.Context, t probe.Target, a target.Address, results []reply) string {
+	speaksMQTT := func(h reply) bool {
+		return slices.Contains([]shape{accepted, unoffered, refused, unavailable}, h.shape)
+	}
+	var op *net.OpError
+	nobody := errors.As(results[0].err, &op) && op.Op == "dial"
+	if !a.Secure() || len(t.TLS.ALPN) > 0 || nobody || slices.ContainsFunc(results, speaksMQTT) {
+		return ""
+	}
+	for _, name := range []string{"mqtt", "x-amzn-mqtt-ca"} {
+		if t.TLS.ALPN = []string{name}; speaksMQTT(greet(ctx, t, wire.V311)) {
+			return name
+		}
+	}
+	return ""
 }
 
 // seenHTTP is what is said of an HTTP server.

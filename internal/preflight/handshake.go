@@ -36,7 +36,7 @@ const (
 type reply struct {
 	shape   shape
 	seen    string
-	connack wire.Connack // of accepted
+	connack wire.Connack // where one came
 	err     error        // of a dial that failed
 }
 
@@ -52,7 +52,7 @@ func greet(ctx context.Context, t probe.Target, v wire.Version) reply {
 	defer cancel()
 	conn, err := wire.Open(limited, t.Address())
 	if err != nil {
-		return reply{shape: unreachable, seen: dialError(t, err), err: err}
+		return reply{shape: unreachable, seen: Redact(t, dialError(t, err)), err: err}
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(limited, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
@@ -157,11 +157,11 @@ func ofConnack(ack wire.Connack, v wire.Version) reply {
 	case ack.Code == 1 || ack.Code == 0x84:
 		return reply{shape: unoffered, seen: seen}
 	case slices.Contains(credentials, ack.Code):
-		return reply{shape: refused, seen: seen}
+		return reply{shape: refused, seen: seen, connack: ack}
 	case v == wire.V5 && (ack.Code == 0x9C || ack.Code == 0x9D):
 		return reply{shape: unavailable, seen: seen + ": it sends its clients to another server" + named(ack)}
 	default:
-		return reply{shape: unavailable, seen: seen}
+		return reply{shape: unavailable, seen: seen, connack: ack}
 	}
 }
 

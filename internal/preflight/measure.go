@@ -77,7 +77,7 @@ func (o *Profile) measure(ctx context.Context, t probe.Target) error {
 	}
 	s.run(roundTrips)
 	if len(s.delivers) == 0 {
-		return undelivered(t.URL, o.Features[qos0.Key(o.latest())])
+		return undelivered(t, o.Features[qos0.Key(o.latest())])
 	}
 	o.noteGrants(s.grants)
 	s.run(experiments)
@@ -89,12 +89,12 @@ func (o *Profile) measure(ctx context.Context, t probe.Target) error {
 }
 
 // undelivered returns the error for a broker through which no message comes.
-func undelivered(url string, trial probe.Support) error {
+func undelivered(t probe.Target, trial probe.Support) error {
 	if trial == notAccepted {
-		return fmt.Errorf("%s has accepted one client and does not accept two at a time: raise its limit on connections, or see whether it has died", target.Mask(url))
+		return fmt.Errorf("%s has accepted one client and does not accept two at a time: raise its limit on connections, or see whether it has died", target.Mask(t.URL))
 	}
-	return fmt.Errorf("%s delivers no message on mqttcheck/# (%s): its access rules probably deny these topics; let this user publish and subscribe to mqttcheck/#",
-		target.Mask(url), trial.Seen)
+	return fmt.Errorf("%s delivers no message on %s# (%s): its access rules probably deny these topics; let this user publish and subscribe to them, or name others with --topic-prefix",
+		target.Mask(t.URL), t.TopicRoot(), trial.Seen)
 }
 
 // run makes the experiments in each offered version, all at the same time.

@@ -17,8 +17,11 @@ var versionFilters = []wire.Subscription{{Filter: "$SYS/broker/version"}, {Filte
 const longestName = 200
 
 // introduce asks the broker what it is. One that does not say so, or not at
-// once, has no name in the reports.
+// once, has no name in the reports. $SYS is outside any topic prefix.
 func introduce(ctx context.Context, t probe.Target, v wire.Version) string {
+	if t.TopicPrefix != "" {
+		return ""
+	}
 	c := admit(ctx, t, v, plainConnect(t))
 	if c == nil {
 		return ""
@@ -35,9 +38,9 @@ func introduce(ctx context.Context, t probe.Target, v wire.Version) string {
 	return ""
 }
 
-// Redact masks the passwords in a text of the broker, which may repeat what it was sent.
+// Redact masks the passwords and tokens in a text of the broker, which may repeat what it was sent.
 func Redact(t probe.Target, text string) string {
-	secrets := []string{string(t.Password)}
+	secrets := append(t.Tokens(), string(t.Password))
 	if u := t.Users; u != nil {
 		secrets = append(secrets, u.Password, cmp.Or(u.Other, &probe.Login{}).Password)
 	}

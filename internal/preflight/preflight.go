@@ -29,6 +29,7 @@ type Profile struct {
 	QoS0Delay      time.Duration            // how long a message at QoS 0 took, if longer than the timeout
 	ResumeDelay    time.Duration            // the same for what was queued for a resumed Session
 	ReconnectPause time.Duration            // as in probe.Target
+	LongestID      int                      // the same
 }
 
 // ErrNoVersion is wrapped by the error about a broker that offers none of the
@@ -40,6 +41,7 @@ func (o Profile) Apply(t probe.Target) probe.Target {
 	t.Offered, t.Lacks, t.Features = o.Offered, o.Lacks, o.Features
 	// With a margin. What is sent periodically was measured at any point of the period.
 	t.QoS0Delay, t.ResumeDelay, t.ReconnectPause = 2*o.QoS0Delay, o.ResumeDelay*5/4, o.ReconnectPause
+	t.LongestID = o.LongestID
 	return t
 }
 
@@ -66,6 +68,9 @@ func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
 		return o, err
 	}
 	err = o.measure(ctx, t)
+	if err == nil {
+		o.measureIDs(ctx, t)
+	}
 	if err == nil && !t.Rules.Safe && !t.Rules.Service.NoDollarTopics {
 		o.Name = introduce(ctx, t, o.latest())
 	}
@@ -184,12 +189,12 @@ func (o Profile) judge(t probe.Target, asked []string, results []reply) error {
 		return fmt.Errorf("cannot reach %s: %s", where, h.seen)
 	}
 	if h, ok := worst(refused); ok {
-		return fmt.Errorf("%s refuses the credentials: %s", where, h.seen)
+		return fmt.Errorf("%s refuses the credentials: %s%s", where, h.seen, idAdvice(t, h.connack.Code))
 	}
 	_, speaks := worst(accepted)
 	_, says := worst(unoffered)
 	if h, ok := worst(unavailable); ok && !speaks {
-		return fmt.Errorf("%s refuses the connection: %s", where, h.seen)
+		return fmt.Errorf("%s refuses the connection: %s%s", where, h.seen, idAdvice(t, h.connack.Code))
 	}
 	if speaks || says {
 		var seen []string

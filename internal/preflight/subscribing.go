@@ -26,8 +26,10 @@ func (t *trial) wildcards() probe.Support {
 }
 
 func (t *trial) shared() probe.Support {
-	return t.filter("$share", "v5/3.2.2.3.13-shared-available-value", func(topic string) string { return "$share/g/" + topic + "/x" })
+	return t.filter(share, "v5/3.2.2.3.13-shared-available-value", func(topic string) string { return "$share/g/" + topic + "/x" })
 }
+
+const share = "$share"
 
 // filter subscribes with a kind of Topic Filter that matches the level x below a topic. A
 // server may refuse any filter in SUBACK (3.9.3); one that it grants has to match.
@@ -41,6 +43,9 @@ func (t *trial) filter(kind, statement string, form func(topic string) string) p
 	switch {
 	case code >= 0x80:
 		return absent("SUBACK refuses a %s filter with 0x%02x", kind, code)
+	case !answered && sub.closed() && kind == share && (t.target.TopicPrefix != "" || sub.unauthorized()):
+		// Access rules may be applied to the whole filter.
+		return absent("the broker closes the connection for a $share filter: its access rules may not cover $share/+/%s#", t.target.TopicRoot())
 	case !answered && sub.closed() && !t.is5():
 		return unknown("the broker closes the connection of a client that subscribes to a %s filter", kind)
 	case !answered:

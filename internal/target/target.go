@@ -17,11 +17,12 @@ import (
 // logs in there.
 type Address struct {
 	// Scheme is the transport: "mqtt" (TCP), "mqtts" (TLS), "ws" or "wss"
-	// (WebSocket, over TLS).
+	// (WebSocket, over TLS), or "unix".
 	Scheme string
-	// Host is a name or an address, IPv6 without brackets.
+	// Host is a name or an address, IPv6 without brackets; for "unix" the absolute
+	// path of the socket.
 	Host string
-	// Port is the TCP port, from 1 to 65535.
+	// Port is the TCP port, from 1 to 65535; 0 for "unix".
 	Port int
 	// Path is the request target of the WebSocket handshake with its query;
 	// "" without WebSocket.
@@ -65,9 +66,12 @@ func Parse(text string) (Address, error) {
 	if other, ok := aliases[name]; ok {
 		name = other
 	}
+	if name == unix {
+		return parseUnix(text, rest)
+	}
 	t, known := transports[name]
 	if !known {
-		return Address{}, fmt.Errorf("%s: the scheme is mqtt, mqtts, ws or wss, not %q: write mqtt://%s", shown(text), scheme, printable(masked(rest)))
+		return Address{}, fmt.Errorf("%s: the scheme is mqtt, mqtts, ws, wss or unix, not %q: write mqtt://%s", shown(text), scheme, printable(masked(rest)))
 	}
 	if err := vetAuthority(text, rest); err != nil {
 		return Address{}, err
@@ -157,6 +161,9 @@ func bracketable(host string) string {
 
 // URL returns the address without credentials, with its port.
 func (a Address) URL() string {
+	if a.Unix() { // an @ would be taken for the end of a password
+		return strings.ReplaceAll((&url.URL{Scheme: unix, Path: a.Host}).String(), "@", "%40")
+	}
 	path, query, _ := strings.Cut(a.Path, "?")
 	u := url.URL{Scheme: a.Scheme, Host: a.HostPort(), RawQuery: query}
 	if decoded, err := url.PathUnescape(path); err == nil {
@@ -194,10 +201,15 @@ func (a Address) In(scheme string) Address {
 }
 
 // HostPort returns the address to dial.
-func (a Address) HostPort() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
+func (a Address) HostPort() string {
+	if a.Unix() {
+		return a.Host
+	}
+	return net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
+}
 
 // Local tells whether the address is on this machine.
 func (a Address) Local() bool {
 	ip := net.ParseIP(a.Host)
-	return strings.EqualFold(a.Host, "localhost") || ip != nil && ip.IsLoopback()
+	return a.Unix() || strings.EqualFold(a.Host, "localhost") || ip != nil && ip.IsLoopback()
 }

@@ -3,8 +3,11 @@ package target
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -60,7 +63,15 @@ func (f TLSFlags) Read(listeners ...Address) (TLS, error) {
 	if t.CA, err = ReadCA(f.CAFile); err != nil {
 		return TLS{}, err
 	}
-	t.Cert, t.Key, err = ReadPair(f.Cert, f.Key)
+	folder, err := readCAPath(f.CAPath)
+	if err != nil {
+		return TLS{}, err
+	}
+	t.CA = append(t.CA, folder...)
+	if slices.ContainsFunc(f.ALPN, func(name string) bool { return name == "" || len(name) > 255 }) {
+		return TLS{}, errors.New("--alpn: the name of a protocol has 1 to 255 bytes: write one such as mqtt")
+	}
+	t.Cert, t.Key, err = f.ReadPair()
 	return t, err
 }
 
@@ -79,10 +90,43 @@ func ReadCA(file string) ([]byte, error) {
 	return b, nil
 }
 
-// ReadPair reads the files of --cert and --key, as PEM; nil when they were not
-// given. Without --key the key is in the file of the certificate.
-func ReadPair(certFile, keyFile string) (cert, key []byte, err error) {
+// readCAPath reads the certificates in the files of --capath, whatever their names. Each is
+// returned once: a folder that was prepared for OpenSSL also has a link to it.
+func readCAPath(dir string) (all []byte, err error) {
+	if dir == "" {
+		return nil, nil
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, fileError("--capath", dir, err)
+	}
+	seen := map[string]bool{}
+	for _, entry := range entries {
+		file := filepath.Join(dir, entry.Name())
+		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		rest, _ := readPEM("--capath", file) // it may be a key that only the broker can read
+		for block, rest := pem.Decode(rest); block != nil; block, rest = pem.Decode(rest) {
+			if block.Type == "CERTIFICATE" && !seen[string(block.Bytes)] {
+				seen[string(block.Bytes)] = true
+				all = append(all, pem.EncodeToMemory(block)...)
+			}
+		}
+	}
+	if !x509.NewCertPool().AppendCertsFromPEM(all) {
+		return nil, fmt.Errorf("--capath %s has no readable file with a certificate in PEM format", printable(dir))
+	}
+	return all, nil
+}
+
+// ReadPair reads the files of --cert and --key, as PEM that is not encrypted; nil when
+// they were not given. Without --key the key is in the file of the certificate.
+func (f TLSFlags) ReadPair() (cert, key []byte, err error) {
+	certFile, keyFile := f.Cert, f.Key
 	switch {
+	case certFile == "" && f.PassphraseFile != "":
+		return nil, nil, errors.New("--key-passphrase-file without --cert: a passphrase needs a certificate and its key")
 	case certFile == "" && keyFile == "":
 		return nil, nil, nil
 	case certFile == "":
@@ -105,8 +149,10 @@ func ReadPair(certFile, keyFile string) (cert, key []byte, err error) {
 	switch block := privateKey(key); {
 	case block == nil && keyFile == "":
 		return nil, nil, errors.New("--cert without --key: a certificate needs its private key")
-	case block != nil && (block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != ""):
-		return nil, nil, fmt.Errorf("%s is encrypted: give a key without a passphrase", keySource)
+	case encrypted(block):
+		if key, err = f.decrypt(block, keySource); err != nil {
+			return nil, nil, err
+		}
 	}
 	if _, err := tls.X509KeyPair(cert, key); err != nil {
 		return nil, nil, fmt.Errorf("%s: %s", files, strings.TrimPrefix(err.Error(), "tls: "))

@@ -49,7 +49,7 @@ func readBounded(file string) ([]byte, error) {
 	defer f.Close()
 	b, err := io.ReadAll(io.LimitReader(f, maxPEM+1))
 	if err == nil && len(b) > maxPEM {
-		err = fmt.Errorf("it is too large for a certificate or key: give a PEM file of at most %d MiB", maxPEM>>20)
+		err = fmt.Errorf("it is too large: give a file of at most %d MiB", maxPEM>>20)
 	}
 	return b, err
 }

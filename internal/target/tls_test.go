@@ -140,16 +140,16 @@ func TestWhatIsWrongWithTLSIsSaid(t *testing.T) {
 		{target.TLSFlags{CAFile: dir}, "--cafile DIR: is a directory"},
 		{target.TLSFlags{CAFile: junk}, "--cafile DIR/junk holds no certificate in PEM format"},
 		{target.TLSFlags{CAFile: key}, "--cafile DIR/a.key holds no certificate in PEM format"},
-		{target.TLSFlags{CAFile: large}, "--cafile DIR/large: it is too large for a certificate or key: give a PEM file of at most 4 MiB"},
+		{target.TLSFlags{CAFile: large}, "--cafile DIR/large: it is too large: give a file of at most 4 MiB"},
 		{target.TLSFlags{Cert: cert}, "--cert without --key: a certificate needs its private key"},
 		{target.TLSFlags{Key: key}, "--key without --cert: a private key needs its certificate"},
 		{target.TLSFlags{Cert: dir + "/none", Key: key}, "--cert DIR/none: no such file or directory"},
 		{target.TLSFlags{Cert: cert, Key: dir + "/none"}, "--key DIR/none: no such file or directory"},
 		{target.TLSFlags{Cert: cert, Key: other}, "--cert DIR/a.pem and --key DIR/b.key: private key does not match public key"},
 		{target.TLSFlags{Cert: junk, Key: key}, "--cert DIR/junk and --key DIR/a.key: failed to find any PEM data in certificate input"},
-		{target.TLSFlags{Cert: put(t, dir, "both", []byte(text(t, cert)+text(t, locked)))}, "--cert DIR/both is encrypted: give a key without a passphrase"},
+		{target.TLSFlags{Cert: put(t, dir, "both", []byte(text(t, cert)+text(t, locked)))}, "--cert DIR/both is encrypted: give its passphrase with --key-passphrase-file or MQTTCHECK_KEY_PASSPHRASE"},
 		{target.TLSFlags{Cert: put(t, dir, "odd", []byte(text(t, cert)+text(t, other)))}, "--cert DIR/odd: private key does not match public key"},
-		{target.TLSFlags{Cert: cert, Key: locked}, "--key DIR/locked is encrypted: give a key without a passphrase"},
+		{target.TLSFlags{Cert: cert, Key: locked}, "--key DIR/locked is encrypted: give its passphrase with --key-passphrase-file or MQTTCHECK_KEY_PASSPHRASE"},
 	} {
 		_, err := tc.flags.Read(address(t, "mqtts://h"))
 		if err == nil || strings.ReplaceAll(err.Error(), dir, "DIR") != tc.want {

@@ -133,8 +133,8 @@ func (b *Broker) Topic(parts ...string) string {
 // spec uses.
 func (b *Broker) DollarTopic(parts ...string) string { return "$" + b.Topic(parts...) }
 
-// ClientID returns a Client Identifier that no other spec uses, of at most 23
-// letters and digits, which every server has to take [v311/MQTT-3.1.3-5].
+// ClientID returns a Client Identifier that no other spec uses. Without an IDPrefix it has
+// at most 23 letters and digits, which every server has to take [v311/MQTT-3.1.3-5].
 func (b *Broker) ClientID() string {
 	*b.count++
 	return fmt.Sprintf("%s%s%d", b.clientIDs(), b.stage, *b.count)

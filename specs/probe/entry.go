@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"net/url"
-	"strings"
 
 	"github.com/onsi/ginkgo/v2"
 
@@ -113,31 +111,8 @@ func (t Target) privacy() wire.Privacy {
 			secrets = append(secrets, string(step))
 		}
 	}
-	secrets = append(secrets, tokens(t.URL)...)
-	for _, address := range t.Also {
-		secrets = append(secrets, tokens(address)...)
-	}
-	for _, address := range t.Variants {
-		secrets = append(secrets, tokens(address)...)
-	}
+	secrets = append(secrets, t.Tokens()...)
 	// The last one is what remains of a topic that has lost its first level.
-	own := []string{"mqttcheck/" + t.RunID + "/", "mc" + t.RunID + "x", fmt.Sprintf("%s/%d-", t.RunID, t.Shard)}
+	own := []string{t.TopicRoot() + t.RunID + "/", t.IDRoot() + t.RunID + "x", fmt.Sprintf("%s/%d-", t.RunID, t.Shard)}
 	return wire.Privacy{Secrets: secrets, Own: own}
-}
-
-// leastToken is the length below which a value in a query is taken for an option, such
-// as v=5.
-const leastToken = 8
-
-// tokens returns the query of a URL, and each of its values that may be a token.
-func tokens(address string) []string {
-	_, query, _ := strings.Cut(address, "?")
-	list := []string{query}
-	for pair := range strings.SplitSeq(query, "&") {
-		if _, value, _ := strings.Cut(pair, "="); len(value) >= leastToken {
-			plain, _ := url.QueryUnescape(value)
-			list = append(list, value, plain)
-		}
-	}
-	return list
 }

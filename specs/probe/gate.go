@@ -17,6 +17,7 @@ func (c *Client) gate(p wire.Packet) {
 		}
 		return
 	}
+	c.keepToPrefixes(p)
 	switch p := p.(type) {
 	case wire.Connect:
 		if !p.CleanStart && c.b.missing(Sessions) && c.b.spec.connectedAs(p.ClientID) {

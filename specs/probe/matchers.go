@@ -128,7 +128,7 @@ func (c *Client) behind() wire.Packet {
 	return wire.Publish{Topic: topic, Payload: string(make([]byte, max(0, min(filler, room))))}
 }
 
-func (c *Client) fillerTopic() string { return "mqttcheck/" + c.b.RunID + "/filler" }
+func (c *Client) fillerTopic() string { return c.b.TopicRoot() + c.b.RunID + "/filler" }
 
 // thrown tells whether the broker threw the first packet away: it has accepted the second.
 func (c *Client) thrown() bool { return c.pushed && c.served() }

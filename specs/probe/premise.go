@@ -148,7 +148,7 @@ func (c *Client) honourAck(p wire.Ack) {
 // isPlain tells whether a CONNECT is that of an ordinary client with a new Client
 // Identifier.
 func (b *Broker) isPlain(p wire.Connect) bool {
-	return strings.HasPrefix(p.ClientID, b.clientIDs()) && len(p.ClientID) <= longestID &&
+	return strings.HasPrefix(p.ClientID, b.clientIDs()) && len(p.ClientID)-len(b.IDPrefix) <= longestID &&
 		strings.Trim(p.ClientID[len(b.clientIDs()):], "0123456789") == "" &&
 		!b.spec.connectedAs(p.ClientID) && reflect.DeepEqual(p, b.plainConnect(p.ClientID))
 }

@@ -81,6 +81,9 @@ type Target struct {
 	// process. Package runner sets them.
 	Rules   guard.Rules  `json:"rules,omitzero"`
 	Permits *permit.Pool `json:"-"`
+	// LongestID is set where IDPrefix can make Client Identifiers too long for the broker:
+	// it accepts those of up to so many bytes.
+	LongestID int `json:"longestID,omitempty"`
 	// Unseen names the kinds of packet that a run has waited for in vain and
 	// never seen: the wait for them is short, and what then expires is
 	// inconclusive.

@@ -16,6 +16,7 @@ import (
 type witness struct {
 	client *Client
 	topic  string
+	run    string // how the topics of the run begin
 	asked  bool
 	late   string // a topic that reached it when the spec was over
 }
@@ -50,7 +51,7 @@ func (w *witness) attend(b *Broker) {
 	if w.client == nil {
 		return
 	}
-	w.topic = b.Topic("witness")
+	w.topic, w.run = b.Topic("witness"), b.TopicRoot()+b.RunID+"/"
 	// One message says all: a broker that sends it those of all specs has enough to do.
 	w.client.conn.EndWith(w.foreign)
 	_ = w.client.conn.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: w.topic}}})
@@ -84,7 +85,7 @@ func (w *witness) dismiss() {
 // is retained for the filters of others.
 func (w *witness) foreign(r wire.Received) bool {
 	p, ok := r.Packet.(wire.Publish)
-	return ok && !p.Retain && p.Topic != w.topic && strings.HasPrefix(p.Topic, "mqttcheck/")
+	return ok && !p.Retain && p.Topic != w.topic && strings.HasPrefix(p.Topic, w.run)
 }
 
 // dropped tells whether the broker has ended the connection of the witness, which did

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -134,19 +133,7 @@ func lastWords(t probe.Target, output string) string {
 }
 
 // credentials returns what a broker may log of a login: the user name, the password and
-// the query of a URL with its tokens.
+// the tokens.
 func credentials(t probe.Target) []string {
-	const leastToken = 8 // a shorter value is an option
-	list := []string{t.Username, string(t.Password)}
-	for _, address := range slices.Concat([]string{t.URL}, t.Also, t.Nodes) {
-		_, query, _ := strings.Cut(address, "?")
-		list = append(list, query)
-		for pair := range strings.SplitSeq(query, "&") {
-			if _, value, _ := strings.Cut(pair, "="); len(value) >= leastToken {
-				plain, _ := url.QueryUnescape(value)
-				list = append(list, value, plain)
-			}
-		}
-	}
-	return list
+	return append(t.Tokens(), t.Username, string(t.Password))
 }

@@ -28,6 +28,7 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 		Broker:       p.describe(profile),
 		BaselineFile: p.Baseline, Known: p.known,
 	}
+	info.Target.TopicPrefix, info.Target.IDPrefix = p.target.TopicPrefix, p.target.IDPrefix
 	for _, s := range p.Skip {
 		info.Selectors = append(info.Selectors, "--skip "+s)
 	}

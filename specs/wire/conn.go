@@ -22,7 +22,7 @@ const (
 
 // Address is where a broker listens.
 type Address struct {
-	// URL begins with mqtt, mqtts, ws or wss.
+	// URL begins with mqtt, mqtts, ws, wss or unix.
 	URL string
 	// TLS is for mqtts and wss.
 	TLS TLS

@@ -19,6 +19,7 @@ var dialers = map[string]func(context.Context, Address, *url.URL) (net.Conn, err
 	"mqtts": dialTLS,
 	"ws":    dialWS,
 	"wss":   dialWSS,
+	"unix":  dialUnix,
 }
 
 // Open opens the stream of bytes that packets travel in to and from a broker,

@@ -3,7 +3,6 @@ package wire
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"net"
 	"net/url"
@@ -33,9 +32,13 @@ func (t TLS) config(host string) (*tls.Config, error) {
 		c.ServerName = host
 	}
 	if len(t.CA) > 0 {
-		c.RootCAs = x509.NewCertPool()
-		if !c.RootCAs.AppendCertsFromPEM(t.CA) {
-			return nil, errors.New("no certificate in the PEM of the CA")
+		roots, err := authorities(t.CA)
+		if err != nil {
+			return nil, err
+		}
+		if !t.Insecure {
+			c.InsecureSkipVerify = true // verify takes the place of that of crypto/tls
+			c.VerifyConnection = func(s tls.ConnectionState) error { return verify(s.PeerCertificates, roots, c.ServerName) }
 		}
 	}
 	if len(t.Cert) > 0 {

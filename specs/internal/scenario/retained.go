@@ -283,10 +283,10 @@ const manyForeignMessages = 100
 
 // AmongForeign returns the answer that a subscriber of # at QoS 0 has got, and ends the spec
 // where a message may be missing for all the others that came.
-func AmongForeign(c *probe.Client, a probe.Answer) probe.Answer {
+func AmongForeign(b *probe.Broker, c *probe.Client, a probe.Answer) probe.Answer {
 	GinkgoHelper()
 	isControl := func(r wire.Received) bool { // the run's own round trips
-		return strings.HasPrefix(r.Topic, "mqttcheck/") && HasPayload("control")(r)
+		return strings.HasPrefix(r.Topic, b.TopicRoot()) && HasPayload("control")(r)
 	}
 	if others := len(slices.DeleteFunc(c.Unasked(), isControl)); !a.Came && others > manyForeignMessages {
 		probe.Inconclusive("%d messages of other clients arrived for the filter #, and a broker may drop some at QoS 0: %s", others, a.GomegaString())

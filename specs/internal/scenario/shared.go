@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -150,14 +151,15 @@ func ReceivedByOne(b *probe.Broker, one, two *probe.Client) (taker, other *probe
 	return nil, nil, p
 }
 
+// batchLevel finds the number of the batch in a topic of the suite. A prefix may look alike.
+var batchLevel = regexp.MustCompile(`^.*/([0-9]+)-[0-9]`)
+
 // SharedFilter returns the filter of a Shared Subscription. Behind the ShareName it puts the
 // number of the batch, which the topics of the suite have, in letters: batches run at the
 // same time, and a broker that confuses groups of one name would fail all their checks.
 func SharedFilter(name, filter string) string {
-	if _, own, found := strings.Cut(filter, "mqttcheck/"); found {
-		_, own, _ = strings.Cut(own, "/") // behind that of the run
-		batch, _, _ := strings.Cut(own, "-")
-		name += strings.Map(func(digit rune) rune { return digit - '0' + 'a' }, batch)
+	if found := batchLevel.FindStringSubmatch(filter); found != nil {
+		name += strings.Map(func(digit rune) rune { return digit - '0' + 'a' }, found[1])
 	}
 	return "$share/" + name + "/" + filter
 }
@@ -173,7 +175,7 @@ func Member(b *probe.Broker, name, filter string, options ...probe.Option) *prob
 func RequireForwarding(b *probe.Broker, topic string, got []string) {
 	GinkgoHelper()
 	if len(got) == 0 && !RoundTrips(b, topic) {
-		probe.Unsupported("the broker forwards no message outside mqttcheck/")
+		probe.Unsupported("the broker forwards no message outside %s", b.TopicRoot())
 	}
 }
 

@@ -1,0 +1,106 @@
+package probe
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Checks with a small Maximum Packet Size leave room for a topic prefix of roomyPrefix bytes.
+const (
+	smallPackets = 512
+	roomyPrefix  = 48
+)
+
+// keepToPrefixes skips the check before it sends a packet that the user's prefixes rule out.
+// The broker's access rules may deny it, and what they do would be blamed on a statement.
+func (c *Client) keepToPrefixes(p wire.Packet) {
+	if need := c.b.beyondPrefixes(p); need != "" {
+		SkipFor("needs %s", need)
+	}
+	connect, _ := p.(wire.Connect)
+	if size := connect.Properties.Number(wire.MaximumPacketSize, 0); size > 0 && size < smallPackets && len(c.b.TopicPrefix) > roomyPrefix {
+		SkipFor("needs topics that fit into a small Maximum Packet Size: give a --topic-prefix of at most %d bytes", roomyPrefix)
+	}
+}
+
+// Permitted tells whether a packet, valid or not, keeps to the user's prefixes.
+func (a *Actor) Permitted(p wire.Packet) bool {
+	b := a.c.b
+	if b.TopicPrefix == "" && b.IDPrefix == "" {
+		return true
+	}
+	raw := p.Append(nil, b.Version)
+	if size, ok := wire.FrameSize(raw); ok && size <= len(raw) {
+		p, _ = wire.Parse(raw[0], wire.Body(raw[:size]), b.Version)
+	}
+	return b.beyondPrefixes(p) == ""
+}
+
+// beyondPrefixes says what a packet needs that the prefixes rule out, or returns "".
+func (b *Broker) beyondPrefixes(p wire.Packet) string {
+	var names, filters []string
+	switch p := p.(type) {
+	case wire.Connect:
+		if need := b.beyondIDPrefix(p.ClientID); need != "" {
+			return need
+		}
+		if p.Will != nil {
+			names = append(names, p.Will.Topic)
+		}
+	case wire.Publish:
+		names = append(names, p.Topic)
+	case wire.Subscribe:
+		for _, s := range p.Subscriptions {
+			filters = append(filters, s.Filter)
+		}
+	case wire.Unsubscribe:
+		filters = p.Filters
+	}
+	for _, filter := range filters {
+		if group, shared := strings.CutPrefix(filter, "$share/"); shared {
+			_, filter, _ = strings.Cut(group, "/")
+		}
+		names = append(names, filter)
+	}
+	for _, name := range names {
+		// An empty one names no topic.
+		if name != "" && !strings.HasPrefix(name, b.TopicPrefix) && !b.Users.denies(name) {
+			return fmt.Sprintf("%s, outside the prefix %s: run it without --topic-prefix, as a user who may use all topics", kindOfTopic(name), b.TopicPrefix)
+		}
+	}
+	return ""
+}
+
+// denies tells whether the user has named a topic or filter for the checks of authorization.
+func (u *Users) denies(name string) bool {
+	return u != nil && (slices.Contains(u.DeniedPublish, name) || slices.Contains(u.DeniedSubscribe, name))
+}
+
+func kindOfTopic(name string) string {
+	switch name[0] {
+	case '$':
+		return "topics that begin with $"
+	case '#', '+':
+		return "a filter that begins with a wildcard"
+	case '/':
+		return "topics that begin with /"
+	}
+	return "other topics"
+}
+
+func (b *Broker) beyondIDPrefix(id string) string {
+	const remedy = "run it without --id-prefix, as a user who may choose any"
+	number, ordinary := strings.CutPrefix(id, b.clientIDs())
+	switch {
+	case id == "" && b.IDPrefix != "":
+		return fmt.Sprintf("an empty Client Identifier, without the prefix %s: %s", b.IDPrefix, remedy)
+	case !strings.HasPrefix(id, b.IDPrefix):
+		return fmt.Sprintf("a Client Identifier without the prefix %s: %s", b.IDPrefix, remedy)
+	case b.LongestID > 0 && len(id) > b.LongestID && ordinary && strings.Trim(number, "0123456789s") == "":
+		return fmt.Sprintf("Client Identifiers of more than %d bytes, which the broker may refuse: give a shorter --id-prefix", b.LongestID)
+	}
+	return ""
+}
