@@ -97,7 +97,8 @@ func connectPayload(b *probe.Broker, v version) {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		var user []probe.Option // a server may keep the Sessions of each user by themselves
-		if b.Username == "" {
+		// The access rules for a prefix need not apply to a user that is made up.
+		if b.Username == "" && b.TopicPrefix == "" {
 			scenario.RequireAnyUser(b)
 			user = append(user, probe.Credentials("mqttcheck", "secret"))
 		}

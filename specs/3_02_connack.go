@@ -182,7 +182,7 @@ func observedCodes(b *probe.Broker, v version) {
 		change     func(p *wire.Connect)
 	}{
 		{"will-qos3", "v5/3.2.2.2-connack-code-81 v5/3.1.4-connack-for-malformed v5/3.2.2.2-connack-code-80", "Will QoS 3", func(p *wire.Connect) {
-			p.Will = &wire.Will{Topic: p.ClientID, Payload: []byte("will"), QoS: 3}
+			p.Will = &wire.Will{Topic: b.TopicPrefix + p.ClientID, Payload: []byte("will"), QoS: 3}
 		}},
 		{"receive-maximum-zero", "v5/3.2.2.2-connack-code-82", "the Receive Maximum 0", func(p *wire.Connect) {
 			p.Properties = append(p.Properties, wire.Property{ID: wire.ReceiveMaximum})
@@ -199,7 +199,7 @@ func observedCodes(b *probe.Broker, v version) {
 			p.Properties = append(p.Properties, scenario.UserProperty("long", scenario.LongText(60000)))
 		}},
 		{"invalid-will-payload-format", "v5/3.2.2.2-connack-code-99 v5/3.1.3.2.3-will-payload-format-check", "a will payload that is marked as UTF-8 but is not", func(p *wire.Connect) {
-			p.Will = &wire.Will{Topic: p.ClientID, Payload: []byte{0xff}, Properties: wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}}
+			p.Will = &wire.Will{Topic: b.TopicPrefix + p.ClientID, Payload: []byte{0xff}, Properties: wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}}
 		}},
 	} {
 		keys := strings.Fields(o.keys)
@@ -227,7 +227,10 @@ var invalidConnects311 = []scenario.InvalidConnect{
 
 // invalidConnects5 are CONNECTs that a server of MQTT 5.0 has to refuse.
 var invalidConnects5 = []scenario.InvalidConnect{
-	{ID: "will-qos3", What: "Will QoS 3", Refused: scenario.ChangedConnect(func(p *wire.Connect) { p.Will = &wire.Will{Topic: p.ClientID, QoS: 3} })},
+	{ID: "will-qos3", What: "Will QoS 3", Refused: func(b *probe.Broker) *probe.Client {
+		GinkgoHelper()
+		return scenario.ChangedConnect(func(p *wire.Connect) { p.Will = &wire.Will{Topic: b.Topic(), QoS: 3} })(b)
+	}},
 	{ID: "unknown-authentication-method", What: "an unknown Authentication Method", Refused: scenario.ChangedConnect(func(p *wire.Connect) {
 		p.Properties = append(p.Properties, wire.Property{ID: wire.AuthenticationMethod, Str: "no such method"})
 	})},

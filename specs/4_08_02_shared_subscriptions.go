@@ -270,7 +270,9 @@ func shareMatching(b *probe.Broker, v version) {
 			list := []*probe.Client{scenario.Member(b, "one", scenario.SharedFilter("g", topic+tail)), scenario.Member(b, "two", scenario.SharedFilter("g", topic+tail))}
 			pub := b.Connect("pub")
 			for _, t := range []string{topic + "/a", scenario.SharedFilter("g", topic+"/a"), topic + "x/a", topic + "/a"} {
-				scenario.PublishAnywhere(b, pub, t)
+				if scenario.MayPublish(b, t) {
+					scenario.PublishAnywhere(b, pub, t)
+				}
 			}
 			got := scenario.CollectEach(b, pub, 2, list...)
 			Expect(got.All()).To(And(ContainElement(topic+"/a"), HaveEach(topic+"/a")), "the member receives exactly the messages that the filter matches")

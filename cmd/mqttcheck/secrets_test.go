@@ -16,6 +16,7 @@ import (
 
 // TestNoArtifactHoldsThePassword searches all that a whole run writes. The broker
 // validates as little as it may, so that the traces of malformed packets are reported too.
+// The same run shows that no packet leaves the prefixes.
 func TestNoArtifactHoldsThePassword(t *testing.T) {
 	t.Parallel()
 	const password = "Tr0ub4dor-and-3-horses"
@@ -24,7 +25,9 @@ func TestNoArtifactHoldsThePassword(t *testing.T) {
 		Users: []core.User{{Name: "alice", Password: password}},
 	})
 	dir := t.TempDir()
-	args := []string{"run", broker.URL(), "--also", broker.URLs()[1], "-u", "alice", "-P", password, "--strict", "--exclusive", "--timeout", "500ms"}
+	const topics, ids = "site/1-2/bench", "bench-"
+	tap := tapNames(t, broker.URL())
+	args := []string{"run", tap.url, "--topic-prefix", topics, "--id-prefix", ids, "--ws-header", "Authorization: Bearer " + password + "!", "--also", broker.URLs()[1], "-u", "alice", "-P", password, "--strict", "--exclusive", "--timeout", "500ms"}
 	formats := []string{"json", "junit", "html", "markdown", "write-baseline"}
 	for _, flag := range formats {
 		args = append(args, "--"+flag, filepath.Join(dir, flag))
@@ -35,6 +38,7 @@ func TestNoArtifactHoldsThePassword(t *testing.T) {
 		t.Fatalf("exit %d, want %d: %s", code, exitFail, &stderr)
 	}
 
+	tap.expectOnly(t, topics+"/", ids)
 	artifacts := map[string]string{"stdout": stdout.String(), "stderr": stderr.String()}
 	for _, flag := range formats {
 		content, err := os.ReadFile(filepath.Join(dir, flag))

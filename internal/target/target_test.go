@@ -64,8 +64,8 @@ func TestParse(t *testing.T) {
 func TestParseSaysHowToMendAnAddress(t *testing.T) {
 	for text, want := range map[string]string{
 		"localhost:1883":               `"localhost:1883" is not an address: write mqtt://localhost:1883`,
-		"http://localhost:1883":        `http://localhost:1883: the scheme is mqtt, mqtts, ws or wss, not "http": write mqtt://localhost:1883`,
-		"://localhost":                 `://localhost: the scheme is mqtt, mqtts, ws or wss, not "": write mqtt://localhost`,
+		"http://localhost:1883":        `http://localhost:1883: the scheme is mqtt, mqtts, ws, wss or unix, not "http": write mqtt://localhost:1883`,
+		"://localhost":                 `://localhost: the scheme is mqtt, mqtts, ws, wss or unix, not "": write mqtt://localhost`,
 		"mqtt://":                      `mqtt:// has no host: write mqtt://HOST:PORT`,
 		"mqtts://:8883":                `mqtts://:8883 has no host: write mqtts://HOST:PORT`,
 		"mqtt://localhost:0":           `mqtt://localhost:0: the port 0 is not between 1 and 65535`,

@@ -26,24 +26,34 @@ func (c *Client) keepToPrefixes(p wire.Packet) {
 	}
 }
 
-// Permitted tells whether a packet, valid or not, keeps to the user's prefixes.
-func (a *Actor) Permitted(p wire.Packet) bool {
-	b := a.c.b
-	if b.TopicPrefix == "" && b.IDPrefix == "" {
+// Permits tells whether a packet, valid or not, keeps to the user's prefixes. A check asks
+// that of a packet which it can do without: sending one that does not skips the check.
+func (b *Broker) Permits(raw []byte) bool {
+	size, ok := wire.FrameSize(raw)
+	if !ok || size > len(raw) || b.TopicPrefix == "" && b.IDPrefix == "" {
 		return true
 	}
-	raw := p.Append(nil, b.Version)
-	if size, ok := wire.FrameSize(raw); ok && size <= len(raw) {
-		p, _ = wire.Parse(raw[0], wire.Body(raw[:size]), b.Version)
-	}
+	p, _ := wire.Parse(raw[0], wire.Body(raw[:size]), b.Version)
 	return b.beyondPrefixes(p) == ""
 }
+
+// Permits is that of the Broker.
+func (a *Actor) Permits(raw []byte) bool { return a.c.b.Permits(raw) }
 
 // beyondPrefixes says what a packet needs that the prefixes rule out, or returns "".
 func (b *Broker) beyondPrefixes(p wire.Packet) string {
 	var names, filters []string
 	switch p := p.(type) {
+	case wire.Frame: // a lenient broker may take a PUBLISH that is malformed after its Topic Name
+		if p.Type == wire.PUBLISH {
+			if readable, err := wire.Parse(byte(wire.PUBLISH)<<4, p.Body, wire.V311); err == nil {
+				return b.beyondPrefixes(readable)
+			}
+		}
 	case wire.Connect:
+		if p.Level != 0 && p.Level != byte(b.Version) { // its fields cannot be told
+			return ""
+		}
 		if need := b.beyondIDPrefix(p.ClientID); need != "" {
 			return need
 		}

@@ -155,7 +155,7 @@ func GarbageAfterConnect(b *probe.Broker) [][]byte {
 	} {
 		list = append(list, FromHex(text))
 	}
-	return list
+	return slices.DeleteFunc(list, func(raw []byte) bool { return !b.Permits(raw) })
 }
 
 // WithUnjudgedClients calls use for each of n clients, and returns them. They may not even

@@ -179,6 +179,11 @@ func RequireForwarding(b *probe.Broker, topic string, got []string) {
 	}
 }
 
+// MayPublish tells whether a topic is within the user's prefix.
+func MayPublish(b *probe.Broker, topic string) bool {
+	return b.Permits(wire.Bytes(b.Version, wire.Publish{Topic: topic}))
+}
+
 // PublishAnywhere publishes a message at QoS 1 whose payload is its topic. A
 // topic with $ may be refused in any way: for that there is a client by itself.
 func PublishAnywhere(b *probe.Broker, pub *probe.Client, topic string) {
@@ -254,10 +259,12 @@ func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
 			return Observed{"rejected-" + said.Choice, "refused (" + said.Text + ")"}
 		}
 	}
-	pub := b.Connect("pub")
+	pub, literal := b.Connect("pub"), MayPublish(b, filter)
 	for range 4 {
 		PublishAnywhere(b, pub, inner)
-		PublishAnywhere(b, pub, filter)
+		if literal {
+			PublishAnywhere(b, pub, filter)
+		}
 	}
 	copies := map[string]int{}
 	for _, name := range CollectEach(b, pub, 0, pair...).All() {
@@ -272,6 +279,8 @@ func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
 		return Observed{"literal", "an ordinary filter for the topic of that name"}
 	case copies[filter] == 4:
 		return Observed{"literal-shared", "a shared subscription to the topic of that name"}
+	case len(copies) == 0 && !literal:
+		probe.SkipFor("needs topics that begin with $, outside the prefix %s: run it without --topic-prefix, as a user who may use all topics", b.TopicPrefix)
 	case len(copies) == 0:
 		return Observed{"no-messages", "granted, but no message is delivered"}
 	}
