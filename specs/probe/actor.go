@@ -22,12 +22,8 @@ func (a *Actor) SendBytes(raw []byte) { a.c.SendBytes(raw) }
 // SendFrames writes WebSocket frames as they are.
 func (a *Actor) SendFrames(frames ...wire.WSFrame) { a.c.SendFrames(frames...) }
 
-// Offered tells whether a packet keeps to the user's prefixes, to the broker's profile and to the
-// limits of its CONNACK.
+// Offered tells whether a packet keeps to the broker's profile and to the limits of its CONNACK.
 func (a *Actor) Offered(p wire.Packet) bool {
-	if a.c.b.beyondPrefixes(p) != "" {
-		return false
-	}
 	var used []Feature
 	switch p := p.(type) {
 	case wire.Connect:

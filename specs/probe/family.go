@@ -29,7 +29,7 @@ type Played struct {
 	Unsupported int `json:"unsupported,omitempty"`
 	// Blocked contain a smaller scenario that has failed, or ended early without a violation.
 	Blocked int `json:"blocked,omitempty"`
-	// Skipped would exceed the limits of the run, or are not safe.
+	// Skipped would exceed the limits of the run, leave its prefixes, or are not safe.
 	Skipped int `json:"skipped,omitempty"`
 	// Unplayed did not fit into the time, or found the broker full.
 	Unplayed int `json:"unplayed,omitempty"`

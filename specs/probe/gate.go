@@ -11,13 +11,13 @@ import (
 // declared that premise or not. Whatever the broker did next would be blamed on the
 // wrong statement, and a close or a silence would pass for the wrong reason.
 func (c *Client) gate(p wire.Packet) {
+	c.keepToPrefixes(p)
 	if c.b.stage != "" { // a scenario asks Actor.Offered
 		if connect, ok := p.(wire.Connect); ok {
 			c.pace(connect.ClientID)
 		}
 		return
 	}
-	c.keepToPrefixes(p)
 	switch p := p.(type) {
 	case wire.Connect:
 		if !p.CleanStart && c.b.missing(Sessions) && c.b.spec.connectedAs(p.ClientID) {

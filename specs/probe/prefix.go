@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -14,21 +15,23 @@ const (
 	roomyPrefix  = 48
 )
 
-// keepToPrefixes skips the check before it sends a packet that the user's prefixes rule out.
-// The broker's access rules may deny it, and what they do would be blamed on a statement.
+// keepToPrefixes skips the check or scenario before it sends a packet that the prefixes rule
+// out. The broker's access rules may deny it, and what they do would be blamed on a statement.
 func (c *Client) keepToPrefixes(p wire.Packet) {
 	if need := c.b.beyondPrefixes(p); need != "" {
-		SkipFor("needs %s", need)
+		c.b.refuse(&guard.Refusal{Reason: "needs " + need})
 	}
 	connect, _ := p.(wire.Connect)
-	if size := connect.Properties.Number(wire.MaximumPacketSize, 0); size > 0 && size < smallPackets && len(c.b.TopicPrefix) > roomyPrefix {
+	size := connect.Properties.Number(wire.MaximumPacketSize, 0)
+	// A scenario is judged by the sizes that its packets have.
+	if c.b.stage == "" && size > 0 && size < smallPackets && len(c.b.TopicPrefix) > roomyPrefix {
 		SkipFor("needs topics that fit into a small Maximum Packet Size: give a --topic-prefix of at most %d bytes", roomyPrefix)
 	}
 }
 
-// Permits tells whether a packet, valid or not, keeps to the user's prefixes. A check asks
-// that of a packet which it can do without: sending one that does not skips the check.
-func (b *Broker) Permits(raw []byte) bool {
+// WithinPrefixes tells whether a packet, valid or not, keeps to the user's prefixes. A
+// check asks that of a packet which it can do without: sending one that does not skips the check.
+func (b *Broker) WithinPrefixes(raw []byte) bool {
 	size, ok := wire.FrameSize(raw)
 	if !ok || size > len(raw) || b.TopicPrefix == "" && b.IDPrefix == "" {
 		return true
@@ -36,9 +39,6 @@ func (b *Broker) Permits(raw []byte) bool {
 	p, _ := wire.Parse(raw[0], wire.Body(raw[:size]), b.Version)
 	return b.beyondPrefixes(p) == ""
 }
-
-// Permits is that of the Broker.
-func (a *Actor) Permits(raw []byte) bool { return a.c.b.Permits(raw) }
 
 // beyondPrefixes says what a packet needs that the prefixes rule out, or returns "".
 func (b *Broker) beyondPrefixes(p wire.Packet) string {

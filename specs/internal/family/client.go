@@ -123,7 +123,7 @@ func (c *client) ask(packets ...wire.Packet) {
 	packets = slices.Clone(packets)
 	for i, packet := range packets {
 		if !c.Offered(packet) {
-			c.p.stop(unsupported, "the scenario needs a feature or a size that the broker does not offer, or a name outside the prefixes")
+			c.p.stop(unsupported, "the scenario needs a feature or a size that the broker does not offer")
 		}
 		owed := len(c.awaited)
 		packets[i] = c.note(packet)

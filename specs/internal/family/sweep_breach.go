@@ -64,9 +64,6 @@ func (b *breach) commit(p *play) {
 	suspicion := cause{declared.Statement, b.Kind}
 	p.yieldTo(suspicion, false)
 	c, packet := b.prepare(p)
-	if !c.Permits(packet.Append(nil, p.v)) {
-		p.stop(unsupported, "the scenario needs a topic or Client Identifier outside the prefixes")
-	}
 	connected := c.accepted
 	var decided bool
 	var pongs int

@@ -155,7 +155,7 @@ func GarbageAfterConnect(b *probe.Broker) [][]byte {
 	} {
 		list = append(list, FromHex(text))
 	}
-	return slices.DeleteFunc(list, func(raw []byte) bool { return !b.Permits(raw) })
+	return slices.DeleteFunc(list, func(raw []byte) bool { return !b.WithinPrefixes(raw) })
 }
 
 // WithUnjudgedClients calls use for each of n clients, and returns them. They may not even

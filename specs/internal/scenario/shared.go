@@ -181,7 +181,7 @@ func RequireForwarding(b *probe.Broker, topic string, got []string) {
 
 // MayPublish tells whether a topic is within the user's prefix.
 func MayPublish(b *probe.Broker, topic string) bool {
-	return b.Permits(wire.Bytes(b.Version, wire.Publish{Topic: topic}))
+	return b.WithinPrefixes(wire.Bytes(b.Version, wire.Publish{Topic: topic}))
 }
 
 // PublishAnywhere publishes a message at QoS 1 whose payload is its topic. A
