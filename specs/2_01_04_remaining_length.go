@@ -39,7 +39,7 @@ func remainingLengthField(b *probe.Broker, v version) {
 func remainingLength(b *probe.Broker, v version) {
 	if !v.is5() {
 		for _, n := range []int{100, 200, 20_000, 3_000_000} {
-			It(fmt.Sprintf("the server accepts and delivers a payload of %d bytes", n), v.ID(v.section("2.2.3", "2.1.4"), "payload-size", fmt.Sprintf("%d-bytes", n)), disruptiveIf(n > 1<<20), v.Statement("v311/2.2.3-remaining-length-large"), func() {
+			It(fmt.Sprintf("the server accepts and delivers a payload of %d bytes", n), v.ID(v.section("2.2.3", "2.1.4"), "payload-size", fmt.Sprintf("%d-bytes", n)), labelIf(n > 1<<20, Disruptive), v.Statement("v311/2.2.3-remaining-length-large"), func() {
 				scenario.ExpectPayloadDelivered(b, n)
 			})
 		}

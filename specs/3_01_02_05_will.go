@@ -135,7 +135,7 @@ func willRetain(b *probe.Broker, v version) {
 func willCauses(b *probe.Broker, v version) {
 	server := []string{"v311/3.1.2.5-will-on-protocol-error", "v5/3.1.2.5-will-on-server-close"}
 	for _, breach := range scenario.ClosingViolations {
-		It("the will is published when the server closes the connection because of "+breach.What, v.ID("3.1.2", "will-on-protocol-error", breach.ID), disruptiveIf(breach.ID == "five-byte-length"), v.Statement(server...), func() {
+		It("the will is published when the server closes the connection because of "+breach.What, v.ID("3.1.2", "will-on-protocol-error", breach.ID), labelIf(breach.ID == "five-byte-length", Disruptive), v.Statement(server...), func() {
 			sub, c := scenario.WillClient(b, "will of the one that erred")
 			breach.Commit(b, c)
 			scenario.ExpectWillPublished(b, sub, c, "will of the one that erred")

@@ -324,7 +324,7 @@ func shareSyntax(b *probe.Broker, v version) {
 		{"misplaced-plus", "v5/MQTT-4.8.2-2", "$share/g/T/+a", "a valid Topic Filter follows the ShareName"},
 	} {
 		// A server that grants a group without a Topic Filter may fail on every later message.
-		poisons := disruptiveIf(!strings.Contains(c.filter, "T"))
+		poisons := labelIf(!strings.Contains(c.filter, "T"), Disruptive)
 		It("the server does not grant "+scenario.FilterFor(c.filter, "topic"), v.ID("4.8.2", "invalid-shared-filter", c.id), poisons, v.Statement(c.key, "v5/4.8.2-bad-share-filter"), func() {
 			topic := b.Topic()
 			scenario.ExpectNotGranted(b, c.key, scenario.FilterFor(c.filter, topic), c.why, scenario.SharedFilter("g", topic), topic)

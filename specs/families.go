@@ -61,10 +61,3 @@ func families(b *probe.Broker, v version) {
 		})
 	}
 }
-
-func labelIf(condition bool, labels Labels) Labels {
-	if condition {
-		return labels
-	}
-	return nil
-}

@@ -32,9 +32,9 @@ func timingOf(e scenario.SessionEnd, labels Labels) Labels {
 	return labels
 }
 
-// disruptiveIf labels those cases of a table Disruptive for which the condition holds.
-func disruptiveIf(condition bool) Labels {
-	return scenario.Either(condition, Disruptive, Labels{})
+// labelIf labels those cases of a table for which the condition holds.
+func labelIf(condition bool, labels Labels) Labels {
+	return scenario.Either(condition, labels, Labels{})
 }
 
 // fatalIf has those cases of a table run last of all that are known to kill a broker.

@@ -43,6 +43,15 @@ func expiringMessages() generator {
 	route := func(id, words string, travel func(*travel)) choice[journey] {
 		return choose("route", id, words, func(j *journey) { j.route = travel })
 	}
+	stored := func(id, words string, beforeSubscribe func(*travel)) choice[journey] {
+		return route(id, words, func(t *travel) {
+			t.retain, t.spread = true, true
+			t.prepare()
+			beforeSubscribe(t)
+			t.listen()
+			t.arrive()
+		}).with(probe.Retain)
+	}
 	one := number(wire.MessageExpiryInterval, 1)
 	base := plainJourney(func(t *travel) {
 		t.persistent = true
@@ -54,35 +63,21 @@ func expiringMessages() generator {
 	})
 	base.properties = wire.Properties{one}
 	choices := slices.Concat([]choice[journey]{
-		route("retained", "it waits in the retained store", func(t *travel) {
-			t.retain, t.spread = true, true
-			t.prepare()
-			wait(t)
-			t.listen()
-			t.arrive()
-		}).with(probe.Retain),
-		route("retained-often", "it is retained, and looked up again and again", func(t *travel) {
-			t.retain, t.spread = true, true
-			t.prepare()
+		stored("retained", "it waits in the retained store", wait),
+		stored("retained-often", "it is retained, and looked up again and again", func(t *travel) {
 			t.send()
 			const lookUps = 5
 			for i := range lookUps {
 				t.sleep(pastOneSecond / lookUps)
 				t.connect("earlier " + strconv.Itoa(i+1)).subscribe(t.wanted("")...)
 			}
-			t.listen()
-			t.arrive()
-		}).with(probe.Retain),
-		route("replaced", "it is retained, and replaced by one that does not expire", func(t *travel) {
-			t.retain, t.spread = true, true
-			t.prepare()
+		}),
+		stored("replaced", "it is retained, and replaced by one that does not expire", func(t *travel) {
 			t.send()
 			t.settle()
 			t.publisher().publish(retained(t.next(0)))
 			t.sleep(pastOneSecond)
-			t.listen()
-			t.arrive()
-		}).with(probe.Retain),
+		}),
 		route("behind-window", "it is queued because of a Receive Maximum of 1", func(t *travel) {
 			t.connecting = append(slices.Clip(t.connecting), having(number(wire.ReceiveMaximum, 1)))
 			t.prepare()

@@ -113,10 +113,28 @@ func DeniedFilter(b *probe.Broker) (guarded *probe.Broker, filter string) {
 // unsupported if the user may not do that either.
 func PublishUnder(pub *probe.Client, filter string) {
 	GinkgoHelper()
-	topic := strings.NewReplacer("+", "mqttcheck", "#", "mqttcheck").Replace(filter)
-	pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: pub.NextID(), Payload: "secret"})
+	publishSecret(pub, wire.Publish{Topic: topicUnder(filter), Payload: "secret"})
+}
+
+// RetainUnder is PublishUnder for a retained message. It does nothing for a filter without a
+// wildcard, whose one topic may hold somebody's message.
+func RetainUnder(b *probe.Broker, pub *probe.Client, filter string) {
+	GinkgoHelper()
+	if topic := topicUnder(filter); topic != filter && b.Has(b.Version, probe.Retain) {
+		publishSecret(pub, wire.Publish{Topic: topic, Retain: true, Payload: "retained secret"})
+	}
+}
+
+func topicUnder(filter string) string {
+	return strings.NewReplacer("+", "mqttcheck", "#", "mqttcheck").Replace(filter)
+}
+
+func publishSecret(pub *probe.Client, m wire.Publish) {
+	GinkgoHelper()
+	m.QoS, m.ID = 1, pub.NextID()
+	pub.Send(m)
 	if Refuses(pub.Answer(wire.PUBACK)) {
-		probe.Unsupported("the user may not publish to %q either", topic)
+		probe.Unsupported("the user may not publish to %q either", m.Topic)
 	}
 }
 
