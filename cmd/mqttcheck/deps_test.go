@@ -27,6 +27,9 @@ var arrows = map[string][]string{
 	"specs/checkid":   {},
 	"specs/wire":      {"internal/permit", "internal/words", "github.com/gobwas/ws/..."},
 
+	// The classes of input, for the families and the fuzzer.
+	"internal/grammar": {"specs/wire"},
+
 	// The model of the specification, for the suite and the fuzzer.
 	"internal/transcript": {"specs/wire"},
 	"specs/judge":         {"internal/words", "internal/transcript", "specs/wire"},
@@ -41,7 +44,7 @@ var arrows = map[string][]string{
 	"specs":       {"internal/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
-	"specs/internal/family":   {"internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
+	"specs/internal/family":   {"internal/grammar", "internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
 	"specs/internal/scenario": {"internal/setup", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
@@ -60,7 +63,7 @@ var arrows = map[string][]string{
 
 	"fuzz/script":   {"specs/wire"},
 	"fuzz/play":     {"fuzz/script", "specs/wire"},
-	"fuzz/generate": {"fuzz/script", "specs/wire"},
+	"fuzz/generate": {"fuzz/script", "internal/grammar", "specs/wire"},
 	"fuzz/model":    {"fuzz/play", "fuzz/script", "internal/transcript", "specs/judge", "specs/wire"},
 	"fuzz/oracle":   {"fuzz/model", "fuzz/play", "fuzz/script", "specs/wire"},
 	"fuzz/shrink":   {"fuzz/script", "specs/wire"},

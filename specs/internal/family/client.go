@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -354,6 +355,24 @@ func (c *client) publish(messages ...wire.Publish) {
 
 // An exit is a way in which a client ends its connection.
 type exit func(*client)
+
+// exitBy returns the exit of an ending.
+func exitBy(e grammar.Ending) exit {
+	switch e.By {
+	case grammar.ByDisconnect:
+		return func(c *client) { c.disconnectWith(e.Disconnect) }
+	case grammar.ByReset:
+		return (*client).reset
+	case grammar.ByViolation:
+		return secondConnect
+	case grammar.ByTakeOver:
+		return func(c *client) {
+			c.again()
+			c.replaced()
+		}
+	}
+	return (*client).drop
+}
 
 // disconnect sends a normal DISCONNECT.
 func (c *client) disconnect() { c.disconnectWith(wire.Disconnect{}) }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -23,11 +24,9 @@ func origins() []choice[journey] {
 	will := func(id, words string, first, last func(*travel, wire.Publish) *client, end exit) choice[journey] {
 		return from("many writes identifier", id, words, wills(first, last, end)).with(probe.Wills)
 	}
-	takeOver := func(options ...option) exit {
-		return func(c *client) {
-			c.again(options...)
-			c.replaced()
-		}
+	resumeOver := func(c *client) {
+		c.again(persistent)
+		c.replaced()
 	}
 	return []choice[journey]{
 		choose("version", "other-version", "the publisher uses the other protocol version", func(j *journey) { j.crossVersion = true }),
@@ -41,20 +40,18 @@ func origins() []choice[journey] {
 		atQoS2("repeated", "a QoS 2 PUBLISH is retransmitted on two further connections", interruptedAtQoS2(2)).with(probe.Sessions),
 		atQoS2("released-later", "PUBREL is sent on the publisher's next connection", interruptedAtQoS2(0)).with(probe.Sessions),
 		will("will", "it is the will of a connection that is closed", nil, owner(), (*client).drop),
-		will("will-reset", "it is the will of a connection that is reset", nil, owner(), (*client).reset),
-		will("will-error", "it is the will of a client that violates the protocol", nil, owner(), secondConnect),
-		will("will-takeover", "it is the will of a connection that is taken over", nil, owner(), takeOver()),
+		will("will-reset", "it is the will of a connection that is reset", nil, owner(), exitBy(grammar.Reset)),
+		will("will-error", "it is the will of a client that violates the protocol", nil, owner(), exitBy(grammar.Violation)),
+		will("will-takeover", "it is the will of a connection that is taken over", nil, owner(), exitBy(grammar.TakeOver)),
 		will("will-persistent", "it is the will of a persistent Session", nil, owner(persistent), (*client).drop).with(probe.Sessions),
-		will("will-resumed-over", "it is the will of a connection whose Session is resumed by another", nil, owner(persistent), takeOver(persistent)).with(probe.Sessions),
+		will("will-resumed-over", "it is the will of a connection whose Session is resumed by another", nil, owner(persistent), resumeOver).with(probe.Sessions),
 		will("will-second", "it is the will of a Session's second connection", owner(persistent), owner(persistent), (*client).drop).with(probe.Sessions),
 		will("will-discarded", "it is a will that DISCONNECT discards", nil, owner(), (*client).disconnect).masking(),
 		will("will-not-inherited", "it is the will of a Session's first connection, and the second has none", nil, owner(persistent), func(c *client) {
 			c.disconnect()
 			c.again(persistent).drop()
 		}).with(probe.Sessions).masking(),
-		from("many writes identifier version", "will-requested", "it is a will that DISCONNECT 0x04 asks for", wills(nil, owner(), func(c *client) {
-			c.disconnectWith(wire.Disconnect{Code: 0x04})
-		})).v5().with(probe.Wills),
+		from("many writes identifier version", "will-requested", "it is a will that DISCONNECT 0x04 asks for", wills(nil, owner(), exitBy(grammar.WithWill))).v5().with(probe.Wills),
 		from("many writes identifier version", "will-delay-cut", "it is a delayed will whose Session ends with the connection", delayedWills((*client).drop)).v5().with(probe.Wills),
 	}
 }

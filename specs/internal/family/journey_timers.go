@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -110,11 +111,6 @@ func expiringMessages() generator {
 type life []func(*pair)
 
 func expiringSessions() generator {
-	ending := func(seconds uint32) exit {
-		return func(c *client) {
-			c.disconnectWith(wire.Disconnect{Properties: set(nil, number(wire.SessionExpiryInterval, seconds))})
-		}
-	}
 	then := func(factor, id, words string, end exit, options ...option) choice[life] {
 		return choose(factor, id, words, func(l *life) {
 			*l = append(*l, func(c *pair) {
@@ -138,8 +134,8 @@ func expiringSessions() generator {
 		then("first", "short-dropped", "it is 1 s and the client closes its connection", (*client).drop, short...),
 		then("first", "short-connected", "it is 1 s and the client stays", nil, short...),
 		then("first", "long", "it is 10 minutes and the client disconnects", (*client).disconnect, long...),
-		then("first", "shortened", "DISCONNECT shortens it to 1 s", ending(1), long...),
-		then("first", "extended", "DISCONNECT extends it from 1 s", ending(sessionSeconds), short...),
+		then("first", "shortened", "DISCONNECT shortens it to 1 s", exitBy(grammar.Disconnect.Expiring(1)), long...),
+		then("first", "extended", "DISCONNECT extends it from 1 s", exitBy(grammar.Disconnect.Expiring(sessionSeconds)), short...),
 		then("first", "endless", "it is endless and the client disconnects", (*client).disconnect, persistent, expiring(0xffffffff)),
 	}
 	second := []choice[life]{
@@ -187,11 +183,9 @@ func delayedWill() generator {
 	choices := []choice[parameters]{
 		choose("expiry", "session-first", "the Session expires long before the delay ends", func(w *parameters) { w.delay, w.expiry = sessionSeconds, 1 }),
 		choose("retain", "retain", "it has Will Retain 1", func(w *parameters) { w.retain = true }).with(probe.Retain),
-		ending("requested", "DISCONNECT 0x04 asks for it", func(c *client) { c.disconnectWith(wire.Disconnect{Code: 0x04}) }),
-		ending("requested-ending", "DISCONNECT 0x04 asks for it and ends the Session", func(c *client) {
-			c.disconnectWith(wire.Disconnect{Code: 0x04, Properties: set(nil, number(wire.SessionExpiryInterval, 0))})
-		}),
-		ending("error", "the client violates the protocol", secondConnect),
+		ending("requested", "DISCONNECT 0x04 asks for it", exitBy(grammar.WithWill)),
+		ending("requested-ending", "DISCONNECT 0x04 asks for it and ends the Session", exitBy(grammar.WithWill.Expiring(0))),
+		ending("error", "the client violates the protocol", exitBy(grammar.Violation)),
 		ending("discarded", "DISCONNECT discards it", (*client).disconnect),
 		ending("connected", "the connection stays open", func(*client) {}),
 		then("back", "the client resumes its Session", func(_ *play, c *pair) { c.reconnect(nil, persistent) }),

@@ -3,6 +3,7 @@ package family
 import (
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -55,9 +56,7 @@ func sessionSequences() *Family {
 		leave("drop", "the client closes its connection", (*client).drop).rare(),
 		connect("clean-lasting", "the client connects with Clean Start and a Session Expiry Interval", true, false, persistent, cleanStart).rare().v5(),
 		connect("resume-ending", "the client resumes its Session with Session Expiry Interval 0", false, true, persistent, expiring(0)).rare().v5(),
-		leave("disconnect-ending", "the client disconnects with Session Expiry Interval 0", func(c *client) {
-			c.disconnectWith(wire.Disconnect{Properties: set(nil, number(wire.SessionExpiryInterval, 0))})
-		}).rare().v5(),
+		leave("disconnect-ending", "the client disconnects with Session Expiry Interval 0", exitBy(grammar.Disconnect.Expiring(0))).rare().v5(),
 	}
 	return &Family{
 		ID: "sequence/session", Name: "A Session keeps its subscriptions and messages until it ends",
@@ -102,8 +101,8 @@ func willSequences() *Family {
 		connect("resume-without", "the client resumes its Session without a will", false, persistent),
 		connect("clean", "the client discards its Session and has a new will", true).rare(),
 		connect("clean-without", "the client discards its Session and has no will", false).rare(),
-		leave("error", "the client violates the protocol", secondConnect).rare(),
-		leave("request", "the client disconnects with Reason Code 0x04", func(c *client) { c.disconnectWith(wire.Disconnect{Code: 0x04}) }).rare().v5(),
+		leave("error", "the client violates the protocol", exitBy(grammar.Violation)).rare(),
+		leave("request", "the client disconnects with Reason Code 0x04", exitBy(grammar.WithWill)).rare().v5(),
 	}
 	return &Family{
 		ID: "sequence/wills", Name: "The will of each connection is published once, unless DISCONNECT discards it",

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -74,6 +75,8 @@ func (r row) deepIf(deep bool) row {
 
 // keys are a statement in each version that has it, without the prefix of the version.
 type keys struct{ v311, v5 string }
+
+func keysOf(s grammar.Statement) keys { return keys{s.V311, s.V5} }
 
 func both(id string) keys { return keys{id, id} }
 

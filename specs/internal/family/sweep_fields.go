@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -24,18 +25,13 @@ func headerFlags() (list []breach) {
 	}}
 	ofTheirOwn := map[wire.Type]keys{wire.PUBREL: both("MQTT-3.6.1-1"), wire.SUBSCRIBE: both("MQTT-3.8.1-1"), wire.UNSUBSCRIBE: both("MQTT-3.10.1-1")}
 	for _, in := range append([]carrier{inConnect, inSubscribe, inUnsubscribe, inPingreq}, inAcks...) {
-		violates, right := ofTheirOwn[in.kind], byte(2)
-		if violates == (keys{}) {
-			violates, right = keys{"MQTT-2.2.2-2", "MQTT-2.1.3-1"}, 0
-		}
-		for flags := range byte(16) {
-			if flags != right {
-				b := in.invalid("flags", "flags", fmt.Sprintf("%04b", flags), fmt.Sprintf("with the flags %04b", flags), violates)
-				list = append(list, b.changing(func(raw []byte) []byte { return wire.WithFlags(raw, flags) }))
-			}
+		violates := cmp.Or(ofTheirOwn[in.kind], keys{"MQTT-2.2.2-2", "MQTT-2.1.3-1"})
+		for _, flags := range grammar.WrongFlags(in.kind) {
+			b := in.invalid("flags", "flags", fmt.Sprintf("%04b", flags), fmt.Sprintf("with the flags %04b", flags), violates)
+			list = append(list, b.changing(func(raw []byte) []byte { return wire.WithFlags(raw, flags) }))
 		}
 	}
-	for _, flags := range []byte{0b0110, 0b0111, 0b1110, 0b1111} {
+	for _, flags := range grammar.WrongFlags(wire.PUBLISH) {
 		list = append(list, invalid("qos", "publish.flags", fmt.Sprintf("%04b", flags), fmt.Sprintf("a PUBLISH with QoS 3 (flags %04b)", flags), both("MQTT-3.3.1-4"),
 			sending(func(p *play) wire.Packet {
 				return wire.Publish{Topic: p.topic("a"), QoS: 3, ID: 1, Dup: flags&8 != 0, Retain: flags&1 != 0}
@@ -44,53 +40,15 @@ func headerFlags() (list []breach) {
 	return list
 }
 
-// The Connect Flags [section 3.1.2.3].
-const (
-	flagReserved   = 0x01
-	flagWill       = 0x04
-	flagsWillQoS   = 0x18
-	flagWillRetain = 0x20
-	flagPassword   = 0x40
-	flagUserName   = 0x80
-)
-
 // connectFlags are all Connect Flags with one error, each with the payload that they announce.
 func connectFlags() (list []breach) {
-	for n := range 256 {
-		flags := byte(n)
-		has := func(bits byte) bool { return flags&bits != 0 }
-		type flaw struct {
-			present   bool
-			id, words string
-			violates  keys
-		}
-		flaws := slices.DeleteFunc([]flaw{
-			{has(flagReserved), "reserved", "the reserved flag", both("MQTT-3.1.2-3")},
-			{has(flagsWillQoS) && !has(flagWill), "will-qos", "a Will QoS but no Will Flag", keys{"MQTT-3.1.2-13", "MQTT-3.1.2-11"}},
-			{flags&flagsWillQoS == flagsWillQoS, "will-qos3", "Will QoS 3", keys{"MQTT-3.1.2-14", "MQTT-3.1.2-12"}},
-			{has(flagWillRetain) && !has(flagWill), "will-retain", "Will Retain but no Will Flag", keys{"MQTT-3.1.2-15", "MQTT-3.1.2-13"}},
-			{has(flagPassword) && !has(flagUserName), "password", "a Password but no User Name", keys{v311: "MQTT-3.1.2-22"}},
-		}, func(f flaw) bool { return !f.present })
-		if len(flaws) != 1 {
-			continue
-		}
-		f := flaws[0]
-		b := invalid("connect-flags", "connect."+f.id, hex(flags), fmt.Sprintf("a CONNECT with %s (Connect Flags 0x%02x)", f.words, flags), f.violates,
+	for _, f := range grammar.WrongConnectFlags() {
+		b := invalid("connect-flags", "connect."+f.ID, hex(f.Flags), fmt.Sprintf("a CONNECT with %s (Connect Flags 0x%02x)", f.Words, f.Flags), keysOf(f.Violates),
 			func(p *play) (*client, wire.Packet) {
-				return p.beforeConnect(func(c *wire.Connect) {
+				return p.beforeConnect(withWill(p.message("will", 0)), func(c *wire.Connect) {
 					name := cmp.Or(p.target.Username, "mqttcheck")
-					password := []byte(cmp.Or(string(p.target.Password), "password"))
-					c.FlagsOverride, c.Username, c.Password = &flags, nil, nil
-					if has(flagWill) {
-						withWill(p.message("will", 0))(c)
-					}
-					if has(flagUserName) {
-						c.Username = &name
-					}
-					if has(flagPassword) {
-						c.Password = password
-					}
-				})
+					c.Username, c.Password = &name, []byte(cmp.Or(string(p.target.Password), "password"))
+				}, f.Apply)
 			})
 		b.Unanswered = true
 		list = append(list, b)
@@ -98,19 +56,17 @@ func connectFlags() (list []breach) {
 	return list
 }
 
-// protocolLevels leaves out MQTT 3.1, and the levels with the top bit by which bridges make themselves known.
 func protocolLevels() (list []breach) {
 	const levelAt = 6 // in the body
-	for n := range 256 {
-		if level := byte(n); level&0x7f < 3 || level&0x7f > 5 {
-			b := inConnect.invalid("protocol-level", "level", strconv.Itoa(n), "with protocol level "+strconv.Itoa(n), both("MQTT-3.1.2-2"))
-			b.strict, b.deep = true, n > 8 && !slices.Contains([]byte{0x0c, 0x14, 0x15, 0x24, 0x44, 0x45, 0x80, 0xff}, level)
-			list = append(list, b.changing(func(raw []byte) []byte {
-				body := wire.Body(raw)
-				body[levelAt] = level
-				return wire.WithBody(raw, body)
-			}))
-		}
+	for _, level := range grammar.UnknownLevels() {
+		n := int(level)
+		b := inConnect.invalid("protocol-level", "level", strconv.Itoa(n), "with protocol level "+strconv.Itoa(n), both("MQTT-3.1.2-2"))
+		b.strict, b.deep = true, n > 8 && !slices.Contains([]byte{0x0c, 0x14, 0x15, 0x24, 0x44, 0x45, 0x80, 0xff}, level)
+		list = append(list, b.changing(func(raw []byte) []byte {
+			body := wire.Body(raw)
+			body[levelAt] = level
+			return wire.WithBody(raw, body)
+		}))
 	}
 	return list
 }
@@ -203,7 +159,7 @@ var symbols = strings.NewReplacer("+", "p", "#", "h", "$", "d")
 // wildcardNames are Topic Names with a wildcard, wherever a client can send one [section 4.7].
 func wildcardNames() (list []breach) {
 	inName := keys{"MQTT-4.7.1-1", "MQTT-4.7.0-1"}
-	for _, name := range []string{"+", "#", "a+", "#a", "a+b", "a#b", "+/a", "#/a", "a/+/b", "a/b/#"} {
+	for _, name := range grammar.WildcardNames {
 		id, quoted := spelled(name), strconv.Quote(".../"+name)
 		for qos, needs := range [][]probe.Feature{nil, {probe.QoS1}, {probe.QoS2}} {
 			b := invalid("wildcard-in-name", fmt.Sprintf("publish-qos%d.topic", qos), id, fmt.Sprintf("a PUBLISH at QoS %d to %s", qos, quoted), both("MQTT-3.3.2-2"),
@@ -238,7 +194,7 @@ func invalidFilters() (list []breach) {
 		b.Refusable, b.Filter, b.needs = true, at.index, needs
 		list = append(list, b)
 	}
-	for i, levels := range []string{"a#", "#a", "a#b", "##", "#/", "#/a", "#/#", "#/+", "a/#/b", "+/a#", "a#/b", "a+", "+a", "a+b", "++", "a+/b", "+a/#", "+/b+", "a/+b/c"} {
+	for i, levels := range grammar.InvalidFilters {
 		violates := keys{"MQTT-4.7.1-3", "MQTT-4.7.1-2"}
 		if strings.Contains(strings.TrimSuffix(levels, "a/#"), "#") {
 			violates = keys{"MQTT-4.7.1-2", "MQTT-4.7.1-1"}
@@ -252,7 +208,7 @@ func invalidFilters() (list []breach) {
 			return at.subscribe(p, shared("g", p.filter(levels, 0)))
 		}, probe.Shared)
 	}
-	for _, name := range []string{"", "+", "#", "g+", "+g", "g#", "#g", "g+h", "g#h"} {
+	for _, name := range grammar.InvalidShareNames {
 		violates := keys{v5: "MQTT-4.8.2-2"}
 		if name == "" {
 			violates.v5 = "MQTT-4.8.2-1"

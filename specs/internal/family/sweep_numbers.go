@@ -1,15 +1,12 @@
 package family
 
 import (
-	"math"
 	"strconv"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
-
-// largeSeconds overflow 16 or 32 bits, signed or not, as seconds or as milliseconds.
-var largeSeconds = []uint32{1 << 16, math.MaxInt32/1000 + 1, math.MaxUint32/1000 + 1, math.MaxInt32, math.MaxInt32 + 1, math.MaxUint32 - 1}
 
 // largeNumbers are intervals and limits that a server may take for negative, zero or very short.
 func largeNumbers() (list []row) {
@@ -26,7 +23,7 @@ func largeNumbers() (list []row) {
 		p.sleep(0.1)
 		c.again(persistent)
 	}
-	for _, n := range largeSeconds {
+	for _, n := range grammar.LargeSeconds {
 		first := len(list)
 		add("connect.session-expiry", n, "a Session Expiry Interval", func(p *play) {
 			away(p, p.connect("subscriber", persistent, expiring(n)), p.message("a", 1), wire.Disconnect{})
@@ -53,8 +50,7 @@ func largeNumbers() (list []row) {
 			list[i] = list[i].only(wire.V5).with(probe.Sessions)
 		}
 	}
-	// One and a half times 43,691 overflows 16 bits.
-	for _, n := range []uint16{math.MaxInt16 + 1, 43691, math.MaxUint16} {
+	for _, n := range grammar.LargeKeepAlives {
 		add("connect.keep-alive", uint32(n), "a Keep Alive", func(p *play) {
 			c := p.attempt("client", keepAlive(n))
 			p.sleep(0.1)

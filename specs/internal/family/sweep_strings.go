@@ -5,31 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// illFormed has a byte sequence of each class that a UTF-8 Encoded String must not contain
-// [section 1.5.4 of MQTT 5.0, 1.5.3 of 3.1.1]. The first commonClasses are tried in every field.
-var illFormed = []struct{ id, words, bytes string }{
-	{"ff", "an invalid byte", "\xff"},
-	{"null", "U+0000", "\x00"},
-	{"surrogate", "a surrogate", "\xed\xa0\x80"},
-	{"overlong-null", "an overlong U+0000", "\xc0\x80"},
-	{"truncated-3", "a truncated three-byte sequence", "\xe2\x82"},
-	{"low-surrogate", "a low surrogate", "\xed\xbf\xbf"},
-	{"surrogate-pair", "a surrogate pair", "\xed\xa0\xbd\xed\xb8\x80"},
-	{"overlong-2", "an overlong two-byte form", "\xc1\xa1"},
-	{"overlong-3", "an overlong three-byte form", "\xe0\x9f\xbf"},
-	{"overlong-4", "an overlong four-byte form", "\xf0\x8f\xbf\xbd"},
-	{"truncated-2", "a truncated two-byte sequence", "\xc3"},
-	{"truncated-4", "a truncated four-byte sequence", "\xf0\x9f\x98"},
-	{"continuation", "a lone continuation byte", "\x80"},
-	{"above-10ffff", "a code point above U+10FFFF", "\xf4\x90\x80\x80"},
-	{"lead-f5", "a lead byte above F4", "\xf5\x80\x80\x80"},
-	{"five-bytes", "a five-byte sequence", "\xf8\x88\x80\x80\x80"},
-}
-
+// commonClasses is how many of grammar.IllFormed are tried in every field.
 const commonClasses = 5
 
 // A stringField is a place for a UTF-8 Encoded String in a packet of a client.
@@ -44,26 +25,17 @@ type stringField struct {
 	prepare func(p *play, s string) (*client, wire.Packet)
 }
 
-// A place is where in a string the invalid bytes stand. A topic begins with the scenario's own
-// levels, so its start is that of the next level.
-var places = []struct{ id, words, before, after string }{
-	{"end", "at the end of", "a", ""},
-	{"middle", "in the middle of", "a", "b"},
-	{"start", "at the start of", "", "b"},
-	{"late", "after multi-byte characters in", "\u00e9\u20ac-0123456789-0123456789-0123456789", "b"},
-}
-
 func invalidStrings() (list []breach) {
 	for _, f := range slices.Concat(headerStrings(), propertyStrings()) {
-		for i, class := range illFormed {
+		for i, class := range grammar.IllFormed {
 			violates := f.malformed
-			if class.bytes == "\x00" {
+			if class.Bytes == "\x00" {
 				violates = cmp.Or(f.null, violates)
 			}
-			for j, at := range places {
-				words := fmt.Sprintf(f.words, fmt.Sprintf("%s (% X) %s", class.words, class.bytes, at.words))
-				b := invalid("string", f.id, class.id+"."+at.id, words, violates, func(p *play) (*client, wire.Packet) {
-					return f.prepare(p, at.before+class.bytes+at.after)
+			for j, at := range grammar.Places {
+				words := fmt.Sprintf(f.words, fmt.Sprintf("%s (% X) %s", class.Words, class.Bytes, at.Words))
+				b := invalid("string", f.id, class.ID+"."+at.ID, words, violates, func(p *play) (*client, wire.Packet) {
+					return f.prepare(p, at.Before+class.Bytes+at.After)
 				})
 				if f.shape != nil {
 					f.shape(&b)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -36,79 +37,39 @@ func (c *client) admitted() {
 	}
 }
 
-var unaltered = both("MQTT-4.7.3-4")
-
-// legalStrings has a string of each class that every server has to take, with one that a
-// server might confuse it with.
-var legalStrings = []struct {
-	id, words, text, twin string
-	subject               keys
-}{
-	{"bom-start", "U+FEFF at the start", "\ufeffa", "a", keys{"MQTT-1.5.3-3", "MQTT-1.5.4-3"}},
-	{"bom-middle", "U+FEFF in the middle", "a\ufeffb", "ab", keys{"MQTT-1.5.3-3", "MQTT-1.5.4-3"}},
-	{"bom-end", "U+FEFF at the end", "a\ufeff", "a", keys{"MQTT-1.5.3-3", "MQTT-1.5.4-3"}},
-	{"upper-case", "upper case", "Ab", "ab", both("4.7.3-case-sensitive")},
-	{"upper-case-accent", "an upper-case letter outside ASCII", "\u00c9", "\u00e9", both("4.7.3-case-sensitive")},
-	{"space-start", "a leading space", " a", "a", both("4.7.3-spaces")},
-	{"space-end", "a trailing space", "a ", "a", both("4.7.3-spaces")},
-	{"spaces", "two spaces", "a  b", "a b", both("4.7.3-spaces")},
-	{"combining", "a combining accent", "e\u0301", "\u00e9", unaltered},
-	{"ligature", "a ligature", "\ufb01", "fi", unaltered},
-	{"no-break-space", "U+00A0", "a\u00a0b", "a b", unaltered},
-	{"zero-width", "U+200B", "a\u200bb", "ab", unaltered},
-	{"two-bytes", "U+07FF", "\u07ff", "?", unaltered},
-	{"three-bytes", "U+0800", "\u0800", "?", unaltered},
-	{"around-surrogates", "U+D7FF and U+E000", "\ud7ff\ue000", "??", unaltered},
-	{"replacement", "U+FFFD", "\ufffd", "?", unaltered},
-	{"four-bytes", "U+10000 and U+1F600", "\U00010000\U0001f600", "\U00010000\U0001f601", unaltered},
-	{"highest", "U+10FFFD", "\U0010fffd", "\ufffd", unaltered},
-	{"low-bytes", "code points that end in the bytes of +, #, / and U+0000", "\u012b\u0123\u012f\u0100", "a", unaltered},
-	{"full-width", "a full-width +", "\uff0b", "a", unaltered},
-	{"dot", "a dot", "a.b", "a/b", unaltered},
-	{"dots", "the level ..", "b/../a", "a", unaltered},
-	{"star", "an asterisk", "*", "a", unaltered},
-	{"greater", "a greater-than sign", ">", "a", unaltered},
-	{"backslash", "a backslash", `a\b`, "a/b", unaltered},
-	{"percent", "a percent escape", "a%2Fb", "a/b", unaltered},
-	{"format", "format verbs", "%s%c%u", "a", unaltered},
-	{"pattern", "a regular expression", "[ab]?(a|b)", "a", unaltered},
-	{"punctuation", "punctuation", `a,b;c:d='e'&"f"`, "a", unaltered},
-	{"number", "leading zeros", "007", "7", unaltered},
-}
-
 func unusualStrings() (list []row) {
-	for _, s := range legalStrings {
+	for _, s := range grammar.LegalStrings {
 		add := func(group, where string, run func(*play), needs ...probe.Feature) {
-			list = append(list, newRow(group, s.id, s.words+" in "+where, run).about(s.subject).with(needs...))
+			list = append(list, newRow(group, s.ID, s.Words+" in "+where, run).about(keysOf(s.Subject)).with(needs...))
 		}
-		twins := func(p *play) []wire.Publish { return []wire.Publish{p.message(s.text, 1), p.message(s.twin, 1)} }
+		twins := func(p *play) []wire.Publish { return []wire.Publish{p.message(s.Text, 1), p.message(s.Twin, 1)} }
 		add("topic", "a Topic Name and a Topic Filter", func(p *play) {
 			c := p.connect("client")
-			c.subscribe(p.filter(s.text, 1))
-			p.connect("other").subscribe(p.filter(s.twin, 1))
+			c.subscribe(p.filter(s.Text, 1))
+			p.connect("other").subscribe(p.filter(s.Twin, 1))
 			c.publish(twins(p)...)
 		})
 		add("unsubscribe", "an UNSUBSCRIBE", func(p *play) {
 			c := p.connect("client")
-			c.subscribe(p.filter(s.text, 1), p.filter(s.twin, 1))
-			c.unsubscribe(p.topic(s.text))
+			c.subscribe(p.filter(s.Text, 1), p.filter(s.Twin, 1))
+			c.unsubscribe(p.topic(s.Text))
 			c.publish(twins(p)...)
 		})
 		add("retained", "the topic of a retained message", func(p *play) {
 			c, messages := p.connect("client"), twins(p)
 			c.publish(retained(messages[0]), retained(messages[1]))
 			p.barrier()
-			c.subscribe(p.filter(s.text, 1))
+			c.subscribe(p.filter(s.Text, 1))
 		}, probe.Retain)
 		add("will", "a Will Topic", func(p *play) {
-			p.connect("subscriber").subscribe(p.filter(s.text, 1))
-			p.attempt("client", withWill(p.message(s.text, 1))).drop()
+			p.connect("subscriber").subscribe(p.filter(s.Text, 1))
+			p.attempt("client", withWill(p.message(s.Text, 1))).drop()
 		}, probe.Wills)
-		list = append(list, newRow("properties", s.id, s.words+" in each property of a PUBLISH", func(p *play) {
-			p.connect("client").echo(described(p.message("a", 1), s.text, p.topic(s.text)))
-		}).only(wire.V5), newRow("will-properties", s.id, s.words+" in each Will Property", func(p *play) {
+		list = append(list, newRow("properties", s.ID, s.Words+" in each property of a PUBLISH", func(p *play) {
+			p.connect("client").echo(described(p.message("a", 1), s.Text, p.topic(s.Text)))
+		}).only(wire.V5), newRow("will-properties", s.ID, s.Words+" in each Will Property", func(p *play) {
 			p.connect("subscriber").subscribe(p.filter("a", 1))
-			p.attempt("client", withWill(described(p.message("a", 1), s.text, p.topic(s.text)))).drop()
+			p.attempt("client", withWill(described(p.message("a", 1), s.Text, p.topic(s.Text)))).drop()
 		}).only(wire.V5).with(probe.Wills))
 	}
 	return append(list, newRow("properties", "empty", "an empty string in each property of a PUBLISH that can have one", func(p *play) {
@@ -145,27 +106,14 @@ func (p *play) leaveWith(packet wire.Disconnect) {
 }
 
 func userProperties() (list []row) {
-	pair := userProperty("name", "value")
-	for _, form := range []struct {
-		id, words  string
-		properties wire.Properties
-	}{
-		{"empty-name", "a User Property with an empty name", wire.Properties{userProperty("", "value")}},
-		{"empty-value", "a User Property with an empty value", wire.Properties{userProperty("name", "")}},
-		{"empty-pair", "an empty User Property before another", wire.Properties{userProperty("", ""), pair}},
-		{"repeated", "the same User Property three times", wire.Properties{pair, pair, pair}},
-		{"unusual", "a User Property with unusual characters", wire.Properties{userProperty("\ufeff#+", "\ufffd\U0001f600")}},
-		{"length-127", "a Property Length of 127", wire.Properties{userProperty("n", strings.Repeat("v", 121))}},
-		{"length-128", "a Property Length of 128", wire.Properties{userProperty("n", strings.Repeat("v", 122))}},
-		{"none", "an explicit Property Length of 0", wire.Properties{}},
-	} {
+	for _, form := range grammar.UserProperties {
 		for _, in := range carriers {
-			list = append(list, newRow(in.id+".user-property", form.id, in.name+" with "+form.words, func(p *play) {
-				proceed(in.prepare(p, form.properties))
+			list = append(list, newRow(in.id+".user-property", form.ID, in.name+" with "+form.Words, func(p *play) {
+				proceed(in.prepare(p, form.Properties))
 			}).only(wire.V5).with(in.needs...))
 		}
-		list = append(list, newRow("disconnect.user-property", form.id, "a DISCONNECT with "+form.words, func(p *play) {
-			p.leaveWith(wire.Disconnect{Properties: form.properties})
+		list = append(list, newRow("disconnect.user-property", form.ID, "a DISCONNECT with "+form.Words, func(p *play) {
+			p.leaveWith(wire.Disconnect{Properties: form.Properties})
 		}).only(wire.V5).with(probe.Wills))
 	}
 	return list
@@ -178,10 +126,7 @@ func legalCodes() (list []row) {
 		properties wire.Properties
 	}{{"", "", nil}, {".reason", " and a Reason String", wire.Properties{text(wire.ReasonString, "a reason")}}, {".empty-reason", " and an empty Reason String", wire.Properties{text(wire.ReasonString, "")}}} {
 		for _, in := range inAcks {
-			for _, code := range ackCodes(in.kind) {
-				if code == 0x10 { // only a server sends it
-					continue
-				}
+			for _, code := range grammar.ClientCodes(in.kind) {
 				list = append(list, newRow(in.id+".code", hex(code)+form.id, fmt.Sprintf("%s with Reason Code 0x%02x%s", in.name, code, form.words), func(p *play) {
 					c, packet := in.prepare(p, form.properties)
 					ack := packet.(wire.Ack)
@@ -190,7 +135,7 @@ func legalCodes() (list []row) {
 				}).only(wire.V5).with(in.needs...).deepIf(code > 0x80 && form.properties != nil))
 			}
 		}
-		for _, code := range []byte{0x00, 0x04, 0x80, 0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99} {
+		for _, code := range grammar.ClientCodes(wire.DISCONNECT) {
 			list = append(list, newRow("disconnect.code", hex(code)+form.id, fmt.Sprintf("a DISCONNECT with Reason Code 0x%02x%s", code, form.words), func(p *play) {
 				p.leaveWith(wire.Disconnect{Code: code, Properties: form.properties})
 			}).only(wire.V5).with(probe.Wills).deepIf(code > 0x80 && form.properties != nil))
@@ -199,9 +144,9 @@ func legalCodes() (list []row) {
 	return list
 }
 
-// packetIdentifiers are those at which a byte or a sign changes, and Subscription Identifiers at which the length does.
+// packetIdentifiers tries the boundaries of Packet Identifiers, Subscription Identifiers and Topic Aliases.
 func packetIdentifiers() (list []row) {
-	for _, id := range []uint16{0x007f, 0x0080, 0x00ff, 0x0100, 0x7fff, 0x8000, 0xff00, 0xffff} {
+	for _, id := range grammar.PacketIdentifiers {
 		for i, needs := range []probe.Feature{probe.QoS1, probe.QoS2} {
 			list = append(list, newRow(fmt.Sprintf("identifier.qos%d", i+1), strconv.Itoa(int(id)), fmt.Sprintf("Packet Identifier %d in each packet, at QoS %d", id, i+1), func(p *play) {
 				c, qos := p.connect("client"), byte(i+1)
@@ -215,7 +160,7 @@ func packetIdentifiers() (list []row) {
 			}).with(needs))
 		}
 	}
-	for _, id := range []uint32{127, 128, 255, 256, 16_383, 16_384, 65_535, 65_536, 2_097_151, 2_097_152, 268_435_455} {
+	for _, id := range grammar.SubscriptionIdentifiers {
 		list = append(list, newRow("subscription-identifier", strconv.Itoa(int(id)), fmt.Sprintf("Subscription Identifier %d", id), func(p *play) {
 			c := p.connect("client")
 			c.subscribeWith(wire.Subscribe{Properties: wire.Properties{number(wire.SubscriptionIdentifier, id)}, Subscriptions: []wire.Subscription{p.filter("a", 1)}})
@@ -239,9 +184,8 @@ func (p *play) byAlias(alias uint32) wire.Publish {
 	return aliasedAs(wire.Publish{QoS: 1, Payload: p.payload()}, alias)
 }
 
-// filterCounts include those at which the Remaining Length of SUBACK and UNSUBACK needs two bytes.
 func filterCounts() (list []row) {
-	for _, n := range []int{2, 3, 4, 5, 8, 9, 16, 17, 33, 65, 125, 126} {
+	for _, n := range grammar.FilterCounts {
 		subscribed := func(p *play) (c *client, filters []string, some []wire.Publish) {
 			var subscriptions []wire.Subscription
 			for i := range n {
@@ -307,17 +251,10 @@ func lengths() (list []row) {
 			c.unsubscribe(p.topic(stem + "a"))
 		}))
 	}
-	for _, v := range []struct {
-		id     wire.PropertyID
-		values []uint32
-	}{
-		{wire.ReceiveMaximum, []uint32{256, 0x8000, math.MaxUint16}},
-		{wire.TopicAliasMaximum, []uint32{256, 0x8000, math.MaxUint16}},
-		{wire.MaximumPacketSize, []uint32{0x1_0000, 0x1000_0004, 0x8000_0000, math.MaxUint32}},
-	} {
-		for _, n := range v.values {
-			list = append(list, newRow(slug(v.id.String()), fmt.Sprint(n), fmt.Sprintf("a CONNECT with %s %d", v.id, n), func(p *play) {
-				proceed(inConnect.prepare(p, wire.Properties{number(v.id, n)}))
+	for _, v := range grammar.LargeLimits {
+		for _, n := range v.Values {
+			list = append(list, newRow(slug(v.ID.String()), fmt.Sprint(n), fmt.Sprintf("a CONNECT with %s %d", v.ID, n), func(p *play) {
+				proceed(inConnect.prepare(p, wire.Properties{number(v.ID, n)}))
 			}).only(wire.V5))
 		}
 	}
