@@ -27,8 +27,9 @@ var arrows = map[string][]string{
 	"specs/checkid":   {},
 	"specs/wire":      {"internal/permit", "internal/words", "github.com/gobwas/ws/..."},
 
-	// The classes of input, for the families and the fuzzer.
+	// What clients send, in the suite and in the fuzzer.
 	"internal/grammar": {"specs/wire"},
+	"internal/auth":    {"github.com/xdg-go/scram"},
 
 	// The model of the specification, for the suite and the fuzzer.
 	"internal/transcript": {"specs/wire"},
@@ -40,7 +41,7 @@ var arrows = map[string][]string{
 	"internal/manners": {"internal/guard", "internal/permit", "internal/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/guard", "internal/permit", "internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "github.com/xdg-go/scram", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/guard", "internal/permit", "internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/auth", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
@@ -98,7 +99,6 @@ var arrows = map[string][]string{
 // once are imports that a package keeps in one of its files.
 var once = map[string][]string{
 	"specs/wire":      {"github.com/gobwas/ws/..."},
-	"specs/probe":     {"github.com/xdg-go/scram"},
 	"reports":         {"github.com/onsi/ginkgo/v2/types"},
 	"reference/store": {"go.etcd.io/bbolt/..."},
 }

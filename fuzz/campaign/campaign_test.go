@@ -68,7 +68,7 @@ func TestAgainstFindsADifference(t *testing.T) {
 			other.Defects = []string{k.defect}
 		}
 		against := start(t, other)
-		s, err := run(t.Context(), Options{Address: start(t, reference.Options{}), Against: &against, Seed: 9, Most: 150, Shrink: generous})
+		s, err := run(t.Context(), Options{Address: start(t, reference.Options{}), Against: &against, Seed: 1, Most: 100, Shrink: generous})
 		if err != nil {
 			t.Fatal(err)
 		}

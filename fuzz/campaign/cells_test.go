@@ -49,11 +49,13 @@ func possible(c generate.Cell) bool {
 		return c.Kind != wire.CONNECT
 	case !started:
 		return c.Kind == wire.CONNECT
+	case c.Kind == wire.AUTH:
+		return c.Version == wire.V5
 	case c.Kind == wire.SUBSCRIBE:
 		return c.State != generate.Connected // with it the client counts as subscribed
 	}
 	// PUBACK, PUBREC and PUBCOMP are due when the broker has sent something: no
-	// script has them, whoever plays it sends them. No client agrees on AUTH.
+	// script has them, whoever plays it sends them.
 	return slices.Contains([]wire.Type{wire.PUBLISH, wire.PUBREL, wire.UNSUBSCRIBE, wire.PINGREQ, wire.DISCONNECT}, c.Kind)
 }
 

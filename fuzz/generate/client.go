@@ -2,9 +2,11 @@ package generate
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -15,160 +17,52 @@ type client struct {
 	w       *writer
 	version wire.Version
 	state   State
-	id      string
 	filters []string
-	open2   []uint16 // QoS 2 publications sent, PUBREL not
-	freed   []uint16 // PUBREL sent
 	nextID  uint16
-	hold    bool
-	quota   int            // QoS 1 and 2 publications since the last fence
-	unacked []wire.Publish // those of them that are not known to be acknowledged
+	unacked []wire.Publish // QoS 1 and 2 publications that are not known to be acknowledged
+	connection
 }
+
+// connection is what ends with one.
+type connection struct {
+	connect wire.Connect
+	open2   []uint16 // QoS 2 publications sent, PUBREL not
+	hold    bool
+	quota   int               // QoS 1 and 2 publications that may be in flight
+	aliases map[uint32]string // the Topic Names of its Topic Aliases
+	aliased bool              // it uses Topic Aliases
+}
+
+// mostInFlight stays below the Receive Maximum of nearly every server.
+const mostInFlight = 8
 
 func (c *client) five() bool { return c.version == wire.V5 }
 
-// open makes a connection and, mostly, sends CONNECT on it.
-func (c *client) open() {
-	w := c.w
-	c.version = w.versions[w.IntN(len(w.versions))]
-	c.reset()
-	c.state = Fresh
-	w.step(script.Step{Client: c.index, Op: script.Open, Version: c.version})
-	if c.w.c.Broken == c.index && w.chance(15) {
-		return // what comes first is not CONNECT
-	}
-	c.connect()
-}
-
-// reset forgets what ends with a connection.
-func (c *client) reset() {
-	c.open2, c.freed, c.hold, c.quota = nil, nil, false, 0
-}
-
-func (c *client) connect() {
-	w := c.w
-	p := wire.Connect{CleanStart: w.chance(50), KeepAlive: 600}
-	// The Client Identifiers are four: take-over and resuming are common.
-	owner := c.index
-	if w.chance(15) {
-		owner = w.IntN(4)
-	}
-	p.ClientID = w.c.Prefix + "-" + script.Name(owner)
-	if w.chance(5) {
-		p.ClientID, p.CleanStart = "", true
-	}
-	if p.CleanStart || p.ClientID != c.id {
-		c.filters, c.unacked = nil, nil
-	}
-	c.id = p.ClientID
-	if w.chance(25) {
-		p.Will = &wire.Will{Topic: w.topic(), Payload: []byte(w.payload()), QoS: byte(w.IntN(3)), Retain: w.chance(30)}
-	}
-	if c.five() {
-		p.Properties = c.connectProperties()
-		if p.Will != nil && w.chance(20) {
-			p.Will.Properties = wire.Properties{{ID: wire.WillDelayInterval, Int: 1}}
-		}
-	}
-	c.send(p)
-	c.state = Connected
-	c.resend()
-}
-
-// resend sends what may not have been acknowledged again, as a client does that
-// goes on with its Session.
-func (c *client) resend() {
-	again := c.unacked
-	c.unacked = nil
-	if len(again) == 0 || c.w.chance(20) {
-		return
-	}
-	c.w.fence(c)
-	for _, p := range again {
-		p.Dup, p.Properties = true, nil
-		c.quota++
-		if p.QoS == 2 {
-			c.open2 = append(c.open2, p.ID)
-		}
-		c.send(p)
-	}
-}
-
-func (c *client) connectProperties() wire.Properties {
-	w := c.w
-	var ps wire.Properties
-	if w.chance(60) {
-		ps = append(ps, wire.Property{ID: wire.SessionExpiryInterval, Int: []uint32{0, 1, 60, 0xffffffff}[w.IntN(4)]})
-	}
-	if w.chance(20) {
-		ps = append(ps, wire.Property{ID: wire.ReceiveMaximum, Int: []uint32{1, 2, 10, 65535}[w.IntN(4)]})
-	}
-	if w.chance(20) {
-		ps = append(ps, wire.Property{ID: wire.TopicAliasMaximum, Int: []uint32{0, 1, 3}[w.IntN(3)]})
-	}
-	if w.chance(10) {
-		ps = append(ps, wire.Property{ID: wire.MaximumPacketSize, Int: []uint32{64, 200, 1 << 20}[w.IntN(3)]})
-	}
-	if w.chance(10) {
-		ps = append(ps, wire.Property{ID: wire.RequestProblemInformation, Int: uint32(w.IntN(2))})
-	}
-	if w.chance(10) {
-		ps = append(ps, wire.Property{ID: wire.UserProperty, Pair: [2]string{"k", "v"}})
-	}
-	w.Shuffle(len(ps), func(i, j int) { ps[i], ps[j] = ps[j], ps[i] })
-	return ps
-}
+// do adds a step that has nothing but its operation.
+func (c *client) do(op script.Op) { c.w.step(script.Step{Client: c.index, Op: op}) }
 
 // turn is one to three legal packets, or the end of the connection.
 func (c *client) turn() {
 	w := c.w
-	if c.state == Closed {
+	switch {
+	case c.state == Closed:
 		c.open()
-		return
-	}
-	if c.state == Fresh {
-		c.connect()
-		return
-	}
-	if w.chance(8) {
-		c.leave()
-		return
-	}
-	for range 1 + w.pick(5, 3, 2) {
-		c.legal()
-		if c.state != Connected {
-			return
+	case c.state == Fresh:
+		c.hello(c.anyConnect())
+	case w.chance(8):
+		if c.end(c.anyEnding()); c.state != Closed {
+			c.open()
 		}
-	}
-}
-
-// leave ends the connection in one of the ways that a client has.
-func (c *client) leave() {
-	w := c.w
-	switch w.pick(4, 3, 3, 2) {
-	case 0:
-		d := wire.Disconnect{}
-		if c.five() && w.chance(30) {
-			d.Code = 0x04
-		}
-		c.send(d)
-		w.step(script.Step{Client: c.index, Op: script.Finish})
-		c.state = Closed
-	case 1:
-		w.step(script.Step{Client: c.index, Op: script.Finish})
-		c.state = Closed
-	case 2:
-		w.step(script.Step{Client: c.index, Op: script.Reset})
-		c.state = Closed
 	default:
-		c.open() // a second connection of the same program
+		for range 1 + w.pick(5, 3, 2) {
+			c.legal()
+		}
 	}
 }
 
-// legal sends one packet that a client may send now.
+// legal sends one packet that a client may send now, or changes how it acknowledges.
 func (c *client) legal() {
-	w := c.w
-	switch w.pick(8, 4, 2, 2, 1, 1) {
+	switch c.w.pick(16, 8, 4, 4, 2, 3) {
 	case 0:
 		c.publish()
 	case 1:
@@ -180,11 +74,30 @@ func (c *client) legal() {
 	case 4:
 		c.send(wire.Pingreq{})
 	default:
-		if !c.hold {
-			c.hold = true
-			w.step(script.Step{Client: c.index, Op: script.Hold})
+		if c.hold || c.w.chance(15) {
+			c.acknowledge()
+		} else {
+			c.holdBack()
 		}
 	}
+}
+
+// holdBack has the client stop acknowledging, at either step of QoS 2.
+func (c *client) holdBack() {
+	c.hold = true
+	c.do([]script.Op{script.Hold, script.HoldPubcomp}[c.w.pick(4, 1)])
+}
+
+// acknowledge has the client acknowledge everything, sometimes with a Reason Code of failure.
+func (c *client) acknowledge() {
+	st := script.Step{Client: c.index, Op: script.Acknowledge}
+	if c.five() && (!c.hold || c.w.chance(30)) {
+		st.Code = oneOf(c.w, grammar.ClientCodes(wire.PUBACK)...)
+	}
+	if c.hold || st.Code != 0 {
+		c.w.step(st)
+	}
+	c.hold = false
 }
 
 func (c *client) publish() {
@@ -193,94 +106,149 @@ func (c *client) publish() {
 	if p.Retain && w.chance(30) {
 		p.Payload = ""
 	}
+	p.Dup = p.QoS > 0 && w.chance(3)
+	if c.five() {
+		p.Properties = w.messageProperties()
+	}
+	if p.Payload != "" && w.chance(3) {
+		p.Payload += oneOf(w, grammar.IllFormed...).Bytes
+	}
+	c.publishAs(p)
+}
+
+// publishAs gives a message its Packet Identifier and Topic Alias, and sends it.
+func (c *client) publishAs(p wire.Publish) {
+	if c.quota >= mostInFlight {
+		p.QoS, p.Dup = 0, false
+	}
 	if p.QoS > 0 {
-		if c.quota++; c.quota > 8 {
-			p.QoS = 0 // stays below what every server has to take
-		} else {
-			p.ID = c.freshID()
-		}
+		c.quota++
+		p.ID = c.freshID()
 	}
 	if p.QoS == 2 {
 		c.open2 = append(c.open2, p.ID)
 	}
-	if c.five() {
-		p.Properties = c.publishProperties()
-	}
 	if p.QoS > 0 && len(p.Properties) == 0 && !p.Retain {
 		c.unacked = append(c.unacked, p)
+	}
+	if c.aliased && c.w.chance(85) {
+		p = c.alias(p)
 	}
 	c.send(p)
 }
 
-func (c *client) publishProperties() wire.Properties {
-	w := c.w
-	var ps wire.Properties
-	if w.chance(10) {
-		ps = append(ps, wire.Property{ID: wire.MessageExpiryInterval, Int: 100})
+// alias returns a message with a Topic Alias: mostly the one that stands for its topic, if any does.
+func (c *client) alias(p wire.Publish) wire.Publish {
+	numbers := []uint32{1, 2, 10} // the last is a usual maximum
+	alias := numbers[c.w.pick(10, 4, 1)]
+	if i := slices.IndexFunc(numbers, func(n uint32) bool { return c.aliases[n] == p.Topic }); i >= 0 && c.w.chance(85) {
+		alias, p.Topic = numbers[i], ""
+	} else {
+		c.aliases[alias] = p.Topic
 	}
-	if w.chance(10) {
-		ps = append(ps, wire.Property{ID: wire.ContentType, Str: "text/plain"})
-	}
-	if w.chance(10) {
-		ps = append(ps, wire.Property{ID: wire.ResponseTopic, Str: w.under("answer")}, wire.Property{ID: wire.CorrelationData, Bin: []byte{0, 1}})
-	}
-	for range w.pick(80, 10, 10) {
-		ps = append(ps, wire.Property{ID: wire.UserProperty, Pair: [2]string{string(rune('j' + w.IntN(2))), string(rune('a' + w.IntN(26)))}})
-	}
-	return ps
+	p.Properties = append(slices.Clip(p.Properties), numeric(wire.TopicAlias, alias))
+	return p
 }
 
 func (c *client) subscribe() {
 	w := c.w
-	p := wire.Subscribe{ID: c.freshID()}
+	var list []wire.Subscription
 	for range 1 + w.pick(6, 2, 1) {
-		s := wire.Subscription{Filter: w.filter(c.five()), QoS: byte(w.IntN(3))}
-		if c.five() {
-			s.NoLocal = !strings.HasPrefix(s.Filter, "$share/") && w.chance(10)
-			s.RetainAsPublished = w.chance(20)
-			s.RetainHandling = byte(w.pick(7, 2, 1))
+		s := c.subscription(w.filter(c.five()), byte(w.IntN(3)))
+		if !slices.ContainsFunc(list, func(other wire.Subscription) bool { return other.Filter == s.Filter }) {
+			list = append(list, s)
 		}
-		if slices.ContainsFunc(p.Subscriptions, func(other wire.Subscription) bool { return other.Filter == s.Filter }) {
-			continue
+	}
+	if w.IntN(200) == 0 {
+		for n := range oneOf(w, grammar.FilterCounts...) {
+			list = append(list, c.subscription(w.under(strconv.Itoa(n)), byte(w.IntN(3))))
 		}
-		p.Subscriptions = append(p.Subscriptions, s)
+	}
+	c.subscribeTo(list...)
+}
+
+// subscription returns one with any options.
+func (c *client) subscription(filter string, qos byte) wire.Subscription {
+	w := c.w
+	s := wire.Subscription{Filter: filter, QoS: qos}
+	if c.five() {
+		s.NoLocal = !strings.HasPrefix(filter, "$share/") && w.chance(10)
+		s.RetainAsPublished = w.chance(20)
+		s.RetainHandling = byte(w.pick(7, 2, 1))
+	}
+	return s
+}
+
+func (c *client) subscribeTo(list ...wire.Subscription) {
+	w := c.w
+	p := wire.Subscribe{ID: c.freshID(), Subscriptions: list, Properties: c.userProperties()}
+	for _, s := range list {
 		c.filters = append(c.filters, s.Filter)
 	}
 	if c.five() && w.chance(20) {
-		p.Properties = wire.Properties{{ID: wire.SubscriptionIdentifier, Int: uint32(1 + w.IntN(3))}}
+		id := uint32(1 + w.IntN(3))
+		if w.chance(20) {
+			id = oneOf(w, grammar.SubscriptionIdentifiers...)
+		}
+		p.Properties = append(p.Properties, numeric(wire.SubscriptionIdentifier, id))
 	}
 	c.send(p)
 }
 
 func (c *client) unsubscribe() {
 	w := c.w
-	filter := w.filter(c.five())
-	if len(c.filters) > 0 && w.chance(80) {
-		i := w.IntN(len(c.filters))
-		filter = c.filters[i]
-		c.filters = slices.Delete(c.filters, i, i+1)
+	p := wire.Unsubscribe{ID: c.freshID(), Properties: c.userProperties()}
+	for range []int{1, 2, len(c.filters) + 1}[w.pick(16, 3, 1)] {
+		filter := w.filter(c.five())
+		if len(c.filters) > 0 && w.chance(80) {
+			i := w.IntN(len(c.filters))
+			filter = c.filters[i]
+			c.filters = slices.Delete(c.filters, i, i+1)
+		}
+		if !slices.Contains(p.Filters, filter) {
+			p.Filters = append(p.Filters, filter)
+		}
 	}
-	c.send(wire.Unsubscribe{ID: c.freshID(), Filters: []string{filter}})
+	c.send(p)
 }
 
 // release goes on with a QoS 2 publication of the client. Its PUBREC must have
 // come: the fence before sees to it.
 func (c *client) release() {
-	w := c.w
 	if len(c.open2) == 0 {
 		c.publish()
 		return
 	}
-	w.fence(c)
-	id := c.open2[0] // in the order of PUBREC [MQTT-4.6.0-4]
-	c.open2 = c.open2[1:]
-	c.freed = append(c.freed, id)
-	c.quota = max(0, c.quota-1)
-	c.send(wire.Ack{Type: wire.PUBREL, ID: id})
+	c.w.fence(c)
+	c.sendRelease()
 }
 
+func (c *client) sendRelease() {
+	id := c.open2[0] // in the order of PUBREC [MQTT-4.6.0-4]
+	c.open2 = c.open2[1:]
+	c.quota = max(0, c.quota-1)
+	c.send(wire.Ack{Type: wire.PUBREL, ID: id, Properties: c.reason()})
+}
+
+// complete waits for the acknowledgements of all that the client has published.
+func (c *client) complete() {
+	if c.w.fence(c); len(c.open2) > 0 {
+		for len(c.open2) > 0 {
+			c.sendRelease()
+		}
+		c.w.fence(c)
+	}
+	c.quota = 0
+}
+
+// freshID returns the next Packet Identifier. Some clients begin just below a boundary.
 func (c *client) freshID() uint16 {
-	c.nextID++
+	if c.nextID == 0 && c.w.chance(10) {
+		c.nextID = oneOf(c.w, grammar.PacketIdentifiers...) - 2
+	}
+	if c.nextID++; c.nextID == 0 {
+		c.nextID++
+	}
 	return c.nextID
 }
 
@@ -290,7 +258,9 @@ func (c *client) send(p wire.Packet) { c.write(wire.Bytes(c.version, p), Legal) 
 // write writes bytes, now and then in pieces, and notes the cell.
 func (c *client) write(b []byte, v Validity) {
 	st := script.Step{Client: c.index, Op: script.Send, Bytes: b}
-	if c.w.chance(3) {
+	if c.w.o.WebSocket && c.w.chance(6) {
+		st.Frames = c.w.frames(len(b))
+	} else if c.w.chance(3) {
 		st.Split = c.w.split(len(b))
 	}
 	c.w.note(c, b, v)
@@ -303,5 +273,5 @@ func (w *writer) split(size int) int {
 	if size <= 16 {
 		return 1 + w.IntN(3)
 	}
-	return 1 + size/(2+w.IntN(3))
+	return min(1+size/(2+w.IntN(3)), 0xffff)
 }

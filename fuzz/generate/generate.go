@@ -6,8 +6,10 @@ package generate
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -19,6 +21,14 @@ type Options struct {
 	Versions []wire.Version
 	// Legal makes no conversation in which a client breaks the rules.
 	Legal bool
+	// Timed makes some conversations that pause for seconds, so that timers of the broker run out.
+	Timed bool
+	// Restarts makes a few that restart the broker.
+	Restarts bool
+	// WebSocket sends some packets in other frames than one binary frame.
+	WebSocket bool
+	// Methods are Authentication Methods whose data the player can work out.
+	Methods []string
 }
 
 // Generator makes the conversations of a campaign, each from its number alone.
@@ -67,18 +77,23 @@ func (c Case) Name(seed uint64) string {
 func (g *Generator) Case(number uint64) Case {
 	seed := splitMix(g.o.Seed ^ splitMix(number))
 	w := &writer{
-		Rand:     rand.New(rand.NewPCG(seed, splitMix(seed))),
-		versions: g.o.Versions,
-		c:        Case{Number: number, Broken: -1, Prefix: fmt.Sprintf("mqttcheck-fuzz/%x-%x", g.o.Seed&0xffffff, number)},
+		Rand: rand.New(rand.NewPCG(seed, splitMix(seed))),
+		o:    g.o,
+		c:    Case{Number: number, Broken: -1, Prefix: fmt.Sprintf("mqttcheck-fuzz/%x-%x", g.o.Seed&0xffffff, number)},
 	}
-	clients := 1 + w.pick(2, 5, 3, 1)
+	play, least := w.plot(number)
+	clients := max(least, 1+w.pick(2, 5, 3, 1))
 	if !g.o.Legal && w.Float64() > legalShare {
 		w.c.Broken = w.IntN(clients)
 	}
 	for i := range clients {
 		w.clients = append(w.clients, &client{index: i, w: w})
 	}
-	w.converse()
+	if w.chance(10) {
+		s := oneOf(w, grammar.LegalStrings...)
+		w.levels = strings.NewReplacer("a", s.Text, "b", s.Twin)
+	}
+	play()
 	return w.c
 }
 
@@ -94,11 +109,15 @@ func splitMix(x uint64) uint64 {
 // writer writes one conversation.
 type writer struct {
 	*rand.Rand
-	versions []wire.Version
+	o        Options
 	clients  []*client
 	messages int
+	levels   *strings.Replacer // puts unusual strings into the topics; nil puts none
+	hurried  bool              // intervals are so short that they pass in the conversation
 	c        Case
 }
+
+func oneOf[T any](w *writer, list ...T) T { return list[w.IntN(len(list))] }
 
 // pick draws an index by weights.
 func (w *writer) pick(weights ...int) int {
@@ -119,31 +138,29 @@ func (w *writer) pick(weights ...int) int {
 // chance is true with a probability in percent.
 func (w *writer) chance(percent int) bool { return w.IntN(100) < percent }
 
-// converse lets the clients take turns. Mostly a turn ends with a fence, so
-// that what follows is known to come later.
+// converse connects some clients and lets them take turns.
 func (w *writer) converse() {
-	turns := 4 + w.IntN(10)
-	if len(w.clients) > 1 && w.chance(scenes) {
-		w.scene()
-		turns = 1 + w.IntN(4)
-	} else {
-		for _, c := range w.clients {
-			if c.index == 0 || w.chance(70) {
-				c.open()
-				w.rest(c)
-			}
+	for _, c := range w.clients {
+		if c.index == 0 || w.chance(70) {
+			c.open()
+			w.rest(c)
 		}
 	}
-	broken := w.IntN(turns) // the turn in which the rules are broken first
-	for turn := range turns {
-		c := w.clients[w.IntN(len(w.clients))]
+	w.turns(4 + w.IntN(10))
+}
+
+// turns lets the clients take some. Mostly a turn ends with a fence, so that what
+// follows is known to come later.
+func (w *writer) turns(n int) {
+	broken := w.IntN(n) // the turn in which the rules are broken first
+	for turn := range n {
+		c := oneOf(w, w.clients...)
 		if w.c.Broken >= 0 && (turn == broken || turn > broken && w.chance(15)) {
 			c = w.clients[w.c.Broken]
 			c.misbehave()
-			w.rest(c)
-			continue
+		} else {
+			c.turn()
 		}
-		c.turn()
 		w.rest(c)
 	}
 }
@@ -156,7 +173,7 @@ func (w *writer) rest(c *client) {
 
 // fence lets the client wait until all that it has sent is answered.
 func (w *writer) fence(c *client) {
-	w.step(script.Step{Client: c.index, Op: script.Fence})
+	c.do(script.Fence)
 	c.unacked = nil
 }
 
@@ -170,7 +187,15 @@ var (
 )
 
 // topic returns a Topic Name of the case.
-func (w *writer) topic() string { return w.under(topics[w.pick(8, 4, 6, 3, 1, 1)]) }
+func (w *writer) topic() string { return w.named(topics[w.pick(8, 4, 6, 3, 1, 1)]) }
+
+// named is under for a topic or filter of the pools.
+func (w *writer) named(s string) string {
+	if w.levels != nil {
+		s = w.levels.Replace(s)
+	}
+	return w.under(s)
+}
 
 // under puts a level behind the prefix of the case.
 func (w *writer) under(s string) string { return w.c.Prefix + "/" + s }
@@ -178,7 +203,7 @@ func (w *writer) under(s string) string { return w.c.Prefix + "/" + s }
 // filter returns a Topic Filter that no other case matches, sometimes a shared
 // one.
 func (w *writer) filter(five bool) string {
-	f := w.under(filters[w.pick(8, 4, 6, 6, 3, 4, 3, 2, 2, 1, 1)])
+	f := w.named(filters[w.pick(8, 4, 6, 6, 3, 4, 3, 2, 2, 1, 1)])
 	if five && w.chance(20) {
 		return "$share/" + shares[w.IntN(len(shares))] + "/" + f
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -15,9 +16,14 @@ import (
 
 const firstCases = 10_000
 
+// everything has the options for the whole grammar.
+func everything(seed uint64) Options {
+	return Options{Seed: seed, Timed: true, Restarts: true, WebSocket: true, Methods: []string{"method"}}
+}
+
 // digest is the sum over the first conversations, made by several goroutines.
 func digest(seed uint64, workers int) string {
-	g := New(Options{Seed: seed})
+	g := New(everything(seed))
 	sums := make([][sha256.Size]byte, firstCases)
 	var wg sync.WaitGroup
 	for k := range workers {
@@ -25,7 +31,7 @@ func digest(seed uint64, workers int) string {
 			for i := k; i < firstCases; i += workers {
 				h := sha256.New()
 				for _, st := range g.Case(uint64(i)).Script {
-					fmt.Fprint(h, st.Client, st.Op, st.Version, st.Split, st.Pause)
+					fmt.Fprint(h, st.Client, st.Op, st.Version, st.Split, st.Pause, st.Code, st.Frames)
 					h.Write(st.Bytes)
 				}
 				sums[i] = [sha256.Size]byte(h.Sum(nil))
@@ -44,7 +50,7 @@ func digest(seed uint64, workers int) string {
 // process too, with and without the race detector. A change of the generator changes
 // it: then seeds that were noted somewhere mean other conversations, and the figures
 // of docs/fuzzing.md are to be measured again.
-const sumOfSeed1 = "a3fe84aa5d242c14313e74f5efc310365b80b0700d0ca675861e495dd195cb28"
+const sumOfSeed1 = "7e501d2643223b17463461b784adb9e23d0c68c019e4098d80cc7227c1a54a48"
 
 func TestSameSeedSameConversations(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)
@@ -63,7 +69,9 @@ func TestSameSeedSameConversations(t *testing.T) {
 // TestLegalConversationsAreLegal holds every packet that is called legal to the
 // strict codec of the reference.
 func TestLegalConversationsAreLegal(t *testing.T) {
-	g := New(Options{Seed: 7, Legal: true})
+	o := everything(7)
+	o.Legal = true
+	g := New(o)
 	for n := range uint64(3000) {
 		c := g.Case(n)
 		versions := map[int]wire.Version{}
@@ -73,7 +81,8 @@ func TestLegalConversationsAreLegal(t *testing.T) {
 				versions[st.Client] = st.Version
 			case script.Send:
 				d := packet.Decoder{Version: packet.Version(versions[st.Client]), From: packet.FromClient}
-				if _, err := d.Decode(st.Bytes[0], wire.Body(st.Bytes)); err != nil {
+				size, _ := wire.FrameSize(st.Bytes) // of the first packet: the others are like it
+				if _, err := d.Decode(st.Bytes[0], wire.Body(st.Bytes[:size])); err != nil || st.Misframed() {
 					t.Fatalf("case %d: % x: %v\n%s", n, st.Bytes, err, c.Script)
 				}
 			}
@@ -101,6 +110,31 @@ func TestConversationsReachTheCells(t *testing.T) {
 		t.Errorf("%d cells are reached", len(seen))
 	}
 	t.Logf("%d cells", len(seen))
+}
+
+// What needs more than a broker's address, or holds up a worker, is made only on request.
+func TestOptionsDecideWhatIsMade(t *testing.T) {
+	count := func(o Options) (timed, restarting, framed int) {
+		for n := range uint64(1000) {
+			s := New(o).Case(n).Script
+			if s.Duration() > time.Second {
+				timed++
+			}
+			if s.Restarts() {
+				restarting++
+			}
+			if s.Framed() {
+				framed++
+			}
+		}
+		return timed, restarting, framed
+	}
+	if timed, restarting, framed := count(Options{Seed: 1}); timed+restarting+framed > 0 {
+		t.Errorf("without options: %d timed, %d with a restart, %d with frames", timed, restarting, framed)
+	}
+	if timed, restarting, framed := count(everything(1)); timed != 11 || restarting != 8 || framed < 300 {
+		t.Errorf("with all options: %d timed, %d with a restart, %d with frames", timed, restarting, framed)
+	}
 }
 
 func BenchmarkCase(b *testing.B) {

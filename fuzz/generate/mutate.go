@@ -3,8 +3,9 @@ package generate
 import (
 	"bytes"
 	"slices"
+	"strings"
 
-	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -14,7 +15,13 @@ func (c *client) misbehave() {
 	if c.state == Closed {
 		c.open()
 	}
-	switch w.pick(15, 20, 30, 20, 15) {
+	if w.o.WebSocket && w.chance(25) {
+		c.misframe()
+		return
+	}
+	switch w.pick(15, 20, 30, 20, 15, 30) {
+	case 5:
+		c.violate()
 	case 0:
 		c.malformed(w.mangleBytes(c.sample()))
 	case 1:
@@ -50,7 +57,7 @@ func (c *client) sample() []byte {
 		connects = 60
 	}
 	if w.chance(connects) {
-		p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: w.c.Prefix + "-" + script.Name(c.index)}
+		p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: c.ownID()}
 		name := "user"
 		p.Username, p.Password = &name, []byte("pass")
 		p.Will = &wire.Will{Topic: w.topic(), Payload: []byte("will"), QoS: 1}
@@ -83,7 +90,7 @@ func (c *client) sample() []byte {
 		kind := []wire.Type{wire.PUBACK, wire.PUBREC, wire.PUBREL, wire.PUBCOMP}[w.IntN(4)]
 		a := wire.Ack{Type: kind, ID: uint16(1 + w.IntN(8)), Properties: ps}
 		if c.five() && w.chance(50) {
-			a.Code = []byte{0x10, 0x80, 0x92, 0x97}[w.IntN(4)]
+			a.Code = oneOf(w, grammar.ClientCodes(kind)...)
 		}
 		return wire.Bytes(v, a)
 	case 4:
@@ -214,7 +221,7 @@ func (w *writer) mangleField(b []byte, v wire.Version) []byte {
 	default:
 		value = w.instead(f.shape, old)
 		if kind := wire.Type(b[0] >> 4); f.shape == text && (kind == wire.SUBSCRIBE || kind == wire.UNSUBSCRIBE) && w.chance(60) {
-			value = w.noFilter()
+			value = []byte(w.noFilter())
 		}
 	}
 	out := slices.Concat(b[:f.at], value, b[f.at+f.size:])
@@ -233,10 +240,7 @@ func (w *writer) mangleField(b []byte, v wire.Version) []byte {
 func (w *writer) instead(s shape, old []byte) []byte {
 	switch s {
 	case text:
-		return [][]byte{
-			{}, {0}, {0xff}, {0xed, 0xa0, 0x80}, {0xef, 0xbb, 0xbf}, {0xc0, 0x80}, []byte("#"), []byte("a/#/b"), []byte("a+"), []byte("+/+"),
-			[]byte("$share//a"), []byte("$share/s"), []byte("$SYS/#"), bytes.Repeat([]byte("/"), 2000), bytes.Repeat([]byte("a"), 65535),
-		}[w.IntN(15)]
+		return []byte(w.oddText())
 	case list:
 		return w.properties()
 	}
@@ -247,13 +251,46 @@ func (w *writer) instead(s shape, old []byte) []byte {
 	return value
 }
 
-// noFilter returns what is no Topic Filter, or hardly one.
-func (w *writer) noFilter() []byte {
-	all := []string{
-		"", "#/a", "a#", "a/#/b", "a+", "+a/b", "a/+b", "##", "+#",
-		"$share", "$share/", "$share/s", "$share//a", "$share/s/", "$share/+/a", "$share/s#/a", "$share/s/a/#/b",
+// illFormed returns what is no UTF-8 Encoded String.
+func (w *writer) illFormed() string {
+	at := oneOf(w, grammar.Places...)
+	return at.Before + oneOf(w, grammar.IllFormed...).Bytes + at.After
+}
+
+// oddText returns a string that is invalid in some fields or in all.
+func (w *writer) oddText() string {
+	switch w.pick(5, 4, 1, 1, 1, 1, 1, 1) {
+	case 0:
+		return w.under(w.illFormed())
+	case 1:
+		return w.under(oneOf(w, grammar.WildcardNames...))
+	case 2:
+		return ""
+	case 3:
+		return oneOf(w, grammar.IllFormed...).Bytes
+	case 4:
+		return w.noFilter()
+	case 5:
+		return "$SYS/#"
+	case 6:
+		return w.under(strings.Repeat("/", 2000))
 	}
-	return []byte(all[w.IntN(len(all))])
+	return w.under(strings.Repeat("a", 65535))[:65535]
+}
+
+// noFilter returns what is no Topic Filter.
+func (w *writer) noFilter() string {
+	switch w.pick(6, 2, 3, 4, 1) {
+	case 0:
+		return w.under(oneOf(w, grammar.InvalidFilters...))
+	case 1:
+		return "$share/s/" + w.under(oneOf(w, grammar.InvalidFilters...))
+	case 2:
+		return "$share/" + oneOf(w, grammar.InvalidShareNames...) + "/" + w.topic()
+	case 3:
+		return oneOf(w, "$share", "$share/", "$share/s", "$share/s/")
+	}
+	return ""
 }
 
 // properties returns a list of properties that hardly belongs together.
@@ -275,13 +312,13 @@ func (w *writer) properties() []byte {
 func (c *client) misplaced() {
 	w := c.w
 	v := c.version
-	switch w.IntN(10) {
+	switch w.IntN(11) {
 	case 0: // a second CONNECT, or none at the beginning
 		if c.state == Fresh {
 			c.write(wire.Bytes(v, wire.Pingreq{}), Misplaced)
 			return
 		}
-		c.write(wire.Bytes(v, wire.Connect{CleanStart: true, ClientID: w.c.Prefix + "-again"}), Misplaced)
+		c.connectAgain()
 	case 1: // what only servers send
 		c.write(wire.Bytes(v, []wire.Packet{wire.Connack{}, wire.Suback{ID: 1, Codes: []byte{0}}, wire.Unsuback{ID: 1}, wire.Pingresp{}}[w.IntN(4)]), Misplaced)
 	case 2: // what nobody asked for
@@ -304,15 +341,19 @@ func (c *client) misplaced() {
 		}
 		c.write(wire.Bytes(v, all...), Misplaced)
 	case 8: // what is no filter, and no topic
-		bad := string(w.instead(text, nil))
+		bad := w.oddText()
 		if w.chance(50) {
-			bad = string(w.noFilter())
+			bad = w.noFilter()
 		}
 		c.write(wire.Bytes(v, []wire.Packet{
 			wire.Subscribe{ID: c.freshID(), Subscriptions: []wire.Subscription{{Filter: bad, QoS: byte(w.IntN(3))}}},
 			wire.Unsubscribe{ID: c.freshID(), Filters: []string{bad}},
 			wire.Publish{Topic: bad, QoS: 0, Payload: w.payload()},
 		}[w.pick(3, 2, 1)]), Misplaced)
+	case 9: // what the specification leaves to the server
+		filter := oneOf(w, "$share/s/", "$queue/", "$share:s:", "$SHARE/s/") + w.filter(false)
+		c.write(wire.Bytes(v, wire.Subscribe{ID: c.freshID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: byte(w.IntN(3))}}},
+			wire.Publish{Topic: w.topic(), Payload: w.payload()}, wire.Unsubscribe{ID: c.freshID(), Filters: []string{filter}}), Misplaced)
 	default: // very deep
 		deep := w.under(string(bytes.Repeat([]byte("a/"), 1+w.IntN(8000))))
 		c.write(wire.Bytes(v, wire.Subscribe{ID: c.freshID(), Subscriptions: []wire.Subscription{{Filter: deep + "#"}}},
@@ -328,10 +369,8 @@ func (c *client) unfinished() {
 	c.write(b[:1+w.IntN(len(b)-1)], Malformed)
 	switch w.IntN(4) {
 	case 0:
-		w.step(script.Step{Client: c.index, Op: script.Finish})
-		c.state = Closed
+		c.end(grammar.Close)
 	case 1:
-		w.step(script.Step{Client: c.index, Op: script.Reset})
-		c.state = Closed
+		c.end(grammar.Reset)
 	}
 }

@@ -27,7 +27,7 @@ func TestConversationsAreReadBack(t *testing.T) {
 		}
 		most = n
 	}
-	g := New(Options{Seed: 11})
+	g := New(everything(11))
 	var next, steps, size atomic.Uint64
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {

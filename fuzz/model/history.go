@@ -1,9 +1,12 @@
 package model
 
 import (
+	"time"
+
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -17,6 +20,7 @@ var (
 var stepKinds = map[play.Kind]wire.StepKind{
 	play.Opened: wire.StepOpened, play.Sent: wire.StepSent, play.Received: wire.StepReceived,
 	play.Fenced: wire.StepWaited, play.Cut: wire.StepCut, play.Ended: wire.StepEnded,
+	play.Stalled: wire.StepStalled, play.Restarted: wire.StepRestarted,
 }
 
 // history restates a log. Step i is event i of the log, and has the EventID i+1.
@@ -26,7 +30,7 @@ func history(log *play.Log) wire.History {
 		h.Conns = append(h.Conns, wire.ConnInfo{Name: script.Name(c.Client), Version: c.Version})
 	}
 	for i, e := range log.Events {
-		s := wire.Step{Kind: stepKinds[e.Kind], Conn: e.Conn, Event: wire.EventID(i + 1), Bytes: e.Bytes, Packet: e.Packet}
+		s := wire.Step{Kind: stepKinds[e.Kind], Conn: e.Conn, Event: wire.EventID(i + 1), Bytes: e.Bytes, Packet: e.Packet, At: e.At, Misframed: e.Misframed}
 		if e.Kind == play.Cut && e.Step < len(log.Script) && log.Script[e.Step].Op == script.Finish {
 			s.Kind = wire.StepHalfClosed
 		}
@@ -38,6 +42,15 @@ func history(log *play.Log) wire.History {
 		h.Steps = append(h.Steps, s)
 	}
 	return h
+}
+
+// settle is how long after its acknowledgement something has surely taken effect.
+const settle = 2 * time.Second
+
+// judgeProfile is what the judge is told. It has no patience: what has not come by the last fence
+// is reported as an absence, which is then confirmed with more time.
+func judgeProfile(prefix string, p *Profile) judge.Profile {
+	return judge.Profile{Listeners: []string{""}, TopicPrefixes: []string{prefix + "/"}, Drops: p.drops, Second: time.Second, Settle: settle}
 }
 
 func read(log *play.Log) *transcript.Transcript {

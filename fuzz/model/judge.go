@@ -59,7 +59,7 @@ func (fs *findings) add(client string, f Finding) {
 // prefix. The profile may be nil.
 func Judge(log *play.Log, prefix string, p *Profile) []Finding {
 	var found findings
-	for _, v := range judge.Judge(history(log), judge.Profile{Listeners: []string{""}, TopicPrefixes: []string{prefix + "/"}, Drops: p.drops}) {
+	for _, v := range judge.Judge(history(log), judgeProfile(prefix, p)) {
 		if v.Warning {
 			continue
 		}

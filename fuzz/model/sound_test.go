@@ -4,6 +4,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -38,17 +39,22 @@ func seed() uint64 {
 // model.
 func TestTheModelAccusesNobodyWrongly(t *testing.T) {
 	for name, policies := range map[string]map[string]string{
-		"defaults": nil,
-		"each":     {"overlap": "each", "qos2-onward": "pubrel", "qos0-offline": "keep"},
-		"limits":   {"maximum-qos": "1", "granted-qos-311": "1", "retain": "no", "receive-maximum": "10"},
-		"window":   {"window": "1", "packet-ids": "lowest", "acknowledges": "first", "retained-delivery": "before-suback"},
+		"defaults":  nil,
+		"websocket": nil,
+		"each":      {"overlap": "each", "qos2-onward": "pubrel", "qos0-offline": "keep"},
+		"limits":    {"maximum-qos": "1", "granted-qos-311": "1", "retain": "no", "receive-maximum": "10"},
+		"window":    {"window": "1", "packet-ids": "lowest", "acknowledges": "first", "retained-delivery": "before-suback"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			watch(t, cases(t), func() string {
 				if url := os.Getenv("MQTTCHECK_SOUND_URL"); url != "" {
 					return url
 				}
-				b, err := reference.Start(reference.Options{Policies: policies})
+				o := reference.Options{Policies: policies}
+				if name == "websocket" {
+					o.Listen = []string{"ws://127.0.0.1:0"}
+				}
+				b, err := reference.Start(o)
 				if err != nil {
 					t.Error(err)
 					return ""
@@ -73,7 +79,7 @@ func unhurried(s script.Script) (slow script.Script) {
 func watch(t *testing.T, n uint64, start func() (url string)) {
 	t.Helper()
 	url := start()
-	g := generate.New(generate.Options{Seed: seed()})
+	g := generate.New(generate.Options{Seed: seed(), WebSocket: strings.HasPrefix(url, "ws")})
 	var profile Profile
 	var wg sync.WaitGroup
 	begin := time.Now()
@@ -90,7 +96,10 @@ func watch(t *testing.T, n uint64, start func() (url string)) {
 				for _, f := range found {
 					t.Errorf("case %d, step %d: %s: %s\n%s\n%s", i, f.Step, f.Key, f.Text, c.Script, show(log))
 				}
-				for _, conn := range log.Conns {
+				for k, conn := range log.Conns {
+					if len(conn.Violations) > 0 && BrokenConnect(log, k) {
+						continue // its limits bind nobody
+					}
 					for _, v := range conn.Violations {
 						t.Errorf("case %d: %s: %s\n%s", i, v.Key, v.Text, c.Script)
 					}

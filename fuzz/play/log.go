@@ -16,14 +16,16 @@ type Kind byte
 
 // The kinds of events.
 const (
-	Opened   Kind = iota // a connection was made
-	Refused              // no connection could be made
-	Sent                 // bytes were written: of a step, or an acknowledgement
-	Received             // a packet came
-	Fenced               // all that the connection had sent is dealt with
-	Stuck                // the fence was not answered in time
-	Cut                  // the player ended the connection, or its half
-	Ended                // the broker ended the connection
+	Opened    Kind = iota // a connection was made
+	Refused               // no connection could be made
+	Sent                  // bytes were written: of a step, or an acknowledgement
+	Received              // a packet came
+	Fenced                // all that the connection had sent is dealt with
+	Stuck                 // the fence was not answered in time
+	Cut                   // the player ended the connection, or its half
+	Ended                 // the broker ended the connection
+	Stalled               // the player stopped reading
+	Restarted             // the broker is about to be restarted; Conn means nothing
 )
 
 // Event is something that happened on one connection. An event that stands
@@ -36,6 +38,9 @@ type Event struct {
 	Bytes  []byte
 	Auto   bool // Sent: by the player itself, not by the script
 	Packet wire.Received
+	At     time.Duration // since the script began
+	// Misframed tells that Bytes went out in WebSocket frames that a broker need not accept.
+	Misframed bool
 }
 
 // Conn is one connection of the log.
@@ -56,9 +61,6 @@ type Log struct {
 	Short bool
 }
 
-// add appends an event.
-func (l *Log) add(e Event) { l.Events = append(l.Events, e) }
-
 // Refused tells whether a connection could not be made.
 func (l *Log) Refused() bool { return l.has(Refused) }
 
@@ -74,11 +76,19 @@ func (l *Log) has(k Kind) bool {
 	return false
 }
 
+// noticeable is the time between two events from which Text shows it.
+const noticeable = 400 * time.Millisecond
+
 // Text lists the packets of a log, one on a line, in the order in which they
 // were seen: client, direction, packet.
 func (l *Log) Text() string {
 	var b strings.Builder
+	var before time.Duration
 	for _, e := range l.Events {
+		if passed := e.At - before; passed >= noticeable {
+			fmt.Fprintf(&b, "%.1f s later\n", passed.Seconds())
+		}
+		before = e.At
 		name := script.Name(l.Conns[e.Conn].Client)
 		switch e.Kind {
 		case Sent:
@@ -92,6 +102,10 @@ func (l *Log) Text() string {
 			fmt.Fprintf(&b, "%s   PINGREQ was not answered\n", name)
 		case Cut:
 			fmt.Fprintf(&b, "%s   ended by the client\n", name)
+		case Stalled:
+			fmt.Fprintf(&b, "%s   stops reading\n", name)
+		case Restarted:
+			b.WriteString("the broker is restarted\n")
 		case Ended:
 			fmt.Fprintf(&b, "%s   ended by the broker\n", name)
 		}

@@ -10,11 +10,15 @@ import (
 // Login is the user name and password that a broker asks for. They are put into
 // each CONNECT when it is written, and stand in no script and no log: what is saved
 // of a conversation does not tell them.
-type Login struct{ Username, Password string }
+type Login struct {
+	Username, Password string
+	// Enhanced has the data for the broker's Authentication Methods; nil has none.
+	Enhanced Authenticator
+}
 
 // Into puts the user name and password into a CONNECT.
 func (l *Login) Into(p wire.Connect) wire.Connect {
-	if l == nil {
+	if l == nil || l.Username == "" && l.Password == "" && l.Enhanced != nil {
 		return p
 	}
 	p.Username = &l.Username

@@ -2,6 +2,8 @@ package play
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -18,14 +20,14 @@ type Options struct {
 	Login *Login
 	// Trace receives every packet; nil keeps none.
 	Trace *wire.Trace
+	// Restart stops the broker and returns when it serves again. Where it is nil, steps that
+	// restart the broker are left out.
+	Restart func(context.Context) error
 }
 
 // farewell is how long a connection whose half the player has ended may stay
 // open before the player goes on.
 const farewell = 250 * time.Millisecond
-
-// pumpEvery is how often what has come is acknowledged during a pause.
-const pumpEvery = 5 * time.Millisecond
 
 // Play carries out a script. Connections that are open at its end are fenced
 // and then dropped. It returns early when the context ends.
@@ -33,7 +35,7 @@ func Play(ctx context.Context, s script.Script, o Options) *Log {
 	if o.Patience <= 0 {
 		o.Patience = 2 * time.Second
 	}
-	p := &player{o: o, log: &Log{Script: s}, now: map[int]*link{}}
+	p := &player{o: o, log: &Log{Script: s}, now: map[int]*link{}, begun: time.Now(), arrived: make(chan struct{}, 1)}
 	for i, st := range s {
 		if ctx.Err() != nil {
 			break
@@ -53,6 +55,16 @@ type player struct {
 	step  int
 	now   map[int]*link // the latest connection of each client
 	links []*link
+
+	begun        time.Time
+	arrived      chan struct{} // something has happened on a connection
+	stalledUntil time.Time     // when all stalls are over at the latest
+}
+
+// note appends an event to the log.
+func (p *player) note(e Event) {
+	e.Step, e.At = p.step, time.Since(p.begun)
+	p.log.Events = append(p.log.Events, e)
 }
 
 // link is one connection.
@@ -62,22 +74,32 @@ type link struct {
 	conn   *wire.Conn
 	seen   int    // packets taken into the log
 	tail   []byte // what was sent of a packet that is not complete
-	hold   bool   // acknowledges nothing
 	pings  int    // PINGREQ sent
 	pongs  int    // PINGRESP received
 	cut    bool   // ended by the player
 	ended  bool   // noted in the log
+
+	holds  []wire.Type // acknowledgements that it keeps back
+	held   []wire.Ack
+	code   byte   // of its PUBACK and PUBREC
+	resume func() // ends its stall
+
+	misframed bool // it has sent frames after which the broker need not go on
+	trusted   int  // packets that it had received by then
 }
 
 func (p *player) carryOut(ctx context.Context, st script.Step) {
-	if st.Op == script.Pause {
+	switch st.Op {
+	case script.Pause:
 		for end := time.Now().Add(st.Pause); time.Now().Before(end) && ctx.Err() == nil; {
-			wait(ctx, min(pumpEvery, time.Until(end)))
+			sleepUntil(ctx, end, p.arrived, nil)
 			p.pumpAll() // what is acknowledged lets more come
 		}
 		return
-	}
-	if st.Op == script.Open {
+	case script.Restart:
+		p.restart(ctx)
+		return
+	case script.Open:
 		p.open(ctx, st)
 		return
 	}
@@ -87,11 +109,19 @@ func (p *player) carryOut(ctx context.Context, st script.Step) {
 	}
 	switch st.Op {
 	case script.Send:
-		p.write(l, st.Bytes, st.Split, false)
+		p.send(ctx, l, st)
 	case script.Fence:
 		p.fence(ctx, l)
 	case script.Hold:
-		l.hold = true
+		l.holds = []wire.Type{wire.PUBACK, wire.PUBREC, wire.PUBCOMP}
+	case script.HoldPubcomp:
+		l.holds = []wire.Type{wire.PUBCOMP}
+		p.release(l)
+	case script.Acknowledge:
+		l.holds, l.code = nil, st.Code
+		p.release(l)
+	case script.Stall:
+		p.stall(ctx, l, st.Pause)
 	case script.Finish:
 		p.half(ctx, l)
 	case script.Reset:
@@ -104,31 +134,78 @@ func (p *player) carryOut(ctx context.Context, st script.Step) {
 func (p *player) open(ctx context.Context, st script.Step) {
 	index := len(p.log.Conns)
 	p.log.Conns = append(p.log.Conns, Conn{Client: st.Client, Version: st.Version})
-	conn, short, err := Dial(ctx, p.o.Address, wire.Options{Name: script.Name(st.Client), Version: st.Version, Trace: p.o.Trace}, p.o.Patience)
+	conn, short, err := Dial(ctx, p.o.Address, wire.Options{Name: script.Name(st.Client), Version: st.Version, Trace: p.o.Trace, Arrived: p.arrived}, p.o.Patience)
 	p.log.Short = p.log.Short || short
 	if err != nil {
 		if ctx.Err() == nil {
-			p.log.add(Event{Kind: Refused, Conn: index, Step: p.step})
+			p.note(Event{Kind: Refused, Conn: index})
 		}
 		return
 	}
-	l := &link{index: index, client: st.Client, conn: conn}
+	l := &link{index: index, client: st.Client, conn: conn, resume: func() {}}
 	p.links = append(p.links, l)
 	p.now[st.Client] = l
-	p.log.add(Event{Kind: Opened, Conn: index, Step: p.step})
+	p.note(Event{Kind: Opened, Conn: index})
 }
 
-// write writes bytes and notes them before: what they bring about comes behind
-// them in the log.
-func (p *player) write(l *link, b []byte, split int, auto bool) {
-	p.log.add(Event{Kind: Sent, Conn: l.index, Step: p.step, Bytes: b, Auto: auto})
+// send writes the bytes of a step, and notes them before: what they bring about comes
+// after them in the log.
+func (p *player) send(ctx context.Context, l *link, st script.Step) {
+	framed := len(st.Frames) > 0 && strings.HasPrefix(p.o.Address.URL, "ws")
+	misframed := framed && st.Misframed()
+	if misframed && !l.misframed {
+		l.misframed, l.trusted = true, l.seen
+	}
+	p.note(Event{Kind: Sent, Conn: l.index, Bytes: st.Bytes, Misframed: misframed})
+	l.follow(st.Bytes)
+	version := p.log.Conns[l.index].Version
+	b, x := p.o.Login.begin(p.o.Login.into(st.Bytes, version), version)
+	switch {
+	case framed:
+		_ = l.conn.SendFrames(st.Cut(b)...)
+	case st.Split > 0:
+		_ = l.conn.SendSplit(b, st.Split)
+	default:
+		_ = l.conn.SendBytes(b)
+	}
+	if x != nil && l.holds == nil && l.whole() {
+		p.authenticate(ctx, l, x)
+	}
+}
+
+// write sends a packet of the player's own.
+func (p *player) write(l *link, packet wire.Packet) {
+	b := packet.Append(nil, p.log.Conns[l.index].Version)
+	p.note(Event{Kind: Sent, Conn: l.index, Bytes: b, Auto: true})
 	l.follow(b)
-	b = p.o.Login.into(b, p.log.Conns[l.index].Version)
-	if split > 0 {
-		_ = l.conn.SendSplit(b, split)
+	_ = l.conn.SendBytes(b)
+}
+
+// whole tells whether the broker will read what comes next as a new packet.
+func (l *link) whole() bool { return len(l.tail) == 0 && !l.misframed }
+
+// stall has a connection read nothing for a time. A broker may hold up the other clients
+// meanwhile, so the time ends by itself.
+func (p *player) stall(ctx context.Context, l *link, d time.Duration) {
+	l.resume()
+	p.note(Event{Kind: Stalled, Conn: l.index})
+	ctx, l.resume = context.WithTimeout(ctx, d)
+	l.conn.Stall(ctx)
+	if until := time.Now().Add(d); until.After(p.stalledUntil) {
+		p.stalledUntil = until
+	}
+}
+
+// restart has the broker restarted, which ends all connections.
+func (p *player) restart(ctx context.Context) {
+	if p.o.Restart == nil {
 		return
 	}
-	_ = l.conn.SendBytes(b)
+	if p.pumpAll(); len(p.log.Conns) > 0 {
+		p.note(Event{Kind: Restarted})
+	}
+	_ = p.o.Restart(ctx) // a broker that stays away refuses the next connection
+	p.dropAll()
 }
 
 // follow keeps track of the borders of packets, and counts PINGREQ.
@@ -153,24 +230,24 @@ func (p *player) fence(ctx context.Context, l *link) {
 	if l.ended || l.cut {
 		return
 	}
-	if len(l.tail) > 0 {
+	if l.resume(); !l.whole() {
 		p.half(ctx, l)
 		return
 	}
-	p.write(l, []byte{0xc0, 0}, 0, true)
-	deadline := time.Now().Add(p.o.Patience)
+	p.write(l, wire.Pingreq{})
+	deadline := time.Now().Add(p.o.Patience + max(0, time.Until(p.stalledUntil)))
 	for {
 		arrived := p.pump(l)
 		switch {
 		case l.pongs >= l.pings:
-			p.log.add(Event{Kind: Fenced, Conn: l.index, Step: p.step})
+			p.note(Event{Kind: Fenced, Conn: l.index})
 			p.pumpAll()
 			return
 		case l.ended || ctx.Err() != nil:
 			return
 		case !sleepUntil(ctx, deadline, arrived, l.conn.Done()):
 			p.log.Idle += p.o.Patience
-			p.log.add(Event{Kind: Stuck, Conn: l.index, Step: p.step})
+			p.note(Event{Kind: Stuck, Conn: l.index})
 			p.cut(l, l.conn.Close)
 			p.pump(l)
 			return
@@ -181,7 +258,8 @@ func (p *player) fence(ctx context.Context, l *link) {
 // cut notes that the player ends a connection, or its half, and does so.
 func (p *player) cut(l *link, end func() error) {
 	l.cut = true
-	p.log.add(Event{Kind: Cut, Conn: l.index, Step: p.step})
+	p.note(Event{Kind: Cut, Conn: l.index})
+	l.resume()
 	_ = end()
 }
 
@@ -227,18 +305,21 @@ func (p *player) pump(l *link) <-chan struct{} {
 	got, arrived := l.conn.From(l.seen)
 	for _, r := range got {
 		l.seen++
-		p.log.add(Event{Kind: Received, Conn: l.index, Step: p.step, Packet: r})
+		p.note(Event{Kind: Received, Conn: l.index, Packet: r})
 		if r.Type == wire.PINGRESP {
 			l.pongs++
 		}
-		if !l.hold && !l.cut && !over && len(l.tail) == 0 {
+		if !l.cut && !over && l.whole() {
 			p.acknowledge(l, r)
 		}
 	}
 	if over {
 		l.ended = true
-		p.log.add(Event{Kind: Ended, Conn: l.index, Step: p.step})
-		p.log.Conns[l.index].Violations = l.conn.Violations()
+		p.note(Event{Kind: Ended, Conn: l.index})
+		l.resume()
+		p.log.Conns[l.index].Violations = slices.DeleteFunc(l.conn.Violations(), func(v wire.Violation) bool {
+			return l.misframed && v.Seq > l.trusted // it is not known what they answer
+		})
 	}
 	return arrived
 }
@@ -265,7 +346,31 @@ func (p *player) acknowledge(l *link, r wire.Received) {
 	default:
 		return
 	}
-	p.write(l, answer.Append(nil, p.log.Conns[l.index].Version), 0, true)
+	// A broker may retransmit what is held back.
+	if !slices.ContainsFunc(l.held, func(a wire.Ack) bool { return a.Type == answer.Type && a.ID == answer.ID }) {
+		p.answer(l, answer)
+	}
+}
+
+// answer sends an acknowledgement, or holds it back.
+func (p *player) answer(l *link, a wire.Ack) {
+	if slices.Contains(l.holds, a.Type) || l.cut || !l.whole() {
+		l.held = append(l.held, a)
+		return
+	}
+	if a.Type != wire.PUBCOMP {
+		a.Code = l.code
+	}
+	p.write(l, a)
+}
+
+// release sends the acknowledgements that need not be held back any longer.
+func (p *player) release(l *link) {
+	held := l.held
+	l.held = nil
+	for _, a := range held {
+		p.answer(l, a)
+	}
 }
 
 // rounds is how often all connections are fenced at the end, at most.
@@ -286,6 +391,10 @@ func (p *player) finish(ctx context.Context) {
 			break
 		}
 	}
+	p.dropAll()
+}
+
+func (p *player) dropAll() {
 	for _, l := range p.links {
 		if l.ended {
 			continue

@@ -5,6 +5,7 @@ package script
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -22,9 +23,16 @@ const (
 	Reset            // end the connection with a reset (RST)
 	Hold             // acknowledge nothing from here on
 	Pause            // wait
+
+	// These need format 2.
+	HoldPubcomp // acknowledge everything but PUBREL from here on
+	Acknowledge // send the acknowledgements that were held back, and all later ones
+	Stall       // read nothing for a time, or until the client's next Fence
+	Restart     // stop the broker in an orderly way, and start it again
 )
 
-// MaxClients is how many clients a script may have.
+// MaxClients is how many clients a script may have. Each can have any number of connections,
+// with any Client Identifiers.
 const MaxClients = 8
 
 // Step is one step of one client.
@@ -34,13 +42,19 @@ type Step struct {
 	Version wire.Version  // of Open
 	Bytes   []byte        // of Send
 	Split   int           // Send writes so many bytes at a time; 0 for all at once
-	Pause   time.Duration // of Pause
+	Pause   time.Duration // of Pause and Stall
+	Code    byte          // of Acknowledge: the Reason Code of each PUBACK and PUBREC in MQTT 5.0
+	Frames  []Frame       // of Send over WebSocket; none stands for one binary frame
 }
+
+// OfClient tells whether a client does the step.
+func (s Step) OfClient() bool { return s.Op != Pause && s.Op != Restart }
 
 // Equal tells whether two steps are the same.
 func (s Step) Equal(other Step) bool {
 	return s.Client == other.Client && s.Op == other.Op && s.Version == other.Version &&
-		s.Split == other.Split && s.Pause == other.Pause && bytes.Equal(s.Bytes, other.Bytes)
+		s.Split == other.Split && s.Pause == other.Pause && bytes.Equal(s.Bytes, other.Bytes) &&
+		s.Code == other.Code && slices.EqualFunc(s.Frames, other.Frames, Frame.equal)
 }
 
 // Script is a conversation.
@@ -52,12 +66,40 @@ func (s Script) Clients() []int {
 	var list []int
 	var seen [MaxClients]bool
 	for _, st := range s {
-		if st.Op != Pause && !seen[st.Client] {
+		if st.OfClient() && !seen[st.Client] {
 			seen[st.Client] = true
 			list = append(list, st.Client)
 		}
 	}
 	return list
+}
+
+// Format returns the earliest version of the text form that has all steps: 1 or 2.
+func (s Script) Format() int {
+	if s.Framed() || slices.ContainsFunc(s, func(st Step) bool { return st.Op > Pause }) {
+		return 2
+	}
+	return 1
+}
+
+// Framed tells whether the script needs a WebSocket.
+func (s Script) Framed() bool {
+	return slices.ContainsFunc(s, func(st Step) bool { return len(st.Frames) > 0 })
+}
+
+// Restarts tells whether the script restarts the broker.
+func (s Script) Restarts() bool {
+	return slices.ContainsFunc(s, func(st Step) bool { return st.Op == Restart })
+}
+
+// Duration returns the sum of the pauses.
+func (s Script) Duration() (sum time.Duration) {
+	for _, st := range s {
+		if st.Op == Pause {
+			sum += st.Pause
+		}
+	}
+	return sum
 }
 
 // Packets counts the Send steps.

@@ -25,6 +25,15 @@ import (
 //	A rst
 //	pause 20ms
 //
+// Format 2 adds these:
+//
+//	A hold pubcomp                     # no PUBCOMP from here on
+//	A ack                              # what was held back, and everything from here on
+//	A ack 80                           # the same, with this Reason Code in PUBACK and PUBREC
+//	A stall 1s                         # read nothing for so long, or until the next fence
+//	A frames binary+more:1 continuation > c0 00
+//	restart
+//
 // What follows a # is for the reader.
 
 // The bounds of a file that is read.
@@ -35,6 +44,8 @@ const (
 	// A byte takes three characters at most, and the rest of its line no more than lineRest.
 	lineRest = 160
 	maxLine  = 3*maxBytes + lineRest
+	// A frame counts as so many bytes beside its size: its text is no longer than theirs.
+	frameBytes = 32
 )
 
 var errTooLarge = fmt.Errorf("a script has at most %d steps and sends at most %d MiB: shorten it", maxSteps, maxBytes>>20)
@@ -42,7 +53,9 @@ var errTooLarge = fmt.Errorf("a script has at most %d steps and sends at most %d
 // MaxText is the most bytes that Append writes of a script that Parse takes.
 const MaxText = 3*maxBytes + maxSteps*lineRest
 
-var words = map[Op]string{Fence: "fence", Finish: "fin", Reset: "rst", Hold: "hold"}
+var words = map[Op]string{Fence: "fence", Finish: "fin", Reset: "rst", Hold: "hold", HoldPubcomp: "hold pubcomp", Acknowledge: "ack"}
+
+const stepWords = "open, >, frames, fence, fin, rst, hold, ack or stall"
 
 // Name returns the letter of a client.
 func Name(client int) string { return string(rune('A' + client)) }
@@ -51,14 +64,26 @@ func Name(client int) string { return string(rune('A' + client)) }
 func (s Script) Append(b []byte) []byte {
 	versions := map[int]wire.Version{}
 	for _, st := range s {
-		switch st.Op {
-		case Pause:
+		switch {
+		case st.Op == Pause:
 			b = fmt.Appendf(b, "pause %s\n", st.Pause)
-		case Open:
+		case st.Op == Restart:
+			b = append(b, "restart\n"...)
+		case st.Op == Stall:
+			b = fmt.Appendf(b, "%s stall %s\n", Name(st.Client), st.Pause)
+		case st.Op == Acknowledge && st.Code != 0:
+			b = fmt.Appendf(b, "%s ack %02x\n", Name(st.Client), st.Code)
+		case st.Op == Open:
 			versions[st.Client] = st.Version
 			b = fmt.Appendf(b, "%s open %s\n", Name(st.Client), VersionName(st.Version))
-		case Send:
-			b = append(append(b, Name(st.Client)...), " >"...)
+		case st.Op == Send:
+			if b = append(b, Name(st.Client)...); len(st.Frames) > 0 {
+				b = append(b, " frames"...)
+			}
+			for _, f := range st.Frames {
+				b = fmt.Appendf(b, " %s", f)
+			}
+			b = append(b, " >"...)
 			if st.Split > 0 {
 				b = strconv.AppendInt(b, int64(st.Split), 10)
 			}
@@ -167,6 +192,9 @@ func Parse(r io.Reader) (Script, error) {
 			continue
 		}
 		s = append(s, st)
+		for _, f := range st.Frames {
+			size += frameBytes + f.Size
+		}
 		if size += len(st.Bytes); len(s) > maxSteps || size > maxBytes {
 			return nil, fmt.Errorf("line %d: %w", n, errTooLarge)
 		}
@@ -180,9 +208,9 @@ func Parse(r io.Reader) (Script, error) {
 }
 
 func parseLine(line string) (st Step, ok bool, err error) {
-	// Only the bytes of a Send may be more than three words: they are read one by one.
+	// Only a Send may be more than three words: its frames and bytes are read one by one.
 	var fields []string
-	for len(fields) < 4 && (len(fields) != 2 || !strings.HasPrefix(fields[1], ">")) {
+	for len(fields) < 4 && (len(fields) != 2 || !strings.HasPrefix(fields[1], ">") && fields[1] != "frames") {
 		var word string
 		if word, line, err = nextWord(line); err != nil {
 			return st, false, err
@@ -200,25 +228,61 @@ func parseLine(line string) (st Step, ok bool, err error) {
 			return st, false, errors.New("write pause and a time, such as pause 20ms")
 		}
 		st.Op = Pause
-		st.Pause, err = time.ParseDuration(fields[1])
-		if err != nil || st.Pause < 0 || st.Pause > maxPause {
-			err = fmt.Errorf("pause %.40q: write a time from 0 to %s, such as 20ms", fields[1], maxPause)
-		}
+		err = st.parseTime("pause", fields[1])
 		return st, err == nil, err
+	}
+	if fields[0] == "restart" {
+		if len(fields) != 1 {
+			return st, false, errors.New("write restart alone on its line")
+		}
+		return Step{Op: Restart}, true, nil
 	}
 	if len(fields[0]) != 1 || fields[0][0] < 'A' || fields[0][0] >= 'A'+MaxClients {
 		return st, false, fmt.Errorf("%.40q is not a client: they are called A to %s", fields[0], Name(MaxClients-1))
 	}
 	st.Client = int(fields[0][0] - 'A')
 	if len(fields) == 1 {
-		return st, false, fmt.Errorf("client %s does nothing: write open, >, fence, fin, rst or hold", fields[0])
+		return st, false, fmt.Errorf("client %s does nothing: write %s", fields[0], stepWords)
 	}
 	if count, sends := strings.CutPrefix(fields[1], ">"); sends {
 		err = st.parseSend(count, line)
+	} else if fields[1] == "frames" {
+		err = st.parseFrames(line)
 	} else {
 		err = st.parseOp(fields[1], fields[2:])
 	}
 	return st, err == nil, err
+}
+
+func (st *Step) parseTime(op, text string) (err error) {
+	if st.Pause, err = time.ParseDuration(text); err != nil || st.Pause < 0 || st.Pause > maxPause {
+		return fmt.Errorf("%s %.40q: write a time from 0 to %s, such as 20ms", op, text, maxPause)
+	}
+	return nil
+}
+
+// maxFrames bounds those of one step.
+const maxFrames = 64
+
+// parseFrames reads the frames of a Send, and then its bytes.
+func (st *Step) parseFrames(rest string) error {
+	for {
+		word, after, err := nextWord(rest)
+		if err != nil {
+			return err
+		}
+		count, sends := strings.CutPrefix(word, ">")
+		switch f, ok := parseFrame(word); {
+		case sends && len(st.Frames) > 0:
+			return st.parseSend(count, after)
+		case sends || word == "" || len(st.Frames) == maxFrames:
+			return fmt.Errorf("write 1 to %d frames, > and the bytes, such as frames binary:1 binary > c0 00", maxFrames)
+		case !ok:
+			return fmt.Errorf("%.40q is not a frame: write an opcode, attributes and a size, such as binary+more:3", word)
+		default:
+			st.Frames, rest = append(st.Frames, f), after
+		}
+	}
 }
 
 func (st *Step) parseOp(op string, rest []string) error {
@@ -232,13 +296,26 @@ func (st *Step) parseOp(op string, rest []string) error {
 		}
 		return nil
 	}
+	if op == "stall" {
+		st.Op = Stall
+		return st.parseTime(op, strings.Join(rest, " "))
+	}
+	if op == "ack" && len(rest) > 0 {
+		code, err := hex.DecodeString(strings.Join(rest, " "))
+		if err != nil || len(code) != 1 {
+			return errors.New("write ack alone, or with a Reason Code in hex, such as ack 80")
+		}
+		st.Op, st.Code = Acknowledge, code[0]
+		return nil
+	}
+	op = strings.Join(append([]string{op}, rest...), " ")
 	for code, word := range words {
-		if word == op && len(rest) == 0 {
+		if word == op {
 			st.Op = code
 			return nil
 		}
 	}
-	return fmt.Errorf("%.40q is not a step: write open, >, fence, fin, rst or hold", op)
+	return fmt.Errorf("%.40q is not a step: write %s", op, stepWords)
 }
 
 func (st *Step) parseSend(count, rest string) error {

@@ -23,6 +23,56 @@ var sample = Script{
 	{Client: 0, Op: Reset},
 }
 
+// later has each step of format 2.
+const later = `A hold pubcomp
+A ack
+A ack 80
+B stall 1s
+restart
+B frames binary+more:1 ping:2 continuation > c0 00  # PINGREQ
+B frames 0x3+slow+unmasked+wide+rsv=4+length=9 close >2 c0 00  # PINGREQ
+`
+
+func TestOnlyTheLaterStepsNeedFormat2(t *testing.T) {
+	if sample.Format() != 1 {
+		t.Error("the released steps need format 2")
+	}
+	for line := range strings.Lines(later) {
+		s, err := Parse(strings.NewReader(line))
+		if err != nil || s.String() != line || s.Format() != 2 {
+			t.Errorf("%q is read as %q in format %d: %v", line, s, s.Format(), err)
+		}
+	}
+}
+
+func TestFramesCarryTheBytes(t *testing.T) {
+	for text, want := range map[string]struct {
+		payloads  string
+		misframed bool
+	}{
+		"binary":                            {"abc", false},
+		"binary:1 binary binary:1":          {"a||bc", false},
+		"binary+more:9 continuation":        {"abc|", false},
+		"binary+more:1 ping:3 continuation": {"a|\x03\xe8.|bc", true},
+		"binary+more":                       {"abc", true},
+		"binary:2 continuation":             {"ab|c", true},
+		"text":                              {"abc", true},
+		"binary+unmasked":                   {"abc", true},
+	} {
+		s, err := Parse(strings.NewReader("A frames " + text + ` > "abc"`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var payloads []string
+		for _, f := range s[0].Cut(s[0].Bytes) {
+			payloads = append(payloads, string(f.Payload))
+		}
+		if got := strings.Join(payloads, "|"); got != want.payloads || s[0].Misframed() != want.misframed {
+			t.Errorf("%s: %q, misframed: %v", text, got, s[0].Misframed())
+		}
+	}
+}
+
 func TestTextIsReadBack(t *testing.T) {
 	got, err := Parse(strings.NewReader(sample.String()))
 	if err != nil {
@@ -60,21 +110,28 @@ func TestTextIsReadable(t *testing.T) {
 
 func TestBrokenTextIsExplained(t *testing.T) {
 	for text, want := range map[string]string{
-		"Z open 5":          "line 1: \"Z\" is not a client",
-		"A":                 "does nothing",
-		"\n\nA dance":       "line 3: \"dance\" is not a step",
-		"A open 4":          "open 5 or open 3.1.1",
-		"A > zz":            "not hex",
-		"A > 61*x":          "how many times",
-		"A > 61*99999999":   "how many times",
-		`A > "abc`:          "no closing quote",
-		"A >0 61":           "at a time",
-		"pause":             "pause 20ms",
-		"pause 3h":          "from 0 to 10s",
-		"pause x":           "such as 20ms",
-		"A fence now":       "not a step",
-		"A > 6":             "not hex",
-		"Aopen 5 # comment": "not a client",
+		"Z open 5":                "line 1: \"Z\" is not a client",
+		"A":                       "does nothing",
+		"\n\nA dance":             "line 3: \"dance\" is not a step",
+		"A open 4":                "open 5 or open 3.1.1",
+		"A > zz":                  "not hex",
+		"A > 61*x":                "how many times",
+		"A > 61*99999999":         "how many times",
+		`A > "abc`:                "no closing quote",
+		"A >0 61":                 "at a time",
+		"pause":                   "pause 20ms",
+		"pause 3h":                "from 0 to 10s",
+		"pause x":                 "such as 20ms",
+		"A fence now":             "not a step",
+		"A stall":                 "such as 20ms",
+		"A ack 800":               "such as ack 80",
+		"restart A":               "alone on its line",
+		"A frames > c0":           "1 to 64 frames",
+		"A frames binary":         "1 to 64 frames",
+		"A frames binary+rsv=8 >": "not a frame",
+		"A frames blob > c0":      "not a frame",
+		"A > 6":                   "not hex",
+		"Aopen 5 # comment":       "not a client",
 	} {
 		if _, err := Parse(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v, want %q in it", text, err, want)
@@ -96,7 +153,7 @@ func TestAScriptBeyondTheLimitsIsRefused(t *testing.T) {
 
 func TestAnErrorIsShortWhateverTheLine(t *testing.T) {
 	long := strings.Repeat("z", 10_000)
-	for _, text := range []string{long, "A " + long, "A >" + long, "A > " + long, "A > 61*" + long, "pause " + long} {
+	for _, text := range []string{long, "A " + long, "A >" + long, "A > " + long, "A > 61*" + long, "pause " + long, "A frames " + long, "A stall " + long} {
 		if _, err := Parse(strings.NewReader(text)); err == nil || len(err.Error()) > 200 {
 			t.Errorf("%.20q: %.300v", text, err)
 		}
@@ -106,6 +163,7 @@ func TestAnErrorIsShortWhateverTheLine(t *testing.T) {
 // FuzzParse holds that whatever is read is printed so that it reads the same.
 func FuzzParse(f *testing.F) {
 	f.Add(sample.String())
+	f.Add(later)
 	f.Add("A > 10 0004 \"MQ\\x00T\" 61*12 # x\r\n\npause 1s\nH rst")
 	f.Fuzz(func(t *testing.T, text string) {
 		s, err := Parse(strings.NewReader(text))

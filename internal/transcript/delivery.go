@@ -37,6 +37,9 @@ type Flight struct {
 
 	owedOn  *Conn // where the client has yet to complete it
 	repeats bool
+	// received tells that one PUBREC has said success. The server may not have read a rejection
+	// on an earlier connection.
+	received bool
 }
 
 func (t *Transcript) deliver(c *Conn, at Place, p wire.Publish) {
@@ -101,7 +104,7 @@ func (c *Conn) expectAck(at Place, f *Flight) {
 // released notes a PUBREL of the server.
 func (t *Transcript) released(c *Conn, at Place, p wire.Ack) {
 	f := c.Session.flights[p.ID]
-	if f == nil || f.First.Packet.QoS != 2 || f.Acked == Never || f.Rejected {
+	if f == nil || f.First.Packet.QoS != 2 || !f.received {
 		if f != nil && f.First.Packet.QoS == 2 && c.Session.Doubt > at {
 			c.Premature = f
 		}
@@ -138,6 +141,7 @@ func (c *Conn) acknowledge(at Place, p wire.Ack) {
 	case p.Type == acknowledgement(f.First.Packet.QoS) && (f.Acked == Never || f.repeats):
 		f.Acked, f.Rejected = min(f.Acked, at), f.Rejected || p.Code >= 0x80
 		if p.Type == wire.PUBREC && p.Code < 0x80 {
+			f.received = true
 			return
 		}
 	default:

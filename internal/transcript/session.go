@@ -14,6 +14,8 @@ type Session struct {
 	Conns  []*Conn
 	// Doubt is the place from which the state is not known.
 	Doubt Place
+	// Stalled tells that the client has stopped reading at some time.
+	Stalled bool
 
 	filters      map[string]*Filter
 	wildcards    bool

@@ -110,7 +110,14 @@ func (t *Transcript) conn(s wire.Step) *Conn {
 func (t *Transcript) step(c *Conn, at Place, s wire.Step) {
 	switch s.Kind {
 	case wire.StepSent:
+		if s.Misframed {
+			c.doubt(at)
+			c.Server.Unread = min(c.Server.Unread, at)
+		}
 		t.sent(c, at, s.Bytes)
+	case wire.StepStalled:
+		c.excuse(at)
+		c.Session.Stalled = true
 	case wire.StepReceived:
 		t.received(c, at, s.Packet)
 	case wire.StepWaited:

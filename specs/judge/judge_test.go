@@ -397,6 +397,22 @@ var permitted = map[string]func(s *stage){
 	"PUBREL above the Maximum QoS": func(s *stage) {
 		s.open("c1").get(wire.Connack{Properties: wire.Properties{number(wire.MaximumQoS, 1)}}).send(ack(wire.PUBREL, 9)).ended()
 	},
+	"a client that has stopped reading loses a message and its connection": func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 1).step(wire.Step{Kind: wire.StepStalled})
+		s.connect("c2").publish(msg("m", 1))
+		sub.wait(wire.PUBLISH).ended()
+	},
+	"frames that a server need not read": func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 1)
+		s.connect("c2").step(wire.Step{Kind: wire.StepSent, Bytes: wire.Bytes(s.version, msg("m", 1)), Misframed: true}).wait(wire.PUBACK).ended()
+		sub.deliver(msg("garbled", 1))
+	},
+	"a rejection was not read before the take-over": func(s *stage) {
+		sub, _ := inFlight(s, 2)
+		again := s.open("c1", persistent)
+		sub.send(wire.Ack{Type: wire.PUBREC, ID: 1, Code: 0x80})
+		again.get(wire.Connack{Flags: 1}).get(dup(msg("m", 2))).send(ack(wire.PUBREC, 1)).get(ack(wire.PUBREL, 1))
+	},
 	"QoS 0 is lost": func(s *stage) { s.connect("c1").subscribe(topic, 1).publish(msg("m", 0)).wait(wire.PUBLISH) },
 	"a window of one": func(s *stage) {
 		sub, pub := inFlight(s, 1)
@@ -475,6 +491,21 @@ var permitted = map[string]func(s *stage){
 		s.connect("c1").send(subscribeP).wait(wire.SUBACK)
 		s.history.Truncated = true
 	},
+}
+
+// The fuzzer's profile has no patience, and a time in which things take effect.
+func TestAWillTakesEffectWithinSettle(t *testing.T) {
+	p := profile
+	p.Patience, p.Settle = 0, 2*time.Second
+	for after, want := range map[time.Duration]int{time.Second: 0, 3 * time.Second: 1} {
+		s := &stage{version: wire.V5}
+		s.connect("c1", will()).cut()
+		s.now += after
+		s.connect("c2").subscribe(topic, 1).deliver(msg("will", 1))
+		if got := Judge(s.history, p); len(got) != want {
+			t.Errorf("a will reaches a subscription that is made %s after the close: %+v", after, got)
+		}
+	}
 }
 
 func TestPermittedBehaviourIsNotAccused(t *testing.T) {

@@ -12,7 +12,11 @@ import (
 const leastQueue = 50
 
 // crowded tells whether the queue of a Session may have been full since a message was published.
+// For a client that does not read, a server may have room for much less.
 func (j *judge) crowded(to *session, m *message) bool {
+	if to.Stalled {
+		return true
+	}
 	if len(j.Messages)+len(j.Deliveries) <= leastQueue {
 		return false
 	}

@@ -46,7 +46,7 @@ func (j *judge) settled(m *message, at place) bool {
 	case m.Doubtful() || j.Second <= 0:
 		return false
 	case m.Will:
-		return len(m.Content.Messages) == 1 && j.settledAt(m.Seen, at) || j.overdue(j.willDue(m), at, j.willLeisure(m))
+		return len(m.Content.Messages) == 1 && j.settledAt(m.Seen, at) || j.overdue(j.willDue(m), at, j.willLeisure(m)+max(0, j.Settle-j.Patience))
 	case m.Packet.QoS == 0:
 		return j.settledAt(m.Conn.RoundTrip(m.At), at)
 	}

@@ -1,13 +1,9 @@
 package probe
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
-	"regexp"
-	"sync"
+	"errors"
 
-	"github.com/xdg-go/scram"
-
+	"github.com/mqttcheck/mqttcheck/internal/auth"
 	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -75,77 +71,21 @@ func (b *Broker) EachMethod(do func(b *Broker, m AuthMethod)) {
 	}
 }
 
-// A broker must not keep the tester busy for long.
-var (
-	iterations = regexp.MustCompile(`,i=0*([0-9]+)`)
-	maxDigits  = len("999999")
-)
-
-var scrams = map[string]scram.HashGeneratorFcn{"SCRAM-SHA-1": scram.SHA1, "SCRAM-SHA-256": scram.SHA256, "SCRAM-SHA-512": scram.SHA512}
-
 // Exchange returns a new exchange under the method.
 func (m AuthMethod) Exchange() *Exchange {
-	x := &Exchange{Method: m}
-	hash, isScram := scrams[m.Name]
-	switch {
-	case m.Steps != nil:
-		x.next = steps(m.Steps)
-	case isScram:
-		client, err := m.scramClient(hash)
-		if err != nil {
-			SkipFor("needs a user name and password that are valid for %s: %s", m.Name, setup.AddSteps("username and password"))
-		}
-		conversation := client.NewConversation()
-		x.next = func(data []byte) []byte {
-			if n := iterations.FindSubmatch(data); n != nil && len(n[1]) > maxDigits {
-				Inconclusive("the broker asks for %s rounds of %s", n[1], m.Name)
-			}
-			answer, err := conversation.Step(string(data))
-			if err != nil {
-				Inconclusive("the broker's data are not valid for %s: %v", m.Name, err)
-			}
-			return []byte(answer)
-		}
-	case m.Name == "mqttcheck-hmac":
-		x.next = m.hmac
-	default:
+	next, err := auth.Method{Name: m.Name, Username: m.Username, Password: m.Password, Steps: m.Steps}.Begin()
+	if errors.Is(err, auth.ErrLogin) {
+		SkipFor("needs a user name and password that are valid for %s: %s", m.Name, setup.AddSteps("username and password"))
+	} else if err != nil {
 		SkipFor("needs the client's data for the method %q: %s", m.Name, setup.AddSteps("steps"))
 	}
-	return x
-}
-
-// scramClients holds one for each method, user and password: it remembers the keys that
-// it has derived, at thousands of rounds each.
-var scramClients sync.Map
-
-func (m AuthMethod) scramClient(hash scram.HashGeneratorFcn) (*scram.Client, error) {
-	client, err := hash.NewClient(m.Username, m.Password, "")
-	if err != nil {
-		return nil, err
-	}
-	first, _ := scramClients.LoadOrStore([3]string{m.Name, m.Username, m.Password}, client)
-	return first.(*scram.Client), nil
-}
-
-func steps(list [][]byte) func([]byte) []byte {
-	return func([]byte) []byte {
-		if len(list) == 0 {
-			return nil
+	return &Exchange{Method: m, next: func(data []byte) []byte {
+		answer, err := next(data)
+		if err != nil {
+			Inconclusive("%v", err)
 		}
-		first := list[0]
-		list = list[1:]
-		return first
-	}
-}
-
-// hmac is the client of mqttcheck-hmac: the server begins.
-func (m AuthMethod) hmac(challenge []byte) []byte {
-	if challenge == nil {
-		return nil
-	}
-	mac := hmac.New(sha256.New, []byte(m.Password))
-	mac.Write(challenge)
-	return mac.Sum(nil)
+		return answer
+	}}
 }
 
 // Begin returns the properties that begin the exchange, in CONNECT or in AUTH

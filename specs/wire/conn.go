@@ -93,8 +93,9 @@ type Conn struct {
 	name    string
 	version Version
 	trace   *Trace
-	index   int         // in the history of the trace
-	over    atomic.Bool // the history has the end of the connection
+	index   int                             // in the history of the trace
+	stalled atomic.Pointer[context.Context] // the reader waits until it is done
+	over    atomic.Bool                     // the history has the end of the connection
 	nc      net.Conn
 	done    chan struct{}
 	notify  chan<- struct{}
@@ -246,6 +247,13 @@ func (c *Conn) Reset() error {
 	}
 	_ = c.Close()
 	return nil
+}
+
+// Stall has the client read nothing until the context is done, but for the packet that it is
+// reading. Close and Reset wait for that too.
+func (c *Conn) Stall(ctx context.Context) {
+	c.trace.step(Step{Kind: StepStalled, Conn: c.index, Event: c.trace.note(c.name, "the client stops reading")})
+	c.stalled.Store(&ctx)
 }
 
 // Done is closed when the connection has ended, from either side, and all

@@ -63,6 +63,7 @@ const (
 	StepCut                 // the client closed or reset the connection
 	StepEnded               // the server closed the connection, or it broke
 	StepRestarted           // the server was restarted; Conn means nothing
+	StepStalled             // the client stopped reading for a time
 )
 
 // Step is one thing that happened on a connection.
@@ -77,6 +78,8 @@ type Step struct {
 	Packet  Received
 	Awaited []Type
 	Wait    time.Duration
+	// Misframed tells that a server need not read Bytes from the WebSocket frames that they were in.
+	Misframed bool
 }
 
 // History returns what has happened so far.

@@ -23,6 +23,9 @@ func (c *Conn) read() {
 	for err == nil {
 		err = c.readPacket(in)
 		c.signal()
+		if stalled := c.stalled.Load(); stalled != nil && err == nil {
+			<-(*stalled).Done()
+		}
 	}
 	_ = c.nc.Close()
 	c.mu.Lock()

@@ -2,11 +2,13 @@ package wire
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/url"
 	"slices"
@@ -41,12 +43,44 @@ func (op Opcode) String() string {
 	return fmt.Sprintf("0x%x", byte(op))
 }
 
-// WSFrame is one WebSocket frame as a client sends it, masked.
+// WSFrame is one WebSocket frame as a client sends it.
 type WSFrame struct {
 	Op      Opcode
 	More    bool // further frames of the message follow: FIN is 0
 	Slow    bool // its header goes out one byte at a time
 	Payload []byte
+
+	// These violate RFC 6455.
+	Unmasked bool
+	Reserved byte   // RSV1 to RSV3 as a number
+	Wide     bool   // the length takes 64 bits, however small it is
+	Length   uint64 // is announced in place of the true length, unless it is 0
+}
+
+// bytes returns the frame as it is written.
+func (f WSFrame) bytes() []byte {
+	b := []byte{f.Reserved&7<<4 | byte(f.Op)&0x0f, 0}
+	if !f.More {
+		b[0] |= 0x80
+	}
+	switch n := cmp.Or(f.Length, uint64(len(f.Payload))); {
+	case f.Wide || n > math.MaxUint16:
+		b[1] = 127
+		b = binary.BigEndian.AppendUint64(b, n)
+	case n > 125:
+		b[1] = 126
+		b = binary.BigEndian.AppendUint16(b, uint16(n))
+	default:
+		b[1] = byte(n)
+	}
+	if f.Unmasked {
+		return append(b, f.Payload...)
+	}
+	mask := ws.NewMask()
+	b[1] |= 0x80
+	b = slices.Concat(b, mask[:], f.Payload)
+	ws.Cipher(b[len(b)-len(f.Payload):], mask, 0)
+	return b
 }
 
 // Limits of a WebSocket against a hostile broker.
@@ -203,14 +237,7 @@ func (s *webSocket) send(frames []WSFrame) error {
 func (s *webSocket) put(frames ...WSFrame) error {
 	var all []byte
 	for _, f := range frames {
-		raw := ws.Frame{
-			Header:  ws.Header{Fin: !f.More, OpCode: ws.OpCode(f.Op), Length: int64(len(f.Payload))},
-			Payload: slices.Clone(f.Payload),
-		}
-		b, err := ws.CompileFrame(ws.MaskFrameInPlace(raw))
-		if err != nil {
-			return err
-		}
+		b := f.bytes()
 		for f.Slow && len(b) > len(f.Payload) {
 			if _, err := s.Conn.Write(append(all, b[0])); err != nil {
 				return err
