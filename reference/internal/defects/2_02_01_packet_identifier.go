@@ -56,8 +56,8 @@ var packetIdentifierDefects = []Defect{
 		Name: "packet-id-constant", Shows: Run,
 		About: "All messages in flight have the same Packet Identifier.",
 		Breaks: []string{
-			"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v5/MQTT-4.4.0-1", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
-			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1", "v5/MQTT-3.3.1-1", "v311/MQTT-3.3.1-1",
+			"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4", "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1",
+			"v5/MQTT-4.3.2-1", "v5/MQTT-4.3.3-1",
 		},
 		apply: func(f *faults) { f.packetID = func(uint16) uint16 { return 1 } },
 	},
