@@ -22,7 +22,7 @@ func (s *Server) acknowledge(c *Conn, p *packet.Ack) {
 		switch {
 		// a client that gets retransmissions may answer twice
 		case s.Policy.UnknownAcks == policy.UnknownAcksClose && (c.IsV5() || s.Policy.Reminders != policy.Reminders311):
-			s.Fail(c, packet.ProtocolError, "nothing is open under this Packet Identifier")
+			s.Fail(c, packet.ProtocolError, "nothing is in flight with this Packet Identifier")
 		case p.Kind == packet.PUBREC:
 			s.unknownPubrec(c, p)
 		case s.faults.RaisesQuota:

@@ -174,6 +174,6 @@ func (s *Server) WithinReceiveMaximum(c *Conn, p *packet.Publish) bool {
 	if !c.IsV5() || c.Incoming[p.ID] || len(c.Incoming) < s.limits.Receive {
 		return true
 	}
-	s.Fail(c, packet.ReceiveMaximumExceeded, "more publications are open than this server allows")
+	s.Fail(c, packet.ReceiveMaximumExceeded, "more messages are in flight than the Receive Maximum")
 	return false
 }

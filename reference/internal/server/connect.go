@@ -13,7 +13,7 @@ func (s *Server) connectPacket(c *Conn, decoded packet.Packet, err error) {
 	p, _ := decoded.(*packet.Connect)
 	if c.State != AwaitingConnect {
 		// [v311/MQTT-3.1.0-2] [v5/MQTT-3.1.0-2] [v5/MQTT-3.2.0-2]
-		s.Fail(c, packet.ProtocolError, "CONNECT came a second time")
+		s.Fail(c, packet.ProtocolError, "a second CONNECT arrived")
 		return
 	}
 	if err != nil {
