@@ -16,6 +16,8 @@ type Campaign struct {
 	Notes  []string `json:"notes,omitempty"`  // what was not checked, or not reported
 	Tables []Table  `json:"tables,omitempty"` // further figures, which only the page shows
 	Unseen []string `json:"unseen,omitempty"` // its entries in the baseline that it did not meet, with their reasons
+
+	Timeline []Interval `json:"timeline,omitempty"` // of a soak test: its rate and its faults
 }
 
 // campaignKinds are the commands that have a [Campaign]. In a baseline they stand in
@@ -40,7 +42,7 @@ type Fault struct {
 	Keys []string
 	// Statement is the key of the statement that it violates, if there is one.
 	Statement string
-	// Cause is that of the judge. Faults without a Title that have the same cause become one finding.
+	// Cause is that of the judge. Faults of a statement with the same title and cause become one finding.
 	Cause string
 	// Title says what the broker did. Without one, the statement and the marks of the trace decide.
 	Title              string
@@ -68,20 +70,20 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 	for _, fault := range faults {
 		f, o := r.addFault(fault)
 		f.accept(c.Kind, info.Known)
-		if o == nil || fault.Title != "" {
+		if o == nil {
 			r.Findings = append(r.Findings, f)
 			continue
 		}
-		g := group{o.cause.id + " " + fault.Cause + " " + string(f.Severity), f.Known}
+		g := group{cmp.Or(fault.Title, o.cause.id) + " " + fault.Cause + " " + string(f.Severity), f.Known}
 		i, grouped := index[g]
 		if !grouped {
 			i, r.Findings = len(r.Findings), append(r.Findings, f)
 		}
 		index[g], offences[i] = i, append(offences[i], o)
 		all := &r.Findings[i]
-		all.Title = o.cause.titleOf(offences[i])
+		all.Title = cmp.Or(fault.Title, o.cause.titleOf(offences[i]))
 		if grouped {
-			all.Checks = append(all.Checks, f.Checks...)
+			all.Checks = slices.Compact(append(all.Checks, f.Checks...))
 			if !slices.Contains(all.Statements, fault.Statement) {
 				all.Statements = append(all.Statements, fault.Statement)
 			}
@@ -174,13 +176,18 @@ func (r *Result) compareCampaign(file string, known []Known) {
 
 // campaignExitCode is exitCode for a campaign, which goes on after a death if it can.
 func (r Result) campaignExitCode(baseline bool) int {
+	soak := r.Campaign.Kind == "soak" // it cannot, and has the codes of a run
 	switch failures, known, _ := r.triage(); {
 	case r.Run.Interrupted:
 		return exitInterrupted
+	case soak && r.Run.BrokerGone:
+		return exitBroker
 	case len(failures) > 0 || !baseline && len(known) > 0:
 		return exitFail
 	case r.Run.BrokerGone:
 		return exitBroker
+	case soak && r.Run.Partial:
+		return exitUnsure
 	}
 	return 0
 }
@@ -241,6 +248,7 @@ func (r Result) campaignFacts() []pair {
 
 // campaign prints the facts and notes of a campaign.
 func (t *textReport) campaign() {
+	t.timeline()
 	facts := t.r.campaignFacts()
 	for _, p := range facts {
 		t.field(p.Name, p.Value)

@@ -21,6 +21,7 @@ func (t *textReport) everything() {
 		t.finding(i+1, f, complete)
 	}
 	if t.r.Campaign != nil {
+		t.leftovers()
 		t.campaign()
 		t.conclusion()
 		return

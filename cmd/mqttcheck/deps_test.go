@@ -71,6 +71,9 @@ var arrows = map[string][]string{
 	"fuzz/finding":  {"fuzz/script"},
 	"fuzz/campaign": {"fuzz/...", "internal/proc", "specs/wire"},
 
+	"internal/soak":        {"internal/control", "internal/message", "internal/preflight", "internal/protocol", "internal/soak/ledger", "internal/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
+	"internal/soak/ledger": {"internal/words", "specs/wire"},
+
 	// The engine. It knows a broker by its address, and no exit code.
 	"specs/runner":       {"internal/manners", "internal/setup", "internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},

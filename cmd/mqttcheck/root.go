@@ -74,6 +74,7 @@ func (a *app) commands() []*cobra.Command {
 		a.probeCommand(),
 		a.fuzzCommand(),
 		a.replayCommand(),
+		a.soakCommand(),
 		a.listCommand(),
 		a.explainCommand(),
 		newReport(),

@@ -18,7 +18,7 @@ type Defect struct {
 	Breaks []string
 	// About says in one sentence what the server does wrong.
 	About string
-	// Shows tells how it shows: Run, Warn, Hook, Deep, Fuzz, Incident or Rare.
+	// Shows tells how it shows: Run, Warn, Hook, Deep, Fuzz, Soak, Incident or Rare.
 	Shows string
 	// HarmsOthers says that under it a client can disturb others by what checks do
 	// side by side, so that a run blames the right check only with one at a time.
@@ -36,6 +36,7 @@ const (
 
 	Deep     = defects.Deep     // a run with --depth deep fails
 	Incident = defects.Incident // the broker dies, stalls or stops routing, and a run names the check
+	Soak     = defects.Soak     // a soak test finds it
 	Rare     = defects.Rare     // a run may miss it
 )
 

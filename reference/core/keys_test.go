@@ -83,7 +83,7 @@ func TestDefectsAreWellFormed(t *testing.T) {
 				t.Errorf("%s names %s twice", d.Name, key)
 			}
 		}
-		if !slices.Contains([]string{Run, Warn, Hook, Deep, Fuzz, Incident, Rare}, d.Shows) {
+		if !slices.Contains([]string{Run, Warn, Hook, Deep, Fuzz, Soak, Incident, Rare}, d.Shows) {
 			t.Errorf("%s shows as %q", d.Name, d.Shows)
 		}
 		if !strings.HasSuffix(d.About, ".") || strings.ContainsAny(d.About, "\t\n") {

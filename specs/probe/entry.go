@@ -89,8 +89,8 @@ func redactTree(trace *wire.Trace, node any) any {
 // reference broker calls itself and its user so.
 const toolName = "mqttcheck"
 
-// privacy returns what the reports of a run on the target must not show.
-func (t Target) privacy() wire.Privacy {
+// Privacy returns what the reports of a run on the target must not show.
+func (t Target) Privacy() wire.Privacy {
 	var secrets []string
 	login := func(user, password string) {
 		if user != toolName {

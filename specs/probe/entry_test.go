@@ -19,7 +19,7 @@ func TestNoEntryShowsASecretOfTheTarget(t *testing.T) {
 		Users:       &Users{Username: "secret-6", Password: "secret-7", Other: &Login{Username: "secret-8", Password: "secret-9"}},
 		AuthMethods: []AuthMethod{{Username: "secret-a", Password: "secret-b", Steps: [][]byte{nil, []byte("secret-c")}}},
 	}
-	trace := wire.NewPrivateTrace(target.withDefaults().privacy())
+	trace := wire.NewPrivateTrace(target.withDefaults().Privacy())
 	secrets := []string{"secret/1", "secret%2F1"}
 	for _, c := range "23456789abc" {
 		secrets = append(secrets, "secret-"+string(c))

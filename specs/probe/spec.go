@@ -141,7 +141,7 @@ var shedding = []byte{0x89, 0x8b, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f}
 
 func newSpec(t Target) *spec {
 	return &spec{
-		trace:    wire.NewPrivateTrace(t.privacy()),
+		trace:    wire.NewPrivateTrace(t.Privacy()),
 		started:  time.Now(),
 		sessions: map[stored][]*Client{},
 		retained: map[place][]retention{},

@@ -150,7 +150,7 @@ func TestReferenceConforms(t *testing.T) {
 
 // provable returns the defects that show in a run of the suite.
 func provable() []core.Defect {
-	return slices.DeleteFunc(slices.Clone(core.CurrentDefects()), func(d core.Defect) bool { return d.Shows == core.Fuzz })
+	return slices.DeleteFunc(slices.Clone(core.CurrentDefects()), func(d core.Defect) bool { return d.Shows == core.Fuzz || d.Shows == core.Soak })
 }
 
 // chosenDefects returns a share of the provable defects, as far as -run leaves them: each

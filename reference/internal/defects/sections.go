@@ -48,4 +48,5 @@ var sections = [][]Defect{
 	errorDefects,
 	webSocketDefects,
 	conformanceDefects,
+	soakDefects,
 }

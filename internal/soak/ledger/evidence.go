@@ -1,0 +1,169 @@
+package ledger
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Conn is a network connection. It does not change once it is accepted.
+type Conn struct {
+	Client  string // the name of its client, as in Member
+	Name    string
+	Version wire.Version
+	Opening []Event // CONNECT and CONNACK
+}
+
+// Kind is what an Event is.
+type Kind byte
+
+// The kinds of events. The zero Event is none, and is never recorded.
+const (
+	Sent     Kind = iota + 1 // Bytes were sent to the broker
+	Received                 // Bytes are a packet of the broker
+	Note                     // Bytes are a text
+	Missing                  // Bytes name what did not arrive
+)
+
+// Fault is something that is done to a connection or to the broker.
+type Fault string
+
+// The faults.
+const (
+	Cut      Fault = "cut"
+	TakeOver Fault = "takeover"
+	Stall    Fault = "stall"
+	Move     Fault = "move"
+	Restart  Fault = "restart"
+	Kill     Fault = "kill"
+)
+
+// Event is a packet, or something that happened. No two have the same time.
+type Event struct {
+	At    time.Duration
+	Conn  *Conn // nil for what happened to the broker
+	Bytes []byte
+	Kind  Kind
+	Fault Fault // of a note
+	Role  wire.Role
+}
+
+func (e Event) as(role wire.Role) Event {
+	e.Role = role
+	return e
+}
+
+func (e Event) is(kind Kind, packet wire.Type) bool {
+	return e.Kind == kind && wire.Type(e.Bytes[0]>>4) == packet
+}
+
+// maxEvents bounds the events of one message.
+const maxEvents = 48
+
+// Record keeps a packet with its message. Whether that is lost is known only much later.
+func (t *Topic) Record(id ID, e Event) {
+	if id.N > 0 {
+		t.find(id).record(e)
+	}
+}
+
+// Packets returns what is kept of a message at its publisher.
+func (t *Topic) Packets(id ID) []Event {
+	return t.evidence(t.find(id), nil, math.MaxInt64)
+}
+
+func (m *message) record(e Event) {
+	if m != nil && e.Kind != 0 && len(m.events) < maxEvents {
+		m.events = append(m.events, e)
+	}
+}
+
+// Happened keeps an event of a connection or of the broker with each message that it may concern.
+func (t *Topic) Happened(e Event) {
+	for _, s := range t.streams {
+		for _, m := range s.open {
+			m.record(e)
+		}
+		for _, m := range s.recent[max(0, len(s.recent)-t.credit):] {
+			m.record(e)
+		}
+	}
+}
+
+// interrupted reports whether a connection met a fault while the ledger had the message.
+func (m *message) interrupted(c *Conn) bool {
+	return slices.ContainsFunc(m.events, func(e Event) bool { return e.Conn == c && e.Kind == Note && e.Fault != Stall })
+}
+
+// circumstance returns the first fault that met the message on its way to some members.
+func (m *message) circumstance(to []*member, until time.Duration) Fault {
+	for _, e := range m.events {
+		if e.Fault != "" && e.At <= until && (e.Conn == nil || among(to, e.Conn)) {
+			return e.Fault
+		}
+	}
+	return ""
+}
+
+func among(members []*member, c *Conn) bool {
+	return slices.ContainsFunc(members, func(m *member) bool { return m.Name == c.Client })
+}
+
+// publication returns the first PUBLISH of a message, marked as a trigger.
+func (m *message) publication() []Event {
+	if m == nil {
+		return nil
+	}
+	for _, e := range m.events {
+		if e.is(Sent, wire.PUBLISH) {
+			return []Event{e.as(wire.RoleTrigger)}
+		}
+	}
+	return nil
+}
+
+// acknowledgement returns the PUBACK or PUBCOMP that the publisher has got, marked as a trigger.
+func (m *message) acknowledgement() Event {
+	for _, e := range m.events {
+		if e.is(Received, wire.PUBACK) || e.is(Received, wire.PUBCOMP) {
+			return e.as(wire.RoleTrigger)
+		}
+	}
+	return Event{}
+}
+
+// evidence returns the trace of a violation: the marked events, the subscriptions of some
+// members, and what happened to the message at its publisher and, up to a time, at those members.
+func (t *Topic) evidence(m *message, to []*member, until time.Duration, marked ...Event) []Event {
+	publication := m.publication()
+	events := slices.Concat(marked, publication)
+	for _, member := range to {
+		events = append(events, member.suback...)
+	}
+	if m != nil {
+		settled := m.acknowledgement().At
+		for _, e := range m.events {
+			publishes := e.Conn != nil && len(publication) > 0 && e.Conn.Client == publication[0].Conn.Client
+			if publishes && e.At <= max(settled, until) || e.At <= until && (e.Conn == nil || among(to, e.Conn)) {
+				events = append(events, e)
+			}
+		}
+	}
+	return Trace(events...)
+}
+
+// Trace puts events in order, each once, and adds how their connections began. Of two that
+// are the same the first counts.
+func Trace(events ...Event) []Event {
+	events = slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.Kind == 0 })
+	for _, e := range slices.Clone(events) {
+		if e.Conn != nil {
+			events = append(events, e.Conn.Opening...)
+		}
+	}
+	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Kind, b.Kind)) })
+	return slices.CompactFunc(events, func(a, b Event) bool { return a.At == b.At && a.Kind == b.Kind })
+}

@@ -1,0 +1,315 @@
+package soak
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/soak/ledger"
+	"github.com/mqttcheck/mqttcheck/reference"
+	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// served is the reference broker behind an address that stays the same across restarts. Its
+// kill is a stop.
+type served struct {
+	*reference.Broker
+	options reference.Options
+	at      atomic.Value // its address
+}
+
+func serve(t testing.TB, o reference.Options) *served {
+	s := &served{options: o, Broker: brokertest.Reference(t, o)}
+	t.Cleanup(func() { _ = s.Close() })
+	return s
+}
+
+func (s *served) Restart(context.Context, bool) (err error) {
+	_ = s.Close()
+	next, err := reference.Start(s.options)
+	if err == nil {
+		s.Broker = next
+		s.at.Store(next.URL())
+	}
+	return err
+}
+
+func (s *served) Alive() error   { return nil }
+func (s *served) Output() string { return "" }
+
+// config returns a test of some messages that meets many faults. It is not bounded by time.
+func config(s *served, messages int64) Config {
+	return Config{
+		Target:   probe.Target{URL: s.URL(), Timeout: probe.DefaultTimeout, RunID: "soaked"},
+		Profile:  preflight.Profile{Offered: map[string]bool{"v311": true, "v5": true}},
+		Versions: []string{"v311", "v5"}, Duration: time.Hour, Messages: messages, Clients: 30, Backlog: 100, Seed: 1,
+		Faults: Faults, FaultEvery: 150,
+	}
+}
+
+// restarting lets the test restart the broker.
+func restarting(t testing.TB, s *served, c *Config) {
+	s.at.Store(s.URL())
+	c.Broker = s
+	c.Target.URL = brokertest.Listen(t, func(client net.Conn) {
+		broker, err := net.Dial("tcp", strings.TrimPrefix(s.at.Load().(string), "mqtt://"))
+		if err != nil {
+			return
+		}
+		go func() {
+			defer broker.Close()
+			_, _ = io.Copy(broker, client)
+		}()
+		_, _ = io.Copy(client, broker)
+	})
+}
+
+// impatient is for a test that has to wait for what is missing.
+const impatient = 300 * time.Millisecond
+
+func soak(t testing.TB, c Config) reports.Result {
+	t.Helper()
+	result, err := Run(t.Context(), c, reports.RunInfo{ID: c.Target.RunID, Started: time.Now()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+func text(r reports.Result) string {
+	var b strings.Builder
+	_ = reports.Text(&b, r, reports.TextOptions{Verbose: true}) // a Builder does not fail
+	return b.String()
+}
+
+func wantClean(t *testing.T, r reports.Result) {
+	t.Helper()
+	if len(r.Findings) > 0 || r.ExitCode() != 0 || len(r.Leftovers) > 0 {
+		t.Errorf("exit code %d:\n%s", r.ExitCode(), text(r))
+	}
+}
+
+// wantText demands some words in the report.
+func wantText(t *testing.T, r reports.Result, words ...string) {
+	t.Helper()
+	all := strings.Join(strings.Fields(text(r)), " ")
+	for _, want := range words {
+		if !strings.Contains(all, want) {
+			t.Errorf("%q is missing:\n%s", want, text(r))
+		}
+	}
+}
+
+func TestAHealthyClusterKeepsItsGuarantees(t *testing.T) {
+	t.Parallel()
+	// Two listeners of one broker are a cluster that shares everything.
+	s := serve(t, reference.Options{Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}})
+	c := config(s, 2000)
+	c.Target.Nodes, c.FaultEvery = s.URLs(), 50
+	r := soak(t, c)
+	wantClean(t, r)
+	wantText(t, r, "cut ", "takeover ", "stall ", "move ", "groups 4")
+	if len(r.Observations) > 0 {
+		t.Errorf("observed: %v", r.Observations)
+	}
+	brokertest.HoldsNothing(t, s.Broker)
+}
+
+func TestSessionsLostInARestartFailOnlyIfExpectedDurable(t *testing.T) {
+	t.Parallel()
+	for _, durable := range []bool{false, true} {
+		s := serve(t, reference.Options{})
+		c := config(s, 300)
+		// No message is overdue, which would put the restart off.
+		c.Clients, c.Durable, c.Faults, c.Target.Timeout = 6, durable, []Fault{ledger.Restart}, time.Minute
+		restarting(t, s, &c)
+		r := soak(t, c)
+		if !durable {
+			wantText(t, r, "Sessions were lost (Session Present 0)")
+		}
+		if got, want := statements(r), map[bool]string{true: "v311/MQTT-3.1.2-4 v5/MQTT-3.1.2-23"}[durable]; strings.Join(got, " ") != want {
+			t.Errorf("durable: %v:\n%s", durable, text(r))
+		}
+	}
+}
+
+func statements(r reports.Result) (keys []string) {
+	for _, f := range r.Findings {
+		keys = append(keys, f.Statements...)
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+func TestTheLoadFitsTheBroker(t *testing.T) {
+	t.Parallel()
+	s := serve(t, reference.Options{Policies: map[string]string{"connections": "16", "maximum-qos": "1", "shared": "no", "receive-maximum": "2"}})
+	c := config(s, 500)
+	c.Profile.Features = map[string]probe.Support{"v5:qos2": {State: probe.Absent}, "v311:qos2": {State: probe.Absent}, "v5:shared": {State: probe.Absent}}
+	r := soak(t, c)
+	wantClean(t, r)
+	wantText(t, r, "clients are used instead of 30", "no working QoS 2", "groups 0")
+
+	c.Profile.Features = map[string]probe.Support{"v5:qos1": {State: probe.Absent}, "v311:qos1": {State: probe.Broken}}
+	if _, err := Run(t.Context(), c, reports.RunInfo{}); !errors.Is(err, ErrNothing) {
+		t.Errorf("without QoS 1: %v", err)
+	}
+}
+
+// dying is a broker whose process ends at the first restart.
+type dying struct{ dead bool }
+
+func (d *dying) Restart(context.Context, bool) error { d.dead = true; return nil }
+func (d *dying) Output() string                      { return "login with sesame\npanic: full" }
+
+func (d *dying) Alive() error {
+	if d.dead {
+		return errors.New("exit status 2")
+	}
+	return nil
+}
+
+func TestADeathIsAFinding(t *testing.T) {
+	t.Parallel()
+	c := config(serve(t, reference.Options{}), 300)
+	c.Clients, c.Broker, c.Durable = 6, &dying{}, true
+	c.Target.Username, c.Target.Password = "user", []byte("sesame")
+	r := soak(t, c)
+	wantText(t, r, "The broker died", "exit status 2", "panic: full")
+	if r.ExitCode() != 3 || len(r.Findings) != 1 || strings.Contains(text(r), "sesame") {
+		t.Errorf("exit code %d:\n%s", r.ExitCode(), text(r))
+	}
+}
+
+// proofs say how each defect for soak tests is found. Those with few messages are in make test.
+var proofs = map[string]struct {
+	messages int64
+	cause    string
+	fault    Fault
+}{
+	"rare-loss":                      {25_000, "lost-message", ""},
+	"rare-qos2-duplicate":            {40_000, "too-many-copies", ""},
+	"rare-reordering":                {45_000, "out-of-order", ""},
+	"rare-corruption":                {15_000, "unknown-message", ""},
+	"rare-group-miss":                {40_000, "shared-lost", ""},
+	"takeover-under-load-loses":      {1500, "lost-message", ledger.TakeOver},
+	"takeover-under-load-duplicates": {1500, "too-many-copies", ledger.TakeOver},
+	"restart-loses-in-flight":        {6000, "lost-message", ledger.Kill},
+}
+
+func TestDefectsAreFoundOnTheirStatementsAlone(t *testing.T) {
+	t.Parallel()
+	for _, d := range core.CurrentDefects() {
+		proof, ok := proofs[d.Name]
+		if ok != (d.Shows == core.Soak) {
+			t.Errorf("%s shows as %s; it has a proof: %v", d.Name, d.Shows, ok)
+		}
+		if !ok || proof.messages > 2000 && os.Getenv("MQTTCHECK_SOAK") == "" {
+			continue
+		}
+		t.Run(d.Name, func(t *testing.T) {
+			t.Parallel()
+			o := reference.Options{Defects: []string{d.Name}}
+			if proof.fault == ledger.Kill {
+				o.Data = t.TempDir()
+			}
+			s := serve(t, o)
+			c := config(s, proof.messages)
+			c.Target.Timeout, c.FaultEvery = impatient, 1000
+			switch proof.fault {
+			case ledger.TakeOver:
+				c.Faults, c.FaultEvery = []Fault{proof.fault}, 30
+			case ledger.Kill:
+				c.Durable = true
+				restarting(t, s, &c)
+			}
+			r := soak(t, c)
+			foreign := func(key string) bool { return !slices.Contains(d.Breaks, key) }
+			if r.ExitCode() != 1 || len(r.Findings) != 1 || r.Findings[0].ID != proof.cause || slices.ContainsFunc(statements(r), foreign) {
+				t.Errorf("exit code %d:\n%s", r.ExitCode(), text(r))
+			}
+		})
+	}
+}
+
+// long returns the time that make soak gives to a test.
+func long(t *testing.T) time.Duration {
+	d, err := time.ParseDuration(cmp.Or(os.Getenv("MQTTCHECK_SOAK"), "0s"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d == 0 {
+		t.Skip("make soak runs it")
+	}
+	return d
+}
+
+func TestADurableBrokerLosesNothing(t *testing.T) {
+	d := long(t)
+	s := serve(t, reference.Options{Data: t.TempDir()})
+	c := config(s, 0)
+	c.Duration, c.Durable, c.FaultEvery = d/20, true, 0
+	restarting(t, s, &c)
+	r := soak(t, c)
+	wantClean(t, r)
+	wantText(t, r, "restart ")
+}
+
+// Each value of each policy gets an equal share of the time.
+func TestNoPolicyIsAFinding(t *testing.T) {
+	d := long(t)
+	var all []map[string]string
+	for _, p := range core.CurrentPolicies() {
+		for _, value := range p.Values[1:] {
+			all = append(all, map[string]string{p.Name: value})
+		}
+	}
+	for i, policy := range all {
+		t.Run(strings.Trim(strings.Replace(fmt.Sprint(policy)[3:], ":", "=", 1), "[]"), func(t *testing.T) {
+			t.Parallel()
+			s := serve(t, reference.Options{Policies: policy})
+			c := config(s, 0)
+			c.Duration, c.Seed = d/time.Duration(len(all)), int64(i)
+			var err error
+			if c.Profile, err = preflight.Run(t.Context(), c.Target, c.Versions); err != nil {
+				t.Skipf("no client can use the broker: %v", err)
+			}
+			r, err := Run(t.Context(), c, reports.RunInfo{ID: c.Target.RunID, Started: time.Now()})
+			if errors.Is(err, ErrNothing) {
+				t.Skip(err)
+			} else if err != nil {
+				t.Fatal(err)
+			}
+			wantClean(t, r)
+			t.Log(r.Campaign.Facts[1:], r.Campaign.Notes)
+		})
+	}
+}
+
+func TestTheTimelineKeepsItsSizeAndItsSums(t *testing.T) {
+	line := timeline{width: 1}
+	const ticks = 10*maxIntervals + 3
+	for i := range int64(ticks) {
+		line.add(reports.Interval{EndMs: float64(i + 1), Acknowledged: 2 * (i + 1)})
+	}
+	var sum reports.Interval
+	for _, in := range line.intervals {
+		sum = join(sum, in)
+	}
+	if n := len(line.intervals); n > maxIntervals || n < maxIntervals/2 || sum.EndMs != ticks || sum.Acknowledged != 2*ticks {
+		t.Errorf("%d intervals add up to %+v", n, sum)
+	}
+}
