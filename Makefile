@@ -68,7 +68,7 @@ installed: package
 
 # The packages that have goroutines, under the race detector. Needs a C compiler.
 race:
-	$(TEST) -race -short ./reference ./specs/wire ./specs/probe ./specs/runner ./internal/proc ./internal/shard ./fuzz/play ./fuzz/campaign
+	$(TEST) -race -short ./reference ./specs/wire ./specs/probe ./specs/runner ./internal/proc ./internal/shard ./fuzz/play ./fuzz/campaign ./internal/soak
 
 # The longer tests of the fuzzer's oracles, with fixed seeds.
 oracles:
@@ -165,9 +165,11 @@ planted:
 	MQTTCHECK_PLANTED=$${PLANTED:-all} $(LONG) -run TestPlantedFaultsAreFound ./fuzz/campaign
 
 # The network fuzzer finds nothing on the healthy reference broker, under several
-# policies. SOAK is the time of all campaigns.
+# policies. SOAK is the time of all campaigns. Nor does the soak test in as much time, and
+# it finds each defect that is meant for it.
 soak:
 	MQTTCHECK_SOAK=$${SOAK:-10m} $(LONG) -run TestSoak ./fuzz/campaign
+	MQTTCHECK_SOAK=$${SOAK:-10m} $(LONG) ./internal/soak
 
 # The share of protocol situations that a campaign reaches in CELLS: a time, or a
 # number of test cases such as 200000x, which are generated and not sent.
@@ -191,6 +193,6 @@ mutants:
 mochi:
 	$(PEERS) MQTTCHECK_MOCHI_SEEDS=$${SEEDS:-20} $(LONG) -run TestFuzzerFellsMochi .
 
-# The speed of the suite, the store and the fuzzer. It is printed, and fails nothing.
+# The speed of the suite, the store, the fuzzer and the soak test. It is printed, and fails nothing.
 bench:
-	$(GO) test -p 1 -timeout 30m -run '^$$' -bench . ./specs/runner ./reference/store ./fuzz/...
+	$(GO) test -p 1 -timeout 30m -run '^$$' -bench . ./specs/runner ./reference/store ./fuzz/... ./internal/soak

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -238,8 +239,12 @@ func (a *app) soakBroker(ctx context.Context, f soakFlags, info reports.RunInfo)
 		info.ID, info.Versions = c.Target.RunID, c.Versions
 		info.Target = reports.Target{URL: c.Target.URL, Embedded: f.Origin.Embedded, TimeoutMs: float64(f.Timeout.Milliseconds())}
 		info.Broker = reports.Broker{Name: f.Name, Announced: c.Profile.Announced, Offered: c.Profile.Offered, Features: c.Profile.Report(c.Versions)}
-		if f.Name == "" && !f.Origin.Embedded {
-			info.Broker.Name = c.Profile.Name
+		switch name := c.Profile.Name; {
+		case f.Name != "" || f.Origin.Embedded:
+		case strings.IndexFunc(name, unicode.IsDigit) == 0: // only the number of its version
+			info.Broker.Version = name
+		default:
+			info.Broker.Name = name
 		}
 		result, err = soak.Run(ctx, c, info)
 		show.clear()
@@ -264,7 +269,7 @@ type soakProgress struct {
 }
 
 func (s *soakProgress) line(p soak.Progress) {
-	text := soak.Sprintf("%s/%s: %d messages, %.0f/s, %d faults", p.Elapsed.Round(time.Second), s.duration, p.Acknowledged, p.Rate, p.Faults)
+	text := soak.Sprintf("%s of %s: %d messages, %.0f/s, %d faults", min(p.Elapsed.Round(time.Second), s.duration), s.duration, p.Acknowledged, p.Rate, p.Faults)
 	if p.Violations > 0 {
 		text += soak.Sprintf(", %d violations", p.Violations)
 	}

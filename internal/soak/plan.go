@@ -195,7 +195,7 @@ func (p *planner) addCell(s shape, kept int) {
 			pub.streams, plan.Streams = append(pub.streams, stream{len(plan.Streams), qos}), append(plan.Streams, qos)
 		}
 		// Half of them go through all Packet Identifiers, and half reuse a few.
-		pub.lastPacketID = [2]uint16{65535, 64}[p.turns[0]/2%2]
+		pub.lastPacketID = [2]uint16{anchorID - 1, 64}[p.turns[0]/2%2]
 		pub.role, cell.publishers = pub, append(cell.publishers, pub)
 	}
 	audience := func(filter, name string, members int, version wire.Version, qos byte) {

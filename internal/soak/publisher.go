@@ -20,6 +20,10 @@ type publisher struct {
 	packetID     uint16
 	lastPacketID uint16 // after which they begin again
 
+	// anchored tells that it has subscribed to a topic without messages: some brokers keep no
+	// Session that has no subscription.
+	anchored bool
+
 	flights  []*flight // in the order of their first PUBLISH
 	window   int       // of the connection
 	releases int
@@ -46,6 +50,8 @@ const (
 	// maxWindow is the most messages in flight. MQTT 3.1.1 cannot announce a limit, and common
 	// brokers have one of 16 or 20.
 	maxWindow = 16
+	// anchorID is the Packet Identifier of its SUBSCRIBE, which no PUBLISH has.
+	anchorID = 65535
 	// refusalPause is how long a publisher waits after the broker has refused a message.
 	refusalPause = 50 * time.Millisecond
 	// rateSlack is how much of --rate a publisher that was held up may catch up on.
@@ -58,12 +64,15 @@ func (p *publisher) forget() bool {
 	for _, f := range p.flights {
 		p.cell.ledger.Settled(f.id, false)
 	}
-	p.flights = nil
+	p.flights, p.anchored = nil, false
 	return true
 }
 
 // resume retransmits each PUBREL, and leaves each PUBLISH to pump [v5/MQTT-4.4.0-1].
 func (p *publisher) resume() {
+	if p.persistent && !p.anchored {
+		p.send(wire.Subscribe{ID: anchorID, Subscriptions: []wire.Subscription{{Filter: p.cell.topic + "/idle", QoS: 1}}})
+	}
 	p.window = int(min(maxWindow, max(1, p.link.connack.Properties.Number(wire.ReceiveMaximum, maxWindow))))
 	for _, f := range slices.SortedFunc(slices.Values(p.flights), func(a, b *flight) int { return cmp.Compare(a.released, b.released) }) {
 		if f.sent = f.released > 0; f.sent {
@@ -161,6 +170,7 @@ func (f *flight) awaits() wire.Type {
 const packetIdentifierInUse = 0x91
 
 func (p *publisher) handle(r wire.Received, e ledger.Event) {
+	p.anchored = p.anchored || r.Type == wire.SUBACK
 	ack, ok := r.Packet.(wire.Ack)
 	if !ok || ack.Type == wire.PUBREL {
 		p.acknowledge(ledger.ID{}, r.Packet)
@@ -216,7 +226,7 @@ func (p *publisher) refused(f *flight, ack wire.Ack, e ledger.Event) {
 // steady lets no fault strike while retransmitted messages are in flight: each is a further
 // copy in the queues.
 func (p *publisher) steady() bool {
-	return !slices.ContainsFunc(p.flights, func(f *flight) bool { return f.packet.Dup || !f.sent })
+	return (p.anchored || !p.persistent) && !slices.ContainsFunc(p.flights, func(f *flight) bool { return f.packet.Dup || !f.sent })
 }
 
 func (p *publisher) targets() []wire.Type {

@@ -128,7 +128,7 @@ func (r *run) observations(s survey) []reports.Observation {
 var titles = map[string]string{
 	"lost-message":    "The broker loses acknowledged messages",
 	"shared-lost":     "The broker delivers an acknowledged message to no member of a Shared Subscription",
-	"late-message":    "The broker holds a message back until its subscriber reconnects",
+	"late-message":    "The broker holds messages back although their subscriber is idle",
 	"unknown-message": "The broker delivers a message that nobody has published",
 	"stray-delivery":  "The broker delivers a message to a client that has not subscribed to its topic",
 	"wrong-topic":     "The broker delivers a message on another topic than its own",
@@ -139,7 +139,7 @@ var hints = map[string]string{
 	"lost-message":    lossHint,
 	"shared-lost":     lossHint,
 	"unknown-message": "Look for a buffer that is reused before it is written.",
-	"late-message":    "Look for a path that frees send quota or queues a message, and does not start sending.",
+	"late-message":    "Look for a path that frees send quota, queues a message or resumes a Session, and does not start sending.",
 }
 
 const lossHint = "Check that the broker queues at least --backlog messages for a Session. If all losses met a fault, look at what " +

@@ -37,7 +37,8 @@ type watch struct {
 	quietSince  time.Duration
 	unasked     time.Duration // since the last control round trip or progress
 	fault       *control.Fault
-	nudged      bool
+	nudged      bool // and nothing was delivered since
+	delivered   int64
 
 	restartAt       time.Duration
 	restartMessages int64
@@ -58,7 +59,7 @@ func (r *run) watch(ctx context.Context, controls []*control.Control) ending {
 
 func (w *watch) endLoad() {
 	if w.loading.Swap(false) {
-		w.load, w.nudged = w.now(), false
+		w.load = w.now()
 	}
 }
 
@@ -71,7 +72,7 @@ func (w *watch) step(ctx context.Context) bool {
 	}
 	if s.steps != w.steps {
 		w.steps, w.quiet, w.sick, w.unasked, w.quietSince, w.fault = s.steps, 0, 0, 0, w.now(), nil
-		w.nudged = w.nudged && !w.loading.Load()
+		w.nudged = w.nudged && s.Delivered == w.delivered
 	}
 	if !w.serves(ctx) {
 		return false
@@ -82,6 +83,7 @@ func (w *watch) step(ctx context.Context) bool {
 	case loading && restarts:
 		return w.restartNow(ctx, s.Acknowledged)
 	case w.quiet >= w.patience/2 && !w.nudged:
+		w.nudged, w.delivered = true, s.Delivered
 		w.nudge()
 	case w.quiet >= w.patience:
 		// A client that has only just connected has not waited yet.
@@ -144,7 +146,6 @@ func (w *watch) hasWaited(c *client) bool { return time.Duration(c.served.Load()
 // nudge has the subscribers that miss a message resume their Sessions: a message that arrives
 // then was late, and is not lost.
 func (w *watch) nudge() {
-	w.nudged = true
 	for _, c := range w.cells {
 		c.locked(func() {
 			for i, members := range c.audiences {

@@ -106,7 +106,7 @@ func (t *Topic) again(audience int, id ID, m *message, a arrival) {
 	switch {
 	case m == nil:
 		observed += fmt.Sprintf(", after %d later messages were published", s.next-id.N-1)
-	case first.member == a.member && a.dup && first.packetID == a.packetID:
+	case first.member == a.member && first.packetID == a.packetID && (a.dup || first.Conn != a.Conn && m.retransmissions == 0):
 		r, expected = qos2Again, "after PUBREL the PUBLISH is not retransmitted"
 		observed = fmt.Sprintf("%s is retransmitted with Packet Identifier %d", t.named(id), a.packetID)
 	case m.retransmissions > 0:
@@ -134,7 +134,7 @@ func (t *Topic) order(audience int, m *message, a arrival) {
 	case m.awaited&m.owed&(1<<audience) != 0 && (before.n < m.N || t.audiences[audience].Shared):
 		t.report(lateMessage, a.member.Version, func(v *Violation) {
 			v.Expected = t.named(m.ID) + " arrives while its subscriber is connected and idle"
-			v.Observed = fmt.Sprintf("it arrives after %s, when the Session has been resumed once more", rounded(a.At-m.at))
+			v.Observed = fmt.Sprintf("it arrives only after %s", rounded(a.At-m.at))
 			v.Trace = t.evidence(m, []*member{a.member}, a.At, a.as(wire.RoleViolation))
 		})
 	case before.n < m.N, t.audiences[audience].Shared, !t.judged(m.ID), m.unordered, a.qos == 0, a.qos != before.qos:
