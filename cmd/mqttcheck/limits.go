@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/manners"
 )
@@ -13,10 +14,15 @@ func (f *runFlags) addLimits(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.BoolVar(&f.Safe, "safe", false, "for a broker in use: send only valid packets, below the prefixes, and skip the other checks")
 	flags.StringVar(&f.Preset, "preset", "", "keep to the documented limits of `SERVICE`: "+strings.Join(manners.Presets(), ", "))
+	f.addConnectionLimits(flags)
+	_ = cmd.RegisterFlagCompletionFunc("preset", cobra.FixedCompletions(manners.Presets(), cobra.ShellCompDirectiveNoFileComp))
+}
+
+// addConnectionLimits adds those that soak has too.
+func (f *runFlags) addConnectionLimits(flags *pflag.FlagSet) {
 	flags.IntVar(&f.MaxConnections, "max-connections", 0, "keep at most `N` connections open at a time (default: no limit)")
 	flags.IntVar(&f.ConnectRate, "connect-rate", 0, "open at most `N` connections in any second (default: no limit)")
 	flags.DurationVar(&f.ReconnectGap, "reconnect-gap", 0, "wait `D` before a Client Identifier connects again (default: as measured)")
-	_ = cmd.RegisterFlagCompletionFunc("preset", cobra.FixedCompletions(manners.Presets(), cobra.ShellCompDirectiveNoFileComp))
 }
 
 func (f *runFlags) manners() manners.Settings {

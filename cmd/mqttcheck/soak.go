@@ -74,6 +74,7 @@ func (a *app) soakCommand() *cobra.Command {
 	f.conn.add(flags)
 	f.addNodes(flags)
 	f.hooks.add(flags)
+	f.addConnectionLimits(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` that clients use: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet, and 20 times as long before a message counts as lost")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK (default: --timeout with --node)")
@@ -205,6 +206,12 @@ func (f *soakFlags) readTarget(settles bool) (err error) {
 	own.Username, own.Password = f.Username, f.Password
 	if t.Nodes, err = target.Nodes(own, f.Nodes); err != nil {
 		return exitf(exitUsage, "%w", err)
+	}
+	if *t, err = f.manners().Apply(*t); err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
+	if most := f.MaxConnections; most > 0 && most < soak.MinConnections {
+		return exitf(exitUsage, "--max-connections %d: a soak test needs at least %d", most, soak.MinConnections)
 	}
 	if len(t.Nodes) > 1 && !settles {
 		t.Settle = t.Timeout

@@ -91,6 +91,11 @@ func (c *client) handshake(ctx context.Context, node int, clean bool) (*link, er
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+	ctx, done, err := r.Target.Permits.Await(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
 	ctx, cancel := context.WithTimeout(ctx, r.patience/2)
 	defer cancel()
 	stream, err := wire.DialStream(ctx, r.nodes[node].Address(), c.version)

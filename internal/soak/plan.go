@@ -130,6 +130,10 @@ func (r *run) capacity(ctx context.Context, v wire.Version) (int, error) {
 		refusal error
 		all     sync.WaitGroup
 	)
+	if most := r.Target.Permits.Size().Connections; most > 0 && r.Clients > most-spare {
+		r.note("--max-connections allows %d clients instead of %d.", most-spare, r.Clients)
+		r.Clients = most - spare
+	}
 	trying, full := context.WithCancel(ctx)
 	defer full()
 	for i := range r.Clients + spare {
@@ -159,7 +163,7 @@ func (r *run) capacity(ctx context.Context, v wire.Version) (int, error) {
 	case ctx.Err() != nil:
 		return 0, ctx.Err()
 	case clients < MinClients:
-		return 0, fmt.Errorf("%w: it takes %d at a time (%s), and a soak test needs %d", ErrFull, len(links), r.privacy().Redact(refusal.Error()), MinClients+spare)
+		return 0, fmt.Errorf("%w: it takes %d at a time (%s), and a soak test needs %d", ErrFull, len(links), r.privacy().Redact(refusal.Error()), MinConnections)
 	case refusal != nil:
 		r.note("Only %d connections were accepted at a time (%v), so %d clients are used instead of %d.", len(links), refusal, clients, r.Clients)
 	}

@@ -69,10 +69,11 @@ var Faults = []Fault{ledger.Cut, ledger.TakeOver, ledger.Stall, ledger.Move, led
 
 // Limits of a Config.
 const (
-	MinClients = 2
-	MaxClients = 5000
-	MinBacklog = 30
-	MaxBacklog = 10_000
+	MinClients     = 2
+	MaxClients     = 5000
+	MinConnections = MinClients + spare
+	MinBacklog     = 30
+	MaxBacklog     = 10_000
 )
 
 var (
@@ -146,6 +147,7 @@ const maxHandshakes = 32
 
 func newRun(c Config) *run {
 	c.Target = c.Profile.Apply(c.Target)
+	c.Target.ReconnectPause = max(c.Target.ReconnectPause, c.Target.ReconnectGap)
 	c.Faults = slices.Clone(c.Faults)
 	r := &run{Config: c, nodes: []probe.Target{c.Target}, handshakes: make(chan struct{}, maxHandshakes), started: time.Now()}
 	r.patience = patienceTimeouts*c.Target.Timeout + 4*(c.Target.ResumeDelay+c.Target.Settle)
