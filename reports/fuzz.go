@@ -38,8 +38,7 @@ type fuzzSummary struct {
 type fuzzFinding struct {
 	Oracle, Key, About, Seed, File       string
 	Statement, Cause, Expected, Observed string
-	Recurs, Output                       string
-	IDs                                  []string
+	ID, Recurs, Output                   string
 	Packets, Times, Avoided              int
 	Minimised, Known, Intermittent       bool
 	Trace                                []Event
@@ -118,10 +117,10 @@ var fuzzTitles = map[string]string{
 func (f fuzzFinding) fault() Fault {
 	name := f.Oracle + "-" + f.Key
 	fault := Fault{
-		Keys: f.IDs, Statement: f.Statement, Cause: f.Cause, Expected: f.Expected, Observed: cmp.Or(f.Observed, f.About),
+		Keys: strings.Fields(f.ID), Statement: f.Statement, Cause: f.Cause, Expected: f.Expected, Observed: cmp.Or(f.Observed, f.About),
 		Warning: f.Intermittent, Trace: f.Trace, Output: f.Output,
 	}
-	if len(f.IDs) == 0 {
+	if len(fault.Keys) == 0 {
 		fault.Keys = []string{name}
 	}
 	if f.Statement == "" {

@@ -62,14 +62,15 @@ var arrows = map[string][]string{
 	// Reports are of any broker: they read what the suite said, as data.
 	"reports": {"internal/words", "github.com/onsi/ginkgo/v2/types", "internal/capture", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
-	"fuzz/script":   {"specs/wire"},
-	"fuzz/play":     {"fuzz/script", "specs/wire"},
-	"fuzz/generate": {"fuzz/script", "internal/grammar", "specs/wire"},
-	"fuzz/model":    {"fuzz/play", "fuzz/script", "internal/transcript", "specs/judge", "specs/wire"},
-	"fuzz/oracle":   {"fuzz/model", "fuzz/play", "fuzz/script", "specs/wire"},
-	"fuzz/shrink":   {"fuzz/script", "specs/wire"},
-	"fuzz/finding":  {"fuzz/script"},
-	"fuzz/campaign": {"fuzz/...", "internal/proc", "specs/wire"},
+	"fuzz/script":         {"specs/wire"},
+	"fuzz/play":           {"fuzz/script", "specs/wire"},
+	"fuzz/generate":       {"fuzz/script", "internal/grammar", "specs/wire"},
+	"fuzz/model":          {"fuzz/play", "fuzz/script", "internal/transcript", "specs/judge", "specs/wire"},
+	"fuzz/oracle":         {"fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
+	"fuzz/internal/trait": {"fuzz/script", "internal/transcript", "specs/wire"},
+	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
+	"fuzz/finding":        {"fuzz/script"},
+	"fuzz/campaign":       {"fuzz/...", "internal/proc", "specs/wire"},
 
 	"internal/soak":        {"internal/control", "internal/message", "internal/preflight", "internal/protocol", "internal/soak/ledger", "internal/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
 	"internal/soak/ledger": {"internal/words", "specs/wire"},

@@ -1,10 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,31 +23,45 @@ import (
 
 // replayFlags are the flags of replay.
 type replayFlags struct {
-	times       int
-	timeout     time.Duration
-	allowRemote bool
-	defects     []string
-	hooks       hookFlags
-	against     string
-	conn        connectionFlags
+	times              int
+	timeout            time.Duration
+	allowRemote, quiet bool
+	defects            []string
+	hooks              hookFlags
+	against            string
+	conn               connectionFlags
 }
+
+const replayHelp = `Replays findings against the broker at URL, or the embedded reference broker. A PATH is a .mqr
+file or a folder of them, such as that of fuzz --out. Each script is played often enough for the
+rate at which its file says it recurs. It fails on any violation, crash or hang that it sees,
+also on another than the one that was found.
+
+With --start each file meets a fresh broker. A leak or a busy loop needs --start, and a
+difference needs a second broker (--against). A finding does not contain the user name and
+password: pass them again, in the address or with -u and -P.
+
+Exit codes:
+  0    none happens
+  1    at least one still happens, or the broker fails in another way
+  2    wrong usage, or a file that cannot be read or replayed
+  3    the broker did not answer before a script
+  130  interrupted`
 
 func (a *app) replayCommand() *cobra.Command {
 	var f replayFlags
 	cmd := &cobra.Command{
-		Use:     "replay FILE [URL]",
-		Short:   "Replay a finding of the fuzzer",
+		Use:     "replay PATH... [URL]",
+		Short:   "Replay findings of the fuzzer",
 		GroupID: "check",
-		Long: "Replays the script of a finding against the broker at URL, or the embedded reference broker,\n" +
-			"and reports whether it still happens. A leak or a busy loop needs a broker started with\n" +
-			"--start, and a difference needs a second broker (--against). A finding does not contain the\n" +
-			"user name and password: pass them again, in the address or with -u and -P.\n\nExit codes:\n  0    it does not happen\n  1    it still happens\n  2    wrong usage, or no such file\n  3    the broker did not answer before the replay",
-		Example: "  mqttcheck replay found/findings/crash-process.mqr mqtt://localhost:1883",
-		Args:    arguments(1, 2, "replay takes a file written by fuzz --out, and optionally an address such as mqtt://localhost:1883"),
-		RunE:    func(cmd *cobra.Command, args []string) error { return a.replay(cmd.Context(), f, args) },
+		Long:    replayHelp,
+		Example: "  mqttcheck replay found/findings/crash-process.mqr mqtt://localhost:1883\n  mqttcheck replay regressions mqtt://localhost:1899 --start 'mosquitto -p 1899'",
+		Args:    arguments(1, 0, "replay takes a file or folder written by fuzz --out, and optionally an address such as mqtt://localhost:1883"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.replay(cmd, f, args) },
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.times, "times", 3, "replay up to `N` times, until the finding happens")
+	flags.IntVar(&f.times, "times", 3, "play a script at most `N` times, however often its file says it recurs")
+	flags.BoolVarP(&f.quiet, "quiet", "q", false, "print one line for each file, without the packets")
 	flags.DurationVar(&f.timeout, "timeout", time.Second, "wait `D` for a response")
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
 	f.hooks.add(flags)
@@ -52,76 +71,147 @@ func (a *app) replayCommand() *cobra.Command {
 	return cmd
 }
 
-func (a *app) replay(ctx context.Context, f replayFlags, args []string) error {
-	file, err := finding.Load(args[0])
+// isAddress tells whether an argument of replay that follows the first is an address and no path.
+func isAddress(arg string) bool {
+	_, err := os.Stat(arg)
+	return strings.Contains(arg, "://") || err != nil && !strings.HasSuffix(arg, finding.Extension) && !strings.ContainsAny(arg, `/\`)
+}
+
+func (a *app) replay(cmd *cobra.Command, f replayFlags, args []string) error {
+	paths, urls := args, []string(nil)
+	if last := len(args) - 1; last > 0 && isAddress(args[last]) {
+		paths, urls = args[:last], args[last:]
+	}
+	paths, err := findingPaths(paths)
 	if err != nil {
-		if errors.Is(err, os.ErrNotExist) {
-			return exitf(exitUsage, "there is no file %s", args[0])
+		return exitf(exitUsage, "%w", err)
+	}
+	for _, path := range paths { // all are checked before the first is played
+		if _, err := finding.Load(path); err != nil {
+			return exitf(exitUsage, "%s: %w", path, err)
 		}
-		return exitf(exitUsage, "%s: %w", args[0], err)
 	}
 	if f.times < 1 || f.times > 100 {
 		return exitf(exitUsage, "--times %d: must be between 1 and 100", f.times)
 	}
-	to, other, err := f.conn.fuzzed(args[1:], f.against, f.allowRemote)
+	to, other, err := f.conn.fuzzed(urls, f.against, f.allowRemote)
 	if err != nil {
 		return err
 	}
-	if err := f.hooks.check(to.named); err != nil {
+	if err := cmp.Or(f.hooks.check(to.named), f.vet(to)); err != nil {
 		return err
 	}
-	o, stop, err := f.options(to, other)
-	if err != nil {
-		return err
-	}
-	defer stop()
-	ctx, abort, release := interruptible(ctx)
+	ctx, abort, release := interruptible(cmd.Context())
 	defer release()
-	o.Start = a.supervised(f.hooks, to.Target, abort)
-	again, err := fuzzing.Replay(ctx, file, o)
-	switch {
-	case ctx.Err() != nil:
-		return exitWith(exitInterrupted)
-	case errors.Is(err, fuzzing.ErrNeedsStart), errors.Is(err, fuzzing.ErrNeedsAgainst), errors.Is(err, fuzzing.ErrNoFinding):
-		return exitf(exitUsage, "%s: %w", args[0], err)
-	case err != nil:
-		return exitf(exitBroker, "%s: %s", reports.MaskURL(o.Address.URL), message.Of(err))
+	o := fuzzing.ReplayOptions{Address: to.Address(), Login: to.login(), Patience: f.timeout, Start: a.supervised(f.hooks, to.Target, abort)}
+	if o.Against, o.AsOther = other.optional(); cmd.Flags().Changed("times") {
+		o.Times = f.times
 	}
-	fmt.Fprint(a.stdout, again.Observed)
-	if again.Happened {
-		fmt.Fprintf(a.stdout, "it still happens: %s %s: %s\n", file.Oracle, message.OneLine(file.Key), message.OneLine(again.About))
+	happened, unplayed := 0, 0
+	var failed error
+	for _, path := range paths {
+		if len(paths) > 1 {
+			fmt.Fprintf(a.stdout, "%s: ", message.OneLine(path))
+		}
+		still, err := a.replayFile(ctx, f, o, path, len(paths) > 1)
+		switch code, text := exitCode(err); {
+		case ctx.Err() != nil:
+			return exitWith(exitInterrupted)
+		case err != nil && len(paths) == 1:
+			return err
+		case err != nil:
+			fmt.Fprintln(a.stdout, "not replayed:", message.OneLine(text))
+			failed, unplayed = cmp.Or(failed, exitWith(code)), unplayed+1
+		case still:
+			happened++
+		}
+	}
+	if len(paths) != 1 {
+		fmt.Fprintf(a.stdout, "%d files: %d failed, %d passed, %d not replayed\n", len(paths), happened, len(paths)-happened-unplayed, unplayed)
+	}
+	if happened > 0 {
 		return exitWith(exitFail)
 	}
-	fmt.Fprintf(a.stdout, "it does not happen: %s %s, replayed %d times\n", file.Oracle, message.OneLine(file.Key), again.Times)
-	return nil
+	return failed
 }
 
-// replayTime bounds all playings of one command.
-const replayTime = 15 * time.Second
-
-// options say on what it is played: on the broker at the address that was given,
-// or on the reference broker, which is started here.
-func (f replayFlags) options(to, other connection) (fuzzing.ReplayOptions, func(), error) {
-	o := fuzzing.ReplayOptions{Patience: f.timeout, Times: f.times, Limit: replayTime}
-	stop := func() {}
-	o.Address, o.Login = to.Address(), to.login()
-	o.Against, o.AsOther = other.optional()
-	if to.named {
-		if len(f.defects) > 0 {
-			return o, stop, exitf(exitUsage, "--defect is for the embedded reference broker: leave the address out")
+// findingPaths returns the files that the arguments name, and the findings in the folders among them.
+func findingPaths(args []string) (paths []string, err error) {
+	for _, arg := range args {
+		info, err := os.Stat(arg)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil, fmt.Errorf("there is no file %s", arg)
+		case err != nil || !info.IsDir():
+			paths = append(paths, arg)
+			continue
 		}
-		return o, stop, nil
+		// With the separator a link to a folder is followed.
+		err = filepath.WalkDir(arg+string(filepath.Separator), func(path string, d fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case d.IsDir() && d.Name() == "conversations" && filepath.Clean(path) != filepath.Clean(arg): // of a corpus
+				return fs.SkipDir
+			case !d.IsDir() && strings.HasSuffix(path, finding.Extension) && !strings.HasPrefix(d.Name(), "."):
+				paths = append(paths, path)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
 	}
-	if f.conn.hasLogin() {
-		return o, stop, exitf(exitUsage, "-u and -P are for a broker at an address: add a URL")
+	return slices.Compact(paths), nil
+}
+
+// vet checks the flags that depend on whether there is an address.
+func (f replayFlags) vet(to connection) error {
+	switch {
+	case to.named && len(f.defects) > 0:
+		return exitf(exitUsage, "--defect is for the embedded reference broker: leave the address out")
+	case !to.named && f.conn.hasLogin():
+		return exitf(exitUsage, "-u and -P are for a broker at an address: add a URL")
 	}
-	if err := vetDefects(f.defects); err != nil {
-		return o, stop, err
-	}
-	b, err := reference.Start(reference.Options{Defects: f.defects})
+	return vetDefects(f.defects)
+}
+
+// replayFile replays one finding and says what came of it. Without an address it meets a
+// reference broker of its own. Among others, its packets are shown only if it fails.
+func (a *app) replayFile(ctx context.Context, f replayFlags, o fuzzing.ReplayOptions, path string, among bool) (happened bool, err error) {
+	file, err := finding.Load(path)
 	if err != nil {
-		return o, stop, exitf(exitUnsure, "the embedded reference broker does not start: %w", err)
+		return false, exitf(exitUsage, "%s: %w", path, err)
 	}
-	o.Address.URL = b.URL()
-	return o, func() { _ = b.Close() }, nil
+	if o.Address.URL == "" {
+		b, err := reference.Start(reference.Options{Defects: f.defects})
+		if err != nil {
+			return false, exitf(exitUnsure, "the embedded reference broker does not start: %w", err)
+		}
+		defer b.Close()
+		o.Address.URL = b.URL()
+	}
+	again, err := fuzzing.Replay(ctx, file, o)
+	switch {
+	case errors.Is(err, fuzzing.ErrNeedsStart), errors.Is(err, fuzzing.ErrNeedsAgainst), errors.Is(err, fuzzing.ErrNoFinding):
+		return false, exitf(exitUsage, "%s: %w", path, err)
+	case err != nil:
+		return false, exitf(exitBroker, "%s: %s", reports.MaskURL(o.Address.URL), message.Of(err))
+	}
+	name := message.OneLine(file.Oracle + " " + file.Key)
+	verdict := fmt.Sprintf("it does not happen: %s, replayed %d times\n", name, again.Times)
+	if again.Other {
+		verdict = fmt.Sprintf("the broker fails in another way: %s\n", message.OneLine(again.About))
+	} else if again.Happened {
+		verdict = fmt.Sprintf("it still happens: %s: %s\n", name, message.OneLine(again.About))
+	}
+	switch {
+	case f.quiet || among && !again.Happened:
+		fmt.Fprint(a.stdout, verdict)
+	case among:
+		fmt.Fprint(a.stdout, verdict, again.Observed, "\n")
+	default:
+		fmt.Fprint(a.stdout, again.Observed, verdict)
+	}
+	return again.Happened, nil
 }

@@ -93,7 +93,7 @@ func argumentsOf(cmd *cobra.Command, args []string) (given settings.Arguments) {
 	for _, arg := range args[min(len(args), addressAt(cmd)):] {
 		if strings.Contains(cmd.Use, "SELECTOR") && !strings.Contains(arg, "://") {
 			given.Select = append(given.Select, arg)
-		} else {
+		} else if !strings.Contains(cmd.Use, "PATH...") || isAddress(arg) {
 			given.URL = arg
 		}
 	}

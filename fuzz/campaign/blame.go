@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,116 +11,282 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
+	"github.com/mqttcheck/mqttcheck/fuzz/internal/trait"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
-	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// suspects are the latest conversations, the latest first.
-func (c *campaign) suspects() []generate.Case {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var list []generate.Case
-	for depth := 1; depth <= recentScripts; depth++ {
-		for _, of := range c.recent {
-			if len(of) >= depth {
-				list = append(list, of[len(of)-depth])
-			}
-		}
-	}
-	return list
-}
+// mostTriggers that are learnt of one crash.
+const mostTriggers = 12
 
-// blameAll saves all that was sent since the last sign of life, for a finding
-// that has been counted.
-func (c *campaign) blameAll(f oracle.Finding, suspects []generate.Case) {
-	var all script.Script
-	for i := min(len(suspects), 4*c.o.Workers) - 1; i >= 0; i-- {
-		all = append(all, suspects[i].Script...)
+// harmed has the test case looked for that caused a crash, a hang or a sanitizer's report.
+func (c *campaign) harmed(harm sighting, suspects []generate.Case) {
+	c.mu.Lock()
+	_, busy := c.hunted[harm.key.rule]
+	r := c.recordOf(harm.key)
+	learn := r != nil && harm.key.located() && len(r.keys) < mostTriggers
+	if len(suspects) > 0 {
+		harm.Case = suspects[0]
 	}
-	c.save(finding.File{
-		Oracle: f.Oracle, Key: f.Key, About: f.Text + "; the script has everything sent since the broker last responded",
-		Broker: c.broker(), Seed: fmt.Sprint(c.o.Seed), Script: all, Minimised: finding.Not,
+	c.add(r, harm)
+	start := !busy && (r == nil || learn)
+	if start {
+		c.hunted[harm.key.rule] = harm.key
+	}
+	c.mu.Unlock()
+	if !start {
+		return
+	}
+	c.tasks.Go(func() {
+		h := &hunt{turns: turns{c: c, purpose: minimising}, harm: harm}
+		if learn {
+			h.learn(r, suspects)
+		} else {
+			h.blame(suspects)
+		}
+		h.end()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.hunted, harm.key.rule)
 	})
 }
 
-// blame finds the conversation that does it alone, and makes it small.
-func (c *campaign) blame(ctx context.Context, f oracle.Finding, suspects []generate.Case) {
-	until := time.Now().Add(2 * c.o.Shrink)
-	patience, times := c.timing.quickPatience, shrink.Surely
-	if f.Oracle == oracle.Hang {
-		patience, times = c.timing.hangPatience, 4 // each takes seconds
-	}
+// hunt is the search for the script that harms the broker in one way.
+type hunt struct {
+	turns
+	harm  sighting
+	shown map[string]sighting // by script
+}
+
+// culprit returns the first suspect that does the harm alone, up to the step that does it.
+// tidied tells that clearing it away is a part of that.
+func (h *hunt) culprit(ctx context.Context, suspects []generate.Case) (k generate.Case, tidied, ok bool) {
 	for _, k := range suspects {
-		fells := func(s script.Script) (*play.Log, bool) { return c.fells(ctx, s, k.Prefix, f, patience) }
-		if time.Now().After(until) || ctx.Err() != nil {
+		if h.spent() > h.c.o.Shrink || !h.take(ctx) {
 			break
 		}
-		file := c.fileOf(f, k)
-		s := k.Script
-		log, ill := fells(s)
-		if !ill {
-			// It may be what clears the conversation away that does it.
-			s = slices.Concat(s, oracle.TidyScript(log, k.Prefix))
-			if log, ill = fells(s); !ill {
-				continue
+		log, harms, later := h.harms(ctx, k)
+		if later {
+			k.Script = slices.Concat(k.Script, renamed(oracle.TidyScript(log.log, log.as), log.as, k.Prefix))
+			log, harms, _ = h.harms(ctx, k)
+		}
+		if !harms {
+			continue
+		}
+		if part := k; lastStep(log.log)+1 < len(k.Script) {
+			part.Script = k.Script[:lastStep(log.log)+1]
+			if _, harms, _ := h.harms(ctx, part); harms {
+				k = part
 			}
 		}
-		if last := lastStep(log); last+1 < len(s) {
-			if _, ill := fells(s[:last+1]); ill {
-				s = s[:last+1]
-			}
+		return k, later, true
+	}
+	return k, false, false
+}
+
+// learn adds a trigger to a crash that has happened although its known triggers are not sent.
+func (h *hunt) learn(r *record, suspects []generate.Case) {
+	k, _, ok := h.culprit(h.c.searching, suspects)
+	if trigger := trait.Of(k.Script).LastBreach(); ok && len(trigger) > 0 {
+		h.c.mu.Lock()
+		defer h.c.mu.Unlock()
+		if now := (key{h.harm.key.rule, trigger}); !slices.ContainsFunc(r.keys, func(old key) bool { return len(old.traits) > 0 && old.covers(now) }) {
+			r.keys = append(r.keys, now)
 		}
-		shows := func(s script.Script) bool {
-			_, ill := fells(s)
-			return ill
-		}
-		limits := shrink.Limits{Time: c.o.Shrink}
-		if own(s, k.Prefix) { // then what a candidate leaves behind is cleared away
-			limits.Fits = func(s script.Script) bool { return own(s, k.Prefix) }
-		}
-		result := shrink.Script(ctx, s, limits, shows)
-		result.Script = shrink.Steady(ctx, result.Script, shrink.Limits{Plays: times, Time: c.o.Shrink}, shows)
-		take(&file, result)
-		c.save(file)
+	}
+}
+
+// blame finds the test case that does the harm alone, minimises it and verifies the result.
+func (h *hunt) blame(suspects []generate.Case) {
+	c := h.c
+	k, tidied, ok := h.culprit(c.hunts, suspects)
+	if !ok {
+		h.blameAll(suspects)
 		return
 	}
-	c.blameAll(f, suspects)
-}
-
-// makeSure is how long a broker may take to show that it is healthy while a crash or a
-// hang is minimised.
-const makeSure = time.Second
-
-// fells tells whether a script makes the broker ill in the same way; it leaves a
-// healthy broker behind, in which nothing is left of the script.
-func (c *campaign) fells(ctx context.Context, s script.Script, prefix string, f oracle.Finding, patience time.Duration) (log *play.Log, ill bool) {
-	log = play.Play(ctx, s, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: patience})
-	if c.well(ctx) {
-		oracle.Tidy(ctx, log, prefix, oracle.Options{Address: c.o.Address, Login: c.o.Login, Patience: patience})
-		if !c.well(ctx) {
-			_ = c.restart()
+	trigger := func(s script.Script) key {
+		traits := trait.Of(s).Trigger()
+		if !h.harm.key.fatal() {
+			traits = nil
+		} else if tidied { // which connects again after every test case
+			traits = slices.DeleteFunc(traits, func(t string) bool { return t == "reconnect" })
 		}
-		return log, false
+		return key{h.harm.key.rule, traits}
 	}
-	ill = f.Oracle == oracle.Hang || f.Key == "no-connection"
-	if c.died() {
-		ill = c.crash().Same(f)
+	// Until the trigger is known, the search leaves out the likeliest.
+	guess := func(s script.Script) key {
+		k := trigger(s)
+		if last := trait.Of(s).LastBreach(); len(last) > 0 && k.fatal() {
+			k.traits = last
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.hunted[k.rule] = k
+		return k
 	}
-	return log, c.restart() == nil && ill
+	first, s := guess(k.Script), h.shown[k.Script.String()]
+	if s.key = trigger(k.Script); c.counted(s) {
+		return
+	}
+	ctx, cancel := context.WithCancel(c.hunts)
+	defer cancel()
+	until := h.spent() + c.o.Shrink
+	shows := func(candidate script.Script) bool {
+		if h.spent() > until {
+			cancel()
+		}
+		part := k
+		part.Script = candidate
+		_, harms, _ := h.harms(ctx, part)
+		if harms {
+			guess(candidate)
+		}
+		return harms
+	}
+	const never = 24 * time.Hour // only its turns count
+	small := shrink.Script(ctx, k.Script, shrink.Limits{Time: never, Fits: below(k.Script, k.Prefix)}, shows)
+	plays := 5
+	if h.harm.f.Oracle == oracle.Hang {
+		plays = 2 // each takes a second
+	}
+	small.Script = shrink.Steady(ctx, small.Script, shrink.Limits{Plays: plays, Time: never}, shows)
+	s = h.shown[small.Script.String()]
+	s.key = trigger(small.Script)
+	file := c.fileOf(s)
+	take(&file, small)
+	file.Recurs = h.verify(s.Case, plays)
+	var more []key
+	if s.key.located() && len(first.traits) == 1 && !s.key.covers(first) && len(trait.Of(small.Script).LastBreach()) > 0 && small.Whole {
+		more = append(more, first)
+	}
+	c.report(s, file, more...)
 }
 
-// well tells whether the broker answers.
+// verify plays a script on a fresh broker each time, and says how often it did the harm.
+func (h *hunt) verify(k generate.Case, most int) string {
+	ctx, cancel := context.WithTimeout(h.c.whole, h.c.timing.verifyTime)
+	defer cancel()
+	hits, plays := 0, 0
+	for harms := false; plays < most && h.take(ctx); plays++ {
+		if !harms && h.c.restart(true) != nil {
+			break
+		}
+		if _, harms, _ = h.try(ctx, k); harms {
+			hits++
+		} else if ctx.Err() != nil {
+			break
+		}
+	}
+	return finding.Recurrence(hits, plays, true)
+}
+
+// blameAll reports the latest test cases together, and whether they do the harm again.
+func (h *hunt) blameAll(suspects []generate.Case) {
+	s := h.c.together(h.harm, suspects)
+	if !h.c.countedLoosely(s) {
+		file := h.c.fileOf(s)
+		if len(s.Script) > 0 && h.c.hunts.Err() == nil {
+			file.Recurs = h.verify(s.Case, 2)
+		}
+		h.c.report(s, file)
+	}
+}
+
+// together gives a sighting all that was sent since the last sign of life as its script.
+func (c *campaign) together(s sighting, suspects []generate.Case) sighting {
+	s.Case = generate.Case{Origin: fmt.Sprint(c.o.Seed)}
+	for _, k := range slices.Backward(suspects[:min(len(suspects), 4*c.o.Workers)]) {
+		s.Script = append(s.Script, k.Script...)
+	}
+	s.f.Text += "; the script has the latest test cases"
+	return s
+}
+
+// blameAll reports a finding with the latest test cases, where the broker cannot be asked which it was.
+func (c *campaign) blameAll(s sighting, suspects []generate.Case) {
+	if s = c.together(s, suspects); !c.countedLoosely(s) {
+		c.report(s, c.fileOf(s))
+	}
+}
+
+// harms is try in a turn.
+func (h *hunt) harms(ctx context.Context, k generate.Case) (p played, harms, later bool) {
+	if !h.take(ctx) {
+		return p, false, false
+	}
+	return h.try(ctx, k)
+}
+
+// try tells whether a test case does the harm, or later its clearing away. It leaves a healthy
+// broker behind, in which nothing is left of the test case.
+func (h *hunt) try(ctx context.Context, k generate.Case) (p played, harms, later bool) {
+	c, o := h.c, h.c.looking(h.c.timing.quickPatience, "")
+	if h.harm.f.Oracle == oracle.Hang {
+		o.Patience = c.timing.hangPatience
+	}
+	p = played{Case: k, as: c.newPrefix(k.Prefix)}
+	p.log = play.Play(ctx, renamed(k.Script, k.Prefix, p.as), playing(o))
+	same := func(seen []sighting) int {
+		return slices.IndexFunc(seen, func(s sighting) bool { return s.key.rule == h.harm.key.rule })
+	}
+	atExit := leaksAtExit(h.harm.f)
+	tidy := func() { oracle.Tidy(ctx, p.log, cmp.Or(p.as, strings.TrimSuffix(root, "/")), o) }
+	if atExit {
+		tidy()
+	}
+	seen := c.aftermath(ctx, atExit)
+	if !atExit && c.lost() == nil {
+		tidy()
+		later = len(seen) == 0 && same(c.aftermath(ctx, false)) >= 0
+	}
+	i := same(seen)
+	if i < 0 {
+		return p, false, later
+	}
+	seen[i].Case, seen[i].as, seen[i].log = k, p.as, p.log
+	if h.shown == nil {
+		h.shown = map[string]sighting{}
+	}
+	h.shown[k.Script.String()] = seen[i]
+	return p, true, false
+}
+
+// aftermath returns the harm that the broker has taken, and then restarts it: a sanitizer reports
+// each place only once. With stop it is stopped anyway, for what is reported at its exit.
+func (c *campaign) aftermath(ctx context.Context, stop bool) []sighting {
+	well := c.well(ctx)
+	if well && stop {
+		_ = c.restart(false)
+		return c.reports.take(ctx)
+	}
+	if c.reports.seen() {
+		idle(ctx, c.timing.outputTime)
+	}
+	seen := c.reports.take(ctx)
+	if len(seen) > 0 && abortsAfter(seen) {
+		c.awaitEnd()
+	}
+	if c.died() {
+		seen = c.crash(seen)
+	} else if !well {
+		seen = append(seen, unresponsive(nil), unresponsive(oracle.ErrNoConnection))
+	}
+	if len(seen) > 0 {
+		_ = c.restart(true)
+	}
+	return seen
+}
+
+// well tells whether the broker answers soon, as one does that has nothing else to do.
 func (c *campaign) well(ctx context.Context) bool {
-	begun := time.Now()
-	for !c.died() && time.Since(begun) < makeSure { // one that is about to end may end a connection first
-		err := c.health(ctx, "check", makeSure)
+	for begun := time.Now(); !c.died() && time.Since(begun) < c.timing.quickPatience; { // one that is about to end may end a connection first
+		err := c.health(ctx, "check", c.timing.quickPatience)
 		if err == nil || ctx.Err() != nil {
 			return true
 		}
-		if errors.Is(err, oracle.ErrNoConnection) && c.process != nil {
+		if errors.Is(err, oracle.ErrNoConnection) {
 			c.awaitEnd()
 			break
 		}
@@ -139,75 +306,4 @@ func lastStep(log *play.Log) int {
 		}
 	}
 	return last
-}
-
-// minimise makes a finding of one conversation small; the file keeps the whole
-// of it when it does not show again.
-func (c *campaign) minimise(ctx context.Context, worker int, k generate.Case, f oracle.Finding, file *finding.File) (again bool) {
-	fits := func(s script.Script) bool { return own(s, k.Prefix) }
-	shows := func(s script.Script) bool {
-		if !fits(s) {
-			return false
-		}
-		part := k
-		part.Script = s
-		log, found := c.play(ctx, worker, part, c.looking(c.timing.quickPatience, nil))
-		again := slices.ContainsFunc(found, f.Same)
-		if again {
-			file.Observed = log.Text()
-		}
-		return again
-	}
-	s := k.Script
-	if f.Step+1 < len(s) && shows(s[:f.Step+1]) {
-		s = s[:f.Step+1]
-	} else if !twice(func() bool { return shows(s) }) {
-		if ctx.Err() == nil {
-			file.About += "; it did not recur when the test case ran alone"
-		}
-		return false
-	}
-	small := shrink.Script(ctx, s, shrink.Limits{Time: c.o.Shrink, Fits: fits}, shows)
-	small.Script = shrink.Steady(ctx, small.Script, shrink.Limits{Plays: shrink.Surely, Time: c.o.Shrink / 2}, shows)
-	take(file, small)
-	return true
-}
-
-// take puts what shrinking has left into the file of a finding.
-func take(file *finding.File, r shrink.Result) {
-	file.Script, file.Plays, file.Minimised = r.Script, r.Plays, finding.Fully
-	if !r.Whole {
-		file.Minimised = finding.Partly
-	}
-}
-
-// own tells whether every Client Identifier in a script begins with the prefix,
-// or is empty: another would meet the Sessions of others.
-func own(s script.Script, prefix string) bool {
-	for _, st := range s {
-		if st.Op != script.Send || len(st.Bytes) < 2 || wire.Type(st.Bytes[0]>>4) != wire.CONNECT {
-			continue
-		}
-		p, _ := wire.Parse(st.Bytes[0], wire.Body(st.Bytes), wire.V5)
-		five, ok := p.(wire.Connect)
-		q, _ := wire.Parse(st.Bytes[0], wire.Body(st.Bytes), wire.V311)
-		old, also := q.(wire.Connect)
-		if !ok && !also {
-			continue // such a CONNECT is not accepted
-		}
-		if !(ok && (five.ClientID == "" || strings.HasPrefix(five.ClientID, prefix)) || also && (old.ClientID == "" || strings.HasPrefix(old.ClientID, prefix))) {
-			return false
-		}
-	}
-	return true
-}
-
-// twice tells whether one of two attempts succeeds.
-func twice(attempt func() bool) bool {
-	for range 2 {
-		if attempt() {
-			return true
-		}
-	}
-	return false
 }

@@ -28,7 +28,7 @@ func TestARestartHarmsNoBystander(t *testing.T) {
 	if by.client == nil {
 		t.Fatal("there is no bystander")
 	}
-	if err := c.restart(); err != nil {
+	if err := c.restart(true); err != nil {
 		t.Fatal(err)
 	}
 	for n := range 2 {

@@ -1,5 +1,6 @@
-// Package campaign runs the fuzzer on a broker: many conversations by several
-// workers, oracles that look on, and findings that are made small and saved.
+// Package campaign runs the fuzzer on a broker. Several workers search: they play test cases
+// and hand on what the oracles see. Beside them each new cause is confirmed, minimised,
+// verified and saved.
 package campaign
 
 import (
@@ -8,6 +9,8 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	mathrand "math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -58,6 +61,10 @@ type Options struct {
 	Patience time.Duration
 	// Shrink bounds the minimising of one finding.
 	Shrink time.Duration
+	// Known are the entries of a baseline: ids of findings, or keys of statements that are
+	// accepted as a whole. What they cover is counted and not minimised, and a test case with
+	// the trigger of a known crash or hang is not sent.
+	Known []string
 	// Found is called with each new finding, Progress now and then.
 	Found    func(finding.File)
 	Progress func(Summary)
@@ -70,9 +77,13 @@ const (
 	defaultWorkers  = 4
 	defaultPatience = 2 * time.Second
 	defaultShrink   = 20 * time.Second
-	recentScripts   = 40              // of each worker: a few hundred packets
-	mostFindings    = 50              // kept of a campaign
-	overtime        = 8 * time.Second // for what is being made small when the time is over
+	recentScripts   = 40 // of each worker: a few hundred packets
+	mostFindings    = 50 // kept of a campaign
+	// When the time is over, minimising may go on a little: less in a campaign whose search has
+	// lost time already, so that it keeps its share.
+	mostOvertime  = 8 * time.Second
+	leastOvertime = 2 * time.Second
+	searchShare   = 0.75
 )
 
 // FindingsDir is where the findings of a campaign lie.
@@ -87,26 +98,37 @@ type campaign struct {
 	process *proc.Process
 	usage   resources
 
-	// talking is held for reading while a conversation goes on, and for writing
-	// while the broker is examined or started again.
-	talking sync.RWMutex
-	next    atomic.Uint64
-	greeted atomic.Uint64 // clients that looked after the broker
-	started atomic.Int64  // how often the broker was started again
-	run     string        // what tells them from those of another campaign
-	stop    context.CancelFunc
-	shrinks context.Context // in which findings are made small: a little longer than the campaign
+	gate    *gate
+	reports scanner
 
-	mu      sync.Mutex
-	doubts  map[string]int // by name of a finding
-	idle    time.Duration  // of all workers, in waits that ran out
-	summary Summary
-	corpus  *corpus
-	recent  [][]generate.Case // by worker
-	putOff  []absence         // what is to be made sure of
-	waited  time.Duration     // for that, in all
-	begun   time.Time
-	gone    error // why the campaign ended before its time
+	next      atomic.Uint64
+	greeted   atomic.Uint64 // clients that looked after the broker
+	prefixes  atomic.Uint64 // that were made for replays
+	started   atomic.Int64  // how often the broker was started again
+	incidents atomic.Int64  // how often it died or hung during the search
+	run       string        // what tells its clients from those of another campaign
+
+	// The search ends first, then minimising beside it, then the hunts for crashes.
+	// Only an interrupt ends the whole.
+	searching, shrinks, hunts, whole context.Context
+	stop                             context.CancelFunc // ends the search
+	tasks                            sync.WaitGroup     // all that runs beside the workers
+	quick                            chan struct{}      // holds a token for each quick play of a minimiser
+
+	mu       sync.Mutex
+	records  []*record
+	accepted map[string]bool    // statements that the baseline has as a whole
+	families map[string]*family // of sightings that no record covers
+	screened map[string]int     // by family: sightings that are being played with pauses
+	hunted   map[string]key     // by rule: the crashes that are being minimised, with the likeliest trigger
+	idle     time.Duration      // of all workers, in waits that ran out
+	beside   time.Duration      // of all minimisers beside the search
+	phases   [2]*moment         // the ends of the corpus and of the search
+	summary  Summary
+	corpus   *corpus
+	recent   []generate.Case
+	begun    time.Time
+	gone     error // why the campaign ended before its time
 }
 
 // Run runs a campaign until its time or its number of conversations is over,
@@ -114,24 +136,89 @@ type campaign struct {
 // not begin.
 func Run(ctx context.Context, o Options) (Summary, error) {
 	c, err := begin(ctx, o)
-	if c.process != nil {
-		defer c.process.Close()
-	}
+	defer c.process.Close()
 	if err != nil {
 		return c.summary, err
 	}
-	running := ctx
+	var endShrinks, endHunts, endProgress context.CancelFunc
+	c.shrinks, endShrinks = context.WithCancel(ctx)
+	c.hunts, endHunts = context.WithCancel(ctx)
+	c.searching, c.stop = context.WithCancel(ctx)
+	ctx, endProgress = context.WithCancel(ctx)
+	var progress sync.WaitGroup
+	defer progress.Wait()
+	defer endProgress()
+	defer endShrinks()
+	defer endHunts()
+	c.begun = time.Now()
 	if o.Duration > 0 {
-		var cancel, late context.CancelFunc
-		running, cancel = context.WithTimeout(ctx, o.Duration)
-		defer cancel()
-		c.shrinks, late = context.WithTimeout(ctx, o.Duration+overtime)
-		defer late()
+		defer time.AfterFunc(o.Duration, c.stop).Stop()
+		defer time.AfterFunc(o.Duration+mostOvertime, endHunts).Stop()
 	}
-	running, c.stop = context.WithCancel(running)
-	defer c.stop()
-	c.work(running)
+	if o.Progress != nil {
+		progress.Go(func() { every(ctx, c.timing.progressEvery, func() { o.Progress(c.snapshot()) }) })
+	}
+	c.search(c.searching)
+	c.stop()
+	if o.Duration > 0 {
+		defer time.AfterFunc(time.Until(c.begun.Add(o.Duration+c.overtime())), endShrinks).Stop()
+	}
+	c.conclude()
 	return c.finish(), nil
+}
+
+// overtime is for how long after the duration findings are still minimised.
+func (c *campaign) overtime() time.Duration {
+	const short = 20 * time.Second // such a campaign needs all of it
+	if c.o.Duration < short || time.Since(c.begun) < c.o.Duration {
+		return mostOvertime
+	}
+	searched := c.snapshot().Time.Search
+	return min(mostOvertime, max(leastOvertime, time.Duration(searched/searchShare*float64(time.Second))-c.o.Duration))
+}
+
+// conclude takes a last look at the broker, waits for the minimisers, and verifies the findings.
+func (c *campaign) conclude() {
+	look := func() {
+		if c.reports.pending() || c.unwell(c.hunts) {
+			c.examineBroker(c.hunts, c.incidents.Load())
+		}
+	}
+	look()
+	c.tasks.Wait()
+	look() // a minimiser may have killed it
+	c.tasks.Wait()
+	if c.process != nil && c.lost() == nil {
+		c.examineResources(c.shrinks)
+		// LeakSanitizer reports when the broker exits.
+		if u, err := c.process.Usage(); err == nil && u.Sanitized && c.hunts.Err() == nil && c.restart(false) == nil {
+			look()
+			c.tasks.Wait()
+		}
+	}
+	c.settleFamilies()
+	c.verifyAll()
+	if c.process != nil {
+		c.process.Close()
+		for _, s := range c.reports.take(c.whole) {
+			c.blameAll(s, c.suspects())
+		}
+	}
+}
+
+// lost returns why the broker is gone for good, or nil.
+func (c *campaign) lost() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.gone
+}
+
+// lose ends the campaign.
+func (c *campaign) lose(why error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.gone = cmp.Or(c.gone, why)
+	c.stop()
 }
 
 // begin fills in what was left open, starts the broker if it is ours, and sees
@@ -146,12 +233,20 @@ func begin(ctx context.Context, o Options) (*campaign, error) {
 	if o.Shrink <= 0 {
 		o.Shrink = defaultShrink
 	}
-	c := &campaign{o: o, run: rand.Text()[:8], doubts: map[string]int{}, recent: make([][]generate.Case, o.Workers), begun: time.Now(), summary: newSummary(), shrinks: ctx, stop: func() {}}
+	c := &campaign{
+		o: o, gate: newGate(), run: rand.Text()[:8], begun: time.Now(), summary: newSummary(), quick: make(chan struct{}, quickPlays),
+		searching: ctx, shrinks: ctx, hunts: ctx, whole: ctx, stop: func() {},
+		accepted: map[string]bool{}, families: map[string]*family{}, screened: map[string]int{}, hunted: map[string]key{},
+	}
+	c.prefixes.Store(mathrand.Uint64() >> 1)
+	c.readBaseline()
 	c.timing = *cmp.Or(o.timing, &defaultTiming)
 	c.next.Store(o.First)
 	if o.Start != nil {
+		command := *o.Start
+		command.Env, command.Output = append([]string{sanitizerEnv(os.Getenv)}, command.Env...), &c.reports
 		var err error
-		if c.process, err = proc.Start(ctx, *o.Start); err != nil {
+		if c.process, err = proc.Start(ctx, command); err != nil {
 			return c, err
 		}
 	}
@@ -190,225 +285,23 @@ func (c *campaign) speak(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// looking is how the oracles look on at a conversation.
-func (c *campaign) looking(patience time.Duration, known func(string) bool) oracle.Options {
-	return oracle.Options{Address: c.o.Address, Login: c.o.Login, Patience: patience, Profile: &c.profile, Known: known}
-}
-
 // passes finds out which messages the broker passes on at all.
 func (c *campaign) passes(ctx context.Context) {
 	for _, v := range c.o.Versions {
-		for _, kind := range oracle.Drops(ctx, v, "mqttcheck-fuzz/"+c.run, c.looking(c.o.Patience, nil)) {
+		for _, kind := range oracle.Drops(ctx, v, root+c.run, c.looking(c.o.Patience, "")) {
 			c.profile.Drops(v, kind)
 			c.note("not checked: whether %s of MQTT %s clients arrive (the broker does not forward them)", kind, script.VersionName(v))
 		}
 	}
 }
 
-// work runs the workers, the watch over the broker's health, and the progress.
-func (c *campaign) work(ctx context.Context) {
-	watching, over := context.WithCancel(ctx)
-	var aside, workers sync.WaitGroup
-	aside.Go(func() { c.watch(watching) })
-	aside.Go(func() { c.report(watching) })
-	if c.process != nil {
-		aside.Go(func() { c.watchResources(watching) })
-	}
-	// The corpus is finished first: a new test case may have the prefix of one in it.
-	for _, phase := range []func(context.Context, int){c.playCorpus, c.converse} {
-		for k := range c.o.Workers {
-			workers.Go(func() { phase(ctx, k) })
-		}
-		workers.Wait()
-	}
-	over()
-	aside.Wait()
-	if c.gone == nil {
-		c.lookInto(0, true)
-	}
-	if c.process != nil && c.gone == nil {
-		c.examineResources(c.shrinks)
-	}
-}
-
-// playCorpus plays a worker's share of the corpus.
-func (c *campaign) playCorpus(ctx context.Context, worker int) {
-	for _, k := range c.corpus.share(worker, c.o.Workers) {
-		if ctx.Err() != nil {
-			return
-		}
-		c.one(ctx, worker, k)
-	}
-}
-
-// converse plays new test cases as one worker.
-func (c *campaign) converse(ctx context.Context, worker int) {
-	for ctx.Err() == nil {
-		number := c.next.Add(1) - 1
-		if c.o.Most > 0 && number >= c.o.First+c.o.Most {
-			return
-		}
-		c.pace(ctx, number)
-		c.one(ctx, worker, c.gen.Case(number))
-	}
-}
-
-// pace holds the campaign to its rate.
-func (c *campaign) pace(ctx context.Context, number uint64) {
-	if c.o.Rate <= 0 {
-		return
-	}
-	due := c.begun.Add(time.Duration(float64(number-c.o.First) / c.o.Rate * float64(time.Second)))
-	timer := time.NewTimer(time.Until(due))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}
-
-// one carries out one conversation.
-func (c *campaign) one(ctx context.Context, worker int, k generate.Case) {
-	c.lookInto(worker, false)
-	restarts := c.restarts()
-	log, found := c.play(ctx, worker, k, c.looking(c.o.Patience, c.known))
-	if ctx.Err() != nil && len(found) == 0 {
-		return
-	}
-	c.count(k, log)
-	if log.Short {
-		c.once("this machine ran out of ports or file descriptors for a while, and the campaign waited")
-	}
-	if (len(found) > 0 || log.Refused()) && c.unwell(ctx) {
-		c.examineBroker(ctx)
-		return // whatever else was seen may come of that, also when it has passed
-	}
-	if c.restarts() != restarts {
-		return // the broker was gone meanwhile
-	}
-	for _, f := range found {
-		if f.Oracle != oracle.Crash {
-			c.found(c.shrinks, worker, k, f)
-		}
-	}
-	if c.o.Against != nil && len(found) == 0 {
-		c.compare(ctx, worker, k, log)
-	}
-}
-
-// play carries out one conversation, and remembers it: one of the latest is to
-// blame when the broker is gone. What it leaves behind is cleared away.
-func (c *campaign) play(ctx context.Context, worker int, k generate.Case, o oracle.Options) (*play.Log, []oracle.Finding) {
-	c.talking.RLock()
-	defer c.talking.RUnlock()
-	return c.have(ctx, worker, k, o)
-}
-
-// have is play for who holds talking.
-func (c *campaign) have(ctx context.Context, worker int, k generate.Case, o oracle.Options) (*play.Log, []oracle.Finding) {
-	c.mu.Lock()
-	list := append(c.recent[worker], k)
-	if len(list) > recentScripts {
-		list = list[1:]
-	}
-	c.recent[worker] = list
-	c.mu.Unlock()
-	log, found := oracle.Examine(ctx, k.Script, k.Prefix, o)
-	oracle.Tidy(ctx, log, k.Prefix, o)
-	return log, found
-}
-
-// known tells whether a finding has been dealt with: there is no need to make
-// sure of it.
-func (c *campaign) known(name string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.summary.Seen[name] > 0
-}
-
-// found makes a finding small and saves it, if it is new.
-func (c *campaign) found(ctx context.Context, worker int, k generate.Case, f oracle.Finding) {
-	if !c.isNew(f.Name()) {
-		return
-	}
-	if f.Absence() && !c.mayWait() {
-		c.mu.Lock()
-		c.putOff = append(c.putOff, absence{k, f})
-		c.mu.Unlock()
-		return
-	}
-	c.makeSure(ctx, worker, k, f)
-}
-
-// makeSure is found for a finding that is new.
-func (c *campaign) makeSure(ctx context.Context, worker int, k generate.Case, f oracle.Finding) {
-	if f.Absence() && !c.waits(ctx, worker, k, f, false) {
-		c.doubt(ctx, f)
-		return
-	}
-	file := c.fileOf(f, k)
-	again := c.minimise(ctx, worker, k, f, &file)
-	if again && f.Absence() {
-		k.Script = file.Script
-		again = c.waits(ctx, worker, k, f, true)
-	}
-	if !again && (f.Absence() || f.Oracle == oracle.Model) && (ctx.Err() == nil || ticks(f)) {
-		c.doubt(ctx, f)
-		return
-	}
-	c.save(file)
-}
-
-// fileOf begins the file of a finding.
-func (c *campaign) fileOf(f oracle.Finding, k generate.Case) finding.File {
-	return finding.File{
-		Oracle: f.Oracle, Key: f.Key, About: f.Text, Broker: c.broker(), Prefix: k.Prefix, Seed: k.Name(c.o.Seed),
-		Script: k.Script, Minimised: finding.Not,
-	}
-}
-
-// isNew tells whether a finding of that name has not been dealt with.
-func (c *campaign) isNew(name string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.summary.Seen[name]++
-	return c.summary.Seen[name] == 1 && len(c.summary.Seen) <= mostFindings
-}
-
-func (c *campaign) save(f finding.File) {
-	f.About, f.Observed = c.hide(f.About), c.hide(f.Observed)
-	found := Found{
-		Oracle: f.Oracle, Key: f.Key, About: f.About, Seed: f.Seed, Packets: f.Script.Packets(), Bytes: f.Script.Size(),
-		Minimised: f.Minimised == finding.Fully, Script: f.Script.String(),
-	}
-	if c.o.Dir != "" {
-		path, err := f.Save(FindingsDir(c.o.Dir))
-		if err != nil {
-			c.note("a finding could not be saved: %v", err)
-		}
-		found.File = path
-	}
-	c.mu.Lock()
-	c.summary.Findings = append(c.summary.Findings, found)
-	c.mu.Unlock()
-	if c.o.Found != nil {
-		c.o.Found(f)
-	}
-}
-
-// once notes something that may be seen many times.
-func (c *campaign) once(text string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !slices.Contains(c.summary.Notes, text) {
-		c.summary.Notes = append(c.summary.Notes, text)
-	}
-}
-
+// note adds a remark to the summary, once.
 func (c *campaign) note(format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.summary.Notes = append(c.summary.Notes, fmt.Sprintf(format, args...))
+	if text := fmt.Sprintf(format, args...); !slices.Contains(c.summary.Notes, text) {
+		c.summary.Notes = append(c.summary.Notes, text)
+	}
 }
 
 // packets counts what a script would send, for the summary.

@@ -21,7 +21,7 @@ const generous = 30 * time.Second
 func quick() *timing {
 	t := defaultTiming
 	t.quickPatience = generous
-	t.headStart, t.progressEvery = 0, time.Millisecond
+	t.progressEvery, t.verifyTime = time.Millisecond, generous
 	t.restTime, t.busyWindow = 300*time.Millisecond, 150*time.Millisecond
 	t.lateEnd, t.lateTick, t.unhurry = 20*time.Millisecond, 20*time.Millisecond, 10*time.Millisecond
 	return &t
@@ -126,7 +126,7 @@ func TestInterruptedCampaignKeepsItsFindings(t *testing.T) {
 	}
 	o := Options{Address: start(t, reference.Options{Defects: []string{"delivered-at-granted-qos"}}), Seed: 1, Dir: dir, Shrink: time.Minute, Duration: 5 * time.Minute}
 	o.Progress = func(s Summary) {
-		if s.Seen["model-qos-too-high"] > 0 {
+		if s.Conversations >= 40 { // the first has the fault
 			stop()
 		}
 	}

@@ -2,13 +2,13 @@ package campaign
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,12 +21,13 @@ import (
 
 // corpus is a folder that outlives a campaign:
 //
-//	conversations/*.mqr   the first conversation for each situation and each kind of answer
+//	conversations/*.mqr   each test case that was the first in some situation or with some kind of answer
 //	FuzzDecode/*          what its clients sent, for the native fuzz target of that name
 //	next-SEED             the number of the conversation that the seed goes on with
 type corpus struct {
 	dir  string
 	keys map[string]bool // of what is kept
+	kept map[string]bool // checksums of the scripts
 	old  []generate.Case // of former campaigns: they are had again first
 }
 
@@ -50,7 +51,7 @@ func (c *campaign) openCorpus() error {
 	if c.o.Corpus == "" {
 		return nil
 	}
-	k := &corpus{dir: c.o.Corpus, keys: map[string]bool{}}
+	k := &corpus{dir: c.o.Corpus, keys: map[string]bool{}, kept: map[string]bool{}}
 	err := cmp.Or(os.MkdirAll(k.conversations(), 0o755), os.MkdirAll(k.native(), 0o755))
 	if err == nil {
 		err = c.readCorpus(k)
@@ -88,8 +89,11 @@ func (c *campaign) readCorpus(k *corpus) error {
 			c.note("the corpus: %s is left out: %v", filepath.Base(path), err)
 			continue
 		}
-		k.keys[f.Key] = true
-		// A test case is kept once for each thing that was new in it, and played once.
+		for _, key := range append(strings.Split(f.Covers, "; "), f.Key) {
+			k.keys[key] = true
+		}
+		k.kept[checksum([]byte(f.Script.String()))] = true
+		// The release kept a test case once for each thing that was new in it.
 		same := func(other generate.Case) bool {
 			return other.Prefix == f.Prefix && slices.EqualFunc(other.Script, f.Script, script.Step.Equal)
 		}
@@ -175,30 +179,32 @@ func (k *corpus) share(worker, workers int) []generate.Case {
 	return list
 }
 
-var unfit = regexp.MustCompile(`[^A-Za-z0-9.]+`)
+func checksum(b []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(b)) }
 
-// keep keeps a conversation that has brought something new. The lock of the
-// campaign is held.
+// keep keeps a test case that has brought something new, once. The lock of the campaign is held.
 func (k *corpus) keep(c generate.Case, seed uint64, keys []string) error {
-	if k == nil || len(k.keys) >= mostKept {
+	if k == nil || len(k.kept) >= mostKept {
 		return nil
 	}
-	var failed error
-	for _, key := range keys {
-		if k.keys[key] {
-			continue
-		}
-		k.keys[key] = true
-		f := finding.File{Oracle: kept, Key: key, Prefix: c.Prefix, Seed: c.Name(seed), Script: c.Script}
-		_, err := f.Save(k.conversations())
-		failed = errors.Join(failed, err, k.export(key, c.Script))
+	if keys = slices.DeleteFunc(keys, func(key string) bool { return k.keys[key] }); len(keys) == 0 {
+		return nil
 	}
-	return failed
+	for _, key := range keys {
+		k.keys[key] = true
+	}
+	sum := checksum([]byte(c.Script.String()))
+	if k.kept[sum] {
+		return nil
+	}
+	k.kept[sum] = true
+	f := finding.File{Oracle: kept, Key: keys[0], Covers: strings.Join(keys[1:], "; "), Prefix: c.Prefix, Seed: c.Name(seed), Script: c.Script}
+	_, err := f.Save(k.conversations())
+	return errors.Join(err, k.export(c.Script))
 }
 
 // export writes what each client sends as inputs of the native target
 // FuzzDecode: the bytes, the version, and that they come from a client.
-func (k *corpus) export(key string, s script.Script) error {
+func (k *corpus) export(s script.Script) error {
 	var failed error
 	for _, client := range s.Clients() {
 		var stream []byte
@@ -216,8 +222,7 @@ func (k *corpus) export(key string, s script.Script) error {
 			continue
 		}
 		text := fmt.Sprintf("go test fuzz v1\n[]byte(%q)\nbyte('\\x%02x')\nbyte('\\x01')\n", stream, byte(version))
-		name := strings.Trim(unfit.ReplaceAllString(key, "-"), "-") + "-" + script.Name(client)
-		failed = errors.Join(failed, os.WriteFile(filepath.Join(k.native(), name), []byte(text), 0o644))
+		failed = errors.Join(failed, os.WriteFile(filepath.Join(k.native(), checksum([]byte(text))), []byte(text), 0o644))
 	}
 	return failed
 }

@@ -25,7 +25,7 @@ func TestCorpusGoesOnWhereItEnded(t *testing.T) {
 	}
 	held, _ := os.ReadDir(filepath.Join(dir, "conversations"))
 	inputs, _ := os.ReadDir(filepath.Join(dir, "FuzzDecode"))
-	if len(held) < 20 || len(inputs) < 20 {
+	if len(held) != 4 || len(inputs) < 4 {
 		t.Fatalf("%d conversations and %d inputs are kept", len(held), len(inputs))
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "FuzzDecode", inputs[0].Name()))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +22,7 @@ func (c *campaign) healthName(what string) string {
 func (c *campaign) health(ctx context.Context, name string, patience time.Duration) error {
 	err := oracle.Healthy(ctx, c.o.Address, c.o.Login, c.o.Versions[0], c.healthName(name), patience)
 	if errors.Is(err, oracle.ErrRefused) {
-		c.once(err.Error() + " at times: this is not reported")
+		c.note("%v at times: this is not reported", err)
 		idle(ctx, c.timing.healthEvery)
 		return nil
 	}
@@ -33,40 +32,42 @@ func (c *campaign) health(ctx context.Context, name string, patience time.Durati
 // watch looks after the broker's health until the campaign is over: a bystander
 // that is there all along and a fresh client each have their round trips.
 func (c *campaign) watch(ctx context.Context) {
-	tick := time.NewTicker(c.timing.healthEvery)
-	defer tick.Stop()
-	var died <-chan struct{}
 	var by bystander
 	defer by.leave()
-	for n := 0; ; n++ {
-		if c.process != nil {
-			died = c.process.Done()
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-died:
-			c.examineBroker(ctx)
-		case <-tick.C:
-			err := by.check(ctx, c, n)
-			if (err != nil || c.health(ctx, fmt.Sprint(n), c.o.Patience) != nil) && ctx.Err() == nil &&
-				!c.examineBroker(ctx) && err != nil && by.restarts == c.restarts() {
-				// A broker that stood still for everybody harms nobody in particular, and
-				// one may end a connection for a reason of its own.
-				err = by.client.Ping()
-				by.leave()
-				if err != nil {
-					if time.Since(by.last) > time.Hour {
-						by.harmed = 0 // one harm an hour is nobody's fault
-					}
-					by.harmed, by.last = by.harmed+1, time.Now()
-				}
-				if err != nil && by.harmed > 1 {
-					c.blameBystander(ctx, err)
-				}
+	n := 0
+	every(ctx, c.timing.healthEvery, func() {
+		n++
+		incidents := c.incidents.Load()
+		var harm, fresh error
+		// A round trip of the bystander is not broken off: its connection would be out of step.
+		undisturbed := c.gate.beside(ctx, func(inner context.Context) {
+			if harm = by.check(ctx, c, n); harm == nil {
+				fresh = c.health(inner, fmt.Sprint(n), c.o.Patience)
 			}
+		})
+		if !undisturbed && harm == nil || ctx.Err() != nil || harm == nil && fresh == nil && !c.reports.pending() {
+			return
 		}
-	}
+		if c.examineBroker(ctx, incidents) || harm == nil {
+			return
+		}
+		// A broker that stood still for everybody harms nobody in particular, and
+		// one may end a connection for a reason of its own.
+		c.gate.beside(ctx, func(context.Context) {
+			if harm = nil; by.restarts == c.restarts() {
+				harm = by.client.Ping()
+			}
+		})
+		if by.leave(); harm == nil {
+			return
+		}
+		if time.Since(by.last) > time.Hour {
+			by.harmed = 0 // one harm an hour is nobody's fault
+		}
+		if by.harmed, by.last = by.harmed+1, time.Now(); by.harmed > 1 && ctx.Err() == nil {
+			c.blameBystander(harm)
+		}
+	})
 }
 
 // restarts counts how often the broker was started again, whatever for: what was
@@ -111,21 +112,18 @@ func (b *bystander) leave() {
 
 // blameBystander reports that a bystander was harmed by the conversations of
 // others, with all that was sent.
-func (c *campaign) blameBystander(ctx context.Context, err error) {
+func (c *campaign) blameBystander(err error) {
 	f := oracle.Finding{Oracle: oracle.Hang, Key: "bystander", Text: "an uninvolved, conforming client is affected, although a new client is not: " + err.Error()}
 	if strings.Contains(err.Error(), "ends the connection") {
 		f.Oracle = oracle.Crash
 	}
-	c.talking.Lock()
-	defer c.talking.Unlock()
-	if ctx.Err() == nil && c.isNew(f.Name()) {
-		c.blameAll(f, c.suspects())
-	}
+	c.blameAll(sighting{f: f, key: key{rule: f.Name()}}, c.suspects())
 }
 
 // unwell tells whether the broker gives a first sign of not being well.
-func (c *campaign) unwell(ctx context.Context) bool {
-	return c.died() || c.health(ctx, "doubt", c.o.Patience) != nil
+func (c *campaign) unwell(ctx context.Context) (unwell bool) {
+	c.gate.whole(ctx, func(ctx context.Context) { unwell = c.died() || c.health(ctx, "doubt", c.o.Patience) != nil })
+	return unwell
 }
 
 // died tells whether the broker is a process of ours that has ended.
@@ -134,6 +132,9 @@ func (c *campaign) died() bool { return c.process != nil && c.process.Alive() !=
 // awaitEnd gives a process of ours that takes no connection the time to end: its
 // sockets are closed a little before.
 func (c *campaign) awaitEnd() {
+	if c.process == nil {
+		return
+	}
 	timer := time.NewTimer(endTime)
 	defer timer.Stop()
 	select {
@@ -144,133 +145,110 @@ func (c *campaign) awaitEnd() {
 
 const endTime = time.Second
 
-// ill tells what is wrong with the broker: dead, or without an answer twice in
-// a row.
-func (c *campaign) ill(ctx context.Context) (oracle.Finding, bool) {
-	if c.died() {
-		return c.crash(), true
-	}
+// ill returns what a sanitizer has reported, and last the finding of a broker that is dead or
+// has not answered twice in a row.
+func (c *campaign) ill(ctx context.Context) []sighting {
 	var err error
-	for n := range 2 {
-		if err = c.health(ctx, fmt.Sprintf("again-%d", n), c.o.Patience); err == nil || ctx.Err() != nil {
-			return oracle.Finding{}, false
-		}
-		if errors.Is(err, oracle.ErrNoConnection) && c.process != nil {
+	for n := 0; n < 2 && !c.died() && (n == 0 || err != nil); n++ {
+		if err = c.health(ctx, fmt.Sprintf("again-%d", n), c.o.Patience); errors.Is(err, oracle.ErrNoConnection) && c.process != nil {
 			c.awaitEnd()
 			break
 		}
 	}
-	if c.died() {
-		return c.crash(), true
+	reports := c.reports.take(ctx)
+	if len(reports) > 0 && abortsAfter(reports) {
+		c.awaitEnd()
 	}
-	if errors.Is(err, oracle.ErrNoConnection) {
-		return oracle.Finding{Oracle: oracle.Crash, Key: "no-connection", Text: err.Error()}, true
-	}
-	return oracle.Finding{Oracle: oracle.Hang, Key: "broker", Text: err.Error()}, true
-}
-
-// crash is the finding of a process that has ended: told apart from others by
-// what it said at its end, and by the place in its code where it names one.
-func (c *campaign) crash() oracle.Finding {
-	end := c.hide(strings.TrimPrefix(c.process.Alive().Error(), "proc: "))
-	f := oracle.Finding{Oracle: oracle.Crash, Key: "process", Text: end}
-	said, place := lastWords(c.hide(c.process.LastOutput()))
 	switch {
-	case place != "":
-		f.Key, f.Text = "process-"+place, end+": "+said+", in "+place
-	case said != "":
-		f.Key, f.Text = "process-"+digits.ReplaceAllString(said, "n"), end+": "+said
-	case strings.Contains(end, "signal: "):
-		_, signal, _ := strings.Cut(end, "signal: ")
-		f.Key = "process-" + signal
+	case c.died():
+		return c.crash(reports)
+	case err != nil && ctx.Err() == nil:
+		return append(reports, unresponsive(err))
 	}
-	return f
+	return reports
 }
 
-var (
-	digits = regexp.MustCompile(`0x[0-9a-f]+|[0-9]+`)
-	// signs begin the line in which a program says why it ends.
-	signs = []string{"panic:", "fatal error:", "Assertion", "ERROR: AddressSanitizer", "runtime error:", "Segmentation fault", "Error: "}
-	// goFrame and cFrame are lines of a stack that name a function.
-	goFrame = regexp.MustCompile(`^([\w./*()-]+[.)][\w.*()\[\]]+)\(`)
-	closure = regexp.MustCompile(`(\.func\d+)(\.\d+)*$`)
-	cFrame  = regexp.MustCompile(`^\s*#\d+ 0x[0-9a-f]+ in (\S+)`)
-)
-
-// lastWords returns why a program ended, as it said itself, and the function in
-// which it did.
-func lastWords(output string) (said, place string) {
-	lines := strings.Split(output, "\n")
-	for i, line := range lines {
-		if slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(line, sign) }) {
-			return strings.TrimSpace(line), function(lines[i+1:])
-		}
+// unresponsive is the finding of a broker whose round trip failed, with no sign that it has ended.
+func unresponsive(err error) sighting {
+	f := oracle.Finding{Oracle: oracle.Hang, Key: "broker", Text: "a new client gets no answer"}
+	if errors.Is(err, oracle.ErrNoConnection) {
+		f.Oracle, f.Key = oracle.Crash, "no-connection"
 	}
-	return "", ""
+	if err != nil {
+		f.Text = err.Error()
+	}
+	return sighting{f: f, key: key{rule: f.Name()}}
 }
 
-// function is the first function in a stack that is of the program itself.
-func function(stack []string) string {
-	for _, line := range stack {
-		m := goFrame.FindStringSubmatch(line)
-		if m == nil {
-			m = cFrame.FindStringSubmatch(line)
-		}
-		if m != nil && !strings.HasPrefix(m[1], "runtime") && m[1] != "panic" {
-			return closure.ReplaceAllString(m[1][strings.LastIndexByte(m[1], '/')+1:], "")
-		}
+// crash adds the finding of a process that has ended to the sanitizer's reports. It takes
+// the place of the last, if that is the last thing that the broker said.
+func (c *campaign) crash(reports []sighting) []sighting {
+	end := strings.TrimPrefix(c.process.Alive().Error(), "proc: ")
+	if _, how, ok := strings.Cut(end, " has ended: "); ok {
+		end = "the broker has ended: " + how // its command is not shown
 	}
-	return ""
+	output := c.hide(c.process.LastOutput())
+	var cause []string
+	if n := len(reports) - 1; n >= 0 && (abortsAfter(reports) || lastWords(output, true) == nil) && !leaksAtExit(reports[n].f) {
+		reports, cause = reports[:n], strings.Split(c.hide(reports[n].output), "\n")
+	}
+	return append(reports, crashed(c.hide(end), output, cause))
 }
 
-// examineBroker finds out whether the broker is ill. Then it looks for the
-// conversation that is to blame, if it can start the broker again, and ends the
-// campaign if it cannot.
-func (c *campaign) examineBroker(ctx context.Context) (ill bool) {
-	c.talking.Lock()
-	defer c.talking.Unlock()
-	if ctx.Err() != nil {
+// examineBroker finds out whether the broker is ill, unless somebody else has done so since
+// there were so many incidents. It restarts the broker and has the cause looked for, or ends
+// the campaign if it cannot.
+func (c *campaign) examineBroker(ctx context.Context, incidents int64) (ill bool) {
+	if c.incidents.Load() != incidents {
+		return true
+	}
+	c.gate.lock(recovering)
+	defer c.gate.unlock()
+	if c.incidents.Load() != incidents || c.lost() != nil {
+		return true
+	}
+	harms := c.ill(ctx)
+	if len(harms) == 0 {
 		return false
 	}
-	f, ill := c.ill(ctx)
-	if !ill {
-		return false
+	suspects, last := c.suspects(), harms[len(harms)-1]
+	if ill = last.key.fatal(); ill {
+		c.incidents.Add(1)
+		c.mu.Lock()
+		c.recent = nil
+		c.mu.Unlock()
 	}
-	suspects := c.suspects()
-	fresh := c.isNew(f.Name())
 	if c.process == nil {
-		c.blameAll(f, suspects)
-		c.gone = errors.New(f.Text)
-		c.stop()
-		return true
+		c.lose(errors.New(last.f.Text))
+	} else if ill && c.restart(true) == nil {
+		c.mu.Lock()
+		c.summary.Restarts++
+		c.mu.Unlock()
+	} else if !ill && slices.ContainsFunc(harms, c.isNew) {
+		_ = c.restart(true) // a sanitizer reports each place only once
 	}
-	if c.restart() != nil {
-		c.blameAll(f, suspects)
-		return true
+	for _, harm := range harms {
+		if c.lost() == nil {
+			c.harmed(harm, suspects)
+		} else {
+			c.blameAll(harm, suspects)
+		}
 	}
-	if fresh {
-		c.blame(c.shrinks, f, suspects)
-	}
-	c.mu.Lock()
-	c.summary.Restarts++
-	clear(c.recent)
-	c.mu.Unlock()
-	c.usage.forget()
-	return true
+	return ill
 }
 
 // restart starts the broker again, which may take as long as the first time. When it
 // does not come back the campaign ends: what would be seen then is not its fault.
-func (c *campaign) restart() error {
-	if c.gone != nil {
-		return c.gone
+func (c *campaign) restart(kill bool) error {
+	if err := c.lost(); err != nil {
+		return err
 	}
 	c.started.Add(1)
-	err := c.process.Restart(c.shrinks, true)
+	err := c.process.Restart(c.whole, kill)
 	c.started.Add(1) // who connected meanwhile may have done so to the old one
-	if err != nil && c.shrinks.Err() == nil {
-		c.gone = err
-		c.stop()
+	c.usage.forget()
+	if err != nil && c.whole.Err() == nil {
+		c.lose(err)
 	}
 	return err
 }

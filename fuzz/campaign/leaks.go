@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
+	"github.com/mqttcheck/mqttcheck/fuzz/internal/trait"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -21,48 +23,86 @@ const (
 	suspected  = 48 // of the latest conversations
 )
 
-// lookForLeak looks for the conversation that makes a resource rise each time.
-func (c *campaign) lookForLeak(ctx context.Context, m metric) {
-	f := oracle.Finding{Oracle: oracle.Leak, Key: m.key}
-	if c.known(f.Name()) {
-		c.usage.inVain(m)
-		return
+// lookForLeaks looks into the resources that rise, as far as the budget allows.
+func (c *campaign) lookForLeaks(ctx context.Context) {
+	for _, m := range c.usage.rising() {
+		t := &turns{c: c, purpose: measuring}
+		limited, cancel := context.WithCancel(ctx)
+		// Only the turns count against the budget, and a leak gets no overtime.
+		within := func(do func(context.Context) bool) bool {
+			if c.budget(measuring) <= 0 || c.searching.Err() != nil && c.o.Duration > 0 && time.Since(c.begun) > c.o.Duration || !t.take(limited) {
+				cancel()
+				return false
+			}
+			defer time.AfterFunc(c.budget(measuring), cancel).Stop()
+			return do(limited) && limited.Err() == nil
+		}
+		if !c.lookForLeak(limited, m, t, within) {
+			c.usage.inVain(m)
+			if limited.Err() != nil && c.whole.Err() == nil {
+				c.note("not reported: the broker's %s rose, and there was no time to find out why: raise --duration", m.key)
+			}
+		}
+		cancel()
+		t.end()
+		c.usage.forget()
 	}
-	until := time.Now().Add(c.timing.searchTime)
+}
+
+// lookForLeak looks for the test case that makes a resource rise each time, and tells whether it
+// found a new one. within runs one measurement with the broker alone.
+func (c *campaign) lookForLeak(ctx context.Context, m metric, t *turns, within func(func(context.Context) bool) bool) bool {
+	f := oracle.Finding{Oracle: oracle.Leak, Key: m.key}
 	suspects := c.suspects()
-	suspects = suspects[:min(len(suspects), suspected)]
-	for _, k := range suspects {
-		if ctx.Err() != nil || time.Now().After(until) {
+	for _, k := range suspects[:min(len(suspects), suspected)] {
+		if ctx.Err() != nil || t.spent() > c.timing.searchTime {
 			break
 		}
 		k.Script = whole(k.Script)
-		if !c.suspicious(ctx, k, m) {
+		s := sighting{Case: k, f: f, key: key{f.Name(), trait.Of(k.Script).Routes()}}
+		var each int64
+		leaks := func(candidate script.Script, least int64) bool {
+			return within(func(ctx context.Context) bool {
+				now, ok := c.leaks(ctx, candidate, k.Prefix, m, least)
+				if ok {
+					each = now
+				}
+				return ok
+			})
+		}
+		grows := func(candidate script.Script) bool {
+			return within(func(ctx context.Context) bool { return c.grows(ctx, candidate, k.Prefix, m, each) })
+		}
+		if isSlow(k.Script) || !c.isNew(s) || !within(func(ctx context.Context) bool { return c.suspicious(ctx, k, m) }) || !leaks(k.Script, 0) {
 			continue
 		}
-		each, ok := c.leaks(ctx, k.Script, k.Prefix, m, 0)
-		if ok && c.grows(ctx, k.Script, k.Prefix, m, each) {
-			c.once("not reported: " + m.what + " that also rise with idle connections, as for a cache or a pool")
+		idle := grows(k.Script)
+		file, same := c.fileOf(s), each/8 // less than that is another leak, or none
+		if !idle && ctx.Err() != nil {
+			break
+		} else if !idle {
+			take(&file, shrink.Script(ctx, k.Script, shrink.Limits{Time: 4 * c.o.Shrink, Fits: below(k.Script, k.Prefix)}, func(candidate script.Script) bool {
+				// The first is soon seen, while it takes a while to be sure.
+				return within(func(ctx context.Context) bool {
+					return c.rise(ctx, candidate, k.Prefix, m, fewPlays) >= fewPlays*max(m.by(candidate), same)
+				}) && leaks(candidate, same)
+			}))
+		}
+		if idle || grows(file.Script) {
+			c.note("not reported: %s that also rise with idle connections, as for a cache or a pool", m.what)
 			break
 		}
-		if !ok || !c.isNew(f.Name()) {
-			continue
-		}
-		f.Text = fmt.Sprintf("each time the test case is repeated and cleaned up, the broker has about %d more %s", max(1, each), m.what)
-		file := c.fileOf(f, k)
-		take(&file, shrink.Script(c.shrinks, k.Script, shrink.Limits{Time: 2 * c.o.Shrink}, func(s script.Script) bool {
-			same := each / 8 // less than that is another leak, or none
-			if c.rise(c.shrinks, s, k.Prefix, m, fewPlays) < fewPlays*max(m.by(s), same) {
-				return false // soon seen, while it takes a while to be sure
+		s.f.Text = fmt.Sprintf("each time the test case is repeated and cleaned up, the broker has about %d more %s", max(1, each), m.what)
+		file.Recurs = finding.Recurrence(1, 1, true) // the measurement that it passed began with a restart
+		if s.key.traits = trait.Of(file.Script).Routes(); file.Minimised != finding.Fully {
+			if s.key.traits = nil; c.countedLoosely(s) {
+				break
 			}
-			_, ok := c.leaks(c.shrinks, s, k.Prefix, m, same)
-			return ok
-		}))
-		c.save(file)
-		c.usage.forget()
-		return
+		}
+		c.report(s, file)
+		return true
 	}
-	c.usage.forget()
-	c.usage.inVain(m)
+	return false
 }
 
 // suspicious tells whether a resource rises with a few playings of a conversation. One
@@ -88,8 +128,8 @@ func (c *campaign) again(ctx context.Context, s script.Script, prefix string, ti
 		if ctx.Err() != nil {
 			return
 		}
-		log := play.Play(ctx, s, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: c.timing.quickPatience})
-		oracle.Tidy(ctx, log, prefix, oracle.Options{Address: c.o.Address, Login: c.o.Login, Patience: c.timing.quickPatience})
+		o := c.looking(c.timing.quickPatience, "")
+		oracle.Tidy(ctx, play.Play(ctx, s, playing(o)), prefix, o)
 	}
 }
 
@@ -113,7 +153,7 @@ func (c *campaign) rise(ctx context.Context, s script.Script, prefix string, m m
 // garbage collector lets grow comes to rest; a leak does not, and goes on until it would
 // be looked into.
 func (c *campaign) leaks(ctx context.Context, s script.Script, prefix string, m metric, least int64) (each int64, ok bool) {
-	if c.restart() != nil {
+	if c.restart(true) != nil {
 		return 0, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*c.timing.sureTime) // all conversations wait meanwhile
@@ -137,7 +177,7 @@ func (c *campaign) leaks(ctx context.Context, s script.Script, prefix string, m 
 // much, or more, with as many connections on which nothing happens. That is the way of
 // caches, pools and garbage collectors; descriptors have none.
 func (c *campaign) grows(ctx context.Context, s script.Script, prefix string, m metric, each int64) bool {
-	if m.key == "descriptors" || c.restart() != nil {
+	if m.key == "descriptors" || c.restart(true) != nil {
 		return false
 	}
 	s = oracle.Idle(s, prefix)

@@ -123,7 +123,7 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 		}
 		ran++
 		t.Run(p.defect, func(t *testing.T) {
-			found, s, o := hunt(t, p.defect, p.oracle, p.key, uint64(p.most), all != "")
+			found, s, o := seek(t, p.defect, p.oracle, p.key, uint64(p.most), all != "")
 			if found == nil {
 				t.Fatalf("%d conversations in %.0f s, not found; found: %+v", s.Conversations, s.Seconds, s.Findings)
 			}
@@ -151,10 +151,10 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 	}
 }
 
-// hunt has conversations with a broker that has a defect until it is found. It
+// seek has conversations with a broker that has a defect until it is found. It
 // returns how a finding is to be played again. Only asShipped has the waits and limits
 // of the command line.
-func hunt(t *testing.T, defect, oracle, key string, most uint64, asShipped bool) (*finding.File, Summary, ReplayOptions) {
+func seek(t *testing.T, defect, oracle, key string, most uint64, asShipped bool) (*finding.File, Summary, ReplayOptions) {
 	d, err := core.LookupDefect(defect)
 	if err != nil {
 		t.Fatal(err)

@@ -92,8 +92,8 @@ func TestABystanderMayBeSentAwayOnce(t *testing.T) {
 			return n <= often
 		})
 		c.watch(ctx)
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) || len(c.summary.Findings) != want {
-			t.Errorf("sent away %d times: %+v, %v", min(often, seen.Load()), c.summary.Findings, ctx.Err())
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) || len(c.records) != want {
+			t.Errorf("sent away %d times: %+v, %v", min(often, seen.Load()), c.snapshot().Findings, ctx.Err())
 		}
 	}
 }
@@ -107,7 +107,7 @@ func TestARefusalIsAnAnswer(t *testing.T) {
 	}
 	c.o.Versions = []wire.Version{wire.V5}
 	c.o.Address = serving(t, map[wire.Type]string{wire.CONNECT: "\x20\x03\x00\x97\x00"}, 0, endless)
-	if f, ill := c.ill(t.Context()); ill || c.unwell(t.Context()) {
+	if f := c.ill(t.Context()); len(f) > 0 || c.unwell(t.Context()) {
 		t.Errorf("a server that is full is ill: %v", f)
 	}
 	if n := len(slices.DeleteFunc(c.summary.Notes, func(s string) bool { return !strings.Contains(s, "0x97") })); n != 1 {
@@ -139,9 +139,9 @@ func TestWhatIsLeftIsClearedAwayInTheEnd(t *testing.T) {
 			cancel()
 		}
 	})
-	c.play(ctx, 0, k, oracle.Options{Address: c.o.Address, Patience: generous})
+	c.play(ctx, k, oracle.Options{Address: c.o.Address, Patience: generous})
 	k.Script = s[:3]
-	if _, found := c.play(t.Context(), 0, k, oracle.Options{Address: c.o.Address, Patience: generous}); len(found) > 0 {
+	if found := c.play(t.Context(), k, oracle.Options{Address: c.o.Address, Patience: generous}).found; len(found) > 0 {
 		t.Errorf("the next conversation meets the Session: %v", found)
 	}
 }
@@ -157,7 +157,7 @@ func TestABrokerThatDoesNotComeBackIsNotJudged(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, err := Replay(t.Context(), f, ReplayOptions{Address: address, Start: start, Patience: generous, Times: 1})
-	if err == nil || errors.Is(err, errUnplayed) {
+	if err == nil {
 		t.Errorf("it happens: %v, %v", r.Happened, err)
 	}
 }
@@ -196,12 +196,12 @@ func TestASlowAnswerIsAwaited(t *testing.T) {
 		}
 		c.o.Address = serving(t, answers, late, endless)
 		k := generate.Case{Script: s, Prefix: "a"}
-		_, found := c.play(t.Context(), 0, k, oracle.Options{Address: serving(t, answers, time.Hour, endless), Patience: generous})
-		if len(found) != 1 {
-			t.Fatalf("at first %v is found", found)
+		p := c.play(t.Context(), k, oracle.Options{Address: serving(t, answers, time.Hour, endless), Patience: generous})
+		if len(p.found) != 1 {
+			t.Fatalf("at first %v is found", p.found)
 		}
-		c.found(t.Context(), 0, k, found[0])
-		if n := len(c.summary.Findings); n != want {
+		c.examine(t.Context(), p.sighting(p.found[0]), &family{})
+		if n := len(c.records); n != want {
 			t.Errorf("acknowledged after %s: %d findings, want %d", late, n, want)
 		}
 	}

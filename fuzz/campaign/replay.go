@@ -1,9 +1,11 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -24,9 +26,8 @@ type ReplayOptions struct {
 	Against  *wire.Address // another broker, for a difference
 	AsOther  *play.Login   // what that one asks for
 	Patience time.Duration
-	Times    int // how often it is played until it happens
-	// Limit bounds all playings, from when the broker is ready; 0 for no bound.
-	Limit time.Duration
+	// Times is how often it is played at most. With 0 that is often enough for the rate in its file.
+	Times int
 
 	timing *timing // nil for the default
 }
@@ -35,6 +36,7 @@ type ReplayOptions struct {
 type Replayed struct {
 	Happened bool
 	About    string // what was seen when it happened
+	Other    bool   // what happened is not what the file says
 	Times    int    // how often it was played
 	Observed string // the packets of the last playing
 }
@@ -43,12 +45,11 @@ type Replayed struct {
 var (
 	ErrNeedsStart   = errors.New("resource use can be measured only for a broker that mqttcheck starts: add --start COMMAND")
 	ErrNeedsAgainst = errors.New("a difference needs a second broker: add --against URL")
-	errUnplayed     = errors.New("the time ran out before the script had been replayed once")
 	ErrNoFinding    = errors.New("this is a test case from a corpus, not a finding")
 )
 
-// Replay plays a finding again, with the oracle that found it, until it happens
-// or it has been played so many times. The error says that the broker was not
+// Replay plays a finding again until the broker violates anything, dies or hangs,
+// or until it has been played so many times. The error says that the broker was not
 // well before, or what is missing.
 func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, error) {
 	var r Replayed
@@ -68,87 +69,129 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 		}
 	}
 	c, err := begin(ctx, Options{Address: o.Address, Login: o.Login, Start: o.Start, Against: o.Against, AsOther: o.AsOther, Patience: o.Patience, Versions: versions, Workers: 1, timing: o.timing})
-	if c.process != nil {
-		defer c.process.Close()
-	}
+	defer c.process.Close()
 	if err != nil {
 		return r, err
 	}
-	if o.Limit > 0 {
-		var over context.CancelFunc
-		ctx, over = context.WithTimeout(ctx, o.Limit)
-		defer over()
+	k, times := generate.Case{Script: f.Script, Prefix: f.Prefix}, o.Times
+	if times == 0 && needsProcess {
+		times = 2 // each is a measurement of many plays
 	}
-	for r.Times < o.Times && !r.Happened && ctx.Err() == nil {
+	enough := time.Now().Add(replayTime)
+	var seen []sighting
+	for len(seen) == 0 && ctx.Err() == nil && c.lost() == nil &&
+		(r.Times < times || times == 0 && r.Times < playsFor(f) && (r.Times < fewestPlays || time.Now().Before(enough))) {
 		r.Times++
 		if needsProcess {
-			c.replayTaking(ctx, f, &r)
-		} else {
-			c.replayOnce(ctx, f, &r)
+			seen = c.replayTaking(ctx, f, k)
+		}
+		if len(seen) == 0 && c.lost() == nil {
+			seen, r.Observed = c.replayOnce(ctx, f, k)
 		}
 	}
-	switch {
-	case r.Happened:
-	case c.gone != nil:
-		return r, c.gone
-	case r.Times == 1 && ctx.Err() != nil:
-		return r, errUnplayed
+	if c.process != nil && len(seen) == 0 {
+		c.process.Close()
+		seen = c.reports.take(ctx) // LeakSanitizer looks now
 	}
-	r.Observed = strings.ToValidUTF8(c.hide(r.Observed), "?")
-	r.About = c.hide(r.About)
+	if len(seen) == 0 {
+		return r, cmp.Or(c.lost(), ctx.Err())
+	}
+	i := slices.IndexFunc(seen, func(s sighting) bool {
+		return s.f.Oracle == f.Oracle && (s.f.Key == f.Key || f.Oracle == oracle.Crash)
+	})
+	s := seen[max(i, 0)]
+	r.Happened, r.Other, r.About, r.Observed = true, i < 0, c.text(s, s.f.Text), c.observed(s)
+	if v := s.f.Violation; v != nil {
+		r.About += " (" + v.Statement + ")"
+	}
+	if r.Other {
+		r.About = s.f.Oracle + " " + s.f.Key + ": " + r.About
+	}
 	return r, nil
 }
 
-// replayOnce plays a finding that shows in one playing.
-func (c *campaign) replayOnce(ctx context.Context, f finding.File, r *Replayed) {
-	k := generate.Case{Script: f.Script, Prefix: f.Prefix}
-	want := oracle.Finding{Oracle: f.Oracle, Key: f.Key}
+// replayTime is when no further play of a slow script begins, unless their number was given.
+const replayTime = time.Minute
+
+// playsFor returns how many plays miss a finding once in a thousand times, if it recurs half as
+// often as its file says.
+func playsFor(f finding.File) int {
+	const unknown, most = 30, 300
+	times, plays := f.Rate()
+	if times == 0 {
+		return unknown
+	}
+	return int(min(most, math.Ceil(math.Log(0.001)/math.Log1p(-float64(times)/float64(plays)/2))))
+}
+
+// replayOnce plays a script, and returns all that is wrong with the broker, and the packets.
+func (c *campaign) replayOnce(ctx context.Context, f finding.File, k generate.Case) (seen []sighting, observed string) {
+	o := c.looking(c.o.Patience, "")
+	p := played{Case: k, as: c.newPrefix(k.Prefix)}
+	p.log, p.found = oracle.Examine(ctx, renamed(k.Script, k.Prefix, p.as), p.as, o)
+	// The broker may also die of the clearing away, which a hanging one would hold up.
+	if seen = c.ill(ctx); len(seen) == 0 || !seen[len(seen)-1].key.fatal() {
+		oracle.Tidy(ctx, p.log, cmp.Or(p.as, strings.TrimSuffix(root, "/")), o)
+		if f.Oracle == oracle.Sanitizer {
+			idle(ctx, c.timing.outputTime)
+		}
+		seen = append(seen, c.ill(ctx)...)
+	}
+	for i := range seen {
+		seen[i].Case, seen[i].as, seen[i].log = k, p.as, p.log
+	}
+	if len(seen) > 0 {
+		return seen, ""
+	}
+	var absent []sighting
+	for _, found := range p.found {
+		switch s := p.sighting(found); {
+		case found.Oracle == oracle.Crash, found.Oracle == oracle.Model && k.Prefix == "": // several test cases in a row are not judged
+		case found.Absence():
+			absent = append(absent, s)
+		default:
+			seen = append(seen, s)
+		}
+	}
+	wanted := func(s sighting) bool { return s.f.Oracle == f.Oracle && s.f.Key == f.Key }
+	for _, s := range absent {
+		if len(seen) > 0 && (!wanted(s) || slices.ContainsFunc(seen, wanted)) {
+			continue
+		}
+		if _, ok := c.replay(ctx, k, c.looking(c.o.Patience, s.f.Name())).again(s); ok && c.waits(ctx, s, false) {
+			seen = append(seen, s)
+		}
+	}
 	if f.Oracle == oracle.Differ {
-		r.Observed = c.with(ctx, c.o.Address, c.o.Login, k).Text() + "\nthe other broker:\n" + c.with(ctx, *c.o.Against, c.o.AsOther, k).Text()
-		r.Happened, r.About = c.differs(ctx, k, want), "the two brokers still differ"
-		return
-	}
-	log, found := c.play(ctx, 0, k, c.looking(c.o.Patience, nil))
-	r.Observed = log.Text()
-	fatal := f.Oracle == oracle.Crash || f.Oracle == oracle.Hang && f.Key != "connection"
-	if !fatal {
-		i := slices.IndexFunc(found, want.Same)
-		if i < 0 {
-			return
+		if s, ok := c.differs(ctx, k, oracle.Finding{Oracle: f.Oracle, Key: f.Key}); ok {
+			s.output = "the other broker:\n" + c.text(s, c.withOther(ctx, played{Case: k, as: s.as}).Text())
+			seen = append(seen, s)
 		}
-		// Where the time ends meanwhile, what was seen twice stands.
-		r.Happened = !found[i].Absence() || c.waits(ctx, 0, k, found[i], false) || ctx.Err() != nil
-		if r.Happened {
-			r.About = found[i].Text
-		}
-		return
 	}
-	g, ill := c.ill(ctx)
-	if !ill {
-		return
-	}
-	r.Happened, r.About = g.Oracle == f.Oracle, g.Text
-	if !r.Happened {
-		r.About = fmt.Sprintf("%s instead of %s", g.Text, f.Oracle)
-		r.Happened = true // it is no better
-	}
+	return seen, c.observed(sighting{Case: k, as: p.as, log: p.log})
 }
 
 // replayTaking plays a finding that shows in what the broker takes.
-func (c *campaign) replayTaking(ctx context.Context, f finding.File, r *Replayed) {
+func (c *campaign) replayTaking(ctx context.Context, f finding.File, k generate.Case) []sighting {
+	s := sighting{Case: k, f: oracle.Finding{Oracle: f.Oracle, Key: f.Key}}
 	if f.Oracle == oracle.Hang {
 		c.rests(ctx)
-		log := play.Play(ctx, f.Script, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: c.o.Patience})
-		r.Observed = log.Text()
-		_, r.Happened, _ = c.sample(ctx)
-		r.About = "the broker uses CPU while idle"
-		return
+		s.log, s.f.Text = play.Play(ctx, k.Script, playing(c.looking(c.o.Patience, ""))), "the broker uses CPU while idle"
+		if c.busy(ctx) && ctx.Err() == nil {
+			return []sighting{s}
+		}
+		oracle.Tidy(ctx, s.log, k.Prefix, c.looking(c.o.Patience, ""))
+		return nil
 	}
-	i := slices.IndexFunc(metrics, func(m metric) bool { return m.key == f.Key })
-	if i < 0 {
-		return
+	u, _ := c.process.Usage()
+	for _, m := range metrics {
+		if m.key != f.Key || m.key == "memory" && u.Sanitized {
+			continue
+		}
+		if each, leaks := c.leaks(ctx, k.Script, k.Prefix, m, 0); leaks && !c.grows(ctx, k.Script, k.Prefix, m, each) {
+			s.f.Text = fmt.Sprintf("each replay uses about %d %s more", max(1, each), m.what)
+			return []sighting{s}
+		}
 	}
-	each, leaks := c.leaks(ctx, f.Script, f.Prefix, metrics[i], 0)
-	r.Happened = leaks && !c.grows(ctx, f.Script, f.Prefix, metrics[i], each)
-	r.About = fmt.Sprintf("each replay uses about %d %s more", max(1, each), metrics[i].what)
+	return nil
 }

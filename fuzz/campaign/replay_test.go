@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
+	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/reference"
@@ -103,7 +104,7 @@ func TestOraclesSeeWhatTheyAreFor(t *testing.T) {
 			}
 			for _, defects := range [][]string{{k.defect}, nil} {
 				r := replayKnown(t, f, defects)
-				if want := defects != nil; r.Happened != want {
+				if want := defects != nil; r.Happened != want || r.Other {
 					t.Errorf("with %v it happens: %v (%s)\n%s", defects, r.Happened, r.About, r.Observed)
 				} else if want {
 					t.Log(r.About)
@@ -136,8 +137,8 @@ func replayKnown(t *testing.T, f finding.File, defects []string) (r Replayed) {
 	}
 	defer func() { _ = c.process.Kill() }()
 	c.o.Patience = 300 * time.Millisecond
-	c.replayOnce(t.Context(), f, &r)
-	return r
+	seen, _ := c.replayOnce(t.Context(), f, generate.Case{Script: f.Script, Prefix: f.Prefix})
+	return Replayed{Happened: len(seen) == 1 && seen[0].f.Key == f.Key}
 }
 
 // TestOnlyWhatIsSureIsAFinding has pairs of conversations with a broker that has a fault:

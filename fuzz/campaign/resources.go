@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/fuzz/generate"
+	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -14,16 +14,16 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
-// How the resources of a broker of ours are watched. Every timing.sampleEvery the
-// conversations stop for a moment, with every connection ended and everything
-// that they left behind cleared away: what the broker takes then must not rise
-// from sample to sample, and it must be idle.
+// How the resources of a broker of ours are watched. A sample is the least that it takes in
+// several readings during the search, and must not rise from one to the next. Now and then
+// the search stops for a moment, and the broker must become idle.
 const (
 	busyWindows = 8 // so many in a row are looked into
 	busyShare   = 2 // one half
 	soonBusy    = 2 // are enough while a script that leaves a busy broker is made small
 	trend       = 5 // samples in a row that rise before a leak is looked for
 	mostSamples = 64
+	readings    = 4 // of one sample
 	slowly      = 6 // samples between two of those in which a slow leak is seen
 	mostTries   = 2 // to find a leak of one kind
 	soarSamples = 2
@@ -90,13 +90,16 @@ func (r *resources) add(u proc.Usage) {
 }
 
 // rising returns the metrics that have risen in every one of the last samples, or
-// of those that are further apart; soon, only those that cannot wait.
-func (r *resources) rising(soon bool) []metric {
+// of those that are further apart. Under a sanitizer memory rises by design.
+func (r *resources) rising() []metric {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var list []metric
 	for _, m := range metrics {
-		if r.tried[m.key] < mostTries && (r.soars(m) || !soon && (r.rises(m, 1) || r.rises(m, slowly))) {
+		if n := len(r.samples); n > 0 && r.samples[n-1].Sanitized && m.key == "memory" {
+			continue
+		}
+		if r.tried[m.key] < mostTries && (r.soars(m) || r.rises(m, 1) || r.rises(m, slowly)) {
 			list = append(list, m)
 		}
 	}
@@ -149,8 +152,10 @@ func (c *campaign) judged() {
 	case c.process == nil:
 		c.note("not checked: leaks and busy loops (they need --start)")
 	default:
-		if _, err := c.process.Usage(); err != nil {
+		if u, err := c.process.Usage(); err != nil {
 			c.note("not checked: leaks and busy loops (%v)", err)
+		} else if u.Sanitized {
+			c.note("not checked: growth of memory (the broker is built with a sanitizer, which holds freed memory back and reports leaks itself)")
 		}
 	}
 	if c.o.Against == nil {
@@ -163,80 +168,77 @@ func (c *campaign) watchResources(ctx context.Context) {
 	if _, err := c.process.Usage(); err != nil {
 		return
 	}
-	every(ctx, c.timing.sampleEvery, func() {
-		if time.Since(c.begun) < c.timing.headStart {
-			c.sampleSoon(ctx)
+	var least proc.Usage
+	n, rested := 0, time.Now()
+	every(ctx, c.timing.sampleEvery/readings, func() {
+		u, err := c.process.Usage()
+		if err != nil {
 			return
 		}
-		c.examineResources(ctx)
+		if n%readings > 0 {
+			u.Memory, u.Descriptors, u.Threads = min(u.Memory, least.Memory), min(u.Descriptors, least.Descriptors), min(u.Threads, least.Threads)
+		}
+		if least, n = u, n+1; n%readings > 0 {
+			return
+		}
+		c.usage.add(least)
+		c.lookForLeaks(c.shrinks)
+		if time.Since(rested) > c.timing.restEvery && !c.examining() {
+			c.lookForBusyLoop(c.hunts)
+			rested = time.Now()
+		}
 	})
 }
 
-// sampleSoon takes a sample, and looks into nothing that can wait.
-func (c *campaign) sampleSoon(ctx context.Context) {
-	c.talking.Lock()
-	defer c.talking.Unlock()
-	c.settle(ctx)
-	u, err := c.process.Usage()
-	if err != nil || ctx.Err() != nil {
-		return
-	}
-	c.usage.add(u)
-	for _, m := range c.usage.rising(true) {
-		c.lookForLeak(ctx, m)
-	}
-}
-
-// examineResources takes one sample, and looks into what it shows.
-func (c *campaign) examineResources(ctx context.Context) {
-	c.talking.Lock()
-	defer c.talking.Unlock()
-	u, busy, err := c.sample(ctx)
-	if err != nil || ctx.Err() != nil {
-		return
-	}
-	if busy && c.health(ctx, "busy", c.o.Patience) != nil {
-		return // it hangs: that is seen to elsewhere
-	}
-	if busy {
-		c.foundBusy(ctx)
-		return
-	}
-	c.usage.add(u)
-	for _, m := range c.usage.rising(false) {
-		c.lookForLeak(ctx, m)
-	}
-}
-
-// sample waits until the broker has settled and tells what it takes then, and
-// whether it works with nothing to do.
-func (c *campaign) sample(ctx context.Context) (u proc.Usage, busy bool, err error) {
-	c.settle(ctx)
-	if busy, err = c.works(ctx, c.timing.idleWindow); err != nil || !busy {
-		u, err = c.process.Usage()
-		return u, false, err
-	}
-	for range busyWindows {
-		if busy, err = c.works(ctx, c.timing.busyWindow); err != nil || !busy {
-			u, err = c.process.Usage()
-			return u, false, err
+// examining tells whether a finding is being confirmed, which a pause of the search would undo.
+func (c *campaign) examining() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, f := range c.families {
+		if f.busy {
+			return true
 		}
 	}
-	return u, true, nil
+	return false
 }
 
-// settle waits until the broker has as few descriptors as at the last sample, or
-// settleTime.
-func (c *campaign) settle(ctx context.Context) {
-	c.usage.mu.Lock()
-	fewest := 0
-	if n := len(c.usage.samples); n > 0 {
-		fewest = c.usage.samples[n-1].Descriptors
+// examineResources is the last look, when the search has ended.
+func (c *campaign) examineResources(ctx context.Context) {
+	if _, err := c.process.Usage(); err != nil {
+		return
 	}
-	c.usage.mu.Unlock()
-	c.settleTo(ctx, fewest, c.timing.settleTime)
+	c.lookForBusyLoop(c.hunts)
+	if c.o.Duration <= 0 || time.Since(c.begun) < c.o.Duration {
+		c.lookForLeaks(ctx)
+	}
 }
 
+// lookForBusyLoop stops the search until the broker is idle, or is seen not to become so.
+func (c *campaign) lookForBusyLoop(ctx context.Context) {
+	t := &turns{c: c, purpose: measuring}
+	defer t.end()
+	if c.budget(measuring) <= 0 || !t.take(ctx) {
+		return
+	}
+	// One that hangs is seen to elsewhere.
+	if c.busy(ctx) && ctx.Err() == nil && c.health(ctx, "busy", c.o.Patience) == nil {
+		c.foundBusy(ctx, t)
+	}
+}
+
+// busy tells whether the broker goes on working with nothing to do.
+func (c *campaign) busy(ctx context.Context) bool {
+	window := c.timing.idleWindow
+	for range 1 + busyWindows {
+		if busy, err := c.works(ctx, window); err != nil || !busy {
+			return false
+		}
+		window = c.timing.busyWindow
+	}
+	return true
+}
+
+// settleTo waits until the broker has no more than so many descriptors, or the time is over.
 func (c *campaign) settleTo(ctx context.Context, descriptors int, most time.Duration) {
 	deadline := time.Now().Add(most)
 	for time.Now().Before(deadline) && ctx.Err() == nil {
@@ -261,20 +263,16 @@ func (c *campaign) works(ctx context.Context, window time.Duration) (bool, error
 	return after.Busiest(before) >= window/busyShare, err
 }
 
-func idle(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}
-
-// foundBusy looks for the conversation that leaves a busy broker behind.
-func (c *campaign) foundBusy(ctx context.Context) {
+// foundBusy makes sure that the broker stays busy, and looks for the test case that leaves it so.
+func (c *campaign) foundBusy(ctx context.Context, t *turns) {
 	f := oracle.Finding{
 		Oracle: oracle.Hang, Key: Busy,
 		Text: fmt.Sprintf("with no connection open, a thread of the broker stays busy for more than %s", c.timing.busyTime),
+	}
+	s, suspects := sighting{f: f, key: key{rule: f.Name()}}, c.suspects()
+	if c.counted(s) {
+		_ = c.restart(true)
+		return
 	}
 	for begun := time.Now(); time.Since(begun) < c.timing.busyTime; {
 		busy, err := c.works(ctx, c.timing.busyWindow)
@@ -282,41 +280,48 @@ func (c *campaign) foundBusy(ctx context.Context) {
 		case err != nil:
 			return // it has ended: that is seen to elsewhere
 		case ctx.Err() != nil:
-			c.once("a thread of the idle broker was busy when the time ran out: this is not reported")
+			c.note("a thread of the idle broker was busy when the time ran out: this is not reported")
 			return
 		case !busy:
-			c.once("a thread of the broker is sometimes busy for a few seconds and then idle again: this is not reported")
+			c.note("a thread of the broker is sometimes busy for a few seconds and then idle again: this is not reported")
 			return
 		}
 	}
-	suspects := c.suspects()
-	fresh := c.isNew(f.Name())
-	if err := c.restart(); err != nil {
-		if fresh {
-			c.blameAll(f, suspects)
-		}
-		return
-	}
-	defer c.usage.forget()
-	if !fresh {
+	if c.restart(true) != nil {
+		c.blameAll(s, suspects)
 		return
 	}
 	// One that does not come to rest is busy with the connection alone by which it was
-	// seen to listen.
-	rests, windows := c.rests(c.shrinks), busyWindows
-	c.culprit(f, suspects, func(s script.Script) bool {
-		if rests && !c.rests(c.shrinks) {
+	// seen to listen. The search stays stopped: any test case could make it busy again.
+	rests, windows, o := c.rests(ctx), busyWindows, c.looking(c.timing.quickPatience, "")
+	shows := func(candidate script.Script) bool {
+		if rests && !c.rests(ctx) {
 			return false
 		}
-		play.Play(c.shrinks, s, play.Options{Address: c.o.Address, Login: c.o.Login, Patience: c.timing.quickPatience})
+		log := play.Play(ctx, candidate, playing(o))
+		defer oracle.Tidy(ctx, log, s.Prefix, o)
 		for range windows {
-			if busy, err := c.works(c.shrinks, c.timing.busyWindow); err != nil || !busy {
+			if busy, err := c.works(ctx, c.timing.busyWindow); err != nil || !busy {
 				return false
 			}
 		}
 		windows = soonBusy
-		return c.restart() == nil
-	})
+		return c.restart(true) == nil
+	}
+	until := t.spent() + c.timing.searchTime
+	for _, s.Case = range suspects {
+		if ctx.Err() != nil || t.spent() > until {
+			break
+		}
+		if shows(s.Script) {
+			file := c.fileOf(s)
+			take(&file, shrink.Script(ctx, s.Script, shrink.Limits{Time: c.o.Shrink, Fits: below(s.Script, s.Prefix)}, shows))
+			file.Recurs = finding.Recurrence(1, 1, true) // each candidate met a restarted broker
+			c.report(s, file)
+			return
+		}
+	}
+	c.blameAll(s, suspects)
 }
 
 // rests waits until a broker that was just started has nothing more to do, as to compile
@@ -332,21 +337,3 @@ func (c *campaign) rests(ctx context.Context) bool {
 
 // Busy is the key of a broker that works with nothing to do.
 const Busy = "busy-loop"
-
-// culprit finds the conversation that is to blame, and makes it small.
-func (c *campaign) culprit(f oracle.Finding, suspects []generate.Case, shows func(script.Script) bool) {
-	until := time.Now().Add(c.timing.searchTime) // all conversations wait meanwhile
-	for _, k := range suspects {
-		if c.shrinks.Err() != nil || time.Now().After(until) {
-			break
-		}
-		if !shows(k.Script) {
-			continue
-		}
-		file := c.fileOf(f, k)
-		take(&file, shrink.Script(c.shrinks, k.Script, shrink.Limits{Time: c.o.Shrink}, shows))
-		c.save(file)
-		return
-	}
-	c.blameAll(f, suspects)
-}

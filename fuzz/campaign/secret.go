@@ -1,6 +1,9 @@
 package campaign
 
 import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
 	"fmt"
 	"strings"
 
@@ -22,6 +25,18 @@ func (c *campaign) hide(text string) string {
 		}
 	}
 	return text
+}
+
+// mask is hide for the bytes of a packet, whose length stays.
+func (c *campaign) mask(raw []byte) []byte {
+	for _, l := range []*play.Login{c.o.Login, c.o.AsOther} {
+		if l != nil && len(l.Password) >= shortest {
+			for _, form := range []string{l.Password, hex.EncodeToString([]byte(l.Password)), base64.RawStdEncoding.EncodeToString([]byte(l.Password))} {
+				raw = bytes.ReplaceAll(raw, []byte(form), bytes.Repeat([]byte("*"), len(form)))
+			}
+		}
+	}
+	return raw
 }
 
 // broker is how findings name the broker.

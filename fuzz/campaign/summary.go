@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -19,6 +20,7 @@ type Summary struct {
 	Received      int            `json:"received"` // packets of the broker
 	Seconds       float64        `json:"seconds"`
 	Idle          float64        `json:"idle"` // share of the workers' time in waits that ran out
+	Time          Time           `json:"time"`
 	Restarts      int            `json:"restarts"`
 	Cells         int            `json:"cells"`    // situations the broker was put in
 	Sent          map[string]int `json:"sent"`     // packets of the scripts by type
@@ -32,6 +34,28 @@ type Summary struct {
 	Ended         string         `json:"ended"` // why it ended before its time
 
 	cells map[generate.Cell]int
+}
+
+// Time says where the seconds of a campaign went. All but Beside add up to its duration.
+type Time struct {
+	Search     float64 `json:"search"`     // new test cases
+	Corpus     float64 `json:"corpus"`     // those of the corpus
+	Minimising float64 `json:"minimising"` // of crashes and hangs, which needs the broker alone
+	Resources  float64 `json:"resources"`  // looking for leaks and busy loops
+	Recovery   float64 `json:"recovery"`   // making sure of a crash or hang, and restarting
+	Finishing  float64 `json:"finishing"`  // minimising and verifying after the search
+	Beside     float64 `json:"beside"`     // confirming and minimising beside the search, summed over all findings
+}
+
+// moment is a time in a campaign, and for how long each purpose had stopped the search by then.
+type moment struct {
+	passed time.Duration
+	alone  [purposes]time.Duration
+}
+
+// shared is for how long the workers had the broker.
+func (m moment) shared() time.Duration {
+	return m.passed - m.alone[minimising] - m.alone[measuring] - m.alone[recovering]
 }
 
 // Situation is a cell of the coverage: in which state of a client which packet
@@ -55,6 +79,26 @@ type Found struct {
 	Minimised bool   `json:"minimised"`
 	Script    string `json:"script"`
 	File      string `json:"file"`
+
+	// ID is its key in a baseline. A crash has one for each trigger, with spaces between them.
+	ID        string `json:"id"`
+	Statement string `json:"statement,omitempty"` // that it violates
+	Cause     string `json:"cause,omitempty"`     // the rule of the judge
+	Expected  string `json:"expected,omitempty"`
+	Observed  string `json:"observed,omitempty"`
+	Recurs    string `json:"recurs,omitempty"`  // as in its file
+	Times     int    `json:"times"`             // how often it was seen
+	Avoided   int    `json:"avoided,omitempty"` // test cases that were not sent for it
+	Known     bool   `json:"known,omitempty"`   // the baseline has it: there is no script
+	// Intermittent tells that something was missing only while the search went on. It fails nothing.
+	Intermittent bool `json:"intermittent,omitempty"`
+	*Evidence
+}
+
+// Evidence is what shows a finding.
+type Evidence struct {
+	Trace  []Event `json:"trace,omitempty"`
+	Output string  `json:"output,omitempty"` // of the broker, such as a stack
 }
 
 func newSummary() Summary {
@@ -115,12 +159,19 @@ func (c *campaign) snapshot() Summary {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.summary
-	s.Seconds = time.Since(c.begun).Seconds()
+	now := &moment{time.Since(c.begun), c.gate.times()}
+	corpus, end := cmp.Or(c.phases[0], now), cmp.Or(c.phases[1], now)
+	s.Seconds = now.passed.Seconds()
+	s.Time = Time{
+		Search: (end.shared() - corpus.shared()).Seconds(), Corpus: corpus.shared().Seconds(), Finishing: (now.passed - end.passed).Seconds(),
+		Minimising: end.alone[minimising].Seconds(), Resources: end.alone[measuring].Seconds(), Recovery: end.alone[recovering].Seconds(),
+		Beside: c.beside.Seconds(),
+	}
 	s.Idle = c.idle.Seconds() / (max(s.Seconds, 0.001) * float64(c.o.Workers))
 	s.Cells = len(s.cells)
 	s.Next = c.next.Load()
-	s.Findings, s.Notes = slices.Clone(s.Findings), slices.Clone(s.Notes)
-	s.Sent, s.Answers, s.Seen = maps.Clone(s.Sent), maps.Clone(s.Answers), maps.Clone(s.Seen)
+	s.Findings, s.Seen = c.findings()
+	s.Sent, s.Answers, s.Notes = maps.Clone(s.Sent), maps.Clone(s.Answers), slices.Clone(s.Notes)
 	return s
 }
 
@@ -138,13 +189,6 @@ func (c *campaign) finish() Summary {
 		s.Ended = c.gone.Error()
 	}
 	return s
-}
-
-func (c *campaign) report(ctx context.Context) {
-	if c.o.Progress == nil {
-		return
-	}
-	every(ctx, c.timing.progressEvery, func() { c.o.Progress(c.snapshot()) })
 }
 
 // every calls do again and again, until the context ends.

@@ -6,14 +6,16 @@ import "time"
 type timing struct {
 	healthEvery   time.Duration // between two round trips that check the broker
 	progressEvery time.Duration
-	headStart     time.Duration // of a campaign, in which nothing holds up all workers
 
 	// While a finding is minimised. A broker that does not hang answers in milliseconds.
 	quickPatience time.Duration
 	hangPatience  time.Duration
+	outputTime    time.Duration // for what the broker has written to be read
+	verifyTime    time.Duration // to measure how often the findings recur
 
 	// Resources of a broker that is a child process.
 	sampleEvery time.Duration
+	restEvery   time.Duration // between two pauses of the search, in which it must become idle
 	settleTime  time.Duration // for the broker to close connections
 	idleWindow  time.Duration // in which a first look tells whether it is busy
 	busyWindow  time.Duration // of each further look
@@ -32,12 +34,14 @@ type timing struct {
 var defaultTiming = timing{
 	healthEvery:   250 * time.Millisecond,
 	progressEvery: time.Second,
-	headStart:     8 * time.Second,
 
 	quickPatience: 500 * time.Millisecond,
-	hangPatience:  250 * time.Millisecond,
+	hangPatience:  100 * time.Millisecond,
+	outputTime:    20 * time.Millisecond,
+	verifyTime:    5 * time.Second,
 
 	sampleEvery: 2 * time.Second,
+	restEvery:   25 * time.Second,
 	settleTime:  250 * time.Millisecond,
 	idleWindow:  100 * time.Millisecond,
 	busyWindow:  250 * time.Millisecond,

@@ -6,9 +6,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -21,6 +23,13 @@ const Extension = ".mqr"
 type File struct {
 	Oracle string // which oracle found it
 	Key    string // what it is known by
+	// ID is its key in a baseline. Several causes may have one Key, and each has its own ID.
+	ID        string
+	Statement string // that it violates, if any
+	// Recurs says how often it happened when the script was verified: see [Recurrence].
+	Recurs string
+	// Covers lists, for a test case of a corpus, the further keys that it was kept for.
+	Covers string
 	About  string // what was seen, on one line
 	Broker string // on which broker
 	Seed   string // of the campaign, and the number of the conversation
@@ -70,10 +79,51 @@ func (m Minimised) order() int {
 
 // better tells whether a file is worth keeping rather than another.
 func (f File) better(than File) bool {
+	if slices.EqualFunc(f.Script, than.Script, script.Step.Equal) && f.Minimised == than.Minimised {
+		_, plays := f.Rate()
+		return plays > 0 || than.Recurs == "" // the later verification counts
+	}
+	if f.recurs() != than.recurs() {
+		return f.recurs()
+	}
 	if f.Minimised != than.Minimised {
 		return f.Minimised.order() < than.Minimised.order()
 	}
 	return f.Script.Size() < than.Script.Size()
+}
+
+// Unverified is the value of Recurs for a script that there was no time or no way to verify.
+const Unverified = "not verified, and possibly not reproducible"
+
+const notReproducible = "not reproducible, "
+
+// Recurrence returns the value of Recurs for a finding that happened in some of so many plays.
+func Recurrence(times, plays int, fresh bool) string {
+	if plays == 0 {
+		return Unverified
+	}
+	text := fmt.Sprintf("%d of %d plays", times, plays)
+	if fresh {
+		text += " on a fresh broker"
+	}
+	if times == 0 {
+		return notReproducible + text
+	}
+	return text
+}
+
+// Rate returns in how many of how many plays the finding recurred; 0 plays if that is not known.
+func (f File) Rate() (times, plays int) {
+	if _, err := fmt.Sscanf(strings.TrimPrefix(f.Recurs, notReproducible), "%d of %d", &times, &plays); err != nil || times < 0 || times > plays {
+		return 0, 0
+	}
+	return times, plays
+}
+
+// recurs tells whether the file raises no doubt that it can be replayed.
+func (f File) recurs() bool {
+	times, _ := f.Rate()
+	return times > 0 || f.Recurs == ""
 }
 
 // header is a line of the header that holds a text.
@@ -83,11 +133,18 @@ type header struct {
 }
 
 func (f *File) headers() []header {
-	return []header{{"oracle", &f.Oracle}, {"key", &f.Key}, {"about", &f.About}, {"broker", &f.Broker}, {"seed", &f.Seed}, {"prefix", &f.Prefix}}
+	return []header{
+		{"oracle", &f.Oracle}, {"key", &f.Key}, {"id", &f.ID}, {"statement", &f.Statement}, {"about", &f.About}, {"recurs", &f.Recurs},
+		{"covers", &f.Covers}, {"broker", &f.Broker}, {"seed", &f.Seed}, {"prefix", &f.Prefix},
+	}
 }
 
-// title is the first line of a file; the number is the version of the format.
-const title = "mqttcheck-replay 1"
+// title is the first line of a file; the number is the version of the format. Only a script
+// with steps that format 1 lacks has title2.
+const (
+	title  = "mqttcheck-replay 1"
+	title2 = "mqttcheck-replay 2"
+)
 
 const (
 	scriptMark   = "-- script --"
@@ -97,7 +154,11 @@ const (
 // Format writes the file.
 func (f File) Format() []byte {
 	var b bytes.Buffer
-	fmt.Fprintln(&b, title)
+	if f.Script.Format() == 1 {
+		fmt.Fprintln(&b, title)
+	} else {
+		fmt.Fprintln(&b, title2)
+	}
 	for _, h := range f.headers() {
 		if *h.value != "" {
 			fmt.Fprintf(&b, "%s: %s\n", h.name, oneLine(*h.value))
@@ -136,10 +197,25 @@ func (f File) Name() string {
 	return name[:min(len(name), 100)] + Extension
 }
 
-// Save writes the file into a folder, beside what is there already: a finding
-// that is known is replaced by a smaller one only. It returns the path.
+// path returns where the file belongs in a folder. The first cause of a key has the plain
+// name, and each further one a name with a checksum of its ID.
+func (f File) path(dir string) string {
+	plain := filepath.Join(dir, f.Name())
+	own := fmt.Sprintf("%s-%08x%s", strings.TrimSuffix(plain, Extension), crc32.ChecksumIEEE([]byte(f.ID)), Extension)
+	if _, err := os.Stat(own); err == nil {
+		return own
+	}
+	if old, err := Load(plain); err == nil && old.ID != f.ID && old.ID != "" && f.ID != "" {
+		return own
+	}
+	return plain
+}
+
+// Save writes the file into a folder, beside what is there already: a finding that is
+// known is replaced only by one that is reproducible where that is not, or smaller. It
+// returns the path.
 func (f File) Save(dir string) (string, error) {
-	path := filepath.Join(dir, f.Name())
+	path := f.path(dir)
 	if old, err := Load(path); err == nil && !f.better(old) {
 		return path, nil
 	}

@@ -54,7 +54,7 @@ func TestBrokenFilesAreExplained(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                         "not an mqttcheck finding",
 		"{}":                       "not an mqttcheck finding",
-		"mqttcheck-replay 2":       "a later version",
+		"mqttcheck-replay 3":       "a later version",
 		title:                      "is missing",
 		title + "\noracle crash\n": "not a header",
 		title + "\noracle: crash\n-- script --\nA dance\n": "line 4",

@@ -83,10 +83,10 @@ func checkTitle(text string) error {
 	first, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	name, _, _ := strings.Cut(title, " ")
 	switch first = strings.TrimSpace(first); {
-	case first == title:
+	case first == title || first == title2:
 		return nil
 	case strings.HasPrefix(first, name+" "):
-		return fmt.Errorf("the format is %.40q, and this mqttcheck reads %q: use a later version", first, title)
+		return fmt.Errorf("the format is %.40q, and this mqttcheck reads up to %q: use a later version", first, title2)
 	}
 	return fmt.Errorf("this is not an mqttcheck finding: the first line must be %q", title)
 }

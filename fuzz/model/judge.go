@@ -25,6 +25,9 @@ type Finding struct {
 	// Absence tells that something did not come: a second playing with more
 	// patience has to confirm it.
 	Absence bool
+	// Violation is what the judge says of it, and nil for a difference. The number of
+	// an event in its marks is the index in the log plus one.
+	Violation *judge.Violation
 }
 
 // releasedKeys has the key of a finding where it is not the judge's cause. Stored findings
@@ -45,11 +48,13 @@ var packetKeys = map[string]string{
 	"v5/MQTT-3.11.3-2": "codes-unsuback",
 }
 
-// findings collects the first finding of each key.
+// findings collects the first finding of each key and statement.
 type findings []Finding
 
 func (fs *findings) add(client string, f Finding) {
-	if !slices.ContainsFunc(*fs, func(other Finding) bool { return other.Key == f.Key }) {
+	if !slices.ContainsFunc(*fs, func(other Finding) bool {
+		return other.Key == f.Key && (f.Violation == nil || other.Violation.Statement == f.Violation.Statement && other.Violation.Cause == f.Violation.Cause)
+	}) {
 		f.Text = "client " + client + ": " + f.Text
 		*fs = append(*fs, f)
 	}
@@ -67,17 +72,27 @@ func Judge(log *play.Log, prefix string, p *Profile) []Finding {
 		if v.Cause == "wrong-acknowledgement" {
 			key = "unanswered-" + strings.ToLower(awaitedInstead(log, v).String())
 		}
-		found.add(v.Client, Finding{Key: key, Text: v.Expected + ", but " + v.Observed, Step: eventOf(log, v).Step, Absence: v.Absence})
+		found.add(v.Client, Finding{Key: key, Text: v.Expected + ", but " + v.Observed, Step: eventOf(log, v).Step, Absence: v.Absence, Violation: &v})
 	}
-	for _, c := range log.Conns {
+	for i, c := range log.Conns {
 		for _, v := range c.Violations {
 			if key := packetKeys[v.Key]; key != "" {
-				found.add(script.Name(c.Client), Finding{Key: key, Text: v.Text, Step: len(log.Script)})
+				found.add(script.Name(c.Client), Finding{Key: key, Text: v.Text, Step: len(log.Script), Violation: OfFormat(log, i, v)})
 			}
 		}
 	}
 	p.observe(log, prefix)
 	return found
+}
+
+// OfFormat restates what package wire has found on a connection as a violation of the judge.
+func OfFormat(log *play.Log, conn int, v wire.Violation) *judge.Violation {
+	j := &judge.Violation{Statement: v.Key, Client: script.Name(log.Conns[conn].Client), Expected: v.Expected, Observed: cmp.Or(v.Observed, v.Text)}
+	i := slices.IndexFunc(log.Events, func(e play.Event) bool { return e.Kind == play.Received && e.Conn == conn && e.Packet.Seq == v.Seq })
+	if i >= 0 {
+		j.Marks = []wire.Mark{{Event: wire.EventID(i + 1), Role: wire.RoleViolation}}
+	}
+	return j
 }
 
 // eventOf returns the event at which a violation showed.

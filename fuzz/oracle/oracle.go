@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/model"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -22,6 +23,8 @@ const (
 	Format = "format" // a packet breaks the rules of its version
 	Model  = "model"  // the specification does not allow what was sent, or not sent
 	Differ = "differ" // two brokers act otherwise
+	// Sanitizer is a report of a sanitizer or a race detector in the broker's output.
+	Sanitizer = "sanitizer"
 )
 
 // Finding is something wrong, and what it is known by: findings with the same
@@ -30,8 +33,11 @@ type Finding struct {
 	Oracle string
 	Key    string
 	Text   string
-	Step   int  // the step of the script after which it showed
-	absent bool // something did not come
+	Step   int // the step of the script after which it showed
+	// Violation has the statement and the marked events, where the log shows one.
+	// The number of an event is its index in the log plus one.
+	Violation *judge.Violation
+	absent    bool // something did not come
 }
 
 // Name is the finding's name, for files and lists.
@@ -59,13 +65,15 @@ func Examine(ctx context.Context, s script.Script, prefix string, o Options) (*p
 	log, found := examine(ctx, s, prefix, o)
 	if slices.ContainsFunc(found, func(f Finding) bool { return f.absent && (o.Known == nil || !o.Known(f.Name())) }) {
 		Tidy(ctx, log, prefix, o) // what is left over would be met again
-		return confirm(ctx, s, prefix, o, found)
+		return confirm(ctx, log, prefix, o, found)
 	}
 	return log, found
 }
 
-// confirm plays the script again, slowly.
-func confirm(ctx context.Context, s script.Script, prefix string, o Options, first []Finding) (*play.Log, []Finding) {
+// confirm plays the script of a log again, slowly. The findings that it returns are those
+// of the log that it returns.
+func confirm(ctx context.Context, quick *play.Log, prefix string, o Options, first []Finding) (*play.Log, []Finding) {
+	s := quick.Script
 	slow := Slowly(s, settle)
 	for range 3 {
 		for _, c := range s.Clients() {
@@ -79,7 +87,11 @@ func confirm(ctx context.Context, s script.Script, prefix string, o Options, fir
 			both = append(both, f)
 		}
 	}
-	return log, both
+	if len(both) == 0 {
+		return log, slices.DeleteFunc(second, Finding.Absence)
+	}
+	Tidy(ctx, log, prefix, o)
+	return quick, both
 }
 
 // Slowly is a script with pauses before each connection is ended, and behind SUBSCRIBE and
@@ -120,6 +132,7 @@ func examine(ctx context.Context, s script.Script, prefix string, o Options) (*p
 			return log, []Finding{{Oracle: Crash, Key: "no-connection", Step: e.Step, Text: "the broker accepts no connection"}}
 		case play.Stuck:
 			f := Finding{Oracle: Hang, Key: "connection", absent: true, Step: e.Step, Text: fmt.Sprintf("client %s: PINGREQ is not answered", script.Name(log.Conns[e.Conn].Client))}
+			f.Violation = unanswered(log, i)
 			if !broken(log, i) {
 				found = append(found, f)
 			}
@@ -130,14 +143,28 @@ func examine(ctx context.Context, s script.Script, prefix string, o Options) (*p
 			if slices.Contains(limits, v.Key) && model.BrokenConnect(log, i) {
 				continue
 			}
-			found = append(found, Finding{Oracle: Format, Key: v.Key, Step: len(s), Text: "client " + script.Name(log.Conns[i].Client) + ": " + v.Text})
+			found = append(found, Finding{Oracle: Format, Key: v.Key, Step: len(s), Text: "client " + script.Name(log.Conns[i].Client) + ": " + v.Text, Violation: model.OfFormat(log, i, v)})
 			break // what follows on the connection may come of it
 		}
 	}
 	for _, f := range model.Judge(log, prefix, o.Profile) {
-		found = append(found, Finding{Oracle: Model, Key: f.Key, Step: f.Step, Text: f.Text, absent: f.Absence})
+		found = append(found, Finding{Oracle: Model, Key: f.Key, Step: f.Step, Text: f.Text, absent: f.Absence, Violation: f.Violation})
 	}
 	return log, found
+}
+
+// unanswered is the violation of a fence that was stuck.
+func unanswered(log *play.Log, stuck int) *judge.Violation {
+	c := log.Conns[log.Events[stuck].Conn]
+	v := &judge.Violation{
+		Statement: "v311/MQTT-3.12.4-1", Client: script.Name(c.Client), Absence: true,
+		Expected: "PINGREQ is answered with PINGRESP", Observed: "no PINGRESP arrived",
+		Marks: []wire.Mark{{Event: wire.EventID(stuck + 1), Role: wire.RoleMissing, Client: script.Name(c.Client), Text: "PINGRESP"}},
+	}
+	if c.Version == wire.V5 {
+		v.Statement = "v5/MQTT-3.12.4-1"
+	}
+	return v
 }
 
 // limits are the rules about what a client says in CONNECT that it takes.

@@ -87,6 +87,8 @@ func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Versio
 			add(&topics, topic)
 		}
 	}
+	aliased := map[[2]int]string{} // by connection and Topic Alias
+	tails := map[int][]byte{}      // a packet may be written in several steps
 	for _, e := range log.Events {
 		version := log.Conns[e.Conn].Version
 		if e.Kind == play.Received {
@@ -102,7 +104,8 @@ func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Versio
 		if e.Kind != play.Sent {
 			continue
 		}
-		for rest := e.Bytes; len(rest) > 0; {
+		rest := append(slices.Clip(tails[e.Conn]), e.Bytes...)
+		for len(rest) > 0 {
 			size, ok := wire.FrameSize(rest)
 			if !ok || size > len(rest) || size == 0 {
 				break
@@ -117,12 +120,22 @@ func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Versio
 					retained(p.Will.Topic)
 				}
 			case wire.Publish:
+				alias := [2]int{e.Conn, int(p.Properties.Number(wire.TopicAlias, 0))}
+				if p.Topic != "" {
+					aliased[alias] = p.Topic
+				}
 				if p.Retain && p.Payload != "" {
-					retained(p.Topic)
+					retained(aliased[alias])
+				}
+			default:
+				// A lenient broker may retain a PUBLISH that does not parse.
+				if body := wire.Body(rest[:size]); wire.Type(rest[0]>>4) == wire.PUBLISH && rest[0]&1 == 1 && len(body) > 2 {
+					retained(string(body[2:min(len(body), 2+int(body[0])<<8+int(body[1]))]))
 				}
 			}
 			rest = rest[size:]
 		}
+		tails[e.Conn] = rest
 	}
 	return ids, topics, v
 }

@@ -36,13 +36,15 @@ func Script(ctx context.Context, s script.Script, l Limits, shows func(script.Sc
 	if l.Time == 0 {
 		l.Time = time.Minute
 	}
-	k := &shrinker{best: s, shows: shows, fits: l.Fits, left: l.Plays, tried: map[string]bool{}}
+	k := &shrinker{best: s, shows: shows, fits: l.Fits, left: l.Plays, tried: map[string]bool{s.String(): true}}
 	ctx, cancel := context.WithTimeout(ctx, l.Time)
 	defer cancel()
 	k.over = func() bool { return k.left <= 0 || ctx.Err() != nil }
 	for changed := true; changed && !k.over(); {
 		changed = k.clients()
+		changed = k.connections() || changed
 		changed = k.steps() || changed
+		changed = k.features() || changed
 		changed = k.merge() || changed
 		changed = k.plain() || changed
 		changed = k.packets() || changed
@@ -63,7 +65,7 @@ type shrinker struct {
 // try keeps a candidate that still shows it.
 func (k *shrinker) try(s script.Script) bool {
 	text := s.String()
-	if k.over() || k.tried[text] {
+	if len(s) == 0 || k.over() || k.tried[text] {
 		return false
 	}
 	k.tried[text] = true

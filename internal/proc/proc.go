@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"sync"
@@ -48,6 +49,8 @@ type Command struct {
 	Grace time.Duration
 	// Abort, once closed, turns an orderly stop into a kill.
 	Abort <-chan struct{}
+	// Output receives all that the start command writes, over all its lives.
+	Output io.Writer
 	// Say receives a line about a slow start, and the error of Close.
 	Say func(line string)
 }
@@ -146,7 +149,7 @@ func (p *Process) start(ctx context.Context) error {
 		return err
 	}
 	c := p.command
-	j, err := c.launch(c.Args, p.output)
+	j, err := c.launch(c.Args, io.MultiWriter(p.output, cmp.Or(c.Output, io.Discard)))
 	if err != nil {
 		return fmt.Errorf("proc: %w", err)
 	}

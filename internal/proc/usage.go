@@ -8,6 +8,8 @@ type Usage struct {
 	Descriptors int
 	Threads     int
 	CPU         time.Duration // since they began
+	// Sanitized tells that a process has the address space that a sanitizer reserves.
+	Sanitized bool
 	// Wanted is, for each thread that lives, its processor time with the time for
 	// which it was ready and had to wait for a processor.
 	Wanted map[string]time.Duration

@@ -13,6 +13,10 @@ import (
 // clockTick is the unit of times in /proc: 1/100 s on every Linux that Go runs on.
 const clockTick = 10 * time.Millisecond
 
+// shadowSize is less than AddressSanitizer, MemorySanitizer and ThreadSanitizer reserve on a
+// 64-bit machine, and more than any ordinary program does.
+const shadowSize = 12 << 40
+
 // Usage reads what the process and its children take at this moment.
 func (p *Process) Usage() (Usage, error) {
 	u := Usage{Wanted: map[string]time.Duration{}}
@@ -43,6 +47,7 @@ func (u *Usage) add(m member) bool {
 		return false
 	}
 	u.Memory += (number(pages[1]) - number(pages[2])) * int64(os.Getpagesize())
+	u.Sanitized = u.Sanitized || number(pages[0])*int64(os.Getpagesize()) >= shadowSize
 	u.CPU += time.Duration(number(m.stat[statUser])+number(m.stat[statSystem])) * clockTick
 	u.Threads += int(number(m.stat[statThreads]))
 	if threads, err := filepath.Glob(filepath.Join(m.dir, "task", "*", "schedstat")); err == nil {

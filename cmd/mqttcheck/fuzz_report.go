@@ -1,0 +1,131 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
+	"github.com/mqttcheck/mqttcheck/fuzz/finding"
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/layout"
+	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// fuzzFile is what fuzz --json writes.
+type fuzzFile struct {
+	SchemaVersion int             `json:"schemaVersion"`
+	Broker        string          `json:"broker"`
+	Seed          uint64          `json:"seed"`
+	Seeds         []uint64        `json:"seeds,omitempty"` // of merged campaigns
+	Summary       fuzzing.Summary `json:"summary"`
+}
+
+// summaryPath is where a campaign leaves its JSON for fuzz merge; "" without a folder.
+func summaryPath(dir string) string {
+	if dir == "" {
+		return ""
+	}
+	return filepath.Join(dir, "summary.json")
+}
+
+// fuzzReports are the flags with which fuzz and fuzz merge report.
+type fuzzReports struct {
+	baseline, writeBaseline     string
+	json, junit, html, markdown string
+	display                     displayFlags
+}
+
+func (r *fuzzReports) add(flags *pflag.FlagSet) {
+	flags.StringVar(&r.baseline, "baseline", "", "fail only on findings that are not listed in `FILE`")
+	flags.StringVar(&r.writeBaseline, "write-baseline", "", "write the findings and those of --baseline to `FILE`; the reasons in it are kept")
+	flags.StringVar(&r.json, "json", "", "write the summary to `FILE` as JSON, or - for stdout")
+	flags.StringVar(&r.junit, "junit", "", "write a JUnit report to `FILE`")
+	flags.StringVar(&r.html, "html", "", "write an HTML report to `FILE`")
+	flags.StringVar(&r.markdown, "markdown", "", "write a Markdown report to `FILE`")
+	r.display.add(flags)
+}
+
+// prepare checks the flags before any work is done, and reads the baseline.
+func (r fuzzReports) prepare(cmd *cobra.Command, inputs []string) (known []reports.Known, err error) {
+	rendered := []string{r.json, r.junit, r.html, r.markdown}
+	// The baseline may be read and then written anew; no report may replace it.
+	err = cmp.Or(needPaths(cmd), r.display.check(), files.Check(inputs, append(rendered, r.writeBaseline)), files.Check([]string{r.baseline}, rendered))
+	if err != nil || r.baseline == "" {
+		return nil, err
+	}
+	return files.Read(cmd.InOrStdin(), r.baseline, reports.ReadBaseline)
+}
+
+// knownToFuzz returns the entries of a baseline as a campaign takes them.
+func knownToFuzz(known []reports.Known) (entries []string) {
+	for _, k := range known {
+		switch {
+		case k.Verdict != reports.Fail:
+		case k.Statement == "fuzz":
+			entries = append(entries, k.Check)
+		case k.Check == "":
+			entries = append(entries, k.Statement)
+		}
+	}
+	return entries
+}
+
+// write writes the reports and prints the text. The JSON also goes into dir.
+func (r fuzzReports) write(cmd *cobra.Command, info reports.RunInfo, file fuzzFile, dir string) (reports.Result, error) {
+	summary, err := json.MarshalIndent(file, "", "  ")
+	if err != nil {
+		return reports.Result{}, err
+	}
+	result, err := reports.FuzzResult(info, summary)
+	if err != nil {
+		return result, err
+	}
+	asJSON := func(w io.Writer, _ reports.Result) error {
+		_, err := fmt.Fprintf(w, "%s\n", summary)
+		return err
+	}
+	outputs := []files.Output{
+		{Path: summaryPath(dir), Render: asJSON}, {Path: r.json, Render: asJSON},
+		{Path: r.junit, Render: reports.JUnit}, {Path: r.html, Render: reports.HTML}, {Path: r.markdown, Render: reports.Markdown},
+	}
+	if err := reports.WriteBaseline(io.Discard, result); !errors.Is(err, reports.ErrIncomplete) {
+		outputs = append(outputs, files.Baseline(r.writeBaseline))
+	} else if r.writeBaseline != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s is not written: %s\n", r.writeBaseline, message.Of(err))
+	}
+	taken := slices.Contains(files.Paths(outputs), "-")
+	if err := errors.Join(files.Write(cmd.OutOrStdout(), result, outputs), r.display.show(cmd, result, !taken, taken)); err != nil {
+		return result, exitf(exitUsage, "%w", err)
+	}
+	return result, nil
+}
+
+func (a *app) tellFinding(f finding.File) {
+	fmt.Fprintf(a.stderr, "found %s: %s (%d packets, %d bytes, %s)\n", f.Name(), message.OneLine(f.About), f.Script.Packets(), f.Script.Size(), f.Minimised)
+}
+
+// fuzzProgress returns what prints the progress of a campaign: less often into a log.
+func (a *app) fuzzProgress() func(fuzzing.Summary) {
+	every, last := 5*time.Second, 0.0
+	if layout.IsTerminal(a.stderr) {
+		every = time.Second
+	}
+	return func(s fuzzing.Summary) {
+		if s.Seconds-last < 0.9*every.Seconds() {
+			return
+		}
+		last = s.Seconds
+		fresh := slices.DeleteFunc(s.Findings, func(f fuzzing.Found) bool { return f.Known })
+		fmt.Fprintf(a.stderr, "%5.0f s  %d test cases, %d packets, %d situations, %d findings\n", s.Seconds, s.Conversations, s.Packets, s.Cells, len(fresh))
+	}
+}
