@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
@@ -82,10 +83,11 @@ func (c *campaign) trace(s sighting) (trace []Event) {
 		end = int(marks[len(marks)-1].Event) + mostEvents/10
 	}
 	cut := map[int]bool{}
-	for _, i := range inOrder(s.log) {
+	order, at := inOrder(s.log)
+	for _, i := range order {
 		e := s.log.Events[i]
 		event, shown := c.event(s, e)
-		if e.Kind != play.Restarted {
+		if event.Ms = float64(at[i].Microseconds()) / 1000; e.Kind != play.Restarted {
 			event.Client = names[e.Conn]
 		}
 		shown = shown && i < end && i >= end-mostEvents && !(e.Kind == play.Ended && cut[e.Conn])
@@ -108,20 +110,28 @@ func (c *campaign) trace(s sighting) (trace []Event) {
 	return trace
 }
 
-// inOrder returns the indexes of the events. The player takes up packets one by one and
-// acknowledges each, so in the log a packet may stand after an acknowledgement that it came before.
-func inOrder(log *play.Log) []int {
-	order := make([]int, len(log.Events))
-	for i := range order {
-		order[i] = i
+// inOrder returns the indexes of the events by their times, and those. The player takes up packets
+// one by one and acknowledges each, so in the log a packet may follow an acknowledgement that was
+// sent after it had arrived.
+func inOrder(log *play.Log) (order []int, at []time.Duration) {
+	var begun time.Time // at the earliest
+	for _, e := range log.Events {
+		if t := e.Packet.At.Add(-e.At); e.Kind == play.Received && t.After(begun) {
+			begun = t
+		}
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(log.Events[a].At, log.Events[b].At) })
-	return order
+	for i, e := range log.Events {
+		if order, at = append(order, i), append(at, e.At); e.Kind == play.Received {
+			at[i] = e.Packet.At.Sub(begun)
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(at[a], at[b]) })
+	return order, at
 }
 
 // event restates one event of a log, and tells whether it is worth showing.
 func (c *campaign) event(s sighting, e play.Event) (Event, bool) {
-	event, raw := Event{Ms: float64(e.At.Microseconds()) / 1000, Dir: "note"}, e.Bytes
+	event, raw := Event{Dir: "note"}, e.Bytes
 	switch e.Kind {
 	case play.Sent:
 		event.Dir = "send"
