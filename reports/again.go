@@ -18,6 +18,7 @@ var valueFlags = map[string]struct{ keep bool }{
 	"--cafile": {true}, "--cert": {true}, "--key": {true}, "--server-name": {true}, "--also": {true},
 	"--capath": {true}, "--key-passphrase-file": {true}, "--alpn": {true}, "--tls-alpn": {true}, "--ws-header": {true},
 	"--password-file": {true}, "--topic-prefix": {true}, "--id-prefix": {true},
+	"--preset": {true}, "--max-connections": {true}, "--connect-rate": {true}, "--reconnect-gap": {true},
 	"--stop": {true}, "--kill": {true}, "--start-timeout": {true}, "--node": {true},
 	"--config": {true}, "--variant": {true}, "--second-username": {true}, "--second-password": {true},
 	"--denied-publish": {true}, "--denied-subscribe": {true}, "--auth-method": {true},
@@ -27,7 +28,7 @@ var valueFlags = map[string]struct{ keep bool }{
 const defaultSeed = 1
 
 // keptSwitches are the flags without a value that change what is checked.
-var keptSwitches = []string{"--strict", "--slow", "--shuffle", "--insecure", "--exclusive", "--checks-passwords"}
+var keptSwitches = []string{"--strict", "--slow", "--shuffle", "--insecure", "--exclusive", "--safe", "--checks-passwords"}
 
 // Again returns the command that checks only the given statement, as this run
 // did it.

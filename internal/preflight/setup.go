@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/internal/target"
@@ -86,6 +87,12 @@ func Admits(ctx context.Context, t probe.Target, v wire.Version) bool {
 // it, and gives its publisher no sign of a refusal.
 func Forwards(ctx context.Context, t probe.Target, v wire.Version, topic string) bool {
 	var clients [2]*client
+	all := t.Permits
+	var err error
+	if t.Permits, err = all.Split(ctx, permit.Size{Connections: len(clients), Rate: len(clients)}); err != nil {
+		return false
+	}
+	defer all.Join(t.Permits)
 	for i := range clients {
 		if clients[i] = admit(ctx, t, v, plainConnect(t)); clients[i] == nil {
 			return false
@@ -105,6 +112,9 @@ func Forwards(ctx context.Context, t probe.Target, v wire.Version, topic string)
 
 // LacksMethod says why the broker does not seem to offer an Authentication Method, if it does not.
 func LacksMethod(ctx context.Context, t probe.Target, m probe.AuthMethod) string {
+	if t.Rules.Safe { // no check will use it
+		return ""
+	}
 	t.Username, t.Password = "", nil
 	var data []byte
 	if len(m.Steps) > 0 {
@@ -128,9 +138,14 @@ func LacksMethod(ctx context.Context, t probe.Target, m probe.AuthMethod) string
 
 // beginMethod returns the answer to a CONNECT with an Authentication Method.
 func beginMethod(ctx context.Context, t probe.Target, method string, data []byte) (wire.Received, bool) {
-	dialing, cancel := context.WithTimeout(ctx, max(t.Timeout, probe.DefaultTimeout))
+	dialing, done, err := t.Permits.Await(ctx)
+	if err != nil {
+		return wire.Received{}, false
+	}
+	defer done()
+	dialing, cancel := context.WithTimeout(dialing, max(t.Timeout, probe.DefaultTimeout))
 	defer cancel()
-	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "preflight", Version: wire.V5, MaxPacket: replyLimit})
+	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "preflight", Version: wire.V5, MaxPacket: replyLimit, Guard: t.Guard(wire.V5)})
 	if err != nil {
 		return wire.Received{}, false
 	}
