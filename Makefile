@@ -122,10 +122,10 @@ pairs:
 	MQTTCHECK_PAIRS='$(PAIRS) $(SEED)' $(LONG) -run TestPairsFail ./test/proof
 
 # Whole runs with --safe, with limits on connections and with each preset, through a forwarder
-# that counts. LIMITS is a pattern for go test -run.
+# that counts. LIMITS is a pattern for go test -run, and DEPTH=quick shortens each run.
 LIMITS ?= WithinTheLimits|ASafeRun|APreset
 limits:
-	MQTTCHECK_LIMITS=all $(LONG) -run '$(LIMITS)' ./specs/runner
+	MQTTCHECK_LIMITS='$(or $(DEPTH),default)' $(LONG) -run '$(LIMITS)' ./specs/runner
 
 # Brokers that do next to nothing pass next to nothing.
 null:

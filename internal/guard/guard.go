@@ -210,6 +210,8 @@ func validFrames(frames []wire.WSFrame) bool {
 	open := false
 	for i, f := range frames {
 		switch {
+		case f.Unmasked || f.Reserved != 0 || f.Wide || f.Length != 0:
+			return false
 		case f.Op == wire.OpBinary && !open, f.Op == wire.OpContinuation && open:
 			open = f.More
 		case f.More || len(f.Payload) > longestControl:

@@ -128,6 +128,7 @@ func TestSafeWebSocketFrames(t *testing.T) {
 	}{
 		{true, []wire.WSFrame{first, {Op: wire.OpPing}, rest, {Op: wire.OpClose}}},
 		{false, []wire.WSFrame{{Op: wire.OpText}}},
+		{false, []wire.WSFrame{{Op: wire.OpBinary, Unmasked: true}}},
 		{false, []wire.WSFrame{first}},
 		{false, []wire.WSFrame{rest}},
 		{false, []wire.WSFrame{{Op: 3}}},

@@ -11,19 +11,20 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// limited runs some checks, or with MQTTCHECK_LIMITS=all the whole suite, through a meter on the
-// reference broker. Nothing may fail, stay undecided or be left on the broker.
+// limited runs some checks, or the whole suite at the depth MQTTCHECK_LIMITS, through a meter on
+// the reference broker. Nothing may fail, stay undecided or be left on the broker.
 func limited(t *testing.T, c runner.Config, policies map[string]string) (reports.Result, *brokertest.Meter) {
 	t.Helper()
 	broker := brokertest.Reference(t, reference.Options{Policies: policies})
 	meter := brokertest.Metered(t, broker.URL())
 	c.URL, c.Timeout = meter.URL, 10*time.Second
-	if os.Getenv("MQTTCHECK_LIMITS") == "all" {
-		c.Select, c.Versions, c.Timeout = nil, nil, 0
+	if depth := os.Getenv("MQTTCHECK_LIMITS"); depth != "" {
+		c.Select, c.Depth, c.Timeout = nil, probe.Depth(depth), probe.DefaultTimeout
 	}
 	r, talk := judge(t, c)
 	for _, s := range r.Statements {
