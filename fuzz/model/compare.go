@@ -21,7 +21,7 @@ func Compare(one, other *play.Log, prefix string) []Finding {
 	if len(one.Conns) != len(other.Conns) {
 		return nil
 	}
-	d := &difference{a: conversation{one, read(one)}, b: conversation{other, read(other)}, prefix: prefix}
+	d := &difference{a: conversation{one, read(one)}, b: conversation{other, read(other)}, prefix: one.TopicPrefix + prefix}
 	for i := range one.Conns {
 		d.connection(d.a.Conns[i], d.b.Conns[i])
 	}

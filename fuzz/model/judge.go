@@ -63,6 +63,7 @@ func (fs *findings) add(client string, f Finding) {
 // Judge returns what was wrong in a conversation whose topics begin with the
 // prefix. The profile may be nil.
 func Judge(log *play.Log, prefix string, p *Profile) []Finding {
+	prefix = log.TopicPrefix + prefix
 	var found findings
 	for _, v := range judge.Judge(history(log), judgeProfile(prefix, p)) {
 		if v.Warning {

@@ -21,7 +21,7 @@ var ErrRefused = errors.New("the broker refuses a client")
 // one: a fresh one each time, or a bystander that is there all along.
 type Client struct {
 	conn     *wire.Conn
-	name     string
+	topic    string
 	qos      byte // that the broker takes
 	id       uint16
 	patience time.Duration
@@ -33,8 +33,8 @@ func Join(ctx context.Context, address wire.Address, login *play.Login, v wire.V
 	if err != nil {
 		return nil, ErrNoConnection
 	}
-	c := &Client{conn: conn, name: name, qos: 2, patience: patience}
-	_ = conn.Send(login.Into(wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: name}))
+	c := &Client{conn: conn, topic: address.TopicPrefix + name, qos: 2, patience: patience}
+	_ = conn.Send(login.Into(wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: address.IDPrefix + name}))
 	got, err := c.await(wire.CONNACK)
 	if ack, ok := got.Packet.(wire.Connack); ok && ack.Code != 0 {
 		err = fmt.Errorf("%w with CONNACK 0x%02x", ErrRefused, ack.Code)
@@ -45,7 +45,7 @@ func Join(ctx context.Context, address wire.Address, login *play.Login, v wire.V
 		_ = conn.Close()
 		return nil, err
 	}
-	_ = conn.Send(wire.Subscribe{ID: c.next(), Subscriptions: []wire.Subscription{{Filter: name, QoS: c.qos}}})
+	_ = conn.Send(wire.Subscribe{ID: c.next(), Subscriptions: []wire.Subscription{{Filter: c.topic, QoS: c.qos}}})
 	got, err = c.await(wire.SUBACK)
 	if err != nil {
 		_ = conn.Close()
@@ -60,7 +60,7 @@ func Join(ctx context.Context, address wire.Address, login *play.Login, v wire.V
 // RoundTrip publishes a message to the client itself, at QoS 2 where the broker
 // takes that, and sees the exchange and a PINGREQ answered.
 func (c *Client) RoundTrip() error {
-	p := wire.Publish{Topic: c.name, QoS: c.qos, Payload: c.name}
+	p := wire.Publish{Topic: c.topic, QoS: c.qos, Payload: c.topic}
 	if c.qos > 0 {
 		p.ID = c.next()
 	}

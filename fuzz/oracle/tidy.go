@@ -83,7 +83,7 @@ func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Versio
 		}
 	}
 	retained := func(topic string) {
-		if strings.HasPrefix(topic, prefix+"/") && !strings.ContainsAny(topic, "#+") {
+		if topic = strings.TrimPrefix(topic, log.TopicPrefix); strings.HasPrefix(topic, prefix+"/") && !strings.ContainsAny(topic, "#+") {
 			add(&topics, topic)
 		}
 	}
@@ -113,8 +113,9 @@ func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Versio
 			p, _ := wire.Parse(rest[0], wire.Body(rest[:size]), version)
 			switch p := p.(type) {
 			case wire.Connect:
-				if strings.HasPrefix(p.ClientID, prefix) && p.ClientID != "" {
-					add(&ids, p.ClientID)
+				id := strings.TrimPrefix(p.ClientID, log.IDPrefix)
+				if id != "" && (strings.HasPrefix(id, prefix) || strings.HasPrefix(id, play.Unnamed)) {
+					add(&ids, id)
 				}
 				if p.Will != nil && p.Will.Retain {
 					retained(p.Will.Topic)

@@ -53,8 +53,11 @@ type Conn struct {
 // Log is what happened in one playing of a script.
 type Log struct {
 	Script script.Script
-	Conns  []Conn
-	Events []Event
+	// TopicPrefix and IDPrefix are those of the address. The names in Events have them,
+	// and those in Script do not.
+	TopicPrefix, IDPrefix string
+	Conns                 []Conn
+	Events                []Event
 	// Idle is the time spent in waits that ran out.
 	Idle time.Duration
 	// Short tells that this machine had no port or descriptor left for a while.

@@ -35,8 +35,9 @@ func Play(ctx context.Context, s script.Script, o Options) *Log {
 	if o.Patience <= 0 {
 		o.Patience = 2 * time.Second
 	}
-	p := &player{o: o, log: &Log{Script: s}, now: map[int]*link{}, begun: time.Now(), arrived: make(chan struct{}, 1)}
-	for i, st := range s {
+	log := &Log{Script: s, TopicPrefix: o.Address.TopicPrefix, IDPrefix: o.Address.IDPrefix}
+	p := &player{o: o, log: log, now: map[int]*link{}, begun: time.Now(), arrived: make(chan struct{}, 1)}
+	for i, st := range prefixed(s, o.Address) {
 		if ctx.Err() != nil {
 			break
 		}
