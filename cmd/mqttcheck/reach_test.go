@@ -78,7 +78,8 @@ func TestGuardedListeners(t *testing.T) {
 	}
 }
 
-func TestUnixSocketIsLocal(t *testing.T) {
+// The broker forwards only below bench/, and the fuzzer says so if its messages do not arrive.
+func TestUnixSocketAndTopicPrefix(t *testing.T) {
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{Listen: []string{"mqtt://127.0.0.1:0"}, Policies: map[string]string{"topic-access": "bench"}})
 	dir, err := os.MkdirTemp("", "mc") // that of the test may be too long for a socket
@@ -102,7 +103,7 @@ func TestUnixSocketIsLocal(t *testing.T) {
 	url := "unix://" + l.Addr().String()
 	for _, args := range [][]string{{"run", url, "v5/3.3.1/dup-first-delivery/qos1"}, {"fuzz", url, "--max-conversations", "5"}} {
 		var out bytes.Buffer
-		if code := mqttcheck(append(args, "--topic-prefix", "bench", "--timeout", "10s"), nil, io.Discard, &out); code != 0 {
+		if code := mqttcheck(append(args, "--topic-prefix", "bench", "--timeout", "10s"), nil, &out, &out); code != 0 || strings.Contains(out.String(), "arrive") {
 			t.Errorf("%q: exit %d: %s", args, code, &out)
 		}
 	}

@@ -245,6 +245,7 @@ func (a *app) soakBroker(ctx context.Context, f soakFlags, info reports.RunInfo)
 	if c.Profile, err = preflight.Run(ctx, c.Target, c.Versions); err == nil {
 		info.ID, info.Versions = c.Target.RunID, c.Versions
 		info.Target = reports.Target{URL: c.Target.URL, Embedded: f.Origin.Embedded, TimeoutMs: float64(f.Timeout.Milliseconds())}
+		info.Target.TopicPrefix, info.Target.IDPrefix = c.Target.TopicPrefix, c.Target.IDPrefix
 		info.Broker = reports.Broker{Name: f.Name, Announced: c.Profile.Announced, Offered: c.Profile.Offered, Features: c.Profile.Report(c.Versions)}
 		switch name := c.Profile.Name; {
 		case f.Name != "" || f.Origin.Embedded:

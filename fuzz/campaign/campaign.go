@@ -290,7 +290,7 @@ func (c *campaign) passes(ctx context.Context) {
 	for _, v := range c.o.Versions {
 		for _, kind := range oracle.Drops(ctx, v, root+c.run, c.looking(c.o.Patience, "")) {
 			c.profile.Drops(v, kind)
-			c.note("not checked: whether %s of MQTT %s clients arrive (the broker does not forward them)", kind, script.VersionName(v))
+			c.note("not checked: whether %s of MQTT %s clients arrive (the broker does not forward them; if its access rules deny the topics, give --topic-prefix)", kind, script.VersionName(v))
 		}
 	}
 }

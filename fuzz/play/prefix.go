@@ -124,11 +124,34 @@ func (n *namer) connect() {
 	}
 	level, flags := n.b[n.at], n.b[n.at+1]
 	n.five, n.at = wire.Version(level) == wire.V5, n.at+4
+	from := n.at
 	n.properties()
+	n.packetSize(from)
 	n.name(n.clientID)
 	if flags&willFlag != 0 {
 		n.properties()
 		n.name(n.topic)
+	}
+}
+
+// roomForPublish is a Maximum Packet Size below which no message of a script fits.
+const roomForPublish = 32
+
+// packetSize raises the client's Maximum Packet Size, among the properties just passed, by as
+// much as its messages grow: the same ones fit.
+func (n *namer) packetSize(from int) {
+	if n.at > len(n.b) || n.at == from {
+		return
+	}
+	// A DISCONNECT is a Reason Code and a list of properties.
+	p, err := wire.Parse(byte(wire.DISCONNECT)<<4, append([]byte{0}, n.b[from:n.at]...), wire.V5)
+	size := wire.PropertiesOf(p).Number(wire.MaximumPacketSize, 0)
+	encoded := func(size uint32) []byte {
+		return binary.BigEndian.AppendUint32([]byte{byte(wire.MaximumPacketSize)}, size)
+	}
+	if at := bytes.Index(n.b[from:n.at], encoded(size)); err == nil && at >= 0 && size >= roomForPublish && size < largestLength {
+		raised := encoded(size + uint32(len(n.TopicPrefix)))
+		n.edits = append(n.edits, edit{from + at, from + at + len(raised), raised})
 	}
 }
 

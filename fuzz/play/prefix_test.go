@@ -14,7 +14,7 @@ func TestPrefixesGoBeforeEachName(t *testing.T) {
 	stream := func(v wire.Version, topic, id string) []byte {
 		publish := wire.Bytes(v, wire.Publish{Topic: topic + "a", QoS: 1, ID: 1, Payload: strings.Repeat("a", 100)})
 		return slices.Concat(wire.Bytes(v,
-			wire.Connect{ClientID: id + "c", Will: &wire.Will{Topic: topic + "w", Payload: []byte("w")}},
+			wire.Connect{ClientID: id + "c", Properties: wire.Properties{{ID: wire.MaximumPacketSize, Int: uint32(64 + len(topic))}}, Will: &wire.Will{Topic: topic + "w", Payload: []byte("w")}},
 			wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: topic + "#"}, {Filter: "$share/g/" + topic + "a"}, {Filter: "$share/g"}}},
 			wire.Unsubscribe{ID: 2, Filters: []string{"", topic + "$x"}},
 			wire.Publish{Payload: "no topic"},
