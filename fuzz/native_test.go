@@ -1,6 +1,7 @@
 package fuzz_test
 
 import (
+	"archive/zip"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -50,35 +51,44 @@ func TestTargetsAreDocumented(t *testing.T) {
 	}
 }
 
-// TestTargetsAreBuiltForOSSFuzz runs oss-fuzz/build.sh with a stand-in for the compiler
-// of OSS-Fuzz, which writes down what it is asked for. That the targets compile as tests
-// shows whoever runs the tests of their packages.
+// TestTargetsAreBuiltForOSSFuzz runs oss-fuzz/build.sh on a copy of the module, with stand-ins for
+// the tools of OSS-Fuzz. Under `make oss-fuzz` they also compile each target and run its seeds.
 func TestTargetsAreBuiltForOSSFuzz(t *testing.T) {
-	proc.Need(t, "bash")
-	dir := t.TempDir()
-	asked := filepath.Join(dir, "asked")
-	compiler := "#!/bin/bash\necho \"$@\" >>'" + asked + "'\n"
-	if err := os.WriteFile(filepath.Join(dir, "compile_native_go_fuzzer_v2"), []byte(compiler), 0o755); err != nil {
-		t.Fatal(err)
+	for _, program := range []string{"bash", "zip", "unzip"} {
+		proc.Need(t, program)
 	}
-	build := exec.CommandContext(t.Context(), "bash", "oss-fuzz/build.sh")
-	build.Dir = ".."
-	build.Env = append(os.Environ(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	text, err := os.ReadFile(asked)
+	clone, out := t.TempDir(), t.TempDir()
+	tools, err := filepath.Abs("testdata/oss-fuzz")
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := strings.Split(strings.TrimSpace(string(text)), "\n")
+	build := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c",
+		`tar -c --exclude=./.git --exclude=./test --exclude=./mqttcheck --exclude=./mqttcheck-out . | tar -xC "$0"; cd "$0"; oss-fuzz/build.sh`, clone)
+	build.Dir = ".."
+	build.Env = append(os.Environ(), "PATH="+tools+string(os.PathListSeparator)+os.Getenv("PATH"),
+		"OUT="+out, "WORK="+t.TempDir(), "COMPILE="+os.Getenv("MQTTCHECK_OSS_FUZZ"))
+	if text, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
 	var want []string
 	for _, k := range targets(t) {
-		want = append(want, "github.com/mqttcheck/mqttcheck/"+k.folder+" "+k.name+" "+strings.ReplaceAll(k.folder, "/", "_")+"_"+k.name)
+		name := strings.ReplaceAll(k.folder, "/", "_") + "_" + k.name
+		want = append(want, name)
+		if _, err := os.Stat(filepath.Join("..", k.folder, "testdata", "fuzz", k.name)); err == nil {
+			want = append(want, name+"_seed_corpus.zip")
+		}
 	}
-	slices.Sort(got)
 	slices.Sort(want)
-	if !slices.Equal(got, want) {
-		t.Errorf("it compiles\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	if got, _ := fs.Glob(os.DirFS(out), "*"); !slices.Equal(got, want) {
+		t.Errorf("it builds\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+	seeds, err := zip.OpenReader(filepath.Join(out, "reference_packet_FuzzDecode_seed_corpus.zip"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer seeds.Close()
+	numbers := regexp.MustCompile(`\)\nuint8\([45]\)\nuint8\(1\)\n$`)
+	if text, err := fs.ReadFile(seeds, seeds.File[0].Name); err != nil || !numbers.Match(text) {
+		t.Errorf("the version and the sender of a seed are not numbers: %q, %v", text, err)
 	}
 }

@@ -1,7 +1,21 @@
-# Builds the native fuzz targets in OSS-Fuzz, or with its helper. BASE is the Go
-# builder image of OSS-Fuzz: docs/fuzzing.md says how to give it.
-ARG BASE=base-builder-go
-FROM ${BASE}
+# Copyright 2026 The mqttcheck authors
+#
+# Licensed under the Apache License, Version 2.0 (the "License");
+# you may not use this file except in compliance with the License.
+# You may obtain a copy of the License at
+#
+#      http://www.apache.org/licenses/LICENSE-2.0
+#
+# Unless required by applicable law or agreed to in writing, software
+# distributed under the License is distributed on an "AS IS" BASIS,
+# WITHOUT WARRANTIES OR CONDITIONS OF ANY KIND, either express or implied.
+# See the License for the specific language governing permissions and
+# limitations under the License.
+#
+################################################################################
+
+FROM gcr.io/oss-fuzz-base/base-builder-go
 RUN git clone --depth 1 https://github.com/mqttcheck/mqttcheck mqttcheck
-WORKDIR mqttcheck
+WORKDIR $SRC/mqttcheck
+RUN go mod download
 COPY build.sh $SRC/
