@@ -34,6 +34,7 @@ type fuzzFlags struct {
 	versions       []string
 	patience, slim time.Duration
 	conn           connectionFlags
+	setup          setupFlags
 }
 
 const fuzzHelp = `Runs generated test cases against the broker at URL: valid ones, and ones in which a client
@@ -91,6 +92,7 @@ func (a *app) fuzzCommand() *cobra.Command {
 	flags.DurationVar(&f.patience, "timeout", 2*time.Second, "wait `D` for a response")
 	flags.DurationVar(&f.slim, "shrink", 20*time.Second, "spend at most `D` minimising each finding")
 	f.conn.add(flags)
+	f.setup.addMethods(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "fuzz a broker on another machine: only with its owner's permission")
 	cmd.AddCommand(a.fuzzMergeCommand())
 	return cmd
@@ -121,10 +123,14 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 	if err := f.hooks.check(true); err != nil {
 		return err
 	}
+	login, err := f.setup.login(to, a.targetFile)
+	if err != nil {
+		return err
+	}
 	ctx, abort, release := interruptible(cmd.Context())
 	defer release()
 	o := fuzzing.Options{
-		Address: to.Address(), Login: to.login(), Broker: reports.MaskURL(address.URL()), Seed: f.seed, First: f.first, Most: f.most, Duration: f.duration, Workers: f.workers, Rate: f.rate,
+		Address: to.Address(), Login: login, Broker: reports.MaskURL(address.URL()), Seed: f.seed, First: f.first, Most: f.most, Duration: f.duration, Workers: f.workers, Rate: f.rate,
 		Dir: f.dir, Corpus: f.corpus, Patience: f.patience, Shrink: f.slim, Known: knownToFuzz(known),
 		Start: a.supervised(f.hooks, to.Target, abort),
 	}

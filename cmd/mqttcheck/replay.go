@@ -30,6 +30,7 @@ type replayFlags struct {
 	hooks              hookFlags
 	against            string
 	conn               connectionFlags
+	setup              setupFlags
 }
 
 const replayHelp = `Replays findings against the broker at URL, or the embedded reference broker. A PATH is a .mqr
@@ -67,6 +68,7 @@ func (a *app) replayCommand() *cobra.Command {
 	f.hooks.add(flags)
 	flags.StringVar(&f.against, "against", "", "also replay against the broker at `URL`, for a finding that is a difference")
 	f.conn.add(flags)
+	f.setup.addMethods(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "replay against a broker on another machine: only with its owner's permission")
 	return cmd
 }
@@ -101,9 +103,13 @@ func (a *app) replay(cmd *cobra.Command, f replayFlags, args []string) error {
 	if err := cmp.Or(f.hooks.check(to.named), f.vet(to)); err != nil {
 		return err
 	}
+	login, err := f.setup.login(to, a.targetFile)
+	if err != nil {
+		return err
+	}
 	ctx, abort, release := interruptible(cmd.Context())
 	defer release()
-	o := fuzzing.ReplayOptions{Address: to.Address(), Login: to.login(), Patience: f.timeout, Start: a.supervised(f.hooks, to.Target, abort)}
+	o := fuzzing.ReplayOptions{Address: to.Address(), Login: login, Patience: f.timeout, Start: a.supervised(f.hooks, to.Target, abort)}
 	if o.Against, o.AsOther = other.optional(); cmd.Flags().Changed("times") {
 		o.Times = f.times
 	}
@@ -184,7 +190,11 @@ func (a *app) replayFile(ctx context.Context, f replayFlags, o fuzzing.ReplayOpt
 		return false, exitf(exitUsage, "%s: %w", path, err)
 	}
 	if o.Address.URL == "" {
-		b, err := reference.Start(reference.Options{Defects: f.defects})
+		embedded := reference.Options{Defects: f.defects}
+		if file.Script.Framed() {
+			embedded.Listen = []string{"ws://127.0.0.1:0"}
+		}
+		b, err := reference.Start(embedded)
 		if err != nil {
 			return false, exitf(exitUnsure, "the embedded reference broker does not start: %w", err)
 		}
@@ -193,7 +203,8 @@ func (a *app) replayFile(ctx context.Context, f replayFlags, o fuzzing.ReplayOpt
 	}
 	again, err := fuzzing.Replay(ctx, file, o)
 	switch {
-	case errors.Is(err, fuzzing.ErrNeedsStart), errors.Is(err, fuzzing.ErrNeedsAgainst), errors.Is(err, fuzzing.ErrNoFinding):
+	case errors.Is(err, fuzzing.ErrNeedsStart), errors.Is(err, fuzzing.ErrNeedsAgainst), errors.Is(err, fuzzing.ErrNoFinding),
+		errors.Is(err, fuzzing.ErrNeedsRestart), errors.Is(err, fuzzing.ErrNeedsWebSocket):
 		return false, exitf(exitUsage, "%s: %w", path, err)
 	case err != nil:
 		return false, exitf(exitBroker, "%s: %s", reports.MaskURL(o.Address.URL), message.Of(err))

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/internal/auth"
 	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/internal/target"
@@ -30,6 +32,10 @@ func (s *setupFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&s.second.Password, "second-password", "", "`PASSWORD` of the second user")
 	flags.StringArrayVar(&s.deniedPublish, "denied-publish", nil, "the user may subscribe to `TOPIC`, but not publish to it")
 	flags.StringArrayVar(&s.deniedSubscribe, "denied-subscribe", nil, "the user may not subscribe to `FILTER`")
+	s.addMethods(flags)
+}
+
+func (s *setupFlags) addMethods(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&s.methods, "auth-method", nil, "the broker offers the Authentication Method `NAME`, such as SCRAM-SHA-256, to the user (can be repeated)")
 }
 
@@ -121,6 +127,28 @@ func (s setupFlags) methodsInto(c *runner.Config, filed []settings.AuthMethod) e
 		})
 	}
 	return r.err
+}
+
+// login returns what the fuzzer's clients authenticate with, or nil.
+func (s setupFlags) login(to connection, file *settings.File) (*play.Login, error) {
+	var c runner.Config
+	if err := s.methodsInto(&c, cmp.Or(file, &settings.File{}).AuthMethods); err != nil {
+		return nil, exitf(exitUsage, "%w", err)
+	}
+	var methods auth.Methods
+	for _, m := range c.AuthMethods {
+		method := auth.Method{Name: m.Name, Username: cmp.Or(m.Username, to.Username), Password: cmp.Or(m.Password, string(to.Password)), Steps: m.Steps}
+		if _, err := method.Begin(); err != nil {
+			return nil, exitf(exitUsage, "--auth-method %q: %w: give its login or steps under auth-methods in a target file", m.Name, err)
+		}
+		methods = append(methods, method)
+	}
+	login := to.login()
+	if len(methods) > 0 {
+		login = cmp.Or(login, &play.Login{})
+		login.Enhanced = methods
+	}
+	return login, nil
 }
 
 // valueReader reads values of a target file, and keeps the first error.

@@ -114,6 +114,9 @@ type campaign struct {
 	stop                             context.CancelFunc // ends the search
 	tasks                            sync.WaitGroup     // all that runs beside the workers
 	quick                            chan struct{}      // holds a token for each quick play of a minimiser
+	slow                             sync.WaitGroup     // the test cases that wait for timers
+	slowRoom                         chan struct{}      // holds a token for each of them
+	startTime                        time.Duration      // that the broker took to start
 
 	mu       sync.Mutex
 	records  []*record
@@ -235,6 +238,7 @@ func begin(ctx context.Context, o Options) (*campaign, error) {
 	}
 	c := &campaign{
 		o: o, gate: newGate(), run: rand.Text()[:8], begun: time.Now(), summary: newSummary(), quick: make(chan struct{}, quickPlays),
+		slowRoom:  make(chan struct{}, mostSlow),
 		searching: ctx, shrinks: ctx, hunts: ctx, whole: ctx, stop: func() {},
 		accepted: map[string]bool{}, families: map[string]*family{}, screened: map[string]int{}, hunted: map[string]key{},
 	}
@@ -249,12 +253,13 @@ func begin(ctx context.Context, o Options) (*campaign, error) {
 		if c.process, err = proc.Start(ctx, command); err != nil {
 			return c, err
 		}
+		c.startTime = time.Since(c.begun)
 	}
 	if err := c.speak(ctx); err != nil {
 		return c, err
 	}
 	c.passes(ctx)
-	c.gen = generate.New(generate.Options{Seed: o.Seed, Versions: c.o.Versions})
+	c.gen = c.generator()
 	if err := c.openCorpus(); err != nil {
 		return c, err
 	}

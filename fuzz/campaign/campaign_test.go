@@ -20,6 +20,7 @@ const generous = 30 * time.Second
 // that always run out are short.
 func quick() *timing {
 	t := defaultTiming
+	t.onlyQuick = true
 	t.quickPatience = generous
 	t.progressEvery, t.verifyTime = time.Millisecond, generous
 	t.restTime, t.busyWindow = 300*time.Millisecond, 150*time.Millisecond
@@ -110,7 +111,7 @@ func TestShardsAreTheWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, dir := range dirs {
-		if other, err := finding.Load(filepath.Join(FindingsDir(dir), f.Name())); err != nil || other.Script.Size() < f.Script.Size() {
+		if other, err := finding.Load(filepath.Join(FindingsDir(dir), f.Name())); err != nil || other.ID == f.ID && other.Script.Size() < f.Script.Size() {
 			t.Errorf("a smaller one was left: %d bytes of %d, %v", other.Script.Size(), f.Script.Size(), err)
 		}
 	}

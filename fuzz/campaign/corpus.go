@@ -183,7 +183,7 @@ func checksum(b []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(b)) }
 
 // keep keeps a test case that has brought something new, once. The lock of the campaign is held.
 func (k *corpus) keep(c generate.Case, seed uint64, keys []string) error {
-	if k == nil || len(k.kept) >= mostKept {
+	if k == nil || len(k.kept) >= mostKept || !isQuick(c.Script) { // it is played before all else
 		return nil
 	}
 	if keys = slices.DeleteFunc(keys, func(key string) bool { return k.keys[key] }); len(keys) == 0 {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
@@ -194,11 +195,14 @@ func (c *campaign) tries(ctx context.Context, s sighting) int {
 func (c *campaign) minimise(ctx context.Context, s sighting, tries int) (sighting, finding.File) {
 	ctx, cancel := context.WithTimeout(ctx, c.o.Shrink)
 	defer cancel()
+	var mu sync.Mutex
 	hits := map[string]sighting{s.Script.String(): s}
 	shows := func(tries int, pauses bool) func(script.Script) bool {
 		return func(candidate script.Script) bool {
 			for range tries {
 				if again, ok := c.shows(ctx, s, candidate, pauses); ok {
+					mu.Lock()
+					defer mu.Unlock()
 					hits[candidate.String()] = again
 					return true
 				}
@@ -206,9 +210,9 @@ func (c *campaign) minimise(ctx context.Context, s sighting, tries int) (sightin
 			return false
 		}
 	}
-	limits := shrink.Limits{Plays: shrinkPlays, Time: c.o.Shrink, Fits: below(s.Script, s.Prefix)}
+	limits := shrink.Limits{Plays: shrinkPlays, Time: c.o.Shrink, Fits: below(s.Script, s.Prefix), Together: mostSlow}
 	from := s.Script
-	if s.f.Step+1 < len(from) && shows(tries, true)(from[:s.f.Step+1]) {
+	if s.f.Step+1 < len(from) && !isSlow(from[:s.f.Step+1]) && shows(tries, true)(from[:s.f.Step+1]) {
 		from = from[:s.f.Step+1]
 	}
 	// Without pauses is much quicker, but may end with a script in which the broker is only late.

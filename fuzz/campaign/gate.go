@@ -13,6 +13,7 @@ const (
 	minimising purpose = iota // a crash, a hang or a sanitizer's report: each play may need a restart
 	measuring                 // its resources
 	recovering                // from a death or a hang
+	restarting                // as a step of a test case
 	purposes
 )
 

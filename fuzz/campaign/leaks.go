@@ -53,7 +53,10 @@ func (c *campaign) lookForLeaks(ctx context.Context) {
 // found a new one. within runs one measurement with the broker alone.
 func (c *campaign) lookForLeak(ctx context.Context, m metric, t *turns, within func(func(context.Context) bool) bool) bool {
 	f := oracle.Finding{Oracle: oracle.Leak, Key: m.key}
-	suspects := c.suspects()
+	// A test case is played hundreds of times. The megabytes for a slow reader would drown the measurement.
+	suspects := slices.DeleteFunc(c.suspects(), func(k generate.Case) bool {
+		return !isQuick(k.Script) || trait.Of(k.Script).Has([]string{"stall"})
+	})
 	for _, k := range suspects[:min(len(suspects), suspected)] {
 		if ctx.Err() != nil || t.spent() > c.timing.searchTime {
 			break

@@ -22,7 +22,7 @@ import (
 )
 
 // serveEnv makes the test binary a broker: the address, its defects, and its
-// policies, NAME=VALUE.
+// policies, NAME=VALUE. data=DIR makes it durable.
 const serveEnv = "MQTTCHECK_FUZZ_SERVE"
 
 func TestMain(m *testing.M) {
@@ -36,7 +36,9 @@ func TestMain(m *testing.M) {
 func serve(address string, settings []string) {
 	o := reference.Options{Listen: []string{"mqtt://" + address}, Policies: map[string]string{}}
 	for _, s := range settings {
-		if name, value, policy := strings.Cut(s, "="); policy {
+		if name, value, policy := strings.Cut(s, "="); name == "data" {
+			o.Data = value
+		} else if policy {
 			o.Policies[name] = value
 		} else {
 			o.Defects = append(o.Defects, s)

@@ -59,6 +59,10 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 		return r, ErrNoFinding
 	case needsProcess && o.Start == nil:
 		return r, ErrNeedsStart
+	case f.Script.Restarts() && o.Start == nil:
+		return r, ErrNeedsRestart
+	case f.Script.Framed() && !isWebSocket(o.Address.URL):
+		return r, ErrNeedsWebSocket
 	case f.Oracle == oracle.Differ && o.Against == nil:
 		return r, ErrNeedsAgainst
 	}

@@ -27,6 +27,7 @@ func (c *campaign) search(ctx context.Context) {
 			workers.Go(func() { work(ctx, k) })
 		}
 		workers.Wait()
+		c.slow.Wait()
 		c.mu.Lock()
 		c.phases[phase] = &moment{time.Since(c.begun), c.gate.times()}
 		c.mu.Unlock()
@@ -53,7 +54,7 @@ func (c *campaign) converse(ctx context.Context, _ int) {
 		if c.o.Rate > 0 {
 			idle(ctx, time.Until(c.begun.Add(time.Duration(float64(number-c.o.First)/c.o.Rate*float64(time.Second)))))
 		}
-		c.one(ctx, c.gen.Case(number))
+		c.dispatch(ctx, c.gen.Case(number))
 	}
 }
 
@@ -114,6 +115,9 @@ func (c *campaign) replay(ctx context.Context, k generate.Case, o oracle.Options
 
 func (c *campaign) playAs(ctx context.Context, k generate.Case, prefix string, o oracle.Options) played {
 	p := played{Case: k, as: prefix}
+	if k.Script.Restarts() && c.process != nil {
+		return c.playAlone(ctx, p, o)
+	}
 	for incidents := c.incidents.Load(); ; p.as = c.newPrefix(k.Prefix) {
 		undisturbed := c.gate.beside(ctx, func(ctx context.Context) {
 			p.log, p.found = oracle.Examine(ctx, renamed(k.Script, k.Prefix, p.as), p.as, o)
@@ -146,15 +150,19 @@ func (c *campaign) tidy(ctx context.Context, log *play.Log, prefix string, o ora
 // looking is how the oracles look on at a test case. Only a finding of the given name is
 // confirmed with pauses.
 func (c *campaign) looking(patience time.Duration, name string) oracle.Options {
-	return oracle.Options{
+	o := oracle.Options{
 		Address: c.o.Address, Login: c.o.Login, Patience: patience, Profile: &c.profile,
 		Known: func(other string) bool { return other != name },
 	}
+	if c.process != nil {
+		o.Restart = c.restartInScript
+	}
+	return o
 }
 
 // playing is how a script is played without oracles.
 func playing(o oracle.Options) play.Options {
-	return play.Options{Address: o.Address, Login: o.Login, Patience: o.Patience}
+	return play.Options{Address: o.Address, Login: o.Login, Patience: o.Patience, Restart: o.Restart}
 }
 
 // remember notes a test case that has ended: one of the latest is to blame if the broker is gone.
@@ -166,12 +174,13 @@ func (c *campaign) remember(k generate.Case) {
 	}
 }
 
-// suspects are the latest test cases, the latest first.
+// suspects are the latest test cases, the latest first, and the slow ones last.
 func (c *campaign) suspects() []generate.Case {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	list := slices.Clone(c.recent)
 	slices.Reverse(list)
+	slowLast(list)
 	return list
 }
 

@@ -6,6 +6,7 @@ import "time"
 type timing struct {
 	healthEvery   time.Duration // between two round trips that check the broker
 	progressEvery time.Duration
+	onlyQuick     bool // no test case waits for a timer or restarts the broker
 
 	// While a finding is minimised. A broker that does not hang answers in milliseconds.
 	quickPatience time.Duration

@@ -50,7 +50,7 @@ func digest(seed uint64, workers int) string {
 // process too, with and without the race detector. A change of the generator changes
 // it: then seeds that were noted somewhere mean other conversations, and the figures
 // of docs/fuzzing.md are to be measured again.
-const sumOfSeed1 = "7e501d2643223b17463461b784adb9e23d0c68c019e4098d80cc7227c1a54a48"
+const sumOfSeed1 = "462b871fce385e278572ec27c279f01bb8faaf0647af6ca72987cfa5a477ede5"
 
 func TestSameSeedSameConversations(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)

@@ -271,7 +271,7 @@ func (w *writer) oddText() string {
 	case 4:
 		return w.noFilter()
 	case 5:
-		return "$SYS/#"
+		return oneOf(w, "$SYS/#", "$SYS/"+w.c.Prefix)
 	case 6:
 		return w.under(strings.Repeat("/", 2000))
 	}
@@ -312,7 +312,7 @@ func (w *writer) properties() []byte {
 func (c *client) misplaced() {
 	w := c.w
 	v := c.version
-	switch w.IntN(11) {
+	switch w.IntN(12) {
 	case 0: // a second CONNECT, or none at the beginning
 		if c.state == Fresh {
 			c.write(wire.Bytes(v, wire.Pingreq{}), Misplaced)
@@ -321,9 +321,9 @@ func (c *client) misplaced() {
 		c.connectAgain()
 	case 1: // what only servers send
 		c.write(wire.Bytes(v, []wire.Packet{wire.Connack{}, wire.Suback{ID: 1, Codes: []byte{0}}, wire.Unsuback{ID: 1}, wire.Pingresp{}}[w.IntN(4)]), Misplaced)
-	case 2: // what nobody asked for
+	case 2: // what nobody asked for, or not in this form
 		kind := []wire.Type{wire.PUBACK, wire.PUBREC, wire.PUBREL, wire.PUBCOMP}[w.IntN(4)]
-		c.write(wire.Bytes(v, wire.Ack{Type: kind, ID: uint16(w.IntN(2) * (1 + w.IntN(0xffff)))}), Misplaced)
+		c.write(wire.Bytes(v, wire.Ack{Type: kind, ID: uint16(oneOf(w, 0, 1, 2, 1+w.IntN(0xffff)))}), Misplaced)
 	case 3: // behind the end
 		c.write(wire.Bytes(v, wire.Disconnect{}, wire.Publish{Topic: w.topic(), QoS: 1, ID: 1, Payload: w.payload()}), Misplaced)
 	case 4: // an open identifier for something else
@@ -351,9 +351,11 @@ func (c *client) misplaced() {
 			wire.Publish{Topic: bad, QoS: 0, Payload: w.payload()},
 		}[w.pick(3, 2, 1)]), Misplaced)
 	case 9: // what the specification leaves to the server
-		filter := oneOf(w, "$share/s/", "$queue/", "$share:s:", "$SHARE/s/") + w.filter(false)
+		filter := oneOf(w, "$share/s/", "$queue/", "$share:s:", "$$share/s/", "$SHARE/s/") + w.filter(false)
 		c.write(wire.Bytes(v, wire.Subscribe{ID: c.freshID(), Subscriptions: []wire.Subscription{{Filter: filter, QoS: byte(w.IntN(3))}}},
 			wire.Publish{Topic: w.topic(), Payload: w.payload()}, wire.Unsubscribe{ID: c.freshID(), Filters: []string{filter}}), Misplaced)
+	case 10: // AUTH although CONNECT has named no method
+		c.write(wire.Bytes(v, wire.Auth{Code: oneOf[byte](w, continueAuthentication, reauthenticate), Properties: wire.Properties{{ID: wire.AuthenticationMethod, Str: w.text()}}}), Misplaced)
 	default: // very deep
 		deep := w.under(string(bytes.Repeat([]byte("a/"), 1+w.IntN(8000))))
 		c.write(wire.Bytes(v, wire.Subscribe{ID: c.freshID(), Subscriptions: []wire.Subscription{{Filter: deep + "#"}}},

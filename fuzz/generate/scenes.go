@@ -86,7 +86,7 @@ func (c *client) listen(filter string) {
 // message returns one at QoS 1 or 2.
 func (c *client) message(topic string) wire.Publish {
 	p := wire.Publish{Topic: topic, QoS: byte(1 + c.w.IntN(2)), Payload: c.w.payload()}
-	if c.five() && c.w.chance(30) {
+	if c.five() && c.w.chance(50) {
 		p.Properties = c.w.messageProperties()
 	}
 	return p
@@ -302,7 +302,7 @@ func (w *writer) slowReader(subscriber, publisher *client) {
 func (w *writer) restart() {
 	topic := w.named("a")
 	for _, c := range w.clients {
-		c.version = w.anyVersion()
+		c.version = oneOf(w, w.anyVersion(), w.latestVersion())
 		c.resume(withWill(oneOf(w, nil, c.will(topic, 1))))
 		c.listen(oneOf(w, topic, w.under("#"), w.filter(c.five())))
 		if w.chance(40) {
@@ -312,11 +312,14 @@ func (w *writer) restart() {
 	w.turns(8)
 	publisher := w.clients[0]
 	for range 1 + w.pick(3, 1) {
-		publisher.join()
+		if c := w.clients[1]; c.state == Connected {
+			c.end(oneOf(w, grammar.Disconnect, grammar.Close))
+		}
+		publisher.lasting(w.latestVersion())
 		kept := publisher.message(w.topic())
 		kept.Retain = true
 		publisher.publishAs(kept)
-		w.publishTo(publisher, topic)
+		publisher.stream(2+w.IntN(6), func(int) wire.Publish { return publisher.message(topic) })
 		w.step(script.Step{Op: script.Restart})
 		for _, c := range w.clients {
 			if c.state = Closed; w.chance(80) {

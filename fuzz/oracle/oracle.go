@@ -53,6 +53,7 @@ type Options struct {
 	Patience time.Duration // for the answer to a fence
 	Profile  *model.Profile
 	Trace    *wire.Trace
+	Restart  func(context.Context) error // as in play.Options
 	// Known tells whether a finding of that name is of no interest any more: it is
 	// reported without making sure of it. Nil knows none.
 	Known func(name string) bool
@@ -121,7 +122,7 @@ const settle = 100 * time.Millisecond
 func (f Finding) Same(other Finding) bool { return f.Oracle == other.Oracle && f.Key == other.Key }
 
 func examine(ctx context.Context, s script.Script, prefix string, o Options) (*play.Log, []Finding) {
-	log := play.Play(ctx, s, play.Options{Address: o.Address, Login: o.Login, Patience: o.Patience, Trace: o.Trace})
+	log := play.Play(ctx, s, play.Options{Address: o.Address, Login: o.Login, Patience: o.Patience, Trace: o.Trace, Restart: o.Restart})
 	if ctx.Err() != nil {
 		return log, nil // what was broken off proves nothing
 	}

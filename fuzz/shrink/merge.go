@@ -28,7 +28,7 @@ func merged(s script.Script, into, from int, last bool) script.Script {
 		if st.Op == script.Open {
 			versions[st.Client] = st.Version
 		}
-		if st.Op == script.Pause || st.Client != from {
+		if !st.OfClient() || st.Client != from {
 			less = append(less, st)
 			continue
 		}

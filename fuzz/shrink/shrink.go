@@ -18,6 +18,9 @@ type Limits struct {
 	Time  time.Duration // at most so long (default 60 s)
 	// Fits tells which candidates may be played at all; nil lets each.
 	Fits func(script.Script) bool
+	// Together is how many candidates may be played at a time, if the script pauses for a
+	// second or more. With 0 they are played one after the other.
+	Together int
 }
 
 // Result is what is left, and what it took.
@@ -40,6 +43,14 @@ func Script(ctx context.Context, s script.Script, l Limits, shows func(script.Sc
 	ctx, cancel := context.WithTimeout(ctx, l.Time)
 	defer cancel()
 	k.over = func() bool { return k.left <= 0 || ctx.Err() != nil }
+	// What takes time is mostly there by chance.
+	k.try(slices.DeleteFunc(slices.Clone(s), func(st script.Step) bool { return !st.OfClient() }))
+	if l.Together > 0 && k.best.Duration() >= time.Second {
+		whole := k.together(ctx, l.Together)
+		if k.best.Duration() >= time.Second {
+			return Result{Script: k.best, Plays: l.Plays - k.left, Whole: whole}
+		}
+	}
 	for changed := true; changed && !k.over(); {
 		changed = k.clients()
 		changed = k.connections() || changed
@@ -83,7 +94,7 @@ func (k *shrinker) try(s script.Script) bool {
 // clients takes away whole clients.
 func (k *shrinker) clients() (changed bool) {
 	for _, c := range k.best.Clients() {
-		less := slices.DeleteFunc(slices.Clone(k.best), func(st script.Step) bool { return st.Op != script.Pause && st.Client == c })
+		less := slices.DeleteFunc(slices.Clone(k.best), func(st script.Step) bool { return st.OfClient() && st.Client == c })
 		if len(less) > 0 && k.try(less) {
 			changed = true
 		}
@@ -106,11 +117,20 @@ func (k *shrinker) steps() (changed bool) {
 	return changed
 }
 
-// plain takes away pauses and the splitting of writes.
+// plain takes away pauses, the splitting of writes, frames and Reason Codes.
 func (k *shrinker) plain() (changed bool) {
 	for i := range k.best {
 		if k.best[i].Split > 0 {
 			changed = k.with(i, func(st *script.Step) { st.Split = 0 }) || changed
+		}
+		if len(k.best[i].Frames) > 0 {
+			changed = k.with(i, func(st *script.Step) { st.Frames = nil }) || changed
+		}
+		for n := len(k.best[i].Frames) - 1; n >= 0 && len(k.best[i].Frames) > 1; n-- {
+			changed = k.with(i, func(st *script.Step) { st.Frames = without(st.Frames, n) }) || changed
+		}
+		if k.best[i].Code != 0 {
+			changed = k.with(i, func(st *script.Step) { st.Code = 0 }) || changed
 		}
 		if k.best[i].Pause > time.Millisecond {
 			changed = k.with(i, func(st *script.Step) { st.Pause /= 4 }) || changed

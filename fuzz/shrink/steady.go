@@ -48,7 +48,7 @@ func Steady(ctx context.Context, s script.Script, l Limits, shows func(script.Sc
 // with: on a machine with more or less to do the broker may serve the other one first.
 func crossed(s script.Script) bool {
 	for i := 1; i < len(s); i++ {
-		if s[i-1].Op == script.Send && s[i].Op != script.Pause && s[i].Client != s[i-1].Client {
+		if s[i-1].Op == script.Send && s[i].OfClient() && s[i].Client != s[i-1].Client {
 			return true
 		}
 	}

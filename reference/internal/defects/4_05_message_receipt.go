@@ -248,4 +248,36 @@ var receiptDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "crash-many-subscribers", Shows: Fuzz,
+		About:  "The server crashes on a message for more than 16 Sessions, because it collects them in an array.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				var room [16]*server.Match
+				_ = room[:len(found)]
+			}
+		},
+	},
+	{
+		Name: "crash-slow-reader", Shows: Fuzz,
+		About:  "The server crashes when more than a megabyte waits for a client that does not read, and another message is routed.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			waiting := map[server.ConnID]int{}
+			f.Event = func(_ *server.Server, e server.Event) bool {
+				if p, ok := e.(server.Pending); ok {
+					waiting[p.Conn] = p.Bytes
+				}
+				return false
+			}
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					if se.Conn != nil && waiting[se.Conn.ID] > 1<<20 {
+						panic("the buffer of a client is full")
+					}
+				}
+			}
+		},
+	},
 }
