@@ -67,7 +67,7 @@ type Finding struct {
 	KnownReason string `json:"knownReason,omitempty"`
 	// Trace is the smallest trace that shows it.
 	Trace []Event `json:"trace,omitempty"`
-	// Facts are what a campaign adds, such as how often it recurs.
+	// Facts are what a campaign adds, such as how often it recurs, or the nodes of a cluster.
 	Facts []Fact `json:"facts,omitempty"`
 	// Output is what the broker wrote about it, such as a stack.
 	Output string `json:"output,omitempty"`
@@ -104,6 +104,7 @@ func (r *Result) addViolations() {
 	if r.Campaign == nil {
 		r.Findings = append(r.incidents(), r.violations()...)
 		r.orderFindings()
+		r.nameNodes()
 	}
 }
 

@@ -78,6 +78,7 @@ func newOffence(s *Statement, c *Check, twin string) *offence {
 		o.v5 = twin
 	}
 	o.circumstances[c.Cause] = c.Cause != ""
+	o.circumstances["nodes"] = strings.HasSuffix(c.ID, "-across-nodes")
 	switch {
 	case o.act != unmarked:
 	case c.Name == StandingCheck:

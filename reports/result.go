@@ -92,6 +92,11 @@ type Target struct {
 
 	TopicPrefix string `json:"topicPrefix,omitempty"` // of --topic-prefix
 	IDPrefix    string `json:"idPrefix,omitempty"`    // of --id-prefix
+
+	// Nodes are the addresses of all nodes of a cluster, without credentials; url is the first.
+	Nodes []string `json:"nodes,omitempty"`
+	// SettleMs is the wait between steps on different nodes.
+	SettleMs float64 `json:"settleMs,omitempty"`
 }
 
 // Broker is what the broker said of itself, and what was measured before the suite.
@@ -203,6 +208,7 @@ func (c Check) ownReason() string {
 type Event struct {
 	Ms     float64 `json:"ms"`             // since the start of the check
 	Client string  `json:"client"`         // the name of the connection
+	Node   int     `json:"node,omitempty"` // of the connection in a cluster: its place in target.nodes, from 1
 	Dir    string  `json:"dir"`            // "send" to the broker, "recv" from it, or "note"
 	Type   string  `json:"type"`           // of the packet, such as "PUBLISH"
 	Text   string  `json:"text"`           // the packet or the note in one line

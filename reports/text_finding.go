@@ -152,6 +152,7 @@ func (t *textReport) checkBody(s Statement, c Check, withTrace bool) {
 	t.field("Reason", said(c.ownReason()))
 	t.field("Expected", said(c.Expected))
 	t.field("Observed", said(c.Observed))
+	t.field(nodesFact, t.r.nodesOf(c.Trace))
 	if withTrace {
 		t.trace(t.r.viewOfCheck(s, c, d.rows), d)
 	}

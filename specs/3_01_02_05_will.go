@@ -7,7 +7,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -285,9 +284,7 @@ func willRefused(b *probe.Broker, v version) {
 func willAfterRestart(b *probe.Broker, v version) {
 	keys := []string{"v311/3.1.2.5-will-after-restart", "v5/3.1.2.5-will-after-restart"}
 	It("the server may or may not publish wills when it is restarted", v.ID("3.1.2", "will-after-restart"), Needs(probe.Wills, probe.Sessions), Serial, v.Observation(keys...), func() {
-		if b.Restart == nil {
-			probe.SkipFor("needs a way to restart the broker: %s", setup.Add("start", "COMMAND"))
-		}
+		b.NeedRestart(false)
 		topic, id := b.Topic("will"), b.ClientID()
 		b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))

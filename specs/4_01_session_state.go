@@ -7,7 +7,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -78,9 +77,7 @@ func stateAfterRestart(b *probe.Broker, v version) {
 	for _, kill := range []bool{false, true} {
 		how := map[bool]string{false: "stopped", true: "killed"}[kill]
 		It("the server may keep its state when it is "+how, v.ID("4.1", "state-after-restart", scenario.Either(kill, "killed", "stopped")), Serial, Patient, v.Observation("v311/MQTT-4.1.0-1", "v5/MQTT-4.1.0-1"), func() {
-			if b.Restart == nil {
-				probe.SkipFor("needs a way to restart the broker: %s", setup.Add("start", "COMMAND"))
-			}
+			b.NeedRestart(kill)
 			topic, id, pub := b.Topic(), b.ClientID(), b.Connect("pub")
 			levels := scenario.QoSFrom(pub, 1)
 			b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic+"/waits", scenario.QoSUpTo(pub, 2)).Disconnect()

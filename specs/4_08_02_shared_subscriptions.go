@@ -7,6 +7,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -99,12 +100,16 @@ func oneMember(b *probe.Broker, v version) {
 	})
 
 	It("a group spans the nodes of a cluster", v.ID("4.8.2", "members-across-nodes"), v.Statement(one), func() {
-		if len(b.Also) == 0 {
-			probe.SkipFor("needs the address of a further node of the broker")
+		others := b.Also
+		if len(b.Nodes) > 0 {
+			others = b.Nodes[1:]
+		}
+		if len(others) == 0 {
+			probe.SkipFor("needs the nodes of a cluster: %s", setup.Add("node", "URL"))
 		}
 		topic := b.Topic()
-		list := []*probe.Client{scenario.Member(b, "here", scenario.SharedFilter("g", topic)), scenario.Member(b.At(b.Also[0]), "there", scenario.SharedFilter("g", topic))}
-		scenario.Distribute(b.At(b.Also[len(b.Also)-1]), topic, 20, 1, list...).ExpectOnceEach(probe.For(one), 20, "members at two nodes")
+		list := []*probe.Client{scenario.Member(b.At(b.URL), "here", scenario.SharedFilter("g", topic)), scenario.Member(b.At(others[0]), "there", scenario.SharedFilter("g", topic))}
+		scenario.Distribute(b.At(others[len(others)-1]), topic, 20, 1, list...).ExpectOnceEach(probe.For(one), 20, "members at two nodes")
 	})
 }
 

@@ -3,7 +3,6 @@ package specs
 import (
 	. "github.com/onsi/ginkgo/v2"
 
-	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -29,9 +28,7 @@ func serverRedirection(b *probe.Broker, v version) {
 		})
 
 		It("the server may redirect connected clients when it shuts down", v.ID("4.11", "redirect-on-shutdown"), Serial, v.Observation("v5/3.14.2.1-disconnect-code-9d", "v5/3.14.2.1-disconnect-code-8b"), func() {
-			if b.Restart == nil {
-				probe.SkipFor("needs a way to restart the broker: %s", setup.Add("start", "COMMAND"))
-			}
+			b.NeedRestart(false)
 			c := b.Connect("client")
 			if err := b.Restart(false); err != nil {
 				probe.SkipFor("the broker was not restarted: %v", err)

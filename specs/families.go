@@ -37,17 +37,33 @@ func families(b *probe.Broker, v version) {
 			continue
 		}
 		labels := slices.Concat(Family, Labels{checkid.Label(f.SpecID(v.Version))}, v.Statement(f.Statements...), Needs(f.Needs...),
-			labelIf(f.Timed, Timing), labelIf(f.Deep, Deep), labelIf(f.Disruptive, Disruptive))
+			labelIf(f.Timed, Timing), labelIf(f.Deep, Deep), labelIf(f.Disruptive, Disruptive),
+			labelIf(f.Restarts, Patient), labelIf(f.Kills, Label("kind:observation")))
+		var decorators []any
+		if f.Restarts {
+			decorators = append(decorators, Serial)
+		}
 
-		It(f.Name+", in generated scenarios", labels, func(ctx SpecContext) {
+		It(f.Name+", in generated scenarios", labels, decorators, func(ctx SpecContext) {
 			b := b
 			if f.WebSocket {
 				b = b.OverWebSocket()
+			}
+			if f.Restarts {
+				if b.NeedRestart(f.Kills); b.Permits != nil {
+					probe.SkipFor("its scenarios all wait for one restart, which --max-connections and --connect-rate leave no room for")
+				}
 			}
 			result := f.Play(ctx, b)
 
 			probe.ReportScenarios(result.Played, result.Reports)
 			switch {
+			case result.Err != nil:
+				probe.SkipFor("the broker was not restarted as the check needs it: %v", result.Err)
+			case result.Completed > 0 && f.Kills:
+				observeKill(v, result.Survival)
+			case result.Completed > 0 && f.Restarts && result.Present == 0 && len(result.Reports) == 0:
+				probe.Unsupported("no Session is present after a restart")
 			case result.Completed > 0:
 			case result.Played == probe.Played{Unsupported: result.Played.Unsupported}:
 				probe.Unsupported("%s", cmp.Or(result.Reason, "each scenario needs what the broker does not offer"))
@@ -59,5 +75,17 @@ func families(b *probe.Broker, v version) {
 				probe.Inconclusive("no scenario passed: %s", cmp.Or(result.Reason, "the simplest one shows a violation"))
 			}
 		})
+	}
+}
+
+func observeKill(v version, s family.Survival) {
+	key := v.prefix + "/4.1-sessions-after-kill"
+	switch {
+	case s.Damaged > 0:
+		probe.ObserveChoice(key, "damaged", "after a kill, Sessions are present in %d scenarios, and state is lost or changed in %d, such as %s", s.Present, s.Damaged, s.Example)
+	case s.Present > 0:
+		probe.ObserveChoice(key, "intact", "after a kill, Sessions are present in %d scenarios, with all their state", s.Present)
+	default:
+		probe.ObserveChoice(key, "none", "after a kill, no Session is present")
 	}
 }

@@ -50,7 +50,10 @@ func register(target probe.Target, v version, only []int) {
 			if offered, known := b.Offered[v.prefix]; known && !offered {
 				probe.Unsupported("the broker does not offer %s", v.name)
 			}
-			b.Require(NeedsOf(CurrentSpecReport().Labels())...)
+			labels := CurrentSpecReport().Labels()
+			id, _ := checkid.FromLabels(labels)
+			b.Spread(id, slices.Contains(labels, Timing[0]), NeedsOf(labels)...)
+			b.Require(NeedsOf(labels)...)
 		})
 		// With a context an interruption lets it go on: what the spec made is
 		// taken away from the broker.

@@ -109,6 +109,7 @@ var sections = []func(b *probe.Broker, v version){
 	handlingErrors,
 	webSocket,
 	features,
+	cluster,
 	families,
 }
 

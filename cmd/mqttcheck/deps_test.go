@@ -25,7 +25,7 @@ var arrows = map[string][]string{
 	"specs/normative": {},
 	"internal/words":  {},
 	"specs/checkid":   {},
-	"specs/wire":      {"internal/permit", "internal/words", "github.com/gobwas/ws/..."},
+	"specs/wire":      {"internal/sockerr", "internal/permit", "internal/words", "github.com/gobwas/ws/..."},
 
 	// What clients send, in the suite and in the fuzzer.
 	"internal/grammar": {"specs/wire"},
@@ -41,7 +41,7 @@ var arrows = map[string][]string{
 	"internal/manners": {"internal/guard", "internal/permit", "internal/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/guard", "internal/permit", "internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/sockerr", "internal/guard", "internal/permit", "internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/auth", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
@@ -63,7 +63,7 @@ var arrows = map[string][]string{
 	"reports": {"internal/words", "github.com/onsi/ginkgo/v2/types", "internal/capture", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":         {"specs/wire"},
-	"fuzz/play":           {"fuzz/script", "specs/wire"},
+	"fuzz/play":           {"internal/sockerr", "fuzz/script", "specs/wire"},
 	"fuzz/generate":       {"fuzz/script", "internal/grammar", "specs/wire"},
 	"fuzz/model":          {"fuzz/play", "fuzz/script", "internal/transcript", "specs/judge", "specs/wire"},
 	"fuzz/oracle":         {"fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
@@ -81,7 +81,7 @@ var arrows = map[string][]string{
 	"internal/shard":     {"internal/permit", "internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
 	"internal/preflight": {"internal/guard", "internal/permit", "internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
-	"internal/control":   {"internal/protocol", "specs/probe", "specs/wire"},
+	"internal/control":   {"internal/sockerr", "internal/protocol", "specs/probe", "specs/wire"},
 	"internal/capture":   {"github.com/gopacket/gopacket/..."},
 	"internal/files":     {"internal/message", "reports"},
 	"internal/layout":    {"github.com/charmbracelet/x/ansi", "golang.org/x/term"},

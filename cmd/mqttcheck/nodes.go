@@ -1,9 +1,15 @@
 package main
 
 import (
+	"fmt"
+	"io"
+
 	"github.com/spf13/pflag"
 
+	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // addNodes adds the flag that names the nodes of a cluster.
@@ -30,4 +36,37 @@ func (f *runFlags) nodes() (list []target.Address, err error) {
 		list = append(list, node)
 	}
 	return list, nil
+}
+
+// clusterProfile is what probe prints about the nodes of a cluster.
+type clusterProfile struct {
+	Nodes         []string        `json:"nodes"`
+	PropagationMs float64         `json:"propagationMs"`
+	SettleMs      int64           `json:"settleMs"`
+	NodeLocal     []probe.Feature `json:"nodeLocal,omitempty"`
+}
+
+func clusterOf(nodes []string, measured preflight.Cluster) *clusterProfile {
+	if len(nodes) == 0 {
+		return nil
+	}
+	c := &clusterProfile{PropagationMs: float64(measured.Propagation.Microseconds()) / 1000, SettleMs: measured.Settle.Milliseconds(), NodeLocal: measured.NodeLocal}
+	for _, url := range nodes {
+		c.Nodes = append(c.Nodes, reports.MaskURL(url))
+	}
+	return c
+}
+
+func (c *clusterProfile) print(w io.Writer) {
+	if c == nil {
+		return
+	}
+	fmt.Fprintf(w, "%d nodes: a subscription works on the next one after %.1f ms, and a run waits %d ms between steps on different nodes.\n", len(c.Nodes), c.PropagationMs, c.SettleMs)
+	for _, f := range c.NodeLocal {
+		title := f.Title()
+		if f == probe.Sessions {
+			title = "Sessions or take-overs"
+		}
+		fmt.Fprintf(w, "Local to each node: %s.\n", title)
+	}
 }

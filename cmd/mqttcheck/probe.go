@@ -69,6 +69,7 @@ type profile struct {
 	QoS0DelayMs      float64           `json:"qos0DelayMs,omitempty"`
 	ReconnectPauseMs float64           `json:"reconnectPauseMs,omitempty"`
 	Features         []reports.Feature `json:"features"`
+	Cluster          *clusterProfile   `json:"cluster,omitempty"`
 }
 
 // probe is the command probe.
@@ -121,6 +122,7 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 	}
 
 	p := profileOf(f.URL, measured, versions)
+	p.Cluster = clusterOf(t.Nodes, measured.Cluster)
 	if f.Reports.JSON != "" {
 		err = a.writeJSON(f.Reports.JSON, p)
 	}
@@ -148,6 +150,7 @@ func (p profile) print(w io.Writer, versions []string, notOffered map[string]str
 	if p.ReconnectPauseMs > 0 {
 		fmt.Fprintf(w, "A Client Identifier can connect again after %.1f s.\n", p.ReconnectPauseMs/1000)
 	}
+	p.Cluster.print(w)
 	for _, v := range versions {
 		if !p.Offered[v] {
 			fmt.Fprintf(w, "\nMQTT %s is not offered: %s\n", protocol.Of(v).Number, message.OneLine(notOffered[v]))

@@ -63,7 +63,7 @@ func (a *app) runCommand() *cobra.Command {
 	flags.DurationVar(&f.Second, "second", 0, "make a protocol second last `D` on the embedded reference broker")
 	_ = flags.MarkHidden("second")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
-	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` before a packet counts as absent, for clusters")
+	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` for the other nodes of a cluster to learn of a step (default with --node: measured)")
 	flags.Int64Var(&f.Seed, "seed", 1, "seed `N` for the order of --shuffle")
 	flags.BoolVar(&f.Shuffle, "shuffle", false, "run the checks in a random order, given by --seed")
 	flags.BoolVar(&f.Slow, "slow", false, "also run checks that wait longer than three seconds")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -87,7 +87,7 @@ func (a *app) serve(ctx context.Context, f serveFlags) error {
 	defer stop()
 	b, err := reference.Start(options)
 	switch {
-	case errors.Is(err, syscall.EADDRINUSE):
+	case sockerr.InUse(err):
 		return exitf(exitUsage, "%s; choose another with --listen", message.Of(err))
 	case err != nil:
 		return exitf(exitUsage, "%s", message.Of(err))

@@ -2,11 +2,9 @@ package play
 
 import (
 	"context"
-	"errors"
-	"slices"
-	"syscall"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/sockerr"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -38,6 +36,4 @@ const (
 
 // ours tells whether an attempt to connect failed for want of something that this
 // machine gives.
-func ours(err error) bool {
-	return slices.ContainsFunc([]error{syscall.EADDRNOTAVAIL, syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS}, func(e error) bool { return errors.Is(err, e) })
-}
+func ours(err error) bool { return sockerr.Exhausted(err) }

@@ -7,9 +7,9 @@ import (
 	"net"
 	"slices"
 	"sync/atomic"
-	"syscall"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/sockerr"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -78,7 +78,9 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 func unreachable(err error, wait time.Duration) *Fault {
 	var late net.Error
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case sockerr.Exhausted(err):
+		return &Fault{Closing, "this machine is out of ports or file descriptors"}
+	case sockerr.Refused(err):
 		return &Fault{Dead, "the connection is refused"}
 	case errors.As(err, &late) && late.Timeout():
 		return &Fault{Stalled, fmt.Sprintf("no connection within %s", wait)}

@@ -49,6 +49,7 @@ type Control struct {
 
 // route is the round trip of one version.
 type route struct {
+	url      string // of the broker, or of a node
 	version  wire.Version
 	delivers bool // else it ends with CONNACK
 }
@@ -58,7 +59,12 @@ func Calibrate(ctx context.Context, t probe.Target) *Control {
 	c := &Control{target: t}
 	for _, v := range protocol.All {
 		if t.Offered[v.Key] {
-			c.routes = append(c.routes, route{v.Wire, true})
+			c.routes = append(c.routes, route{t.URL, v.Wire, true})
+		}
+	}
+	if len(t.Nodes) > 0 && len(c.routes) > 0 {
+		for _, url := range t.Nodes[1:] {
+			c.routes = append(c.routes, route{url, c.routes[0].version, true})
 		}
 	}
 	wait := max(t.Timeout, probe.DefaultTimeout)
@@ -119,7 +125,9 @@ func (c *Control) try(ctx context.Context, r route, wait time.Duration) result {
 	}
 	defer done()
 	start := time.Now()
-	client, fault := connect(ctx, c.target, r.version, wait)
+	t := c.target
+	t.URL = r.url
+	client, fault := connect(ctx, t, r.version, wait)
 	if fault == nil {
 		if r.delivers {
 			fault = client.echo(c.repeat)
@@ -128,6 +136,9 @@ func (c *Control) try(ctx context.Context, r route, wait time.Duration) result {
 	}
 	if fault != nil {
 		fault.Seen = fmt.Sprintf("MQTT %s: %s", protocol.Of(probe.Prefix(r.version)).Number, fault.Seen)
+		if node := slices.Index(t.Nodes, r.url); node >= 0 {
+			fault.Seen = fmt.Sprintf("node %d, %s", node+1, fault.Seen)
+		}
 	}
 	return result{fault, time.Since(start)}
 }

@@ -12,9 +12,9 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -29,7 +29,7 @@ func dialError(t probe.Target, err error) string {
 	var op *net.OpError
 	alert, alerts := alerted(err)
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case sockerr.Refused(err):
 		return "connection refused"
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded):
 		return "no answer in time"
@@ -94,7 +94,7 @@ func tlsError(t probe.Target, err error) string {
 		return "it does not speak TLS: " + plain
 	case alerts:
 		return alertError(t, alert)
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), sockerr.Reset(err):
 		return "it closes the connection during the TLS handshake: " + plain
 	}
 	return "the TLS handshake fails: " + strings.TrimPrefix(err.Error(), "tls: ")

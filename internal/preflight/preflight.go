@@ -29,7 +29,9 @@ type Profile struct {
 	QoS0Delay      time.Duration            // how long a message at QoS 0 took, if longer than the timeout
 	ResumeDelay    time.Duration            // the same for what was queued for a resumed Session
 	ReconnectPause time.Duration            // as in probe.Target
-	LongestID      int                      // the same
+
+	Cluster       // if the target has nodes
+	LongestID int // the same
 }
 
 // ErrNoVersion is wrapped by the error about a broker that offers none of the
@@ -39,6 +41,9 @@ var ErrNoVersion = errors.New("offers none of the versions asked for")
 // Apply returns the target with what the checks have to know of the profile.
 func (o Profile) Apply(t probe.Target) probe.Target {
 	t.Offered, t.Lacks, t.Features = o.Offered, o.Lacks, o.Features
+	if len(t.Nodes) > 0 {
+		t.Settle, t.NodeLocal = o.Settle, o.NodeLocal
+	}
 	// With a margin. What is sent periodically was measured at any point of the period.
 	t.QoS0Delay, t.ResumeDelay, t.ReconnectPause = 2*o.QoS0Delay, o.ResumeDelay*5/4, o.ReconnectPause
 	t.LongestID = o.LongestID
@@ -67,7 +72,9 @@ func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
 	if err := o.further(ctx, t); err != nil {
 		return o, err
 	}
-	err = o.measure(ctx, t)
+	if err = o.measure(ctx, t); err == nil {
+		err = o.measureCluster(ctx, t)
+	}
 	if err == nil {
 		o.measureIDs(ctx, t)
 	}

@@ -22,7 +22,7 @@ func TestAZombieDoesNotKeepItsGroupRunning(t *testing.T) {
 	}
 
 	_ = input.Close()
-	(&run{cmd: cmd}).awaitGroup(time.Minute)
+	await(time.Minute, nil, func() bool { return !group(cmd.Process.Pid).runs() })
 
 	if list, err := members(cmd.Process.Pid); len(list) != 1 || group(cmd.Process.Pid).runs() {
 		t.Errorf("a group of one zombie runs: %v, members %v, %v", group(cmd.Process.Pid).runs(), list, err)

@@ -85,6 +85,7 @@ type Process struct {
 	idle []State
 
 	turn   sync.Mutex // held while the broker is started or ended
+	forced bool       // see Forced
 	closed bool       // by Close
 
 	mu   sync.Mutex
@@ -262,8 +263,18 @@ func (p *Process) Restart(ctx context.Context, kill bool) error {
 	if p.closed {
 		return errors.New("proc: the broker has been stopped for good")
 	}
+	began := time.Now()
 	if err := p.end(p.current(), kill); err != nil {
 		return err
 	}
+	p.forced = kill || time.Since(began) >= p.command.Grace
 	return p.start(ctx)
+}
+
+// Forced tells whether the last Restart may have ended the broker without letting it finish:
+// a stop command such as docker stop also kills when the grace is over, and does not say so.
+func (p *Process) Forced() bool {
+	p.turn.Lock()
+	defer p.turn.Unlock()
+	return p.forced
 }

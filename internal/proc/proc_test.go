@@ -26,6 +26,8 @@ func TestMain(m *testing.M) {
 	switch part, address, _ := strings.Cut(os.Getenv(actor), " "); part {
 	case "listen", "child", "stubborn", "saving":
 		listen(part, address)
+	case "attached", "detached":
+		runContainer(address, part == "attached")
 	case "fail":
 		fmt.Fprintln(os.Stderr, "cannot bind: the moon is in the way")
 		os.Exit(7)

@@ -251,6 +251,9 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 	w.unseen = c.seenTypes.unseen()
 	if c.results[checks[0].Name] != nil { // a second run
 		w.unseen, target.Timeout = nil, secondTimeout(target)
+		if len(target.Nodes) > 0 && !checks[0].Timing {
+			target.Settle *= 4 // the first may have met a delay between nodes
+		}
 	}
 	w.scenario, w.plays = "", 0
 	switch first := checks[0]; {
@@ -288,6 +291,7 @@ func (c *coordinator) handle(ev event) {
 		}
 	case ev.line.Ask != "":
 		w.send(order{Answer: c.answer(ev.line)})
+		w.heard = time.Now() // a restart may have taken minutes
 	case ev.line.Fault != "":
 		w.cause = ev.line.Fault
 	}

@@ -212,6 +212,10 @@ func (c *coordinator) gone(cause string) {
 	}
 }
 
+// ErrKilled is the error of Options.Restart for a broker that runs again, but may not have
+// stopped in an orderly way as it was asked to.
+var ErrKilled = errors.New("it took ten seconds or more to stop, and may have been killed")
+
 // restart restarts the broker, and ends the run if it does not come back.
 func (c *coordinator) restart(kill bool) error {
 	c.watch.forget()
@@ -220,6 +224,7 @@ func (c *coordinator) restart(kill bool) error {
 	switch {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		c.end(StopInterrupted)
+	case errors.Is(err, ErrKilled):
 	case err != nil:
 		c.gone("it did not start again: " + err.Error())
 	}

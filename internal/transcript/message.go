@@ -138,7 +138,7 @@ func (t *Transcript) publish(c *Conn, at Place, p wire.Publish, size int) {
 	case !same && c.identifierInUse(p.ID):
 		c.doubt(at)
 	}
-	repeat := same && p.QoS == 2 && pub.Conn.Run == c.Run && t.Restarted > at
+	repeat := same && p.QoS == 2 && pub.Conn.Run == c.Run && t.Failed > at
 	if repeat {
 		pub.Repeated = min(pub.Repeated, at)
 	} else {

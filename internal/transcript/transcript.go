@@ -28,8 +28,9 @@ type Transcript struct {
 	Subscriptions []*Subscription
 	Messages      []*Message
 	Deliveries    []*Delivery
-	// Restarted is the first restart of a server.
-	Restarted Place
+	// Restarted is the first restart of a server, and Failed the first that may have damaged
+	// the state of the Sessions that are left.
+	Restarted, Failed Place
 
 	servers map[string]*Server
 	late    []lateStep
@@ -62,7 +63,7 @@ func Read(h wire.History, serverName func(url string) string) *Transcript {
 }
 
 func read(h wire.History, serverName func(url string) string) *Transcript {
-	t := &Transcript{Steps: h.Steps, Restarted: Never, servers: map[string]*Server{}}
+	t := &Transcript{Steps: h.Steps, Restarted: Never, Failed: Never, servers: map[string]*Server{}}
 	for i, info := range h.Conns {
 		t.Conns = append(t.Conns, newConn(i, info, t.server(serverName(info.URL))))
 	}
@@ -74,7 +75,9 @@ func read(h wire.History, serverName func(url string) string) *Transcript {
 	}
 	for i, s := range h.Steps {
 		if s.Kind == wire.StepRestarted {
-			t.Restarted = min(t.Restarted, Place(i))
+			if t.Restarted = min(t.Restarted, Place(i)); !s.Durable {
+				t.Failed = min(t.Failed, Place(i))
+			}
 		} else if c := t.conn(s); c != nil {
 			t.step(c, Place(i), s)
 		}

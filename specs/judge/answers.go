@@ -51,7 +51,7 @@ func (j *judge) answers(c *conn) {
 		}
 		if ack, ok := r.Answer.(wire.Ack); ok && r.Answered <= c.Garbled {
 			j.acknowledgement(c, r, ack)
-		} else if r.Answered < min(c.Session.Doubt, j.Restarted) {
+		} else if r.Answered < min(c.Session.Doubt, j.Failed) {
 			j.subscriptionCodes(c, r)
 		}
 		if r.Answered == never {
@@ -73,7 +73,7 @@ func (j *judge) acknowledgement(c *conn, r *request, ack wire.Ack) {
 		return
 	}
 	if pub := r.Publication; ack.Code == identifierNotFound && ack.Type == wire.PUBCOMP && pub != nil && pub.Released == r.At &&
-		r.Answered < min(c.Session.Doubt, j.Restarted) && !pub.Expires() {
+		r.Answered < min(c.Session.Doubt, j.Failed) && !pub.Expires() {
 		f.rule, f.general, f.triggers = identifierForgotten, true, append(f.triggers, pub.Received)
 		f.expected = say("the server knows Packet Identifier %d from its PUBREC until the client's PUBREL", r.ID)
 		f.observed = "PUBCOMP has Reason Code 0x92, Packet Identifier not found"
@@ -137,7 +137,7 @@ func (j *judge) subscriptionCodes(c *conn, r *request) {
 
 func (j *judge) prematurePubrel(c *conn) {
 	early := c.Premature
-	if early == nil || c.Garbled > j.Restarted || !j.own(early.First.Topic.Name) {
+	if early == nil || c.Garbled > j.Failed || !j.own(early.First.Topic.Name) {
 		return
 	}
 	f := finding{

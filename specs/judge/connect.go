@@ -75,7 +75,7 @@ func (j *judge) sessionPresent(c *conn) {
 		f.rule = presentUnknown
 		f.expected = "CONNACK has Session Present 0, since the Client Identifier is new"
 		f.observed = "CONNACK has Session Present 1"
-	case old == nil || old.Version != c.Version || c.Accepted > j.Restarted:
+	case old == nil || old.Version != c.Version || c.Accepted > j.Failed || !present && c.Accepted > j.Restarted:
 		return
 	case present && !old.V5() && old.Connect.CleanStart && old.Ended < c.Asked:
 		f.rule, f.absence, f.triggers = presentEnded, true, append(f.triggers, old.Asked)

@@ -212,12 +212,12 @@ func (j *judge) own(topic string) bool {
 
 // overdue tells whether the server has had its time, and some more, between two places.
 func (j *judge) overdue(from, to place, more time.Duration) bool {
-	return from < to && to < never && to < j.Restarted && j.Elapsed(from, to) >= j.Patience+more
+	return from < to && to < never && to < j.Failed && j.Elapsed(from, to) >= j.Patience+more
 }
 
 // settledAt tells whether what was acknowledged at one place has taken effect at another.
 func (j *judge) settledAt(from, to place) bool {
-	return j.Second > 0 && from < to && to < j.Restarted && j.Elapsed(from, to) >= cmp.Or(j.Settle, j.Patience)
+	return j.Second > 0 && from < to && to < j.Failed && j.Elapsed(from, to) >= cmp.Or(j.Settle, j.Patience)
 }
 
 // seconds returns the seconds of the protocol between two places; 0 if there are no times.

@@ -94,7 +94,7 @@ func (j *judge) keptOut(m *message, to *session) bool {
 // message that it was owed since taken.
 func (j *judge) waitedFor(m *message, taken place, s *subscription, before place) (transcript.Wait, bool) {
 	const looked = 8 // waits: later ones may be too short
-	waits := s.Conn.IdleWaits(min(before, s.Conn.Session.Doubt, j.Restarted))
+	waits := s.Conn.IdleWaits(min(before, s.Conn.Session.Doubt, j.Failed))
 	for _, w := range slices.Backward(waits[max(0, len(waits)-looked):]) {
 		since := max(taken, w.Since)
 		more := j.leisure(m, w.On, since)
@@ -124,7 +124,7 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	f := finding{rule: lostMessage, triggers: []place{s.Asked, m.At, taken}}
 	later := j.furthest[filterSource{sourceOf(m), s.Of}]
 	overtaken := later != nil && later.m.Nth > m.Nth && !m.Will && later.Packet.QoS > 0 && later.Conn.Run == s.Conn.Run &&
-		later.At < min(s.Until, s.Conn.Session.Doubt, j.Restarted) && j.lives(m, later.At, 0)
+		later.At < min(s.Until, s.Conn.Session.Doubt, j.Failed) && j.lives(m, later.At, 0)
 	w, waited := j.waitedFor(m, taken, s, s.Until)
 	switch {
 	case waited:

@@ -54,7 +54,7 @@ func (j *judge) count(a *arrival) *finding {
 		most *= 2
 	}
 	qos := a.m.Packet.QoS
-	if c.n <= most || qos == 1 || a.Packet.QoS == 1 || c.first.Packet.QoS == 1 || a.m.Conn.Session.Doubt < a.At || a.At > j.Restarted || a.Packet.QoS == 0 && a.shared() {
+	if c.n <= most || qos == 1 || a.Packet.QoS == 1 || c.first.Packet.QoS == 1 || a.m.Conn.Session.Doubt < a.At || a.At > j.Failed || a.Packet.QoS == 0 && a.shared() {
 		return nil
 	}
 	f := a.finding(tooManyCopies, say("%s, published at QoS %d, arrives at most once for each of %d matching subscription(s)", named(a.Content), qos, len(a.subs)),

@@ -101,7 +101,7 @@ func (j *judge) retainedStore(a *arrival) *finding {
 		return f
 	}
 	last, _, ok := j.lastWrite(a.Topic, from)
-	if !ok || last.Droppable || !j.settled(last.message, from) || a.At > j.Restarted || !j.precedes(a.m, last) {
+	if !ok || last.Droppable || !j.settled(last.message, from) || a.At > j.Failed || !j.precedes(a.m, last) {
 		return nil
 	}
 	f := a.finding(retainedReplaced, say("%s has replaced the retained message before it", named(last.Content)), named(a.Content)+" still arrives as retained")

@@ -27,7 +27,7 @@ func (j *judge) retransmissions() {
 	open := map[*conn][]*flight{} // by Run: not completed so far
 	for _, c := range j.inOrderOfConnect() {
 		inherited := slices.DeleteFunc(open[c.Run], func(f *flight) bool { return f.Over < c.Accepted })
-		if len(inherited) > 0 && c.Accepted < min(c.Session.Doubt, j.Restarted) {
+		if len(inherited) > 0 && c.Accepted < min(c.Session.Doubt, j.Failed) {
 			j.resumed(c, inherited)
 		}
 		// Bounded work for each connection, whatever a Session leaves in flight.

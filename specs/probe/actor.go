@@ -24,6 +24,9 @@ func (a *Actor) SendFrames(frames ...wire.WSFrame) { a.c.SendFrames(frames...) }
 
 // Offered tells whether a packet keeps to the broker's profile and to the limits of its CONNACK.
 func (a *Actor) Offered(p wire.Packet) bool {
+	if !a.c.keepsLocal(p) {
+		return false
+	}
 	var used []Feature
 	switch p := p.(type) {
 	case wire.Connect:

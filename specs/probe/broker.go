@@ -16,6 +16,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/setup"
+	"github.com/mqttcheck/mqttcheck/internal/sockerr"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -30,6 +31,7 @@ type Broker struct {
 	count   *int   // numbers topics and Client Identifiers
 	pacer   *pacer
 	variant bool     // the profile is that of another configuration
+	direct  bool     // its clients connect to URL, and are not spread over the nodes
 	stage   string   // in the Client Identifiers of a Stage; empty for a spec
 	offer   []string // subprotocols of WebSocket; nil stands for mqtt
 }
@@ -93,7 +95,7 @@ func (b *Broker) Either(name string) *Broker {
 // At returns the same broker at another of its addresses.
 func (b *Broker) At(url string) *Broker {
 	other := *b
-	other.URL = url
+	other.URL, other.direct = url, true
 	return &other
 }
 
@@ -266,6 +268,9 @@ const packetTooLarge = 0x95
 // Open opens a network connection and sends nothing on it.
 func (b *Broker) Open(name string) *Client {
 	c, err := b.dial(b.URL, name, b.spec.trace)
+	if sockerr.Exhausted(err) {
+		Inconclusive("this machine is out of ports or file descriptors: %v", err)
+	}
 	if err != nil {
 		Inconclusive("the broker is gone: %v", err)
 	}
@@ -303,11 +308,14 @@ func (b *Broker) dialWith(ctx context.Context, url string, o wire.Options) (*Cli
 	o.Version, o.Guard = b.Version, b.Guard(b.Version)
 	address := b.Address()
 	address.URL, address.Subprotocols = url, b.offer
+	if o.Node = b.nodeFor(url, o.Trace != nil); o.Node > 0 {
+		address.URL = b.Nodes[o.Node-1]
+	}
 	conn, err := wire.Dial(ctx, address, o)
 	if err != nil {
 		return nil, err
 	}
-	return &Client{b: b, name: o.Name, url: url, conn: conn, guard: o.Guard, granted: map[string]byte{}, aliases: map[uint32]string{}}, nil
+	return &Client{b: b, name: o.Name, url: url, node: o.Node, conn: conn, guard: o.Guard, granted: map[string]byte{}, aliases: map[uint32]string{}}, nil
 }
 
 // Seconds returns n seconds of the protocol as time.

@@ -257,7 +257,7 @@ func (k cleaner) clear(at stored, owner *Client, topics []string) map[string]fat
 // server supports that, since it may drop what comes at QoS 0, and else for a PINGRESP.
 func (k cleaner) publishEmpty(c *Client, topics []string) (map[string]fate, wire.Status) {
 	_, lacks := k.b.Lacks[Prefix(c.b.Version)+":qos1"]
-	qos0 := lacks && c.url == k.b.URL || c.MaximumQoS() == 0
+	qos0 := lacks && (c.url == k.b.URL || c.node > 0) || c.MaximumQoS() == 0
 	var packets []wire.Packet
 	open := map[uint16]string{}
 	for _, topic := range topics {

@@ -12,6 +12,7 @@ type Client struct {
 	b     *Broker
 	name  string
 	url   string
+	node  int // of a cluster, from 1; it stands in for url
 	conn  *wire.Conn
 	guard wire.Guard // of conn, or nil
 
@@ -244,6 +245,7 @@ func (c *Client) DisconnectWith(p wire.Disconnect) {
 // Drop ends the network connection without a DISCONNECT and waits a moment
 // until the broker has noticed as far as can be told from outside.
 func (c *Client) Drop() {
+	c.step(true, true)
 	c.ended = true
 	_ = c.conn.CloseWrite()
 	c.awaitEnd(150 * time.Millisecond)
@@ -252,12 +254,16 @@ func (c *Client) Drop() {
 
 // Reset ends the network connection with a reset (RST).
 func (c *Client) Reset() {
+	c.step(true, true)
 	c.ended = true
 	_ = c.conn.Reset()
 }
 
 // CloseWrite ends the sending half of the connection (FIN); the client still reads.
-func (c *Client) CloseWrite() { _ = c.conn.CloseWrite() }
+func (c *Client) CloseWrite() {
+	c.step(true, true)
+	_ = c.conn.CloseWrite()
+}
 
 func (c *Client) awaitEnd(wait time.Duration) bool {
 	timer := time.NewTimer(wait)

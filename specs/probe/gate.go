@@ -18,6 +18,7 @@ func (c *Client) gate(p wire.Packet) {
 		}
 		return
 	}
+	c.gateNode(p)
 	switch p := p.(type) {
 	case wire.Connect:
 		if !p.CleanStart && c.b.missing(Sessions) && c.b.spec.connectedAs(p.ClientID) {

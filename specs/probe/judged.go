@@ -3,7 +3,9 @@ package probe
 import (
 	"math"
 	"slices"
+	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -16,15 +18,35 @@ func recordingRestarts(restart func(kill bool) error) func(kill bool) error {
 	return func(kill bool) error {
 		if s := current.Load(); s != nil {
 			s.trace.Restarted()
+			defer func(began time.Time) { s.down.Add(int64(time.Since(began))) }(time.Now())
 		}
 		return restart(kill)
 	}
 }
 
+// NeedRestart ends the check as a skip unless the broker can be restarted, or killed.
+func (b *Broker) NeedRestart(kill bool) {
+	switch {
+	case b.Restart == nil:
+		SkipFor("needs a way to restart the broker: %s", setup.Add("start", "COMMAND"))
+	case kill && b.NoKill:
+		SkipFor("needs a way to kill the broker: %s", setup.Add("kill", "COMMAND"))
+	}
+}
+
+// Restarting records that the broker is about to be restarted, and returns the event. The judge
+// then holds a Session that is present afterwards to all its state, also after a kill.
+func (s *Stage) Restarting(kill bool) wire.EventID {
+	if kill {
+		return s.b.spec.trace.RestartedDurably("the broker is killed and started again")
+	}
+	return s.b.spec.trace.RestartedDurably("the broker is stopped and started again")
+}
+
 // judgeProfile is what the judge may rely on.
 func (b *Broker) judgeProfile() judge.Profile {
 	return judge.Profile{
-		Listeners:     append([]string{b.URL}, b.Also...),
+		Listeners:     slices.Concat([]string{b.URL}, b.Also, b.Nodes),
 		TopicPrefixes: []string{b.topics, "$" + b.topics},
 		ClientPrefix:  b.clientIDs(),
 		Patience:      b.Timeout,

@@ -115,7 +115,9 @@ func (b *Broker) permit(ctx context.Context) (_ context.Context, done func()) {
 }
 
 // deadline is when the spec has used up its budget.
-func (s *spec) deadline() time.Time { return s.started.Add(specBudget + s.heldUp) }
+func (s *spec) deadline() time.Time {
+	return s.started.Add(specBudget + s.heldUp + time.Duration(s.down.Load()))
+}
 
 // wantsPermits tells whether the check might come out differently with more permits.
 func (s *spec) wantsPermits(outcomes []Outcome) bool {

@@ -355,7 +355,7 @@ func (c *Client) lookedAt(packets []wire.Received) []wire.Received {
 }
 
 func (c *Client) settle() {
-	if c.b.Settle > 0 {
+	if c.b.Settle > 0 && c.node == 0 { // else Client.propagate has waited
 		timer := time.NewTimer(c.b.Settle)
 		defer timer.Stop()
 		select {

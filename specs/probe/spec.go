@@ -25,6 +25,7 @@ const specBudget = 45 * time.Second
 type spec struct {
 	trace   *wire.Trace
 	started time.Time
+	down    atomic.Int64   // nanoseconds that restarts of the broker took
 	ended   atomic.Bool    // End is through
 	stages  sync.WaitGroup // those that have not ended
 	timed   atomic.Bool    // a wait for a permit would change what it measures
@@ -44,6 +45,7 @@ type spec struct {
 	borne      borne
 	left       []leftover // by its stages
 	reads      []read
+	spread     spread
 	payloads   sync.Map      // of the messages and wills that it has sent
 	longest    time.Duration // as in Waits
 	longestFor string
@@ -182,7 +184,8 @@ func (b *Broker) End() {
 	b.witness.ask()
 	deadline := time.Now().Add(min(b.Timeout, 250*time.Millisecond))
 	standing := s.drain(clients, b.Version, deadline)
-	standing.Judged = b.judged(outcomes, standing.Violations)
+	standing.Judged = s.unlessDelayed(b.judged(outcomes, standing.Violations))
+	outcomes = s.unlessDelayed(outcomes)
 	if topic, ok := b.witness.stray(deadline); ok && s.seen[wire.PUBLISH.String()] {
 		outcomes = append(outcomes, Outcome{Verdict: "inconclusive", Reason: "the broker delivers messages to a client that did not subscribe to them (such as " +
 			topic + "): what it delivers proves nothing"})

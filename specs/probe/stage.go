@@ -168,7 +168,7 @@ func (s *Stage) judge(h wire.History) (violations []Outcome, owed bool) {
 			violations = append(violations, outcomeOf(s.attributed(v)))
 		}
 	}
-	return append(violations, s.undetected(h)...), owed
+	return s.b.spec.unlessDelayed(append(violations, s.undetected(h)...)), owed
 }
 
 // owedTypes are the packets that a server may owe without having been asked.

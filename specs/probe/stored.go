@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -30,6 +31,7 @@ type retention struct {
 // client asks for.
 func (c *Client) note(p wire.Packet) {
 	c.gate(p)
+	c.propagate(p)
 	if startsTimer(p) {
 		c.b.spec.timed.Store(true)
 	}
@@ -64,6 +66,11 @@ func (c *Client) note(p wire.Packet) {
 func (c *Client) noteSession(id string) {
 	if id != "" {
 		at := stored{url: c.url, id: id, version: c.b.Version}
+		if slices.Contains(c.b.NodeLocal, Sessions) {
+			at.url = c.nodeURL()
+		} else if c.node > 0 {
+			at.url = c.b.Nodes[0]
+		}
 		c.b.spec.sessions[at] = append(c.b.spec.sessions[at], c)
 	}
 }
@@ -74,7 +81,7 @@ func (c *Client) noteRetained(topic string, r retention) {
 	if strings.HasPrefix(topic, "$SYS/") && !strings.Contains(topic, c.b.topics) {
 		return
 	}
-	at := place{url: c.url, topic: topic, version: c.b.Version}
+	at := place{url: c.nodeURL(), topic: topic, version: c.b.Version}
 	c.b.spec.retained[at] = append(c.b.spec.retained[at], r)
 }
 
@@ -104,6 +111,8 @@ func (c *Client) noteBytes(frames [][]byte) {
 		// Surplus bytes behind its fields are no reason to overlook a packet.
 		if p, _ := wire.Parse(f[0], wire.Body(f), c.b.Version); p != nil {
 			c.note(p)
+		} else {
+			c.step(true, true)
 		}
 	}
 }

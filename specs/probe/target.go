@@ -20,6 +20,9 @@ type Target struct {
 	Also []string `json:"also,omitempty"`
 	// Nodes are the addresses of all nodes of a cluster, URL first; nil for a single broker.
 	Nodes []string `json:"nodes,omitempty"`
+	// NodeLocal are the features whose state each node has for itself. Sessions also stands
+	// for take-overs.
+	NodeLocal []Feature `json:"nodeLocal,omitempty"`
 	// TLS is for all listeners over TLS.
 	TLS wire.TLS `json:"tls,omitzero"`
 	// Headers are added to each WebSocket handshake, each as "Name: value".
@@ -38,7 +41,7 @@ type Target struct {
 	// reference broker whose clock runs faster.
 	Second time.Duration `json:"second,omitempty"`
 	// Settle is waited behind SUBACK and UNSUBACK, and before an absence is read,
-	// for brokers of several nodes.
+	// for several nodes behind one address. With Nodes it is waited between steps on different ones.
 	Settle time.Duration `json:"settle,omitempty"`
 	// RunID and Shard make topics and Client Identifiers of a run its own.
 	RunID string `json:"runID,omitempty"`

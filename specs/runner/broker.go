@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -86,6 +87,9 @@ func (b *broker) restart(ctx context.Context, kill bool) error {
 			}
 			return nil
 		})
+	}
+	if err == nil && !kill && b.process != nil && b.process.Forced() {
+		return shard.ErrKilled
 	}
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()

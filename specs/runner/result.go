@@ -28,6 +28,10 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 		Broker:       p.describe(profile),
 		BaselineFile: p.Baseline, Known: p.known,
 	}
+	for _, url := range p.target.Nodes {
+		info.Target.Nodes = append(info.Target.Nodes, reports.MaskURL(url))
+	}
+	info.Target.SettleMs = float64(profile.Settle.Milliseconds())
 	info.Target.TopicPrefix, info.Target.IDPrefix = p.target.TopicPrefix, p.target.IDPrefix
 	for _, s := range p.Skip {
 		info.Selectors = append(info.Selectors, "--skip "+s)

@@ -44,6 +44,8 @@ type Options struct {
 	Version Version
 	// Trace receives every packet; nil keeps none.
 	Trace *Trace
+	// Node is recorded in the trace: the number of a cluster's node, from 1.
+	Node int
 	// MaxPacket is the size in bytes of the largest packet that is read; the
 	// connection ends with a larger one. 0 means 4 MiB.
 	MaxPacket int
@@ -135,6 +137,7 @@ func newConn(nc net.Conn, o Options) *Conn {
 		maxPacket: o.MaxPacket, writeTimeout: o.WriteTimeout,
 		checker: newChecker(o.Version), guard: cmp.Or[Guard](o.Guard, unguarded{}),
 	}
+	c.trace.placed(o.Name, o.Node)
 	c.index = c.trace.opened(ConnInfo{Name: o.Name, Version: o.Version, URL: o.url})
 	if c.maxPacket <= 0 {
 		c.maxPacket = maxPacket

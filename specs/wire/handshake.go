@@ -16,8 +16,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/sockerr"
 )
 
 // Subprotocol is the name of MQTT among the subprotocols of WebSocket.
@@ -62,7 +63,7 @@ func shakeHands(nc net.Conn, a Address, u *url.URL) (*webSocket, error) {
 	in := bufio.NewReaderSize(bounded, 16<<10)
 	answer, err := http.ReadResponse(in, &http.Request{Method: http.MethodGet})
 	switch {
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), sockerr.Reset(err):
 		return nil, &HandshakeError{Text: "it closes the connection during the WebSocket handshake"}
 	case err != nil:
 		return nil, fmt.Errorf("the WebSocket handshake: %w", err)

@@ -80,6 +80,8 @@ type Step struct {
 	Wait    time.Duration
 	// Misframed tells that a server need not read Bytes from the WebSocket frames that they were in.
 	Misframed bool
+	// Durable tells of a restart that a Session which is present afterwards has all its state.
+	Durable bool
 }
 
 // History returns what has happened so far.
@@ -105,6 +107,14 @@ func (t *Trace) scaled(limit int) int {
 // Restarted records that the server was stopped and started again.
 func (t *Trace) Restarted() {
 	t.step(Step{Kind: StepRestarted, Event: t.note("", "the broker is restarted")})
+}
+
+// RestartedDurably is Restarted for a restart after which a Session that is present has all
+// its state. It returns the event, which has the text.
+func (t *Trace) RestartedDurably(text string) EventID {
+	event := t.note("", "%s", text)
+	t.step(Step{Kind: StepRestarted, Event: event, Durable: true})
+	return event
 }
 
 // Waited records that the client waited in vain for a packet of one of the types.

@@ -33,6 +33,7 @@ type Trace struct {
 	events []entry
 	last   EventID
 	marked []EventID
+	places []placement
 
 	history   History
 	sentBytes int
@@ -43,6 +44,7 @@ type Event struct {
 	ID     EventID       // 0 for the note that stands for events left out
 	At     time.Duration // since the trace began
 	Client string
+	Node   int    // of the connection in a cluster, from 1
 	Dir    string // "send" to the broker, "recv" from it, "note"
 	Type   string // packet type, or ""
 	Text   string
@@ -143,6 +145,31 @@ func (t *Trace) worthShowing() []entry {
 	return list
 }
 
+// placement says on which node the connection with a name is after an event.
+type placement struct {
+	client string
+	after  EventID
+	node   int
+}
+
+func (t *Trace) placed(client string, node int) {
+	if t == nil || node == 0 {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.places = append(t.places, placement{client, t.last, node})
+}
+
+func (t *Trace) nodeOf(client string, event EventID) int {
+	for _, p := range slices.Backward(t.places) {
+		if p.client == client && p.after < event {
+			return p.node
+		}
+	}
+	return 0
+}
+
 // Events returns the events so far. Of very many, each run that is left out is replaced
 // by a note.
 func (t *Trace) Events() []Event {
@@ -155,6 +182,7 @@ func (t *Trace) Events() []Event {
 			list = append(list, Event{At: e.at, Dir: "note", Text: fmt.Sprintf("%d more events", n)})
 		}
 		shown := e.event()
+		shown.Node = t.nodeOf(shown.Client, e.id)
 		shown.ID, shown.At, shown.Client = e.id, e.at, t.Redact(shown.Client)
 		list, before = append(list, shown), e.id
 	}
@@ -167,6 +195,7 @@ func (t *Trace) MarshalJSON() ([]byte, error) {
 		N      EventID `json:"n"`
 		Ms     float64 `json:"ms"`
 		Client string  `json:"client"`
+		Node   int     `json:"node,omitempty"`
 		Dir    string  `json:"dir"`
 		Type   string  `json:"type"`
 		Text   string  `json:"text"`
@@ -176,7 +205,7 @@ func (t *Trace) MarshalJSON() ([]byte, error) {
 	list := []event{}
 	for _, e := range t.Events() {
 		list = append(list, event{
-			N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: e.Client, Dir: e.Dir,
+			N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: e.Client, Node: e.Node, Dir: e.Dir,
 			Type: e.Type, Text: e.Text, Hex: hex.EncodeToString(e.Bytes), Size: e.Size,
 		})
 	}

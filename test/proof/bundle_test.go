@@ -70,7 +70,7 @@ func bundles(defects []core.Defect) [][]core.Defect {
 	var alone, list [][]core.Defect
 	var taken [][]string // by each bundle of the list
 	for _, d := range defects {
-		if !certain(d) {
+		if !certain(d) || setUpFor(d) != (setUp{}) {
 			alone = append(alone, []core.Defect{d})
 			continue
 		}

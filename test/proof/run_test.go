@@ -12,7 +12,6 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
-	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -65,37 +64,16 @@ func judgeEmbedded(t *testing.T, c runner.Config, defects []string, policies map
 	return judge(t, c)
 }
 
-// attemptRestarting runs the suite on a reference broker that it may restart.
-func attemptRestarting(t *testing.T, c runner.Config, defects []string, policies map[string]string) (reports.Result, error) {
-	t.Helper()
-	o := reference.Options{Defects: defects, Policies: policies, Second: c.Second}
-	broker, err := reference.Start(o)
-	if err != nil {
-		return reports.Result{}, err
-	}
-	defer func() { _ = broker.Close() }()
-	c.URL, o.Listen = broker.URL(), broker.URLs()
-	c.Restart = func(bool) error {
-		_ = broker.Close()
-		again, err := reference.Start(o)
-		if err == nil {
-			broker = again
-		}
-		return err
-	}
-	return attempt(t, c)
-}
-
-// attemptWith runs the suite on the reference broker: with a restart hook where a defect
-// needs one, and else with all variants.
+// attemptWith runs the suite on the reference broker: in the set-up that a defect
+// needs, and else with all variants.
 func attemptWith(t *testing.T, c runner.Config, defects []core.Defect, policies map[string]string) (reports.Result, error) {
 	t.Helper()
 	var names []string
 	for _, d := range defects {
 		names = append(names, d.Name)
 	}
-	if slices.ContainsFunc(defects, causesIncident) {
-		return attemptRestarting(t, c, names, policies)
+	if s := setUpFor(defects...); s != (setUp{}) {
+		return s.attempt(t, c, names, policies)
 	}
 	fleet, err := embedded.Start(&c, names, policies)
 	if err != nil {

@@ -35,6 +35,8 @@ var sections = [][]Defect{
 	disconnectDefects,
 	authDefects,
 	sessionStateDefects,
+	restartDefects,
+	clusterDefects,
 	qosDefects,
 	retryDefects,
 	receiptDefects,

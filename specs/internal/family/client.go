@@ -328,7 +328,7 @@ func (c *client) unsubscribe(filters ...string) {
 
 // propagate gives a broker of several nodes the time that the user has asked for.
 func (p *play) propagate() {
-	if p.target.Settle > 0 {
+	if p.target.Settle > 0 && len(p.target.Nodes) == 0 { // package probe waits between known nodes
 		p.sleep(float64(p.target.Settle) / float64(p.target.Second))
 	}
 }

@@ -22,6 +22,8 @@ type Result struct {
 	// Reports has the smallest scenario for each statement and cause that failed, or those
 	// that the target asks for.
 	Reports []probe.ScenarioReport
+	// Survival is set for a family with a restart.
+	Survival
 }
 
 // Play plays the scenarios of the family that apply to a broker, within the running spec.
@@ -39,13 +41,21 @@ func (f *Family) Play(ctx context.Context, b *probe.Broker) Result {
 	if len(asked) == 0 {
 		list := f.scenarios(b.Target, b.Version)
 		e.until, e.starved = time.Now().Add(b.ScenarioTime), proc.Starved(os.Getpid())
+		if f.Restarts {
+			e.survival = e.playAcross(list, e.until)
+			return e.summary(list, e.smallest())
+		}
 		var cancel func()
 		e.ctx, cancel = context.WithDeadline(ctx, e.until.Add(overtime))
 		defer cancel()
 		e.explore(list)
 		return e.summary(list, e.smallest())
 	}
-	e.playAll(asked)
+	if f.Restarts {
+		e.survival = e.playAcross(asked, time.Time{})
+	} else {
+		e.playAll(asked)
+	}
 	var reports []probe.ScenarioReport
 	for _, s := range asked {
 		reports = append(reports, e.report(e.resultOf(s), func(probe.Outcome) bool { return true }))
@@ -74,6 +84,7 @@ type explorer struct {
 	results   map[string]*result
 	cleared   cleared
 	store     store
+	survival  Survival
 }
 
 // result is how a scenario came out. It is played once.
@@ -200,6 +211,7 @@ func (e *explorer) playWith(round int, t *ticket, r *result, pace time.Duration)
 		scenario: r.scenario, claims: &e.claims,
 	}
 	stage.Pace(pace)
+	stage.Spread(e.SpecID(p.v)+"/"+e.levels(r.scenario), e.Timed, e.needs(r.scenario)...)
 	if e.store.small.Load() {
 		stage.Cramp()
 	}
@@ -295,7 +307,7 @@ func (e *explorer) report(r *result, wanted func(probe.Outcome) bool) probe.Scen
 }
 
 func (e *explorer) summary(list []scenario, reports []probe.ScenarioReport) Result {
-	sum := Result{Reports: reports}
+	sum := Result{Reports: reports, Survival: e.survival}
 	for _, s := range list {
 		r := e.resultOf(s)
 		switch {

@@ -7,7 +7,7 @@
 //
 //	family.go, grid.go, sequence.go   how scenarios are generated
 //	play.go, client.go, packets.go    the steps that they are written in
-//	explore.go, schedule.go           playing, and choosing what to report
+//	explore.go, schedule.go, outage.go playing, and choosing what to report
 //	reduce.go                         the smallest form of a scenario that fails
 //	journey*.go, sequence_*.go, ...   the families
 package family
@@ -36,6 +36,9 @@ type Family struct {
 	Timed, Deep, Disruptive bool
 	// WebSocket tells that its clients connect to such a listener.
 	WebSocket bool
+	// Restarts tells that its scenarios share a restart of the broker, and Kills that it is a
+	// kill: what that does to the state is only observed.
+	Restarts, Kills bool
 
 	generator
 }
@@ -71,7 +74,7 @@ var All = sync.OnceValue(func() []*Family {
 	return slices.Concat(
 		timedJourneys(), journeys(),
 		[]*Family{outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), willSequences(), aliasSequences()},
-		sweeps(), endurance(),
+		sweeps(), endurance(), restartJourneys(),
 	)
 })
 
@@ -133,6 +136,15 @@ func (f *Family) In(v wire.Version) bool {
 func (f *Family) Has(v wire.Version, id string) bool {
 	_, ok := f.parse(v, id)
 	return ok
+}
+
+// needs returns the premises of a scenario.
+func (f *Family) needs(s scenario) []probe.Feature {
+	needs := slices.Clone(f.Needs)
+	for _, t := range s {
+		needs = append(needs, f.tokens[t].needs...)
+	}
+	return needs
 }
 
 func (t token) in(v wire.Version) bool { return t.only == 0 || t.only == v }

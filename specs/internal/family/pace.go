@@ -22,8 +22,9 @@ func paceOf(t probe.Target) time.Duration { return t.Timeout/8 + t.Settle }
 
 // cleared counts the suspicions that a paced play did not bear out, by cause.
 type cleared struct {
-	mu    sync.Mutex
-	times map[string]int
+	mu     sync.Mutex
+	times  map[string]int
+	always bool // no play is paced
 }
 
 // mostCleared is after how many of them the broker is taken to be late in that matter as a
@@ -42,7 +43,7 @@ func (c *cleared) add(cause string) {
 func (c *cleared) often(cause string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.times[cause] >= mostCleared
+	return c.always || c.times[cause] >= mostCleared
 }
 
 // suspects ends a quick play in which something looks wrong that the judge cannot prove. It

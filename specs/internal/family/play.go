@@ -37,6 +37,8 @@ type turn interface {
 	// pause gives the place to another play until resume is called. A play that is suspect
 	// waits for a packet that is late.
 	pause(suspect bool) (resume func())
+	// restart returns when the broker has been restarted under the play.
+	restart(*play)
 }
 
 // An ending is how a play ended.

@@ -29,9 +29,12 @@ type scheduler struct {
 // A ticket is a scenario that is being played or reduced.
 type ticket struct {
 	scenario
-	s       *scheduler
-	suspect bool
+	s         *scheduler
+	suspect   bool
+	onRestart func(*play)
 }
+
+func (t *ticket) restart(p *play) { t.onRestart(p) }
 
 func newScheduler(turns int, timed bool) *scheduler {
 	s := &scheduler{turns: turns, timed: timed}
