@@ -29,7 +29,7 @@ func benchmarked(b *testing.B, d time.Duration) Config {
 // BenchmarkRate holds the default test, faults included, against bare clients that have the same
 // topics, subscriptions and QoS, and that neither number nor check anything.
 func BenchmarkRate(b *testing.B) {
-	const round = 2 * time.Second
+	const round = 3 * time.Second
 	var soaked, bared, rounds float64
 	for b.Loop() {
 		c := benchmarked(b, round)

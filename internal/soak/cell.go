@@ -13,6 +13,7 @@ import (
 type cell struct {
 	run        *run
 	topic      string
+	credit     int // of each stream
 	publishers []*publisher
 	audiences  [][]*subscriber
 
@@ -51,11 +52,16 @@ func (c *cell) happened(conn *ledger.Conn, fault Fault, text string) ledger.Even
 	return e
 }
 
-// wakePublishers wakes those that may publish.
+// wakePublishers wakes those that may publish, and that no acknowledgement will wake.
 func (c *cell) wakePublishers() {
 	for _, p := range c.publishers {
-		if c.holds == 0 && len(p.flights) < p.window && slices.ContainsFunc(p.streams, func(s stream) bool { return c.ledger.Ready(s.index) }) {
+		if c.holds == 0 && len(p.flights) == 0 && slices.ContainsFunc(p.streams, func(s stream) bool { return c.ledger.Ready(s.index) }) {
 			p.poke()
 		}
 	}
+}
+
+// owes reports whether the broker has to deliver to some subscriber.
+func (c *cell) owes() bool {
+	return slices.ContainsFunc(slices.Concat(c.audiences...), func(s *subscriber) bool { return s.granted > 0 })
 }

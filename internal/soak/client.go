@@ -119,7 +119,7 @@ func (c *client) serve(ctx context.Context) time.Duration {
 			if err == errNudged || err == errRestored {
 				return 0
 			}
-			r.dropped(err)
+			c.dropped(err)
 			return firstBackoff
 		}
 	}

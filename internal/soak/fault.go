@@ -149,6 +149,7 @@ func (r *run) restart(ctx context.Context, fault Fault) error {
 			}
 		})
 	}
+	r.begun.Add(1)
 	r.down.Store(true)
 	defer r.down.Store(false)
 	if err := r.Broker.Restart(ctx, fault == ledger.Kill); err != nil || !damages {

@@ -42,7 +42,8 @@ func shapesFor(clients int, shared bool) []shape {
 	return list
 }
 
-// keptMessages is how many delivered messages keep their packets, on all topics together.
+// keptMessages is how many messages are under way on all topics together, and how many
+// delivered ones keep their packets. More would take memory, and only make the broker lag.
 const keptMessages = 4096
 
 // plan adapts the test to the broker, and makes the clients.
@@ -79,7 +80,7 @@ func (r *run) pace() {
 	step := time.Second / time.Duration(r.Rate)
 	for _, c := range r.cells {
 		for _, p := range c.publishers {
-			p.notBefore = r.interval
+			p.offset = r.interval
 			r.interval += step
 		}
 	}
@@ -186,7 +187,7 @@ func (p *planner) version(kind int) wire.Version {
 }
 
 // receiveMaximums are announced by subscribers in turn; 0 stands for none.
-var receiveMaximums = []uint32{20, 0, 8}
+var receiveMaximums = []uint32{20, 0, 10, 0, 0}
 
 func (p *planner) addCell(s shape, kept int) {
 	// The names have the form that reports shorten to "t1" and "c1".
@@ -219,14 +220,14 @@ func (p *planner) addCell(s shape, kept int) {
 	for i, members := range s.groups {
 		audience(fmt.Sprintf("$share/g%d/%s", i+1, cell.topic), "member", members, wire.V5, p.qos[wire.V5])
 	}
-	// A publisher's retransmission at QoS 1 is a second copy, and the copies of delivered
-	// messages may still be queued beside those of undelivered ones.
+	// A publisher's retransmission at QoS 1 is a second copy in the queues.
 	copies := 0
 	for _, qos := range plan.Streams {
-		copies += [3]int{1: 3, 2: 1}[qos]
+		copies += [3]int{1: 2, 2: 1}[qos]
 	}
-	plan.Credit = max(1, p.Backlog/copies)
-	plan.Recent = max(8, kept/len(plan.Streams))
+	plan.Credit = max(1, min(p.Backlog/copies, max(4, kept/len(plan.Streams))))
+	cell.credit = plan.Credit
+	plan.Recent = max(4, kept/len(plan.Streams))
 	cell.ledger = ledger.New(plan)
 }
 

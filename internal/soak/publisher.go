@@ -27,7 +27,11 @@ type publisher struct {
 	flights  []*flight // in the order of their first PUBLISH
 	window   int       // of the connection
 	releases int
+	// doubled is how many more messages at QoS 1 it takes until the copies from the last
+	// retransmission have left the queues.
+	doubled int
 
+	offset    time.Duration // of its first message
 	notBefore time.Duration // its next message
 	alarm     *time.Timer
 }
@@ -98,7 +102,7 @@ func (p *publisher) pump() {
 	for _, f := range p.flights {
 		if !f.sent && free > 0 {
 			free--
-			f.packet.Dup = true
+			f.packet.Dup, p.doubled = true, 2*p.cell.credit
 			p.cell.ledger.Retransmitted(f.id)
 			p.transmit(f, f.packet)
 		}
@@ -123,6 +127,9 @@ func (p *publisher) pump() {
 // mayPublish keeps to the rate. If it is too early, it has the client woken in time.
 func (p *publisher) mayPublish() bool {
 	now := p.cell.clock
+	if p.offset > 0 {
+		p.notBefore, p.offset = now+p.offset, 0
+	}
 	if wait := p.notBefore - now; wait > 0 {
 		if p.alarm == nil {
 			p.alarm = time.AfterFunc(wait, p.poke)
@@ -143,6 +150,9 @@ func (p *publisher) publish(s stream) {
 	f := &flight{packet: wire.Publish{Topic: p.cell.topic, QoS: s.qos, ID: p.packetID}}
 	f.id, f.packet.Payload = p.cell.ledger.Publish(s.index, p.version, p.cell.clock)
 	p.flights = append(p.flights, f)
+	if s.qos == 1 {
+		p.doubled = max(0, p.doubled-1)
+	}
 	p.transmit(f, f.packet)
 }
 
@@ -223,10 +233,9 @@ func (p *publisher) refused(f *flight, ack wire.Ack, e ledger.Event) {
 	}
 }
 
-// steady lets no fault strike while retransmitted messages are in flight: each is a further
-// copy in the queues.
+// steady lets no fault strike while retransmitted messages are in flight or queued.
 func (p *publisher) steady() bool {
-	return (p.anchored || !p.persistent) && !slices.ContainsFunc(p.flights, func(f *flight) bool { return f.packet.Dup || !f.sent })
+	return p.doubled == 0 && (p.anchored || !p.persistent) && !slices.ContainsFunc(p.flights, func(f *flight) bool { return f.packet.Dup || !f.sent })
 }
 
 func (p *publisher) targets() []wire.Type {

@@ -44,6 +44,8 @@ func (r *run) result(info reports.RunInfo, end ending, line timeline, leftovers 
 		info.PartialReason = Sprintf("%d deliveries and acknowledgements are undecided: the broker did not serve their clients", end.undecided)
 	case s.Acknowledged == 0 && len(faults) == 0:
 		info.PartialReason = "the broker acknowledged no message"
+	case !slices.ContainsFunc(r.cells, (*cell).owes) && len(faults) == 0:
+		info.PartialReason = "no subscription was granted at QoS 1 or 2"
 	case end.stuck:
 		r.note("The load ended after %s, because every stream was waiting for the broker.", end.load.Round(time.Second))
 	}

@@ -87,6 +87,7 @@ var (
 type run struct {
 	Config
 	started time.Time
+	began   time.Duration  // the load
 	nodes   []probe.Target // the first is Target
 	// patience is how long nothing has to happen before something counts as missing.
 	patience time.Duration
@@ -104,6 +105,7 @@ type run struct {
 	restarting sync.RWMutex
 	restarts   []ledger.Event
 	kills      atomic.Int64 // that may have damaged Sessions
+	begun      atomic.Int64 // restarts
 	down       atomic.Bool  // a restart is under way
 
 	tally
@@ -122,12 +124,12 @@ func Run(ctx context.Context, c Config, info reports.RunInfo) (reports.Result, e
 		controls = append(controls, control.Calibrate(ctx, node))
 	}
 	r.started = time.Now()
-	r.loading.Store(true)
 	life, stop := context.WithCancel(ctx)
 	var all sync.WaitGroup
 	for _, c := range r.clients {
 		all.Go(func() { c.live(life) })
 	}
+	r.begin(ctx)
 	var line timeline
 	all.Go(func() { line.follow(life, r) })
 	end := r.watch(ctx, controls)
@@ -138,12 +140,23 @@ func Run(ctx context.Context, c Config, info reports.RunInfo) (reports.Result, e
 	return r.result(info, end, line, leftovers), nil
 }
 
+// begin starts the load once the clients are connected, which takes much longer beside it.
+func (r *run) begin(ctx context.Context) {
+	for r.online.Load() < int64(len(r.clients)) && r.now() < r.patience/4 && pause(ctx, time.Millisecond) {
+	}
+	r.began = r.now()
+	r.loading.Store(true)
+	for _, c := range r.clients {
+		c.poke()
+	}
+}
+
 // patienceTimeouts is the patience in timeouts. It is spent only if something is missing,
 // and outlasts the retransmission timers of common brokers.
 const patienceTimeouts = 20
 
 // maxHandshakes keeps the clients from overflowing the queue of the broker's listener.
-const maxHandshakes = 32
+const maxHandshakes = 64
 
 func newRun(c Config) *run {
 	c.Target = c.Profile.Apply(c.Target)

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math/rand/v2"
 	"net"
 	"os"
 	"slices"
@@ -268,7 +270,7 @@ func TestADurableBrokerLosesNothing(t *testing.T) {
 	wantText(t, r, "restart ")
 }
 
-// Each value of each policy gets an equal share of the time.
+// Each value of each policy, and some random combinations, get an equal share of the time.
 func TestNoPolicyIsAFinding(t *testing.T) {
 	d := long(t)
 	var all []map[string]string
@@ -277,8 +279,20 @@ func TestNoPolicyIsAFinding(t *testing.T) {
 			all = append(all, map[string]string{p.Name: value})
 		}
 	}
+	singles, random := len(all), rand.New(rand.NewPCG(1, 1))
+	for range 40 {
+		combination := map[string]string{}
+		for range 25 {
+			maps.Copy(combination, all[random.IntN(singles)])
+		}
+		all = append(all, combination)
+	}
 	for i, policy := range all {
-		t.Run(strings.Trim(strings.Replace(fmt.Sprint(policy)[3:], ":", "=", 1), "[]"), func(t *testing.T) {
+		name := fmt.Sprint("combination-", i-singles)
+		if i < singles {
+			name = strings.NewReplacer("map[", "", ":", "=", "]", "").Replace(fmt.Sprint(policy))
+		}
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := serve(t, reference.Options{Policies: policy})
 			c := config(s, 0)
@@ -293,8 +307,9 @@ func TestNoPolicyIsAFinding(t *testing.T) {
 			} else if err != nil {
 				t.Fatal(err)
 			}
-			wantClean(t, r)
-			t.Log(r.Campaign.Facts[1:], r.Campaign.Notes)
+			if t.Log(policy, r.Campaign.Facts[1:], r.Campaign.Notes); !strings.HasPrefix(r.Run.PartialReason, "no subscription was granted") {
+				wantClean(t, r)
+			}
 		})
 	}
 }

@@ -75,9 +75,9 @@ func (t *tally) add(v *ledger.Violation) {
 }
 
 // dropped counts a connection that ended without a fault.
-func (r *run) dropped(why error) {
-	switch {
-	case r.down.Load():
+func (c *client) dropped(why error) {
+	switch r := c.run; {
+	case r.begun.Load() != c.restarts:
 	case why == errSilent:
 		r.count(&r.drops, "for an unanswered PINGREQ")
 	default:

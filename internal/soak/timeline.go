@@ -45,7 +45,7 @@ func (t *timeline) follow(ctx context.Context, r *run) {
 		r.mu.Lock()
 		faults, restarts, violations := r.faults.total(), r.faults[string(ledger.Restart)]+r.faults[string(ledger.Kill)], len(r.violations)
 		r.mu.Unlock()
-		t.add(reports.Interval{EndMs: float64(now.Milliseconds()), Acknowledged: s.Acknowledged, Delivered: s.Delivered, Faults: faults - restarts, Restarts: restarts})
+		t.add(reports.Interval{EndMs: float64((now - r.began).Milliseconds()), Acknowledged: s.Acknowledged, Delivered: s.Delivered, Faults: faults - restarts, Restarts: restarts})
 		if !goesOn {
 			return
 		}
@@ -53,8 +53,8 @@ func (t *timeline) follow(ctx context.Context, r *run) {
 			continue
 		}
 		p := Progress{
-			Elapsed: now, Draining: !r.loading.Load(), Restarting: r.down.Load(), Acknowledged: s.Acknowledged, Faults: faults,
-			Rate: float64(s.Acknowledged-shown.Acknowledged) / (now - shown.Elapsed).Seconds(), Violations: violations + s.violations,
+			Elapsed: now - r.began, Draining: !r.loading.Load(), Restarting: r.down.Load(), Acknowledged: s.Acknowledged, Faults: faults,
+			Rate: float64(s.Acknowledged-shown.Acknowledged) / (now - r.began - shown.Elapsed).Seconds(), Violations: violations + s.violations,
 		}
 		if s.pending {
 			p.Overdue = now - s.oldest

@@ -14,7 +14,7 @@ import (
 
 // ending is how a run ended.
 type ending struct {
-	load, drained time.Duration // when the load and the drain ended
+	load, drained time.Duration // how long the load lasted, and when the drain ended
 	interrupted   bool
 	stuck         bool             // the load ended early, for lack of progress
 	incident      *control.Fault   // the broker died or stalled
@@ -59,7 +59,7 @@ func (r *run) watch(ctx context.Context, controls []*control.Control) ending {
 
 func (w *watch) endLoad() {
 	if w.loading.Swap(false) {
-		w.load = w.now()
+		w.load = w.now() - w.began
 	}
 }
 
@@ -67,7 +67,7 @@ func (w *watch) endLoad() {
 func (w *watch) step(ctx context.Context) bool {
 	s := w.survey()
 	restarts := (w.now() >= w.restartAt || s.Acknowledged >= w.restartMessages) && w.mayRestart(s)
-	if w.now() >= w.Duration || w.Messages > 0 && s.Acknowledged >= w.Messages && !(restarts && len(w.restarts) == 0) {
+	if w.now() >= w.began+w.Duration || w.Messages > 0 && s.Acknowledged >= w.Messages && !(restarts && len(w.restarts) == 0) {
 		w.endLoad()
 	}
 	if s.steps != w.steps {

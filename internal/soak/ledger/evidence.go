@@ -60,8 +60,11 @@ func (e Event) is(kind Kind, packet wire.Type) bool {
 	return e.Kind == kind && wire.Type(e.Bytes[0]>>4) == packet
 }
 
-// maxEvents bounds the events of one message.
-const maxEvents = 48
+// The events of one message: at most, and without faults.
+const (
+	maxEvents   = 48
+	usualEvents = 32
+)
 
 // Record keeps a packet with its message. Whether that is lost is known only much later.
 func (t *Topic) Record(id ID, e Event) {

@@ -202,7 +202,9 @@ func (t *Topic) Publish(stream int, v wire.Version, at time.Duration) (ID, strin
 		t.Excused += m.excusedLosses()
 	}
 	id := ID{stream, s.next}
-	clear(m.events)
+	if clear(m.events); cap(m.events) > usualEvents { // it met faults, and few do
+		m.events = nil
+	}
 	clear(m.first)
 	*m = message{ID: id, payload: t.payload(id), at: at, version: v, events: m.events[:0], first: m.first}
 	if m.first == nil {
