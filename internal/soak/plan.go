@@ -20,8 +20,9 @@ type shape struct {
 	groups            []int // the members of each
 }
 
-// shapes are used in turn. Each has cellSize clients.
-var shapes = []shape{{2, 2, []int{2}}, {3, 3, nil}, {2, 0, []int{2, 2}}, {4, 2, nil}, {2, 1, []int{3}}}
+// shapes are used in turn. Each has cellSize clients, and a plain subscriber, which shows
+// whether a message that a group misses was forwarded at all.
+var shapes = []shape{{2, 2, []int{2}}, {3, 3, nil}, {1, 1, []int{2, 2}}, {4, 2, nil}, {2, 1, []int{3}}}
 
 const cellSize = 6
 

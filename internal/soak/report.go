@@ -59,7 +59,7 @@ func (r *run) result(info reports.RunInfo, end ending, line timeline, leftovers 
 			result.Findings[i].Hint = hints[f.ID]
 		}
 	}
-	result.Observations = r.observations(s)
+	result.Observations = r.observations(s, !result.Run.Partial)
 	for _, o := range result.Observations {
 		result.Campaign.Facts = append(result.Campaign.Facts, reports.Fact{Name: "Observed", Value: o.Value})
 	}
@@ -108,7 +108,7 @@ func (c counts) list(format string) string {
 }
 
 // observations are the losses that the specification permits [section 4.1].
-func (r *run) observations(s survey) []reports.Observation {
+func (r *run) observations(s survey, drained bool) []reports.Observation {
 	list := []reports.Observation{}
 	version := probe.Prefix(r.clients[0].version)
 	if len(r.sessionsLost) > 0 && !r.Durable {
@@ -117,7 +117,7 @@ func (r *run) observations(s survey) []reports.Observation {
 			Value: "Sessions were lost (Session Present 0): " + r.sessionsLost.list("%d after %s") + ". With --expect durable that is a failure.",
 		})
 	}
-	if s.Excused > 0 {
+	if s.Excused > 0 && drained {
 		list = append(list, reports.Observation{
 			Key: version + "/soak-messages-lost", Section: "4.1", Choice: "lost",
 			Value: Sprintf("%d deliveries of acknowledged messages were lost with a Session or by a kill.", s.Excused),

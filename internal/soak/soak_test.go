@@ -263,7 +263,7 @@ func TestADurableBrokerLosesNothing(t *testing.T) {
 	d := long(t)
 	s := serve(t, reference.Options{Data: t.TempDir()})
 	c := config(s, 0)
-	c.Duration, c.Durable, c.FaultEvery = d/20, true, 0
+	c.Duration, c.Durable, c.FaultEvery = d/10, true, 0
 	restarting(t, s, &c)
 	r := soak(t, c)
 	wantClean(t, r)
@@ -285,6 +285,8 @@ func TestNoPolicyIsAFinding(t *testing.T) {
 		for range 25 {
 			maps.Copy(combination, all[random.IntN(singles)])
 		}
+		delete(combination, "topic-access") // it admits no client
+		delete(combination, "resumption")   // it can take minutes
 		all = append(all, combination)
 	}
 	for i, policy := range all {

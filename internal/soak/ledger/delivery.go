@@ -108,6 +108,7 @@ func (t *Topic) again(audience int, id ID, m *message, a arrival) {
 		observed += fmt.Sprintf(", after %d later messages were published", s.next-id.N-1)
 	case first.member == a.member && first.packetID == a.packetID && (a.dup || first.Conn != a.Conn && m.retransmissions == 0):
 		r, expected = qos2Again, "after PUBREL the PUBLISH is not retransmitted"
+		marks = append(marks, m.release(a.Conn))
 		observed = fmt.Sprintf("%s is retransmitted with Packet Identifier %d", t.named(id), a.packetID)
 	case m.retransmissions > 0:
 		version, observed = m.version, observed+", after its publisher has retransmitted it"

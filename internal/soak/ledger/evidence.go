@@ -86,6 +86,10 @@ func (m *message) record(e Event) {
 
 // Happened keeps an event of a connection or of the broker with each message that it may concern.
 func (t *Topic) Happened(e Event) {
+	if e.Conn == nil {
+		e.Role = wire.RoleTrigger
+		t.restart = e
+	}
 	for _, s := range t.streams {
 		for _, m := range s.open {
 			m.record(e)
@@ -138,6 +142,19 @@ func (m *message) acknowledgement() Event {
 	return Event{}
 }
 
+// afterRestart is for how long the traces of new messages show a restart.
+const afterRestart = 5 * time.Second
+
+// release returns the PUBREL that a connection's client has got for a message, marked as a trigger.
+func (m *message) release(c *Conn) Event {
+	for _, e := range m.events {
+		if e.is(Received, wire.PUBREL) && e.Conn.Client == c.Client {
+			return e.as(wire.RoleTrigger)
+		}
+	}
+	return Event{}
+}
+
 // evidence returns the trace of a violation: the marked events, the subscriptions of some
 // members, and what happened to the message at its publisher and, up to a time, at those members.
 func (t *Topic) evidence(m *message, to []*member, until time.Duration, marked ...Event) []Event {
@@ -145,6 +162,9 @@ func (t *Topic) evidence(m *message, to []*member, until time.Duration, marked .
 	events := slices.Concat(marked, publication)
 	for _, member := range to {
 		events = append(events, member.suback...)
+		if at := t.restart.At; at > member.suback[0].At && at <= until && m != nil && at+afterRestart > m.at {
+			events = append(events, t.restart)
+		}
 	}
 	if m != nil {
 		settled := m.acknowledgement().At

@@ -71,7 +71,8 @@ type Topic struct {
 	credit, recent int
 	streams        []*stream
 	audiences      []*audience
-	unsure         bool // the broker is being killed
+	unsure         bool  // the broker is being killed
+	restart        Event // the last
 	verdicts
 }
 

@@ -3,6 +3,7 @@ package ledger
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/words"
@@ -50,13 +51,15 @@ func (t *Topic) lost(audience int, m *message, now time.Duration) {
 	}
 	if to.Shared {
 		// What nobody has got was not lost by the group.
-		if reaches = "one member of "; m.got != 0 || len(t.audiences) == 1 {
+		if reaches = "one member of "; m.got != 0 {
 			r = sharedLost
 		}
 	}
 	conn := to.members[0].suback[0].Conn
-	if len(marks) > 0 {
-		conn = marks[0].Conn
+	for _, e := range slices.Concat(m.events, marks) {
+		if e.Conn != nil && e.At <= until && among(to.members, e.Conn) {
+			conn = e.Conn
+		}
 	}
 	ack := m.acknowledgement()
 	missing := Event{At: max(until, ack.At), Conn: conn, Kind: Missing, Bytes: []byte("PUBLISH with " + t.named(m.ID)), Role: wire.RoleMissing}

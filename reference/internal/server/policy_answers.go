@@ -147,6 +147,8 @@ func (s *Server) retransmitUnacked(c *Conn) {
 			continue
 		case d.Released > 0:
 			s.Send(c, &packet.Ack{Kind: packet.PUBREL, ID: d.ID})
+		case d.QoS == 2 && s.Policy.Overtaking != policy.OvertakingNever:
+			// PUBREL could overtake it. [v311/MQTT-4.3.3-1]
 		default:
 			d.reminded = true // it must not overtake the first attempt
 			s.transmit(c, d)
