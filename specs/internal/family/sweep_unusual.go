@@ -325,7 +325,7 @@ func similarClients() (list []row) {
 		n := strconv.Itoa(length)
 		list = append(list, newRow("client-ids", "long-"+n, "two Client Identifiers that differ in the last of "+n+" characters", func(p *play) {
 			stem := p.stage.ConnectPacket().ClientID
-			stem += strings.Repeat("z", length-1-len(stem))
+			stem += strings.Repeat("z", max(0, length-1-len(stem)))
 			keepApart(p, p.attempt("one", identifiedAs(stem+"a")), p.attempt("other", identifiedAs(stem+"b")))
 		}).about(both("MQTT-3.1.3-2")))
 	}

@@ -56,7 +56,7 @@ func PayloadLengthFor(size int, pub, sub *probe.Client, topic string, qos byte) 
 	if !a.Came {
 		probe.Inconclusive("the set-up needs a small message, but %s", a.GomegaString())
 	}
-	return len(SmallPayload) + size - len(a.Raw)
+	return max(0, len(SmallPayload)+size-len(a.Raw))
 }
 
 // A SizedRoute brings messages along one path, each on a level of its own below one topic.
@@ -155,11 +155,11 @@ func MinimalPacketSize(c *probe.Client) int {
 	return largest
 }
 
-// SizedPublish is a PUBLISH of n bytes, n being more than its topic takes.
+// SizedPublish is a PUBLISH of n bytes, or the shortest one if its topic leaves no room.
 func SizedPublish(b *probe.Broker, topic string, n int) []byte {
-	for payload := n - len(topic); ; payload-- {
+	for payload := max(3, n-len(topic)); ; payload-- {
 		raw := wire.Bytes(b.Version, wire.Publish{Topic: topic, Payload: LongText(payload-3) + "end"})
-		if len(raw) <= n {
+		if len(raw) <= n || payload == 3 {
 			return raw
 		}
 	}
