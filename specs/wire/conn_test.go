@@ -315,7 +315,7 @@ func readers() int {
 
 func TestDialErrors(t *testing.T) {
 	for url, want := range map[string]string{
-		"http://127.0.0.1": `wire: scheme "http" is not supported (known: mqtt, mqtts, tcp, ws, wss)`,
+		"http://127.0.0.1": `wire: scheme "http" is not supported (known: mqtt, mqtts, tcp, unix, ws, wss)`,
 		"mqtt://[":         "wire: address: ",
 	} {
 		if _, err := Dial(context.Background(), Address{URL: url}, Options{}); err == nil || !strings.HasPrefix(err.Error(), want) {
