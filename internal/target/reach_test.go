@@ -65,7 +65,7 @@ func TestHeaders(t *testing.T) {
 func TestPasswordFile(t *testing.T) {
 	user := "ann"
 	for content, want := range map[string]string{
-		" a b ": `" a b "`, "ab\n": `"ab"`, "\ufeffab\r\n\r\n": `"ab"`, "\x00\xff\n": `"\x00\xff"`,
+		" a b ": `" a b "`, "ab\n": `"ab"`, "\ufeffab\r\n \r\n": `"ab"`, "\x00\xff\n": `"\x00\xff"`,
 		"\xff\xfea\x00b\x00\r\x00\n\x00": `"ab"`, "\xfe\xff\x00a\x00b": `"ab"`,
 		"\n": "is empty", "a\nb\n": "has several lines",
 	} {

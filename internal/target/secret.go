@@ -8,7 +8,7 @@ import (
 )
 
 // ReadSecret reads the password or passphrase in a file, which flag names in errors. What
-// editors and shells add is no part of it: a byte order mark, UTF-16, and line ends after it.
+// editors and shells add is no part of it: a byte order mark, UTF-16, and blank lines after it.
 func ReadSecret(flag, file string) (string, error) {
 	b, err := readFile(flag, file)
 	if err != nil {
@@ -21,12 +21,13 @@ func ReadSecret(flag, file string) (string, error) {
 	case bytes.HasPrefix(b, []byte{0xfe, 0xff}):
 		text = decodeUTF16(b, binary.BigEndian)
 	}
-	text = strings.TrimRight(strings.TrimPrefix(text, "\ufeff"), "\r\n")
+	text, rest, _ := strings.Cut(strings.TrimPrefix(text, "\ufeff"), "\n")
+	text = strings.TrimRight(text, "\r")
 	switch {
+	case strings.TrimSpace(rest) != "":
+		return "", fmt.Errorf("%s %s has several lines: write only the secret into it", flag, printable(file))
 	case text == "":
 		return "", fmt.Errorf("%s %s is empty: write the secret into it", flag, printable(file))
-	case strings.Contains(text, "\n"):
-		return "", fmt.Errorf("%s %s has several lines: write only the secret into it", flag, printable(file))
 	}
 	return text, nil
 }
