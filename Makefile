@@ -14,7 +14,7 @@ FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
 .PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain mutation
 .PHONY: limits actionlint package installed matrix
-.PHONY: fuzz planted soak cells scripts corpora mutants mochi bench browser picture
+.PHONY: fuzz planted actions coverage oss-fuzz soak cells scripts corpora mutants mochi bench browser picture
 
 # The quick tests of both modules, also when the first fails. With
 # MQTTCHECK_REQUIRE=all a test that misses its program fails instead of skipping.
@@ -163,6 +163,19 @@ fuzz:
 # fixed seed. PLANTED=NAME runs those whose names contain NAME.
 planted:
 	MQTTCHECK_PLANTED=$${PLANTED:-all} $(LONG) -run TestPlantedFaultsAreFound ./fuzz/campaign
+
+# For each kind of action it finds a defect that needs that action. ACTION=REGEXP runs some.
+actions:
+	MQTTCHECK_ACTIONS=all $(LONG) -run 'TestEachActionFindsADefect/$(ACTION)' ./fuzz/campaign
+
+# Which share of the reference server's code that the suite runs is run by a minute of fuzzing, and
+# what is not. CASES=N gives the fuzzer so many test cases instead, however slow the machine is.
+coverage:
+	$(GO) run ./test/coverage $(if $(CASES),-cases $(CASES))
+
+# oss-fuzz/build.sh, with stand-ins that compile each target and run it without the sources.
+oss-fuzz:
+	MQTTCHECK_OSS_FUZZ=compile $(LONG) -run TestTargetsAreBuiltForOSSFuzz ./fuzz
 
 # The network fuzzer finds nothing on the healthy reference broker, under several
 # policies. SOAK is the time of all campaigns. Nor does the soak test in as much time, and

@@ -47,13 +47,15 @@ func TestEachActionFindsADefect(t *testing.T) {
 	}
 	for _, a := range actions {
 		t.Run(a.action, func(t *testing.T) {
-			o := Options{Seed: 1, Duration: 10 * time.Minute, Shrink: time.Minute}
+			t.Parallel() // most of the time goes into pauses
+			o := Options{Seed: 1, Rate: 60, Duration: 4 * time.Minute, Shrink: time.Minute}
 			o.Address, o.Start, o.Login = brokerFor(t, a.action, a.defect)
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
 			var once sync.Once
 			var found finding.File
 			o.Found = func(f finding.File) {
+				t.Log("found", f.ID)
 				if strings.HasPrefix(f.Oracle+"-"+f.Key, a.finding) && regexp.MustCompile(a.left).MatchString(f.Script.String()) {
 					once.Do(func() { found = f; stop() })
 				}

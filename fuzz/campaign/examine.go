@@ -12,8 +12,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/internal/trait"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
+	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // What is examined beside the search.
@@ -154,7 +156,7 @@ func (c *campaign) examine(ctx context.Context, s sighting, f *family) bool {
 		return doubt(ctx)
 	}
 	small, file := c.minimise(ctx, s, tries)
-	if s.f.Absence() && !c.waits(ctx, small, true) && (ctx.Err() == nil || ticks(s.f)) {
+	if s.f.Absence() && !c.waits(ctx, small, true) && (ctx.Err() == nil || ticks(s)) {
 		return doubt(ctx)
 	}
 	c.mu.Lock()
@@ -287,8 +289,31 @@ func paused(s script.Script) time.Duration { return s.Duration().Round(time.Seco
 
 func isSlow(s script.Script) bool { return paused(s) > 0 }
 
-// ticks tells whether a broker may look only now and then for what did not come.
-func ticks(f oracle.Finding) bool { return f.Key == "lost-on-resume" || f.Key == "not-sent-again" }
+// ticks tells whether a broker may look only now and then for what did not come: a delivery,
+// where a Session was resumed.
+func ticks(s sighting) bool {
+	v := s.f.Violation
+	if v == nil || s.log == nil {
+		return false
+	}
+	missing := v.Marks[len(v.Marks)-1].Text
+	return (strings.HasPrefix(missing, "PUBLISH") || strings.HasPrefix(missing, "PUBREL")) && slices.ContainsFunc(s.log.Events, func(e play.Event) bool {
+		ack, ok := e.Packet.Packet.(wire.Connack)
+		return ok && ack.SessionPresent()
+	})
+}
+
+// trickles tells whether a new delivery came in the second half of the pause at a step: more may follow.
+func trickles(log *play.Log, step int) bool {
+	var begun time.Duration
+	return slices.ContainsFunc(log.Events, func(e play.Event) bool {
+		if e.Step < step {
+			begun = e.At
+		}
+		late := e.Step == step && e.At-begun > log.Script[step].Pause/2
+		return late && (e.Packet.Type == wire.PUBLISH && !e.Packet.Again || e.Packet.Type == wire.PUBREL)
+	})
+}
 
 // waits tells whether something does not come either when the broker has much more time.
 // The longest wait is only for the last, smallest script.
@@ -297,16 +322,20 @@ func (c *campaign) waits(ctx context.Context, s sighting, last bool) bool {
 	if s.f.Oracle == oracle.Hang {
 		patience = max(patience, c.timing.lateEnd)
 	}
-	if last && ticks(s.f) {
+	if last && ticks(s) {
 		pause = max(pause, c.timing.lateTick)
+	} else if last && isSlow(s.Script) { // a timer may be some seconds late
+		pause = max(pause, c.timing.lateEnd)
 	}
 	k := s.Case
 	k.Script = append(oracle.Slowly(k.Script, c.timing.unhurry), script.Step{Op: script.Pause, Pause: pause})
+	waiting := len(k.Script) - 1
 	for _, client := range s.Script.Clients() {
 		k.Script = append(k.Script, script.Step{Client: client, Op: script.Fence})
 	}
-	_, ok := c.replay(ctx, k, c.looking(patience, "")).again(s)
-	return ok
+	p := c.replay(ctx, k, c.looking(patience, ""))
+	_, ok := p.again(s)
+	return ok && !(last && ticks(s) && trickles(p.log, waiting))
 }
 
 // settleFamilies reports what the families have left: a wrong packet that never recurred, and a note

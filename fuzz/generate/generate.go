@@ -113,7 +113,7 @@ type writer struct {
 	clients  []*client
 	messages int
 	levels   *strings.Replacer // puts unusual strings into the topics; nil puts none
-	hurried  bool              // intervals are so short that they pass in the conversation
+	hurried  bool              // it pauses, and has intervals so short that they pass
 	c        Case
 }
 

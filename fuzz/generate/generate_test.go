@@ -50,7 +50,7 @@ func digest(seed uint64, workers int) string {
 // process too, with and without the race detector. A change of the generator changes
 // it: then seeds that were noted somewhere mean other conversations, and the figures
 // of docs/fuzzing.md are to be measured again.
-const sumOfSeed1 = "462b871fce385e278572ec27c279f01bb8faaf0647af6ca72987cfa5a477ede5"
+const sumOfSeed1 = "53b3c92411741daa96c6c89289e965c493207ed219e225d49ec8de318120c06e"
 
 func TestSameSeedSameConversations(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)

@@ -275,7 +275,11 @@ func (w *writer) slowReader(subscriber, publisher *client) {
 		return wire.Publish{Topic: s.Filter, Payload: w.payload() + strings.Repeat(".", largePayload)}
 	}
 	stall := script.Step{Client: subscriber.index, Op: script.Stall, Pause: time.Second}
-	if w.chance(40) {
+	pause := 20 * time.Millisecond
+	if w.hurried {
+		stall.Pause, pause = 3*time.Second, 1500*time.Millisecond
+	}
+	if !w.hurried && w.chance(40) {
 		w.step(stall)
 		publisher.stream(largeCount, large)
 	} else {
@@ -288,7 +292,7 @@ func (w *writer) slowReader(subscriber, publisher *client) {
 			again = append(again, wire.Subscribe{ID: subscriber.freshID(), Subscriptions: []wire.Subscription{s}})
 		}
 		subscriber.write(wire.Bytes(subscriber.version, again...), Legal)
-		w.step(script.Step{Op: script.Pause, Pause: 20 * time.Millisecond})
+		w.pause(pause)
 	}
 	publisher.publishAs(wire.Publish{Topic: s.Filter, Payload: w.payload()})
 	if w.publishTo(publisher, s.Filter); w.chance(30) {

@@ -24,6 +24,10 @@ func (w *writer) pause(d time.Duration) { w.step(script.Step{Op: script.Pause, P
 
 // timedScene returns one in which a timer of the broker runs out, or comes close to that.
 func (w *writer) timedScene() scene {
+	if w.chance(4) {
+		w.hurried = true
+		return w.slowReader
+	}
 	if w.latestVersion() != wire.V5 {
 		return oneOf(w, w.silence, w.heartbeat, w.lapse)
 	}

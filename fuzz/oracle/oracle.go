@@ -104,7 +104,8 @@ func Slowly(s script.Script, pause time.Duration) (slow script.Script) {
 		sends := func(kinds ...wire.Type) bool {
 			return st.Op == script.Send && len(st.Bytes) > 0 && slices.Contains(kinds, wire.Type(st.Bytes[0]>>4))
 		}
-		if sends(wire.DISCONNECT) || st.Op == script.Finish || st.Op == script.Reset || st.Op == script.Open && len(slow) > 0 {
+		if sends(wire.DISCONNECT) || st.Op == script.Finish || st.Op == script.Reset || st.Op == script.Open && len(slow) > 0 ||
+			st.Op == script.Restart || st.Misframed() || endsWithin(st.Bytes) {
 			slow = append(slow, rest)
 		}
 		slow = append(slow, st)
@@ -113,6 +114,14 @@ func Slowly(s script.Script, pause time.Duration) (slow script.Script) {
 		}
 	}
 	return slow
+}
+
+// endsWithin tells whether bytes end within a packet: the next fence then ends the connection.
+func endsWithin(b []byte) bool {
+	for size, ok := wire.FrameSize(b); ok && size <= len(b); size, ok = wire.FrameSize(b) {
+		b = b[size:]
+	}
+	return len(b) > 0
 }
 
 // settle is how long a broker is given to bring what is due.

@@ -261,19 +261,21 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "crash-slow-reader", Shows: Fuzz,
-		About:  "The server crashes when more than a megabyte waits for a client that does not read, and another message is routed.",
+		About:  "The server crashes on a message for a client for which more than a megabyte has been waiting for a second.",
 		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
-			waiting := map[server.ConnID]int{}
-			f.Event = func(_ *server.Server, e server.Event) bool {
-				if p, ok := e.(server.Pending); ok {
-					waiting[p.Conn] = p.Bytes
+			full := map[server.ConnID]time.Time{}
+			f.Event = func(s *server.Server, e server.Event) bool {
+				if p, ok := e.(server.Pending); ok && p.Bytes <= 1<<20 {
+					delete(full, p.Conn)
+				} else if ok && full[p.Conn].IsZero() {
+					full[p.Conn] = s.Now
 				}
 				return false
 			}
-			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+			f.matched = func(s *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
 				for se := range found {
-					if se.Conn != nil && waiting[se.Conn.ID] > 1<<20 {
+					if se.Conn != nil && !full[se.Conn.ID].IsZero() && s.Now.Sub(full[se.Conn.ID]) > time.Second {
 						panic("the buffer of a client is full")
 					}
 				}
