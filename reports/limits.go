@@ -53,7 +53,7 @@ var resultShape = func() shape {
 		"observations": {quota: &quota{"observations", maxObservations}},
 		"leftovers":    other,
 		"run":          {fields: map[string]shape{"command": other, "versions": other, "selectors": other}},
-		"target":       {fields: map[string]shape{"also": other}},
+		"target":       {fields: map[string]shape{"also": other, "nodes": other}},
 		"broker":       {fields: map[string]shape{"announced": other, "offered": other, "features": other}},
 		"summary":      {fields: map[string]shape{"byLevel": other, "bySection": other}},
 		"campaign":     {fields: map[string]shape{"facts": other, "notes": other, "unseen": other, "timeline": other, "tables": {other.quota, map[string]shape{"rows": other}}}},

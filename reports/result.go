@@ -208,13 +208,13 @@ func (c Check) ownReason() string {
 type Event struct {
 	Ms     float64 `json:"ms"`             // since the start of the check
 	Client string  `json:"client"`         // the name of the connection
-	Node   int     `json:"node,omitempty"` // of the connection in a cluster: its place in target.nodes, from 1
 	Dir    string  `json:"dir"`            // "send" to the broker, "recv" from it, or "note"
 	Type   string  `json:"type"`           // of the packet, such as "PUBLISH"
 	Text   string  `json:"text"`           // the packet or the note in one line
 	Hex    string  `json:"hex"`            // the bytes, with credentials masked; of a long packet the beginning
 	Size   int     `json:"size"`           // bytes of the whole packet
 	Role   Role    `json:"role,omitempty"` // of a marked event: "trigger", "violation" or "missing"
+	Node   int     `json:"node,omitempty"` // of the connection in a cluster: its place in target.nodes, from 1
 }
 
 // Observation is a choice of the broker where the specification leaves it one.
