@@ -123,6 +123,9 @@ func (r *run) chooseFaults() {
 // spare is how many connections are left for take-overs and control round trips.
 const spare = 3
 
+// maxRefusals in a row show that the broker is full.
+const maxRefusals = 3
+
 // capacity returns how many clients to use: fewer than were asked for if the broker does not
 // accept that many at a time.
 func (r *run) capacity(ctx context.Context, v wire.Version) (int, error) {
@@ -136,26 +139,33 @@ func (r *run) capacity(ctx context.Context, v wire.Version) (int, error) {
 		r.note("--max-connections allows %d clients instead of %d.", most-spare, r.Clients)
 		r.Clients = most - spare
 	}
-	trying, full := context.WithCancel(ctx)
-	defer full()
-	for i := range r.Clients + spare {
+	connect := func(ctx context.Context, i int) error {
 		c := &client{run: r, cell: &cell{run: r}, id: fmt.Sprintf("%s%sx1x%d", r.Target.IDRoot(), r.Target.RunID, i), version: v}
+		l, err := c.handshake(ctx, i%len(r.nodes), true)
+		mu.Lock()
+		defer mu.Unlock()
+		if err == nil {
+			links = append(links, l)
+		}
+		return err
+	}
+	wanted := r.Clients + spare
+	together, stop := context.WithCancel(ctx)
+	defer stop()
+	for i := range wanted {
 		all.Go(func() {
-			l, err := c.handshake(trying, i%len(r.nodes), true)
-			if err != nil && pause(trying, r.Target.Timeout/2) { // it may limit the rate of connections
-				l, err = c.handshake(trying, i%len(r.nodes), true)
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if err == nil {
-				links = append(links, l)
-			} else if refusal == nil {
-				refusal = err
-				full()
+			if connect(together, i) != nil {
+				stop()
 			}
 		})
 	}
 	all.Wait()
+	// A broker may count the connections that it has not accepted yet, or limit their rate.
+	for i, refusals := wanted, 0; len(links) < wanted && refusals < maxRefusals && pause(ctx, time.Duration(refusals)*r.moment()); i++ {
+		if refusal, refusals = connect(ctx, i), refusals+1; refusal == nil {
+			refusals = 0
+		}
+	}
 	for _, l := range links {
 		all.Go(func() { l.leave(r.moment()) })
 	}
@@ -204,11 +214,11 @@ func (p *planner) addCell(s shape, kept int) {
 		pub.lastPacketID = [2]uint16{anchorID - 1, 64}[p.turns[0]/2%2]
 		pub.role, cell.publishers = pub, append(cell.publishers, pub)
 	}
-	audience := func(filter, name string, members int, version wire.Version, qos byte) {
+	audience := func(filter string, members int, version wire.Version, qos byte) {
 		a := ledger.Audience{Filter: filter, Shared: filter != cell.topic}
 		var subs []*subscriber
 		for i := range members {
-			sub := &subscriber{client: p.addClient(cell, name, version), seat: ledger.Seat{Audience: len(plan.Audiences), Member: i}, filter: filter, qos: qos}
+			sub := &subscriber{client: p.addClient(cell, "sub", version), seat: ledger.Seat{Audience: len(plan.Audiences), Member: i}, filter: filter, qos: qos}
 			sub.role, sub.receiveMaximum = sub, receiveMaximums[len(p.clients)%len(receiveMaximums)]
 			a.Members, subs = append(a.Members, ledger.Member{Name: sub.name, Version: version}), append(subs, sub)
 		}
@@ -216,10 +226,10 @@ func (p *planner) addCell(s shape, kept int) {
 	}
 	for i := range s.plain {
 		v := p.version(1)
-		audience(cell.topic, "sub", 1, v, min(p.qos[v], 2-byte(i/2%2))) // the third and fourth at QoS 1
+		audience(cell.topic, 1, v, min(p.qos[v], 2-byte(i/2%2))) // the third and fourth at QoS 1
 	}
 	for i, members := range s.groups {
-		audience(fmt.Sprintf("$share/g%d/%s", i+1, cell.topic), "member", members, wire.V5, p.qos[wire.V5])
+		audience(fmt.Sprintf("$share/g%d/%s", i+1, cell.topic), members, wire.V5, p.qos[wire.V5])
 	}
 	// A publisher's retransmission at QoS 1 is a second copy in the queues.
 	copies := 0
