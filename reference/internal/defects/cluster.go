@@ -46,7 +46,7 @@ var clusterDefects = []Defect{
 	},
 	{
 		Name: "sessions-listeners-apart", Shows: Hook,
-		About:  "A Client Identifier stands for another client at each listener.",
+		About:  "The same Client Identifier is a different client at each listener.",
 		Breaks: []string{"v311/MQTT-3.1.2-4", "v311/MQTT-3.1.4-2", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.4-3"},
 		apply: func(f *faults) {
 			var here string
