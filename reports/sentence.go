@@ -71,6 +71,8 @@ func (r Result) outcomeInWords() headline {
 	switch {
 	case all.Fail > 0:
 		return headline{Mood: "bad", Head: "Not conformant", Detail: fmt.Sprintf("the broker violates %d of %s%s", all.Fail, tested, r.failuresInWords())}
+	case r.Run.PartialReason == notRestarted && !r.has(Critical) && !r.has(Failure): // a hook may be to blame
+		return headline{Mood: "bad", Head: "Partial run", Detail: none}
 	case r.has(Critical) || r.Run.BrokerGone && !r.has(Failure):
 		return headline{Mood: "bad", Head: "The broker died", Detail: "otherwise " + none}
 	case r.has(Failure):
@@ -217,3 +219,6 @@ func duration(ms float64) string {
 	}
 	return fmt.Sprintf("%.1f ms", ms)
 }
+
+// notRestarted is the reason for a run whose broker did not come back from a planned restart.
+const notRestarted = "the broker could not be restarted"

@@ -28,8 +28,12 @@ func (p *Process) Close() {
 	p.closed = true
 	defer os.RemoveAll(p.scratch) // what a container wrote may belong to another user
 	if err := p.end(p.current(), false); err != nil {
-		p.command.Say("warning: " + strings.TrimPrefix(err.Error(), "proc: "))
+		p.warn(err)
 	}
+}
+
+func (p *Process) warn(err error) {
+	p.command.Say("warning: " + strings.TrimPrefix(err.Error(), "proc: "))
 }
 
 func (p *Process) endCurrent(kill bool) error {
@@ -142,6 +146,10 @@ func (p *Process) abandon(l *life) {
 	l.die(p.exit(l.job))
 	if (c.Stop == nil || c.hook("stop", c.Stop, nil) != nil) && c.Kill != nil {
 		_ = c.hook("kill", c.Kill, nil) // there may be nothing to kill
+	}
+	// An interrupted start has not seen whether the broker got as far as to listen.
+	if err := p.confirmEnd(l, nil, false); err != nil {
+		p.warn(err)
 	}
 }
 

@@ -311,7 +311,7 @@ func (c *coordinator) answer(l line) *answer {
 	case askRestart:
 		err = errors.New("there is no way to restart the broker")
 		if c.Restart != nil && c.proceeds() {
-			err = c.restart(l.Kill) // the check runs alone
+			err = c.restart(l.Kill, true) // the check runs alone
 		}
 	case askAlive:
 		if fault := c.Control(context.Background(), c.patience()); fault != nil {

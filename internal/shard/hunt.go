@@ -59,6 +59,6 @@ func (c *coordinator) kills(ctx context.Context, suspects []attempt, died time.T
 	if c.probe(ctx) == nil || ctx.Err() != nil {
 		return false
 	}
-	_ = c.restart(true) // a failure ends the run
+	_ = c.restart(true, false) // a failure ends the run
 	return true
 }

@@ -150,7 +150,7 @@ func (c *coordinator) refused(fault *control.Fault, void []attempt) {
 
 // resume restarts the broker if that is possible, and has the checks without a verdict run again.
 func (c *coordinator) resume(void []attempt) bool {
-	if c.Restart == nil || c.incidents.faults > maxFaults || c.restart(true) != nil {
+	if c.Restart == nil || c.incidents.faults > maxFaults || c.restart(true, false) != nil {
 		return false
 	}
 	c.Progress.Say("the broker was restarted")
@@ -216,8 +216,9 @@ func (c *coordinator) gone(cause string) {
 // stopped in an orderly way as it was asked to.
 var ErrKilled = errors.New("it took ten seconds or more to stop, and may have been killed")
 
-// restart restarts the broker, and ends the run if it does not come back.
-func (c *coordinator) restart(kill bool) error {
+// restart restarts the broker, and ends the run if it does not come back. A check asks for
+// a planned restart.
+func (c *coordinator) restart(kill, planned bool) error {
 	c.watch.forget()
 	c.incidents.recent, c.incidents.aftermath = nil, time.Time{}
 	err := c.Restart(kill)
@@ -225,6 +226,9 @@ func (c *coordinator) restart(kill bool) error {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		c.end(StopInterrupted)
 	case errors.Is(err, ErrKilled):
+	case err != nil && planned && c.stop == "":
+		c.Progress.Say("%s: %v", StopNoRestart, err)
+		c.end(StopNoRestart)
 	case err != nil:
 		c.gone("it did not start again: " + err.Error())
 	}

@@ -11,6 +11,7 @@ import (
 
 // Why a run ends before its checks do.
 const (
+	StopNoRestart   = "the broker could not be restarted" // package reports knows these words
 	StopGone        = "the broker is gone"
 	StopNotRouting  = "the broker has stopped routing messages"
 	StopRefusing    = "the broker refuses every client"

@@ -112,6 +112,6 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	info := p.info(b.Profile)
 	info.Started, info.Duration = started, time.Since(started)
 	info.PartialReason, info.Incidents = out.Stopped, out.Incidents
-	info.Interrupted, info.BrokerGone = out.Stopped == shard.StopInterrupted, out.Stopped == shard.StopGone
+	info.Interrupted, info.BrokerGone = out.Stopped == shard.StopInterrupted, out.Stopped == shard.StopGone || out.Stopped == shard.StopNoRestart
 	return reports.Build(info, out.Specs), nil
 }

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -57,4 +58,44 @@ func (s setUp) attempt(t *testing.T, c runner.Config, defects []string, policies
 		}
 	}
 	return attempt(t, c)
+}
+
+// TestPoliciesAreNoFailureInSetUps holds the checks that need a store or nodes against each
+// value of each policy, in groups. It runs where MQTTCHECK_POLICIES is all or a share i/n.
+func TestPoliciesAreNoFailureInSetUps(t *testing.T) {
+	share := os.Getenv("MQTTCHECK_POLICIES")
+	if share != "all" && !strings.Contains(share, "/") {
+		t.Skip("make policies runs it")
+	}
+	c := fast
+	for _, check := range allChecks(t) {
+		if strings.HasSuffix(check.ID, "-across-nodes") || strings.HasSuffix(check.ID, "/journey/restart") {
+			c.Select = append(c.Select, check.ID)
+		}
+	}
+	var alone, plain []string
+	for _, name := range policyValues() {
+		if may, special := allowances[name]; !special && !needsUsers(name) {
+			plain = append(plain, name)
+		} else if may.declined == "" && special {
+			alone = append(alone, name)
+		}
+	}
+	for _, group := range groups(plain) {
+		alone = append(alone, strings.Join(group, ","))
+	}
+	wanted := shareOf(t, share)
+	names := slices.DeleteFunc(alone, func(name string) bool { return !wanted(name) })
+	inParallel(len(names), int(smallRuns.most), func(i int) {
+		t.Run(names[i], func(t *testing.T) {
+			policies := settingsOf(names[i])
+			result, err := setUp{restarts: true, stores: true, nodes: 1}.attempt(t, c, nil, policies)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, problem := range accusations(result, policies, allowances[names[i]]) {
+				t.Error(problem)
+			}
+		})
+	})
 }
