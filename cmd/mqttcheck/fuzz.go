@@ -95,7 +95,7 @@ func (a *app) fuzzCommand() *cobra.Command {
 	f.setup.addMethods(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "fuzz a broker on another machine: only with its owner's permission")
 	cmd.AddCommand(a.fuzzMergeCommand())
-	return cmd
+	return neverSafe(cmd, "sends malformed packets")
 }
 
 const fuzzTakes = "fuzz takes one address, such as mqtt://localhost:1883"

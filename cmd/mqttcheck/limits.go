@@ -28,3 +28,17 @@ func (f *runFlags) addConnectionLimits(flags *pflag.FlagSet) {
 func (f *runFlags) manners() manners.Settings {
 	return manners.Settings{Safe: f.Safe, Preset: f.Preset, MaxConnections: f.MaxConnections, ConnectRate: f.ConnectRate, ReconnectGap: f.ReconnectGap}
 }
+
+// neverSafe makes a command refuse --safe. Without the flag it would pass over that key in a
+// target file, and harm the broker that the file protects.
+func neverSafe(cmd *cobra.Command, harm string) *cobra.Command {
+	safe, run := cmd.Flags().Bool("safe", false, "refuse to run"), cmd.RunE
+	_ = cmd.Flags().MarkHidden("safe")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *safe {
+			return exitf(exitUsage, "%s %s, which --safe rules out: use a broker that nobody depends on", cmd.Name(), harm)
+		}
+		return run(cmd, args)
+	}
+	return cmd
+}

@@ -70,7 +70,7 @@ func (a *app) replayCommand() *cobra.Command {
 	f.conn.add(flags)
 	f.setup.addMethods(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "replay against a broker on another machine: only with its owner's permission")
-	return cmd
+	return neverSafe(cmd, "sends malformed packets")
 }
 
 // isAddress tells whether an argument of replay that follows the first is an address and no path.

@@ -88,7 +88,7 @@ func (a *app) soakCommand() *cobra.Command {
 	flags.StringVar(&f.Reports.HTML, "html", "", "write an HTML report to `FILE`")
 	flags.StringVar(&f.Reports.Markdown, "markdown", "", "write a Markdown report to `FILE`")
 	f.display.add(flags)
-	return cmd
+	return neverSafe(cmd, "puts the broker under load")
 }
 
 func faultNames() string {

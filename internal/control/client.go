@@ -22,6 +22,7 @@ type client struct {
 	wait     time.Duration
 	deadline time.Time
 	release  func() bool
+	gentle   bool // it lets the broker close first
 }
 
 // clients numbers the clients: each has a Client Identifier of its own, since a broker
@@ -32,7 +33,7 @@ var clients atomic.Int64
 func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Duration) (*client, *Fault) {
 	n := clients.Add(1)
 	wait = wait.Round(100 * time.Millisecond) // it is shown
-	c := &client{topic: fmt.Sprintf("%s%s/c%d", t.TopicRoot(), t.RunID, n), qos: 1, wait: wait, deadline: time.Now().Add(wait)}
+	c := &client{topic: fmt.Sprintf("%s%s/c%d", t.TopicRoot(), t.RunID, n), qos: 1, gentle: t.Rules.Safe && t.Permits == nil, wait: wait, deadline: time.Now().Add(wait)}
 	dialing, cancel := context.WithDeadline(ctx, c.deadline)
 	defer cancel()
 	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "control", Version: v, Guard: t.Guard(v)})
@@ -143,7 +144,15 @@ func (c *client) unserved(seen string) *Fault {
 
 func (c *client) leave() {
 	_ = c.conn.Send(wire.Disconnect{})
-	c.close()
+	if !c.gentle {
+		c.close()
+		return
+	}
+	// A close before the last packet is read is a reset, which brokers log as an error.
+	// Under permits every close waits so.
+	c.release()
+	_ = c.conn.CloseWrite()
+	time.AfterFunc(time.Second, c.close)
 }
 
 func (c *client) close() {

@@ -12,6 +12,9 @@ import (
 // is not the run's own; harm says what that would do to them.
 func RequireExclusive(b *probe.Broker, harm string) {
 	GinkgoHelper()
+	if b.Rules.Safe {
+		probe.SkipFor("left out by --safe: it %s", harm)
+	}
 	if !b.Exclusive {
 		probe.SkipFor("%s; if nobody else uses the broker, %s", harm, setup.Add("exclusive", ""))
 	}
