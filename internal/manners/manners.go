@@ -5,8 +5,10 @@ package manners
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -80,7 +82,7 @@ func Notice(ctx context.Context, r Resolver, t probe.Target) string {
 	for _, url := range slices.Concat([]string{t.URL}, t.Also, t.Nodes, slices.Sorted(maps.Values(t.Variants))) {
 		a, err := target.Parse(url)
 		switch {
-		case err != nil || loopback(ctx, r, a):
+		case err != nil || !remote(ctx, r, a):
 		case t.Rules.Safe:
 			return fmt.Sprintf("%s is not a loopback address. With --safe this run sends only valid packets, below %s%s/, "+
 				"and removes what it stores. --max-connections and --connect-rate bound its thousands of connections.", a.Host, t.TopicRoot(), t.RunID)
@@ -92,12 +94,17 @@ func Notice(ctx context.Context, r Resolver, t probe.Target) string {
 	return ""
 }
 
-func loopback(ctx context.Context, r Resolver, a target.Address) bool {
+// remote tells whether connections may go elsewhere than to loopback. To a name that does not
+// exist none will.
+func remote(ctx context.Context, r Resolver, a target.Address) bool {
 	if _, err := netip.ParseAddr(a.Host); a.Local() || err == nil {
-		return a.Local()
+		return !a.Local()
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
 	defer cancel()
-	found, _ := r.LookupNetIP(ctx, "ip", a.Host)
-	return len(found) > 0 && !slices.ContainsFunc(found, func(ip netip.Addr) bool { return !ip.Unmap().IsLoopback() })
+	found, err := r.LookupNetIP(ctx, "ip", a.Host)
+	if lookup := (*net.DNSError)(nil); err != nil {
+		return !errors.As(err, &lookup) || !lookup.IsNotFound
+	}
+	return slices.ContainsFunc(found, func(ip netip.Addr) bool { return !ip.Unmap().IsLoopback() })
 }

@@ -2,6 +2,7 @@ package manners
 
 import (
 	"context"
+	"net"
 	"net/netip"
 	"strings"
 	"testing"
@@ -16,6 +17,9 @@ import (
 type hosts map[string][]string
 
 func (h hosts) LookupNetIP(_ context.Context, _, host string) (found []netip.Addr, _ error) {
+	if h[host] == nil {
+		return nil, &net.DNSError{IsNotFound: host == "unknown.test"}
+	}
 	for _, ip := range h[host] {
 		found = append(found, netip.MustParseAddr(ip))
 	}
@@ -25,8 +29,8 @@ func (h hosts) LookupNetIP(_ context.Context, _, host string) (found []netip.Add
 func TestNoticeIsForAddressesOtherThanLoopback(t *testing.T) {
 	names := hosts{"here.test": {"127.0.1.1", "::1"}, "both.test": {"127.0.0.1", "192.0.2.1"}}
 	for url, want := range map[string]bool{
-		"mqtt://localhost": false, "mqtt://127.8.0.1": false, "ws://[::1]": false, "mqtt://here.test": false,
-		"mqtt://192.0.2.1": true, "mqtts://[2001:db8::1]": true, "mqtt://both.test": true, "mqtt://unknown.test": true,
+		"mqtt://localhost": false, "mqtt://127.8.0.1": false, "ws://[::1]": false, "mqtt://here.test": false, "mqtt://unknown.test": false,
+		"mqtt://192.0.2.1": true, "mqtts://[2001:db8::1]": true, "mqtt://both.test": true, "mqtt://unanswered.test": true,
 	} {
 		for _, target := range []probe.Target{{URL: url}, {URL: "mqtt://localhost", Also: []string{url, url}}} {
 			if notice := Notice(t.Context(), names, target); want != (strings.Count(notice, "add --safe") == 1) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -27,6 +28,8 @@ func recordingRestarts(restart func(kill bool) error) func(kill bool) error {
 // NeedRestart ends the check as a skip unless the broker can be restarted, or killed.
 func (b *Broker) NeedRestart(kill bool) {
 	switch {
+	case b.Rules.Safe:
+		b.refuse(guard.Unsafe("restart the broker"))
 	case b.Restart == nil:
 		SkipFor("needs a way to restart the broker: %s", setup.Add("start", "COMMAND"))
 	case kill && b.NoKill:
