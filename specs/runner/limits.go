@@ -2,7 +2,6 @@ package runner
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/manners"
@@ -15,9 +14,6 @@ import (
 const limitedBound = 12 * time.Hour
 
 func (p *plan) readLimits() (err error) {
-	if p.Safe && p.Exclusive {
-		return errors.New("--safe is for a broker that others use, and --exclusive says that nobody does: give only one of them")
-	}
 	settings := manners.Settings{Safe: p.Safe, Preset: p.Preset, MaxConnections: p.MaxConnections, ConnectRate: p.ConnectRate, ReconnectGap: p.ReconnectGap}
 	p.target, err = settings.Apply(p.target)
 	return err

@@ -231,7 +231,6 @@ func TestWrongLimitsAreNamed(t *testing.T) {
 		"--connect-rate -5":    {ConnectRate: -5},
 		"--reconnect-gap 1m0s": {ReconnectGap: time.Minute},
 		"one of aws-iot-core":  {Preset: "aws"},
-		"--exclusive":          {Safe: true, Exclusive: true},
 	} {
 		c.URL = brokertest.Nobody(t)
 		if _, err := runner.Run(t.Context(), c); !errors.Is(err, runner.ErrConfig) || !strings.Contains(err.Error(), says) {
