@@ -30,8 +30,9 @@ build:
 	$(GO) build -o mqttcheck ./cmd/mqttcheck
 
 # Writes the generated pages: docs/cli.md from the help, docs/json.md and the schema
-# from the comments on reports.Result.
+# from the comments on reports.Result, docs/findings from brokers/.
 docs:
+	$(GO) run ./test/matrix -pages
 	$(GO) test ./cmd/mqttcheck -run TestCommandReferenceIsCurrent -update
 	$(GO) test ./reports -run 'TestSchemaIsThatOfTheStructs|TestJSONReferenceIsCurrent' -update
 
@@ -96,10 +97,14 @@ picture: build $(BROWSER_TOOLS)
 	./mqttcheck run mqtt://127.0.0.1:$(PORT) --start "$$($(FIND) mosquitto) -p $(PORT)" --html mqttcheck-out/mosquitto.html >/dev/null; test $$? -le 1
 	node test/browser/picture.js mqttcheck-out/mosquitto.html docs/report.png
 
-# Whole runs on mosquitto and mochi-mqtt come out as docs/findings argues.
-# FAMILIES=1 adds the generated scenarios of valid input.
+# Whole runs on mosquitto and mochi-mqtt come out as brokers/*/arguments.yaml argues.
 peers:
-	$(PEERS) MQTTCHECK_PEERS=$(if $(FAMILIES),families,all) $(TEST) -count=1 -run 'IsJudgedAsArgued' .
+	MQTTCHECK_PEERS=all $(TEST) -count=1 -run 'IsJudgedAsArgued' ./test/matrix
+
+# Installs, starts and tests the real brokers of brokers/, or those that BROKERS names, stores
+# the results and writes docs/findings. RERUN=0 takes the results of the last run.
+matrix: build
+	$(GO) run ./test/matrix $(if $(filter 0,$(RERUN)),,-program ./mqttcheck) $(BROKERS)
 
 # Each defect is caught by the statements that it declares and by no other, in the
 # whole suite. PROOF=i/n tries a share, PROOF=sample:all each on a sample of the

@@ -19,8 +19,8 @@ cd "$work"
 # works: the mqttcheck on the PATH passes a healthy broker and fails a faulty one, through
 # the script of the action.
 works() {
-  echo "== $(command -v mqttcheck)"
-  mqttcheck version | tee /dev/stderr | grep -q "commit ${commit:0:12}"
+  echo "== $(command -v mqttcheck): $(mqttcheck version)"
+  mqttcheck version | grep -q "commit ${commit:0:12}"
   export INPUT_URL=mqtt://127.0.0.1:$port INPUT_ARGS='--quiet v5/3.3.1/dup-first-delivery/qos1 v311/3.12'
   export GITHUB_OUTPUT=$work/output GITHUB_STEP_SUMMARY=$work/summary
   local serve="mqttcheck serve --listen 127.0.0.1:$port" status=0

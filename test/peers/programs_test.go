@@ -1,7 +1,6 @@
 package peers
 
 import (
-	"bufio"
 	"context"
 	"os/exec"
 	"path/filepath"
@@ -33,27 +32,4 @@ func build(ctx context.Context, t *testing.T, dir, pkg string) (program string) 
 		t.Fatalf("go build %s: %v\n%s", pkg, err, out)
 	}
 	return program
-}
-
-// serveMochi starts the broker as a process of its own, which ends with the
-// test, and returns its URL.
-func serveMochi(ctx context.Context, t *testing.T, program string) string {
-	t.Helper()
-	cmd := command(ctx, program)
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	lines := bufio.NewScanner(out) // it ends with the process, at the latest when the context does
-	if !lines.Scan() {
-		t.Fatalf("mochi-mqtt has not said its URL: %v", lines.Err())
-	}
-	return lines.Text()
 }

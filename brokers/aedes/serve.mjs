@@ -1,0 +1,6 @@
+// aedes with its default options, on the loopback port that is the argument.
+import { createServer } from 'node:net';
+import { Aedes } from 'aedes';
+
+const broker = await Aedes.createBroker();
+createServer(broker.handle).listen(Number(process.argv[2]), '127.0.0.1');

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+)
+
+// record is what is stored of a result. It has no packets, and names no check.
+type record struct {
+	Version   string             `json:"version"` // of the broker
+	Date      string             `json:"date"`
+	Tool      string             `json:"mqttcheck"`
+	Scenarios int                `json:"scenarios"` // that were played
+	Broker    reports.Broker     `json:"broker"`
+	All       reports.Counts     `json:"all"`
+	Numbered  map[string]*counts `json:"numbered"` // by protocol version
+	// Withheld says that Verdicts has only failures, and Choices nothing: the
+	// broker had an incident without a public report, and a gap would point to its cause.
+	Withheld bool                       `json:"withheld,omitempty"`
+	Verdicts map[string]reports.Verdict `json:"verdicts"`
+	Choices  map[string]string          `json:"choices,omitempty"`
+}
+
+// counts are of the numbered statements that a client can observe.
+type counts struct {
+	Pass int `json:"pass"`
+	Fail int `json:"fail"`
+}
+
+func (b *broker) recordOf(r reports.Result, version string) *record {
+	rec := &record{
+		Version: version, Date: r.Run.Started.Format(time.DateOnly), Tool: r.Tool.Version, Scenarios: r.Run.Scenarios.Played,
+		Broker: reports.Broker{Announced: r.Broker.Announced, Offered: r.Broker.Offered},
+		All:    r.Summary.ByVerdict, Numbered: map[string]*counts{}, Verdicts: map[string]reports.Verdict{},
+	}
+	for _, f := range r.Broker.Features {
+		rec.Broker.Features = append(rec.Broker.Features, reports.Feature{Version: f.Version, Name: f.Name, State: f.State})
+	}
+	for _, f := range incidentsOf(r) {
+		if _, public := b.explained(f); !public {
+			rec.Withheld = true
+		}
+	}
+	for version, offered := range r.Broker.Offered {
+		if offered {
+			rec.Numbered[version] = new(counts)
+		}
+	}
+	for _, st := range r.Statements {
+		n := rec.Numbered[st.Version()]
+		if n == nil || st.Verdict == reports.Untested {
+			continue
+		}
+		if numbered(st.ID) && st.Verdict == reports.Pass {
+			n.Pass++
+		} else if numbered(st.ID) && st.Verdict == reports.Fail {
+			n.Fail++
+		}
+		if !rec.Withheld || st.Verdict == reports.Fail {
+			rec.Verdicts[st.ID] = st.Verdict
+		}
+	}
+	if !rec.Withheld {
+		rec.Choices = choicesOf(r)
+	}
+	return rec
+}
+
+func numbered(key string) bool {
+	st, _ := normative.Lookup(key)
+	return st.Numbered && st.Observable()
+}
+
+// choicesOf returns the choices of a broker by the keys of the observations.
+func choicesOf(r reports.Result) map[string]string {
+	choices := map[string]string{}
+	for _, o := range r.Observations {
+		if before, ok := choices[o.Key]; ok {
+			o.Choice = before + " " + o.Choice
+		}
+		choices[o.Key] = o.Choice
+	}
+	return choices
+}
+
+// readRecord returns nil if there is no such file.
+func readRecord(path string) (*record, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	rec := new(record)
+	if err := json.Unmarshal(text, rec); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return rec, nil
+}
+
+// Name is that of a broker that has a record, with its version.
+func (b *broker) Name() string { return b.Product.Name + " " + b.Record.Version }
+
+// result returns as much of the result as a comparison needs.
+func (b *broker) result() reports.Named {
+	rec := b.Record
+	r := reports.Result{Tool: reports.Tool{Version: rec.Tool}, Broker: rec.Broker, Summary: reports.Summary{ByVerdict: rec.All}}
+	r.Broker.Name = b.Name()
+	r.Run.Versions = []string{normative.V311, normative.V5}
+	r.Run.Started, _ = time.Parse(time.DateOnly, rec.Date)
+	for _, st := range normative.All(r.Run.Versions...) {
+		verdict, ok := rec.Verdicts[st.Key]
+		if !ok {
+			verdict = reports.Untested
+		}
+		r.Statements = append(r.Statements, reports.Statement{
+			ID: st.Key, Section: st.Section, Title: st.Title, Level: st.Level(), Actor: st.Actor,
+			Testability: st.Testable, Summary: st.Summary, Verdict: verdict,
+		})
+	}
+	for _, key := range slices.Sorted(maps.Keys(rec.Choices)) {
+		r.Observations = append(r.Observations, reports.Observation{Key: key, Choice: rec.Choices[key], Value: rec.Choices[key]})
+	}
+	return reports.Named{Name: b.Target, Result: r}
+}
