@@ -52,7 +52,7 @@ func register(target probe.Target, v version, only []int) {
 			}
 			labels := CurrentSpecReport().Labels()
 			id, _ := checkid.FromLabels(labels)
-			b.Spread(id, slices.Contains(labels, Timing[0]), NeedsOf(labels)...)
+			b.Spread(id, slices.Contains(labels, Timing[0]), slices.Contains(labels, Disruptive[0]), NeedsOf(labels)...)
 			b.Require(NeedsOf(labels)...)
 		})
 		// With a context an interruption lets it go on: what the spec made is

@@ -22,8 +22,9 @@ type spread struct {
 
 // Spread has the connections of the running check take turns on the nodes of a cluster. Its
 // id decides where they begin. They stay on one node if the check needs a feature that the
-// nodes do not share, or measures times that the waits between nodes would distort.
-func (b *Broker) Spread(id string, timed bool, needs ...Feature) {
+// nodes do not share, measures times that the waits between nodes would distort, or is
+// disruptive: a client harms those on its own node first.
+func (b *Broker) Spread(id string, timed, disruptive bool, needs ...Feature) {
 	if len(b.Nodes) == 0 {
 		return
 	}
@@ -35,13 +36,13 @@ func (b *Broker) Spread(id string, timed bool, needs ...Feature) {
 		needs = append(slices.Clip(needs), Retain)
 	}
 	local := func(f Feature) bool { return slices.Contains(b.NodeLocal, f) }
-	if local(Sessions) || slices.ContainsFunc(needs, local) || timed && b.Settle > b.Second/4 {
+	if disruptive || local(Sessions) || slices.ContainsFunc(needs, local) || timed && b.Settle > b.Second/4 {
 		s.pinned = s.next + 1
 	}
 }
 
 // Spread is that of a Broker, for a scenario.
-func (s *Stage) Spread(id string, timed bool, needs ...Feature) { s.b.Spread(id, timed, needs...) }
+func (s *Stage) Spread(id string, timed bool, needs ...Feature) { s.b.Spread(id, timed, false, needs...) }
 
 // nodeFor returns the node for a new connection to an address, and 0 if that is none of a cluster.
 func (b *Broker) nodeFor(url string, ofCheck bool) int {
