@@ -42,7 +42,9 @@ func (b *Broker) Spread(id string, timed, disruptive bool, needs ...Feature) {
 }
 
 // Spread is that of a Broker, for a scenario.
-func (s *Stage) Spread(id string, timed bool, needs ...Feature) { s.b.Spread(id, timed, false, needs...) }
+func (s *Stage) Spread(id string, timed bool, needs ...Feature) {
+	s.b.Spread(id, timed, false, needs...)
+}
 
 // nodeFor returns the node for a new connection to an address, and 0 if that is none of a cluster.
 func (b *Broker) nodeFor(url string, ofCheck bool) int {

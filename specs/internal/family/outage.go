@@ -18,7 +18,7 @@ var keptState = map[wire.Version]string{wire.V311: "v311/MQTT-4.1.0-1", wire.V5:
 type Survival struct {
 	// Err says why the broker was not restarted as the family needs it.
 	Err error
-	// Present counts the scenarios in which CONNACK had Session Present 1, and Damaged those
+	// Present counts the judged scenarios in which CONNACK had Session Present 1, and Damaged those
 	// in which state was lost or changed nonetheless. Example describes the simplest of these.
 	Present, Damaged int
 	Example          string
@@ -137,7 +137,7 @@ func (e *explorer) assess(o *outage) Survival {
 	}
 	for _, c := range o.crossings {
 		r := e.resultOf(c.scenario)
-		if slices.ContainsFunc(c.clients[c.before:], func(c *client) bool { return c.connack.SessionPresent() }) {
+		if judged := r.ending == completed || caused[r]; judged && slices.ContainsFunc(c.clients[c.before:], func(c *client) bool { return c.connack.SessionPresent() }) {
 			survival.Present++
 		}
 		switch {
