@@ -14,7 +14,7 @@ FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
 .PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain mutation
 .PHONY: limits actionlint package installed matrix
-.PHONY: fuzz planted actions coverage oss-fuzz soak cells scripts corpora mutants mochi bench browser picture
+.PHONY: fuzz gate planted actions coverage oss-fuzz soak cells scripts corpora mutants mochi bench browser picture
 
 # The quick tests of both modules, also when the first fails. With
 # MQTTCHECK_REQUIRE=all a test that misses its program fails instead of skipping.
@@ -168,6 +168,11 @@ fuzz:
 # fixed seed. PLANTED=NAME runs those whose names contain NAME.
 planted:
 	MQTTCHECK_PLANTED=$${PLANTED:-all} $(LONG) -run TestPlantedFaultsAreFound ./fuzz/campaign
+
+# A baseline from a minute on mosquitto holds for TRIES other seeds, and its findings replay.
+gate:
+	$(GO) build -o "$${TMPDIR:-/tmp}/mqttcheck-gate" ./cmd/mqttcheck
+	sh fuzz/gate.sh "$${TMPDIR:-/tmp}/mqttcheck-gate" $${TRIES:-10}
 
 # For each kind of action it finds a defect that needs that action. ACTION=REGEXP runs some.
 actions:

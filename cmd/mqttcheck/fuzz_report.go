@@ -111,7 +111,7 @@ func (r fuzzReports) write(cmd *cobra.Command, info reports.RunInfo, file fuzzFi
 }
 
 func (a *app) tellFinding(f finding.File) {
-	fmt.Fprintf(a.stderr, "found %s: %s (%d packets, %d bytes, %s)\n", f.Name(), message.OneLine(f.About), f.Script.Packets(), f.Script.Size(), f.Minimised)
+	fmt.Fprintf(a.stderr, "found %s: %s (%d packets, %d bytes, %s)\n", filepath.Base(cmp.Or(f.Path, f.Name())), message.OneLine(f.About), f.Script.Packets(), f.Script.Size(), f.Minimised)
 }
 
 // fuzzProgress returns what prints the progress of a campaign: less often into a log.

@@ -142,21 +142,20 @@ func (c *campaign) examine(ctx context.Context, s sighting, f *family) bool {
 		f.doubt += s.f.Key + ": " + c.text(s, s.f.Text)
 		return false
 	}
-	tries := 1
-	if !s.f.Absence() {
-		tries = c.tries(ctx, s)
-	} else if !c.waits(ctx, s, false) {
-		return doubt(ctx)
-	}
-	// A packet proves a wrong format, whether or not that recurs.
-	if tries == 0 && (s.f.Oracle == oracle.Format || s.f.Oracle == oracle.Model && ctx.Err() != nil) {
-		f.unique = cmp.Or(f.unique, &s)
+	var small sighting
+	var file finding.File
+	if s.f.Absence() {
+		var confirmed bool
+		if small, file, confirmed = c.confirm(ctx, s); !confirmed {
+			return doubt(ctx)
+		}
+	} else if tries := c.tries(ctx, s); tries > 0 {
+		small, file = c.minimise(ctx, s, tries)
+		small, file.Recurs = c.verify(ctx, small, false)
+	} else if s.f.Oracle == oracle.Format || s.f.Oracle == oracle.Model && ctx.Err() != nil {
+		f.unique = cmp.Or(f.unique, &s) // a packet proves it, whether or not it recurs
 		return false
-	} else if tries == 0 {
-		return doubt(ctx)
-	}
-	small, file := c.minimise(ctx, s, tries)
-	if s.f.Absence() && !c.waits(ctx, small, true) && (ctx.Err() == nil || ticks(s)) {
+	} else {
 		return doubt(ctx)
 	}
 	c.mu.Lock()
@@ -166,9 +165,34 @@ func (c *campaign) examine(ctx context.Context, s sighting, f *family) bool {
 	if f.reported++; first && file.Minimised != finding.Fully || f.reported > mostVariants {
 		small.key.traits = nil
 	}
-	small, file.Recurs = c.verify(ctx, small, false)
 	c.report(small, file)
 	return true
+}
+
+// confirm minimises and verifies a sighting in which something did not come. Meanwhile it tries
+// whether that comes after a long wait, first in the test case and then in what is left of it.
+func (c *campaign) confirm(ctx context.Context, s sighting) (small sighting, file finding.File, confirmed bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var waiting sync.WaitGroup
+	var long sighting
+	waiting.Go(func() {
+		if long, confirmed = c.waits(ctx, s, false); !confirmed {
+			cancel()
+		}
+	})
+	small, file = c.minimise(ctx, s, 1)
+	var last sighting
+	var again bool
+	waiting.Go(func() { last, again = c.waits(ctx, small, true) })
+	_, file.Recurs = c.verify(ctx, small, false)
+	waiting.Wait()
+	// The evidence is a play with the long wait.
+	if again {
+		long = last
+	}
+	long.Case, long.key = small.Case, small.key
+	return long, file, confirmed && (again || ctx.Err() != nil && !ticks(s))
 }
 
 // tries returns how often a candidate has to be played to tell whether it shows a finding;
@@ -317,7 +341,7 @@ func trickles(log *play.Log, step int) bool {
 
 // waits tells whether something does not come either when the broker has much more time.
 // The longest wait is only for the last, smallest script.
-func (c *campaign) waits(ctx context.Context, s sighting, last bool) bool {
+func (c *campaign) waits(ctx context.Context, s sighting, last bool) (sighting, bool) {
 	patience, pause := c.o.Patience, min(c.o.Patience, c.timing.lateEnd)
 	if s.f.Oracle == oracle.Hang {
 		patience = max(patience, c.timing.lateEnd)
@@ -334,8 +358,8 @@ func (c *campaign) waits(ctx context.Context, s sighting, last bool) bool {
 		k.Script = append(k.Script, script.Step{Client: client, Op: script.Fence})
 	}
 	p := c.replay(ctx, k, c.looking(patience, ""))
-	_, ok := p.again(s)
-	return ok && !(last && ticks(s) && trickles(p.log, waiting))
+	long, ok := p.again(s)
+	return long, ok && !(last && ticks(s) && trickles(p.log, waiting))
 }
 
 // settleFamilies reports what the families have left: a wrong packet that never recurred, and a note

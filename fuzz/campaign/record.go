@@ -192,6 +192,7 @@ func (c *campaign) save(r *record, s sighting, file finding.File) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	file.Path = found.File
 	found.Times, found.Avoided = r.found.Times, r.found.Avoided
 	r.found, r.file, r.shown = found, file, s
 }

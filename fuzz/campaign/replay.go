@@ -162,8 +162,11 @@ func (c *campaign) replayOnce(ctx context.Context, f finding.File, k generate.Ca
 		if len(seen) > 0 && (!wanted(s) || slices.ContainsFunc(seen, wanted)) {
 			continue
 		}
-		if _, ok := c.replay(ctx, k, c.looking(c.o.Patience, s.f.Name())).again(s); ok && c.waits(ctx, s, false) {
-			seen = append(seen, s)
+		if _, ok := c.replay(ctx, k, c.looking(c.o.Patience, s.f.Name())).again(s); !ok {
+			continue
+		}
+		if long, ok := c.waits(ctx, s, false); ok {
+			seen = append(seen, long)
 		}
 	}
 	if f.Oracle == oracle.Differ {

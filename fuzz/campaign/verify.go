@@ -27,7 +27,7 @@ func (c *campaign) verify(ctx context.Context, s sighting, fresh bool) (sighting
 		again, ok := c.shows(ctx, s, s.Script, true)
 		mu.Lock()
 		defer mu.Unlock()
-		if ok && hits == 0 {
+		if ok && hits == 0 && !s.f.Absence() {
 			shown, shown.key = again, s.key
 		}
 		if ok {

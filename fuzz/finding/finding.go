@@ -38,7 +38,9 @@ type File struct {
 	Minimised Minimised
 	// Plays is how often a part of the script was played to make it small. It is
 	// not saved.
-	Plays  int
+	Plays int
+	// Path is where a campaign has saved the file. It is not saved.
+	Path   string
 	Script script.Script
 	// Observed is what was seen when it was played, for the reader only.
 	Observed string
