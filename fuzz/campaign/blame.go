@@ -146,7 +146,11 @@ func (h *hunt) blame(suspects []generate.Case) {
 		return harms
 	}
 	const never = 24 * time.Hour // only its turns count
-	small := shrink.Script(ctx, k.Script, shrink.Limits{Time: never, Fits: below(k.Script, k.Prefix)}, shows)
+	// A packet that is fatal anywhere needs no CONNECT, but the lack of one is not the trigger.
+	early := func(s script.Script) bool { return trait.Of(s).Has([]string{trait.BeforeConnect}) }
+	inside, wasEarly := below(k.Script, k.Prefix), early(k.Script)
+	fits := func(s script.Script) bool { return inside(s) && (wasEarly || !early(s)) }
+	small := shrink.Script(ctx, k.Script, shrink.Limits{Time: never, Fits: fits}, shows)
 	plays := 5
 	if h.harm.f.Oracle == oracle.Hang {
 		plays = 2 // each takes a second

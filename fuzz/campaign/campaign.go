@@ -115,6 +115,7 @@ type campaign struct {
 	tasks                            sync.WaitGroup     // all that runs beside the workers
 	quick                            chan struct{}      // holds a token for each quick play of a minimiser
 	slow                             sync.WaitGroup     // the test cases that wait for timers
+	handWritten                      sync.Mutex         // held during a replay that cannot have a prefix of its own
 	slowRoom                         chan struct{}      // holds a token for each of them
 	startTime                        time.Duration      // that the broker took to start
 

@@ -247,6 +247,9 @@ func (c *campaign) restart(kill bool) error {
 	err := c.process.Restart(c.whole, kill)
 	c.started.Add(1) // who connected meanwhile may have done so to the old one
 	c.usage.forget()
+	if kill {
+		c.reports.cutOff()
+	}
 	if err != nil && c.whole.Err() == nil {
 		c.lose(err)
 	}

@@ -20,7 +20,7 @@ const (
 	mostReportLines = 80
 	mostReports     = 100
 	// reportPause ends a report that has no last line. A sanitizer pauses to look up its stack.
-	reportPause = 2 * time.Second
+	reportPause = 4 * time.Second
 )
 
 // scanner picks the reports of sanitizers and race detectors from the broker's output.
@@ -86,6 +86,13 @@ func (s *scanner) close() {
 	s.open = nil
 }
 
+// cutOff forgets a report that a kill has left without its stack.
+func (s *scanner) cutOff() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.open, s.line = nil, nil
+}
+
 // pending tells whether there is a report to take.
 func (s *scanner) pending() bool {
 	s.mu.Lock()
@@ -109,7 +116,9 @@ func (s *scanner) take(ctx context.Context) (list []sighting) {
 		idle(ctx, settleStep)
 		s.mu.Lock()
 	}
-	s.close()
+	if ctx.Err() == nil {
+		s.close()
+	}
 	for _, lines := range s.done {
 		list = append(list, sanitized(lines))
 	}

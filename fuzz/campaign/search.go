@@ -110,7 +110,12 @@ func (c *campaign) play(ctx context.Context, k generate.Case, o oracle.Options) 
 
 // replay is play under a new prefix, so that the test case meets nothing of an earlier play.
 func (c *campaign) replay(ctx context.Context, k generate.Case, o oracle.Options) played {
-	return c.playAs(ctx, k, c.newPrefix(k.Prefix), o)
+	prefix := c.newPrefix(k.Prefix)
+	if prefix == k.Prefix {
+		c.handWritten.Lock()
+		defer c.handWritten.Unlock()
+	}
+	return c.playAs(ctx, k, prefix, o)
 }
 
 func (c *campaign) playAs(ctx context.Context, k generate.Case, prefix string, o oracle.Options) played {

@@ -21,6 +21,9 @@ type Set struct {
 	breaches []string // in the order in which they are sent
 }
 
+// BeforeConnect is the trait of a connection that begins with another packet than CONNECT.
+const BeforeConnect = "before-connect"
+
 // routes are the ways of a message that brokers implement separately.
 var routes = []string{"alias", "expiry", "qos2", "reconnect", "restart", "retain", "share", "size-limit", "unsubscribe", "wildcard", "will", "window"}
 
@@ -119,7 +122,7 @@ func (f Frame) breach() string {
 	case !f.whole:
 		return "unfinished-packet"
 	case f.first && f.kind() != wire.CONNECT:
-		return "before-connect"
+		return BeforeConnect
 	case !f.first && f.kind() == wire.CONNECT:
 		return "second-connect"
 	}
