@@ -56,8 +56,9 @@ func (c *campaign) harmed(harm sighting, suspects []generate.Case) {
 // hunt is the search for the script that harms the broker in one way.
 type hunt struct {
 	turns
-	harm  sighting
-	shown map[string]sighting // by script
+	harm    sighting
+	shown   map[string]sighting // by script
+	cleaned time.Time           // the beginning of the turn in which the broker was last seen to be sound
 }
 
 // culprit returns the first suspect that does the harm alone, up to the step that does it.
@@ -220,6 +221,12 @@ func (h *hunt) harms(ctx context.Context, k generate.Case) (p played, harms, lat
 	if !h.take(ctx) {
 		return p, false, false
 	}
+	// What the search has done since the last turn must not be blamed on this test case.
+	if c := h.c; h.since != h.cleaned && (h.harm.f.Oracle == oracle.Sanitizer || c.reports.pending() || !c.well(ctx)) {
+		_ = c.restart(true)
+		c.reports.take(ctx)
+	}
+	h.cleaned = h.since
 	return h.try(ctx, k)
 }
 

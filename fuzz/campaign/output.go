@@ -28,7 +28,6 @@ type scanner struct {
 	mu    sync.Mutex
 	line  []byte
 	open  []string // the lines of a report that has not ended
-	last  time.Time
 	done  [][]string
 	total int
 }
@@ -62,7 +61,7 @@ func (s *scanner) read(line string) {
 	line = colour.ReplaceAllString(line, "")
 	if reportBegins.MatchString(line) {
 		s.close()
-		s.open, s.last = []string{line}, time.Now()
+		s.open = []string{line}
 		s.total++
 		return
 	}
@@ -107,11 +106,19 @@ func (s *scanner) seen() bool {
 	return s.total > 0
 }
 
+// patience is how long the end of the open report is awaited. One that names its sanitizer has a last line.
+func (s *scanner) patience() time.Duration {
+	if strings.Contains(s.open[0], "Sanitizer") {
+		return 4 * reportPause
+	}
+	return reportPause
+}
+
 // take waits for the end of a report that has begun, and returns those that were not taken yet.
 func (s *scanner) take(ctx context.Context) (list []sighting) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for begun := time.Now(); s.open != nil && time.Since(s.last) < reportPause && time.Since(begun) < reportPause && ctx.Err() == nil; {
+	for begun := time.Now(); s.open != nil && time.Since(begun) < s.patience() && ctx.Err() == nil; {
 		s.mu.Unlock()
 		idle(ctx, settleStep)
 		s.mu.Lock()
@@ -231,8 +238,8 @@ func crashed(end, output string, report []string) sighting {
 	s := sighting{f: oracle.Finding{Oracle: oracle.Crash, Key: "process", Text: end}}
 	_, signal, signalled := strings.Cut(end, "signal: ")
 	lines := report
-	if lines == nil {
-		lines = lastWords(output, signalled || strings.HasSuffix(end, "exit 139"))
+	if own := lastWords(output, signalled || strings.HasSuffix(end, "exit 139")); own != nil && function(lines) == "" {
+		lines = own
 	}
 	kind := ""
 	if len(lines) == 0 {
