@@ -49,7 +49,7 @@ type Control struct {
 
 // route is the round trip of one version.
 type route struct {
-	url      string // of the broker, or of a node
+	url      string // of a further node; empty for the target's own
 	version  wire.Version
 	delivers bool // else it ends with CONNACK
 }
@@ -59,7 +59,7 @@ func Calibrate(ctx context.Context, t probe.Target) *Control {
 	c := &Control{target: t}
 	for _, v := range protocol.All {
 		if t.Offered[v.Key] {
-			c.routes = append(c.routes, route{t.URL, v.Wire, true})
+			c.routes = append(c.routes, route{"", v.Wire, true})
 		}
 	}
 	if len(t.Nodes) > 0 && len(c.routes) > 0 {
@@ -126,7 +126,7 @@ func (c *Control) try(ctx context.Context, r route, wait time.Duration) result {
 	defer done()
 	start := time.Now()
 	t := c.target
-	t.URL = r.url
+	t.URL = cmp.Or(r.url, t.URL)
 	client, fault := connect(ctx, t, r.version, wait)
 	if fault == nil {
 		if r.delivers {
@@ -136,7 +136,7 @@ func (c *Control) try(ctx context.Context, r route, wait time.Duration) result {
 	}
 	if fault != nil {
 		fault.Seen = fmt.Sprintf("MQTT %s: %s", protocol.Of(probe.Prefix(r.version)).Number, fault.Seen)
-		if node := slices.Index(t.Nodes, r.url); node >= 0 {
+		if node := slices.Index(t.Nodes, t.URL); node >= 0 {
 			fault.Seen = fmt.Sprintf("node %d, %s", node+1, fault.Seen)
 		}
 	}

@@ -45,7 +45,7 @@ func TestEachFaultIsToldApart(t *testing.T) {
 		Closing:    {brokertest.Listen(t, func(net.Conn) {}), long},
 		Refusing:   {brokertest.Listen(t, brokertest.Answering("\x20\x02\x00\x05")), long},
 	} {
-		c := &Control{target: targetAt(tc.url), routes: []route{{wire.V311, true}}}
+		c := &Control{target: targetAt(tc.url), routes: []route{{version: wire.V311, delivers: true}}}
 		if fault := c.RoundTrip(t.Context(), tc.wait); fault == nil || fault.State != want {
 			t.Errorf("fault %+v, want state %d", fault, want)
 		}
@@ -83,7 +83,7 @@ func TestALimitThatTheBrokerNamesIsNoLossOfRouting(t *testing.T) {
 				_, _ = c.Write([]byte(packet))
 			}
 		})
-		c := &Control{target: targetAt(url), routes: []route{{wire.V5, true}}}
+		c := &Control{target: targetAt(url), routes: []route{{version: wire.V5, delivers: true}}}
 		if fault := c.RoundTrip(t.Context(), time.Minute); fault == nil || fault.State != want {
 			t.Errorf("% x: fault %+v, want state %d", answer, fault, want)
 		}
@@ -121,7 +121,7 @@ func TestASubscriptionMayTakeEffectLate(t *testing.T) {
 
 func TestTheWaitIsShownRounded(t *testing.T) {
 	t.Parallel()
-	c := &Control{target: targetAt(brokertest.Listen(t, brokertest.Silence)), routes: []route{{wire.V311, true}}}
+	c := &Control{target: targetAt(brokertest.Listen(t, brokertest.Silence)), routes: []route{{version: wire.V311, delivers: true}}}
 
 	if fault := c.RoundTrip(t.Context(), 204_739_094); fault == nil || !strings.HasSuffix(fault.Seen, " within 200ms") {
 		t.Errorf("fault %+v", fault)
