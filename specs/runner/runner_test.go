@@ -156,7 +156,7 @@ func TestABrokerThatDoesNotRestartIsGone(t *testing.T) {
 
 	result, talk := judge(t, runner.Config{URL: url, Restart: func(bool) error { return errors.New("no disk") }, Select: []string{"v5/4.1/state-after-restart/killed"}})
 
-	if result.ExitCode() != 3 || !strings.Contains(talk, "did not start again: no disk") {
+	if result.ExitCode() != 3 || !strings.Contains(talk, "could not be restarted: no disk") {
 		t.Errorf("exit %d: %s", result.ExitCode(), talk)
 	}
 }
