@@ -193,6 +193,8 @@ func (p peer) hold(v verdicts, passes map[string]int) {
 		case st.Verdict == reports.Error, st.Verdict == reports.Untested && numbered(key) && len(st.Checks) == 0:
 			t.Errorf("%s is %s: %s%s", key, st.Verdict, st.Reason, evidence(st))
 		case !steady:
+		case want != "" && slices.ContainsFunc(st.Checks, func(c reports.Check) bool { return c.Elsewhere && c.Verdict == want }) &&
+			!slices.ContainsFunc(st.Checks, accuses): // it restates another statement, which is held in its place
 		case want != "" && st.Verdict != want:
 			t.Errorf("%s is %s, and %s/arguments.yaml argues that it is %s: %s", key, st.Verdict, folder, want, st.Reason)
 		case want == "" && slices.ContainsFunc(st.Checks, accuses):
