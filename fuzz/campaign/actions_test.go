@@ -47,8 +47,7 @@ func TestEachActionFindsADefect(t *testing.T) {
 	}
 	for _, a := range actions {
 		t.Run(a.action, func(t *testing.T) {
-			t.Parallel() // most of the time goes into pauses
-			o := Options{Seed: 1, Rate: 60, Duration: 4 * time.Minute, Shrink: time.Minute}
+			o := Options{Seed: 1, Duration: 10 * time.Minute, Shrink: time.Minute}
 			o.Address, o.Start, o.Login = brokerFor(t, a.action, a.defect)
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()

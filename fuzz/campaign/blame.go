@@ -64,8 +64,17 @@ type hunt struct {
 // culprit returns the first suspect that does the harm alone, up to the step that does it.
 // tidied tells that clearing it away is a part of that.
 func (h *hunt) culprit(ctx context.Context, suspects []generate.Case) (k generate.Case, tidied, ok bool) {
+	quick, slow := bySpeed(suspects)
+	if k, tidied, ok = h.firstOf(ctx, quick); !ok {
+		return h.firstOf(ctx, h.bisect(ctx, slow))
+	}
+	return k, tidied, true
+}
+
+func (h *hunt) firstOf(ctx context.Context, suspects []generate.Case) (k generate.Case, tidied, ok bool) {
+	until := h.spent() + h.c.o.Shrink
 	for _, k := range suspects {
-		if h.spent() > h.c.o.Shrink || !h.take(ctx) {
+		if h.spent() > until || !h.take(ctx) {
 			break
 		}
 		log, harms, later := h.harms(ctx, k)

@@ -1,15 +1,16 @@
 package campaign
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
+	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 )
 
@@ -88,9 +89,64 @@ func (c *campaign) restartInScript(context.Context) error {
 	return c.restart(false)
 }
 
-// slowLast orders suspects so that those are tried first which take no time.
-func slowLast(list []generate.Case) {
-	slices.SortStableFunc(list, func(a, b generate.Case) int { return cmp.Compare(paused(a.Script), paused(b.Script)) })
+// bySpeed separates the test cases that wait for timers from the others.
+func bySpeed(list []generate.Case) (quick, slow []generate.Case) {
+	for _, k := range list {
+		if isSlow(k.Script) {
+			slow = append(slow, k)
+		} else {
+			quick = append(quick, k)
+		}
+	}
+	return quick, slow
+}
+
+// bisect returns one of some slow suspects that may do the harm, or none if all together do not.
+func (h *hunt) bisect(ctx context.Context, slow []generate.Case) []generate.Case {
+	if len(slow) == 0 || !h.harmTogether(ctx, slow) {
+		return nil
+	}
+	for len(slow) > 1 && ctx.Err() == nil {
+		if half := slow[:len(slow)/2]; h.harmTogether(ctx, half) {
+			slow = half
+		} else {
+			slow = slow[len(half):]
+		}
+	}
+	return slow
+}
+
+// timersOver is when the timers of a generated test case have run out.
+const timersOver = 6 * time.Second
+
+// harmTogether plays test cases side by side, until the broker dies at the latest.
+func (h *hunt) harmTogether(ctx context.Context, list []generate.Case) bool {
+	if !h.take(ctx) {
+		return false
+	}
+	c, o := h.c, h.c.looking(h.c.timing.quickPatience, "")
+	round, over := context.WithTimeout(ctx, timersOver)
+	defer over()
+	go func(died <-chan struct{}) {
+		select {
+		case <-died:
+			over()
+		case <-round.Done():
+		}
+	}(c.process.Done())
+	plays := make([]played, len(list))
+	var all sync.WaitGroup
+	for i, k := range list {
+		plays[i].as = c.newPrefix(k.Prefix)
+		all.Go(func() { plays[i].log = play.Play(round, renamed(k.Script, k.Prefix, plays[i].as), playing(o)) })
+	}
+	all.Wait()
+	seen := c.aftermath(ctx, leaksAtExit(h.harm.f))
+	for _, p := range plays {
+		all.Go(func() { oracle.Tidy(ctx, p.log, p.as, o) })
+	}
+	all.Wait()
+	return slices.ContainsFunc(append(seen, c.aftermath(ctx, false)...), func(s sighting) bool { return s.key.rule == h.harm.key.rule })
 }
 
 // What a script needs that was not given.

@@ -185,8 +185,8 @@ func (c *campaign) suspects() []generate.Case {
 	defer c.mu.Unlock()
 	list := slices.Clone(c.recent)
 	slices.Reverse(list)
-	slowLast(list)
-	return list
+	quick, slow := bySpeed(list)
+	return append(quick, slow...)
 }
 
 // root begins the prefix of every generated test case.
