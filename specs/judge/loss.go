@@ -148,12 +148,17 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	if f.general {
 		f.rule = f.under(j.suspect(m, s, f.on, f.at))
 	}
+	j.blameTakeOver(&f, m)
+	j.starved[s.Conn.Session] = true
+	j.report(f)
+}
+
+// blameTakeOver lays it to a take-over that nobody has got a will.
+func (j *judge) blameTakeOver(f *finding, m *message) {
 	if owner := m.Conn; m.Will && m.Seen == never && j.mayBeTakenOver(owner) {
 		// MQTT 5.0 can be read so that the new connection cancels even a will without delay.
 		f.rule, f.warning = f.under(willOnTakeOver), owner.V5()
 	}
-	j.starved[s.Conn.Session] = true
-	j.report(f)
 }
 
 // overlap judges that one of the copies which a Session has got of a message does justice to
