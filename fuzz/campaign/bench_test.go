@@ -20,6 +20,7 @@ import (
 const (
 	window = 2 * time.Second
 	rounds = 3
+	first  = 1000 // the test cases before are shorter than most
 )
 
 // BenchmarkFuzz has a campaign with all oracles, such conversations played and
@@ -48,7 +49,7 @@ func BenchmarkFuzz(b *testing.B) {
 			// As in a gate, the broker's usual findings are known: minimising them is not measured.
 			var known []string
 			for round := range uint64(rounds) {
-				s, err := Run(b.Context(), Options{Address: address, Seed: 1000 + round, Duration: window, Known: known})
+				s, err := Run(b.Context(), Options{Address: address, Seed: 1000 + round, First: first, Duration: window, Known: known})
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -62,9 +63,9 @@ func BenchmarkFuzz(b *testing.B) {
 					bare.add(measure(b.Context(), func(ctx context.Context, _ uint64) rate { return bareSender(ctx, b, address) }))
 					gen := generate.New(generate.Options{Seed: 2000 + round}) // the campaign would meet what is left of its own
 					played.add(measure(b.Context(), func(ctx context.Context, n uint64) rate {
-						return sent(play.Play(ctx, gen.Case(n).Script, play.Options{Address: address}))
+						return sent(play.Play(ctx, gen.Case(first+n).Script, play.Options{Address: address}))
 					}))
-					s, err := Run(b.Context(), Options{Address: address, Seed: 1000 + round, Duration: window, Known: known})
+					s, err := Run(b.Context(), Options{Address: address, Seed: 1000 + round, First: first, Duration: window, Known: known})
 					if err != nil {
 						b.Fatal(err)
 					}

@@ -146,7 +146,13 @@ func (w *writer) converse() {
 			w.rest(c)
 		}
 	}
-	w.turns(4 + w.IntN(10))
+	turns := 4 + w.IntN(10)
+	// The first ones are short, which makes common faults quick to minimise. Later every other
+	// one goes deeper: turns cost far less than the connections that they need.
+	if w.c.Number >= firstTimed && w.c.Number%2 == 1 {
+		turns *= 3
+	}
+	w.turns(turns)
 }
 
 // turns lets the clients take some. Mostly a turn ends with a fence, so that what

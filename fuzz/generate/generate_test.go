@@ -50,7 +50,7 @@ func digest(seed uint64, workers int) string {
 // process too, with and without the race detector. A change of the generator changes
 // it: then seeds that were noted somewhere mean other conversations, and the figures
 // of docs/fuzzing.md are to be measured again.
-const sumOfSeed1 = "53b3c92411741daa96c6c89289e965c493207ed219e225d49ec8de318120c06e"
+const sumOfSeed1 = "2817ba22ed8bb06ef0592dd361149185bd50e76b53b660d455c4268811c176a0"
 
 func TestSameSeedSameConversations(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)
