@@ -63,7 +63,7 @@ func TestTargetsAreBuiltForOSSFuzz(t *testing.T) {
 		t.Fatal(err)
 	}
 	build := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c",
-		`tar -c --exclude=./.git --exclude=./test --exclude=./mqttcheck --exclude=./mqttcheck-out . | tar -xC "$0"; cd "$0"; oss-fuzz/build.sh`, clone)
+		`tar -c --exclude=./.git --exclude=./test --exclude=./mqttcheck --exclude=./mqttcheck-out --exclude=./brokers --exclude=./dist . | tar -xC "$0"; cd "$0"; oss-fuzz/build.sh`, clone)
 	build.Dir = ".."
 	build.Env = append(os.Environ(), "PATH="+tools+string(os.PathListSeparator)+os.Getenv("PATH"),
 		"OUT="+out, "WORK="+t.TempDir(), "COMPILE="+os.Getenv("MQTTCHECK_OSS_FUZZ"))

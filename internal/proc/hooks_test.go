@@ -117,7 +117,9 @@ func TestAHookThatFailsIsNamedAndTheOtherEndsTheBroker(t *testing.T) {
 			p := start(t, c)
 			if tc.name == "stop hangs" || tc.name == "stop does nothing" {
 				// The bounds are short for the first hook only, which is not going to succeed.
-				p.command.Ready, p.command.Grace = 50*time.Millisecond, 50*time.Millisecond
+				if p.command.Grace = 50 * time.Millisecond; tc.name == "stop hangs" {
+					p.command.Ready = 50 * time.Millisecond
+				}
 				_, err := p.stopInOrder(p.current())
 				if p.command.Ready, p.command.Grace = c.Ready, DefaultGrace; err == nil || !strings.Contains(err.Error(), tc.want) {
 					t.Errorf("got %v, want %q", err, tc.want)

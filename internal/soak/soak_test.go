@@ -196,7 +196,8 @@ func TestADeathIsAFinding(t *testing.T) {
 	}
 }
 
-// proofs say how each defect for soak tests is found. Those with few messages are in make test.
+// proofs say how each defect for soak tests is found. Those of a take-over are in make test:
+// 200 take-overs meet traffic often enough however the clients are scheduled.
 var proofs = map[string]struct {
 	messages int64
 	cause    string
@@ -207,8 +208,8 @@ var proofs = map[string]struct {
 	"rare-reordering":                {45_000, "out-of-order", ""},
 	"rare-corruption":                {15_000, "unknown-message", ""},
 	"rare-group-miss":                {40_000, "shared-lost", ""},
-	"takeover-under-load-loses":      {1500, "lost-message", ledger.TakeOver},
-	"takeover-under-load-duplicates": {1500, "too-many-copies", ledger.TakeOver},
+	"takeover-under-load-loses":      {6000, "lost-message", ledger.TakeOver},
+	"takeover-under-load-duplicates": {6000, "too-many-copies", ledger.TakeOver},
 	"restart-loses-in-flight":        {6000, "lost-message", ledger.Kill},
 }
 
@@ -219,7 +220,7 @@ func TestDefectsAreFoundOnTheirStatementsAlone(t *testing.T) {
 		if ok != (d.Shows == core.Soak) {
 			t.Errorf("%s shows as %s; it has a proof: %v", d.Name, d.Shows, ok)
 		}
-		if !ok || proof.messages > 2000 && os.Getenv("MQTTCHECK_SOAK") == "" {
+		if !ok || proof.fault != ledger.TakeOver && os.Getenv("MQTTCHECK_SOAK") == "" {
 			continue
 		}
 		t.Run(d.Name, func(t *testing.T) {
