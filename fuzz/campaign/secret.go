@@ -22,8 +22,12 @@ func (c *campaign) secrets() []string {
 		list = append(list, c.o.Against.Tokens()...)
 	}
 	for _, l := range []*play.Login{c.o.Login, c.o.AsOther} {
-		if l != nil {
-			list = append(list, l.Password)
+		if l == nil {
+			continue
+		}
+		list = append(list, l.Password)
+		if methods, ok := l.Enhanced.(interface{ Secrets() []string }); ok {
+			list = append(list, methods.Secrets()...)
 		}
 	}
 	return slices.DeleteFunc(list, func(s string) bool { return len(s) < shortest })

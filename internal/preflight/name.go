@@ -46,6 +46,9 @@ func Redact(t probe.Target, text string) string {
 	}
 	for _, m := range t.AuthMethods {
 		secrets = append(secrets, m.Password)
+		for _, step := range m.Steps {
+			secrets = append(secrets, string(step))
+		}
 	}
 	return wire.NewPrivateTrace(wire.Privacy{Secrets: secrets}).Redact(text)
 }
