@@ -94,6 +94,7 @@ type turns struct {
 	c       *campaign
 	purpose purpose
 	since   time.Time     // zero between turns
+	urgent  bool          // it has no budget to keep to
 	used    time.Duration // by the turns before
 }
 
@@ -109,7 +110,7 @@ func (t *turns) take(ctx context.Context) bool {
 		idle(c.searching, held)
 	}
 	if t.since.IsZero() && ctx.Err() == nil {
-		if c.budget(t.purpose) <= 0 {
+		if !t.urgent && c.budget(t.purpose) <= 0 {
 			<-c.searching.Done()
 		}
 		c.gate.lock(t.purpose)

@@ -18,18 +18,23 @@ import (
 // The playings by which a leak is found: a few of each suspect, then several
 // rounds of one that takes more.
 const (
-	fewPlays   = 12
-	sureRounds = 5  // at least, before anything is accused
-	suspected  = 48 // of the latest conversations
+	urgentMemory = 96 << 20
+	fewPlays     = 12
+	sureRounds   = 5  // at least, before anything is accused
+	suspected    = 48 // of the latest conversations
 )
 
 // lookForLeaks looks into the resources that rise, as far as the budget allows.
 func (c *campaign) lookForLeaks(ctx context.Context) {
 	for _, m := range c.usage.rising() {
-		t := &turns{c: c, purpose: measuring}
+		// Memory rises in most brokers for a while. The other resources do not, nor memory so much.
+		t := &turns{c: c, purpose: measuring, urgent: m.key != "memory" || c.usage.growth(m) >= urgentMemory}
 		limited, cancel := context.WithCancel(ctx)
-		// Only the turns count against the budget, and a leak gets no overtime.
+		// Only the turns count against the budget, and only an urgent leak gets overtime.
 		within := func(do func(context.Context) bool) bool {
+			if t.urgent {
+				return t.take(limited) && do(limited) && limited.Err() == nil
+			}
 			if c.budget(measuring) <= 0 || c.searching.Err() != nil && c.o.Duration > 0 && time.Since(c.begun) > c.o.Duration || !t.take(limited) {
 				cancel()
 				return false

@@ -137,6 +137,16 @@ func (r *resources) rises(m metric, stride int) bool {
 	return m.of(r.samples[len(r.samples)-1])-first >= m.least
 }
 
+// growth is by how much a metric has risen over all samples.
+func (r *resources) growth(m metric) int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.samples) == 0 {
+		return 0
+	}
+	return m.of(r.samples[len(r.samples)-1]) - m.of(r.samples[0])
+}
+
 func (r *resources) inVain(m metric) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
