@@ -18,7 +18,7 @@ const (
 )
 
 // budgets are the shares of a campaign for which each purpose may stop the search.
-var budgets = [purposes]float64{minimising: 0.25, measuring: 1.0 / 6}
+var budgets = [purposes]float64{minimising: 0.25, measuring: 0.1}
 
 // gate shares the broker. Test cases and most minimising run side by side, each under its own
 // prefix. Who needs the broker alone cancels them, so that nobody waits for a slow test case.
