@@ -140,7 +140,7 @@ type campaign struct {
 // not begin.
 func Run(ctx context.Context, o Options) (Summary, error) {
 	c, err := begin(ctx, o)
-	defer c.process.Close()
+	defer func() { c.process.Close() }() // begin may fail after it has started the broker
 	if err != nil {
 		return c.summary, err
 	}

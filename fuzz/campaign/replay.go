@@ -73,7 +73,7 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 		}
 	}
 	c, err := begin(ctx, Options{Address: o.Address, Login: o.Login, Start: o.Start, Against: o.Against, AsOther: o.AsOther, Patience: o.Patience, Versions: versions, Workers: 1, timing: o.timing})
-	defer c.process.Close()
+	defer func() { c.process.Close() }() // begin may fail after it has started the broker
 	if err != nil {
 		return r, err
 	}
