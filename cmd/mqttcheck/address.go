@@ -112,7 +112,7 @@ func (c connectionFlags) read(urls []string, env string, further []target.Addres
 		return to, err
 	}
 	to.URL = to.address.URL()
-	listeners := append([]target.Address{to.address}, further...)
+	listeners := slices.Concat([]target.Address{to.address}, further, filedListeners(c.flags))
 	if to.Headers, err = target.Headers(c.headers, listeners...); err != nil {
 		return to, err
 	}

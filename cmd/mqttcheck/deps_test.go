@@ -92,7 +92,7 @@ var arrows = map[string][]string{
 	"internal/target":    {"github.com/youmark/pkcs8", "golang.org/x/text/..."},
 	"internal/version":   {},
 	"internal/setup":     {},
-	"internal/settings":  {"internal/setup", "internal/target", "specs/normative", "go.yaml.in/yaml/v3"},
+	"internal/settings":  {"internal/setup", "internal/target", "specs/normative", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
 
 	// Where the suite and the reference broker meet.
 	"internal/embedded":   {"reference", "specs/probe", "specs/runner"},

@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-var update = flag.Bool("update", false, "write docs/cli.md")
+var update = flag.Bool("update", false, "write docs/cli.md and the schema of target files")
 
 const repository = "../.."
 
@@ -66,14 +66,16 @@ func TestCommandReferenceIsCurrent(t *testing.T) {
 			c.Flags().VisitAll(func(f *pflag.Flag) { page.WriteString(flagRow(f)) })
 		}
 	}
-	path := filepath.Join(repository, "docs", "cli.md")
-	if *update {
-		if err := os.WriteFile(path, page.Bytes(), 0o644); err != nil {
-			t.Fatal(err)
+	for name, text := range map[string][]byte{"cli.md": page.Bytes(), "target-file.schema.json": keysOf(commands).Schema()} {
+		path := filepath.Join(repository, "docs", name)
+		if *update {
+			if err := os.WriteFile(path, text, 0o644); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	if stored, err := os.ReadFile(path); err != nil || !bytes.Equal(stored, page.Bytes()) {
-		t.Errorf("docs/cli.md is not the help (make docs writes it): %v", err)
+		if stored, err := os.ReadFile(path); err != nil || !bytes.Equal(stored, text) {
+			t.Errorf("docs/%s does not follow the flags (make docs writes it): %v", name, err)
+		}
 	}
 }
 

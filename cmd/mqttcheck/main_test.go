@@ -18,7 +18,9 @@ import (
 // command mqttcheck.
 func TestMain(m *testing.M) {
 	if strings.Contains(filepath.Base(os.Args[0]), ".test") {
-		os.Unsetenv("MQTTCHECK_URL") // the developer's; a script may set its own
+		for _, name := range []string{"URL", "CONFIG", "USERNAME", "PASSWORD"} {
+			os.Unsetenv("MQTTCHECK_" + name) // the developer's; a script may set its own
+		}
 	}
 	testscript.Main(m, map[string]func(){"mqttcheck": main})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/message"
@@ -45,6 +46,15 @@ func (a *app) probeCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
+	f.addProbe(flags)
+	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
+	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
+	flags.StringVar(&f.Reports.JSON, "json", "", "write the profile to `FILE` as JSON, or - for stdout")
+	return cmd
+}
+
+// addProbe adds the flags that say where a broker is and how to measure it.
+func (f *runFlags) addProbe(flags *pflag.FlagSet) {
 	f.conn.add(flags)
 	f.addLimits(cmd)
 	f.addNodes(flags)
@@ -52,10 +62,6 @@ func (a *app) probeCommand() *cobra.Command {
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to show: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK, for clusters")
-	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
-	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
-	flags.StringVar(&f.Reports.JSON, "json", "", "write the profile to `FILE` as JSON, or - for stdout")
-	return cmd
 }
 
 // profile is what probe prints.
@@ -72,21 +78,21 @@ type profile struct {
 	Cluster          *clusterProfile   `json:"cluster,omitempty"`
 }
 
-// probe is the command probe.
-func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
-	versions, err := protocol.Parse(f.Versions)
+// measure points f at its broker, and returns the profile and the keys of the versions asked for.
+func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured preflight.Profile, versions []string, err error) {
+	versions, err = protocol.Parse(f.Versions)
 	if err = errors.Join(err, needPaths(cmd), files.Check(f.conn.inputs(), []string{f.Reports.JSON})); err != nil {
-		return exitf(exitUsage, "%w", err)
+		return measured, nil, exitf(exitUsage, "%w", err)
 	}
 	switch {
 	case f.Timeout < 50*time.Millisecond || f.Timeout > time.Minute:
-		return exitf(exitUsage, "--timeout %s: must be between 50ms and 1m", f.Timeout)
+		return measured, nil, exitf(exitUsage, "--timeout %s: must be between 50ms and 1m", f.Timeout)
 	case f.Settle < 0 || f.Settle > time.Minute:
-		return exitf(exitUsage, "--settle %s: must be between 0 and 1m", f.Settle)
+		return measured, nil, exitf(exitUsage, "--settle %s: must be between 0 and 1m", f.Settle)
 	}
 	stop, err := f.aim(urls)
 	if err != nil {
-		return err
+		return measured, nil, err
 	}
 	defer stop()
 	ctx, abort, release := interruptible(cmd.Context())
@@ -100,27 +106,35 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 	own, _ := target.Parse(f.URL) // aim has read it
 	own.Username, own.Password = f.Username, f.Password
 	if t.Nodes, err = target.Nodes(own, f.Nodes); err != nil {
-		return exitf(exitUsage, "%w", err)
+		return measured, nil, exitf(exitUsage, "%w", err)
 	}
 	if t, err = f.manners().Apply(t); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
 	broker, err := a.startBroker(ctx, f.hooks, t, abort)
 	if err != nil {
-		return err
+		return measured, nil, err
 	}
 	defer broker.Close()
 
-	measured, err := preflight.Run(ctx, t, versions)
+	measured, err = preflight.Run(ctx, t, versions)
 	switch {
 	case ctx.Err() != nil:
-		return exitWith(exitInterrupted)
+		return measured, nil, exitWith(exitInterrupted)
 	case errors.Is(err, preflight.ErrNoVersion):
-		return exitf(exitNothing, "%w", err)
+		return measured, nil, exitf(exitNothing, "%w", err)
 	case err != nil:
-		return exitf(exitBroker, "%w", err)
+		return measured, nil, exitf(exitBroker, "%w", err)
 	}
+	return measured, versions, nil
+}
 
+// probe is the command probe.
+func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
+	measured, versions, err := a.measure(cmd, &f, urls)
+	if err != nil {
+		return err
+	}
 	p := profileOf(f.URL, measured, versions)
 	p.Cluster = clusterOf(t.Nodes, measured.Cluster)
 	if f.Reports.JSON != "" {

@@ -72,6 +72,7 @@ func (a *app) commands() []*cobra.Command {
 	return a.withSettings([]*cobra.Command{
 		a.runCommand(),
 		a.probeCommand(),
+		a.initCommand(),
 		a.fuzzCommand(),
 		a.replayCommand(),
 		a.soakCommand(),

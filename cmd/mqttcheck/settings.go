@@ -10,9 +10,11 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/settings"
+	"github.com/mqttcheck/mqttcheck/internal/target"
 )
 
 // settable are the commands that take a target file and environment variables. The keys
@@ -51,9 +53,9 @@ func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
 
 func keysOf(commands []*cobra.Command) settings.Keys {
 	var list []settings.Command
-	for _, cmd := range commands {
-		if slices.Contains(settable, cmd.Name()) {
-			list = append(list, settings.Command{Name: cmd.Name(), Flags: cmd.Flags()})
+	for _, name := range settable {
+		if i := slices.IndexFunc(commands, func(cmd *cobra.Command) bool { return cmd.Name() == name }); i >= 0 {
+			list = append(list, settings.Command{Name: name, Flags: commands[i].Flags()})
 		}
 	}
 	return settings.KeysOf(list)
@@ -69,6 +71,7 @@ func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Key
 		if a.targetFile, err = settings.Load(path, keys); err != nil {
 			return settings.Applied{}, err
 		}
+		_ = cmd.Flags().SetAnnotation(settings.ConfigFlag, listenersNote, a.targetFile.Listeners())
 		layers = append(layers, a.targetFile.Layers(cmd.Name())...)
 	}
 	applied, err := settings.Apply(cmd.Flags(), argumentsOf(cmd, args), layers...)
@@ -81,6 +84,22 @@ func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Key
 		}
 	}
 	return applied, err
+}
+
+// listenersNote annotates --config with the further addresses in its file.
+const listenersNote = "listeners"
+
+// filedListeners returns the further addresses in the target file. Its TLS files and headers
+// may be meant for them, also if the command has no use for these addresses.
+func filedListeners(flags *pflag.FlagSet) (list []target.Address) {
+	if f := flags.Lookup(settings.ConfigFlag); f != nil {
+		for _, url := range f.Annotations[listenersNote] {
+			if address, err := target.Parse(url); err == nil {
+				list = append(list, address)
+			}
+		}
+	}
+	return list
 }
 
 // addressAt returns how many arguments of a command stand before its address.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
@@ -64,14 +63,7 @@ func (o Profile) contradicts(variant setup.Variant, url string, v protocol.Versi
 	case variant.Name == setup.MaxQoS0 && state(probe.QoS1) == probe.Broken, variant.Name == setup.MaxQoS1 && state(probe.QoS2) == probe.Broken:
 		return "" // it has the limit, and a check shows that it does not announce it
 	}
-	text, announced := o.Announced[variant.Property]
-	switch value, _ := strconv.ParseUint(text, 10, 32); {
-	case !announced && variant.Name != setup.NoAliases:
-		return "has no " + variant.Property + " in its CONNACK"
-	case value < variant.Least || value > variant.Most:
-		return fmt.Sprintf("announces %s %d", variant.Property, value)
-	}
-	return ""
+	return variant.Contradiction(o.Announced)
 }
 
 // Admits tells whether the broker accepts the target's login.

@@ -84,6 +84,25 @@ func (f *File) Layers(command string) []Layer {
 	return []Layer{f.sections[command], shared}
 }
 
+// Listeners returns the URLs of also and of the variants, as far as they can be read.
+func (f *File) Listeners() (urls []string) {
+	var values []Value
+	for _, s := range slices.Concat(f.top, f.sections[f.keys.first()]) {
+		if s.key.Name == "also" {
+			values = append(values, s.values...)
+		}
+	}
+	for _, v := range f.Variants {
+		values = append(values, v.URL)
+	}
+	for _, v := range values {
+		if url, err := v.Read(); err == nil {
+			urls = append(urls, url)
+		}
+	}
+	return urls
+}
+
 func parse(path string, data []byte, keys Keys) (*File, error) {
 	var document, second yaml.Node
 	decoder := yaml.NewDecoder(bytes.NewReader(data))

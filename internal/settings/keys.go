@@ -24,7 +24,7 @@ const (
 	Text     Kind = "text"
 	Path     Kind = "path"    // relative to the target file
 	Shell    Kind = "command" // runs in the folder of the target file
-	Bool     Kind = "true or false"
+	Bool     Kind = "boolean"
 	Integer  Kind = "integer"
 	Number   Kind = "number"
 	Duration Kind = "duration"

@@ -5,6 +5,7 @@ package setup
 import (
 	"fmt"
 	"slices"
+	"strconv"
 )
 
 // Variant is a configuration of the broker that some checks need.
@@ -53,6 +54,19 @@ var Variants = []Variant{
 
 func announcing(name, property string, value uint64) Variant {
 	return Variant{name, fmt.Sprintf("announces %s %d", property, value), property, value, value}
+}
+
+// Contradiction says how the properties of a CONNACK, by their names, contradict a variant
+// that has a Property. It continues "the variant NAME", and is empty if they do not.
+func (v Variant) Contradiction(announced map[string]string) string {
+	text, given := announced[v.Property]
+	switch value, _ := strconv.ParseUint(text, 10, 32); {
+	case !given && v.Name != NoAliases:
+		return "has no " + v.Property + " in its CONNACK"
+	case value < v.Least || value > v.Most:
+		return fmt.Sprintf("announces %s %d", v.Property, value)
+	}
+	return ""
 }
 
 // VariantNames returns the names of the Variants.
