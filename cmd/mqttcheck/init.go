@@ -75,7 +75,7 @@ func (a *app) initCommand() *cobra.Command {
 	flags.StringVarP(&out, "out", "o", "mqttcheck.yaml", "write the target file to `FILE`, or - for stdout")
 	flags.StringVar(&out, settings.ConfigFlag, "mqttcheck.yaml", "the same as --out `FILE`")
 	flags.BoolVar(&schema, "schema", false, "only print the JSON Schema of target files, for an editor")
-	f.addProbe(flags)
+	f.addProbe(cmd)
 	return cmd
 }
 

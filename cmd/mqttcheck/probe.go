@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/message"
@@ -46,7 +45,7 @@ func (a *app) probeCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	f.addProbe(flags)
+	f.addProbe(cmd)
 	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
 	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
 	flags.StringVar(&f.Reports.JSON, "json", "", "write the profile to `FILE` as JSON, or - for stdout")
@@ -54,7 +53,8 @@ func (a *app) probeCommand() *cobra.Command {
 }
 
 // addProbe adds the flags that say where a broker is and how to measure it.
-func (f *runFlags) addProbe(flags *pflag.FlagSet) {
+func (f *runFlags) addProbe(cmd *cobra.Command) {
+	flags := cmd.Flags()
 	f.conn.add(flags)
 	f.addLimits(cmd)
 	f.addNodes(flags)
@@ -108,8 +108,9 @@ func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured 
 	if t.Nodes, err = target.Nodes(own, f.Nodes); err != nil {
 		return measured, nil, exitf(exitUsage, "%w", err)
 	}
+	f.Nodes = t.Nodes
 	if t, err = f.manners().Apply(t); err != nil {
-		return exitf(exitUsage, "%w", err)
+		return measured, nil, exitf(exitUsage, "%w", err)
 	}
 	broker, err := a.startBroker(ctx, f.hooks, t, abort)
 	if err != nil {
@@ -136,7 +137,7 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 		return err
 	}
 	p := profileOf(f.URL, measured, versions)
-	p.Cluster = clusterOf(t.Nodes, measured.Cluster)
+	p.Cluster = clusterOf(f.Nodes, measured.Cluster)
 	if f.Reports.JSON != "" {
 		err = a.writeJSON(f.Reports.JSON, p)
 	}
