@@ -106,7 +106,11 @@ func measureUsers(ctx context.Context, t *probe.Target, versions []string, show 
 	latest := slices.Max(versions)
 	if at, usable := variantOf(*t, setup.Users, latest); usable {
 		version, users := protocol.Of(latest).Wire, *t.Users
-		for len(users.DeniedPublish) > 0 && preflight.Forwards(ctx, at, version, users.DeniedPublish[0]) {
+		// The checks leave out a topic that the run may not use, and so does the measurement.
+		usable := func(topic string) bool {
+			return strings.HasPrefix(topic, at.TopicPrefix) && (!at.Rules.Safe || strings.HasPrefix(topic, at.TopicRoot()))
+		}
+		for len(users.DeniedPublish) > 0 && usable(users.DeniedPublish[0]) && preflight.Forwards(ctx, at, version, users.DeniedPublish[0]) {
 			drop("denied-publish", fmt.Sprintf("the broker accepts and forwards the user's message on %q", users.DeniedPublish[0]))
 			users.DeniedPublish = users.DeniedPublish[1:]
 		}
