@@ -33,6 +33,12 @@ import (
 // for Address, and Grace the wait between SIGTERM and SIGKILL.
 type Command = proc.Command
 
+// Listener is an address of a Command, and ListenerState what a try of it has shown.
+type (
+	Listener      = proc.Listener
+	ListenerState = proc.State
+)
+
 // Options of a campaign.
 type Options struct {
 	Address wire.Address

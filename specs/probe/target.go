@@ -111,6 +111,16 @@ type Target struct {
 	Alive func() error `json:"-"`
 }
 
+// The types of Target.Rules and Target.Permits, which only package runner has a use for.
+type (
+	Rules       = guard.Rules
+	Service     = guard.Service
+	OwnNames    = guard.Own
+	Permits     = permit.Pool
+	PermitSize  = permit.Size
+	PermitShare = permit.Share
+)
+
 // Users is what a broker with users was set up with.
 type Users struct {
 	Username        string   `json:"username"`

@@ -47,7 +47,7 @@ const sentence = `[^\t]+ [^\t]+`
 func TestDefectNamesAreKept(t *testing.T) {
 	const key = `v(311|5)/[^\s,]+`
 	var names []string
-	for _, row := range table(t, "--list-defects", `[a-z0-9-]+`, key+"(,"+key+")*", sentence, "run|warn|hook|deep|fuzz|incident|rare") {
+	for _, row := range table(t, "--list-defects", `[a-z0-9-]+`, key+"(,"+key+")*", sentence, "run|warn|hook|deep|fuzz|incident|rare|soak") {
 		names = append(names, row[0])
 	}
 	keeps(t, "defects.txt", names)
