@@ -73,6 +73,9 @@ func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Key
 		}
 		_ = cmd.Flags().SetAnnotation(settings.ConfigFlag, listenersNote, a.targetFile.Listeners())
 		layers = append(layers, a.targetFile.Layers(cmd.Name())...)
+		if ignored := a.targetFile.Ignored(cmd.Name(), "preset", "max-connections", "connect-rate", "reconnect-gap"); len(ignored) > 0 {
+			fmt.Fprintf(a.stderr, "mqttcheck: %s does not keep to %s of %s\n", cmd.Name(), strings.Join(ignored, ", "), path)
+		}
 	}
 	applied, err := settings.Apply(cmd.Flags(), argumentsOf(cmd, args), layers...)
 	if err != nil || path == "" {
@@ -80,7 +83,7 @@ func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Key
 	}
 	for _, name := range []string{"json", "junit", "html", "markdown", "write-baseline"} {
 		if f := cmd.Flags().Lookup(name); f != nil && err == nil {
-			err = files.Check([]string{path}, []string{f.Value.String()})
+			err = files.Check(a.targetFile.Inputs, []string{f.Value.String()})
 		}
 	}
 	return applied, err

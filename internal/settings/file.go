@@ -18,6 +18,8 @@ import (
 
 // File is a target file.
 type File struct {
+	// Inputs are the file itself and those that it takes values from.
+	Inputs      []string
 	Variants    []Variant
 	AuthMethods []AuthMethod
 
@@ -84,6 +86,13 @@ func (f *File) Layers(command string) []Layer {
 	return []Layer{f.sections[command], shared}
 }
 
+// Ignored returns those of some keys that the top level has and a command does not take.
+func (f *File) Ignored(command string, names ...string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return f.keys.Shares(command, name) || !slices.ContainsFunc(f.top, func(s setting) bool { return s.key.Name == name })
+	})
+}
+
 // Listeners returns the URLs of also and of the variants, as far as they can be read.
 func (f *File) Listeners() (urls []string) {
 	var values []Value
@@ -111,7 +120,8 @@ func parse(path string, data []byte, keys Keys) (*File, error) {
 	} else if err != nil {
 		return nil, syntaxError(path, err)
 	}
-	r := reader{path: path, dir: filepath.Dir(path)}
+	f := &File{keys: keys, sections: map[string]Layer{}, Inputs: []string{path}}
+	r := reader{path: path, dir: filepath.Dir(path), files: &f.Inputs}
 	if err := decoder.Decode(&second); err == nil {
 		return nil, r.errorf(&second, "a second YAML document begins: a target file has one")
 	} else if !errors.Is(err, io.EOF) {
@@ -120,7 +130,6 @@ func parse(path string, data []byte, keys Keys) (*File, error) {
 	if isNull(document.Content[0]) {
 		return nil, fmt.Errorf("%s is empty: mqttcheck init writes a target file", path)
 	}
-	f := &File{keys: keys, sections: map[string]Layer{}}
 	return f, r.each(document.Content[0], "a target file", func(name, value *yaml.Node) (err error) {
 		switch {
 		case name.Value == variantsKey:

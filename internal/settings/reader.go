@@ -13,7 +13,10 @@ import (
 )
 
 // reader turns the nodes of one YAML file into settings.
-type reader struct{ path, dir string }
+type reader struct {
+	path, dir string
+	files     *[]string // that values stand in
+}
 
 func (r reader) where(n *yaml.Node) string { return fmt.Sprintf("%s:%d", r.path, n.Line) }
 
@@ -87,6 +90,7 @@ func (r reader) value(key Key, node *yaml.Node) (Value, error) {
 				v.variable = source
 			case "file":
 				v.file = source
+				*r.files = append(*r.files, within(r.dir, source))
 			}
 		}
 		if v.variable == "" && v.file == "" {

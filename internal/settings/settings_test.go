@@ -146,7 +146,7 @@ var invalid = []struct {
 	{"# nothing", `t.yaml is empty`, true},
 	{"url: http://u:hunter2@a", `t.yaml:1: url is wrong: http://***@a: the scheme`, true},
 	{"password: {env: MQTTCHECK_UNSET}", `t.yaml:1: the environment variable MQTTCHECK_UNSET is not set`, true},
-	{"password: {file: absent}", `t.yaml:1: cannot read absent`, true},
+	{"password: {file: absent}", `t.yaml:1: the file absent: no such file`, true},
 }
 
 func TestErrorsNameTheLineAndNoSecret(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/target"
 )
 
 // Value is a text of a target file. One that stands in a variable or another file is
@@ -31,12 +33,10 @@ func (v Value) Read() (string, error) {
 			return "", fmt.Errorf("%s: the environment variable %s is not set", v.where, v.variable)
 		}
 	case v.file != "":
-		data, err := readFile(within(v.dir, v.file))
-		if err != nil {
+		var err error
+		if text, err = target.ReadSecret("the file", within(v.dir, v.file)); err != nil {
 			return "", fmt.Errorf("%s: %w", v.where, err)
 		}
-		text = strings.TrimPrefix(string(data), "\uFEFF")
-		text = strings.TrimSuffix(strings.TrimSuffix(text, "\n"), "\r")
 	}
 	switch {
 	case text == "":
@@ -64,7 +64,7 @@ func runIn(dir, line string) (string, error) {
 	return "cd '" + strings.ReplaceAll(dir, "'", `'\''`) + "' || exit; " + line, err
 }
 
-// maxFile is far more than a target file or a secret needs.
+// maxFile is far more than a target file needs.
 const maxFile = 1 << 20
 
 func readFile(path string) ([]byte, error) {
