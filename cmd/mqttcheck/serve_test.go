@@ -115,7 +115,7 @@ func connects(t *testing.T, address string) {
 func TestListsOfServe(t *testing.T) {
 	var out bytes.Buffer
 	printDefects(&out)
-	defect := regexp.MustCompile(`^[a-z0-9-]+\t[^\t ]+\t[^\t]+\.\t(run|warn|hook|deep|fuzz|incident|rare)$`)
+	defect := regexp.MustCompile(`^[a-z0-9-]+\t[^\t ]+\t[^\t]+\.\t(run|warn|hook|deep|fuzz|incident|rare|soak)$`)
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
 	if n := len(lines) - strings.Count(out.String(), "\tFormer name of "); n != len(core.CurrentDefects()) {
 		t.Errorf("%d lines for %d defects", n, len(core.CurrentDefects()))
