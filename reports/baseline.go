@@ -154,8 +154,23 @@ func (r *Result) compareFindings(lines []Known, whole bool) {
 				r.Findings[i].KnownReason = cmp.Or(f.KnownReason, k.Reason)
 			}
 		}
+		if recurred && k.Check != "" {
+			r.acceptCulprit(k)
+		}
 		if whole && !recurred {
 			r.Baseline.Fixed = append(r.Baseline.Fixed, k.String())
+		}
+	}
+}
+
+// acceptCulprit accepts the failures of the check that a line on an incident names. Whether the
+// check sees the harm before the run ends it is a matter of chance.
+func (r *Result) acceptCulprit(k Known) {
+	for _, s := range r.Statements {
+		for i, c := range s.Checks {
+			if c.ID == k.Check && c.Verdict == Fail {
+				s.Checks[i].acceptFor(k)
+			}
 		}
 	}
 }
