@@ -56,10 +56,21 @@ var resultShape = func() shape {
 		"target":       {fields: map[string]shape{"also": other, "nodes": other}},
 		"broker":       {fields: map[string]shape{"announced": other, "offered": other, "features": other}},
 		"summary":      {fields: map[string]shape{"byLevel": other, "bySection": other}},
-		"campaign":     {fields: map[string]shape{"facts": other, "notes": other, "unseen": other, "timeline": other, "tables": {other.quota, map[string]shape{"rows": other}}}},
+		"campaign":     {fields: map[string]shape{"facts": other, "notes": other, "unseen": other, "timeline": other, "tables": {other.quota, map[string]shape{"rows": {other.quota, map[string]shape{element: other}}}}}},
 		"baseline":     {fields: map[string]shape{"fixed": other}},
 	}}
 }()
+
+// element is the field of a shape that stands for the elements of a list of lists.
+const element = "[]"
+
+// ofElement returns the shape of each element of a list.
+func (s shape) ofElement() shape {
+	if list, nested := s.fields[element]; nested {
+		return list
+	}
+	return shape{fields: s.fields}
+}
 
 // field finds a field as encoding/json does, in any case.
 func (s shape) field(name string) shape {
@@ -106,7 +117,7 @@ func (c *counter) value(s shape) bool {
 				c.exceeded = s.quota
 				return false
 			}
-			inner.fields = s.fields
+			inner = s.ofElement()
 		}
 		if open == '{' {
 			token, err := c.dec.Token()

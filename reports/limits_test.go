@@ -66,7 +66,7 @@ func TestEveryListHasAQuota(t *testing.T) {
 			if s.quota == nil {
 				t.Errorf("%s has no quota in resultShape", path)
 			}
-			walk(path, typ.Elem(), shape{fields: s.fields})
+			walk(path, typ.Elem(), s.ofElement())
 		case reflect.Struct:
 			for _, f := range reflect.VisibleFields(typ) {
 				if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" {
