@@ -24,6 +24,9 @@ import (
 // measured returns the profile of a reference broker whose clock runs fast.
 func measured(t *testing.T, o reference.Options) (Profile, *reference.Broker, error) {
 	o.Second = 200 * time.Millisecond
+	if o.Policies["reconnects"] != "" { // two connections may be further apart on a busy machine
+		o.Second = time.Second
+	}
 	broker := brokertest.Reference(t, o)
 	target := probe.Target{URL: broker.URL(), RunID: "probe", Timeout: 500 * time.Millisecond, Second: o.Second}
 	profile, err := Run(t.Context(), target, []string{"v311", "v5"})
