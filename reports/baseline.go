@@ -163,12 +163,12 @@ func (r *Result) compareFindings(lines []Known, whole bool) {
 	}
 }
 
-// acceptCulprit accepts the failures of the check that a line on an incident names. Whether the
+// acceptCulprit accepts what came of the check that a line on an incident names. Whether the
 // check sees the harm before the run ends it is a matter of chance.
 func (r *Result) acceptCulprit(k Known) {
 	for _, s := range r.Statements {
 		for i, c := range s.Checks {
-			if c.ID == k.Check && c.Verdict == Fail {
+			if c.ID == k.Check && (c.Verdict == Fail || c.Verdict == Inconclusive) {
 				s.Checks[i].acceptFor(k)
 			}
 		}

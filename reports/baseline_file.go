@@ -231,6 +231,9 @@ func CheckBaseline(known []Known, cites map[string][]string) (warnings []string)
 	return warnings
 }
 
+// harmToOthers are the statements that any check with a bystander can find violated.
+var harmToOthers = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-sessions-unharmed"}
+
 // problem says why the entry matches no check, or returns "".
 func (k Known) problem(cites map[string][]string) string {
 	const remedy = "correct or remove the line, or write the baseline again with --write-baseline"
@@ -245,7 +248,7 @@ func (k Known) problem(cites map[string][]string) string {
 	switch {
 	case !exists:
 		return fmt.Sprintf("%s has no check %q: %s", Visible(k.Statement), Visible(clip(k.Check, maxKeyBytes)), remedy)
-	case !slices.Contains(keys, k.Statement) && !slices.Contains(acceptable, k.Statement):
+	case !slices.Contains(slices.Concat(keys, acceptable, harmToOthers), k.Statement):
 		return fmt.Sprintf("the check %s does not cite %s: %s", Visible(id), Visible(k.Statement), remedy)
 	}
 	return ""

@@ -127,3 +127,19 @@ func TestWithBaselineIsAsIfTheRunHadIt(t *testing.T) {
 		}
 	}
 }
+
+func TestALineOnAnIncidentAcceptsItsCheckAlone(t *testing.T) {
+	const culprit, other = "v5/4.8.2/invalid-shared-filter/no-filter", "v5/3.12.4/pingresp"
+	for _, v := range []Verdict{Fail, Inconclusive} {
+		r := Result{
+			Findings:   []Finding{{Kind: string(StoppedRouting), Checks: []string{culprit}}},
+			Statements: []Statement{{ID: "v5/MQTT-4.8.2-2", Checks: []Check{{ID: culprit, Verdict: v}, {ID: other, Verdict: v}}}},
+		}
+
+		r.compareWith("file", []Known{{Verdict: Fail, Statement: string(StoppedRouting), Check: culprit}})
+
+		if checks := r.Statements[0].Checks; !checks[0].Known || checks[1].Known {
+			t.Errorf("%s: the culprit is known: %t, another check: %t", v, checks[0].Known, checks[1].Known)
+		}
+	}
+}
