@@ -86,6 +86,7 @@ type Received struct {
 	Event EventID
 
 	padded bool // a Variable Byte Integer is longer than need be
+	twin   bool // the tester has sent another message with its payload
 	secret bool // the trace has masked a secret in it
 }
 

@@ -15,10 +15,11 @@ type ownership struct {
 	marks    []string        // in lower case; without any every message is the run's own
 	topics   map[string]bool // Topic Names and Topic Filters that were sent
 	payloads map[string]bool // that were sent, and whether with RETAIN
+	repeated map[string]bool // payloads that were sent more than once
 }
 
 func newOwnership(marks []string) ownership {
-	o := ownership{topics: map[string]bool{}, payloads: map[string]bool{}}
+	o := ownership{topics: map[string]bool{}, payloads: map[string]bool{}, repeated: map[string]bool{}}
 	for _, mark := range marks {
 		o.marks = append(o.marks, strings.ToLower(mark))
 	}
@@ -28,6 +29,9 @@ func newOwnership(marks []string) ownership {
 // published takes note of a message or will that was sent.
 func (o ownership) published(topic, payload string, retain bool) {
 	o.topics[topic] = true
+	if _, sent := o.payloads[payload]; sent {
+		o.repeated[payload] = true
+	}
 	o.payloads[payload] = o.payloads[payload] || retain
 }
 

@@ -118,7 +118,7 @@ func (c *Conn) readPacket(in *bufio.Reader) error {
 		return errFlood
 	}
 	r.Seq = len(c.history) + 1
-	r.Again = c.checker.repeats(r)
+	r.Again, r.twin = c.checker.repeats(r), c.trace != nil && c.trace.redactor.sentTwice(r.Packet)
 	c.checker.received(r)
 	c.trace.step(Step{Kind: StepReceived, Conn: c.index, Event: r.Event, Packet: r})
 	c.history = append(c.history, r)

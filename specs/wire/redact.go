@@ -55,6 +55,14 @@ func (d *redactor) sent(raw []byte, v Version) []byte {
 	}
 }
 
+// sentTwice tells whether the payload of a PUBLISH is that of several that the tester has sent.
+func (d *redactor) sentTwice(packet Packet) bool {
+	p, ok := packet.(Publish)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return ok && d.own.repeated[p.Payload]
+}
+
 // learn takes note of what the broker may send back.
 func (d *redactor) learn(p Packet) {
 	switch p := p.(type) {
