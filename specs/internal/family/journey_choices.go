@@ -254,7 +254,14 @@ func receivers() []choice[journey] {
 func ownMessages() []choice[journey] {
 	return []choice[journey]{choose("origin version", "own", "the subscriber publishes it itself", func(j *journey) {
 		j.origin = func(t *travel) { t.publish(t.subscriber, t.messages) }
-	})}
+	}), choose("origin version", "own-alias", "the subscriber publishes it itself with a Topic Alias", func(j *journey) {
+		j.origin = func(t *travel) {
+			publisher := t.sender
+			t.sender = t.subscriber
+			aliased(false)(t)
+			t.sender = publisher
+		}
+	}).v5().with(probe.TopicAliases)}
 }
 
 func liveSessions() []choice[journey] {

@@ -242,15 +242,17 @@ func keptAlive() generator {
 	delivered := func(qos byte) func(*play, *pair, int) {
 		return func(p *play, c *pair, _ int) { c.other.publish(p.message("a", qos)) }
 	}
+	timeOut := func(c *client) {
+		if !c.closed(2 * seconds * c.p.target.Second) {
+			c.p.stop(unsupported, "the broker has not closed the silent connection yet")
+		}
+	}
 	silent := func(id, words string, qos byte, retain bool, options ...option) choice[script] {
 		return playing(id, "a silent client has "+words, func(p *play) {
 			will := p.message("will", qos)
 			will.Retain = retain
 			p.connect("watcher").subscribe(p.filter("will", qos))
-			owner := p.attempt("owner", append(slices.Clip(options), keepAlive(1), withWill(will))...)
-			if !owner.closed(2 * seconds * p.target.Second) {
-				p.stop(unsupported, "the broker has not closed the silent connection yet")
-			}
+			timeOut(p.attempt("owner", append(slices.Clip(options), keepAlive(1), withWill(will))...))
 			p.settle()
 			p.connect("newcomer").subscribe(p.filter("will", qos))
 		}).with(probe.Wills)
@@ -266,5 +268,13 @@ func keptAlive() generator {
 		by("pubrec", "PUBREC and PUBCOMP", delivered(2)).with(probe.QoS2),
 		silent("will-retained", "a will with Will Retain 1", 1, true).with(probe.Retain),
 		silent("will-qos2", "a will at QoS 2 and a persistent Session", 2, false, persistent).with(probe.QoS2, probe.Sessions),
+		playing("session", "a silent client resumes its Session", func(p *play) {
+			c := pair{p.attempt("subscriber", persistent, keepAlive(1)), p.connect("publisher")}
+			c.client.subscribe(p.filter("a", 1))
+			timeOut(c.client)
+			c.other.publish(p.message("a", 1))
+			p.settle()
+			c.reconnect(nil, persistent)
+		}).with(probe.Sessions),
 	})
 }
