@@ -209,7 +209,12 @@ func filterCounts() (list []row) {
 			c.publish(some...)
 		}).about(both("MQTT-3.10.4-6")))
 	}
-	return list
+	return append(list, newRow("unsubscribe.repeated", "", "an UNSUBSCRIBE with the same Topic Filter twice", func(p *play) {
+		c := p.connect("client")
+		c.subscribe(p.filter("a", 1), p.filter("b", 1))
+		c.unsubscribe(p.topic("a"), p.topic("b"), p.topic("a"))
+		c.publish(p.message("a", 1), p.message("b", 1))
+	}).about(both("MQTT-3.10.4-6")))
 }
 
 // around returns the numbers within a distance of some others.
