@@ -89,6 +89,11 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 	own := func(k Known) bool { return !k.ofCampaign() }
 	if c := r.Campaign; c != nil {
 		own = func(k Known) bool { return k.Statement == c.Kind }
+		var suspected []Known
+		for _, key := range c.Suspected {
+			suspected = append(suspected, Known{Verdict: Fail, Statement: oneLine(c.Kind), Check: oneLine(key)})
+		}
+		writeAll("Seen and not confirmed: these entries accept nothing, but a rare finding of their rule is only a warning", suspected)
 		writeAll("Not met by the last campaign", entriesIn(strings.NewReader(strings.Join(c.Unseen, "\n"))))
 	}
 	writeAll("Of other commands", slices.DeleteFunc(former, own))

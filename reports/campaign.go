@@ -17,6 +17,8 @@ type Campaign struct {
 	Tables []Table  `json:"tables,omitempty"` // further figures, which only the page shows
 	Unseen []string `json:"unseen,omitempty"` // its entries in the baseline that it did not meet, with their reasons
 
+	Suspected []string `json:"suspected,omitempty"` // keys of what it saw and could not confirm, for the baseline
+
 	Timeline []Interval `json:"timeline,omitempty"` // of a soak test: its rate and its faults
 }
 

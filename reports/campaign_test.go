@@ -83,3 +83,18 @@ func TestRewritingKeepsWhatACampaignHasNotMet(t *testing.T) {
 		t.Errorf("an interrupted campaign: %v", err)
 	}
 }
+
+func TestASymptomFailsOnlyIfStrict(t *testing.T) {
+	const summary = `{"summary": {"suspected": ["model-shared-lost/v5+suspected"], "findings": [{"oracle": "model", "key": "no-local",
+		"id": "model-no-local/v5+resubscribe", "statement": "v5/MQTT-3.8.3-3", "symptomOf": "model-lost-message/v5+resubscribe"}]}}`
+	for strict, want := range map[bool]int{false: 0, true: 1} {
+		r, err := FuzzResult(RunInfo{Strict: strict}, []byte(summary))
+		if err != nil || r.ExitCode() != want {
+			t.Errorf("strict %v: exit code %d, %v", strict, r.ExitCode(), err)
+		}
+		if written := string(render(t, r, WriteBaseline)); !strings.Contains(written, "\nfail fuzz model-shared-lost/v5+suspected\n") ||
+			strings.Contains(written, "model-no-local") != strict {
+			t.Errorf("strict %v:\n%s", strict, written)
+		}
+	}
+}

@@ -31,14 +31,14 @@ type fuzzSummary struct {
 		Version, State, Packet, Validity string
 		Times                            int
 	}
-	Profile, Notes []string
-	Ended          string
+	Profile, Notes, Suspected []string
+	Ended                     string
 }
 
 type fuzzFinding struct {
 	Oracle, Key, About, Seed, File       string
 	Statement, Cause, Expected, Observed string
-	ID, Recurs, Output                   string
+	ID, Recurs, Output, SymptomOf        string
 	Packets, Times, Avoided              int
 	Minimised, Known, Intermittent       bool
 	Trace                                []Event
@@ -71,13 +71,14 @@ func FuzzResult(info RunInfo, summary []byte) (Result, error) {
 	for _, f := range s.Findings {
 		f.Times = cmp.Or(f.Times, s.Seen[f.Oracle+"-"+f.Key])
 		fault := f.fault()
+		fault.Warning = fault.Warning && !info.Strict
 		if f.File != "" {
 			fault.Command = shellJoin(append([]string{"mqttcheck", "replay", f.File, MaskURL(file.Broker)}, flags...))
 		}
 		faults = append(faults, fault)
 	}
 	c := Campaign{
-		Kind: "fuzz", Done: plural(s.Conversations, "test case", "test cases"), Facts: file.facts(), Notes: s.Notes,
+		Kind: "fuzz", Done: plural(s.Conversations, "test case", "test cases"), Facts: file.facts(), Notes: s.Notes, Suspected: s.Suspected,
 		Tables: []Table{s.coverage(), s.answers()},
 	}
 	return BuildCampaign(info, c, faults), nil
@@ -88,6 +89,7 @@ func replayFlags(args []string) (flags []string) {
 	for i := 0; i < len(args); i++ {
 		name, _, assigned := strings.Cut(args[i], "=")
 		switch {
+		case name == "--strict": // replay has no warnings
 		case name == "--allow-remote" || slices.Contains(keptSwitches, name):
 			flags = append(flags, args[i])
 		case name != "--against" && !valueFlags[name].keep:
@@ -118,7 +120,7 @@ func (f fuzzFinding) fault() Fault {
 	name := f.Oracle + "-" + f.Key
 	fault := Fault{
 		Keys: strings.Fields(f.ID), Statement: f.Statement, Cause: f.Cause, Expected: f.Expected, Observed: cmp.Or(f.Observed, f.About),
-		Warning: f.Intermittent, Trace: f.Trace, Output: f.Output,
+		Warning: f.Intermittent || f.SymptomOf != "", Trace: f.Trace, Output: f.Output,
 	}
 	if len(fault.Keys) == 0 {
 		fault.Keys = []string{name}
@@ -138,6 +140,9 @@ func (f fuzzFinding) fault() Fault {
 	}
 	if f.Known {
 		return fault
+	}
+	if f.SymptomOf != "" {
+		fact("Probably", "a rare symptom of "+f.SymptomOf+", which the baseline has")
 	}
 	script := plural(f.Packets, "packet", "packets") + ", minimised"
 	if !f.Minimised {

@@ -42,12 +42,14 @@ func summaryPath(dir string) string {
 type fuzzReports struct {
 	baseline, writeBaseline     string
 	json, junit, html, markdown string
+	strict                      bool
 	display                     displayFlags
 }
 
 func (r *fuzzReports) add(flags *pflag.FlagSet) {
 	flags.StringVar(&r.baseline, "baseline", "", "fail only on findings that are not listed in `FILE`")
 	flags.StringVar(&r.writeBaseline, "write-baseline", "", "write the findings and those of --baseline to `FILE`; the reasons in it are kept")
+	flags.BoolVar(&r.strict, "strict", false, "count warnings as failures, such as a rare symptom of a known finding")
 	flags.StringVar(&r.json, "json", "", "write the summary to `FILE` as JSON, or - for stdout")
 	flags.StringVar(&r.junit, "junit", "", "write a JUnit report to `FILE`")
 	flags.StringVar(&r.html, "html", "", "write an HTML report to `FILE`")
@@ -86,6 +88,7 @@ func (r fuzzReports) write(cmd *cobra.Command, info reports.RunInfo, file fuzzFi
 	if err != nil {
 		return reports.Result{}, err
 	}
+	info.Strict = r.strict
 	result, err := reports.FuzzResult(info, summary)
 	if err != nil {
 		return result, err

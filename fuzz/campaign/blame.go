@@ -102,7 +102,7 @@ func (h *hunt) learn(r *record, suspects []generate.Case) {
 	if trigger := trait.Of(k.Script).LastBreach(); ok && len(trigger) > 0 {
 		h.c.mu.Lock()
 		defer h.c.mu.Unlock()
-		if now := (key{h.harm.key.rule, trigger}); !slices.ContainsFunc(r.keys, func(old key) bool { return len(old.traits) > 0 && old.covers(now) }) {
+		if now := (key{rule: h.harm.key.rule, traits: trigger}); !slices.ContainsFunc(r.keys, func(old key) bool { return len(old.traits) > 0 && old.covers(now) }) {
 			r.keys = append(r.keys, now)
 		}
 	}
@@ -123,7 +123,7 @@ func (h *hunt) blame(suspects []generate.Case) {
 		} else if tidied { // which connects again after every test case
 			traits = slices.DeleteFunc(traits, func(t string) bool { return t == "reconnect" })
 		}
-		return key{h.harm.key.rule, traits}
+		return key{rule: h.harm.key.rule, traits: traits}
 	}
 	// Until the trigger is known, the search leaves out the likeliest.
 	guess := func(s script.Script) key {

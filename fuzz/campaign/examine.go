@@ -36,6 +36,7 @@ type family struct {
 	reported int
 	unique   *sighting // a wrong packet that did not recur
 	doubt    string    // why a sighting was not reported
+	left     []key     // of the sightings that there was no time to confirm
 	rule     string
 }
 
@@ -109,6 +110,9 @@ func (c *campaign) examineAll(f *family) {
 		c.mu.Lock()
 		// After the search, what has not recurred is not given one more chance after another.
 		if f.busy = len(f.queue) > 0 && (failed == 0 || c.searching.Err() == nil || f.reported == 0 && failed < 3); !f.busy {
+			for _, s := range f.queue {
+				f.left = append(f.left, s.key)
+			}
 			f.queue = nil
 			c.mu.Unlock()
 			return
@@ -137,7 +141,7 @@ func (c *campaign) examine(ctx context.Context, s sighting, f *family) bool {
 	doubt := func(ctx context.Context) bool {
 		f.doubt = "not reported, since it did not recur when the test case was repeated: "
 		if ctx.Err() != nil {
-			f.doubt = "not reported, since there was no time to confirm it: "
+			f.doubt, f.left = "not reported, since there was no time to confirm it: ", append(f.left, s.key)
 		}
 		f.doubt += s.f.Key + ": " + c.text(s, s.f.Text)
 		return false
@@ -158,15 +162,39 @@ func (c *campaign) examine(ctx context.Context, s sighting, f *family) bool {
 	} else {
 		return doubt(ctx)
 	}
-	c.mu.Lock()
-	first := c.relative(small.key) == nil
-	c.mu.Unlock()
-	// The traits of a script that is not minimal are there by chance.
-	if f.reported++; first && file.Minimised != finding.Fully || f.reported > mostVariants {
-		small.key.traits = nil
+	if c.counted(small) {
+		return true
+	}
+	if file.Minimised != finding.Fully {
+		small.key = c.partlyKey(small.key, f)
+	}
+	if f.reported++; f.reported > mostVariants {
+		small.key = key{rule: small.key.rule}
 	}
 	c.report(small, file)
 	return true
+}
+
+// partlyKey returns the key of a script that is not minimal. Of its traits it keeps those that
+// the other such scripts and the sightings in the queue have too: the rest are there by chance.
+func (c *campaign) partlyKey(k key, f *family) key {
+	if strings.HasPrefix(k.rule, oracle.Format+"-") { // its rule is exact
+		return key{rule: k.rule}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, s := range f.queue {
+		if c.recordOf(s.key) == nil {
+			k = k.common(s.key)
+		}
+	}
+	for _, r := range c.records {
+		if !r.found.Known && r.keys[0].partly {
+			k = k.common(r.keys[0])
+		}
+	}
+	k.partly = len(k.traits) > 0
+	return k
 }
 
 // confirm minimises and verifies a sighting in which something did not come. Meanwhile it tries
@@ -368,11 +396,12 @@ func (c *campaign) settleFamilies() {
 	for _, name := range slices.Sorted(maps.Keys(c.families)) {
 		f := c.families[name]
 		if s := f.unique; s != nil && !c.countedLoosely(*s) {
-			s.key.traits = nil
+			s.key = c.partlyKey(s.key, f)
 			c.report(*s, c.fileOf(*s))
 		}
 		if f.doubt != "" && c.relative(key{rule: f.rule}) == nil {
 			c.note("%s", f.doubt)
 		}
+		c.suspect(f.left)
 	}
 }

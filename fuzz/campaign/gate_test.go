@@ -66,7 +66,7 @@ func TestAKeyCoversWhatHasAllItsTraits(t *testing.T) {
 func TestOnlyTheTriggerOfAKnownCrashIsNotSent(t *testing.T) {
 	fatal := slices.Clone(known[:8])
 	for _, k := range fatal {
-		c := &campaign{o: Options{Known: []string{key{"crash-process/x", trait.Of(parsed(t, k.script)).Trigger()}.String()}}}
+		c := &campaign{o: Options{Known: []string{key{rule: "crash-process/x", traits: trait.Of(parsed(t, k.script)).Trigger()}.String()}}}
 		c.readBaseline()
 		for _, other := range fatal {
 			if got := c.avoids(parsed(t, other.script)); got != (other == k) {

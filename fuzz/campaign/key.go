@@ -19,14 +19,37 @@ type key struct {
 	// as model-qos-too-high/v5/MQTT-3.8.4-8.
 	rule   string
 	traits []string
+	// partly tells that the script was not fully minimised: a trait may be there by chance.
+	partly bool
+	// suspected tells that the violation was not confirmed: the key covers nothing.
+	suspected bool
 }
 
 func parseKey(text string) key {
+	text, suspected := strings.CutSuffix(text, "+suspected")
+	text, partly := strings.CutSuffix(text, "+partly")
 	words := strings.Split(text, "+")
-	return key{words[0], words[1:]}
+	return key{rule: words[0], traits: words[1:], partly: partly, suspected: suspected}
 }
 
-func (k key) String() string { return strings.Join(append([]string{k.rule}, k.traits...), "+") }
+func (k key) String() string {
+	words := append([]string{k.rule}, k.traits...)
+	if k.partly {
+		words = append(words, "partly")
+	}
+	if k.suspected {
+		words = append(words, "suspected")
+	}
+	return strings.Join(words, "+")
+}
+
+// common leaves the traits that another key of the same rule has too.
+func (k key) common(other key) key {
+	if related(k.rule, other.rule) {
+		k.traits = slices.DeleteFunc(slices.Clone(k.traits), func(t string) bool { return !slices.Contains(other.traits, t) })
+	}
+	return k
+}
 
 // related tells whether one of two rules is the other, or more exact than it.
 func related(a, b string) bool {
@@ -34,7 +57,10 @@ func related(a, b string) bool {
 }
 
 // covers tells whether a finding with the other key is taken for this cause.
-func (k key) covers(other key) bool {
+func (k key) covers(other key) bool { return !k.suspected && k.within(other) }
+
+// within tells whether another key has the rule and all the traits of this one.
+func (k key) within(other key) bool {
 	return related(k.rule, other.rule) && !slices.ContainsFunc(k.traits, func(t string) bool { return !slices.Contains(other.traits, t) })
 }
 

@@ -67,7 +67,7 @@ func (c *campaign) lookForLeak(ctx context.Context, m metric, t *turns, within f
 			break
 		}
 		k.Script = whole(k.Script)
-		s := sighting{Case: k, f: f, key: key{f.Name(), trait.Of(k.Script).Routes()}}
+		s := sighting{Case: k, f: f, key: key{rule: f.Name(), traits: trait.Of(k.Script).Routes()}}
 		var each int64
 		leaks := func(candidate script.Script, least int64) bool {
 			return within(func(ctx context.Context) bool {

@@ -60,6 +60,7 @@ func Sum(dir string, summaries []Summary) Summary {
 			}
 			cells[cell] += times
 		}
+		all.Suspected = append(all.Suspected, s.Suspected...)
 		all.Notes = append(all.Notes, s.Notes...)
 		all.Findings = append(all.Findings, s.Findings...)
 	}
@@ -68,6 +69,12 @@ func Sum(dir string, summaries []Summary) Summary {
 	}
 	all.Cells, all.Notes = len(cells), slices.Compact(append([]string{}, slices.Sorted(slices.Values(all.Notes))...))
 	all.Findings = sumFindings(dir, all.Findings)
+	for i, f := range all.Findings {
+		if !f.missable(all.Conversations) {
+			all.Findings[i].SymptomOf = ""
+		}
+	}
+	all.Suspected = slices.Compact(slices.Sorted(slices.Values(all.Suspected)))
 	return all
 }
 
@@ -107,6 +114,9 @@ func sumFindings(dir string, list []Found) []Found {
 		kept := sum[i]
 		if f.Evidence != nil && f.Script == saved[id].Script && !f.Intermittent {
 			sum[i] = f
+		}
+		if sum[i].SymptomOf = kept.SymptomOf; f.Times > 0 && f.SymptomOf == "" { // it has failed one campaign
+			sum[i].SymptomOf = ""
 		}
 		ids := strings.Fields(kept.ID)
 		for more := range strings.FieldsSeq(f.ID) {

@@ -35,6 +35,8 @@ type record struct {
 	found Found
 	file  finding.File // of a new one
 	shown sighting     // of a new one
+
+	symptomOf string // the entry of the baseline that may explain a new one
 }
 
 // readBaseline makes a record of each entry.
@@ -63,7 +65,7 @@ func (c *campaign) recordOf(other key) *record {
 
 // relative returns a record of the same rule, whatever its traits, or nil. The lock is held.
 func (c *campaign) relative(other key) *record {
-	return c.firstRecord(func(k key) bool { return related(k.rule, other.rule) })
+	return c.firstRecord(func(k key) bool { return related(k.rule, other.rule) && !k.suspected })
 }
 
 func (c *campaign) firstRecord(has func(key) bool) *record {
@@ -154,12 +156,12 @@ func (c *campaign) report(s sighting, file finding.File, more ...key) {
 	if c.counted(s) {
 		return
 	}
-	r := &record{keys: append([]key{s.key}, more...)}
+	r := &record{keys: append([]key{s.key}, more...), symptomOf: c.explanation(s, file.Script)}
 	var stale []string
 	c.mu.Lock()
 	r.found.Times = 1
 	c.records = append(slices.DeleteFunc(c.records, func(old *record) bool {
-		special := !old.found.Known && file.Minimised == finding.Fully && s.key.covers(old.keys[0])
+		special := !old.found.Known && (file.Minimised == finding.Fully || old.keys[0].partly) && s.key.covers(old.keys[0])
 		if special {
 			r.found.Times += old.found.Times
 			stale = append(stale, old.found.File)
@@ -207,6 +209,9 @@ func (c *campaign) findings() (list []Found, seen map[string]int) {
 		}
 		for _, k := range r.keys {
 			f.ID = strings.TrimSpace(f.ID + " " + k.String())
+		}
+		if f.SymptomOf = r.symptomOf; !f.missable(c.summary.Conversations) {
+			f.SymptomOf = ""
 		}
 		f.About = cmp.Or(f.About, "the test cases that cause it were not sent")
 		seen[f.Oracle+"-"+f.Key] += f.Times

@@ -32,6 +32,8 @@ type Summary struct {
 	Profile       []string       `json:"profile"` // freedoms that the broker was seen to use
 	Notes         []string       `json:"notes"`
 	Ended         string         `json:"ended"` // why it ended before its time
+	// Suspected has keys for the violations that were seen and not confirmed.
+	Suspected []string `json:"suspected,omitempty"`
 
 	cells map[generate.Cell]int
 }
@@ -92,6 +94,8 @@ type Found struct {
 	Known     bool   `json:"known,omitempty"`   // the baseline has it: there is no script
 	// Intermittent tells that something was missing only while the search went on. It fails nothing.
 	Intermittent bool `json:"intermittent,omitempty"`
+	// SymptomOf is the entry of the baseline of which this is probably a further, rare symptom. It fails nothing.
+	SymptomOf string `json:"symptomOf,omitempty"`
 	*Evidence
 }
 
@@ -182,6 +186,12 @@ func (c *campaign) finish() Summary {
 	}
 	if err := c.corpus.close(c.o.Seed, s.Next); err != nil {
 		s.Notes = append(s.Notes, "the corpus: "+err.Error())
+	}
+	for _, f := range s.Findings {
+		if k := parseKey(f.ID); f.Intermittent && k.version() != "" {
+			k.partly, k.suspected = false, true
+			s.Suspected = append(s.Suspected, k.String())
+		}
 	}
 	s.Coverage = coverage(s.cells)
 	s.Profile = append(s.Profile, c.profile.Lines()...)

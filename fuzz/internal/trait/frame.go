@@ -13,6 +13,7 @@ type Frame struct {
 	Packet  wire.Packet // nil if it does not parse
 	Version wire.Version
 
+	on           *stream
 	raw          []byte
 	err          error
 	whole, first bool
@@ -59,7 +60,7 @@ func Frames(s script.Script) (frames []Frame) {
 }
 
 func (c *stream) read(raw []byte) Frame {
-	f := Frame{raw: raw, whole: true, first: c.frames == 0}
+	f := Frame{on: c, raw: raw, whole: true, first: c.frames == 0}
 	c.frames++
 	const level = 6 // after the Protocol Name
 	if body := wire.Body(raw); f.first && f.kind() == wire.CONNECT && len(body) > level && (body[level] == byte(wire.V311) || body[level] == byte(wire.V5)) {

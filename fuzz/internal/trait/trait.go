@@ -25,7 +25,10 @@ type Set struct {
 const BeforeConnect = "before-connect"
 
 // routes are the ways of a message that brokers implement separately.
-var routes = []string{"alias", "expiry", "qos2", "reconnect", "restart", "retain", "share", "size-limit", "unsubscribe", "wildcard", "will", "window"}
+var routes = []string{
+	"alias", "disconnect-code", "expiry", "overlap", "qos2", "reconnect", "restart", "resubscribe", "retain", "second-connect",
+	"share", "size-limit", "unsubscribe", "wildcard", "will", "will-delay", "window",
+}
 
 // Has tells whether the script has all of some traits.
 func (s Set) Has(traits []string) bool {
@@ -60,7 +63,7 @@ func Of(s script.Script) Set {
 		set.note("pause", st.Op == script.Pause && st.Pause >= time.Second)
 		set.note("rst", st.Op == script.Reset)
 	}
-	ids := map[string]bool{}
+	sessions, filtersOn := map[string]map[string]bool{}, map[*stream]map[string]bool{}
 	for _, f := range Frames(s) {
 		if breach := f.breach(); breach != "" {
 			set.has[breach], set.breaches = true, append(set.breaches, breach)
@@ -71,13 +74,18 @@ func Of(s script.Script) Set {
 		set.has[f.kind().String()] = true
 		switch p := f.Packet.(type) {
 		case wire.Connect:
-			set.note("reconnect", ids[p.ClientID])
-			ids[p.ClientID] = p.ClientID != ""
+			again := f.first && p.ClientID != "" && sessions[p.ClientID] != nil
+			set.note("reconnect", again)
+			if !again || p.CleanStart {
+				sessions[p.ClientID] = map[string]bool{}
+			}
+			filtersOn[f.on] = sessions[p.ClientID]
 			set.note("persistent", !p.CleanStart || has(p.Properties, wire.SessionExpiryInterval))
 			set.note("size-limit", has(p.Properties, wire.MaximumPacketSize))
 			set.note("window", has(p.Properties, wire.ReceiveMaximum))
 			if w := p.Will; w != nil {
 				set.has["will"] = true
+				set.note("will-delay", w.Properties.Number(wire.WillDelayInterval, 0) > 0)
 				set.message(w.QoS, w.Retain, w.Properties)
 			}
 		case wire.Publish:
@@ -87,10 +95,21 @@ func Of(s script.Script) Set {
 			for _, sub := range p.Subscriptions {
 				set.note("share", strings.HasPrefix(sub.Filter, "$share/"))
 				set.note("wildcard", strings.ContainsAny(sub.Filter, "+#"))
+				if filters := filtersOn[f.on]; filters != nil {
+					set.note("resubscribe", filters[sub.Filter])
+					filters[sub.Filter] = true
+					set.note("overlap", len(filters) > 1)
+				}
 			}
 			set.note("subscription-id", has(p.Properties, wire.SubscriptionIdentifier))
 		case wire.Unsubscribe:
 			set.has["unsubscribe"] = true
+			for _, filter := range p.Filters {
+				delete(filtersOn[f.on], filter)
+			}
+		case wire.Disconnect:
+			const withWill = 0x04
+			set.note("disconnect-code", p.Code != 0 && p.Code != withWill)
 		}
 	}
 	return set
