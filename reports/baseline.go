@@ -169,7 +169,7 @@ func (r *Result) acceptCulprit(k Known) {
 	for _, s := range r.Statements {
 		for i, c := range s.Checks {
 			if c.ID == k.Check && (c.Verdict == Fail || c.Verdict == Inconclusive) {
-				s.Checks[i].acceptFor(k)
+				s.Checks[i].Known = true
 			}
 		}
 	}
