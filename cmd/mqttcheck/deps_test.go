@@ -29,7 +29,7 @@ var arrows = map[string][]string{
 
 	// What clients send, in the suite and in the fuzzer.
 	"internal/grammar": {"specs/wire"},
-	"internal/auth":    {"github.com/xdg-go/scram"},
+	"internal/auth":    {"specs/wire", "github.com/xdg-go/scram"},
 
 	// The model of the specification, for the suite and the fuzzer.
 	"internal/transcript": {"specs/wire"},
@@ -70,7 +70,7 @@ var arrows = map[string][]string{
 	"fuzz/internal/trait": {"fuzz/script", "internal/transcript", "specs/wire"},
 	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"fuzz/script"},
-	"fuzz/campaign":       {"fuzz/...", "internal/proc", "specs/wire"},
+	"fuzz/campaign":       {"fuzz/...", "internal/auth", "internal/proc", "specs/wire"},
 
 	"internal/soak":        {"internal/control", "internal/message", "internal/preflight", "internal/protocol", "internal/soak/ledger", "internal/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
 	"internal/soak/ledger": {"internal/words", "specs/wire"},

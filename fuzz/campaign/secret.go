@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
@@ -9,28 +10,26 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/internal/auth"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // shortest password that is looked for: a shorter one may stand anywhere.
 const shortest = 4
 
-// secrets returns the passwords, and the tokens in the addresses.
+// secrets returns what is masked wherever it stands. A user name is not: it is often a word
+// of the broker's stack, by which a crash is known.
 func (c *campaign) secrets() []string {
-	list := c.o.Address.Tokens()
-	if c.o.Against != nil {
-		list = append(list, c.o.Against.Tokens()...)
-	}
+	addresses := []wire.Address{c.o.Address, *cmp.Or(c.o.Against, &wire.Address{})}
+	var logins auth.Methods
 	for _, l := range []*play.Login{c.o.Login, c.o.AsOther} {
-		if l == nil {
-			continue
-		}
-		list = append(list, l.Password)
-		if methods, ok := l.Enhanced.(interface{ Secrets() []string }); ok {
-			list = append(list, methods.Secrets()...)
+		if l != nil {
+			methods, _ := l.Enhanced.(auth.Methods)
+			logins = append(append(logins, methods...), auth.Method{Username: l.Username, Password: l.Password})
 		}
 	}
-	return slices.DeleteFunc(list, func(s string) bool { return len(s) < shortest })
+	_, proofs := auth.Secrets(addresses, logins)
+	return slices.DeleteFunc(proofs, func(s string) bool { return len(s) < shortest })
 }
 
 // hide takes the secrets out of what a broker said, in words or bytes: one may

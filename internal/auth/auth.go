@@ -113,14 +113,3 @@ func (list Methods) Begin(name string) func([]byte) ([]byte, error) {
 	}
 	return nil
 }
-
-// Secrets returns the passwords and data of the methods.
-func (list Methods) Secrets() (secrets []string) {
-	for _, m := range list {
-		secrets = append(secrets, m.Password)
-		for _, step := range m.Steps {
-			secrets = append(secrets, string(step))
-		}
-	}
-	return secrets
-}

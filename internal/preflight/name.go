@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
@@ -38,17 +37,7 @@ func introduce(ctx context.Context, t probe.Target, v wire.Version) string {
 	return ""
 }
 
-// Redact masks the passwords and tokens in a text of the broker, which may repeat what it was sent.
+// Redact masks the credentials in a text of the broker, which may repeat what it was sent.
 func Redact(t probe.Target, text string) string {
-	secrets := append(t.Tokens(), string(t.Password))
-	if u := t.Users; u != nil {
-		secrets = append(secrets, u.Password, cmp.Or(u.Other, &probe.Login{}).Password)
-	}
-	for _, m := range t.AuthMethods {
-		secrets = append(secrets, m.Password)
-		for _, step := range m.Steps {
-			secrets = append(secrets, string(step))
-		}
-	}
-	return wire.NewPrivateTrace(wire.Privacy{Secrets: secrets}).Redact(text)
+	return wire.NewPrivateTrace(t.Privacy()).Redact(text)
 }

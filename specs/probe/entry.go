@@ -2,11 +2,15 @@ package probe
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/auth"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -85,34 +89,24 @@ func redactTree(trace *wire.Trace, node any) any {
 	return node
 }
 
-// toolName is in every report, so as a user name it is masked in CONNECT only. The
-// reference broker calls itself and its user so.
-const toolName = "mqttcheck"
-
 // Privacy returns what the reports of a run on the target must not show.
 func (t Target) Privacy() wire.Privacy {
-	var secrets []string
-	login := func(user, password string) {
-		if user != toolName {
-			secrets = append(secrets, user)
-		}
-		secrets = append(secrets, password)
+	addresses := []wire.Address{t.Address()}
+	for _, url := range slices.Concat(t.Also, t.Nodes, slices.Collect(maps.Values(t.Variants))) {
+		addresses = append(addresses, wire.Address{URL: url})
 	}
-	login(t.Username, string(t.Password))
-	if u := t.Users; u != nil {
-		login(u.Username, u.Password)
-		if u.Other != nil {
-			login(u.Other.Username, u.Other.Password)
-		}
+	users := cmp.Or(t.Users, &Users{})
+	other := cmp.Or(users.Other, &Login{})
+	logins := auth.Methods{
+		{Username: t.Username, Password: string(t.Password)},
+		{Username: users.Username, Password: users.Password},
+		{Username: other.Username, Password: other.Password},
 	}
 	for _, m := range t.AuthMethods {
-		login(m.Username, m.Password)
-		for _, step := range m.Steps {
-			secrets = append(secrets, string(step))
-		}
+		logins = append(logins, auth.Method{Username: m.Username, Password: m.Password, Steps: m.Steps})
 	}
-	secrets = append(secrets, t.Tokens()...)
+	names, proofs := auth.Secrets(addresses, logins)
 	// The last one is what remains of a topic that has lost its first level.
 	own := []string{t.TopicRoot() + t.RunID + "/", t.IDRoot() + t.RunID + "x", fmt.Sprintf("%s/%d-", t.RunID, t.Shard)}
-	return wire.Privacy{Secrets: secrets, Own: own}
+	return wire.Privacy{Secrets: append(names, proofs...), Own: own}
 }

@@ -2,8 +2,6 @@ package probe
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -18,12 +16,3 @@ func (t Target) TopicRoot() string { return cmp.Or(t.TopicPrefix, "mqttcheck/") 
 
 // IDRoot returns how all ordinary Client Identifiers begin.
 func (t Target) IDRoot() string { return cmp.Or(t.IDPrefix, "mc") }
-
-// Tokens returns what may be a credential in the headers and in the addresses of the target.
-func (t Target) Tokens() []string {
-	tokens := t.Address().Tokens()
-	for _, url := range slices.Concat(t.Also, t.Nodes, slices.Collect(maps.Values(t.Variants))) {
-		tokens = append(tokens, wire.Address{URL: url}.Tokens()...)
-	}
-	return tokens
-}

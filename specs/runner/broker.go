@@ -124,7 +124,7 @@ func lastWords(t probe.Target, output string) string {
 	const most = 3
 	lines := strings.Split(strings.TrimSpace(output), "\n")
 	lines = lines[max(0, len(lines)-most):]
-	secrets := credentials(t)
+	secrets := t.Privacy().Secrets
 	for i, line := range lines {
 		if slices.ContainsFunc(secrets, func(s string) bool { return s != "" && strings.Contains(line, s) }) {
 			lines[i] = "***"
@@ -134,10 +134,4 @@ func lastWords(t probe.Target, output string) string {
 		return "; it said: " + preflight.Redact(t, last)
 	}
 	return ""
-}
-
-// credentials returns what a broker may log of a login: the user name, the password and
-// the tokens.
-func credentials(t probe.Target) []string {
-	return append(t.Tokens(), t.Username, string(t.Password))
 }
