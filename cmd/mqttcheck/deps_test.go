@@ -77,7 +77,7 @@ var arrows = map[string][]string{
 
 	// The engine. It knows a broker by its address, and no exit code.
 	"specs/runner":       {"internal/manners", "internal/setup", "internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
-	"internal/catalog":   {"internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
+	"internal/catalog":   {"internal/nearest", "internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
 	"internal/shard":     {"internal/permit", "internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
 	"internal/preflight": {"internal/guard", "internal/permit", "internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
@@ -86,13 +86,14 @@ var arrows = map[string][]string{
 	"internal/files":     {"internal/message", "reports"},
 	"internal/layout":    {"github.com/charmbracelet/x/ansi", "golang.org/x/term"},
 	"internal/message":   {"reports"},
+	"internal/nearest":   {"specs/normative"},
 	"internal/protocol":  {"specs/wire"},
 	"internal/proc":      {"internal/sockerr", "golang.org/x/sys/windows"},
 	"internal/sockerr":   {},
 	"internal/target":    {"github.com/youmark/pkcs8", "golang.org/x/text/..."},
 	"internal/version":   {},
 	"internal/setup":     {},
-	"internal/settings":  {"internal/setup", "internal/target", "specs/normative", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
+	"internal/settings":  {"internal/nearest", "internal/setup", "internal/target", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
 
 	// Where the suite and the reference broker meet.
 	"internal/embedded":   {"reference", "specs/probe", "specs/runner"},

@@ -25,16 +25,12 @@ func relay(client net.Conn, in io.Reader, url string) {
 		return
 	}
 	defer server.Close()
-	go forward(server, readerConn{client, in}, io.Discard)
+	go func() {
+		_, _ = io.Copy(server, in)
+		_ = server.(*net.TCPConn).CloseWrite()
+	}()
 	_, _ = io.Copy(client, server)
 }
-
-type readerConn struct {
-	net.Conn
-	in io.Reader
-}
-
-func (c readerConn) Read(b []byte) (int, error) { return c.in.Read(b) }
 
 func TestGuardedListeners(t *testing.T) {
 	t.Parallel()

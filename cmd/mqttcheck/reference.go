@@ -4,15 +4,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/catalog"
 	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/nearest"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 )
 
 // unknownName is the error for the name of something that does not exist: it
 // offers the nearest names, and the flag of serve that lists them all.
 func unknownName(kind, name, list string, names []string) error {
-	near := catalog.Nearest(name, names)
+	near := nearest.Names(name, names)
 	return exitf(exitUsage, "there is no %s %q; the nearest are %s; mqttcheck serve %s shows them", kind, name, strings.Join(near, ", "), list)
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // TestNoArtifactHoldsThePassword searches all that a whole run writes. The broker
@@ -26,8 +27,8 @@ func TestNoArtifactHoldsThePassword(t *testing.T) {
 	})
 	dir := t.TempDir()
 	const topics, ids = "site/1-2/bench", "bench-"
-	tap := tapNames(t, broker.URL())
-	args := []string{"run", tap.url, "--topic-prefix", topics, "--id-prefix", ids, "--ws-header", "Authorization: Bearer " + password + "!", "--also", broker.URLs()[1], "-u", "alice", "-P", password, "--strict", "--exclusive", "--timeout", "500ms"}
+	meter := brokertest.Metered(t, broker.URL())
+	args := []string{"run", meter.URL, "--topic-prefix", topics, "--id-prefix", ids, "--ws-header", "Authorization: Bearer " + password + "!", "--also", broker.URLs()[1], "-u", "alice", "-P", password, "--strict", "--exclusive", "--timeout", "500ms"}
 	formats := []string{"json", "junit", "html", "markdown", "write-baseline"}
 	for _, flag := range formats {
 		args = append(args, "--"+flag, filepath.Join(dir, flag))
@@ -38,7 +39,7 @@ func TestNoArtifactHoldsThePassword(t *testing.T) {
 		t.Fatalf("exit %d, want %d: %s", code, exitFail, &stderr)
 	}
 
-	tap.expectOnly(t, topics+"/", ids)
+	expectPrefixes(t, meter, topics+"/", ids)
 	artifacts := map[string]string{"stdout": stdout.String(), "stderr": stderr.String()}
 	for _, flag := range formats {
 		content, err := os.ReadFile(filepath.Join(dir, flag))
@@ -55,6 +56,33 @@ func TestNoArtifactHoldsThePassword(t *testing.T) {
 		for _, form := range encodings(password) {
 			if strings.Contains(text, strings.ToLower(form)) {
 				t.Errorf("%s holds the password as %q", name, form)
+			}
+		}
+	}
+}
+
+// expectPrefixes fails for each topic and Client Identifier that a client has sent without its prefix.
+func expectPrefixes(t *testing.T, meter *brokertest.Meter, topics, ids string) {
+	t.Helper()
+	names := map[string]map[string]bool{topics: {}, ids: {}}
+	for _, v := range meter.Visits() {
+		packets, _ := v.Packets(v.Sent)
+		for _, p := range packets {
+			if connect, ok := p.(wire.Connect); ok {
+				names[ids][connect.ClientID] = true
+			}
+			for _, topic := range brokertest.Topics(p) {
+				names[topics][topic] = true
+			}
+		}
+	}
+	for prefix, seen := range names {
+		if len(seen) < 1000 {
+			t.Errorf("only %d names were seen for the prefix %s", len(seen), prefix)
+		}
+		for name := range seen {
+			if !strings.HasPrefix(name, prefix) {
+				t.Errorf("%.80q is outside the prefix %s", name, prefix)
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/catalog"
+	"github.com/mqttcheck/mqttcheck/internal/nearest"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
@@ -146,7 +146,7 @@ func TestNearestNames(t *testing.T) {
 	for wrong, want := range map[string]string{
 		"dup-forwardet": "dup-forwarded", "DUP-FORWARDED": "dup-forwarded", "overlaps": "overlap", "qos0": "retain-qos0", "sy": "sys",
 	} {
-		if got := catalog.Nearest(wrong, names); got[0] != want || len(got) != 3 {
+		if got := nearest.Names(wrong, names); got[0] != want || len(got) != 3 {
 			t.Errorf("nearest to %q: %q, want %q first", wrong, got, want)
 		}
 	}

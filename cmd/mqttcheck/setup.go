@@ -10,6 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/internal/auth"
+	"github.com/mqttcheck/mqttcheck/internal/nearest"
 	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/internal/target"
@@ -65,7 +66,7 @@ func (s setupFlags) variantsInto(c *runner.Config, filed []settings.Variant) err
 			return errors.New("--variant takes NAME=URL, such as no-retain=mqtt://localhost:1884")
 		}
 		if _, known := setup.VariantNamed(name); !known {
-			return fmt.Errorf("--variant: unknown variant %q; did you mean %q?", name, settings.Nearest(name, setup.VariantNames()))
+			return fmt.Errorf("--variant: unknown variant %q; did you mean %q?", name, nearest.Names(name, setup.VariantNames())[0])
 		}
 		if _, twice := c.Variants[name]; twice {
 			return fmt.Errorf("--variant %s is given twice: leave one out", name)

@@ -142,3 +142,30 @@ func (v Visit) Packets(stream []byte) (packets []wire.Packet, whole bool) {
 	}
 	return packets, true
 }
+
+// Topics returns the Topic Names and Topic Filters in a packet of a client, without the group of
+// a Shared Subscription. An empty one names no topic, and is left out.
+func Topics(packet wire.Packet) (list []string) {
+	var filters []string
+	switch p := packet.(type) {
+	case wire.Connect:
+		if p.Will != nil {
+			list = append(list, p.Will.Topic)
+		}
+	case wire.Publish:
+		list = append(list, p.Topic)
+	case wire.Subscribe:
+		for _, s := range p.Subscriptions {
+			filters = append(filters, s.Filter)
+		}
+	case wire.Unsubscribe:
+		filters = p.Filters
+	}
+	for _, filter := range filters {
+		if group, shared := strings.CutPrefix(filter+"/", "$share/"); shared {
+			_, filter, _ = strings.Cut(strings.TrimSuffix(group, "/"), "/")
+		}
+		list = append(list, filter)
+	}
+	return slices.DeleteFunc(list, func(topic string) bool { return topic == "" })
+}

@@ -2,12 +2,12 @@
 package catalog
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/nearest"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/internal/target"
@@ -86,7 +86,7 @@ func unknown(s target.Selector, all []shard.Check) error {
 		if len(ids) == 0 {
 			break
 		}
-		return fmt.Errorf("no check is called %q; the nearest are %s", s.Text, strings.Join(Nearest(s.Text, ids), ", "))
+		return fmt.Errorf("no check is called %q; the nearest are %s", s.Text, strings.Join(nearest.Names(s.Text, ids), ", "))
 	case strings.Trim(s.Rest, "0123456789.") == "":
 		return fmt.Errorf("no statement is in section %s of MQTT %s", s.Rest, protocol.Of(s.Version).Number)
 	}
@@ -96,28 +96,10 @@ func unknown(s target.Selector, all []shard.Check) error {
 // UnknownStatement says that there is no such statement, and offers the nearest.
 func UnknownStatement(text string) error {
 	message := fmt.Sprintf("no statement is called %q", text)
-	if near := normative.Nearest(text, nearestShown); len(near) > 0 {
+	if near := normative.Nearest(text, nearest.Shown); len(near) > 0 {
 		message += "; the nearest are " + strings.Join(near, ", ")
 	}
 	return errors.New(message)
-}
-
-// nearestShown is the number of names offered for one that does not exist.
-const nearestShown = 3
-
-// Nearest returns the names that somebody who wrote name may have meant, the
-// likeliest first.
-func Nearest(name string, names []string) []string {
-	name = strings.ToLower(name)
-	distance := make(map[string]int, len(names))
-	for _, n := range names {
-		if len(name) < 3 || !strings.Contains(n, name) {
-			distance[n] = normative.Distance(name, n)
-		}
-	}
-	names = slices.Clone(names)
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(distance[a], distance[b]) })
-	return names[:min(nearestShown, len(names))]
 }
 
 // Citing returns the checks that cite a statement.

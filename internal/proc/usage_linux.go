@@ -50,14 +50,8 @@ func (u *Usage) add(m member) bool {
 	u.Sanitized = u.Sanitized || number(pages[0])*int64(os.Getpagesize()) >= shadowSize
 	u.CPU += time.Duration(number(m.stat[statUser])+number(m.stat[statSystem])) * clockTick
 	u.Threads += int(number(m.stat[statThreads]))
-	if threads, err := filepath.Glob(filepath.Join(m.dir, "task", "*", "schedstat")); err == nil {
-		for _, path := range threads {
-			if text, err := os.ReadFile(path); err == nil {
-				if f := strings.Fields(string(text)); len(f) > 1 {
-					u.Wanted[path] = time.Duration(number(f[0]) + number(f[1]))
-				}
-			}
-		}
+	for thread, t := range threadTimes(m.dir) {
+		u.Wanted[thread] = t.ran + t.waited
 	}
 	if open, err := os.ReadDir(filepath.Join(m.dir, "fd")); err == nil {
 		u.Descriptors += len(open)

@@ -5,11 +5,10 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/mqttcheck/mqttcheck/specs/normative"
+	"github.com/mqttcheck/mqttcheck/internal/nearest"
 )
 
 // reader turns the nodes of one YAML file into settings.
@@ -120,20 +119,7 @@ func (r reader) unknown(name *yaml.Node, noun, in string, known []string) error 
 	if in != "" {
 		in = " in " + in
 	}
-	return r.errorf(name, "unknown %s %q%s; did you mean %q?", noun, shown, in, Nearest(shown, known))
-}
-
-// Nearest returns the known name that is most like a name.
-func Nearest(name string, known []string) string {
-	name = strings.ToLower(strings.ReplaceAll(name, "_", "-"))
-	distance := func(to string) int {
-		d := 2 * normative.Distance(name, to)
-		if len(name) > 2 && (strings.Contains(to, name) || strings.Contains(name, to)) {
-			return min(d, 5) // nearer than three edits
-		}
-		return d
-	}
-	return slices.MinFunc(known, func(a, b string) int { return distance(a) - distance(b) })
+	return r.errorf(name, "unknown %s %q%s; did you mean %q?", noun, shown, in, nearest.Names(shown, known)[0])
 }
 
 // items returns those of a list. A single value is a list of one.

@@ -85,28 +85,6 @@ func TestACheckThatNeedsMoreConnectionsIsSkipped(t *testing.T) {
 	}
 }
 
-// names returns the topics that a packet of a client publishes on or subscribes to.
-func names(packet wire.Packet) (list []string) {
-	switch p := packet.(type) {
-	case wire.Connect:
-		if p.Will != nil {
-			list = append(list, p.Will.Topic)
-		}
-	case wire.Publish:
-		if p.Topic != "" {
-			list = append(list, p.Topic)
-		}
-	case wire.Subscribe:
-		for _, s := range p.Subscriptions {
-			if parts := strings.SplitN(s.Filter, "/", 3); len(parts) == 3 && parts[0] == "$share" {
-				s.Filter = parts[2]
-			}
-			list = append(list, s.Filter)
-		}
-	}
-	return list
-}
-
 func TestASafeRunSendsOnlyValidPacketsBelowItsPrefixes(t *testing.T) {
 	t.Parallel()
 	r, meter := limited(t, runner.Config{
@@ -123,7 +101,7 @@ func TestASafeRunSendsOnlyValidPacketsBelowItsPrefixes(t *testing.T) {
 		}
 		for i, p := range sent {
 			connect, is := p.(wire.Connect)
-			outside := slices.ContainsFunc(names(p), func(topic string) bool { return !strings.HasPrefix(topic, "bench/") })
+			outside := slices.ContainsFunc(brokertest.Topics(p), func(topic string) bool { return !strings.HasPrefix(topic, "bench/") })
 			if outside || is != (i == 0) || is && !strings.HasPrefix(connect.ClientID, "b") {
 				t.Errorf("packet %d of a client is %v", i+1, p)
 			}
