@@ -132,7 +132,7 @@ func noLocal(b *probe.Broker, v version) {
 
 		again := scenario.Resume(b, "again", id)
 		got := scenario.Collect(again, scenario.After(other, topic, 1))
-		Expect(got).NotTo(ContainElement(HaveField("Payload", HavePrefix("own "))), "the server does not forward a message that the same client published on an earlier connection (%s was in flight)", open.Payload)
+		Expect(got).NotTo(ContainElement(HaveField("Payload", HavePrefix("own "))), "the server does not forward a message that the same client published on an earlier connection (%q was in flight)", open.Payload)
 	})
 }
 

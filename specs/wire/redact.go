@@ -123,7 +123,7 @@ func (d *redactor) received(r Received, v Version, afterForeign bool) (shown []b
 		shown, secret = hidden, true
 	}
 	if !bytes.Equal(shown, r.Raw) {
-		d.hidden.packet(r.Packet, receiveShown(shown, v).Packet)
+		d.hidden.packet(hiddenPacket{r.Packet, receiveShown(shown, v).Packet, foreign})
 	}
 	return shown, foreign, secret
 }

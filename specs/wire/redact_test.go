@@ -167,6 +167,25 @@ func TestOtherClientsMessagesAreHidden(t *testing.T) {
 	}
 }
 
+func TestAnotherClientsWordsStayInOurSentences(t *testing.T) {
+	const sentence = "the broker sent a message with 1000 bytes of text to the client"
+	for _, word := range []string{"message", "the broker", "1000", "client"} {
+		p := Publish{Topic: "plant/1", Payload: word, Properties: Properties{{ID: ContentType, Str: "text"}}}
+		_, trace := exchange(t, ownTopics, V5, []Packet{Connect{}}, Bytes(V5, Connack{}, p))
+		for text, want := range map[string]string{
+			sentence + ": " + words.Quote(word):        sentence + `: "***"`,
+			sentence + ": " + p.String():               sentence + `: PUBLISH QoS 0, "plant/***", payload "***"`,
+			fmt.Sprint([]string{"text", word, "ours"}): "[*** *** ours]",
+			fmt.Sprint(map[string]int{word: 2}):        "map[***:2]",
+			word:                                       mask,
+		} {
+			if got := trace.Redact(text); got != want {
+				t.Errorf("%q is shown as %q, want %q", text, got, want)
+			}
+		}
+	}
+}
+
 func TestTheRunsOwnMessagesStayWhole(t *testing.T) {
 	const topic = "mqttcheck/run7/0-1/a"
 	for name, tt := range map[string]struct{ sent, came Publish }{
