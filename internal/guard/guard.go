@@ -18,7 +18,7 @@ type Own struct {
 }
 
 // For returns the guard of one connection, or nil if the rules allow everything.
-func (r Rules) For(v wire.Version, own Own) wire.Guard {
+func For(r Rules, v wire.Version, own Own) wire.Guard {
 	if r == (Rules{}) {
 		return nil
 	}

@@ -45,7 +45,7 @@ type history struct {
 func play(t *testing.T, rules guard.Rules, histories []history) {
 	t.Helper()
 	for _, h := range histories {
-		g := rules.For(wire.V5, own)
+		g := guard.For(rules, wire.V5, own)
 		for i, p := range h.packets {
 			if p, ok := p.(came); ok {
 				g.Received(p.Packet)
@@ -133,7 +133,7 @@ func TestSafeWebSocketFrames(t *testing.T) {
 		{false, []wire.WSFrame{rest}},
 		{false, []wire.WSFrame{{Op: 3}}},
 	} {
-		if err := (guard.Rules{Safe: true}).For(wire.V5, own).Check(connect, tc.frames); (err == nil) != tc.allowed {
+		if err := guard.For(guard.Rules{Safe: true}, wire.V5, own).Check(connect, tc.frames); (err == nil) != tc.allowed {
 			t.Errorf("%v: %v", tc.frames, err)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // Guard returns what keeps one connection to the rules of the run, nil without any.
 func (t Target) Guard(v wire.Version) wire.Guard {
-	return t.Rules.For(v, guard.Own{Topics: t.TopicRoot() + t.RunID + "/", ClientIDs: t.IDRoot() + t.RunID, Username: t.Username, Password: t.Password})
+	return guard.For(t.Rules, v, guard.Own{Topics: t.TopicRoot() + t.RunID + "/", ClientIDs: t.IDRoot() + t.RunID, Username: t.Username, Password: t.Password})
 }
 
 // refuse ends a check as skipped. It ends a scenario by a panic with the refusal.

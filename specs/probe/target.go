@@ -115,7 +115,6 @@ type Target struct {
 type (
 	Rules       = guard.Rules
 	Service     = guard.Service
-	OwnNames    = guard.Own
 	Permits     = permit.Pool
 	PermitSize  = permit.Size
 	PermitShare = permit.Share
