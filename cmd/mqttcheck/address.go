@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"slices"
 
 	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -130,38 +132,42 @@ func (c connection) login() *play.Login {
 	return &play.Login{Username: c.Username, Password: string(c.Password)}
 }
 
-// permitted refuses a broker on another machine unless --allow-remote was given.
-func permitted(a target.Address, allowRemote bool) error {
-	if allowRemote || a.Local() {
-		return nil
-	}
-	return exitf(exitUsage, "%s is not on this machine: add --allow-remote if you have permission to fuzz it", a.Host)
+// fuzzedFlags say which brokers fuzz and replay talk to.
+type fuzzedFlags struct {
+	conn        connectionFlags
+	hooks       hookFlags
+	setup       setupFlags
+	against     string
+	allowRemote bool
 }
 
-// fuzzed returns the broker that fuzz or replay talk to, and that of --against, which is
-// not named if against is empty. The other one has the same TLS files and prefixes, but
-// only the credentials in its own address.
-func (c connectionFlags) fuzzed(urls []string, against string, allowRemote bool) (own, other connection, err error) {
+// brokers returns the broker with its login, and that of --against, which is not named without
+// that flag. It has the same TLS files and prefixes, but only the credentials in its own address.
+func (f fuzzedFlags) brokers(urls []string, file *settings.File) (own, other connection, login *play.Login, err error) {
 	var further []target.Address
-	if against != "" {
-		if other.address, other.named, err = target.Locate([]string{against}, target.Flags{}, ""); err != nil {
-			return own, other, exitf(exitUsage, "%w", err)
+	if f.against != "" {
+		if other.address, other.named, err = target.Locate([]string{f.against}, target.Flags{}, ""); err != nil {
+			return own, other, nil, exitf(exitUsage, "%w", err)
 		}
 		further = append(further, other.address)
 	}
-	if own, err = c.resolve(urls, "", further...); err != nil {
-		return own, other, err
+	if own, err = f.conn.resolve(urls, "", further...); err != nil {
+		return own, other, nil, err
 	}
 	other.Target = probe.Target{
 		URL: other.address.URL(), Username: other.address.Username, Password: []byte(other.address.Password),
 		TLS: own.TLS, TopicPrefix: own.TopicPrefix, IDPrefix: own.IDPrefix,
 	}
-	for _, to := range []connection{own, other} {
-		if to.named && err == nil {
-			err = permitted(to.address, allowRemote)
-		}
+	login, err = f.setup.login(own, file)
+	return own, other, login, cmp.Or(f.permits(own), f.permits(other), f.hooks.check(own.named), err)
+}
+
+// permits refuses a broker on another machine unless --allow-remote was given.
+func (f fuzzedFlags) permits(to connection) error {
+	if !to.named || f.allowRemote || to.address.Local() {
+		return nil
 	}
-	return own, other, err
+	return exitf(exitUsage, "%s is not on this machine: add --allow-remote if you have permission to fuzz it", to.address.Host)
 }
 
 // optional returns the address and login of a connection, or nil if none is named.

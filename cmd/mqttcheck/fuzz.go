@@ -21,8 +21,7 @@ import (
 
 // fuzzFlags are the flags of fuzz.
 type fuzzFlags struct {
-	hooks          hookFlags
-	against        string
+	fuzzedFlags
 	duration       time.Duration
 	most           uint64
 	seed, first    uint64
@@ -30,11 +29,8 @@ type fuzzFlags struct {
 	rate           float64
 	dir, corpus    string
 	reports        fuzzReports
-	allowRemote    bool
 	versions       []string
 	patience, slim time.Duration
-	conn           connectionFlags
-	setup          setupFlags
 }
 
 const fuzzHelp = `Runs generated test cases against the broker at URL: valid ones, and ones in which a client
@@ -105,7 +101,7 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 	if err := f.vet(); err != nil {
 		return err
 	}
-	to, other, err := f.conn.fuzzed(urls, f.against, f.allowRemote)
+	to, other, login, err := f.brokers(urls, a.targetFile)
 	if err != nil {
 		return err
 	}
@@ -117,13 +113,6 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 		return err
 	}
 	known, err := f.reports.prepare(cmd, f.conn.inputs())
-	if err != nil {
-		return err
-	}
-	if err := f.hooks.check(true); err != nil {
-		return err
-	}
-	login, err := f.setup.login(to, a.targetFile)
 	if err != nil {
 		return err
 	}
@@ -163,10 +152,8 @@ func (f fuzzFlags) vet() error {
 		return exitf(exitUsage, "--duration %s: give a positive duration, such as 5m", f.duration)
 	case f.rate < 0:
 		return exitf(exitUsage, "--rate %g: must be at least 0", f.rate)
-	case f.patience < 50*time.Millisecond || f.patience > time.Minute:
-		return exitf(exitUsage, "--timeout %s: must be between 50ms and 1m", f.patience)
 	}
-	return nil
+	return checkWaits(f.patience, 0)
 }
 
 // makeFolder makes a folder of a flag and what lies in it, within one that
@@ -199,13 +186,8 @@ func (f fuzzFlags) spoken(ctx context.Context, t probe.Target) ([]wire.Version, 
 	if f.hooks.Start == "" {
 		t.Timeout = f.patience
 		found, err := preflight.Reach(ctx, t, asked)
-		switch {
-		case ctx.Err() != nil:
-			return nil, exitWith(exitInterrupted)
-		case errors.Is(err, preflight.ErrNoVersion):
-			return nil, exitf(exitNothing, "%w", err)
-		case err != nil:
-			return nil, exitf(exitBroker, "%w", err)
+		if err := exitOfPreflight(ctx, err); err != nil {
+			return nil, err
 		}
 		offered = found.Offered
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -40,10 +39,8 @@ func summaryPath(dir string) string {
 
 // fuzzReports are the flags with which fuzz and fuzz merge report.
 type fuzzReports struct {
-	baseline, writeBaseline     string
-	json, junit, html, markdown string
-	strict                      bool
-	display                     displayFlags
+	outputFlags
+	strict bool
 }
 
 func (r *fuzzReports) add(flags *pflag.FlagSet) {
@@ -51,21 +48,7 @@ func (r *fuzzReports) add(flags *pflag.FlagSet) {
 	flags.StringVar(&r.writeBaseline, "write-baseline", "", "write the findings and those of --baseline to `FILE`; the reasons in it are kept")
 	flags.BoolVar(&r.strict, "strict", false, "count warnings as failures, such as a rare symptom of a known finding")
 	flags.StringVar(&r.json, "json", "", "write the summary to `FILE` as JSON, or - for stdout")
-	flags.StringVar(&r.junit, "junit", "", "write a JUnit report to `FILE`")
-	flags.StringVar(&r.html, "html", "", "write an HTML report to `FILE`")
-	flags.StringVar(&r.markdown, "markdown", "", "write a Markdown report to `FILE`")
-	r.display.add(flags)
-}
-
-// prepare checks the flags before any work is done, and reads the baseline.
-func (r fuzzReports) prepare(cmd *cobra.Command, inputs []string) (known []reports.Known, err error) {
-	rendered := []string{r.json, r.junit, r.html, r.markdown}
-	// The baseline may be read and then written anew; no report may replace it.
-	err = cmp.Or(needPaths(cmd), r.display.check(), files.Check(inputs, append(rendered, r.writeBaseline)), files.Check([]string{r.baseline}, rendered))
-	if err != nil || r.baseline == "" {
-		return nil, err
-	}
-	return files.Read(cmd.InOrStdin(), r.baseline, reports.ReadBaseline)
+	r.addRenderings(flags)
 }
 
 // knownToFuzz returns the entries of a baseline as a campaign takes them.
@@ -97,20 +80,7 @@ func (r fuzzReports) write(cmd *cobra.Command, info reports.RunInfo, file fuzzFi
 		_, err := fmt.Fprintf(w, "%s\n", summary)
 		return err
 	}
-	outputs := []files.Output{
-		{Path: summaryPath(dir), Render: asJSON}, {Path: r.json, Render: asJSON},
-		{Path: r.junit, Render: reports.JUnit}, {Path: r.html, Render: reports.HTML}, {Path: r.markdown, Render: reports.Markdown},
-	}
-	if err := reports.WriteBaseline(io.Discard, result); !errors.Is(err, reports.ErrIncomplete) {
-		outputs = append(outputs, files.Baseline(r.writeBaseline))
-	} else if r.writeBaseline != "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s is not written: %s\n", r.writeBaseline, message.Of(err))
-	}
-	taken := slices.Contains(files.Paths(outputs), "-")
-	if err := errors.Join(files.Write(cmd.OutOrStdout(), result, outputs), r.display.show(cmd, result, !taken, taken)); err != nil {
-		return result, exitf(exitUsage, "%w", err)
-	}
-	return result, nil
+	return result, r.outputFlags.write(cmd, result, files.Output{Path: summaryPath(dir), Render: asJSON}, files.Output{Path: r.json, Render: asJSON})
 }
 
 func (a *app) tellFinding(f finding.File) {

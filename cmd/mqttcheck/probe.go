@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -16,7 +15,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
-	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -46,8 +44,7 @@ func (a *app) probeCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	f.addProbe(cmd)
-	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
-	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
+	f.addEmbedded(flags)
 	flags.StringVar(&f.Reports.JSON, "json", "", "write the profile to `FILE` as JSON, or - for stdout")
 	return cmd
 }
@@ -84,11 +81,8 @@ func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured 
 	if err = errors.Join(err, needPaths(cmd), files.Check(f.conn.inputs(), []string{f.Reports.JSON})); err != nil {
 		return measured, nil, exitf(exitUsage, "%w", err)
 	}
-	switch {
-	case f.Timeout < 50*time.Millisecond || f.Timeout > time.Minute:
-		return measured, nil, exitf(exitUsage, "--timeout %s: must be between 50ms and 1m", f.Timeout)
-	case f.Settle < 0 || f.Settle > time.Minute:
-		return measured, nil, exitf(exitUsage, "--settle %s: must be between 0 and 1m", f.Settle)
+	if err := checkWaits(f.Timeout, f.Settle); err != nil {
+		return measured, nil, err
 	}
 	stop, err := f.aim(urls)
 	if err != nil {
@@ -98,20 +92,11 @@ func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured 
 	ctx, abort, release := interruptible(cmd.Context())
 	defer release()
 
-	t := probe.Target{
-		URL: f.URL, TLS: f.TLS, Username: f.Username, Password: []byte(f.Password),
-		Headers: f.Headers, TopicPrefix: f.TopicPrefix, IDPrefix: f.IDPrefix,
-		Timeout: f.Timeout, Settle: f.Settle, RunID: strings.ToLower(rand.Text()[:6]),
-	}
-	own, _ := target.Parse(f.URL) // aim has read it
-	own.Username, own.Password = f.Username, f.Password
-	if t.Nodes, err = target.Nodes(own, f.Nodes); err != nil {
-		return measured, nil, exitf(exitUsage, "%w", err)
+	t, err := f.target()
+	if err != nil {
+		return measured, nil, err
 	}
 	f.Nodes = t.Nodes
-	if t, err = f.manners().Apply(t); err != nil {
-		return measured, nil, exitf(exitUsage, "%w", err)
-	}
 	broker, err := a.startBroker(ctx, f.hooks, t, abort)
 	if err != nil {
 		return measured, nil, err
@@ -119,15 +104,7 @@ func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured 
 	defer broker.Close()
 
 	measured, err = preflight.Run(ctx, t, versions)
-	switch {
-	case ctx.Err() != nil:
-		return measured, nil, exitWith(exitInterrupted)
-	case errors.Is(err, preflight.ErrNoVersion):
-		return measured, nil, exitf(exitNothing, "%w", err)
-	case err != nil:
-		return measured, nil, exitf(exitBroker, "%w", err)
-	}
-	return measured, versions, nil
+	return measured, versions, exitOfPreflight(ctx, err)
 }
 
 // probe is the command probe.

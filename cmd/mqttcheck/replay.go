@@ -23,14 +23,11 @@ import (
 
 // replayFlags are the flags of replay.
 type replayFlags struct {
-	times              int
-	timeout            time.Duration
-	allowRemote, quiet bool
-	defects            []string
-	hooks              hookFlags
-	against            string
-	conn               connectionFlags
-	setup              setupFlags
+	fuzzedFlags
+	times   int
+	timeout time.Duration
+	quiet   bool
+	defects []string
 }
 
 const replayHelp = `Replays findings against the broker at URL, or the embedded reference broker. A PATH is a .mqr
@@ -64,7 +61,7 @@ func (a *app) replayCommand() *cobra.Command {
 	flags.IntVar(&f.times, "times", 3, "play a script at most `N` times, however often its file says it recurs")
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "print one line for each file, without the packets")
 	flags.DurationVar(&f.timeout, "timeout", time.Second, "wait `D` for a response")
-	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
+	flags.StringArrayVar(&f.defects, "defect", nil, defectHelp)
 	f.hooks.add(flags)
 	flags.StringVar(&f.against, "against", "", "also replay against the broker at `URL`, for a finding that is a difference")
 	f.conn.add(flags)
@@ -96,15 +93,8 @@ func (a *app) replay(cmd *cobra.Command, f replayFlags, args []string) error {
 	if f.times < 1 || f.times > 100 {
 		return exitf(exitUsage, "--times %d: must be between 1 and 100", f.times)
 	}
-	to, other, err := f.conn.fuzzed(urls, f.against, f.allowRemote)
-	if err != nil {
-		return err
-	}
-	if err := cmp.Or(f.hooks.check(to.named), f.vet(to)); err != nil {
-		return err
-	}
-	login, err := f.setup.login(to, a.targetFile)
-	if err != nil {
+	to, other, login, err := f.brokers(urls, a.targetFile)
+	if err := cmp.Or(err, f.vet(to)); err != nil {
 		return err
 	}
 	ctx, abort, release := interruptible(cmd.Context())

@@ -15,10 +15,8 @@ import (
 
 // reportFlags are the flags of report.
 type reportFlags struct {
-	html, junit, markdown   string
-	baseline, writeBaseline string
-	text                    bool
-	display                 displayFlags
+	outputFlags
+	text bool
 }
 
 // newReport returns the command that renders a result.json again.
@@ -40,27 +38,21 @@ func newReport() *cobra.Command {
 	flags.SortFlags = false
 	flags.StringVar(&f.baseline, "baseline", "", "read the known failures from `FILE` instead of the run's baseline")
 	flags.StringVar(&f.writeBaseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
-	flags.StringVar(&f.html, "html", "", "write the HTML report to `FILE`")
-	flags.StringVar(&f.junit, "junit", "", "write the JUnit report to `FILE`")
-	flags.StringVar(&f.markdown, "markdown", "", "write the Markdown report to `FILE`")
 	flags.BoolVar(&f.text, "text", false, "print the text report as well")
-	f.display.add(flags)
+	f.addRenderings(flags)
 	return cmd
 }
 
 // report is the command report.
 func (f reportFlags) report(cmd *cobra.Command, path string) error {
-	rendered := []files.Output{{Path: f.html, Render: reports.HTML}, {Path: f.junit, Render: reports.JUnit}, {Path: f.markdown, Render: reports.Markdown}}
-	outputs := append(rendered, files.Baseline(f.writeBaseline))
-	paths := files.Paths(outputs)
-	// The baseline may be read and then written anew; no report may replace it.
-	if err := cmp.Or(needPaths(cmd), f.display.check(), files.Check([]string{path}, paths), files.Check([]string{f.baseline}, files.Paths(rendered))); err != nil {
+	if err := f.check(cmd, []string{path}); err != nil {
 		return err
 	}
 	result, err := f.read(cmd.InOrStdin(), path)
 	if err != nil {
 		return err
 	}
+	outputs, paths := append(f.renderings(), files.Baseline(f.writeBaseline)), f.paths()
 	text := f.text || f.display.verbose || f.display.quiet || cmp.Or(paths...) == ""
 	err = errors.Join(files.Write(cmd.OutOrStdout(), result, outputs), f.display.show(cmd, result, text, slices.Contains(paths, "-")))
 	if err != nil || f.baseline == "" {
@@ -80,16 +72,6 @@ func (f reportFlags) read(stdin io.Reader, path string) (reports.Result, error) 
 	}
 	known, err := files.Read(stdin, f.baseline, reports.ReadBaseline)
 	return result.WithBaseline(f.baseline, known), err
-}
-
-// needPaths refuses a flag for a file that was given an empty path.
-func needPaths(cmd *cobra.Command) error {
-	for _, name := range []string{"json", "html", "junit", "markdown", "baseline", "write-baseline"} {
-		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && f.Value.String() == "" {
-			return exitf(exitUsage, "--%s needs the path of a file", name)
-		}
-	}
-	return nil
 }
 
 // written calls print with a buffer before w, and returns the error of writing: a

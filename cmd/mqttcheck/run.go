@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
-	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -21,7 +21,7 @@ type runFlags struct {
 	hooks    hookFlags
 	defects  []string
 	policies []string
-	display  displayFlags
+	out      outputFlags
 	setup    setupFlags
 }
 
@@ -68,17 +68,26 @@ func (a *app) runCommand() *cobra.Command {
 	flags.BoolVar(&f.Shuffle, "shuffle", false, "run the checks in a random order, given by --seed")
 	flags.BoolVar(&f.Slow, "slow", false, "also run checks that wait longer than three seconds")
 	flags.BoolVar(&f.Strict, "strict", false, "count warnings as failures")
-	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
-	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
-	flags.StringVar(&f.Baseline, "baseline", "", "fail only on failures that are not listed in `FILE`")
-	flags.StringVar(&f.Reports.Baseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
-	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: its $SYS/broker/version)")
-	flags.StringVar(&f.Reports.JSON, "json", "", "write the result to `FILE` as JSON, or - for stdout")
-	flags.StringVar(&f.Reports.JUnit, "junit", "", "write a JUnit report to `FILE`")
-	flags.StringVar(&f.Reports.HTML, "html", "", "write an HTML report to `FILE`")
-	flags.StringVar(&f.Reports.Markdown, "markdown", "", "write a Markdown report to `FILE`")
-	f.display.add(flags)
+	f.addEmbedded(flags)
+	f.addOutputs(flags)
 	return cmd
+}
+
+const defectHelp = "give the embedded reference broker the defect `NAME` (can be repeated)"
+
+// addEmbedded adds the flags that set up the embedded broker.
+func (f *runFlags) addEmbedded(flags *pflag.FlagSet) {
+	flags.StringArrayVar(&f.defects, "defect", nil, defectHelp)
+	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
+}
+
+// addOutputs adds the flags with which run and soak report.
+func (f *runFlags) addOutputs(flags *pflag.FlagSet) {
+	flags.StringVar(&f.out.baseline, "baseline", "", "fail only on failures that are not listed in `FILE`")
+	flags.StringVar(&f.out.writeBaseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
+	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: its $SYS/broker/version)")
+	flags.StringVar(&f.out.json, "json", "", "write the result to `FILE` as JSON, or - for stdout")
+	f.out.addRenderings(flags)
 }
 
 // run is the command run.
@@ -90,7 +99,7 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	for _, s := range selectors {
 		f.Select = append(f.Select, s.Text)
 	}
-	if err := needPaths(cmd); err != nil {
+	if err := f.out.check(cmd, f.conn.inputs()); err != nil {
 		return err
 	}
 	if f.Timeout == 0 { // for the runner that would be the default
@@ -99,14 +108,8 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	if !cmd.Flags().Changed("timeout") { // the default depends on the depth
 		f.Timeout = 0
 	}
-	if err := f.display.check(); err != nil {
-		return err
-	}
-	r := f.Reports
-	outputs := []string{r.JSON, r.JUnit, r.HTML, r.Markdown, r.Baseline}
-	if err := files.Check(f.conn.inputs(), outputs); err != nil {
-		return exitf(exitUsage, "%w", err)
-	}
+	f.Baseline = f.out.baseline
+	f.Reports = runner.Reports{JSON: f.out.json, JUnit: f.out.junit, HTML: f.out.html, Markdown: f.out.markdown, Baseline: f.out.writeBaseline}
 	if err := f.setup.into(&f.Config, a.targetFile); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
@@ -122,14 +125,13 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	ctx, abort, release := interruptible(cmd.Context())
 	defer release()
 	f.Start, f.Stop, f.Kill, f.StartTimeout = f.hooks.Start, f.hooks.Stop, f.hooks.Kill, f.hooks.Timeout
-	f.Abort, f.Progress, f.Quiet = abort, a.stderr, f.display.quiet
+	f.Abort, f.Progress, f.Quiet = abort, a.stderr, f.out.display.quiet
 	f.Origin.Version, f.Origin.Command = version(), a.args
 	result, err := runner.Run(ctx, f.Config)
 	if err != nil && !errors.Is(err, runner.ErrReport) {
 		return exitOf(err)
 	}
-	taken := slices.Contains(outputs, "-")
-	if err = errors.Join(err, f.display.show(cmd, result, !taken, taken)); err != nil {
+	if err = errors.Join(err, f.out.show(cmd, result)); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
 	return exitWith(result.ExitCode())

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/layout"
-	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/soak"
@@ -78,16 +76,8 @@ func (a *app) soakCommand() *cobra.Command {
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` that clients use: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet, and 20 times as long before a message counts as lost")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK (default: --timeout with --node)")
-	flags.StringArrayVar(&f.defects, "defect", nil, "give the embedded reference broker the defect `NAME` (can be repeated)")
-	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
-	flags.StringVar(&f.Baseline, "baseline", "", "fail only on failures that are not listed in `FILE`")
-	flags.StringVar(&f.Reports.Baseline, "write-baseline", "", "write the failures to `FILE` for --baseline")
-	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: its $SYS/broker/version)")
-	flags.StringVar(&f.Reports.JSON, "json", "", "write the result to `FILE` as JSON, or - for stdout")
-	flags.StringVar(&f.Reports.JUnit, "junit", "", "write a JUnit report to `FILE`")
-	flags.StringVar(&f.Reports.HTML, "html", "", "write an HTML report to `FILE`")
-	flags.StringVar(&f.Reports.Markdown, "markdown", "", "write a Markdown report to `FILE`")
-	f.display.add(flags)
+	f.addEmbedded(flags)
+	f.addOutputs(flags)
 	return neverSafe(cmd, "puts the broker under load")
 }
 
@@ -105,19 +95,11 @@ func (a *app) soak(cmd *cobra.Command, f soakFlags, args []string) error {
 	if err != nil || len(selectors) > 0 {
 		return exitf(exitUsage, "%w", cmp.Or(err, errors.New("soak takes no selectors, but an address such as mqtt://localhost:1883")))
 	}
-	r := f.Reports
-	rendered := []files.Output{{Path: r.JSON, Render: reports.JSON}, {Path: r.JUnit, Render: reports.JUnit}, {Path: r.HTML, Render: reports.HTML}, {Path: r.Markdown, Render: reports.Markdown}}
-	paths := append(files.Paths(rendered), r.Baseline)
-	// The baseline may be read and then written anew; no report may replace it.
-	if err := cmp.Or(f.check(), needPaths(cmd), f.display.check(), files.Check(f.conn.inputs(), paths), files.Check([]string{f.Baseline}, files.Paths(rendered))); err != nil {
-		return exitf(exitUsage, "%w", err)
+	known, err := f.out.prepare(cmd, f.conn.inputs())
+	if err := cmp.Or(f.check(), checkWaits(f.Timeout, f.Settle), err); err != nil {
+		return err
 	}
-	info := reports.RunInfo{Tool: version(), Seed: f.load.Seed, Command: a.args, Started: time.Now(), BaselineFile: f.Baseline}
-	if f.Baseline != "" {
-		if info.Known, err = files.Read(a.stdin, f.Baseline, reports.ReadBaseline); err != nil {
-			return exitf(exitUsage, "%w", err)
-		}
-	}
+	info := reports.RunInfo{Tool: version(), Seed: f.load.Seed, Command: a.args, Started: time.Now(), BaselineFile: f.out.baseline, Known: known}
 	stop, err := f.aim(urls)
 	if err != nil {
 		return err
@@ -130,16 +112,7 @@ func (a *app) soak(cmd *cobra.Command, f soakFlags, args []string) error {
 	if err != nil {
 		return err
 	}
-	if incomplete := reports.WriteBaseline(io.Discard, result); r.Baseline != "" && errors.Is(incomplete, reports.ErrIncomplete) {
-		fmt.Fprintf(a.stderr, "mqttcheck: %s is not written: %s\n", message.OneLine(r.Baseline), message.Of(incomplete))
-		r.Baseline = ""
-	}
-	taken := slices.Contains(paths, "-")
-	err = errors.Join(files.Write(a.stdout, result, append(rendered, files.Baseline(r.Baseline))), f.display.show(cmd, result, !taken, taken))
-	if err != nil {
-		return exitf(exitUsage, "%w", err)
-	}
-	return exitWith(result.ExitCode())
+	return cmp.Or(f.out.write(cmd, result, files.Output{Path: f.out.json, Render: reports.JSON}), exitWith(result.ExitCode()))
 }
 
 // check vets the flags of the load, and completes its configuration.
@@ -156,10 +129,6 @@ func (f *soakFlags) check() (err error) {
 		return fmt.Errorf("--clients %d: must be between %d and %d", c.Clients, soak.MinClients, soak.MaxClients)
 	case c.Backlog < soak.MinBacklog || c.Backlog > soak.MaxBacklog:
 		return fmt.Errorf("--backlog %d: must be between %d and %d", c.Backlog, soak.MinBacklog, soak.MaxBacklog)
-	case f.Timeout < 50*time.Millisecond || f.Timeout > time.Minute:
-		return fmt.Errorf("--timeout %s: must be between 50ms and 1m", f.Timeout)
-	case f.Settle < 0 || f.Settle > time.Minute:
-		return fmt.Errorf("--settle %s: must be between 0 and 1m", f.Settle)
 	case f.expect != "" && f.expect != "durable":
 		return fmt.Errorf("--expect %q: write durable, or leave it out", f.expect)
 	}
@@ -197,18 +166,8 @@ func (f *soakFlags) chosenFaults() (list []soak.Fault, err error) {
 // readTarget makes the target of what aim has found.
 func (f *soakFlags) readTarget(settles bool) (err error) {
 	t := &f.load.Target
-	*t = probe.Target{
-		URL: f.URL, TLS: f.TLS, Username: f.Username, Password: []byte(f.Password),
-		Headers: f.Headers, TopicPrefix: f.TopicPrefix, IDPrefix: f.IDPrefix,
-		Timeout: f.Timeout, Settle: f.Settle, RunID: strings.ToLower(rand.Text()[:6]),
-	}
-	own, _ := target.Parse(f.URL) // aim has read it
-	own.Username, own.Password = f.Username, f.Password
-	if t.Nodes, err = target.Nodes(own, f.Nodes); err != nil {
-		return exitf(exitUsage, "%w", err)
-	}
-	if *t, err = f.manners().Apply(*t); err != nil {
-		return exitf(exitUsage, "%w", err)
+	if *t, err = f.target(); err != nil {
+		return err
 	}
 	if most := f.MaxConnections; most > 0 && most < soak.MinConnections {
 		return exitf(exitUsage, "--max-connections %d: a soak test needs at least %d", most, soak.MinConnections)
@@ -239,7 +198,7 @@ func (a *app) soakBroker(ctx context.Context, f soakFlags, info reports.RunInfo)
 		c.Broker = broker
 	}
 	show := soakProgress{out: a.stderr, duration: c.Duration}
-	if !f.display.quiet {
+	if !f.out.display.quiet {
 		c.Progress = show.line
 	}
 	if c.Profile, err = preflight.Run(ctx, c.Target, c.Versions); err == nil {
@@ -257,15 +216,10 @@ func (a *app) soakBroker(ctx context.Context, f soakFlags, info reports.RunInfo)
 		result, err = soak.Run(ctx, c, info)
 		show.clear()
 	}
-	switch {
-	case err == nil:
-		return result, nil
-	case ctx.Err() != nil:
-		return result, exitWith(exitInterrupted)
-	case errors.Is(err, preflight.ErrNoVersion), errors.Is(err, soak.ErrNothing):
-		return result, exitf(exitNothing, "%w", err)
+	if err != nil {
+		return result, exitOfPreflight(ctx, err)
 	}
-	return result, exitf(exitBroker, "%w", err)
+	return result, nil
 }
 
 // soakProgress shows how far a soak test is: on a terminal in a line that is written over,

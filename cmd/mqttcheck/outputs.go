@@ -1,0 +1,80 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// outputFlags say what a result is held against, where it is written and what is printed of it.
+type outputFlags struct {
+	baseline, writeBaseline     string
+	json, junit, html, markdown string
+	display                     displayFlags
+}
+
+// addRenderings adds the flags that mean the same to every command.
+func (o *outputFlags) addRenderings(flags *pflag.FlagSet) {
+	flags.StringVar(&o.junit, "junit", "", "write a JUnit report to `FILE`")
+	flags.StringVar(&o.html, "html", "", "write an HTML report to `FILE`")
+	flags.StringVar(&o.markdown, "markdown", "", "write a Markdown report to `FILE`")
+	o.display.add(flags)
+}
+
+func (o outputFlags) renderings() []files.Output {
+	return []files.Output{{Path: o.junit, Render: reports.JUnit}, {Path: o.html, Render: reports.HTML}, {Path: o.markdown, Render: reports.Markdown}}
+}
+
+func (o outputFlags) reportPaths() []string { return []string{o.json, o.junit, o.html, o.markdown} }
+
+func (o outputFlags) paths() []string { return append(o.reportPaths(), o.writeBaseline) }
+
+// check vets the flags before any work is done. The baseline may be read and then written
+// anew; no report may replace it, nor one of the inputs.
+func (o outputFlags) check(cmd *cobra.Command, inputs []string) error {
+	return cmp.Or(needPaths(cmd), o.display.check(), files.Check(inputs, o.paths()), files.Check([]string{o.baseline}, o.reportPaths()))
+}
+
+// prepare is check, and reads the baseline.
+func (o outputFlags) prepare(cmd *cobra.Command, inputs []string) ([]reports.Known, error) {
+	if err := o.check(cmd, inputs); err != nil || o.baseline == "" {
+		return nil, err
+	}
+	return files.Read(cmd.InOrStdin(), o.baseline, reports.ReadBaseline)
+}
+
+// write writes the JSON of a campaign, its reports and its baseline, and shows the result.
+func (o outputFlags) write(cmd *cobra.Command, result reports.Result, json ...files.Output) error {
+	outputs := append(json, o.renderings()...)
+	if err := reports.WriteBaseline(io.Discard, result); !errors.Is(err, reports.ErrIncomplete) {
+		outputs = append(outputs, files.Baseline(o.writeBaseline))
+	} else if o.writeBaseline != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "mqttcheck: %s is not written: %s\n", message.OneLine(o.writeBaseline), message.Of(err))
+	}
+	return errors.Join(files.Write(cmd.OutOrStdout(), result, outputs), o.show(cmd, result))
+}
+
+// show prints the result, but no text where a report has taken stdout.
+func (o outputFlags) show(cmd *cobra.Command, result reports.Result) error {
+	taken := slices.Contains(o.paths(), "-")
+	return o.display.show(cmd, result, !taken, taken)
+}
+
+// needPaths refuses a flag for a file that was given an empty path.
+func needPaths(cmd *cobra.Command) error {
+	for _, name := range []string{"json", "html", "junit", "markdown", "baseline", "write-baseline"} {
+		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && f.Value.String() == "" {
+			return exitf(exitUsage, "--%s needs the path of a file", name)
+		}
+	}
+	return nil
+}
