@@ -288,9 +288,7 @@ func willAfterRestart(b *probe.Broker, v version) {
 		topic, id := b.Topic("will"), b.ClientID()
 		b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
-		if err := b.Restart(false); err != nil {
-			probe.SkipFor("the broker was not restarted: %v", err)
-		}
+		scenario.Restarted(b.Restart(false))
 
 		again := b.Connect("again", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 

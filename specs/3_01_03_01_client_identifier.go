@@ -8,6 +8,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -59,7 +60,7 @@ func clientIDs(b *probe.Broker, v version) {
 		own = own[max(0, len(own)-18):]
 		room := 23 - len(b.IDPrefix) - len(own)
 		if room < 1 || strings.Trim(b.IDPrefix, characters) != "" {
-			probe.SkipFor("needs Client Identifiers of 23 letters and digits: run it without --id-prefix, or with a short one of letters and digits")
+			probe.SkipFor("needs Client Identifiers of 23 letters and digits: %s, or with a short one of letters and digits", setup.Without("id-prefix"))
 		}
 		for some := range slices.Chunk([]byte(characters), room) {
 			scenario.ExpectClientIDAccepted(b, b.IDPrefix+(string(some) + characters)[:room]+own)

@@ -91,9 +91,7 @@ func stateAfterRestart(b *probe.Broker, v version) {
 				}
 				before = scenario.DistinctPayloads(scenario.RetainedOn(b, 2, topic+"/kept/0", topic+"/kept/1"))
 			}
-			if err := b.Restart(kill); err != nil {
-				probe.SkipFor("the broker was not restarted: %v", err)
-			}
+			scenario.Restarted(b.Restart(kill))
 
 			left := []string{}
 			if len(before) > 0 {

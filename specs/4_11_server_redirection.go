@@ -30,9 +30,7 @@ func serverRedirection(b *probe.Broker, v version) {
 		It("the server may redirect connected clients when it shuts down", v.ID("4.11", "redirect-on-shutdown"), Serial, v.Observation("v5/3.14.2.1-disconnect-code-9d", "v5/3.14.2.1-disconnect-code-8b"), func() {
 			b.NeedRestart(false)
 			c := b.Connect("client")
-			if err := b.Restart(false); err != nil {
-				probe.SkipFor("the broker was not restarted: %v", err)
-			}
+			scenario.Restarted(b.Restart(false))
 			bye, _ := c.Answer(wire.DISCONNECT).Packet.(wire.Disconnect)
 			to := scenario.DescribeRedirect(bye.Code, bye.Properties)
 			probe.ObserveChoice("v5/3.14.2.1-disconnect-code-9d", to.Choice, "a client that is connected is %s", to)

@@ -6,8 +6,10 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/internal/family"
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -51,15 +53,14 @@ func families(b *probe.Broker, v version) {
 			}
 			if f.Restarts {
 				if b.NeedRestart(f.Kills); b.Permits != nil {
-					probe.SkipFor("its scenarios all wait for one restart, which --max-connections and --connect-rate leave no room for")
+					probe.SkipFor("its scenarios all wait for one restart, which a limit on connections leaves no room for: %s", setup.Without("max-connections", "connect-rate", "preset"))
 				}
 			}
 			result := f.Play(ctx, b)
 
 			probe.ReportScenarios(result.Played, result.Reports)
+			scenario.Restarted(result.Err)
 			switch {
-			case result.Err != nil:
-				probe.SkipFor("the broker was not restarted as the check needs it: %v", result.Err)
 			case result.Completed > 0 && f.Kills:
 				observeKill(v, result.Survival)
 			case result.Completed > 0 && f.Restarts && result.Present == 0 && len(result.Reports) == 0:

@@ -37,7 +37,7 @@ var arrows = map[string][]string{
 
 	// What a run may do to a broker.
 	"internal/permit":  {},
-	"internal/guard":   {"internal/transcript", "specs/wire"},
+	"internal/guard":   {"internal/setup", "internal/transcript", "specs/wire"},
 	"internal/manners": {"internal/guard", "internal/permit", "internal/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.

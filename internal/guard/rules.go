@@ -3,7 +3,11 @@
 // are about to be written, so it does not depend on what a check says of itself.
 package guard
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/mqttcheck/mqttcheck/internal/setup"
+)
 
 // Rules say what a run must not send. The zero value allows everything.
 type Rules struct {
@@ -40,7 +44,7 @@ type Service struct {
 
 // Refusal is why a check or scenario cannot go on under the limits of the run. It accuses nobody.
 type Refusal struct {
-	// Reason begins with the flag that sets the limit.
+	// Reason names the flag that sets the limit, and says what to do about it.
 	Reason string
 	// Short tells that it might go on with more permits for connections.
 	Short bool
@@ -50,5 +54,5 @@ func (r *Refusal) Error() string { return r.Reason }
 
 // Unsafe returns the refusal of something that a safe run does not do.
 func Unsafe(format string, args ...any) *Refusal {
-	return &Refusal{Reason: "left out by --safe: it would " + fmt.Sprintf(format, args...)}
+	return &Refusal{Reason: "left out by --safe: it would " + fmt.Sprintf(format, args...) + "; " + setup.Change("run it on a test broker without", "safe")}
 }

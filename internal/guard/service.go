@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 func (l Service) refuse(what string) *Refusal {
-	return &Refusal{Reason: fmt.Sprintf("left out by --preset %s: the service does not accept %s", l.Preset, what)}
+	return &Refusal{Reason: fmt.Sprintf("left out by --preset %s: the service does not accept %s; %s", l.Preset, what, setup.Change("run it on another broker without", "preset"))}
 }
 
 // over names a limit if a number exceeds it.

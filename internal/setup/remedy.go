@@ -16,7 +16,7 @@ func Add(flagsAndValues ...string) string {
 // Instead continues "needs X": with Add, or with why the value of the first flag is unfit.
 func Instead(unfit map[string]string, flagsAndValues ...string) string {
 	if flag := flagsAndValues[0]; unfit[flag] != "" {
-		return ", but " + unfit[flag] + ": correct --" + flag + " (target file: " + flag + ")"
+		return ", but " + unfit[flag] + ": " + Change("correct", flag)
 	}
 	return ": " + Add(flagsAndValues...)
 }
@@ -24,9 +24,22 @@ func Instead(unfit map[string]string, flagsAndValues ...string) string {
 // AddVariant is Add for a variant.
 func AddVariant(name string) string { return remedy("--variant "+name+"=URL", "variants."+name) }
 
+// CorrectVariant is Change for a variant.
+func CorrectVariant(name string) string { return "correct --variant " + name + inFile("variants."+name) }
+
 // AddSteps is Add for a key of an Authentication Method, which has no flag.
 func AddSteps(key string) string {
 	return "add " + key + " to its item of auth-methods in a target file"
 }
 
-func remedy(flags, keys string) string { return "add " + flags + " (target file: " + keys + ")" }
+// Change tells a user to do something to flags and their keys, such as "raise" or "correct".
+func Change(verb string, flags ...string) string {
+	return verb + " --" + strings.Join(flags, " and --") + inFile(strings.Join(flags, ", "))
+}
+
+// Without is Change for flags that keep a check from running.
+func Without(flags ...string) string { return Change("run it without", flags...) }
+
+func remedy(flags, keys string) string { return "add " + flags + inFile(keys) }
+
+func inFile(keys string) string { return " (target file: " + keys + ")" }

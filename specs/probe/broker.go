@@ -67,7 +67,7 @@ func (b *Broker) Variant(name string) *Broker {
 		SkipFor("needs a broker that %s: %s", variant.Does, setup.AddVariant(name))
 	}
 	if why := b.unfit(name); why != "" {
-		SkipFor("needs a broker that %s, but the variant %s %s: correct --variant %[2]s (target file: variants.%[2]s)", variant.Does, name, why)
+		SkipFor("needs a broker that %s, but the variant %s %s: %s", variant.Does, name, why, setup.CorrectVariant(name))
 	}
 	other := *b
 	other.URL = url

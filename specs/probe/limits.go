@@ -11,6 +11,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -91,7 +92,8 @@ func (b *Broker) permit(ctx context.Context) (_ context.Context, done func()) {
 	}
 	if !b.Permits.Fits(1) {
 		b.refuse(&guard.Refusal{Short: true, Reason: fmt.Sprintf(
-			"left out by --max-connections: it needs more connections at a time than the %d that the limit leaves it", b.Permits.Size().Connections)})
+			"left out by --max-connections: it needs more connections at a time than the %d that the limit leaves it; %s",
+			b.Permits.Size().Connections, setup.Change("raise", "max-connections"))})
 	}
 	s, began, slack := b.spec, time.Now(), b.Seconds(0.2)
 	bound, why := longestHoldUp-s.heldUp, "it opens too many connections"
@@ -102,11 +104,11 @@ func (b *Broker) permit(ctx context.Context) (_ context.Context, done func()) {
 	defer cancel()
 	ctx, done, err := b.Permits.Await(waiting)
 	if err != nil {
-		flag := "--max-connections"
+		flag := "max-connections"
 		if b.Permits.Size().Rate > 0 {
-			flag = "--connect-rate"
+			flag = "connect-rate"
 		}
-		b.refuse(&guard.Refusal{Short: true, Reason: "left out by " + flag + ": " + why})
+		b.refuse(&guard.Refusal{Short: true, Reason: "left out by --" + flag + ": " + why + "; " + setup.Change("raise", flag)})
 	}
 	if waited := time.Since(began); waited > slack {
 		s.heldUp += waited

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/guard"
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -61,9 +62,9 @@ func (c *Client) pace(id string) {
 	_, known := c.b.pacer.last.Load(id)
 	switch waits := c.b.pacer.due(id, pause) > 0; {
 	case c.b.ReconnectGap > 0 && waits && c.b.spec.timed.Load():
-		c.b.refuse(&guard.Refusal{Reason: "left out by --reconnect-gap: it measures time, and would have to wait before it connects again"})
+		c.b.refuse(&guard.Refusal{Reason: "left out by --reconnect-gap: it measures time, and would have to wait before it connects again; " + setup.Without("reconnect-gap", "preset")})
 	case c.b.ReconnectGap > 0 && !known && id != "" && !strings.Contains(id, c.b.RunID):
-		c.b.refuse(&guard.Refusal{Reason: "left out by --reconnect-gap: another check may just have used its Client Identifier"})
+		c.b.refuse(&guard.Refusal{Reason: "left out by --reconnect-gap: another check may just have used its Client Identifier; " + setup.Without("reconnect-gap", "preset")})
 	case waits && c.b.stage == "" && labelled("timing", "slow"):
 		Unsupported("the check measures time, and the broker refuses a Client Identifier that connects again within %s", pause)
 	}

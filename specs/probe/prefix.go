@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/guard"
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -18,14 +19,14 @@ const (
 // keepToPrefixes skips the check or scenario before it sends a packet that the prefixes rule
 // out. The broker's access rules may deny it, and what they do would be blamed on a statement.
 func (c *Client) keepToPrefixes(p wire.Packet) {
-	if need := c.b.beyondPrefixes(p); need != "" {
-		c.b.refuse(&guard.Refusal{Reason: "needs " + need})
+	if r := c.b.beyondPrefixes(p); r != nil {
+		c.b.refuse(r)
 	}
 	connect, _ := p.(wire.Connect)
 	size := connect.Properties.Number(wire.MaximumPacketSize, 0)
 	// A scenario is judged by the sizes that its packets have.
 	if c.b.stage == "" && size > 0 && size < smallPackets && len(c.b.TopicPrefix) > roomyPrefix {
-		SkipFor("needs topics that fit into a small Maximum Packet Size: give a --topic-prefix of at most %d bytes", roomyPrefix)
+		SkipFor("needs topics that fit into a small Maximum Packet Size: %s to at most %d bytes", setup.Change("shorten", "topic-prefix"), roomyPrefix)
 	}
 }
 
@@ -37,11 +38,11 @@ func (b *Broker) WithinPrefixes(raw []byte) bool {
 		return true
 	}
 	p, _ := wire.Parse(raw[0], wire.Body(raw[:size]), b.Version)
-	return b.beyondPrefixes(p) == ""
+	return b.beyondPrefixes(p) == nil
 }
 
-// beyondPrefixes says what a packet needs that the prefixes rule out, or returns "".
-func (b *Broker) beyondPrefixes(p wire.Packet) string {
+// beyondPrefixes says what a packet needs that the prefixes rule out, or returns nil.
+func (b *Broker) beyondPrefixes(p wire.Packet) *guard.Refusal {
 	var names, filters []string
 	switch p := p.(type) {
 	case wire.Frame: // a lenient broker may take a PUBLISH that is malformed after its Topic Name
@@ -52,10 +53,10 @@ func (b *Broker) beyondPrefixes(p wire.Packet) string {
 		}
 	case wire.Connect:
 		if p.Level != 0 && p.Level != byte(b.Version) { // its fields cannot be told
-			return ""
+			return nil
 		}
-		if need := b.beyondIDPrefix(p.ClientID); need != "" {
-			return need
+		if r := b.beyondIDPrefix(p.ClientID); r != nil {
+			return r
 		}
 		if p.Will != nil {
 			names = append(names, p.Will.Topic)
@@ -78,10 +79,10 @@ func (b *Broker) beyondPrefixes(p wire.Packet) string {
 	for _, name := range names {
 		// An empty one names no topic.
 		if name != "" && !strings.HasPrefix(name, b.TopicPrefix) && !b.Users.denies(name) {
-			return fmt.Sprintf("%s, outside the prefix %s: run it without --topic-prefix, as a user who may use all topics", kindOfTopic(name), b.TopicPrefix)
+			return &guard.Refusal{Reason: fmt.Sprintf("needs %s, outside the prefix %s: %s, as a user who may use all topics", kindOfTopic(name), b.TopicPrefix, setup.Without("topic-prefix"))}
 		}
 	}
-	return ""
+	return nil
 }
 
 // denies tells whether the user has named a topic or filter for the checks of authorization.
@@ -101,16 +102,17 @@ func kindOfTopic(name string) string {
 	return "other topics"
 }
 
-func (b *Broker) beyondIDPrefix(id string) string {
-	const remedy = "run it without --id-prefix, as a user who may choose any"
+func (b *Broker) beyondIDPrefix(id string) *guard.Refusal {
 	number, ordinary := strings.CutPrefix(id, b.clientIDs())
 	switch {
-	case id == "" && b.IDPrefix != "":
-		return fmt.Sprintf("an empty Client Identifier, without the prefix %s: %s", b.IDPrefix, remedy)
 	case !strings.HasPrefix(id, b.IDPrefix):
-		return fmt.Sprintf("a Client Identifier without the prefix %s: %s", b.IDPrefix, remedy)
+		kind := "a Client Identifier"
+		if id == "" {
+			kind = "an empty Client Identifier,"
+		}
+		return &guard.Refusal{Reason: fmt.Sprintf("needs %s without the prefix %s: %s, as a user who may choose any", kind, b.IDPrefix, setup.Without("id-prefix"))}
 	case b.LongestID > 0 && len(id) > b.LongestID && ordinary && strings.Trim(number, "0123456789s") == "":
-		return fmt.Sprintf("Client Identifiers of more than %d bytes, which the broker may refuse: give a shorter --id-prefix", b.LongestID)
+		return &guard.Refusal{Reason: fmt.Sprintf("needs Client Identifiers of more than %d bytes, which the broker may refuse: %s", b.LongestID, setup.Change("shorten", "id-prefix"))}
 	}
-	return ""
+	return nil
 }

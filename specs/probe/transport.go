@@ -11,18 +11,18 @@ import (
 // OverWebSocket returns the broker at a WebSocket listener. The spec ends as a
 // skip where none is known.
 func (b *Broker) OverWebSocket() *Broker {
-	return b.over("a WebSocket listener: "+setup.Add("also", "ws://HOST:PORT/mqtt"), "ws", "ws", "wss")
+	return b.over("WebSocket", "ws://HOST:PORT/mqtt", "ws", "ws", "wss")
 }
 
 // OverTLS returns the broker at a TLS listener. The spec ends as a skip where
 // none is known.
 func (b *Broker) OverTLS() *Broker {
-	return b.over("a TLS listener: "+setup.Add("also", "mqtts://HOST:PORT"), "tls", "mqtts")
+	return b.over("TLS", "mqtts://HOST:PORT", "tls", "mqtts")
 }
 
 // over returns the broker at the first of its listeners with one of the
 // schemes, or a variant.
-func (b *Broker) over(need, variant string, schemes ...string) *Broker {
+func (b *Broker) over(transport, example, variant string, schemes ...string) *Broker {
 	for _, scheme := range schemes {
 		for _, url := range append([]string{b.URL}, b.Also...) {
 			if strings.HasPrefix(url, scheme+"://") {
@@ -31,7 +31,7 @@ func (b *Broker) over(need, variant string, schemes ...string) *Broker {
 		}
 	}
 	if _, ok := b.Variants[variant]; !ok {
-		SkipFor("needs %s", need)
+		SkipFor("needs a %s listener: %s", transport, setup.Add("also", example))
 	}
 	return b.Variant(variant)
 }

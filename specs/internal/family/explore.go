@@ -1,6 +1,7 @@
 package family
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"os"
@@ -307,7 +308,7 @@ func (e *explorer) report(r *result, wanted func(probe.Outcome) bool) probe.Scen
 }
 
 func (e *explorer) summary(list []scenario, reports []probe.ScenarioReport) Result {
-	sum := Result{Reports: reports, Survival: e.survival}
+	sum, remedy := Result{Reports: reports, Survival: e.survival}, ""
 	for _, s := range list {
 		r := e.resultOf(s)
 		switch {
@@ -320,6 +321,7 @@ func (e *explorer) summary(list []scenario, reports []probe.ScenarioReport) Resu
 			sum.Played.Unsupported++
 		case r.ending == skipped:
 			sum.Played.Skipped++
+			remedy = cmp.Or(remedy, r.reason)
 		case r.ending == blocked, !r.played && e.excluded(s):
 			sum.Played.Blocked++
 		default:
@@ -328,6 +330,9 @@ func (e *explorer) summary(list []scenario, reports []probe.ScenarioReport) Resu
 		if sum.Reason == "" {
 			sum.Reason = r.reason
 		}
+	}
+	if sum.Played.Played+sum.Played.Blocked == 0 { // the spec is skipped if a scenario is
+		sum.Reason = cmp.Or(remedy, sum.Reason)
 	}
 	return sum
 }

@@ -13,9 +13,17 @@ import (
 func RequireExclusive(b *probe.Broker, harm string) {
 	GinkgoHelper()
 	if b.Rules.Safe {
-		probe.SkipFor("left out by --safe: it %s", harm)
+		probe.SkipFor("left out by --safe: it %s; %s", harm, setup.Change("run it on a test broker without", "safe"))
 	}
 	if !b.Exclusive {
 		probe.SkipFor("%s; if nobody else uses the broker, %s", harm, setup.Add("exclusive", ""))
+	}
+}
+
+// Restarted skips the check if the restart that it needs has failed.
+func Restarted(err error) {
+	GinkgoHelper()
+	if err != nil {
+		probe.SkipFor("the broker was not restarted as the check needs it: %v; %s", err, setup.Change("check", "start", "stop"))
 	}
 }

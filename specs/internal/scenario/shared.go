@@ -11,6 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -280,7 +281,7 @@ func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
 	case copies[filter] == 4:
 		return Observed{"literal-shared", "a shared subscription to the topic of that name"}
 	case len(copies) == 0 && !literal:
-		probe.SkipFor("needs topics that begin with $, outside the prefix %s: run it without --topic-prefix, as a user who may use all topics", b.TopicPrefix)
+		probe.SkipFor("needs topics that begin with $, outside the prefix %s: %s, as a user who may use all topics", b.TopicPrefix, setup.Without("topic-prefix"))
 	case len(copies) == 0:
 		return Observed{"no-messages", "granted, but no message is delivered"}
 	}
