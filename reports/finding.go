@@ -218,9 +218,31 @@ func (in Incident) finding(outcomes []outcome) Finding {
 		f.Title += ", and was restarted"
 	}
 	if i := slices.IndexFunc(outcomes, func(o outcome) bool { return len(in.Checks) > 0 && o.id == in.Checks[0] }); i >= 0 {
-		f.Statements, f.Trace = slices.Clone(outcomes[i].cites), applyMarks(outcomes[i].trace, nil)
+		f.Statements, f.Trace = slices.Clone(outcomes[i].cites), applyMarks(outcomes[i].trace, []mark{{Event: lastStimulus(outcomes[i].trace), Role: RoleTrigger}})
 	}
 	return f
+}
+
+// lastStimulus returns the number of the last packet that a check sent of its own accord, which is
+// the likeliest cause of an incident; without one that of its last packet, or 0. What only shows
+// that the broker has stopped serving does not count, nor does the clean-up.
+func lastStimulus(trace []numberedEvent) int {
+	stimulus, last, unanswered := 0, 0, false
+	for _, e := range trace {
+		if e.Dir == "recv" {
+			unanswered = false
+		}
+		if e.Dir != "send" {
+			continue
+		}
+		switch last = e.N; {
+		case e.Client == "bystander", e.Client == "cleaner", e.Type == "PINGREQ", e.Type == "DISCONNECT":
+		case e.Type == "CONNECT" && unanswered, strings.Contains(e.Text, `payload "sentinel-`):
+		default:
+			stimulus, unanswered = e.N, true
+		}
+	}
+	return cmp.Or(stimulus, last)
 }
 
 // has tells whether some finding has the severity.

@@ -55,6 +55,33 @@ func TestFindingsDecideTheExitCode(t *testing.T) {
 	}
 }
 
+func TestAnIncidentMarksTheLastStimulus(t *testing.T) {
+	// Each event is its direction, client and type; a star marks the trigger.
+	for _, events := range []string{
+		"send a CONNECT, recv a CONNACK, *send a SUBSCRIBE, recv a SUBACK, send a PINGREQ, send a DISCONNECT, send cleaner CONNECT",
+		"send a CONNECT, recv a CONNACK, send a PUBLISH, *send a PUBLISH, send bystander PUBLISH, send b CONNECT, note b ",
+		"send a CONNECT, recv a CONNACK, *send b CONNECT, send c CONNECT",
+		"send a PINGREQ, *send a DISCONNECT",
+		"note a ",
+	} {
+		var list []Event
+		for event := range strings.SplitSeq(events, ", ") {
+			f := strings.Split(strings.TrimPrefix(event, "*"), " ")
+			list = append(list, Event{Dir: f[0], Client: f[1], Type: f[2], Text: event})
+		}
+		info := RunInfo{Incidents: []Incident{{Kind: Died, Checks: []string{"v5/3.3/one"}}}}
+		r := Build(info, []types.SpecReport{spec(t, "one", "1", types.SpecStateFailed, []string{labelA}, verdict(judgement{Verdict: Inconclusive}), trace(list...))})
+		if got := r.Findings[0].Trace; len(got) != len(list) {
+			t.Errorf("%s: the trace is %+v", events, got)
+		}
+		for _, e := range r.Findings[0].Trace {
+			if (e.Role == RoleTrigger) != strings.HasPrefix(e.Text, "*") {
+				t.Errorf("%s: %q has the role %q", events, e.Text, e.Role)
+			}
+		}
+	}
+}
+
 func TestABaselineAcceptsOnlyItsOwnStall(t *testing.T) {
 	info := RunInfo{
 		Incidents:    []Incident{{Kind: Stalled, Checks: []string{"v5/3.3/one"}}},
