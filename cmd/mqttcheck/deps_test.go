@@ -63,10 +63,10 @@ var arrows = map[string][]string{
 	"reports": {"internal/words", "github.com/onsi/ginkgo/v2/types", "internal/capture", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":         {"specs/wire"},
-	"fuzz/play":           {"internal/sockerr", "fuzz/script", "specs/wire"},
+	"fuzz/play":           {"internal/grammar", "internal/sockerr", "fuzz/script", "specs/wire"},
 	"fuzz/generate":       {"fuzz/script", "internal/grammar", "specs/wire"},
 	"fuzz/model":          {"fuzz/play", "fuzz/script", "internal/transcript", "specs/judge", "specs/wire"},
-	"fuzz/oracle":         {"fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
+	"fuzz/oracle":         {"internal/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
 	"fuzz/internal/trait": {"fuzz/script", "internal/transcript", "specs/wire"},
 	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"fuzz/script"},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -114,7 +115,7 @@ func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Versio
 			switch p := p.(type) {
 			case wire.Connect:
 				id := strings.TrimPrefix(p.ClientID, log.IDPrefix)
-				if id != "" && (strings.HasPrefix(id, prefix) || strings.HasPrefix(id, play.Unnamed)) {
+				if id != "" && (strings.HasPrefix(id, prefix) || strings.HasPrefix(id, grammar.Unnamed)) {
 					add(&ids, id)
 				}
 				if p.Will != nil && p.Will.Retain {

@@ -8,11 +8,9 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
-
-// Unnamed follows the prefix in what replaces an empty Client Identifier.
-const Unnamed = "mqttcheck-fuzz-unnamed-"
 
 // prefixed returns a script with the prefixes of an address in front of its topics and Client
 // Identifiers. It changes the lengths around a name by as much as the name, and nothing else, so
@@ -200,7 +198,7 @@ func (n *namer) filter(filter []byte) []byte {
 
 func (n *namer) clientID(id []byte) []byte {
 	if len(id) == 0 && n.IDPrefix != "" {
-		id = []byte(Unnamed + rand.Text()[:8])
+		id = []byte(grammar.Unnamed + rand.Text()[:8])
 	}
 	return append([]byte(n.IDPrefix), id...)
 }

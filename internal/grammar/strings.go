@@ -78,3 +78,6 @@ var InvalidFilters = []string{"a#", "#a", "a#b", "##", "#/", "#/a", "#/#", "#/+"
 
 // InvalidShareNames are no ShareName [section 4.8.2].
 var InvalidShareNames = []string{"", "+", "#", "g+", "+g", "g#", "#g", "g+h", "g#h"}
+
+// Unnamed follows the user's prefix in what the fuzzer sends in place of an empty Client Identifier.
+const Unnamed = "mqttcheck-fuzz-unnamed-"
