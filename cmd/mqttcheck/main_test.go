@@ -21,6 +21,7 @@ func TestMain(m *testing.M) {
 		for _, name := range []string{"URL", "CONFIG", "USERNAME", "PASSWORD"} {
 			os.Unsetenv("MQTTCHECK_" + name) // the developer's; a script may set its own
 		}
+		os.Unsetenv("COLUMNS")
 	}
 	testscript.Main(m, map[string]func(){"mqttcheck": main})
 }
@@ -59,6 +60,6 @@ func TestScripts(t *testing.T) {
 			}
 			return nil
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "oneline": oneLineOnly},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "runs": runs, "oneline": oneLineOnly},
 	})
 }

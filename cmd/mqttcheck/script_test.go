@@ -28,6 +28,19 @@ func exits(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
+// runs is exits for mqttcheck run, inside the process of the test. That has listed the checks
+// once, which is most of the work of a short run. Files need $WORK, and of the script's
+// environment only MQTTCHECK_TIMEOUT applies.
+func runs(ts *testscript.TestScript, _ bool, args []string) {
+	command := append([]string{"run"}, args[1:]...)
+	if timeout := ts.Getenv("MQTTCHECK_TIMEOUT"); timeout != "" {
+		command = append(command, "--timeout", timeout)
+	}
+	if got := mqttcheck(command, nil, ts.Stdout(), ts.Stderr()); strconv.Itoa(got) != args[0] {
+		ts.Fatalf("exit %d, want %s", got, args[0])
+	}
+}
+
 // oneLineOnly demands that stderr of the last program is one line that starts
 // with its name.
 func oneLineOnly(ts *testscript.TestScript, _ bool, _ []string) {

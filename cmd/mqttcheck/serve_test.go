@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os/exec"
 	"regexp"
 	"strings"
 	"syscall"
@@ -23,16 +24,7 @@ func TestServeUntilInterrupted(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(sig.String(), func(t *testing.T) {
 			cmd := program(t, "serve", "--listen", "127.0.0.1:0", "--listen", "mqtt://127.0.0.1:0", "--policy", "sys=none")
-			var talk bytes.Buffer
-			cmd.Stderr = &talk
-			out, err := cmd.StdoutPipe()
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := cmd.Start(); err != nil {
-				t.Fatal(err)
-			}
-			lines := bufio.NewScanner(out)
+			lines, talk := started(t, cmd)
 			for range 2 {
 				connects(t, listeningOn(t, lines))
 			}
@@ -43,7 +35,7 @@ func TestServeUntilInterrupted(t *testing.T) {
 				t.Errorf("and then on stdout: %q", lines.Text())
 			}
 			if err := cmd.Wait(); err != nil || talk.Len() > 0 {
-				t.Errorf("it ended with %v, and said %q", err, &talk)
+				t.Errorf("it ended with %v, and said %q", err, talk)
 			}
 		})
 	}
@@ -51,16 +43,7 @@ func TestServeUntilInterrupted(t *testing.T) {
 
 func TestServeOverTLSAndWebSocket(t *testing.T) {
 	cmd := program(t, "serve", "--listen", "wss://127.0.0.1:0/deep", "--listen", "ws://127.0.0.1:0", "-u", "ann", "-P", "open sesame")
-	var talk bytes.Buffer
-	cmd.Stderr = &talk
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	lines := bufio.NewScanner(out)
+	lines, talk := started(t, cmd)
 	for _, flags := range [][]string{{"--insecure"}, nil} {
 		if !lines.Scan() {
 			t.Fatalf("serve printed no address: %v", lines.Err())
@@ -75,8 +58,23 @@ func TestServeOverTLSAndWebSocket(t *testing.T) {
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	if err := cmd.Wait(); err != nil || !strings.Contains(talk.String(), "generated a TLS certificate") {
-		t.Errorf("it ended with %v, and said %q", err, &talk)
+		t.Errorf("it ended with %v, and said %q", err, talk)
 	}
+}
+
+// started starts a command, and returns its stdout and its stderr.
+func started(t *testing.T, cmd *exec.Cmd) (*bufio.Scanner, *bytes.Buffer) {
+	t.Helper()
+	talk := new(bytes.Buffer)
+	cmd.Stderr = talk
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return bufio.NewScanner(out), talk
 }
 
 // listeningOn reads the next address that serve prints.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
@@ -38,7 +39,7 @@ func TestRunStartsAndRestartsItsBroker(t *testing.T) {
 }
 
 func TestAStartThatFailsIsSaid(t *testing.T) {
-	code, _, talk := judge(t, "--start", "echo no licence; exit 3", "mqtt://127.0.0.1:1")
+	code, _, talk := judge(t, "--start", "echo no licence; exit 3", brokertest.Nobody(t))
 	if code != exitBroker || !strings.Contains(talk, "no licence") {
 		t.Errorf("exit %d, want %d, and what the broker said:\n%s", code, exitBroker, talk)
 	}

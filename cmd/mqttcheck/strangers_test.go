@@ -18,6 +18,7 @@ func strangers(t testing.TB) map[string]string {
 	t.Helper()
 	web := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(web.Close)
+	nobody := brokertest.Nobody(t)
 	return map[string]string{
 		"HTTP":      "mqtt://" + strings.TrimPrefix(web.URL, "http://"),
 		"ECHO":      brokertest.Listen(t, func(c net.Conn) { _, _ = io.Copy(c, c) }),
@@ -27,6 +28,7 @@ func strangers(t testing.TB) map[string]string {
 		"REFUSE311": brokertest.Listen(t, brokertest.Answering("\x20\x02\x00\x05")),
 		"ONLY311":   brokertest.Listen(t, brokertest.Answering("\x20\x02\x00\x01")),
 		"BUSY":      brokertest.Listen(t, brokertest.Answering("\x20\x02\x00\x03")),
-		"NOBODY":    brokertest.Nobody(t),
+		"NOBODY":    nobody,
+		"NO_PORT":   nobody[strings.LastIndex(nobody, ":")+1:],
 	}
 }

@@ -74,7 +74,7 @@ func TestErrorsHaveAKind(t *testing.T) {
 		{runner.Config{URL: url, Password: "p"}, runner.ErrConfig, "needs a user name"},
 		{runner.Config{URL: url, Second: -1}, runner.ErrConfig, "above 0"},
 		{runner.Config{URL: url, Variants: map[string]string{"no-retain": "junk"}}, runner.ErrConfig, "the variant no-retain"},
-		{runner.Config{URL: "mqtt://ann:s3cret-word@127.0.0.1:1", Start: "echo bad option s3cret-word; exit 1"}, runner.ErrNoBroker, "bad option ***"},
+		{runner.Config{URL: strings.Replace(brokertest.Nobody(t), "//", "//ann:s3cret-word@", 1), Start: "echo bad option s3cret-word; exit 1"}, runner.ErrNoBroker, "bad option ***"},
 		{runner.Config{URL: brokertest.Nobody(t)}, runner.ErrNoBroker, "connection refused"},
 		{runner.Config{URL: url, Select: []string{"v311/3.99"}}, runner.ErrNoChecks, "no statement is in section"},
 		{runner.Config{URL: url, Versions: []string{"5"}}, runner.ErrNoChecks, "offers none"},
