@@ -28,11 +28,14 @@ func exits(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// runs is exits for mqttcheck run, inside the process of the test. That has listed the checks
-// once, which is most of the work of a short run. Files need $WORK, and of the script's
-// environment only MQTTCHECK_TIMEOUT applies.
-func runs(ts *testscript.TestScript, _ bool, args []string) {
-	command := append([]string{"run"}, args[1:]...)
+// calls is exits inside the process of the test. That has listed the checks once, which is
+// most of the work of a short command. Files need $WORK, and of the script's environment
+// only MQTTCHECK_TIMEOUT applies.
+func calls(ts *testscript.TestScript, _ bool, args []string) {
+	if len(args) < 2 || args[1] != "mqttcheck" {
+		ts.Fatalf("usage: calls CODE mqttcheck [ARG...]")
+	}
+	command := args[2:]
 	if timeout := ts.Getenv("MQTTCHECK_TIMEOUT"); timeout != "" {
 		command = append(command, "--timeout", timeout)
 	}
