@@ -82,6 +82,10 @@ type focus struct {
 
 func focusOf(rows []traceRow) focus {
 	f := focus{last: len(rows) - 1, victim: -1, roots: map[string]bool{}}
+	// Triggers alone, as of an incident, do not tell where the fault shows: all may matter.
+	if !slices.ContainsFunc(rows, func(row traceRow) bool { return row.Role == RoleViolation || row.Role == RoleMissing }) {
+		return f
+	}
 	violated := false
 	for i, row := range rows {
 		if row.Role == "" {
