@@ -155,7 +155,7 @@ func (s service) tripped(sent []wire.Packet) wire.Packet {
 	var subscribes, messages int
 	filters := map[string]bool{}
 	for _, packet := range sent {
-		bad := slices.ContainsFunc(names(packet), func(topic string) bool {
+		bad := slices.ContainsFunc(brokertest.Topics(packet), func(topic string) bool {
 			return exceeds(strings.Count(topic, "/")+1, s.levels) || exceeds(len(topic), s.topicBytes) || s.noDollar && strings.HasPrefix(topic, "$")
 		})
 		switch p := packet.(type) {
