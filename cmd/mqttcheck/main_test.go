@@ -60,6 +60,6 @@ func TestScripts(t *testing.T) {
 			}
 			return nil
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "calls": calls, "oneline": oneLineOnly},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "inside": inside, "oneline": oneLineOnly},
 	})
 }

@@ -28,12 +28,12 @@ func exits(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// calls is exits inside the process of the test. That has listed the checks once, which is
+// inside is exits in the process of the test. That has listed the checks once, which is
 // most of the work of a short command. Files need $WORK, and of the script's environment
 // only MQTTCHECK_TIMEOUT applies.
-func calls(ts *testscript.TestScript, _ bool, args []string) {
+func inside(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) < 2 || args[1] != "mqttcheck" {
-		ts.Fatalf("usage: calls CODE mqttcheck [ARG...]")
+		ts.Fatalf("usage: inside CODE mqttcheck [ARG...]")
 	}
 	command := args[2:]
 	if timeout := ts.Getenv("MQTTCHECK_TIMEOUT"); timeout != "" {
