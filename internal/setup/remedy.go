@@ -25,7 +25,9 @@ func Instead(unfit map[string]string, flagsAndValues ...string) string {
 func AddVariant(name string) string { return remedy("--variant "+name+"=URL", "variants."+name) }
 
 // CorrectVariant is Change for a variant.
-func CorrectVariant(name string) string { return "correct --variant " + name + inFile("variants."+name) }
+func CorrectVariant(name string) string {
+	return "correct --variant " + name + inFile("variants."+name)
+}
 
 // AddSteps is Add for a key of an Authentication Method, which has no flag.
 func AddSteps(key string) string {
