@@ -105,6 +105,8 @@ func TestFreedomsAreNotAccused(t *testing.T) {
 			"B open 3.1.1\nB > " + nobody + "\nB < 20 02 00 00\n" + `B > a2 07 0001 0003 "x/a"` + "\nB < b0 02 0001\n" + `B > 30 06 0003 "x/a" "m"` + "\n" + `A < 30 06 0003 "x/a" "m"`, ""},
 		{"a malformed SUBSCRIBE is carried out in part", a311 + `A > 82 08 0001 0003 "x/#" 00` + "\nA < 90 03 0001 00\n" + `A > 82 0b 0002 0003 "x/a" 02 0009 "a"` + "\n" +
 			b5 + `B > 34 09 0003 "x/a" 0005 00 "m"` + "\nB < 50 02 0005\nB > 62 02 0005\nB < 70 02 0005\n" + `A < 34 08 0003 "x/a" 0001 "m"`, ""},
+		{"a filter with $ means something to the server", a5 + `A > 82 11 0001 00 000b "$$share/s/#" 00` + "\nA < 90 04 0001 00 00\n" + `A > 82 09 0002 00 0003 "x/a" 04` + "\nA < 90 04 0002 00 00\n" +
+			`A > 30 07 0003 "x/a" 00 "m"` + "\n" + `A < 30 07 0003 "x/a" 00 "m"`, ""},
 		{"the Session ends with DISCONNECT", a5lasts + "A < 20 03 00 00 00\nA fence\nA > e0 07 00 05 11 00000000\nA fin\n" + a5lasts + "A < 20 03 00 00 00", ""},
 		{"the Session is lost", a5lasts + "A < 20 03 00 00 00\nA fence\nA fin\n" + a5lasts + "A < 20 03 00 00 00", "session-lost"},
 		{"the version has changed", a5lasts + "A < 20 03 00 00 00\nA fence\nA fin\nA open 3.1.1\n" + `A > 10 0d 0004 "MQTT" 04 00 0000 0001 "a"` + "\nA < 20 02 00 00", ""},

@@ -139,6 +139,9 @@ func modest(name string) bool {
 
 func legalTopic(name string) bool { return modest(name) && !strings.ContainsAny(name, "+#") }
 
+// sharingPrefixes begin filters that some servers treat as Shared Subscriptions [section 4.7.2].
+var sharingPrefixes = []string{"$share", "$SHARE", "$queue", "$$"}
+
 // parseFilter takes a Topic Filter apart [sections 4.7.1 and 4.8.2]. It is not ok if it is
 // invalid, or if its meaning is implementation-defined.
 func parseFilter(text string, v wire.Version) (pattern string, shared, ok bool) {
@@ -150,7 +153,7 @@ func parseFilter(text string, v wire.Version) (pattern string, shared, ok bool) 
 			return pattern, true, false
 		}
 	}
-	if !modest(pattern) || strings.HasPrefix(pattern, "$share") || strings.HasPrefix(pattern, "$queue") || strings.HasPrefix(pattern, "$SHARE") {
+	if !modest(pattern) || slices.ContainsFunc(sharingPrefixes, func(prefix string) bool { return strings.HasPrefix(pattern, prefix) }) {
 		return pattern, shared, false
 	}
 	levels := strings.Split(pattern, "/")
