@@ -110,6 +110,10 @@ var losses = []violation{
 		one.wait(wire.PUBLISH)
 		other.wait(wire.PUBLISH).misses()
 	}},
+	{"shared-lost - MQTT-3.1.2-25 absence general", func(s *stage) {
+		c := s.connect("c1", with(number(wire.MaximumPacketSize, 100))).subscribe(shared, 1)
+		c.publish(msg(fmt.Sprintf("%200d", 0), 1)).publish(msg("m", 1)).wait(wire.PUBLISH).misses()
+	}},
 	{"shared-lost - 4.8.2-groups-independent absence general", loses(shared, func(c client) {
 		c.connect("c2").subscribe("$share/h/"+topic, 1).publish(msg("m", 1)).deliver(msg("m", 1))
 	})},

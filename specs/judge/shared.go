@@ -126,6 +126,9 @@ func (j *judge) lostInGroup(m *message, from, taken place, group []*filter) {
 			f.rule = f.under(sharedLostToOther)
 		}
 	}
+	if afterTooLarge(m, last.On, last.At) {
+		f.rule = f.under(stalledByLarge)
+	}
 	for _, member := range group {
 		j.starved[member.Session] = true
 	}

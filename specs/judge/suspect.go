@@ -53,7 +53,7 @@ func (j *judge) suspect(m *message, s *subscription, c *conn, at place) rule {
 		return lostInReplacing
 	case slices.ContainsFunc(c.Requests, func(r *request) bool { return r.Type == wire.UNSUBSCRIBE && s.Asked < r.At && r.At < at }):
 		return wrongOneRemoved
-	case slices.ContainsFunc(m.Topic.Messages, func(other *message) bool { return other.At < at && !c.Takes(other.Size+growth) }):
+	case afterTooLarge(m, c, at):
 		return stalledByLarge
 	case slices.ContainsFunc(c.Flights, func(f *flight) bool { return f.Rejected && f.Acked < at }):
 		return quotaNotReturned
@@ -69,6 +69,11 @@ func (j *judge) suspect(m *message, s *subscription, c *conn, at place) rule {
 		return willNotForwarded
 	}
 	return j.byMatching(m.Topic.Name, s.Of.Pattern)
+}
+
+// afterTooLarge tells whether a message on the same topic may have been too large for a connection.
+func afterTooLarge(m *message, c *conn, at place) bool {
+	return slices.ContainsFunc(m.Topic.Messages, func(other *message) bool { return other.At < at && !c.Takes(other.Size+growth) })
 }
 
 // byAlias returns the statement about the Topic Alias with which a message was published, if any.
