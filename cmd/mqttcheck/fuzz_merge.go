@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/internal/files"
@@ -87,8 +89,15 @@ func (a *app) fuzzMerge(cmd *cobra.Command, r fuzzReports, out string, dirs []st
 const maxFuzzFile = 64 << 20
 
 func readFuzzFile(in io.Reader) (file fuzzFile, err error) {
-	if err := json.NewDecoder(io.LimitReader(in, maxFuzzFile)).Decode(&file); err != nil || file.SchemaVersion != 1 {
-		return file, errors.New("this is no summary that fuzz --out wrote: run the campaign again, or remove the file")
+	const remedy = "run the campaign again, or remove the file"
+	text := transform.NewReader(io.LimitReader(in, maxFuzzFile), unicode.BOMOverride(transform.Nop))
+	switch err := json.NewDecoder(text).Decode(&file); {
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return file, errors.New("the summary is incomplete: " + remedy)
+	case err != nil:
+		return file, fmt.Errorf("this is not the JSON that fuzz --out writes (%s): %s", strings.TrimPrefix(err.Error(), "json: "), remedy)
+	case file.SchemaVersion != 1:
+		return file, errors.New("this is no summary that fuzz --out wrote: " + remedy)
 	}
 	return file, nil
 }

@@ -367,17 +367,20 @@ func parseBytes(word string) ([]byte, error) {
 	return b, nil
 }
 
+// blanks separate words. A script that is copied from a web page has no-break spaces.
+const blanks = " \t\r\u00a0"
+
 // nextWord returns the first word of a line and the rest; the word is "" at the end of
 // the line or at a comment. A text in quotes is one word.
 func nextWord(line string) (word, rest string, err error) {
-	line = strings.TrimLeft(line, " \t\r")
+	line = strings.TrimLeft(line, blanks)
 	if strings.HasPrefix(line, `"`) {
 		if word, err = strconv.QuotedPrefix(line); err != nil {
 			return "", "", errors.New("a quoted text has no closing quote")
 		}
 		return word, line[len(word):], nil
 	}
-	end := strings.IndexAny(line, " \t\r#\"")
+	end := strings.IndexAny(line, blanks+`#"`)
 	if end < 0 {
 		end = len(line)
 	}

@@ -108,6 +108,13 @@ func TestTextIsReadable(t *testing.T) {
 	}
 }
 
+func TestNoBreakSpacesSeparateWordsOutsideQuotes(t *testing.T) {
+	s, err := Parse(strings.NewReader("\u00a0A\u00a0>\u00a0c0\u00a0\"\u00a0\""))
+	if err != nil || len(s) != 1 || string(s[0].Bytes) != "\xc0\u00a0" {
+		t.Errorf("%v: %v", s, err)
+	}
+}
+
 func TestBrokenTextIsExplained(t *testing.T) {
 	for text, want := range map[string]string{
 		"Z open 5":                "line 1: \"Z\" is not a client",
