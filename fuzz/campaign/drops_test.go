@@ -42,8 +42,10 @@ func TestWhatABrokerDoesNotPassOnIsNotLost(t *testing.T) {
 }
 
 func TestAHealthyBrokerPassesEverythingOn(t *testing.T) {
-	c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: generous})
-	if err != nil || strings.Contains(strings.Join(c.summary.Notes, "\n"), "arrive") {
-		t.Errorf("%v, %v", c.summary.Notes, err)
+	for _, policies := range []map[string]string{nil, {"reconnects": "once-a-second"}} {
+		c, err := begin(t.Context(), Options{Address: start(t, reference.Options{Policies: policies}), Patience: generous})
+		if err != nil || strings.Contains(strings.Join(c.summary.Notes, "\n"), "arrive") {
+			t.Errorf("%v: %v, %v", policies, c.summary.Notes, err)
+		}
 	}
 }

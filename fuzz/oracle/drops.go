@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -15,13 +16,15 @@ import (
 // broker does not bring to a subscriber, as one with a limit or without the permission.
 func Drops(ctx context.Context, v wire.Version, prefix string, o Options) []model.Kind {
 	var kinds []model.Kind
-	for _, k := range []struct {
+	for i, k := range []struct {
 		kind   model.Kind
 		size   int
 		retain bool
 	}{{model.Plain, model.SmallSize / 2, false}, {model.Retained, model.SmallSize / 2, true}, {model.Large, 3000, false}} {
 		m := wire.Publish{Topic: prefix + "/a", QoS: 1, ID: 2, Retain: k.retain, Payload: strings.Repeat("m", k.size)}
-		if !brings(ctx, v, prefix, m, 0, o) && !brings(ctx, v, prefix, m, settle, o) && ctx.Err() == nil {
+		// A broker may refuse a Client Identifier that has just connected.
+		id := fmt.Sprintf("%s-%d%d", prefix, v, i)
+		if !brings(ctx, v, prefix, id+"a", m, 0, o) && !brings(ctx, v, prefix, id+"b", m, settle, o) && ctx.Err() == nil {
 			kinds = append(kinds, k.kind)
 		}
 	}
@@ -29,13 +32,14 @@ func Drops(ctx context.Context, v wire.Version, prefix string, o Options) []mode
 }
 
 // brings tells whether a client gets a message that it publishes, within a while.
-func brings(ctx context.Context, v wire.Version, prefix string, m wire.Publish, within time.Duration, o Options) bool {
+func brings(ctx context.Context, v wire.Version, prefix, id string, m wire.Publish, within time.Duration, o Options) bool {
 	send := func(p wire.Packet) script.Step { return script.Step{Op: script.Send, Bytes: wire.Bytes(v, p)} }
 	log := play.Play(ctx, script.Script{
 		{Op: script.Open, Version: v},
-		send(wire.Connect{CleanStart: true, KeepAlive: 60, ClientID: prefix + "-a"}),
+		send(wire.Connect{CleanStart: true, KeepAlive: 60, ClientID: id}),
 		send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: m.Topic, QoS: 1}}}),
 		{Op: script.Fence},
+		{Op: script.Pause, Pause: within}, // the subscription may take effect after PINGRESP
 		send(m),
 		{Op: script.Pause, Pause: within},
 	}, play.Options{Address: o.Address, Login: o.Login, Patience: o.Patience})
