@@ -273,6 +273,7 @@ func TestADurableBrokerLosesNothing(t *testing.T) {
 
 // Each value of each policy, and some random combinations, get an equal share of the time.
 func TestNoPolicyIsAFinding(t *testing.T) {
+	const together = 8 // the -parallel of make soak
 	d := long(t)
 	var all []map[string]string
 	for _, p := range core.CurrentPolicies() {
@@ -299,7 +300,10 @@ func TestNoPolicyIsAFinding(t *testing.T) {
 			t.Parallel()
 			s := serve(t, reference.Options{Policies: policy})
 			c := config(s, 0)
-			c.Duration, c.Seed = d/time.Duration(len(all)), int64(i)
+			c.Duration, c.Seed = together*d/time.Duration(len(all)), int64(i)
+			if level := policy["topic-access"]; level != "" {
+				c.Target.TopicPrefix = level + "/"
+			}
 			var err error
 			if c.Profile, err = preflight.Run(t.Context(), c.Target, c.Versions); err != nil {
 				t.Skipf("no client can use the broker: %v", err)
