@@ -3,6 +3,7 @@ package campaign
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -151,7 +152,11 @@ func (c *campaign) examine(ctx context.Context, s sighting, f *family) bool {
 	if s.f.Absence() {
 		var confirmed bool
 		if small, file, confirmed = c.confirm(ctx, s); !confirmed {
-			return doubt(ctx)
+			doubt(ctx)
+			if small.stalled {
+				f.doubt = fmt.Sprintf(stalledNote, s.Name(c.o.Seed))
+			}
+			return false
 		}
 	} else if tries := c.tries(ctx, s); tries > 0 {
 		small, file = c.minimise(ctx, s, tries)
@@ -216,11 +221,11 @@ func (c *campaign) confirm(ctx context.Context, s sighting) (small sighting, fil
 	_, file.Recurs = c.verify(ctx, small, false)
 	waiting.Wait()
 	// The evidence is a play with the long wait.
-	if again {
+	if again || last.stalled {
 		long = last
 	}
 	long.Case, long.key = small.Case, small.key
-	return long, file, confirmed && (again || ctx.Err() != nil && !ticks(s))
+	return long, file, confirmed && !long.stalled && (again || ctx.Err() != nil && !ticks(s))
 }
 
 // tries returns how often a candidate has to be played to tell whether it shows a finding;
@@ -385,9 +390,14 @@ func (c *campaign) waits(ctx context.Context, s sighting, last bool) (sighting, 
 	for _, client := range s.Script.Clients() {
 		k.Script = append(k.Script, script.Step{Client: client, Op: script.Fence})
 	}
+	var stalled bool
+	var beside sync.WaitGroup
+	beside.Go(func() { stalled = c.stalls(ctx, s, k, patience) })
 	p := c.replay(ctx, k, c.looking(patience, ""))
+	beside.Wait()
 	long, ok := p.again(s)
-	return long, ok && !(last && ticks(s) && trickles(p.log, waiting))
+	long.stalled = ok && stalled
+	return long, ok && !stalled && ctx.Err() == nil && !(last && ticks(s) && trickles(p.log, waiting))
 }
 
 // settleFamilies reports what the families have left: a wrong packet that never recurred, and a note

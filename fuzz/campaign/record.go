@@ -22,7 +22,8 @@ type sighting struct {
 	f   oracle.Finding
 	key key
 
-	output string // of the broker
+	output  string // of the broker
+	stalled bool   // the missing message arrives once another is published
 }
 
 func (p played) sighting(f oracle.Finding) sighting {

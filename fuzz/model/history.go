@@ -1,6 +1,8 @@
 package model
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
@@ -55,6 +57,17 @@ func judgeProfile(prefix string, p *Profile) judge.Profile {
 
 func read(log *play.Log) *transcript.Transcript {
 	return transcript.Read(history(log), func(string) string { return "" })
+}
+
+// Topics returns the topics below a prefix on which a message or will has QoS 1 or 2, without that prefix.
+func Topics(log *play.Log, prefix string) (topics []string) {
+	for _, m := range read(log).Messages {
+		rest, below := strings.CutPrefix(m.Topic.Name, log.TopicPrefix+prefix)
+		if below && m.Packet.QoS > 0 && !m.Doubtful() && !slices.Contains(topics, rest) {
+			topics = append(topics, rest)
+		}
+	}
+	return topics
 }
 
 // BrokenConnect tells whether the CONNECT of a connection breaks the rules: what it
