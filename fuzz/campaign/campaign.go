@@ -1,5 +1,5 @@
 // Package campaign runs the fuzzer on a broker. Several workers search: they play test cases
-// and hand on what the oracles see. Beside them each new cause is confirmed, minimised,
+// and queue what the oracles see. Beside them each new cause is confirmed, minimised,
 // verified and saved.
 package campaign
 
@@ -297,7 +297,7 @@ func (c *campaign) speak(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// passes finds out which messages the broker passes on at all.
+// passes finds out which messages the broker forwards at all.
 func (c *campaign) passes(ctx context.Context) {
 	for _, v := range c.o.Versions {
 		for _, kind := range oracle.Drops(ctx, v, root+c.run, c.looking(c.o.Patience, "")) {

@@ -193,7 +193,7 @@ func (c *campaign) suspects() []generate.Case {
 const root = "mqttcheck-fuzz/"
 
 // newPrefix returns a prefix of the same length that no generated test case has. One that
-// was written by hand stays: its letters may stand anywhere in a packet.
+// was written by hand stays: its letters may appear anywhere in a packet.
 func (c *campaign) newPrefix(old string) string {
 	const letters, fewest = "GHIJKLMNOPQRSTUVWXYZghijklmnopqrstuvwxyz", 3
 	if !strings.HasPrefix(old, root) || len(old) < len(root)+fewest {

@@ -14,7 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// shortest password that is looked for: a shorter one may stand anywhere.
+// shortest password that is looked for: a shorter one may appear anywhere.
 const shortest = 4
 
 // secrets returns what is masked wherever it stands. A user name is not: it is often a word

@@ -20,7 +20,7 @@ type Finding struct {
 	Key string
 	// Text says what was seen.
 	Text string
-	// Step is the step of the script that was carried out when it was seen.
+	// Step is the step of the script that was running when it was seen.
 	Step int
 	// Absence tells that something did not come: a second playing with more
 	// patience has to confirm it.

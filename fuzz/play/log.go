@@ -1,4 +1,4 @@
-// Package play carries out scripts on a broker and records what happened, in
+// Package play runs scripts on a broker and records what happened, in
 // the order in which the player saw it.
 package play
 
@@ -34,7 +34,7 @@ const (
 type Event struct {
 	Kind   Kind
 	Conn   int // index in Log.Conns
-	Step   int // index in the script that was carried out at the time
+	Step   int // index in the script that was running at the time
 	Bytes  []byte
 	Auto   bool // Sent: by the player itself, not by the script
 	Packet wire.Received

@@ -29,7 +29,7 @@ type Options struct {
 // open before the player goes on.
 const farewell = 250 * time.Millisecond
 
-// Play carries out a script. Connections that are open at its end are fenced
+// Play runs a script. Connections that are open at its end are fenced
 // and then dropped. It returns early when the context ends.
 func Play(ctx context.Context, s script.Script, o Options) *Log {
 	if o.Patience <= 0 {

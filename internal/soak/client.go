@@ -98,9 +98,9 @@ func (c *client) serve(ctx context.Context) time.Duration {
 	ticker := time.NewTicker(period)
 	defer ticker.Stop()
 	for {
-		struck := c.process()
+		faultDue := c.process()
 		err := l.Flush(r.patience)
-		if err == nil && struck {
+		if err == nil && faultDue {
 			if offline, ended := c.inflict(ctx); ended {
 				return offline
 			}
@@ -150,8 +150,8 @@ func (c *client) await(ctx context.Context, tick <-chan time.Time) error {
 	return nil
 }
 
-// process handles the packets that have arrived, up to one at which a fault strikes.
-func (c *client) process() (struck bool) {
+// process handles the packets that have arrived, up to one at which a fault is due.
+func (c *client) process() (faultDue bool) {
 	c.cell.lock()
 	defer c.cell.unlock()
 	for len(c.link.unread) > 0 {

@@ -83,7 +83,7 @@ func (c *client) strikes(t wire.Type) bool {
 	return s.fault != "" && s.packets <= 0 && (t == s.at || s.packets < -targetWait) && c.run.loading.Load() && c.role.steady()
 }
 
-// inflict carries out the fault that has struck at the next packet. If that ends the
+// inflict injects the fault that is due at the next packet. If that ends the
 // connection it returns how long to stay offline.
 func (c *client) inflict(ctx context.Context) (offline time.Duration, ended bool) {
 	r, l, s := c.run, c.link, c.next
