@@ -50,7 +50,7 @@ func digest(seed uint64, workers int) string {
 // process too, with and without the race detector. A change of the generator changes
 // it: then seeds that were noted somewhere mean other conversations, and the figures
 // of docs/fuzzing.md are to be measured again.
-const sumOfSeed1 = "2817ba22ed8bb06ef0592dd361149185bd50e76b53b660d455c4268811c176a0"
+const sumOfSeed1 = "417f87db07b4a60a1396bbe14aae9d1d712b5ad21400b8c93cd58cac92feb016"
 
 func TestSameSeedSameConversations(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)

@@ -280,7 +280,7 @@ func (w *writer) oddText() string {
 
 // noFilter returns what is no Topic Filter.
 func (w *writer) noFilter() string {
-	switch w.pick(6, 2, 3, 4, 1) {
+	switch w.pick(6, 2, 3, 4, 3) {
 	case 0:
 		return w.under(oneOf(w, grammar.InvalidFilters...))
 	case 1:

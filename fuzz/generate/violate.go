@@ -22,7 +22,7 @@ var acks = map[string]wire.Type{"puback": wire.PUBACK, "pubrec": wire.PUBREC, "p
 func (c *client) violate() {
 	w := c.w
 	var p wire.Packet
-	switch kind := w.pick(2, 2, 4, 2, 1, 2, 1, 9); {
+	switch kind := w.pick(2, 2, 4, 2, 1, 2, 1, 9, 4); {
 	case kind == 0:
 		b := c.sample()
 		p = wire.Raw(wire.WithFlags(b, oneOf(w, grammar.WrongFlags(wire.Type(b[0]>>4))...)))
@@ -38,6 +38,10 @@ func (c *client) violate() {
 		p = wire.Subscribe{ID: c.freshID(), Subscriptions: []wire.Subscription{s}}
 	case kind == 4:
 		p = oneOf[wire.Packet](w, wire.Subscribe{ID: 1}, wire.Unsubscribe{ID: 1}, wire.Publish{Topic: w.topic(), Dup: true})
+	case kind == 8 && w.chance(60):
+		p = wire.Subscribe{ID: c.freshID(), Subscriptions: []wire.Subscription{{Filter: w.noFilter()}}}
+	case kind == 8:
+		p = wire.Unsubscribe{ID: c.freshID(), Filters: []string{w.noFilter()}}
 	case kind == 5 || !c.five():
 		p = oneOf[wire.Packet](w, wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: w.filter(false)}}},
 			wire.Unsubscribe{Filters: []string{w.filter(false)}}, wire.Publish{Topic: w.topic(), QoS: byte(1 + w.IntN(2)), Payload: w.payload()})
