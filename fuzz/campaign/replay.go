@@ -165,7 +165,7 @@ func (c *campaign) replayOnce(ctx context.Context, f finding.File, k generate.Ca
 		if _, ok := c.replay(ctx, k, c.looking(c.o.Patience, s.f.Name())).again(s); !ok {
 			continue
 		}
-		if long, ok := c.waits(ctx, s, false); ok {
+		if long, ok := c.waits(ctx, s, ticks(s)); ok {
 			seen = append(seen, long)
 		}
 	}

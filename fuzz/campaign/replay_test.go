@@ -165,6 +165,18 @@ func TestOnlyWhatIsSureIsAFinding(t *testing.T) {
 	}
 }
 
+// Some brokers look only now and then for what is queued for a resumed Session.
+func TestReplayWaitsForAResumedSessionAsACampaignDoes(t *testing.T) {
+	t.Parallel()
+	o := ReplayOptions{Address: start(t, reference.Options{Defects: []string{"qos1-forgotten"}}), Patience: generous, Times: 1, timing: quick()}
+	o.timing.lateTick = 2 * time.Second
+	begun := time.Now()
+	r, err := Replay(t.Context(), finding.File{Oracle: oracle.Model, Key: "not-sent-again", Prefix: "a", Script: smallest(t, "qos1-forgotten")}, o)
+	if waited := time.Since(begun); err != nil || !r.Happened || waited < o.timing.lateTick {
+		t.Errorf("happened %v after %s: %v", r.Happened, waited, err)
+	}
+}
+
 // TestMemoryIsHeldAgainstConnections: what is kept of each is no leak of a conversation
 // that has many.
 func TestMemoryIsHeldAgainstConnections(t *testing.T) {
