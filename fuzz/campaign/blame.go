@@ -18,8 +18,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
 )
 
-// mostTriggers that are learnt of one crash.
-const mostTriggers = 12
+const (
+	mostTriggers = 12 // that are learnt of one crash
+	racePlays    = 10 // of each of the latest suspects, if one play has shown nothing
+)
 
 // harmed has the test case looked for that caused a crash, a hang or a sanitizer's report.
 func (c *campaign) harmed(harm sighting, suspects []generate.Case) {
@@ -65,10 +67,14 @@ type hunt struct {
 // tidied tells that clearing it away is a part of that.
 func (h *hunt) culprit(ctx context.Context, suspects []generate.Case) (k generate.Case, tidied, ok bool) {
 	quick, slow := bySpeed(suspects)
-	if k, tidied, ok = h.firstOf(ctx, quick); !ok {
-		return h.firstOf(ctx, h.bisect(ctx, slow))
+	if k, tidied, ok = h.firstOf(ctx, quick); ok {
+		return k, tidied, true
 	}
-	return k, tidied, true
+	if k, tidied, ok = h.firstOf(ctx, h.bisect(ctx, slow)); ok {
+		return k, tidied, true
+	}
+	// The harm may need a race between two connections, which one play can miss.
+	return h.firstOf(ctx, slices.Repeat(quick[:min(len(quick), 2*h.c.o.Workers)], racePlays))
 }
 
 func (h *hunt) firstOf(ctx context.Context, suspects []generate.Case) (k generate.Case, tidied, ok bool) {
@@ -180,10 +186,10 @@ func (h *hunt) blame(suspects []generate.Case) {
 
 // verify plays a script on a fresh broker each time, and says how often it did the harm.
 func (h *hunt) verify(k generate.Case, most int) string {
-	ctx, cancel := context.WithTimeout(h.c.whole, h.c.timing.verifyTime)
-	defer cancel()
-	hits, plays := 0, 0
-	for harms := false; plays < most && h.take(ctx); plays++ {
+	hits, plays, until := 0, 0, h.spent()+h.c.timing.verifyTime // the wait for a turn does not count
+	for harms := false; plays < most && h.spent() < until && h.take(h.c.whole); plays++ {
+		ctx, cancel := context.WithTimeout(h.c.whole, until-h.spent())
+		defer cancel()
 		if !harms && h.c.restart(true) != nil {
 			break
 		}

@@ -311,6 +311,11 @@ func below(original script.Script, prefix string) func(script.Script) bool {
 // shows plays a script, and returns its sighting if that is of the same rule as another. With
 // pauses, what does not come must also be missing in a second play that has some.
 func (c *campaign) shows(ctx context.Context, s sighting, candidate script.Script, pauses bool) (sighting, bool) {
+	return c.showsWithin(ctx, s, candidate, pauses, c.timing.quickPatience)
+}
+
+// showsWithin is shows with a given wait for each response.
+func (c *campaign) showsWithin(ctx context.Context, s sighting, candidate script.Script, pauses bool, patience time.Duration) (sighting, bool) {
 	k, confirmed := s.Case, ""
 	k.Script = candidate
 	if pauses = pauses && s.f.Absence(); pauses {
@@ -326,7 +331,7 @@ func (c *campaign) shows(ctx context.Context, s sighting, candidate script.Scrip
 		c.quick <- struct{}{}
 		defer func() { <-c.quick }()
 	}
-	return c.replay(ctx, k, c.looking(c.timing.quickPatience, confirmed)).again(s)
+	return c.replay(ctx, k, c.looking(patience, confirmed)).again(s)
 }
 
 // again returns the sighting in a play that is of the same rule as an earlier one.

@@ -42,11 +42,12 @@ func (c *campaign) lookForLeaks(ctx context.Context) {
 			defer time.AfterFunc(c.budget(measuring), cancel).Stop()
 			return do(limited) && limited.Err() == nil
 		}
-		if !c.lookForLeak(limited, m, t, within) {
+		switch found := c.lookForLeak(limited, m, t, within); {
+		case found, c.whole.Err() != nil:
+		case limited.Err() != nil: // it is no try: an urgent rise is still looked into
+			c.note("not reported: the broker's %s rose, and there was no time to find out why: raise --duration", m.key)
+		default:
 			c.usage.inVain(m)
-			if limited.Err() != nil && c.whole.Err() == nil {
-				c.note("not reported: the broker's %s rose, and there was no time to find out why: raise --duration", m.key)
-			}
 		}
 		cancel()
 		t.end()

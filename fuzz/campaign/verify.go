@@ -23,8 +23,12 @@ func waitsLong(s sighting) bool { return s.f.Absence() || isSlow(s.Script) }
 func (c *campaign) verify(ctx context.Context, s sighting, fresh bool) (sighting, string) {
 	var mu sync.Mutex
 	shown, hits, plays := s, 0, 0
+	patience := c.timing.quickPatience
+	if fresh && s.f.Oracle != oracle.Hang { // a broker that has just started may be slow
+		patience = max(patience, c.o.Patience)
+	}
 	once := func() {
-		again, ok := c.shows(ctx, s, s.Script, true)
+		again, ok := c.showsWithin(ctx, s, s.Script, true, patience)
 		mu.Lock()
 		defer mu.Unlock()
 		if ok && hits == 0 && !s.f.Absence() {
