@@ -169,7 +169,7 @@ fuzz:
 planted:
 	MQTTCHECK_PLANTED=$${PLANTED:-all} $(LONG) -run TestPlantedFaultsAreFound ./fuzz/campaign
 
-# A baseline from a minute on mosquitto holds for TRIES other seeds, and its findings replay.
+# A baseline from a minute on mosquitto holds for TRIES other seeds and not for a defect, and its findings replay.
 gate:
 	$(GO) build -o "$${TMPDIR:-/tmp}/mqttcheck-gate" ./cmd/mqttcheck
 	sh fuzz/gate.sh "$${TMPDIR:-/tmp}/mqttcheck-gate" $${TRIES:-10}
@@ -187,8 +187,8 @@ coverage:
 oss-fuzz:
 	MQTTCHECK_OSS_FUZZ=compile $(LONG) -run TestTargetsAreBuiltForOSSFuzz ./fuzz
 
-# The network fuzzer finds nothing on the healthy reference broker, under several
-# policies. SOAK is the time of all campaigns. Nor does the soak test in as much time, and
+# The network fuzzer finds nothing on the healthy reference broker, under any value of
+# a policy. SOAK is the time of all campaigns. Nor does the soak test in as much time, and
 # it finds each defect that is meant for it.
 soak:
 	MQTTCHECK_SOAK=$${SOAK:-10m} $(LONG) -run TestSoak ./fuzz/campaign
