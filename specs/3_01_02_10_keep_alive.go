@@ -160,6 +160,19 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 		scenario.ExpectStaysConnected(b, 0.7, wire.Pingreq{}, wire.PINGRESP)
 	})
 
+	It("a long Keep Alive does not run out after seconds", v.ID("3.1.2", "keep-alive-long"), Timing, v.Statement(keys...), func() {
+		control := b.Connect("control", probe.KeepAlive(30)) // the server may end all idle connections
+		clients := scenario.LongKeepAlives(b)
+
+		control.Within(b.Seconds(3)) // for no packet, but the end
+
+		control.Ping()
+		for _, c := range clients {
+			c.Force(wire.Pingreq{})
+			probe.Warns(v.key(keys...)).Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the server keeps the connection of a silent client for one and a half times the Keep Alive")
+		}
+	})
+
 	It("a silent client stays connected for one and a half times its Keep Alive", v.ID("3.1.2", "keep-alive-factor"), Timing, v.Statement(keys...), func() {
 		const keepAlive = 2
 		start := time.Now() // or later, the server has read the last packet

@@ -21,6 +21,10 @@ var LargeSeconds = []uint32{1 << 16, math.MaxInt32/1000 + 1, math.MaxUint32/1000
 // LargeKeepAlives overflow 16 bits if they are signed or, from 43,691 on, multiplied by one and a half.
 var LargeKeepAlives = []uint16{math.MaxInt16 + 1, 43691, math.MaxUint16}
 
+// WrappingKeepAlives become one or two seconds in 8 or 16 bits: as they are, multiplied by one
+// and a half, or in milliseconds.
+var WrappingKeepAlives = []uint16{45, 66, 172, 257, 43692}
+
 // Values are some values of a property.
 type Values struct {
 	ID     wire.PropertyID

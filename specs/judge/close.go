@@ -33,7 +33,7 @@ func falseReason(c *conn) bool {
 func (j *judge) closed(c *conn) {
 	end := min(c.Dismissed, c.Ended)
 	if end == never || end != c.Closing() || c.Accepted > end || c.Session.Doubt < end || c.Doubt < never || j.Restarted < never ||
-		j.framed(c) || j.fellSilent(c, end) || j.trespassed[c] {
+		j.framed(c) || j.fellSilent(c, end) || j.trespassed[c] && !callsFilterInvalid(c) {
 		return
 	}
 	if !falseReason(c) && (c.Excuse < end || c.Dismissed < never && !blamesClient(c.DismissCode) || hasPacketLimit(c)) {
@@ -75,6 +75,12 @@ func (j *judge) closed(c *conn) {
 		}
 	}
 	j.report(f)
+}
+
+// callsFilterInvalid tells whether the server answers a client that has only subscribed with the
+// Reason Code of an invalid packet. Access rules are no excuse for that.
+func callsFilterInvalid(c *conn) bool {
+	return len(c.Messages) == 0 && c.Dismissed < never && blamesClient(c.DismissCode)
 }
 
 // unconfirmedPublish tells whether the client has sent a PUBLISH since the last request that was

@@ -73,6 +73,9 @@ var connections = []violation{
 	{"closed-for-nothing - MQTT-3.3.4-1 absence", func(s *stage) {
 		s.connect("c1").send(msg("m", 1)).triggers().get(wire.Disconnect{Code: 0x82}).violates().ended()
 	}},
+	{"closed-for-nothing - MQTT-3.8.4-1 absence", func(s *stage) {
+		s.connect("c1").send(subscribeAnywhere).triggers().get(wire.Disconnect{Code: 0x82}).violates().ended()
+	}},
 	{"closed-for-nothing - MQTT-3.3.2-12 absence general", func(s *stage) {
 		alias := number(wire.TopicAlias, 1)
 		c := s.open("c1").get(wire.Connack{Properties: wire.Properties{number(wire.TopicAliasMaximum, 1)}}).publish(msg("m", 1, alias))

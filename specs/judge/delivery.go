@@ -120,7 +120,7 @@ func (j *judge) identify(d *delivery) *arrival {
 		j.unsubscribed(d, sent[0])
 	case j.emptyRetained(d, sent, subs):
 	case len(sent) == 1 && !sent[0].Doubtful() && d.At < c.Server.Unread:
-		return &arrival{d, sent[0], subs}
+		return &arrival{d, sent[0], j.unserved(d, sent[0], subs)}
 	}
 	return nil
 }

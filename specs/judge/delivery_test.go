@@ -112,6 +112,11 @@ var deliveries = []violation{
 		id := number(wire.SubscriptionIdentifier, 7)
 		s.connect("c1").subscribeWith(plainly, id).subscribeWith(plainly).publish(msg("m", 0)).deliver(msg("m", 0, id))
 	}},
+	{"subscription-identifier-stale - 3.8.4-subscription-ids-removed absence", func(s *stage) {
+		id := number(wire.SubscriptionIdentifier, 7)
+		s.connect("c2").publish(retained(msg("m", 1)))
+		s.later().connect("c1").subscribeWith(plainly, id).deliver(retained(msg("m", 1, id))).subscribeWith(plainly).deliver(retained(msg("m", 1, id)))
+	}},
 
 	{"retain-flag MQTT-3.3.1-9 MQTT-3.3.1-12", forward(0, msg("m", 0), retained(msg("m", 0)))},
 	{"retain-flag MQTT-3.3.1-12 MQTT-3.3.1-8", lookUp(plainly, msg("m", 1), retained(msg("m", 1)))},
@@ -151,6 +156,13 @@ var deliveries = []violation{
 	}},
 	{"will-while-connected MQTT-3.1.2-8 MQTT-3.1.2-8", func(s *stage) {
 		s.connect("c1", will()).subscribe(topic, 1).deliver(msg("will", 1)).ping()
+	}},
+	{"will-before-delay - MQTT-3.1.2-8 general", func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 1)
+		s.connect("c2", with(number(wire.SessionExpiryInterval, 1)), will(number(wire.WillDelayInterval, 60))).
+			send(wire.Disconnect{Code: 0x04, Properties: wire.Properties{number(wire.SessionExpiryInterval, 60)}}).ended()
+		sub.deliver(msg("will", 1))
+		s.later().resume("c2")
 	}},
 	{"will-before-delay - MQTT-3.1.2-8", func(s *stage) {
 		sub := s.connect("c1").subscribe(topic, 1)

@@ -195,3 +195,6 @@ func dup(p wire.Publish) wire.Publish      { p.Dup = true; return p }
 
 func on(name string, p wire.Publish) wire.Publish     { p.Topic = name; return p }
 func numbered(id uint16, p wire.Publish) wire.Publish { p.ID = id; return p }
+
+// subscribeAnywhere has a filter that reaches beyond the tester's topics.
+var subscribeAnywhere = wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: "$share/g/+/a", QoS: 1}}}

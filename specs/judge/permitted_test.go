@@ -21,6 +21,7 @@ var permitted = map[string]func(s *stage){
 	"a packet is half sent": func(s *stage) { s.connect("c1").send(subscribeP).send(wire.Raw{0x30}).wait(wire.SUBACK) },
 	"the server is full":    func(s *stage) { s.connect("c1").open("c2").get(wire.Connack{Code: 0x87}).ended().open("c3").ended() },
 	"the server says why":   func(s *stage) { s.connect("c1").send(subscribeP).get(wire.Disconnect{Code: 0x97}).ended() },
+	"access is denied":      func(s *stage) { s.connect("c1").send(subscribeAnywhere).ended() },
 	"another server":        func(s *stage) { s.openAt("mqtt://b", "c1").get(wire.Connack{}).send(subscribeP).wait(wire.SUBACK) },
 	"another server's state": func(s *stage) {
 		s.connect("c1", persistent).leave().openAt("mqtt://b", "c1", persistent).get(wire.Connack{})

@@ -35,6 +35,22 @@ func (j *judge) mayLookUp(s *subscription, m *message) bool {
 	return looksUp(s) && !j.settledAt(s.Granted, j.routedFrom(m))
 }
 
+// unserved returns the subscriptions that may have brought the second copy of a retained message,
+// without one that had got the first before it was replaced or removed. A downgrade may duplicate.
+func (j *judge) unserved(d *delivery, m *message, subs []*subscription) []*subscription {
+	first := d.Earlier
+	if first == nil || first.Earlier != nil || !first.Packet.Retain || !d.Packet.Retain || d.Packet.Dup || d.Repeat ||
+		d.Packet.QoS < m.Packet.QoS || len(subs) != 2 || len(d.Topic.Filters(d.Conn.Session)) > 1 {
+		return subs
+	}
+	for i, s := range subs {
+		if s.Asked < first.At && first.At < s.Ending && s.Ended < d.At && j.settled(m, s.Asked) {
+			return subs[1-i : 2-i]
+		}
+	}
+	return subs
+}
+
 func asPublished(s *subscription) bool { return s.RetainAsPublished }
 
 // lookedUp tells whether a delivery says that it comes from the retained store.

@@ -147,6 +147,8 @@ func (j *judge) retainedLoss(t *transcript.Topic, s *subscription) {
 		f.rule = f.under(willNotRetained)
 	case slices.ContainsFunc(t.Messages, func(other *message) bool { return !other.Packet.Retain && m.At < other.At && other.At < s.Asked }):
 		f.rule = f.under(retainStored)
+	case !shown && m.Seen == never && byAlias(m) != rule{}:
+		f.rule = f.under(byAlias(m))
 	case s.RetainHandling == 1:
 		f.rule = retainedMissingIf
 	case s.Replaces:

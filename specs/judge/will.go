@@ -25,7 +25,13 @@ func (j *judge) will(a *arrival) *finding {
 	}
 	comes := named(a.Content) + " arrives"
 	served, delay := min(j.willFrom(owner), a.At), willDelay(a.m)
-	lifetime, _ := owner.Lifetime()
+	lifetime, longest := owner.Lifetime()
+	// A server may limit the interval to which DISCONNECT extends a Session, unless it resumes it later.
+	extended := lifetime < longest && owner.Disconnect.Properties.Number(wire.SessionExpiryInterval, 0) == longest &&
+		owner.Next != nil && owner.Next.Resumed() && owner.Next.Asked > a.At && j.seconds(served, owner.Next.Asked) > float64(lifetime)+clockSlack
+	if extended {
+		lifetime = longest
+	}
 	within := func(at place) bool { return j.seconds(served, at)+clockSlack < float64(min(delay, lifetime)) }
 	var f *finding
 	switch next := owner.Next; {
@@ -42,6 +48,7 @@ func (j *judge) will(a *arrival) *finding {
 		return nil
 	case (next == nil || next.Asked > a.At) && within(a.At):
 		f = a.finding(willBeforeDelay, say("the will waits for its Will Delay Interval of %d s", delay), say("%s within %.1f s", comes, j.seconds(served, a.At)))
+		f.general = extended
 	case next != nil && next.Asked < a.At && next.Run == owner.Run && within(next.Accepted):
 		f = a.finding(willAfterReturn, say("no will is published if the client reconnects within the Will Delay Interval of %d s", delay), comes)
 		f.triggers, f.general = append(f.triggers, next.Asked), next.Closing() < a.At || !within(a.At)

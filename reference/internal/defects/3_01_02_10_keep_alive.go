@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"math"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -68,6 +70,14 @@ var keepAliveDefects = []Defect{
 		Breaks: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"},
 		apply: func(f *faults) {
 			f.Silence = func(keepAlive uint16, _ float64) float64 { return float64(keepAlive) }
+		},
+	},
+	{
+		Name: "keep-alive-overflows", Shows: Warn,
+		About:  "One and a half times the Keep Alive is held in 16 bits, so that 43,692 s become 2 s.",
+		Breaks: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"},
+		apply: func(f *faults) {
+			f.Silence = func(keepAlive uint16, _ float64) float64 { return math.Mod(1.5*float64(keepAlive), 1<<16) }
 		},
 	},
 }

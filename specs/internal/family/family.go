@@ -73,7 +73,7 @@ const plain = "plain"
 var All = sync.OnceValue(func() []*Family {
 	return slices.Concat(
 		timedJourneys(), journeys(),
-		[]*Family{outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), willSequences(), aliasSequences()},
+		[]*Family{outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), willSequences(), handlingSequences(), aliasSequences()},
 		sweeps(), endurance(), restartJourneys(),
 	)
 })

@@ -129,6 +129,16 @@ func subscriptions() []choice[journey] {
 			s.Subscriptions = slices.Concat([]wire.Subscription{t.filter("x", 0)}, s.Subscriptions, []wire.Subscription{t.filter("y", 0)})
 			c.subscribeWith(s)
 		}),
+		history("among-opposites", "SUBSCRIBE has filters with other options before and after it", func(t *travel, c *client, s wire.Subscribe) {
+			x, y := s.Subscriptions[0], s.Subscriptions[0]
+			x.Filter, y.Filter = t.topic("x"), t.topic("y")
+			others := t.opposite(wire.Subscribe{Subscriptions: []wire.Subscription{x, y}}).Subscriptions
+			if t.target.Has(t.v, probe.RetainHandling2) && x.RetainHandling != 2 {
+				others[0].RetainHandling, others[1].RetainHandling = 2, 2
+			}
+			s.Subscriptions = slices.Concat(others[:1], s.Subscriptions, others[1:])
+			c.subscribeWith(s)
+		}).v5(),
 		history("beside-identified", "a wildcard subscription at QoS 1 with another Subscription Identifier matches too", func(t *travel, c *client, s wire.Subscribe) {
 			c.subscribeWith(wire.Subscribe{Properties: wire.Properties{number(wire.SubscriptionIdentifier, 99)}, Subscriptions: []wire.Subscription{t.filter("#", 1)}})
 			c.subscribeWith(s)

@@ -165,6 +165,7 @@ func delayedWill() generator {
 	type parameters struct {
 		delay, expiry uint32
 		retain        bool
+		resumed       bool // at the end, which shows that the Session has lasted
 		end           exit
 		then          func(*play, *pair)
 	}
@@ -185,6 +186,12 @@ func delayedWill() generator {
 		choose("retain", "retain", "it has Will Retain 1", func(w *parameters) { w.retain = true }).with(probe.Retain),
 		ending("requested", "DISCONNECT 0x04 asks for it", exitBy(grammar.WithWill)),
 		ending("requested-ending", "DISCONNECT 0x04 asks for it and ends the Session", exitBy(grammar.WithWill.Expiring(0))),
+		choose("end expiry", "requested-extending", "DISCONNECT 0x04 asks for it and extends a Session of 1 s to the end of a long delay", func(w *parameters) {
+			w.delay, w.expiry, w.resumed, w.end = sessionSeconds, 1, true, exitBy(grammar.WithWill.Expiring(sessionSeconds))
+		}),
+		choose("end expiry", "requested-shortening", "DISCONNECT 0x04 asks for it and shortens the Session to 1 s, long before the delay ends", func(w *parameters) {
+			w.delay, w.end = sessionSeconds, exitBy(grammar.WithWill.Expiring(1))
+		}),
 		ending("error", "the client violates the protocol", exitBy(grammar.Violation)),
 		ending("discarded", "DISCONNECT discards it", (*client).disconnect),
 		ending("connected", "the connection stays open", func(*client) {}),
@@ -218,6 +225,9 @@ func delayedWill() generator {
 		p.settle()
 		if w.retain {
 			p.connect("newcomer").subscribe(p.filter("will", 1))
+		}
+		if w.resumed {
+			c.reconnect(nil, persistent)
 		}
 	})
 }

@@ -146,6 +146,56 @@ func subscriptionSequences() *Family {
 	}
 }
 
+// handlingSequences begin and end subscriptions to a topic that has a retained message.
+// Retain Handling 1 asks the server whether a subscription exists.
+func handlingSequences() *Family {
+	type state struct{ active, others bool }
+	subscribe := func(id, words string, filter func(*play) wire.Subscription, own bool) step[state, pair] {
+		return newStep(id, words, func(s *state) bool {
+			repeated := !own && s.others
+			s.active, s.others = s.active || own, s.others || !own
+			return !repeated
+		}, func(p *play, c *pair) { c.client.subscribe(filter(p)); p.settle() })
+	}
+	handled := func(levels string, handling byte) func(*play) wire.Subscription {
+		return func(p *play) wire.Subscription {
+			return wire.Subscription{Filter: p.topic(levels), QoS: 1, RetainHandling: handling}
+		}
+	}
+	reconnect := func(id, words string, keeps bool, options ...option) step[state, pair] {
+		return newStep(id, words, func(s *state) bool {
+			matters := s.active
+			s.active, s.others = s.active && keeps, s.others && keeps
+			return matters
+		}, func(_ *play, c *pair) { c.client.disconnect(); c.reconnect(nil, options...) })
+	}
+	steps := []step[state, pair]{
+		subscribe("if-new", "SUBSCRIBE with Retain Handling 1", handled("a", 1), true),
+		subscribe("never", "SUBSCRIBE with Retain Handling 2", handled("a", 2), true).with(probe.RetainHandling2),
+		newStep("unsubscribe", "UNSUBSCRIBE", func(s *state) bool {
+			active := s.active
+			s.active = false
+			return active
+		}, func(p *play, c *pair) { c.client.unsubscribe(p.topic("a")) }),
+		reconnect("resume", "the Session is resumed", true, persistent),
+		reconnect("clean-start", "the Session is discarded", false, persistent, cleanStart),
+		subscribe("wildcard", "SUBSCRIBE to a wildcard filter that matches too", handled("+", 2), false).rare().with(probe.Wildcards, probe.RetainHandling2),
+		subscribe("shared", "SUBSCRIBE to the filter in a group", func(p *play) wire.Subscription { return shared("g", p.filter("a", 1)) }, false).rare().with(probe.Shared),
+		newStep[state]("other-client", "another client subscribes", nil, func(p *play, c *pair) { c.other.subscribe(handled("a", 1)(p)); p.settle() }).rare(),
+	}
+	return &Family{
+		ID: "sequence/retain-handling", Name: "Retain Handling 1 sends retained messages only for a new subscription",
+		Statements: []string{"v5/MQTT-3.3.1-10"}, Needs: []probe.Feature{probe.QoS1, probe.Retain, probe.Sessions, probe.RetainHandling1},
+		generator: sequences(3, steps,
+			func(p *play, c *pair, _ state) {
+				c.client, c.other = p.connect("subscriber", persistent), p.connect("publisher")
+				c.other.publish(retained(p.message("a", 1)))
+				p.barrier()
+			},
+			func(p *play, c *pair) { c.client.subscribe(handled("a", 1)(p)) }),
+	}
+}
+
 // aliasSequences set and use two Topic Aliases for two topics. The client also takes aliases of the server.
 func aliasSequences() *Family {
 	type state struct{ set [3]bool }

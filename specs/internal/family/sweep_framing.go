@@ -46,8 +46,8 @@ func cuts(visit func(n int, value, words string)) {
 // commonCut tells whether a cut is tried at the default depth.
 func commonCut(n int) bool { return n <= 16 || n%4 == 0 }
 
-// segmentPause keeps the network from joining two writes.
-const segmentPause = 2 * time.Millisecond
+// splitPause lets a server read the first part of a write by itself.
+const splitPause = 2 * time.Millisecond
 
 // segments are packets that do not end where TCP segments do.
 func segments() (list []row) {
@@ -58,7 +58,7 @@ func segments() (list []row) {
 			c.write = func(raw []byte) {
 				head, tail := cut(raw, n)
 				c.SendBytes(head)
-				time.Sleep(segmentPause)
+				time.Sleep(splitPause)
 				c.SendBytes(tail)
 			}
 			p.converse(c)

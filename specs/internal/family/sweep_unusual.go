@@ -14,7 +14,7 @@ import (
 
 func unusualInput() []row {
 	return slices.Concat(unusualStrings(), userProperties(), legalCodes(), packetIdentifiers(), filterCounts(),
-		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers())
+		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers(), crowds())
 }
 
 // echo has a client subscribe to the topic of a message and publish it.
@@ -65,6 +65,13 @@ func unusualStrings() (list []row) {
 			p.connect("subscriber").subscribe(p.filter(s.Text, 1))
 			p.attempt("client", withWill(p.message(s.Text, 1))).drop()
 		}, probe.Wills)
+		if !strings.Contains(s.Text+s.Twin, "/") {
+			list = append(list, newRow("share-name", s.ID, s.Words+" in a ShareName", func(p *play) {
+				p.connect("one").subscribe(shared(s.Text, p.filter("a", 1)))
+				p.connect("other").subscribe(shared(s.Twin, p.filter("a", 1)))
+				p.connect("publisher").publish(p.message("a", 1))
+			}).only(wire.V5).with(probe.Shared))
+		}
 		list = append(list, newRow("properties", s.ID, s.Words+" in each property of a PUBLISH", func(p *play) {
 			p.connect("client").echo(described(p.message("a", 1), s.Text, p.topic(s.Text)))
 		}).only(wire.V5), newRow("will-properties", s.ID, s.Words+" in each Will Property", func(p *play) {

@@ -1,11 +1,13 @@
 package scenario
 
 import (
+	"fmt"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/internal/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -49,4 +51,21 @@ func ExpectStaysConnected(b *probe.Broker, every float64, p wire.Packet, answer 
 		}
 		keepAliveAssertions(b, c).Expect(a).To(probe.BeA(answer), "the server keeps the connection of a client that sends packets within its Keep Alive")
 	}
+}
+
+// LongKeepAlives connects a client with each Keep Alive that an overflow would make short, and
+// returns those whose Keep Alive the server has accepted.
+func LongKeepAlives(b *probe.Broker) (clients []*probe.Client) {
+	GinkgoHelper()
+	for _, seconds := range grammar.WrappingKeepAlives {
+		c := b.Open(fmt.Sprintf("Keep Alive %d", seconds))
+		c.Send(b.ConnectPacket(probe.KeepAlive(seconds)))
+		if IsSuccess(c.Answer(wire.CONNACK)) && !b.ServerKeepAlive(c) {
+			clients = append(clients, c)
+		}
+	}
+	if len(clients) == 0 {
+		probe.Unsupported("the server refuses or replaces each long Keep Alive")
+	}
+	return clients
 }
