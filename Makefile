@@ -12,7 +12,7 @@ LONG = $(TEST) -count=1 -v -timeout 3h
 # Debian keeps servers where the PATH of a user may not lead.
 FIND = PATH="$$PATH:/usr/sbin:/usr/local/sbin" command -v
 
-.PHONY: test build docs vet lint cross race oracles apidiff peers proof policies pairs null stable plain mutation
+.PHONY: test build docs vet lint cross race oracles apidiff peers proof families policies pairs null stable plain mutation
 .PHONY: limits actionlint package installed matrix
 .PHONY: fuzz gate planted actions coverage oss-fuzz soak cells scripts corpora mutants mochi bench browser picture
 
@@ -106,13 +106,19 @@ peers:
 matrix: build
 	$(GO) run ./test/matrix $(if $(filter 0,$(RERUN)),,-program ./mqttcheck) $(BROKERS)
 
-# Each defect is caught by the statements that it declares and by no other, in the
-# whole suite. PROOF=i/n tries a share, PROOF=sample:all each on a sample of the
+# Each defect is caught by the statements that it declares and by no other, in all
+# hand-written checks. PROOF=i/n tries a share, PROOF=sample:all each on a sample of the
 # checks, DEFECT=REGEXP those with such a name; UPDATE=1 writes the kill matrix.
 # RESUME=FILE notes there which are proven, and leaves out those that it names.
 PROOF ?= all
 proof:
 	MQTTCHECK_PROOF=$(PROOF) MQTTCHECK_PROVEN=$(abspath $(RESUME)) $(LONG) -run 'TestDefectsAreCaught/$(DEFECT)' ./test/proof $(if $(UPDATE),-update)
+
+# Nor do the generated scenarios of a quick run charge a defect with another statement.
+# FAMILIES=i/n tries a share; DEFECT and RESUME are as above.
+FAMILIES ?= all
+families:
+	MQTTCHECK_FAMILIES=$(FAMILIES) MQTTCHECK_PROVEN=$(abspath $(RESUME)) $(LONG) -run 'TestFamiliesBlame/$(DEFECT)' ./test/proof
 
 # Nothing fails under any value of any policy. POLICIES=i/n tries a share.
 POLICIES ?= all

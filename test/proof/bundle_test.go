@@ -18,13 +18,12 @@ import (
 // it leaves undisturbed. A check that blames a statement of one defect is cleared for the others
 // by a run without that defect. Where many are left, each half of the bundle clears more of them.
 // Each defect then meets the rest alone. A failure that nothing explains is a false accusation.
-// A scenario that a family reports counts as a check, so a family is played once for a bundle.
+// Of the families it meets only its recorded scenarios: see TestFamiliesBlameWhatIsViolated.
 //
 // What that misses: a check of an undeclared statement that fails under one defect and
-// passes when another is added; and an undeclared violation that packet validation, the
-// judge or a family would see, if another defect of the bundle causes it in an earlier check
-// or a smaller scenario, since a result names only the first. Nor does a family play the
-// scenarios that contain one which another defect of the bundle fails.
+// passes when another is added; and an undeclared violation that packet validation or the
+// judge would see, if another defect of the bundle causes it in an earlier check, since a result
+// names only the first.
 
 const (
 	bundleSize = 20 // the most defects in one run
@@ -170,7 +169,7 @@ func (p prover) narrow(trials []*trial, scope map[string]bool) {
 	declared := func(k kill) bool {
 		return slices.ContainsFunc(bundle, func(d core.Defect) bool { return violates(d, k.statement) })
 	}
-	left := slices.DeleteFunc(unexplained(together.kills, trials), func(k kill) bool { return k.generated() && declared(k) })
+	left := unexplained(together.kills, trials)
 	for _, checks := range []map[string]bool{left.places(), open} {
 		if selectors := p.selecting(checks); len(left) > 0 && len(selectors) > 0 {
 			var again trial
@@ -235,8 +234,7 @@ func blamed(result reports.Result) map[string]string {
 			case c.BlockedBy != "":
 				keys[c.ID] = c.BlockedBy
 			case !c.Elsewhere && (c.Verdict == reports.Fail || c.Verdict == reports.Warn):
-				k := killOf("", st.ID, c)
-				keys[k.check], keys[k.where()] = st.ID, st.ID // a scenario may have stopped its family
+				keys[c.ID], keys[cmp.Or(c.SeenIn, c.ID)] = st.ID, st.ID
 			}
 		}
 	}
@@ -283,7 +281,7 @@ func (p prover) uncleared(result reports.Result, scope map[string]bool) map[stri
 	}
 	due := p.selecting(scope)
 	for _, c := range p.all {
-		if scope == nil && !c.Deep {
+		if scope == nil && !c.Deep && !c.Family {
 			due = append(due, c.ID)
 		}
 	}

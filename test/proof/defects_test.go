@@ -28,7 +28,7 @@ const everydayShare = "sample:1/50"
 // TestDefectsAreCaught holds that a defect fails the statements that it declares and no
 // other, by the checks that the kill matrix records.
 //
-// With MQTTCHECK_PROOF=all or i/n each defect meets the whole suite (see bundles); with
+// With MQTTCHECK_PROOF=all or i/n each defect meets all hand-written checks (see bundles); with
 // sample:all or sample:i/n its own checks and a few others. Single defects are chosen
 // with -run 'TestDefectsAreCaught/^(NAME|NAME)$'. MQTTCHECK_PROVEN names a file to which each
 // defect is added that comes out as declared; those that it has already are left out.

@@ -21,7 +21,7 @@ type trial struct {
 	kills    kills
 	evidence map[kill]string // what the check said
 	errors   []string        // of the suite itself
-	whole    bool            // it has met the whole suite
+	whole    bool            // it has met all hand-written checks
 	suspect  []string        // checks that its bundle disturbs, and no longer without it
 
 	declined  bool // a run had no result
@@ -122,11 +122,7 @@ func (tr trial) problems() []string {
 	for _, key := range tr.missing() {
 		problems = append(problems, fmt.Sprintf("missing: the checks of %s do not come out as declared", key))
 	}
-	for _, k := range tr.kills {
-		if !violates(tr.defect, k.statement) {
-			problems = append(problems, fmt.Sprintf("surplus: %s is not declared, and %s is %s: %s", k.statement, k.where(), k.verdict, tr.evidence[k]))
-		}
-	}
+	problems = append(problems, tr.surplus()...)
 	named := slices.ContainsFunc(tr.incidents, func(f reports.Finding) bool { return len(f.Checks) > 0 })
 	switch {
 	case causesIncident(tr.defect) && !named:
@@ -137,12 +133,22 @@ func (tr trial) problems() []string {
 	return problems
 }
 
+// surplus names the kills of statements that the defect does not violate.
+func (tr trial) surplus() (problems []string) {
+	for _, k := range tr.kills {
+		if !violates(tr.defect, k.statement) {
+			problems = append(problems, fmt.Sprintf("surplus: %s is not declared, and %s is %s: %s", k.statement, k.where(), k.verdict, tr.evidence[k]))
+		}
+	}
+	return problems
+}
+
 // prover tries defects.
 type prover struct {
 	t        *testing.T
 	all      []shard.Check
 	recorded map[string]kills // by defect
-	// run judges the reference broker with defects; without selectors by the whole suite.
+	// run judges the reference broker with defects; without selectors by all hand-written checks.
 	run func(defects []core.Defect, selectors []string) (reports.Result, error)
 }
 
@@ -152,9 +158,18 @@ var fast = runner.Config{Timeout: time.Second, Second: 250 * time.Millisecond}
 // newProver returns a prover whose runs have the timeout and second of pace.
 func newProver(t *testing.T, pace runner.Config) prover {
 	all := allChecks(t)
+	var families []string
+	for _, check := range all {
+		if check.Family {
+			families = append(families, check.ID)
+		}
+	}
 	run := func(defects []core.Defect, selectors []string) (reports.Result, error) {
 		c := pace
 		c.Select, c.Procs = selectors, procsFor(selectors)
+		if len(selectors) == 0 {
+			c.Skip = families
+		}
 		if slices.ContainsFunc(defects, harmsOthers) {
 			c.Procs = 1
 		}
@@ -218,14 +233,18 @@ func (p prover) citing(keys []string, wanted func(shard.Check) bool) (ids []stri
 	return ids
 }
 
-// complete looks for the kills that a trial lacks where they cost more: in all checks and
-// families of a statement that is not caught, and in the family of a scenario that has changed.
+// complete looks for the kills that a trial lacks where they cost more: in the recorded scenarios,
+// in all checks and families of a statement that is not caught, and in the family of a scenario
+// that has changed.
 func (p prover) complete(tr *trial) {
 	deep := tr.defect.Shows == core.Deep
-	if tr.declined || tr.whole && !deep {
+	if tr.declined {
 		return
 	}
-	selectors := p.citing(tr.missing(), func(c shard.Check) bool { return c.Deep == deep })
+	if tr.whole && slices.ContainsFunc(p.lost(*tr), kill.generated) {
+		tr.add(p.run([]core.Defect{tr.defect}, p.own(tr.defect)))
+	}
+	selectors := p.citing(tr.missing(), func(c shard.Check) bool { return c.Deep == deep && (c.Family || deep || !tr.whole) })
 	for _, k := range p.lost(*tr) {
 		if k.generated() && slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.ID == k.check }) {
 			selectors = append(selectors, k.check)
