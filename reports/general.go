@@ -65,10 +65,10 @@ func (f judgement) explainedBy(statement string) judgement {
 	return f
 }
 
-// exactFailures returns the failures of statements on what a server does.
+// exactFailures returns the failures of statements on what a server does or has to accept.
 func (o outcome) exactFailures() (list []explanation) {
 	add := func(key string) {
-		if s, ok := normative.Lookup(key); ok && s.Actor != "client" {
+		if s, ok := normative.Lookup(key); ok && (s.Actor != "client" || !slices.Contains(o.traits, "invalid")) {
 			list = append(list, explanation{statement: key, traits: o.traits})
 		}
 	}

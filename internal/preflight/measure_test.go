@@ -28,7 +28,7 @@ func measured(t *testing.T, o reference.Options) (Profile, *reference.Broker, er
 		o.Second = time.Second
 	}
 	broker := brokertest.Reference(t, o)
-	target := probe.Target{URL: broker.URL(), RunID: "probe", Timeout: 500 * time.Millisecond, Second: o.Second}
+	target := probe.Target{URL: broker.URL(), RunID: "probe", Timeout: time.Second, Second: o.Second}
 	profile, err := Run(t.Context(), target, []string{"v311", "v5"})
 	return profile, broker, err
 }

@@ -165,6 +165,9 @@ func (j *judge) missingAnswer(c *conn, r *request) {
 	if r.Type == wire.UNSUBSCRIBE && !r.Removes {
 		owed = unsubackForNothing
 	}
+	if r.Type != wire.CONNECT && r.At < c.Accepted && c.Accepted < never {
+		owed = owed.under(sentBeforeConnack)
+	}
 	j.starved[c.Session] = true
 	j.report(finding{
 		rule: owed, on: c, triggers: []place{r.At}, at: w.At, missing: answerTo(r),

@@ -57,10 +57,11 @@ func (a *arrival) afterUnsubscribe() bool {
 }
 
 // ofOptions is finding for a rule about the options of a subscription. The server may instead
-// have kept one that was replaced [v5/MQTT-3.8.4-3], removed, or discarded with its Session.
+// have kept one that was replaced [v5/MQTT-3.8.4-3], removed, or discarded with its Session, or
+// have mixed up the filters of one SUBSCRIBE.
 func (a *arrival) ofOptions(r rule, expected, observed string) *finding {
 	f := a.finding(r, expected, observed)
-	f.general = !all(a.subs, func(s *subscription) bool { return s.First }) ||
+	f.general = !all(a.subs, func(s *subscription) bool { return s.First && !s.Several }) ||
 		a.afterUnsubscribe() || len(a.Topic.Filters(a.Conn.Session.Before)) > 0
 	if all(a.subs, func(s *subscription) bool { return s.Replaces }) {
 		f.rule = f.under(notReplaced)

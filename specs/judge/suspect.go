@@ -7,7 +7,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// The statements that a lost message may violate, besides the general one.
+// The statements that a lost message or answer may violate, besides the general one.
 var (
 	aliasNotTaken      = rule{v5: "MQTT-3.3.2-12"}
 	aliasNotChanged    = rule{v5: "3.3.2.3.4-alias-change"}
@@ -26,6 +26,7 @@ var (
 	plusNotMatched     = rule{v311: "4.7.1.3-plus-one-level", v5: "4.7.1.3-plus-one-level"}
 	wildcardsNotJoined = rule{v311: "4.7.1-wildcards-combined", v5: "4.7.1-wildcards-combined"}
 	emptyLevel         = rule{v311: "4.7.1.1-empty-levels", v5: "4.7.1.1-empty-levels"}
+	sentBeforeConnack  = rule{v311: "3.1.4-pipelining", v5: "3.1.4-pipelining"}
 	topicNormalized    = rule{v311: "MQTT-4.7.3-4", v5: "MQTT-4.7.3-4"}
 )
 

@@ -55,6 +55,9 @@ func (c *checker) repeats(r Received) bool {
 // deliveries are open.
 func (c *checker) identifier(r Received, p Publish) {
 	c.judge(ruleNoZeroID, r, p.ID != 0, "a delivery at QoS %d has a Packet Identifier that is not 0", p.QoS)
+	if p.QoS == 2 {
+		c.delivered[p.ID] = true
+	}
 	if p.ID == 0 {
 		return
 	}
@@ -64,9 +67,6 @@ func (c *checker) identifier(r Received, p Publish) {
 	now := deliveryOf(r, p)
 	before, again := c.open[p.ID]
 	c.open[p.ID] = now
-	if p.QoS == 2 {
-		c.delivered[p.ID] = true
-	}
 	if c.broke {
 		return // whether an identifier is free is no longer certain
 	}

@@ -38,6 +38,8 @@ var alsoViolated = map[string][]string{
 		"v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-10", "v5/3.8.4-retained-for-new-subscription",
 	},
 	"short-packets-accepted":   {"v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"}, // it answers a truncated PUBREC with PUBREL 0
+	"packet-id-constant":       {"v5/MQTT-3.3.1-1", "v5/MQTT-4.4.0-1"},   // a second copy is then a retransmission
+	"unsubscribe-first-only":   {"v311/MQTT-3.10.4-1", "v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-1", "v5/MQTT-3.10.4-2"},
 	"qos2-unacknowledged":      {"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-8"},
 	"empty-topic-to-everybody": {"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v5/4.13.1-other-sessions-unharmed"},
 
@@ -48,6 +50,10 @@ var alsoViolated = map[string][]string{
 	"empty-payload-dropped":      {"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 	"queued-has-dup":             {"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-2"},
 	"in-flight-survives-session": {"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"},
+	"payload-format-dropped":     {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
+	"correlation-data-as-text":   {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
+	"user-properties-by-name":    {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
+	"alias-forwarded":            {"v5/MQTT-3.1.2-26"},
 	"qos2-properties-lost":       {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
 }
 

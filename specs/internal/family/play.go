@@ -205,8 +205,15 @@ func (p *play) settle() {
 			return
 		}
 		var owed bool
-		if owed, p.violations = p.stage.Owed(); p.failed() {
+		switch owed, p.violations = p.stage.Owed(); {
+		case !p.failed():
+		case !p.onlyOvertaken():
 			p.stop(violated, "")
+		case slices.ContainsFunc(p.clients, func(c *client) bool { return c.open() && len(c.held) > 0 }):
+			p.settled = true // it may arrive when the client has acknowledged the later one
+			return
+		default:
+			owed = true
 		}
 		if !owed {
 			if p.settled = !p.suspects(); p.settled {
@@ -233,6 +240,14 @@ func (p *play) settle() {
 // failed tells whether there is a violation that is more than a warning.
 func (p *play) failed() bool {
 	return slices.ContainsFunc(p.violations, func(o probe.Outcome) bool { return o.Verdict == "fail" })
+}
+
+// onlyOvertaken tells whether all failures are messages that a later one shows to be missing.
+// If they still arrive, the fault is their order.
+func (p *play) onlyOvertaken() bool {
+	return !slices.ContainsFunc(p.violations, func(o probe.Outcome) bool {
+		return o.Verdict == "fail" && !slices.ContainsFunc(o.Marked(), func(m wire.Mark) bool { return m.Role == wire.RoleMissing })
+	})
 }
 
 // progress grows with each packet that a client reads, and each connection that ends.
