@@ -23,10 +23,12 @@ type families struct {
 const (
 	// familyWidth is how many family specs run at a time. Each ends with a few scenarios
 	// that wait, so there are more than processors.
-	familyWidth = 6
+	familyWidth = 12
 	// mostScenarios is how many they play at a time together. With their connections, those
 	// of scenarios that wait and those of other checks, a broker needs under 1,024 descriptors.
 	mostScenarios = 96
+	// scenariosAlone is how many a spec plays at a time that has the broker to itself.
+	scenariosAlone = 16
 	// leastScenarioTime is what a family spec gets when the time for all is used up.
 	leastScenarioTime = 250 * time.Millisecond
 	// mostStretch is how many times their time the families get in addition on a busy machine.
@@ -68,7 +70,7 @@ func (c *coordinator) scenarioRoom() int {
 // Over a long link even one scenario takes a second, so most specs have to begin at once.
 func (d *scheduler) familySlots() int {
 	if d.far {
-		return min(4*familyWidth, max(1, d.slots()/4))
+		return min(2*familyWidth, max(1, d.slots()/4))
 	}
 	return min(familyWidth, max(1, d.slots()/4))
 }
@@ -79,10 +81,10 @@ func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Dur
 	d := c.scheduler
 	limited := c.Target.Permits != nil
 	if k == last || k == timing && limited { // scenarios that wait keep their permits
-		return min(c.scenarioRoom(), mostScenarios/familyWidth), max(c.familyTime()/8, leastScenarioTime)
+		return min(c.scenarioRoom(), scenariosAlone), max(c.familyTime()/8, leastScenarioTime)
 	}
 	if k == timing { // it begins with the run
-		return max(1, c.scenarioRoom()/d.familySlots()), c.familyTime() / 2
+		return max(1, c.scenarioRoom()/min(d.familySlots(), mostScenarios/scenariosAlone)), c.familyTime() / 2
 	}
 	if c.families.since.IsZero() {
 		c.families.since = now

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -104,7 +105,7 @@ func (c Check) briefness() int {
 	switch {
 	case c.Timing:
 		return 0
-	case c.Patient && c.Disruptive:
+	case c.Patient && c.Disruptive, c.Family && strings.Contains(c.ID, "/journey/"): // one that fails is reduced in many waits
 		return 1
 	}
 	return 2
