@@ -66,6 +66,7 @@ func (j *judge) closed(c *conn) {
 		f.v311, f.v5, f.triggers = unanswered[r.Awaits].v311, unanswered[r.Awaits].v5, []place{r.At}
 		f.expected = say("a valid %s is answered with %s", r.Type, answerTo(r))
 		f.general = falseReason(c) || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, end) ||
+			slices.ContainsFunc(r.Subscriptions, func(s *subscription) bool { return s.Identifier != 0 }) ||
 			slices.ContainsFunc(c.Sent[r.Nth+1:], func(p sent) bool { return p.At < end && p.Type != wire.PINGREQ })
 		if p := r.Publication; r.Type == wire.PUBLISH && p != nil && byAlias(p.Message) != (rule{}) {
 			f.rule, f.general = f.under(byAlias(p.Message)), true

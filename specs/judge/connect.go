@@ -78,7 +78,7 @@ func (j *judge) sessionPresent(c *conn) {
 	case old == nil || old.Version != c.Version || c.Accepted > j.Failed || !present && c.Accepted > j.Restarted:
 		return
 	case present && !old.V5() && old.Connect.CleanStart && old.Ended < c.Asked:
-		f.rule, f.absence, f.triggers = presentEnded, true, append(f.triggers, old.Asked)
+		f.rule, f.absence, f.general, f.triggers = presentEnded, true, true, append(f.triggers, old.Asked)
 		f.expected = "CONNACK has Session Present 0, since a Session with Clean Session 1 ends with its connection"
 		f.observed = "CONNACK has Session Present 1"
 	case present && old.V5() && old.Session.Doubt > c.Asked && j.sessionEnded(old, c.Asked) && old.Closing() < c.Asked:

@@ -17,7 +17,7 @@ var connections = []violation{
 		s.open("c2", will(contentType)).triggers().ended().misses()
 	}},
 	{"session-present-unknown MQTT-3.2.2-3 MQTT-3.2.2-3", func(s *stage) { s.resume("c1").violates() }},
-	{"session-present-ended MQTT-3.1.2-6 - absence", func(s *stage) { s.connect("c1").leave().resume("c1").violates() }},
+	{"session-present-ended MQTT-3.1.2-6 - absence general", func(s *stage) { s.connect("c1").leave().resume("c1").violates() }},
 	{"session-lost MQTT-3.1.2-4 MQTT-3.1.2-23 absence general", func(s *stage) {
 		s.connect("c1", persistent).subscribe(topic, 0).leave().connect("c1", persistent).violates()
 	}},

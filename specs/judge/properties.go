@@ -79,12 +79,13 @@ func (j *judge) properties(a *arrival) *finding {
 }
 
 func (a *arrival) altered(r rule, id wire.PropertyID) *finding {
+	f := a.finding(r, say("%s arrives with %s", named(a.Content), listed(a.m.Packet.Properties, id)), "it arrives with "+listed(a.Packet.Properties, id))
 	if a.m.Will {
-		r.v5 = willProperties
+		f.v5 = willProperties
 	} else if a.Packet.Retain && !a.live() {
-		r.v5 = retainedProperties
+		f.v5, f.general = retainedProperties, true // the server may alter it on every route
 	}
-	return a.finding(r, say("%s arrives with %s", named(a.Content), listed(a.m.Packet.Properties, id)), "it arrives with "+listed(a.Packet.Properties, id))
+	return f
 }
 
 // listed shows the properties with an identifier.

@@ -46,15 +46,13 @@ var alsoViolated = map[string][]string{
 	"will-of-another": {
 		"v311/MQTT-3.1.2-8", "v311/MQTT-3.1.2-10", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3",
 	},
-	"will-of-the-last":           {"v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.14.4-3"},
-	"empty-payload-dropped":      {"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
-	"queued-has-dup":             {"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-2"},
-	"in-flight-survives-session": {"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"},
-	"payload-format-dropped":     {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
-	"correlation-data-as-text":   {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
-	"user-properties-by-name":    {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
-	"alias-forwarded":            {"v5/MQTT-3.1.2-26"},
-	"qos2-properties-lost":       {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
+	"will-of-the-last":                   {"v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.14.4-3"},
+	"empty-payload-dropped":              {"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+	"queued-has-dup":                     {"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-2"},
+	"in-flight-survives-session":         {"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"},
+	"publish-retransmitted-after-pubrel": {"v5/MQTT-3.3.4-9"},
+	"alias-forwarded":                    {"v5/MQTT-3.1.2-26"},
+	"qos2-properties-lost":               {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
 }
 
 // violates tells whether a run may hold a statement against a defect.

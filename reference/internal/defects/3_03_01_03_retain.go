@@ -144,6 +144,21 @@ var retainDefects = []Defect{
 		apply:  func(f *faults) { f.SendsRetained = func(handling byte, _, _ bool) bool { return handling < 2 } },
 	},
 	{
+		Name: "retain-handling-1-after-resume", Shows: Run,
+		About:  "With Retain Handling 1 retained messages are also sent to an existing subscription, once the Session has been resumed.",
+		Breaks: []string{"v5/MQTT-3.3.1-10"},
+		apply: func(f *faults) {
+			resumed := map[*server.Session]bool{}
+			var served *server.Session
+			f.Attached = func(_ *server.Server, se *server.Session, again bool) { resumed[se] = again }
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				served = c.Session
+				return p
+			}
+			f.SendsRetained = func(handling byte, _, sends bool) bool { return sends || handling == 1 && resumed[served] }
+		},
+	},
+	{
 		Name: "retain-handling-2-as-0", Shows: Run,
 		About:  "With Retain Handling 2 retained messages are still sent.",
 		Breaks: []string{"v5/MQTT-3.3.1-11"},

@@ -101,7 +101,7 @@ var publishHeaderDefects = []Defect{
 	{
 		Name: "user-properties-sorted", Shows: Run,
 		About:  "User Properties are forwarded sorted by name.",
-		Breaks: []string{"v5/MQTT-3.3.2-18", "v5/MQTT-3.1.3-10", "v5/3.3.1.3-retained-properties-kept"},
+		Breaks: []string{"v5/MQTT-3.3.2-18", "v5/MQTT-3.1.3-10"},
 		apply: forwards(func(ps *packet.Properties) {
 			ps.UserProperties = slices.Clone(ps.UserProperties)
 			slices.SortStableFunc(ps.UserProperties, func(a, b packet.UserProperty) int {
