@@ -42,7 +42,7 @@ func Refusals(b *probe.Broker) []Refusal {
 // the broker has refused. Other checks judge those that it accepts.
 func Refused(b *probe.Broker, clients []*probe.Client) (refused []int) {
 	GinkgoHelper()
-	until := time.Now().Add(b.Timeout)
+	until := time.Now().Add(b.Timeout + b.Seconds(refusalSeconds))
 	for i, c := range clients {
 		if a := c.Within(time.Until(until), wire.CONNACK); a.Closed || a.Came && !IsSuccess(a) {
 			refused = append(refused, i)
