@@ -7,6 +7,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // doubts decides which checks get a second run: to confirm what rests on absence, or
@@ -37,11 +38,21 @@ const optionalLimit = 20
 
 // secondTimeout is the timeout of a second run. A quick run has half the usual one, and
 // accuses no broker for less than a default run waits at first.
-func secondTimeout(t probe.Target) time.Duration {
-	if t.Depth == probe.DepthQuick {
+func secondTimeout(t probe.Target, first attempt) time.Duration {
+	switch {
+	case first.missesSubscription():
+		return 4 * t.Timeout
+	case t.Depth == probe.DepthQuick:
 		return 2 * t.Timeout
 	}
 	return t.Timeout * 3 / 2
+}
+
+// missesSubscription tells whether a SUBACK or UNSUBACK has not arrived. Some brokers take many
+// seconds for one in hundreds, and a run sends so many that a second run may meet another.
+func (a attempt) missesSubscription() bool {
+	return a.waits.Expired[wire.SUBACK.String()]+a.waits.Expired[wire.UNSUBACK.String()] > 0 ||
+		slices.ContainsFunc(claimsOf(a), func(cl claim) bool { return cl.cause == "unanswered-suback" || cl.cause == "unanswered-unsuback" })
 }
 
 func claimsOf(a attempt) []claim {

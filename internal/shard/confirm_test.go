@@ -3,6 +3,7 @@ package shard
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/onsi/ginkgo/v2/types"
 
@@ -132,5 +133,21 @@ func TestAFailureThatAPacketProvesInASecondRunStands(t *testing.T) {
 	got, want := confirmations(c, checks), []probe.ConfirmationResult{"", probe.Intermittent}
 	if r := c.results[checks[0].Name]; !r.provesFailure() || !slices.Equal(got, want) {
 		t.Errorf("the result is %+v, and the confirmations are %q, want %q", r.outcomes, got, want)
+	}
+}
+
+func TestASecondRunWaitsLongestForASubscription(t *testing.T) {
+	target := probe.Target{Timeout: 2 * time.Second}
+	for name, tc := range map[string]struct {
+		first attempt
+		want  time.Duration
+	}{
+		"a check misses PUBLISH":   {attempt{waits: probe.Waits{Expired: map[string]int{"PUBLISH": 1}}}, 3 * time.Second},
+		"a check misses UNSUBACK":  {attempt{waits: probe.Waits{Expired: map[string]int{"UNSUBACK": 1}}}, 8 * time.Second},
+		"a scenario misses SUBACK": {attempt{outcomes: []probe.Outcome{{Verdict: "fail", Cause: "unanswered-suback", Absence: true}}}, 8 * time.Second},
+	} {
+		if got := secondTimeout(target, tc.first); got != tc.want {
+			t.Errorf("%s: %s, want %s", name, got, tc.want)
+		}
 	}
 }

@@ -249,8 +249,8 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 	// occur nowhere else in the run.
 	target.Shard, w.shard = c.batches, c.batches
 	w.unseen = c.seenTypes.unseen()
-	if c.results[checks[0].Name] != nil { // a second run
-		w.unseen, target.Timeout = nil, secondTimeout(target)
+	if first := c.results[checks[0].Name]; first != nil { // a second run
+		w.unseen, target.Timeout = nil, secondTimeout(target, first.attempt)
 		if len(target.Nodes) > 0 && !checks[0].Timing {
 			target.Settle *= 4 // the first may have met a delay between nodes
 		}

@@ -116,12 +116,18 @@ func requireStored(b *probe.Broker, messages ...wire.Publish) {
 
 // AwaitStored is the last step for a check on whether a message is retained that came in
 // a special way, such as a will. The check goes on to judge that, unless the broker does
-// not retain an ordinary message either.
+// not retain ordinary messages either. They are many, since a small store that has room for
+// one now may have been full a moment ago.
 func AwaitStored(b *probe.Broker, message wire.Publish) {
 	GinkgoHelper()
-	if !becomesStored(b, []wire.Publish{message}) {
-		StoreRetained(b, b.Topic("control"))
+	if becomesStored(b, []wire.Publish{message}) {
+		return
 	}
+	controls := make([]string, 20)
+	for i := range controls {
+		controls[i] = b.Topic("control")
+	}
+	StoreRetained(b, controls...)
 }
 
 func becomesStored(b *probe.Broker, messages []wire.Publish) bool {
