@@ -87,6 +87,14 @@ arguments:
       With one table of identifiers for both directions, a SUBSCRIBE whose identifier is that of an in-flight delivery is refused
       with SUBACK 0x91, in MQTT 3.1.1 too, which defines 0x00 to 0x02 and 0x80 only.
 
+  - title: An UNSUBSCRIBE is acknowledged and has no effect
+    fail: [v311/MQTT-3.10.4-2]
+    occurs: scenario
+    text: |
+      A client unsubscribes with the Packet Identifier of a delivery that is in flight to it. It gets UNSUBACK,
+      and later messages still arrive: `processUnsubscribe` finds the identifier in the one table for both
+      directions and removes nothing. Client and server assign identifiers independently (2.3.1).
+
   - title: SUBACK has code 0x82
     fail: [v5/MQTT-3.9.3-2]
     text: |
