@@ -335,6 +335,13 @@ arguments:
       by the connection that takes that over. Only the order of the steps in 3.1.4 says that it
       has ended by then.)
 
+  - title: A message precedes CONNACK
+    fail: [v311/MQTT-3.2.0-1, v5/MQTT-3.2.0-1]
+    occurs: race
+    text: |
+      A message is published while its subscriber resumes its Session, and now and then the PUBLISH arrives
+      before CONNACK: `attachClient` starts the loop that writes and registers the client before it sends CONNACK.
+
   - title: A message follows DISCONNECT
     fail: [v5/MQTT-3.14.4-1]
     occurs: race
@@ -374,6 +381,12 @@ arguments:
       A client acknowledges a delivery with a PUBACK whose Remaining Length is 3, and stays connected.
       MQTT 3.1.1 gives the length as 2 but does not say what a receiver does about another, so the
       basis is *derived*.
+
+  - title: A long Keep Alive runs out after seconds
+    warn: [v311/MQTT-3.1.2-24, v5/MQTT-3.1.2-22]
+    text: |
+      A silent client with Keep Alive 43692 is disconnected after two seconds: `refreshDeadline` adds half
+      the Keep Alive in 16 bits. A server may disconnect a client at any time, so the verdict is a warning.
 
   - title: A retransmitted QoS 2 PUBLISH gets PUBREC 0x91
     warn: [v5/MQTT-4.3.3-10]
