@@ -68,7 +68,7 @@ func (f judgement) explainedBy(statement string) judgement {
 // exactFailures returns the failures of statements on what a server does or has to accept.
 func (o outcome) exactFailures() (list []explanation) {
 	add := func(key string) {
-		if s, ok := normative.Lookup(key); ok && (s.Actor != "client" || !slices.Contains(o.traits, "invalid")) {
+		if s, ok := normative.Lookup(key); ok && (s.Actor != "client" || s.Basis == "" && !slices.Contains(o.traits, "invalid")) {
 			list = append(list, explanation{statement: key, traits: o.traits})
 		}
 	}

@@ -18,7 +18,9 @@ func TestAGeneralViolationFailsOnlyIfNothingExplainsIt(t *testing.T) {
 	wantVerdict(t, build(t, general), keyA, Fail)
 	// That the broker accepts what a client must not send explains nothing.
 	wantVerdict(t, build(t, general, failing("v5:MQTT-3.8.3-2", judgement{})), keyA, Fail)
-	// Nor does a fault that needs what the scenario does not use.
+	// That it rejects what a client may send does.
+	wantVerdict(t, build(t, general, failing("v5:3.1.4-pipelining", judgement{}, "v5")), keyA, Inconclusive)
+	// A fault explains nothing if it needs what the scenario does not use.
 	wantVerdict(t, build(t, general, failing(labelB, judgement{}, "v5", "shared")), keyA, Fail)
 
 	s := wantVerdict(t, build(t, general, failing(labelB, judgement{}, "v5")), keyA, Inconclusive)
