@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
@@ -36,8 +37,22 @@ func restartable(t *testing.T, start func(address string) io.Closer) (url string
 	broker := start(address)
 	return "mqtt://" + address, func(bool) error {
 		_ = broker.Close() // it may have died
+		awaitClosed(address)
 		broker = start(address)
 		return nil
+	}
+}
+
+// awaitClosed waits until nothing listens at an address. A child process that another test is
+// starting holds a copy of each socket until its exec.
+func awaitClosed(address string) {
+	for range 500 {
+		c, err := net.Dial("tcp", address)
+		if err != nil {
+			return
+		}
+		_ = c.Close()
+		time.Sleep(10 * time.Millisecond)
 	}
 }
 
