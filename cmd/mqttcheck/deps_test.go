@@ -97,7 +97,7 @@ var arrows = map[string][]string{
 
 	// Where the suite and the reference broker meet.
 	"internal/embedded":   {"reference", "specs/probe", "specs/runner"},
-	"internal/brokertest": {"reference", "reference/core", "specs/wire"},
+	"internal/brokertest": {"internal/sockerr", "reference", "reference/core", "specs/wire"},
 	"cmd/mqttcheck":       {"specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/sockerr"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 )
@@ -74,10 +75,26 @@ func Answering(answer string) func(net.Conn) {
 // Silence reads all and says nothing.
 func Silence(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 
+// Bind calls open, which listens at an address, until that is no longer in use. A port that was
+// just closed can be: a child process that another test is starting holds a copy of each socket
+// until its exec.
+func Bind[L any](open func() (L, error)) (L, error) {
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		if l, err := open(); !sockerr.InUse(err) || time.Now().After(deadline) {
+			return l, err
+		}
+	}
+}
+
+// Start starts the reference broker, also at addresses that were just closed.
+func Start(o reference.Options) (*reference.Broker, error) {
+	return Bind(func() (*reference.Broker, error) { return reference.Start(o) })
+}
+
 // Reference starts the reference broker until the end of the test.
 func Reference(t testing.TB, o reference.Options) *reference.Broker {
 	t.Helper()
-	broker, err := reference.Start(o)
+	broker, err := Start(o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
@@ -37,22 +36,8 @@ func restartable(t *testing.T, start func(address string) io.Closer) (url string
 	broker := start(address)
 	return "mqtt://" + address, func(bool) error {
 		_ = broker.Close() // it may have died
-		awaitClosed(address)
 		broker = start(address)
 		return nil
-	}
-}
-
-// awaitClosed waits until nothing listens at an address. A child process that another test is
-// starting holds a copy of each socket until its exec.
-func awaitClosed(address string) {
-	for range 500 {
-		c, err := net.Dial("tcp", address)
-		if err != nil {
-			return
-		}
-		_ = c.Close()
-		time.Sleep(10 * time.Millisecond)
 	}
 }
 
@@ -60,7 +45,7 @@ func awaitClosed(address string) {
 func mortal(t *testing.T) (url string, restart func(bool) error) {
 	return restartable(t, func(address string) io.Closer {
 		broker := brokertest.Reference(t, reference.Options{})
-		l, err := net.Listen("tcp", address)
+		l, err := brokertest.Bind(func() (net.Listener, error) { return net.Listen("tcp", address) })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -50,7 +51,7 @@ func (s setUp) attempt(t *testing.T, c runner.Config, defects []string, policies
 	if s.restarts {
 		c.Restart = func(bool) error {
 			_ = broker.Close()
-			again, err := reference.Start(o)
+			again, err := brokertest.Start(o)
 			if err == nil {
 				broker = again
 			}
