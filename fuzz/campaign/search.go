@@ -192,8 +192,8 @@ func (c *campaign) suspects() []generate.Case {
 // root begins the prefix of every generated test case.
 const root = "mqttcheck-fuzz/"
 
-// newPrefix returns a prefix of the same length that no generated test case has. One that
-// was written by hand stays: its letters may appear anywhere in a packet.
+// newPrefix returns a prefix of the same length that no generated test case has. A
+// hand-written prefix is not replaced, since its text may appear anywhere in a packet.
 func (c *campaign) newPrefix(old string) string {
 	const letters, fewest = "GHIJKLMNOPQRSTUVWXYZghijklmnopqrstuvwxyz", 3
 	if !strings.HasPrefix(old, root) || len(old) < len(root)+fewest {
