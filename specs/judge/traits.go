@@ -8,8 +8,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// Traits returns the versions that the clients of a history use, and the things they do that
-// nobody does in passing. A fault that needs a trait cannot explain a history without it.
+// Traits returns the versions and features that the clients of a history use. A fault that
+// needs a trait cannot explain a history without it.
 func Traits(h wire.History) []string {
 	t := transcript.Read(h, func(string) string { return underTest })
 	has := map[string]bool{}
@@ -22,16 +22,38 @@ func Traits(h wire.History) []string {
 		note("v5", c.V5())
 		note("v311", !c.V5())
 		note("invalid", c.Doubt < never)
-		note("packet-limit", c.Connect != nil && hasPacketLimit(c))
+		if c.Connect == nil {
+			continue
+		}
+		_, window := c.Connect.Properties.First(wire.ReceiveMaximum)
+		note("window", window)
+		note("packet-limit", hasPacketLimit(c))
+		note("reconnect", c.Before != nil)
+		note("pipelined", len(c.Sent) > 1 && c.Sent[1].At < c.Answered)
+		note("disconnect-code", c.Disconnect.Code != 0)
+		for _, r := range c.Requests {
+			note("unsubscribe", r.Type == wire.UNSUBSCRIBE)
+			// The Packet Identifiers of client and server can meet.
+			note("both-directions", len(c.Flights) > 0 && r.ID != 0 && (r.Type == wire.PUBLISH || r.At > c.Flights[0].First.At))
+		}
 	}
 	for _, m := range t.Messages {
 		_, aliased := m.Packet.Properties.First(wire.TopicAlias)
 		note("will", m.Will)
+		note("will-delay", m.Packet.Properties.Number(wire.WillDelayInterval, 0) > 0)
 		note("expiry", m.Expires())
 		note("alias", aliased)
+		note("retained", m.Packet.Retain)
+		note("qos2", m.Packet.QoS == 2)
+		note("unusual-topic", !ordinary("x"+m.Topic.Name))
+		for _, to := range m.Topic.Audience {
+			note("overlap", len(m.Topic.Filters(to)) > 1)
+		}
 	}
 	for _, s := range t.Subscriptions {
 		note("shared", s.Of.Shared)
+		note("replaced", !s.First)
+		note("wildcard", s.Of.Wildcard())
 	}
 	return slices.Sorted(maps.Keys(has))
 }

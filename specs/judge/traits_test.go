@@ -1,0 +1,32 @@
+package judge
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+func TestTraitsAreWhatTheClientsUse(t *testing.T) {
+	for want, play := range map[string]func(*stage){
+		"v5":                 forward(1, msg("m", 1), msg("m", 1)),
+		"qos2 retained v5":   lookUp(plainly, retained(msg("m", 2)), retained(msg("m", 1))),
+		"both-directions v5": func(s *stage) { s.connect("c1").subscribe(topic, 1).publish(msg("m", 1)).deliver(msg("m", 1)) },
+		"reconnect v5 window": func(s *stage) {
+			s.connect("c1", persistent).cut().resume("c1", with(number(wire.ReceiveMaximum, 1)))
+		},
+		"disconnect-code v5 will will-delay": func(s *stage) {
+			s.connect("c1", will(number(wire.WillDelayInterval, 1))).send(wire.Disconnect{Code: 0x04})
+		},
+		"overlap replaced unsubscribe v5 wildcard": func(s *stage) {
+			s.connect("c1").subscribe(topic, 0).subscribe(topic, 0).subscribe("t/#", 0).publish(msg("m", 0)).unsubscribe(topic)
+		},
+		"pipelined unusual-topic v5": func(s *stage) { s.open("c1").publish(on("t//a", msg("m", 0))) },
+	} {
+		s := &stage{version: wire.V5}
+		play(s)
+		if got := strings.Join(Traits(s.history), " "); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
