@@ -81,13 +81,15 @@ func badFilters(b *probe.Broker, v version) {
 		for _, bad := range set.illegal {
 			It("the server does not grant the filter "+bad.text+", in which "+set.what+" is misplaced", v.ID("4.7.1", "misplaced-wildcard", bad.id), v.Statement(set.keys...), func() {
 				topic := b.Topic()
-				c, watch := b.Connect("client"), b.Bystander()
+				c, twin, watch := b.Connect("client"), b.Connect("twin"), b.Bystander()
 				for _, good := range set.good {
-					c.Subscribe(topic+good, 0)
+					twin.Subscribe(b.Topic()+good, 0)
 				}
+				scenario.PublishBait(b, twin, topic+bad.text, true)
 				c.Send(scenario.SubscribePacket(c, topic+bad.text, 1))
 
 				scenario.ExpectFilterRefused(b, c, c.Answer(wire.SUBACK), v.key(set.keys...), "the filter is not granted")
+				scenario.PublishBait(b, twin, topic+bad.text, false)
 				watch.Unharmed()
 			})
 		}

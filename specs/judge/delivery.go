@@ -106,7 +106,7 @@ func (j *judge) deliveries() {
 // has none. It returns nil where they are not sure.
 func (j *judge) identify(d *delivery) *arrival {
 	c := d.Conn
-	if !j.own(d.Topic.Name) || c.Connect == nil || d.At >= c.Session.Doubt || c.Session.Conns[0].Resumed() {
+	if !j.own(d.Topic.Name) || c.Connect == nil || j.refusedDelivery(d) || d.At >= c.Session.Doubt || c.Session.Conns[0].Resumed() {
 		return nil
 	}
 	sent := d.Content.Before(d.At)
@@ -170,7 +170,10 @@ func (j *judge) unsubscribed(d *delivery, m *message) {
 		f.expected = say("no new message arrives for %s after UNSUBACK", quote(s.Filter))
 		f.observed = say("%s arrives, which was published later", named(d.Content))
 	} else if s != nil {
-		f.general = true // it was refused
+		if s.Refused {
+			f = refused(d, m, s)
+		}
+		f.general = true // another filter may have been matched wrongly
 	} else if s := lastOf(d.Topic.Filters(c.Session.Before), d.At); s != nil {
 		f.rule, f.absence, f.triggers = afterCleanStart, true, []place{s.Asked, c.Session.Conns[0].Asked, m.At}
 		f.general = s.Of.Shared || s.Granted == never || s.Ending < never

@@ -50,6 +50,16 @@ var deliveries = []violation{
 	{"wrong-topic MQTT-3.3.2-3 MQTT-3.3.2-3 general", forward(0, msg("m", 0), on("t/b", msg("m", 0)))},
 	{"unknown-message MQTT-4.5.0-1 MQTT-4.5.0-1 general", forward(0, msg("m", 0), msg("n", 0))},
 	{"undue-delivery MQTT-3.3.2-3 MQTT-3.3.2-3", func(s *stage) { s.connect("c1").publish(msg("m", 0)).triggers().deliver(msg("m", 0)) }},
+	{"delivery-despite-refusal MQTT-3.8.4-5 MQTT-3.8.4-7", func(s *stage) {
+		s.connect("c2").publish(retained(msg("m", 0)))
+		s.connect("c1").subscribeAll([]byte{0x80}, wire.Subscription{Filter: "t/#/b"}).deliver(retained(msg("m", 0)))
+	}},
+	{"delivery-despite-refusal MQTT-3.8.4-5 MQTT-3.8.4-7", func(s *stage) {
+		s.connect("c1").subscribeAll([]byte{0x80}, plainly).publish(msg("m", 0)).deliver(msg("m", 0))
+	}},
+	{"delivery-despite-refusal MQTT-3.8.4-5 MQTT-3.8.4-7 general", func(s *stage) {
+		s.connect("c1").subscribe("t/b/+", 0).subscribeAll([]byte{0x80}, plainly).publish(msg("m", 0)).deliver(msg("m", 0))
+	}},
 	{"wildcard-matches-dollar MQTT-4.7.2-1 MQTT-4.7.2-1", func(s *stage) {
 		s.connect("c1").subscribe("+/a", 0).publish(on("$t/a", msg("m", 0))).deliver(on("$t/a", msg("m", 0)))
 	}},

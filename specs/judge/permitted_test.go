@@ -114,7 +114,12 @@ var permitted = map[string]func(s *stage){
 		s.connect("c2", persistent, will(number(wire.WillDelayInterval, 5))).cut().resume("c2")
 		sub.waitFor(time.Minute, wire.PUBLISH)
 	},
-	"PUBREC comes again on resuming": func(s *stage) {
+	"an invalid filter is granted, and delivers": func(s *stage) {
+		sub := s.connect("c1").subscribeAll([]byte{0x80, 0}, plainly, wire.Subscription{Filter: "t/#/b"})
+		s.connect("c2").publish(msg("m", 0))
+		sub.deliver(msg("m", 0))
+	},
+	"PUBREC is retransmitted when the Session is resumed": func(s *stage) {
 		c := s.connect("c1", persistent).send(msg("m", 2)).get(ack(wire.PUBREC, 1)).cut().resume("c1")
 		c.get(ack(wire.PUBREC, 1)).send(ack(wire.PUBREL, 1)).get(ack(wire.PUBCOMP, 1)).wait(wire.PUBREC)
 	},

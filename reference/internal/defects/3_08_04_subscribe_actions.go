@@ -2,6 +2,7 @@ package defects
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -210,6 +211,29 @@ var subscribeActionDefects = []Defect{
 				return []packet.Packet{p}
 			}
 		},
+	},
+	{
+		Name: "refused-filter-gets-retained", Shows: Run,
+		About:  "A filter that is refused in SUBACK, even an invalid one, gets the retained messages that it seems to match.",
+		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"},
+		apply: afterRefusal(func(s *server.Server, sub *server.Subscription) (more []packet.Packet) {
+			for _, d := range s.RetainedFor(sub) {
+				more = append(more, &packet.Publish{Topic: d.Message.Topic, Payload: d.Message.Payload, Retain: true})
+			}
+			return more
+		}),
+	},
+	{
+		Name: "invalid-filter-delivers", Shows: Run,
+		About:  "A filter with a level after # is refused in SUBACK, but subscribed to without that level.",
+		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"},
+		apply: afterRefusal(func(s *server.Server, sub *server.Subscription) []packet.Packet {
+			if before, _, found := strings.Cut(sub.Filter, "/#/"); found && sub.Session.Subs[sub.Filter] == nil {
+				sub.Match = before + "/#"
+				s.AddSubscription(sub.Session, sub, "")
+			}
+			return nil
+		}),
 	},
 	{
 		Name: "share-gets-retained", Shows: Run,
@@ -429,4 +453,29 @@ var subscribeActionDefects = []Defect{
 			}
 		},
 	},
+}
+
+// afterRefusal makes a defect of acting on each filter that SUBACK refuses. The packets that act
+// returns follow the SUBACK.
+func afterRefusal(act func(*server.Server, *server.Subscription) []packet.Packet) func(*faults) {
+	return func(f *faults) {
+		var asked []packet.Subscription // in the SUBSCRIBE that is being handled
+		f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+			if p, ok := p.(*packet.Subscribe); ok {
+				asked = p.Subscriptions
+			}
+			return p
+		}
+		f.Outgoing = func(s *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+			out := []packet.Packet{p}
+			if p, ok := p.(*packet.Suback); ok && len(p.Codes) == len(asked) {
+				for i, one := range asked {
+					if p.Codes[i] >= packet.UnspecifiedError {
+						out = append(out, act(s, &server.Subscription{Session: c.Session, Filter: one.Filter, Match: one.Filter})...)
+					}
+				}
+			}
+			return out
+		}
+	}
 }
