@@ -272,8 +272,7 @@ arguments:
       In 2.0.20, with Receive Maximum 1, the first such refusal stops the deliveries. In 2.0.11:
       a connected subscriber answers each QoS 2 message with PUBREC 0x80, which ends the exchange
       (section 4.3.3) and returns its send quota (section 4.9). The broker acknowledges the 21st message
-      to its publisher and never sends it. Alone the scenario always fails. In a whole run it is
-      `inconclusive` where another failure of flow control may explain it.
+      to its publisher and never sends it.
 
   - title: An acknowledgement with a third byte is accepted
     warn: [v311/3.4-fixed-lengths]
