@@ -111,7 +111,7 @@ func (j *judge) subscriptionCodes(c *conn, r *request) {
 				expected: say("the subscription %s is granted at most QoS %d, which it asks for", quote(s.Filter), s.Requested),
 				observed: say("code %d of SUBACK grants QoS %d", i+1, s.QoS),
 			}
-			if s.Several {
+			if slices.ContainsFunc(r.Subscriptions, func(other *subscription) bool { return other.Granted == never || other.QoS < other.Requested }) {
 				f.rule = f.under(subackOrder)
 			} else if s.Replaces {
 				f.rule = f.under(notReplaced)
@@ -120,6 +120,10 @@ func (j *judge) subscriptionCodes(c *conn, r *request) {
 		}
 	}
 	unsuback, _ := r.Answer.(wire.Unsuback)
+	misplaced := false // a filter without a subscription has another code
+	for i, s := range r.Removed {
+		misplaced = misplaced || s == nil && i < len(unsuback.Codes) && unsuback.Codes[i] != noSubscription
+	}
 	for i, s := range r.Removed {
 		if s != nil && i < len(unsuback.Codes) && unsuback.Codes[i] == noSubscription {
 			f := finding{
@@ -127,7 +131,7 @@ func (j *judge) subscriptionCodes(c *conn, r *request) {
 				expected: say("UNSUBSCRIBE removes the subscription %s", quote(s.Filter)),
 				observed: say("code %d of UNSUBACK is 0x11, No subscription existed", i+1),
 			}
-			if len(r.Removed) > 1 {
+			if misplaced {
 				f.rule = f.under(unsubackOrder)
 			}
 			j.report(f)

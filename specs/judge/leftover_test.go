@@ -94,6 +94,10 @@ var leftovers = []violation{
 		c := s.connect("c1").subscribe(topic, 1).send(wire.Unsubscribe{ID: 1, Filters: []string{topic, "t/b"}}).triggers()
 		c.get(wire.Unsuback{ID: 1, Codes: []byte{0x11, 0}}).violates()
 	}},
+	{"unsuback-denies-subscription - MQTT-3.10.4-1 general", func(s *stage) {
+		c := s.connect("c1").subscribe(topic, 1).send(wire.Unsubscribe{ID: 1, Filters: []string{topic, "t/b"}}).triggers()
+		c.get(wire.Unsuback{ID: 1, Codes: []byte{0x11, 0x11}}).violates()
+	}},
 	{"closed-for-nothing MQTT-3.1.2-24 3.1.2.10-other-packets-count absence general", func(s *stage) {
 		sub := s.connect("c1").subscribe(topic, 0)
 		c := s.connect("c2", func(p *wire.Connect) { p.KeepAlive = 2 })
