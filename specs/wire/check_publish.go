@@ -71,7 +71,7 @@ func (c *checker) identifier(r Received, p Publish) {
 		return // whether an identifier is free is no longer certain
 	}
 	switch {
-	case again && !p.Dup && before == now && (r.twin || len(c.filters) > 1):
+	case again && !p.Dup && before == now && (r.twin || c.asks > 1):
 		// A retransmission without DUP, or a second message or copy with the same identifier.
 	case again && !p.Dup && before == now:
 		c.judge(ruleDupAgain, r, false, "a retransmitted message has DUP 1")

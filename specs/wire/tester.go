@@ -34,6 +34,7 @@ type tester struct {
 	let       map[uint16]bool // identifiers of all PUBREL
 	requests  map[uint16][]request
 	filters   map[string]bool // Topic Filters of all SUBSCRIBE
+	asks      int             // how many those were, with repetitions: each may bring a copy
 }
 
 // request is a SUBSCRIBE or UNSUBSCRIBE that is not answered yet.
@@ -144,6 +145,7 @@ func (c *checker) learn(t Type, p Packet, body []byte) bool {
 		c.requests[p.ID] = append(c.requests[p.ID], request{SUBSCRIBE, len(p.Subscriptions)})
 		for _, s := range p.Subscriptions {
 			c.filters[s.Filter] = true
+			c.asks++
 		}
 		return p.ID != 0 && len(p.Subscriptions) > 0
 	case Unsubscribe:
