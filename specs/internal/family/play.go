@@ -85,7 +85,14 @@ func (p *play) perform(script func()) (end stop) {
 		}
 	}()
 	script()
-	p.settle()
+	if p.settle(); p.failed() { // what was overtaken may wait for an acknowledgement
+		for _, c := range p.clients {
+			if c.open() {
+				c.release()
+			}
+		}
+		p.settle()
+	}
 	return end
 }
 
