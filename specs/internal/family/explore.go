@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
@@ -77,9 +78,13 @@ type explorer struct {
 	until time.Time // no scenario begins later, but to reduce another
 	// starved is for how long the process had waited for a processor when until was set.
 	starved time.Duration
+	// extension is for how long it had waited since, when that was last measured.
+	extension atomic.Int64
 
 	claims claims
-	causes map[cause]bool // of the scenarios that were reduced; only the one that reduces uses it
+	// cutting is held while a walk is cut, and guards causes: those of the walks so far.
+	cutting sync.Mutex
+	causes  map[cause]bool
 
 	resultsMu sync.Mutex
 	results   map[string]*result
@@ -91,7 +96,8 @@ type explorer struct {
 // result is how a scenario came out. It is played once.
 type result struct {
 	scenario
-	once sync.Once
+	begun atomic.Bool
+	done  chan struct{} // the fields below are set
 	stop
 	played     bool
 	violations []probe.Outcome
@@ -103,7 +109,7 @@ func (e *explorer) resultOf(s scenario) *result {
 	defer e.resultsMu.Unlock()
 	id := e.levels(s)
 	if e.results[id] == nil {
-		e.results[id] = &result{scenario: s}
+		e.results[id] = &result{scenario: s, done: make(chan struct{})}
 	}
 	return e.results[id]
 }
@@ -119,11 +125,13 @@ func (e *explorer) explore(list []scenario) {
 			return
 		}
 		wg.Go(func() {
-			r := e.play(t)
-			if len(r.violations) > 0 || r.ending == blocked {
+			defer e.finish(t)
+			r := e.resultOf(t.scenario)
+			if r.begun.Swap(true) { // as a part of another
+				e.leave()
+			} else if e.play(t, r); len(r.violations) > 0 || r.ending == blocked {
 				e.reduce(r)
 			}
-			e.finish(t)
 		})
 	}
 }
@@ -132,42 +140,46 @@ func (e *explorer) explore(list []scenario) {
 // for a processor on a busy machine does not count, as far as the overtime allows.
 func (e *explorer) inTime() bool {
 	over := time.Since(e.until)
-	return over < 0 || over < min(proc.Starved(os.Getpid())-e.starved, overtime*2/3)
+	if over >= time.Duration(e.extension.Load()) {
+		e.extension.Store(int64(min(proc.Starved(os.Getpid())-e.starved, overtime*2/3)))
+	}
+	return over < time.Duration(e.extension.Load())
 }
 
+// playAll returns when each of the scenarios has been played, here or elsewhere.
 func (e *explorer) playAll(list []scenario) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
 	for _, s := range list {
-		t := e.admit(s)
-		wg.Go(func() {
-			e.play(t)
-			e.finish(t)
-		})
+		if r := e.resultOf(s); !r.begun.Swap(true) {
+			t := e.admit(s)
+			go func() {
+				e.play(t, r)
+				e.finish(t)
+			}()
+		}
+	}
+	for _, s := range list {
+		<-e.resultOf(s).done
 	}
 }
 
 // tries is how often a scenario begins on a broker that refuses its connections.
 const tries = 3
 
-// play returns the result of the ticket's scenario, and gives up the turn.
-func (e *explorer) play(t *ticket) *result {
-	r := e.resultOf(t.scenario)
-	r.once.Do(func() {
-		for try := 1; ; try++ {
-			roomy := !e.store.small.Load()
+// play fills in the result of the ticket's scenario, and gives up the turn.
+func (e *explorer) play(t *ticket, r *result) {
+	defer close(r.done)
+	defer e.leave()
+	for try := 1; ; try++ {
+		roomy := !e.store.small.Load()
+		e.playPaced(t, r)
+		if roomy && slices.ContainsFunc(r.violations, missesRetained) && e.smallStore(t) {
 			e.playPaced(t, r)
-			if roomy && slices.ContainsFunc(r.violations, missesRetained) && e.smallStore(t) {
-				e.playPaced(t, r)
-			}
-			if r.ending != noRoom || len(r.violations) > 0 || try == tries {
-				return
-			}
-			e.backOff(e.ctx, try)
 		}
-	})
-	e.leave()
-	return r
+		if r.ending != noRoom || len(r.violations) > 0 || try == tries {
+			return
+		}
+		e.backOff(e.ctx, try)
+	}
 }
 
 // playPaced plays a scenario quickly, and again with pauses if only that can tell.

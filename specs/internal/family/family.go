@@ -73,7 +73,7 @@ const plain = "plain"
 var All = sync.OnceValue(func() []*Family {
 	return slices.Concat(
 		timedJourneys(), journeys(),
-		[]*Family{outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), willSequences(), handlingSequences(), aliasSequences()},
+		[]*Family{willSequences(), outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), handlingSequences(), aliasSequences()},
 		sweeps(), endurance(), restartJourneys(),
 	)
 })

@@ -108,19 +108,43 @@ func TestAWalkIsCutToTheStepsThatMatter(t *testing.T) {
 	if first < 0 || !list[first].long() {
 		t.Fatalf("scenario %d is the first with these steps, want a walk", first)
 	}
-	e := &explorer{Family: f, scheduler: newScheduler(4, false), until: time.Now().Add(time.Hour), results: map[string]*result{}, causes: map[cause]bool{}}
-	for _, s := range append(list[first].parts(), list[first]) {
-		r := e.resultOf(s)
-		r.once.Do(func() {
-			if s.contains(fault) {
-				r.ending = violated
-			}
-		})
-	}
+	e := withFault(f, list[first], fault)
 
 	e.reduce(e.resultOf(list[first]))
 
 	if len(e.failed) == 0 || !slices.Equal(e.failed[0], fault) {
 		t.Errorf("reduced to %v, want %v", e.failed, fault)
 	}
+}
+
+func TestAReductionEndsWithTheSmallestPartThatExplainsIt(t *testing.T) {
+	f := journeys()[0]
+	row, _ := f.parse(wire.V5, "v5/journey/live/alias/qos2/hash/twin/window-1/count-7")
+	fault, _ := f.parse(wire.V5, "v5/journey/live/qos2/window-1")
+	e := withFault(f, row, fault)
+	for _, larger := range row.parts(3) {
+		delete(e.results, f.levels(larger)) // the explorer has no broker to play it on
+	}
+
+	e.reduce(e.resultOf(row))
+
+	if len(fault) != 2 || len(e.failed) != 1 || !slices.Equal(e.failed[0], fault) {
+		t.Errorf("reduced to %v, want %v", e.failed, fault)
+	}
+}
+
+// withFault returns an explorer that has played a scenario and its parts. Those that contain the fault have failed.
+func withFault(f *Family, whole, fault scenario) *explorer {
+	e := &explorer{Family: f, scheduler: newScheduler(4, false), until: time.Now().Add(time.Hour), results: map[string]*result{}, causes: map[cause]bool{}}
+	for size := range len(whole) + 1 {
+		for _, s := range whole.parts(size) {
+			if r := e.resultOf(s); !r.begun.Swap(true) {
+				if s.contains(fault) {
+					r.ending, r.violations = violated, []probe.Outcome{{Verdict: "fail", Cause: "lost"}}
+				}
+				close(r.done)
+			}
+		}
+	}
+	return e
 }

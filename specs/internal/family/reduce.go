@@ -1,31 +1,49 @@
 package family
 
 import (
+	"math/bits"
 	"slices"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
-// reduce plays the parts of a scenario that did not pass, side by side: one after the other
-// each would cost a timeout.
+// reduce plays the parts of a scenario that did not pass, the smallest first, until they show all
+// that it has shown. Those of one size are played side by side: each may cost a timeout.
 func (e *explorer) reduce(r *result) {
-	if !e.startReducing(r.scenario) {
-		return
-	}
-	defer e.stopReducing()
-	s := r.scenario
-	if news := e.news(r); s.long() && (news || r.stopped()) {
-		s = e.cut(r)
-	}
-	var parts []scenario
-	if !s.long() {
-		parts = e.distinct(s.parts())
-		e.playAll(parts)
-	}
-	for _, part := range append(parts, s) {
-		if e.resultOf(part).stopped() {
-			e.exclude(part)
+	if r.long() {
+		e.cutting.Lock()
+		defer e.cutting.Unlock()
+		if !e.excluded(r.scenario) && (e.news(r) || r.stopped()) {
+			r = e.resultOf(e.cut(r))
 		}
 	}
+	if e.excluded(r.scenario) {
+		return
+	}
+	unshown := slices.Clone(r.violations)
+	explained := func() bool { return len(unshown) == 0 && (!r.stopped() || e.excluded(r.scenario)) }
+	for size := 0; size < len(r.scenario) && !r.long() && !explained(); size++ {
+		parts := slices.DeleteFunc(e.distinct(r.parts(size)), e.excluded)
+		e.playAll(parts)
+		for _, part := range parts {
+			shown := e.resultOf(part)
+			unshown = slices.DeleteFunc(unshown, shown.shows)
+			if shown.stopped() {
+				e.exclude(part)
+			}
+		}
+	}
+	if r.stopped() {
+		e.exclude(r.scenario)
+	}
+}
+
+// shows tells whether a result has a violation with the cause of another, and as exact.
+func (r *result) shows(other probe.Outcome) bool {
+	return slices.ContainsFunc(r.violations, func(o probe.Outcome) bool {
+		return causeOf(o) == causeOf(other) && (other.General || !o.General)
+	})
 }
 
 // news notes the causes of a result's violations, and tells whether one is the first of its kind.
@@ -73,10 +91,13 @@ func (r *result) stopped() bool { return r.ending == violated || r.ending == blo
 // long tells whether a scenario has too many tokens to play every subset of them.
 func (s scenario) long() bool { return len(s) > journeyWidth+2 }
 
-// parts returns what leaving out tokens makes of a scenario, without itself.
-func (s scenario) parts() []scenario {
+// parts returns what leaving out all but so many tokens makes of a scenario.
+func (s scenario) parts(size int) []scenario {
 	var list []scenario
-	for kept := range 1<<len(s) - 1 {
+	for kept := range uint(1) << len(s) {
+		if bits.OnesCount(kept) != size {
+			continue
+		}
 		part := scenario{}
 		for i, t := range s {
 			if kept>>i&1 == 1 {

@@ -15,15 +15,14 @@ const (
 
 // A scheduler decides which scenario is played next, and when.
 type scheduler struct {
-	mu       sync.Mutex
-	changed  *sync.Cond
-	turns    int // how many plays may use the broker at a time
-	timed    bool
-	active   int
-	paused   int
-	tickets  []*ticket  // not finished
-	failed   []scenario // none contains another that was there before
-	reducing bool
+	mu      sync.Mutex
+	changed *sync.Cond
+	turns   int // how many plays may use the broker at a time
+	timed   bool
+	active  int
+	paused  int
+	tickets []*ticket  // not finished
+	failed  []scenario // none contains another that was there before
 }
 
 // A ticket is a scenario that is being played or reduced.
@@ -124,20 +123,6 @@ func (s *scheduler) leave() { s.update(func() { s.active-- }) }
 func (s *scheduler) finish(t *ticket) {
 	s.update(func() { s.tickets = slices.DeleteFunc(s.tickets, func(other *ticket) bool { return other == t }) })
 }
-
-// startReducing waits until no other scenario is being reduced, and tells whether this one
-// is still unexplained. If so, stopReducing has to follow.
-func (s *scheduler) startReducing(sc scenario) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for s.reducing {
-		s.changed.Wait()
-	}
-	s.reducing = !s.explained(sc)
-	return s.reducing
-}
-
-func (s *scheduler) stopReducing() { s.update(func() { s.reducing = false }) }
 
 // exclude keeps the scenarios that contain one from being played.
 func (s *scheduler) exclude(sc scenario) {
