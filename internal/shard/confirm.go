@@ -40,19 +40,13 @@ const optionalLimit = 20
 // accuses no broker for less than a default run waits at first.
 func secondTimeout(t probe.Target, first attempt) time.Duration {
 	switch {
-	case first.missesSubscription():
+	case first.waits.Expired[wire.SUBACK.String()]+first.waits.Expired[wire.UNSUBACK.String()] > 0:
+		// Some brokers take many seconds for one in hundreds, and a second run may meet another.
 		return 4 * t.Timeout
 	case t.Depth == probe.DepthQuick:
 		return 2 * t.Timeout
 	}
 	return t.Timeout * 3 / 2
-}
-
-// missesSubscription tells whether a SUBACK or UNSUBACK has not arrived. Some brokers take many
-// seconds for one in hundreds, and a run sends so many that a second run may meet another.
-func (a attempt) missesSubscription() bool {
-	return a.waits.Expired[wire.SUBACK.String()]+a.waits.Expired[wire.UNSUBACK.String()] > 0 ||
-		slices.ContainsFunc(claimsOf(a), func(cl claim) bool { return cl.cause == "unanswered-suback" || cl.cause == "unanswered-unsuback" })
 }
 
 func claimsOf(a attempt) []claim {

@@ -142,9 +142,8 @@ func TestASecondRunWaitsLongestForASubscription(t *testing.T) {
 		first attempt
 		want  time.Duration
 	}{
-		"a check misses PUBLISH":   {attempt{waits: probe.Waits{Expired: map[string]int{"PUBLISH": 1}}}, 3 * time.Second},
-		"a check misses UNSUBACK":  {attempt{waits: probe.Waits{Expired: map[string]int{"UNSUBACK": 1}}}, 8 * time.Second},
-		"a scenario misses SUBACK": {attempt{Check: Check{Keys: []string{"v5/MQTT-3.8.4-1"}}, outcomes: []probe.Outcome{{Verdict: "fail", Cause: "unanswered-suback", Absence: true}}}, 8 * time.Second},
+		"a check misses PUBLISH":  {attempt{waits: probe.Waits{Expired: map[string]int{"PUBLISH": 1}}}, 3 * time.Second},
+		"a check misses UNSUBACK": {attempt{waits: probe.Waits{Expired: map[string]int{"UNSUBACK": 1}}}, 8 * time.Second},
 	} {
 		if got := secondTimeout(target, tc.first); got != tc.want {
 			t.Errorf("%s: %s, want %s", name, got, tc.want)

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -79,7 +78,14 @@ func newScheduler(checks []Check, room int, shuffle bool, seed int64) *scheduler
 		}
 	}
 	d.queues[timing] = slices.Concat(longest, d.queues[timing], patient)
-	slices.SortStableFunc(d.queues[family], func(a, b Check) int { return cmp.Compare(a.briefness(), b.briefness()) })
+	place, listed := map[string]int{}, map[string]int{} // each version lists its longest families first
+	for _, c := range d.queues[family] {
+		place[c.Name] = listed[c.Version]
+		listed[c.Version]++
+	}
+	slices.SortStableFunc(d.queues[family], func(a, b Check) int {
+		return cmp.Or(cmp.Compare(a.briefness(), b.briefness()), cmp.Compare(place[a.Name], place[b.Name]))
+	})
 	slices.SortStableFunc(d.queues[last], func(a, b Check) int {
 		return cmp.Or(cmp.Compare(a.danger(), b.danger()), cmp.Compare(a.briefness(), b.briefness()), cmp.Compare(a.Version, b.Version))
 	})
@@ -105,7 +111,7 @@ func (c Check) briefness() int {
 	switch {
 	case c.Timing:
 		return 0
-	case c.Patient && c.Disruptive, c.Family && strings.Contains(c.ID, "/journey/"): // one that fails is reduced in many waits
+	case c.Patient && c.Disruptive:
 		return 1
 	}
 	return 2

@@ -144,11 +144,13 @@ func (s *Stage) profile(settle time.Duration) judge.Profile {
 func (s *Stage) waitedLong() wire.History {
 	h := s.b.spec.trace.History()
 	late := time.Since(s.b.spec.started) + 3*s.b.Timeout + s.b.ResumeDelay
+	var waits []wire.Step
 	for _, a := range s.actors {
 		if a.Open() {
-			h.Steps = append(h.Steps, wire.Step{Kind: wire.StepWaited, Conn: a.c.conn.Index(), At: late, Event: madeUp, Awaited: owedTypes})
+			waits = append(waits, wire.Step{Kind: wire.StepWaited, Conn: a.c.conn.Index(), At: late, Event: madeUp, Awaited: owedTypes})
 		}
 	}
+	h.Steps = slices.Concat(h.Steps, waits)
 	return h
 }
 
@@ -215,6 +217,12 @@ func (s *Stage) Report(outcomes []Outcome) ScenarioReport {
 	r.Trace, r.Traits = trace, judge.Traits(own.trace.History())
 	if len(s.breaches) > 0 {
 		r.Traits = append(r.Traits, "invalid")
+	}
+	r.Waits.Expired = map[string]int{}
+	for _, step := range own.trace.History().Steps {
+		for _, t := range step.Awaited {
+			r.Waits.Expired[t.String()]++
+		}
 	}
 	return r
 }
