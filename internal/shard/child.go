@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -95,11 +94,6 @@ func (c *child) run() error {
 func (c *child) runBatch(b batch) error {
 	c.running.Store(true)
 	defer c.running.Store(false)
-	if b.Busy {
-		debug.SetGCPercent(busyGC)
-	} else {
-		debug.SetGCPercent(waitingGC)
-	}
 	target := b.Target
 	target.Permits = permit.Of(b.Permits)
 	if b.Restart {

@@ -268,7 +268,7 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 	w.send(order{Batch: &batch{
 		Target: target, Names: names(checks), Version: checks[0].Version, Sections: sectionsOf(checks),
 		Permits: permits, Rest: c.Target.Permits != nil && c.rests(checks),
-		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Restart != nil, Busy: (k == plain || k == family) && !c.scheduler.far,
+		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Restart != nil,
 	}})
 }
 

@@ -37,13 +37,6 @@ func init() {
 	os.Exit(0)
 }
 
-// The garbage collector's percentages. Few children are at work, and spend memory to save
-// processor time. Many wait, and each percent counts as many times.
-const (
-	busyGC    = 300
-	waitingGC = 100
-)
-
 // serve is the whole life of a child.
 func serve(arg string) error {
 	out := os.Stdout
@@ -58,7 +51,7 @@ func serve(arg string) error {
 	if arg == runArg {
 		return newChild(os.Stdin, out).run()
 	}
-	debug.SetGCPercent(busyGC)
+	debug.SetGCPercent(-1) // it ends at once, and every run waits for it
 	var previews []*specResult
 	for _, r := range previewSpecs() {
 		previews = append(previews, lineOf(r).Spec)

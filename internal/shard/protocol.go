@@ -36,8 +36,6 @@ type batch struct {
 	// Permits bound its connections, and Rest has each spec begin when all of them are usable.
 	Permits permit.Share `json:"permits,omitzero"`
 	Rest    bool         `json:"rest,omitempty"`
-	// Busy tells that the specs are expected to work rather than to wait.
-	Busy bool `json:"busy,omitempty"`
 	// Restart tells that the parent can restart the broker.
 	Restart bool `json:"restart,omitempty"`
 }
