@@ -208,5 +208,8 @@ func TestOnlyTheSecondRunOfAWarningLetsADisruptiveCheckBegin(t *testing.T) {
 		if got := c.precedes(Check{Disruptive: true}, now); got != waits {
 			t.Errorf("a disruptive check waits for the second run of %s: %v", verdict, got)
 		}
+		if c.precedes(Check{Disruptive: true, Timing: true}, now) {
+			t.Errorf("a check that can only stall the broker waits for the second run of %s", verdict)
+		}
 	}
 }

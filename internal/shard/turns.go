@@ -96,10 +96,11 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 
 // precedes tells whether an ordinary check or its second run has to end before a last
 // check begins. One that disrupts nobody may begin beside those in a long wait, and any
-// beside a long wait on which no verdict depends.
+// beside a long wait on which no verdict depends. So may one that waits for a timer: all that
+// it can do is stall the broker, which the control round trips show.
 func (c *coordinator) precedes(next Check, now time.Time) bool {
 	for w := range c.workers {
-		mayHarm := next.Disruptive && !c.onlyWarns(w) || !next.Disruptive && !next.Serial
+		mayHarm := next.Disruptive && !next.Timing && !c.onlyWarns(w) || !next.Disruptive && !next.Serial
 		if w.busy && w.kind != last && (mayHarm || w.plays > 0 || now.Sub(w.heard) < c.Target.Timeout/2) {
 			return true
 		}
@@ -118,7 +119,7 @@ func (c *coordinator) onlyWarns(w *worker) bool {
 // needsAlone tells whether a last check must not run beside one that waits.
 func (c *coordinator) needsAlone(ch Check) bool {
 	switch {
-	case c.incidents.isolation[ch.Name] >= solitary, ch.Serial && ch.Disruptive, ch.Family:
+	case c.incidents.isolation[ch.Name] >= solitary, ch.Disruptive && (ch.Serial || ch.Family):
 		return true
 	case ch.Serial && c.Restart != nil: // it may restart the broker
 		return true
