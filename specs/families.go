@@ -16,6 +16,9 @@ import (
 // Family labels a spec that plays generated scenarios.
 var Family = Label("family")
 
+// Long labels a family spec that takes longer than others, and so begins before them.
+var Long = Label("long")
+
 // Deep labels a spec that runs only at the depth probe.DepthDeep.
 var Deep = Label("deep")
 
@@ -39,7 +42,7 @@ func families(b *probe.Broker, v version) {
 			continue
 		}
 		labels := slices.Concat(Family, Labels{checkid.Label(f.SpecID(v.Version))}, v.Statement(f.Statements...), Needs(f.Needs...),
-			labelIf(f.Timed, Timing), labelIf(f.Deep, Deep), labelIf(f.Disruptive, Disruptive),
+			labelIf(f.Timed, Timing), labelIf(f.Long, Long), labelIf(f.Deep, Deep), labelIf(f.Disruptive, Disruptive),
 			labelIf(f.Restarts, Patient), labelIf(f.Kills, Label("kind:observation")))
 		var decorators []any
 		if f.Restarts {

@@ -30,6 +30,7 @@ type Check struct {
 	Serial     bool            // nothing else may use the broker meanwhile
 	Disruptive bool            // it can stall, poison, fill or kill a broker
 	Family     bool            // it plays generated scenarios
+	Long       bool            // and takes longer than most that do
 	Deep       bool            // it runs only at the greatest depth
 	Needs      []probe.Feature // its declared premises
 	Source     string          // file:line
@@ -82,7 +83,7 @@ func checkOf(r types.SpecReport) Check {
 	c := Check{
 		Name: r.FullText(), Source: reports.SourceOf(r.LeafNodeLocation), preview: &r,
 		Timing: has(specs.Timing), Patient: has(specs.Patient), Slow: has(specs.Slow), Serial: r.IsSerial,
-		Disruptive: has(specs.Disruptive), Family: has(specs.Family), Deep: has(specs.Deep),
+		Disruptive: has(specs.Disruptive), Family: has(specs.Family), Long: has(specs.Long), Deep: has(specs.Deep),
 	}
 	c.Needs = specs.NeedsOf(labels)
 	c.ID, _ = checkid.FromLabels(labels)

@@ -22,8 +22,8 @@ type families struct {
 
 const (
 	// familyWidth is how many family specs run at a time. Each ends with a few scenarios
-	// that wait, so there are more than processors.
-	familyWidth = 12
+	// that wait, so there are more than processors. With still more, the longest would end last.
+	familyWidth = 8
 	// mostScenarios is how many they play at a time together. With their connections, those
 	// of scenarios that wait and those of other checks, a broker needs under 1,024 descriptors.
 	mostScenarios = 96
@@ -70,7 +70,7 @@ func (c *coordinator) scenarioRoom() int {
 // Over a long link even one scenario takes a second, so most specs have to begin at once.
 func (d *scheduler) familySlots() int {
 	if d.far {
-		return min(2*familyWidth, max(1, d.slots()/4))
+		return min(3*familyWidth, max(1, d.slots()/4))
 	}
 	return min(familyWidth, max(1, d.slots()/4))
 }

@@ -78,13 +78,8 @@ func newScheduler(checks []Check, room int, shuffle bool, seed int64) *scheduler
 		}
 	}
 	d.queues[timing] = slices.Concat(longest, d.queues[timing], patient)
-	place, listed := map[string]int{}, map[string]int{} // each version lists its longest families first
-	for _, c := range d.queues[family] {
-		place[c.Name] = listed[c.Version]
-		listed[c.Version]++
-	}
 	slices.SortStableFunc(d.queues[family], func(a, b Check) int {
-		return cmp.Or(cmp.Compare(a.briefness(), b.briefness()), cmp.Compare(place[a.Name], place[b.Name]))
+		return cmp.Or(cmp.Compare(a.briefness(), b.briefness()), cmp.Compare(b.Version, a.Version)) // MQTT 5.0 has more scenarios
 	})
 	slices.SortStableFunc(d.queues[last], func(a, b Check) int {
 		return cmp.Or(cmp.Compare(a.danger(), b.danger()), cmp.Compare(a.briefness(), b.briefness()), cmp.Compare(a.Version, b.Version))
@@ -111,7 +106,7 @@ func (c Check) briefness() int {
 	switch {
 	case c.Timing:
 		return 0
-	case c.Patient && c.Disruptive:
+	case c.Patient && c.Disruptive, c.Long:
 		return 1
 	}
 	return 2

@@ -34,6 +34,8 @@ type Family struct {
 	// Timed tells that its scenarios wait for timers, Deep that they run only at probe.DepthDeep,
 	// and Disruptive that they can stall or kill a broker.
 	Timed, Deep, Disruptive bool
+	// Long tells that it has many scenarios, or failures that take several timeouts: it begins early.
+	Long bool
 	// WebSocket tells that its clients connect to such a listener.
 	WebSocket bool
 	// Restarts tells that its scenarios share a restart of the broker, and Kills that it is a
@@ -69,11 +71,11 @@ type scenario []int
 // plain is the last level in the id of the scenario without tokens.
 const plain = "plain"
 
-// All returns the families, those that take longest first.
+// All returns the families.
 var All = sync.OnceValue(func() []*Family {
 	return slices.Concat(
 		timedJourneys(), journeys(),
-		[]*Family{willSequences(), outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), handlingSequences(), aliasSequences()},
+		[]*Family{outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), willSequences(), handlingSequences(), aliasSequences()},
 		sweeps(), endurance(), restartJourneys(),
 	)
 })

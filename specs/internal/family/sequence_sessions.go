@@ -59,7 +59,7 @@ func sessionSequences() *Family {
 		leave("disconnect-ending", "the client disconnects with Session Expiry Interval 0", exitBy(grammar.Disconnect.Expiring(0))).rare().v5(),
 	}
 	return &Family{
-		ID: "sequence/session", Name: "A Session keeps its subscriptions and messages until it ends",
+		ID: "sequence/session", Name: "A Session keeps its subscriptions and messages until it ends", Long: true,
 		Statements: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions},
 		generator: sequences(4, steps,
 			func(p *play, c *pair, _ state) {
@@ -105,7 +105,7 @@ func willSequences() *Family {
 		leave("request", "the client disconnects with Reason Code 0x04", exitBy(grammar.WithWill)).rare().v5(),
 	}
 	return &Family{
-		ID: "sequence/wills", Name: "The will of each connection is published once, unless DISCONNECT discards it",
+		ID: "sequence/wills", Name: "The will of each connection is published once, unless DISCONNECT discards it", Long: true,
 		Statements: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions, probe.Wills},
 		generator: sequences(3, steps,
 			func(p *play, c *pair, _ state) {
