@@ -114,7 +114,7 @@ func clusters(all []*offence) []*cluster {
 	}
 	for _, c := range causes() {
 		if g := byID[c.id]; g != nil {
-			g.absorb(list, func(o *offence) bool { return o.among(c.consequences) && c.mayExplain(o) })
+			g.absorb(list, func(o *offence) bool { return o.among(c.consequences) && c.mayExplain(o) && g.concerns(o) })
 		}
 	}
 	owner := map[string]*cluster{}
@@ -148,6 +148,14 @@ func (c *cause) mayExplain(o *offence) bool {
 		return true
 	}
 	return o.cause.category == c.category && slices.Contains(c.acts, string(o.act))
+}
+
+// concerns tells whether an offence is about a type of packet that the title of the cluster names, if
+// it names those that the broker has sent. A wrong SUBACK does not explain a missing CONNACK.
+func (g *cluster) concerns(o *offence) bool {
+	return !strings.Contains(g.cause.title, "{sent}") || o.circumstances["format"] || slices.ContainsFunc(g.own, func(own *offence) bool {
+		return own.sent == o.sent || own.sent == o.missing || own.source() == o.source()
+	})
 }
 
 // ties returns what the offence may have in common with others of the same fault: a

@@ -124,6 +124,19 @@ func TestFindingsGoByCause(t *testing.T) {
 			},
 			[]string{"The broker sends PINGRESP with wrong fixed header flags", "The broker accepts PINGREQ with wrong fixed header flags"},
 		},
+		"a consequence in another type of packet": {
+			[]Statement{
+				failed("v311/MQTT-3.9.3-2", "all/packet-format", (&exchange{version: wire.V311}).add("client", "recv", RoleViolation, wire.Suback{ID: 1, Codes: []byte{3}})),
+				failed("v311/MQTT-3.1.3-9", "3.1.3/rejected", (&exchange{version: wire.V311}).
+					add("client", "send", RoleTrigger, wire.Connect{}).add("client", "recv", RoleViolation, wire.Connack{})),
+			},
+			[]string{"The broker sends SUBACK with a code that a server cannot use there", "The broker sends a wrong or unexpected CONNACK (MQTT-3.1.3-9)"},
+		},
+		"the acknowledgement that fits the QoS": {
+			[]Statement{failed("v311/MQTT-3.3.4-1", "3.3.4/qos2", (&exchange{version: wire.V311}).
+				add("pub", "send", RoleTrigger, wire.Publish{Topic: ownTopic, QoS: 2, ID: 1}).note("pub", RoleMissing, "PUBACK or PUBREC"))},
+			[]string{"The broker does not answer PUBLISH with PUBREC"},
+		},
 		"a cause that the catalogue lacks": {
 			[]Statement{failed("v5/MQTT-3.3.2-20", "3.3.2/type", (&exchange{version: wire.V5}).
 				add("pub", "send", RoleTrigger, typed).note("pub", RoleViolation, "the broker closed the connection"))},

@@ -48,7 +48,11 @@ func marksOf(rows []traceRow) (m marks) {
 func symptomOf(rows []traceRow) symptom {
 	m := marksOf(rows)
 	s := symptom{trigger: m.trigger.Type, sent: m.violation.Type, missing: awaited(m.missing.Label), code: m.violation.refusal()}
+	if s.missing == "PUBACK" && m.trigger.value("QoS") == "2" { // the check has waited for either
+		s.missing = "PUBREC"
+	}
 	s.circumstances = circumstances(rows, m)
+	s.circumstances["no-"+s.missing] = true
 	switch {
 	case s.circumstances["format"]:
 		s.act = sends
