@@ -82,15 +82,18 @@ func (c *Client) exchange(id uint16) exchange { return exchange{cmp.Or(c.ID(), c
 // unasked tells whether a packet is a message that is not the spec's own: a server
 // may subscribe its clients to topics of its own, or to those of others (4.5), and a faulty
 // one delivers what other checks publish. One that begins with $ is left to the specs whose
-// clients ask for such topics, or for all. One without a topic is known by its payload.
+// clients ask for such topics, or for all. One without a topic is known by its payload, and so is
+// a placeholder.
 func (c *Client) unasked(r wire.Received) bool {
 	if r.Type != wire.PUBLISH {
 		return false
 	}
-	if r.Topic == "" {
+	if r.Topic == "" || isPlaceholder(r) {
 		p, readable := r.Packet.(wire.Publish)
 		_, own := c.b.spec.payloads.Load(p.Payload)
-		return readable && !own
+		if invented := readable && !own; invented || r.Topic == "" {
+			return invented
+		}
 	}
 	if _, number, ours := strings.Cut(r.Topic, c.b.topics); ours {
 		return c.b.spec.earlier.has(number)
@@ -99,6 +102,14 @@ func (c *Client) unasked(r wire.Received) bool {
 		return filter == r.Topic || strings.HasPrefix(filter, "$share/") && strings.HasSuffix(filter, "/"+r.Topic) ||
 			r.Topic[0] == '$' && filter != "" && strings.ContainsAny(filter[:1], "$#+")
 	})
+}
+
+// isPlaceholder tells whether a message is empty and has RETAIN 1. Some brokers send one to a new
+// subscription for a topic that has no value yet. That is for the checks that delete a retained
+// message to judge: any other would take it for its own message, or for a will.
+func isPlaceholder(r wire.Received) bool {
+	p, _ := r.Packet.(wire.Publish)
+	return p.Retain && p.Payload == ""
 }
 
 // span is the numbers after one, up to another.

@@ -147,8 +147,9 @@ func TestACheckSeesOnlyItsOwnMessages(t *testing.T) {
 		return healthy(p)
 	})
 	strays = []wire.Packet{wire.Publish{Topic: b.Topic("a"), Payload: "earlier"}, wire.Publish{Payload: "no topic"}, wire.Publish{Topic: "other"}}
-	close(made)
 	b.spec.earlier = span{0, *b.count}
+	strays = append(strays, wire.Publish{Topic: b.Topic("placeholder"), Retain: true})
+	close(made)
 	c := b.Connect("client")
 
 	c.Send(wire.Publish{Topic: b.Topic(), Payload: "own"})
