@@ -48,7 +48,7 @@ func firstPacket(b *probe.Broker, v version) {
 		}},
 		{"pingreq", "PINGREQ", func(string) wire.Packet { return wire.Pingreq{} }},
 	} {
-		It("the server does not process "+c.what+" as the first packet", v.ID("3.1", "packet-before-connect", c.id), v.Statement(keys...), func() {
+		It("the server does not process "+c.what+" as the first packet", v.ID("3.1", "packet-before-connect", c.id), Disruptive, v.Statement(keys...), func() {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			early := b.Open("early")

@@ -29,7 +29,7 @@ func topicWildcards(b *probe.Broker, v version) {
 			{"double-plus", "++Foo:/Bar", []string{"v311/MQTT-4.7.1-3", "v5/MQTT-4.7.1-2"}},
 			{"double-hash", "##Foo:/Bar", []string{"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1"}},
 		} {
-			It("the server does not grant a filter with a misplaced wildcard: "+c.filter, v.ID("4.7.1", "misplaced-wildcard", c.id), v.Statement(c.keys...), func() {
+			It("the server does not grant a filter with a misplaced wildcard: "+c.filter, v.ID("4.7.1", "misplaced-wildcard", c.id), Disruptive, v.Statement(c.keys...), func() {
 				scenario.ExpectNotGranted(b, v.key(c.keys...), c.filter, "a wildcard occupies a whole level", b.Topic()+"/+/Foo:/Bar/#", b.Topic())
 			})
 		}

@@ -148,9 +148,10 @@ func closeAfterError(b *probe.Broker, v version) {
 func errorAcks(b *probe.Broker, v version) {
 	const key = "v5/4.13.2-error-acks-harmless"
 	for _, c := range []struct {
-		kind wire.Type
-		qos  byte
-	}{{wire.PUBACK, 1}, {wire.PUBREC, 2}} {
+		kind  wire.Type
+		qos   byte
+		quota string
+	}{{wire.PUBACK, 1, "v5/4.9-quota-puback-error"}, {wire.PUBREC, 2, "v5/4.9-quota-pubrec-error"}} {
 		It("an error code in the client's "+c.kind.String()+" does not close the connection", v.ID("4.13.2", "client-error-ack-keeps-connection", scenario.PacketName(c.kind)), needsAtQoS(c.qos), v.Statement(key), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, c.qos), b.Connect("pub")
@@ -160,6 +161,12 @@ func errorAcks(b *probe.Broker, v version) {
 				sub.Send(wire.Ack{Type: c.kind, ID: open.ID, Code: code})
 				pub.Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "behind " + scenario.Hex(code)})
 				a := sub.Answer(wire.PUBLISH)
+				if !a.Came && !a.Closed {
+					pub.Publish(wire.Publish{Topic: topic, Payload: "needs no quota"})
+					if sub.AnswerWhere(scenario.HasPayload("needs no quota"), wire.PUBLISH).Came {
+						probe.Blocked(c.quota, "after %s with an error code, only messages that need no send quota are delivered", c.kind)
+					}
+				}
 				Expect(a).To(probe.BePacket(HaveField("Payload", "behind "+scenario.Hex(code))), "the next message is delivered on the same connection")
 				open = a.Publish()
 			}
