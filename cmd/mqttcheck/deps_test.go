@@ -80,7 +80,7 @@ var arrows = map[string][]string{
 	"internal/catalog":   {"internal/nearest", "internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
 	"internal/shard":     {"internal/permit", "internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
-	"internal/preflight": {"internal/guard", "internal/permit", "internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/probe", "specs/wire"},
+	"internal/preflight": {"internal/guard", "internal/permit", "internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/control":   {"internal/sockerr", "internal/protocol", "specs/probe", "specs/wire"},
 	"internal/capture":   {"github.com/gopacket/gopacket/..."},
 	"internal/files":     {"internal/message", "reports"},

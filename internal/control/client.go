@@ -42,7 +42,7 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 	}
 	c.conn, c.release = conn, context.AfterFunc(ctx, func() { _ = conn.Close() })
 
-	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: fmt.Sprintf("%s%sxc%d", t.IDRoot(), t.RunID, n)}
+	p := wire.Connect{CleanStart: true, KeepAlive: t.OrdinaryKeepAlive(v), ClientID: fmt.Sprintf("%s%sxc%d", t.IDRoot(), t.RunID, n)}
 	if t.Username != "" {
 		p.Username = &t.Username
 	}

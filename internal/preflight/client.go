@@ -33,7 +33,7 @@ func newID(t probe.Target) string { return fmt.Sprintf("%s%sp%d", t.IDRoot(), t.
 
 // plainConnect returns the CONNECT of an ordinary client.
 func plainConnect(t probe.Target) wire.Connect {
-	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: newID(t)}
+	p := wire.Connect{CleanStart: true, KeepAlive: t.OrdinaryKeepAlive(wire.V311), ClientID: newID(t)}
 	if t.Username != "" {
 		p.Username = &t.Username
 	}
@@ -151,12 +151,14 @@ func (c *client) publish(p wire.Publish, wait time.Duration) (ack wire.Received,
 	}
 	p.ID = c.nextID()
 	c.send(p)
-	ack, answered = c.await(wait, func(r wire.Received) bool { return r.Type == wire.PUBACK || r.Type == wire.PUBREC })
+	ack, answered = c.await(wait, acknowledges)
 	if ack.Type == wire.PUBREC && !refuses(ack) {
 		c.send(wire.Ack{Type: wire.PUBREL, ID: p.ID})
 	}
 	return ack, answered
 }
+
+func acknowledges(r wire.Received) bool { return r.Type == wire.PUBACK || r.Type == wire.PUBREC }
 
 // refuses tells whether a packet has a Reason Code of failure.
 func refuses(r wire.Received) bool {

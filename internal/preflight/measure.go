@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -80,7 +81,10 @@ func (o *Profile) measure(ctx context.Context, t probe.Target) error {
 		return undelivered(t, o.Features[qos0.Key(o.latest())])
 	}
 	o.noteGrants(s.grants)
+	latest, limit := o.latest(), make(chan int)
+	go func() { limit <- s.queueLimit(latest, judge.LeastQueue) }()
 	s.run(experiments)
+	o.noteQueueLimit(<-limit)
 	s.cleanUp()
 	if w := o.Features[probe.Wildcards.Key(wire.V311)]; w.State == probe.Absent {
 		o.Lacks[probe.Wildcards.Key(wire.V311)] = w.Seen

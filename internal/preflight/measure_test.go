@@ -124,6 +124,7 @@ func TestMissingFeaturesAreMeasured(t *testing.T) {
 	each(t, []row{
 		{"retained-local-to-node", "v311:retain=v311/MQTT-3.3.1-6 v5:retain=v5/MQTT-3.3.1-9"},
 		{"qos2-answered-by-puback", "v311:qos2=v311/MQTT-3.3.4-1"},
+		{"qos2-unacknowledged", "v311:qos2=v311/MQTT-3.3.4-1 v5:qos2=v5/MQTT-3.3.4-1"},
 		{"will-never-published", "v311:wills=v311/MQTT-3.1.2-8 v5:wills=v5/MQTT-3.1.2-8"},
 		{"share-is-plain", "v5:shared=v5/3.2.2.3.13-shared-available-value"},
 		{"no-local-ignored", "v5:no-local=v5/MQTT-3.8.3-3"},
@@ -141,6 +142,23 @@ func TestMissingFeaturesAreMeasured(t *testing.T) {
 		}
 		brokertest.HoldsNothing(t, broker)
 	})
+}
+
+func TestTheLimitOfAQueueIsMeasured(t *testing.T) {
+	t.Parallel()
+	for published, want := range map[int]int{100: 0, 120: 100} {
+		broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"limits": "narrow"}})
+		s := &survey{
+			ctx: t.Context(), target: probe.Target{URL: broker.URL(), RunID: "probe", Timeout: time.Second, Second: time.Second},
+			profile: &Profile{Features: map[string]probe.Support{"v5:qos1": works()}}, stored: map[string]wire.Version{},
+		}
+
+		if got := s.queueLimit(wire.V5, published); got != want {
+			t.Errorf("the limit is %d after %d messages, want %d", got, published, want)
+		}
+		s.cleanUp()
+		brokertest.HoldsNothing(t, broker)
+	}
 }
 
 // sampled tells whether a name is among those that go test tries. MQTTCHECK_PROFILES=all

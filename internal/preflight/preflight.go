@@ -30,6 +30,9 @@ type Profile struct {
 	ResumeDelay    time.Duration            // the same for what was queued for a resumed Session
 	ReconnectPause time.Duration            // as in probe.Target
 
+	LongestKeepAlive uint16 // as in probe.Target
+	QueueLimit       int    // the same
+
 	Cluster       // if the target has nodes
 	LongestID int // the same
 }
@@ -46,7 +49,7 @@ func (o Profile) Apply(t probe.Target) probe.Target {
 	}
 	// With a margin. What is sent periodically was measured at any point of the period.
 	t.QoS0Delay, t.ResumeDelay, t.ReconnectPause = 2*o.QoS0Delay, o.ResumeDelay*5/4, o.ReconnectPause
-	t.LongestID = o.LongestID
+	t.LongestID, t.LongestKeepAlive, t.QueueLimit = o.LongestID, o.LongestKeepAlive, o.QueueLimit
 	return t
 }
 
@@ -65,10 +68,13 @@ func (o Profile) latest() wire.Version {
 // the keys of the versions to check. The error is that of ctx, wraps ErrNoVersion,
 // or says why there is no broker to judge.
 func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
-	o, err := Reach(ctx, t, asked)
+	results := greetAll(ctx, t, asked)
+	t.LongestKeepAlive = shortenKeepAlive(ctx, t, results)
+	o, err := offers(ctx, t, asked, results)
 	if err != nil {
 		return o, err
 	}
+	o.LongestKeepAlive = t.LongestKeepAlive
 	if err := o.further(ctx, t); err != nil {
 		return o, err
 	}
@@ -91,6 +97,11 @@ func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
 // it says in CONNACK. It tries all versions, also those that were not asked for: that
 // tells a broker without the version from something that is no broker.
 func Reach(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
+	return offers(ctx, t, asked, greetAll(ctx, t, asked))
+}
+
+// greetAll returns what comes of a CONNECT in each of protocol.All.
+func greetAll(ctx context.Context, t probe.Target, asked []string) []reply {
 	results := make([]reply, len(protocol.All))
 	done := make(chan int)
 	for i, v := range protocol.All {
@@ -103,7 +114,7 @@ func Reach(ctx context.Context, t probe.Target, asked []string) (Profile, error)
 		<-done
 	}
 	if ctx.Err() != nil {
-		return Profile{}, ctx.Err()
+		return results
 	}
 	greets := slices.ContainsFunc(results, func(h reply) bool { return h.shape == accepted })
 	for i, v := range protocol.All {
@@ -120,6 +131,37 @@ func Reach(ctx context.Context, t probe.Target, asked []string) (Profile, error)
 		if greets && results[i].shape != accepted && results[i].shape != unoffered && slices.Contains(asked, v.Key) {
 			results[i] = greet(ctx, t, v.Wire)
 		}
+	}
+	return results
+}
+
+// shortenKeepAlive greets again with a shorter Keep Alive where the Client Identifier or the
+// connection is refused in MQTT 3.1.1, which has no Server Keep Alive and no code for that. If the
+// broker accepts it and still refuses the ordinary one, it replaces the reply and returns the Keep Alive.
+func shortenKeepAlive(ctx context.Context, t probe.Target, results []reply) uint16 {
+	const common, least = 60, 10 // seconds: checks leave clients idle for up to the least
+	of := func(v wire.Version) *reply {
+		return &results[slices.IndexFunc(protocol.All, func(p protocol.Version) bool { return p.Wire == v })]
+	}
+	short := t
+	short.LongestKeepAlive = uint16(of(wire.V5).connack.Properties.Number(wire.ServerKeepAlive, common))
+	if of(wire.V311).shape != unavailable || short.LongestKeepAlive < least || short.LongestKeepAlive >= t.OrdinaryKeepAlive(wire.V311) {
+		return 0
+	}
+	h := greet(ctx, short, wire.V311)
+	if h.shape != accepted {
+		return 0
+	}
+	if *of(wire.V311) = h; greet(ctx, t, wire.V311).shape == accepted {
+		return 0 // it was busy
+	}
+	return short.LongestKeepAlive
+}
+
+// offers returns the profile that the replies of greetAll show.
+func offers(ctx context.Context, t probe.Target, asked []string, results []reply) (Profile, error) {
+	if ctx.Err() != nil {
+		return Profile{}, ctx.Err()
 	}
 	o := Profile{Offered: map[string]bool{}, NotOffered: map[string]string{}, Announced: map[string]string{}, Lacks: map[string]string{}, Features: map[string]probe.Support{}}
 	for i, v := range protocol.All {

@@ -75,6 +75,47 @@ func TestAVersionThatIsNotOfferedHasFiveShapes(t *testing.T) {
 	}
 }
 
+func TestAKeepAliveThatIsRefusedIsShortened(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		name       string
+		connack5   string
+		most, want uint16
+	}{
+		{"to the Server Keep Alive", "\x20\x06\x00\x00\x03\x13\x00\x1e", 30, 30},
+		{"to a minute", "\x20\x02\x00\x01", 120, 60},
+		{"not if that is refused too", ok5, 5, 0},
+		{"not without a refusal", ok5, 600, 0},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			target := probe.Target{URL: brokertest.Listen(t, func(c net.Conn) {
+				_, body, err := brokertest.NextFrame(bufio.NewReader(c))
+				answer := ok311
+				switch {
+				case err != nil || len(body) < 10:
+					return
+				case wire.Version(body[6]) == wire.V5:
+					answer = tc.connack5
+				case uint16(body[8])<<8|uint16(body[9]) > tc.most:
+					answer = "\x20\x02\x00\x02"
+				}
+				_, _ = io.WriteString(c, answer)
+				_, _ = io.Copy(io.Discard, c)
+			})}
+			asked := []string{"v311", "v5"}
+			results := greetAll(t.Context(), target, asked)
+
+			got := shortenKeepAlive(t.Context(), target, results)
+
+			o, err := offers(t.Context(), target, asked, results)
+			if got != tc.want || err != nil || o.Offered["v311"] != (tc.most >= 10) {
+				t.Errorf("Keep Alive %d, want %d; offered: %v, %v", got, tc.want, o.Offered, err)
+			}
+		})
+	}
+}
+
 func TestABrokerWithoutTheVersionIsABroker(t *testing.T) {
 	t.Parallel()
 	target := probe.Target{URL: brokertest.Listen(t, byVersion(map[wire.Version]string{wire.V311: ok311})), Timeout: 100 * time.Millisecond}

@@ -55,6 +55,8 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.2.2-9"), "the broker closes the connection of a client that publishes at QoS %d", qos)
 	case qos == 2 && ack.Type == wire.PUBACK:
 		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS 2 is answered with PUBACK")
+	case qos > 0 && !acknowledged && t.neverAcknowledges(pub):
+		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS %d is not acknowledged", qos)
 	case !came && granted >= 0x80:
 		return unknown("SUBACK refuses the filter with 0x%02x", granted)
 	case !came && refuses(ack):
@@ -69,6 +71,19 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 		return worksBut("a subscription is granted QoS %d", granted)
 	}
 	return works()
+}
+
+// neverAcknowledges tells whether the broker answers a PINGREQ of a publisher, and still none of
+// its messages. A second trial waits as long as a check does in its second run.
+func (t *trial) neverAcknowledges(pub *client) bool {
+	if !pub.ping(t.target.Timeout) {
+		return false
+	}
+	if t.second {
+		pub.await(2*t.target.Timeout, acknowledges)
+	}
+	_, answered := pub.conn.Find(acknowledges)
+	return !answered && !pub.closed()
 }
 
 // noteSuback takes in how a SUBSCRIBE was answered, and how soon.

@@ -13,16 +13,21 @@ const (
 	leastExpiry = 10
 )
 
-// sessions resumes a Session for which a message is queued. It works if that message
-// comes, however late, or at least one that is published afterwards.
-func (t *trial) sessions() probe.Support {
-	id := newID(t.target)
-	persistent := func(p *wire.Connect) {
+// persistent returns a new Client Identifier, and the option of a CONNECT that begins or resumes its Session.
+func (t *trial) persistent() (id string, option func(*wire.Connect)) {
+	id = newID(t.target)
+	return id, func(p *wire.Connect) {
 		p.ClientID, p.CleanStart = id, false
 		if t.is5() {
 			p.Properties = wire.Properties{{ID: wire.SessionExpiryInterval, Int: askedExpiry}}
 		}
 	}
+}
+
+// sessions resumes a Session for which a message is queued. It works if that message
+// comes, however late, or at least one that is published afterwards.
+func (t *trial) sessions() probe.Support {
+	id, persistent := t.persistent()
 	pub := t.connect()
 	if pub == nil {
 		return notAccepted

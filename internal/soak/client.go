@@ -90,7 +90,7 @@ var (
 // serve processes a connection until it ends, and returns how long to stay offline.
 func (c *client) serve(ctx context.Context) time.Duration {
 	r, l := c.run, c.link
-	granted := time.Duration(l.connack.Properties.Number(wire.ServerKeepAlive, keepAlive)) * time.Second
+	granted := time.Duration(l.connack.Properties.Number(wire.ServerKeepAlive, uint32(r.Target.OrdinaryKeepAlive(c.version)))) * time.Second
 	period := r.patience / 10
 	if granted > 0 {
 		period = min(period, granted/3)

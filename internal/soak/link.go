@@ -67,11 +67,8 @@ func (l *link) leave(wait time.Duration) {
 	}
 }
 
-// What a client asks for, in seconds.
-const (
-	keepAlive     = 600
-	sessionExpiry = 1800
-)
+// sessionExpiry is what a client asks for, in seconds.
+const sessionExpiry = 1800
 
 var (
 	errUnreachable = errors.New("no connection")
@@ -149,7 +146,7 @@ func (c *client) greet(ctx context.Context, l *link, clean bool) error {
 
 func (c *client) connectPacket(clean bool) wire.Connect {
 	t := c.run.Target
-	p := wire.Connect{ClientID: c.id, CleanStart: clean, KeepAlive: keepAlive}
+	p := wire.Connect{ClientID: c.id, CleanStart: clean, KeepAlive: t.OrdinaryKeepAlive(c.version)}
 	if t.Username != "" {
 		p.Username = &t.Username
 	}

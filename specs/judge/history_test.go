@@ -12,15 +12,17 @@ type stage struct {
 	version wire.Version
 	history wire.History
 	now     time.Duration
-	nextID  uint16
-	last    wire.Mark // the violation or what is missing
-	trigger wire.EventID
-	retains bool // the profile says so
+
+	queueLimit int
+	nextID     uint16
+	last       wire.Mark // the violation or what is missing
+	trigger    wire.EventID
+	retains    bool // the profile says so
 }
 
 func (s *stage) profile() Profile {
 	p := profile
-	p.Retains = s.retains
+	p.Retains, p.QueueLimit = s.retains, s.queueLimit
 	return p
 }
 

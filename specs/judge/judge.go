@@ -46,6 +46,9 @@ type Profile struct {
 	// Retains tells that the server is known to store retained messages, and to have room
 	// for those of a few topics.
 	Retains bool
+	// QueueLimit is how many messages the server holds for a Session, if that is known to be
+	// fewer than LeastQueue.
+	QueueLimit int
 	// Second is the length of a second of the protocol. Zero stands for a history without
 	// times, which took less than a minute.
 	Second time.Duration

@@ -51,6 +51,9 @@ var losses = []violation{
 	{"lost-message MQTT-4.7.3-4 MQTT-4.7.3-4 absence general", loses("t/é", publishesOn("t/é"))},
 	{"lost-message MQTT-3.3.1-10 MQTT-3.3.1-6 absence general", loses(topic, func(c client) { c.publish(retained(msg("", 1))) })},
 	{"lost-message - MQTT-3.3.2-12 absence general", loses(topic, func(c client) { c.publish(msg("m", 1, alias)) })},
+	{"lost-message - 4.9-quota-pubrec-error absence general", loses(topic, func(c client) {
+		c.publish(msg("m", 2)).get(msg("m", 2)).send(wire.Ack{Type: wire.PUBREC, ID: 1, Code: 0x80}).publish(msg("n", 1))
+	})},
 	{"lost-message - 3.3.2.3.4-alias-change absence general", loses(topic, func(c client) {
 		c.publish(on("t/b", msg("m", 1, alias))).publish(msg("n", 0, alias)).publish(on("", msg("o", 1, alias)))
 	})},

@@ -55,11 +55,22 @@ var permitted = map[string]func(s *stage){
 	},
 	"a full queue": func(s *stage) {
 		c := s.connect("c1").subscribe(topic, 1)
-		for i := range 2 * leastQueue {
+		for i := range 2 * LeastQueue {
 			c.publish(msg(fmt.Sprint(i), 1))
 		}
-		for i := range leastQueue {
-			c.deliver(msg(fmt.Sprint(leastQueue+i), 1))
+		for i := range LeastQueue {
+			c.deliver(msg(fmt.Sprint(LeastQueue+i), 1))
+		}
+		c.wait(wire.PUBLISH)
+	},
+	"a queue that is known to be small": func(s *stage) {
+		s.queueLimit = 5
+		c := s.connect("c1").subscribe(topic, 1)
+		for i := range s.queueLimit + 1 {
+			c.publish(msg(fmt.Sprint(i), 1))
+		}
+		for i := range s.queueLimit {
+			c.deliver(msg(fmt.Sprint(i), 1))
 		}
 		c.wait(wire.PUBLISH)
 	},

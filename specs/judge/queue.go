@@ -7,9 +7,11 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/transcript"
 )
 
-// leastQueue is how many messages every server is taken to hold for a Session. Beyond that it
-// may discard new ones or old ones [section 4.1.1].
-const leastQueue = 50
+// LeastQueue is how many messages a server is taken to hold for a Session, unless the profile has
+// a limit. Beyond that it may discard new ones or old ones [section 4.1.1].
+const LeastQueue = 50
+
+func (j *judge) queueRoom() int { return cmp.Or(j.QueueLimit, LeastQueue) }
 
 // crowded tells whether the queue of a Session may have been full since a message was published.
 // For a client that does not read, a server may have room for much less.
@@ -17,7 +19,7 @@ func (j *judge) crowded(to *session, m *message) bool {
 	if to.Stalled {
 		return true
 	}
-	if len(j.Messages)+len(j.Deliveries) <= leastQueue {
+	if len(j.Messages)+len(j.Deliveries) <= j.queueRoom() {
 		return false
 	}
 	if j.crowds == nil {
@@ -61,7 +63,7 @@ func (j *judge) measureQueues() map[*session]place {
 		slices.SortStableFunc(list, func(a, b change) int { return cmp.Compare(a.at, b.at) })
 		held := 0
 		for _, c := range list {
-			if held >= leastQueue {
+			if held >= j.queueRoom() {
 				until[to] = c.at
 			}
 			held += c.by

@@ -49,7 +49,7 @@ func (j *judge) takeSurvey() {
 		if old := s.narrowest[c.Run]; old == nil || c.PacketLimit() < old.PacketLimit() {
 			s.narrowest[c.Run] = c
 		}
-		s.unusual[c] = s.unusual[c] || windowed(c) || slices.ContainsFunc(c.Requests, func(r *request) bool {
+		s.unusual[c] = s.unusual[c] || windowed(c) || rejected(c, 1, never) || rejected(c, 2, never) || slices.ContainsFunc(c.Requests, func(r *request) bool {
 			return r.Type == wire.UNSUBSCRIBE || r.Filters() > 1 || r.Type != wire.CONNECT && r.At < c.Accepted
 		})
 	}

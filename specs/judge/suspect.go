@@ -20,6 +20,7 @@ var (
 	wrongOneRemoved    = rule{v311: "MQTT-3.10.4-1", v5: "MQTT-3.10.4-1"}
 	stalledByLarge     = rule{v5: "MQTT-3.1.2-25"}
 	quotaNotReturned   = rule{v5: "4.9-quota-puback-error"}
+	quotaKeptByPubrec  = rule{v5: "4.9-quota-pubrec-error"}
 	notResumed         = rule{v311: "MQTT-3.1.2-4", v5: "MQTT-3.1.2-5"}
 	willNotForwarded   = rule{v311: "MQTT-4.5.0-1", v5: "MQTT-4.5.0-1"}
 	parentNotMatched   = rule{v311: "4.7.1.2-hash-includes-parent", v5: "4.7.1.2-hash-includes-parent"}
@@ -38,7 +39,7 @@ func (j *judge) plain(m *message, s *subscription) bool {
 		len(m.Topic.Audience) == 1 && to.Before == nil && s.Conn.Before == nil && from.Before == nil && from.Version == s.Conn.Version &&
 		m.Payload != "" && !m.Packet.Retain && !m.Packet.Dup && len(m.Packet.Properties) == 0 && m.Reuses == nil && from.Excuse > m.At &&
 		from.Server.Doubt == never && !j.altered[to] && !j.unusual[s.Conn] && !hasPacketLimit(j.narrowest[s.Conn.Run]) &&
-		len(m.Topic.Messages) <= leastQueue && len(m.Topic.Messages)-to.Delivered() <= few &&
+		len(m.Topic.Messages) <= j.queueRoom() && len(m.Topic.Messages)-to.Delivered() <= few &&
 		(!m.Will || from.Cut == from.Closing() && from.Next == nil)
 }
 
@@ -56,8 +57,10 @@ func (j *judge) suspect(m *message, s *subscription, c *conn, at place) rule {
 		return wrongOneRemoved
 	case afterTooLarge(m, c, at):
 		return stalledByLarge
-	case slices.ContainsFunc(c.Flights, func(f *flight) bool { return f.Rejected && f.Acked < at }):
+	case rejected(c, 1, at):
 		return quotaNotReturned
+	case rejected(c, 2, at):
+		return quotaKeptByPubrec
 	case c != s.Conn && m.At > c.Accepted:
 		return notResumed
 	case c != s.Conn:
@@ -70,6 +73,11 @@ func (j *judge) suspect(m *message, s *subscription, c *conn, at place) rule {
 		return willNotForwarded
 	}
 	return j.byMatching(m.Topic.Name, s.Of.Pattern)
+}
+
+// rejected tells whether a client has answered a delivery at a QoS with an error before a place.
+func rejected(c *conn, qos byte, at place) bool {
+	return slices.ContainsFunc(c.Flights, func(f *flight) bool { return f.Rejected && f.First.Packet.QoS == qos && f.Acked < at })
 }
 
 // afterTooLarge tells whether a message on the same topic may have been too large for a connection.

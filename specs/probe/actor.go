@@ -36,7 +36,7 @@ func (a *Actor) Offered(p wire.Packet) bool {
 		if !p.CleanStart {
 			used = append(used, Sessions)
 		}
-		return a.c.b.Has(a.c.b.Version, used...)
+		return a.c.b.Has(a.c.b.Version, used...) && !a.c.b.refusesKeepAlive(p)
 	case wire.Publish:
 		if p.QoS > a.c.announcedQoS() || p.Properties.Number(wire.TopicAlias, 0) > a.Limit(wire.TopicAliasMaximum, 0) {
 			return false

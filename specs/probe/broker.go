@@ -196,7 +196,7 @@ func (b *Broker) ConnectPacket(options ...Option) wire.Connect {
 }
 
 func (b *Broker) plainConnect(id string) wire.Connect {
-	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: id}
+	p := wire.Connect{CleanStart: true, KeepAlive: b.OrdinaryKeepAlive(b.Version), ClientID: id}
 	if b.Username != "" {
 		p.Username = &b.Username
 	}

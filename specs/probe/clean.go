@@ -109,7 +109,7 @@ func lastServed(clients []*Client) *Client {
 // is one. A broker that accepted the owner and refuses now is taken to be full: it may
 // not have noticed yet that the connections of the spec have ended.
 func (k cleaner) connect(at stored, owner *Client) *Client {
-	p := wire.Connect{CleanStart: true, KeepAlive: 600, ClientID: at.id}
+	p := wire.Connect{CleanStart: true, KeepAlive: k.b.OrdinaryKeepAlive(at.version), ClientID: at.id}
 	switch users := k.b.Users; {
 	case owner != nil:
 		p.Username, p.Password = owner.connect.Username, owner.connect.Password

@@ -55,6 +55,7 @@ func (b *Broker) judgeProfile() judge.Profile {
 		Patience:      b.Timeout,
 		ResumeDelay:   b.ResumeDelay,
 		Retains:       b.Features[Retain.Key(b.Version)].State == Works,
+		QueueLimit:    b.QueueLimit,
 		Second:        b.Second,
 	}
 }

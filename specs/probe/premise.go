@@ -72,6 +72,9 @@ func (c *Client) Lasts() {
 func (c *Client) honour(p wire.Packet) {
 	switch p := p.(type) {
 	case wire.Connect:
+		if c.b.refusesKeepAlive(p) {
+			Unsupported("the check needs Keep Alive %d, and in MQTT 3.1.1 the broker is only known to accept 1 to %d", p.KeepAlive, c.b.LongestKeepAlive)
+		}
 		c.plain = c.connect.ClientID == "" && c.b.isPlain(p)
 	case wire.Ack:
 		c.honourAck(p)
@@ -143,6 +146,12 @@ func (c *Client) honourAck(p wire.Ack) {
 		Unsupported("the check sends %s, and CONNACK says Maximum QoS = %d", p.Type, most)
 	}
 	c.b.Require(QoS2)
+}
+
+// refusesKeepAlive tells whether a CONNECT exceeds a limit that MQTT 3.1.1 cannot announce.
+// Keep Alive 0 is the longest of all.
+func (b *Broker) refusesKeepAlive(p wire.Connect) bool {
+	return !b.V5() && b.LongestKeepAlive > 0 && (p.KeepAlive == 0 || p.KeepAlive > b.LongestKeepAlive)
 }
 
 // isPlain tells whether a CONNECT is that of an ordinary client with a new Client

@@ -87,6 +87,11 @@ type Target struct {
 	// LongestID is set where IDPrefix can make Client Identifiers too long for the broker:
 	// it accepts those of up to so many bytes.
 	LongestID int `json:"longestID,omitempty"`
+	// LongestKeepAlive is set where the broker refuses the ordinary Keep Alive in MQTT 3.1.1,
+	// and accepts this one, in seconds.
+	LongestKeepAlive uint16 `json:"longestKeepAlive,omitempty"`
+	// QueueLimit is set where the broker holds fewer messages for a Session than checks rely on.
+	QueueLimit int `json:"queueLimit,omitempty"`
 	// Unseen names the kinds of packet that a run has waited for in vain and
 	// never seen: the wait for them is short, and what then expires is
 	// inconclusive.
@@ -109,6 +114,14 @@ type Target struct {
 	NoKill bool `json:"noKill,omitempty"`
 	// Alive returns an error when the broker process is no longer there.
 	Alive func() error `json:"-"`
+}
+
+// OrdinaryKeepAlive returns the Keep Alive in seconds of a client that is not about it.
+func (t Target) OrdinaryKeepAlive(v wire.Version) uint16 {
+	if v == wire.V311 && t.LongestKeepAlive > 0 {
+		return t.LongestKeepAlive
+	}
+	return 600
 }
 
 // The types of Target.Rules and Target.Permits, which only package runner has a use for.
