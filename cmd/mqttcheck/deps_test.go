@@ -46,7 +46,7 @@ var arrows = map[string][]string{
 
 	// The steps that checks are written in.
 	"specs/internal/family":   {"internal/grammar", "internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
-	"specs/internal/scenario": {"internal/grammar", "internal/setup", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
+	"specs/internal/scenario": {"internal/grammar", "internal/setup", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
 	// codecs, so that the bug of one shows.

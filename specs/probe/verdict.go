@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -104,12 +105,13 @@ func broken(message string) {
 }
 
 // inSpec returns how many calls above its caller, and at least skip, the first one stands
-// that is not of this package or Gomega: the line at which Ginkgo is to say that a spec has ended.
-// GinkgoHelper would do the same, but walks the stack for each packet.
+// that is not of this package, the shared steps or Gomega: the line at which Ginkgo is to say that
+// a spec has ended. GinkgoHelper would do the same, but walks the stack for each packet.
 func inSpec(skip int) int {
 	_, self, _, _ := runtime.Caller(0)
+	helpers := []string{path.Dir(self), path.Join(self, "../../internal/scenario")}
 	for ; ; skip++ {
-		if _, file, _, ok := runtime.Caller(skip + 1); !ok || path.Dir(file) != path.Dir(self) && !strings.Contains(file, "/onsi/gomega") {
+		if _, file, _, ok := runtime.Caller(skip + 1); !ok || !slices.Contains(helpers, path.Dir(file)) && !strings.Contains(file, "/onsi/gomega") {
 			return skip
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"fmt"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -33,7 +31,6 @@ const AckRepeats = "v5/3.4-ack-user-property-repeats"
 // form goes ahead, as often as there are others: a broker that loses count of its
 // deliveries by itself is no case of forms.
 func ExpectEachAckFormAccepted(b *probe.Broker, key string, qos byte, kind wire.Type) {
-	GinkgoHelper()
 	sub := ConnectWithQuota(b, 1)
 	sub.Publish(bytes.Repeat([]byte{qos}, 1+2*len(AckForms))...)
 	for range AckForms {
@@ -62,7 +59,6 @@ func AckBytes(kind wire.Type, id uint16, tail []byte) wire.Frame {
 // AcknowledgedBeforeClose returns the Packet Identifiers that a client got a PUBACK of success
 // for, from 101 on, up to the end of its connection.
 func AcknowledgedBeforeClose(b *probe.Broker, c *probe.Client) (list []string) {
-	GinkgoHelper()
 	_, _ = probe.BeEnded(ShortWait(b)).Match(c) // the server may leave it to the client
 	for _, r := range c.History() {
 		if ack, ok := r.Packet.(wire.Ack); ok && ack.Type == wire.PUBACK && ack.Code < 0x80 && ack.ID > 100 {
@@ -74,7 +70,6 @@ func AcknowledgedBeforeClose(b *probe.Broker, c *probe.Client) (list []string) {
 
 // AwaitReleased waits until the server has taken note that a message is released.
 func AwaitReleased(c *probe.Client) {
-	GinkgoHelper()
 	if comp, ok := c.Awaits(wire.PUBCOMP).Packet.(wire.Ack); ok && comp.Code >= 0x80 {
 		probe.Inconclusive("the set-up needs a message that the server knows, but PUBCOMP has code 0x%02x", comp.Code)
 	}

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -18,16 +17,13 @@ type AuthFault struct {
 // ExpectAuthsRejected is ExpectAuthRejected for many faults, each on a connection of its own, judged
 // all at the same time.
 func ExpectAuthsRejected(b *probe.Broker, key string, faults []AuthFault) {
-	GinkgoHelper()
 	b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
-		GinkgoHelper()
 		ExpectMethodRejects(b, m, key, faults)
 	})
 }
 
 // ExpectMethodRejects is ExpectAuthsRejected with one Authentication Method.
 func ExpectMethodRejects(b *probe.Broker, m probe.AuthMethod, key string, faults []AuthFault) {
-	GinkgoHelper()
 	b.Authenticate("twin", m).Disconnect()
 	var clients []*probe.Client
 	for _, f := range faults {
@@ -80,7 +76,6 @@ func AuthData(text string) wire.Property {
 
 // Reauthenticate makes the valid twin of a re-authentication that has to fail.
 func Reauthenticate(c *probe.Client, m probe.AuthMethod) {
-	GinkgoHelper()
 	x := c.Reauthenticating(m)
 	c.Send(x.Answer())
 	if a := c.Concluded(x); !a.Came || a.Type != wire.AUTH {
@@ -92,14 +87,11 @@ func Reauthenticate(c *probe.Client, m probe.AuthMethod) {
 // well with a valid one, and asserts that it does not lead to a success
 // CONNACK but to the close.
 func ExpectAuthRejected(b *probe.Broker, key, why string, broken func(x *probe.Exchange) wire.Auth) {
-	GinkgoHelper()
 	ExpectAuthBytesRejected(b, key, why, func(x *probe.Exchange) []byte { return wire.Bytes(wire.V5, broken(x)) })
 }
 
 func ExpectAuthBytesRejected(b *probe.Broker, key, why string, broken func(x *probe.Exchange) []byte) {
-	GinkgoHelper()
 	b.EachMethod(func(b *probe.Broker, m probe.AuthMethod) {
-		GinkgoHelper()
 		b.Authenticate("twin", m).Disconnect()
 		c, x := b.Authenticating("client", m)
 

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -10,14 +9,12 @@ import (
 
 // AfterPing makes a round trip and returns the messages that have come.
 func AfterPing(c *probe.Client) []wire.Publish {
-	GinkgoHelper()
 	c.Ping()
 	return c.Pending()
 }
 
 // AwaitNext waits for a message that the set-up needs.
 func AwaitNext(c *probe.Client, want string) {
-	GinkgoHelper()
 	if p := c.Delivery(); p.Payload != want {
 		probe.Inconclusive("%s: the set-up needs the message %q, but got %s", c.Name(), want, p)
 	}
@@ -26,7 +23,6 @@ func AwaitNext(c *probe.Client, want string) {
 // AwaitPayload waits for a message with a payload that the set-up needs, and returns
 // it.
 func AwaitPayload(c *probe.Client, payload string) wire.Publish {
-	GinkgoHelper()
 	a := ArrivalOf(c, payload)
 	if !a.Came {
 		probe.Inconclusive("%s: the set-up needs the message %q, but %s", c.Name(), payload, a.GomegaString())
@@ -37,7 +33,6 @@ func AwaitPayload(c *probe.Client, payload string) wire.Publish {
 // ArrivalOf is Arrival for the message with a payload: copies of those before it may
 // come at QoS 1.
 func ArrivalOf(c *probe.Client, payload string) probe.Answer {
-	GinkgoHelper()
 	a := c.AnswerWhere(HasPayload(payload), wire.PUBLISH)
 	if p, ok := a.Packet.(wire.Publish); ok {
 		c.Acknowledge(p)
@@ -47,7 +42,6 @@ func ArrivalOf(c *probe.Client, payload string) probe.Answer {
 
 // Needed is the message of an answer without which there is nothing to judge.
 func Needed(a probe.Answer, topic string) wire.Publish {
-	GinkgoHelper()
 	if !a.Came {
 		probe.Inconclusive("the set-up needs the message on %q, but %s", topic, a.GomegaString())
 	}
@@ -58,7 +52,6 @@ func Needed(a probe.Answer, topic string) wire.Publish {
 // exchange to the end. What was acknowledged on a connection that was taken over may
 // come again: PINGRESP does not tell that the server has dealt with a PUBACK.
 func ExpectNext(c *probe.Client, payload, why string) {
-	GinkgoHelper()
 	a := c.Answer(wire.PUBLISH)
 	for p, ok := a.Packet.(wire.Publish); ok && p.Dup && p.Payload != payload; p, ok = a.Packet.(wire.Publish) {
 		c.Acknowledge(p)

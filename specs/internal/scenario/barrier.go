@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -16,7 +14,6 @@ import (
 // it looks up the subscribers, and store a message later still. If the broker does not
 // get that far, the check is inconclusive.
 func Barrier(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
-	GinkgoHelper()
 	publishRouted(b, pub, messages)
 	requireStored(b, messages...)
 }
@@ -26,7 +23,6 @@ func Barrier(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
 // A broker that stored a message for the profile and now stores no ordinary one either
 // may be out of room: the check is then inconclusive.
 func BarrierUnderTest(b *probe.Broker, pub *probe.Client, messages ...wire.Publish) {
-	GinkgoHelper()
 	publishRouted(b, pub, messages)
 	if !becomesStored(b, messages) && b.Features[probe.Retain.Key(b.Version)].State == probe.Works {
 		// The store may have had no room then and have some now: only a control that
@@ -39,7 +35,6 @@ func BarrierUnderTest(b *probe.Broker, pub *probe.Client, messages ...wire.Publi
 
 // StoreRetained is Barrier for a retained message on each topic, whose payload is its topic.
 func StoreRetained(b *probe.Broker, topics ...string) {
-	GinkgoHelper()
 	var messages []wire.Publish
 	for _, topic := range topics {
 		messages = append(messages, Retained(topic, 1, topic))
@@ -48,7 +43,6 @@ func StoreRetained(b *probe.Broker, topics ...string) {
 }
 
 func publishRouted(b *probe.Broker, pub *probe.Client, messages []wire.Publish) {
-	GinkgoHelper()
 	var topics, payloads []string
 	for _, p := range messages {
 		topics, payloads = append(topics, p.Topic), append(payloads, p.Payload)
@@ -64,7 +58,6 @@ func publishRouted(b *probe.Broker, pub *probe.Client, messages []wire.Publish) 
 // its own: a client that gets what is published on the topics from now on, at QoS 0, so
 // that it uses no quota.
 func Observer(b *probe.Broker, topics ...string) *probe.Client {
-	GinkgoHelper()
 	c := b.Connect("observer")
 	for _, topic := range slices.Compact(slices.Sorted(slices.Values(topics))) {
 		s := wire.Subscription{Filter: topic}
@@ -80,7 +73,6 @@ func Observer(b *probe.Broker, topics ...string) *probe.Client {
 // payloads, and drops it. In MQTT 3.1.1 a copy with RETAIN 1 may be from the retained
 // store, ahead of the routed one.
 func AwaitRouted(b *probe.Broker, observer *probe.Client, payloads ...string) {
-	GinkgoHelper()
 	for _, payload := range payloads {
 		a := observer.WithinWhere(LateWait(b, 0), HasPayload(payload), wire.PUBLISH) // some brokers serve QoS 0 last
 		if !a.Came {
@@ -98,7 +90,6 @@ func AwaitRouted(b *probe.Broker, observer *probe.Client, payloads ...string) {
 // subscription gets a message on each topic where one was retained. That it is altered
 // is left to the check, and one at QoS 0 may be discarded (section 3.3.1.3).
 func requireStored(b *probe.Broker, messages ...wire.Publish) {
-	GinkgoHelper()
 	var missing []wire.Publish
 	var finder *probe.Client
 	Poll(b, func(wait time.Duration) bool {
@@ -119,7 +110,6 @@ func requireStored(b *probe.Broker, messages ...wire.Publish) {
 // not retain ordinary messages either. They are many, since a small store that has room for
 // one now may have been full a moment ago.
 func AwaitStored(b *probe.Broker, message wire.Publish) {
-	GinkgoHelper()
 	if becomesStored(b, []wire.Publish{message}) {
 		return
 	}
@@ -131,7 +121,6 @@ func AwaitStored(b *probe.Broker, message wire.Publish) {
 }
 
 func becomesStored(b *probe.Broker, messages []wire.Publish) bool {
-	GinkgoHelper()
 	return Poll(b, func(wait time.Duration) bool {
 		missing, _ := lookUp(b, wait, messages)
 		return len(missing) == 0
@@ -141,7 +130,6 @@ func becomesStored(b *probe.Broker, messages []wire.Publish) bool {
 // lookUp subscribes a new client to the topics on which the messages leave one retained,
 // and returns those that it does not get within the wait, and the client.
 func lookUp(b *probe.Broker, wait time.Duration, messages []wire.Publish) (missing []wire.Publish, finder *probe.Client) {
-	GinkgoHelper()
 	last := map[string]wire.Publish{}
 	for _, p := range messages {
 		if p.Retain {

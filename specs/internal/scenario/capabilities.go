@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -14,7 +13,6 @@ import (
 // Announcing returns the broker itself where its CONNACK has the value for a
 // property, or the variant, where that has it.
 func Announcing(b *probe.Broker, variant string, id wire.PropertyID, value uint32) *probe.Broker {
-	GinkgoHelper()
 	announces := func(b *probe.Broker) bool {
 		got, given := b.Connect("asks").Announced(id)
 		return given && got == value
@@ -32,7 +30,6 @@ func Announcing(b *probe.Broker, variant string, id wire.PropertyID, value uint3
 // Refuses tells whether a publication was answered with a code of 0x80 or above,
 // or by the close. That no answer comes at all is the matter of other checks.
 func Refuses(a probe.Answer) bool {
-	GinkgoHelper()
 	if ack, ok := a.Packet.(wire.Ack); ok {
 		return ack.Code >= 0x80
 	}
@@ -45,7 +42,6 @@ func Refuses(a probe.Answer) bool {
 // ExpectRejectedAboveLimit publishes what the server takes and then what it has announced
 // not to take, and asserts that this ends the connection and reaches nobody.
 func ExpectRejectedAboveLimit(b *probe.Broker, key string, within, beyond wire.Publish) *probe.Client {
-	GinkgoHelper()
 	topic := b.Topic()
 	within.Topic, within.Payload = topic, "valid control"
 	beyond.Topic, beyond.Payload = topic, "beyond"
@@ -65,7 +61,6 @@ func ExpectRejectedAboveLimit(b *probe.Broker, key string, within, beyond wire.P
 // ExpectWillRejected connects a client with a will that the server takes and one with
 // a will that it does not, and asserts that this one is refused.
 func ExpectWillRejected(b *probe.Broker, keys []string, code byte, within, beyond wire.Will) {
-	GinkgoHelper()
 	within.Topic, beyond.Topic = b.Topic("will"), b.Topic("will")
 	within.Payload, beyond.Payload = []byte("gone"), []byte("gone") // some refuse an empty one
 	b.Connect("valid control", probe.WithWill(within)).Disconnect()
@@ -94,7 +89,6 @@ func ExpectWillRejected(b *probe.Broker, keys []string, code byte, within, beyon
 
 // Configured returns the broker itself, or a variant.
 func Configured(b *probe.Broker, variant string) *probe.Broker {
-	GinkgoHelper()
 	if variant == "" {
 		return b
 	}
@@ -104,7 +98,6 @@ func Configured(b *probe.Broker, variant string) *probe.Broker {
 // ExpectOffered asserts that a request is not refused for a feature that the server
 // has not said to lack.
 func ExpectOffered(b *probe.Broker, c *probe.Client, key string, ask func(topic string) (wire.Subscribe, string), refusal byte) {
-	GinkgoHelper()
 	request, topic := ask(b.Topic())
 	request.ID = c.NextID()
 	c.Send(request)
@@ -133,7 +126,6 @@ func ExpectOffered(b *probe.Broker, c *probe.Client, key string, ask func(topic 
 // refusedToAll tells whether further clients, too, are refused further filters with just
 // that code.
 func refusedToAll(b *probe.Broker, ask func(topic string) (wire.Subscribe, string), refusal byte) bool {
-	GinkgoHelper()
 	for _, wildcard := range []string{"#", "+"} {
 		c := b.Connect("another")
 		request, _ := ask(b.Topic("deeper"))
@@ -149,7 +141,6 @@ func refusedToAll(b *probe.Broker, ask func(topic string) (wire.Subscribe, strin
 
 // WithoutFeature returns the broker itself where it lacks a feature, or the variant.
 func WithoutFeature(b *probe.Broker, feature, variant string) *probe.Broker {
-	GinkgoHelper()
 	if _, ok := b.Lacks["v5:"+feature]; ok {
 		return b
 	}

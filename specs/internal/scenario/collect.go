@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -32,7 +30,6 @@ type collection struct {
 // that does not come makes the check inconclusive; a condition that stays false does
 // not, so the caller judges the result.
 func Collect(c *probe.Client, bounds ...Bound) []wire.Publish {
-	GinkgoHelper()
 	x := collection{got: []wire.Publish{}}
 	for _, bound := range bounds {
 		bound(&x)
@@ -104,7 +101,6 @@ func Continuing(got []wire.Publish) Bound {
 // CollectEach is Collect with Aside for the members of a group, of which any may
 // get a message: it reads on until they have atLeast between them, or no more comes.
 func CollectEach(b *probe.Broker, pub *probe.Client, atLeast int, members ...*probe.Client) Distribution {
-	GinkgoHelper()
 	got := make(Distribution, len(members))
 	if len(members) == 0 {
 		return got
@@ -133,7 +129,6 @@ func CollectEach(b *probe.Broker, pub *probe.Client, atLeast int, members ...*pr
 // nextOf waits for a part of the timeout until one of several clients has a
 // message, which it leaves open.
 func nextOf(b *probe.Broker, part int, clients ...*probe.Client) (i int, p wire.Publish, ok bool) {
-	GinkgoHelper()
 	for i, c := range clients {
 		if a := c.Within(b.Timeout/time.Duration(part*len(clients)), wire.PUBLISH); a.Came {
 			p, ok = a.Packet.(wire.Publish)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -13,7 +12,6 @@ import (
 
 // ConnectAs connects with a user name and a password and returns the answer.
 func ConnectAs(b *probe.Broker, name, password string) probe.Answer {
-	GinkgoHelper()
 	c := b.Open("client")
 	c.Send(b.ConnectPacket(probe.Credentials(name, password)))
 	return c.Answer(wire.CONNACK)
@@ -26,7 +24,6 @@ var unknownClientCodes = []byte{4, 5, 0x80, 0x86, 0x87, 0x8a}
 // ExpectClientIDAccepted asserts that a Client Identifier is accepted, unless the server knows whom it
 // lets in: it need not say so before it closes.
 func ExpectClientIDAccepted(b *probe.Broker, id string) {
-	GinkgoHelper()
 	c := b.Open("client")
 	c.Send(b.ConnectPacket(probe.ID(id)))
 	a := c.Answer(wire.CONNACK)
@@ -53,7 +50,6 @@ func LevelRefused(connack []byte) bool {
 // RequireKnownUser ends the spec where a CONNECT was refused just as one without a
 // fault is, whose user the broker does not know.
 func RequireKnownUser(b *probe.Broker, said probe.Answer, faultless []byte) {
-	GinkgoHelper()
 	c := b.Open("stranger")
 	c.SendBytes(faultless)
 	other := c.Answer(wire.CONNACK)
@@ -67,7 +63,6 @@ const UnknownUser = "mqttcheck"
 
 // RequireAnyUser ends the spec where not everybody is let in.
 func RequireAnyUser(b *probe.Broker) {
-	GinkgoHelper()
 	if !IsSuccess(ConnectAs(b, UnknownUser, "ordinary")) {
 		probe.Unsupported("the broker refuses unknown user names")
 	}
@@ -80,7 +75,6 @@ func RequireAnyUser(b *probe.Broker) {
 // CONNACK should say why. Since the refusal is permitted (3.1.4) and only its
 // form is amiss, that is a warning in both versions.
 func ExpectNotMalformed(b *probe.Broker, key string, a probe.Answer, why string) {
-	GinkgoHelper()
 	ack, _ := a.Packet.(wire.Connack)
 	if IsSuccess(a) {
 		return
@@ -102,14 +96,12 @@ type InvalidConnect struct {
 
 // WrongPassword is a CONNECT of a known user that a server with users refuses.
 var WrongPassword = InvalidConnect{"wrong-password", "a wrong password", func(b *probe.Broker) *probe.Client {
-	GinkgoHelper()
 	return RefusedPassword(WithPassword(b), probe.Persistent)
 }}
 
 // ConnectAssigned connects a client with an empty Client Identifier, and returns the
 // one that CONNACK has for it.
 func ConnectAssigned(b *probe.Broker, name string, options ...probe.Option) (*probe.Client, string) {
-	GinkgoHelper()
 	c := b.Open(name)
 	c.Send(b.ConnectPacket(append(options, probe.ID(""))...))
 	a := c.Answer(wire.CONNACK)
@@ -133,7 +125,6 @@ func UnusualClientIDs(b *probe.Broker) []string {
 // ChangedConnect sends the CONNECT of an ordinary client with something changed.
 func ChangedConnect(change func(*wire.Connect)) func(*probe.Broker) *probe.Client {
 	return func(b *probe.Broker) *probe.Client {
-		GinkgoHelper()
 		p := b.ConnectPacket()
 		change(&p)
 		c := b.Open("client")
@@ -150,7 +141,6 @@ func IsSuccess(a probe.Answer) bool {
 
 // ConnectAccepted tells whether a CONNECT is.
 func ConnectAccepted(b *probe.Broker, raw []byte) bool {
-	GinkgoHelper()
 	c := b.Open("whole")
 	c.SendBytes(raw)
 	return IsSuccess(c.Answer(wire.CONNACK))
@@ -158,7 +148,6 @@ func ConnectAccepted(b *probe.Broker, raw []byte) bool {
 
 // connectEach connects n clients side by side, with the names and options that each returns.
 func connectEach(b *probe.Broker, n int, each func(i int) (name string, options []probe.Option)) []*probe.Client {
-	GinkgoHelper()
 	clients := make([]*probe.Client, n)
 	for from := 0; from < n; from += FaultsAtOnce {
 		to := min(n, from+FaultsAtOnce)
@@ -179,6 +168,5 @@ func connectEach(b *probe.Broker, n int, each func(i int) (name string, options 
 
 // ConnectNamed connects an ordinary client for each name, side by side.
 func ConnectNamed(b *probe.Broker, names ...string) []*probe.Client {
-	GinkgoHelper()
 	return connectEach(b, len(names), func(i int) (string, []probe.Option) { return names[i], nil })
 }

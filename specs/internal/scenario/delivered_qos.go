@@ -3,7 +3,6 @@ package scenario
 import (
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -15,7 +14,6 @@ type QoSPair struct{ Published, Granted byte }
 
 // ExpectIfDelivered judges a message that need not come.
 func (l QoSPair) ExpectIfDelivered(b *probe.Broker, got []wire.Publish) {
-	GinkgoHelper()
 	for _, p := range got {
 		Expect(p.QoS).To(Equal(min(l.Published, l.Granted)), "the server sends at the lower of the published QoS %d and the granted QoS %d", l.Published, l.Granted)
 	}
@@ -30,7 +28,6 @@ func (l QoSPair) ExpectIfDelivered(b *probe.Broker, got []wire.Publish) {
 // QoS 0 comes at most once. Of QoS 1 more is not said, and of a retained message
 // a copy may come because it was published as well.
 func (l QoSPair) ExpectOnce(b *probe.Broker, sub *probe.Client, first probe.Answer, from *probe.Broker, retained bool) {
-	GinkgoHelper()
 	p := first.Publish()
 	sub.Acknowledge(p)
 	l.expectNoRepeat(b, FurtherCopies(sub, from, p.Topic), retained)
@@ -38,7 +35,6 @@ func (l QoSPair) ExpectOnce(b *probe.Broker, sub *probe.Client, first probe.Answ
 
 // expectNoRepeat is ExpectOnce for what has come behind the first copy.
 func (l QoSPair) expectNoRepeat(b *probe.Broker, more []wire.Publish, retained bool) {
-	GinkgoHelper()
 	key := keyOf(b, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")
 	switch delivered := min(l.Published, l.Granted); {
 	case delivered == 2 && !retained:
@@ -62,14 +58,12 @@ func QoSPairs(highest byte) (list []QoSPair) {
 
 // FurtherCopies returns what else comes to a client on a topic.
 func FurtherCopies(sub *probe.Client, from *probe.Broker, topic string) []wire.Publish {
-	GinkgoHelper()
 	return slices.DeleteFunc(Collect(sub, Aside(from.Connect("end"))), func(p wire.Publish) bool { return p.Topic != topic })
 }
 
 // RequireGranted ends the check where SUBACK granted more than the client asked for: the
 // server may then deliver at that QoS.
 func RequireGranted(b *probe.Broker, c *probe.Client, filter string, requested byte) {
-	GinkgoHelper()
 	if granted := c.Granted(filter); granted > requested {
 		probe.Blocked(keyOf(b, "v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"), "the check asks for QoS %d, but SUBACK grants QoS %d", requested, granted)
 	}
@@ -78,7 +72,6 @@ func RequireGranted(b *probe.Broker, c *probe.Client, filter string, requested b
 // RequireDowngrade is for a client whose subscription was replaced by one at QoS 0. If it
 // got a message at a higher QoS, the check ends unless a new subscription at QoS 0 does not.
 func RequireDowngrade(b *probe.Broker, replaced *probe.Client) {
-	GinkgoHelper()
 	if !slices.ContainsFunc(Delivered(replaced), func(p wire.Publish) bool { return p.QoS > 0 }) {
 		return
 	}

@@ -3,7 +3,6 @@ package scenario
 import (
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -13,7 +12,6 @@ import (
 // ProvokeDisconnect connects a client, ends its connection in one of the ways, and returns
 // the DISCONNECT of the server. A server need not send one.
 func ProvokeDisconnect(b *probe.Broker, end func(*probe.Broker, *probe.Client)) (*probe.Client, wire.Disconnect) {
-	GinkgoHelper()
 	c := b.Connect("client")
 	end(b, c)
 	a := c.Answer(wire.DISCONNECT)
@@ -41,7 +39,6 @@ func ServerDisconnect(c *probe.Client) (bye wire.Disconnect, said bool) {
 // breach should have ended: with a DISCONNECT, and with the code that the
 // statement with this key names, or another that will do.
 func AdviseDisconnect(c *probe.Client, key string, codes ...byte) {
-	GinkgoHelper()
 	will := []string{"0x80"}
 	for _, code := range codes {
 		will = append(will, Hex(code))
@@ -57,7 +54,6 @@ func AdviseDisconnect(c *probe.Client, key string, codes ...byte) {
 // adviseCode warns of a DISCONNECT that has another code than those that the
 // text names for the case, if there are any, or 0x80, which never says too much.
 func adviseCode(c *probe.Client, key string, codes ...byte) {
-	GinkgoHelper()
 	if bye, said := ServerDisconnect(c); said && len(codes) > 0 {
 		var fitting []string
 		for _, code := range append(codes, 0x80) {
@@ -104,7 +100,6 @@ var ProtocolErrors = []ProtocolError{
 
 // PacketsAfter returns what came behind a packet, up to the end of the connection.
 func PacketsAfter(c *probe.Client, a probe.Answer) (list []wire.Packet) {
-	GinkgoHelper()
 	probe.StillOpen(c)
 	for _, r := range c.History() {
 		if r.Seq > a.Seq {
@@ -127,7 +122,6 @@ var ServerDisconnects = []struct {
 
 // EndDuringFlood has the connection of a client ended while messages pour in for it.
 func EndDuringFlood(b *probe.Broker, end func(b *probe.Broker, c *probe.Client)) *probe.Client {
-	GinkgoHelper()
 	topic := b.Topic()
 	c, pub := b.Connect("client").Subscribe(topic, 0), b.Connect("pub")
 	many := func() { // a client that sends 200 in a second is turned off by some

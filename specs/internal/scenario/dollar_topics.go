@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -48,7 +47,6 @@ func SingleLevelDollarTopic(b *probe.Broker) string {
 // ExactSubscribers connects a client for each topic that subscribes to just that, if
 // the broker lets it.
 func ExactSubscribers(b *probe.Broker, topics ...string) []*probe.Client {
-	GinkgoHelper()
 	list, refused := []*probe.Client{}, Observed{}
 	for _, t := range topics {
 		c := b.Connect("exact")
@@ -68,7 +66,6 @@ func ExactSubscribers(b *probe.Broker, topics ...string) []*probe.Client {
 // requireGranted ends a spec for which a filter is refused. What is not answered at
 // all is no refusal.
 func requireGranted(filter string, said Observed) {
-	GinkgoHelper()
 	if said == NoAnswer {
 		probe.Inconclusive("no SUBACK for a %s", filter)
 	}
@@ -78,14 +75,12 @@ func requireGranted(filter string, said Observed) {
 // ExpectNoDollarTopics asserts that no message came on some topics that begin with $. On
 // others the server may send what no filter of the client asks for (4.5).
 func ExpectNoDollarTopics(got []wire.Publish, filter string, topics ...string) {
-	GinkgoHelper()
 	Expect(got).NotTo(ContainElement(HaveField("Topic", BeElementOf(topics))), "the server does not match %s with a topic that begins with $", filter)
 }
 
 // RequireDollarMessage ends the spec where no topic with $ had a message that could have
 // shown anything.
 func RequireDollarMessage(came bool, what string) {
-	GinkgoHelper()
 	if !came {
 		probe.Unsupported("the broker %s on a topic that begins with $", what)
 	}
@@ -95,7 +90,6 @@ func RequireDollarMessage(came bool, what string) {
 // refuse it in any way, and tells in words what became of it; taken is false
 // where it was refused.
 func TryPublish(b *probe.Broker, p wire.Publish) (said Observed, taken bool) {
-	GinkgoHelper()
 	stranger := b.Connect("stranger")
 	want := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[p.QoS]
 	p.ID = 1
@@ -124,7 +118,6 @@ func TryPublish(b *probe.Broker, p wire.Publish) (said Observed, taken bool) {
 // WillDelivered lets a client go that has a will on a topic, and tells whether a
 // subscriber gets it.
 func WillDelivered(b *probe.Broker, topic string, exact *probe.Client) bool {
-	GinkgoHelper()
 	c := b.Open("client")
 	c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("will")})))
 	if !IsSuccess(c.Answer(wire.CONNACK)) {
@@ -138,7 +131,6 @@ func WillDelivered(b *probe.Broker, topic string, exact *probe.Client) bool {
 // often each comes to a client. It waits until each has come as often as wanted:
 // no order binds them to a sentinel.
 func PublishDollarAndPlain(b *probe.Broker, pub, c *probe.Client, topic, plain, filters string, want []int) []int {
-	GinkgoHelper()
 	topics, tag := []string{topic, plain}, b.ClientID()+" for "+filters
 	payloads := []string{"$ " + tag, "plain " + tag}
 	for i, t := range topics {
@@ -165,7 +157,6 @@ func SampleSysTopics(list []wire.Publish) []wire.Publish { return list[:min(10, 
 // SysMessages returns the messages that the server has on $SYS for a client that
 // subscribes, one for each topic. Without any the spec ends as unsupported.
 func SysMessages(b *probe.Broker) []wire.Publish {
-	GinkgoHelper()
 	b.Lacking("sys")
 	c := b.Connect("looks")
 	said, granted := RequestOutcome(c, SubscribePacket(c, "$SYS/#", 0))
@@ -195,7 +186,6 @@ func SysMessages(b *probe.Broker) []wire.Publish {
 // RetainedSysTopics returns the topics of the server that have a retained message, but
 // for those that it sends to clients that ask for nothing (4.5).
 func RetainedSysTopics(b *probe.Broker) []wire.Publish {
-	GinkgoHelper()
 	have := SysMessages(b)
 	idle := b.Connect("idle") // behind that: some give each client what others have asked for
 	idle.Ping()

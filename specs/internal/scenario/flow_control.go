@@ -3,7 +3,6 @@ package scenario
 import (
 	"fmt"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -21,7 +20,6 @@ func oneAtATime(b *probe.Broker, p *wire.Connect) {
 // BlockedClient returns a client whose Receive Maximum of 1 is used up by a delivery,
 // while more messages of that QoS wait for it: between levels no order holds.
 func BlockedClient(b *probe.Broker, qos byte) (sub *QuotaClient, open wire.Publish) {
-	GinkgoHelper()
 	sub = ConnectWithQuota(b, 1)
 	sub.Publish(qos)
 	sub.Delivery()
@@ -49,7 +47,6 @@ type QuotaClient struct {
 // Publish publishes a message at each QoS given, or at QoS 1 where the broker has no
 // QoS 2, and waits until the witness has it.
 func (c *QuotaClient) Publish(levels ...byte) {
-	GinkgoHelper()
 	for _, qos := range levels {
 		qos = QoSUpTo(c.Pub, qos)
 		c.Pub.Publish(wire.Publish{Topic: c.Topic, QoS: qos, Payload: fmt.Sprint(c.Messages)})
@@ -61,14 +58,12 @@ func (c *QuotaClient) Publish(levels ...byte) {
 // Arrived waits for the next delivery and returns it with all that come up to a
 // PINGRESP.
 func (c *QuotaClient) Arrived() []wire.Publish {
-	GinkgoHelper()
 	return append([]wire.Publish{c.Unacknowledged()}, AfterPing(c.Client)...)
 }
 
 // Reconnect drops the connection and resumes the Session with another Receive
 // Maximum.
 func (c *QuotaClient) Reconnect(n uint32) {
-	GinkgoHelper()
 	c.Drop()
 	c.Client = Resume(c.b, "again", c.id, WithReceiveMaximum(n))
 }
@@ -77,7 +72,6 @@ func (c *QuotaClient) Reconnect(n uint32) {
 // one that waits goes out is the server's business. A broker that ends the connection
 // instead is not judged.
 func (c *QuotaClient) ExpectQuotaUsed(key, why string) wire.Publish {
-	GinkgoHelper()
 	a := c.Answer(wire.PUBLISH)
 	if !a.Came && !a.Closed {
 		c.Publish(c.last)
@@ -93,7 +87,6 @@ func (c *QuotaClient) ExpectQuotaUsed(key, why string) wire.Publish {
 // ExpectInFlightAtMost asserts that the unacknowledged messages of a client are no more than
 // its Receive Maximum.
 func ExpectInFlightAtMost(judge Gomega, inFlight []wire.Publish, most uint32) {
-	GinkgoHelper()
 	excess := inFlight[min(len(inFlight), int(most)):]
 	judge.Expect(excess).To(BeEmpty(), "the server sends no further message while %d, the Receive Maximum, are unacknowledged", most)
 }
@@ -101,7 +94,6 @@ func ExpectInFlightAtMost(judge Gomega, inFlight []wire.Publish, most uint32) {
 // ExpectWithin asserts that no more than so many deliveries are open while all
 // messages are acknowledged, one after the other.
 func (c *QuotaClient) ExpectWithin(most uint32) {
-	GinkgoHelper()
 	open := []wire.Publish{}
 	for range c.Messages {
 		if len(open) == 0 {
@@ -117,7 +109,6 @@ func (c *QuotaClient) ExpectWithin(most uint32) {
 // ConnectWithQuota connects a client that takes n deliveries at a time, with a
 // persistent subscription at the highest QoS.
 func ConnectWithQuota(b *probe.Broker, n uint32) *QuotaClient {
-	GinkgoHelper()
 	c := &QuotaClient{b: b, id: b.ClientID(), Topic: b.Topic(), Pub: b.Connect("pub")}
 	c.Client = b.Connect("sub", probe.ID(c.id), probe.Persistent, WithReceiveMaximum(n)).Subscribe(c.Topic, QoSUpTo(c.Pub, 2))
 	c.witness = b.Connect("witness").Subscribe(c.Topic, QoSUpTo(c.Pub, 2))
@@ -127,7 +118,6 @@ func ConnectWithQuota(b *probe.Broker, n uint32) *QuotaClient {
 // ConnectWithQuotaOne is ConnectWithQuota for one delivery at a time, at a server that keeps to
 // that: with one that does not, nobody can see whether its quota grows.
 func ConnectWithQuotaOne(b *probe.Broker) *QuotaClient {
-	GinkgoHelper()
 	sub := ConnectWithQuota(b, 1)
 	sub.Publish(1, 1)
 	first := sub.Unacknowledged()
@@ -145,7 +135,6 @@ func WithReceiveMaximum(n uint32) probe.Option {
 
 // AwaitQuotaDelivery waits for the next delivery, which has to be one that counts, and leaves it open.
 func AwaitQuotaDelivery(c *probe.Client) wire.Publish {
-	GinkgoHelper()
 	p := c.Unacknowledged()
 	if p.QoS == 0 {
 		probe.Inconclusive("the set-up needs a message that uses send quota, but got %s", p)
@@ -155,7 +144,6 @@ func AwaitQuotaDelivery(c *probe.Client) wire.Publish {
 
 // SubscribedToManyRetained has n messages retained at QoS 1, and returns a client that has subscribed to all.
 func SubscribedToManyRetained(from, to *probe.Broker, n int, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	from.Lacking("retain")
 	to.Lacking("retain")
 	topic := to.Topic()
@@ -175,7 +163,6 @@ func SubscribedToManyRetained(from, to *probe.Broker, n int, options ...probe.Op
 // ExpectWithinQuota asserts that no more than most of n deliveries are open while they are
 // acknowledged, one after the other.
 func ExpectWithinQuota(c *probe.Client, n, most int) {
-	GinkgoHelper()
 	open := append([]wire.Publish{AwaitQuotaDelivery(c)}, AfterPing(c)...)
 	for range n {
 		ExpectInFlightAtMost(Default, open, uint32(most))
@@ -205,7 +192,6 @@ type ServerQuota struct {
 // Use publishes as many messages at QoS 2 as the server takes at once, with
 // identifiers from first on, and leaves them open.
 func (r ServerQuota) Use(pub *probe.Client, first uint16) {
-	GinkgoHelper()
 	list := QoS2Publications(r.Topic, first, r.Most)
 	pub.Send(list...)
 	for range list {
@@ -219,7 +205,6 @@ func (r ServerQuota) Use(pub *probe.Client, first uint16) {
 // SmallServerQuota returns the broker, or its variant where the broker announces
 // more than a check can use up, with a subscriber.
 func SmallServerQuota(b *probe.Broker) ServerQuota {
-	GinkgoHelper()
 	most := announcedReceiveMaximum(b)
 	if most > maxServerQuota {
 		b = b.Variant("small-window")
@@ -234,7 +219,6 @@ func SmallServerQuota(b *probe.Broker) ServerQuota {
 }
 
 func announcedReceiveMaximum(b *probe.Broker) uint32 {
-	GinkgoHelper()
 	return b.Connect("asks").Limit(wire.ReceiveMaximum, 65535)
 }
 
@@ -250,7 +234,6 @@ func QoS2Publications(topic string, first, n uint16) []wire.Packet {
 // RequireRetransmission ends the spec where nothing is sent again either to a client
 // with quota in plenty, or nothing at all to a new one with a Receive Maximum of n.
 func RequireRetransmission(b *probe.Broker, n uint32) {
-	GinkgoHelper()
 	twin := ConnectWithQuota(b, n)
 	twin.Publish(1)
 	twin.Unacknowledged()

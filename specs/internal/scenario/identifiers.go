@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -11,12 +10,10 @@ import (
 // ExpectSameIdentifier asserts that the next answer of a type has the Packet Identifier.
 // That it comes at all is the matter of other checks.
 func ExpectSameIdentifier(c *probe.Client, kind wire.Type, id uint16) {
-	GinkgoHelper()
 	ExpectIdentifier(c.Answer(kind), kind, id)
 }
 
 func ExpectIdentifier(a probe.Answer, kind wire.Type, id uint16) {
-	GinkgoHelper()
 	if !a.Came {
 		probe.Inconclusive("no %s", kind)
 	}
@@ -29,7 +26,6 @@ type InFlight map[uint16]string
 // ExpectUnused asserts that no other message in flight has the Packet Identifier of
 // each message, and adds them.
 func (o InFlight) ExpectUnused(list ...wire.Publish) {
-	GinkgoHelper()
 	for _, p := range list {
 		if owner, used := o[p.ID]; used && owner != p.Payload {
 			Expect(p).NotTo(HaveField("ID", p.ID), "the server gives a new message an unused Packet Identifier, not that of %q, which is in flight", owner)
@@ -41,7 +37,6 @@ func (o InFlight) ExpectUnused(list ...wire.Publish) {
 // PublishWithIdentifier has messages at QoS 1 and, if possible, 2 published under one identifier, up to
 // their arrival. That an exchange works at all is the matter of other checks.
 func PublishWithIdentifier(c *probe.Client, topic string, id uint16, sub *probe.Client) {
-	GinkgoHelper()
 	for _, qos := range QoSFrom(c, 1) {
 		c.Publish(wire.Publish{Topic: topic, QoS: qos, ID: id, Payload: "at " + Digit(qos)})
 		sub.Delivery()
@@ -50,7 +45,6 @@ func PublishWithIdentifier(c *probe.Client, topic string, id uint16, sub *probe.
 
 // ExpectIdentifierUsable asserts of the same that it works.
 func ExpectIdentifierUsable(c *probe.Client, topic string, id uint16, sub *probe.Client, open ...wire.Publish) {
-	GinkgoHelper()
 	for _, qos := range QoSFrom(c, 1) {
 		kind := Either(qos == 1, wire.PUBACK, wire.PUBREC)
 		c.Send(wire.Publish{Topic: topic, QoS: qos, ID: id, Payload: "at " + Digit(qos)})
@@ -90,7 +84,6 @@ func HasID(id uint16) func(wire.Received) bool {
 // PublishWithoutPubrel publishes at QoS 2 without PUBREL, and returns the Packet Identifier
 // that is in use from then on.
 func PublishWithoutPubrel(b *probe.Broker, c *probe.Client) uint16 {
-	GinkgoHelper()
 	const id = 77
 	c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: id, Payload: "open"})
 	if code := c.Awaits(wire.PUBREC).Ack().Code; code >= 0x80 {

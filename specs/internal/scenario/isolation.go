@@ -3,7 +3,6 @@ package scenario
 import (
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -23,7 +22,6 @@ type Bystanders struct {
 
 // ExpectServed asserts that they are served as before.
 func (y *Bystanders) ExpectServed(judge Gomega) {
-	GinkgoHelper()
 	y.other.Acknowledge(y.open) // a server may have one delivery open at a time
 	y.pub.Send(wire.Publish{Topic: y.Topic, QoS: 1, ID: 99, Payload: "after"})
 	judge.Expect(y.pub.Answer(wire.PUBACK)).To(probe.BePacket(HaveField("ID", uint16(99))), "the publisher is served as before")
@@ -38,7 +36,6 @@ func (y *Bystanders) ExpectServed(judge Gomega) {
 
 // ConnectBystanders connects clients, one of which has a delivery open.
 func ConnectBystanders(b *probe.Broker) *Bystanders {
-	GinkgoHelper()
 	y := &Bystanders{b: b, Topic: b.Topic()}
 	control := b.ClientID() // shows that messages are queued at all
 	// An offline client takes part only where its messages can be seen without a long wait.
@@ -94,7 +91,6 @@ func ClosingSamples(b *probe.Broker) []wire.Packet {
 // ToleratedSamples are the samples that the server bears when they are whole: of the
 // others it says nothing when it refuses them broken.
 func ToleratedSamples(b *probe.Broker, list []wire.Packet) []wire.Packet {
-	GinkgoHelper()
 	var borne []wire.Packet
 	clients := ConnectNamed(b, slices.Repeat([]string{"whole"}, len(list))...)
 	for i, c := range clients {
@@ -162,7 +158,6 @@ func GarbageAfterConnect(b *probe.Broker) [][]byte {
 // be served: a server that fails takes them along with the others, and it is those that
 // tell. They connect several at a time, so that their round trips overlap.
 func WithUnjudgedClients(b *probe.Broker, n int, use func(i int, c *probe.Client)) []*probe.Client {
-	GinkgoHelper()
 	const atOnce = 16
 	var clients []*probe.Client
 	for first := 0; first < n; first += atOnce {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/internal/grammar"
@@ -28,7 +27,6 @@ func keepAliveAssertions(b *probe.Broker, c *probe.Client) Gomega {
 // while it sends a packet every so many seconds. Each has an answer, which shows that the
 // broker has read it: one whose machine stands still reads none, and has to close.
 func ExpectStaysConnected(b *probe.Broker, every float64, p wire.Packet, answer wire.Type) {
-	GinkgoHelper()
 	last := time.Now()
 	c := b.Connect("client", probe.KeepAlive(1))
 	if own, ok := p.(wire.Publish); ok && answer == wire.PUBLISH {
@@ -56,7 +54,6 @@ func ExpectStaysConnected(b *probe.Broker, every float64, p wire.Packet, answer 
 // LongKeepAlives connects a client with each Keep Alive that an overflow would make short, and
 // returns those whose Keep Alive the server has accepted.
 func LongKeepAlives(b *probe.Broker) (clients []*probe.Client) {
-	GinkgoHelper()
 	for _, seconds := range grammar.WrappingKeepAlives {
 		c := b.Open(fmt.Sprintf("Keep Alive %d", seconds))
 		c.Send(b.ConnectPacket(probe.KeepAlive(seconds)))

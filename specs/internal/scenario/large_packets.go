@@ -3,7 +3,6 @@ package scenario
 import (
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -16,7 +15,6 @@ var TwoPings = []byte{0xc0, 0, 0xc0, 0}
 // ExpectPayloadDelivered asserts that a message arrives whole, unless its size is beyond
 // what the broker takes: a limit of its own. A large one takes its time.
 func ExpectPayloadDelivered(b *probe.Broker, n int) {
-	GinkgoHelper()
 	topic, text := b.Topic(), LongText(n)
 	sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
 	requireShortAcknowledged(b, pub)
@@ -48,14 +46,12 @@ func TransferWait(b *probe.Broker, n int) time.Duration {
 // requireShortAcknowledged ends the spec where a short message gets no PUBACK either: then
 // the size is not the matter.
 func requireShortAcknowledged(b *probe.Broker, pub *probe.Client) {
-	GinkgoHelper()
 	pub.Publish(wire.Publish{Topic: b.Topic(), QoS: 1, ID: 2, Payload: "short"})
 }
 
 // AwaitLarge waits for what a large payload brings, and then as for any other packet: what
 // stands still for a moment has lost nothing.
 func AwaitLarge(c *probe.Client, wait time.Duration, kind wire.Type) probe.Answer {
-	GinkgoHelper()
 	if a := c.Within(wait, kind); a.Came || a.Closed {
 		return a
 	}
@@ -65,7 +61,6 @@ func AwaitLarge(c *probe.Client, wait time.Duration, kind wire.Type) probe.Answe
 // RequireAcknowledgedInTime ends the spec where a large payload is not acknowledged in time, and the
 // connection is open: the link may be slow.
 func RequireAcknowledgedInTime(a probe.Answer, n int) {
-	GinkgoHelper()
 	if !a.Came && !a.Closed && n > 10_000 {
 		probe.Unsupported("the broker acknowledges no payload of %d bytes: %s", n, a.GomegaString())
 	}
@@ -74,7 +69,6 @@ func RequireAcknowledgedInTime(a probe.Answer, n int) {
 // RequireWithinLimit ends the spec where the server sends a client away for how much it sends:
 // limits besides its Maximum Packet Size it need not tell (4.13.2).
 func RequireWithinLimit(c *probe.Client, a probe.Answer, n int) {
-	GinkgoHelper()
 	if bye, said := ServerDisconnect(c); said && a.Closed && (bye.Code == 0x96 || bye.Code == 0x97 || bye.Code == 0x98) {
 		probe.Unsupported("the broker disconnects a client that sends %d bytes at once: %s", n, bye)
 	}
@@ -83,7 +77,6 @@ func RequireWithinLimit(c *probe.Client, a probe.Answer, n int) {
 // RequireNoPartialPacket ends the spec where part of a message has come. Some brokers write a few
 // kilobytes at a time: that is slow, not wrong.
 func RequireNoPartialPacket(sub *probe.Client, a probe.Answer, n int, wait time.Duration) {
-	GinkgoHelper()
 	if come := sub.Partial(); !a.Came && !a.Closed && come > 0 {
 		probe.Unsupported("of a payload of %d bytes the broker sent no more than %d within %s", n, come, wait)
 	}
@@ -92,7 +85,6 @@ func RequireNoPartialPacket(sub *probe.Client, a probe.Answer, n int, wait time.
 // ExpectLongPacketDelivered asserts that a packet of more than 2 MiB arrives, unless the
 // server has announced that it takes none.
 func ExpectLongPacketDelivered(b *probe.Broker) {
-	GinkgoHelper()
 	const n = 2_100_000
 	topic, text := b.Topic(), LongText(n)
 	sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")

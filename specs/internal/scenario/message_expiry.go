@@ -4,7 +4,6 @@ import (
 	"math"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
 
@@ -34,7 +33,6 @@ func BeRemainderOf(b *probe.Broker, sent uint32, least, most time.Duration) type
 
 // ExpectRemainder asserts the same of a delivery that was published with 60 seconds.
 func ExpectRemainder(b *probe.Broker, got wire.Publish, least, most time.Duration) {
-	GinkgoHelper()
 	lower, upper := remainder(b, 60, least, most)
 	Expect(got).To(HaveExpiry(lower, upper), "PUBLISH has the remainder of a Message Expiry Interval of 60 seconds: %d to %d", lower, upper)
 }
@@ -53,7 +51,6 @@ func ExpiryIntervals(p wire.Publish) []uint32 { return propertyNumbers(p, wire.M
 // DeliveryAfter returns the delivery of a message with an interval of 60 seconds that lay in
 // the server for those that are overdue.
 func DeliveryAfter(b *probe.Broker, p Path) wire.Publish {
-	GinkgoHelper()
 	m := Message(b, MessageExpiry(60))
 	var observer *probe.Client
 	sub := p.Deliver(Transfer{From: b, To: b, Message: m, meanwhile: func() {
@@ -77,7 +74,6 @@ func DeliveryAfter(b *probe.Broker, p Path) wire.Publish {
 // ExpectWillExpiry asserts that a will has not lost its interval of 60 seconds: that is
 // another fault than what becomes of the interval while the will waits.
 func ExpectWillExpiry(got wire.Publish) {
-	GinkgoHelper()
 	probe.For("v5/3.1.3.2.4-will-expiry-sent").Expect(got).To(HaveExpiry(0, 60), "the Will Message is published with its Message Expiry Interval of at most 60 seconds")
 }
 
@@ -85,7 +81,6 @@ func ExpectWillExpiry(got wire.Publish) {
 // one, which took the same way, only the second has come. One with DUP 1 has been
 // sent ahead, to a client that the server took for connected: it does not expire.
 func ExpectExpired(got []wire.Publish) {
-	GinkgoHelper()
 	Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "the server deletes a message that expires before its delivery begins")
 	if ok, _ := ContainElement(HaveField("Payload", "long")).Match(got); !ok {
 		probe.Inconclusive("the message that has not expired did not arrive either")
@@ -96,7 +91,6 @@ func ExpectExpired(got []wire.Publish) {
 // clients acknowledges the one before them, publishes a further one, and has judged
 // what each client then gets.
 func ExpireAwaitingQuota(b *probe.Broker, clients int, judge func(got []wire.Publish)) {
-	GinkgoHelper()
 	topic := b.Topic()
 	subs, open := make([]*probe.Client, clients), make([]wire.Publish, clients)
 	for i := range subs {
@@ -128,7 +122,6 @@ func ExpireAwaitingQuota(b *probe.Broker, clients int, judge func(got []wire.Pub
 // PublishShortAndLong publishes one message that lives for a second and one that lives
 // for a minute.
 func PublishShortAndLong(pub *probe.Client, p wire.Publish) {
-	GinkgoHelper()
 	p.Payload, p.Properties = "short", wire.Properties{MessageExpiry(1)}
 	pub.Publish(p)
 	p.Payload, p.Properties = "long", wire.Properties{MessageExpiry(60)}
@@ -138,7 +131,6 @@ func PublishShortAndLong(pub *probe.Client, p wire.Publish) {
 // ExpiringDelivery lets a client that stays away receive a QoS 2 message with a lifetime
 // up to its PUBLISH or PUBREL, and returns how to resume it.
 func ExpiringDelivery(b *probe.Broker, seconds uint32, last wire.Type) (resume func() *probe.Client) {
-	GinkgoHelper()
 	topic := b.Topic()
 	sub, again := Offline(b, topic, 2)
 	b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "begun", Properties: wire.Properties{MessageExpiry(seconds)}})
@@ -156,7 +148,6 @@ func ExpiringDelivery(b *probe.Broker, seconds uint32, last wire.Type) (resume f
 // ExpiringPublication publishes a QoS 2 message with a lifetime up to PUBREC, and returns
 // how to go on, after a new connection or not, and get the answer to PUBREL.
 func ExpiringPublication(b *probe.Broker, seconds uint32) (release func(drops bool) probe.Answer) {
-	GinkgoHelper()
 	id := b.ClientID()
 	pub := Resumable(b, "pub", id)
 	pub.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 7, Payload: "begun", Properties: wire.Properties{MessageExpiry(seconds)}})
@@ -165,7 +156,6 @@ func ExpiringPublication(b *probe.Broker, seconds uint32) (release func(drops bo
 		probe.Inconclusive("no usable PUBREC in the set-up: %s", a.GomegaString())
 	}
 	return func(drops bool) probe.Answer {
-		GinkgoHelper()
 		if drops {
 			pub.Drop()
 			pub = Resume(b, "again", id)
@@ -179,7 +169,6 @@ func ExpiringPublication(b *probe.Broker, seconds uint32) (release func(drops bo
 // messages it sends at a time and in whatever order, until so many have come that
 // do not expire, or no more comes.
 func collectLasting(c *probe.Client, lasting int) []wire.Publish {
-	GinkgoHelper()
 	return Collect(c, Until(func(got []wire.Publish) bool {
 		n := 0
 		for _, p := range got {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
 
@@ -95,7 +94,6 @@ func OnlyRetained(list []wire.Publish) []wire.Publish {
 // PublishNumbered publishes n messages with their numbers, and completes each exchange
 // before the next.
 func PublishNumbered(pub *probe.Client, topic string, qos byte, n int) {
-	GinkgoHelper()
 	for i := range n {
 		pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: fmt.Sprint(i)})
 	}
@@ -104,7 +102,6 @@ func PublishNumbered(pub *probe.Client, topic string, qos byte, n int) {
 // PublishStream publishes the messages with the numbers from zero to before n at QoS 0, some by
 // each client: it may be allowed only so many in a second.
 func PublishStream(b *probe.Broker, topic string, n int) {
-	GinkgoHelper()
 	const some = 100
 	for from := 0; from < n; from += some {
 		b.KeepsToFilters()
@@ -122,7 +119,6 @@ func PublishStream(b *probe.Broker, topic string, n int) {
 // PublishBurst publishes the messages with the numbers from one to before another at
 // QoS 1, as many at a time as the broker takes, and waits for their PUBACKs.
 func PublishBurst(pub *probe.Client, topic string, from, to int) {
-	GinkgoHelper()
 	publishInTurns([]*probe.Client{pub}, topic, from, to)
 }
 
@@ -132,7 +128,6 @@ const burstWindow = 10
 // publishInTurns is PublishBurst by several clients side by side. The broker may take the
 // messages that are in flight at one time in any order.
 func publishInTurns(pubs []*probe.Client, topic string, from, to int) {
-	GinkgoHelper()
 	for from < to {
 		var senders []*probe.Client // of each message in flight
 		for _, pub := range pubs {
@@ -154,7 +149,6 @@ func publishInTurns(pubs []*probe.Client, topic string, from, to int) {
 // quota is whole again. What comes of it is not judged; a message that the server refuses
 // ends the spec.
 func PublishAndComplete(c *probe.Client, p wire.Publish) {
-	GinkgoHelper()
 	c.Send(p)
 	if p.QoS == 0 {
 		return
@@ -173,7 +167,6 @@ func PublishAndComplete(c *probe.Client, p wire.Publish) {
 // or late: its absence counts only if an ordinary message at QoS 0, published later on
 // the topic, does come. Otherwise the check is inconclusive.
 func ArrivalAt(b *probe.Broker, sub *probe.Client, qos byte, topic, payload string) probe.Answer {
-	GinkgoHelper()
 	if a := ArrivalOf(sub, payload); a.Came || a.Closed || qos > 0 {
 		return a
 	}

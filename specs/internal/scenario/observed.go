@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -48,7 +46,6 @@ func CodeList(codes []byte, separator string) string {
 // ConnectOutcome sends a CONNECT on a new connection and says in words what came of
 // it.
 func ConnectOutcome(b *probe.Broker, raw []byte) Observed {
-	GinkgoHelper()
 	c := b.Open("client")
 	c.SendBytes(raw)
 	a := c.Answer(wire.CONNACK)
@@ -101,7 +98,6 @@ func DescribeFate(delivered []wire.Publish) Observed {
 // SubscribeOutcome tells in words how the broker answers a SUBSCRIBE and whether a
 // message to the topic then comes.
 func SubscribeOutcome(c, pub *probe.Client, filter, topic string) Observed {
-	GinkgoHelper()
 	said, granted := RequestOutcome(c, SubscribePacket(c, filter, 1))
 	if !granted {
 		return said
@@ -119,7 +115,6 @@ var NoAnswer = Observed{"no-answer", "no answer"}
 // RequestOutcome sends a SUBSCRIBE, UNSUBSCRIBE or PUBLISH and tells in words what came of it,
 // and whether it succeeded.
 func RequestOutcome(c *probe.Client, p wire.Packet) (said Observed, success bool) {
-	GinkgoHelper()
 	c.Force(p)
 	kinds := []wire.Type{wire.SUBACK, wire.UNSUBACK}
 	if _, publishes := p.(wire.Publish); publishes {

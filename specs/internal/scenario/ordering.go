@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -16,7 +15,6 @@ import (
 // ExpectAllInOrder asserts that n numbered messages came in their order. That some are lost is
 // the matter of other checks.
 func ExpectAllInOrder(list []wire.Publish, n int) {
-	GinkgoHelper()
 	if came := ExpectInOrder(list, n); came < n {
 		probe.Inconclusive("only %d of %d messages arrived", came, n)
 	}
@@ -25,7 +23,6 @@ func ExpectAllInOrder(list []wire.Publish, n int) {
 // ExpectInOrder asserts that those of n numbered messages that came did so in their order,
 // and returns how many there are.
 func ExpectInOrder(list []wire.Publish, n int) int {
-	GinkgoHelper()
 	got := Payloads(list)
 	came := slices.DeleteFunc(Numbers(n), func(number string) bool { return !slices.Contains(got, number) })
 	Expect(got).To(Equal(came), "the messages arrive in the order in which they were published")
@@ -47,7 +44,6 @@ const about = 50
 // QueuedNumbers publishes n messages while a subscriber is away and returns the numbers of
 // those that it gets on its return. A server may also end the Session.
 func QueuedNumbers(b *probe.Broker, n int) []int {
-	GinkgoHelper()
 	topic, id := b.Topic(), b.ClientID()
 	b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
 	const (

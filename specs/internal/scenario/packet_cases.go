@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -102,7 +100,6 @@ const FaultsAtOnce = 24
 // ByClose judges by the end of the connection.
 func ByClose(to PacketSetup) func(*probe.Broker, []Fault) []string {
 	return func(b *probe.Broker, faults []Fault) []string {
-		GinkgoHelper()
 		twin := b.Connect("twin")
 		twin.SendBytes(Fault{}.In(to(b, []*probe.Client{twin})[0]))
 		twin.Ping()
@@ -136,7 +133,6 @@ func AnyTimePacket(packet func(b *probe.Broker) wire.Packet) PacketSetup {
 // AckPacket is about the packets of a client that receives a message.
 func AckPacket(kind wire.Type) PacketSetup {
 	return func(b *probe.Broker, clients []*probe.Client) (packets [][]byte) {
-		GinkgoHelper()
 		qos, topic := Either[byte](kind == wire.PUBACK, 1, 2), b.Topic()
 		b.Require(Either(qos == 1, probe.QoS1, probe.QoS2))
 		clients[0].Subscribe(topic, qos) // the broker grants it
@@ -170,7 +166,6 @@ func AckPacket(kind wire.Type) PacketSetup {
 
 // PubrelPacket is about PUBREL.
 func PubrelPacket(b *probe.Broker, clients []*probe.Client) [][]byte {
-	GinkgoHelper()
 	b.Require(probe.QoS2)
 	for _, c := range clients {
 		c.Send(wire.Publish{Topic: b.Topic(), QoS: 2, ID: 9, Payload: "in flight"})
@@ -184,7 +179,6 @@ func PubrelPacket(b *probe.Broker, clients []*probe.Client) [][]byte {
 // byConnack judges by a success CONNACK, of packets that make puts a fault in.
 func byConnack(make func(b *probe.Broker, f Fault) []byte) func(*probe.Broker, []Fault) []string {
 	return func(b *probe.Broker, faults []Fault) []string {
-		GinkgoHelper()
 		if !ConnectAccepted(b, make(b, Fault{})) {
 			probe.Inconclusive("the same CONNECT without a fault is not accepted")
 		}
@@ -233,7 +227,6 @@ func faultyWill(b *probe.Broker, f Fault) []byte {
 // ByWill judges a DISCONNECT: that it was found wrong is shown by a DISCONNECT
 // of the server, or by the will.
 func ByWill(b *probe.Broker, faults []Fault) []string {
-	GinkgoHelper()
 	topic := b.Topic("will")
 	sub, twin := b.Connect("sub").Subscribe(topic, 1), b.Connect("twin", WithWill(topic))
 	twin.SendBytes(Fault{}.In(wire.Bytes(b.Version, wire.Disconnect{Properties: wire.Properties{}})))
@@ -261,7 +254,6 @@ func ByWill(b *probe.Broker, faults []Fault) []string {
 // faults, and returns them, by what was wrong whose will was published, and whether as
 // many came as are due.
 func faultyDisconnects(b *probe.Broker, faults []Fault) (clients []*probe.Client, wills map[string]bool, all bool) {
-	GinkgoHelper()
 	topic := b.Topic("will")
 	sub := b.Connect("sub").Subscribe(topic, 1)
 	clients = connectEach(b, len(faults), func(i int) (string, []probe.Option) {

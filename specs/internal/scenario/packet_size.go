@@ -3,7 +3,6 @@ package scenario
 import (
 	"fmt"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -24,7 +23,6 @@ const SmallPayload = "small"
 
 // ExpectWithinPacketSize asserts that no packet on a connection is larger than a limit.
 func ExpectWithinPacketSize(c *probe.Client, limit int) {
-	GinkgoHelper()
 	for _, r := range c.History() {
 		Expect(r).To(BeAtMostBytes(limit), "the server sends no packet above the client's Maximum Packet Size, and this %s has %d bytes", r.Type, len(r.Raw))
 	}
@@ -37,7 +35,6 @@ func BeAtMostBytes(limit int) OmegaMatcher {
 
 // SizeOf returns the size of the first packet of a kind on a connection.
 func SizeOf(c *probe.Client, kind wire.Type) int {
-	GinkgoHelper()
 	for _, r := range c.History() {
 		if r.Type == kind {
 			return len(r.Raw)
@@ -50,7 +47,6 @@ func SizeOf(c *probe.Client, kind wire.Type) int {
 // PayloadLengthFor publishes a message and returns the length of the payload with
 // which its delivery would have a certain size.
 func PayloadLengthFor(size int, pub, sub *probe.Client, topic string, qos byte) int {
-	GinkgoHelper()
 	pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: SmallPayload})
 	a := sub.Arrival()
 	if !a.Came {
@@ -68,7 +64,6 @@ type SizedRoute struct {
 }
 
 func (r SizedRoute) Deliver(level, payload string, announces ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	m := wire.Publish{Topic: r.Topic + level, QoS: 1, Payload: payload}
 	return r.Path.DeliverObserved(Transfer{From: r.From, To: r.To, Message: m, ConnectOptions: announces})
 }
@@ -76,7 +71,6 @@ func (r SizedRoute) Deliver(level, payload string, announces ...probe.Option) *p
 // DeliverUntilLater is Deliver up to where the message or a later one has come. That a server ends the
 // connection instead is the matter of other checks.
 func (r SizedRoute) DeliverUntilLater(level, payload string, announces ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	sub := r.Deliver(level, payload, announces...)
 	r.To.Connect("end").Publish(wire.Publish{Topic: r.Topic + level, QoS: 1, Payload: SmallPayload})
 	if a := sub.Arrival(); !a.Closed {
@@ -87,7 +81,6 @@ func (r SizedRoute) DeliverUntilLater(level, payload string, announces ...probe.
 
 // Size returns the size of the packet in which a payload comes.
 func (r SizedRoute) Size(level, payload string, announces ...probe.Option) int {
-	GinkgoHelper()
 	a := r.Deliver(level, payload, announces...).Arrival()
 	if got := Needed(a, r.Topic+level); got.Payload != payload {
 		probe.Inconclusive("the set-up needs the message %q, but got %s", payload, got)
@@ -98,7 +91,6 @@ func (r SizedRoute) Size(level, payload string, announces ...probe.Option) int {
 // WithPacketLimit returns a broker with a Maximum Packet Size in CONNACK that is soon
 // reached: the one under test, or a variant.
 func WithPacketLimit(b *probe.Broker) (*probe.Broker, int) {
-	GinkgoHelper()
 	for _, candidate := range []func() *probe.Broker{
 		func() *probe.Broker { return b },
 		func() *probe.Broker { return b.Variant("small-packets") },
@@ -124,7 +116,6 @@ func PublishOfSize(size int, v wire.Version, topic string) wire.Publish {
 // ExpectOversizedRejected asserts that a packet above the limit of the server ends the
 // connection and reaches nobody.
 func ExpectOversizedRejected(b *probe.Broker, key string, codes []byte, broken func(topic string, limit int) wire.Packet) {
-	GinkgoHelper()
 	small, limit := WithPacketLimit(b)
 	topic := b.Topic()
 	watch, sub, pub := small.Bystander(), small.Connect("sub").Subscribe(topic, 1), small.Connect("pub")

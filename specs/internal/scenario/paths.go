@@ -3,8 +3,6 @@ package scenario
 import (
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -31,7 +29,6 @@ func (p Path) MayLose(l QoSPair) bool {
 // Deliver brings a message on its way and returns the subscriber: the next
 // PUBLISH that it gets is the delivery.
 func (p Path) Deliver(j Transfer) *probe.Client {
-	GinkgoHelper()
 	if j.Message.QoS > 0 {
 		j.From.Require(probe.Feature("qos" + Digit(j.Message.QoS)))
 	}
@@ -41,7 +38,6 @@ func (p Path) Deliver(j Transfer) *probe.Client {
 // DeliverObserved is Deliver up to where an observer has got the message: for rules by which the
 // subscriber may get nothing, or not yet.
 func (p Path) DeliverObserved(j Transfer) *probe.Client {
-	GinkgoHelper()
 	observer := Observer(j.To, j.Message.Topic)
 	sub := p.Deliver(j)
 	if !p.Will {
@@ -58,13 +54,11 @@ func (p Path) DeliverObserved(j Transfer) *probe.Client {
 // Delivery is Deliver for a publisher and a subscriber of one version, and returns
 // the delivery: it is known by its topic, which no other message has.
 func (p Path) Delivery(b *probe.Broker, message wire.Publish) wire.Publish {
-	GinkgoHelper()
 	return p.DeliveryBetween(b, b, message)
 }
 
 // DeliveryBetween is Delivery for a publisher and a subscriber of any versions.
 func (p Path) DeliveryBetween(from, to *probe.Broker, message wire.Publish) wire.Publish {
-	GinkgoHelper()
 	sub := p.Deliver(Transfer{From: from, To: to, Message: message})
 	a := sub.WithinWhere(GlanceWait(to), OnTopic(message.Topic), wire.PUBLISH)
 	if !a.Came {
@@ -90,7 +84,6 @@ type Transfer struct {
 
 // subscribe connects the subscriber and subscribes.
 func (j Transfer) subscribe(filter string, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	s := j.Subscription
 	s.Filter, s.QoS = filter, j.Message.QoS
 	if j.RequestedQoS != nil {
@@ -108,7 +101,6 @@ func (j Transfer) subscribe(filter string, options ...probe.Option) *probe.Clien
 
 // publish connects the publisher and publishes the message.
 func (j Transfer) publish() {
-	GinkgoHelper()
 	pub := j.From.Connect("pub")
 	for range j.messages() {
 		pub.Publish(j.Message)
@@ -131,7 +123,6 @@ func (j Transfer) whileStored() {
 
 // queuedFor has the message published while the subscriber of a filter is away.
 func (j Transfer) queuedFor(filter string) *probe.Client {
-	GinkgoHelper()
 	id := j.To.ClientID()
 	j.subscribe(filter, probe.ID(id), probe.Persistent).Disconnect()
 	j.publish()
@@ -141,7 +132,6 @@ func (j Transfer) queuedFor(filter string) *probe.Client {
 
 // PublishAsWill has the message published as the will of a client.
 func (j Transfer) PublishAsWill() {
-	GinkgoHelper()
 	m := j.Message
 	for range j.messages() {
 		j.From.Connect("client", probe.WithWill(wire.Will{
@@ -186,14 +176,12 @@ func Paths(b *probe.Broker, but ...Path) []Path {
 }
 
 func deliverLive(j Transfer) *probe.Client {
-	GinkgoHelper()
 	sub := j.subscribe(j.Message.Topic, j.ConnectOptions...)
 	j.publish()
 	return sub
 }
 
 func deliverRetained(j Transfer) *probe.Client {
-	GinkgoHelper()
 	j.From.Require(probe.Retain)
 	j.To.Require(probe.Retain)
 	j.Message.Retain = true
@@ -203,12 +191,10 @@ func deliverRetained(j Transfer) *probe.Client {
 }
 
 func deliverQueued(j Transfer) *probe.Client {
-	GinkgoHelper()
 	return j.queuedFor(j.Message.Topic)
 }
 
 func deliverRetransmitted(j Transfer) *probe.Client {
-	GinkgoHelper()
 	id := j.To.ClientID()
 	sub := j.subscribe(j.Message.Topic, probe.ID(id), probe.Persistent)
 	j.publish()
@@ -222,14 +208,12 @@ func deliverRetransmitted(j Transfer) *probe.Client {
 }
 
 func deliverWill(j Transfer) *probe.Client {
-	GinkgoHelper()
 	sub := j.subscribe(j.Message.Topic, j.ConnectOptions...)
 	j.PublishAsWill()
 	return sub
 }
 
 func deliverRetainedWill(j Transfer) *probe.Client {
-	GinkgoHelper()
 	j.From.Require(probe.Retain)
 	j.Message.Retain = true
 	observer := Observer(j.From, j.Message.Topic)
@@ -241,7 +225,6 @@ func deliverRetainedWill(j Transfer) *probe.Client {
 }
 
 func deliverQueuedWill(j Transfer) *probe.Client {
-	GinkgoHelper()
 	id := j.To.ClientID()
 	j.subscribe(j.Message.Topic, probe.ID(id), probe.Persistent).Disconnect()
 	observer := Observer(j.From, j.Message.Topic)
@@ -252,7 +235,6 @@ func deliverQueuedWill(j Transfer) *probe.Client {
 }
 
 func deliverShared(j Transfer) *probe.Client {
-	GinkgoHelper()
 	j.To.Require(probe.Shared)
 	sub := j.subscribe(SharedFilter("g", j.Message.Topic), j.ConnectOptions...)
 	j.publish()
@@ -260,7 +242,6 @@ func deliverShared(j Transfer) *probe.Client {
 }
 
 func deliverQueuedShared(j Transfer) *probe.Client {
-	GinkgoHelper()
 	j.To.Require(probe.Shared)
 	return j.queuedFor(SharedFilter("g", j.Message.Topic))
 }
@@ -268,7 +249,6 @@ func deliverQueuedShared(j Transfer) *probe.Client {
 // InOtherVersion returns the broker spoken to in the other version; the spec is
 // unsupported where the broker does not offer that.
 func InOtherVersion(b *probe.Broker) *probe.Broker {
-	GinkgoHelper()
 	other := b.In(wire.V5)
 	if b.V5() {
 		other = b.In(wire.V311)

@@ -1,8 +1,6 @@
 package scenario
 
 import (
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -11,7 +9,6 @@ import (
 // first in a check that needs a Client Identifier, or publishes on a topic, that
 // is not the run's own; harm says what that would do to them.
 func RequireExclusive(b *probe.Broker, harm string) {
-	GinkgoHelper()
 	if b.Rules.Safe {
 		probe.SkipFor("left out by --safe: it %s; %s", harm, setup.Change("run it on a test broker without", "safe"))
 	}
@@ -22,7 +19,6 @@ func RequireExclusive(b *probe.Broker, harm string) {
 
 // Restarted skips the check if the restart that it needs has failed.
 func Restarted(err error) {
-	GinkgoHelper()
 	if err != nil {
 		probe.SkipFor("the broker was not restarted as the check needs it: %v; %s", err, setup.Change("check", "start", "stop"))
 	}

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -38,7 +36,6 @@ func (a ProblemCase) Answers(c *probe.Client) []wire.Received {
 // something failed and does not say why: a broker is free to send neither. The
 // spec ends as unsupported where there is no such answer.
 func (a ProblemCase) Explains(b *probe.Broker, room int, id wire.PropertyID) wire.Received {
-	GinkgoHelper()
 	answers := a.Answers(a.Provoke(b, room))
 	for _, good := range []func(wire.Received) bool{
 		func(r wire.Received) bool { return HasProperty(r, id) },
@@ -123,7 +120,6 @@ const usualReasonSize = 32
 // property there is the last one only: it comes, without the property, where
 // there is no room for that.
 func LimitsAround(full wire.Received, id wire.PropertyID, connack int, kind wire.Type) []int {
-	GinkgoHelper()
 	size, bare := len(full.Raw), len(full.Raw)
 	for _, p := range wire.PropertiesOf(full.Packet) {
 		if p.ID == wire.ReasonString || p.ID == wire.UserProperty {

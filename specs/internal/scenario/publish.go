@@ -3,7 +3,6 @@ package scenario
 import (
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -12,7 +11,6 @@ import (
 
 // ExpectHighestQoS judges the QoS of the copies that three subscriptions have brought.
 func ExpectHighestQoS(qos []byte, highest byte, will bool) {
-	GinkgoHelper()
 	Expect(qos).To(ContainElement(highest), "one copy is delivered at the highest QoS")
 	Expect(qos).To(HaveEach(BeNumerically("<=", highest)), "no copy is delivered above the granted QoS")
 	if !will { // how often a will is published is the matter of other checks
@@ -24,7 +22,6 @@ func ExpectHighestQoS(qos []byte, highest byte, will bool) {
 // sentinel. A will has to come at its QoS to a single subscription: else the fault is not
 // one of overlapping.
 func PublishOrWill(b *probe.Broker, m wire.Publish, will bool) *probe.Client {
-	GinkgoHelper()
 	pub := b.Connect("pub")
 	if !will {
 		pub.Publish(m)
@@ -41,7 +38,6 @@ func PublishOrWill(b *probe.Broker, m wire.Publish, will bool) *probe.Client {
 // QoSOfCopies returns the QoS of each copy that comes of a message, at least until one has
 // the highest.
 func QoSOfCopies(sub, pub *probe.Client, highest byte) []byte {
-	GinkgoHelper()
 	first := sub.Arrival()
 	if !first.Came {
 		probe.Inconclusive("no copy of the message arrived: %s", first.GomegaString())
@@ -64,7 +60,6 @@ func QoSOfCopies(sub, pub *probe.Client, highest byte) []byte {
 // subscribed to it, and two that publish. The topic is not the suite's own: others may
 // publish to it.
 func UnauthorizedPublisher(b *probe.Broker) (sub, pub, aside *probe.Client) {
-	GinkgoHelper()
 	guarded, denied := DeniedTopic(b)
 	return guarded.Connect("sub").Subscribe(denied, 1), guarded.Connect("pub"), guarded.Connect("aside")
 }
@@ -72,7 +67,6 @@ func UnauthorizedPublisher(b *probe.Broker) (sub, pub, aside *probe.Client) {
 // PublishDenied publishes what the user may not, and returns when the server has
 // dealt with it.
 func PublishDenied(b *probe.Broker, pub *probe.Client, qos byte) (a probe.Answer) {
-	GinkgoHelper()
 	pub.Send(wire.Publish{Topic: b.Users.DeniedPublish[0], QoS: qos, ID: 99, Payload: "denied"})
 	if qos == 0 {
 		pub.BeforePing() // or the close
@@ -91,7 +85,6 @@ func PublishDenied(b *probe.Broker, pub *probe.Client, qos byte) (a probe.Answer
 // client. A server that numbers its deliveries up to 65535 comes to it in
 // neither, unless it counts by Session.
 func AwaitIdentifierReuse(b *probe.Broker, pub, sub *probe.Client, earlier wire.Publish) wire.Publish {
-	GinkgoHelper()
 	const most = 20
 	for range most {
 		pub.Publish(wire.Publish{Topic: earlier.Topic, QoS: earlier.QoS, Payload: "in the same Session"})

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
 
@@ -14,7 +13,6 @@ import (
 
 // ExpectPropertyAtQoS asserts that a property comes with a message at a QoS.
 func ExpectPropertyAtQoS(b *probe.Broker, qos byte, sent wire.Property) {
-	GinkgoHelper()
 	m := Message(b, sent)
 	m.QoS = qos
 	want := propertyValues(wire.Properties{sent}, sent.ID)[0]
@@ -24,7 +22,6 @@ func ExpectPropertyAtQoS(b *probe.Broker, qos byte, sent wire.Property) {
 
 // ExpectProperty asserts that a delivery has a property once, and as it was sent.
 func ExpectProperty(got wire.Publish, sent wire.Property) {
-	GinkgoHelper()
 	want := propertyValues(wire.Properties{sent}, sent.ID)
 	Expect(got).To(withValues(sent.ID, func(got []string) bool { return slices.Equal(got, want) }),
 		"the server forwards %s %q unaltered", sent.ID, want[0])
@@ -96,7 +93,6 @@ var UnsortedUserProperties = wire.Properties{
 // PropertiesLostOn sends a message with every property along a path and returns the
 // delivery with the names of the properties that it lacks or has altered.
 func PropertiesLostOn(b *probe.Broker, p Path) (delivery wire.Publish, lost []string) {
-	GinkgoHelper()
 	sent := slices.Concat(UnsortedUserProperties, wire.Properties{{ID: wire.MessageExpiryInterval, Int: 3600}})
 	for _, u := range ForwardedProperties {
 		sent = append(sent, u.Sent)

@@ -3,8 +3,6 @@ package scenario
 import (
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -41,7 +39,6 @@ func Refusals(b *probe.Broker) []Refusal {
 // Refused waits for the answers to CONNECT packets, and returns the indexes of the clients that
 // the broker has refused. Other checks judge those that it accepts.
 func Refused(b *probe.Broker, clients []*probe.Client) (refused []int) {
-	GinkgoHelper()
 	until := time.Now().Add(b.Timeout + b.Seconds(refusalSeconds))
 	for i, c := range clients {
 		if a := c.Within(time.Until(until), wire.CONNACK); a.Closed || a.Came && !IsSuccess(a) {

@@ -3,7 +3,6 @@ package scenario
 import (
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -14,7 +13,6 @@ import (
 // new connection, ends it: in MQTT 3.1.1 with no CONNACK at all
 // [v311/MQTT-3.1.4-1], in MQTT 5.0 after one that refuses or none.
 func ExpectMalformedConnectRejected(b *probe.Broker, key, why string, raw []byte) {
-	GinkgoHelper()
 	ack := ExpectConnectRejected(b, key, why, raw)
 	if !b.V5() {
 		probe.Reaction("v311/MQTT-3.1.4-1").Expect(ack).NotTo(probe.BeA(wire.CONNACK), "the server closes the connection without a CONNACK after "+why)
@@ -24,7 +22,6 @@ func ExpectMalformedConnectRejected(b *probe.Broker, key, why string, raw []byte
 // ExpectConnectRejected asserts that a CONNECT is not accepted, in whatever form, and
 // returns the answer.
 func ExpectConnectRejected(b *probe.Broker, key, why string, raw []byte) probe.Answer {
-	GinkgoHelper()
 	c := b.Open("client")
 	c.SendBytes(raw)
 	ack := c.Answer(wire.CONNACK)
@@ -40,19 +37,16 @@ func ExpectConnectRejected(b *probe.Broker, key, why string, raw []byte) probe.A
 // to a topic, and asserts that the broken one ends the connection and reaches
 // nobody.
 func ExpectPublishRejected(b *probe.Broker, key, why string, broken func(topic string) []byte) {
-	GinkgoHelper()
 	expectMessageRejected(b, key, why, broken, false)
 }
 
 // ExpectTopicRejected is ExpectPublishRejected for a topic that is a legal string and no legal topic: in
 // MQTT 5.0 an acknowledgement with the code of an error says so as well.
 func ExpectTopicRejected(b *probe.Broker, key, why string, broken func(topic string) []byte) {
-	GinkgoHelper()
 	expectMessageRejected(b, key, why, broken, b.V5())
 }
 
 func expectMessageRejected(b *probe.Broker, key, why string, broken func(topic string) []byte, orInWords bool) {
-	GinkgoHelper()
 	topic := b.Topic()
 	sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 	pub, watch := b.Connect("pub"), b.Bystander()
@@ -76,7 +70,6 @@ func expectMessageRejected(b *probe.Broker, key, why string, broken func(topic s
 // connection and that nothing is granted; a SUBACK of nothing but failures
 // ahead of the close is let pass.
 func ExpectSubscribeRejected(b *probe.Broker, key, why string, broken []byte) {
-	GinkgoHelper()
 	watch := b.Bystander()
 	c := b.Connect("client").Subscribe(b.Topic("valid"), 1)
 
@@ -100,7 +93,6 @@ func ExpectSubscribeRejected(b *probe.Broker, key, why string, broken []byte) {
 // client, on which a PINGREQ was answered before, and leave a bystander
 // unharmed; what binds the server grades it.
 func ExpectPacketRejected(b *probe.Broker, key, why string, broken []byte) {
-	GinkgoHelper()
 	watch := b.Bystander()
 	c := b.Connect("client")
 	c.Ping()
@@ -114,7 +106,6 @@ func ExpectPacketRejected(b *probe.Broker, key, why string, broken []byte) {
 // ExpectNotAccepted asserts that a broken CONNECT is refused or not answered, and
 // ends the connection.
 func ExpectNotAccepted(b *probe.Broker, judge Gomega, why string, p wire.Connect) {
-	GinkgoHelper()
 	c := b.Open("client")
 	c.Send(p)
 	judge.Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), why+": the server sends no successful CONNACK")
@@ -124,7 +115,6 @@ func ExpectNotAccepted(b *probe.Broker, judge Gomega, why string, p wire.Connect
 // ExpectWillPropertiesRejected asserts that a CONNECT with broken Will Properties is not
 // accepted, where one with proper ones is.
 func ExpectWillPropertiesRejected(b *probe.Broker, judge Gomega, why string, proper, broken wire.Properties) {
-	GinkgoHelper()
 	w := wire.Will{Topic: b.Topic("will"), Payload: []byte("gone"), Properties: proper}
 	b.Connect("twin", probe.WithWill(w)).Disconnect()
 	w.Properties = broken
@@ -134,7 +124,6 @@ func ExpectWillPropertiesRejected(b *probe.Broker, judge Gomega, why string, pro
 // ExpectFilterRefused asserts on the answer to a SUBSCRIBE whose filter violates the statement
 // with this key. A server that neither answers nor closes has not granted it.
 func ExpectFilterRefused(b *probe.Broker, c *probe.Client, a probe.Answer, key, why string) {
-	GinkgoHelper()
 	if a.Came {
 		probe.Reaction(key).Expect(a).To(probe.BePacket(HaveField("Codes", HaveEach(BeNumerically(">=", 0x80)))), why)
 		return

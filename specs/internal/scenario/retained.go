@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -15,14 +14,12 @@ import (
 
 // PublishRetained publishes a message with RETAIN 1.
 func PublishRetained(c *probe.Client, topic string, qos byte, payload string) {
-	GinkgoHelper()
 	c.Publish(Retained(topic, qos, payload))
 }
 
 // RetainedOn returns what a new client gets that subscribes to each topic at QoS 1,
 // and waits for so many distinct messages. It uses no wildcard: few checks are about that.
 func RetainedOn(b *probe.Broker, messages int, topics ...string) []wire.Publish {
-	GinkgoHelper()
 	var subscriptions []wire.Subscription
 	for _, topic := range topics {
 		subscriptions = append(subscriptions, wire.Subscription{Filter: topic, QoS: 1})
@@ -32,7 +29,6 @@ func RetainedOn(b *probe.Broker, messages int, topics ...string) []wire.Publish 
 
 // RetainedFor is RetainedOn for any subscriptions, one of which matches sentinelTopic.
 func RetainedFor(b *probe.Broker, messages int, sentinelTopic string, subscriptions ...wire.Subscription) []wire.Publish {
-	GinkgoHelper()
 	c := b.Connect("later")
 	c.SubscribeWith(wire.Subscribe{Subscriptions: subscriptions})
 	c.Ping() // the sentinel has another publisher: it could overtake
@@ -42,7 +38,6 @@ func RetainedFor(b *probe.Broker, messages int, sentinelTopic string, subscripti
 // RetainControl retains an ordinary message beside those under test, and returns its
 // topic for RetainedBeside.
 func RetainControl(b *probe.Broker, pub *probe.Client) (control string) {
-	GinkgoHelper()
 	control = b.Topic("control")
 	Barrier(b, pub, Retained(control, 1, control))
 	return control
@@ -52,7 +47,6 @@ func RetainControl(b *probe.Broker, pub *probe.Client) (control string) {
 // inconclusive unless the same client gets the control message, which is left out of
 // the result. That client may have reached another node than the publisher did.
 func RetainedBeside(b *probe.Broker, control string, messages int, topics ...string) []wire.Publish {
-	GinkgoHelper()
 	got := RetainedOn(b, messages+1, append(slices.Clone(topics), control)...)
 	isControl := func(p wire.Publish) bool { return p.Topic == control }
 	if !slices.ContainsFunc(got, isControl) {
@@ -64,7 +58,6 @@ func RetainedBeside(b *probe.Broker, control string, messages int, topics ...str
 // RetainMany is StoreRetained for n topics below one, in few round trips. It returns
 // the topics. A broker may limit its store: the check is then unsupported.
 func RetainMany(b *probe.Broker, below string, n int) []string {
-	GinkgoHelper()
 	topics, pub := FiltersBelow(below, n), b.Connect("pub")
 	first, last := Retained(topics[0], 1, topics[0]), Retained(topics[n-1], 1, topics[n-1])
 	observer := Observer(b, last.Topic)
@@ -97,7 +90,6 @@ func RetainMany(b *probe.Broker, below string, n int) []string {
 // until n different ones have come or there is a pause. If none comes, the check is
 // inconclusive: other checks judge whether such a filter finds retained messages.
 func CollectRetained(b *probe.Broker, c *probe.Client, n int) (got []wire.Publish) {
-	GinkgoHelper()
 	for seen := map[string]bool{}; len(seen) < n && len(got) < maxCollected; {
 		p, ok := c.Within(OptionalWait(b), wire.PUBLISH).Packet.(wire.Publish)
 		if !ok {
@@ -114,14 +106,12 @@ func CollectRetained(b *probe.Broker, c *probe.Client, n int) (got []wire.Publis
 
 // ExpectNotRetained asserts that nothing is retained on a topic, or soon will be.
 func ExpectNotRetained(b *probe.Broker, pub *probe.Client, topic string) {
-	GinkgoHelper()
 	Expect(RetainedAfterDelete(b, pub, topic)).To(BeEmpty(), "the server deletes the retained message, so that a new subscription gets none")
 }
 
 // RetainedAfterDelete returns what a new subscription gets on a topic when the server has had time to
 // delete what was retained there.
 func RetainedAfterDelete(b *probe.Broker, pub *probe.Client, topic string) []wire.Publish {
-	GinkgoHelper()
 	left := func() []wire.Publish { return RetainedOn(b, 0, topic) }
 	Poll(b, func(wait time.Duration) bool {
 		deleted := len(left()) == 0
@@ -136,7 +126,6 @@ func RetainedAfterDelete(b *probe.Broker, pub *probe.Client, topic string) []wir
 // RequireWillOnce ends the spec where a subscriber sees that a will is published once more: it is
 // then retained, and lives, anew.
 func RequireWillOnce(observer *probe.Client, payload string) {
-	GinkgoHelper()
 	if slices.ContainsFunc(AfterPing(observer), func(p wire.Publish) bool { return p.Payload == payload && !p.Retain }) {
 		probe.Inconclusive("the set-up needs a will that is published once, but %q arrived again", payload)
 	}
@@ -145,7 +134,6 @@ func RequireWillOnce(observer *probe.Client, payload string) {
 // RequireWillRetain ends the check unless a will that has been published is retained, or
 // not, as its Will Retain says: only then was it published with that RETAIN flag.
 func RequireWillRetain(b *probe.Broker, will wire.Publish) {
-	GinkgoHelper()
 	if stored := len(RetainedOn(b, Either(will.Retain, 1, 0), will.Topic)) > 0; stored != will.Retain {
 		probe.Inconclusive("the set-up needs a will that is published as its Will Retain says, but it is %s", Either(stored, "retained with Will Retain 0", "not retained with Will Retain 1"))
 	}
@@ -153,7 +141,6 @@ func RequireWillRetain(b *probe.Broker, will wire.Publish) {
 
 // WithRetain returns a broker that has retained messages.
 func WithRetain(b *probe.Broker) *probe.Broker {
-	GinkgoHelper()
 	b.Require(probe.Retain)
 	return b
 }
@@ -162,7 +149,6 @@ func WithRetain(b *probe.Broker) *probe.Broker {
 // on the topics, in any order, and returns the payloads of all that came by then. Each
 // is acknowledged as it comes: a server may keep to one open delivery.
 func ExpectRetained(c *probe.Client, key, why string, topics ...string) []string {
-	GinkgoHelper()
 	got := Payloads(Collect(c, Including(topics)))
 	probe.For(key).Expect(got).To(ContainElements(topics), "the server sends the retained messages: %s", why)
 	return got
@@ -172,7 +158,6 @@ func ExpectRetained(c *probe.Client, key, why string, topics ...string) []string
 // about its options: it is inconclusive if a plain SUBSCRIBE of the same client does not
 // get the missing message either.
 func ExpectRetainedByOption(c *probe.Client, key, why string, topics ...string) []string {
-	GinkgoHelper()
 	got := Payloads(Collect(c, Including(topics)))
 	if i := slices.IndexFunc(topics, func(topic string) bool { return !slices.Contains(got, topic) }); i >= 0 {
 		AwaitPayload(c.Subscribe(topics[i], 1), topics[i])
@@ -186,13 +171,11 @@ func ExpectRetainedByOption(c *probe.Client, key, why string, topics ...string) 
 // what is retained to what is published. What is sent again, with DUP 1, is the
 // matter of other checks.
 func ExpectNoRetained(c, pub *probe.Client, topic, why string) {
-	GinkgoHelper()
 	Expect(RetainedCopies(c, pub, topic)).To(BeEmpty(), "the server sends no retained message: %s", why)
 }
 
 // RetainedCopies returns what ExpectNoRetained looks for.
 func RetainedCopies(c, pub *probe.Client, topic string) []wire.Publish {
-	GinkgoHelper()
 	got := append(Collect(c, After(pub, topic, 1)), AfterPing(c)...)
 	return slices.DeleteFunc(got, func(p wire.Publish) bool { return p.Payload != topic || p.Dup })
 }
@@ -210,7 +193,6 @@ var FilterForms = []struct {
 // SubscribedToRetained returns a client that has subscribed by a filter for a topic, and got the
 // message that is retained there.
 func SubscribedToRetained(b *probe.Broker, matching func(topic string) string) (c *probe.Client, topic, filter string) {
-	GinkgoHelper()
 	topic = b.Topic("one")
 	filter = matching(topic)
 	StoreRetained(b, topic)
@@ -222,7 +204,6 @@ func SubscribedToRetained(b *probe.Broker, matching func(topic string) string) (
 // SubscribeAndUnsubscribe subscribes to a topic with a retained message, unsubscribes in the same write,
 // and returns how many messages come.
 func SubscribeAndUnsubscribe(b *probe.Broker) int {
-	GinkgoHelper()
 	topic := b.Topic()
 	StoreRetained(b, topic)
 	c := b.Connect("client")
@@ -235,7 +216,6 @@ func SubscribeAndUnsubscribe(b *probe.Broker) int {
 // ResumedAfterRetained returns a client that is back, and the topic of a retained message that
 // it got when it subscribed.
 func ResumedAfterRetained(b *probe.Broker) (*probe.Client, string) {
-	GinkgoHelper()
 	topic := b.Topic()
 	StoreRetained(b, topic)
 	c, resume := Offline(b, topic, 1)
@@ -256,7 +236,6 @@ func RetainChoice(flags []string) string {
 // that matches two of its filters, one of them with Retain As Published: that without a
 // wildcard, which is subscribed to first, or the other.
 func OverlapRetainFlags(b *probe.Broker, which int) []string {
-	GinkgoHelper()
 	topic, pub, c := b.Topic(), b.Connect("pub"), b.Connect("client")
 	for i, filter := range []string{topic + "/a", topic + "/#"} {
 		// Retain Handling 2: a server that looks up what is retained behind SUBACK would find the message.
@@ -284,7 +263,6 @@ const manyForeignMessages = 100
 // AmongForeign returns the answer that a subscriber of # at QoS 0 has got, and ends the spec
 // where a message may be missing for all the others that came.
 func AmongForeign(b *probe.Broker, c *probe.Client, a probe.Answer) probe.Answer {
-	GinkgoHelper()
 	isControl := func(r wire.Received) bool { // the run's own round trips
 		return strings.HasPrefix(r.Topic, b.TopicRoot()) && HasPayload("control")(r)
 	}
@@ -297,7 +275,6 @@ func AmongForeign(b *probe.Broker, c *probe.Client, a probe.Answer) probe.Answer
 // RetainAsWill leaves a message as a will with Will Retain 1, and returns it as an
 // onlooker has got it: a will lives from its publication, which may be late.
 func RetainAsWill(b *probe.Broker, m wire.Publish) wire.Publish {
-	GinkgoHelper()
 	m.QoS, m.Retain = 1, true
 	observer := Observer(b, m.Topic)
 	Transfer{From: b, Message: m}.PublishAsWill()
@@ -308,7 +285,6 @@ func RetainAsWill(b *probe.Broker, m wire.Publish) wire.Publish {
 // was there. A server that looks retained messages up behind SUBACK may have found it
 // there, too, and sends it twice: with RETAIN 1, and with RETAIN 0.
 func LiveDelivery(c *probe.Client, topic string) probe.Answer {
-	GinkgoHelper()
 	first := c.AnswerWhere(OnTopic(topic), wire.PUBLISH)
 	if p, ok := first.Packet.(wire.Publish); ok && p.Retain {
 		c.Acknowledge(p)

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -28,7 +27,6 @@ func ExpiryInForce(ack wire.Connack, asked uint32) uint32 {
 // RequireSessionEnded ends the spec where a Session for which the client asks no time outlives
 // its connection: a server may have it so, and says so in CONNACK.
 func RequireSessionEnded(ack wire.Connack) {
-	GinkgoHelper()
 	if ExpiryInForce(ack, 0) > 0 {
 		probe.Unsupported("the server keeps the Session without being asked to, and says so in CONNACK")
 	}
@@ -44,14 +42,12 @@ const (
 // LongSession connects a client whose Session is to outlive its connection by the
 // long interval, and subscribes it.
 func LongSession(b *probe.Broker, id, topic string, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	return StoredSession(b, LongExpiry, id, topic, options...)
 }
 
 // StoredSession connects a client with a Session Expiry Interval and subscribes it. A
 // server may choose another interval: the premise is lost then.
 func StoredSession(b *probe.Broker, seconds uint32, id, topic string, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	c, ack := ConnectWithConnack(b, "first", append([]probe.Option{probe.ID(id), WithSessionExpiry(seconds)}, options...)...)
 	if got := ExpiryInForce(ack, seconds); got != seconds && min(got, seconds) < LongExpiryMinimum {
 		probe.Unsupported("the server replaces the Session Expiry Interval %d by %d in CONNACK", seconds, got)
@@ -62,13 +58,11 @@ func StoredSession(b *probe.Broker, seconds uint32, id, topic string, options ..
 // ExpectSessionKept asserts that a Session is still there: its subscription delivers to the
 // connection that resumes it.
 func ExpectSessionKept(b *probe.Broker, judge Gomega, id, topic, why string) {
-	GinkgoHelper()
 	judge.Expect(deliveryAfterResume(b, id, topic)).To(probe.BeA(wire.PUBLISH), why)
 }
 
 // deliveryAfterResume resumes a Session and waits for a new message for its subscription.
 func deliveryAfterResume(b *probe.Broker, id, topic string) probe.Answer {
-	GinkgoHelper()
 	again, _ := ConnectWithConnack(b, "again", probe.ID(id), ResumeOption)
 	b.Connect("later").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
 	return again.AnswerWhere(HasPayload("later"), wire.PUBLISH)
@@ -77,14 +71,12 @@ func deliveryAfterResume(b *probe.Broker, id, topic string) probe.Answer {
 // ExpectDroppedSessionKept is ExpectSessionKept for a check in which the connection was
 // dropped, but which is about something else.
 func ExpectDroppedSessionKept(b *probe.Broker, key, id, topic, why string) {
-	GinkgoHelper()
 	ExpectDeliveryAfterDrop(b, key, deliveryAfterResume(b, id, topic), why)
 }
 
 // ExpectDeliveryAfterDrop asserts that a message came for a Session whose earlier connection
 // was dropped. The check is blocked if an ordinary Session does not survive that either.
 func ExpectDeliveryAfterDrop(b *probe.Broker, key string, a probe.Answer, why string) {
-	GinkgoHelper()
 	if !a.Came {
 		id, topic := b.ClientID(), b.Topic("control")
 		DropNoticed(b, LongSession(b, id, topic, ResumeOption))
@@ -98,7 +90,6 @@ func ExpectDeliveryAfterDrop(b *probe.Broker, key string, a probe.Answer, why st
 // ExpectSessionEnded asserts that nothing is left of a Session: neither the subscription
 // nor what came for it meanwhile.
 func ExpectSessionEnded(b *probe.Broker, judge Gomega, id, topic, why string) {
-	GinkgoHelper()
 	Settle(b)
 	again, _ := ConnectWithConnack(b, "again", probe.ID(id), ResumeOption)
 	ExpectSessionEmpty(b, judge, again, topic, why)
@@ -106,7 +97,6 @@ func ExpectSessionEnded(b *probe.Broker, judge Gomega, id, topic, why string) {
 
 // ExpectSessionEmpty is ExpectSessionEnded for a client that has come back.
 func ExpectSessionEmpty(b *probe.Broker, judge Gomega, again *probe.Client, topic, why string) {
-	GinkgoHelper()
 	pub := b.Connect("later")
 	end := pub.SentinelAside(again) // by then all nodes know of the new Session
 	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
@@ -124,7 +114,6 @@ func DropNoticed(b *probe.Broker, c *probe.Client) bool {
 
 // MustDrop is DropNoticed where a server that does not notice cannot be judged.
 func MustDrop(b *probe.Broker, c *probe.Client) {
-	GinkgoHelper()
 	if !DropNoticed(b, c) {
 		probe.Inconclusive("the server does not detect that the connection was dropped")
 	}
@@ -134,11 +123,9 @@ func MustDrop(b *probe.Broker, c *probe.Client) {
 // returns ends the spec as inconclusive when the broker has not kept that one:
 // then the end of another proves nothing.
 func LongControlSession(b *probe.Broker) func() {
-	GinkgoHelper()
 	id := b.ClientID()
 	StoredSession(b, 3600, id, b.Topic(), ResumeOption).Drop()
 	return func() {
-		GinkgoHelper()
 		if _, ack := ConnectWithConnack(b, "twin", probe.ID(id), ResumeOption); !ack.SessionPresent() && !resumesUnannounced(b) {
 			probe.Inconclusive("the broker keeps no Session, not even one with an interval of an hour")
 		}
@@ -150,7 +137,6 @@ type ShortSession struct{ ID, Topic string }
 
 // ShortSessions returns three brief Sessions, each of which make is to store and end.
 func ShortSessions(b *probe.Broker, make func(s ShortSession)) (sessions [3]ShortSession) {
-	GinkgoHelper()
 	for i := range sessions {
 		sessions[i] = ShortSession{b.ClientID(), b.Topic()}
 		make(sessions[i])
@@ -160,7 +146,6 @@ func ShortSessions(b *probe.Broker, make func(s ShortSession)) (sessions [3]Shor
 
 // ExpiringSession stores a brief Session whose client has gone.
 func ExpiringSession(b *probe.Broker) ShortSession {
-	GinkgoHelper()
 	s := ShortSession{b.ClientID(), b.Topic()}
 	DropNoticed(b, StoredSession(b, 1, s.ID, s.Topic, ResumeOption))
 	b.Connect("pub").Publish(wire.Publish{Topic: s.Topic, QoS: 1, Payload: "meanwhile"})
@@ -171,7 +156,6 @@ func ExpiringSession(b *probe.Broker) ShortSession {
 // then for what has expired: one that still has the first Session is given more
 // time for the next, and a warning.
 func ExpectSessionsExpire(b *probe.Broker, key string, sessions [3]ShortSession) {
-	GinkgoHelper()
 	for i, more := range []float64{lateSeconds, veryLateSeconds - lateSeconds, 0} {
 		again, ack := ConnectWithConnack(b, "again", probe.ID(sessions[i].ID), ResumeOption)
 		if ack.SessionPresent() && more > 0 {
@@ -194,7 +178,6 @@ func ExpectSessionsExpire(b *probe.Broker, key string, sessions [3]ShortSession)
 // ConnectWithConnack returns the Session Present flag of the CONNACK that a new
 // connection gets, together with the client.
 func ConnectWithConnack(b *probe.Broker, name string, options ...probe.Option) (*probe.Client, wire.Connack) {
-	GinkgoHelper()
 	c := b.Open(name)
 	c.Send(b.ConnectPacket(options...))
 	ack := c.Connack()
@@ -208,22 +191,18 @@ func ConnectWithConnack(b *probe.Broker, name string, options ...probe.Option) (
 // other. The function that it returns ends the spec as inconclusive when the broker
 // has not kept it: then nothing is shown by another that is gone.
 func ControlSession(b *probe.Broker) func() {
-	GinkgoHelper()
 	id := b.ClientID()
 	b.Connect("stored", probe.ID(id), probe.Persistent).Subscribe(b.Topic("twin"), 1).Disconnect()
 	return func() {
-		GinkgoHelper()
 		Resume(b, "stored control", id)
 	}
 }
 
 // Offline opens a persistent subscription at a QoS and returns how to resume it.
 func Offline(b *probe.Broker, topic string, qos byte) (sub *probe.Client, resume func(name string) *probe.Client) {
-	GinkgoHelper()
 	id := b.ClientID()
 	sub = b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
 	return sub, func(name string) *probe.Client {
-		GinkgoHelper()
 		return Resume(b, name, id)
 	}
 }
@@ -231,14 +210,12 @@ func Offline(b *probe.Broker, topic string, qos byte) (sub *probe.Client, resume
 // Resumable connects a client whose Session is stored, and gives it a subscription:
 // some servers forget a Session that has none, which is the matter of other checks.
 func Resumable(b *probe.Broker, name, id string, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	return b.Connect(name, append(options, probe.ID(id), probe.Persistent)...).Subscribe(b.Topic(), 0)
 }
 
 // Resume connects again under a Client Identifier whose Session is stored. A
 // Session that is not there is the matter of other checks.
 func Resume(b *probe.Broker, name, id string, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	c, ack := ConnectWithConnack(b, name, append(options, probe.ID(id), probe.Persistent)...)
 	if !ack.SessionPresent() && !resumesUnannounced(b) {
 		probe.Inconclusive("%s: the set-up needs a Session that is resumed, but Session Present is 0", name)
@@ -250,7 +227,6 @@ func Resume(b *probe.Broker, name, id string, options ...probe.Option) *probe.Cl
 // that it does resume. The flag then says nothing, and checks that need only the Session
 // go on.
 func resumesUnannounced(b *probe.Broker) bool {
-	GinkgoHelper()
 	b.Require(probe.Sessions)
 	id, topic := b.ClientID(), b.Topic("control")
 	b.Connect("control", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect() // some keep no subscription at QoS 0
@@ -267,7 +243,6 @@ func resumesUnannounced(b *probe.Broker) bool {
 // was resumed. It is for checks about what a Session keeps. A broker that retransmits not
 // even the plainest delivery in time may keep it all the same, so the check is blocked then.
 func AwaitRetransmission(b *probe.Broker, c *probe.Client, kinds ...wire.Type) probe.Answer {
-	GinkgoHelper()
 	a := c.Answer(kinds...)
 	if a.Came || a.Closed {
 		return a
@@ -286,7 +261,6 @@ func AwaitRetransmission(b *probe.Broker, c *probe.Client, kinds ...wire.Type) p
 // DropBeforePubrel publishes at QoS 2 in a Session that is stored, and drops the
 // connection before PUBREL.
 func DropBeforePubrel(b *probe.Broker, id string, p wire.Publish) {
-	GinkgoHelper()
 	c := Resumable(b, "first", id)
 	c.Send(p)
 	a := c.Answer(wire.PUBREC)
@@ -303,7 +277,6 @@ func DropBeforePubrel(b *probe.Broker, id string, p wire.Publish) {
 // that had none in its CONNECT. It returns the client, who watches its will,
 // its Client Identifier and the topic it is subscribed to.
 func RaiseExpiry(b *probe.Broker) (c, sub *probe.Client, id, topic string) {
-	GinkgoHelper()
 	id, topic = b.ClientID(), b.Topic()
 	sub = b.Connect("sub").Subscribe(topic+"/will", 1)
 	c, ack := ConnectWithConnack(b, "client", probe.ID(id), ResumeOption, probe.WithWill(wire.Will{Topic: topic + "/will", QoS: 1, Payload: []byte("gone")}))
@@ -316,7 +289,6 @@ func RaiseExpiry(b *probe.Broker) (c, sub *probe.Client, id, topic string) {
 // RequireSessionOver makes sure that the Session of a client has ended, which is the matter
 // of other checks, and returns the client with a new one.
 func RequireSessionOver(b *probe.Broker, gone *probe.Client) *probe.Client {
-	GinkgoHelper()
 	Settle(b)
 	back, ack := ConnectWithConnack(b, "back", probe.ID(gone.ID()), ResumeOption)
 	if ack.SessionPresent() {

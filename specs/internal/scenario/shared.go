@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
 
@@ -46,7 +45,6 @@ func (s Distribution) Total() (n int) {
 // RequireSome returns what the members got, and ends the spec where that is nothing:
 // then there is nothing to judge.
 func (s Distribution) RequireSome() Distribution {
-	GinkgoHelper()
 	if s.Total() == 0 {
 		probe.Inconclusive("no message is delivered to any member of the group")
 	}
@@ -99,7 +97,6 @@ func (s Distribution) Duplicates() []string {
 
 // ExpectOnceEach asserts that each of the messages 1 to n came to exactly one member.
 func (s Distribution) ExpectOnceEach(judge Gomega, n int, why string) {
-	GinkgoHelper()
 	judge.Expect(s.Duplicates()).To(BeEmpty(), "%s: no message is delivered twice or to two members", why)
 	judge.Expect(s.All()).To(ContainNumbers(n), "%s: no message is lost", why)
 }
@@ -107,7 +104,6 @@ func (s Distribution) ExpectOnceEach(judge Gomega, n int, why string) {
 // Distribute publishes n messages, each acknowledged before the next, and
 // returns what the members of a group get of them.
 func Distribute(b *probe.Broker, topic string, n int, qos byte, members ...*probe.Client) Distribution {
-	GinkgoHelper()
 	return DistributeCopies(b, topic, n, qos, 1, members...)
 }
 
@@ -116,7 +112,6 @@ const fewMessages = 6
 
 // DistributeCopies is Distribute for messages of which several copies come.
 func DistributeCopies(b *probe.Broker, topic string, n int, qos byte, copies int, members ...*probe.Client) Distribution {
-	GinkgoHelper()
 	pub := b.Connect("pub")
 	for i := range n {
 		if i >= fewMessages {
@@ -134,14 +129,12 @@ func DistributeCopies(b *probe.Broker, topic string, n int, qos byte, copies int
 
 // ExpectNobodyGets asserts that no message published to a topic comes to the clients.
 func ExpectNobodyGets(b *probe.Broker, topic, why string, clients ...*probe.Client) {
-	GinkgoHelper()
 	Expect(DistributeCopies(b, topic, 3, 1, 0, clients...).All()).To(BeEmpty(), why)
 }
 
 // ReceivedByOne waits until one of two members has a message, and returns the client
 // that has it, the other one and the message, which is open.
 func ReceivedByOne(b *probe.Broker, one, two *probe.Client) (taker, other *probe.Client, p wire.Publish) {
-	GinkgoHelper()
 	const turns = 50
 	for range turns {
 		if i, p, ok := nextOf(b, turns, one, two); ok {
@@ -167,14 +160,12 @@ func SharedFilter(name, filter string) string {
 
 // Member connects a client that is a member of a group at QoS 1.
 func Member(b *probe.Broker, name, filter string, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	return b.Connect(name, options...).Subscribe(filter, 1)
 }
 
 // RequireForwarding ends the spec where nothing came, and nothing comes to a plain filter either:
 // a user may have no topics but those of the suite.
 func RequireForwarding(b *probe.Broker, topic string, got []string) {
-	GinkgoHelper()
 	if len(got) == 0 && !RoundTrips(b, topic) {
 		probe.Unsupported("the broker forwards no message outside %s", b.TopicRoot())
 	}
@@ -188,7 +179,6 @@ func MayPublish(b *probe.Broker, topic string) bool {
 // PublishAnywhere publishes a message at QoS 1 whose payload is its topic. A
 // topic with $ may be refused in any way: for that there is a client by itself.
 func PublishAnywhere(b *probe.Broker, pub *probe.Client, topic string) {
-	GinkgoHelper()
 	message := wire.Publish{Topic: topic, QoS: 1, Payload: topic}
 	if topic[0] != '$' {
 		pub.Publish(message)
@@ -205,7 +195,6 @@ func PublishAnywhere(b *probe.Broker, pub *probe.Client, topic string) {
 // BegunByOne lets two members at QoS 2 take one message, up to PUBREC where that is
 // wanted, and returns the one that has it and the other.
 func BegunByOne(b *probe.Broker, one, two *probe.Client, topic string, pubrec bool) (taker, other *probe.Client, p wire.Publish) {
-	GinkgoHelper()
 	b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "begun"})
 	taker, other, p = ReceivedByOne(b, one, two)
 	if p.QoS != 2 {
@@ -221,7 +210,6 @@ func BegunByOne(b *probe.Broker, one, two *probe.Client, topic string, pubrec bo
 
 // RequireSingleReceiver ends the spec where the other member has the message as well.
 func RequireSingleReceiver(b *probe.Broker, other *probe.Client) {
-	GinkgoHelper()
 	if len(Collect(other, Aside(b.Connect("pub")))) > 0 {
 		probe.Inconclusive("the set-up needs a message at one member, but both have it")
 	}
@@ -234,7 +222,6 @@ func FilterFor(filter, topic string) string { return strings.ReplaceAll(filter, 
 // connection, where its legal twin is granted, and that others are unharmed, also by a
 // message that is published then.
 func ExpectNotGranted(b *probe.Broker, key, filter, why, twin, topic string) {
-	GinkgoHelper()
 	c, watch := b.Connect("client").Subscribe(twin, 1), b.Bystander()
 	c.Send(SubscribePacket(c, filter, 1))
 	a := c.Answer(wire.SUBACK)
@@ -252,7 +239,6 @@ var meansShared = Observed{"shared", "a shared subscription to the filter after 
 // that is meant by it, if anything is, and to its own text, and tells in words
 // what it means to the broker.
 func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
-	GinkgoHelper()
 	pair := []*probe.Client{b.Connect("one"), b.Connect("two")}
 	for _, c := range pair {
 		said, granted := RequestOutcome(c, SubscribePacket(c, filter, 1))
@@ -291,7 +277,6 @@ func FilterMeaning(b *probe.Broker, filter, inner string) Observed {
 // RequireShared311 ends the spec where the broker does not group clients of MQTT 3.1.1
 // by $share.
 func RequireShared311(b *probe.Broker) {
-	GinkgoHelper()
 	topic := b.Topic()
 	if means := FilterMeaning(b, SharedFilter("first", topic), topic); means != meansShared {
 		probe.Unsupported("$share in MQTT 3.1.1 is %s", means)
@@ -335,7 +320,6 @@ func RetainedForGroup(b *probe.Broker) Observed {
 // RequireOneCopyPerGroup blocks the check where a group by itself gives a message to
 // more than one member.
 func RequireOneCopyPerGroup(b *probe.Broker) {
-	GinkgoHelper()
 	topic := b.Topic("control")
 	filter := SharedFilter("c", topic)
 	if got := Distribute(b, topic, 1, 1, Member(b, "control one", filter), Member(b, "control two", filter)); len(got[0]) > 0 && len(got[1]) > 0 {
@@ -346,7 +330,6 @@ func RequireOneCopyPerGroup(b *probe.Broker) {
 // RequireIndependentGroups blocks the check where a client in two groups, and with no
 // other subscription, does not get a copy from each.
 func RequireIndependentGroups(b *probe.Broker) {
-	GinkgoHelper()
 	topic := b.Topic("control")
 	c := Member(b, "control", SharedFilter("d", topic)).Subscribe(SharedFilter("e", topic), 1)
 	if DistributeCopies(b, topic, 1, 1, 2, c).Total() < 2 {
@@ -357,7 +340,6 @@ func RequireIndependentGroups(b *probe.Broker) {
 // RequireLeaving blocks the check where the plainest UNSUBSCRIBE of one of two members
 // does not leave all messages to the other.
 func RequireLeaving(b *probe.Broker) {
-	GinkgoHelper()
 	const n = 4
 	topic := b.Topic("control")
 	filter := SharedFilter("f", topic)

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -78,7 +76,6 @@ func describeDispatch(b *probe.Broker) Observed {
 // so many wait. Where some are missing, or it takes long, it publishes no more, and tells
 // how many it did.
 func PublishInBatches(b *probe.Broker, topic string, n int, members ...*probe.Client) (got Distribution, sent int) {
-	GinkgoHelper()
 	const some = 50
 	got = make(Distribution, len(members))
 	add := func(more Distribution) {
@@ -165,7 +162,6 @@ func describeOfflineMember(b *probe.Broker) Observed {
 // PublishWithOfflineMember publishes to a group of two members, one of which comes back only
 // then, and returns what they get.
 func PublishWithOfflineMember(b *probe.Broker, topic string, n int) Distribution {
-	GinkgoHelper()
 	away, here := Member(b, "away", SharedFilter("g", topic), probe.Persistent), Member(b, "here", SharedFilter("g", topic))
 	away.Disconnect()
 	pub := b.Connect("pub")
@@ -189,7 +185,6 @@ func describeOfflineGroup(b *probe.Broker) Observed {
 // PublishWithLateJoiner publishes to a group whose only member is away, lets another join
 // and the first come back, and returns what they get.
 func PublishWithLateJoiner(b *probe.Broker, topic string, n int) Distribution {
-	GinkgoHelper()
 	keeper := Member(b, "keeper", SharedFilter("g", topic), probe.Persistent)
 	keeper.Disconnect()
 	pub, observer := b.Connect("pub"), Observer(b, topic)
@@ -202,7 +197,6 @@ func PublishWithLateJoiner(b *probe.Broker, topic string, n int) Distribution {
 // collectWithResumed returns what comes of n messages to a member that is connected, and
 // to one that comes back when the other has got what it gets at once.
 func collectWithResumed(b *probe.Broker, pub *probe.Client, n int, here, away *probe.Client) Distribution {
-	GinkgoHelper()
 	got := CollectEach(b, pub, 0, here)
 	more := CollectEach(b, pub, n-got.Total(), here, Resume(b, "back", away.ID()))
 	return Distribution{append(got[0], more[0]...), more[1]}
@@ -226,7 +220,6 @@ func describeBusyMember(b *probe.Broker) Observed {
 // nothing until all is published. It returns the messages in flight to
 // that member by then, and how many it got in all.
 func PublishWithBusyMember(b *probe.Broker, topic string, n int) (inFlight []wire.Publish, rest int) {
-	GinkgoHelper()
 	busy, free := Member(b, "busy", SharedFilter("g", topic), oneAtATime), Member(b, "free", SharedFilter("g", topic))
 	pub := b.Connect("pub")
 	PublishBurst(pub, topic, 1, n+1)
@@ -242,7 +235,6 @@ func PublishWithBusyMember(b *probe.Broker, topic string, n int) (inFlight []wir
 // arrivals acknowledges and returns what the members get until n messages have
 // come in all, or as many as do in time.
 func arrivals(b *probe.Broker, n int, members ...*probe.Client) Distribution {
-	GinkgoHelper()
 	got := make(Distribution, len(members))
 	take := func(i int, list ...wire.Publish) {
 		for _, p := range list {

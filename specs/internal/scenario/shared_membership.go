@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -17,7 +16,6 @@ import (
 // EndSessionInFlight gives one of two members a message at QoS 1 that it does not
 // acknowledge, ends its Session, and returns both.
 func EndSessionInFlight(b *probe.Broker, one, two *probe.Client, topic string, e SessionEnd) (gone, stays *probe.Client) {
-	GinkgoHelper()
 	b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
 	gone, stays, _ = ReceivedByOne(b, one, two)
 	e.Happens(b, gone)
@@ -27,7 +25,6 @@ func EndSessionInFlight(b *probe.Broker, one, two *probe.Client, topic string, e
 // ExpectAlwaysAcknowledged asserts that publications are answered whether the group
 // that they are for has a member or not.
 func ExpectAlwaysAcknowledged(b *probe.Broker) {
-	GinkgoHelper()
 	topic := b.Topic()
 	pub := b.Connect("pub")
 	expectAcknowledged(pub, topic, "without a member")
@@ -39,7 +36,6 @@ func ExpectAlwaysAcknowledged(b *probe.Broker) {
 
 // expectAcknowledged asserts that publications at QoS 1 and 2 are answered.
 func expectAcknowledged(pub *probe.Client, topic, when string) {
-	GinkgoHelper()
 	for qos, answers := range [][]wire.Type{1: {wire.PUBACK}, 2: {wire.PUBREC, wire.PUBCOMP}} {
 		if qos == 0 || byte(qos) > QoSUpTo(pub, 2) {
 			continue
@@ -58,7 +54,6 @@ func expectAcknowledged(pub *probe.Client, topic, when string) {
 // dropInFlight gives one of two members of stored Sessions a message at QoS 1, and
 // breaks its connection.
 func dropInFlight(b *probe.Broker) (pub, taker, other *probe.Client) {
-	GinkgoHelper()
 	topic := b.Topic()
 	one, two := Member(b, "one", SharedFilter("g", topic), probe.Persistent), Member(b, "two", SharedFilter("g", topic), probe.Persistent)
 	pub = b.Connect("pub")
@@ -71,7 +66,6 @@ func dropInFlight(b *probe.Broker) (pub, taker, other *probe.Client) {
 // InFlightReceiver returns who got the message of dropInFlight again: "the other member",
 // "the same member", or both.
 func InFlightReceiver(b *probe.Broker) (came []string) {
-	GinkgoHelper()
 	pub, taker, other := dropInFlight(b)
 	if got := CollectEach(b, pub, 0, other); got.Total() > 0 {
 		came = append(came, "the other member")
@@ -194,7 +188,6 @@ type SessionEnd struct {
 
 // Member connects a client whose Session is to end so.
 func (e SessionEnd) Member(b *probe.Broker, name, filter string, qos byte) *probe.Client {
-	GinkgoHelper()
 	c, ack := ConnectWithConnack(b, name, probe.ID(b.ClientID()), WithSessionExpiry(e.expiry))
 	if got := ExpiryInForce(ack, e.expiry); got != e.expiry && e.expiry < 3600 || got == 0 && e.expiry > 0 {
 		probe.Unsupported("the server replaces the Session Expiry Interval %d by %d in CONNACK", e.expiry, got)
@@ -220,7 +213,6 @@ func (e SessionEnd) patience(b *probe.Broker) time.Duration {
 // have expired: if messages are missing there will be others, until some were
 // published after it has had the time for that. Only the last n count.
 func (e SessionEnd) PublishToRemaining(b *probe.Broker, topic string, n int, stays *probe.Client) Distribution {
-	GinkgoHelper()
 	pub, start := b.Connect("pub"), time.Now()
 	for first := n + 1; ; first += n {
 		last := e.shown && b.Settle == 0 || time.Since(start) > e.patience(b)

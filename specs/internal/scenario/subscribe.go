@@ -3,8 +3,6 @@ package scenario
 import (
 	"fmt"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -21,7 +19,6 @@ func FiltersBelow(topic string, n int) []string {
 // Backlogged subscribes a client that takes one message at a time, in MQTT 3.1.1
 // as many as the broker likes, and publishes more than it takes.
 func Backlogged(b *probe.Broker) (c *probe.Client, topic string, published int) {
-	GinkgoHelper()
 	topic, published = b.Topic(), 200
 	if b.V5() {
 		published = 5
@@ -42,14 +39,12 @@ func SubscribeNoLocal(filter string) wire.Subscribe {
 // SessionWithOptions makes a stored Session with one subscription and returns how to
 // resume it.
 func SessionWithOptions(b *probe.Broker, s wire.Subscription, properties ...wire.Property) (resume func(name string) *probe.Client) {
-	GinkgoHelper()
 	id := b.ClientID()
 	c := b.Connect("first", probe.ID(id), probe.Persistent)
 	c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{s}, Properties: properties})
 	RequireGranted(b, c, s.Filter, s.QoS)
 	c.Drop()
 	return func(name string) *probe.Client {
-		GinkgoHelper()
 		return Resume(b, name, id)
 	}
 }
@@ -67,7 +62,6 @@ func SubscribeOtherOptions(filter string, handling byte) wire.Subscribe {
 // InFlightRetransmitted tells whether messages that a client has left open come again in its next
 // connection, by wish after it has replaced the subscription that they came by.
 func InFlightRetransmitted(b *probe.Broker, replace bool) bool {
-	GinkgoHelper()
 	topic := b.Topic()
 	sub, resume := Offline(b, topic, 1)
 	pub := b.Connect("pub")
@@ -104,7 +98,6 @@ func RefusedFilters(a probe.Answer) (n int) {
 
 // SubackCode sends a SUBSCRIBE with one filter and returns its code.
 func SubackCode(c *probe.Client, filter string, qos byte) byte {
-	GinkgoHelper()
 	c.Send(SubscribePacket(c, filter, qos))
 	a := c.Answer(wire.SUBACK)
 	ack, ok := a.Packet.(wire.Suback)
@@ -116,14 +109,12 @@ func SubackCode(c *probe.Client, filter string, qos byte) byte {
 
 // UnauthorizedSubscriber connects two clients as a user that may not subscribe to a filter.
 func UnauthorizedSubscriber(b *probe.Broker) (c, pub *probe.Client, denied string) {
-	GinkgoHelper()
 	guarded, denied := DeniedFilter(b)
 	return guarded.Connect("client"), guarded.Connect("pub"), denied
 }
 
 // UnsubackCodes unsubscribes and returns the codes of the UNSUBACK, one for each filter.
 func UnsubackCodes(c *probe.Client, filters ...string) []byte {
-	GinkgoHelper()
 	c.Send(wire.Unsubscribe{ID: c.NextID(), Filters: filters})
 	a := c.Answer(wire.UNSUBACK)
 	ack, ok := a.Packet.(wire.Unsuback)

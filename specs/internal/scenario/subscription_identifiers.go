@@ -3,7 +3,6 @@ package scenario
 import (
 	"slices"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -33,7 +32,6 @@ func SubscriptionIDs(p wire.Publish) []uint32 {
 // ExpectSubscriptionIDs asserts that a delivery has these Subscription Identifiers and
 // no other. That it comes at all is the matter of other checks.
 func ExpectSubscriptionIDs(p wire.Publish, why string, ids ...uint32) {
-	GinkgoHelper()
 	Expect(p).To(probe.Matcher("these identifiers", func(p wire.Publish) bool { return slices.Equal(SubscriptionIDs(p), ids) }),
 		"PUBLISH has the Subscription Identifiers %v: %s", ids, why)
 }
@@ -41,7 +39,6 @@ func ExpectSubscriptionIDs(p wire.Publish, why string, ids ...uint32) {
 // RequireSubscriptionIDs returns a delivery at QoS 1. If that has no Subscription
 // Identifier, the check ends unless a message for an ordinary subscription has one.
 func RequireSubscriptionIDs(b *probe.Broker, p wire.Publish) wire.Publish {
-	GinkgoHelper()
 	if len(SubscriptionIDs(p)) > 0 {
 		return p
 	}
@@ -55,7 +52,6 @@ func RequireSubscriptionIDs(b *probe.Broker, p wire.Publish) wire.Publish {
 // ExpectNoOtherSubscriptionID asserts that a delivery has no Subscription Identifier but
 // these. Other checks judge one that is missing.
 func ExpectNoOtherSubscriptionID(p wire.Publish, own ...uint32) {
-	GinkgoHelper()
 	Expect(p).To(probe.Matcher("no other identifier", func(p wire.Publish) bool {
 		return !slices.ContainsFunc(SubscriptionIDs(p), func(id uint32) bool { return !slices.Contains(own, id) })
 	}), "PUBLISH has no Subscription Identifier but those of the matching subscriptions, %v", own)
@@ -64,7 +60,6 @@ func ExpectNoOtherSubscriptionID(p wire.Publish, own ...uint32) {
 // OverlapCopies subscribes one client with the identifiers to t/+, t/b and t/#
 // in turn, publishes to t/b, and returns the copies that come.
 func OverlapCopies(b *probe.Broker, ids ...uint32) (copies []wire.Publish) {
-	GinkgoHelper()
 	topic := b.Topic()
 	c, pub := b.Connect("client"), b.Connect("pub")
 	for i, id := range ids {
@@ -100,7 +95,6 @@ func AllSubscriptionIDs(copies []wire.Publish) []uint32 {
 // RetransmittedSubscriptionIDs resumes a Session, reads the open message, leaves it open and
 // returns its Subscription Identifier, 1 or 2.
 func RetransmittedSubscriptionIDs(b *probe.Broker, name, id string) uint32 {
-	GinkgoHelper()
 	c := Resume(b, name, id)
 	defer c.Drop()
 	p := c.Unacknowledged()

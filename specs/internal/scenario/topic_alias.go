@@ -3,7 +3,6 @@ package scenario
 import (
 	"fmt"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
 
@@ -40,7 +39,6 @@ type AliasReader struct {
 // Next waits for the next message, resolves its Topic Name and acknowledges
 // it. An alias without Topic Name that was not set fails for key.
 func (r *AliasReader) Next(key string) (wire.Publish, string) {
-	GinkgoHelper()
 	p := r.Client.Unacknowledged()
 	alias, aliased := p.Properties.First(wire.TopicAlias)
 	name := p.Topic
@@ -59,7 +57,6 @@ func (r *AliasReader) Next(key string) (wire.Publish, string) {
 
 // RequireUse ends the spec where the server has not used an alias: it need not.
 func (r *AliasReader) RequireUse() {
-	GinkgoHelper()
 	if r.used == 0 {
 		probe.Unsupported("the broker used no Topic Alias, although it could have")
 	}
@@ -71,7 +68,6 @@ func NewAliasReader(c *probe.Client) *AliasReader {
 
 // PublishRounds publishes to each topic n times, in turns, and passes what arrives on.
 func PublishRounds(pub *probe.Client, r *AliasReader, topics []string, n int, each func(p wire.Publish, name, want string)) {
-	GinkgoHelper()
 	for range n {
 		for _, topic := range topics {
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: topic})
@@ -92,7 +88,6 @@ func AliasedPublish(topic string, alias uint32, payload string) wire.Publish {
 // AliasClient connects a client from which the server takes at least n Topic
 // Aliases, and returns how many it takes.
 func AliasClient(b *probe.Broker, name string, n uint32, options ...probe.Option) (*probe.Client, uint32) {
-	GinkgoHelper()
 	c := b.Connect(name, options...)
 	most := c.Limit(wire.TopicAliasMaximum, 0)
 	if most < n {
@@ -104,7 +99,6 @@ func AliasClient(b *probe.Broker, name string, n uint32, options ...probe.Option
 // ExpectAccepted publishes at QoS 1 and asserts, for a statement, that the server takes
 // it.
 func ExpectAccepted(c *probe.Client, key string, p wire.Publish) {
-	GinkgoHelper()
 	p.ID = c.NextID()
 	c.Send(p)
 	alias := p.Properties.Number(wire.TopicAlias, 0)
@@ -129,7 +123,6 @@ func SampleUpTo(n uint32) []uint32 {
 // WithoutAliases returns a broker whose CONNACK allows no Topic Alias: the one
 // under test, or a variant.
 func WithoutAliases(b *probe.Broker) *probe.Broker {
-	GinkgoHelper()
 	if b.Connect("asking").Limit(wire.TopicAliasMaximum, 0) == 0 {
 		return b
 	}
@@ -139,7 +132,6 @@ func WithoutAliases(b *probe.Broker) *probe.Broker {
 // ExpectAliasRejected asserts that a PUBLISH of a client ends its connection and
 // reaches nobody. Another code in DISCONNECT than those given is a warning.
 func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes []byte, broken func(topic string) wire.Publish) {
-	GinkgoHelper()
 	topic := b.Topic()
 	sub := b.Connect("sub").Subscribe(topic, 1)
 	watch := b.Bystander()
@@ -162,7 +154,6 @@ func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes [
 
 // ExpectAliasReusable asserts the premise that a Topic Alias which is set once can be used three times.
 func ExpectAliasReusable(b *probe.Broker) {
-	GinkgoHelper()
 	twin, _ := AliasClient(b, "twin", 1)
 	for i, name := range []string{b.Topic(), "", "", ""} {
 		ExpectAccepted(twin, "v5/3.3.2.3.4-alias-set-and-use", AliasedPublish(name, 1, fmt.Sprint("twin ", i)))

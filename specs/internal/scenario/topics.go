@@ -6,7 +6,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -15,7 +14,6 @@ import (
 
 // RoundTrips tells whether a message on a topic reaches who subscribes to it.
 func RoundTrips(b *probe.Broker, topic string) bool {
-	GinkgoHelper()
 	sub, pub := b.Connect("sub"), b.Connect("pub")
 	sub.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}})
 	if ack, ok := sub.Answer(wire.SUBACK).Packet.(wire.Suback); !ok || len(ack.Codes) != 1 || ack.Codes[0] >= 0x80 {
@@ -38,7 +36,6 @@ func RoundTrips(b *probe.Broker, topic string) bool {
 // time. One that needs n² steps for n of them serves nobody else for seconds when
 // there are 65536, and again when the client leaves.
 func SubscribesQuickly(b *probe.Broker, levels int) bool {
-	GinkgoHelper()
 	c := b.Connect("first")
 	for range 3 { // the machine may be busy
 		asked := time.Now()
@@ -58,7 +55,6 @@ func SubscribesQuickly(b *probe.Broker, levels int) bool {
 
 // ExpectMatches asserts which of the topics below a base reach a filter.
 func ExpectMatches(b *probe.Broker, filter string, want, not []string) {
-	GinkgoHelper()
 	sub := b.Connect("sub").Subscribe(filter, 1)
 	pub := b.Connect("pub")
 	for _, t := range append(append([]string{}, not...), want...) {
@@ -75,7 +71,6 @@ func ExpectMatches(b *probe.Broker, filter string, want, not []string) {
 // PublishTopicNames publishes each Topic Name as a payload on itself, so often that a
 // subscription at QoS 0 gets it, and returns when an observer has got each.
 func PublishTopicNames(b *probe.Broker, names []string) {
-	GinkgoHelper()
 	observer, pub := Observer(b, slices.Clone(names)...), b.Connect("pub")
 	for _, name := range names {
 		for range Tries(0) {

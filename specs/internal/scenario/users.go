@@ -3,8 +3,6 @@ package scenario
 import (
 	"strings"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/internal/setup"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -13,7 +11,6 @@ import (
 // AsUser returns the broker that Target.Users describes, where ordinary clients log in as
 // that user: the variant "users", or else the broker itself.
 func AsUser(b *probe.Broker) *probe.Broker {
-	GinkgoHelper()
 	guarded := *b
 	if _, given := b.Variants[setup.Users]; given {
 		guarded = *b.Variant(setup.Users)
@@ -28,7 +25,6 @@ func AsUser(b *probe.Broker) *probe.Broker {
 
 // WithPassword is AsUser for a user that has a password.
 func WithPassword(b *probe.Broker) *probe.Broker {
-	GinkgoHelper()
 	guarded := AsUser(b)
 	if guarded.Username == "" || len(guarded.Password) == 0 {
 		probe.SkipFor("needs a user of the broker: %s", setup.Add("username", "NAME", "password", "PASSWORD"))
@@ -52,7 +48,6 @@ const refusalSeconds = 6
 // WrongLogin sends a CONNECT whose options spoil the login, and waits for the broker's
 // decision, which it leaves to be read.
 func WrongLogin(guarded *probe.Broker, name string, options ...probe.Option) (c *probe.Client, accepted bool) {
-	GinkgoHelper()
 	c = guarded.Open(name)
 	c.Send(guarded.ConnectPacket(options...))
 	ack, came := c.Peek(guarded.Timeout+guarded.Seconds(refusalSeconds), wire.CONNACK).(wire.Connack)
@@ -64,7 +59,6 @@ func WrongLogin(guarded *probe.Broker, name string, options ...probe.Option) (c 
 // check ends if the broker authenticates nobody. One that refuses other logins may still
 // go by the User Name or a certificate alone.
 func MustCheckPasswords(guarded *probe.Broker) bool {
-	GinkgoHelper()
 	if guarded.ChecksPasswords {
 		return true
 	}
@@ -83,7 +77,6 @@ func MustCheckPasswords(guarded *probe.Broker) bool {
 
 // RefusedPassword returns a client with a wrong password, for checks of how it is refused.
 func RefusedPassword(guarded *probe.Broker, options ...probe.Option) *probe.Client {
-	GinkgoHelper()
 	c, accepted := WrongLogin(guarded, "client", append(options, WrongSecret)...)
 	if accepted && !MustCheckPasswords(guarded) {
 		probe.Unsupported("the broker accepts a wrong password")
@@ -93,7 +86,6 @@ func RefusedPassword(guarded *probe.Broker, options ...probe.Option) *probe.Clie
 
 // DeniedTopic returns the broker as a user sees it, and a topic to which that user may not publish.
 func DeniedTopic(b *probe.Broker) (guarded *probe.Broker, topic string) {
-	GinkgoHelper()
 	if guarded = AsUser(b); len(guarded.Users.DeniedPublish) == 0 {
 		probe.SkipFor("needs a topic to which the user may not publish%s", setup.Instead(b.Unfit, "denied-publish", "TOPIC"))
 	}
@@ -102,7 +94,6 @@ func DeniedTopic(b *probe.Broker) (guarded *probe.Broker, topic string) {
 
 // DeniedFilter is DeniedTopic for a filter to which the user may not subscribe.
 func DeniedFilter(b *probe.Broker) (guarded *probe.Broker, filter string) {
-	GinkgoHelper()
 	if guarded = AsUser(b); len(guarded.Users.DeniedSubscribe) == 0 {
 		probe.SkipFor("needs a filter to which the user may not subscribe: %s", setup.Add("denied-subscribe", "FILTER"))
 	}
@@ -112,14 +103,12 @@ func DeniedFilter(b *probe.Broker) (guarded *probe.Broker, filter string) {
 // PublishUnder publishes on a topic that a denied filter matches. The check ends as
 // unsupported if the user may not do that either.
 func PublishUnder(pub *probe.Client, filter string) {
-	GinkgoHelper()
 	publishSecret(pub, wire.Publish{Topic: topicUnder(filter), Payload: "secret"})
 }
 
 // RetainUnder is PublishUnder for a retained message. It does nothing for a filter without a
 // wildcard, whose one topic may hold somebody's message.
 func RetainUnder(b *probe.Broker, pub *probe.Client, filter string) {
-	GinkgoHelper()
 	if topic := topicUnder(filter); topic != filter && b.Has(b.Version, probe.Retain) {
 		publishSecret(pub, wire.Publish{Topic: topic, Retain: true, Payload: "retained secret"})
 	}
@@ -141,7 +130,6 @@ func topicUnder(filter string) string {
 }
 
 func publishSecret(pub *probe.Client, m wire.Publish) {
-	GinkgoHelper()
 	m.QoS, m.ID = 1, pub.NextID()
 	pub.Send(m)
 	if Refuses(pub.Answer(wire.PUBACK)) {
@@ -151,7 +139,6 @@ func publishSecret(pub *probe.Client, m wire.Publish) {
 
 // SecondUser returns the broker as a user sees it, and the login of another.
 func SecondUser(b *probe.Broker) (guarded *probe.Broker, second probe.Option) {
-	GinkgoHelper()
 	if guarded = AsUser(b); guarded.Users.Other == nil {
 		probe.SkipFor("needs a second user%s", setup.Instead(b.Unfit, "second-username", "NAME", "second-password", "PASSWORD"))
 	}

@@ -3,8 +3,6 @@ package scenario
 import (
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -51,7 +49,6 @@ func instant(b *probe.Broker) time.Duration { return b.Timeout / 100 }
 // Sleep lets seconds of the protocol pass on a connection that has nothing to
 // say.
 func Sleep(b *probe.Broker, seconds float64) {
-	GinkgoHelper()
 	clock := b.Connect("clock")
 	clock.Within(b.Seconds(seconds), wire.DISCONNECT)
 	if clock.Gone() {
@@ -62,7 +59,6 @@ func Sleep(b *probe.Broker, seconds float64) {
 // Settle makes some round trips on a connection of its own: a server may close a
 // connection a little before it ends the Session.
 func Settle(b *probe.Broker) {
-	GinkgoHelper()
 	c := b.Connect("meanwhile")
 	for n, start := 0, time.Now(); n < 20 && time.Since(start) < GlanceWait(b); n++ {
 		c.Ping()
@@ -102,7 +98,6 @@ func Poll(b *probe.Broker, so func(wait time.Duration) bool) bool {
 // ordinary SUBSCRIBE is answered. Some search a topic of n levels in n² steps, and
 // nobody else is served meanwhile.
 func AwaitIdle(b *probe.Broker) {
-	GinkgoHelper()
 	c := b.Connect("free")
 	c.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: b.Topic("free"), QoS: 0}}})
 	c.Within(busyWait(b), wire.SUBACK)

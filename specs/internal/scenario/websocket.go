@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -13,7 +12,6 @@ import (
 // the broker takes, and MQTT 3.1.1 knows no way to announce that. Where the connection
 // ends on one large frame, that is larger than those that the broker takes.
 func ExpectFrameAccepted(ws *probe.Broker, pub, sub *probe.Client, packet []byte) {
-	GinkgoHelper()
 	whole := probe.BePacket(HaveField("Payload", HaveSuffix("end")))
 	n := len(packet)
 	pub.SendFrames(BinaryFrame(packet))
@@ -35,7 +33,6 @@ func ExpectFrameAccepted(ws *probe.Broker, pub, sub *probe.Client, packet []byte
 // ThreeMessages returns a client over WebSocket that is subscribed to a topic,
 // and the bytes of three packets that publish to it, of equal size.
 func ThreeMessages(b *probe.Broker) (c *probe.Client, packets []byte) {
-	GinkgoHelper()
 	topic := b.Topic()
 	c = b.OverWebSocket().Connect("client").Subscribe(topic, 0)
 	for _, payload := range []string{"one..", "two..", "three"} {
@@ -47,7 +44,6 @@ func ThreeMessages(b *probe.Broker) (c *probe.Client, packets []byte) {
 // ExpectAllDelivered sends three messages in frames, and asserts that the client gets them back.
 // Their order is the matter of section 4.6.
 func ExpectAllDelivered(judge Gomega, c *probe.Client, frames ...wire.WSFrame) {
-	GinkgoHelper()
 	for range 3 { // at QoS 0 one may be lost
 		c.SendFrames(frames...)
 	}

@@ -3,7 +3,6 @@ package scenario
 import (
 	"time"
 
-	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -41,7 +40,6 @@ func WillDelay(seconds uint32) wire.Property {
 // some seconds from now. One that is more than two seconds late gets a warning. After an
 // invalid packet, wait for the close first: some servers put it off.
 func AwaitWill(b *probe.Broker, sub *probe.Client, due float64) probe.Answer {
-	GinkgoHelper()
 	if due > 0 {
 		return timeWill(b, due, func() probe.Answer { return sub.Within(sweepWait(b, due), wire.PUBLISH) })
 	}
@@ -52,7 +50,6 @@ func AwaitWill(b *probe.Broker, sub *probe.Client, due float64) probe.Answer {
 // AwaitWillAtSessionEnd waits for a delayed will whose Session has just ended. A server
 // may look for those less often than for other wills.
 func AwaitWillAtSessionEnd(b *probe.Broker, sub *probe.Client) probe.Answer {
-	GinkgoHelper()
 	return awaitDueWill(b, sub, OptionalWait(b), func(b *probe.Broker, p *wire.Connect) {
 		WithSessionExpiry(1)(b, p)
 		p.Will.Properties = wire.Properties{WillDelay(LongExpiry)}
@@ -62,7 +59,6 @@ func AwaitWillAtSessionEnd(b *probe.Broker, sub *probe.Client) probe.Answer {
 // awaitDueWill waits for a will that is due now. After the first wait it has a later will
 // of the same kind published, and gives up soon after that one has come.
 func awaitDueWill(b *probe.Broker, sub *probe.Client, first time.Duration, kind probe.Option) probe.Answer {
-	GinkgoHelper()
 	return timeWill(b, 0, func() probe.Answer {
 		deadline := time.Now().Add(LateWait(b, 0))
 		if a := sub.Within(first, wire.PUBLISH); a.Came || a.Closed {
@@ -78,7 +74,6 @@ func awaitDueWill(b *probe.Broker, sub *probe.Client, first time.Duration, kind 
 // timeWill warns of a will that is late. A tester that stands still reads the will late,
 // and hears its own alarm late, too.
 func timeWill(b *probe.Broker, due float64, await func() probe.Answer) probe.Answer {
-	GinkgoHelper()
 	start, rang := time.Now(), make(chan time.Duration, 1)
 	alarm := time.AfterFunc(promptWait(b, due), func() { rang <- time.Since(start) })
 	a := await()
@@ -92,7 +87,6 @@ func timeWill(b *probe.Broker, due float64, await func() probe.Answer) probe.Ans
 // laterWillComes is a sentinel for wills: it tells whether the will of a connection that
 // ends now is published by the deadline. Then the server has dealt with earlier ones.
 func laterWillComes(b *probe.Broker, deadline time.Time, kind probe.Option) bool {
-	GinkgoHelper()
 	topic := b.Topic("control")
 	observer, c := b.Connect("control observer").Subscribe(topic, 0), b.Open("control")
 	c.Send(b.ConnectPacket(probe.WithWill(wire.Will{Topic: topic, Payload: []byte("control")}), kind))
@@ -107,7 +101,6 @@ func laterWillComes(b *probe.Broker, deadline time.Time, kind probe.Option) bool
 // A server may refuse it for a reason of its own (3.1.4), and should then say so: a close
 // without CONNACK, or a code that calls the packet invalid, is a warning.
 func ExpectLegalWillAccepted(b *probe.Broker, key, what string, w wire.Will) *probe.Client {
-	GinkgoHelper()
 	b.Connect("twin", probe.WithWill(wire.Will{Topic: b.Topic("twin"), QoS: w.QoS, Payload: []byte("twin")})).Disconnect()
 	c := b.Open("client")
 	c.Send(b.ConnectPacket(probe.WithWill(w)))
@@ -124,7 +117,6 @@ func ExpectLegalWillAccepted(b *probe.Broker, key, what string, w wire.Will) *pr
 // FindRetained returns what new subscriptions to a topic get: the first message that comes
 // to one of several clients. Whether every client gets it is left to section 3.3.1.3.
 func FindRetained(b *probe.Broker, topic string) probe.Answer {
-	GinkgoHelper()
 	for range 4 {
 		if a := b.Connect("later").Subscribe(topic, 1).Within(GlanceWait(b), wire.PUBLISH); a.Came {
 			return a
@@ -138,7 +130,6 @@ func BeWill() OmegaMatcher { return probe.BePacket(HaveField("Payload", "gone"))
 
 // RejectedWithWill sends a CONNECT that has to be refused and ends its connection.
 func RejectedWithWill(b *probe.Broker, p wire.Connect) {
-	GinkgoHelper()
 	c := b.Open("client")
 	c.Send(p)
 	if IsSuccess(c.Answer(wire.CONNACK)) {
@@ -150,7 +141,6 @@ func RejectedWithWill(b *probe.Broker, p wire.Connect) {
 // DelayedWillClient connects a client whose Session lasts and whose will has a delay,
 // and who watches the will.
 func DelayedWillClient(b *probe.Broker, id string, seconds uint32, options ...probe.Option) (c, sub *probe.Client, topic string) {
-	GinkgoHelper()
 	topic = b.Topic("will")
 	sub = b.Connect("sub").Subscribe(topic, 1)
 	c = LongSession(b, id, topic+"/none", append(options, ResumeOption, WithWill(topic, WillDelay(seconds)))...)
@@ -159,7 +149,6 @@ func DelayedWillClient(b *probe.Broker, id string, seconds uint32, options ...pr
 
 // ResumeBeforeWill resumes a Session whose will is put off by two seconds, in time.
 func ResumeBeforeWill(b *probe.Broker, id string, start time.Time) *probe.Client {
-	GinkgoHelper()
 	c := Resume(b, "again", id)
 	if time.Since(start) > b.Seconds(1) {
 		probe.Inconclusive("mqttcheck missed its own deadline: this machine is too busy")
@@ -192,7 +181,6 @@ var ClosingViolations = []Violation{
 
 // WillClient connects a client with a will and one that watches for it.
 func WillClient(b *probe.Broker, will string, options ...probe.Option) (watcher, client *probe.Client) {
-	GinkgoHelper()
 	topic := b.Topic("will")
 	watcher = b.Connect("sub").Subscribe(topic, 1)
 	return watcher, b.Connect("client", append(options, probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte(will)}))...)
@@ -200,7 +188,6 @@ func WillClient(b *probe.Broker, will string, options ...probe.Option) (watcher,
 
 // ExpectWillPublished asserts that a will comes after the end of its connection.
 func ExpectWillPublished(b *probe.Broker, watcher, client *probe.Client, will string) {
-	GinkgoHelper()
 	if ended, _ := probe.BeClosed().Match(client); !ended {
 		probe.Inconclusive("the connection has not ended")
 	}
@@ -209,7 +196,6 @@ func ExpectWillPublished(b *probe.Broker, watcher, client *probe.Client, will st
 
 // RequireWills ends the spec where a will cannot show how a DISCONNECT was understood.
 func RequireWills(b *probe.Broker) {
-	GinkgoHelper()
 	watcher, breaker := WillClient(b, "broken")
 	breaker.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), QoS: 3, ID: 1}))
 	probe.StillOpen(breaker) // some put the close off, and the will with it
@@ -221,7 +207,6 @@ func RequireWills(b *probe.Broker) {
 // DisconnectWithBytes connects a client with a will and lets it send the bytes of a
 // DISCONNECT and end the connection. It returns who watches the will.
 func DisconnectWithBytes(b *probe.Broker, topic string, raw []byte) *probe.Client {
-	GinkgoHelper()
 	sub := b.Connect("sub").Subscribe(topic, 1)
 	c := b.Connect("client", WithWill(topic))
 	c.SendBytes(raw)
@@ -232,7 +217,6 @@ func DisconnectWithBytes(b *probe.Broker, topic string, raw []byte) *probe.Clien
 // DiscardsWill tells whether a DISCONNECT leaves no will. A server may look only now and
 // then for wills that are due: one that is in any case tells when it has.
 func DiscardsWill(b *probe.Broker, raw []byte) bool {
-	GinkgoHelper()
 	topic := b.Topic("will")
 	sub := DisconnectWithBytes(b, topic, raw)
 	b.Connect("control", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("control")})).Drop()
