@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -87,10 +89,10 @@ func dataRepresentation(b *probe.Broker, v version) {
 			}{
 				{"PINGREQ", []byte{0xc0, 0x80, 0x00}},
 				{"PUBLISH", wire.Overlong(wire.Bytes(b.Version, wire.Publish{Topic: topic}))},
-				{"a Property Length of PUBLISH", wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: scenario.Concat(scenario.EncodedString(topic), []byte{0x80, 0x00})})},
-				{"a Subscription Identifier", wire.Bytes(b.Version, wire.Frame{Type: wire.SUBSCRIBE, Flags: 2, Body: scenario.Concat([]byte{0, 1, 3, 0x0b, 0x85, 0x00}, scenario.EncodedString(topic), []byte{0})})},
+				{"a Property Length of PUBLISH", wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: slices.Concat(scenario.EncodedString(topic), []byte{0x80, 0x00})})},
+				{"a Subscription Identifier", wire.Bytes(b.Version, wire.Frame{Type: wire.SUBSCRIBE, Flags: 2, Body: slices.Concat([]byte{0, 1, 3, 0x0b, 0x85, 0x00}, scenario.EncodedString(topic), []byte{0})})},
 				{"the Property Length of PUBREL", []byte{0x62, 5, 0, 9, 0, 0x80, 0x00}},
-				{"the Property Length of SUBSCRIBE", wire.Bytes(b.Version, wire.Frame{Type: wire.SUBSCRIBE, Flags: 2, Body: scenario.Concat([]byte{0, 1, 0x80, 0x00}, scenario.EncodedString(topic), []byte{0})})},
+				{"the Property Length of SUBSCRIBE", wire.Bytes(b.Version, wire.Frame{Type: wire.SUBSCRIBE, Flags: 2, Body: slices.Concat([]byte{0, 1, 0x80, 0x00}, scenario.EncodedString(topic), []byte{0})})},
 			} {
 				client := b.Connect(c.what)
 				client.SendBytes(c.raw)
@@ -163,7 +165,7 @@ func fiveBytePropertyLength(b *probe.Broker, v version) {
 	if v.is5() {
 		It("the server closes the connection on a PUBLISH whose Property Length has five bytes", v.ID("1.5.5", "five-byte-property-length"), v.Statement(most...), func() {
 			scenario.ExpectPublishRejected(b, v.key(most...), "a Variable Byte Integer has at most four bytes", func(topic string) []byte {
-				return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: scenario.Concat(scenario.EncodedString(topic+"/long"), []byte{0x80, 0x80, 0x80, 0x80, 0x00, 'x'})})
+				return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: slices.Concat(scenario.EncodedString(topic+"/long"), []byte{0x80, 0x80, 0x80, 0x80, 0x00, 'x'})})
 			})
 		})
 	}

@@ -55,7 +55,7 @@ func remainingLength(b *probe.Broker, v version) {
 	} {
 		It(fmt.Sprintf("the server closes the connection on a PUBLISH whose Remaining Length is % x", c.raw[1:]), v.ID(v.section("2.2.3", "2.1.4"), "five-byte-length-publish", c.id), Disruptive, Patient, v.Statement(most...), func() {
 			// Some look at the length only when there is more than it.
-			scenario.ExpectPacketRejected(b, v.key(most...), "a Remaining Length has at most four bytes", scenario.Concat(c.raw, scenario.TwoPings))
+			scenario.ExpectPacketRejected(b, v.key(most...), "a Remaining Length has at most four bytes", slices.Concat(c.raw, scenario.TwoPings))
 		})
 	}
 
@@ -121,7 +121,7 @@ func truncatedPackets(b *probe.Broker, v version) {
 	if v.is5() { // that of MQTT 3.1.1 has no body
 		It("a DISCONNECT truncated at any byte, with a matching Remaining Length, is treated as malformed", v.ID("2.1.4", "truncated-disconnect"), Needs(probe.Wills), v.Statement(short[1]), func() {
 			scenario.RequireWills(b)
-			properties := scenario.Concat(wire.Property{ID: wire.SessionExpiryInterval}.Bytes(), wire.Property{ID: wire.ReasonString, Str: "reason"}.Bytes())
+			properties := slices.Concat(wire.Property{ID: wire.SessionExpiryInterval}.Bytes(), wire.Property{ID: wire.ReasonString, Str: "reason"}.Bytes())
 			var faults []scenario.Fault
 			for cut := 2; cut < 2+len(properties); cut++ { // a code alone is whole
 				faults = append(faults, scenario.Fault{What: fmt.Sprintf("DISCONNECT truncated to %d bytes", cut), Properties: properties, Cut: cut})

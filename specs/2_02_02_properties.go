@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -33,9 +35,9 @@ func properties(b *probe.Broker, v version) {
 					watch := b.Bystander()
 					none, some := wire.Property{ID: p.id}.Bytes(), scenario.ValidProperty(p.id).Bytes()
 					faults := []scenario.Fault{
-						{What: "an empty or zero value, then another value", Properties: scenario.Concat(none, some)},
-						{What: "an empty or zero value twice", Properties: scenario.Concat(none, none)},
-						{What: "an empty or zero value, another property, then another value", Properties: scenario.Concat(none, scenario.UserProperty("n", "v").Bytes(), some)},
+						{What: "an empty or zero value, then another value", Properties: slices.Concat(none, some)},
+						{What: "an empty or zero value twice", Properties: slices.Concat(none, none)},
+						{What: "an empty or zero value, another property, then another value", Properties: slices.Concat(none, scenario.UserProperty("n", "v").Bytes(), some)},
 					}
 					probe.Reaction(p.key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "the server rejects a packet in which the property appears twice")
 					watch.Unharmed()

@@ -47,9 +47,7 @@ func willPublished(b *probe.Broker, v version) {
 			c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
 
 			e.End(c)
-			if ended, _ := probe.BeClosed().Match(c); !ended {
-				probe.Inconclusive("the connection has not ended")
-			}
+			scenario.RequireClosed(c)
 
 			Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(And(HaveField("Topic", topic), HaveField("Payload", "gone"))), "the server publishes the will")
 		})
@@ -198,9 +196,7 @@ func willOnTakeOver(b *probe.Broker, v version) {
 
 			b.Connect("newer", probe.ID(id), how.option)
 
-			if closed, _ := probe.BeClosed().Match(older); !closed {
-				probe.Inconclusive("the older connection has not ended")
-			}
+			scenario.RequireClosed(older)
 			judge(v.key(keys[:2]...)).Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server publishes the will of a connection that it closes for a takeover")
 		})
 	}

@@ -32,9 +32,7 @@ func keepAliveOff(b *probe.Broker, v version) {
 	}
 	It("a Keep Alive of 0 "+what, v.ID("3.1.2", "keep-alive-zero"), Timing, labels, func() {
 		c := b.Connect("client", probe.KeepAlive(0))
-		if b.ServerKeepAlive(c) {
-			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
-		}
+		scenario.RequireOwnKeepAlive(b, c)
 		start := time.Now()
 
 		a := c.Within(b.Seconds(3), wire.DISCONNECT)
@@ -90,9 +88,7 @@ func keepAliveCounts(b *probe.Broker, v version) {
 
 	It("an incomplete packet does not restart the Keep Alive timer", v.ID("3.1.2", "keep-alive-partial-packet"), Disruptive, Timing, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"), func() {
 		c := b.Connect("client", probe.KeepAlive(1))
-		if b.ServerKeepAlive(c) {
-			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
-		}
+		scenario.RequireOwnKeepAlive(b, c)
 		defer c.Drop() // an unfinished packet stalls some brokers
 		// Its time runs out later than that of c, and shows when the server acts on that.
 		silent := b.Connect("silent", probe.KeepAlive(1))
@@ -117,9 +113,7 @@ func keepAliveCounts(b *probe.Broker, v version) {
 		id := b.ClientID()
 		b.Connect("first", probe.ID(id), probe.Persistent, probe.KeepAlive(600)).Disconnect()
 		again := b.Connect("again", probe.ID(id), probe.Persistent, probe.KeepAlive(1))
-		if b.ServerKeepAlive(again) {
-			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
-		}
+		scenario.RequireOwnKeepAlive(b, again)
 
 		Expect(again).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times its Keep Alive after the last packet")
 	})
@@ -131,9 +125,7 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		c := b.Connect("client", probe.KeepAlive(1), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("silent")}))
-		if b.ServerKeepAlive(c) {
-			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
-		}
+		scenario.RequireOwnKeepAlive(b, c)
 
 		Expect(c).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times the Keep Alive after the last packet")
 		published := v.key("v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")
@@ -144,9 +136,7 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 		topic := b.Topic()
 		c := b.Connect("client", probe.KeepAlive(1)).Subscribe(topic, 0)
 		pub := b.Connect("pub")
-		if b.ServerKeepAlive(c) {
-			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
-		}
+		scenario.RequireOwnKeepAlive(b, c)
 		start := time.Now()
 		for time.Since(start) < scenario.KeepAliveWait(b) && !c.Gone() {
 			pub.Send(wire.Publish{Topic: topic, Payload: "to the silent"})
@@ -177,9 +167,7 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 		const keepAlive = 2
 		start := time.Now() // or later, the server has read the last packet
 		c := b.Connect("client", probe.KeepAlive(keepAlive))
-		if b.ServerKeepAlive(c) {
-			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
-		}
+		scenario.RequireOwnKeepAlive(b, c)
 		key := v.key(keys...)
 
 		c.Within(b.Seconds(1.2 * keepAlive)) // for no packet, but the end

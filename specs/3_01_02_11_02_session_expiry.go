@@ -33,9 +33,7 @@ func expiryOfConnect(b *probe.Broker, v version) {
 			c := scenario.LongSession(b, id, topic, scenario.ResumeOption)
 
 			e.End(c)
-			if closed, _ := probe.BeClosed().Match(c); !closed {
-				probe.Inconclusive("the connection has not ended")
-			}
+			scenario.RequireClosed(c)
 			scenario.Settle(b) // else the next CONNECT may overtake a reset, and be a take-over
 
 			scenario.ExpectSessionKept(b, probe.For(key), id, topic, "the subscription survives the connection")

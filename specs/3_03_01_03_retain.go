@@ -82,7 +82,7 @@ func retain(b *probe.Broker, v version) {
 		It("RETAIN is 0 on a message forwarded to an existing wildcard subscription", v.ID("3.3.1", "retain-cleared-wildcard"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
 			topic := b.Topic()
 			subs := []*probe.Client{b.Connect("plus").Subscribe(topic+"/+", 1), b.Connect("hash").Subscribe(topic+"/#", 1)}
-			scenario.PublishRetained(b.Connect("pub"), topic+"/a", 1, "live")
+			b.Connect("pub").Publish(scenario.Retained(topic+"/a", 1, "live"))
 			for _, c := range subs {
 				Expect(scenario.Needed(scenario.LiveDelivery(c, topic+"/a"), topic+"/a")).To(HaveField("Retain", false), "the server forwards a message to an existing subscription with RETAIN 0")
 			}
@@ -92,7 +92,7 @@ func retain(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
 			sub.Disconnect()
-			scenario.PublishRetained(b.Connect("pub"), topic, 1, "while offline")
+			b.Connect("pub").Publish(scenario.Retained(topic, 1, "while offline"))
 			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "while offline")), "the server queues a message with RETAIN 1 for an offline Session")
 		})
 
@@ -194,7 +194,7 @@ func retainFlag(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, scenario.HighestQoS(b))
 
-			scenario.PublishRetained(b.Connect("pub"), topic, qos, "live")
+			b.Connect("pub").Publish(scenario.Retained(topic, qos, "live"))
 
 			Expect(scenario.Needed(scenario.LiveDelivery(sub, topic), topic)).To(HaveField("Retain", false), "the server forwards a message to an existing subscription with RETAIN 0")
 		})
@@ -232,7 +232,7 @@ func retainRemoved(b *probe.Broker, v version) {
 			scenario.AwaitNext(sub, "to be deleted")
 
 			for range 3 { // at QoS 0 each comes at most once
-				scenario.PublishRetained(pub, topic, qos, "")
+				pub.Publish(scenario.Retained(topic, qos, ""))
 			}
 			pub.Ping()
 
@@ -263,7 +263,7 @@ func retainRemoved(b *probe.Broker, v version) {
 
 	It("a message with an empty payload is never retained", v.ID("3.3.1", "empty-retained-not-stored"), v.Statement("v311/MQTT-3.3.1-11", "v5/MQTT-3.3.1-7"), func() {
 		topic, pub := b.Topic(), b.Connect("pub")
-		scenario.PublishRetained(pub, topic+"/empty", 1, "")
+		pub.Publish(scenario.Retained(topic+"/empty", 1, ""))
 
 		got := scenario.RetainedBeside(b, scenario.RetainControl(b, pub), 0, topic+"/empty")
 		// No order binds the two topics: the empty one may still be on its way.

@@ -122,7 +122,7 @@ func retainHandlingNew(b *probe.Broker, v version) {
 		topic := b.Topic()
 		c := b.Connect("client")
 		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 2))
-		scenario.PublishRetained(b.Connect("pub"), topic, 1, "later")
+		b.Connect("pub").Publish(scenario.Retained(topic, 1, "later"))
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "later")), "the server forwards a message published with RETAIN 1 like any other")
 	})
 

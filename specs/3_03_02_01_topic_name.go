@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -25,7 +27,7 @@ func publishTopic(b *probe.Broker, v version) {
 
 	It("a Topic Name longer than the packet closes the connection", v.ID("3.3.2", "topic-name-beyond-packet"), v.Statement(utf8Keys...), func() {
 		scenario.ExpectPublishRejected(b, v.key(utf8Keys...), "a Topic Name longer than the packet closes the connection", func(topic string) []byte {
-			return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: scenario.Concat([]byte{0, 200}, []byte(topic))})
+			return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: slices.Concat([]byte{0, 200}, []byte(topic))})
 		})
 	})
 

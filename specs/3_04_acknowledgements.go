@@ -3,6 +3,7 @@ package specs
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -50,7 +51,7 @@ func acknowledgements(b *probe.Broker, v version) {
 				twin.SendBytes(scenario.Fault{Properties: one}.In(c.to(b, []*probe.Client{twin})[0]))
 				twin.Ping()
 
-				passed := scenario.ByClose(c.to)(b, []scenario.Fault{{What: "two Reason Strings", Properties: scenario.Concat(one, one)}})
+				passed := scenario.ByClose(c.to)(b, []scenario.Fault{{What: "two Reason Strings", Properties: slices.Concat(one, one)}})
 
 				probe.Reaction(c.key).Expect(passed).To(BeEmpty(), "the server closes the connection on two Reason Strings")
 			})

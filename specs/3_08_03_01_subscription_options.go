@@ -203,7 +203,7 @@ func keptOptions(b *probe.Broker, v version) {
 		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, RetainAsPublished: true})
 		for _, name := range []string{"second", "third"} {
 			c := resume(name)
-			scenario.PublishRetained(b.Connect("pub"), topic, 1, name)
+			b.Connect("pub").Publish(scenario.Retained(topic, 1, name))
 			Expect(scenario.AwaitPayload(c, name)).To(HaveField("Retain", true), "RETAIN is kept on the %s connection", name)
 			c.Drop()
 		}
@@ -224,7 +224,7 @@ func keptTogether(b *probe.Broker) {
 			probe.For(identifier).Expect(plain).To(probe.Matcher("the Subscription Identifier 7", func(p wire.Publish) bool {
 				return slices.Equal(scenario.SubscriptionIDs(p), []uint32{7})
 			}), "the subscription has an identifier")
-			scenario.PublishRetained(pub, topic, scenario.HighestQoS(b), name)
+			pub.Publish(scenario.Retained(topic, scenario.HighestQoS(b), name))
 			other := scenario.AwaitPayload(c, name)
 			probe.For(lower).Expect(other).To(HaveField("QoS", byte(1)), "the server sends at the granted QoS")
 			probe.For(asPublished).Expect(other).To(HaveField("Retain", true), "with Retain As Published the server forwards RETAIN unchanged")
@@ -241,7 +241,7 @@ func brokenOptions(b *probe.Broker, v version) {
 		})
 
 		It(fmt.Sprintf("the reserved bits 0x%02x in the second filter close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "second-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
-			raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), scenario.Concat(scenario.EncodedString(b.Topic()), []byte{bits})...)
+			raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), slices.Concat(scenario.EncodedString(b.Topic()), []byte{bits})...)
 			scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", raw)
 		})
 	}

@@ -94,7 +94,7 @@ func brokenSubscribe(b *probe.Broker, v version) {
 			})
 
 			It(fmt.Sprintf("the Requested QoS byte 0x%02x in the second filter closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "second-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
-				raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), scenario.Concat(scenario.EncodedString(b.Topic()), []byte{options})...)
+				raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), slices.Concat(scenario.EncodedString(b.Topic()), []byte{options})...)
 				scenario.ExpectSubscribeRejected(b, "v311/MQTT-3.8.3-4", "reserved bits and QoS 3 close the connection", raw)
 			})
 		}

@@ -221,9 +221,7 @@ func observedDisconnects(b *probe.Broker, v version) {
 	timeout := "v5/3.14.2.1-disconnect-code-8d"
 	It("the server may send DISCONNECT after a Keep Alive timeout", v.ID("3.14.2", "keep-alive-timeout-code"), Timing, Patient, v.Observation(timeout), func() {
 		c := b.Connect("client", probe.KeepAlive(1))
-		if b.ServerKeepAlive(c) {
-			probe.Unsupported("the server replaces the Keep Alive in CONNACK")
-		}
+		scenario.RequireOwnKeepAlive(b, c)
 		c.Within(scenario.KeepAliveWait(b), wire.AUTH)
 		end := scenario.HowEnded(c)
 		probe.ObserveChoice(timeout, end.Choice, "when the Keep Alive has expired: %s", end)

@@ -175,9 +175,7 @@ func takenOverState(b *probe.Broker, v version) {
 		id, topic := b.ClientID(), b.Topic()
 		older := b.Connect("older", probe.ID(id)).Subscribe(b.Topic(), 1)
 		newer := b.Connect("newer", probe.ID(id)).Subscribe(topic, 1)
-		if closed, _ := probe.BeClosed().Match(older); !closed {
-			probe.Inconclusive("the older connection has not ended")
-		}
+		scenario.RequireClosed(older)
 		scenario.Sleep(b, 2)
 		newer.Ping()
 

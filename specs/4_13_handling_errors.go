@@ -45,7 +45,7 @@ func malformedPacketCloses(b *probe.Broker, v version) {
 	}{
 		{"five-byte-length", "a Remaining Length of five bytes", func(string) []byte { return []byte{0xc0, 0x80, 0x80, 0x80, 0x80, 0x00} }},
 		{"truncated-publish", "a PUBLISH that is too short for its Packet Identifier", func(t string) []byte {
-			return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: 2, Body: scenario.Concat(scenario.EncodedString(t), []byte{1})})
+			return wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: 2, Body: slices.Concat(scenario.EncodedString(t), []byte{1})})
 		}},
 		{"subscribe-truncated-filter", "a SUBSCRIBE truncated in its filter", func(t string) []byte {
 			whole := scenario.SubscribeBytes(b, t, 1)
@@ -355,12 +355,12 @@ func garbageIsolation(b *probe.Broker, v version) {
 		}
 		// A lenient broker may act on these, so they have names of the run's own.
 		for _, frame := range []wire.Frame{
-			{Type: wire.PUBLISH, Flags: 2, Body: scenario.Concat(scenario.EncodedString(b.Topic()), scenario.FromHex("0001 78"))},
-			{Type: wire.PUBLISH, Flags: 4, Body: scenario.Concat(scenario.EncodedString(b.Topic()), scenario.FromHex("0001 78"))},
-			{Type: wire.CONNECT, Body: scenario.Concat(scenario.FromHex("ffff 4d515454 04 02 003c"), scenario.EncodedString(b.ClientID()))},
-			{Type: wire.CONNECT, Body: scenario.Concat(scenario.FromHex("0004 4d515454 05 02 003c 00 0040"), []byte(b.ClientID()))},
-			{Type: wire.CONNECT, Body: scenario.Concat(scenario.FromHex("0004 4d515454 05 02 003c ffffffff7f"), scenario.EncodedString(b.ClientID()))},
-			{Type: wire.CONNECT, Body: scenario.Concat(scenario.FromHex("0004 4d515454 05 02 003c 7f"), scenario.EncodedString(b.ClientID()))},
+			{Type: wire.PUBLISH, Flags: 2, Body: slices.Concat(scenario.EncodedString(b.Topic()), scenario.FromHex("0001 78"))},
+			{Type: wire.PUBLISH, Flags: 4, Body: slices.Concat(scenario.EncodedString(b.Topic()), scenario.FromHex("0001 78"))},
+			{Type: wire.CONNECT, Body: slices.Concat(scenario.FromHex("ffff 4d515454 04 02 003c"), scenario.EncodedString(b.ClientID()))},
+			{Type: wire.CONNECT, Body: slices.Concat(scenario.FromHex("0004 4d515454 05 02 003c 00 0040"), []byte(b.ClientID()))},
+			{Type: wire.CONNECT, Body: slices.Concat(scenario.FromHex("0004 4d515454 05 02 003c ffffffff7f"), scenario.EncodedString(b.ClientID()))},
+			{Type: wire.CONNECT, Body: slices.Concat(scenario.FromHex("0004 4d515454 05 02 003c 7f"), scenario.EncodedString(b.ClientID()))},
 		} {
 			c := b.Open("client")
 			c.SendBytes(wire.Bytes(b.Version, frame))

@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -63,7 +65,7 @@ func webSocket(b *probe.Broker, v version) {
 				if n > int(twin.Limit(wire.MaximumPacketSize, 1<<20)) {
 					break
 				}
-				packets := scenario.Concat(scenario.SizedPublish(b, b.Topic(), n), wire.Bytes(b.Version, wire.Pingreq{}))
+				packets := slices.Concat(scenario.SizedPublish(b, b.Topic(), n), wire.Bytes(b.Version, wire.Pingreq{}))
 				twin.SendFrames(scenario.BinaryFrame(packets))
 				if !twin.Answer(wire.PINGRESP).Came {
 					break // a server need not take frames of any size

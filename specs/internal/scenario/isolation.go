@@ -137,10 +137,10 @@ func GarbageAfterConnect(b *probe.Broker) [][]byte {
 		flags byte
 		tail  string // behind the Topic Name
 	}{{0, "01 26"}, {0, "02 7f00 78"}, {0, "02 0000 78"}, {0, "01 23"}, {2, "0009 07 03000003000178"}} {
-		list = append(list, wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: p.flags, Body: Concat(EncodedString(b.Topic()), FromHex(p.tail))}))
+		list = append(list, wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: p.flags, Body: slices.Concat(EncodedString(b.Topic()), FromHex(p.tail))}))
 	}
 	// With RETAIN 1 and cut off in its Packet Identifier: a lenient broker may clear the topic.
-	retained := wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: 3, Body: Concat(EncodedString(b.Topic()), FromHex("0009"))})
+	retained := wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Flags: 3, Body: slices.Concat(EncodedString(b.Topic()), FromHex("0009"))})
 	list = append(list, retained[:len(retained)-1])
 	list = append(list, wire.Bytes(b.Version, wire.Frame{Type: wire.PUBLISH, Body: EncodedString("$" + b.ClientID())}))
 	for _, text := range []string{

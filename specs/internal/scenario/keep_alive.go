@@ -23,6 +23,13 @@ func keepAliveAssertions(b *probe.Broker, c *probe.Client) Gomega {
 	return probe.Warns("v5/MQTT-3.1.2-22")
 }
 
+// RequireOwnKeepAlive ends the check where CONNACK replaces the client's Keep Alive.
+func RequireOwnKeepAlive(b *probe.Broker, c *probe.Client) {
+	if b.ServerKeepAlive(c) {
+		probe.Unsupported("the server replaces the Keep Alive in CONNACK")
+	}
+}
+
 // ExpectStaysConnected asserts that a client with a Keep Alive of one second stays connected
 // while it sends a packet every so many seconds. Each has an answer, which shows that the
 // broker has read it: one whose machine stands still reads none, and has to close.

@@ -17,6 +17,13 @@ func RequireExclusive(b *probe.Broker, harm string) {
 	}
 }
 
+// RequireClosed waits for the end of a connection, and ends the check if it stays open.
+func RequireClosed(c *probe.Client) {
+	if closed, _ := probe.BeClosed().Match(c); !closed {
+		probe.Inconclusive("%s: the connection has not ended", c.Name())
+	}
+}
+
 // Restarted skips the check if the restart that it needs has failed.
 func Restarted(err error) {
 	if err != nil {

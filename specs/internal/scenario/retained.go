@@ -12,11 +12,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// PublishRetained publishes a message with RETAIN 1.
-func PublishRetained(c *probe.Client, topic string, qos byte, payload string) {
-	c.Publish(Retained(topic, qos, payload))
-}
-
 // RetainedOn returns what a new client gets that subscribes to each topic at QoS 1,
 // and waits for so many distinct messages. It uses no wildcard: few checks are about that.
 func RetainedOn(b *probe.Broker, messages int, topics ...string) []wire.Publish {
@@ -241,7 +236,7 @@ func OverlapRetainFlags(b *probe.Broker, which int) []string {
 		// Retain Handling 2: a server that looks up what is retained behind SUBACK would find the message.
 		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: filter, QoS: 1, RetainHandling: 2, RetainAsPublished: i == which}}})
 	}
-	PublishRetained(pub, topic+"/a", 1, "kept")
+	pub.Publish(Retained(topic+"/a", 1, "kept"))
 	flags := []string{}
 	// The publisher sends the sentinel, too: one of another client may overtake
 	// a message that is acknowledged before it is passed on.

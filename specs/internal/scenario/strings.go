@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -9,9 +8,6 @@ import (
 
 // EncodedString returns the encoded form of a string: its length and its bytes.
 func EncodedString(s string) []byte { return wire.AppendString(nil, s) }
-
-// Concat puts byte slices together.
-func Concat(parts ...[]byte) []byte { return slices.Concat(parts...) }
 
 func LongText(n int) string {
 	const letters = "abcdefghijklmnopqrstuvwxyz"

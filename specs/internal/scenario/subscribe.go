@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -83,7 +84,7 @@ func SubscribeBytes(b *probe.Broker, filter string, options byte) []byte {
 	if b.V5() {
 		body = append(body, 0)
 	}
-	return wire.Bytes(b.Version, wire.Frame{Type: wire.SUBSCRIBE, Flags: 2, Body: Concat(body, EncodedString(filter), []byte{options})})
+	return wire.Bytes(b.Version, wire.Frame{Type: wire.SUBSCRIBE, Flags: 2, Body: slices.Concat(body, EncodedString(filter), []byte{options})})
 }
 
 // RefusedFilters counts the filters that a SUBACK or UNSUBACK refuses.

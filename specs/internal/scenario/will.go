@@ -188,9 +188,7 @@ func WillClient(b *probe.Broker, will string, options ...probe.Option) (watcher,
 
 // ExpectWillPublished asserts that a will comes after the end of its connection.
 func ExpectWillPublished(b *probe.Broker, watcher, client *probe.Client, will string) {
-	if ended, _ := probe.BeClosed().Match(client); !ended {
-		probe.Inconclusive("the connection has not ended")
-	}
+	RequireClosed(client)
 	Expect(AwaitWill(b, watcher, 0)).To(probe.BePacket(HaveField("Payload", will)), "the server publishes the will when the connection ends without DISCONNECT")
 }
 
