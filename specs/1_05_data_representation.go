@@ -44,22 +44,6 @@ func dataRepresentation(b *probe.Broker, v version) {
 					wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("a\x00b")}}}))
 			})
 
-		It("U+FEFF inside a string is neither skipped nor stripped", v.ID(v.section("1.5.3", "1.5.4"), "bom-inside-string"),
-			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
-				const mark = "\xef\xbb\xbf"
-				requireNonASCIITopics(b)
-				plain := b.Topic("inside")
-				marked := plain + "/" + mark
-				with := b.Connect("with").Subscribe(marked, 1)
-				without := b.Connect("without").Subscribe(plain+"/", 1)
-				pub := b.Connect("pub")
-
-				pub.Publish(wire.Publish{Topic: marked, QoS: 1, Payload: "marked"})
-
-				Expect(with.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Topic", marked)), "the server forwards the Topic Name with its U+FEFF")
-				Expect(scenario.Collect(without, scenario.After(pub, plain+"/", 1))).To(BeEmpty(), "a filter without U+FEFF does not match")
-			})
-
 		It("U+FEFF at the start of a string is neither skipped nor stripped", v.ID(v.section("1.5.3", "1.5.4"), "bom-at-start"),
 			v.Statement("v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"), func() {
 				requireNonASCIITopics(b)

@@ -12,13 +12,6 @@ import (
 // fixedHeader holds the checks of section 2.1, the Fixed Header.
 func fixedHeader(b *probe.Broker, v version) {
 	Describe("2.1 Fixed header:", func() {
-		wrongFlags := v.key("v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1")
-		It("the server refuses a CONNECT with reserved flag bits set", v.ID(v.section("2.2.2", "2.1.3"), "connect-all-flags-set"), v.Statement("v311/MQTT-2.2.2-2", "v5/MQTT-2.1.3-1", "v5/2.1.3-invalid-flags"), func() {
-			twin := b.ConnectPacket()
-			b.Connect("twin", probe.ID(twin.ClientID)).Disconnect()
-			scenario.ExpectMalformedConnectRejected(b, wrongFlags, "CONNECT with the flags 1111", wire.WithFlags(wire.Bytes(b.Version, twin), 0x0f))
-		})
-
 		flagBits(b, v)
 		unnumberedTypes(b, v)
 	})

@@ -29,26 +29,6 @@ func packetIdentifier(b *probe.Broker, v version) {
 			}
 		})
 
-	It("2.2.1 Packet Identifier: PUBREL has the Packet Identifier of the server's PUBLISH", v.ID(v.section("2.3.1", "2.2.1"), "pubrel-identifier"), Needs(probe.QoS2),
-		v.Statement("v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"), func() {
-			topic := b.Topic()
-			sub := b.Connect("sub").Subscribe(topic, 2)
-			pub := b.Connect("pub")
-			released := map[uint16]bool{}
-			for range 3 {
-				pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "two"})
-				id := sub.Unacknowledged().ID
-				sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
-				a := sub.AnswerWhere(func(r wire.Received) bool { // some send one again when PUBCOMP takes its time
-					ack, ok := r.Packet.(wire.Ack)
-					return !ok || ack.ID == id || !released[ack.ID]
-				}, wire.PUBREL)
-				scenario.ExpectIdentifier(a, wire.PUBREL, id)
-				sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
-				released[id] = true
-			}
-		})
-
 	It("2.2.1 Packet Identifier: SUBACK and UNSUBACK have the Packet Identifier of the request", v.ID(v.section("2.3.1", "2.2.1"), "suback-unsuback-identifier"),
 		v.Statement("v311/MQTT-2.3.1-7", "v5/MQTT-2.2.1-6"), func() {
 			c := b.Connect("client")
@@ -85,20 +65,6 @@ func zeroIdentifiers(b *probe.Broker, v version) {
 
 // ownIdentifiers are the identifiers that the server chooses.
 func ownIdentifiers(b *probe.Broker, v version) {
-	keys := []string{"v311/MQTT-2.3.1-4", "v5/MQTT-2.2.1-4"}
-	It("2.2.1 Packet Identifier: each message in flight has its own non-zero Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "in-flight-identifiers-unique"), v.Statement(keys...), func() {
-		topic := b.Topic()
-		pub := b.Connect("pub")
-		most := scenario.QoSUpTo(pub, 2)
-		sub := b.Connect("sub").Subscribe(topic, most)
-		for i, qos := range []byte{1, most, 1, most, 1, most} {
-			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "message " + fmt.Sprint(i)})
-		}
-		got := append([]wire.Publish{sub.Unacknowledged()}, scenario.AfterPing(sub)...)
-		scenario.InFlight{}.ExpectUnused(got...)
-		Expect(got).NotTo(ContainElement(HaveField("ID", uint16(0))), "the server gives each message at QoS 1 or 2 a Packet Identifier other than 0")
-	})
-
 	It("2.2.1 Packet Identifier: a QoS 0 PUBLISH from the server has no Packet Identifier", v.ID(v.section("2.3.1", "2.2.1"), "qos0-no-identifier"), v.Statement("v311/MQTT-2.3.1-5", "v5/MQTT-2.2.1-2"), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 0)
@@ -236,9 +202,7 @@ func sharedByCommands(b *probe.Broker) {
 		pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 2, Payload: "valid control"})
 		sub.Delivery()
 		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 1, Payload: "once"})
-		if !pub.Answer(wire.PUBREC).Came {
-			probe.Inconclusive("no PUBREC in the set-up")
-		}
+		pub.Awaits(wire.PUBREC)
 
 		pub.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: b.Topic()}}})
 

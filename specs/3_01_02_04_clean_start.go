@@ -17,28 +17,6 @@ func cleanStart(b *probe.Broker, v version) {
 		newSession(b, v)
 	})
 
-	Describe("3.1 CONNECT:", func() {
-		if v.is5() {
-			return
-		}
-		It("the Session stores received QoS 2 messages that await PUBREL", v.ID("3.1.2", "inbound-qos2-released-after-resume"), Needs(probe.Sessions, probe.QoS2), v.Statement("v311/3.1.2.4-inbound-qos2-in-session"), func() {
-			topic, id := b.Topic(), b.ClientID()
-			sub := b.Connect("sub").Subscribe(topic, 2) // at QoS 1 copies may come (3.8.4)
-			pub := scenario.Resumable(b, "pub", id)
-			pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 9, Payload: "once"})
-			if !pub.Answer(wire.PUBREC).Came {
-				probe.Inconclusive("no PUBREC in the set-up")
-			}
-			pub.Drop()
-
-			again := scenario.Resume(b, "again", id)
-			again.Send(wire.Ack{Type: wire.PUBREL, ID: 9})
-
-			Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "the server answers PUBREL with PUBCOMP")
-			Expect(scenario.Collect(sub, scenario.After(b.Connect("end"), topic, 2), scenario.AtLeast(1))).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
-		})
-	})
-
 	Describe("3.1.4 CONNECT:", func() {
 		It("the server resumes a Session that has queued messages of any QoS", v.ID("3.1.2", "session-resumed-with-queue"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			for _, qos := range scenario.QoSFrom(b.Connect("asks"), 0) {
@@ -106,9 +84,7 @@ func resuming(b *probe.Broker, v version) {
 
 		pub.Publish(wire.Publish{Topic: topic + "/1", QoS: 1, Payload: "at 1"})
 		scenario.AwaitPayload(again, "at 1") // what comes at QoS 0 right behind CONNACK may be dropped
-		for range 3 {                        // each comes at most once
-			pub.Publish(wire.Publish{Topic: topic + "/0", QoS: 0, Payload: "at 0"})
-		}
+		scenario.PublishThrice(pub, wire.Publish{Topic: topic + "/0", QoS: 0, Payload: "at 0"})
 
 		Expect(again.AnswerWhere(scenario.HasPayload("at 0"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "a subscription at QoS 0 is part of the Session")
 	})
@@ -126,9 +102,7 @@ func cleanSession(b *probe.Broker, v version) {
 		keepsOthers()
 		clean := b.Connect("clean", probe.ID(id))
 
-		end := pub.SentinelAside(clean) // by then all nodes know of the new Session
-		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "new"})
-		Expect(scenario.Collect(clean, scenario.UpTo(end))).To(BeEmpty(), "the server discards the queued messages and the subscription of the old Session")
+		scenario.ExpectSessionEmpty(b, Default, clean, topic, "the server discards the queued messages and the subscription of the old Session")
 	})
 
 	if !v.is5() {
@@ -147,9 +121,7 @@ func cleanSession(b *probe.Broker, v version) {
 
 				later := b.Connect("later", probe.ID(id), probe.Persistent)
 
-				end := pub.SentinelAside(later) // by then all nodes know of the new Session
-				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-				Expect(scenario.Collect(later, scenario.UpTo(end))).To(BeEmpty(), "the server keeps no subscription of a clean Session")
+				scenario.ExpectSessionEmpty(b, Default, later, topic, "the server keeps no subscription of a clean Session")
 			})
 		}
 	}

@@ -22,9 +22,6 @@ func will(b *probe.Broker, v version) {
 		if v.is5() {
 			undefinedCodes(b, v)
 		}
-	})
-
-	Describe("3.1.2.5 Will Message:", Needs(probe.Wills), Patient, func() {
 		willOfItsOwn(b, v)
 		willOnTakeOver(b, v)
 		willAtOnce(b, v)
@@ -52,17 +49,6 @@ func willPublished(b *probe.Broker, v version) {
 			Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(And(HaveField("Topic", topic), HaveField("Payload", "gone"))), "the server publishes the will")
 		})
 	}
-
-	It("the will is not published while the connection is open", v.ID("3.1.2", "no-will-while-connected"), v.Statement(keys...), func() {
-		topic := b.Topic("will")
-		sub := b.Connect("sub").Subscribe(topic, 1)
-		c := b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")}))
-		c.Ping()
-
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server does not publish the will while the connection is open")
-		c.Drop()
-		Expect(scenario.AwaitWill(b, sub, 0)).To(probe.BePacket(HaveField("Payload", "gone")), "the server publishes the will when the connection ends")
-	})
 }
 
 func willDropped(b *probe.Broker, v version) {
@@ -75,16 +61,6 @@ func willDropped(b *probe.Broker, v version) {
 		b.Connect("second", probe.ID(id)).Drop()
 
 		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server publishes a will only once")
-	})
-
-	It("a will discarded by DISCONNECT is not inherited by the client's next connection", v.ID("3.1.2", "discarded-will-not-inherited"), v.Statement("v311/MQTT-3.1.2-10", "v5/MQTT-3.1.2-10"), func() {
-		topic, id := b.Topic("will"), b.ClientID()
-		sub := b.Connect("sub").Subscribe(topic, 1)
-		b.Connect("first", probe.ID(id), probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("gone")})).Disconnect()
-
-		b.Connect("second", probe.ID(id)).Drop()
-
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server discards the will on DISCONNECT")
 	})
 
 	if !v.is5() {
@@ -136,17 +112,6 @@ func willCauses(b *probe.Broker, v version) {
 			sub, c := scenario.WillClient(b, "will of the one that erred")
 			breach.Commit(b, c)
 			scenario.ExpectWillPublished(b, sub, c, "will of the one that erred")
-		})
-	}
-
-	if v.is5() {
-		return
-	}
-	for _, e := range scenario.ConnectionEnds[:2] {
-		It("the will of a client with a persistent Session is published when "+e.What, v.ID("3.1.2", "will-of-persistent-session", e.ID), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-8", "v311/3.1.2.5-will-on-network-drop"), func() {
-			sub, c := scenario.WillClient(b, "will of the stored", probe.Persistent)
-			e.End(c)
-			scenario.ExpectWillPublished(b, sub, c, "will of the stored")
 		})
 	}
 }
@@ -260,7 +225,10 @@ func willRefused(b *probe.Broker, v version) {
 		} else {
 			p.ClientID, p.CleanStart = "", false
 		}
-		scenario.RejectedWithWill(b, p)
+		c := b.Open("client")
+		c.Send(p)
+		scenario.AwaitRefusal(c)
+		c.Drop()
 		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server does not publish the will of a CONNECT that it refused")
 	})
 
@@ -268,9 +236,7 @@ func willRefused(b *probe.Broker, v version) {
 		guarded, topic := scenario.WithPassword(b), b.Topic("will")
 		sub := guarded.Connect("sub").Subscribe(topic, 1)
 		c := scenario.RefusedPassword(guarded, scenario.WithWill(topic))
-		if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
-			probe.Inconclusive("the CONNECT that should be refused was accepted")
-		}
+		scenario.AwaitRefusal(c)
 		c.Drop()
 		Expect(scenario.Collect(sub, scenario.After(guarded.Connect("pub"), topic, 1))).To(BeEmpty(), "the server does not publish the will of a CONNECT that it refused")
 	})

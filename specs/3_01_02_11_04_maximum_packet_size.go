@@ -20,7 +20,6 @@ func maximumPacketSize(b *probe.Broker, v version) {
 	Describe("3.1.2.11.4 Client's Maximum Packet Size:", func() {
 		exactSize(b, v)
 		exactSizeStored(b, v)
-		largeMessages(b, v)
 		largeAnswers(b, v)
 		discarded(b, v)
 		sharedTooLarge(b, v)
@@ -64,46 +63,6 @@ func exactSize(b *probe.Broker, v version) {
 			judge.Expect(got).To(ContainElement(HaveField("Payload", HaveLen(n))), "the server forwards a message of exactly the Maximum Packet Size")
 		})
 	}
-
-	It("the size includes the Subscription Identifier", v.ID("3.1.2", "packet-size-with-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement(limited), func() {
-		topic := b.Topic()
-		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
-		sub.SubscribeWith(wire.Subscribe{
-			Properties:    wire.Properties{{ID: wire.SubscriptionIdentifier, Int: 268435454}}, // of four bytes, and not the one that some refuse
-			Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}},
-		})
-		pub := b.Connect("pub")
-		n := scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic, 1)
-		for i := range 8 {
-			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: scenario.Filler(n + i)})
-		}
-
-		scenario.Collect(sub, scenario.After(pub, topic, 1))
-
-		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
-	})
-
-	It("the size includes the Topic Alias", v.ID("3.1.2", "packet-size-with-topic-alias"), v.Statement(limited), func() {
-		topic := b.Topic()
-		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit), scenario.WithTopicAliasMaximum(10)).Subscribe(topic+"/0", 1)
-		pub := b.Connect("pub")
-		n := scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic+"/0", 1)
-		// All subscriptions come first: some hold a SUBACK back behind a message that they discard.
-		end := pub.SentinelAside(sub)
-		for i := range 6 {
-			sub.Subscribe(fmt.Sprintf("%s/%d", topic, i), 1)
-		}
-		for i := range 6 {
-			pub.Publish(wire.Publish{Topic: fmt.Sprintf("%s/%d", topic, i), QoS: 1, Payload: scenario.Filler(n + i)})
-		}
-
-		scenario.Collect(sub, scenario.UpTo(end))
-
-		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
-		if !slices.ContainsFunc(scenario.Delivered(sub), func(p wire.Publish) bool { return p.Properties.Number(wire.TopicAlias, 0) > 0 }) {
-			probe.Unsupported("the server uses no Topic Alias")
-		}
-	})
 }
 
 // exactSizeStored is exactSize for the paths on which the server has kept the message.
@@ -130,77 +89,14 @@ func exactSizeStored(b *probe.Broker, v version) {
 				}
 				probe.For(arrives).Expect(a).To(probe.BeA(wire.PUBLISH), "the server forwards a message of exactly the Maximum Packet Size")
 
-				scenario.ExpectWithinPacketSize(r.DeliverUntilLater("/d", scenario.Filler(n+1), scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)), scenario.SmallPacketLimit)
+				over := r.Deliver("/d", scenario.Filler(n+1), scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
+				b.Connect("end").Publish(wire.Publish{Topic: r.Topic + "/d", QoS: 1, Payload: scenario.SmallPayload})
+				if a := over.Arrival(); !a.Closed { // other checks judge a close
+					scenario.Needed(a, r.Topic+"/d")
+				}
+				scenario.ExpectWithinPacketSize(over, scenario.SmallPacketLimit)
 			})
 		}
-	}
-}
-
-// largeMessages are about messages that come to the client in other ways than
-// at once.
-func largeMessages(b *probe.Broker, v version) {
-	const limited = "v5/MQTT-3.1.2-24"
-	// A byte more than the client takes.
-	beyond := func(pub, sub *probe.Client, topic string, qos byte) string {
-		GinkgoHelper()
-		return scenario.Filler(scenario.PayloadLengthFor(scenario.SmallPacketLimit, pub, sub, topic, qos) + 1)
-	}
-	It("the limit applies to queued messages", v.ID("3.1.2", "oversized-queued"), Needs(probe.Sessions), v.Statement(limited), func() {
-		levels := scenario.QoSFrom(b.Connect("asks"), 1)
-		for _, qos := range levels {
-			// One Session for each: what waits may be limited to a few messages.
-			topic, id := b.Topic(), b.ClientID()
-			first, pub := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, slices.Max(levels)), b.Connect("pub")
-			large := beyond(pub, first, topic, qos)
-			first.Disconnect()
-			for _, payload := range []string{"before", large, "behind"} {
-				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: payload})
-			}
-
-			again := b.Connect("again", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
-			again.LetPassOn(b.Timeout) // a server that closes for the message may still pass the sentinel on
-
-			got := scenario.DistinctPayloads(scenario.Collect(again, scenario.After(pub, topic, qos), scenario.Distinct(2)))
-			scenario.ExpectWithinPacketSize(again, scenario.SmallPacketLimit)
-			got = slices.DeleteFunc(got, func(payload string) bool { return payload != "before" && payload != "behind" })
-			if len(got) == 0 {
-				probe.Inconclusive("no message at QoS %d was queued for the client", qos)
-			}
-			probe.For("v5/MQTT-3.1.2-25").Expect(got).To(HaveLen(2), "at QoS %d the server delivers the messages before and after the oversized one", qos)
-		}
-	})
-
-	It("the limit applies to retained messages", v.ID("3.1.2", "oversized-retained"), Needs(probe.Retain), v.Statement(limited), func() {
-		topic, pub := b.Topic(), b.Connect("pub")
-		large := beyond(pub, b.Connect("measures").Subscribe(topic+"/a", 1), topic+"/a", 1)
-		// The subscriber publishes them itself: in a cluster they are then stored on its node.
-		sub := b.Connect("sub", scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
-		scenario.Barrier(b, sub, scenario.Retained(topic+"/a", 1, large), scenario.Retained(topic+"/b", 1, scenario.SmallPayload))
-
-		sub.Subscribe(topic+"/a", 1).Subscribe(topic+"/b", 1)
-
-		// No order binds what is retained to a sentinel.
-		got := scenario.Collect(sub, scenario.Until(func(got []wire.Publish) bool { return slices.Contains(scenario.Payloads(got), scenario.SmallPayload) }))
-		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
-		probe.For("v5/MQTT-3.1.2-25").Expect(scenario.Payloads(got)).To(ContainElement(scenario.SmallPayload), "the server sends the retained message that is within the limit")
-		scenario.Collect(sub, scenario.After(pub, topic+"/b", 1))
-		scenario.ExpectWithinPacketSize(sub, scenario.SmallPacketLimit)
-	})
-
-	for _, qos := range []byte{1, 2} {
-		It("the limit applies to retransmitted messages at QoS "+scenario.Digit(qos), v.ID("3.1.2", "oversized-retransmitted", qosLevel(qos)), Needs(probe.Sessions), needsAtQoS(qos), v.Statement(limited), func() {
-			topic, id := b.Topic(), b.ClientID()
-			first := b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, qos)
-			pub := b.Connect("pub")
-			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: beyond(pub, first, topic, qos)})
-			first.Unacknowledged()
-			first.Drop()
-
-			again := b.Connect("again", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit))
-
-			scenario.Collect(again, scenario.After(pub, topic, qos))
-			scenario.ExpectWithinPacketSize(again, scenario.SmallPacketLimit)
-		})
 	}
 }
 

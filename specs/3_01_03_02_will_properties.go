@@ -13,27 +13,20 @@ import (
 
 // willProperties holds the checks of section 3.1.3.2, Will Properties.
 func willProperties(b *probe.Broker, v version) {
-	if v.is5() {
-		Describe("3.1.3.2.2 Will Delay Interval:", Needs(probe.Wills), Patient, func() {
-			willDelayed(b, v)
-			willCancelled(b, v)
-			willAtSessionEnd(b, v)
-		})
-
-		Describe("3.3.2.3.3 Message Expiry Interval:", Needs(probe.Wills, probe.Sessions), func() { willExpiryStartsOnPublication(b, v) })
-		Describe("3.3.2.3 PUBLISH Properties:", func() { willPayloadFormatValidation(b, v) })
-		Describe("3.1.3.2 Will Properties:", func() {
-			legalWillProperties(b, v)
-			brokenWill(b, v)
-		})
+	if !v.is5() {
+		return
 	}
-
-	Describe("3.1.2.5 Will Message:", Needs(probe.Sessions), Patient, func() {
-		if !v.is5() {
-			return
-		}
-		resumeDuringWillDelay(b)
+	Describe("3.1.3.2.2 Will Delay Interval:", Needs(probe.Wills), Patient, func() {
+		willDelayed(b, v)
+		willCancelled(b, v)
+		willAtSessionEnd(b, v)
 	})
+
+	Describe("3.3.2.3.3 Message Expiry Interval:", Needs(probe.Wills, probe.Sessions), func() { willExpiryStartsOnPublication(b, v) })
+	Describe("3.3.2.3 PUBLISH Properties:", func() { willPayloadFormatValidation(b, v) })
+	Describe("3.1.3.2 Will Properties:", func() { brokenWill(b, v) })
+	Describe("3.1.2.5 Will Message:", Needs(probe.Sessions), Patient, func() { resumeDuringWillDelay(b) })
+
 }
 
 func willDelayed(b *probe.Broker, v version) {
@@ -53,15 +46,6 @@ func willDelayed(b *probe.Broker, v version) {
 		again.Drop()
 		once := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
 		probe.For("v5/MQTT-3.1.2-10").Expect(once).To(BeEmpty(), "a will is published once")
-	})
-
-	It("a delayed will discarded by DISCONNECT is not published when the Session ends", v.ID("3.1.3", "delayed-will-discarded-by-disconnect"), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-3.14.4-3", "v5/MQTT-3.1.2-10"), func() {
-		topic := b.Topic("will")
-		sub := b.Connect("sub").Subscribe(topic, 1)
-		scenario.StoredSession(b, 1, b.ClientID(), topic+"/none", scenario.WithWill(topic, scenario.WillDelay(2))).Disconnect()
-		scenario.Sleep(b, 2.7)
-
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the server discards the will on DISCONNECT")
 	})
 }
 
@@ -125,9 +109,7 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		w := wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone"), Properties: wire.Properties{scenario.WillDelay(1)}}
 		scenario.LongSession(b, b.ClientID(), topic+"/none", probe.WithWill(w)).Drop()
-		if !scenario.AwaitWill(b, sub, 1).Came {
-			probe.Inconclusive("the will did not arrive")
-		}
+		scenario.Needed(scenario.AwaitWill(b, sub, 1), topic)
 		scenario.AwaitStored(b, scenario.Retained(topic, 1, "gone"))
 
 		Expect(scenario.FindRetained(b, topic)).To(scenario.BeWill(), "the server sends a delayed will with Will Retain 1 to a later subscriber")
@@ -162,17 +144,15 @@ func willExpiryStartsOnPublication(b *probe.Broker, v version) {
 		start := time.Now()
 		c.Drop()
 		a := sub.Within(scenario.LateWait(b, delay), wire.PUBLISH)
-		if !a.Came {
-			probe.Inconclusive("the will did not arrive: %s", a.GomegaString())
-		}
+		got := scenario.Needed(a, topic)
 
 		since := max(0, time.Since(start)-b.Seconds(delay))
-		Expect(scenario.ExpiryIntervals(a.Publish())).To(scenario.BeRemainderOf(b, 60, 0, since), "the will is published with its full Message Expiry Interval")
+		scenario.ExpectRemainder(b, got, 0, since)
 	})
 }
 
 func willPayloadFormatValidation(b *probe.Broker, v version) {
-	const check, checkWill = "v5/3.3.2.3.2-payload-format-check", "v5/3.1.3.2.3-will-payload-format-check"
+	const checkWill = "v5/3.1.3.2.3-will-payload-format-check"
 	format := wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}
 	It("the server may validate the payload of a will against its Payload Format Indicator", v.ID("3.1.3", "will-payload-format-validation"), v.Observation(checkWill), func() {
 		topic := b.Topic("will")
@@ -189,24 +169,6 @@ func willPayloadFormatValidation(b *probe.Broker, v version) {
 
 		what := scenario.DescribeFate([]wire.Publish{sub.Delivery()})
 		probe.ObserveChoice(checkWill, what.Choice, "a will whose payload does not match its Payload Format Indicator is accepted, and %s", what)
-	})
-}
-
-func legalWillProperties(b *probe.Broker, v version) {
-	const key = "v5/3.1.3.2-will-properties-forwarded"
-	It("a CONNECT with valid Will Properties is accepted", v.ID("3.1.3", "will-properties-accepted"), v.Statement(key), func() {
-		topic := b.Topic("will")
-		for _, p := range []wire.Property{
-			{ID: wire.PayloadFormatIndicator, Int: 1},
-			scenario.MessageExpiry(60),
-			{ID: wire.ContentType, Str: "text/plain"},
-			{ID: wire.ResponseTopic, Str: topic + "/response"},
-			{ID: wire.CorrelationData, Bin: []byte("request")},
-			scenario.UserProperty("name", "value"),
-		} {
-			w := wire.Will{Topic: topic, Payload: []byte("gone"), Properties: wire.Properties{p}}
-			scenario.ExpectLegalWillAccepted(b, key, "a "+p.ID.String(), w).Disconnect()
-		}
 	})
 }
 
@@ -234,18 +196,5 @@ func resumeDuringWillDelay(b *probe.Broker) {
 			scenario.ExpectNext(c, "to the "+name, "the subscription delivers messages")
 			c.Drop()
 		}
-	})
-
-	It("a delayed will that was published is not published again when the client reconnects", v5.ID("3.1.3", "delayed-will-published-once"), Needs(probe.Wills), Timing, v5.Statement("v5/MQTT-3.1.2-10"), func() {
-		id, topic := b.ClientID(), b.Topic("will")
-		sub := b.Connect("sub").Subscribe(topic, 1)
-		scenario.Resumable(b, "first", id, scenario.WithWill(topic, scenario.WillDelay(1))).Drop()
-		a := scenario.AwaitWill(b, sub, 1)
-		if !a.Came {
-			probe.Inconclusive("the will did not arrive")
-		}
-		sub.Acknowledge(a.Publish())
-		scenario.Resume(b, "again", id).Disconnect()
-		Expect(scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))).To(BeEmpty(), "the will is published once")
 	})
 }

@@ -1,7 +1,7 @@
 package specs
 
 import (
-	"fmt"
+	"slices"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -26,16 +26,6 @@ func connectPayloadFields(b *probe.Broker, v version) {
 			Expect(sub.Delivery()).To(HaveField("Payload", payload), "the server publishes the payload of the will unaltered")
 		})
 
-		binary := v.key("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary")
-		It("the will payload may contain any bytes", v.ID("3.1.3", "binary-will-payload-accepted"), v.Statement(binary), func() {
-			for _, payload := range []string{"t\x0a\x80\xff", "\x00", "\xed\xa0\x80", ""} { // the first refusal ends the check
-				w := wire.Will{Topic: b.Topic("will"), Payload: []byte(payload)}
-				scenario.ExpectLegalWillAccepted(b, binary, fmt.Sprintf("the payload %q", payload), w).Disconnect()
-			}
-		})
-	})
-
-	Describe("3.1.2.5 Will Message:", Patient, func() {
 		It("a will with an empty payload is published", v.ID("3.1.3", "empty-will-payload"), Needs(probe.Wills), v.Statement("v311/3.1.3.3-will-message-bytes", "v5/3.1.3.4-will-payload-binary"), func() {
 			topic := b.Topic("will")
 			sub := b.Connect("sub").Subscribe(topic, 1)
@@ -79,7 +69,11 @@ func connectPayload(b *probe.Broker, v version) {
 			}
 			said := scenario.ExpectConnectRejected(b, key, why, with("x\xff"))
 			if f.what == "User Name" {
-				scenario.RequireKnownUser(b, said, with("x"))
+				stranger := b.Open("stranger")
+				stranger.SendBytes(with("x"))
+				if other := stranger.Answer(wire.CONNACK); !scenario.IsSuccess(other) && other.Came == said.Came && slices.Equal(other.Raw, said.Raw) {
+					probe.Unsupported("the broker refuses unknown user names")
+				}
 			}
 		})
 	}

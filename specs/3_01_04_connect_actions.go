@@ -23,19 +23,6 @@ func connectActions(b *probe.Broker, v version) {
 		otherVersions(b, v)
 	})
 
-	Describe("4.1 Session State:", func() {
-		It("the Session survives repeated take-overs", v.ID("3.1.4", "repeated-takeover"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
-			id, topic := b.ClientID(), b.Topic()
-			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
-			pub := b.Connect("pub")
-			for _, name := range []string{"second", "third", "fourth"} {
-				c := scenario.Resume(b, name, id)
-				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to the " + name})
-				scenario.ExpectNext(c, "to the "+name, "the subscription still exists on the "+name+" connection")
-			}
-		})
-	})
-
 	packetsBeforeConnack(b, v)
 	Describe("4.13 Malformed packets:", func() { truncatedConnect(b, v) })
 }
@@ -154,6 +141,17 @@ func takeOver(b *probe.Broker, v version) {
 		}
 	})
 
+	It("the Session survives repeated take-overs", v.ID("3.1.4", "repeated-takeover"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+		id, topic := b.ClientID(), b.Topic()
+		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
+		pub := b.Connect("pub")
+		for _, name := range []string{"second", "third", "fourth"} {
+			c := scenario.Resume(b, name, id)
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "to the " + name})
+			scenario.ExpectNext(c, "to the "+name, "the subscription still exists on the "+name+" connection")
+		}
+	})
+
 	It("a take-over resumes or discards the Session as the new CONNECT requests", v.ID("3.1.4", "takeover-resumes-or-discards"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.4-3", "v5/MQTT-3.1.4-4"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
@@ -163,9 +161,7 @@ func takeOver(b *probe.Broker, v version) {
 		Expect(resumed.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "resumed")), "the subscription is kept")
 
 		clean := b.Connect("clean", probe.ID(id))
-		end := pub.SentinelAside(clean) // by then all nodes know of the new Session
-		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-		Expect(scenario.Collect(clean, scenario.UpTo(end))).To(BeEmpty(), "the server discards the subscription on a clean start")
+		scenario.ExpectSessionEmpty(b, Default, clean, topic, "the server discards the subscription on a clean start")
 	})
 
 	// In MQTT 5.0 it is the order of the steps in 3.1.4 that says so.

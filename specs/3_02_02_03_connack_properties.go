@@ -14,102 +14,98 @@ import (
 
 // connackProperties holds the checks of section 3.2.2.3, CONNACK Properties.
 func connackProperties(b *probe.Broker, v version) {
-	if v.is5() {
-		Describe("3.1.2.11.2 Session Expiry Interval:", func() {
-			for _, asked := range []uint32{1, 65537} {
-				It(fmt.Sprintf("the interval in CONNACK applies, or else the %d s that the client requested", asked), v.ID("3.2.2", "session-expiry-in-force", fmt.Sprintf("%d-seconds", asked)), Timing, v.Statement("v5/3.2.2.3.2-session-expiry-override"), func() {
-					const key = "v5/3.2.2.3.2-session-expiry-override"
-					granted := uint32(0)
-					sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
-						c, ack := scenario.ConnectWithConnack(b, "first", probe.ID(s.ID), scenario.ResumeOption, scenario.WithSessionExpiry(asked))
-						granted = scenario.ExpiryInForce(ack, asked)
-						scenario.DropNoticed(b, c.Subscribe(s.Topic, 1))
-					})
-					scenario.Sleep(b, 3)
-
-					switch {
-					case granted <= 1:
-						scenario.ExpectSessionsExpire(b, key, sessions)
-					case granted >= scenario.LongExpiryMinimum:
-						scenario.ExpectDroppedSessionKept(b, key, sessions[0].ID, sessions[0].Topic, "the Session lasts as long as the interval in force")
-					default:
-						probe.Unsupported("the server sets the Session Expiry Interval to %d", granted)
-					}
-				})
-			}
-		})
-
-		Describe("3.2.2.3.4 Maximum QoS:", func() {
-			maximumQoS(b)
-			for _, most := range []byte{0, 1} {
-				aboveMaximumQoS(b, most)
-			}
-		})
-
-		Describe("3.2.2.3.5 Retain Available:", func() { withoutRetain(b) })
-		Describe("3.2.2.3.11 Subscription features:", func() { subscriptionFeatures(b) })
-		It("3.2.2.3 CONNACK Properties: the server may announce its limits", v.ID("3.2.2", "announced-limits"), v.Observation("v5/3.2.2.3.2-session-expiry-override"), func() {
-			c, _ := scenario.ConnectWithConnack(b, "client", probe.Persistent)
-			for _, a := range announcements {
-				value := scenario.Observed{Choice: "absent", Text: fmt.Sprintf("is not in CONNACK: %s", a.absent)}
-				if n, given := c.Announced(a.id); given {
-					value = scenario.Observed{Choice: fmt.Sprintf("announced-%d", n), Text: fmt.Sprintf("in CONNACK is %d", n)}
-				}
-				probe.ObserveChoice(a.key, value.Choice, "%s %s", a.name, value)
-			}
-		})
-
-		Describe("3.2.2.3.6 Server's Maximum Packet Size:", func() {
-			const key, row, answered, arrives = "v5/MQTT-3.2.2-15", "v5/3.2.2.3.6-packet-too-large", "v5/MQTT-3.3.4-1", "v5/MQTT-4.5.0-1"
-			It("the server accepts a PUBLISH of exactly this size", v.ID("3.2.2", "largest-publish-accepted"), v.Statement(answered, arrives), func() {
-				small, limit := scenario.WithPacketLimit(b)
-				topic := b.Topic()
-				sub, pub := small.Connect("sub").Subscribe(topic, 1), small.Connect("pub")
-
-				p := scenario.PublishOfSize(limit, b.Version, topic)
-				pub.Send(p)
-
-				wait := scenario.TransferWait(b, limit)
-				a := scenario.AwaitLarge(pub, wait, wire.PUBACK)
-				scenario.RequireAcknowledgedInTime(a, limit)
-				scenario.RequireWithinLimit(pub, a, limit)
-				Expect(a).To(probe.BeA(wire.PUBACK), "a packet of exactly that size is accepted")
-				if scenario.Refuses(a) {
-					probe.Unsupported("the broker accepts the packet but refuses the message: %s", a.GomegaString())
-				}
-				a = scenario.AwaitLarge(sub, wait, wire.PUBLISH)
-				scenario.RequireNoPartialPacket(sub, a, limit, wait)
-				probe.For(arrives).Expect(a).To(probe.BePacket(HaveField("Payload", p.Payload)), "the server forwards the message")
-			})
-
-			It("the server closes the connection on a larger PUBLISH", v.ID("3.2.2", "oversized-publish-closes"), v.Statement(key), func() {
-				scenario.ExpectOversizedRejected(b, key, nil, func(topic string, limit int) wire.Packet { return scenario.PublishOfSize(limit+1, b.Version, topic) })
-			})
-
-			It("the server closes the connection on a larger SUBSCRIBE", v.ID("3.2.2", "oversized-subscribe-closes"), v.Statement(key), func() {
-				scenario.ExpectOversizedRejected(b, key, nil, func(topic string, limit int) wire.Packet {
-					p := wire.Subscribe{ID: 99}
-					for _, f := range scenario.FiltersBelow(topic, limit/len(topic)+1) {
-						p.Subscriptions = append(p.Subscriptions, wire.Subscription{Filter: f})
-					}
-					return p
-				})
-			})
-
-			It("the server reports a larger PUBLISH with Reason Code 0x95", v.ID("3.2.2", "oversized-publish-code"), v.Statement(row, "v5/3.14.2.1-disconnect-code-95"), func() {
-				scenario.ExpectOversizedRejected(b, row, []byte{0x95}, func(topic string, limit int) wire.Packet { return scenario.PublishOfSize(limit+1, b.Version, topic) })
-			})
-		})
+	if !v.is5() {
+		return
 	}
+	Describe("3.1.2.11.2 Session Expiry Interval:", func() {
+		for _, asked := range []uint32{1, 65537} {
+			It(fmt.Sprintf("the interval in CONNACK applies, or else the %d s that the client requested", asked), v.ID("3.2.2", "session-expiry-in-force", fmt.Sprintf("%d-seconds", asked)), Timing, v.Statement("v5/3.2.2.3.2-session-expiry-override"), func() {
+				const key = "v5/3.2.2.3.2-session-expiry-override"
+				granted := uint32(0)
+				sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
+					c, ack := scenario.ConnectWithConnack(b, "first", probe.ID(s.ID), scenario.ResumeOption, scenario.WithSessionExpiry(asked))
+					granted = scenario.ExpiryInForce(ack, asked)
+					scenario.DropNoticed(b, c.Subscribe(s.Topic, 1))
+				})
+				scenario.Sleep(b, 3)
 
-	Describe("3.1.3.1 Client Identifier:", func() {
-		if !v.is5() {
-			return
+				switch {
+				case granted <= 1:
+					scenario.ExpectSessionsExpire(b, key, sessions)
+				case granted >= scenario.LongExpiryMinimum:
+					scenario.ExpectDroppedSessionKept(b, key, sessions[0].ID, sessions[0].Topic, "the Session lasts as long as the interval in force")
+				default:
+					probe.Unsupported("the server sets the Session Expiry Interval to %d", granted)
+				}
+			})
 		}
-		assignedClientIDUnique(b, v)
 	})
 
+	Describe("3.2.2.3.4 Maximum QoS:", func() {
+		maximumQoS(b)
+		for _, most := range []byte{0, 1} {
+			aboveMaximumQoS(b, most)
+		}
+	})
+
+	Describe("3.2.2.3.5 Retain Available:", func() { withoutRetain(b) })
+	Describe("3.2.2.3.11 Subscription features:", func() { subscriptionFeatures(b) })
+	It("3.2.2.3 CONNACK Properties: the server may announce its limits", v.ID("3.2.2", "announced-limits"), v.Observation("v5/3.2.2.3.2-session-expiry-override"), func() {
+		c, _ := scenario.ConnectWithConnack(b, "client", probe.Persistent)
+		for _, a := range announcements {
+			value := scenario.Observed{Choice: "absent", Text: fmt.Sprintf("is not in CONNACK: %s", a.absent)}
+			if n, given := c.Announced(a.id); given {
+				value = scenario.Observed{Choice: fmt.Sprintf("announced-%d", n), Text: fmt.Sprintf("in CONNACK is %d", n)}
+			}
+			probe.ObserveChoice(a.key, value.Choice, "%s %s", a.name, value)
+		}
+	})
+
+	Describe("3.2.2.3.6 Server's Maximum Packet Size:", func() {
+		const key, row, answered, arrives = "v5/MQTT-3.2.2-15", "v5/3.2.2.3.6-packet-too-large", "v5/MQTT-3.3.4-1", "v5/MQTT-4.5.0-1"
+		It("the server accepts a PUBLISH of exactly this size", v.ID("3.2.2", "largest-publish-accepted"), v.Statement(answered, arrives), func() {
+			small, limit := scenario.WithPacketLimit(b)
+			topic := b.Topic()
+			sub, pub := small.Connect("sub").Subscribe(topic, 1), small.Connect("pub")
+
+			p := scenario.PublishOfSize(limit, b.Version, topic)
+			pub.Send(p)
+
+			wait := scenario.TransferWait(b, limit)
+			a := scenario.AwaitLarge(pub, wait, wire.PUBACK)
+			scenario.RequireAcknowledgedInTime(a, limit)
+			scenario.RequireWithinLimit(pub, a, limit)
+			Expect(a).To(probe.BeA(wire.PUBACK), "a packet of exactly that size is accepted")
+			if scenario.Refuses(a) {
+				probe.Unsupported("the broker accepts the packet but refuses the message: %s", a.GomegaString())
+			}
+			a = scenario.AwaitLarge(sub, wait, wire.PUBLISH)
+			scenario.RequireNoPartialPacket(sub, a, limit, wait)
+			probe.For(arrives).Expect(a).To(probe.BePacket(HaveField("Payload", p.Payload)), "the server forwards the message")
+		})
+
+		It("the server closes the connection on a larger PUBLISH", v.ID("3.2.2", "oversized-publish-closes"), v.Statement(key), func() {
+			scenario.ExpectOversizedRejected(b, key, nil, func(topic string, limit int) wire.Packet { return scenario.PublishOfSize(limit+1, b.Version, topic) })
+		})
+
+		It("the server closes the connection on a larger SUBSCRIBE", v.ID("3.2.2", "oversized-subscribe-closes"), v.Statement(key), func() {
+			scenario.ExpectOversizedRejected(b, key, nil, func(topic string, limit int) wire.Packet {
+				p := wire.Subscribe{ID: 99}
+				for _, f := range scenario.FiltersBelow(topic, limit/len(topic)+1) {
+					p.Subscriptions = append(p.Subscriptions, wire.Subscription{Filter: f})
+				}
+				return p
+			})
+		})
+
+		It("the server reports a larger PUBLISH with Reason Code 0x95", v.ID("3.2.2", "oversized-publish-code"), v.Statement(row, "v5/3.14.2.1-disconnect-code-95"), func() {
+			scenario.ExpectOversizedRejected(b, row, []byte{0x95}, func(topic string, limit int) wire.Packet { return scenario.PublishOfSize(limit+1, b.Version, topic) })
+		})
+	})
+
+	Describe("3.1.3.1 Client Identifier:", func() { assignedClientIDUnique(b, v) })
 	Describe("3.9.3 SUBACK:", func() { unavailable(b, v) })
+
 }
 
 func assignedClientIDUnique(b *probe.Broker, v version) {
@@ -275,9 +271,6 @@ var unavailableFeatures = []struct {
 }
 
 func unavailable(b *probe.Broker, v version) {
-	if !v.is5() {
-		return
-	}
 	for _, u := range unavailableFeatures {
 		It("the server does not grant "+u.what+" if CONNACK says it is unavailable", v.ID("3.2.2", "unavailable-feature-closes", u.id), v.Statement(u.key, fmt.Sprintf("v5/3.14.2.1-disconnect-code-%02x", u.code)), func() {
 			c, p := scenario.WithoutFeature(b, u.feature, u.variant).Connect("client"), u.ask(b.Topic())

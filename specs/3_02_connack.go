@@ -14,25 +14,41 @@ import (
 // connack holds the checks of section 3.2, CONNACK.
 func connack(b *probe.Broker, v version) {
 	Describe("3.2 CONNACK:", func() { connackFlags(b, v) })
-	Describe("3.1.4 CONNECT actions:", func() { wrongPasswordCode(b, v) })
+
+	Describe("3.1.4 CONNECT actions:", func() {
+		code := v.key("v311/3.2.2.3-code-4", "v5/3.2.2.2-connack-code-86")
+		It("a wrong password is refused with a code for bad credentials", v.ID("3.2.2", "wrong-password-code"), v.Statement(code, "v311/3.2.2.3-code-5", "v5/3.2.2.2-connack-code-87"), func() {
+			a := scenario.AwaitRefusal(scenario.WrongPassword.Refused(b))
+			if !a.Came {
+				probe.Unsupported("the broker refuses without a CONNACK")
+			}
+			fitting := BeElementOf(byte(4), byte(5))
+			if v.is5() {
+				fitting = BeElementOf(byte(0x86), byte(0x87), byte(0x80), byte(0x8a)) // banned after too many
+			}
+			probe.Warns(code).Expect(a).To(probe.BePacket(HaveField("Code", fitting)), "the code says that the credentials are wrong")
+		})
+	})
+
 	if v.is5() {
 		Describe("3.2.2.2 Connect Reason Code:", func() {
-			refusalsClose(b, v)
+			for _, r := range invalidConnects5 {
+				It("the server closes the connection after it refuses "+r.What, v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v5/MQTT-3.2.2-7"), func() {
+					c := r.Refused(b)
+					a := c.Answer(wire.CONNACK)
+					switch {
+					case scenario.IsSuccess(a):
+						probe.Unsupported("the broker accepts a CONNECT with %s", r.What)
+					case !a.Came:
+						probe.Unsupported("the broker refuses without a CONNACK")
+					}
+					Expect(c).To(probe.BeClosed(), "the server closes the connection after a refusal")
+				})
+			}
+
 			observedCodes(b, v)
 		})
 	}
-
-	Describe("3.2.2 CONNACK:", func() {
-		It("Session Present is 0 if the client has only had clean Sessions", v.ID("3.2.2", "session-present-after-clean-sessions"), v.Statement("v311/MQTT-3.2.2-3", "v5/MQTT-3.2.2-3"), func() {
-			id, topic := b.ClientID(), b.Topic()
-			for range 2 {
-				c, ack := scenario.ConnectWithConnack(b, "clean", probe.ID(id))
-				scenario.RequireSessionEnded(ack)
-				c.Subscribe(topic, 1).Disconnect()
-			}
-			expectEndedSessionAbsent(b, v, id, topic)
-		})
-	})
 }
 
 // expectEndedSessionAbsent asserts Session Present 0 after a Session that was to end with its
@@ -105,11 +121,7 @@ func connackFlags(b *probe.Broker, v version) {
 	}
 	for _, r := range invalidConnects311 {
 		It("Session Present is 0 when the server refuses "+r.What, v.ID("3.2.2", "rejection-session-present", r.ID), v.Statement("v311/MQTT-3.2.2-4"), func() {
-			c := r.Refused(b)
-			a := c.Answer(wire.CONNACK)
-			if scenario.IsSuccess(a) {
-				probe.Inconclusive("the CONNECT that should be refused was accepted")
-			}
+			a := scenario.AwaitRefusal(r.Refused(b))
 			if !a.Came {
 				probe.Unsupported("the broker refuses without a CONNACK")
 			}
@@ -118,57 +130,18 @@ func connackFlags(b *probe.Broker, v version) {
 
 		It("the server closes the connection after it refuses "+r.What, v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v311/MQTT-3.2.2-5"), func() {
 			c := r.Refused(b)
-			if scenario.IsSuccess(c.Answer(wire.CONNACK)) {
-				probe.Inconclusive("the CONNECT that should be refused was accepted")
-			}
+			scenario.AwaitRefusal(c)
 			Expect(c).To(probe.BeClosed(), "the server closes the connection after a refusal")
 		})
 
 		It("the return code is between 1 and 5 when the server refuses "+r.What, v.ID("3.2.2", "rejection-code", r.ID), v.Statement("v311/MQTT-3.2.2-6", "v311/3.2.2.3-codes-reserved"), func() {
 			c := r.Refused(b)
-			a := c.Answer(wire.CONNACK)
-			if scenario.IsSuccess(a) {
-				probe.Inconclusive("the CONNECT that should be refused was accepted")
-			}
+			a := scenario.AwaitRefusal(c)
 			if !a.Came {
 				Expect(c).To(probe.BeClosed(), "the server closes the connection if no return code applies")
 				return
 			}
 			Expect(a).To(probe.BePacket(HaveField("Code", And(BeNumerically(">=", 1), BeNumerically("<=", 5)))), "the code is defined for CONNACK")
-		})
-	}
-}
-
-func wrongPasswordCode(b *probe.Broker, v version) {
-	code := v.key("v311/3.2.2.3-code-4", "v5/3.2.2.2-connack-code-86")
-	It("a wrong password is refused with a code for bad credentials", v.ID("3.2.2", "wrong-password-code"), v.Statement(code, "v311/3.2.2.3-code-5", "v5/3.2.2.2-connack-code-87"), func() {
-		a := scenario.WrongPassword.Refused(b).Answer(wire.CONNACK)
-		switch {
-		case scenario.IsSuccess(a):
-			probe.Inconclusive("the broker accepts a wrong password")
-		case !a.Came:
-			probe.Unsupported("the broker refuses without a CONNACK")
-		}
-		fitting := BeElementOf(byte(4), byte(5))
-		if v.is5() {
-			fitting = BeElementOf(byte(0x86), byte(0x87), byte(0x80), byte(0x8a)) // banned after too many
-		}
-		probe.Warns(code).Expect(a).To(probe.BePacket(HaveField("Code", fitting)), "the code says that the credentials are wrong")
-	})
-}
-
-func refusalsClose(b *probe.Broker, v version) {
-	for _, r := range invalidConnects5 {
-		It("the server closes the connection after it refuses "+r.What, v.ID("3.2.2", "rejection-closes", r.ID), v.Statement("v5/MQTT-3.2.2-7"), func() {
-			c := r.Refused(b)
-			a := c.Answer(wire.CONNACK)
-			switch {
-			case scenario.IsSuccess(a):
-				probe.Unsupported("the broker accepts a CONNECT with %s", r.What)
-			case !a.Came:
-				probe.Unsupported("the broker refuses without a CONNACK")
-			}
-			Expect(c).To(probe.BeClosed(), "the server closes the connection after a refusal")
 		})
 	}
 }

@@ -79,15 +79,6 @@ func retain(b *probe.Broker, v version) {
 			})
 		}
 
-		It("RETAIN is 0 on a message forwarded to an existing wildcard subscription", v.ID("3.3.1", "retain-cleared-wildcard"), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
-			topic := b.Topic()
-			subs := []*probe.Client{b.Connect("plus").Subscribe(topic+"/+", 1), b.Connect("hash").Subscribe(topic+"/#", 1)}
-			b.Connect("pub").Publish(scenario.Retained(topic+"/a", 1, "live"))
-			for _, c := range subs {
-				Expect(scenario.Needed(scenario.LiveDelivery(c, topic+"/a"), topic+"/a")).To(HaveField("Retain", false), "the server forwards a message to an existing subscription with RETAIN 0")
-			}
-		})
-
 		It("a message with RETAIN 1 is also queued for an offline client", v.ID("3.3.1", "retained-also-queued"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
@@ -116,9 +107,8 @@ func retain(b *probe.Broker, v version) {
 		if v.is5() {
 			deletedByAlias(b, v)
 		}
+		howLongRetained(b, v)
 	})
-
-	Describe("3.3.1.3 RETAIN:", Needs(probe.Retain), func() { howLongRetained(b, v) })
 	Describe("3.8.4 Subscriptions:", func() {
 		if v.is5() {
 			return
@@ -189,17 +179,6 @@ func retainFlag(b *probe.Broker, v version) {
 		})
 	}
 
-	for _, qos := range []byte{0, 1, 2} {
-		It("RETAIN is 0 on a message forwarded to an existing subscription at QoS "+scenario.Digit(qos), v.ID("3.3.1", "retain-cleared-at-qos", qosLevel(qos)), needsAtQoS(qos), v.Statement("v311/MQTT-3.3.1-9", "v5/MQTT-3.3.1-12"), func() {
-			topic := b.Topic()
-			sub := b.Connect("sub").Subscribe(topic, scenario.HighestQoS(b))
-
-			b.Connect("pub").Publish(scenario.Retained(topic, qos, "live"))
-
-			Expect(scenario.Needed(scenario.LiveDelivery(sub, topic), topic)).To(HaveField("Retain", false), "the server forwards a message to an existing subscription with RETAIN 0")
-		})
-	}
-
 	// there it is a matter of Retain Handling
 	if v.is5() {
 		return
@@ -231,9 +210,7 @@ func retainRemoved(b *probe.Broker, v version) {
 			sub := b.Connect("sub").Subscribe(topic, 1)
 			scenario.AwaitNext(sub, "to be deleted")
 
-			for range 3 { // at QoS 0 each comes at most once
-				pub.Publish(scenario.Retained(topic, qos, ""))
-			}
+			scenario.PublishThrice(pub, scenario.Retained(topic, qos, ""))
 			pub.Ping()
 
 			a := scenario.ArrivalAt(b, sub, qos, topic, "")

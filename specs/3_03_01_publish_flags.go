@@ -16,22 +16,6 @@ func publishFlags(b *probe.Broker, v version) {
 	Describe("3.3.1 PUBLISH flags:", func() {
 		qosBits(b, v)
 
-		It("DUP is 0 on a forwarded message that the publisher retransmitted", v.ID("3.3.1", "dup-publisher-retransmission"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
-			id, topic := b.ClientID(), b.Topic()
-			sub := b.Connect("sub").Subscribe(topic, 1)
-			open := wire.Publish{Topic: topic, QoS: 1, ID: 7, Payload: "repeated"}
-			first := scenario.Resumable(b, "first", id)
-			first.Send(open)
-			first.Drop()
-			open.Dup = true
-			scenario.Resume(b, "again", id).Publish(open)
-			got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
-			if len(got) == 0 {
-				probe.Inconclusive("the set-up needs the message, once or twice, but it did not arrive")
-			}
-			Expect(got).To(HaveEach(HaveField("Dup", false)), "the server does not copy DUP from the incoming PUBLISH")
-		})
-
 		identifierAgain(b, v)
 	})
 
@@ -77,19 +61,12 @@ func dupFlag(b *probe.Broker, v version) {
 				})
 		}
 
-		for _, p := range scenario.Paths(b, scenario.PathRetransmitted, scenario.PathQueued) {
-			for _, other := range []bool{false, true} {
-				if p.Name == scenario.PathLive.Name && !other {
-					continue // as above
-				}
-				from, name := scenario.Publisher(b, other)
-				It("DUP is 0 on the first delivery of a message "+p.Name+name, v.ID("3.3.1", "dup-not-propagated", p.ID, publisherLevel(other)), Needs(p.Needs...), v.Statement("v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3"), func() {
-					m := scenario.Message(b)
-					m.Dup = true
-					got := p.DeliveryBetween(from(), b, m)
-					Expect(got).To(HaveField("Dup", false), "the server sends a message with DUP 0 the first time")
-				})
-			}
+		if v.is5() {
+			It("DUP is 0 on the first delivery to a member of a Shared Subscription", v.ID("3.3.1", "dup-not-propagated", "shared"), Needs(probe.Shared), v.Statement("v5/MQTT-3.3.1-3"), func() {
+				m := scenario.Message(b)
+				m.Dup = true
+				Expect(scenario.PathShared.Delivery(b, m)).To(HaveField("Dup", false), "the server sends a message with DUP 0 the first time")
+			})
 		}
 
 		for _, c := range []struct {

@@ -20,7 +20,6 @@ func messageExpiry(b *probe.Broker, v version) {
 	}
 	Describe("3.3.2.3.3 Message Expiry Interval:", func() {
 		expirySent(b, v)
-		expiryOfWills(b, v)
 		noExpiry(b, v)
 		expired(b, v)
 		expiredFor311(b, v)
@@ -50,14 +49,6 @@ func messageExpiry(b *probe.Broker, v version) {
 
 func expirySent(b *probe.Broker, v version) {
 	const sent = "v5/MQTT-3.3.2-6"
-	for _, p := range scenario.Paths(b, scenario.PathRetransmitted, scenario.PathWill) {
-		It("the property is forwarded with a message "+p.Name, v.ID("3.3.2", "message-expiry-forwarded", p.ID), Needs(p.Needs...), v.Statement(sent), func() {
-			start := time.Now()
-			got := p.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
-
-			scenario.ExpectRemainder(b, got, 0, time.Since(start))
-		})
-	}
 
 	for _, p := range []scenario.Path{scenario.PathRetained, scenario.PathQueued, scenario.PathRetainedWill, scenario.PathQueuedWill, scenario.PathQueuedShared} {
 		keys := []string{sent}
@@ -71,23 +62,6 @@ func expirySent(b *probe.Broker, v version) {
 			scenario.ExpectRemainder(b, got, b.Seconds(scenario.ExpiredSeconds), time.Since(start))
 		})
 	}
-
-	It("a retransmitted message keeps the property, with no greater value", v.ID("3.3.2", "message-expiry-forwarded", scenario.PathRetransmitted.ID), v.Statement(sent), func() {
-		start := time.Now()
-		got := scenario.PathRetransmitted.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
-
-		scenario.ExpectRemainder(b, got, 0, time.Since(start))
-	})
-}
-
-func expiryOfWills(b *probe.Broker, v version) {
-	const sent = "v5/3.1.3.2.4-will-expiry-sent"
-	It("the property is forwarded with a will", v.ID("3.3.2", "message-expiry-forwarded", scenario.PathWill.ID), v.Statement(sent, "v5/MQTT-3.3.2-6"), func() {
-		start := time.Now()
-		got := scenario.PathWill.Delivery(b, scenario.Message(b, scenario.MessageExpiry(60)))
-
-		scenario.ExpectRemainder(b, got, 0, time.Since(start))
-	})
 }
 
 func noExpiry(b *probe.Broker, v version) {

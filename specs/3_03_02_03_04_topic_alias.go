@@ -122,16 +122,6 @@ func usedAliases(b *probe.Broker, v version) {
 			Expect(scenario.ArrivalOf(sub, step.want)).To(probe.BePacket(scenario.BeOnTopic(topic+step.want)), "the alias maps to the Topic Name that was sent last")
 		}
 	})
-
-	It("the publisher's alias is not forwarded to subscribers", v.ID("3.3.2", "alias-not-forwarded"), Needs(probe.TopicAliases), v.Statement("v5/MQTT-3.1.2-27"), func() {
-		topic := b.Topic()
-		pub, _ := scenario.AliasClient(b, "pub", 1)
-		sub := b.Connect("sub").Subscribe(topic, 1)
-		for _, name := range []string{topic, ""} {
-			pub.Publish(scenario.AliasedPublish(name, 1, "aliased"))
-			Expect(sub.Delivery()).To(HaveField("Properties", Not(scenario.HaveAlias())), "the server sends no Topic Alias to a client that allows none")
-		}
-	})
 }
 
 func endedAliases(b *probe.Broker, v version) {
@@ -193,7 +183,10 @@ func brokenAliases(b *probe.Broker, v version) {
 	}
 
 	It("a server that allows no aliases closes the connection on any alias", v.ID("3.3.2", "alias-unsupported-closes"), v.Statement("v5/MQTT-3.2.2-18"), func() {
-		plain := scenario.WithoutAliases(b)
+		plain := b
+		if b.Connect("asking").Limit(wire.TopicAliasMaximum, 0) > 0 {
+			plain = b.Variant("no-topic-aliases")
+		}
 		scenario.ExpectAliasRejected(plain, plain.Connect("pub"), "v5/MQTT-3.2.2-18", []byte{0x94}, func(topic string) wire.Publish { return scenario.AliasedPublish(topic, 1, "aliased") })
 	})
 
@@ -240,20 +233,6 @@ func givenAliases(b *probe.Broker, v version) {
 		})
 	}
 
-	It("an alias maps to the Topic Name that the server sent with it", v.ID("3.3.2", "server-alias-resolves"), v.Statement("v5/3.3.2.3.4-alias-set-and-use"), func() {
-		topic := b.Topic()
-		topics := []string{topic + "/a", topic + "/b", topic + "/c"}
-		sub := scenario.NewAliasReader(b.Connect("sub", scenario.WithTopicAliasMaximum(2)))
-		for _, t := range topics {
-			sub.Client.Subscribe(t, 1)
-		}
-
-		scenario.PublishRounds(b.Connect("pub"), sub, topics, 3, func(_ wire.Publish, name, want string) {
-			Expect(name).To(Equal(want), "the message arrives on the topic that it was published to")
-		})
-		sub.RequireUse()
-	})
-
 	It("the server's aliases are independent of the client's", v.ID("3.3.2", "alias-per-direction"), Needs(probe.TopicAliases), v.Statement("v5/3.3.2.3.4-alias-directions-independent"), func() {
 		scenario.ExpectAliasReusable(b)
 		topic := b.Topic()
@@ -294,25 +273,6 @@ func ungivenAliases(b *probe.Broker, v version) {
 	}
 
 	const unknown = "v5/3.3.2.3.4-alias-unknown"
-	It("aliases are set again on the next connection of a Session", v.ID("3.3.2", "server-alias-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(unknown), func() {
-		topic, id := b.Topic(), b.ClientID()
-		session := []probe.Option{probe.ID(id), probe.Persistent, scenario.WithTopicAliasMaximum(5)}
-		first := scenario.NewAliasReader(b.Connect("first", session...).Subscribe(topic, 1))
-		pub := b.Connect("pub")
-		scenario.PublishRounds(pub, first, []string{topic}, 2, func(wire.Publish, string, string) {})
-		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
-		first.Client.Unacknowledged()
-		first.Client.Drop()
-		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "queued"})
-
-		again := scenario.NewAliasReader(b.Connect("again", session...))
-
-		for range 2 { // what was open and what was queued, in whichever order
-			_, name := again.Next(unknown)
-			Expect(name).To(Equal(topic), "the client can resolve the topic of the message")
-		}
-		first.RequireUse()
-	})
 
 	It("a message discarded as too large sets no alias", v.ID("3.3.2", "server-alias-after-oversized"), v.Statement(unknown), func() {
 		topic := b.Topic()

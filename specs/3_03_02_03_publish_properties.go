@@ -20,18 +20,12 @@ func publishProperties(b *probe.Broker, v version) {
 	}
 	Describe("3.3.2.3 PUBLISH Properties:", func() {
 		unalteredProperties(b, v)
-		payloadFormat(b, v)
 		userProperties(b, v)
 		wholeMessages(b, v)
-	})
-
-	Describe("3.3.2.3 PUBLISH Properties:", func() {
 		brokenTexts(b, v)
 		brokenMessage(b, v)
 		wrongFormat(b, v)
-	})
 
-	Describe("3.3.2.3 PUBLISH Properties:", func() {
 		for _, qos := range []byte{0, 2} {
 			for _, u := range scenario.ForwardedProperties {
 				It(u.What+" is forwarded unchanged at QoS "+scenario.Digit(qos), v.ID("3.3.2", "property-forwarded-at-qos", propertyLevel(u.Sent.ID), qosLevel(qos)), needsAtQoS(qos), v.Statement(u.Key), func() {
@@ -62,9 +56,7 @@ func otherVersion(b *probe.Broker, v version) {
 			sub := p.Deliver(scenario.Transfer{From: scenario.InOtherVersion(b), To: b, Message: m})
 
 			a := sub.Answer(wire.PUBLISH)
-			if !a.Came {
-				probe.Inconclusive("no message arrived: %s", a.GomegaString())
-			}
+			scenario.Needed(a, m.Topic)
 			Expect(a).To(probe.BePacket(And(HaveField("Topic", m.Topic), HaveField("Payload", m.Payload))), "the message arrives with its topic and payload intact and no bytes between them")
 		})
 	}
@@ -81,17 +73,6 @@ func unalteredProperties(b *probe.Broker, v version) {
 		}
 	}
 
-	for _, u := range scenario.ForwardedProperties[2:] {
-		It(u.What+" is forwarded even if it is empty", v.ID("3.3.2", "empty-property-forwarded", propertyLevel(u.Sent.ID)), v.Statement(u.Key), func() {
-			empty := wire.Property{ID: u.Sent.ID}
-			got := scenario.PathLive.Delivery(b, scenario.Message(b, empty))
-
-			scenario.ExpectProperty(got, empty) // an empty value is not the same as none
-		})
-	}
-}
-
-func payloadFormat(b *probe.Broker, v version) {
 	for _, p := range scenario.SinglePaths {
 		It("the server does not add a Payload Format Indicator to a message "+p.Name, v.ID("3.3.2", "payload-format-not-added", p.ID), Needs(p.Needs...), v.Statement("v5/MQTT-3.3.2-4"), func() {
 			for _, sent := range []wire.Properties{nil, {{ID: wire.PayloadFormatIndicator, Int: 0}}} {
@@ -99,6 +80,15 @@ func payloadFormat(b *probe.Broker, v version) {
 
 				Expect(got.Properties.Number(wire.PayloadFormatIndicator, 0)).To(BeZero(), "the server forwards a Payload Format Indicator that is 0 or absent as 0 or absent")
 			}
+		})
+	}
+
+	for _, u := range scenario.ForwardedProperties[2:] {
+		It(u.What+" is forwarded even if it is empty", v.ID("3.3.2", "empty-property-forwarded", propertyLevel(u.Sent.ID)), v.Statement(u.Key), func() {
+			empty := wire.Property{ID: u.Sent.ID}
+			got := scenario.PathLive.Delivery(b, scenario.Message(b, empty))
+
+			scenario.ExpectProperty(got, empty) // an empty value is not the same as none
 		})
 	}
 }
@@ -195,7 +185,7 @@ func brokenMessage(b *probe.Broker, v version) {
 }
 
 func wrongFormat(b *probe.Broker, v version) {
-	const check, checkWill = "v5/3.3.2.3.2-payload-format-check", "v5/3.1.3.2.3-will-payload-format-check"
+	const check = "v5/3.3.2.3.2-payload-format-check"
 	format := wire.Properties{{ID: wire.PayloadFormatIndicator, Int: 1}}
 	for _, qos := range []byte{0, 1, 2} {
 		It("the server may validate the payload against its Payload Format Indicator at QoS "+scenario.Digit(qos), v.ID("3.3.2", "payload-format-validation", qosLevel(qos)), needsAtQoS(qos), v.Observation(check, "v5/3.3.2.3.2-utf8-payload", "v5/3.4.2.1-puback-pubrec-code-99", "v5/3.14.2.1-disconnect-code-99"), func() {

@@ -91,7 +91,12 @@ func overlapping(b *probe.Broker, v version) {
 				sub = scenario.Resume(b, "again", id)
 			}
 
-			scenario.ExpectHighestQoS(scenario.QoSOfCopies(sub, pub, highest), highest, c.will)
+			qos := scenario.QoSOfCopies(sub, pub, highest)
+			Expect(qos).To(ContainElement(highest), "one copy is delivered at the highest QoS")
+			Expect(qos).To(HaveEach(BeNumerically("<=", highest)), "no copy is delivered above the granted QoS")
+			if !c.will { // other checks judge how often a will is published
+				Expect(len(qos)).To(BeNumerically("<=", 3), "the server sends at most one copy for each subscription: %v", qos)
+			}
 		})
 	}
 }
@@ -99,9 +104,6 @@ func overlapping(b *probe.Broker, v version) {
 func deniedPublish(b *probe.Broker, v version) {
 	if v.is5() {
 		deniedByCode(b)
-	}
-
-	if v.is5() {
 		return
 	}
 	for _, qos := range []byte{1, 2} {
@@ -140,9 +142,7 @@ func emptyPayloads(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, qos), b.Connect("pub")
 
-			for range 3 { // at QoS 0 each comes at most once
-				pub.Publish(wire.Publish{Topic: topic, QoS: qos})
-			}
+			scenario.PublishThrice(pub, wire.Publish{Topic: topic, QoS: qos})
 
 			Expect(scenario.DistinctPayloads(scenario.Collect(sub, scenario.After(pub, topic, qos), scenario.Distinct(1)))).To(HaveExactElements(""), "the server forwards a message with an empty payload")
 		})

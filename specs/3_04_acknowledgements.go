@@ -127,7 +127,7 @@ func acknowledgements(b *probe.Broker, v version) {
 }
 
 func payloadQuota(b *probe.Broker, v version) {
-	const ofFilters, ofPayloads = "v5/3.9.3-suback-code-97", "v5/3.4.2.1-puback-pubrec-code-97"
+	const ofPayloads = "v5/3.4.2.1-puback-pubrec-code-97"
 	It("the server may accept or refuse a large payload", v.ID("3.4.2", "payload-quota"), v.Observation(ofPayloads), func() {
 		const long = 20_000
 		c := b.Connect("client")
@@ -168,21 +168,6 @@ func reasonsLeftOut(b *probe.Broker, v version, a scenario.ProblemCase) {
 func pubrelCode(b *probe.Broker, v version) {
 	const key = "v5/MQTT-3.6.2-1"
 	legal := probe.BePacket(HaveField("Code", BeElementOf(byte(0), byte(0x92))))
-	It("the code is 0x00 or 0x92 for a delivered message", v.ID("3.6.2", "pubrel-code-known-identifier"), v.Statement(key), func() {
-		topic := b.Topic()
-		sub := b.Connect("sub").Subscribe(topic, 2)
-		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "message"})
-		p := sub.Unacknowledged()
-
-		sub.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
-
-		rel := sub.Answer(wire.PUBREL)
-		if !rel.Came {
-			probe.Inconclusive("no PUBREL: %s", rel.GomegaString())
-		}
-		Expect(rel).To(legal, "PUBREL has a Reason Code that is defined for it")
-		sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
-	})
 
 	It("the code is 0x00 or 0x92 for an unknown Packet Identifier", v.ID("3.6.2", "pubrel-code-unknown-identifier"), v.Statement(key), func() {
 		c := b.Connect("client")

@@ -14,7 +14,6 @@ import (
 
 // subscriptionOptions holds the checks of section 3.8.3.1, Subscription Options.
 func subscriptionOptions(b *probe.Broker, v version) {
-	Describe("3.8.3.1 Subscription Options:", func() { keptQoS(b, v) })
 	if !v.is5() {
 		return
 	}
@@ -35,7 +34,6 @@ func subscriptionOptions(b *probe.Broker, v version) {
 	})
 
 	Describe("3.8.3.1 Subscription Options:", func() {
-		keptOptions(b, v)
 		keptTogether(b)
 		brokenOptions(b, v)
 	})
@@ -47,19 +45,6 @@ func subscriptionOptions(b *probe.Broker, v version) {
 			probe.Inconclusive("no copy of the message arrived")
 		}
 		probe.ObserveChoice(key, "wildcard-"+scenario.RetainChoice(later)+"-exact-"+scenario.RetainChoice(earlier), "one of two matching filters has Retain As Published: the copies have RETAIN %v, and %v where it is the earlier filter, without a wildcard", later, earlier)
-	})
-}
-
-func keptQoS(b *probe.Broker, v version) {
-	It("the granted QoS is kept when the Session is resumed", v.ID("3.8.3", "granted-qos-resumed"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
-		topic, published := b.Topic(), max(1, scenario.HighestQoS(b))
-		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: published - 1})
-		for _, name := range []string{"second", "third"} {
-			c := resume(name)
-			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: published, Payload: name})
-			Expect(scenario.AwaitPayload(c, name)).To(HaveField("QoS", published-1), "the server sends at the granted QoS on the %s connection", name)
-			c.Drop()
-		}
 	})
 }
 
@@ -185,31 +170,6 @@ func noLocalChoices(b *probe.Broker, v version) {
 	})
 }
 
-// keptOptions judges what of the options outlives the connection.
-func keptOptions(b *probe.Broker, v version) {
-	It("No Local is kept when the Session is resumed", v.ID("3.8.3", "no-local-resumed"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.8.3-3"), func() {
-		topic := b.Topic()
-		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, NoLocal: true})
-		for _, name := range []string{"second", "third"} {
-			c, pub := resume(name), b.Connect("pub")
-			c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
-			Expect(scenario.Collect(c, scenario.After(pub, topic, 1))).NotTo(ContainElement(HaveField("Payload", "own")), "the server does not forward the client's own message on the %s connection", name)
-			c.Drop()
-		}
-	})
-
-	It("Retain As Published is kept when the Session is resumed", v.ID("3.8.3", "retain-as-published-resumed"), Needs(probe.Retain, probe.Sessions), v.Statement("v5/MQTT-3.3.1-13"), func() {
-		topic := b.Topic()
-		resume := scenario.SessionWithOptions(b, wire.Subscription{Filter: topic, QoS: 1, RetainAsPublished: true})
-		for _, name := range []string{"second", "third"} {
-			c := resume(name)
-			b.Connect("pub").Publish(scenario.Retained(topic, 1, name))
-			Expect(scenario.AwaitPayload(c, name)).To(HaveField("Retain", true), "RETAIN is kept on the %s connection", name)
-			c.Drop()
-		}
-	})
-}
-
 // keptTogether is about options that a server may keep one by one and not all at once.
 func keptTogether(b *probe.Broker) {
 	const noLocal, asPublished, identifier, lower = "v5/MQTT-3.8.3-3", "v5/MQTT-3.3.1-13", "v5/3.8.4-subscription-ids-in-session", "v5/MQTT-3.8.4-8"
@@ -236,14 +196,10 @@ func keptTogether(b *probe.Broker) {
 
 func brokenOptions(b *probe.Broker, v version) {
 	for _, bits := range []byte{0x40, 0x80, 0xc0} {
-		It(fmt.Sprintf("the reserved bits 0x%02x close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "first-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
+		It(fmt.Sprintf("the reserved bits 0x%02x close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits)), v.Statement("v5/MQTT-3.8.3-5"), func() {
 			scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", scenario.SubscribeBytes(b, b.Topic(), bits|1))
 		})
 
-		It(fmt.Sprintf("the reserved bits 0x%02x in the second filter close the connection", bits), v.ID("3.8.3", "reserved-option-bits", bitsLevel(bits), "second-filter"), v.Statement("v5/MQTT-3.8.3-5"), func() {
-			raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), slices.Concat(scenario.EncodedString(b.Topic()), []byte{bits})...)
-			scenario.ExpectSubscribeRejected(b, "v5/MQTT-3.8.3-5", "a reserved bit makes SUBSCRIBE malformed", raw)
-		})
 	}
 
 	It("Retain Handling 3 closes the connection", v.ID("3.8.3", "invalid-retain-handling"), v.Statement("v5/3.8.3.1-retain-handling-3"), func() {

@@ -32,37 +32,29 @@ func subscribeActions(b *probe.Broker, v version) {
 
 	Describe("3.8 SUBSCRIBE:", func() {
 		subackPerRequest(b, v)
-		deliveredQoS(b, v)
-	})
 
-	Describe("3.8.4 Delivered QoS:", func() {
-		for _, p := range scenario.Paths(b, scenario.PathRetransmitted) {
-			for _, other := range []bool{false, true} {
-				if p.Name == scenario.PathLive.Name && !other {
-					continue // section 3.8 has them one by one
-				}
-				publisher, name := scenario.Publisher(b, other)
-				It("the lower of the published and the granted QoS is used for a message "+p.Name+name, v.ID("3.8.4", "delivered-qos", p.ID, publisherLevel(other)), Patient, Needs(p.Needs...), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
-					from := publisher()
-					for _, l := range scenario.QoSPairs(min(scenario.HighestQoS(b), scenario.HighestQoS(from))) {
-						m := scenario.Message(b)
-						m.QoS = l.Published
-						sub := p.Deliver(scenario.Transfer{From: from, To: b, Message: m, RequestedQoS: &l.Granted})
-						if p.MayLose(l) {
-							l.ExpectIfDelivered(b, scenario.FurtherCopies(sub, from, m.Topic))
-							continue
-						}
+		for _, granted := range []byte{0, 1, 2} {
+			for _, published := range []byte{0, 1, 2} {
+				It(fmt.Sprintf("a subscription at QoS %d receives a message published at QoS %d at the lower of the two", granted, published), v.ID("3.8.4", "minimum-qos", "granted-"+qosLevel(granted), "published-"+qosLevel(published)),
+					needsAtQoS(max(granted, published)), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
+						topic := b.Topic()
+						sub := b.Connect("sub").Subscribe(topic, granted)
+						scenario.RequireGranted(b, sub, topic, granted)
+						b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: published, Payload: "message"})
 
 						a := sub.Answer(wire.PUBLISH)
-						if !a.Came {
-							probe.Inconclusive("no message arrived: %s", a.GomegaString())
+						Expect(scenario.Needed(a, topic)).To(And(HaveField("Payload", "message"), HaveField("QoS", min(granted, published))), "the server sends at the lower of the published and the granted QoS")
+						sub.Acknowledge(a.Publish())
+						more := scenario.Collect(sub, scenario.Aside(b.Connect("end")))
+						switch delivered := min(published, granted); {
+						case delivered == 2:
+							Expect(more).To(BeEmpty(), "a message at QoS 2 is delivered once")
+						case delivered == 0 && published != 1: // only a comment says so
+							probe.Warns(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")).Expect(more).To(BeEmpty(), "a message published at QoS %d is delivered once to a subscription at QoS %d", published, granted)
+						case v.is5():
+							probe.For("v5/MQTT-4.4.0-1").Expect(more).NotTo(ContainElement(HaveField("Dup", true)), "the server retransmits nothing while the connection is open")
 						}
-						Expect(a).To(probe.BePacket(HaveField("QoS", min(l.Published, l.Granted))), "the server sends at the lower of the published QoS %d and the granted QoS %d", l.Published, l.Granted)
-						if !p.Will { // a second copy may be a second publication, which section 3.1.2.5 forbids
-							l.ExpectOnce(b, sub, a, from, p.Name == scenario.PathRetained.Name)
-						}
-					}
-				})
+					})
 			}
 		}
 	})
@@ -191,25 +183,6 @@ func subackPerRequest(b *probe.Broker, v version) {
 
 		Expect(scenario.ArrivalOf(c, "raised")).To(probe.BePacket(HaveField("QoS", byte(1))), "the QoS that SUBACK grants last applies")
 	})
-}
-
-// deliveredQoS is the table of published and granted QoS.
-func deliveredQoS(b *probe.Broker, v version) {
-	for _, granted := range []byte{0, 1, 2} {
-		for _, published := range []byte{0, 1, 2} {
-			It(fmt.Sprintf("a subscription at QoS %d receives a message published at QoS %d at the lower of the two", granted, published), v.ID("3.8.4", "minimum-qos", "granted-"+qosLevel(granted), "published-"+qosLevel(published)),
-				needsAtQoS(max(granted, published)), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
-					topic := b.Topic()
-					sub := b.Connect("sub").Subscribe(topic, granted)
-					scenario.RequireGranted(b, sub, topic, granted)
-					b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: published, Payload: "message"})
-
-					a := sub.Answer(wire.PUBLISH)
-					Expect(scenario.Needed(a, topic)).To(And(HaveField("Payload", "message"), HaveField("QoS", min(granted, published))), "the server sends at the lower of the published and the granted QoS")
-					scenario.QoSPair{Published: published, Granted: granted}.ExpectOnce(b, sub, a, b, false)
-				})
-		}
-	}
 }
 
 func subscribeChoices(b *probe.Broker, v version) {

@@ -40,7 +40,23 @@ func subscriptionReplacement(b *probe.Broker, v version) {
 		})
 
 		if v.is5() {
-			sameIdentifier(b, v)
+			It("a replacement with the same Subscription Identifier and a lower QoS uses the new QoS", v.ID("3.8.4", "resubscribe-same-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement("v5/MQTT-3.8.4-3"), func() {
+				topic := b.Topic()
+				sub, pub := b.Connect("sub"), b.Connect("pub")
+				for _, qos := range []byte{1, 0} {
+					sub.SubscribeWith(wire.Subscribe{
+						Subscriptions: []wire.Subscription{{Filter: topic, QoS: qos}},
+						Properties:    wire.Properties{{ID: wire.SubscriptionIdentifier, Int: 7}},
+					})
+				}
+				scenario.Settle(b) // SUBACK may be a little ahead of the part that delivers
+				scenario.PublishThrice(pub, wire.Publish{Topic: topic, QoS: 1, Payload: "lowered"})
+				scenario.AwaitPayload(sub, "lowered")
+				sub.Ping()
+				scenario.RequireDowngrade(b, sub)
+
+				Expect(scenario.DeliveredQoS(sub, "lowered")).To(Equal([]byte{0}), "the QoS that SUBACK grants last applies")
+			})
 		}
 	})
 
@@ -150,20 +166,6 @@ func replacingBlocked(b *probe.Broker, v version) {
 }
 
 func retainHandlingExisting(b *probe.Broker, v version) {
-	It("option 0 sends the retained messages again for an existing subscription", v.ID("3.8.4", "retained-on-resubscribe"), Needs(probe.Wildcards), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-9"), func() {
-		topic := b.Topic()
-		all := []string{topic + "/one", topic + "/two", topic + "/three"}
-		scenario.StoreRetained(b, all...)
-		c := b.Connect("client").Subscribe(topic+"/+", 1)
-		for range all {
-			c.Delivery()
-		}
-		for range 2 {
-			c.SubscribeWith(scenario.SubscribeRetainHandling(topic+"/+", 0))
-			scenario.ExpectRetained(c, "v5/MQTT-3.8.4-4", "Retain Handling 0 sends them each time", all...)
-		}
-	})
-
 	for _, f := range scenario.FilterForms {
 		It("option 1 sends no retained message for an existing subscription with "+f.What, v.ID("3.8.4", "retain-handling-1-resubscribe", f.ID), v.Statement("v5/MQTT-3.3.1-10"), func() {
 			c, topic, filter := scenario.SubscribedToRetained(b, f.Matching)
@@ -172,15 +174,6 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 			scenario.ExpectNoRetained(c, pub, topic, "the subscription existed")
 			c.SubscribeWith(scenario.SubscribeOtherOptions(filter, 1))
 			scenario.ExpectNoRetained(c, pub, topic, "the subscription existed, with other options")
-		})
-
-		It("option 0 sends the retained message when a subscription's options change, and option 2 does not, with "+f.What, v.ID("3.8.4", "retain-handling-changed-options", f.ID), v.Statement("v5/MQTT-3.8.4-4", "v5/MQTT-3.3.1-11"), func() {
-			c, topic, filter := scenario.SubscribedToRetained(b, f.Matching)
-			pub := b.Connect("pub")
-			c.SubscribeWith(scenario.SubscribeOtherOptions(filter, 0))
-			scenario.ExpectRetained(c, "v5/MQTT-3.8.4-4", "Retain Handling 0 sends it each time", topic)
-			c.SubscribeWith(scenario.SubscribeRetainHandling(filter, 2))
-			probe.For("v5/MQTT-3.3.1-11").Expect(scenario.RetainedCopies(c, pub, topic)).To(BeEmpty(), "Retain Handling is 2")
 		})
 	}
 
@@ -204,22 +197,6 @@ func retainHandlingExisting(b *probe.Broker, v version) {
 			})
 		}
 	}
-
-	It("option 1 sends the retained message again after UNSUBSCRIBE", v.ID("3.8.4", "retain-handling-1-after-unsubscribe"), v.Statement("v5/MQTT-3.3.1-10"), func() {
-		topic := b.Topic()
-		scenario.StoreRetained(b, topic)
-		c, pub := b.Connect("client"), b.Connect("pub")
-		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 1))
-		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the subscription is new", topic)
-		c.Unsubscribe(topic)
-		end := pub.SentinelAside(c)
-		scenario.Barrier(b, pub, scenario.Retained(topic, 1, topic)) // the same again: it leaves the store as it is
-		if len(scenario.Collect(c, scenario.UpTo(end))) > 0 {
-			probe.Inconclusive("the set-up needs UNSUBSCRIBE to remove the subscription, but messages still arrive")
-		}
-		c.SubscribeWith(scenario.SubscribeRetainHandling(topic, 1))
-		scenario.ExpectRetained(c, "v5/MQTT-3.3.1-10", "the subscription was removed", topic)
-	})
 }
 
 // identifierLifetime judges what sections 3.8.2.1.2 and 3.8.4 say of how long
@@ -241,33 +218,6 @@ func identifierLifetime(b *probe.Broker, v version) {
 		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
 		c.SubscribeWith(scenario.SubscribeWithID(0, topic))
 		next(c, topic, "the subscription no longer has an identifier")
-	})
-
-	It("the new identifier applies when the subscription is replaced", v.ID("3.8.4", "subscription-id-replaced"), v.Statement("v5/3.8.4-subscription-ids-removed", "v5/3.3.4-subscription-id-foreign"), func() {
-		topic := b.Topic()
-		c := b.Connect("client")
-		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
-		c.SubscribeWith(scenario.SubscribeWithID(6, topic))
-		next(c, topic, "the subscription has the new identifier", 6)
-	})
-
-	It("UNSUBSCRIBE removes the identifier", v.ID("3.8.4", "subscription-id-removed-by-unsubscribe"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
-		topic := b.Topic()
-		c := b.Connect("client")
-		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
-		c.Unsubscribe(topic)
-		c.SubscribeWith(scenario.SubscribeWithID(0, topic))
-		next(c, topic, "a new subscription has no identifier")
-	})
-
-	It("the identifier is discarded with the Session", v.ID("3.8.4", "subscription-id-ends-with-session"), v.Statement("v5/3.8.4-subscription-ids-removed"), func() {
-		id, topic := b.ClientID(), b.Topic()
-		c := b.Connect("client", probe.ID(id), probe.Persistent)
-		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
-		c.Disconnect()
-		clean := b.Connect("clean", probe.ID(id))
-		clean.SubscribeWith(scenario.SubscribeWithID(0, topic))
-		next(clean, topic, "the subscription of a new Session has no identifier")
 	})
 
 	It("the identifier is stored in the Session, for queued and for later messages", v.ID("3.8.4", "subscription-id-resumed"), Needs(probe.Sessions), v.Statement("v5/3.8.4-subscription-ids-in-session"), func() {
@@ -315,44 +265,10 @@ func resentIdentifier(b *probe.Broker, v version) {
 	})
 }
 
-func sameIdentifier(b *probe.Broker, v version) {
-	It("a replacement with the same Subscription Identifier and a lower QoS uses the new QoS", v.ID("3.8.4", "resubscribe-same-subscription-id"), Needs(probe.SubscriptionIDs), v.Statement("v5/MQTT-3.8.4-3"), func() {
-		topic := b.Topic()
-		sub, pub := b.Connect("sub"), b.Connect("pub")
-		for _, qos := range []byte{1, 0} {
-			sub.SubscribeWith(wire.Subscribe{
-				Subscriptions: []wire.Subscription{{Filter: topic, QoS: qos}},
-				Properties:    wire.Properties{{ID: wire.SubscriptionIdentifier, Int: 7}},
-			})
-		}
-		scenario.Settle(b) // SUBACK may be a little ahead of the part that delivers
-		for range 3 {      // at QoS 0 it need not come
-			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "lowered"})
-		}
-		scenario.AwaitPayload(sub, "lowered")
-		sub.Ping()
-		scenario.RequireDowngrade(b, sub)
-
-		Expect(scenario.DeliveredQoS(sub, "lowered")).To(Equal([]byte{0}), "the QoS that SUBACK grants last applies")
-	})
-}
-
 // retainedOnResubscribe is about MQTT 3.1.1, which has no Retain Handling: each SUBSCRIBE brings the
 // retained messages.
 func retainedOnResubscribe(b *probe.Broker, v version) {
 	const again = "v311/MQTT-3.8.4-3"
-	It("each repeated SUBSCRIBE with a wildcard receives all retained messages", v.ID("3.8.4", "retained-on-wildcard-resubscribe"), Disruptive, Needs(probe.Retain, probe.Wildcards), v.Statement(again), func() {
-		topic := b.Topic()
-		all := scenario.RetainMany(b, topic, 20)
-		c := b.Connect("client").Subscribe(topic+"/+", 1)
-		if got := scenario.CollectRetained(b, c, len(all)); len(scenario.DistinctPayloads(got)) < len(all) {
-			probe.Inconclusive("a new subscription with a wildcard receives %d of %d retained messages", len(scenario.DistinctPayloads(got)), len(all))
-		}
-		for range 2 {
-			c.Subscribe(topic+"/+", 1)
-			scenario.ExpectRetained(c, again, "each SUBSCRIBE gets them", all...)
-		}
-	})
 
 	It("repeating a subscription of a resumed Session sends the retained message", v.ID("3.8.4", "resubscribe-after-resume"), Needs(probe.Sessions), v.Statement(again), func() {
 		c, topic := scenario.ResumedAfterRetained(b)

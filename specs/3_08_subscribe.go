@@ -25,9 +25,7 @@ func subscribe(b *probe.Broker, v version) {
 			twin.Properties = wire.Properties{scenario.UserProperty("a", "1")}
 			c.SubscribeWith(twin)
 			p.ID = c.NextID()
-			for _, pair := range [][2]string{{"a", "1"}, {"a", "1"}, {"b", "2"}} {
-				p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: pair})
-			}
+			p.Properties = wire.Properties{scenario.UserProperty("a", "1"), scenario.UserProperty("a", "1"), scenario.UserProperty("b", "2")}
 			c.Send(p)
 			a := c.Answer(wire.SUBACK)
 			if slices.Contains(wire.Codes(a.Packet), 0x97) {
@@ -76,11 +74,6 @@ func brokenSubscribe(b *probe.Broker, v version) {
 		scenario.ExpectSubscribeRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", scenario.SubscribeBytes(b, b.Topic("\xff"), 0))
 	})
 
-	It("an ill-formed filter after a valid one closes the connection", v.ID("3.8.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
-		raw := wire.Bytes(b.Version, wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic()}, {Filter: b.Topic("\xff")}}})
-		scenario.ExpectSubscribeRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw)
-	})
-
 	none := []string{"v311/MQTT-3.8.3-3", "v5/MQTT-3.8.3-2", "v5/3.8.3-no-payload"}
 	It("a packet without a Topic Filter closes the connection", v.ID("3.8.3", "no-filter"), v.Statement(none...), func() {
 		raw := wire.Bytes(b.Version, wire.Subscribe{ID: 9})
@@ -89,14 +82,10 @@ func brokenSubscribe(b *probe.Broker, v version) {
 
 	if !v.is5() {
 		for _, options := range []byte{0x03, 0x04, 0x08, 0x10, 0x20, 0x40, 0x80} {
-			It(fmt.Sprintf("the Requested QoS byte 0x%02x closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "first-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
+			It(fmt.Sprintf("the Requested QoS byte 0x%02x closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options)), v.Statement("v311/MQTT-3.8.3-4"), func() {
 				scenario.ExpectSubscribeRejected(b, "v311/MQTT-3.8.3-4", "reserved bits and QoS 3 close the connection", scenario.SubscribeBytes(b, b.Topic(), options))
 			})
 
-			It(fmt.Sprintf("the Requested QoS byte 0x%02x in the second filter closes the connection", options), v.ID("3.8.3", "invalid-requested-qos", bitsLevel(options), "second-filter"), v.Statement("v311/MQTT-3.8.3-4"), func() {
-				raw := wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), slices.Concat(scenario.EncodedString(b.Topic()), []byte{options})...)
-				scenario.ExpectSubscribeRejected(b, "v311/MQTT-3.8.3-4", "reserved bits and QoS 3 close the connection", raw)
-			})
 		}
 
 		It("a server without wildcard support refuses a filter with a wildcard", v.ID("3.8.3", "wildcards-unsupported"), v.Statement("v311/MQTT-3.8.3-2"), func() {

@@ -59,14 +59,13 @@ func suback(b *probe.Broker, v version) {
 					probe.ObserveChoice(u.observed, said.Choice, "%s, which CONNACK says is unavailable: %s", u.what, said)
 				})
 			}
+			refusalCodes(b, v)
 		}
-
-		refusalCodes(b, v)
 	})
 }
 
 func quotas(b *probe.Broker, v version) {
-	const ofFilters, ofPayloads = "v5/3.9.3-suback-code-97", "v5/3.4.2.1-puback-pubrec-code-97"
+	const ofFilters = "v5/3.9.3-suback-code-97"
 	It("the server may limit the number of subscriptions of a client", v.ID("3.9.3", "subscription-quota"), v.Observation(ofFilters), func() {
 		const many = 20
 		c := b.Connect("client").Subscribe(b.Topic(), 0)
@@ -82,24 +81,6 @@ func quotas(b *probe.Broker, v version) {
 
 func trueCodes(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7", "v5/3.9.3-suback-code-00-02", "v5/2.4-reason-code-ranges"}
-	It("a granted filter has at most the requested QoS and delivers messages; a refused one delivers none", v.ID("3.9.3", "code-matches-delivery"), v.Statement(keys...), func() {
-		for _, qos := range []byte{0, 1, 2} {
-			topic := b.Topic()
-			c, pub := b.Connect("client"), b.Connect("pub")
-			code := scenario.SubackCode(c, topic, qos)
-			Expect(code).To(Or(BeNumerically("<=", qos), BeNumerically(">=", 0x80)), "the server grants at most QoS %d", qos)
-			for range 3 { // at QoS 0 each comes at most once
-				pub.Publish(wire.Publish{Topic: topic, QoS: min(1, pub.MaximumQoS()), Payload: "message"})
-			}
-			switch {
-			case code == 0 && qos < scenario.HighestQoS(b): // it may be lost or late: a higher QoS is judged
-			case code < 0x80:
-				Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "message")), "the server forwards messages for a filter that it has granted")
-			default:
-				Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the server forwards no message for a filter that it refused")
-			}
-		}
-	})
 
 	It("a refused filter delivers no messages", v.ID("3.9.3", "rejected-filter-no-delivery"), v.Statement(keys...), func() {
 		c, pub, denied := scenario.UnauthorizedSubscriber(b)
@@ -130,9 +111,6 @@ func trueCodes(b *probe.Broker, v version) {
 }
 
 func refusalCodes(b *probe.Broker, v version) {
-	if !v.is5() {
-		return
-	}
 	refused := []string{"v5/3.9.3-suback-code-80", "v5/3.9.3-suback-code-83"}
 	It("the server chooses the code with which it refuses an invalid filter", v.ID("3.9.3", "invalid-filter-code"), v.Observation(refused...), func() {
 		said, _ := scenario.RequestOutcome(b.Connect("client"), wire.Subscribe{ID: 9, Subscriptions: []wire.Subscription{{Filter: b.Topic("a#b"), QoS: 1}}})

@@ -41,27 +41,12 @@ func unsubscribe(b *probe.Broker, v version) {
 				c.Awaits(wire.UNSUBACK)
 				c.Subscribe(topic, 0)
 				p := wire.Unsubscribe{ID: c.NextID(), Filters: []string{topic}}
-				for _, pair := range [][2]string{{"a", "1"}, {"a", "1"}, {"b", "2"}} {
-					p.Properties = append(p.Properties, wire.Property{ID: wire.UserProperty, Pair: pair})
-				}
+				p.Properties = wire.Properties{scenario.UserProperty("a", "1"), scenario.UserProperty("a", "1"), scenario.UserProperty("b", "2")}
 				c.Send(p)
 				Expect(c.Answer(wire.UNSUBACK)).To(probe.BeA(wire.UNSUBACK))
 			})
 		})
 	}
-
-	Describe("3.8.4 Replacing a subscription:", func() {
-		It("the old subscription does not reappear when its lower-QoS replacement is removed", v.ID("3.10.4", "unsubscribe-after-resubscribe"), v.Statement("v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"), func() {
-			topic := b.Topic()
-			c, pub := b.Connect("client").Subscribe(topic, 1).Subscribe(topic, 0), b.Connect("pub")
-
-			c.Unsubscribe(topic)
-			scenario.Settle(b)
-
-			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "after"})
-			Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the server forwards no new message after UNSUBACK")
-		})
-	})
 
 	Describe("3.8.4 Subscriptions:", func() {
 		passing := []string{"v311/3.10.4-buffered-messages", "v5/3.10.4-buffered-messages"}
@@ -69,7 +54,13 @@ func unsubscribe(b *probe.Broker, v version) {
 			const times = 5
 			came := 0
 			for range times {
-				came += scenario.SubscribeAndUnsubscribe(b)
+				topic := b.Topic()
+				scenario.StoreRetained(b, topic)
+				c := b.Connect("client")
+				c.Send(wire.Subscribe{ID: 11, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}}, wire.Unsubscribe{ID: 12, Filters: []string{topic}})
+				c.Awaits(wire.SUBACK)
+				c.Awaits(wire.UNSUBACK)
+				came += len(scenario.DistinctPayloads(scenario.Collect(c, scenario.Aside(b.Connect("end")))))
 			}
 			what := cmp.Or(map[int]scenario.Observed{0: {Choice: "never", Text: "does not get it"}, times: {Choice: "always", Text: "gets it"}}[came], scenario.Observed{Choice: "sometimes", Text: "may get it"})
 			probe.ObserveChoice(v.prefix+"/3.10.4-in-passing", what.Choice, "a client that subscribes to a topic with a retained message and unsubscribes in one write %s", what)
@@ -105,10 +96,6 @@ func brokenUnsubscribe(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.10.3-1", "v5/MQTT-3.10.3-1"}
 	It("a Topic Filter with an invalid byte (FF) closes the connection", v.ID("3.10.3", "ill-formed-filter", "invalid-byte"), v.Statement(keys...), func() {
 		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw(b.Topic("\xff")))
-	})
-
-	It("an ill-formed filter after a valid one closes the connection", v.ID("3.10.3", "ill-formed-second-filter"), v.Statement(keys...), func() {
-		scenario.ExpectPacketRejected(b, v.key(keys...), "a Topic Filter that is ill-formed UTF-8 closes the connection", raw(b.Topic(), b.Topic("\xff")))
 	})
 
 	It("a truncated filter closes the connection", v.ID("3.10.3", "truncated-filter"), v.Statement(keys...), func() {

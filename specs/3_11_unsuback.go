@@ -11,21 +11,16 @@ import (
 
 // unsuback holds the checks of section 3.11, UNSUBACK.
 func unsuback(b *probe.Broker, v version) {
-	Describe("3.9.3 SUBACK:", func() {
-		if !v.is5() {
-			return
-		}
+	if !v.is5() {
+		return
+	}
+	Describe("3.11.3 UNSUBACK:", func() {
 		removal := []string{"v5/3.11.3-unsuback-code-80", "v5/3.11.3-unsuback-code-83", "v5/3.11.3-unsuback-code-8f"}
 		It("the server chooses how to answer an UNSUBSCRIBE with an invalid filter", v.ID("3.11.3", "invalid-filter-code"), v.Observation(removal...), func() {
 			said, _ := scenario.RequestOutcome(b.Connect("client"), wire.Unsubscribe{ID: 9, Filters: []string{b.Topic("a#b")}})
 			probe.ObserveChoice("v5/3.11.3-unsuback-code-8f", said.Choice, "UNSUBSCRIBE for a filter with a misplaced #: %s", said)
 		})
-	})
 
-	if !v.is5() {
-		return
-	}
-	Describe("3.11.3 UNSUBACK:", func() {
 		It("the codes are in the order of the filters", v.ID("3.11.3", "code-order"), v.Statement("v5/MQTT-3.11.3-1"), func() {
 			c := b.Connect("client").Subscribe(b.Topic(), 0)
 			one, two := b.Topic(), b.Topic()

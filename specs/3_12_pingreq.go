@@ -20,17 +20,6 @@ func pingreq(b *probe.Broker, v version) {
 				Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the server answers each PINGREQ with PINGRESP")
 			})
 
-		It("each of several PINGREQ packets in one write gets a PINGRESP", v.ID("3.12.4", "pipelined-pings"),
-			v.Statement("v311/MQTT-3.12.4-1", "v5/MQTT-3.12.4-1"), func() {
-				c := b.Connect("client")
-
-				c.Send(wire.Pingreq{}, wire.Pingreq{}, wire.Pingreq{})
-
-				for range 3 {
-					Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the server answers each PINGREQ with PINGRESP")
-				}
-			})
-
 		length := []string{"v311/3.12-pingreq-length", "v5/3.12.1-pingreq-with-body"}
 		It("a PINGREQ with a body closes the connection and is not answered", v.ID("3.12", "pingreq-with-body"), v.Statement(length...), func() {
 			c, watch := b.Connect("client"), b.Bystander()

@@ -77,9 +77,6 @@ func disconnect(b *probe.Broker, v version) {
 
 	if !v.is5() {
 		Describe("3.14 DISCONNECT:", func() { longDisconnect(b, v) })
-	}
-
-	if !v.is5() {
 		return
 	}
 	Describe("3.14.2.1 Disconnect Reason Code:", Patient, func() {
@@ -101,7 +98,8 @@ func disconnect(b *probe.Broker, v version) {
 					c := scenario.EndDuringFlood(b, x.Do)
 					a := c.Answer(wire.DISCONNECT)
 					if a.Came {
-						Expect(scenario.PacketsAfter(c, a)).To(BeEmpty(), "the server sends nothing after DISCONNECT")
+						probe.StillOpen(c)
+						Expect(c.History()).NotTo(ContainElement(HaveField("Seq", BeNumerically(">", a.Seq))), "the server sends nothing after DISCONNECT")
 						return
 					}
 					if !a.Closed {
@@ -293,7 +291,9 @@ func expiryBroken(b *probe.Broker, v version) {
 		twin.Disconnect()
 		scenario.RequireSessionOver(b, twin)
 
-		scenario.ExpectSessionEnded(b, probe.Reaction(raised), id, topic, "the Session has ended with its connection")
+		scenario.Settle(b)
+		again, _ := scenario.ConnectWithConnack(b, "again", probe.ID(id), scenario.ResumeOption)
+		scenario.ExpectSessionEmpty(b, probe.Reaction(raised), again, topic, "the Session has ended with its connection")
 	})
 
 	for _, twice := range []wire.Property{scenario.SessionExpiry(scenario.LongExpiry), {ID: wire.ReasonString, Str: "bye"}} {

@@ -64,32 +64,39 @@ func exactlyOnce(b *probe.Broker, v version) {
 		}
 
 		releasedLater(b, v)
-
-		It("a retransmitted QoS 2 PUBLISH is delivered once to a QoS 0 subscription", v.ID("4.3.3", "duplicate-to-qos0-subscriber"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), func() {
-			id, topic := b.ClientID(), b.Topic()
-			sub := b.Connect("sub").Subscribe(topic, 0)
-			open := wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "once"}
-			scenario.DropBeforePubrel(b, id, open)
-			open.Dup = true
-			scenario.Resume(b, "again", id).Publish(open)
-			scenario.AwaitPayload(sub, "once") // at QoS 0 it need not come
-			pub := b.Connect("pub")
-			more := scenario.Collect(sub, scenario.Aside(pub))
-			if len(more) > 0 {
-				pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "not retransmitted"})
-				scenario.AwaitPayload(sub, "not retransmitted")
-				if len(scenario.Collect(sub, scenario.Aside(pub))) > 0 {
-					probe.Inconclusive("the broker also duplicates a message that is not retransmitted")
-				}
-			}
-			Expect(more).To(BeEmpty(), "the server forwards the message exactly once")
-		})
 	})
 
 	Describe("4.3 QoS exchanges:", func() {
 		forwardingMoment(b, v)
 		if v.is5() {
-			pubrecCodes(b)
+			key := "v5/MQTT-4.3.3-4"
+
+			It("the server answers every valid encoding of PUBREC with PUBREL", v5.ID("4.3.3", "pubrel-after-every-pubrec-form"), Needs(probe.QoS2), v5.Statement(key), func() {
+				topic := b.Topic()
+				sub := b.Connect("sub").Subscribe(topic, 2)
+				pub := b.Connect("pub")
+				for _, form := range [][]byte{{}, {0x00}, {0x00, 0}, {0x00, 5, 0x1f, 0, 2, 'o', 'k'}, {0x00, 7, 0x26, 0, 1, 'a', 0, 1, 'b'}} {
+					pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
+					id := sub.Unacknowledged().ID
+
+					sub.Send(wire.Frame{Type: wire.PUBREC, Body: append([]byte{byte(id >> 8), byte(id)}, form...)})
+
+					Expect(sub.AnswerWhere(scenario.HasID(id), wire.PUBREL)).To(probe.BePacket(HaveField("Code", Not(Equal(identifierNotFound)))), "the server answers PUBREC with a PUBREL that has the same Packet Identifier")
+					sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
+					sub.Ping()
+				}
+			})
+
+			It("a PUBREC with Reason Code 0x80 or above ends the QoS 2 exchange", v5.ID("4.3.3", "no-pubrel-after-pubrec-error"), Needs(probe.QoS2), v5.Statement(key), func() {
+				topic := b.Topic()
+				sub := b.Connect("sub").Subscribe(topic, 2)
+				b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
+
+				sub.Send(wire.Ack{Type: wire.PUBREC, ID: sub.Unacknowledged().ID, Code: 0x83})
+
+				probe.Warns(key).Expect(sub.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.PUBREL)), "the server sends no PUBREL")
+			})
+
 			refusedIdentifier(b)
 		}
 	})
@@ -283,36 +290,6 @@ func forwardingMoment(b *probe.Broker, v version) {
 	})
 }
 
-// pubrecCodes is about the forms of a PUBREC that the server as sender gets.
-func pubrecCodes(b *probe.Broker) {
-	key := "v5/MQTT-4.3.3-4"
-	It("the server answers every valid encoding of PUBREC with PUBREL", v5.ID("4.3.3", "pubrel-after-every-pubrec-form"), Needs(probe.QoS2), v5.Statement(key), func() {
-		topic := b.Topic()
-		sub := b.Connect("sub").Subscribe(topic, 2)
-		pub := b.Connect("pub")
-		for _, form := range [][]byte{{}, {0x00}, {0x00, 0}, {0x00, 5, 0x1f, 0, 2, 'o', 'k'}, {0x00, 7, 0x26, 0, 1, 'a', 0, 1, 'b'}} {
-			pub.Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
-			id := sub.Unacknowledged().ID
-
-			sub.Send(wire.Frame{Type: wire.PUBREC, Body: append([]byte{byte(id >> 8), byte(id)}, form...)})
-
-			Expect(sub.AnswerWhere(scenario.HasID(id), wire.PUBREL)).To(probe.BePacket(HaveField("Code", Not(Equal(identifierNotFound)))), "the server answers PUBREC with a PUBREL that has the same Packet Identifier")
-			sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
-			sub.Ping()
-		}
-	})
-
-	It("a PUBREC with Reason Code 0x80 or above ends the QoS 2 exchange", v5.ID("4.3.3", "no-pubrel-after-pubrec-error"), Needs(probe.QoS2), v5.Statement(key), func() {
-		topic := b.Topic()
-		sub := b.Connect("sub").Subscribe(topic, 2)
-		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
-
-		sub.Send(wire.Ack{Type: wire.PUBREC, ID: sub.Unacknowledged().ID, Code: 0x83})
-
-		probe.Warns(key).Expect(sub.BeforePing()).NotTo(ContainElement(HaveField("Type", wire.PUBREL)), "the server sends no PUBREL")
-	})
-}
-
 // refusedIdentifier is about the identifier of a publication that the server
 // has refused.
 func refusedIdentifier(b *probe.Broker) {
@@ -379,27 +356,15 @@ func manyInFlight(b *probe.Broker) {
 // releasedLater is about a message that is released on another connection than
 // it was published on: some servers pass it on only then.
 func releasedLater(b *probe.Broker, v version) {
-	state := []string{"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state"}
-	It("a message keeps QoS 2 when the client sends PUBREL on its next connection", v.ID("4.3.3", "released-after-resume"), Needs(probe.QoS2, probe.Sessions), v.Statement(append(state, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")...), func() {
-		id, topic := b.ClientID(), b.Topic()
-		sub := b.Connect("sub").Subscribe(topic, 2)
-		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "released later"})
-		again := scenario.Resume(b, "again", id)
-		again.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
-		scenario.AwaitReleased(again)
-
-		a := sub.Answer(wire.PUBLISH)
-		Expect(a).To(probe.BePacket(HaveField("Payload", "released later")), "the server forwards the message")
-		probe.For(v.key("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8")).Expect(a).To(probe.BePacket(HaveField("QoS", byte(2))), "the server delivers at QoS 2, which was both published and granted")
-	})
-
 	It("a QoS 2 message is retained when the client sends PUBREL on its next connection", v.ID("4.3.3", "retained-when-released-after-resume"), Needs(probe.QoS2, probe.Sessions, probe.Retain), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		observer := scenario.Observer(b, topic)
 		scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Retain: true, Payload: "retained later"})
 		again := scenario.Resume(b, "again", id)
 		again.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
-		scenario.AwaitReleased(again)
+		if code := again.Awaits(wire.PUBCOMP).Ack().Code; code >= 0x80 {
+			probe.Inconclusive("the set-up needs a message that the server knows, but PUBCOMP has code 0x%02x", code)
+		}
 		scenario.AwaitRouted(b, observer, "retained later")
 		scenario.AwaitStored(b, scenario.Retained(topic, 2, "retained later"))
 

@@ -53,9 +53,6 @@ func qualityOfService(b *probe.Broker, v version) {
 	Describe("4.3 QoS exchanges:", func() {
 		if v.is5() {
 			acknowledgedWhen(b)
-		}
-
-		if v.is5() {
 			return
 		}
 		It("the exchange with one client does not depend on the exchange with another", v.ID("4.3", "receivers-independent"), v.Statement("v311/4.3-independent-receivers"), func() {

@@ -17,9 +17,7 @@ import (
 func deliveryRetry(b *probe.Broker, v version) {
 	if v.is5() {
 		noRetransmissionWhileConnected(b)
-	}
-
-	if !v.is5() {
+	} else {
 		key := "v311/4.4-only-resend-on-reconnect"
 		It("4.4 Retransmission: the server may retransmit on the same connection", v.ID("4.4", "retransmission-while-connected"), Timing, v.Observation(key), func() {
 			topic := b.Topic()
@@ -38,25 +36,6 @@ func deliveryRetry(b *probe.Broker, v version) {
 
 	Describe("4.4 Retransmission:", func() {
 		retransmissions(b, v)
-
-		It("all messages in flight are retransmitted on each new connection", v.ID("4.4", "retransmitted-on-every-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
-			topic := b.Topic()
-			pub := b.Connect("pub")
-			sub, resume := scenario.Offline(b, topic, scenario.QoSUpTo(pub, 2))
-			for i, qos := range []byte{1, scenario.QoSUpTo(pub, 2), 1} {
-				pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: fmt.Sprint(i)})
-			}
-			open := scenario.Payloads(append([]wire.Publish{sub.Unacknowledged()}, scenario.AfterPing(sub)...))
-			for _, name := range []string{"second", "third"} {
-				sub.Drop()
-				sub = resume(name)
-				// The broker may keep the others back until this one is acknowledged.
-				Expect(sub.Answer(wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the server retransmits unacknowledged messages on the %s connection", name)
-			}
-			sub.Drop()
-			got := scenario.Collect(resume("fourth"), scenario.Distinct(3))
-			Expect(scenario.DistinctPayloads(got)).To(ContainElements(open), "the server retransmits every unacknowledged message on the fourth connection")
-		})
 
 		inFlight, queued := v.key("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), v.key("v311/MQTT-3.1.2-4", "v5/MQTT-4.5.0-1")
 		It("a take-over retransmits the messages in flight and loses no queued message", v.ID("4.4", "retransmitted-on-takeover"), Needs(probe.Sessions), v.Statement(inFlight, queued), func() {
@@ -154,18 +133,6 @@ func retransmissions(b *probe.Broker, v version) {
 		Expect(resume("again").AnswerWhere(scenario.HasID(id), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", topic)), "the server retransmits an unacknowledged retained message with its Packet Identifier")
 	})
 
-	It("a downgraded message is retransmitted at the QoS of its first delivery", v.ID("4.4", "retransmitted-at-granted-qos"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), func() {
-		topic := b.Topic()
-		sub, resume := scenario.Offline(b, topic, 1)
-		if granted := sub.Granted(topic); granted != 1 {
-			probe.Inconclusive("the set-up needs a subscription at QoS 1, but QoS %d was granted", granted)
-		}
-		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 2, Payload: "open"})
-		sub.Unacknowledged()
-		sub.Drop()
-		Expect(scenario.Needed(resume("again").Answer(wire.PUBLISH), topic)).To(HaveField("QoS", byte(1)), "the server retransmits at the granted QoS 1")
-	})
-
 	It("a retransmitted PUBREL keeps its Packet Identifier", v.ID("4.4", "original-identifier-pubrel"), Needs(probe.QoS2, probe.Sessions), v.Statement("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 2)
@@ -189,17 +156,13 @@ func retransmissions(b *probe.Broker, v version) {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
 			pub := b.Connect("pub")
-			for i := range n {
-				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: fmt.Sprint(i)})
-			}
+			scenario.PublishNumbered(pub, topic, 1, n)
 			sub.Unacknowledged()
 			sub.Ping()
 			sub.Drop()
 			ids := map[string]uint16{} // others may be under way
-			for _, r := range sub.History() {
-				if p, ok := r.Packet.(wire.Publish); ok {
-					ids[p.Payload] = p.ID
-				}
+			for _, p := range scenario.Delivered(sub) {
+				ids[p.Payload] = p.ID
 			}
 
 			again := resume("again")

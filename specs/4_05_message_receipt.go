@@ -35,7 +35,13 @@ func messageReceipt(b *probe.Broker, v version) {
 
 			pub.Send(append(burst, wire.Disconnect{})...)
 
-			acknowledged := scenario.AcknowledgedBeforeClose(b, pub)
+			_, _ = probe.BeEnded(scenario.ShortWait(b)).Match(pub) // the server may leave the close to the client
+			var acknowledged []string
+			for _, r := range pub.History() {
+				if ack, ok := r.Packet.(wire.Ack); ok && ack.Type == wire.PUBACK && ack.Code < 0x80 && ack.ID > 100 {
+					acknowledged = append(acknowledged, fmt.Sprint(ack.ID))
+				}
+			}
 			if len(acknowledged) == 0 {
 				probe.Unsupported("the broker acknowledges nothing that a DISCONNECT follows")
 			}

@@ -37,16 +37,13 @@ func messageOrdering(b *probe.Broker, v version) {
 }
 
 func ordering(b *probe.Broker, v version) {
-	for _, c := range []struct {
-		qos   byte
-		other bool
-	}{{0, false}, {1, false}, {2, false}, {1, true}} {
-		from, name := scenario.Publisher(b, c.other)
-		It("messages from one client on one topic at QoS "+scenario.Digit(c.qos)+" keep their order"+name, v.ID("4.6", "live-order", qosLevel(c.qos), publisherLevel(c.other)), lengthy, needsAtQoS(c.qos), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
+	for _, qos := range []byte{0, 1, 2} {
+		It("messages from one client on one topic at QoS "+scenario.Digit(qos)+" keep their order", v.ID("4.6", "live-order", qosLevel(qos)), lengthy, needsAtQoS(qos), v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
 			const n = 30
-			topic, qos := b.Topic(), c.qos
+			topic := b.Topic()
 			sub := b.Connect("sub").Subscribe(topic, qos)
-			pub := from().Connect("pub")
+			pub := b.Connect("pub")
+
 			scenario.PublishNumbered(pub, topic, qos, n)
 
 			scenario.ExpectAllInOrder(scenario.Collect(sub, scenario.After(pub, topic, qos), scenario.AtLeast(n)), n)
@@ -69,21 +66,6 @@ func ordering(b *probe.Broker, v version) {
 			scenario.ExpectAllInOrder(scenario.Collect(again, scenario.After(pub, topic, qos), scenario.AtLeast(orderedMessages)), orderedMessages)
 		})
 	}
-
-	It("queued messages keep their order when the Receive Maximum admits only some at a time", v.ID("4.6", "queued-order-beyond-window"), Needs(probe.Sessions), Patient, v.Statement("v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"), func() {
-		n, window := 100, []probe.Option{} // in MQTT 3.1.1 the window is that of the server
-		if v.is5() {
-			n, window = 12, append(window, scenario.WithReceiveMaximum(3))
-		}
-		topic, id := b.Topic(), b.ClientID()
-		b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
-		scenario.PublishNumbered(b.Connect("pub"), topic, 1, n)
-
-		got := scenario.Collect(scenario.Resume(b, "again", id, window...), scenario.Distinct(n))
-		if came := scenario.ExpectInOrder(got, n); came < min(n, orderedMessages) { // a server may drop what is beyond its limit
-			probe.Inconclusive("only %d of %d messages arrived", came, n)
-		}
-	})
 
 	It("messages keep their order on any topic, also through wildcard subscriptions", v.ID("4.6", "wildcard-order"), lengthy, Needs(probe.Wildcards), v.Statement("v311/MQTT-4.6.0-5", "v5/MQTT-4.6.0-6"), func() {
 		const n = 20

@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -141,7 +143,11 @@ func matching(b *probe.Broker, v version) {
 		topic := b.Topic()
 		names := []string{topic, topic + "/", topic + "/a/b/c"}
 		root := b.Connect("root").Subscribe("#", 0) // at QoS 0 the messages of others use no quota up
-		scenario.PublishTopicNames(b, names)
+		observer, pub := scenario.Observer(b, names...), b.Connect("pub")
+		for _, name := range slices.Repeat(names, scenario.Tries(0)) {
+			pub.Publish(wire.Publish{Topic: name, QoS: 1, Payload: name})
+		}
+		scenario.AwaitRouted(b, observer, names...)
 
 		for _, name := range names {
 			Expect(scenario.AmongForeign(b, root, root.AnswerWhere(scenario.HasPayload(name), wire.PUBLISH))).To(probe.BeA(wire.PUBLISH), "# matches %q", name)

@@ -50,7 +50,8 @@ func dollarHidden(b *probe.Broker, v version) {
 	for i, c := range []textCase{{"hash", "#"}, {"plus-hash", "+/#"}, {"plus-name", "+/..."}, {"plus", "+"}} {
 		filter := c.text
 		It("a topic that begins with $ does not match "+filter, v.ID("4.7.2", "root-wildcard-live", c.id), Needs(probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
-			topics := scenario.DollarTopics(b)
+			own := b.DollarTopic("x") // the others mean something special to some brokers
+			topics := []string{own, "$" + own, "$SYS/" + own[1:], scenario.SingleLevelDollarTopic(b)}
 			root := b.Connect("root").Subscribe(append(scenario.RootFilters(topics[0]), "+")[i], 0)
 			if filter == "+" {
 				topics = []string{scenario.SingleLevelDollarTopic(b)} // the one of a single level

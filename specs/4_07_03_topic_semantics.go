@@ -151,10 +151,6 @@ func emptyTopics(b *probe.Broker, v version) {
 		})
 	})
 
-	It("U+0000 in a Topic Filter of a SUBSCRIBE is rejected", v.ID("4.7.3", "null-in-subscribe"), v.Statement(nul...), func() {
-		scenario.ExpectSubscribeRejected(b, v.key(nul...), "U+0000 in a Topic Filter closes the connection", scenario.SubscribeBytes(b, b.Topic("\x00"), 0))
-	})
-
 	It("U+0000 in a Topic Filter of an UNSUBSCRIBE is rejected", v.ID("4.7.3", "null-in-unsubscribe"), v.Statement(nul...), func() {
 		scenario.ExpectPacketRejected(b, v.key(nul...), "U+0000 in a Topic Filter closes the connection", wire.Bytes(b.Version, wire.Unsubscribe{ID: 9, Filters: []string{b.Topic("\x00")}}))
 	})

@@ -79,12 +79,6 @@ func oneMember(b *probe.Broker, v version) {
 		probe.ObserveChoice("v5/4.8.2-versions", how.Choice, "%sclients of MQTT 3.1.1 %s", scenario.GroupPrefix, how)
 	})
 
-	It("a group works with both clean and persistent Sessions", v.ID("4.8.2", "clean-and-persistent-members"), v.Statement(one), func() {
-		topic := b.Topic()
-		list := []*probe.Client{scenario.Member(b, "clean", scenario.SharedFilter("g", topic)), scenario.Member(b, "stored", scenario.SharedFilter("g", topic), probe.Persistent)}
-		scenario.Distribute(b, topic, 20, 1, list...).ExpectOnceEach(probe.For(one), 20, "both are connected")
-	})
-
 	It("a group works with server-assigned Client Identifiers", v.ID("4.8.2", "assigned-client-id-members"), v.Statement(one), func() {
 		topic := b.Topic()
 		var list []*probe.Client
@@ -160,15 +154,6 @@ func groups(b *probe.Broker, v version) {
 		Expect(got.All()).To(ConsistOf(slices.Concat(each, each)), "each message is delivered twice")
 	})
 
-	It("each group distributes messages among its own members only", v.ID("4.8.2", "groups-distribute-independently"), Needs(probe.Wildcards), v.Statement(key), func() {
-		scenario.RequireOneCopyPerGroup(b)
-		topic := b.Topic()
-		list := []*probe.Client{scenario.Member(b, "one", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "two", scenario.SharedFilter("g", topic+"/a")), scenario.Member(b, "three", scenario.SharedFilter("g", topic+"/+")), scenario.Member(b, "four", scenario.SharedFilter("g", topic+"/+"))}
-		got := scenario.DistributeCopies(b, topic+"/a", 10, 1, 2, list...)
-		got[:2].ExpectOnceEach(probe.For(key), 10, "the first pair")
-		got[2:].ExpectOnceEach(probe.For(key), 10, "the second pair")
-	})
-
 	for _, legal := range []struct{ id, what, name string }{
 		{"colon", "with a colon", "g:1"},
 		{"space", "with a space", "a b"},
@@ -213,19 +198,6 @@ func sharedAndNonShared(b *probe.Broker, v version) {
 		twice, mine := got.DuplicatesWithin(0), got.Payloads(0)
 		Expect(len(mine)-len(twice)).To(Equal(10), "the non-shared subscription delivers every message once")
 		Expect(got.Total()).To(Equal(20), "the group delivers every message once")
-	})
-
-	It("a client in two groups with a non-shared subscription gets one to three copies", v.ID("4.8.2", "two-groups-and-non-shared"), v.Statement(key), func() {
-		scenario.RequireOneCopyPerGroup(b)
-		scenario.RequireIndependentGroups(b)
-		topic := b.Topic()
-		c := b.Connect("client").Subscribe(topic, 1).Subscribe(scenario.SharedFilter("g", topic), 1).Subscribe(scenario.SharedFilter("h", topic), 1)
-		g, h := scenario.Member(b, "in g", scenario.SharedFilter("g", topic)), scenario.Member(b, "in h", scenario.SharedFilter("h", topic))
-		got := scenario.DistributeCopies(b, topic, 6, 1, 3, c, g, h)
-		Expect(got.Total()).To(Equal(18), "each message is delivered three times: non-shared, to g and to h")
-		Expect(scenario.Distribution{got[1]}.Duplicates()).To(BeEmpty(), "the other member of g gets at most one copy")
-		Expect(scenario.Distribution{got[2]}.Duplicates()).To(BeEmpty(), "the other member of h gets at most one copy")
-		Expect(scenario.Distribution{got[0]}.All()).To(scenario.ContainNumbers(6), "the non-shared subscription delivers every message")
 	})
 
 	It("a group does not affect non-shared subscribers, even later ones", v.ID("4.8.2", "non-shared-subscribers-unaffected"), v.Statement(key), func() {

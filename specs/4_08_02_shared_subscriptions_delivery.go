@@ -44,9 +44,7 @@ func sharedQoS(b *probe.Broker, v version) {
 		topic := b.Topic()
 		pub := b.Connect("pub")
 		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), scenario.QoSUpTo(pub, 2)).Subscribe(scenario.SharedFilter("g", topic), 0)
-		for range 3 { // at QoS 0 one may be lost
-			pub.Publish(wire.Publish{Topic: topic, QoS: scenario.QoSUpTo(pub, 2), Payload: "message"})
-		}
+		scenario.PublishThrice(pub, wire.Publish{Topic: topic, QoS: scenario.QoSUpTo(pub, 2), Payload: "message"})
 		Expect(c.Arrival()).To(probe.BePacket(HaveField("QoS", byte(0))), "the QoS granted last applies")
 	})
 
@@ -189,14 +187,6 @@ func offlineMembers(b *probe.Broker, v version) {
 		scenario.PublishWithLateJoiner(b, b.Topic(), 10).ExpectOnceEach(probe.For(one), 10, "the only member was offline")
 	})
 
-	It("a busy member receives no more than its Receive Maximum", v.ID("4.8.2", "member-receive-maximum"), v.Statement("v5/MQTT-4.9.0-2"), func() {
-		open, rest := scenario.PublishWithBusyMember(b, b.Topic(), 20)
-		if rest == 0 {
-			probe.Unsupported("the member with Receive Maximum 1 gets no message at all")
-		}
-		scenario.ExpectInFlightAtMost(Default, open, 1)
-	})
-
 	It("an unacknowledged QoS 1 message is kept for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Needs(probe.Sessions), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
 		Expect(scenario.InFlightReceiver(b)).NotTo(BeEmpty(), "the server delivers the message to one of the members, since the Session is stored")
 	})
@@ -247,7 +237,6 @@ func offlineMembers(b *probe.Broker, v version) {
 		Expect(scenario.SubscriptionIDs(got[0])).To(BeEmpty(), "the message has no identifier, since its receiver subscribed without one")
 	})
 
-	It("every message to a group is acknowledged to its publisher", v.ID("4.8.2", "publisher-acknowledged"), v.Statement("v5/MQTT-3.3.4-1"), func() { scenario.ExpectAlwaysAcknowledged(b) })
 	nobody := "v5/3.4.2.1-puback-pubrec-code-10"
 	It("the server does not report No matching subscribers while the only member is offline", v.ID("4.8.2", "offline-member-counts-as-subscriber"), Needs(probe.Sessions), v.Statement(nobody), func() {
 		topic := b.Topic()

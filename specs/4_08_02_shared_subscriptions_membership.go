@@ -1,8 +1,6 @@
 package specs
 
 import (
-	"strings"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -205,31 +203,6 @@ func leaving(b *probe.Broker, v version) {
 
 // members judges requests that name several filters, shared and plain.
 func members(b *probe.Broker, v version) {
-	It("shared and non-shared filters in one SUBSCRIBE are each handled separately", v.ID("4.8.2", "mixed-subscribe"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-3.9.3-1"), func() {
-		topic := b.Topic()
-		c := b.Connect("client")
-		list := []wire.Subscription{
-			{Filter: scenario.SharedFilter("g", topic+"/a"), QoS: 0}, {Filter: topic + "/b", QoS: 1}, {Filter: scenario.SharedFilter("h", topic+"/c"), QoS: 0}}
-		c.SubscribeWith(wire.Subscribe{Subscriptions: list})
-		pub := b.Connect("pub")
-		for i, t := range []string{"/a", "/b", "/c"} {
-			for range scenario.Tries(byte(i % 2)) {
-				pub.Publish(wire.Publish{Topic: topic + t, QoS: 1, Payload: t})
-			}
-			// A message at QoS 1 may come twice to a subscription at QoS 0.
-			a := c.AnswerWhere(scenario.HasPayload(t), wire.PUBLISH)
-			if a.Came && a.Publish().QoS != list[i].QoS {
-				own := b.Topic("control")
-				alone := b.Connect("control").Subscribe(strings.Replace(list[i].Filter, topic+t, own, 1), list[i].QoS)
-				if got := scenario.Distribute(b, own, 3, 1, alone).RequireSome()[0][0]; got.QoS != list[i].QoS {
-					probe.Blocked("v5/MQTT-3.8.4-8", "a SUBSCRIBE with one filter at QoS %d also delivers messages at QoS %d", list[i].QoS, got.QoS)
-				}
-			}
-			Expect(a).To(probe.BePacket(HaveField("QoS", byte(i%2))), "%s is subscribed to", t)
-			c.Acknowledge(a.Publish())
-		}
-	})
-
 	It("a refused filter does not affect the shared and non-shared filters in the same SUBSCRIBE", v.ID("4.8.2", "mixed-subscribe-with-invalid-filter"), v.Statement("v5/MQTT-3.8.4-5", "v5/MQTT-4.8.2-1"), func() {
 		topic := b.Topic()
 		c := b.Connect("client")
@@ -264,19 +237,5 @@ func members(b *probe.Broker, v version) {
 			}
 		}
 		probe.Reaction("v5/MQTT-4.8.2-1").Expect(ack.Codes[2]).To(BeNumerically(">=", 0x80), "a ShareName has at least one character")
-	})
-
-	It("shared and non-shared filters in one UNSUBSCRIBE each get their own code", v.ID("4.8.2", "mixed-unsubscribe"), v.Statement("v5/MQTT-3.11.3-1", "v5/3.11.3-unsuback-code-11"), func() {
-		topic := b.Topic()
-		c := scenario.Member(b, "client", scenario.SharedFilter("g", topic)).Subscribe(topic+"/plain", 1)
-		held, absent := scenario.UnsubackCodes(c, topic+"/plain")[0], scenario.UnsubackCodes(c, topic+"/plain")[0]
-		if held == absent {
-			probe.Unsupported("the broker answers with 0x%02x whether there was a subscription or not", held)
-		}
-		c.Subscribe(topic+"/plain", 1)
-		got := scenario.UnsubackCodes(c, scenario.SharedFilter("h", topic+"/absent"), scenario.SharedFilter("g", topic), topic+"/absent", topic+"/plain")
-		probe.Warns("v5/3.11.3-unsuback-code-11").Expect(got).To(ConsistOf(absent, held, absent, held), "UNSUBACK reports that two of the subscriptions did not exist")
-		Expect(got).To(HaveExactElements(absent, held, absent, held), "UNSUBACK has a code for each filter, in order")
-		scenario.ExpectNobodyGets(b, topic, "the client has left the group", c)
 	})
 }

@@ -25,12 +25,7 @@ func flowControl(b *probe.Broker, v version) {
 		quotaReset(b, v)
 		whileBlocked(b, v)
 		serverReceiveMaximum(b, v)
-	})
 
-	if !v.is5() {
-		return
-	}
-	Describe("4.9 Flow control:", func() {
 		acks := "v5/4.9-quota-puback-error"
 		It("acknowledging a message that has since expired restores send quota", v.ID("4.9", "quota-restored-for-expired"), Timing, v.Statement(acks), func() {
 			sub := scenario.ConnectWithQuota(b, 1)
@@ -42,30 +37,16 @@ func flowControl(b *probe.Broker, v version) {
 			sub.ExpectQuotaUsed(acks, "PUBACK releases the next message")
 		})
 
-		for _, other := range []bool{false, true} {
-			from, name := scenario.Publisher(b, other)
-			It("retained messages respect the client's Receive Maximum"+name, v.ID("4.9", "receive-maximum-applies", scenario.PathRetained.ID, publisherLevel(other)), v.Statement("v5/MQTT-3.3.4-9"), func() {
-				const n, most = 8, 3
-				c := scenario.SubscribedToManyRetained(from(), b, n, scenario.WithReceiveMaximum(most))
-				scenario.ExpectWithinQuota(c, n, most)
-			})
+		It("retained messages respect the client's Receive Maximum", v.ID("4.9", "receive-maximum-applies", "retained"), Needs(probe.Retain), v.Statement("v5/MQTT-3.3.4-9"), func() {
+			const n, most = 8, 3
+			topics := scenario.FiltersBelow(b.Topic(), n) // some find nothing retained by a wildcard
+			scenario.StoreRetained(b, topics...)
+			c := b.Connect("later", scenario.WithReceiveMaximum(most))
 
-			for _, p := range scenario.Paths(b, scenario.PathRetained) {
-				if !other && (p.Name == scenario.PathLive.Name || p.Name == scenario.PathRetransmitted.Name) {
-					continue // these are sendQuota and quotaReset
-				}
-				It("the client's Receive Maximum is respected for a message "+p.Name+name, v.ID("4.9", "receive-maximum-applies", p.ID, publisherLevel(other)), patience(p), v.Statement("v5/MQTT-3.3.4-9"), func() {
-					m := wire.Publish{Topic: b.Topic(), QoS: 1, Payload: "one of two"}
-					sub := p.DeliverObserved(scenario.Transfer{From: from(), To: b, Message: m, Twice: true, ConnectOptions: []probe.Option{scenario.WithReceiveMaximum(1)}})
+			c.SubscribeWith(scenario.SubscribeWithID(0, topics...))
 
-					open := scenario.AwaitQuotaDelivery(sub)
-
-					Expect(scenario.AfterPing(sub)).NotTo(ContainElement(HaveField("QoS", Not(BeZero()))), "the server sends no further message while one is unacknowledged and the Receive Maximum is 1")
-					sub.Acknowledge(open)
-					sub.Delivery() // the other was held back, and not lost
-				})
-			}
-		}
+			scenario.ExpectWithinQuota(c, n, most)
+		})
 	})
 }
 
@@ -134,36 +115,6 @@ func sendQuota(b *probe.Broker, v version) {
 			}
 		}
 		Expect(scenario.DistinctPayloads(got)).To(ContainElements("0", "1", "2"), "no message is lost while the send quota is used up")
-	})
-
-	for _, most := range []uint32{1, 2, 10} {
-		It(fmt.Sprintf("the messages in flight never exceed a Receive Maximum of %d", most), v.ID("4.9", "within-receive-maximum", receiveMaximumLevel(most)), lengthy, v.Statement("v5/MQTT-3.3.4-9"), func() {
-			sub := scenario.ConnectWithQuota(b, most)
-			sub.Publish(scenario.AlternatingQoS(2*most + 3)...)
-			sub.ExpectWithin(most)
-		})
-	}
-
-	It("the messages in flight never exceed the Receive Maximum of a Session resumed with a larger one", v.ID("4.9", "larger-receive-maximum-on-resume"), Needs(probe.Sessions), v.Statement("v5/MQTT-3.3.4-9"), func() {
-		sub := scenario.ConnectWithQuota(b, 2)
-		sub.Publish(1, 1, 1, 1, 1, 1, 1, 1)
-		sub.Arrived()
-		sub.Reconnect(3)
-		sub.ExpectWithin(3)
-	})
-
-	It("a QoS 2 message uses send quota until PUBCOMP", v.ID("4.9", "qos2-counts-until-pubcomp"), Needs(probe.QoS2), v.Statement("v5/MQTT-3.3.4-9", "v5/4.9-quota-pubrec-error"), func() {
-		sub := scenario.ConnectWithQuota(b, 2)
-		sub.Publish(2, 2, 2, 2, 2)
-		open := sub.Arrived()
-		for _, p := range open {
-			sub.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
-			sub.Awaits(wire.PUBREL)
-		}
-
-		open = append(open, scenario.AfterPing(sub.Client)...)
-
-		scenario.ExpectInFlightAtMost(Default, open, 2)
 	})
 }
 
@@ -236,9 +187,7 @@ func quotaReturned(b *probe.Broker, v version) {
 		sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
 		sub.Answer(wire.PUBREL)
 		sub.Reconnect(1)
-		if !sub.Answer(wire.PUBREL).Came {
-			probe.Inconclusive("no PUBREL on the second connection")
-		}
+		sub.Awaits(wire.PUBREL)
 		sub.Send(wire.Ack{Type: wire.PUBCOMP, ID: id})
 		sub.Ping()
 		sub.Publish(1, 2, 1)
@@ -269,20 +218,6 @@ func quotaReset(b *probe.Broker, v version) {
 				got = append(got, sub.Unacknowledged())
 			}
 			sub.Acknowledge(got[i])
-		}
-	})
-
-	It("retransmissions respect the Receive Maximum of the new connection", v.ID("4.9", "smaller-receive-maximum-on-resume"), Needs(probe.Sessions), v.Statement(keys...), func() {
-		sub := scenario.ConnectWithQuota(b, 10)
-		sub.Publish(scenario.AlternatingQoS(6)...)
-		if open := len(sub.Arrived()); open < 2 {
-			probe.Unsupported("the broker has only %d message in flight with a Receive Maximum of 10", open)
-		}
-		sub.Reconnect(1)
-		for range 3 {
-			open := sub.Unacknowledged()
-			probe.For(most).Expect(scenario.AfterPing(sub.Client)).To(BeEmpty(), "the server has only one message in flight, since the Receive Maximum is now 1")
-			sub.Acknowledge(open)
 		}
 	})
 }

@@ -212,10 +212,6 @@ func reauthentication(b *probe.Broker, v version) {
 	})
 
 	It("a re-authentication before CONNACK is rejected", v.ID("4.12.1", "reauthentication-before-connack"), v.Statement("v5/4.12.1-reauthentication-before-connack"), func() {
-		scenario.ExpectAuthRejected(b, "v5/4.12.1-reauthentication-before-connack", "AUTH 0x19 before CONNACK", func(x *probe.Exchange) wire.Auth {
-			p := x.Answer()
-			p.Code = 0x19
-			return p
-		})
+		scenario.ExpectAuthRejected(b, "v5/4.12.1-reauthentication-before-connack", "AUTH 0x19 before CONNACK", scenario.AuthWithCode(0x19))
 	})
 }

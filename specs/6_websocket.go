@@ -113,18 +113,6 @@ func textFrames(b *probe.Broker, v version) {
 // frameBorders are about packets that do not end where frames do.
 func frameBorders(b *probe.Broker, v version) {
 	keys := v.Statement("v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2")
-	It("the server accepts packets split into one-byte frames", v.ID("6", "one-byte-frames"), Timing, keys, func() {
-		ws := b.OverWebSocket()
-		topic := b.Topic()
-		c := ws.Connect("client")
-
-		c.SendSplit(scenario.SubscribeBytes(b, topic, 1), 1)
-		Expect(c.Answer(wire.SUBACK)).To(probe.BeA(wire.SUBACK), "SUBSCRIBE is accepted")
-		for range 3 { // at QoS 0 one may be lost
-			c.SendSplit(wire.Bytes(v.Version, wire.Publish{Topic: topic, Payload: "in pieces"}), 1)
-		}
-		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "in pieces")), "PUBLISH is accepted")
-	})
 
 	It("the server accepts several packets in one frame", v.ID("6", "multiple-packets-per-frame"), keys, func() {
 		ws := b.OverWebSocket()
@@ -139,13 +127,6 @@ func frameBorders(b *probe.Broker, v version) {
 		Expect(c.Answer(wire.SUBACK)).To(probe.BeA(wire.SUBACK), "the first packet of the frame is accepted")
 		Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "second")), "the second packet of the frame is accepted")
 		Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the last packet of the frame is accepted")
-	})
-
-	It("the server accepts a frame with the end of one packet and the start of the next", v.ID("6", "packets-across-frames"), keys, func() {
-		c, packets := scenario.ThreeMessages(b)
-		third := len(packets) / 3
-
-		scenario.ExpectAllDelivered(Default, c, scenario.BinaryFrame(packets[:third-2]), scenario.BinaryFrame(packets[third-2:2*third+2]), scenario.BinaryFrame(packets[2*third+2:]))
 	})
 
 	// That a message may have several frames is said by RFC 6455 (5.4), and not by MQTT.

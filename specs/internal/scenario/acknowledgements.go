@@ -3,7 +3,6 @@ package scenario
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -54,23 +53,4 @@ func AckBytes(kind wire.Type, id uint16, tail []byte) wire.Frame {
 		p.Flags = 2
 	}
 	return p
-}
-
-// AcknowledgedBeforeClose returns the Packet Identifiers that a client got a PUBACK of success
-// for, from 101 on, up to the end of its connection.
-func AcknowledgedBeforeClose(b *probe.Broker, c *probe.Client) (list []string) {
-	_, _ = probe.BeEnded(ShortWait(b)).Match(c) // the server may leave it to the client
-	for _, r := range c.History() {
-		if ack, ok := r.Packet.(wire.Ack); ok && ack.Type == wire.PUBACK && ack.Code < 0x80 && ack.ID > 100 {
-			list = append(list, fmt.Sprint(ack.ID))
-		}
-	}
-	return list
-}
-
-// AwaitReleased waits until the server has taken note that a message is released.
-func AwaitReleased(c *probe.Client) {
-	if comp, ok := c.Awaits(wire.PUBCOMP).Packet.(wire.Ack); ok && comp.Code >= 0x80 {
-		probe.Inconclusive("the set-up needs a message that the server knows, but PUBCOMP has code 0x%02x", comp.Code)
-	}
 }

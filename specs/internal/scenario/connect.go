@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"bytes"
 	"slices"
 
 	. "github.com/onsi/gomega"
@@ -45,17 +44,6 @@ func LevelRefused(connack []byte) bool {
 	ack, _ := wire.Parse(connack[0], body, wire.V5)
 	five, ok := ack.(wire.Connack)
 	return len(body) == 2 && body[1] == 1 || ok && (five.Code == 0x84 || five.Code == 0x80)
-}
-
-// RequireKnownUser ends the spec where a CONNECT was refused just as one without a
-// fault is, whose user the broker does not know.
-func RequireKnownUser(b *probe.Broker, said probe.Answer, faultless []byte) {
-	c := b.Open("stranger")
-	c.SendBytes(faultless)
-	other := c.Answer(wire.CONNACK)
-	if !IsSuccess(other) && other.Came == said.Came && bytes.Equal(other.Raw, said.Raw) {
-		probe.Unsupported("the broker refuses unknown user names")
-	}
 }
 
 // UnknownUser is a user name that belongs to nobody.

@@ -98,17 +98,6 @@ var ProtocolErrors = []ProtocolError{
 	}},
 }
 
-// PacketsAfter returns what came behind a packet, up to the end of the connection.
-func PacketsAfter(c *probe.Client, a probe.Answer) (list []wire.Packet) {
-	probe.StillOpen(c)
-	for _, r := range c.History() {
-		if r.Seq > a.Seq {
-			list = append(list, r.Packet)
-		}
-	}
-	return list
-}
-
 // ServerDisconnects are ways to make a server say DISCONNECT.
 var ServerDisconnects = []struct {
 	ID   string

@@ -28,13 +28,6 @@ func FirstLevelWildcard(topic string) string {
 // them run alone.
 func RootFilters(topic string) []string { return []string{"#", "+/#", FirstLevelWildcard(topic)} }
 
-// DollarTopics returns a topic of the spec's own that begins with $, and others
-// that mean something special to some brokers.
-func DollarTopics(b *probe.Broker) []string {
-	topic := b.DollarTopic("x")
-	return []string{topic, "$" + topic, "$SYS/" + topic[1:], SingleLevelDollarTopic(b)}
-}
-
 // SingleLevelDollarTopic returns a topic of one level that begins with $: just $, unless other
 // clients may have subscribed to that.
 func SingleLevelDollarTopic(b *probe.Broker) string {

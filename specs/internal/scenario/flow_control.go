@@ -91,21 +91,6 @@ func ExpectInFlightAtMost(judge Gomega, inFlight []wire.Publish, most uint32) {
 	judge.Expect(excess).To(BeEmpty(), "the server sends no further message while %d, the Receive Maximum, are unacknowledged", most)
 }
 
-// ExpectWithin asserts that no more than so many deliveries are open while all
-// messages are acknowledged, one after the other.
-func (c *QuotaClient) ExpectWithin(most uint32) {
-	open := []wire.Publish{}
-	for range c.Messages {
-		if len(open) == 0 {
-			open = append(open, c.Unacknowledged())
-		}
-		open = append(open, AfterPing(c.Client)...)
-		ExpectInFlightAtMost(Default, open, most)
-		c.Acknowledge(open[0])
-		open = open[1:]
-	}
-}
-
 // ConnectWithQuota connects a client that takes n deliveries at a time, with a
 // persistent subscription at the highest QoS.
 func ConnectWithQuota(b *probe.Broker, n uint32) *QuotaClient {
@@ -133,37 +118,13 @@ func WithReceiveMaximum(n uint32) probe.Option {
 	return probe.Properties(wire.Property{ID: wire.ReceiveMaximum, Int: n})
 }
 
-// AwaitQuotaDelivery waits for the next delivery, which has to be one that counts, and leaves it open.
-func AwaitQuotaDelivery(c *probe.Client) wire.Publish {
-	p := c.Unacknowledged()
-	if p.QoS == 0 {
-		probe.Inconclusive("the set-up needs a message that uses send quota, but got %s", p)
-	}
-	return p
-}
-
-// SubscribedToManyRetained has n messages retained at QoS 1, and returns a client that has subscribed to all.
-func SubscribedToManyRetained(from, to *probe.Broker, n int, options ...probe.Option) *probe.Client {
-	from.Lacking("retain")
-	to.Lacking("retain")
-	topic := to.Topic()
-	var messages []wire.Publish
-	all := wire.Subscribe{} // some find nothing retained by a wildcard
-	for i := range n {
-		m := Retained(fmt.Sprintf("%s/%d", topic, i), 1, fmt.Sprint(i))
-		messages = append(messages, m)
-		all.Subscriptions = append(all.Subscriptions, wire.Subscription{Filter: m.Topic, QoS: 1})
-	}
-	Barrier(from, from.Connect("pub"), messages...)
-	c := to.Connect("later", options...)
-	c.SubscribeWith(all)
-	return c
-}
-
 // ExpectWithinQuota asserts that no more than most of n deliveries are open while they are
 // acknowledged, one after the other.
 func ExpectWithinQuota(c *probe.Client, n, most int) {
-	open := append([]wire.Publish{AwaitQuotaDelivery(c)}, AfterPing(c)...)
+	open := append([]wire.Publish{c.Unacknowledged()}, AfterPing(c)...)
+	if open[0].QoS == 0 {
+		probe.Inconclusive("the set-up needs a message that uses send quota, but got %s", open[0])
+	}
 	for range n {
 		ExpectInFlightAtMost(Default, open, uint32(most))
 		if len(open) == 0 {

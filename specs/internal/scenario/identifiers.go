@@ -10,10 +10,7 @@ import (
 // ExpectSameIdentifier asserts that the next answer of a type has the Packet Identifier.
 // That it comes at all is the matter of other checks.
 func ExpectSameIdentifier(c *probe.Client, kind wire.Type, id uint16) {
-	ExpectIdentifier(c.Answer(kind), kind, id)
-}
-
-func ExpectIdentifier(a probe.Answer, kind wire.Type, id uint16) {
+	a := c.Answer(kind)
 	if !a.Came {
 		probe.Inconclusive("no %s", kind)
 	}

@@ -16,24 +16,12 @@ func MessageExpiry(seconds uint32) wire.Property {
 	return wire.Property{ID: wire.MessageExpiryInterval, Int: seconds}
 }
 
-// remainder returns the bounds of what is left of a Message Expiry Interval after a time
-// in the server that lies between two bounds. A server may count whole seconds, so that
-// the value is off by one.
-func remainder(b *probe.Broker, sent uint32, least, most time.Duration) (lower, upper uint32) {
-	left := func(seconds float64) uint32 { return uint32(max(0, float64(sent)-seconds)) }
-	return left(math.Ceil(most.Seconds()/b.Second.Seconds()) + 1), left(math.Floor(least.Seconds() / b.Second.Seconds()))
-}
-
-// BeRemainderOf matches the ExpiryIntervals of a delivery that waited in the server for
-// a time between two bounds.
-func BeRemainderOf(b *probe.Broker, sent uint32, least, most time.Duration) types.GomegaMatcher {
-	lower, upper := remainder(b, sent, least, most)
-	return And(HaveLen(1), HaveEach(And(BeNumerically("<=", upper), BeNumerically(">=", lower))))
-}
-
-// ExpectRemainder asserts the same of a delivery that was published with 60 seconds.
+// ExpectRemainder asserts that a delivery has what is left of a Message Expiry Interval of 60
+// seconds, after a time in the server that lies between two bounds. A server may count whole
+// seconds, so that the value is off by one.
 func ExpectRemainder(b *probe.Broker, got wire.Publish, least, most time.Duration) {
-	lower, upper := remainder(b, 60, least, most)
+	left := func(seconds float64) uint32 { return uint32(max(0, 60-seconds)) }
+	lower, upper := left(math.Ceil(most.Seconds()/b.Second.Seconds())+1), left(math.Floor(least.Seconds()/b.Second.Seconds()))
 	Expect(got).To(HaveExpiry(lower, upper), "PUBLISH has the remainder of a Message Expiry Interval of 60 seconds: %d to %d", lower, upper)
 }
 
@@ -115,7 +103,7 @@ func ExpireAwaitingQuota(b *probe.Broker, clients int, judge func(got []wire.Pub
 	}
 	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "later"})
 	for _, sub := range subs {
-		judge(collectLasting(sub, 3))
+		judge(Collect(sub, Including([]string{"long", "next", "later"})))
 	}
 }
 
@@ -137,9 +125,7 @@ func ExpiringDelivery(b *probe.Broker, seconds uint32, last wire.Type) (resume f
 	id := sub.Unacknowledged().ID
 	if last == wire.PUBREL {
 		sub.Send(wire.Ack{Type: wire.PUBREC, ID: id})
-		if !sub.Answer(wire.PUBREL).Came {
-			probe.Inconclusive("no PUBREL in the set-up")
-		}
+		sub.Awaits(wire.PUBREL)
 	}
 	sub.Drop()
 	return func() *probe.Client { return again("again") }
@@ -163,19 +149,4 @@ func ExpiringPublication(b *probe.Broker, seconds uint32) (release func(drops bo
 		pub.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
 		return pub.Answer(wire.PUBCOMP)
 	}
-}
-
-// collectLasting takes and acknowledges what the broker has for a client, however few
-// messages it sends at a time and in whatever order, until so many have come that
-// do not expire, or no more comes.
-func collectLasting(c *probe.Client, lasting int) []wire.Publish {
-	return Collect(c, Until(func(got []wire.Publish) bool {
-		n := 0
-		for _, p := range got {
-			if p.Payload != "short" {
-				n++
-			}
-		}
-		return n >= lasting
-	}))
 }

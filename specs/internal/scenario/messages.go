@@ -99,6 +99,13 @@ func PublishNumbered(pub *probe.Client, topic string, qos byte, n int) {
 	}
 }
 
+// PublishThrice is for a message that is delivered at QoS 0, where any one may be lost.
+func PublishThrice(pub *probe.Client, m wire.Publish) {
+	for range Tries(0) {
+		pub.Publish(m)
+	}
+}
+
 // PublishStream publishes the messages with the numbers from zero to before n at QoS 0, some by
 // each client: it may be allowed only so many in a second.
 func PublishStream(b *probe.Broker, topic string, n int) {

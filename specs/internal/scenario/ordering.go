@@ -12,21 +12,15 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// ExpectAllInOrder asserts that n numbered messages came in their order. That some are lost is
-// the matter of other checks.
+// ExpectAllInOrder asserts that n numbered messages came in their order. Other checks judge
+// that some are lost.
 func ExpectAllInOrder(list []wire.Publish, n int) {
-	if came := ExpectInOrder(list, n); came < n {
-		probe.Inconclusive("only %d of %d messages arrived", came, n)
-	}
-}
-
-// ExpectInOrder asserts that those of n numbered messages that came did so in their order,
-// and returns how many there are.
-func ExpectInOrder(list []wire.Publish, n int) int {
 	got := Payloads(list)
 	came := slices.DeleteFunc(Numbers(n), func(number string) bool { return !slices.Contains(got, number) })
 	Expect(got).To(Equal(came), "the messages arrive in the order in which they were published")
-	return len(came)
+	if len(came) < n {
+		probe.Inconclusive("only %d of %d messages arrived", len(came), n)
+	}
 }
 
 // OrderAssertions grades the order of what a server sends again: MQTT 3.1.1 binds the

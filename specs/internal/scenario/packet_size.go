@@ -68,17 +68,6 @@ func (r SizedRoute) Deliver(level, payload string, announces ...probe.Option) *p
 	return r.Path.DeliverObserved(Transfer{From: r.From, To: r.To, Message: m, ConnectOptions: announces})
 }
 
-// DeliverUntilLater is Deliver up to where the message or a later one has come. That a server ends the
-// connection instead is the matter of other checks.
-func (r SizedRoute) DeliverUntilLater(level, payload string, announces ...probe.Option) *probe.Client {
-	sub := r.Deliver(level, payload, announces...)
-	r.To.Connect("end").Publish(wire.Publish{Topic: r.Topic + level, QoS: 1, Payload: SmallPayload})
-	if a := sub.Arrival(); !a.Closed {
-		Needed(a, r.Topic+level)
-	}
-	return sub
-}
-
 // Size returns the size of the packet in which a payload comes.
 func (r SizedRoute) Size(level, payload string, announces ...probe.Option) int {
 	a := r.Deliver(level, payload, announces...).Arrival()

@@ -19,13 +19,6 @@ type Path struct {
 	deliverFunc func(j Transfer) *probe.Client
 }
 
-// MayLose tells whether a message need not come along a path: what is retained at
-// QoS 0 may be dropped [section 3.3.1.3], and what is to be delivered at QoS 0 need
-// not wait for an absent client [sections 3.1.2.4, 4.1].
-func (p Path) MayLose(l QoSPair) bool {
-	return p.Name == PathRetained.Name && l.Published == 0 || p.Name == PathQueued.Name && min(l.Published, l.Granted) == 0
-}
-
 // Deliver brings a message on its way and returns the subscriber: the next
 // PUBLISH that it gets is the delivery.
 func (p Path) Deliver(j Transfer) *probe.Client {
@@ -41,12 +34,11 @@ func (p Path) DeliverObserved(j Transfer) *probe.Client {
 	observer := Observer(j.To, j.Message.Topic)
 	sub := p.Deliver(j)
 	if !p.Will {
-		AwaitRouted(j.To, observer, slices.Repeat([]string{j.Message.Payload}, j.messages())...)
+		AwaitRouted(j.To, observer, j.Message.Payload)
 		return sub
 	}
-	for range j.messages() { // that a will comes promptly is only advised
-		Needed(observer.WithinWhere(LateWait(j.To, 0), HasPayload(j.Message.Payload), wire.PUBLISH), j.Message.Topic)
-	}
+	// That a will comes promptly is only advised.
+	Needed(observer.WithinWhere(LateWait(j.To, 0), HasPayload(j.Message.Payload), wire.PUBLISH), j.Message.Topic)
 	observer.Drop()
 	return sub
 }
@@ -75,10 +67,8 @@ type Transfer struct {
 	From, To       *probe.Broker     // the broker in the version of each side
 	Message        wire.Publish      // with a Topic Name of its own, at QoS 1 or 2
 	Subscription   wire.Subscription // its options; the path has the filter
-	RequestedQoS   *byte             // the QoS of the subscription; nil for that of the message
 	Identifier     uint32            // the Subscription Identifier; 0 for none
 	ConnectOptions []probe.Option    // of the connection on which the delivery comes
-	Twice          bool              // a second such message follows; not where it replaces the first
 	meanwhile      func()            // runs while the message lies in the server, on the paths where it does
 }
 
@@ -86,34 +76,15 @@ type Transfer struct {
 func (j Transfer) subscribe(filter string, options ...probe.Option) *probe.Client {
 	s := j.Subscription
 	s.Filter, s.QoS = filter, j.Message.QoS
-	if j.RequestedQoS != nil {
-		s.QoS = *j.RequestedQoS
-	}
 	c := j.To.Connect("sub", options...)
 	request := SubscribeWithID(j.Identifier)
 	request.Subscriptions = []wire.Subscription{s}
 	c.SubscribeWith(request)
-	if j.RequestedQoS != nil {
-		RequireGranted(j.To, c, filter, s.QoS)
-	}
 	return c
 }
 
 // publish connects the publisher and publishes the message.
-func (j Transfer) publish() {
-	pub := j.From.Connect("pub")
-	for range j.messages() {
-		pub.Publish(j.Message)
-	}
-}
-
-// messages is how often the message is published.
-func (j Transfer) messages() int {
-	if j.Twice {
-		return 2
-	}
-	return 1
-}
+func (j Transfer) publish() { j.From.Connect("pub").Publish(j.Message) }
 
 func (j Transfer) whileStored() {
 	if j.meanwhile != nil {
@@ -133,11 +104,9 @@ func (j Transfer) queuedFor(filter string) *probe.Client {
 // PublishAsWill has the message published as the will of a client.
 func (j Transfer) PublishAsWill() {
 	m := j.Message
-	for range j.messages() {
-		j.From.Connect("client", probe.WithWill(wire.Will{
-			Topic: m.Topic, Payload: []byte(m.Payload), QoS: m.QoS, Retain: m.Retain, Properties: m.Properties,
-		})).Drop()
-	}
+	j.From.Connect("client", probe.WithWill(wire.Will{
+		Topic: m.Topic, Payload: []byte(m.Payload), QoS: m.QoS, Retain: m.Retain, Properties: m.Properties,
+	})).Drop()
 }
 
 // The paths by name, for rules that hold along some of them only.
@@ -199,9 +168,6 @@ func deliverRetransmitted(j Transfer) *probe.Client {
 	sub := j.subscribe(j.Message.Topic, probe.ID(id), probe.Persistent)
 	j.publish()
 	sub.Unacknowledged()
-	if j.Twice {
-		sub.Ping() // time for the second, which a server may as well hold back behind the first
-	}
 	sub.Drop()
 	j.whileStored()
 	return Resume(j.To, "again", id, j.ConnectOptions...)

@@ -3,20 +3,9 @@ package scenario
 import (
 	"slices"
 
-	. "github.com/onsi/gomega"
-
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
-
-// ExpectHighestQoS judges the QoS of the copies that three subscriptions have brought.
-func ExpectHighestQoS(qos []byte, highest byte, will bool) {
-	Expect(qos).To(ContainElement(highest), "one copy is delivered at the highest QoS")
-	Expect(qos).To(HaveEach(BeNumerically("<=", highest)), "no copy is delivered above the granted QoS")
-	if !will { // how often a will is published is the matter of other checks
-		Expect(len(qos)).To(BeNumerically("<=", 3), "the server sends at most one copy for each subscription: %v", qos)
-	}
-}
 
 // PublishOrWill has a message published, by a client or as a will, and returns a client for the
 // sentinel. A will has to come at its QoS to a single subscription: else the fault is not

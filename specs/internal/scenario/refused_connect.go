@@ -36,6 +36,16 @@ func Refusals(b *probe.Broker) []Refusal {
 	}})
 }
 
+// AwaitRefusal returns the answer to a CONNECT that the server has to refuse. Other checks judge
+// that it does.
+func AwaitRefusal(c *probe.Client) probe.Answer {
+	a := c.Answer(wire.CONNACK)
+	if IsSuccess(a) {
+		probe.Inconclusive("the CONNECT that should be refused was accepted")
+	}
+	return a
+}
+
 // Refused waits for the answers to CONNECT packets, and returns the indexes of the clients that
 // the broker has refused. Other checks judge those that it accepts.
 func Refused(b *probe.Broker, clients []*probe.Client) (refused []int) {

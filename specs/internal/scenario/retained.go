@@ -196,18 +196,6 @@ func SubscribedToRetained(b *probe.Broker, matching func(topic string) string) (
 	return c, topic, filter
 }
 
-// SubscribeAndUnsubscribe subscribes to a topic with a retained message, unsubscribes in the same write,
-// and returns how many messages come.
-func SubscribeAndUnsubscribe(b *probe.Broker) int {
-	topic := b.Topic()
-	StoreRetained(b, topic)
-	c := b.Connect("client")
-	c.Send(wire.Subscribe{ID: 11, Subscriptions: []wire.Subscription{{Filter: topic, QoS: 1}}}, wire.Unsubscribe{ID: 12, Filters: []string{topic}})
-	c.Awaits(wire.SUBACK)
-	c.Awaits(wire.UNSUBACK)
-	return len(DistinctPayloads(Collect(c, Aside(b.Connect("end")))))
-}
-
 // ResumedAfterRetained returns a client that is back, and the topic of a retained message that
 // it got when it subscribed.
 func ResumedAfterRetained(b *probe.Broker) (*probe.Client, string) {

@@ -87,15 +87,8 @@ func ExpectDeliveryAfterDrop(b *probe.Broker, key string, a probe.Answer, why st
 	probe.For(key).Expect(a).To(probe.BeA(wire.PUBLISH), why)
 }
 
-// ExpectSessionEnded asserts that nothing is left of a Session: neither the subscription
-// nor what came for it meanwhile.
-func ExpectSessionEnded(b *probe.Broker, judge Gomega, id, topic, why string) {
-	Settle(b)
-	again, _ := ConnectWithConnack(b, "again", probe.ID(id), ResumeOption)
-	ExpectSessionEmpty(b, judge, again, topic, why)
-}
-
-// ExpectSessionEmpty is ExpectSessionEnded for a client that has come back.
+// ExpectSessionEmpty asserts that a client which has come back has nothing of its old Session:
+// neither the subscription nor what was published meanwhile.
 func ExpectSessionEmpty(b *probe.Broker, judge Gomega, again *probe.Client, topic, why string) {
 	pub := b.Connect("later")
 	end := pub.SentinelAside(again) // by then all nodes know of the new Session

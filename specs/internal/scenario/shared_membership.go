@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -128,9 +127,7 @@ func describeOfflineQoS0(b *probe.Broker) Observed {
 	away, here := Member(b, "away", SharedFilter("g", topic), probe.Persistent), Member(b, "here", SharedFilter("g", topic))
 	away.Disconnect()
 	pub := b.Connect("pub")
-	for i := range 20 {
-		pub.Publish(wire.Publish{Topic: topic, QoS: 0, Payload: fmt.Sprint(i)})
-	}
+	PublishNumbered(pub, topic, 0, 20)
 	pub.Ping()
 	switch n := len(Collect(here, Aside(pub))); n {
 	case 20:

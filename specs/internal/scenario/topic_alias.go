@@ -120,15 +120,6 @@ func SampleUpTo(n uint32) []uint32 {
 	return list
 }
 
-// WithoutAliases returns a broker whose CONNACK allows no Topic Alias: the one
-// under test, or a variant.
-func WithoutAliases(b *probe.Broker) *probe.Broker {
-	if b.Connect("asking").Limit(wire.TopicAliasMaximum, 0) == 0 {
-		return b
-	}
-	return b.Variant("no-topic-aliases")
-}
-
 // ExpectAliasRejected asserts that a PUBLISH of a client ends its connection and
 // reaches nobody. Another code in DISCONNECT than those given is a warning.
 func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes []byte, broken func(topic string) wire.Publish) {

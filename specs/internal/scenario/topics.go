@@ -67,15 +67,3 @@ func ExpectMatches(b *probe.Broker, filter string, want, not []string) {
 	slices.Sort(got) // at QoS 1 one may come twice
 	Expect(slices.Compact(got)).To(ConsistOf(want), "%q matches these topics and no other", filter)
 }
-
-// PublishTopicNames publishes each Topic Name as a payload on itself, so often that a
-// subscription at QoS 0 gets it, and returns when an observer has got each.
-func PublishTopicNames(b *probe.Broker, names []string) {
-	observer, pub := Observer(b, slices.Clone(names)...), b.Connect("pub")
-	for _, name := range names {
-		for range Tries(0) {
-			pub.Publish(wire.Publish{Topic: name, QoS: 1, Payload: name})
-		}
-	}
-	AwaitRouted(b, observer, names...)
-}

@@ -117,7 +117,6 @@ func RetainUnder(b *probe.Broker, pub *probe.Client, filter string) {
 // PublishBait publishes a message that a server would deliver if it acted on a filter that it
 // refuses. The judge reports that. RETAIN is set only where the broker supports it.
 func PublishBait(b *probe.Broker, pub *probe.Client, filter string, retain bool) {
-	GinkgoHelper()
 	m := wire.Publish{Topic: topicUnder(filter), QoS: min(1, HighestQoS(b)), Payload: "live"}
 	if retain {
 		m.Retain, m.Payload = b.Has(b.Version, probe.Retain), "earlier"

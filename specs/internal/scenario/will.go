@@ -128,16 +128,6 @@ func FindRetained(b *probe.Broker, topic string) probe.Answer {
 // BeWill succeeds for an Answer that is the will of WithWill.
 func BeWill() OmegaMatcher { return probe.BePacket(HaveField("Payload", "gone")) }
 
-// RejectedWithWill sends a CONNECT that has to be refused and ends its connection.
-func RejectedWithWill(b *probe.Broker, p wire.Connect) {
-	c := b.Open("client")
-	c.Send(p)
-	if IsSuccess(c.Answer(wire.CONNACK)) {
-		probe.Inconclusive("the CONNECT that should be refused was accepted")
-	}
-	c.Drop()
-}
-
 // DelayedWillClient connects a client whose Session lasts and whose will has a delay,
 // and who watches the will.
 func DelayedWillClient(b *probe.Broker, id string, seconds uint32, options ...probe.Option) (c, sub *probe.Client, topic string) {
