@@ -55,8 +55,8 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.2.2-9"), "the broker closes the connection of a client that publishes at QoS %d", qos)
 	case qos == 2 && ack.Type == wire.PUBACK:
 		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS 2 is answered with PUBACK")
-	case qos > 0 && !acknowledged && t.neverAcknowledges(pub):
-		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS %d is not acknowledged", qos)
+	case qos == 2 && !acknowledged && t.neverAcknowledges(pub): // at QoS 1 the checks still see what is delivered
+		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS 2 is not acknowledged")
 	case !came && granted >= 0x80:
 		return unknown("SUBACK refuses the filter with 0x%02x", granted)
 	case !came && refuses(ack):
