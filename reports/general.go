@@ -57,10 +57,15 @@ type harm int
 const (
 	unknownHarm harm = iota // the trace has no marks
 	lostMessage
-	wrongMessage // altered, or not due
-	wrongSession // Session Present
-	wrongAnswer  // also none, or a close
+	wrongMessage      // altered, or not due
+	wrongSession      // Session Present
+	wrongSubscription // a code in SUBACK or UNSUBACK
+	wrongAnswer       // also none, or a close
 )
+
+// showsAsAny tells whether its fault can do any other harm too: a client and a server that
+// disagree on a subscription disagree on its messages.
+func (h harm) showsAsAny() bool { return h == unknownHarm || h == wrongSubscription }
 
 // relation is how closely a failure fits a general violation.
 type relation int
@@ -89,7 +94,9 @@ var confined = map[string][]string{
 // relation compares the failure with a general violation. A fault in a feature that both use may
 // have corrupted its state, and so can do any harm.
 func (e explanation) relation(general explanation) relation {
-	lacks := func(trait string) bool { return !slices.Contains(general.traits, trait) }
+	lacks := func(trait string) bool { // a delayed will shows the end of its Session as a reconnect does
+		return !slices.Contains(general.traits, trait) && (trait != "reconnect" || !slices.Contains(general.traits, "will-delay"))
+	}
 	shares := func(trait string) bool { return trait != "v5" && trait != "v311" && !lacks(trait) }
 	only := confined[e.row.id]
 	switch {
@@ -105,7 +112,7 @@ func (e explanation) relation(general explanation) relation {
 		return sameFault
 	case e.harm == general.harm:
 		return sameHarm
-	case e.harm == unknownHarm, general.harm == unknownHarm, slices.ContainsFunc(e.traits, shares),
+	case e.harm.showsAsAny(), general.harm.showsAsAny(), slices.ContainsFunc(e.traits, shares),
 		e.row.id == "out-of-order" && general.harm == lostMessage: // one that is overtaken looks lost
 		return possible
 	}
@@ -150,6 +157,8 @@ func (s symptom) harm() harm {
 		return wrongMessage
 	case s.act == sends && s.sent == "CONNACK":
 		return wrongSession
+	case s.act == sends && (s.sent == "SUBACK" || s.sent == "UNSUBACK"):
+		return wrongSubscription
 	}
 	return wrongAnswer
 }

@@ -38,8 +38,8 @@ func TestAGeneralViolationFailsOnlyIfNothingExplainsIt(t *testing.T) {
 func TestAFailureExplainsOnlyWhatItCanCause(t *testing.T) {
 	// A shape is a failure as the end of its trace shows it.
 	type shape struct{ key, cause, packet, missing, traits string }
-	const publish, dup, connack, pingresp = "30050001610078", "3a0700016100010078", "2003000000", "d000"
-	typeOf := map[string]string{publish: "PUBLISH", dup: "PUBLISH", connack: "CONNACK", pingresp: "PINGRESP"}
+	const publish, dup, connack, suback, pingresp = "30050001610078", "3a0700016100010078", "2003000000", "900400010001", "d000"
+	typeOf := map[string]string{publish: "PUBLISH", dup: "PUBLISH", connack: "CONNACK", suback: "SUBACK", pingresp: "PINGRESP"}
 	report := func(s shape, general bool) types.SpecReport {
 		marks := []mark{{Event: 1, Role: RoleTrigger}, {Event: 2, Role: RoleViolation}}
 		if s.missing != "" {
@@ -64,6 +64,7 @@ func TestAFailureExplainsOnlyWhatItCanCause(t *testing.T) {
 		"an accepted invalid packet":    {shape{"v5/MQTT-2.1.3-1", "", pingresp, "the close", "invalid"}, lost(loss, "invalid will"), false},
 		"the same harm":                 {lost("v5/MQTT-4.3.2-5", ""), lost(loss, "alias"), true},
 		"another harm":                  {wrong(noLocal, "", ""), lost(loss, "alias"), false},
+		"a wrong grant":                 {shape{"v5/MQTT-3.9.3-1", "", suback, "", ""}, lost(loss, ""), true},
 		"no answer":                     {shape{"v5/MQTT-3.8.4-1", "", pingresp, "SUBACK", ""}, lost(loss, ""), false},
 		"another harm, same feature":    {wrong("v5/MQTT-3.8.4-3", "", "replaced"), lost(loss, "replaced"), true},
 		"a feature that is not used":    {lost("v5/MQTT-4.9.0-2", "window"), lost(loss, ""), false},
@@ -71,6 +72,7 @@ func TestAFailureExplainsOnlyWhatItCanCause(t *testing.T) {
 		"a wildcard in passing":         {lost("v5/MQTT-4.3.2-5", "wildcard"), lost(loss, ""), true},
 		"a resumed Session in passing":  {lost("v5/MQTT-4.3.2-5", "reconnect"), lost(loss, ""), true},
 		"Session Present":               {shape{"v5/MQTT-3.2.2-3", "", connack, "", "reconnect"}, lost(loss, "reconnect"), true},
+		"the same, for a delayed will":  {shape{"v5/MQTT-3.2.2-3", "", connack, "", "reconnect"}, wrong("v5/MQTT-3.1.2-8", "will-early", "will will-delay"), true},
 		"the order, for a loss":         {wrong("v5/MQTT-4.6.0-5", "", ""), lost(loss, ""), true},
 		"DUP, for a loss":               {shape{"v5/MQTT-3.3.1-3", "", dup, "", "reconnect"}, lost(loss, "reconnect"), false},
 		"a property, for another field": {wrong(contentType, "", ""), wrong(noLocal, "no-local", ""), false},
