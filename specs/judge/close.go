@@ -9,6 +9,7 @@ import (
 
 // Sections 3.1.2.10 and 4.1: when a server may not close a connection.
 var (
+	closedForErrorAck = rule{v5: "4.13.2-error-acks-harmless"}
 	closedWithoutNeed = rule{"closed-for-nothing", "MQTT-4.1.0-2", "MQTT-4.1.0-1"}
 	closedAsTakenOver = rule{v5: "MQTT-3.1.3-2"}
 	closedAsSilent    = rule{v311: "MQTT-3.1.2-24", v5: "3.1.2.10-other-packets-count"}
@@ -74,6 +75,8 @@ func (j *judge) closed(c *conn) {
 		if c.Dismissed == never {
 			f.observed = "the server closed the connection"
 		}
+	} else if slices.ContainsFunc(c.Flights, func(f *flight) bool { return f.Rejected && f.Acked < end }) {
+		f.rule = f.under(closedForErrorAck)
 	}
 	j.report(f)
 }

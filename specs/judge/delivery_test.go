@@ -215,6 +215,10 @@ var deliveries = []violation{
 	{"out-of-order MQTT-4.6.0-6 MQTT-4.6.0-5", func(s *stage) {
 		s.connect("c1").subscribe(topic, 0).publish(msg("m", 0)).triggers().publish(msg("n", 0)).deliver(msg("n", 0)).deliver(msg("m", 0))
 	}},
+	{"out-of-order MQTT-4.6.0-6 MQTT-4.6.0-5", func(s *stage) { // and the last that is overtaken is not lost
+		c := s.connect("c1").subscribe(topic, 1).publish(msg("m", 0)).triggers().publish(msg("n", 0)).publish(msg("o", 1)).publish(msg("p", 1))
+		c.deliver(msg("n", 0)).deliver(msg("m", 0)).get(msg("p", 1))
+	}},
 	{"retransmitted-out-of-order MQTT-4.6.0-1 -", retransmitReversed},
 	{"retransmitted-out-of-order - 4.6-server-resend-order warning", retransmitReversed},
 	{"lost-message MQTT-4.5.0-1 MQTT-4.5.0-1 absence", func(s *stage) {

@@ -124,7 +124,8 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	f := finding{rule: lostMessage, triggers: []place{s.Asked, m.At, taken}}
 	later := j.furthest[filterSource{sourceOf(m), s.Of}]
 	overtaken := later != nil && later.m.Nth > m.Nth && !m.Will && later.Packet.QoS > 0 && later.Conn.Run == s.Conn.Run &&
-		later.At < min(s.Until, s.Conn.Session.Doubt, j.Failed) && j.lives(m, later.At, 0)
+		later.At < min(s.Until, s.Conn.Session.Doubt, j.Failed) && j.lives(m, later.At, 0) &&
+		!slices.ContainsFunc(j.found, func(v Violation) bool { return v.Cause == outOfOrder.cause }) // then it may still arrive
 	w, waited := j.waitedFor(m, taken, s, s.Until)
 	switch {
 	case waited:
