@@ -110,7 +110,9 @@ func frameBoundaries() (list []row) {
 			c, m := p.connect("subscriber"), p.message("a", 1)
 			m.Payload += strings.Repeat(".", max(0, n-len(m.Append(nil, p.v))))
 			c.subscribe(p.filter("a", 1))
-			p.connect("publisher").publish(m, p.message("a", 1))
+			publisher := p.connect("publisher")
+			publisher.publish(m) // in a frame of its own: other rows are about several in one
+			publisher.publish(p.message("a", 1))
 		}))
 	}
 	return list
