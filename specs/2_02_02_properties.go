@@ -29,25 +29,26 @@ func properties(b *probe.Broker, v version) {
 		authMisplaced(b, v)
 		freeOrder(b, v)
 
-		// The family sweep/invalid-properties has the other packets.
-		for _, p := range []struct {
-			id  wire.PropertyID
-			key string
-		}{
-			{wire.SessionExpiryInterval, "v5/3.14.2.2.2-disconnect-session-expiry-interval-twice"},
-			{wire.ReasonString, "v5/3.14.2.2.3-disconnect-reason-string-twice"},
-		} {
-			It("the server rejects DISCONNECT with "+p.id.String()+" twice, the first time zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", "disconnect", propertyLevel(p.id)), Needs(probe.Wills), v.Statement(p.key), func() {
-				watch := b.Bystander()
-				none, some := wire.Property{ID: p.id}.Bytes(), scenario.ValidProperty(p.id).Bytes()
-				faults := []scenario.Fault{
-					{What: "an empty or zero value, then another value", Properties: slices.Concat(none, some)},
-					{What: "an empty or zero value twice", Properties: slices.Concat(none, none)},
-					{What: "an empty or zero value, another property, then another value", Properties: slices.Concat(none, scenario.UserProperty("n", "v").Bytes(), some)},
-				}
-				probe.Reaction(p.key).Expect(scenario.ByWill(b, faults)).To(BeEmpty(), "the server rejects a packet in which the property appears twice")
-				watch.Unharmed()
-			})
+		for _, c := range scenario.PacketCases {
+			for _, p := range singleProperties[c.What] {
+				It("the server rejects "+c.What+" with "+p.id.String()+" twice, the first time zero or empty", v.ID("2.2.2", "duplicate-after-empty-value", c.ID, propertyLevel(p.id)), Needs(c.Needs()...), v.Statement(p.key), func() {
+					watch := b.Bystander()
+					none, some := wire.Property{ID: p.id}.Bytes(), scenario.ValidProperty(p.id).Bytes()
+					faults := []scenario.Fault{
+						{What: "an empty or zero value, then another value", Properties: slices.Concat(none, some)},
+						{What: "an empty or zero value twice", Properties: slices.Concat(none, none)},
+						{What: "an empty or zero value, another property, then another value", Properties: slices.Concat(none, scenario.UserProperty("n", "v").Bytes(), some)},
+					}
+					probe.Reaction(p.key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "the server rejects a packet in which the property appears twice")
+					watch.Unharmed()
+					switch p.id { // a server without the feature may have closed for that
+					case wire.TopicAlias:
+						scenario.AliasClient(b, "asking", 1)
+					case wire.SubscriptionIdentifier:
+						b.Require(probe.SubscriptionIDs)
+					}
+				})
+			}
 		}
 	})
 }
@@ -111,6 +112,20 @@ func freeOrder(b *probe.Broker, v version) {
 			}
 		}
 	})
+}
+
+// singleProperties are properties that stand once in a packet, each with the key of the statement
+// that says so. The family sweep/invalid-properties has the others.
+var singleProperties = map[string][]struct {
+	id  wire.PropertyID
+	key string
+}{
+	"PUBLISH":   {{wire.TopicAlias, "v5/3.3.2.3.4-publish-topic-alias-twice"}},
+	"SUBSCRIBE": {{wire.SubscriptionIdentifier, "v5/3.8.2.1.2-subscribe-subscription-identifier-twice"}},
+	"DISCONNECT": {
+		{wire.SessionExpiryInterval, "v5/3.14.2.2.2-disconnect-session-expiry-interval-twice"},
+		{wire.ReasonString, "v5/3.14.2.2.3-disconnect-reason-string-twice"},
+	},
 }
 
 // overlongProperties are Property Lengths that go beyond the packet, by much and by
