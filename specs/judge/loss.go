@@ -149,16 +149,21 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	if f.general {
 		f.rule = f.under(j.suspect(m, s, f.on, f.at))
 	}
-	j.blameTakeOver(&f, m)
+	j.blameEnding(&f, m)
 	j.starved[s.Conn.Session] = true
 	j.report(f)
 }
 
-// blameTakeOver lays it to a take-over that nobody has got a will.
-func (j *judge) blameTakeOver(f *finding, m *message) {
-	if owner := m.Conn; m.Will && m.Seen == never && j.mayBeTakenOver(owner) {
+// blameEnding names the way in which a connection ended, if nobody has got its will and that
+// way has a statement of its own.
+func (j *judge) blameEnding(f *finding, m *message) {
+	switch owner := m.Conn; {
+	case !m.Will || m.Seen < never:
+	case j.mayBeTakenOver(owner):
 		// MQTT 5.0 can be read so that the new connection cancels even a will without delay.
 		f.rule, f.warning = f.under(willOnTakeOver), owner.V5()
+	case f.general && owner.Doubt < never && owner.Disconnected == never:
+		f.rule = f.under(willOnError)
 	}
 }
 

@@ -148,7 +148,7 @@ var losses = []violation{
 	{"will-missing 3.1.2.5-will-on-takeover - absence general", loses(topic, func(c client) { c.connect("c2", will()).connect("c2") })},
 	{"will-missing - 3.1.4-takeover-will absence general warning", loses(topic, func(c client) { c.connect("c2", will()).connect("c2") })},
 	{"will-missing - 3.1.4-takeover-will absence general warning", loses(shared, func(c client) { c.connect("c2", will()).connect("c2") })},
-	{"will-missing MQTT-3.1.2-8 MQTT-3.1.2-8 absence general", loses(topic, func(c client) { c.connect("c2", will()).send(wire.Raw{0, 0}).ended() })},
+	{"will-missing 3.1.2.5-will-on-protocol-error 3.1.2.5-will-on-server-close absence general", loses(topic, func(c client) { c.connect("c2", will()).send(wire.Raw{0, 0}).ended() })},
 	{"will-missing - MQTT-3.1.2-8 absence general", loses(topic, func(c client) { c.connect("c2", will()).send(wire.Disconnect{Code: 0x04}).ended() })},
 	{"will-missing - MQTT-3.1.2-8 absence general", loses(topic, func(c client) {
 		c.connect("c2", persistent, will(number(wire.WillDelayInterval, 5))).cut()

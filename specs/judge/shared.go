@@ -134,7 +134,7 @@ func (j *judge) lostInGroup(m *message, from, taken place, group []*filter) {
 	}
 	if m.Will && m.Seen == never { // it may never have been published
 		f.rule = willMissing
-		j.blameTakeOver(&f, m)
+		j.blameEnding(&f, m)
 	}
 	f.on, f.at = last.On, last.At
 	f.expected = say("%s, published at QoS %d, reaches one member of %s", named(m.Content), m.Packet.QoS, quote(group[0].Text))

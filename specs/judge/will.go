@@ -14,6 +14,7 @@ var (
 	willBeforeDelay     = rule{"will-before-delay", "", "MQTT-3.1.2-8"}
 	willAfterReturn     = rule{"will-after-return", "", "MQTT-3.1.3-9"}
 	willMissing         = rule{"will-missing", "MQTT-3.1.2-8", "MQTT-3.1.2-8"}
+	willOnError         = rule{v311: "3.1.2.5-will-on-protocol-error", v5: "3.1.2.5-will-on-server-close"}
 	willOnTakeOver      = rule{v311: "3.1.2.5-will-on-takeover", v5: "3.1.4-takeover-will"}
 )
 
