@@ -113,6 +113,8 @@ func (j *judge) subscriptionCodes(c *conn, r *request) {
 			}
 			if slices.ContainsFunc(r.Subscriptions, func(other *subscription) bool { return other.Granted == never || other.QoS < other.Requested }) {
 				f.rule = f.under(subackOrder)
+			} else if s.Several {
+				f.rule = f.under(oneOfSeveral)
 			} else if s.Replaces {
 				f.rule = f.under(notReplaced)
 			}

@@ -75,7 +75,7 @@ func (j *judge) closed(c *conn) {
 		if c.Dismissed == never {
 			f.observed = "the server closed the connection"
 		}
-	} else if slices.ContainsFunc(c.Flights, func(f *flight) bool { return f.Rejected && f.Acked < end }) {
+	} else if slices.ContainsFunc(c.Deliveries, func(d *delivery) bool { return d.Flight != nil && d.Flight.Rejected && d.Flight.Acked < end }) {
 		f.rule = f.under(closedForErrorAck)
 	}
 	j.report(f)

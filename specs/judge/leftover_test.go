@@ -90,6 +90,13 @@ var leftovers = []violation{
 	{"granted-above-request MQTT-3.9.3-1 MQTT-3.9.3-1 general", func(s *stage) {
 		s.connect("c1").subscribeAll([]byte{1, 0}, wire.Subscription{Filter: topic}, elsewhere).violates()
 	}},
+	{"granted-above-request MQTT-3.8.4-4 MQTT-3.8.4-5 general", func(s *stage) {
+		s.connect("c1").subscribeAll([]byte{1, 1}, wire.Subscription{Filter: topic}, elsewhere).violates()
+	}},
+	{"closed-for-nothing - 4.13.2-error-acks-harmless absence general", func(s *stage) {
+		c := s.connect("c1").subscribe(topic, 1).publish(msg("m", 1)).get(msg("m", 1))
+		c.send(wire.Ack{Type: wire.PUBACK, ID: 1, Code: 0x80}).ended().violates()
+	}},
 	{"unsuback-denies-subscription - MQTT-3.11.3-1 general", func(s *stage) {
 		c := s.connect("c1").subscribe(topic, 1).send(wire.Unsubscribe{ID: 1, Filters: []string{topic, "t/b"}}).triggers()
 		c.get(wire.Unsuback{ID: 1, Codes: []byte{0x11, 0}}).violates()
