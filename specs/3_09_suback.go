@@ -81,6 +81,24 @@ func quotas(b *probe.Broker, v version) {
 
 func trueCodes(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7", "v5/3.9.3-suback-code-00-02", "v5/2.4-reason-code-ranges"}
+	It("a granted filter has at most the requested QoS and delivers messages; a refused one delivers none", v.ID("3.9.3", "code-matches-delivery"), v.Statement(keys...), func() {
+		for _, qos := range []byte{0, 1, 2} {
+			topic := b.Topic()
+			c, pub := b.Connect("client"), b.Connect("pub")
+			code := scenario.SubackCode(c, topic, qos)
+			Expect(code).To(Or(BeNumerically("<=", qos), BeNumerically(">=", 0x80)), "the server grants at most QoS %d", qos)
+			for range 3 { // at QoS 0 each comes at most once
+				pub.Publish(wire.Publish{Topic: topic, QoS: min(1, pub.MaximumQoS()), Payload: "message"})
+			}
+			switch {
+			case code == 0 && qos < scenario.HighestQoS(b): // it may be lost or late: a higher QoS is judged
+			case code < 0x80:
+				Expect(c.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "message")), "the server forwards messages for a filter that it has granted")
+			default:
+				Expect(scenario.Collect(c, scenario.Aside(pub))).To(BeEmpty(), "the server forwards no message for a filter that it refused")
+			}
+		}
+	})
 
 	It("a refused filter delivers no messages", v.ID("3.9.3", "rejected-filter-no-delivery"), v.Statement(keys...), func() {
 		c, pub, denied := scenario.UnauthorizedSubscriber(b)
