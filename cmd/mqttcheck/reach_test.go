@@ -17,21 +17,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
-// relay joins a client to the broker at a URL. in is what the client sends.
-func relay(client net.Conn, in io.Reader, url string) {
-	_, address, _ := strings.Cut(url, "://")
-	server, err := net.Dial("tcp", strings.TrimSuffix(address, "/mqtt"))
-	if err != nil {
-		return
-	}
-	defer server.Close()
-	go func() {
-		_, _ = io.Copy(server, in)
-		_ = server.(*net.TCPConn).CloseWrite()
-	}()
-	_, _ = io.Copy(client, server)
-}
-
 func TestGuardedListeners(t *testing.T) {
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}})
@@ -40,7 +25,7 @@ func TestGuardedListeners(t *testing.T) {
 	config := &tls.Config{Certificates: load(t, cert, key), NextProtos: []string{"mqtt"}}
 	alpn := "mqtts" + strings.TrimPrefix(brokertest.Listen(t, func(c net.Conn) {
 		if s := tls.Server(c, config); s.Handshake() == nil && s.ConnectionState().NegotiatedProtocol == "mqtt" {
-			relay(s, s, broker.URL())
+			brokertest.Relay(broker.URL(), s, s)
 		}
 	}), "mqtt")
 	const header = "Authorization: Bearer open-sesame"
@@ -50,7 +35,7 @@ func TestGuardedListeners(t *testing.T) {
 			_, _ = io.WriteString(c, "HTTP/1.1 401 Unauthorized\r\n\r\n")
 			return
 		}
-		relay(c, io.MultiReader(&head, c), broker.URLs()[1])
+		brokertest.Relay(broker.URLs()[1], io.MultiReader(&head, c), c)
 	}), "mqtt")
 	trust := "--capath\n" + a.Dir + "\n--server-name\nbroker.test"
 
@@ -92,7 +77,7 @@ func TestUnixSocketAndTopicPrefix(t *testing.T) {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 			go func() {
 				defer c.Close()
-				relay(c, c, broker.URL())
+				brokertest.Relay(broker.URL(), c, c)
 			}()
 		}
 	}()

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -97,15 +96,7 @@ func onlyFor(user, url string) func(net.Conn) {
 		if connect, _ := in.Peek(2 + int(header[1]&0x7f)); !bytes.Contains(connect, append([]byte{0, byte(len(user))}, user...)) {
 			return
 		}
-		broker, err := net.Dial("tcp", strings.TrimPrefix(url, "mqtt://"))
-		if err != nil {
-			return
-		}
-		go func() {
-			_, _ = io.Copy(broker, in)
-			broker.Close()
-		}()
-		_, _ = io.Copy(client, broker)
+		brokertest.Relay(url, in, client)
 	}
 }
 

@@ -16,35 +16,33 @@ import (
 // withholding is the reference broker, except that a delivery on the topic a/ at QoS 1 is
 // discarded, or with release is sent just before the next delivery.
 func withholding(t *testing.T, release bool) wire.Address {
-	address := strings.TrimPrefix(start(t, reference.Options{}).URL, "mqtt://")
+	url := start(t, reference.Options{}).URL
 	return wire.Address{URL: brokertest.Listen(t, func(client net.Conn) {
-		broker, err := net.Dial("tcp", address)
-		if err != nil {
-			return
-		}
-		go func() {
-			defer broker.Close()
-			_, _ = io.Copy(broker, client)
-		}()
-		var unread, held []byte
-		for buffer := make([]byte, 4096); err == nil; {
-			var n int
-			n, err = broker.Read(buffer)
-			unread = append(unread, buffer[:n]...)
-			for size, ok := wire.FrameSize(unread); ok && size <= len(unread); size, ok = wire.FrameSize(unread) {
-				packet := unread[:size:size]
-				unread = unread[size:]
-				if packet[0] == 0x32 && strings.Contains(string(packet), "\x00\x02a/") {
-					held = packet
-					continue
-				}
-				if release && wire.Type(packet[0]>>4) == wire.PUBLISH {
-					packet, held = append(held, packet...), nil
-				}
-				_, _ = client.Write(packet)
-			}
-		}
+		brokertest.Relay(url, client, &withholder{client: client, release: release})
 	})}
+}
+
+type withholder struct {
+	client       io.Writer
+	release      bool
+	unread, held []byte
+}
+
+func (w *withholder) Write(b []byte) (int, error) {
+	w.unread = append(w.unread, b...)
+	for size, ok := wire.FrameSize(w.unread); ok && size <= len(w.unread); size, ok = wire.FrameSize(w.unread) {
+		packet := w.unread[:size:size]
+		w.unread = w.unread[size:]
+		if packet[0] == 0x32 && strings.Contains(string(packet), "\x00\x02a/") {
+			w.held = packet
+			continue
+		}
+		if w.release && wire.Type(packet[0]>>4) == wire.PUBLISH {
+			packet, w.held = append(w.held, packet...), nil
+		}
+		_, _ = w.client.Write(packet)
+	}
+	return len(b), nil
 }
 
 func TestAMessageThatTheNextReleasesIsNotLost(t *testing.T) {

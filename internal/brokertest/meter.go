@@ -40,16 +40,7 @@ func Metered(t testing.TB, url string) *Meter {
 			m.peak = max(m.peak, m.open)
 		})
 		defer m.locked(func() { m.open-- })
-		broker, err := net.Dial("tcp", strings.TrimPrefix(url, "mqtt://"))
-		if err != nil {
-			return
-		}
-		defer broker.Close()
-		go func() {
-			_, _ = io.Copy(broker, io.TeeReader(client, tap{m, v, &v.Sent}))
-			_ = broker.(*net.TCPConn).CloseWrite()
-		}()
-		_, _ = io.Copy(client, io.TeeReader(broker, tap{m, v, &v.Got}))
+		Relay(url, io.TeeReader(client, tap{m, v, &v.Sent}), io.MultiWriter(tap{m, v, &v.Got}, client))
 	})
 	return m
 }

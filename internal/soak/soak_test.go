@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math/rand/v2"
 	"net"
@@ -67,15 +66,7 @@ func restarting(t testing.TB, s *served, c *Config) {
 	s.at.Store(s.URL())
 	c.Broker = s
 	c.Target.URL = brokertest.Listen(t, func(client net.Conn) {
-		broker, err := net.Dial("tcp", strings.TrimPrefix(s.at.Load().(string), "mqtt://"))
-		if err != nil {
-			return
-		}
-		go func() {
-			defer broker.Close()
-			_, _ = io.Copy(broker, client)
-		}()
-		_, _ = io.Copy(client, broker)
+		brokertest.Relay(s.at.Load().(string), client, client)
 	})
 }
 
