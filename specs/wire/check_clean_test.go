@@ -61,6 +61,12 @@ func TestFreedoms(t *testing.T) {
 		{"AUTH before CONNACK", V5, method5 + "< F0 06 18 04 15 0001 53 > F0 06 18 04 15 0001 53 < 20 07 0000 04 15 0001 53"},
 		{"a refusal need not name the method", V5, method5 + "< 2003008C00"},
 
+		// A retransmission cannot be told from a second delivery that reuses the identifier.
+		{"two messages with one payload", V5, open5 + "> 30 04 0001 61 00 > 30 04 0001 61 00 < 32 06 0001 61 0001 00 < 32 06 0001 61 0001 00"},
+		{"two such messages with DUP 1", V5, open5 + "> 30 04 0001 61 00 > 30 04 0001 61 00 < 3A 06 0001 61 0001 00 < 3A 06 0001 61 0001 00"},
+		{"two copies for two subscriptions", V5,
+			open5 + "> 82 0B 0001 00 0001 61 01 0001 2B 01 < 90 05 0001 00 01 01 < 32 06 0001 61 0001 00 < 32 06 0001 61 0001 00"},
+
 		// Once the tester has broken a rule its packets may have odd answers.
 		{"an acknowledgement of an unknown identifier", V5, window5 + "< 32 06 0001 61 0001 00 > 40020009 < 32 06 0001 61 0002 00"},
 		{"PUBACK for a delivery at QoS 2", V311, open311 + "< 34 05 0001 61 0001 > 40020001 < 32 05 0001 62 0001"},

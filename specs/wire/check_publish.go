@@ -71,8 +71,8 @@ func (c *checker) identifier(r Received, p Publish) {
 		return // whether an identifier is free is no longer certain
 	}
 	switch {
-	case again && !p.Dup && before == now && (r.twin || c.asks > 1):
-		// A retransmission without DUP, or a second message or copy with the same identifier.
+	case again && before == now && (r.twin || !p.Dup && c.asks > 1):
+		// It is a retransmission, or else a second message or copy with the same identifier.
 	case again && !p.Dup && before == now:
 		c.judge(ruleDupAgain, r, false, "a retransmitted message has DUP 1")
 		fallthrough // with DUP 1 it would still be a breach

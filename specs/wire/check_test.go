@@ -33,11 +33,16 @@ const (
 func play(t *testing.T, v Version, steps string) *checker {
 	t.Helper()
 	c := newChecker(v)
-	seq := 0
+	seq, published := 0, map[string]int{}
 	for i, step := range strings.FieldsFunc(steps, func(r rune) bool { return r == '<' || r == '>' }) {
 		raw := unhex(t, step)
 		if !strings.Contains(steps[:indexOf(steps, i)+1], "<") || steps[indexOf(steps, i)] == '>' {
 			c.sent(raw)
+			if size, ok := FrameSize(raw); ok && size == len(raw) {
+				if p, ok := receive(raw, v).Packet.(Publish); ok {
+					published[p.Payload]++
+				}
+			}
 			continue
 		}
 		if size, ok := FrameSize(raw); !ok || size != len(raw) {
@@ -46,7 +51,8 @@ func play(t *testing.T, v Version, steps string) *checker {
 		r := receive(raw, v)
 		seq++
 		r.Seq = seq
-		r.Again = c.repeats(r)
+		p, isPublish := r.Packet.(Publish)
+		r.Again, r.twin = c.repeats(r), isPublish && published[p.Payload] > 1
 		c.received(r)
 	}
 	return c
