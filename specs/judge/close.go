@@ -75,7 +75,7 @@ func (j *judge) closed(c *conn) {
 		if c.Dismissed == never {
 			f.observed = "the server closed the connection"
 		}
-	} else if slices.ContainsFunc(c.Deliveries, func(d *delivery) bool { return d.Flight != nil && d.Flight.Rejected && d.Flight.Acked < end }) {
+	} else if rejected(c, 1, end) || rejected(c, 2, end) {
 		f.rule = f.under(closedForErrorAck)
 	}
 	j.report(f)

@@ -77,7 +77,9 @@ func (j *judge) suspect(m *message, s *subscription, c *conn, at place) rule {
 
 // rejected tells whether a client has answered a delivery at a QoS with an error before a place.
 func rejected(c *conn, qos byte, at place) bool {
-	return slices.ContainsFunc(c.Flights, func(f *flight) bool { return f.Rejected && f.First.Packet.QoS == qos && f.Acked < at })
+	return slices.ContainsFunc(c.Deliveries, func(d *delivery) bool {
+		return d.Packet.QoS == qos && d.Flight != nil && d.Flight.Rejected && d.Flight.Acked < at
+	})
 }
 
 // afterTooLarge tells whether a message on the same topic may have been too large for a connection.
