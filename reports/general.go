@@ -123,7 +123,7 @@ func (e explanation) relation(general explanation) relation {
 // one only if its statement is in one of these sections, by the numbers of either version.
 var incidental = map[string][]string{
 	"wildcard": {"4.7"}, "unusual-topic": {"4.7"}, "qos2": {"4.3.3"}, "replaced": {"3.8.4"}, "unsubscribe": {"3.10"},
-	"overlap": {"3.3.4", "3.3.5"}, "both-directions": {"2.2.1", "2.3.1"},
+	"several-filters": {"3.8.4"}, "overlap": {"3.3.4", "3.3.5"}, "both-directions": {"2.2.1", "2.3.1"},
 	"reconnect": {"3.1.2.4", "3.1.2.5", "3.1.2.11.2", "3.1.3.2.2", "3.1.4", "3.2.2", "3.3.1.1", "4.1", "4.4", "4.6"},
 }
 

@@ -199,7 +199,7 @@ func sharedByCommands(b *probe.Broker) {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 2)
 		pub := b.Connect("pub")
-		pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 2, Payload: "valid control"})
+		pub.Publish(wire.Publish{Topic: topic, QoS: 2, ID: 2, Payload: scenario.Control})
 		sub.Delivery()
 		pub.Send(wire.Publish{Topic: topic, QoS: 2, ID: 1, Payload: "once"})
 		pub.Awaits(wire.PUBREC)

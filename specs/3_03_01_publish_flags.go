@@ -24,7 +24,7 @@ func publishFlags(b *probe.Broker, v version) {
 		It("the server closes the connection on a PUBLISH with QoS 0 and DUP 1", v.ID("3.3.1", "dup-on-qos0-closes"), v.Statement(keys...), func() {
 			topic := b.Topic()
 			watch, pub := b.Bystander(), b.Connect("pub")
-			pub.Publish(wire.Publish{Topic: topic, Payload: "valid control"})
+			pub.Publish(wire.Publish{Topic: topic, Payload: scenario.Control})
 			pub.SendBytes(wire.Bytes(b.Version, wire.Publish{Topic: topic, Dup: true, Payload: "broken"}))
 			probe.Warns(v.key(keys...)).Expect(pub).To(probe.BeClosed(), "the server closes the connection on a PUBLISH with QoS 0 and DUP 1")
 			watch.Unharmed()
@@ -106,8 +106,8 @@ func qosBits(b *probe.Broker, v version) {
 			topic, qos := b.Topic(), scenario.HighestQoS(b)
 			sub := b.Connect("sub").Subscribe(topic, qos)
 			pub, watch := b.Connect("pub"), b.Bystander()
-			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: "valid control"})
-			scenario.AwaitNext(sub, "valid control")
+			pub.Publish(wire.Publish{Topic: topic, QoS: qos, Payload: scenario.Control})
+			scenario.AwaitNext(sub, scenario.Control)
 
 			pub.Force(wire.Publish{Topic: topic, QoS: 3, ID: 77, Payload: "at QoS 3"})
 

@@ -134,6 +134,18 @@ func subackPerRequest(b *probe.Broker, v version) {
 		}
 	})
 
+	It("each filter of a SUBSCRIBE is subscribed to", v.ID("3.8.4", "each-filter-subscribed"), Needs(probe.QoS1), v.Statement("v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"), func() {
+		c, pub := b.Connect("client"), b.Connect("pub")
+		first, second := b.Topic(), b.Topic()
+		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: first, QoS: 1}, {Filter: second, QoS: 1}}})
+
+		pub.Publish(wire.Publish{Topic: first, QoS: 1, Payload: "first"})
+		pub.Publish(wire.Publish{Topic: second, QoS: 1, Payload: "second"})
+
+		got := scenario.Collect(c, scenario.Distinct(2))
+		Expect(scenario.DistinctPayloads(got)).To(ConsistOf("first", "second"), "the client gets a message for each filter")
+	})
+
 	It("several filters in one SUBSCRIBE act as separate subscriptions, with one SUBACK", v.ID("3.8.4", "multiple-filters"), v.Statement("v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"), func() {
 		c, pub := b.Connect("client"), b.Connect("pub")
 		topic := b.Topic()

@@ -211,7 +211,11 @@ func wrongKind(b *probe.Broker) {
 			sub.BeforePing() // or the close
 			sub.Drop()
 
-			probe.Warns(key).Expect(scenario.AwaitRetransmission(b, resume("again"), wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits a message that was answered with the wrong type of acknowledgement")
+			a := resume("again").Answer(wire.PUBLISH)
+			if !a.Came {
+				requireSecondRetransmission(b, c.qos)
+			}
+			probe.Warns(key).Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits a message that was answered with the wrong type of acknowledgement")
 			watch.Unharmed()
 		})
 	}

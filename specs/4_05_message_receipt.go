@@ -26,8 +26,8 @@ func messageReceipt(b *probe.Broker, v version) {
 		It("every acknowledged message is forwarded, even if DISCONNECT follows at once", v.ID("4.5", "delivered-despite-disconnect"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
-			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "valid control"})
-			scenario.AwaitNext(sub, "valid control")
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: scenario.Control})
+			scenario.AwaitNext(sub, scenario.Control)
 			burst := []wire.Packet{}
 			for i := range min(5, pub.Limit(wire.ReceiveMaximum, 5)) {
 				burst = append(burst, wire.Publish{Topic: topic, QoS: 1, ID: uint16(101 + i), Payload: fmt.Sprint(101 + i)})
@@ -125,6 +125,15 @@ func everyClient(b *probe.Broker, v version) {
 			got := scenario.Collect(c, scenario.Distinct(2))
 			Expect(scenario.DistinctPayloads(got)).To(ConsistOf("first", "second"), "%s gets both messages", c.Name())
 		}
+	})
+
+	It("a message is delivered to a matching subscription of its publisher", v.ID("4.5", "own-message"), Needs(probe.QoS1), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		topic := b.Topic()
+		c := b.Connect("client").Subscribe(topic, 1)
+
+		c.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "own"})
+
+		Expect(c.Arrival()).To(probe.BePacket(HaveField("Payload", "own")), "the client gets its own message")
 	})
 }
 

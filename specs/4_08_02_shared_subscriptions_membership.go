@@ -45,7 +45,7 @@ func sharedMembership(b *probe.Broker, v version) {
 			topic := b.Topic()
 			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
-			c.Unacknowledged()
+			scenario.RequireInFlight(c, c.Unacknowledged())
 			c.Drop()
 			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits an unacknowledged message when the member resumes its Session")
 		})

@@ -328,7 +328,7 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 	It("the server repeatedly accepts as many messages in flight as its Receive Maximum", v.ID("4.9", "server-receive-maximum-usable"), lengthy, v.Statement(exceeded, code), func() {
 		r := scenario.SmallServerQuota(b)
 		pub := r.Connect("pub")
-		pub.Publish(wire.Publish{Topic: r.Topic, QoS: 2, Payload: "valid control"})
+		pub.Publish(wire.Publish{Topic: r.Topic, QoS: 2, Payload: scenario.Control})
 		for round := range uint16(3) {
 			for i := range r.Most {
 				pub.Send(wire.Publish{Topic: r.Topic, QoS: 2, ID: 1 + round*r.Most + i, Payload: "within"})

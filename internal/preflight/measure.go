@@ -36,6 +36,7 @@ var roundTrips = []experiment{
 }
 
 var experiments = []experiment{
+	{probe.OwnMessages, false, (*trial).ownMessages},
 	{probe.Sessions, false, (*trial).sessions},
 	{probe.Retain, false, (*trial).retain},
 	{probe.Wills, false, (*trial).wills},

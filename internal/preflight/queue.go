@@ -9,9 +9,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// smallestQueue is the least that counts as a limit: a broker that keeps fewer messages loses them.
-const smallestQueue = 5
-
 // queueLimit returns how many messages the broker holds for an offline client, if two trials
 // agree that these are fewer than n, and otherwise 0.
 func (s *survey) queueLimit(v wire.Version, n int) int {
@@ -71,7 +68,7 @@ func (t *trial) queued(n int) int {
 		}
 		came = append(came, p.Payload)
 	}
-	if len(came) == n || len(came) < smallestQueue || !slices.Equal(came, payloads[:len(came)]) && !slices.Equal(came, payloads[n-len(came):]) {
+	if len(came) == n || len(came) == 0 || !slices.Equal(came, payloads[:len(came)]) && !slices.Equal(came, payloads[n-len(came):]) {
 		return 0
 	}
 	// What is only held back is not discarded: it precedes a later message.
@@ -104,7 +101,7 @@ func (o *Profile) noteQueueLimit(limit int) {
 	o.QueueLimit = limit
 	for _, v := range protocol.All {
 		if key := probe.Sessions.Key(v.Wire); o.QueueLimit > 0 && o.Features[key] == works() {
-			o.Features[key] = worksBut("a Session holds only %d messages", o.QueueLimit)
+			o.Features[key] = worksBut("a Session holds only %d message(s)", o.QueueLimit)
 		}
 	}
 }

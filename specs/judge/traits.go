@@ -53,6 +53,7 @@ func Traits(h wire.History) []string {
 	for _, s := range t.Subscriptions {
 		note("shared", s.Of.Shared)
 		note("replaced", !s.First)
+		note("several-filters", s.Several)
 		note("wildcard", s.Of.Wildcard())
 	}
 	return slices.Sorted(maps.Keys(has))

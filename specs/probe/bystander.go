@@ -40,6 +40,9 @@ func (b *Broker) OthersUnharmed() gomega.Gomega {
 func (y *Bystander) Unharmed() {
 	judge := y.client.b.OthersUnharmed()
 	judge.Expect(y.client).To(BeAlive(), "a client that did nothing wrong is served as before")
+	if y.client.b.missing(OwnMessages) {
+		return
+	}
 	y.times++
 	still := wire.Publish{Topic: y.topic, QoS: y.qos, Payload: fmt.Sprintf("still here, %d", y.times)}
 	if y.qos > 0 {

@@ -184,25 +184,6 @@ func (e evidence) holdsBack() bool {
 	})
 }
 
-// filledQueue returns the limit of a small queue if the check has received enough messages to have
-// filled it, and otherwise 0.
-func (e evidence) filledQueue() int {
-	received := 0
-	for _, s := range e.steps {
-		if s.Kind == wire.StepReceived && s.Packet.Type == wire.PUBLISH {
-			received++
-		}
-	}
-	if len(e.clients) == 0 || received < e.clients[0].b.QueueLimit {
-		return 0
-	}
-	return e.clients[0].b.QueueLimit
-}
-
-func (p proof) missesMessage() bool {
-	return slices.ContainsFunc(p.marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing && strings.HasPrefix(m.Text, "PUBLISH") })
-}
-
 // requests are the packets that oblige a server to send one of another type.
 var requests = map[wire.Type]wire.Type{
 	wire.CONNACK: wire.CONNECT, wire.PUBACK: wire.PUBLISH, wire.PUBREC: wire.PUBLISH, wire.PUBREL: wire.PUBREC,

@@ -101,9 +101,7 @@ func (s *spec) explain(c claim, actual any) Outcome {
 	if p.absence && !p.awaited && e.holdsBack() {
 		Inconclusive("%s, but the broker is known to deliver some messages late, and the check cannot wait for them", p.observed)
 	}
-	if limit := e.filledQueue(); limit > 0 && p.missesMessage() {
-		Unsupported("%s, but the broker holds only %d messages for a Session, and the check may have had more", p.observed, limit)
-	}
+	e.excuseFullQueue(p)
 	if p.served && !c.fails { // a late close is worth a second run only where the check fails
 		p.absence = false
 	}

@@ -31,12 +31,20 @@ func (c *Client) gate(p wire.Packet) {
 		c.pace(p.ClientID)
 	case wire.Publish:
 		c.b.requireUnbroken(publishFeatures(p)...)
+		if c.b.missing(OwnMessages) && c.subscribedTo(p.Topic) {
+			c.b.requireUnbroken(OwnMessages)
+		}
 	case wire.Subscribe:
 		c.b.requireUnbroken(subscribeFeatures(p)...)
 		for _, s := range p.Subscriptions {
 			c.gateWill(nil, []string{s.Filter})
 		}
 	}
+}
+
+// subscribedTo tells whether a subscription of the client may match a topic.
+func (c *Client) subscribedTo(topic string) bool {
+	return slices.ContainsFunc(c.filters, func(f string) bool { return hasWildcard(f) || strings.HasSuffix(f, topic) })
 }
 
 // gateWill is gate for a Will Message, which a check uses only once it also has a

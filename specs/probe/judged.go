@@ -55,15 +55,17 @@ func (b *Broker) judgeProfile() judge.Profile {
 		Patience:      b.Timeout,
 		ResumeDelay:   b.ResumeDelay,
 		Retains:       b.Features[Retain.Key(b.Version)].State == Works,
-		QueueLimit:    b.QueueLimit,
+		QueueLimit:    b.permittedQueueLimit(),
 		Second:        b.Second,
 	}
 }
 
 // judged returns what the judge finds in the history of the check, beyond what its own
-// assertions and the rules of package wire have found.
+// assertions and the rules of package wire have found. It may block some of the outcomes.
 func (b *Broker) judged(outcomes []Outcome, format []wire.Violation) []Outcome {
-	return beyond(judge.Judge(b.spec.trace.History(), b.judgeProfile()), outcomes, format)
+	violations := judge.Judge(b.spec.trace.History(), b.judgeProfile())
+	blockMisled(outcomes, violations)
+	return beyond(violations, outcomes, format)
 }
 
 // beyond leaves out the violations that another statement may explain. A check knows best

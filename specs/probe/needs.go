@@ -14,9 +14,10 @@ type Feature string
 
 // The features of a broker's profile.
 const (
-	QoS1              Feature = "qos1"     // a client can publish at QoS 1
-	QoS2              Feature = "qos2"     // a client can publish at QoS 2
-	Sessions          Feature = "sessions" // they outlive their connection
+	QoS1              Feature = "qos1"         // a client can publish at QoS 1
+	QoS2              Feature = "qos2"         // a client can publish at QoS 2
+	OwnMessages       Feature = "own-messages" // a client's subscriptions get what it publishes
+	Sessions          Feature = "sessions"     // they outlive their connection
 	Retain            Feature = "retain"
 	Wills             Feature = "wills"
 	Wildcards         Feature = "wildcard"
@@ -32,6 +33,7 @@ const (
 var featureTitles = map[Feature]string{
 	QoS1:              "QoS 1",
 	QoS2:              "QoS 2",
+	OwnMessages:       "delivery to the publisher",
 	Sessions:          "persistent Sessions",
 	Retain:            "retained messages",
 	Wills:             "Will Messages",
@@ -104,9 +106,13 @@ func (b *Broker) requireUnbroken(features ...Feature) {
 // Blocked ends the check as inconclusive: its premise is broken, which is the matter of
 // the statement with this key.
 func Blocked(key, format string, args ...any) {
-	reason := "blocked by " + key + ": " + fmt.Sprintf(format, args...)
-	record(Outcome{Verdict: "inconclusive", Reason: reason, BlockedBy: key})
-	ginkgo.Fail("inconclusive: "+redactedText(reason), inSpec(0))
+	o := blocked(key, fmt.Sprintf(format, args...))
+	record(o)
+	ginkgo.Fail("inconclusive: "+redactedText(o.Reason), inSpec(0))
+}
+
+func blocked(key, why string) Outcome {
+	return Outcome{Verdict: "inconclusive", Reason: "blocked by " + key + ": " + why, BlockedBy: key}
 }
 
 // support returns what the profile says of a feature to the running check. It says

@@ -77,6 +77,7 @@ func (c *Client) honour(p wire.Packet) {
 		}
 		c.plain = c.connect.ClientID == "" && c.b.isPlain(p)
 	case wire.Ack:
+		c.requireIdentifier(p)
 		c.honourAck(p)
 	}
 	if !c.b.V5() {
@@ -126,6 +127,24 @@ func (c *Client) honour(p wire.Packet) {
 		c.fits(p)
 	case wire.Unsubscribe:
 		c.fits(p)
+	}
+}
+
+// requireIdentifier blocks the check where it would acknowledge a delivery that has Packet
+// Identifier 0. The broker may close the connection for that acknowledgement.
+func (c *Client) requireIdentifier(p wire.Ack) {
+	if p.ID != 0 {
+		return
+	}
+	if r, found := c.conn.Find(func(r wire.Received) bool {
+		p, _ := r.Packet.(wire.Publish)
+		return p.QoS > 0 && p.ID == 0
+	}); found {
+		key := "v311/MQTT-2.3.1-1"
+		if c.b.V5() {
+			key = "v5/MQTT-2.2.1-4"
+		}
+		Blocked(key, "%s cannot acknowledge %s", c.name, r.Packet)
 	}
 }
 

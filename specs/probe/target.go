@@ -91,6 +91,7 @@ type Target struct {
 	// and accepts this one, in seconds.
 	LongestKeepAlive uint16 `json:"longestKeepAlive,omitempty"`
 	// QueueLimit is set where the broker holds fewer messages for a Session than checks rely on.
+	// Less than five is a fault, and not a limit.
 	QueueLimit int `json:"queueLimit,omitempty"`
 	// Unseen names the kinds of packet that a run has waited for in vain and
 	// never seen: the wait for them is short, and what then expires is

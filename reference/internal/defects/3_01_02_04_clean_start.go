@@ -71,6 +71,14 @@ var cleanStartDefects = []Defect{
 		apply:  func(f *faults) { f.DropsOffline = func(d *server.Delivery) bool { return d.QoS == 2 } },
 	},
 	{
+		Name: "offline-queue-of-one", Shows: Run,
+		About:  "Only the first message for an offline client is queued.",
+		Breaks: []string{"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			f.DropsOffline = func(d *server.Delivery) bool { return len(d.Subs[0].Session.Queue) > 0 }
+		},
+	},
+	{
 		Name: "qos2-subscriptions-lost", Shows: Run,
 		About: "A stored Session loses its subscriptions at QoS 2.",
 		Breaks: []string{

@@ -106,6 +106,18 @@ var retainDefects = []Defect{
 		},
 	},
 	{
+		Name: "every-message-retained", Shows: Run,
+		About:  "A message with RETAIN 0 is stored as the retained message of its topic.",
+		Breaks: []string{"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.1.2-14", "v5/MQTT-3.3.1-8"},
+		apply: func(f *faults) {
+			f.seesPlain = func(s *server.Server, m *server.Message) {
+				if len(m.Payload) > 0 {
+					s.Retained.Set(m)
+				}
+			}
+		},
+	},
+	{
 		Name: "retain-plain-empty-deletes", Shows: Run,
 		About:  "An empty message with RETAIN 0 deletes the retained one.",
 		Breaks: []string{"v311/MQTT-3.3.1-12", "v5/MQTT-3.3.1-8"},

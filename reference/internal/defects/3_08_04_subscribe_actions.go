@@ -71,6 +71,38 @@ var subscribeActionDefects = []Defect{
 		},
 	},
 	{
+		Name: "only-first-filter-subscribed", Shows: Run,
+		About:  "All filters of a SUBSCRIBE are granted, but only the first gets new messages.",
+		Breaks: []string{"v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"},
+		apply: func(f *faults) {
+			type filterOf struct{ client, filter string }
+			ignored := map[filterOf]bool{}
+			f.SubscriptionID = func(se *server.Session, index int, filter string, id uint32) uint32 {
+				ignored[filterOf{se.ID, filter}] = index > 0
+				return id
+			}
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se, x := range found {
+					x.Subs = slices.DeleteFunc(x.Subs, func(sub *server.Subscription) bool { return ignored[filterOf{se.ID, sub.Filter}] })
+				}
+			}
+		},
+	},
+	{
+		Name: "delivered-at-qos-0", Shows: Run,
+		About: "A connected client gets every message at QoS 0, also a retained one, whatever was granted.",
+		Breaks: []string{
+			"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.1-5", "v311/MQTT-3.3.5-1", "v5/MQTT-3.8.4-8", "v5/MQTT-3.3.4-2", "v5/MQTT-4.8.2-3",
+		},
+		apply: func(f *faults) {
+			f.Delivery = func(d *server.Delivery, _ []*server.Subscription) {
+				if d.Subs[0].Session.Conn != nil {
+					d.QoS = 0
+				}
+			}
+		},
+	},
+	{
 		Name: "resubscribe-sends-no-retained", Shows: Run,
 		About:  "Retained messages are not sent again to a subscription that is replaced.",
 		Breaks: []string{"v311/MQTT-3.8.4-3", "v5/MQTT-3.8.4-4"},

@@ -2,6 +2,7 @@ package defects
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,16 @@ var receiptDefects = []Defect{
 						clear(found)
 					}
 				}
+			}
+		},
+	},
+	{
+		Name: "own-messages-withheld", Shows: Run,
+		About:  "A client does not get its own messages, although it has not asked for No Local.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, m *server.Message, found map[*server.Session]*server.Match) {
+				maps.DeleteFunc(found, func(se *server.Session, _ *server.Match) bool { return se.ID == m.Publisher })
 			}
 		},
 	},

@@ -43,12 +43,12 @@ func Refuses(a probe.Answer) bool {
 // not to take, and asserts that this ends the connection and reaches nobody.
 func ExpectRejectedAboveLimit(b *probe.Broker, key string, within, beyond wire.Publish) *probe.Client {
 	topic := b.Topic()
-	within.Topic, within.Payload = topic, "valid control"
+	within.Topic, within.Payload = topic, Control
 	beyond.Topic, beyond.Payload = topic, "beyond"
 	sub := b.Connect("sub").Subscribe(topic, 0)
 	pub, watch := b.Connect("pub"), b.Bystander()
 	pub.Publish(within)
-	AwaitNext(sub, "valid control")
+	AwaitNext(sub, Control)
 
 	pub.Force(beyond)
 

@@ -35,7 +35,7 @@ func Collect(c *probe.Client, bounds ...Bound) []wire.Publish {
 		bound(&x)
 	}
 	if x.sentinel != nil {
-		x.got = append(x.got, c.DeliveredBefore(x.sentinel(c))...)
+		x.got = append(x.got, slices.DeleteFunc(c.DeliveredBefore(x.sentinel(c)), isControl)...)
 	}
 	for _, holds := range x.conditions {
 		for len(x.got) < maxCollected && !holds(x.got) {
@@ -48,6 +48,12 @@ func Collect(c *probe.Client, bounds ...Bound) []wire.Publish {
 	}
 	return x.got
 }
+
+// Control is the payload of a valid message that a check sends and awaits before an invalid one.
+const Control = "valid control"
+
+// isControl tells whether a message is a further copy of that one, which is not under test.
+func isControl(p wire.Publish) bool { return p.Payload == Control }
 
 // After reads up to a sentinel with the publisher, topic and QoS of the message under
 // test, which therefore cannot overtake it (section 4.6).

@@ -108,8 +108,8 @@ func ExpectOversizedRejected(b *probe.Broker, key string, codes []byte, broken f
 	small, limit := WithPacketLimit(b)
 	topic := b.Topic()
 	watch, sub, pub := small.Bystander(), small.Connect("sub").Subscribe(topic, 1), small.Connect("pub")
-	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "valid control"})
-	AwaitNext(sub, "valid control")
+	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: Control})
+	AwaitNext(sub, Control)
 
 	pub.SendBytes(wire.Bytes(b.Version, broken(topic, limit)))
 

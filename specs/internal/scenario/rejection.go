@@ -50,8 +50,8 @@ func expectMessageRejected(b *probe.Broker, key, why string, broken func(topic s
 	topic := b.Topic()
 	sub := b.Connect("sub").Subscribe(topic+"/#", 1)
 	pub, watch := b.Connect("pub"), b.Bystander()
-	pub.Publish(wire.Publish{Topic: topic + "/valid", QoS: 1, Payload: "valid control"})
-	AwaitNext(sub, "valid control")
+	pub.Publish(wire.Publish{Topic: topic + "/valid", QoS: 1, Payload: Control})
+	AwaitNext(sub, Control)
 
 	pub.SendBytes(broken(topic))
 

@@ -232,6 +232,13 @@ func resumesUnannounced(b *probe.Broker) bool {
 	return again.Within(resumeWait(b), wire.PUBLISH).Came
 }
 
+// RequireInFlight ends the check if a delivery that it leaves unacknowledged has QoS 0.
+func RequireInFlight(c *probe.Client, p wire.Publish) {
+	if p.QoS == 0 {
+		probe.Inconclusive("%s: the set-up needs a message in flight, but got %s", c.Name(), p)
+	}
+}
+
 // AwaitRetransmission waits for a packet that was in flight when the Session of the client
 // was resumed. It is for checks about what a Session keeps. A broker that retransmits not
 // even the plainest delivery in time may keep it all the same, so the check is blocked then.

@@ -16,7 +16,8 @@ import (
 // acknowledge, ends its Session, and returns both.
 func EndSessionInFlight(b *probe.Broker, one, two *probe.Client, topic string, e SessionEnd) (gone, stays *probe.Client) {
 	b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
-	gone, stays, _ = ReceivedByOne(b, one, two)
+	gone, stays, p := ReceivedByOne(b, one, two)
+	RequireInFlight(gone, p)
 	e.Happens(b, gone)
 	return gone, stays
 }

@@ -125,6 +125,9 @@ func UnsubackCodes(c *probe.Client, filters ...string) []byte {
 	if RefusedFilters(a) > 0 {
 		probe.Unsupported("the broker refuses to unsubscribe: %s", a.GomegaString())
 	}
+	if slices.ContainsFunc(ack.Codes, func(code byte) bool { return code != 0 && code != 0x11 }) {
+		probe.Blocked("v5/MQTT-3.11.3-2", "the check reads the codes of UNSUBACK, but got %s", a.GomegaString())
+	}
 	return ack.Codes
 }
 

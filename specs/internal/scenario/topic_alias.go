@@ -126,12 +126,12 @@ func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes [
 	topic := b.Topic()
 	sub := b.Connect("sub").Subscribe(topic, 1)
 	watch := b.Bystander()
-	twin := wire.Publish{Topic: topic, QoS: 1, Payload: "valid control"}
+	twin := wire.Publish{Topic: topic, QoS: 1, Payload: Control}
 	if pub.Limit(wire.TopicAliasMaximum, 0) > 1 { // another is left that is not set
-		twin = AliasedPublish(topic, 1, "valid control")
+		twin = AliasedPublish(topic, 1, Control)
 	}
 	pub.Publish(twin)
-	AwaitNext(sub, "valid control")
+	AwaitNext(sub, Control)
 
 	p := broken(topic)
 	p.ID = 99
