@@ -14,6 +14,21 @@ arguments:
       for it. Seconds later it is delivered with 60, while a second one has 57: the broker treats the first
       as in flight. The server has to send the received value less the time that the message has waited.
 
+  - title: The first message for an offline client has DUP 1
+    fail: [v311/MQTT-4.3.2-1, v5/MQTT-4.3.2-2]
+    occurs: scenario
+    text: |
+      A client disconnects, and a message at QoS 1 is published after that. When the Session is resumed, it
+      arrives with DUP 1, although it was never sent before; a second one has DUP 0. The first
+      attempt to deliver a message has to have DUP 0.
+
+  - title: A filter that ends in a slash gets no retained message
+    fail: [v311/MQTT-3.3.1-6, v5/MQTT-3.3.1-9]
+    occurs: scenario
+    text: |
+      A message is retained on `a/`. A new subscription to `a/#` gets it, and one to `a/` does not.
+      An empty last level is a level like any other (4.7.1.1), so the filter matches.
+
   - title: The largest Message Expiry Interval is not forwarded
     fail: [v5/MQTT-3.3.2-6]
     occurs: scenario
