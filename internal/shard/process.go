@@ -37,6 +37,10 @@ func init() {
 	os.Exit(0)
 }
 
+// childMemory is a soft limit in bytes, from which a child collects garbage more often. Only
+// the endurance scenarios come near it.
+const childMemory = 200 << 20
+
 // serve is the whole life of a child.
 func serve(arg string) error {
 	out := os.Stdout
@@ -49,6 +53,7 @@ func serve(arg string) error {
 		return err
 	}
 	if arg == runArg {
+		debug.SetMemoryLimit(childMemory)
 		return newChild(os.Stdin, out).run()
 	}
 	debug.SetGCPercent(-1) // it ends at once, and every run waits for it

@@ -14,11 +14,7 @@ const beyondWrap = math.MaxUint16 + 100
 // endurance is about what shows only after many repetitions in one Session.
 func endurance() []*Family {
 	rows := []row{
-		newRow("wrap-around", "", "more deliveries on one connection than there are Packet Identifiers", func(p *play) {
-			p.connect("subscriber").subscribe(p.filter("a", 1))
-			p.flood(beyondWrap, 1)
-		}),
-		newRow("wrap-around", "in-flight", "a delivery that stays in flight while the Packet Identifiers wrap around", (*play).wrapPastDelivery),
+		newRow("wrap-around", "", "more deliveries than there are Packet Identifiers, of which the first stays in flight", (*play).wrapPastDelivery),
 		newRow("qos2", "", "5,000 messages at QoS 2 in one Session", func(p *play) {
 			p.connect("subscriber", persistent).subscribe(p.filter("a", 2))
 			p.flood(5000, 2)
@@ -52,12 +48,17 @@ func (p *play) flood(count int, qos byte) {
 	}
 }
 
+// wrapPastDelivery acknowledges the first delivery only if the broker sends no other until then.
 func (p *play) wrapPastDelivery() {
 	c := p.connect("subscriber").hold(wire.PUBACK)
 	c.subscribe(p.filter("a", 1))
 	c.publish(p.message("a", 1))
 	p.settle()
-	c.hold()
+	c.hold().publish(p.message("a", 1))
+	if !p.await(wire.PUBLISH, prompt, func() bool { return len(c.deliveries) > 1 }) {
+		c.release()
+	}
+	p.settle()
 	p.flood(beyondWrap, 1)
 }
 
