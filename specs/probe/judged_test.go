@@ -38,3 +38,34 @@ func TestTheJudgeAddsOnlyWhatNothingElseExplains(t *testing.T) {
 }
 
 func ptr[T any](v T) *T { return &v }
+
+func TestAMisleadingDeliveryBlocksOnlyLaterAssertionsOnOtherStatements(t *testing.T) {
+	const qos, quota = "v5/MQTT-3.8.4-8", "v5/MQTT-4.9.0-2"
+	at := func(event wire.EventID) []wire.Mark { return []wire.Mark{{Event: event, Role: wire.RoleViolation}} }
+	tooLow := judge.Violation{Statement: qos, Cause: "qos-too-low", Marks: at(5)}
+	tooHigh, general := tooLow, tooLow
+	tooHigh.Cause, general.General = "qos-too-high", true
+	for _, k := range []struct {
+		name      string
+		violation judge.Violation
+		statement string
+		event     wire.EventID
+		blockedBy string
+	}{
+		{"at the delivery", tooLow, quota, 5, qos},
+		{"after it", tooLow, quota, 6, qos},
+		{"before it", tooLow, quota, 4, ""},
+		{"on the same statement", tooLow, qos, 5, ""},
+		{"on a related one", tooLow, "v5/MQTT-4.8.2-3", 5, ""},
+		{"after another fault", tooHigh, quota, 6, ""},
+		{"after a general violation", general, quota, 6, ""},
+	} {
+		outcomes := []Outcome{{Verdict: "fail", Statement: k.statement, Marks: ptr(at(k.event))}}
+
+		blockMisled(outcomes, []judge.Violation{k.violation})
+
+		if got := outcomes[0]; got.BlockedBy != k.blockedBy || (got.Verdict == "fail") != (k.blockedBy == "") {
+			t.Errorf("%s: %s, blocked by %q; want %q", k.name, got.Verdict, got.BlockedBy, k.blockedBy)
+		}
+	}
+}
