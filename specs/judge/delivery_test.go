@@ -167,14 +167,14 @@ var deliveries = []violation{
 	{"will-while-connected MQTT-3.1.2-8 MQTT-3.1.2-8", func(s *stage) {
 		s.connect("c1", will()).subscribe(topic, 1).deliver(msg("will", 1)).ping()
 	}},
-	{"will-before-delay - MQTT-3.1.2-8 general", func(s *stage) {
+	{"will-before-delay - MQTT-3.1.2-8 absence general", func(s *stage) {
 		sub := s.connect("c1").subscribe(topic, 1)
 		s.connect("c2", with(number(wire.SessionExpiryInterval, 1)), will(number(wire.WillDelayInterval, 60))).
 			send(wire.Disconnect{Code: 0x04, Properties: wire.Properties{number(wire.SessionExpiryInterval, 60)}}).ended()
 		sub.deliver(msg("will", 1))
 		s.later().resume("c2")
 	}},
-	{"will-before-delay - MQTT-3.1.2-8", func(s *stage) {
+	{"will-before-delay - MQTT-3.1.2-8 absence", func(s *stage) {
 		sub := s.connect("c1").subscribe(topic, 1)
 		s.connect("c2", persistent, will(number(wire.WillDelayInterval, 60))).cut()
 		sub.deliver(msg("will", 1))
