@@ -44,9 +44,13 @@ func illegalCodes(b *probe.Broker, v version, c scenario.PacketCase, key string,
 	if key == "v5/3.14.2.1-server-codes-from-client" {
 		id, name = "server-only-code", name+", as is one with a code that only servers may send"
 	}
+	rejects := "the server closes the connection on an undefined Reason Code"
+	if c.ID == "disconnect" { // which closes it anyway
+		rejects = "the server treats a Reason Code that a client cannot use as an error: it publishes the will or sends DISCONNECT"
+	}
 	It(name, v.ID("2.4", id, c.ID), Needs(c.Needs()...), v.Statement(key), func() {
 		watch := b.Bystander()
-		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), "the server closes the connection on an undefined Reason Code")
+		probe.Reaction(key).Expect(c.Unnoticed(b, faults)).To(BeEmpty(), rejects)
 		watch.Unharmed()
 	})
 }

@@ -69,7 +69,11 @@ func expiryOfConnect(b *probe.Broker, v version) {
 
 	It("an interval of 0xFFFFFFFF never expires", v.ID("3.1.2", "session-never-expires"), Needs(probe.Sessions), Timing, v.Statement("v5/3.1.2.11.2-session-expiry-max"), func() {
 		id, topic := b.ClientID(), b.Topic()
-		scenario.StoredSession(b, 0xffffffff, id, topic, scenario.ResumeOption).Drop()
+		c := scenario.StoredSession(b, 0xffffffff, id, topic, scenario.ResumeOption)
+		if limit := c.Limit(wire.SessionExpiryInterval, 0xffffffff); limit != 0xffffffff {
+			probe.Unsupported("the server replaces the Session Expiry Interval by %d in CONNACK", limit)
+		}
+		c.Drop()
 		scenario.Sleep(b, 1.5)
 
 		scenario.ExpectDroppedSessionKept(b, "v5/3.1.2.11.2-session-expiry-max", id, topic, "the Session does not expire")
