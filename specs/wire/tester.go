@@ -35,6 +35,7 @@ type tester struct {
 	requests  map[uint16][]request
 	filters   map[string]bool // Topic Filters of all SUBSCRIBE
 	asks      int             // how many those were, with repetitions: each may bring a copy
+	resumed   bool            // the Session may have more subscriptions
 }
 
 // request is a SUBSCRIBE or UNSUBSCRIBE that is not answered yet.
