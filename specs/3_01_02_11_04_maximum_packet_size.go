@@ -248,7 +248,7 @@ func sharedTooLarge(b *probe.Broker, v version) {
 		member.Ping()
 		switch {
 		case got == all:
-			probe.ObserveChoice(key, "other-member", "a message that is too large for a member goes to another")
+			probe.ObserveChoice(key, "other-member", "a message that is too large for a member goes to another, or that member is never selected")
 		case got == 0:
 			probe.ObserveChoice(key, "all-discarded", "a message that is too large for a member is discarded")
 		default:

@@ -137,16 +137,18 @@ func willExpiryStartsOnPublication(b *probe.Broker, v version) {
 	const sent = "v5/3.1.3.2.4-will-expiry-sent"
 	It("the interval of a will starts at its publication, not when the connection closes", v.ID("3.1.3", "will-expiry-starts-on-publication"), Timing, v.Statement(sent), func() {
 		const delay = 3
-		topic := b.Topic("will")
+		id, topic := b.ClientID(), b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
-		c := b.Connect("client", probe.Persistent, probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("late"),
+		c := b.Connect("client", probe.ID(id), probe.Persistent, probe.WithWill(wire.Will{Topic: topic, QoS: 1, Payload: []byte("late"),
 			Properties: wire.Properties{scenario.MessageExpiry(60), {ID: wire.WillDelayInterval, Int: delay}}}))
+		c.Subscribe(topic+"/none", 1) // some servers keep no empty Session
 		start := time.Now()
 		c.Drop()
 		a := sub.Within(scenario.LateWait(b, delay), wire.PUBLISH)
 		got := scenario.Needed(a, topic)
-
 		since := max(0, time.Since(start)-b.Seconds(delay))
+		scenario.Resume(b, "again", id) // a will waits no longer than its Session lasts
+
 		scenario.ExpectRemainder(b, got, 0, since)
 	})
 }

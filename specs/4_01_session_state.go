@@ -128,6 +128,9 @@ func incomingState(b *probe.Broker, v version) {
 		again.Send(wire.Ack{Type: wire.PUBREL, ID: open.ID})
 		Expect(again.Answer(wire.PUBCOMP)).To(probe.BeA(wire.PUBCOMP), "the exchange is completed")
 		got := scenario.Collect(sub, scenario.Aside(b.Connect("pub")), scenario.AtLeast(1))
+		if len(got) > 1 && scenario.ForwardsQoS2Duplicates(b) {
+			probe.Blocked(v.key("v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"), "the broker forwards a repeated PUBLISH at QoS 2 also within one connection")
+		}
 		Expect(got).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 	})
 

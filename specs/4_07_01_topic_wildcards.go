@@ -99,7 +99,11 @@ func badFilters(b *probe.Broker, v version) {
 
 	It("the server grants the filters /# and +/...", v.ID("4.7.1", "leading-wildcard"), v.Statement("v311/4.7.1-wildcards-combined", "v5/4.7.1-wildcards-combined"), func() {
 		topic := b.Topic()
-		scenario.ExpectMatches(b, scenario.FirstLevelWildcard(topic)+"/+/#", []string{topic + "/a", topic + "/a/b"}, []string{topic})
+		want := []string{topic + "/a/b"}
+		if scenario.HashMatchesParent(b) { // which is another statement
+			want = append(want, topic+"/a")
+		}
+		scenario.ExpectMatches(b, scenario.FirstLevelWildcard(topic)+"/+/#", want, []string{topic})
 	})
 }
 

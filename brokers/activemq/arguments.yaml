@@ -40,7 +40,7 @@ arguments:
       and has to retransmit that.
 
   - title: A retransmitted QoS 2 PUBLISH is forwarded again
-    fail: [v311/MQTT-4.3.3-2, v311/3.1.2.4-inbound-qos2-in-session]
+    fail: [v311/MQTT-4.3.3-2]
     text: |
       A publisher retransmits a PUBLISH at QoS 2 before PUBREL, on the same connection or a resumed
       Session, and the subscriber gets the message once for each. Until PUBREL the receiver must not

@@ -50,8 +50,8 @@ func (j *judge) will(a *arrival) *finding {
 	case (next == nil || next.Asked > a.At) && within(a.At):
 		f = a.finding(willBeforeDelay, say("the will waits for its Will Delay Interval of %d s", delay), say("%s within %.1f s", comes, j.seconds(served, a.At)))
 		_, overridden := owner.Connack.Properties.First(wire.SessionExpiryInterval)
-		f.general = extended || overridden // the Session may have ended too early
-		f.absence = true                   // a full server may discard a Session, which makes its will due [section 4.1.1]
+		// The Session may have ended too early, which makes the will due. A full server may end it [section 4.1.1].
+		f.general, f.absence = extended || overridden || next != nil && !next.Connect.CleanStart && !next.Resumed(), true
 	case next != nil && next.Asked < a.At && next.Run == owner.Run && within(next.Accepted):
 		f = a.finding(willAfterReturn, say("no will is published if the client reconnects within the Will Delay Interval of %d s", delay), comes)
 		f.triggers, f.general = append(f.triggers, next.Asked), next.Closing() < a.At || !within(a.At)

@@ -150,7 +150,7 @@ var cleanStartDefects = []Defect{
 	{
 		Name: "empty-session-not-stored", Shows: Run,
 		About:  "A Session without subscriptions or messages ends with its connection.",
-		Breaks: []string{"v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3", "v5/MQTT-3.1.2-8"},
+		Breaks: []string{"v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) {
 				if len(se.Subs)+len(se.Queue)+len(se.Unacked) == 0 {

@@ -24,7 +24,7 @@ var sessionExpiryDefects = []Defect{
 	{
 		Name: "session-lost-on-drop", Shows: Run,
 		About:  "A Session ends when the network connection breaks.",
-		Breaks: []string{"v5/MQTT-3.1.2-23", "v5/MQTT-3.1.2-8"},
+		Breaks: []string{"v5/MQTT-3.1.2-23"},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
 				if why == server.Dropped {

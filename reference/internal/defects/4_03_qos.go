@@ -92,12 +92,9 @@ var qosDefects = []Defect{
 	},
 	{
 		Name: "qos2-repeated-delivered", Shows: Run,
-		About: "A retransmitted PUBLISH at QoS 2 is forwarded again.",
-		Breaks: []string{
-			"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/3.1.2.4-inbound-qos2-in-session",
-			"v5/4.1-qos2-receiver-state",
-		},
-		apply: func(f *faults) { f.ForwardsQoS2Duplicates = true },
+		About:  "A retransmitted PUBLISH at QoS 2 is forwarded again.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10"},
+		apply:  func(f *faults) { f.ForwardsQoS2Duplicates = true },
 	},
 	{
 		Name: "qos2-never-released", Shows: Run,

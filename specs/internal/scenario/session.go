@@ -258,6 +258,22 @@ func AwaitRetransmission(b *probe.Broker, c *probe.Client, kinds ...wire.Type) p
 	return a
 }
 
+// ForwardsQoS2Duplicates tells whether a PUBLISH at QoS 2 that is repeated on one connection
+// arrives twice. A server of MQTT 5.0 may close that connection instead.
+func ForwardsQoS2Duplicates(b *probe.Broker) bool {
+	topic := b.Topic("control")
+	sub, pub := b.Connect("control").Subscribe(topic, 2), b.Connect("control pub")
+	first := wire.Publish{Topic: topic, QoS: 2, ID: 1, Payload: "control"}
+	again := first
+	again.Dup = true
+	pub.Send(first, again)
+	pub.Answer(wire.PUBREC)
+	pub.Answer(wire.PUBREC)
+	pub.Send(wire.Ack{Type: wire.PUBREL, ID: first.ID})
+	pub.Answer(wire.PUBCOMP)
+	return len(Collect(sub, Aside(b.Connect("control end")))) > 1
+}
+
 // DropBeforePubrel publishes at QoS 2 in a Session that is stored, and drops the
 // connection before PUBREL.
 func DropBeforePubrel(b *probe.Broker, id string, p wire.Publish) {

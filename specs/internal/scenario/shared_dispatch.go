@@ -207,7 +207,9 @@ func collectWithResumed(b *probe.Broker, pub *probe.Client, n int, here, away *p
 func describeBusyMember(b *probe.Broker) Observed {
 	open, rest := PublishWithBusyMember(b, b.Topic(), 40)
 	switch {
-	case rest <= 1:
+	case rest == 0:
+		probe.Unsupported("the broker selects the other member for every message, so that none is ever busy")
+	case rest == 1:
 		return Observed{"other-member", "messages that a busy member cannot accept go to another"}
 	case rest > len(open):
 		return Observed{"queued", "messages are queued for a busy member while another is free"}

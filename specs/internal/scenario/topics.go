@@ -53,6 +53,14 @@ func SubscribesQuickly(b *probe.Broker, levels int) bool {
 	return false
 }
 
+// HashMatchesParent tells whether a plain filter that ends in # gets a message on the level above.
+func HashMatchesParent(b *probe.Broker) bool {
+	topic := b.Topic("control")
+	sub, pub := b.Connect("control").Subscribe(topic+"/#", 1), b.Connect("control pub")
+	pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "parent"})
+	return len(Collect(sub, Aside(pub))) > 0
+}
+
 // ExpectMatches asserts which of the topics below a base reach a filter.
 func ExpectMatches(b *probe.Broker, filter string, want, not []string) {
 	sub := b.Connect("sub").Subscribe(filter, 1)
