@@ -66,8 +66,6 @@ func TestFreedoms(t *testing.T) {
 		{"two such messages with DUP 1", V5, open5 + "> 30 04 0001 61 00 > 30 04 0001 61 00 < 3A 06 0001 61 0001 00 < 3A 06 0001 61 0001 00"},
 		{"two copies for two subscriptions", V5,
 			open5 + "> 82 0B 0001 00 0001 61 01 0001 2B 01 < 90 05 0001 00 01 01 < 32 06 0001 61 0001 00 < 32 06 0001 61 0001 00"},
-		{"two copies for the subscriptions of a resumed Session", V5,
-			"> 10 0E 0004 4D515454 05 00 003C 00 0001 66 < 2003010000 < 32 06 0001 61 0001 00 < 32 06 0001 61 0001 00"},
 
 		// Once the tester has broken a rule its packets may have odd answers.
 		{"an acknowledgement of an unknown identifier", V5, window5 + "< 32 06 0001 61 0001 00 > 40020009 < 32 06 0001 61 0002 00"},

@@ -10,7 +10,6 @@ func (c *checker) connack(r Received, p Connack) {
 	} else if !c.broke && c.connect != nil && c.connect.CleanStart {
 		c.judge(ruleCleanPresent, r, !p.SessionPresent(), "with %s Session Present is 0", cleanName(c.version))
 	}
-	c.resumed = c.resumed || p.SessionPresent()
 	c.properties(r, CONNACK, p.Properties)
 	if c.connect == nil || c.version != V5 {
 		return

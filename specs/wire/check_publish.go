@@ -71,7 +71,7 @@ func (c *checker) identifier(r Received, p Publish) {
 		return // whether an identifier is free is no longer certain
 	}
 	switch {
-	case again && before == now && (r.twin || !p.Dup && (c.asks > 1 || c.resumed)):
+	case again && before == now && (r.twin || !p.Dup && c.asks > 1):
 		// It is a retransmission, or else a second message or copy with the same identifier.
 	case again && !p.Dup && before == now:
 		c.judge(ruleDupAgain, r, false, "a retransmitted message has DUP 1")

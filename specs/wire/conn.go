@@ -205,7 +205,11 @@ func (c *Conn) record(raw []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.trace.step(Step{Kind: StepSent, Conn: c.index, Event: c.traceSent(c.checker.rest, raw), Bytes: raw})
+	connected, asks := c.checker.connect != nil, c.checker.asks
 	c.checker.sent(raw)
+	if p := c.checker.connect; p != nil && p.ClientID != "" && c.trace != nil && (!connected || c.checker.asks > asks) {
+		c.checker.asks = c.trace.subscribed(p.ClientID, c.checker.asks-asks, !connected && p.CleanStart)
+	}
 }
 
 func (c *Conn) write(b []byte) error {

@@ -34,8 +34,7 @@ type tester struct {
 	let       map[uint16]bool // identifiers of all PUBREL
 	requests  map[uint16][]request
 	filters   map[string]bool // Topic Filters of all SUBSCRIBE
-	asks      int             // how many those were, with repetitions: each may bring a copy
-	resumed   bool            // the Session may have more subscriptions
+	asks      int             // how many the Session has had, with repetitions: each may bring a copy
 }
 
 // request is a SUBSCRIBE or UNSUBSCRIBE that is not answered yet.

@@ -37,6 +37,21 @@ type Trace struct {
 
 	history   History
 	sentBytes int
+	asks      map[string]int // Topic Filters of each Session, by Client Identifier
+}
+
+// subscribed adds Topic Filters to those of a Session, which may be new, and returns how many it has had.
+func (t *Trace) subscribed(clientID string, filters int, clean bool) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.asks == nil {
+		t.asks = map[string]int{}
+	}
+	if clean {
+		delete(t.asks, clientID)
+	}
+	t.asks[clientID] += filters
+	return t.asks[clientID]
 }
 
 // Event is one packet, or one thing that happened, on one connection.
