@@ -57,6 +57,7 @@ func TestAMisleadingDeliveryBlocksOnlyLaterAssertionsOnOtherStatements(t *testin
 		{"before it", tooLow, quota, 4, ""},
 		{"on the same statement", tooLow, qos, 5, ""},
 		{"on a related one", tooLow, "v5/MQTT-4.8.2-3", 5, ""},
+		{"on one that does not rely on the QoS", tooLow, "v5/MQTT-3.3.2-17", 5, ""},
 		{"after another fault", tooHigh, quota, 6, ""},
 		{"after a general violation", general, quota, 6, ""},
 	} {

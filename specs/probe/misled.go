@@ -3,8 +3,10 @@ package probe
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/specs/judge"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -14,11 +16,27 @@ type misleadingFault struct {
 	cause      string   // of the judge
 	statements []string // that the judge charges
 	related    []string // that the same delivery may violate
+	// sections has those in which even a packet proves nothing then; "" stands for all. Elsewhere
+	// the fault only explains that something is missing.
+	sections []string
+}
+
+// misleads tells whether the fault may explain a failed assertion.
+func (f misleadingFault) misleads(o Outcome) bool {
+	key := cmp.Or(o.Statement, subject())
+	if o.Verdict != "fail" && o.Verdict != "warn" || slices.Contains(f.statements, key) || slices.Contains(f.related, key) {
+		return false
+	}
+	s, _ := normative.Lookup(key)
+	return o.Absence || slices.ContainsFunc(f.sections, func(section string) bool { return strings.HasPrefix(s.Section, section) })
 }
 
 var misleadingFaults = []misleadingFault{
 	// Checks rely on it that a message with RETAIN 0, such as a sentinel, leaves nothing behind.
-	{cause: "retain-flag", statements: []string{"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.3.1-8", "v5/MQTT-3.1.2-14"}},
+	{
+		cause: "retain-flag", statements: []string{"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.3.1-8", "v5/MQTT-3.1.2-14"},
+		sections: []string{""},
+	},
 	// Checks of acknowledgements, Packet Identifiers and flow control rely on the QoS.
 	{
 		cause: "qos-too-low", statements: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
@@ -26,6 +44,7 @@ var misleadingFaults = []misleadingFault{
 			"v311/MQTT-3.1.2-9", "v311/MQTT-3.3.1-5", "v311/MQTT-3.3.5-1", "v311/4.3-independent-receivers",
 			"v5/MQTT-3.1.2-9", "v5/MQTT-3.3.1-5", "v5/MQTT-3.3.4-2", "v5/MQTT-4.8.2-3",
 		},
+		sections: []string{"2.2.1", "2.3.1", "3.3.4", "4.3", "4.4", "4.9"},
 	},
 }
 
@@ -36,10 +55,9 @@ func blockMisled(outcomes []Outcome, violations []judge.Violation) {
 		if at < 0 || v.General {
 			continue
 		}
-		own := slices.Concat(misleadingFaults[at].statements, misleadingFaults[at].related)
 		later := func(m wire.Mark) bool { return m.Event >= v.Marks[len(v.Marks)-1].Event }
 		for i, o := range outcomes {
-			if (o.Verdict == "fail" || o.Verdict == "warn") && slices.ContainsFunc(o.Marked(), later) && !slices.Contains(own, cmp.Or(o.Statement, subject())) {
+			if slices.ContainsFunc(o.Marked(), later) && misleadingFaults[at].misleads(o) {
 				outcomes[i] = blocked(v.Statement, outcomeOf(v).Reason)
 			}
 		}
