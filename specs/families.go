@@ -69,7 +69,8 @@ func families(b *probe.Broker, v version) {
 			case result.Completed > 0 && f.Restarts && result.Present == 0 && len(result.Reports) == 0:
 				probe.Unsupported("no Session is present after a restart")
 			case result.Completed > 0:
-			case result.Played == probe.Played{Unsupported: result.Played.Unsupported}:
+			case result.Played == probe.Played{},
+				result.Played.Unsupported > 0 && result.Played == probe.Played{Unsupported: result.Played.Unsupported, Unplayed: result.Played.Unplayed}:
 				probe.Unsupported("%s", cmp.Or(result.Reason, "each scenario needs what the broker does not offer"))
 			case result.Played.Skipped > 0 && result.Played.Played+result.Played.Blocked == 0:
 				probe.SkipFor("%s", result.Reason)
