@@ -341,8 +341,8 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 		}
 	})
 
-	const key = "v5/4.9-quota-reset"
-	It("the server's Receive Maximum applies afresh to a new connection, even with messages in flight in the Session", v.ID("4.9", "server-quota-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(key), func() {
+	keys := []string{"v5/4.9-quota-reset", "v5/3.1.2.11.3-receive-maximum-per-connection"}
+	It("the server's Receive Maximum applies afresh to a new connection, even with messages in flight in the Session", v.ID("4.9", "server-quota-reset-on-reconnect"), Needs(probe.Sessions), v.Statement(keys...), func() {
 		r, id := scenario.SmallServerQuota(b), b.ClientID()
 		pub := scenario.Resumable(r.Broker, "pub", id)
 		r.Use(pub, 1)
@@ -350,7 +350,7 @@ func serverReceiveMaximum(b *probe.Broker, v version) {
 		again := scenario.Resume(r.Broker, "again", id)
 		for i := range r.Most {
 			again.Send(wire.Publish{Topic: r.Topic, QoS: 2, ID: 1 + r.Most + i, Payload: "within"})
-			probe.Warns(key).Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the server accepts %d messages in flight on this connection with a Receive Maximum of %d", i+1, r.Most)
+			probe.Warns(keys[0]).Expect(again.Answer(wire.PUBREC)).To(probe.BeA(wire.PUBREC), "the server accepts %d messages in flight on this connection with a Receive Maximum of %d", i+1, r.Most)
 		}
 	})
 }
