@@ -2,9 +2,14 @@ package wire
 
 import "errors"
 
-// legalType judges whether a server may send packets of the type at all.
+// legalType judges whether a server may send packets of the type at all. After a packet that did
+// not parse, a reserved type more likely shows that its Remaining Length was wrong: what follows is
+// then no packet, and nothing more is judged.
 func (c *checker) legalType(r Received) bool {
 	reserved := r.Type == 0 || r.Type == AUTH && c.version != V5
+	if c.adrift = c.adrift || reserved && c.unread; c.adrift {
+		return false
+	}
 	c.judge(ruleReserved, r, !reserved, "the packet type is one that the version defines")
 	if reserved {
 		return false

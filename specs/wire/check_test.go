@@ -119,6 +119,7 @@ var breaches = []struct{ key, steps string }{
 	{"v5/MQTT-1.5.7-1", open5 + "< 30 0B 0001 61 07 26 0001 62 0001 00"},
 	{"v5/2.1.2-client-only-types-from-server", open5 + "< C000"},
 	{"v5/2.1.2-packet-type-0", open5 + "< 0000"},
+	{"v5/7.1.1-packet-format", open5 + "< 3000 < 0100 < C000"}, // the rest of a packet whose length was wrong
 	{"v5/MQTT-2.1.3-1", open5 + "> C000 < D200"},
 	{"v5/MQTT-3.3.1-1", open5 + "< 34 07 0001 61 0001 00 6D < 34 07 0001 61 0001 00 6D"},
 	{"v5/MQTT-2.2.1-4", open5 + "< 32 06 0001 61 0000 00"},

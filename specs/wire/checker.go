@@ -38,6 +38,7 @@ type checker struct {
 	accepted     bool // by a success CONNACK
 	disconnected bool
 	unread       bool                // a packet did not parse: what it set is not known
+	adrift       bool                // nor is where the next ones begin
 	open         map[uint16]delivery // those that are not finished
 	latest       map[uint16]delivery // under each identifier
 	delivered    map[uint16]bool     // identifiers of all QoS 2 deliveries so far
