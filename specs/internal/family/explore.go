@@ -263,24 +263,34 @@ func (e *explorer) smallest() []probe.ScenarioReport {
 	failing := slices.DeleteFunc(slices.Collect(maps.Values(e.results)), func(r *result) bool { return !r.played || len(r.violations) == 0 })
 	slices.SortFunc(failing, func(a, b *result) int { return simpler(a.scenario, b.scenario) })
 	var reports []probe.ScenarioReport
-	var minimal []scenario
+	var minimal []*result
 	seen := map[cause]bool{}
 	for _, r := range failing {
-		if slices.ContainsFunc(minimal, r.contains) {
+		if slices.ContainsFunc(minimal, func(m *result) bool { return r.contains(m.scenario) }) {
 			continue
 		}
-		if r.ending == violated {
-			minimal = append(minimal, r.scenario)
+		first := func(o probe.Outcome) bool {
+			return !seen[causeOf(o)] && !slices.ContainsFunc(minimal, func(m *result) bool { return m.explains(r.scenario, o) })
 		}
-		first := func(o probe.Outcome) bool { return !seen[causeOf(o)] }
 		if slices.ContainsFunc(r.violations, first) {
 			reports = append(reports, e.report(r, first))
+		}
+		if r.ending == violated {
+			minimal = append(minimal, r)
 		}
 		for _, o := range r.violations {
 			seen[causeOf(o)] = seen[causeOf(o)] || !o.General
 		}
 	}
 	return withoutRepeatedGeneral(reports)
+}
+
+// explains tells whether a result is likely to have the same fault as a general violation in another
+// scenario: it fails by the same rule, and both need one token. The other's statement is a guess
+// from the tokens that they do not share.
+func (r *result) explains(other scenario, o probe.Outcome) bool {
+	return o.General && slices.ContainsFunc(other, func(t int) bool { return slices.Contains(r.scenario, t) }) &&
+		slices.ContainsFunc(r.violations, func(own probe.Outcome) bool { return own.Cause == o.Cause && own.Verdict == "fail" })
 }
 
 // withoutRepeatedGeneral leaves of the general violations the first of each cause, if no exact

@@ -133,6 +133,27 @@ func TestAReductionEndsWithTheSmallestPartThatExplainsIt(t *testing.T) {
 	}
 }
 
+func TestOnlyTheSimplestOfTwoScenariosWithOneFaultIsReported(t *testing.T) {
+	f := journeys()[0]
+	e := &explorer{Family: f, b: &probe.Broker{Version: wire.V5}, results: map[string]*result{}}
+	for levels, statement := range map[string]string{"will/empty-payload": "plain", "will-error/empty-payload": "guessed", "will-takeover/qos2": "unrelated"} {
+		s, _ := f.parse(wire.V5, "v5/journey/live/"+levels)
+		r := e.resultOf(s)
+		r.played, r.ending = true, violated
+		r.violations = []probe.Outcome{{Verdict: "fail", Statement: statement, Cause: "will-missing", General: true}}
+		r.report.Outcomes = r.violations
+	}
+
+	var got []string
+	for _, report := range e.smallest() {
+		got = append(got, report.Outcomes[0].Statement)
+	}
+
+	if want := []string{"plain", "unrelated"}; !slices.Equal(got, want) {
+		t.Errorf("reported: %q, want %q", got, want)
+	}
+}
+
 // withFault returns an explorer that has played a scenario and its parts. Those that contain the fault have failed.
 func withFault(f *Family, whole, fault scenario) *explorer {
 	e := &explorer{Family: f, scheduler: newScheduler(4, false), until: time.Now().Add(time.Hour), results: map[string]*result{}, causes: map[cause]bool{}}
