@@ -53,6 +53,10 @@ type Conn struct {
 	Garbled Place
 	// Premature is the flight whose PUBREL is that packet: it has had no PUBREC with success.
 	Premature *Flight
+	// Reopened is the first flight whose PUBREL came although the client had completed it on an
+	// earlier connection, and ReopenedAt that PUBREL.
+	Reopened   *Flight
+	ReopenedAt Place
 
 	Disconnected Place // DISCONNECT of the client
 	Disconnect   wire.Disconnect

@@ -112,6 +112,9 @@ func (t *Transcript) released(c *Conn, at Place, p wire.Ack) {
 		return
 	}
 	t.noteLate(c, at, f.Acked)
+	if f.Over < c.Asked && c.Reopened == nil {
+		c.Reopened, c.ReopenedAt = f, at
+	}
 	f.repeats = f.repeats || f.Released < Never
 	f.Released = min(f.Released, at)
 	c.expectAck(at, f)

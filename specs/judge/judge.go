@@ -103,6 +103,7 @@ func Judge(h wire.History, p Profile) []Violation {
 			j.keepAlive(c)
 			j.answers(c)
 			j.prematurePubrel(c)
+			j.reopened(c)
 			j.closed(c)
 			j.sendQuota(c)
 		}

@@ -22,6 +22,17 @@ var leftovers = []violation{
 		sub.send(ack(wire.PUBACK, 1)).triggers().ping().later()
 		sub.cut().resume("c1").get(dup(msg("m", 1))).violates()
 	}},
+	{"retransmitted-after-pubcomp - MQTT-4.4.0-1 absence general", func(s *stage) {
+		sub, _ := inFlight(s, 2)
+		sub.send(ack(wire.PUBREC, 1)).get(ack(wire.PUBREL, 1)).send(wire.Ack{Type: wire.PUBCOMP, ID: 1, Code: 0x92}).triggers().ping().later()
+		sub.cut().resume("c1").get(ack(wire.PUBREL, 1)).violates()
+	}},
+	{"retransmitted-after-newer MQTT-4.6.0-1 4.6-server-resend-order general warning", func(s *stage) {
+		sub, pub := inFlight(s, 1)
+		sub.cut()
+		pub.publish(msg("n", 1))
+		s.resume("c1").get(numbered(2, msg("n", 1))).triggers().get(dup(msg("m", 1))).violates()
+	}},
 	{"pubrel-without-pubrec MQTT-4.3.3-1 MQTT-4.3.3-3 general", func(s *stage) {
 		sub, _ := inFlight(s, 2)
 		sub.cut().resume("c1").get(ack(wire.PUBREL, 1)).violates()

@@ -7,6 +7,7 @@ import "github.com/mqttcheck/mqttcheck/internal/transcript"
 var (
 	outOfOrder             = rule{"out-of-order", "MQTT-4.6.0-6", "MQTT-4.6.0-5"}
 	retransmittedOutOfTurn = rule{"retransmitted-out-of-order", "MQTT-4.6.0-1", "4.6-server-resend-order"}
+	retransmittedLate      = rule{"retransmitted-after-newer", "MQTT-4.6.0-1", "4.6-server-resend-order"}
 )
 
 // source is what ordered messages have in common.
@@ -59,7 +60,7 @@ func (j *judge) order(a *arrival) *finding {
 	before := j.latest[key]
 	if before == nil || before.m.Nth < a.m.Nth {
 		j.latest[key] = a
-		return nil
+		return j.behindNewer(a, key)
 	}
 	f := a.finding(outOfOrder, say("%s arrives before %s, which was published after it", named(a.Content), quote(before.Payload)), say("%s arrives first", quote(before.Payload)))
 	f.triggers = []place{a.m.At, before.m.At, before.At}
@@ -68,5 +69,19 @@ func (j *judge) order(a *arrival) *finding {
 		f.rule, f.warning = retransmittedOutOfTurn, a.Conn.V5() // MQTT 5.0 says it only of clients
 		f.general = f.general || !a.Repeat || !before.Repeat || before.Flight.First.At < a.Flight.First.At
 	}
+	return f
+}
+
+// behindNewer judges a retransmission after the first attempt of a later message. Only a comment of
+// section 4.6 says that the last copies keep their order.
+func (j *judge) behindNewer(a *arrival, of stream) *finding {
+	of.dup = false
+	newer := j.latest[of]
+	if !a.Repeat || !a.Packet.Dup || newer == nil || newer.Repeat || newer.m.Nth < a.m.Nth {
+		return nil
+	}
+	f := a.finding(retransmittedLate, say("%s is retransmitted before %s, which was published after it", named(a.Content), quote(newer.Payload)),
+		say("%s arrives first", quote(newer.Payload)))
+	f.triggers, f.warning, f.general = []place{a.Flight.First.At, a.Conn.Asked, newer.At}, true, true
 	return f
 }

@@ -17,6 +17,7 @@ var (
 	// MQTT 3.1.1 does not forbid to send a message at QoS 1 again.
 	acknowledgedAgain    = rule{"retransmitted-after-acknowledgement", "", "MQTT-4.4.0-1"}
 	rejectedAgain        = rule{"retransmitted-after-acknowledgement", "", "MQTT-4.4.0-2"}
+	completedAgain       = rule{"retransmitted-after-pubcomp", "", "MQTT-4.4.0-1"}
 	expiredInFlight      = rule{v5: "MQTT-4.3.3-7"}
 	droppedByUnsubscribe = rule{v311: "MQTT-3.10.4-3", v5: "MQTT-3.10.4-3"}
 )
@@ -138,14 +139,31 @@ func (j *judge) acknowledged(a *arrival) *finding {
 	if !a.Repeat || len(a.subs) > 1 || a.m.Packet.Retain {
 		return nil
 	}
-	over, on := a.Flight.Over, a.Flight.OverOn
-	if over > a.Conn.Asked || on.RoundTrip(over) > on.Closing() || !j.settledAt(over, on.Closing()) || a.At > j.Restarted {
+	if !j.knownComplete(a.Flight, a.Conn) || a.At > j.Restarted {
 		return nil
 	}
 	f := a.finding(acknowledgedAgain, "a message that the client has acknowledged is not retransmitted", named(a.Content)+" is retransmitted when the Session is resumed")
 	if a.Flight.Rejected {
 		f.rule = rejectedAgain
 	}
-	f.triggers, f.absence, f.general = []place{a.Flight.First.At, over, a.Conn.Asked}, true, true
+	f.triggers, f.absence, f.general = []place{a.Flight.First.At, a.Flight.Over, a.Conn.Asked}, true, true
 	return f
+}
+
+// reopened is acknowledged for a PUBREL.
+func (j *judge) reopened(c *conn) {
+	f := c.Reopened
+	if f == nil || !j.knownComplete(f, c) || c.ReopenedAt > min(j.Restarted, c.Session.Doubt) || !j.own(f.First.Topic.Name) {
+		return
+	}
+	j.report(finding{
+		rule: completedAgain, on: c, triggers: []place{f.Released, f.Over, c.Asked}, at: c.ReopenedAt, absence: true, general: true,
+		expected: "PUBCOMP ends the exchange, whatever its Reason Code",
+		observed: say("PUBREL with Packet Identifier %d is retransmitted when the Session is resumed", f.First.Packet.ID),
+	})
+}
+
+// knownComplete tells whether the server has surely read the last packet of a flight before a connection.
+func (j *judge) knownComplete(f *flight, c *conn) bool {
+	return f.Over < c.Asked && f.OverOn.RoundTrip(f.Over) <= f.OverOn.Closing() && j.settledAt(f.Over, f.OverOn.Closing())
 }
