@@ -26,7 +26,8 @@ var featureNames = map[string]string{
 	"wills": "Will Messages", "wildcard": "Wildcard Subscriptions", "shared": "Shared Subscriptions",
 	"subscription-ids": "Subscription Identifiers", "no-local": "No Local", "retain-as-published": "Retain As Published",
 	"retain-handling-1": "Retain Handling 1", "retain-handling-2": "Retain Handling 2", "topic-aliases": "Topic Aliases",
-	"own-messages": "Delivery to the publisher",
+	"own-messages": "Delivery to the publisher", "one-copy": "One copy of a message", "several-subscriptions": "Several subscriptions",
+	"joined-packets": "Packets in one write",
 }
 
 func (f Feature) title() string {

@@ -4,6 +4,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -25,4 +26,15 @@ func networkConnections(b *probe.Broker, v version) {
 			Expect(client.Answer(wire.CONNACK)).To(probe.BePacket(HaveField("Code", byte(0))), "a CONNECT that arrives byte by byte is accepted")
 		})
 	}
+
+	It("4.2 Network Connections: the server reads all packets of one write", v.ID("4.2", "joined-packets"), v.Statement("v311/MQTT-7.1.1-1", "v5/2.1.4-split-and-joined-packets"), func() {
+		client := b.Connect("client").Subscribe(b.Topic(), 0)
+		client.Ping()
+
+		client.Send(wire.Pingreq{}, scenario.SubscribePacket(client, b.Topic(), 0))
+
+		for _, answer := range []wire.Type{wire.PINGRESP, wire.SUBACK} {
+			Expect(client.Answer(answer)).To(probe.BeA(answer), "requests that are answered one by one are also answered in one write")
+		}
+	})
 }

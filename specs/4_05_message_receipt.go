@@ -135,6 +135,17 @@ func everyClient(b *probe.Broker, v version) {
 
 		Expect(c.Arrival()).To(probe.BePacket(HaveField("Payload", "own")), "the client gets its own message")
 	})
+
+	It("each subscription of a client gets its messages", v.ID("4.5", "several-subscriptions"), Needs(probe.QoS1), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		first, second := b.Topic(), b.Topic()
+		sub, pub := b.Connect("sub").Subscribe(first, 1).Subscribe(second, 1), b.Connect("pub")
+
+		pub.Publish(wire.Publish{Topic: first, QoS: 1, Payload: "first"})
+		pub.Publish(wire.Publish{Topic: second, QoS: 1, Payload: "second"})
+
+		got := scenario.Collect(sub, scenario.Distinct(2))
+		Expect(scenario.DistinctPayloads(got)).To(ConsistOf("first", "second"), "the client gets the messages of both subscriptions")
+	})
 }
 
 // wildcardReceived judges what waits because of a wildcard.

@@ -51,6 +51,7 @@ func families(b *probe.Broker, v version) {
 
 		It(f.Name+", in generated scenarios", labels, decorators, func(ctx SpecContext) {
 			b := b
+			b.RequireBasics()
 			if f.WebSocket {
 				b = b.OverWebSocket()
 			}

@@ -37,6 +37,9 @@ var roundTrips = []experiment{
 
 var experiments = []experiment{
 	{probe.OwnMessages, false, (*trial).ownMessages},
+	{probe.OneCopy, false, (*trial).oneCopy},
+	{probe.SeveralSubscriptions, false, (*trial).severalSubscriptions},
+	{probe.JoinedPackets, false, (*trial).joinedPackets},
 	{probe.Sessions, false, (*trial).sessions},
 	{probe.Retain, false, (*trial).retain},
 	{probe.Wills, false, (*trial).wills},

@@ -73,7 +73,7 @@ func TestAHealthyBrokerHasEveryFeature(t *testing.T) {
 			t.Errorf("%s %s is %s: %s", m.Version, m.Name, m.State, m.Detail)
 		}
 	}
-	if len(list) != 23 || p.RoundTrip <= 0 || p.ReconnectPause != 0 || len(p.Lacks) > 0 {
+	if len(list) != 29 || p.RoundTrip <= 0 || p.ReconnectPause != 0 || len(p.Lacks) > 0 {
 		t.Errorf("%d features in %+v", len(list), p)
 	}
 	brokertest.HoldsNothing(t, broker)
@@ -129,6 +129,8 @@ func TestMissingFeaturesAreMeasured(t *testing.T) {
 		{"share-is-plain", "v5:shared=v5/3.2.2.3.13-shared-available-value"},
 		{"no-local-ignored", "v5:no-local=v5/MQTT-3.8.3-3"},
 		{"own-messages-withheld", "v311:own-messages=v311/MQTT-4.5.0-1 v5:own-messages=v5/MQTT-4.5.0-1"},
+		{"one-subscription-per-client", "v311:several-subscriptions=v311/MQTT-4.5.0-1 v5:several-subscriptions=v5/MQTT-4.5.0-1"},
+		{"one-packet-per-read", "v311:joined-packets=v311/MQTT-7.1.1-1 v5:joined-packets=v5/2.1.4-split-and-joined-packets"},
 		{"wildcards-match-nothing", "v311:wildcard=v311/MQTT-3.8.3-2 v5:wildcard=v5/3.2.2.3.11-wildcard-available-value"},
 		{"session-not-stored", "v311:sessions=v311/MQTT-3.1.2-4 v5:sessions=v5/MQTT-3.1.2-5"},
 		{"clean-session-takes-retained", ""},

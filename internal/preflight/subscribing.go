@@ -7,23 +7,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// ownMessages has a client publish to its own subscription.
-func (t *trial) ownMessages() probe.Support {
-	c := t.connect()
-	if c == nil {
-		return notAccepted
-	}
-	topic := t.topic()
-	t.subscribe(c, wire.Subscription{Filter: topic, QoS: t.qos()})
-	if _, came := t.deliver(c, c, wire.Publish{Topic: topic, QoS: t.qos()}); came {
-		return works()
-	}
-	if other := t.connect(); other == nil || !t.lacks(other, c, topic) {
-		return notDelivered
-	}
-	return broken(t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), "a client gets only the messages of other clients")
-}
-
 // wildcards subscribes with each of the two. One that works is enough.
 func (t *trial) wildcards() probe.Support {
 	statement := t.key("v311/MQTT-3.8.3-2", "v5/3.2.2.3.11-wildcard-available-value")

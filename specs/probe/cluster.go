@@ -174,7 +174,7 @@ func (s *spec) unlessDelayed(outcomes []Outcome) []Outcome {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, o := range outcomes {
-		if s.spread.crossed && (o.Verdict == "fail" || o.Verdict == "warn") && o.Cause != "packet-format" {
+		if s.spread.crossed && o.accuses() && o.Cause != "packet-format" {
 			outcomes[i].Absence = true
 		}
 	}

@@ -62,10 +62,12 @@ func (b *Broker) judgeProfile() judge.Profile {
 
 // judged returns what the judge finds in the history of the check, beyond what its own
 // assertions and the rules of package wire have found. It may block some of the outcomes.
-func (b *Broker) judged(outcomes []Outcome, format []wire.Violation) []Outcome {
+func (b *Broker) judged(outcomes []Outcome, format []wire.Violation, clients []*Client) []Outcome {
 	violations := judge.Judge(b.spec.trace.History(), b.judgeProfile())
 	blockMisled(outcomes, violations)
-	return beyond(violations, outcomes, format)
+	found := beyond(violations, outcomes, format)
+	b.excuseBasics(found, clients)
+	return slices.DeleteFunc(found, func(o Outcome) bool { return !o.accuses() })
 }
 
 // beyond leaves out the violations that another statement may explain. A check knows best
@@ -73,7 +75,7 @@ func (b *Broker) judged(outcomes []Outcome, format []wire.Violation) []Outcome {
 func beyond(violations []judge.Violation, outcomes []Outcome, format []wire.Violation) []Outcome {
 	explained := wire.EventID(math.MaxInt)
 	for _, o := range outcomes {
-		if o.Verdict != "fail" && o.Verdict != "warn" {
+		if !o.accuses() {
 			continue
 		}
 		if len(o.Marked()) == 0 {

@@ -24,7 +24,7 @@ type misleadingFault struct {
 // misleads tells whether the fault may explain a failed assertion.
 func (f misleadingFault) misleads(o Outcome) bool {
 	key := cmp.Or(o.Statement, subject())
-	if o.Verdict != "fail" && o.Verdict != "warn" || slices.Contains(f.statements, key) || slices.Contains(f.related, key) {
+	if !o.accuses() || slices.Contains(f.statements, key) || slices.Contains(f.related, key) {
 		return false
 	}
 	s, _ := normative.Lookup(key)

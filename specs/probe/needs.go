@@ -28,6 +28,10 @@ const (
 	RetainHandling1   Feature = "retain-handling-1"
 	RetainHandling2   Feature = "retain-handling-2"
 	TopicAliases      Feature = "topic-aliases" // set by the client
+
+	OneCopy              Feature = "one-copy"              // of a message for one subscription
+	SeveralSubscriptions Feature = "several-subscriptions" // of one client
+	JoinedPackets        Feature = "joined-packets"        // several in one write
 )
 
 var featureTitles = map[Feature]string{
@@ -45,6 +49,10 @@ var featureTitles = map[Feature]string{
 	RetainHandling1:   "Retain Handling 1",
 	RetainHandling2:   "Retain Handling 2",
 	TopicAliases:      "Topic Aliases",
+
+	OneCopy:              "one copy of a message",
+	SeveralSubscriptions: "several subscriptions",
+	JoinedPackets:        "packets in one write",
 }
 
 // Title returns the name of the feature in a sentence.
@@ -54,6 +62,9 @@ func (f Feature) Title() string {
 	}
 	return string(f)
 }
+
+// lacking says why a check cannot do without the feature.
+func (f Feature) lacking(s Support) string { return "the check needs " + f.Title() + ", but " + s.Seen }
 
 // Key returns the key of the feature in Target.Features and Target.Lacks.
 func (f Feature) Key(v wire.Version) string { return Prefix(v) + ":" + string(f) }
@@ -99,7 +110,7 @@ func (b *Broker) requireUnbroken(features ...Feature) {
 		if why, ok := b.Lacks[f.Key(b.Version)]; ok { // a QoS that is not granted either
 			Unsupported("%s, and %s (%s)", why, s.Seen, s.Statement)
 		}
-		Blocked(s.Statement, "the check needs %s, but %s", f.Title(), s.Seen)
+		Blocked(s.Statement, "%s", f.lacking(s))
 	}
 }
 

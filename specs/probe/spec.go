@@ -184,7 +184,8 @@ func (b *Broker) End() {
 	b.witness.ask()
 	deadline := time.Now().Add(min(b.Timeout, 250*time.Millisecond))
 	standing := s.drain(clients, b.Version, deadline)
-	standing.Judged = s.unlessDelayed(b.judged(outcomes, standing.Violations))
+	standing.Judged = s.unlessDelayed(b.judged(outcomes, standing.Violations, clients))
+	b.excuseBasics(outcomes, clients)
 	outcomes = s.unlessDelayed(outcomes)
 	if topic, ok := b.witness.stray(deadline); ok && s.seen[wire.PUBLISH.String()] {
 		outcomes = append(outcomes, Outcome{Verdict: "inconclusive", Reason: "the broker delivers messages to a client that did not subscribe to them (such as " +

@@ -38,6 +38,9 @@ type Outcome struct {
 	BlockedBy string `json:"blockedBy,omitempty"`
 }
 
+// accuses tells whether the outcome is a failure or a warning.
+func (o Outcome) accuses() bool { return o.Verdict == "fail" || o.Verdict == "warn" }
+
 // Marked returns the marks of the outcome.
 func (o Outcome) Marked() []wire.Mark {
 	if o.Marks == nil {

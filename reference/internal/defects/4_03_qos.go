@@ -384,6 +384,22 @@ var qosDefects = []Defect{
 		},
 	},
 	{
+		Name: "every-message-twice", Shows: Run,
+		About:  "Each message is forwarded twice, at every QoS.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-10", "v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"},
+		apply: func(f *faults) {
+			repeating := false
+			f.withholds = func(s *server.Server, m *server.Message) bool {
+				if !repeating {
+					repeating = true
+					s.DeliverAll(m)
+					repeating = false
+				}
+				return false
+			}
+		},
+	},
+	{
 		Name: "qos0-hundredth-twice", Shows: Warn,
 		About:  "Each hundredth message at QoS 0 on a connection is sent twice.",
 		Breaks: []string{"v311/MQTT-4.3.1-1", "v5/MQTT-4.3.1-1"},

@@ -40,6 +40,23 @@ var receiptDefects = []Defect{
 		},
 	},
 	{
+		Name: "one-subscription-per-client", Shows: Run,
+		About:  "A SUBSCRIBE ends the client's subscriptions to other filters.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if request, ok := p.(*packet.Subscribe); ok && c.Session != nil {
+					for filter, sub := range c.Session.Subs {
+						if !slices.ContainsFunc(request.Subscriptions, func(asked packet.Subscription) bool { return asked.Filter == filter }) {
+							s.RemoveSubscription(c.Session, sub)
+						}
+					}
+				}
+				return p
+			}
+		},
+	},
+	{
 		Name: "one-session-only", Shows: Run,
 		About: "A message is delivered to only one of the clients with a matching subscription.",
 		Breaks: []string{

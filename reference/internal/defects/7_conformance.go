@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"slices"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -18,6 +20,25 @@ var conformanceDefects = []Defect{
 					return false
 				}
 				s.Close(c, server.Failed)
+				return true
+			}
+		},
+	},
+	{
+		Name: "one-packet-per-read", Shows: Run,
+		About:  "Only the first packet of a read is handled. The others wait for the client's next bytes.",
+		Breaks: []string{"v311/MQTT-7.1.1-1", "v5/2.1.4-split-and-joined-packets"},
+		apply: func(f *faults) {
+			handling := false
+			f.Bytes = func(s *server.Server, c *server.Conn, b []byte) bool {
+				read := slices.Concat(c.Buf, b)
+				_, _, size, err := packet.SplitFrame(read, c.WireVersion(), s.Tolerate)
+				if handling || err != nil || size == 0 || size == len(read) {
+					return false
+				}
+				handling, c.Buf = true, nil
+				s.Receive(c, read[:size])
+				handling, c.Buf = false, read[size:]
 				return true
 			}
 		},

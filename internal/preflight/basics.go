@@ -1,0 +1,97 @@
+package preflight
+
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// ownMessages has a client publish to its own subscription.
+func (t *trial) ownMessages() probe.Support {
+	c := t.connect()
+	if c == nil {
+		return notAccepted
+	}
+	topic := t.topic()
+	t.subscribe(c, wire.Subscription{Filter: topic, QoS: t.qos()})
+	if _, came := t.deliver(c, c, wire.Publish{Topic: topic, QoS: t.qos()}); came {
+		return works()
+	}
+	if other := t.connect(); other == nil || !t.lacks(other, c, topic) {
+		return notDelivered
+	}
+	return broken(t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), "a client gets only the messages of other clients")
+}
+
+// oneCopy counts the copies of a message that is published once. QoS 1 permits several.
+func (t *trial) oneCopy() probe.Support {
+	sub, pub, ok := t.pair()
+	if !ok {
+		return notAccepted
+	}
+	topic, qos := t.topic(), t.reliableQoS()
+	t.subscribe(sub, wire.Subscription{Filter: topic, QoS: qos})
+	pub.publish(wire.Publish{Topic: topic, QoS: qos, Payload: "counted"}, t.target.Timeout)
+	if _, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: qos, Payload: "sentinel"}); !came {
+		return notDelivered
+	}
+	notCounted := func(r wire.Received) bool { return !carrying("counted")(r) || r.Flags&dup != 0 }
+	if copies := len(slices.DeleteFunc(slices.Clone(sub.conn.All()), notCounted)); copies > 1 {
+		return absent("a message at QoS %d arrives %d times", qos, copies)
+	}
+	return works()
+}
+
+// dup is the DUP flag in the fixed header of PUBLISH.
+const dup = 0b1000
+
+// severalSubscriptions has a client subscribe to two topics, in a SUBSCRIBE each.
+func (t *trial) severalSubscriptions() probe.Support {
+	sub, pub, ok := t.pair()
+	if !ok {
+		return notAccepted
+	}
+	topics := []string{t.topic(), t.topic()}
+	for _, topic := range topics {
+		if code, answered := t.subscribe(sub, wire.Subscription{Filter: topic, QoS: t.qos()}); !answered || code >= 0x80 {
+			return unknown("a subscription is not granted")
+		}
+	}
+	lost := slices.DeleteFunc(topics, func(topic string) bool {
+		_, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: t.qos()})
+		return came
+	})
+	switch {
+	case len(lost) == 0:
+		return works()
+	case len(lost) == 2 || sub.closed() || pub.closed():
+		return notDelivered
+	}
+	if _, late := sub.await(t.glance(), carrying(lost[0])); late {
+		return works()
+	}
+	return broken(t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), "of two subscriptions of a client, only one gets messages")
+}
+
+// joinedPackets sends two requests in one write, and in a second trial in the other order.
+func (t *trial) joinedPackets() probe.Support {
+	c := t.connect()
+	if c == nil {
+		return notAccepted
+	}
+	requests := []wire.Packet{wire.Pingreq{}, wire.Subscribe{ID: c.nextID(), Subscriptions: []wire.Subscription{{Filter: t.topic()}}}}
+	answers := []wire.Type{wire.PINGRESP, wire.SUBACK}
+	if t.second {
+		slices.Reverse(requests)
+		slices.Reverse(answers)
+	}
+	c.send(requests...)
+	if _, came := c.await(t.target.Timeout, ofType(answers[0])); !came {
+		return unknown("a request is not answered")
+	}
+	if _, came := c.await(t.target.Timeout, ofType(answers[1])); came {
+		return works()
+	}
+	return broken(t.key("v311/MQTT-7.1.1-1", "v5/2.1.4-split-and-joined-packets"), "of two packets in one write, only the first is answered")
+}
