@@ -109,14 +109,22 @@ func keepAliveCounts(b *probe.Broker, v version) {
 		probe.Warns(v.key("v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22")).Expect(c).To(probe.BeEnded(0), "the server closes a connection on which no complete packet arrives within one and a half times the Keep Alive")
 	})
 
-	It("the Keep Alive of the latest CONNECT applies", v.ID("3.1.2", "keep-alive-of-latest-connect"), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.2.2-22"), func() {
-		id := b.ClientID()
-		b.Connect("first", probe.ID(id), probe.Persistent, probe.KeepAlive(600)).Disconnect()
-		again := b.Connect("again", probe.ID(id), probe.Persistent, probe.KeepAlive(1))
-		scenario.RequireOwnKeepAlive(b, again)
+	for _, c := range []struct {
+		id, name string
+		leave    func(*probe.Client)
+	}{
+		{"keep-alive-of-latest-connect", "", (*probe.Client).Disconnect},
+		{"keep-alive-after-takeover", " after a take-over", func(*probe.Client) {}},
+	} {
+		It("the Keep Alive of the latest CONNECT applies"+c.name, v.ID("3.1.2", c.id), Timing, Patient, v.Statement("v311/MQTT-3.1.2-24", "v5/MQTT-3.2.2-22"), func() {
+			id := b.ClientID()
+			c.leave(b.Connect("first", probe.ID(id), probe.Persistent, probe.KeepAlive(600)))
+			again := b.Connect("again", probe.ID(id), probe.Persistent, probe.KeepAlive(1))
+			scenario.RequireOwnKeepAlive(b, again)
 
-		Expect(again).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times its Keep Alive after the last packet")
-	})
+			Expect(again).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times its Keep Alive after the last packet")
+		})
+	}
 }
 
 func keepAliveTimeout(b *probe.Broker, v version) {

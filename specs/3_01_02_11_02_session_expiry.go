@@ -90,6 +90,12 @@ func expiryRunsOut(b *probe.Broker, v version) {
 		scenario.ExpectSessionsExpire(b, "v5/MQTT-4.1.0-2", sessions)
 	})
 
+	It("messages for an offline client do not extend its Session", v.ID("3.1.2", "session-expires-despite-messages"), Needs(probe.Sessions, probe.QoS1), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
+		sessions := [3]scenario.ShortSession{scenario.ExpiringSession(b), scenario.ExpiringSession(b), scenario.ExpiringSession(b)}
+
+		scenario.ExpectBusySessionsExpire(b, "v5/MQTT-4.1.0-2", sessions)
+	})
+
 	It("the interval starts when the connection closes", v.ID("3.1.2", "session-expiry-starts-on-close"), Needs(probe.Sessions), Timing, v.Statement("v5/4.1-session-lifetime", "v5/MQTT-4.1.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		c := scenario.StoredSession(b, 2, id, topic, scenario.ResumeOption)

@@ -1,6 +1,7 @@
 package specs
 
 import (
+	"slices"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -146,6 +147,19 @@ func retainStored(b *probe.Broker, v version) {
 			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("B", "C"), "the server sends the last retained message of each matching topic")
 			c.Disconnect()
 		}
+	})
+
+	It("a retained message replaces one with the same payload", v.ID("3.3.1", "retained-replaced-by-same-payload"), Needs(probe.Retain, probe.QoS1), v.Statement("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), func() {
+		topic, control, pub := b.Topic(), b.Topic("control"), b.Connect("pub")
+		scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, 0, "same"))
+		scenario.Barrier(b, pub, scenario.Retained(topic, 1, "same"), scenario.Retained(control, 1, "control"))
+
+		got := scenario.RetainedOn(b, 2, topic, control)
+
+		if !slices.ContainsFunc(got, func(p wire.Publish) bool { return p.Topic == control && p.QoS == 1 }) {
+			probe.Inconclusive("the check needs a retained message to arrive at QoS 1")
+		}
+		Expect(got).To(ContainElement(And(HaveField("Payload", "same"), HaveField("QoS", BeEquivalentTo(1)))), "the message that was retained last arrives, which has QoS 1")
 	})
 
 	if v.is5() {

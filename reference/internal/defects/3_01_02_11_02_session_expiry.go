@@ -163,4 +163,18 @@ var sessionExpiryDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "messages-extend-session", Shows: Run,
+		About:  "Each message for an offline client restarts its Session Expiry Interval.",
+		Breaks: []string{"v5/MQTT-4.1.0-2"},
+		apply: func(f *faults) {
+			f.matched = func(s *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					if se.Conn == nil && se.Expiry != server.NeverExpires {
+						s.Timers.Set(server.TimerKey{Kind: server.ExpiryTimer, ID: se.ID}, s.IntervalEnd(se.Expiry))
+					}
+				}
+			}
+		},
+	},
 }

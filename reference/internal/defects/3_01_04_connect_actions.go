@@ -98,6 +98,20 @@ var connectActionDefects = []Defect{
 		apply:  func(f *faults) { f.Attached = func(_ *server.Server, se *server.Session, _ bool) { se.Conn.Buf = nil } },
 	},
 	{
+		Name: "takeover-loses-pipelining", Shows: Run,
+		About:  "Packets that arrive in the same read as a CONNECT are discarded if it takes over a connection.",
+		Breaks: []string{"v311/3.1.4-pipelining", "v5/3.1.4-pipelining"},
+		apply: func(f *faults) {
+			tookOver := false
+			f.SkipsTakeover = func(*server.Conn) bool { tookOver = true; return false }
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+				if tookOver {
+					se.Conn.Buf, tookOver = nil, false
+				}
+			}
+		},
+	},
+	{
 		Name: "takeover-ignored", Shows: Run,
 		About:  "An existing connection with the same Client Identifier stays open.",
 		Breaks: []string{"v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"},

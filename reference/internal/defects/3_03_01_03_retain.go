@@ -45,6 +45,18 @@ var retainDefects = []Defect{
 		},
 	},
 	{
+		Name: "retain-same-payload-ignored", Shows: Run,
+		About:  "A retained message does not replace one with the same payload.",
+		Breaks: []string{"v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"},
+		apply: func(f *faults) {
+			f.store = func(s *server.Server, m *server.Message) {
+				if old := s.Retained.ByTopic[m.Topic]; old == nil || string(old.Payload) != string(m.Payload) {
+					s.Retained.Set(m)
+				}
+			}
+		},
+	},
+	{
 		Name: "retain-qos0-ignored", Shows: Run,
 		About:  "A retained message at QoS 0 leaves the old one in place.",
 		Breaks: []string{"v311/MQTT-3.3.1-7"},

@@ -46,6 +46,21 @@ var disconnectDefects = []Defect{
 		apply:  func(f *faults) { f.PublishesWill = func(*server.Conn, server.Ending, bool) bool { return true } },
 	},
 	{
+		Name: "will-after-pipelined-disconnect", Shows: Run,
+		About:  "A will is published after a DISCONNECT that arrives in one read with a PUBLISH.",
+		Breaks: []string{"v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"},
+		apply: func(f *faults) {
+			var publishing *server.Conn // by the read that is being handled
+			f.Bytes = func(_ *server.Server, c *server.Conn, b []byte) bool {
+				if publishing = nil; len(c.Buf) == 0 && len(b) > 0 && packet.Type(b[0]>>4) == packet.PUBLISH {
+					publishing = c
+				}
+				return false
+			}
+			f.PublishesWill = func(c *server.Conn, _ server.Ending, due bool) bool { return due || c == publishing }
+		},
+	},
+	{
 		Name: "disconnect-expiry-ignored", Shows: Run,
 		About:  "The Session Expiry Interval of DISCONNECT is ignored.",
 		Breaks: []string{"v5/3.14.2.2.2-session-expiry-changed"},

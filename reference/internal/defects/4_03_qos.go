@@ -75,6 +75,20 @@ var qosDefects = []Defect{
 		apply: func(f *faults) { f.IgnoresAck = func(d *server.Delivery) bool { return d.QoS == 2 } },
 	},
 	{
+		Name: "failing-pubcomp-ignored", Shows: Run,
+		About:  "PUBCOMP with Reason Code 0x92 does not finish a delivery.",
+		Breaks: []string{"v5/MQTT-4.4.0-1", "v5/4.9-quota-puback-error"},
+		apply: func(f *faults) {
+			failing := false
+			f.Incoming = func(_ *server.Server, _ *server.Conn, p packet.Packet) packet.Packet {
+				ack, ok := p.(*packet.Ack)
+				failing = ok && ack.Kind == packet.PUBCOMP && ack.Code >= 0x80
+				return p
+			}
+			f.IgnoresAck = func(*server.Delivery) bool { return failing }
+		},
+	},
+	{
 		Name: "qos1-dup-dropped", Shows: Run,
 		About:  "A PUBLISH at QoS 1 with DUP 1 is dropped as a duplicate.",
 		Breaks: []string{"v311/MQTT-4.3.2-2", "v5/MQTT-4.3.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},

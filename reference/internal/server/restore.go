@@ -251,6 +251,6 @@ func (s *Server) startWaiting(se *Session) {
 		s.Timers.Set(TimerKey{Kind: willTimer, ID: se.ID}, se.Ended.Add(s.Seconds(float64(delay))))
 	}
 	if se.Expiry != NeverExpires {
-		s.Timers.Set(TimerKey{Kind: expiryTimer, ID: se.ID}, se.Ended.Add(s.Seconds(float64(se.Expiry))))
+		s.Timers.Set(TimerKey{Kind: ExpiryTimer, ID: se.ID}, se.Ended.Add(s.Seconds(float64(se.Expiry))))
 	}
 }

@@ -48,7 +48,7 @@ func (s *Server) Attach(c *Conn, p *packet.Connect) (resumed bool) {
 	if se == nil {
 		se = s.newSession(id)
 	}
-	s.Timers.Stop(TimerKey{Kind: expiryTimer, ID: se.ID})
+	s.Timers.Stop(TimerKey{Kind: ExpiryTimer, ID: se.ID})
 	if !s.faults.KeepsWillOnResume {
 		s.Timers.Stop(TimerKey{Kind: willTimer, ID: se.ID})
 		se.Will = nil // [v5/MQTT-3.1.3-9] [v5/3.1.3.2.2-no-will-on-takeover-with-delay]
@@ -115,14 +115,14 @@ func (s *Server) depart(c *Conn, why Ending) {
 		s.endSession(se)
 	case NeverExpires:
 	default:
-		s.Timers.Set(TimerKey{Kind: expiryTimer, ID: se.ID}, s.nextSweep(s.IntervalEnd(expiry))) // [v5/MQTT-4.1.0-2]
+		s.Timers.Set(TimerKey{Kind: ExpiryTimer, ID: se.ID}, s.nextSweep(s.IntervalEnd(expiry))) // [v5/MQTT-4.1.0-2]
 	}
 }
 
 // endSession throws a Session away. Retained messages are no part of it.
 // [v311/MQTT-3.1.2-7] [v5/4.1-retained-not-session]
 func (s *Server) endSession(se *Session) {
-	s.Timers.Stop(TimerKey{Kind: expiryTimer, ID: se.ID})
+	s.Timers.Stop(TimerKey{Kind: ExpiryTimer, ID: se.ID})
 	if s.Sessions[se.ID] == se {
 		delete(s.Sessions, se.ID)
 	}

@@ -11,7 +11,7 @@ type timerKind byte
 const (
 	ConnectTimer   timerKind = iota // no CONNECT came
 	KeepAliveTimer                  // nothing came for one and a half Keep Alive
-	expiryTimer                     // a Session ends
+	ExpiryTimer                     // a Session ends
 	willTimer                       // a delayed will is due
 	sysTimer                        // the next $SYS messages are due
 	retainedTimer                   // retained messages are due to subscriptions
@@ -125,7 +125,7 @@ func (s *Server) runTimers() {
 			if c := s.Conns[key.Conn]; c != nil {
 				s.keepAliveExpired(c)
 			}
-		case expiryTimer:
+		case ExpiryTimer:
 			if se := s.Sessions[key.ID]; se != nil && se.Conn == nil {
 				s.endSession(se)
 			}

@@ -89,17 +89,20 @@ func (c *client) again(options ...option) *client {
 }
 
 // redial is again without the wait for CONNACK, so that the new connection can be told to hold back.
-func (c *client) redial(options ...option) *client {
+func (c *client) redial(options ...option) *client { return c.redialWith(options) }
+
+// redialWith is redial with further packets in the same write as CONNECT.
+func (c *client) redialWith(options []option, behind ...wire.Packet) *client {
 	next := c.p.dial(c.name+" #"+strconv.Itoa(c.nth+1), c.v)
 	next.name, next.nth, next.lastID, next.receives = c.name, c.nth+1, c.lastID, c.receives
 	packet := c.p.stage.ConnectPacket()
 	packet.ClientID = c.connect.ClientID
-	next.hello(packet, options)
+	next.hello(packet, options, behind...)
 	return next
 }
 
-// hello sends a CONNECT.
-func (c *client) hello(packet wire.Connect, options []option) {
+// hello sends a CONNECT, and any packets behind it.
+func (c *client) hello(packet wire.Connect, options []option, behind ...wire.Packet) {
 	for _, o := range options {
 		o(&packet)
 	}
@@ -108,7 +111,7 @@ func (c *client) hello(packet wire.Connect, options []option) {
 		c.p.stop(unsupported, "a resumed Session of the broker delivers too late for generated scenarios")
 	}
 	c.connect = packet
-	c.ask(packet)
+	c.ask(append([]wire.Packet{packet}, behind...)...)
 }
 
 // nextID returns a Packet Identifier that the Session has not used, until they wrap around.

@@ -38,6 +38,9 @@ func counted(factors string, n int) choice[journey] {
 func streams() []choice[journey] {
 	return []choice[journey]{
 		choose("retain", "retain", "it has RETAIN 1", func(j *journey) { j.retain = true }).with(probe.Retain),
+		choose("retain payload count limit", "empty-retained", "it has RETAIN 1 and an empty payload", func(j *journey) {
+			j.retain, j.body = true, func(string) string { return "" }
+		}).with(probe.Retain),
 		counted("", 2), counted("", 3), counted("many payload-size", 7), counted("many payload-size", 24),
 		choose("count", "three-topics", "there are 3 messages on 3 topics", func(j *journey) { j.count, j.spread = 3, true }),
 		choose("count published many", "mixed-qos", "there are 6 messages at all QoS levels", func(j *journey) {

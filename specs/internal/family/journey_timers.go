@@ -53,6 +53,20 @@ func expiringMessages() generator {
 			t.arrive()
 		}).with(probe.Retain)
 	}
+	inFlight := func(id, words string, leave exit) choice[journey] {
+		return route(id, words, func(t *travel) {
+			t.persistent, t.leave = true, leave
+			t.back = func(t *travel) { t.sleep(pastOneSecond); t.resume(nil) }
+			t.prepare()
+			t.listen()
+			t.subscriber.hold(firstAcks...)
+			t.send()
+			t.publisher().publish(t.next(1))
+			t.settle()
+			t.depart()
+			t.comeBack()
+		})
+	}
 	one := number(wire.MessageExpiryInterval, 1)
 	base := plainJourney(func(t *travel) {
 		t.persistent = true
@@ -88,19 +102,8 @@ func expiringMessages() generator {
 			wait(t)
 			t.arrive()
 		}),
-		route("in-flight", "it is in flight when the subscriber leaves", func(t *travel) {
-			t.persistent = true
-			t.prepare()
-			t.listen()
-			t.subscriber.hold(firstAcks...)
-			t.leave = (*client).drop
-			t.back = func(t *travel) { t.sleep(pastOneSecond); t.resume(nil) }
-			t.send()
-			t.publisher().publish(t.next(1))
-			t.settle()
-			t.depart()
-			t.comeBack()
-		}),
+		inFlight("in-flight", "it is in flight when the subscriber leaves", (*client).drop),
+		inFlight("taken-over", "it is in flight until the subscriber's connection is taken over", nil),
 		choose("expiry", "lasting", "it expires only after a minute", func(j *journey) { j.properties = set(j.properties, number(one.ID, 60)) }),
 	}, pick(slices.Concat(origins(), qualities(), streams(), subscriptions(), audiences(), receivers()),
 		"alias", "will", "qos2", "qos1-to-0", "count-3", "hash", "shared", "twin", "window-1"))
@@ -183,6 +186,7 @@ func delayedWill() generator {
 	base := parameters{delay: willSeconds, expiry: sessionSeconds, end: (*client).drop}
 	choices := []choice[parameters]{
 		choose("expiry", "session-first", "the Session expires long before the delay ends", func(w *parameters) { w.delay, w.expiry = sessionSeconds, 1 }),
+		choose("expiry", "session-as-long", "the Session expires when the delay ends", func(w *parameters) { w.expiry = w.delay }),
 		choose("retain", "retain", "it has Will Retain 1", func(w *parameters) { w.retain = true }).with(probe.Retain),
 		ending("requested", "DISCONNECT 0x04 asks for it", exitBy(grammar.WithWill)),
 		ending("requested-ending", "DISCONNECT 0x04 asks for it and ends the Session", exitBy(grammar.WithWill.Expiring(0))),

@@ -64,6 +64,14 @@ func shared(group string, s wire.Subscription) wire.Subscription {
 	return s
 }
 
+// errorCode returns a Reason Code of failure that a client may send in an acknowledgement.
+func errorCode(t wire.Type) byte {
+	if t == wire.PUBCOMP {
+		return 0x92 // Packet Identifier not found
+	}
+	return 0x80
+}
+
 // numbered returns the message with a Packet Identifier.
 func numbered(m wire.Publish, id uint16) wire.Publish {
 	m.ID = id

@@ -131,9 +131,9 @@ func outboundSequences() *Family {
 			}
 			c.releaseOne()
 		}).rare().with(probe.QoS2),
-		acknowledge("refuse", "the subscriber refuses its oldest message", 1, func(c *client) {
-			if len(c.held) > 0 && c.held[0].Type != wire.PUBCOMP {
-				c.held[0].Code = 0x80
+		acknowledge("refuse", "the subscriber sends its oldest acknowledgement with an error code", 1, func(c *client) {
+			if len(c.held) > 0 {
+				c.held[0].Code = errorCode(c.held[0].Type)
 			}
 			c.releaseOne()
 		}).rare().v5(),

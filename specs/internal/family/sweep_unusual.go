@@ -14,7 +14,7 @@ import (
 
 func unusualInput() []row {
 	return slices.Concat(unusualStrings(), userProperties(), legalCodes(), packetIdentifiers(), filterCounts(),
-		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers(), crowds())
+		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers(), crowds(), pipelining())
 }
 
 // echo has a client subscribe to the topic of a message and publish it.

@@ -149,10 +149,30 @@ func ExpiringSession(b *probe.Broker) ShortSession {
 // then for what has expired: one that still has the first Session is given more
 // time for the next, and a warning.
 func ExpectSessionsExpire(b *probe.Broker, key string, sessions [3]ShortSession) {
+	expectExpiry(b, key, sessions, func(seconds float64) { Sleep(b, seconds) })
+}
+
+// ExpectBusySessionsExpire waits for brief Sessions to expire while each gets a message twice a second.
+func ExpectBusySessionsExpire(b *probe.Broker, key string, sessions [3]ShortSession) {
+	const interval = 0.5
+	pub := b.Connect("pub")
+	busy := func(seconds float64) {
+		for range int(seconds / interval) {
+			for _, s := range sessions {
+				pub.Publish(wire.Publish{Topic: s.Topic, QoS: 1, Payload: "meanwhile"})
+			}
+			pub.Within(b.Seconds(interval), wire.DISCONNECT)
+		}
+	}
+	busy(3)
+	expectExpiry(b, key, sessions, busy)
+}
+
+func expectExpiry(b *probe.Broker, key string, sessions [3]ShortSession, wait func(seconds float64)) {
 	for i, more := range []float64{lateSeconds, veryLateSeconds - lateSeconds, 0} {
 		again, ack := ConnectWithConnack(b, "again", probe.ID(sessions[i].ID), ResumeOption)
 		if ack.SessionPresent() && more > 0 {
-			Sleep(b, more)
+			wait(more)
 			continue
 		}
 		judge := probe.For(key)
