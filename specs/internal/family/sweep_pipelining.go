@@ -36,12 +36,15 @@ func pipelining() (list []row) {
 		}).with(probe.Wills))
 		for _, connect := range connects {
 			list = append(list, newRow("behind-"+connect.id, request.id, request.words+" in one write with a CONNECT that "+connect.words, func(p *play) {
-				p.connect("subscriber").subscribe(p.filter("a", 1))
+				other := p.connect("other")
+				other.subscribe(p.filter("a", 1))
 				before := p.connect("client", persistent)
+				before.subscribe(p.filter("c", 1)) // some brokers keep no empty Session
 				connect.leave(before)
 				before.redialWith(connect.options, request.packet(p)).answered()
 				before.replaced()
-			}).with(probe.Sessions).about(both("3.1.4-pipelining")))
+				other.publish(p.message("c", 1))
+			}).with(probe.Sessions))
 		}
 	}
 	return list
