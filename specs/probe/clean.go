@@ -61,9 +61,10 @@ func (k cleaner) neverSends(t wire.Type) bool {
 	return !k.s.seen[name] && (k.b.Unseen[name] || k.s.expired[name] > 0)
 }
 
-// due returns until when a packet of a type is waited for.
+// due returns until when a packet of a type is waited for. That is longer than in a check,
+// which runs again if the broker was only slow.
 func (k cleaner) due(t wire.Type) time.Time {
-	wait := k.b.Timeout
+	wait := 2 * k.b.Timeout
 	if k.neverSends(t) {
 		wait = min(wait, unseenTimeout)
 	}
