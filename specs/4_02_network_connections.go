@@ -28,8 +28,8 @@ func networkConnections(b *probe.Broker, v version) {
 	}
 
 	It("4.2 Network Connections: the server reads all packets of one write", v.ID("4.2", "joined-packets"), v.Statement("v311/MQTT-7.1.1-1", "v5/2.1.4-split-and-joined-packets"), func() {
-		client := b.Connect("client").Subscribe(b.Topic(), 0)
-		client.Ping()
+		b.Connect("control").Subscribe(b.Topic(), 0).Ping()
+		client := b.Connect("client")
 
 		client.Send(wire.Pingreq{}, scenario.SubscribePacket(client, b.Topic(), 0))
 
