@@ -101,6 +101,10 @@ var deliveries = []violation{
 
 	{"property-content-type - MQTT-3.3.2-20", forward(0, msg("m", 0, contentType), msg("m", 0))},
 	{"property-content-type - 3.3.1.3-retained-properties-kept general", lookUp(plainly, retained(msg("m", 1, contentType)), retained(msg("m", 1)))},
+	{"property-content-type - 3.3.1.3-retained-properties-kept general", func(s *stage) {
+		s.connect("c2", will(contentType), func(p *wire.Connect) { p.Will.Retain = true }).cut()
+		s.later().connect("c1").subscribe(topic, 1).deliver(retained(msg("will", 1)))
+	}},
 	{"property-user-property - MQTT-3.3.2-17", forward(0, msg("m", 0, user("a"), user("a")), msg("m", 0, user("a")))},
 	{"property-user-property - MQTT-3.3.2-18", forward(0, msg("m", 0, user("b"), user("a")), msg("m", 0, user("a"), user("b")))},
 	{"property-message-expiry-interval - MQTT-3.3.2-6", lookUp(plainly,

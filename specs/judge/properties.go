@@ -72,7 +72,7 @@ func (j *judge) properties(a *arrival) *finding {
 		return a.altered(userPropertyLost, wire.UserProperty)
 	}
 	f := a.altered(userPropertyOrder, wire.UserProperty)
-	if a.m.Will {
+	if f.v5 == willProperties {
 		f.v5 = willPropertyOrder
 	}
 	return f
@@ -80,10 +80,10 @@ func (j *judge) properties(a *arrival) *finding {
 
 func (a *arrival) altered(r rule, id wire.PropertyID) *finding {
 	f := a.finding(r, say("%s arrives with %s", named(a.Content), listed(a.m.Packet.Properties, id)), "it arrives with "+listed(a.Packet.Properties, id))
-	if a.m.Will {
-		f.v5 = willProperties
-	} else if a.Packet.Retain && !a.live() {
+	if a.Packet.Retain && !a.live() {
 		f.v5, f.general = retainedProperties, true // the server may alter it on every route
+	} else if a.m.Will {
+		f.v5 = willProperties
 	}
 	return f
 }
