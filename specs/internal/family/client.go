@@ -80,6 +80,16 @@ func (p *play) connectIn(v wire.Version, name string, options ...option) *client
 	return c
 }
 
+// kept is a filter that gives a Session content: some brokers end an empty one with its connection.
+const kept = "kept"
+
+// connectLasting returns a new client with a persistent Session and a subscription to kept.
+func (p *play) connectLasting(name string, options ...option) *client {
+	c := p.connect(name, append([]option{persistent}, options...)...)
+	c.subscribe(p.filter(kept, 1))
+	return c
+}
+
 // again returns the next connection with the Client Identifier of a client. Its CONNECT is an
 // ordinary one with the options, and nothing else of the one before.
 func (c *client) again(options ...option) *client {

@@ -183,6 +183,13 @@ func delayedWill() generator {
 	then := func(id, words string, do func(*play, *pair)) choice[parameters] {
 		return choose("then", id, words, func(w *parameters) { w.then = do })
 	}
+	leavesAgain := func(w parameters) func(*play, *pair) {
+		return func(p *play, c *pair) {
+			c.reconnect(nil, persistent, will(p, w))
+			c.client.subscribe(p.filter(kept, 1)) // the Session may be a new one
+			c.client.drop()
+		}
+	}
 	base := parameters{delay: willSeconds, expiry: sessionSeconds, end: (*client).drop}
 	choices := []choice[parameters]{
 		choose("expiry", "session-first", "the Session expires long before the delay ends", func(w *parameters) { w.delay, w.expiry = sessionSeconds, 1 }),
@@ -205,23 +212,17 @@ func delayedWill() generator {
 			c.client.drop()
 		}),
 		then("back-with-will", "the client resumes with another will and stays", func(p *play, c *pair) { c.reconnect(nil, persistent, will(p, base)) }),
-		then("second-will", "the client resumes with another will and closes its connection", func(p *play, c *pair) {
-			c.reconnect(nil, persistent, will(p, base))
-			c.client.drop()
-		}),
-		then("later-will", "the client resumes with a will of a long delay and closes its connection", func(p *play, c *pair) {
-			c.reconnect(nil, persistent, will(p, parameters{delay: sessionSeconds}))
-			c.client.drop()
-		}),
+		then("second-will", "the client resumes with another will and closes its connection", leavesAgain(base)),
+		then("later-will", "the client resumes with a will of a long delay and closes its connection", leavesAgain(parameters{delay: sessionSeconds})),
 		then("clean-start", "the client discards its Session", func(_ *play, c *pair) { c.reconnect(nil, persistent, cleanStart) }),
 		then("and-another", "another client's will has a shorter delay", func(p *play, _ *pair) {
-			p.connect("other owner", persistent, will(p, parameters{delay: 1})).drop()
+			p.connectLasting("other owner", will(p, parameters{delay: 1})).drop()
 		}),
 	}
 	return covering(2, base, choices, func(p *play, w parameters) {
 		c := pair{other: p.connect("watcher")}
 		c.other.subscribe(p.filter("will", 1))
-		c.client = p.connect("owner", persistent, expiring(w.expiry), will(p, w))
+		c.client = p.connectLasting("owner", expiring(w.expiry), will(p, w))
 		if w.end(c.client); w.then != nil {
 			w.then(p, &c)
 		}

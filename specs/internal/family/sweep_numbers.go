@@ -40,7 +40,7 @@ func largeNumbers() (list []row) {
 			will := p.message("will", 1)
 			will.Properties = set(nil, number(wire.WillDelayInterval, n))
 			p.connect("subscriber").subscribe(p.filter("will", 1))
-			p.connect("owner", persistent, withWill(will)).drop()
+			p.connectLasting("owner", withWill(will)).drop()
 			p.sleep(0.1)
 		})
 		add("connect.maximum-packet-size", n, "a Maximum Packet Size", func(p *play) {

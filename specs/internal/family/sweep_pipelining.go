@@ -38,12 +38,11 @@ func pipelining() (list []row) {
 			list = append(list, newRow("behind-"+connect.id, request.id, request.words+" in one write with a CONNECT that "+connect.words, func(p *play) {
 				other := p.connect("other")
 				other.subscribe(p.filter("a", 1))
-				before := p.connect("client", persistent)
-				before.subscribe(p.filter("c", 1)) // some brokers keep no empty Session
+				before := p.connectLasting("client")
 				connect.leave(before)
 				before.redialWith(connect.options, request.packet(p)).answered()
 				before.replaced()
-				other.publish(p.message("c", 1))
+				other.publish(p.message(kept, 1))
 			}).with(probe.Sessions))
 		}
 	}
