@@ -57,7 +57,7 @@ func retain(b *probe.Broker, v version) {
 			Expect(scenario.AmongForeign(b, c, a)).To(probe.BeA(wire.PUBLISH), "the server sends a retained message to a new subscription with the filter #")
 		})
 
-		It("a subscription receives all of 150 matching retained messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, Needs(probe.Wildcards), found, func() {
+		It("a subscription receives all of 150 matching retained messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, lengthy, Needs(probe.Wildcards), found, func() {
 			const n = 150
 			topic := b.Topic()
 			all := scenario.RetainMany(b, topic, n)

@@ -253,7 +253,7 @@ func errorIsolation(b *probe.Broker, v version) {
 // churn lets clients come and go, in every way, while messages are on their way
 // to them. What becomes of those is not judged.
 func churn(b *probe.Broker, v version) {
-	It("4.13 Handling errors: other clients are unaffected when clients connect and disconnect under load", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), Needs(probe.Wildcards), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
+	It("4.13 Handling errors: other clients are unaffected when clients connect and disconnect under load", v.ID(v.section("4.8", "4.13"), "client-churn-isolation"), Needs(probe.Wildcards), Disruptive, lengthy, v.Statement(scenario.IsolationKeys...), func() {
 		watch := b.Bystander()
 		topic, id := b.Topic(), b.ClientID()
 		pub := b.Connect("pub")
@@ -302,7 +302,7 @@ func churn(b *probe.Broker, v version) {
 // then with a reset too, which may overtake what was sent. Nothing says how soon a server
 // has to end its half.
 func unfinished(b *probe.Broker, v version) {
-	It("an incomplete packet does not affect other clients, wherever the connection breaks", v.ID(v.section("4.8", "4.13"), "partial-packet-isolation"), Disruptive, v.Statement(scenario.IsolationKeys...), func() {
+	It("an incomplete packet does not affect other clients, wherever the connection breaks", v.ID(v.section("4.8", "4.13"), "partial-packet-isolation"), Disruptive, lengthy, v.Statement(scenario.IsolationKeys...), func() {
 		watch, halted := b.Bystander(), b.Connect("halted")
 		half := wire.Bytes(b.Version, wire.Publish{Topic: b.Topic(), Payload: "never completed"})
 		halted.SendBytes(half[:len(half)/2])

@@ -54,7 +54,9 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 		c.checks[ch.Name] = ch
 	}
 	c.scheduler = newScheduler(checks, c.room(), c.Shuffle, c.Seed)
-	c.scheduler.far = c.Idle >= farAway
+	if c.Idle >= farAway {
+		c.scheduler.overLongLink(c.Shuffle)
+	}
 	c.seenTypes = newSeenTypes()
 	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
 	c.watch.results = make(chan look, 1)

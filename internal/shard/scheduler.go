@@ -87,6 +87,15 @@ func newScheduler(checks []Check, room int, shuffle bool, seed int64) *scheduler
 	return d
 }
 
+// overLongLink prepares for a broker that is far away. A check then takes as long as its round
+// trips, of which the later sections have more, and begun last they would be a tail.
+func (d *scheduler) overLongLink(shuffled bool) {
+	d.far = true
+	if !shuffled {
+		slices.SortStableFunc(d.queues[plain], func(a, b Check) int { return cmp.Compare(b.section, a.section) })
+	}
+}
+
 // danger orders the last checks, so that a broker which does not survive one has been
 // judged by as many others as possible.
 func (c Check) danger() int {
@@ -165,10 +174,10 @@ func (d *scheduler) next() (k kind, batch []Check, ok bool) {
 		// One at a time: beside seconds of waiting the cost of a batch is nothing,
 		// and all children are done with them at about the same time.
 		return timing, d.take(timing, 1), true
+	case len(d.queues[family]) > 0 && (d.onlyWaits() || d.lastRound()) && d.running[family] < d.familySlots():
+		return family, d.take(family, 1), true
 	case len(d.queues[plain]) > 0 && d.running[plain]-d.silent < d.plainSlots():
 		return plain, d.take(plain, d.size()), true
-	case len(d.queues[family]) > 0 && d.onlyWaits() && d.running[family] < d.familySlots():
-		return family, d.take(family, 1), true
 	case len(d.queues[plain]) == 0 && len(d.queues[lone]) > 0 && d.running[lone] < d.plainSlots():
 		return lone, d.take(lone, 1), true
 	}
@@ -184,13 +193,17 @@ func (d *scheduler) onlyWaits() bool {
 	return d.left(plain, timing) == 0 && d.running[plain] <= d.silent
 }
 
+// lastRound tells whether the ordinary checks that are left can all begin at once over a long
+// link. The families take longer than they do.
+func (d *scheduler) lastRound() bool { return d.far && d.left(plain, timing) < d.slots() }
+
 // size is the number of ordinary checks in the next batch: what takes about
 // batchAim by the mean so far, and near the end less, so that all children end
 // at about the same time.
 func (d *scheduler) size() int {
 	left := len(d.queues[plain])
 	if d.far {
-		return max(1, min(farBatch, left/(2*d.slots())))
+		return max(1, min(farBatch, left/d.slots()))
 	}
 	n := int(batchAim / max(d.mean, time.Millisecond))
 	fair := left / (2 * d.plainSlots())
