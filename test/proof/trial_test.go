@@ -52,6 +52,8 @@ var alsoViolated = map[string][]string{
 	"queued-has-dup":                     {"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-2"},
 	"in-flight-survives-session":         {"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"},
 	"publish-retransmitted-after-pubrel": {"v5/MQTT-3.3.4-9"},
+	"retain-qos0-ignored":                {"v5/MQTT-3.3.1-5"},
+	"identifier-kept-by-subscribe":       {"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"}, // nor is the message acknowledged
 	"alias-forwarded":                    {"v5/MQTT-3.1.2-26"},
 	"qos2-properties-lost":               {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
 }
