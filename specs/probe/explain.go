@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 	"unsafe"
 
 	"github.com/onsi/gomega/matchers"
@@ -70,6 +71,8 @@ func (c claim) contrast(v any, observed string) string {
 		subject = "the values are "
 	} else if _, count := v.(int); count {
 		subject = "the number is "
+	} else if _, delay := v.(time.Duration); delay {
+		subject = "the delay is "
 	}
 	if code := strings.Trim(show(v), `"`); strings.HasPrefix(code, "0x") && strings.Contains(observed, code) {
 		return observed

@@ -169,10 +169,12 @@ func ExpectBusySessionsExpire(b *probe.Broker, key string, sessions [3]ShortSess
 }
 
 func expectExpiry(b *probe.Broker, key string, sessions [3]ShortSession, wait func(seconds float64)) {
+	var late float64
 	for i, more := range []float64{lateSeconds, veryLateSeconds - lateSeconds, 0} {
 		again, ack := ConnectWithConnack(b, "again", probe.ID(sessions[i].ID), ResumeOption)
 		if ack.SessionPresent() && more > 0 {
 			wait(more)
+			late += more
 			continue
 		}
 		judge := probe.For(key)
@@ -183,7 +185,7 @@ func expectExpiry(b *probe.Broker, key string, sessions [3]ShortSession, wait fu
 		if ack.SessionPresent() {
 			probe.Blocked("v5/MQTT-3.2.2-3", "Session Present is 1 for a Session of which nothing is left, so it does not show when the Session ended")
 		}
-		probe.Warns(key).Expect(i).To(BeZero(), "the server discards the Session soon after it expires")
+		probe.Warns(key).Expect(b.Seconds(late)).To(BeZero(), "the server discards the Session soon after it expires")
 		return
 	}
 }
