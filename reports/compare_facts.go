@@ -27,7 +27,8 @@ var featureNames = map[string]string{
 	"subscription-ids": "Subscription Identifiers", "no-local": "No Local", "retain-as-published": "Retain As Published",
 	"retain-handling-1": "Retain Handling 1", "retain-handling-2": "Retain Handling 2", "topic-aliases": "Topic Aliases",
 	"own-messages": "Delivery to the publisher", "one-copy": "One copy of a message", "several-subscriptions": "Several subscriptions",
-	"joined-packets": "Packets in one write",
+	"joined-packets": "Packets in one write", "plus-wildcard": "The wildcard +", "hash-wildcard": "The wildcard #",
+	"retain-forwarded": "Forwarding with RETAIN 1", "selective-unsubscribe": "Selective UNSUBSCRIBE",
 }
 
 func (f Feature) title() string {

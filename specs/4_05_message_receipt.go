@@ -146,6 +146,17 @@ func everyClient(b *probe.Broker, v version) {
 		got := scenario.Collect(sub, scenario.Distinct(2))
 		Expect(scenario.DistinctPayloads(got)).To(ConsistOf("first", "second"), "the client gets the messages of both subscriptions")
 	})
+
+	It("a message with RETAIN 1 is forwarded to an existing subscription", v.ID("4.5", "retain-forwarded"), Needs(probe.QoS1, probe.Retain), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		topic := b.Topic()
+		sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "plain"})
+		scenario.AwaitNext(sub, "plain")
+
+		pub.Publish(scenario.Retained(topic, 1, "retained"))
+
+		Expect(sub.AnswerWhere(scenario.HasPayload("retained"), wire.PUBLISH)).To(probe.BeA(wire.PUBLISH), "the subscription gets the message")
+	})
 }
 
 // wildcardReceived judges what waits because of a wildcard.

@@ -37,14 +37,17 @@ func (t *trial) oneCopy() probe.Support {
 		return notDelivered
 	}
 	notCounted := func(r wire.Received) bool { return !carrying("counted")(r) || r.Flags&dup != 0 }
-	if copies := len(slices.DeleteFunc(slices.Clone(sub.conn.All()), notCounted)); copies > 1 {
+	if copies := len(slices.DeleteFunc(sub.conn.All(), notCounted)); copies > 1 {
 		return absent("a message at QoS %d arrives %d times", qos, copies)
 	}
 	return works()
 }
 
-// dup is the DUP flag in the fixed header of PUBLISH.
-const dup = 0b1000
+// Flags in the fixed header of PUBLISH.
+const (
+	retain = 0b0001
+	dup    = 0b1000
+)
 
 // severalSubscriptions has a client subscribe to two topics, in a SUBSCRIBE each.
 func (t *trial) severalSubscriptions() probe.Support {
@@ -72,6 +75,31 @@ func (t *trial) severalSubscriptions() probe.Support {
 		return works()
 	}
 	return broken(t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), "of two subscriptions of a client, only one gets messages")
+}
+
+// selectiveUnsubscribe has a client end one of two subscriptions.
+func (t *trial) selectiveUnsubscribe() probe.Support {
+	sub, pub, ok := t.pair()
+	if !ok {
+		return notAccepted
+	}
+	ended, kept, payload := t.topic(), t.topic(), t.topic()
+	t.subscribe(sub, wire.Subscription{Filter: ended, QoS: t.qos()})
+	t.subscribe(sub, wire.Subscription{Filter: kept, QoS: t.qos()})
+	if _, came := t.deliver(pub, sub, wire.Publish{Topic: kept, QoS: t.qos()}); !came {
+		return notDelivered
+	}
+	sub.send(wire.Unsubscribe{ID: sub.nextID(), Filters: []string{ended}})
+	if _, answered := sub.await(t.target.Timeout, ofType(wire.UNSUBACK)); !answered {
+		return unknown("an UNSUBSCRIBE is not answered")
+	}
+	if _, came := t.deliver(pub, sub, wire.Publish{Topic: kept, QoS: t.qos(), Payload: payload}); came {
+		return works()
+	}
+	if !t.lacks(pub, sub, payload) {
+		return notDelivered
+	}
+	return broken(t.key("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1"), "an UNSUBSCRIBE also ends the client's subscription to another topic")
 }
 
 // joinedPackets sends two requests in one write, and in a second trial in the other order.

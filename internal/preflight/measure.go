@@ -39,11 +39,15 @@ var experiments = []experiment{
 	{probe.OwnMessages, false, (*trial).ownMessages},
 	{probe.OneCopy, false, (*trial).oneCopy},
 	{probe.SeveralSubscriptions, false, (*trial).severalSubscriptions},
+	{probe.SelectiveUnsubscribe, false, (*trial).selectiveUnsubscribe},
 	{probe.JoinedPackets, false, (*trial).joinedPackets},
 	{probe.Sessions, false, (*trial).sessions},
 	{probe.Retain, false, (*trial).retain},
+	{probe.RetainForwarded, false, (*trial).retainForwarded},
 	{probe.Wills, false, (*trial).wills},
 	{probe.Wildcards, false, (*trial).wildcards},
+	{probe.PlusWildcard, false, func(t *trial) probe.Support { return t.wildcard("+", "#", "4.7.1.3-plus-one-level") }},
+	{probe.HashWildcard, false, func(t *trial) probe.Support { return t.wildcard("#", "+", "4.7.1.2-hash-includes-parent") }},
 	{probe.Shared, true, (*trial).shared},
 	{probe.SubscriptionIDs, true, (*trial).subscriptionIDs},
 	{probe.NoLocal, true, (*trial).noLocal},
@@ -160,8 +164,11 @@ func (s *survey) announcedAbsent(f probe.Feature, v wire.Version) (why string, a
 	if v != wire.V5 {
 		return "", false
 	}
-	if f == probe.RetainAsPublished || f == probe.RetainHandling1 || f == probe.RetainHandling2 {
+	switch f {
+	case probe.RetainForwarded, probe.RetainAsPublished, probe.RetainHandling1, probe.RetainHandling2:
 		f = probe.Retain
+	case probe.PlusWildcard, probe.HashWildcard:
+		f = probe.Wildcards
 	}
 	s.note(func() { why, announced = s.profile.Lacks[f.Key(v)] })
 	return why, announced

@@ -73,7 +73,7 @@ func TestAHealthyBrokerHasEveryFeature(t *testing.T) {
 			t.Errorf("%s %s is %s: %s", m.Version, m.Name, m.State, m.Detail)
 		}
 	}
-	if len(list) != 29 || p.RoundTrip <= 0 || p.ReconnectPause != 0 || len(p.Lacks) > 0 {
+	if len(list) != 37 || p.RoundTrip <= 0 || p.ReconnectPause != 0 || len(p.Lacks) > 0 {
 		t.Errorf("%d features in %+v", len(list), p)
 	}
 	brokertest.HoldsNothing(t, broker)
@@ -86,8 +86,8 @@ func TestPermittedChoicesAreMeasured(t *testing.T) {
 		{"granted-qos-311=1", "", "v311:qos2"},
 		{"granted-qos-311=0", "", "v311:qos1 v311:qos2"},
 		{"maximum-qos=1", "v5:qos2", "v5:qos2"},
-		{"wildcards=no", "v311:wildcard v5:wildcard", "v311:wildcard v5:wildcard"},
-		{"retain=no", "v5:retain v5:retain-as-published v5:retain-handling-1 v5:retain-handling-2", "v5:retain"},
+		{"wildcards=no", "v311:hash-wildcard v311:plus-wildcard v311:wildcard v5:hash-wildcard v5:plus-wildcard v5:wildcard", "v311:wildcard v5:wildcard"},
+		{"retain=no", "v5:retain v5:retain-as-published v5:retain-forwarded v5:retain-handling-1 v5:retain-handling-2", "v5:retain"},
 		{"shared=no", "v5:shared", "v5:shared"},
 		{"topic-alias-maximum=0", "v5:topic-aliases", ""},
 		{"maximum-session-expiry=1", "v5:sessions", ""},
@@ -132,6 +132,11 @@ func TestMissingFeaturesAreMeasured(t *testing.T) {
 		{"one-subscription-per-client", "v311:several-subscriptions=v311/MQTT-4.5.0-1 v5:several-subscriptions=v5/MQTT-4.5.0-1"},
 		{"one-packet-per-read", "v311:joined-packets=v311/MQTT-7.1.1-1 v5:joined-packets=v5/2.1.4-split-and-joined-packets"},
 		{"wildcards-match-nothing", "v311:wildcard=v311/MQTT-3.8.3-2 v5:wildcard=v5/3.2.2.3.11-wildcard-available-value"},
+		{"plus-matches-nothing", "v311:plus-wildcard=v311/4.7.1.3-plus-one-level v5:plus-wildcard=v5/4.7.1.3-plus-one-level"},
+		{"hash-matches-nothing", "v311:hash-wildcard=v311/4.7.1.2-hash-includes-parent v5:hash-wildcard=v5/4.7.1.2-hash-includes-parent"},
+		{"pubrel-never-sent", "v311:qos2=v311/MQTT-4.3.3-1 v5:qos2=v5/MQTT-4.3.3-4"},
+		{"retain-not-forwarded", "v311:retain-forwarded=v311/MQTT-4.5.0-1 v5:retain-forwarded=v5/MQTT-4.5.0-1"},
+		{"unsubscribe-removes-all", "v311:selective-unsubscribe=v311/MQTT-3.10.4-1 v5:selective-unsubscribe=v5/MQTT-3.10.4-1"},
 		{"session-not-stored", "v311:sessions=v311/MQTT-3.1.2-4 v5:sessions=v5/MQTT-3.1.2-5"},
 		{"clean-session-takes-retained", ""},
 		{"retained-at-qos-1-not-sent", ""},

@@ -55,8 +55,10 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.2.2-9"), "the broker closes the connection of a client that publishes at QoS %d", qos)
 	case qos == 2 && ack.Type == wire.PUBACK:
 		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS 2 is answered with PUBACK")
-	case qos == 2 && !acknowledged && t.neverAcknowledges(pub): // at QoS 1 the checks still see what is delivered
+	case qos == 2 && !acknowledged && t.neverSends(pub, acknowledges): // at QoS 1 the checks still see what is delivered
 		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS 2 is not acknowledged")
+	case qos == 2 && t.neverReleases(sub):
+		return broken(t.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), "PUBREC is not answered with PUBREL")
 	case !came && granted >= 0x80:
 		return unknown("SUBACK refuses the filter with 0x%02x", granted)
 	case !came && refuses(ack):
@@ -73,17 +75,30 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 	return works()
 }
 
-// neverAcknowledges tells whether the broker answers a PINGREQ of a publisher, and still none of
-// its messages. A second trial waits as long as a check does in its second run.
-func (t *trial) neverAcknowledges(pub *client) bool {
-	if !pub.ping(t.target.Timeout) {
+// neverSends tells whether the broker answers a PINGREQ of a client, and still does not send an
+// answer that it owes. A second trial waits as long as a check does in its second run.
+func (t *trial) neverSends(c *client, answer func(wire.Received) bool) bool {
+	if !c.ping(t.target.Timeout) {
 		return false
 	}
 	if t.second {
-		pub.await(2*t.target.Timeout, acknowledges)
+		c.await(2*t.target.Timeout, answer)
 	}
-	_, answered := pub.conn.Find(acknowledges)
-	return !answered && !pub.closed()
+	_, answered := c.conn.Find(answer)
+	return !answered && !c.closed()
+}
+
+// neverReleases tells whether a subscriber has got a message at QoS 2, and no PUBREL for it.
+func (t *trial) neverReleases(sub *client) bool {
+	_, owed := sub.conn.Find(func(r wire.Received) bool {
+		p, _ := r.Packet.(wire.Publish)
+		return p.QoS == 2 && p.ID != 0
+	})
+	if !owed {
+		return false
+	}
+	_, released := sub.await(t.glance(), ofType(wire.PUBREL))
+	return !released && t.neverSends(sub, ofType(wire.PUBREL))
 }
 
 // noteSuback takes in how a SUBSCRIBE was answered, and how soon.
@@ -176,6 +191,30 @@ func (t *trial) retain() probe.Support {
 		return broken(t.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), "only some new connections get a retained message")
 	}
 	return broken(t.key("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), "a new subscription does not get a retained message")
+}
+
+// retainForwarded publishes with RETAIN 1 to a subscription that exists. It is broken only if the
+// broker has stored the message, and so has accepted it.
+func (t *trial) retainForwarded() probe.Support {
+	sub, pub, ok := t.pair()
+	if !ok {
+		return notAccepted
+	}
+	topic, qos := t.retainedTopic(), t.reliableQoS()
+	if code, answered := t.subscribe(sub, wire.Subscription{Filter: topic, QoS: qos}); !answered || code >= 0x80 {
+		return unknown("a subscription is not granted")
+	}
+	if _, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: qos, Retain: true}); came {
+		return works()
+	}
+	t.subscribe(pub, wire.Subscription{Filter: topic, QoS: qos})
+	if _, stored := pub.await(t.glance(), carrying(topic)); !stored {
+		return unknown("a message with RETAIN 1 is neither forwarded nor stored")
+	}
+	if !t.lacks(pub, sub, topic) {
+		return notDelivered
+	}
+	return broken(t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), "a message with RETAIN 1 is stored, and not forwarded to an existing subscription")
 }
 
 // refusedRetain tells whether the broker has turned a retained message down, and what

@@ -10,19 +10,33 @@ import (
 // wildcards subscribes with each of the two. One that works is enough.
 func (t *trial) wildcards() probe.Support {
 	statement := t.key("v311/MQTT-3.8.3-2", "v5/3.2.2.3.11-wildcard-available-value")
-	plus := t.filter("wildcard", statement, func(topic string) string { return topic + "/+" })
+	plus := t.filter("wildcard", statement, endingIn("+"))
 	if plus.State == probe.Works {
 		return plus
 	}
 	t.end()
-	hash := t.filter("wildcard", statement, func(topic string) string { return topic + "/#" })
-	switch {
-	case hash.State == probe.Works:
-		return worksBut("with # but not with +")
-	case hash.State != plus.State:
+	hash := t.filter("wildcard", statement, endingIn("#"))
+	if hash.State != probe.Works && hash.State != plus.State {
 		return unknown("with + %s; with # %s", plus.Seen, hash.Seen)
 	}
 	return hash
+}
+
+// wildcard subscribes with one of the two. It is broken only if it is granted, and the other one works.
+func (t *trial) wildcard(own, other, statement string) probe.Support {
+	support := t.filter(own, probe.Prefix(t.version)+"/"+statement, endingIn(own))
+	if support.State != probe.Broken {
+		return support
+	}
+	granted := !t.clients[0].closed()
+	if t.end(); !granted || t.filter(other, "", endingIn(other)).State != probe.Works {
+		return unknown("%s", support.Seen)
+	}
+	return support
+}
+
+func endingIn(level string) func(topic string) string {
+	return func(topic string) string { return topic + "/" + level }
 }
 
 func (t *trial) shared() probe.Support {
@@ -127,7 +141,7 @@ func (t *trial) retainAsPublished() probe.Support {
 	switch {
 	case !came:
 		return unknown("a message with RETAIN 1 is not forwarded")
-	case r.Flags&1 == 0:
+	case r.Flags&retain == 0:
 		return broken("v5/MQTT-3.3.1-13", "a subscription with Retain As Published gets RETAIN 0 where 1 was published")
 	}
 	return works()
@@ -141,7 +155,7 @@ func (t *trial) retainHandling(option byte, statement string) probe.Support {
 		return notAccepted
 	}
 	topic := t.retainedTopic()
-	stored := func(r wire.Received) bool { return carrying(topic)(r) && r.Flags&0b1001 == 1 } // RETAIN 1, DUP 0
+	stored := func(r wire.Received) bool { return carrying(topic)(r) && r.Flags&(retain|dup) == retain }
 	c.publish(wire.Publish{Topic: topic, QoS: t.reliableQoS(), Retain: true, Payload: topic}, t.glance())
 	c.ping(t.glance())
 	// One SUBSCRIBE only: with a second one its answer could not be told from that of the option.

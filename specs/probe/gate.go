@@ -19,6 +19,7 @@ func (c *Client) gate(p wire.Packet) {
 		return
 	}
 	c.gateNode(p)
+	c.b.requireUnbroken(c.situationalFeatures(p)...)
 	switch p := p.(type) {
 	case wire.Connect:
 		if !p.CleanStart && c.b.missing(Sessions) && c.b.spec.connectedAs(p.ClientID) {
@@ -31,15 +32,40 @@ func (c *Client) gate(p wire.Packet) {
 		c.pace(p.ClientID)
 	case wire.Publish:
 		c.b.requireUnbroken(publishFeatures(p)...)
-		if c.b.missing(OwnMessages) && c.subscribedTo(p.Topic) {
-			c.b.requireUnbroken(OwnMessages)
-		}
 	case wire.Subscribe:
 		c.b.requireUnbroken(subscribeFeatures(p)...)
 		for _, s := range p.Subscriptions {
 			c.gateWill(nil, []string{s.Filter})
 		}
 	}
+}
+
+// situationalFeatures returns those that a packet uses because of what the clients have sent before.
+func (c *Client) situationalFeatures(p wire.Packet) (used []Feature) {
+	switch p := p.(type) {
+	case wire.Connect:
+		if p.Will != nil && p.Will.Retain { // a subscription may still follow
+			used = append(used, RetainForwarded)
+		}
+	case wire.Publish:
+		if c.subscribedTo(p.Topic) {
+			used = append(used, OwnMessages)
+		}
+		if p.Retain && slices.ContainsFunc(c.b.spec.enlisted(), func(other *Client) bool { return other.subscribedTo(p.Topic) }) {
+			used = append(used, RetainForwarded)
+		}
+	case wire.Unsubscribe:
+		filters := slices.Clone(p.Filters)
+		for _, other := range c.b.spec.enlisted() {
+			if other.ID() == c.ID() {
+				filters = append(filters, other.filters...)
+			}
+		}
+		if len(slices.Compact(filters)) > 1 {
+			used = append(used, SelectiveUnsubscribe)
+		}
+	}
+	return used
 }
 
 // subscribedTo tells whether a subscription of the client may match a topic.
@@ -88,6 +114,8 @@ func subscribeFeatures(p wire.Subscribe) (used []Feature) {
 	for _, s := range p.Subscriptions {
 		use(Shared, strings.HasPrefix(s.Filter, "$share/"))
 		use(Wildcards, hasWildcard(s.Filter))
+		use(PlusWildcard, strings.Contains(s.Filter, "+"))
+		use(HashWildcard, strings.Contains(s.Filter, "#"))
 		use(NoLocal, s.NoLocal)
 		use(RetainAsPublished, s.RetainAsPublished)
 		use(RetainHandling1, s.RetainHandling == 1)

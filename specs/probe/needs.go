@@ -32,6 +32,11 @@ const (
 	OneCopy              Feature = "one-copy"              // of a message for one subscription
 	SeveralSubscriptions Feature = "several-subscriptions" // of one client
 	JoinedPackets        Feature = "joined-packets"        // several in one write
+
+	PlusWildcard         Feature = "plus-wildcard"
+	HashWildcard         Feature = "hash-wildcard"
+	RetainForwarded      Feature = "retain-forwarded"      // to the subscriptions that exist
+	SelectiveUnsubscribe Feature = "selective-unsubscribe" // it leaves the other subscriptions
 )
 
 var featureTitles = map[Feature]string{
@@ -53,6 +58,11 @@ var featureTitles = map[Feature]string{
 	OneCopy:              "one copy of a message",
 	SeveralSubscriptions: "several subscriptions",
 	JoinedPackets:        "packets in one write",
+
+	PlusWildcard:         "the wildcard +",
+	HashWildcard:         "the wildcard #",
+	RetainForwarded:      "forwarding with RETAIN 1",
+	SelectiveUnsubscribe: "selective UNSUBSCRIBE",
 }
 
 // Title returns the name of the feature in a sentence.

@@ -98,6 +98,14 @@ var retainDefects = []Defect{
 		apply:  func(f *faults) { f.seesEmpty = func(s *server.Server, m *server.Message) { s.Retained.Set(m) } },
 	},
 	{
+		Name: "retain-not-forwarded", Shows: Run,
+		About:  "A message with RETAIN 1 is stored and not forwarded.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			f.withholds = func(_ *server.Server, m *server.Message) bool { return m.Retain }
+		},
+	},
+	{
 		Name: "retain-empty-not-forwarded", Shows: Run,
 		About:  "An empty retained message is not forwarded.",
 		Breaks: []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"},

@@ -1,6 +1,7 @@
 package defects
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -87,6 +88,16 @@ var unsubscribeDefects = []Defect{
 		},
 		apply: func(f *faults) {
 			f.UnsubscribeFinds = func(*server.Session, string, []*server.Subscription) []*server.Subscription { return nil }
+		},
+	},
+	{
+		Name: "unsubscribe-removes-all", Shows: Run,
+		About:  "UNSUBSCRIBE removes every subscription of the client.",
+		Breaks: []string{"v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1"},
+		apply: func(f *faults) {
+			f.UnsubscribeFinds = func(se *server.Session, _ string, _ []*server.Subscription) []*server.Subscription {
+				return slices.Collect(maps.Values(se.Subs))
+			}
 		},
 	},
 	{

@@ -60,6 +60,12 @@ var qosDefects = []Defect{
 		apply:  func(f *faults) { f.ForgetsPubrec = true },
 	},
 	{
+		Name: "pubrel-never-sent", Shows: Run,
+		About:  "PUBREC gets no PUBREL.",
+		Breaks: []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"},
+		apply:  func(f *faults) { f.OmitsPubrel = func(*server.Conn) bool { return true } },
+	},
+	{
 		Name: "pubrel-not-sent", Shows: Run,
 		About:  "PUBREC gets no PUBREL if the Session is persistent.",
 		Breaks: []string{"v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4", "v5/MQTT-4.8.2-4"},

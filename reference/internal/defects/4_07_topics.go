@@ -114,6 +114,18 @@ var topicDefects = []Defect{
 		apply:  neverMatch(func(filter, name string) bool { return filter == name+"/#" }),
 	},
 	{
+		Name: "plus-matches-nothing", Shows: Run,
+		About:  "A filter with + is granted and receives only retained messages.",
+		Breaks: []string{"v311/4.7.1.3-plus-one-level", "v5/4.7.1.3-plus-one-level"},
+		apply:  neverMatch(func(filter, _ string) bool { return strings.Contains(filter, "+") }),
+	},
+	{
+		Name: "hash-matches-nothing", Shows: Run,
+		About:  "A filter with # is granted and receives only retained messages.",
+		Breaks: []string{"v311/4.7.1.2-hash-includes-parent", "v5/4.7.1.2-hash-includes-parent"},
+		apply:  neverMatch(func(filter, _ string) bool { return strings.Contains(filter, "#") }),
+	},
+	{
 		Name: "plus-not-empty", Shows: Run,
 		About: "The wildcard + does not match an empty level.",
 		Breaks: []string{

@@ -31,9 +31,12 @@ var conformanceDefects = []Defect{
 		apply: func(f *faults) {
 			handling := false
 			f.Bytes = func(s *server.Server, c *server.Conn, b []byte) bool {
+				if handling {
+					return false
+				}
 				read := slices.Concat(c.Buf, b)
 				_, _, size, err := packet.SplitFrame(read, c.WireVersion(), s.Tolerate)
-				if handling || err != nil || size == 0 || size == len(read) {
+				if err != nil || size == 0 || size == len(read) {
 					return false
 				}
 				handling, c.Buf = true, nil
