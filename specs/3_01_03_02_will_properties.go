@@ -69,10 +69,18 @@ func willCancelled(b *probe.Broker, v version) {
 
 	taken := "v5/3.1.3.2.2-no-will-on-takeover-with-delay"
 	It("the will is cancelled if the client takes over its own connection", v.ID("3.1.3", "delayed-will-cancelled-by-takeover"), Needs(probe.Sessions), Timing, v.Statement(taken, returned), func() {
-		id := b.ClientID()
-		_, sub, topic := scenario.DelayedWillClient(b, id, 2)
+		const clients = 6 // the end of the old connection may race with the new one
+		ids := []string{b.ClientID()}
+		_, sub, topic := scenario.DelayedWillClient(b, ids[0], 2)
+		for len(ids) < clients {
+			id := b.ClientID()
+			scenario.LongSession(b, id, topic+"/none", scenario.ResumeOption, scenario.WithWill(topic, scenario.WillDelay(2)))
+			ids = append(ids, id)
+		}
 
-		scenario.ResumeBeforeWill(b, id, time.Now())
+		for _, id := range ids {
+			scenario.ResumeBeforeWill(b, id, time.Now())
+		}
 
 		scenario.Sleep(b, 2.7)
 		got := scenario.Collect(sub, scenario.After(b.Connect("pub"), topic, 1))
