@@ -293,6 +293,22 @@ arguments:
       connection (3.3.2.3.4); the client cannot know the topic. An alias also counts as set by a
       message that was too large to be sent.
 
+  - title: A retransmission keeps its Topic Alias for a client that allows none
+    fail: [v5/MQTT-3.1.2-27]
+    occurs: scenario
+    text: |
+      A message with Topic Alias 1 is in flight, and the client resumes its Session with a CONNECT that
+      has no Topic Alias Maximum. The message is retransmitted as it was first sent, with the alias.
+      Without that property the server must not send any.
+
+  - title: A PUBACK stays in the buffer behind a message that is too large
+    fail: [v5/MQTT-3.3.4-1]
+    occurs: race
+    text: |
+      A client with a Maximum Packet Size publishes at QoS 1 to its own subscription, and the messages
+      are too large for it. A PUBACK does not arrive. While a delivery is queued, `WritePacket` leaves
+      the answer in the buffer for that delivery to flush, and one that is too large returns before it does.
+
   - title: Reserved bits of the Subscription Options are ignored
     fail: [v5/MQTT-3.8.3-5]
     text: |

@@ -90,13 +90,18 @@ arguments:
       MQTT 5.0 the server has to validate CONNECT (MQTT-3.1.4-1), and must not send such a string itself.
 
   - title: In-flight messages are not retransmitted with their Packet Identifiers
-    fail: [v311/MQTT-4.4.0-1, v311/MQTT-2.3.1-4, v311/MQTT-4.3.2-1, v5/MQTT-4.3.2-1,
-      v5/MQTT-4.4.0-1, v5/MQTT-2.2.1-4]
+    fail: [v311/MQTT-4.4.0-1, v5/MQTT-4.4.0-1, v5/MQTT-2.2.1-4]
     text: |
       On a resumed Session the identifiers start at 1 again: a message that was in flight with identifier
-      2 is retransmitted with 1, and a new message can get the identifier of one that is still
-      unacknowledged. A retained message that was in flight is not retransmitted at all. Section 4.4
+      2 is retransmitted with 1. A retained message that was in flight is not retransmitted at all. Section 4.4
       requires every unacknowledged PUBLISH to be retransmitted with its original identifier.
+
+  - title: A new message gets the Packet Identifier of one in flight
+    fail: [v311/MQTT-2.3.1-4, v311/MQTT-4.3.2-1, v5/MQTT-4.3.2-1]
+    occurs: race
+    text: |
+      Since the identifiers of a resumed Session start at 1 again, a message can get the identifier of
+      another one that is still unacknowledged. The statements require an identifier that is not in use.
 
   - title: A delayed will is not retained
     fail: [v5/MQTT-3.1.2-15]
@@ -110,8 +115,8 @@ arguments:
     occurs: race
     text: |
       A client with a Will Delay Interval loses its connection, and has the CONNACK of its resumed Session
-      before the delay is over. On a busy machine the will is published all the same. The statement
-      forbids that once a new connection to the Session is made.
+      before the delay is over. The will is published all the same, after about three of four take-overs
+      on an idle broker. The statement forbids that once a new connection to the Session is made.
 
   - title: Retain Handling 1 sends retained messages to an existing subscription
     fail: [v5/MQTT-3.3.1-10]
