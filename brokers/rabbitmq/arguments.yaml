@@ -118,6 +118,14 @@ arguments:
       before the delay is over. The will is published all the same, after about three of four take-overs
       on an idle broker. The statement forbids that once a new connection to the Session is made.
 
+  - title: The Will Delay Interval is added to the will's Message Expiry Interval
+    fail: [v5/3.1.3.2.4-will-expiry-sent]
+    occurs: scenario
+    text: |
+      A will has a Message Expiry Interval of 600 and a long Will Delay Interval. Its Session ends with the
+      connection, so it is published at once, and arrives with a Message Expiry Interval of 1199.
+      Section 3.1.3.2.4 has the server send the interval that the client gave.
+
   - title: Retain Handling 1 sends retained messages to an existing subscription
     fail: [v5/MQTT-3.3.1-10]
     text: |
