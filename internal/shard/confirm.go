@@ -63,10 +63,11 @@ func claimsOf(a attempt) []claim {
 	return claims
 }
 
-// unfair tells whether a check may have been inconclusive because of the other checks.
+// unfair tells whether a check may have been inconclusive because of the other checks: they
+// load the broker, and may fill a small store of retained messages.
 func (c *coordinator) unfair(r *result) bool {
 	blocked := slices.ContainsFunc(r.outcomes, func(o probe.Outcome) bool { return o.BlockedBy != "" })
-	disturbed := r.shared && (r.strained || r.kind == last && len(r.claims) == 0 && len(r.judged) == 0 && len(r.unseen) == 0)
+	disturbed := r.shared && (r.strained || r.waits.Retained || r.kind == last && len(r.claims) == 0 && len(r.judged) == 0 && len(r.unseen) == 0)
 	return !r.repeated && r.verdict == reports.Inconclusive && (r.shortened || disturbed && !blocked)
 }
 

@@ -101,6 +101,7 @@ func TestAnInconclusiveCheckRunsAgainOnlyAfterLoad(t *testing.T) {
 		"alone on a slow one":     {attempt{strained: true}, false},
 		"beside others":           {attempt{shared: true, strained: true}, true},
 		"for a broken premise":    {attempt{shared: true, strained: true, outcomes: []probe.Outcome{{BlockedBy: "v5/MQTT-3.3.1-5"}}}, false},
+		"with a retained message": {attempt{shared: true, waits: probe.Waits{Retained: true}}, true},
 		"beside a disruptive one": {attempt{shared: true, kind: last}, true},
 	} {
 		tc.attempt.verdict = reports.Inconclusive

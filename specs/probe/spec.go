@@ -117,6 +117,8 @@ type Waits struct {
 	NoRoom     bool            `json:"noRoom,omitempty"`     // a client was refused, maybe for that
 	TurnedAway bool            `json:"turnedAway,omitempty"` // and one surely
 	SentAway   bool            `json:"sentAway,omitempty"`   // one that was accepted, for no fault of its own
+	// Retained tells that the check has sent a message to be retained.
+	Retained bool `json:"retained,omitempty"`
 	// ShortOfPermits tells that the check might come out differently with more connections.
 	ShortOfPermits bool `json:"shortOfPermits,omitempty"`
 	// Aftermath is for how long the broker may yet die of what it has accepted.
@@ -173,7 +175,7 @@ func (b *Broker) End() {
 	defer s.ended.Store(true)
 	s.mu.Lock()
 	s.over = true
-	clients, outcomes := slices.Clone(s.clients), slices.Clone(s.outcomes)
+	clients, outcomes, retained := slices.Clone(s.clients), slices.Clone(s.outcomes), len(s.retained) > 0
 	s.mu.Unlock()
 	if b.Record {
 		if sofar, err := s.trace.MarshalJSON(); err == nil { // an entry is encoded only when the spec is over
@@ -204,7 +206,7 @@ func (b *Broker) End() {
 		attach("verdict", o)
 	}
 	attach("standing", standing)
-	waits.Aftermath = b.aftermath(clients)
+	waits.Retained, waits.Aftermath = retained, b.aftermath(clients)
 	waits.ShortOfPermits = s.wantsPermits(slices.Concat(outcomes, standing.Judged))
 	attach("waits", waits)
 	if len(left) > 0 {

@@ -115,7 +115,7 @@ var allowances = map[string]allowance{
 	"connections=100":             {},
 	"connections=100,full-code=5": {},
 	"reconnects=once-a-second":    {},
-	"retained-topics=16":          {blocked: 60}, // checks side by side fill the store
+	"retained-topics=16":          {},
 	"topic-access=bench":          {declined: "access"},
 	"topic-access=mqttcheck":      {blocked: 2}, // their topics begin with U+FEFF
 	"versions=3.1.1":              {},
