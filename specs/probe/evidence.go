@@ -24,6 +24,14 @@ func (s *spec) noteRead(r read) {
 	s.reads = append(s.reads, r)
 }
 
+// Recall reads again the first packet of a type that the client got. An assertion on a value
+// that the check has derived marks the packet that was read last.
+func (c *Client) Recall(t wire.Type) {
+	if r, found := c.conn.Find(func(r wire.Received) bool { return r.Type == t }); found {
+		c.b.spec.noteRead(read{client: c, packet: r})
+	}
+}
+
 // evidence is what a check has done and read up to a failed assertion. It finds the events
 // to mark.
 type evidence struct {

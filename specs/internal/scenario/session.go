@@ -169,21 +169,25 @@ func ExpectBusySessionsExpire(b *probe.Broker, key string, sessions [3]ShortSess
 }
 
 func expectExpiry(b *probe.Broker, key string, sessions [3]ShortSession, wait func(seconds float64)) {
+	var resumed *probe.Client // the last that found its Session after the interval
 	var late float64
-	for i, more := range []float64{lateSeconds, veryLateSeconds - lateSeconds, 0} {
-		again, ack := ConnectWithConnack(b, "again", probe.ID(sessions[i].ID), ResumeOption)
-		if ack.SessionPresent() && more > 0 {
-			wait(more)
-			late += more
+	for i, session := range sessions {
+		again, ack := ConnectWithConnack(b, "again", probe.ID(session.ID), ResumeOption)
+		if ack.SessionPresent() && i < len(sweepSeconds) {
+			wait(sweepSeconds[i])
+			resumed, late = again, late+sweepSeconds[i]
 			continue
 		}
 		judge := probe.For(key)
 		if !ack.SessionPresent() { // the interval was kept, whatever is left behind
 			judge = probe.For("v5/MQTT-4.1.0-2")
 		}
-		ExpectSessionEmpty(b, judge, again, sessions[i].Topic, "nothing is left of a Session that expired long ago")
+		ExpectSessionEmpty(b, judge, again, session.Topic, "nothing is left of a Session that expired long ago")
 		if ack.SessionPresent() {
 			probe.Blocked("v5/MQTT-3.2.2-3", "Session Present is 1 for a Session of which nothing is left, so it does not show when the Session ended")
+		}
+		if resumed != nil {
+			resumed.Recall(wire.CONNACK)
 		}
 		probe.Warns(key).Expect(b.Seconds(late)).To(BeZero(), "the server discards the Session soon after it expires")
 		return

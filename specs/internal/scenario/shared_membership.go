@@ -236,10 +236,13 @@ var SessionEnds = []SessionEnd{
 	}},
 	{"expiry", "when it expires", 1, true, false, func(b *probe.Broker, c *probe.Client) {
 		DropNoticed(b, c)
-		twin := ExpiringSession(b) // ends behind it
+		twins := []ShortSession{ExpiringSession(b), ExpiringSession(b)} // they end behind it
 		Sleep(b, 2.9)
-		if _, ack := ConnectWithConnack(b, "twin", probe.ID(twin.ID), ResumeOption); ack.SessionPresent() {
-			Sleep(b, lateSeconds) // a server may look only now and then for what has expired
+		for i, twin := range twins {
+			if _, ack := ConnectWithConnack(b, "twin", probe.ID(twin.ID), ResumeOption); !ack.SessionPresent() {
+				return
+			}
+			Sleep(b, sweepSeconds[i])
 		}
 	}},
 }

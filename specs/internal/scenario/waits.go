@@ -82,6 +82,10 @@ const (
 	veryLateSeconds = 20
 )
 
+// sweepSeconds are the further waits, one after the other, for a Session that is still there
+// when it has expired.
+var sweepSeconds = []float64{lateSeconds, veryLateSeconds - lateSeconds}
+
 // ExpiredSeconds is how long a check waits for an interval of one second to be over: a
 // server that counts whole seconds, and drops a message only when more than the
 // interval is over, needs two, and three if it looks for such messages once a second.
