@@ -24,7 +24,7 @@ func (a *Actor) SendFrames(frames ...wire.WSFrame) { a.c.SendFrames(frames...) }
 
 // Offered tells whether a packet keeps to the broker's profile and to the limits of its CONNACK.
 func (a *Actor) Offered(p wire.Packet) bool {
-	if !a.c.keepsLocal(p) || !a.c.b.Has(a.c.b.Version, a.c.situationalFeatures(p)...) {
+	if !a.c.keepsLocal(p) || len(a.c.lacksInContext(p)) > 0 {
 		return false
 	}
 	var used []Feature

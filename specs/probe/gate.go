@@ -19,75 +19,71 @@ func (c *Client) gate(p wire.Packet) {
 		return
 	}
 	c.gateNode(p)
-	c.b.requireUnbroken(c.situationalFeatures(p)...)
+	c.b.requireUnbroken(c.lacksInContext(p)...)
 	switch p := p.(type) {
 	case wire.Connect:
-		if !p.CleanStart && c.b.missing(Sessions) && c.b.spec.connectedAs(p.ClientID) {
-			c.b.requireUnbroken(Sessions)
-		}
 		if p.Will != nil {
 			c.b.requireUnbroken(publishFeatures(wire.Publish{Retain: p.Will.Retain})...)
 		}
-		c.gateWill(p.Will, nil)
 		c.pace(p.ClientID)
 	case wire.Publish:
 		c.b.requireUnbroken(publishFeatures(p)...)
 	case wire.Subscribe:
 		c.b.requireUnbroken(subscribeFeatures(p)...)
-		for _, s := range p.Subscriptions {
-			c.gateWill(nil, []string{s.Filter})
-		}
 	}
 }
 
-// situationalFeatures returns those that a packet uses because of what the clients have sent before.
-func (c *Client) situationalFeatures(p wire.Packet) (used []Feature) {
+// lacksInContext returns the missing features that a packet uses because of what the clients
+// have sent before.
+func (c *Client) lacksInContext(p wire.Packet) (lacks []Feature) {
+	need := func(f Feature, used func() bool) {
+		if !c.b.Has(c.b.Version, f) && used() {
+			lacks = append(lacks, f)
+		}
+	}
 	switch p := p.(type) {
 	case wire.Connect:
-		if p.Will != nil && p.Will.Retain { // a subscription may still follow
-			used = append(used, RetainForwarded)
-		}
+		need(RetainForwarded, func() bool { return p.Will != nil && p.Will.Retain }) // a subscription may still follow
+		need(Sessions, func() bool { return !p.CleanStart && c.b.spec.connectedAs(p.ClientID) })
+		need(Wills, func() bool { return c.showsWill(p.Will, nil) })
 	case wire.Publish:
-		if c.subscribedTo(p.Topic) {
-			used = append(used, OwnMessages)
-		}
-		if p.Retain && slices.ContainsFunc(c.b.spec.enlisted(), func(other *Client) bool { return other.subscribedTo(p.Topic) }) {
-			used = append(used, RetainForwarded)
-		}
+		subscribed := func(other *Client) bool { return mayMatch(other.filters, p.Topic) }
+		need(OwnMessages, func() bool { return subscribed(c) })
+		need(RetainForwarded, func() bool { return p.Retain && slices.ContainsFunc(c.b.spec.enlisted(), subscribed) })
+	case wire.Subscribe:
+		need(Wills, func() bool { return c.showsWill(nil, p.Subscriptions) })
 	case wire.Unsubscribe:
-		filters := slices.Clone(p.Filters)
-		for _, other := range c.b.spec.enlisted() {
-			if other.ID() == c.ID() {
-				filters = append(filters, other.filters...)
-			}
-		}
-		if len(slices.Compact(filters)) > 1 {
-			used = append(used, SelectiveUnsubscribe)
-		}
+		need(SelectiveUnsubscribe, func() bool { return c.hasSeveralFilters(p) })
 	}
-	return used
+	return lacks
 }
 
-// subscribedTo tells whether a subscription of the client may match a topic.
-func (c *Client) subscribedTo(topic string) bool {
-	return slices.ContainsFunc(c.filters, func(f string) bool { return hasWildcard(f) || strings.HasSuffix(f, topic) })
-}
-
-// gateWill is gate for a Will Message, which a check uses only once it also has a
-// subscription that could show it. The will or the filters are about to be sent.
-func (c *Client) gateWill(will *wire.Will, filters []string) {
-	if !c.b.missing(Wills) {
-		return
+// showsWill tells whether the check has a Will Message and a subscription that could show it,
+// with the will or the subscriptions that are about to be sent.
+func (c *Client) showsWill(will *wire.Will, subscriptions []wire.Subscription) bool {
+	wills, filters := []*wire.Will{will}, []string(nil)
+	for _, s := range subscriptions {
+		filters = append(filters, s.Filter)
 	}
-	wills := []*wire.Will{will}
 	for _, other := range c.b.spec.enlisted() {
 		wills, filters = append(wills, other.connect.Will), append(filters, other.filters...)
 	}
-	for _, w := range wills {
-		if w != nil && slices.ContainsFunc(filters, func(f string) bool { return hasWildcard(f) || strings.HasSuffix(f, w.Topic) }) {
-			c.b.requireUnbroken(Wills)
+	return slices.ContainsFunc(wills, func(w *wire.Will) bool { return w != nil && mayMatch(filters, w.Topic) })
+}
+
+// hasSeveralFilters tells whether an UNSUBSCRIBE and the Session of the client have more than one filter.
+func (c *Client) hasSeveralFilters(p wire.Unsubscribe) bool {
+	filters := slices.Clone(p.Filters)
+	for _, other := range c.b.spec.enlisted() {
+		if other.ID() == c.ID() {
+			filters = append(filters, other.filters...)
 		}
 	}
+	return len(slices.Compact(filters)) > 1
+}
+
+func mayMatch(filters []string, topic string) bool {
+	return slices.ContainsFunc(filters, func(f string) bool { return hasWildcard(f) || strings.HasSuffix(f, topic) })
 }
 
 func publishFeatures(p wire.Publish) (used []Feature) {
