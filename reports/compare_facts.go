@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/words"
 )
 
 // comparedFact is a feature or a CONNACK property. Its texts are visible.
@@ -20,23 +22,7 @@ type fact struct {
 	Detail  string
 }
 
-// featureNames are the features of the profile as the specification calls them.
-var featureNames = map[string]string{
-	"qos0": "QoS 0", "qos1": "QoS 1", "qos2": "QoS 2", "sessions": "Persistent Sessions", "retain": "Retained messages",
-	"wills": "Will Messages", "wildcard": "Wildcard Subscriptions", "shared": "Shared Subscriptions",
-	"subscription-ids": "Subscription Identifiers", "no-local": "No Local", "retain-as-published": "Retain As Published",
-	"retain-handling-1": "Retain Handling 1", "retain-handling-2": "Retain Handling 2", "topic-aliases": "Topic Aliases",
-	"own-messages": "Delivery to the publisher", "one-copy": "One copy of a message", "several-subscriptions": "Several subscriptions",
-	"joined-packets": "Packets in one write", "plus-wildcard": "The wildcard +", "hash-wildcard": "The wildcard #",
-	"retain-forwarded": "Forwarding with RETAIN 1", "selective-unsubscribe": "Selective UNSUBSCRIBE",
-}
-
-func (f Feature) title() string {
-	if name, ok := featureNames[f.Name]; ok {
-		return name
-	}
-	return clip(oneLine(f.Name), 80)
-}
+func (f Feature) title() string { return clip(oneLine(words.FeatureHeading(f.Name)), 80) }
 
 func (f Feature) fact() fact {
 	detail := clip(oneLine(f.Detail), 300)

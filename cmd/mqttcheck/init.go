@@ -25,6 +25,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/setup"
+	"github.com/mqttcheck/mqttcheck/internal/words"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -226,7 +227,7 @@ func (d *draft) describe(m preflight.Profile, versions []string, timeout time.Du
 	}
 	for _, f := range m.Report(versions) {
 		if f.State != string(probe.Works) {
-			see("MQTT %s, %s: %s; %s", protocol.Of(f.Version).Number, preflight.Title(f.Name), f.State, f.Detail)
+			see("MQTT %s, %s: %s; %s", protocol.Of(f.Version).Number, words.FeatureHeading(f.Name), f.State, f.Detail)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Announced)) {

@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/words"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -156,7 +157,7 @@ func (p profile) print(w io.Writer, versions []string, notOffered map[string]str
 			if f.Statement != "" {
 				f.Detail += " (violates " + f.Statement + ")"
 			}
-			line := fmt.Sprintf("  %-26s%-9s%s", preflight.Title(f.Name), f.State, message.OneLine(f.Detail))
+			line := fmt.Sprintf("  %-26s%-9s%s", words.FeatureHeading(f.Name), f.State, message.OneLine(f.Detail))
 			fmt.Fprintln(w, strings.TrimRight(line, " "))
 		}
 	}

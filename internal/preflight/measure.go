@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -253,13 +252,4 @@ func (o Profile) Report(versions []string) []reports.Feature {
 		}
 	}
 	return list
-}
-
-// Title returns the heading for the name of a feature in a report.
-func Title(name string) string {
-	if name == string(qos0) {
-		return "QoS 0"
-	}
-	title := probe.Feature(name).Title()
-	return strings.ToUpper(title[:1]) + title[1:]
 }

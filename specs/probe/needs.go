@@ -5,6 +5,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/words"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -39,39 +40,8 @@ const (
 	SelectiveUnsubscribe Feature = "selective-unsubscribe" // it leaves the other subscriptions
 )
 
-var featureTitles = map[Feature]string{
-	QoS1:              "QoS 1",
-	QoS2:              "QoS 2",
-	OwnMessages:       "delivery to the publisher",
-	Sessions:          "persistent Sessions",
-	Retain:            "retained messages",
-	Wills:             "Will Messages",
-	Wildcards:         "wildcards",
-	Shared:            "Shared Subscriptions",
-	SubscriptionIDs:   "Subscription Identifiers",
-	NoLocal:           "No Local",
-	RetainAsPublished: "Retain As Published",
-	RetainHandling1:   "Retain Handling 1",
-	RetainHandling2:   "Retain Handling 2",
-	TopicAliases:      "Topic Aliases",
-
-	OneCopy:              "one copy of a message",
-	SeveralSubscriptions: "several subscriptions",
-	JoinedPackets:        "packets in one write",
-
-	PlusWildcard:         "the wildcard +",
-	HashWildcard:         "the wildcard #",
-	RetainForwarded:      "forwarding with RETAIN 1",
-	SelectiveUnsubscribe: "selective UNSUBSCRIBE",
-}
-
 // Title returns the name of the feature in a sentence.
-func (f Feature) Title() string {
-	if title, ok := featureTitles[f]; ok {
-		return title
-	}
-	return string(f)
-}
+func (f Feature) Title() string { return words.Feature(string(f)) }
 
 // lacking says why a check cannot do without the feature.
 func (f Feature) lacking(s Support) string { return "the check needs " + f.Title() + ", but " + s.Seen }
