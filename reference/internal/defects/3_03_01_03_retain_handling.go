@@ -7,8 +7,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
-// retainOptionDefects break section 3.3.1.3, RETAIN, for Retain Handling and Retain As Published.
-var retainOptionDefects = []Defect{
+// retainHandlingDefects break section 3.3.1.3, RETAIN, for Retain Handling and Retain As Published.
+var retainHandlingDefects = []Defect{
 	{
 		Name: "retain-handling-1-never", Shows: Run,
 		About:  "With Retain Handling 1 no retained messages are sent at all.",

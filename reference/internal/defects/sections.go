@@ -20,7 +20,7 @@ var sections = [][]Defect{
 	connackFeatureDefects,
 	publishFlagDefects,
 	retainDefects,
-	retainOptionDefects,
+	retainHandlingDefects,
 	publishHeaderDefects,
 	messageExpiryDefects,
 	topicAliasDefects,
