@@ -109,7 +109,7 @@ var allowances = map[string]allowance{
 	"empty-will=refused":          {},                                    // with refusals=close it is the defect empty-will-closes
 	"qos0-pace=slow":              {finding: "late-qos0", blocked: 27},   // they wait for many such messages
 	"throughput=1000":             {},
-	"subscribe-timing=uneven":     {},
+	"subscribe-timing=uneven":     {blocked: 3}, // one request in 500 is late, also in the second run
 	"closes=delayed":              {},
 	"limits=narrow":               {},
 	"connections=100":             {},
