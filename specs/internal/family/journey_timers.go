@@ -168,6 +168,7 @@ func delayedWill() generator {
 	type parameters struct {
 		delay, expiry uint32
 		retain        bool
+		expires       bool // the message does, long after the scenario
 		resumed       bool // at the end, which shows that the Session has lasted
 		end           exit
 		then          func(*play, *pair)
@@ -175,6 +176,9 @@ func delayedWill() generator {
 	will := func(p *play, w parameters) option {
 		m := p.message("will", 1)
 		m.Retain, m.Properties = w.retain, wire.Properties{number(wire.WillDelayInterval, w.delay), userProperty("of", m.Payload)}
+		if w.expires {
+			m.Properties = append(m.Properties, number(wire.MessageExpiryInterval, sessionSeconds))
+		}
 		return withWill(m)
 	}
 	ending := func(id, words string, end exit) choice[parameters] {
@@ -195,6 +199,7 @@ func delayedWill() generator {
 		choose("expiry", "session-first", "the Session expires long before the delay ends", func(w *parameters) { w.delay, w.expiry = sessionSeconds, 1 }),
 		choose("expiry", "session-as-long", "the Session expires when the delay ends", func(w *parameters) { w.expiry = w.delay }),
 		choose("retain", "retain", "it has Will Retain 1", func(w *parameters) { w.retain = true }).with(probe.Retain),
+		choose("message", "expiring", "it has a Message Expiry Interval", func(w *parameters) { w.expires = true }),
 		ending("requested", "DISCONNECT 0x04 asks for it", exitBy(grammar.WithWill)),
 		ending("requested-ending", "DISCONNECT 0x04 asks for it and ends the Session", exitBy(grammar.WithWill.Expiring(0))),
 		choose("end expiry", "requested-extending", "DISCONNECT 0x04 asks for it and extends a Session of 1 s to the end of a long delay", func(w *parameters) {
