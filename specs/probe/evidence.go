@@ -2,6 +2,7 @@ package probe
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,11 +60,8 @@ type proof struct {
 // violation is the proof by packets that the broker should not have sent so.
 func (e evidence) violation(reads ...read) proof {
 	first := reads[0]
-	payload := ""
-	if p, ok := first.packet.Packet.(wire.Publish); ok {
-		payload = p.Payload
-	}
-	p := proof{marks: e.trigger(first.client, first.packet.Type, payload, e.afterRequest(first))}
+	message, _ := first.packet.Packet.(wire.Publish)
+	p := proof{marks: e.trigger(first.client, first.packet.Type, message, e.afterRequest(first))}
 	var packets []any
 	for _, r := range reads {
 		p.marks = append(p.marks, wire.Mark{Event: r.packet.Event, Role: wire.RoleViolation})
@@ -102,7 +100,7 @@ func (e evidence) missing(c *Client, kinds []wire.Type, payload string) proof {
 		p.marks, at = append(p.marks, wire.Mark{Event: end.Event, Role: wire.RoleViolation}), end.Event
 	}
 	if len(kinds) > 0 {
-		p.marks = append(e.trigger(c, kinds[0], payload, at+1), p.marks...)
+		p.marks = append(e.trigger(c, kinds[0], wire.Publish{Payload: payload}, at+1), p.marks...)
 	}
 	p.marks = append(p.marks, wire.Mark{Event: at, Role: wire.RoleMissing, Client: c.name, Text: what})
 	return p
@@ -122,7 +120,7 @@ func (e evidence) closedByBroker(c *Client) (wire.Step, bool) {
 // stillOpen is the proof that the broker has not closed a connection.
 func (e evidence) stillOpen(c *Client) proof {
 	p := proof{observed: "the connection of " + c.name + " stays open", absence: true, awaited: true}
-	p.marks = e.trigger(c, wire.DISCONNECT, "", e.now()+1)
+	p.marks = e.trigger(c, wire.DISCONNECT, wire.Publish{}, e.now()+1)
 	answer, answered := e.last(e.now()+1, func(s wire.Step) bool { return s.Kind == wire.StepReceived && s.Conn == c.conn.Index() })
 	if answered && len(p.marks) > 0 && answer.Event > p.marks[0].Event {
 		p.observed += ", and the broker continues with " + answer.Packet.GomegaString()
@@ -153,7 +151,7 @@ func (e evidence) latest() proof {
 	p := proof{observed: "the broker sent nothing", absence: true}
 	if len(e.clients) > 0 {
 		c := e.clients[len(e.clients)-1]
-		p.marks = append(e.trigger(c, wire.DISCONNECT, "", e.now()+1), wire.Mark{Event: e.now(), Role: wire.RoleMissing, Client: c.name, Text: "an answer"})
+		p.marks = append(e.trigger(c, wire.DISCONNECT, wire.Publish{}, e.now()+1), wire.Mark{Event: e.now(), Role: wire.RoleMissing, Client: c.name, Text: "an answer"})
 	}
 	return p
 }
@@ -200,13 +198,16 @@ var requests = map[wire.Type]wire.Type{
 
 // trigger marks what a client sent before an event to bring about a packet of a type: the
 // request; for a message its publication, by any client; otherwise the latest packet of c.
-func (e evidence) trigger(c *Client, kind wire.Type, payload string, before wire.EventID) []wire.Mark {
+func (e evidence) trigger(c *Client, kind wire.Type, message wire.Publish, before wire.EventID) []wire.Mark {
 	own := func(s wire.Step) bool { return s.Conn == c.conn.Index() }
 	is := func(s wire.Step, t wire.Type) bool { return wire.Type(s.Bytes[0]>>4) == t }
+	carries := func(s wire.Step) bool {
+		return kind == wire.PUBLISH && message.Payload != "" && (is(s, wire.PUBLISH) || is(s, wire.CONNECT)) && bytes.Contains(s.Bytes, []byte(message.Payload))
+	}
+	topic := append(binary.BigEndian.AppendUint16(nil, uint16(len(message.Topic))), message.Topic...)
 	tries := []func(wire.Step) bool{
-		func(s wire.Step) bool {
-			return kind == wire.PUBLISH && payload != "" && (is(s, wire.PUBLISH) || is(s, wire.CONNECT)) && bytes.Contains(s.Bytes, []byte(payload))
-		},
+		func(s wire.Step) bool { return message.Topic != "" && carries(s) && bytes.Contains(s.Bytes, topic) },
+		carries,
 		func(s wire.Step) bool { return kind == wire.PUBLISH && is(s, wire.PUBLISH) && !c.isAid(s.Bytes) },
 		func(s wire.Step) bool {
 			return own(s) && requests[kind] != 0 && is(s, requests[kind]) && !c.isAid(s.Bytes)

@@ -129,6 +129,30 @@ func TestTheVeryPacketIsMarkedThatAValueComesFrom(t *testing.T) {
 	}
 }
 
+func TestTheTriggerOfADeliveryHasItsTopic(t *testing.T) {
+	topics := make(chan string, 2)
+	b := begin(t, wire.V311, func(p wire.Packet) ([]wire.Packet, bool) {
+		m, ok := p.(wire.Publish)
+		if !ok {
+			return healthy(p)
+		}
+		if topics <- m.Topic; len(topics) < 2 {
+			return nil, true
+		}
+		return []wire.Packet{wire.Publish{Topic: <-topics, Payload: m.Payload}}, true
+	})
+	c, topic := b.Connect("client"), b.Topic()
+	c.Send(wire.Publish{Topic: topic, Payload: "same"}, wire.Publish{Topic: topic + "/below", Payload: "same"})
+
+	marks := b.spec.explain(claim{g.BeEmpty(), true, "nothing", true}, []wire.Publish{c.Delivery()}).Marked()
+
+	events := b.spec.trace.Events()
+	trigger := events[slices.IndexFunc(events, func(e wire.Event) bool { return e.ID == marks[0].Event })]
+	if marks[0].Role != wire.RoleTrigger || trigger.Type != "PUBLISH" || strings.Contains(trigger.Text, "/below") {
+		t.Errorf("the first mark is %s: %s", marks[0].Role, trigger.Text)
+	}
+}
+
 func TestEachOfNoElementsHolds(t *testing.T) {
 	if !(assertion{actual: []byte{}}).To(g.HaveEach(g.BeNumerically(">=", 0x80))) {
 		t.Error("a SUBACK without codes grants something")
