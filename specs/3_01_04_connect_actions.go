@@ -115,7 +115,7 @@ func refusedConnect(b *probe.Broker, v version) {
 		for _, r := range scenario.Refusals(b) {
 			id := b.ClientID()
 			owner, c := b.Connect(fmt.Sprint("owner ", len(owners)+1), probe.ID(id)), b.Open("client with "+r.What)
-			owner.Ping()
+			owner.Subscribe(b.Topic(), 0)
 			c.Send(r.Change(b.ConnectPacket(probe.ID(id))))
 			owners, clients = append(owners, owner), append(clients, c)
 		}

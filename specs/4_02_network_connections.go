@@ -28,7 +28,9 @@ func networkConnections(b *probe.Broker, v version) {
 	}
 
 	It("4.2 Network Connections: the server reads all packets of one write", v.ID("4.2", "joined-packets"), v.Statement("v311/MQTT-7.1.1-1", "v5/2.1.4-split-and-joined-packets"), func() {
-		b.Connect("control").Subscribe(b.Topic(), 0).Ping()
+		control := b.Connect("control")
+		control.Ping()
+		control.Subscribe(b.Topic(), 0)
 		client := b.Connect("client")
 
 		client.Send(wire.Pingreq{}, scenario.SubscribePacket(client, b.Topic(), 0))
