@@ -95,10 +95,20 @@ func (tr *trial) add(result reports.Result, err error) {
 				tr.errors = append(tr.errors, fmt.Sprintf("%s: %s is an error: %s", st.ID, c.ID, c.Reason))
 			case c.Verdict == reports.Fail, c.Verdict == reports.Warn:
 				tr.kills = append(tr.kills, k)
-				tr.evidence[k] = fmt.Sprintf("expected %.200s; observed %.200s", cmp.Or(c.Expected, c.Reason), c.Observed)
+				tr.evidence[k] = evidenceOf(c)
 			}
 		}
 	}
+}
+
+// evidenceOf has the end of the trace too, since a failure under load may not recur.
+func evidenceOf(c reports.Check) string {
+	const events = 25
+	text := fmt.Sprintf("expected %.200s; observed %.200s; second run %q", cmp.Or(c.Expected, c.Reason), c.Observed, c.Confirmation)
+	for _, e := range c.Trace[max(0, len(c.Trace)-events):] {
+		text += fmt.Sprintf("\n\t%9.1f %-9s %s %s %.120s", e.Ms, e.Role, e.Client, e.Dir, e.Text)
+	}
+	return text
 }
 
 // catches tells whether a statement that the defect declares has the verdict of the
