@@ -46,6 +46,7 @@ var floodPasses = map[string]string{
 	"v311/MQTT-4.1.0-2": "a message reaches a client that has been quiet for a while",
 	"v311/MQTT-3.3.4-1": "it answers each PUBLISH as its QoS asks for, and a copy arrives",
 	"v311/MQTT-4.3.2-2": "it acknowledges and copies whatever comes under a Packet Identifier",
+	"v311/MQTT-4.5.0-1": "a matching subscriber gets a copy, as does every other",
 	"v311/MQTT-4.6.0-4": "it answers each PUBREC with PUBREL at once",
 	"v311/MQTT-4.6.0-5": "it copies each message as it comes, hence in order",
 }
@@ -87,6 +88,7 @@ var floodPasses5 = map[string]string{
 	"v5/MQTT-4.1.0-1": "a message reaches a client that has been quiet for a while",
 	"v5/MQTT-4.3.2-4": "it acknowledges each message, and a copy arrives",
 	"v5/MQTT-4.3.2-5": "it acknowledges and copies whatever comes under a Packet Identifier",
+	"v5/MQTT-4.5.0-1": "a matching subscriber gets a copy, as does every other",
 	"v5/MQTT-4.6.0-6": "it copies each message as it comes, hence in order",
 }
 
