@@ -16,6 +16,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
 )
@@ -44,6 +46,17 @@ type Options struct {
 	// Data is the folder of a broker whose Sessions and retained messages outlive
 	// it, "" for one that keeps all in memory.
 	Data string
+
+	onNetwork
+}
+
+// onNetwork is embedded where tests replace the network. It exports nothing.
+type onNetwork = network.Setting
+
+// An observer is a network that records what each server is told, for the proofs to replay.
+type observer interface {
+	// Observe returns the function to call for each event of a client at a server with that configuration.
+	Observe(core.Config) func(client net.Addr, at time.Time, ev core.Event)
 }
 
 // Limits of the stop: the time that clients have to read the last packet, and
@@ -62,13 +75,14 @@ type Broker struct {
 	shell     core.Shell
 	events    chan event
 	done      chan struct{}
-	closing   sync.Once
+	closing   waitlock.Once
 	spinning  sync.Once // by a defect
 	delay     time.Duration
 	readCost  time.Duration // for which each read keeps the server busy
 	bytes     bool
 	closes    policy.Closes
 	dropsHalf bool
+	observe   func(net.Addr, time.Time, core.Event) // nil without an observer
 	wg        sync.WaitGroup
 
 	mu    sync.Mutex
@@ -101,13 +115,17 @@ func Start(o Options) (*Broker, error) {
 			return nil, fmt.Errorf("reference: %w", err)
 		}
 	}
-	server, keeper, err := newServer(core.Config{Policy: chosen, Defects: o.Defects, Users: o.Users, Second: o.Second, Version: o.Version}, o.Data)
+	config := core.Config{Policy: chosen, Defects: o.Defects, Users: o.Users, Second: o.Second, Version: o.Version}
+	server, keeper, err := newServer(config, o.Data)
 	if err != nil {
 		return nil, fmt.Errorf("reference: %w", err)
 	}
 	b := &Broker{
 		events: make(chan event), done: make(chan struct{}), empty: make(chan struct{}), conns: map[core.ConnID]*link{},
 		webRules: server.WebSocket(), shell: server.Shell(), keeper: keeper, failed: make(chan error, 1),
+	}
+	if n, ok := network.Of(&o).(observer); ok {
+		b.observe = n.Observe(config)
 	}
 	chosen = server.Policy()
 	b.delay = time.Duration(chosen.Delay) * time.Millisecond
@@ -258,9 +276,9 @@ func (b *Broker) handle(server *core.Server, e event) (outputs []core.Output, ha
 		case e.ask != nil:
 			e.ask <- server.Holding()
 		case e.ev == nil:
-			outputs = append(outputs, server.Handle(time.Now(), core.Pending{Conn: e.link.id, Bytes: e.link.report()})...)
+			outputs = append(outputs, b.step(server, e.link, core.Pending{Conn: e.link.id, Bytes: e.link.report()})...)
 		default:
-			outputs = append(outputs, server.Handle(time.Now(), e.ev)...)
+			outputs = append(outputs, b.step(server, e.link, e.ev)...)
 		}
 		if e.handled != nil {
 			handled = append(handled, e.handled)
@@ -275,6 +293,15 @@ func (b *Broker) handle(server *core.Server, e event) (outputs []core.Output, ha
 		}
 	}
 	return outputs, handled
+}
+
+// step has the server process one event. l is the connection that it is about, if any.
+func (b *Broker) step(server *core.Server, l *link, ev core.Event) []core.Output {
+	now := time.Now()
+	if b.observe != nil && l != nil {
+		b.observe(l.nc.RemoteAddr(), now, ev)
+	}
+	return server.Handle(now, ev)
 }
 
 // carryOutAll acts on outputs, after what has changed is stored, and
@@ -298,7 +325,7 @@ func (b *Broker) carryOutAll(server *core.Server, outputs []core.Output) bool {
 		outputs = nil
 		for _, l := range changed {
 			if l.unreported() {
-				outputs = append(outputs, server.Handle(time.Now(), core.Pending{Conn: l.id, Bytes: l.report()})...)
+				outputs = append(outputs, b.step(server, l, core.Pending{Conn: l.id, Bytes: l.report()})...)
 			}
 		}
 	}
@@ -331,7 +358,7 @@ func (b *Broker) link(id core.ConnID) *link {
 // reports whether the broker still runs.
 func (b *Broker) tell(l *link, ev core.Event) bool {
 	select {
-	case b.events <- event{ev: ev, handled: l.handled}:
+	case b.events <- event{ev: ev, link: l, handled: l.handled}:
 	case <-b.done:
 		return false
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reference/internal/policy"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -245,7 +246,7 @@ func (l *link) part() {
 	case policy.ClosesLate:
 		time.Sleep(lateClose)
 	case policy.ClosesReset:
-		if tcp, ok := l.nc.(*net.TCPConn); ok {
+		if tcp, ok := l.nc.(network.Resetter); ok {
 			_ = tcp.SetLinger(0)
 		}
 		_ = l.nc.Close()

@@ -2,7 +2,6 @@ package reference
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -14,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/network"
 )
 
 // handshakeSeconds is how long a client may take for the handshake of a
@@ -53,10 +54,7 @@ func (b *Broker) listen(address string, o Options) error {
 	if err != nil {
 		return fmt.Errorf("reference: listen address %q: the port is a number from 0 to 65535", masked(address))
 	}
-	// Go would offer Multipath TCP, and the kernel fall back from it for each connection.
-	var tcp net.ListenConfig
-	tcp.SetMultipathTCP(false)
-	l, err := tcp.Listen(context.Background(), "tcp", net.JoinHostPort(u.Hostname(), strconv.FormatUint(port, 10)))
+	l, err := network.Of(&o).Listen(net.JoinHostPort(u.Hostname(), strconv.FormatUint(port, 10)))
 	if err != nil {
 		return fmt.Errorf("reference: %w", err)
 	}

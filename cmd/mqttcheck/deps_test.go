@@ -25,7 +25,7 @@ var arrows = map[string][]string{
 	"specs/normative": {},
 	"internal/words":  {},
 	"specs/checkid":   {},
-	"specs/wire":      {"internal/sockerr", "internal/permit", "internal/words", "github.com/gobwas/ws/..."},
+	"specs/wire":      {"internal/network", "internal/waitlock", "internal/sockerr", "internal/permit", "internal/words", "github.com/gobwas/ws/..."},
 
 	// What clients send, in the suite and in the fuzzer.
 	"internal/grammar": {"specs/wire"},
@@ -36,16 +36,16 @@ var arrows = map[string][]string{
 	"specs/judge":         {"internal/words", "internal/transcript", "specs/wire"},
 
 	// What a run may do to a broker.
-	"internal/permit":  {},
+	"internal/permit":  {"internal/waitlock"},
 	"internal/guard":   {"internal/setup", "internal/transcript", "specs/wire"},
 	"internal/manners": {"internal/guard", "internal/permit", "internal/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/sockerr", "internal/guard", "internal/permit", "internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/network", "internal/sockerr", "internal/guard", "internal/permit", "internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/auth", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
-	"specs/internal/family":   {"internal/grammar", "internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
+	"specs/internal/family":   {"internal/waitlock", "internal/grammar", "internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
 	"specs/internal/scenario": {"internal/grammar", "internal/setup", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
@@ -57,7 +57,7 @@ var arrows = map[string][]string{
 	"reference/internal/defects": {"reference/internal/policy", "reference/internal/server", "reference/packet", "reference/topic"},
 	"reference/core":             {"reference/internal/...", "reference/packet"},
 	"reference/store":            {"reference/core", "go.etcd.io/bbolt/..."},
-	"reference":                  {"reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
+	"reference":                  {"internal/network", "internal/waitlock", "reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
 	"reports": {"internal/words", "github.com/onsi/ginkgo/v2/types", "internal/capture", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
@@ -76,11 +76,11 @@ var arrows = map[string][]string{
 	"internal/soak/ledger": {"internal/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":       {"internal/manners", "internal/setup", "internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":       {"internal/network", "internal/manners", "internal/setup", "internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/catalog":   {"internal/nearest", "internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/shard":     {"internal/permit", "internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/shard":     {"internal/network", "internal/waitlock", "internal/permit", "internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
-	"internal/preflight": {"internal/guard", "internal/permit", "internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
+	"internal/preflight": {"internal/waitlock", "internal/guard", "internal/permit", "internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/control":   {"internal/sockerr", "internal/protocol", "specs/probe", "specs/wire"},
 	"internal/capture":   {"github.com/gopacket/gopacket/..."},
 	"internal/files":     {"internal/message", "reports"},
@@ -95,9 +95,15 @@ var arrows = map[string][]string{
 	"internal/setup":     {},
 	"internal/settings":  {"internal/nearest", "internal/setup", "internal/target", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
 
+	// Virtual time for tests.
+	"internal/network":  {},
+	"internal/waitlock": {},
+	"internal/memnet":   {},
+	"internal/virtual":  {"internal/memnet", "internal/network", "github.com/onsi/ginkgo/v2"},
+
 	// Where the suite and the reference broker meet.
-	"internal/embedded":   {"reference", "specs/probe", "specs/runner"},
-	"internal/brokertest": {"internal/sockerr", "reference", "reference/core", "specs/wire"},
+	"internal/embedded":   {"internal/network", "internal/shard", "reference", "specs/probe", "specs/runner"},
+	"internal/brokertest": {"internal/network", "internal/sockerr", "reference", "reference/core", "specs/wire"},
 	"cmd/mqttcheck":       {"specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
 }
 

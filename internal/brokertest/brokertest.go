@@ -41,7 +41,7 @@ func Nobody(t testing.TB) string {
 // the connection is closed when the function returns.
 func Listen(t testing.TB, serve func(net.Conn)) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := networkOf(t).Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 )
 
 const (
@@ -79,7 +81,7 @@ type conn struct {
 	net.Conn
 	*ticket
 	counted sync.Once
-	reading sync.Mutex
+	reading waitlock.Mutex
 	ended   atomic.Bool // by the broker
 	closed  atomic.Bool
 }

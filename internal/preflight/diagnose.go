@@ -164,13 +164,14 @@ func speaksHTTP(conn net.Conn) bool {
 
 // speaksTLS tells whether there is TLS at an address where it was not expected,
 // whosever certificate it has.
-func speaksTLS(ctx context.Context, a target.Address) bool {
+func speaksTLS(ctx context.Context, t probe.Target, a target.Address) bool {
 	if a.Secure() || a.Unix() {
 		return false
 	}
 	limited, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	nc, err := wire.Open(limited, wire.Address{URL: a.In("mqtts").URL(), TLS: wire.TLS{Insecure: true}})
+	t.URL, t.TLS = a.In("mqtts").URL(), wire.TLS{Insecure: true}
+	nc, err := wire.Open(limited, t.Address())
 	if err == nil {
 		_ = nc.Close()
 	}
@@ -219,7 +220,7 @@ func suggest(ctx context.Context, t probe.Target, results []reply) {
 	}
 	ctx, done, err := t.Permits.Await(ctx)
 	defer done()
-	if err != nil || !speaksTLS(ctx, a) {
+	if err != nil || !speaksTLS(ctx, t, a) {
 		return
 	}
 	scheme := "mqtts"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -63,9 +64,9 @@ type survey struct {
 
 	// turn is held by each trial: shared at first, and alone by one that found the
 	// broker full.
-	turn sync.RWMutex
+	turn waitlock.Mutex
 	// dialing is held alone while connections are opened that are to be consecutive.
-	dialing sync.RWMutex
+	dialing waitlock.Mutex
 
 	mu       sync.Mutex
 	profile  *Profile

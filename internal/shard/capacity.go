@@ -35,6 +35,8 @@ const (
 func (c *coordinator) room() int {
 	most := MaxProcs
 	switch {
+	case c.virtual():
+		most = 1
 	case c.Procs > 0:
 		most = min(c.Procs, MaxProcs)
 	case c.Idle >= farAway:

@@ -14,11 +14,20 @@ import (
 	"github.com/onsi/ginkgo/v2/types"
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
-	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 )
+
+// host is where a child runs: in a process of its own, or as a goroutine in virtual time.
+type host interface {
+	// began is told the name of each spec that begins.
+	began(name string)
+	// interrupt makes the running spec clean up and end.
+	interrupt()
+}
 
 // child runs the batches that its parent sends, one after the other.
 type child struct {
+	host    host
 	orders  chan batch
 	answers chan answer
 	signals chan os.Signal
@@ -26,13 +35,14 @@ type child struct {
 	mu  sync.Mutex // one line at a time
 	out *json.Encoder
 
-	asking  sync.Mutex  // one request at a time
-	running atomic.Bool // a batch
-	enough  atomic.Bool // the rest of the batch is to be given back
+	asking  waitlock.Mutex // one request at a time
+	running atomic.Bool    // a batch
+	enough  atomic.Bool    // the rest of the batch is to be given back
 }
 
-func newChild(stdin io.Reader, stdout io.Writer) *child {
+func newChild(stdin io.Reader, stdout io.Writer, h host) *child {
 	c := &child{
+		host:    h,
 		orders:  make(chan batch, 1),
 		answers: make(chan answer, 1),
 		signals: make(chan os.Signal, 1),
@@ -53,8 +63,8 @@ func (c *child) read(in *json.Decoder) {
 		if err := in.Decode(&o); err != nil {
 			close(c.answers)
 			c.enough.Store(true)
-			if c.running.Load() && proc.Interrupt() != nil {
-				os.Exit(1)
+			if c.running.Load() {
+				c.host.interrupt()
 			}
 			return
 		}
@@ -101,7 +111,10 @@ func (c *child) runBatch(b batch) error {
 		target.Alive = func() error { return c.ask(line{Ask: askAlive}) }
 	}
 	err := runSpecs(target, b, c.enough.Load,
-		func(name string) { _ = c.write(line{Start: name}) },
+		func(name string) {
+			c.host.began(name)
+			_ = c.write(line{Start: name})
+		},
 		func(r types.SpecReport) { _ = c.write(lineOf(r)) })
 	if err != nil {
 		return c.write(line{Fault: err.Error(), Done: true, Permits: surrender(target.Permits)})

@@ -118,7 +118,8 @@ func (c *coordinator) plan() {
 // dropOptional takes out of the queues what the run has no more time for: all but the
 // first confirmation of each claim, and results that a limit of the broker may explain.
 func (c *coordinator) dropOptional(now time.Time) {
-	if c.doubts.since.IsZero() || now.Sub(c.doubts.since) < optionalLimit*c.Target.Timeout || c.incidents.hunting {
+	inTime := c.virtual() || c.doubts.since.IsZero() || now.Sub(c.doubts.since) < optionalLimit*c.Target.Timeout
+	if inTime || c.incidents.hunting {
 		return
 	}
 	for _, k := range []kind{second, last} {

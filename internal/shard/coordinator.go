@@ -13,7 +13,6 @@ import (
 	"github.com/onsi/ginkgo/v2/types"
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
-	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -65,7 +64,11 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.incidents.isolation, c.incidents.voided = map[string]isolation{}, map[string]bool{}
 	c.leftovers = map[string]types.ReportEntries{}
 
-	tick, bound := time.NewTicker(silentAfter/2), time.NewTimer(c.Bound)
+	period := silentAfter / 2
+	if c.virtual() {
+		period, c.Bound = virtualTick, virtualBound
+	}
+	tick, bound := time.NewTicker(period), time.NewTimer(c.Bound)
 	defer tick.Stop()
 	defer bound.Stop()
 	c.events, c.tick, c.bound = make(chan event, MaxProcs), tick.C, bound.C
@@ -73,7 +76,9 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 
 	for c.stop == "" {
 		c.drive()
-		c.linger(c.incidents.aftermath)
+		if !c.LateDeaths.ruledOut {
+			c.linger(c.incidents.aftermath)
+		}
 		if c.watch.fault == nil || c.stop != "" {
 			break
 		}
@@ -229,7 +234,7 @@ func (c *coordinator) idle(k kind, version string) (*worker, error) {
 	if best != nil {
 		return best, nil
 	}
-	w, err := startWorker(cmp.Or(c.childArg, runArg), c.events)
+	w, err := c.startWorker()
 	if err == nil {
 		c.workers[w] = true
 	}
@@ -261,7 +266,7 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 	switch first := checks[0]; {
 	case first.Family:
 		target.ScenariosAtOnce, target.ScenarioTime = c.bounds(k, w.began)
-		w.plays, w.starved = target.ScenarioTime, proc.Starved(w.cmd.Process.Pid)
+		w.plays, w.starved = target.ScenarioTime, w.child.starved()
 		target.ScenariosAtOnce = rations(w.permits, permit.Size{Connections: 4, Rate: 4}.Within(w.permits), target.ScenariosAtOnce)
 	case first.spec != "":
 		w.scenario, target.Scenarios = first.ID, []string{first.ID}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
-	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/scenarios"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -80,6 +79,9 @@ func (d *scheduler) familySlots() int {
 func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Duration) {
 	d := c.scheduler
 	limited := c.Target.Permits != nil
+	if c.virtual() {
+		return scenariosAlone, virtualScenarioTime
+	}
 	if k == last || k == timing && limited { // scenarios that wait keep their permits
 		return min(c.scenarioRoom(), scenariosAlone), max(c.familyTime()/8, leastScenarioTime)
 	}
@@ -101,7 +103,7 @@ func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Dur
 // a busy machine is to find what an idle one finds.
 func (c *coordinator) refund(w *worker) {
 	if w.kind == family {
-		c.families.starved += max(0, proc.Starved(w.cmd.Process.Pid)-w.starved) / time.Duration(c.scheduler.familySlots())
+		c.families.starved += max(0, w.child.starved()-w.starved) / time.Duration(c.scheduler.familySlots())
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/onsi/ginkgo/v2/formatter"
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/specs"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -48,6 +49,10 @@ func runSpecs(target probe.Target, b batch, enough func() bool, start func(name 
 			ginkgo.Skip(leftOut)
 		}
 	})
+	if network.Of(&target) != network.System {
+		// In virtual time a signal on Ginkgo's channel would be a fatal error.
+		ginkgo.ReportBeforeSuite(func(ginkgo.Report) { signal.Reset(os.Interrupt, syscall.SIGTERM) })
+	}
 	if b.Rest {
 		ginkgo.JustBeforeEach(func() { target.Permits.Rest(context.Background()) })
 	}

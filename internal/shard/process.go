@@ -3,6 +3,7 @@ package shard
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -54,7 +55,7 @@ func serve(arg string) error {
 	}
 	if arg == runArg {
 		debug.SetMemoryLimit(childMemory)
-		return newChild(os.Stdin, out).run()
+		return newChild(os.Stdin, out, ownProcess{}).run()
 	}
 	debug.SetGCPercent(-1) // it ends at once, and every run waits for it
 	var previews []*specResult
@@ -62,6 +63,43 @@ func serve(arg string) error {
 		previews = append(previews, lineOf(r).Spec)
 	}
 	return json.NewEncoder(out).Encode(previews)
+}
+
+// ownProcess is the host of a child that has a process to itself.
+type ownProcess struct{}
+
+func (ownProcess) began(string) {}
+
+func (ownProcess) interrupt() {
+	if proc.Interrupt() != nil {
+		os.Exit(1)
+	}
+}
+
+// process is a child process as the parent holds it.
+type process struct{ cmd *exec.Cmd }
+
+func (p process) kill()                  { proc.KillGroup(p.cmd) }
+func (p process) wait() error            { return p.cmd.Wait() }
+func (p process) starved() time.Duration { return proc.Starved(p.cmd.Process.Pid) }
+
+// startProcess starts a child process, and returns it with its stdin and stdout.
+func startProcess(arg string, stderr io.Writer) (_ handle, stdin io.WriteCloser, stdout io.Reader, err error) {
+	cmd, err := childCommand(arg)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	cmd.Stderr = stderr
+	if stdin, err = cmd.StdinPipe(); err != nil {
+		return nil, nil, nil, fmt.Errorf("shard: %w", err)
+	}
+	if stdout, err = cmd.StdoutPipe(); err != nil {
+		return nil, nil, nil, fmt.Errorf("shard: %w", err)
+	}
+	if err := proc.StartDrowsy(cmd); err != nil {
+		return nil, nil, nil, fmt.Errorf("shard: start: %w", err)
+	}
+	return process{cmd}, stdin, stdout, nil
 }
 
 // childCommand returns the command that starts a child.

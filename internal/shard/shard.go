@@ -36,9 +36,20 @@ type Options struct {
 	// Restart stops or kills the broker and starts it again; nil if it cannot.
 	Restart func(kill bool) error
 	// Abort, once closed, kills children that are still cleaning up.
-	Abort    <-chan struct{}
-	Progress Progress
+	Abort      <-chan struct{}
+	Progress   Progress
+	LateDeaths LateDeaths
 }
+
+// LateDeaths says whether a broker can die some seconds after the check that causes it. By default
+// it can, and a run with such a check watches the broker for that long before it ends.
+type LateDeaths struct{ ruledOut bool }
+
+func (l *LateDeaths) ruleOut() { l.ruledOut = true }
+
+// RuleOutLateDeaths is for the settings of a run on the reference broker without defects. They
+// embed a LateDeaths.
+func RuleOutLateDeaths(settings interface{ ruleOut() }) { settings.ruleOut() }
 
 // Progress is told how a run goes, always from the goroutine that called Run.
 type Progress interface {

@@ -53,6 +53,9 @@ func (c *coordinator) supervise(now time.Time) {
 // it takes longer than planned, and the run may know more by now of what it has not
 // seen, or it waits while others have nothing to do.
 func (c *coordinator) tooLong(w *worker, now time.Time) bool {
+	if c.virtual() { // there are no others
+		return false
+	}
 	return now.Sub(w.began) > 3*batchAim+10*c.Idle || w.current != "" && c.scheduler.idle() && now.Sub(w.heard) > silentAfter
 }
 

@@ -7,18 +7,26 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/exec"
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
-	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
-// worker is a child process as the parent sees it. Only the coordinator's
+// handle is the parent's hold on a child: a process, or a goroutine in virtual time.
+type handle interface {
+	kill()
+	// wait returns when the child has ended, and says how. Its output has to be read first.
+	wait() error
+	// starved is for how long it has waited for a processor.
+	starved() time.Duration
+}
+
+// worker is a child as the parent sees it. Only the coordinator's
 // goroutine uses its fields; the goroutine that reads the child sends events.
 type worker struct {
-	cmd   *exec.Cmd
+	child handle
 	stdin io.WriteCloser
 	log   *tail
 
@@ -51,24 +59,15 @@ type event struct {
 
 // startWorker starts a child and a goroutine that sends its lines to events
 // until it has ended; the last event has exited set.
-func startWorker(arg string, events chan<- event) (*worker, error) {
-	cmd, err := childCommand(arg)
-	if err != nil {
+func (c *coordinator) startWorker() (w *worker, err error) {
+	w = &worker{log: &tail{}, heard: time.Now()}
+	var stdout io.Reader
+	if c.virtual() {
+		w.child, w.stdin, stdout = startGoroutine(network.Of(&c.Target))
+	} else if w.child, w.stdin, stdout, err = startProcess(cmp.Or(c.childArg, runArg), w.log); err != nil {
 		return nil, err
 	}
-	w := &worker{cmd: cmd, log: &tail{}, heard: time.Now()}
-	w.cmd.Stderr = w.log
-	if w.stdin, err = w.cmd.StdinPipe(); err != nil {
-		return nil, fmt.Errorf("shard: %w", err)
-	}
-	stdout, err := w.cmd.StdoutPipe()
-	if err != nil {
-		return nil, fmt.Errorf("shard: %w", err)
-	}
-	if err := proc.StartDrowsy(w.cmd); err != nil {
-		return nil, fmt.Errorf("shard: start: %w", err)
-	}
-	go w.read(stdout, events)
+	go w.read(stdout, c.events)
 	return w, nil
 }
 
@@ -84,15 +83,15 @@ func (w *worker) read(stdout io.Reader, events chan<- event) {
 	for {
 		var l line
 		if err := in.Decode(&l); err != nil {
-			if !errors.Is(err, io.EOF) {
+			if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrClosedPipe) {
 				broken = fmt.Errorf("what it sent is not a report: %w", err)
-				proc.KillGroup(w.cmd)
+				w.kill()
 			}
 			break
 		}
 		events <- event{w: w, line: l}
 	}
-	err := w.cmd.Wait()
+	err := w.child.wait()
 	if broken != nil {
 		err = broken
 	}
@@ -127,7 +126,7 @@ func (w *worker) interrupt(now time.Time) {
 }
 
 // kill ends the worker at once.
-func (w *worker) kill() { proc.KillGroup(w.cmd) }
+func (w *worker) kill() { w.child.kill() }
 
 // tail keeps the end of what is written to it.
 type tail struct {

@@ -41,7 +41,7 @@ func New(t Target, v wire.Version) *Broker {
 	t = t.withDefaults()
 	t.Restart = recordingRestarts(t.Restart)
 	topics := fmt.Sprintf("%s%s/%d-", t.TopicRoot(), t.RunID, t.Shard)
-	return &Broker{Target: t, Version: v, witness: witnessAt(t.URL, v), topics: topics, count: new(int), pacer: new(pacer)}
+	return &Broker{Target: t, Version: v, witness: witnessAt(t, v), topics: topics, count: new(int), pacer: new(pacer)}
 }
 
 // Key returns the key of a statement in the version of the broker, for specs

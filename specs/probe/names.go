@@ -3,12 +3,15 @@ package probe
 import (
 	"cmp"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Address returns what wire.Dial needs to connect to the target.
 func (t Target) Address() wire.Address {
-	return wire.Address{URL: t.URL, TLS: t.TLS, Headers: t.Headers, TopicPrefix: t.TopicPrefix, IDPrefix: t.IDPrefix}
+	a := wire.Address{URL: t.URL, TLS: t.TLS, Headers: t.Headers, TopicPrefix: t.TopicPrefix, IDPrefix: t.IDPrefix}
+	network.Set(&a, network.Of(&t))
+	return a
 }
 
 // TopicRoot returns the levels that all ordinary topics begin with, and a slash.

@@ -312,7 +312,7 @@ func (s *spec) took(what string, wait time.Duration) {
 
 // overdue ends a spec that has used up its budget.
 func (s *spec) overdue() {
-	if time.Now().After(s.deadline()) {
+	if !time.Now().Before(s.deadline()) {
 		Inconclusive("the check took longer than %s; the broker answers too slowly", specBudget)
 	}
 }

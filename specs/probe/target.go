@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/guard"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -115,7 +116,12 @@ type Target struct {
 	NoKill bool `json:"noKill,omitempty"`
 	// Alive returns an error when the broker process is no longer there.
 	Alive func() error `json:"-"`
+
+	onNetwork
 }
+
+// onNetwork is embedded where tests replace the network. It exports nothing.
+type onNetwork = network.Setting
 
 // OrdinaryKeepAlive returns the Keep Alive in seconds of a client that is not about it.
 func (t Target) OrdinaryKeepAlive(v wire.Version) uint16 {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -23,16 +24,20 @@ type witness struct {
 
 // witnesses are those of the process: a suite that is built again, as for each batch
 // of a child, goes on with the one that it has. Brokers may count their clients.
-var witnesses = struct {
+var witnesses struct {
 	sync.Mutex
-	at map[place]*witness
-}{at: map[place]*witness{}}
+	network network.Network // that they are connected over
+	at      map[place]*witness
+}
 
-// witnessAt returns the witness at an address, in one version.
-func witnessAt(url string, v wire.Version) *witness {
+// witnessAt returns the witness at the address of a target, in one version.
+func witnessAt(t Target, v wire.Version) *witness {
 	witnesses.Lock()
 	defer witnesses.Unlock()
-	key := place{url: url, version: v}
+	if n := network.Of(&t); n != witnesses.network {
+		witnesses.network, witnesses.at = n, map[place]*witness{}
+	}
+	key := place{url: t.URL, version: v}
 	if witnesses.at[key] == nil {
 		witnesses.at[key] = new(witness)
 	}

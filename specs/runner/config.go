@@ -4,6 +4,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -117,7 +119,16 @@ type Config struct {
 	Abort <-chan struct{}
 	// Origin is recorded in the result.
 	Origin Origin
+
+	onNetwork
+	lateDeaths
 }
+
+// These settings are for the embedded broker and for tests. Embedded in Config, they export nothing.
+type (
+	onNetwork  = network.Setting
+	lateDeaths = shard.LateDeaths
+)
 
 // Reports names the files that a run writes. An empty path writes none, and "-"
 // writes to standard output.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/catalog"
 	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
@@ -115,6 +116,7 @@ func (p *plan) readTarget() error {
 		// No other run on the broker has these topics and Client Identifiers.
 		RunID: strings.ToLower(rand.Text()[:6]),
 	}
+	network.Set(&p.target, network.Of(p))
 	for _, a := range also {
 		p.target.Also = append(p.target.Also, a.URL())
 	}

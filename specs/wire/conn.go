@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/network"
 )
 
 // Limits of one connection against a hostile broker.
@@ -34,7 +36,12 @@ type Address struct {
 	// TopicPrefix, which ends with a slash, and IDPrefix are what the broker's access rules
 	// want topics and Client Identifiers to begin with. Dial leaves them to its caller.
 	TopicPrefix, IDPrefix string
+
+	onNetwork
 }
+
+// onNetwork is embedded where tests replace the network. It exports nothing.
+type onNetwork = network.Setting
 
 // Options of a connection.
 type Options struct {
@@ -248,7 +255,7 @@ func (c *Conn) Close() error {
 // Reset ends the connection with a reset (RST) where the transport can.
 func (c *Conn) Reset() error {
 	c.traceEnd(StepCut, c.trace.note(c.name, "the client resets the connection (RST)"))
-	if tcp, ok := underlying(c.nc).(*net.TCPConn); ok {
+	if tcp, ok := underlying(c.nc).(network.Resetter); ok {
 		_ = tcp.SetLinger(0)
 		// Before a layer above can say goodbye.
 		_ = tcp.Close()

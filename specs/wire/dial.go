@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 )
 
@@ -41,13 +42,12 @@ func Open(ctx context.Context, a Address) (net.Conn, error) {
 	return nc, nil
 }
 
-func dialTCP(ctx context.Context, _ Address, u *url.URL) (net.Conn, error) {
-	return dialTCPAt(ctx, hostPort(u, "1883"))
+func dialTCP(ctx context.Context, a Address, u *url.URL) (net.Conn, error) {
+	return dialTCPAt(ctx, a, hostPort(u, "1883"))
 }
 
-func dialTCPAt(ctx context.Context, hostPort string) (net.Conn, error) {
-	d := net.Dialer{KeepAlive: -1} // each wait has its deadline
-	return permit.Dial(ctx, func() (net.Conn, error) { return d.DialContext(ctx, "tcp", hostPort) })
+func dialTCPAt(ctx context.Context, a Address, hostPort string) (net.Conn, error) {
+	return permit.Dial(ctx, func() (net.Conn, error) { return network.Of(&a).Dial(ctx, hostPort) })
 }
 
 // hostPort returns the address of the URL with the usual port of its scheme

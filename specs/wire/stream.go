@@ -6,6 +6,8 @@ import (
 	"context"
 	"net"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/network"
 )
 
 // Limits of a Stream, of which a program may have a thousand.
@@ -109,7 +111,7 @@ func (s *Stream) Flush(timeout time.Duration) error {
 
 // Close ends the connection, if reset is set with a reset (RST) where the transport can.
 func (s *Stream) Close(reset bool) {
-	if tcp, ok := underlying(s.nc).(*net.TCPConn); ok && reset {
+	if tcp, ok := underlying(s.nc).(network.Resetter); ok && reset {
 		_ = tcp.SetLinger(0)
 		_ = tcp.Close() // before a layer above can say goodbye
 	}

@@ -70,7 +70,7 @@ func dialTLSAt(ctx context.Context, a Address, u *url.URL, usual string) (net.Co
 	if err != nil {
 		return nil, err
 	}
-	nc, err := dialTCPAt(ctx, hostPort(u, usual))
+	nc, err := dialTCPAt(ctx, a, hostPort(u, usual))
 	if err != nil {
 		return nil, err
 	}

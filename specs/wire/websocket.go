@@ -12,10 +12,11 @@ import (
 	"net"
 	"net/url"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/gobwas/ws"
+
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 )
 
 // Opcode is the type of a WebSocket frame [RFC 6455, section 5.2].
@@ -103,7 +104,7 @@ type webSocket struct {
 	open bool  // the message goes on behind the frame
 	idle int   // frames without a byte for MQTT
 
-	writing sync.Mutex
+	writing waitlock.Mutex
 	closing bool // a Close frame was sent
 	patient time.Duration
 }
@@ -282,7 +283,7 @@ func (s *webSocket) Close() error {
 }
 
 func dialWS(ctx context.Context, a Address, u *url.URL) (net.Conn, error) {
-	nc, err := dialTCPAt(ctx, hostPort(u, "80"))
+	nc, err := dialTCPAt(ctx, a, hostPort(u, "80"))
 	if err != nil {
 		return nil, err
 	}

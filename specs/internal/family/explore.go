@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -83,7 +84,7 @@ type explorer struct {
 
 	claims claims
 	// cutting is held while a walk is cut, and guards causes: those of the walks so far.
-	cutting sync.Mutex
+	cutting waitlock.Mutex
 	causes  map[cause]bool
 
 	resultsMu sync.Mutex

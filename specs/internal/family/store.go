@@ -4,16 +4,16 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // store is what is known of the size of the broker's retained store. Scenarios that are played
 // side by side fill a small one, and a message that found no room is not lost.
 type store struct {
-	measured sync.Once
+	measured waitlock.Once
 	small    atomic.Bool
 }
 

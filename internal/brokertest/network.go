@@ -1,0 +1,22 @@
+package brokertest
+
+import (
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/network"
+)
+
+// On returns a test for which the functions of this package use n in place of the system's network.
+func On(t testing.TB, n network.Network) testing.TB { return onNetwork{t, n} }
+
+type onNetwork struct {
+	testing.TB
+	network network.Network
+}
+
+func networkOf(t testing.TB) network.Network {
+	if on, ok := t.(onNetwork); ok {
+		return on.network
+	}
+	return network.System
+}
