@@ -35,11 +35,9 @@ var observedUnderDefects = []struct {
 }
 
 func TestObservationsChangeUnderDefects(t *testing.T) {
-	t.Parallel()
 	for _, tc := range observedUnderDefects {
 		t.Run(tc.defects[0], func(t *testing.T) {
-			t.Parallel()
-			result := judgeEmbedded(t, runner.Config{Select: []string{"v311/4.7.2-dollar-other-use"}}, tc.defects, nil)
+			result := broker{defects: tc.defects}.judge(t, runner.Config{Select: []string{"v311/4.7.2-dollar-other-use"}})
 			for _, name := range sortedKeys(tc.seen) {
 				want := reports.Observation{Key: "v311/4.7.2-share-" + name, Value: "shared subscriptions: " + tc.seen[name]}
 				if !slices.ContainsFunc(result.Observations, func(o reports.Observation) bool { return o.Key == want.Key && o.Value == want.Value }) {

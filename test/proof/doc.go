@@ -1,10 +1,11 @@
-// Package proof holds the tests that run the suite against the reference broker
-// many times: every defect is caught by exactly the statements that it declares,
-// every check can fail, and nothing fails under any policy.
+// Package proof holds the tests that run the suite against the reference broker many times:
+// every defect is caught by exactly the statements that it declares, every check can fail, and
+// nothing fails under any policy.
 //
-// `go test` tries a small fixed sample. The make targets proof, policies, pairs, null,
-// stable and plain try everything; each sets the environment variable of its name,
-// such as MQTTCHECK_PROOF, as a rule to "all" or to a share "i/n".
+// The runs are in virtual time (see internal/virtual), so no result depends on the load of the
+// machine, and no run is repeated for a better one.
 //
-// A failure is never run again. Only a check that was inconclusive is.
+// `go test` tries a small fixed sample, and with -all everything. -run picks single cases:
+//
+//	go test ./test/proof -all -run 'TestDefectsAreCaught/^dup-forwarded$'
 package proof

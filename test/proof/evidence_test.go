@@ -16,8 +16,15 @@ var gomegaText = regexp.MustCompile(`<[^<>\s]+( \| [^<>]*)?>: |(?m)^Expected$|Ti
 // bareValue matches a text that is no more than Booleans, numbers or a matcher's word for them.
 var bareValue = regexp.MustCompile(`^(\W|true|false|nil|0x[[:xdigit:]]+|\d|not|or|and|all|only|none|including|at most|at least|exactly|above|below)+$`)
 
-// unclear lists the failures and warnings of a result that a reader could not follow. Every run of
-// this package is held to it.
+// demandClarity is applied to every run of this package.
+func demandClarity(t *testing.T, result reports.Result) {
+	t.Helper()
+	for _, flaw := range unclear(result) {
+		t.Error(flaw)
+	}
+}
+
+// unclear lists the failures and warnings of a result that a reader could not follow.
 func unclear(result reports.Result) (flaws []string) {
 	for _, st := range result.Statements {
 		for _, c := range st.Checks {

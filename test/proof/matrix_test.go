@@ -2,10 +2,10 @@ package proof
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -49,20 +49,23 @@ func (k kill) line() string {
 // at every check.
 func (k kill) ofAll() bool { return checkid.SumsUp(k.check) }
 
-// target names what was killed: a check, or one statement of what judges many.
+// target names what was killed: a check or a family's spec, or one statement of what looks at every check.
 func (k kill) target() string {
-	if k.ofAll() || k.generated() {
+	if k.ofAll() {
 		return k.check + " of " + k.statement
 	}
 	return k.check
 }
 
+// same tells whether two kills differ at most in where they were seen.
+func (k kill) same(other kill) bool {
+	other.seenIn = k.seenIn
+	return other == k
+}
+
 type kills []kill
 
-// has tells whether the list has the kill, wherever it was seen.
-func (list kills) has(k kill) bool {
-	return slices.ContainsFunc(list, func(other kill) bool { other.seenIn = k.seenIn; return other == k })
-}
+func (list kills) has(k kill) bool { return slices.ContainsFunc(list, k.same) }
 
 // of tells whether a check of the statement has the verdict.
 func (list kills) of(statement string, verdict reports.Verdict) bool {
@@ -110,24 +113,40 @@ func readMatrix(t *testing.T) kills {
 	return list
 }
 
-var writingMatrix sync.Mutex
-
-// writeMatrix enters what trials have seen, also where that is not what their defects declare:
-// TestMatrixIsAsDeclared then fails until one of the two is corrected. The rows of other
-// defects stay, as long as those exist.
-func writeMatrix(t *testing.T, trials []trial) {
-	t.Helper()
-	writingMatrix.Lock()
-	defer writingMatrix.Unlock()
-	rows := readMatrix(t).byDefect()
-	for _, tr := range trials {
-		if len(tr.kills) > 0 && certain(tr.defect) {
-			rows[tr.defect.Name] = slices.DeleteFunc(slices.Clone(tr.kills), tr.incidental)
+// rows returns what the matrix is to record of a trial, a line for each kill. Many families show
+// most defects, and which of their scenarios is reported can vary. So a family's kill is recorded
+// only where it has a use: nothing else catches the statement, or nothing else kills the family.
+func (p prover) rows(tr trial) (lines string) {
+	if !certain(tr.defect) {
+		return ""
+	}
+	examples := slices.DeleteFunc(slices.Clone(tr.kills), kill.generated)
+	killed := slices.Concat(slices.Collect(maps.Values(p.recorded))...).targets()
+	for _, k := range tr.kills {
+		needless := k.generated() && examples.of(k.statement, k.verdict) && killed[k.target()]
+		if i := slices.IndexFunc(p.recorded[k.defect], k.same); i >= 0 {
+			k, needless = p.recorded[k.defect][i], false // its example stays
+		}
+		if !needless && !tr.incidental(k) {
+			lines += k.line() + "\n"
 		}
 	}
+	return lines
+}
+
+// writeMatrix enters the rows of some defects, also where they are not what the defects declare:
+// TestMatrixIsAsDeclared then fails until one of the two is corrected. The rows of other
+// defects stay, as long as those exist.
+func writeMatrix(t *testing.T, rows map[string]string) {
+	t.Helper()
+	recorded := readMatrix(t).byDefect()
 	var lines []string
 	for _, d := range core.CurrentDefects() {
-		for _, k := range rows[d.Name] {
+		if seen, tried := rows[d.Name]; tried {
+			lines = slices.AppendSeq(lines, strings.Lines(seen))
+			continue
+		}
+		for _, k := range recorded[d.Name] {
 			lines = append(lines, k.line()+"\n")
 		}
 	}

@@ -2,13 +2,13 @@ package proof
 
 import (
 	"errors"
-	"os"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/virtual"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
@@ -92,42 +92,42 @@ var floodPasses5 = map[string]string{
 	"v5/MQTT-4.6.0-6": "it copies each message as it comes, hence in order",
 }
 
+// onNull runs the suite on a broker of package brokertest.
+func onNull(t *testing.T, start func(testing.TB) string, c runner.Config) (result reports.Result, err error) {
+	t.Helper()
+	virtual.Suite(t, func(t *testing.T, n network.Network) {
+		network.Set(&c, n)
+		c.URL = start(brokertest.On(t, n))
+		result, err = runner.Run(t.Context(), c)
+	})
+	demandClarity(t, result)
+	return result, err
+}
+
 // A broker that acknowledges everything and delivers nothing is not tested at all.
 func TestNullBrokersThatDeliverNothingAreDeclined(t *testing.T) {
-	t.Parallel()
-	_, err := attempt(t, runner.Config{URL: brokertest.Yes(t), Timeout: 250 * time.Millisecond})
-	if !errors.Is(err, runner.ErrNoBroker) {
+	if _, err := onNull(t, brokertest.Yes, runner.Config{}); !errors.Is(err, runner.ErrNoBroker) {
 		t.Errorf("the error of the run is %v", err)
 	}
 }
 
-// TestNullBrokers runs the suite on brokers that do next to nothing: no run succeeds, and
-// a numbered statement passes only for a known reason. Without MQTTCHECK_NULL=all the
-// checks are those of one section, since nearly each of them waits for its timeout.
+// TestNullBrokers runs the suite on a broker that copies every message to everybody: no run
+// succeeds, and a numbered statement passes only for a known reason. Without -all the checks
+// are those of one section.
 func TestNullBrokers(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct {
-		name, version string
-		start         func(testing.TB) string
-		ceiling       int
-		passes        []map[string]string
-	}{
-		{"flood", "v311", brokertest.Flood, 25, []map[string]string{nullPasses, floodPasses}},
-		{"flood", "v5", brokertest.Flood, 25, []map[string]string{nullPasses5, floodPasses5}},
-	} {
-		whole := os.Getenv("MQTTCHECK_NULL") != ""
-		if !whole && tc.version != "v311" {
-			continue
-		}
-		t.Run(tc.name+"-"+tc.version, func(t *testing.T) {
-			t.Parallel()
-			c := runner.Config{URL: tc.start(t), Versions: []string{tc.version}, Exclusive: true}
-			if !whole {
-				c.Select, c.Timeout = []string{"v311/4.7.1.2"}, 250*time.Millisecond
+	const ceiling = 25 // of numbered statements that pass
+	for version, passes := range map[string][]map[string]string{"v311": {nullPasses, floodPasses}, "v5": {nullPasses5, floodPasses5}} {
+		t.Run(version, func(t *testing.T) {
+			c := runner.Config{Versions: []string{version}, Exclusive: true}
+			if !*all {
+				c.Select = []string{version + "/4.7.1.2"}
 			}
 
-			result := judge(t, c)
+			result, err := onNull(t, brokertest.Flood, c)
 
+			if err != nil {
+				t.Fatal(err)
+			}
 			if code := result.ExitCode(); code != 1 && code != 4 {
 				t.Errorf("exit %d, want 1 or 4", code)
 			}
@@ -137,16 +137,16 @@ func TestNullBrokers(t *testing.T) {
 					continue
 				}
 				// Packet validation passes what the checks of a whole run would not.
-				if !whole && !strings.HasPrefix(st.Section, "4.7.1") {
+				if !*all && !strings.HasPrefix(st.Section, "4.7.1") {
 					continue
 				}
 				passed++
-				if !slices.ContainsFunc(tc.passes, func(known map[string]string) bool { return known[st.ID] != "" }) {
+				if !slices.ContainsFunc(passes, func(known map[string]string) bool { return known[st.ID] != "" }) {
 					t.Errorf("%s passes, and no reason for that is known", st.ID)
 				}
 			}
-			if passed > tc.ceiling {
-				t.Errorf("%d numbered statements pass, more than %d", passed, tc.ceiling)
+			if passed > ceiling {
+				t.Errorf("%d numbered statements pass, more than %d", passed, ceiling)
 			}
 			t.Logf("%d numbered statements pass", passed)
 		})

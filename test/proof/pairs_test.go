@@ -2,10 +2,9 @@ package proof
 
 import (
 	"cmp"
-	"fmt"
+	"flag"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -42,42 +41,36 @@ func drawPair(seed uint64, n int) pair {
 	return p
 }
 
+var (
+	pairs = flag.Int("pairs", 60, "how many pairs TestPairsFailOnlyWhatTheyViolate draws with -all")
+	seed  = flag.Uint64("seed", 1, "from which they are drawn")
+)
+
 // TestPairsFailOnlyWhatTheyViolate runs the suite on brokers with two peculiarities: nothing
-// fails but what their defects declare. MQTTCHECK_PAIRS is the number of pairs and a seed, as
-// in "60 1". Without it one pair meets one section.
+// fails but what their defects declare. Without -all one pair meets one section.
 func TestPairsFailOnlyWhatTheyViolate(t *testing.T) {
-	t.Parallel()
-	asked := os.Getenv("MQTTCHECK_PAIRS")
-	if asked == "" {
-		d, err := core.LookupDefect("dup-forwarded")
-		if err != nil {
-			t.Fatal(err)
-		}
-		result := tryPair(t, pair{policies: settingsOf("maximum-qos=1"), defects: []core.Defect{d}}, []string{"v5/3.3.1.1"})
-		if result.Summary.ByVerdict.Fail == 0 {
-			t.Errorf("%s fails nothing", d.Name)
+	if !*all {
+		p := pair{policies: settingsOf("maximum-qos=1"), defects: []core.Defect{lookup(t, "dup-forwarded")}}
+		if result := tryPair(t, p, []string{"v5/3.3.1.1"}); result.Summary.ByVerdict.Fail == 0 {
+			t.Error("dup-forwarded fails nothing")
 		}
 		return
 	}
-	var count int
-	var seed uint64
-	if _, err := fmt.Sscan(asked, &count, &seed); err != nil {
-		t.Fatalf("MQTTCHECK_PAIRS is %q: write the number of pairs and a seed", asked)
+	drawn := map[string]pair{}
+	for n := range *pairs {
+		p := drawPair(*seed, n)
+		drawn[strings.Join(p.names, ",")] = p
 	}
-	inParallel(count, int(largeRuns.most), func(n int) {
-		p := drawPair(seed, n)
-		t.Run(strings.Join(p.names, ","), func(t *testing.T) { tryPair(t, p, nil) })
+	spread(t, sortedKeys(drawn), func(t *testing.T, name string) string {
+		tryPair(t, drawn[name], nil)
+		return ""
 	})
 }
 
 func tryPair(t *testing.T, p pair, selectors []string) reports.Result {
-	c := runner.Config{Select: selectors}
-	harms := slices.ContainsFunc(p.defects, harmsOthers)
-	if harms {
-		c.Procs, c.Timeout, c.Second = 1, fast.Timeout, fast.Second
-	}
-	defer admit(c)()
-	result, err := attemptWith(t, c, p.defects, p.policies)
+	b := withDefects(p.defects...)
+	b.policies = p.policies
+	result, err := b.attempt(t, runner.Config{Select: selectors})
 	if err != nil {
 		t.Error(err)
 	}
@@ -89,6 +82,7 @@ func tryPair(t *testing.T, p pair, selectors []string) reports.Result {
 			}
 		}
 	}
+	harms := slices.ContainsFunc(p.defects, harmsOthers)
 	if found := incidents(result); len(found) > 0 && !harms && !slices.ContainsFunc(p.defects, causesIncident) {
 		t.Errorf("finding: %s", found[0].Title)
 	}

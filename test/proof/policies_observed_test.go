@@ -2,11 +2,9 @@ package proof
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -191,10 +189,8 @@ var observedEmbedded = map[string]struct {
 }
 
 func TestEmbeddedBrokerIsObserved(t *testing.T) {
-	t.Parallel()
 	for setting, want := range observedEmbedded {
 		t.Run(setting, func(t *testing.T) {
-			t.Parallel()
 			var defects []string
 			policies := map[string]string{}
 			for word := range strings.FieldsSeq(setting) {
@@ -204,7 +200,7 @@ func TestEmbeddedBrokerIsObserved(t *testing.T) {
 					defects = append(defects, word)
 				}
 			}
-			result := judgeEmbedded(t, runner.Config{Select: []string{want.statement}, Procs: 2}, defects, policies)
+			result := broker{defects: defects, policies: policies}.judge(t, runner.Config{Select: []string{want.statement}})
 			if !slices.ContainsFunc(result.Observations, func(o reports.Observation) bool { return o.Key == want.key && o.Value == want.value }) {
 				t.Errorf("want %v in %v", want.seen, result.Observations)
 			}
@@ -264,20 +260,16 @@ func misreported(result reports.Result) []string {
 }
 
 func TestConnectTimeoutIsObserved(t *testing.T) {
-	if os.Getenv("MQTTCHECK_POLICIES") == "" {
-		t.Skip("it waits for 40 protocol seconds: make policies")
-	}
-	wants := map[string]string{"30": "is closed after", "0": "is open after 40 seconds", "60": "is open after 40 seconds"}
-	values := sortedKeys(wants)
-	inParallel(len(values), len(values), func(i int) {
-		c := runner.Config{Select: []string{"v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout"}, Slow: true, Second: 200 * time.Millisecond}
+	c := runner.Config{Select: []string{"v311/3.1.4-no-connect-timeout", "v5/3.1.4-no-connect-timeout"}, Slow: true}
+	for value, want := range map[string]string{"30": "is closed after", "0": "is open after 40 seconds", "60": "is open after 40 seconds"} {
+		result := broker{policies: map[string]string{"connect-timeout": value}}.judge(t, c)
+
 		found := 0
-		result := judgeEmbedded(t, c, nil, map[string]string{"connect-timeout": values[i]})
 		for _, o := range result.Observations {
-			found += strings.Count(o.Value, "CONNECT "+wants[values[i]])
+			found += strings.Count(o.Value, "CONNECT "+want)
 		}
 		if found != 4 {
-			t.Errorf("connect-timeout=%s: want %q of two connections in each version, got %v", values[i], wants[values[i]], result.Observations)
+			t.Errorf("connect-timeout=%s: want %q of two connections in each version, got %v", value, want, result.Observations)
 		}
-	})
+	}
 }

@@ -4,24 +4,19 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/brokertest"
-	"github.com/mqttcheck/mqttcheck/internal/embedded"
-	"github.com/mqttcheck/mqttcheck/reference"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
-// everydayPolicies is the run that `go test` has without MQTTCHECK_POLICIES. It sets
-// 28 policies at once.
-const everydayPolicies = "^covering-02$"
+// everydayPolicies is the run that `go test` has without -all. It sets 28 policies at once.
+const everydayPolicies = "covering-02"
 
 // TestPoliciesAreNoFailure holds that the suite fails no broker for what the
 // specification permits. Each value of each policy is tried on a broker of which the suite
@@ -33,46 +28,70 @@ const everydayPolicies = "^covering-02$"
 // alone the checks that did not pass there, and those that observe it. That misses a check
 // that fails under one value and passes when another is added.
 //
-// MQTTCHECK_POLICIES is all, a share i/n, or a regular expression for NAME=VALUE, default,
-// data or covering-NUMBER.
+// A case is named NAME=VALUE, by the list of a group, default, data or covering-NUMBER.
 func TestPoliciesAreNoFailure(t *testing.T) {
-	t.Parallel()
-	var wanted func(name string) bool
-	if asked := cmp.Or(os.Getenv("MQTTCHECK_POLICIES"), everydayPolicies); asked == "all" || strings.Contains(asked, "/") {
-		wanted = shareOf(t, asked)
-	} else {
-		wanted = regexp.MustCompile(asked).MatchString
-	}
-	var runs []func()
-	alone := func(name string, policies map[string]string) {
-		if wanted(name) {
-			runs = append(runs, func() { t.Run(name, func(t *testing.T) { soundUnder(t, name, policies, nil) }) })
-		}
-	}
-	for _, name := range slices.Concat(sortedKeys(allowances), []string{defaults, withData, together}) {
-		alone(name, settingsOf(name))
-	}
+	alone, grouped := slices.Concat(sortedKeys(allowances), []string{defaults, withData, together}), map[string][]string{}
 	var plain []string
 	for _, name := range policyValues() {
-		_, special := allowances[name]
-		switch {
+		switch _, special := allowances[name]; {
 		case special:
 		case needsUsers(name):
-			alone(name, settingsOf(name))
-		case wanted(name):
+			alone = append(alone, name)
+		default:
 			plain = append(plain, name)
 		}
 	}
 	for _, group := range groups(plain) {
-		runs = append(runs, func() { soundTogether(t, group) })
+		grouped[strings.Join(group, ",")] = group
 	}
+	covered := map[string]map[string]string{}
 	for i, policies := range covering(t) {
-		alone(fmt.Sprintf("covering-%02d", i+1), policies)
+		covered[fmt.Sprintf("covering-%02d", i+1)] = policies
 	}
-	if len(runs) == 0 {
-		t.Error("MQTTCHECK_POLICIES names no run")
+	names := slices.Concat(sortedKeys(grouped), alone, sortedKeys(covered))
+	if !*all {
+		names = []string{everydayPolicies}
 	}
-	inParallel(len(runs), int(largeRuns.most), func(i int) { runs[i]() })
+	spread(t, names, func(t *testing.T, name string) string {
+		switch {
+		case grouped[name] != nil:
+			soundTogether(t, grouped[name])
+		case covered[name] != nil:
+			soundUnder(t, name, covered[name], nil)
+		default:
+			soundUnder(t, name, settingsOf(name), nil)
+		}
+		return ""
+	})
+}
+
+// TestPoliciesAreNoFailureInSetUps holds the checks that need a store or nodes against each
+// value of each policy, in groups.
+func TestPoliciesAreNoFailureInSetUps(t *testing.T) {
+	c := runner.Config{Select: newProver(t).ids(func(c shard.Check) bool {
+		return strings.HasSuffix(c.ID, "-across-nodes") || strings.HasSuffix(c.ID, "/journey/restart")
+	})}
+	var names, plain []string
+	for _, name := range policyValues() {
+		if may, special := allowances[name]; !special && !needsUsers(name) {
+			plain = append(plain, name)
+		} else if may.declined == "" && special {
+			names = append(names, name)
+		}
+	}
+	for _, group := range groups(plain) {
+		names = append(names, strings.Join(group, ","))
+	}
+	if !*all {
+		names = names[len(names)-1:]
+	}
+	spread(t, names, func(t *testing.T, name string) string {
+		b := broker{policies: settingsOf(name), setUp: setUp{restarts: true, stores: true, cluster: true}}
+		for _, problem := range accusations(b.judge(t, c), b.policies, allowances[name]) {
+			t.Error(problem)
+		}
+		return ""
+	})
 }
 
 // policyValues lists each value but the default of each policy, as NAME=VALUE.
@@ -101,6 +120,7 @@ type allowance struct {
 	declined string // the suite does not run, and its error has these words
 	finding  string // the result has a finding of this kind
 	blocked  int    // at most so many checks stay inconclusive
+	delayed  int    // at most so many warn that a packet was late, or came only in a second run
 }
 
 // allowances has the policies that change a whole run, each of which meets the suite alone.
@@ -171,22 +191,33 @@ func TestGroupsHaveEachValueOnce(t *testing.T) {
 // soundTogether tries a group of values, and then each alone on what is left to show of it.
 func soundTogether(t *testing.T, group []string) {
 	name := strings.Join(group, ",")
-	var result reports.Result
-	t.Run(name, func(t *testing.T) { result = soundUnder(t, name, settingsOf(name), nil) })
-	if len(group) == 1 {
+	result := soundUnder(t, name, settingsOf(name), nil)
+	if len(group) == 1 || len(result.Statements) == 0 {
 		return
 	}
-	p := prover{all: allChecks(t)}
-	open := p.selecting(p.uncleared(result, nil))
-	inParallel(len(group), len(group), func(i int) {
+	open := newProver(t).existing(notPassed(result))
+	for _, setting := range group {
 		selectors := slices.Clone(open)
-		for _, want := range observed[group[i]] {
+		for _, want := range observed[setting] {
 			selectors = append(selectors, observers(t, want.key, result)...)
 		}
-		if len(selectors) > 0 || len(result.Statements) == 0 {
-			t.Run(group[i], func(t *testing.T) { soundUnder(t, group[i], settingsOf(group[i]), selectors) })
+		if len(selectors) > 0 {
+			t.Run(setting, func(t *testing.T) { soundUnder(t, setting, settingsOf(setting), selectors) })
 		}
-	})
+	}
+}
+
+// notPassed returns the ids of the checks that did not come out as on a broker without policies.
+func notPassed(result reports.Result) map[string]bool {
+	ids := map[string]bool{}
+	for _, st := range result.Statements {
+		for _, c := range st.Checks {
+			if c.Verdict != reports.Pass && c.Verdict != reports.Info && c.Verdict != reports.Skip {
+				ids[cmp.Or(c.SeenIn, c.ID)] = true
+			}
+		}
+	}
+	return ids
 }
 
 // observers returns the checks that make an observation in a result, and those of the statement
@@ -198,7 +229,7 @@ func observers(t *testing.T, key string, result reports.Result) (ids []string) {
 		}
 	}
 	for _, c := range allChecks(t) {
-		if slices.Contains(c.Keys, key) && len(result.Statements) > 0 {
+		if slices.Contains(c.Keys, key) {
 			ids = append(ids, c.ID)
 		}
 	}
@@ -220,12 +251,11 @@ const (
 // what is observed is what was set.
 func soundUnder(t *testing.T, name string, policies map[string]string, selectors []string) reports.Result {
 	t.Helper()
-	defer admit(runner.Config{Select: selectors})()
-	c := underPolicies(t, name, policies)
-	if c.Select = selectors; len(selectors) > 0 {
-		c.Procs = procsFor(selectors)
+	b := broker{policies: policies}
+	if !needsUsers(name) {
+		b.setUp = setUp{webSocket: true, stores: name == withData}
 	}
-	result := soundRun(t, c, policies, allowances[name])
+	result := soundRun(t, b, runner.Config{Select: selectors}, allowances[name])
 	problems := unreported(result, name)
 	if name == defaults {
 		problems = append(problems, misreported(result)...)
@@ -240,27 +270,22 @@ func soundUnder(t *testing.T, name string, policies map[string]string, selectors
 }
 
 // soundRun runs the suite on a broker that violates nothing, and demands that nothing is
-// held against it. A check that is inconclusive gets a second run, without the others.
-func soundRun(t *testing.T, c runner.Config, policies map[string]string, may allowance) reports.Result {
+// held against it.
+func soundRun(t *testing.T, b broker, c runner.Config, may allowance) reports.Result {
 	t.Helper()
-	result, err := attempt(t, c)
+	result, err := b.attempt(t, c)
 	if may.declined != "" || err != nil {
 		if may.declined == "" || !errors.Is(err, runner.ErrNoBroker) || !strings.Contains(err.Error(), may.declined) {
 			t.Errorf("the error of the run is %v, want %q", err, may.declined)
 		}
 		return result
 	}
-	problems := accusations(result, policies, may)
+	problems := accusations(result, b.policies, may)
 	if may.finding != "" && !slices.ContainsFunc(result.Findings, func(f reports.Finding) bool { return f.Kind == may.finding }) {
 		problems = append(problems, "there is no finding "+may.finding)
 	}
-	if c.Select = inconclusive(result); len(c.Select) > may.blocked {
-		t.Logf("run again, since they were inconclusive: %q", c.Select)
-		again := judge(t, c)
-		problems = append(problems, accusations(again, policies, may)...)
-		if twice := inconclusive(again); len(twice) > may.blocked {
-			problems = append(problems, fmt.Sprintf("inconclusive twice, and at most %d may be: %q", may.blocked, twice))
-		}
+	if blocked := inconclusive(result); len(blocked) > may.blocked {
+		problems = append(problems, fmt.Sprintf("%d checks are inconclusive, and at most %d may be: %q", len(blocked), may.blocked, blocked))
 	}
 	if result.Run.Partial {
 		problems = append(problems, "the run ended early: "+result.Run.PartialReason)
@@ -283,28 +308,9 @@ func needsUsers(setting string) bool {
 	return slices.Contains(ofUsers, policy) && !strings.Contains(setting, ",")
 }
 
-// underPolicies starts a broker with the policies, and returns a run on it.
-func underPolicies(t *testing.T, name string, policies map[string]string) (c runner.Config) {
-	t.Helper()
-	if needsUsers(name) {
-		fleet, err := embedded.Start(&c, nil, policies)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = fleet.Close() })
-		return c
-	}
-	o := reference.Options{Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}, Policies: policies}
-	if name == withData {
-		o.Data = t.TempDir()
-	}
-	broker := brokertest.Reference(t, o)
-	return runner.Config{URL: broker.URL(), Also: broker.URLs()[1:], Exclusive: true}
-}
-
 // accusations lists what the result holds against a broker that violates nothing. A
-// warning may be about a SHOULD, about what a lenient broker does not validate, or say that
-// something came late or in a second run.
+// warning may be about a SHOULD or about what a lenient broker does not validate. That a packet
+// came late, or only in a second run, takes an allowance.
 func accusations(result reports.Result, policies map[string]string, may allowance) []string {
 	var problems []string
 	for _, f := range result.Findings {
@@ -321,16 +327,23 @@ func accusations(result reports.Result, policies map[string]string, may allowanc
 			unchecked = append(unchecked, d.Breaks...)
 		}
 	}
+	var delays []string
 	for _, st := range result.Statements {
 		known, _ := normative.Lookup(st.ID)
 		should := known.Keyword == "SHOULD" || slices.Contains(unchecked, st.ID)
 		for _, c := range st.Checks {
-			bad := c.Verdict == reports.Fail || c.Verdict == reports.Error
-			if c.Elsewhere || !bad && (c.Verdict != reports.Warn || should || late(c) || intermittent(c)) {
-				continue
+			problem := fmt.Sprintf("%s %s: %s: %s", c.Verdict, st.ID, cmp.Or(c.SeenIn, c.ID), evidenceOf(c))
+			switch {
+			case c.Elsewhere:
+			case late(c), intermittent(c):
+				delays = append(delays, problem)
+			case c.Verdict == reports.Fail, c.Verdict == reports.Error, c.Verdict == reports.Warn && !should:
+				problems = append(problems, problem)
 			}
-			problems = append(problems, fmt.Sprintf("%s %s: %s\n\t%s\n\texpected %s\n\tobserved %s", c.Verdict, st.ID, cmp.Or(c.SeenIn, c.ID), c.Reason, c.Expected, c.Observed))
 		}
+	}
+	if len(delays) > may.delayed {
+		problems = append(problems, delays...)
 	}
 	return problems
 }

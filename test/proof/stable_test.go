@@ -1,9 +1,9 @@
 package proof
 
 import (
+	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -20,15 +20,17 @@ import (
 // stableRuns is how many runs on one broker have to come to the same.
 const stableRuns = 10
 
-// TestRunsAreStable judges a broker ten times, each time in another order: no verdict
-// and no observed choice may differ. MQTTCHECK_STABLE is all, for the reference broker and
-// mosquitto, or an address followed by the selectors to skip. Ten more runs, while other
-// processes keep all processors busy, have to come to the same failures.
+var stable = flag.String("stable", "", "for TestRunsAreStable: all, or an address followed by the selectors to skip")
+
+// TestRunsAreStable judges a broker ten times on real sockets, each time in another order: no
+// verdict and no observed choice may differ. Ten more runs, while other processes keep all
+// processors busy, have to come to the same failures. The brokers of -stable=all are the reference
+// broker and mosquitto.
 func TestRunsAreStable(t *testing.T) {
-	asked := strings.Fields(os.Getenv("MQTTCHECK_STABLE"))
+	asked := strings.Fields(*stable)
 	switch {
 	case len(asked) == 0:
-		t.Skip("it takes minutes: make stable")
+		t.Skip("it takes an hour: -stable=all")
 	case asked[0] != "all":
 		sameEachTime(t, runner.Config{URL: asked[0], Skip: asked[1:]})
 		return
@@ -97,7 +99,10 @@ func compareRuns(t *testing.T, c runner.Config, of func(reports.Result) map[stri
 		run := strconv.Itoa(i + 1)
 		c.Shuffle, c.Seed = true, int64(i+1)
 		before(i)
-		result := judge(t, c)
+		result, err := runner.Run(t.Context(), c)
+		if err != nil {
+			t.Fatalf("run %s: %v", run, err)
+		}
 		if code := result.ExitCode(); code > 1 {
 			t.Fatalf("run %s: exit %d; inconclusive: %q", run, code, inconclusive(result))
 		}

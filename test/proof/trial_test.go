@@ -6,13 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/probe"
-	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
 // trial is a defect and all that its runs have shown. Runs only add to it.
@@ -21,8 +18,6 @@ type trial struct {
 	kills    kills
 	evidence map[kill]string // what the check said
 	errors   []string        // of the suite itself
-	whole    bool            // it has met all hand-written checks
-	suspect  []string        // checks that its bundle disturbs, and no longer without it
 
 	declined  bool // a run had no result
 	incidents []reports.Finding
@@ -101,7 +96,7 @@ func (tr *trial) add(result reports.Result, err error) {
 	}
 }
 
-// evidenceOf has the end of the trace too, since a failure under load may not recur.
+// evidenceOf has the end of the trace too.
 func evidenceOf(c reports.Check) string {
 	const events = 25
 	text := fmt.Sprintf("expected %.200s; observed %.200s; second run %q", cmp.Or(c.Expected, c.Reason), c.Observed, c.Confirmation)
@@ -158,190 +153,6 @@ func (tr trial) surplus() (problems []string) {
 		}
 	}
 	return problems
-}
-
-// prover tries defects.
-type prover struct {
-	t        *testing.T
-	all      []shard.Check
-	recorded map[string]kills // by defect
-	// run judges the reference broker with defects; without selectors by all hand-written checks.
-	run func(defects []core.Defect, selectors []string) (reports.Result, error)
-}
-
-// fast is the pace of the whole proof: protocol seconds are shorter than real ones.
-var fast = runner.Config{Timeout: time.Second, Second: 250 * time.Millisecond}
-
-// newProver returns a prover whose runs have the timeout and second of pace.
-func newProver(t *testing.T, pace runner.Config) prover {
-	all := allChecks(t)
-	var families []string
-	for _, check := range all {
-		if check.Family {
-			families = append(families, check.ID)
-		}
-	}
-	run := func(defects []core.Defect, selectors []string) (reports.Result, error) {
-		c := pace
-		c.Select, c.Procs = selectors, procsFor(selectors)
-		if len(selectors) == 0 {
-			c.Skip = families
-		}
-		if slices.ContainsFunc(defects, harmsOthers) {
-			c.Procs = 1
-		}
-		if slices.ContainsFunc(all, func(check shard.Check) bool { return check.Deep && slices.Contains(selectors, check.ID) }) {
-			c.Depth = probe.DepthDeep
-		}
-		defer admit(c)()
-		return attemptWith(t, c, defects, nil)
-	}
-	return prover{t, all, readMatrix(t).byDefect(), run}
-}
-
-// try judges the reference broker with the defect of the trial alone.
-func (p prover) try(tr *trial, selectors []string) {
-	if tr.whole {
-		return
-	}
-	tr.whole = len(selectors) == 0
-	alone := []core.Defect{tr.defect}
-	result, err := p.run(alone, selectors)
-	tr.add(result, err)
-	if again := slices.DeleteFunc(inconclusive(result), func(id string) bool { return !p.awaited(*tr, id) }); len(again) > 0 {
-		p.t.Logf("%s: run again, since they were inconclusive: %q", tr.defect.Name, again)
-		tr.add(p.run(alone, again))
-	}
-}
-
-// awaited tells whether the trial still lacks a kill that this check should give.
-func (p prover) awaited(tr trial, id string) bool {
-	for _, k := range p.recorded[tr.defect.Name] {
-		if k.where() == id && !tr.kills.has(k) {
-			return true
-		}
-	}
-	i := slices.IndexFunc(p.all, func(c shard.Check) bool { return c.ID == id })
-	return i >= 0 && slices.ContainsFunc(tr.missing(), func(key string) bool { return slices.Contains(p.all[i].Keys, key) })
-}
-
-// own selects the checks and scenarios that the matrix records for a defect, or else the
-// examples of its statements.
-func (p prover) own(d core.Defect) []string {
-	recorded := map[string]bool{}
-	for _, k := range p.recorded[d.Name] {
-		recorded[k.where()] = true
-	}
-	if ids := p.selecting(recorded); len(ids) > 0 {
-		return ids
-	}
-	return p.citing(d.Breaks, isExample)
-}
-
-func isExample(c shard.Check) bool { return !c.Family }
-
-// citing selects the checks of some kind that cite one of the statements.
-func (p prover) citing(keys []string, wanted func(shard.Check) bool) (ids []string) {
-	for _, c := range p.all {
-		if wanted(c) && !c.Slow && slices.ContainsFunc(c.Keys, func(key string) bool { return slices.Contains(keys, key) }) {
-			ids = append(ids, c.ID)
-		}
-	}
-	return ids
-}
-
-// complete looks for the kills that a trial lacks where they cost more: in the recorded scenarios,
-// in all checks and families of a statement that is not caught, and in the family of a scenario
-// that has changed.
-func (p prover) complete(tr *trial) {
-	deep := tr.defect.Shows == core.Deep
-	if tr.declined {
-		return
-	}
-	if tr.whole && slices.ContainsFunc(p.lost(*tr), kill.generated) {
-		tr.add(p.run([]core.Defect{tr.defect}, p.own(tr.defect)))
-	}
-	selectors := p.citing(tr.missing(), func(c shard.Check) bool { return c.Deep == deep && (c.Family || deep || !tr.whole) })
-	for _, k := range p.lost(*tr) {
-		if k.generated() && slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.ID == k.check }) {
-			selectors = append(selectors, k.check)
-		}
-	}
-	if len(selectors) > 0 {
-		tr.add(p.run([]core.Defect{tr.defect}, selectors))
-	}
-}
-
-// sampleSize is how many other checks a defect meets when it does not meet all.
-const sampleSize = 20
-
-// trySample tries a defect on its own checks and on some that it should leave alone.
-// Those have the lowest hashes of its name and theirs, so that a new check changes
-// the sample of few defects.
-func (p prover) trySample(d core.Defect) trial {
-	others := slices.DeleteFunc(slices.Clone(p.all), func(c shard.Check) bool { return c.Timing || c.Slow || c.Family })
-	slices.SortFunc(others, func(a, b shard.Check) int { return cmp.Compare(hash(d.Name, a.ID), hash(d.Name, b.ID)) })
-	selectors := append(p.own(d), p.citing(d.Breaks, isExample)...)
-	for _, c := range others[:min(sampleSize, len(others))] {
-		selectors = append(selectors, c.ID)
-	}
-	tr := trial{defect: d}
-	p.try(&tr, selectors)
-	p.complete(&tr)
-	return tr
-}
-
-// lost returns the kills of the matrix that the trial has not shown.
-func (p prover) lost(tr trial) kills {
-	return slices.DeleteFunc(slices.Clone(p.recorded[tr.defect.Name]), tr.kills.has)
-}
-
-// A false accusation in any run of a trial stands, whatever later runs show.
-func TestASurplusFailureIsNotRetriedAway(t *testing.T) {
-	const own, other = "v5/MQTT-3.12.4-1", "v5/MQTT-3.3.1-1"
-	var runs [][]string
-	run := func(_ []core.Defect, selectors []string) (reports.Result, error) {
-		if runs = append(runs, selectors); len(runs) > 1 {
-			return resultOf(map[string]reports.Verdict{own: reports.Fail, other: reports.Pass}), nil
-		}
-		return resultOf(map[string]reports.Verdict{own: reports.Inconclusive, other: reports.Fail}), nil
-	}
-	p := prover{t: t, all: checksOf(own, other), run: run}
-	tr := trial{defect: core.Defect{Name: "d", Breaks: []string{own}}}
-
-	p.try(&tr, nil)
-
-	if len(runs) != 2 || !slices.Equal(runs[1], []string{idOf(own)}) {
-		t.Errorf("runs: %q, want a second one of the inconclusive check alone", runs)
-	}
-	if got := tr.problems(); len(got) != 1 || !strings.HasPrefix(got[0], "surplus: "+other) {
-		t.Errorf("problems: %q, want the failure of %s", got, other)
-	}
-}
-
-// A statement that no example catches is looked for in the families of the defect's depth,
-// and the kill is that of the family's spec.
-func TestAFamilyCatchesADefect(t *testing.T) {
-	const key, plain, deep = "v5/MQTT-2.2.1-4", "v5/journey/plain", "v5/endurance/long"
-	all := append(checksOf(key),
-		shard.Check{ID: plain, Keys: []string{key}, Family: true},
-		shard.Check{ID: deep, Keys: []string{key}, Family: true, Deep: true})
-	run := func(_ []core.Defect, selectors []string) (reports.Result, error) {
-		st := reports.Statement{ID: key}
-		for _, spec := range []string{plain, deep} {
-			if slices.Contains(selectors, spec) {
-				st.Checks = append(st.Checks, reports.Check{ID: spec + "/smallest", Verdict: reports.Fail})
-			}
-		}
-		return reports.Result{Statements: []reports.Statement{st}}, nil
-	}
-	for shows, spec := range map[string]string{core.Run: plain, core.Deep: deep} {
-		tr := prover{t: t, all: all, run: run}.trySample(core.Defect{Name: "d", Breaks: []string{key}, Shows: shows})
-
-		if want := (kills{{"d", key, spec, reports.Fail, spec + "/smallest"}}); !slices.Equal(tr.kills, want) {
-			t.Errorf("%s: kills %v, want %v", shows, tr.kills, want)
-		}
-	}
 }
 
 func TestWhatATrialCounts(t *testing.T) {
