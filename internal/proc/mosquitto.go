@@ -3,27 +3,11 @@ package proc
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 )
-
-// FreePort returns a TCP port of 127.0.0.1 that nobody listens on. It lies below the
-// ports that the system hands out, so no listener on port 0 takes it before its user.
-func FreePort() (port int, err error) {
-	const first, count, tries = 10000, 20000, 100
-	for range tries {
-		port = first + rand.IntN(count)
-		var l net.Listener
-		if l, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
-			return port, l.Close()
-		}
-	}
-	return 0, fmt.Errorf("proc: %w", err)
-}
 
 // StartMosquitto starts Debian's mosquitto on a free port of the loopback
 // interface, open to everybody and without persistence. It writes its

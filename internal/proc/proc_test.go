@@ -28,6 +28,10 @@ func TestMain(m *testing.M) {
 		listen(part, address)
 	case "attached", "detached":
 		runContainer(address, part == "attached")
+	case "reserve":
+		port, _ := strconv.Atoi(address)
+		fmt.Println(reserve(port))
+		os.Exit(0)
 	case "fail":
 		fmt.Fprintln(os.Stderr, "cannot bind: the moon is in the way")
 		os.Exit(7)
