@@ -15,23 +15,6 @@ type Network interface {
 	Listen(address string) (net.Listener, error)
 }
 
-// System is the network of the operating system.
-var System Network = system{}
-
-type system struct{}
-
-func (system) Dial(ctx context.Context, address string) (net.Conn, error) {
-	d := net.Dialer{KeepAlive: -1} // each wait has its deadline
-	return d.DialContext(ctx, "tcp", address)
-}
-
-func (system) Listen(address string) (net.Listener, error) {
-	// Go would offer Multipath TCP, and the kernel fall back from it for each connection.
-	var tcp net.ListenConfig
-	tcp.SetMultipathTCP(false)
-	return tcp.Listen(context.Background(), "tcp", address)
-}
-
 // A Setting holds a network; the zero value holds [System]. A struct that embeds it under an
 // unexported alias gains no exported field or method.
 type Setting struct{ network Network }
