@@ -103,7 +103,7 @@ var arrows = map[string][]string{
 
 	// Where the suite and the reference broker meet.
 	"internal/embedded":   {"internal/network", "internal/shard", "reference", "specs/probe", "specs/runner"},
-	"internal/brokertest": {"internal/network", "internal/sockerr", "reference", "reference/core", "specs/wire"},
+	"internal/brokertest": {"internal/network", "reference", "reference/core", "specs/wire"},
 	"cmd/mqttcheck":       {"specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
 }
 

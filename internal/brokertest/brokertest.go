@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/sockerr"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 )
@@ -19,12 +19,12 @@ import (
 // leave it to the next one that asks for any.
 func Nobody(t testing.TB) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := NetworkOf(t).Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	c, err := net.Dial("tcp", l.Addr().String())
+	c, err := NetworkOf(t).Dial(t.Context(), l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func Nobody(t testing.TB) string {
 // the connection is closed when the function returns.
 func Listen(t testing.TB, serve func(net.Conn)) string {
 	t.Helper()
-	l, err := networkOf(t).Listen("127.0.0.1:0")
+	l, err := NetworkOf(t).Listen("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,26 +75,11 @@ func Answering(answer string) func(net.Conn) {
 // Silence reads all and says nothing.
 func Silence(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 
-// Bind calls open, which listens at an address, until that is no longer in use. A port that was
-// just closed can be: a child process that another test is starting holds a copy of each socket
-// until its exec.
-func Bind[L any](open func() (L, error)) (L, error) {
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		if l, err := open(); !sockerr.InUse(err) || time.Now().After(deadline) {
-			return l, err
-		}
-	}
-}
-
-// Start starts the reference broker, also at addresses that were just closed.
-func Start(o reference.Options) (*reference.Broker, error) {
-	return Bind(func() (*reference.Broker, error) { return reference.Start(o) })
-}
-
 // Reference starts the reference broker until the end of the test.
 func Reference(t testing.TB, o reference.Options) *reference.Broker {
 	t.Helper()
-	broker, err := Start(o)
+	network.Set(&o, NetworkOf(t))
+	broker, err := reference.Start(o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,6 @@ package brokertest
 
 import (
 	"net"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -14,20 +13,20 @@ import (
 func Distant(t testing.TB, url string, roundTrip time.Duration) string {
 	t.Helper()
 	return Listen(t, func(client net.Conn) {
-		broker, err := net.Dial("tcp", strings.TrimPrefix(url, "mqtt://"))
+		broker, err := dial(NetworkOf(t), url)
 		if err != nil {
 			return
 		}
 		defer broker.Close()
 		var both sync.WaitGroup
-		both.Go(func() { delay(broker.(*net.TCPConn), client, roundTrip/2) })
-		both.Go(func() { delay(client.(*net.TCPConn), broker, roundTrip/2) })
+		both.Go(func() { delay(broker, client, roundTrip/2) })
+		both.Go(func() { delay(client, broker, roundTrip/2) })
 		both.Wait()
 	})
 }
 
 // delay copies one direction of a connection, and then its end.
-func delay(to *net.TCPConn, from net.Conn, by time.Duration) {
+func delay(to, from net.Conn, by time.Duration) {
 	type segment struct {
 		data []byte
 		due  time.Time
@@ -48,7 +47,7 @@ func delay(to *net.TCPConn, from net.Conn, by time.Duration) {
 		time.Sleep(time.Until(s.due))
 		_, _ = to.Write(s.data) // the other direction reads that the connection is broken
 		if s.last {
-			_ = to.CloseWrite()
+			closeWrite(to)
 		}
 	}
 }

@@ -14,7 +14,8 @@ type onNetwork struct {
 	network network.Network
 }
 
-func networkOf(t testing.TB) network.Network {
+// NetworkOf returns the network that [On] has given to a test, or the system's.
+func NetworkOf(t testing.TB) network.Network {
 	if on, ok := t.(onNetwork); ok {
 		return on.network
 	}

@@ -1,25 +1,44 @@
 package brokertest
 
 import (
+	"context"
 	"io"
 	"net"
 	"strings"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/network"
 )
 
 // Relay joins a client to the broker at a URL, and returns when the broker has closed the
 // connection. The end of the client's data is passed on as a half-close. So a client that waits
 // for the close knows that the broker has read everything, as it does without a relay.
 func Relay(url string, fromClient io.Reader, toClient io.Writer) {
-	_, address, _ := strings.Cut(url, "://")
-	address, _, _ = strings.Cut(address, "/")
-	broker, err := net.Dial("tcp", address)
+	relay(network.System, url, fromClient, toClient)
+}
+
+// RelayOn is Relay on the network of a test.
+func RelayOn(t testing.TB, url string, fromClient io.Reader, toClient io.Writer) {
+	relay(NetworkOf(t), url, fromClient, toClient)
+}
+
+func relay(n network.Network, url string, fromClient io.Reader, toClient io.Writer) {
+	broker, err := dial(n, url)
 	if err != nil {
 		return
 	}
 	defer broker.Close()
 	go func() {
 		_, _ = io.Copy(broker, fromClient)
-		_ = broker.(*net.TCPConn).CloseWrite()
+		closeWrite(broker)
 	}()
 	_, _ = io.Copy(toClient, broker)
 }
+
+func dial(n network.Network, url string) (net.Conn, error) {
+	_, address, _ := strings.Cut(url, "://")
+	address, _, _ = strings.Cut(address, "/")
+	return n.Dial(context.Background(), address)
+}
+
+func closeWrite(c net.Conn) { _ = c.(interface{ CloseWrite() error }).CloseWrite() }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reference"
@@ -45,7 +46,7 @@ func restartable(t *testing.T, start func(address string) io.Closer) (url string
 func mortal(t *testing.T) (url string, restart func(bool) error) {
 	return restartable(t, func(address string) io.Closer {
 		broker := brokertest.Reference(t, reference.Options{})
-		l, err := brokertest.Bind(func() (net.Listener, error) { return net.Listen("tcp", address) })
+		l, err := network.System.Listen(address)
 		if err != nil {
 			t.Fatal(err)
 		}

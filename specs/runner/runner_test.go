@@ -134,7 +134,7 @@ func TestRestartHook(t *testing.T) {
 	o.Listen = []string{broker.URL()}
 	restart := func(bool) (err error) {
 		if err = broker.Close(); err == nil {
-			broker, err = brokertest.Start(o)
+			broker, err = reference.Start(o)
 		}
 		return err
 	}
