@@ -94,7 +94,7 @@ func (l *ladder) run(n int, rung string, cites []string) ([]string, error) {
 		if rung == cited {
 			cmd.Args = append(cmd.Args, cites...)
 		}
-		cmd.Env = append(os.Environ(), "MQTTCHECK_URL=", fmt.Sprint("MQTTCHECK_MUTANT=", n))
+		cmd.Env = append(withoutSettings(os.Environ()), fmt.Sprint("MQTTCHECK_MUTANT=", n))
 		if n == healthy {
 			cmd.Env = append(cmd.Env, "MQTTCHECK_REACHED="+l.path(n, rung, "reached"))
 		}
@@ -118,6 +118,12 @@ func (l *ladder) run(n int, rung string, cites []string) ([]string, error) {
 		return complaints, nil
 	}
 	return nil, fmt.Errorf("a run gave no result: see %s", log)
+}
+
+// withoutSettings removes the user's mqttcheck settings from an environment, so that a run
+// tests the embedded broker, which holds the mutants.
+func withoutSettings(env []string) []string {
+	return slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "MQTTCHECK_") })
 }
 
 // complaintsWithoutResult reads the output of a run that wrote no result. The broker is
