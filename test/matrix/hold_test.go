@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/reports"
 )
+
+var all = flag.Bool("all", false, "also run the whole suite on mosquitto and mochi-mqtt")
 
 // familiesOfValidInput are left out of these runs: how many of their scenarios are played
 // depends on the machine's speed, and they meet a broker's races by chance.
@@ -69,8 +72,8 @@ type peer struct {
 
 // newPeer skips the test unless it is asked for: `make test` depends on no race of a real broker.
 func newPeer(t *testing.T, name string) peer {
-	if os.Getenv("MQTTCHECK_PEERS") == "" {
-		t.Skip("a whole run on a real broker: make peers")
+	if !*all {
+		t.Skip("a whole run on a real broker needs -all")
 	}
 	m := matrix{root: repository(t), program: filepath.Join(t.TempDir(), "mqttcheck"), log: t.Output()}
 	if out, err := exec.Command("go", "build", "-C", m.root, "-o", m.program, "./cmd/mqttcheck").CombinedOutput(); err != nil {

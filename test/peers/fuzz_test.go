@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net"
 	"os"
@@ -20,9 +21,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
-// seedsEnv is the environment variable that says with how many seeds the fuzzer is
-// let loose on mochi-mqtt.
-const seedsEnv = "MQTTCHECK_MOCHI_SEEDS"
+var (
+	all   = flag.Bool("all", false, "also fuzz mochi-mqtt until its known crash is found")
+	seeds = flag.Int("seeds", 20, "with -all: the `number` of seeds to fuzz with")
+)
 
 // The bounds of one campaign. A SUBSCRIBE that ends before its options makes
 // mochi-mqtt 2.7.9 panic: docs/findings/mochi.md.
@@ -51,13 +53,15 @@ var small = regexp.MustCompile(`^([A-H]) open \S+\n[A-H] >\d* 10 .*\n[A-H] >\d* 
 // TestFuzzerFellsMochi has the fuzzer look for a fault of a broker that others wrote,
 // with several seeds: it is found soon, made small, and happens again each time.
 func TestFuzzerFellsMochi(t *testing.T) {
-	seeds, err := strconv.Atoi(os.Getenv(seedsEnv))
-	if err != nil {
-		t.Skip(seedsEnv + " is no number: make mochi")
+	if !*all {
+		t.Skip("fuzzing mochi-mqtt needs -all")
+	}
+	if *seeds < 1 {
+		t.Fatalf("-seeds is %d; give 1 or more", *seeds)
 	}
 	program, server := programs(t.Context(), t)
 	found, slow := 0, 0
-	for seed := 1; seed <= seeds; seed++ {
+	for seed := 1; seed <= *seeds; seed++ {
 		h := hunt(t, program, server, seed)
 		if h.conversation == 0 || h.conversation > conversations {
 			t.Logf("seed %d: not found: %s", seed, h.summary)
@@ -75,9 +79,9 @@ func TestFuzzerFellsMochi(t *testing.T) {
 			t.Errorf("seed %d: it happens again %d times of 10:\n%s", seed, h.replays, h.script)
 		}
 	}
-	t.Logf("found with %d of %d seeds, %d of them after more than 10 s", found, seeds, slow)
-	if found*20 < seeds*19 {
-		t.Errorf("found with %d of %d seeds", found, seeds)
+	t.Logf("found with %d of %d seeds, %d of them after more than 10 s", found, *seeds, slow)
+	if found*20 < *seeds*19 {
+		t.Errorf("found with %d of %d seeds", found, *seeds)
 	}
 }
 
