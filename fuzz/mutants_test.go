@@ -2,6 +2,7 @@ package fuzz_test
 
 import (
 	"encoding/json"
+	"flag"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -11,8 +12,7 @@ import (
 	"testing"
 )
 
-// mutantsEnv is the environment variable under which the mutants are built and run.
-const mutantsEnv = "MQTTCHECK_MUTANTS"
+var all = flag.Bool("all", false, "also compile the mutants and the targets for OSS-Fuzz")
 
 // mutants are deliberate faults in the code that a property guards: one place of a
 // file is written otherwise, and the test has to fail and say so. The properties of the
@@ -64,8 +64,8 @@ func TestMutantsAreKilled(t *testing.T) {
 			if n := strings.Count(string(text), m.old); n != 1 {
 				t.Fatalf("%q stands %d times in %s: the mutant has to follow the code", m.old, n, m.file)
 			}
-			if os.Getenv(mutantsEnv) == "" {
-				t.Skipf("the mutant applies; set %s=1 to build it, which takes seconds", mutantsEnv)
+			if !*all {
+				t.Skip("the mutant applies; add -all to build it, which takes seconds")
 			}
 			dir := t.TempDir()
 			mutant, overlay := filepath.Join(dir, "mutant.go"), filepath.Join(dir, "overlay.json")

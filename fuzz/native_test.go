@@ -52,7 +52,7 @@ func TestTargetsAreDocumented(t *testing.T) {
 }
 
 // TestTargetsAreBuiltForOSSFuzz runs oss-fuzz/build.sh on a copy of the module, with stand-ins for
-// the tools of OSS-Fuzz. Under `make oss-fuzz` they also compile each target and run its seeds.
+// the tools of OSS-Fuzz. With -all they also compile each target and run its seeds.
 func TestTargetsAreBuiltForOSSFuzz(t *testing.T) {
 	for _, program := range []string{"bash", "zip", "unzip"} {
 		proc.Need(t, program)
@@ -66,7 +66,10 @@ func TestTargetsAreBuiltForOSSFuzz(t *testing.T) {
 		`tar -c --exclude=./.git --exclude=./test --exclude=./mqttcheck --exclude=./mqttcheck-out --exclude=./brokers --exclude=./dist . | tar -xC "$0"; cd "$0"; oss-fuzz/build.sh`, clone)
 	build.Dir = ".."
 	build.Env = append(os.Environ(), "PATH="+tools+string(os.PathListSeparator)+os.Getenv("PATH"),
-		"OUT="+out, "WORK="+t.TempDir(), "COMPILE="+os.Getenv("MQTTCHECK_OSS_FUZZ"))
+		"OUT="+out, "WORK="+t.TempDir(), "COMPILE=")
+	if *all {
+		build.Env = append(build.Env, "COMPILE=yes")
+	}
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, text)
 	}

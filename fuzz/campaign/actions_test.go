@@ -40,11 +40,8 @@ var actions = []struct{ action, defect, finding, left string }{
 	{"websocket", "ws-fragments-lost", "", `frames binary\+more`},
 }
 
-// TestEachActionFindsADefect runs under `make actions`, which takes minutes.
 func TestEachActionFindsADefect(t *testing.T) {
-	if os.Getenv("MQTTCHECK_ACTIONS") == "" {
-		t.Skip("it takes minutes: make actions")
-	}
+	long(t)
 	for _, a := range actions {
 		t.Run(a.action, func(t *testing.T) {
 			o := Options{Seed: 1, Duration: 10 * time.Minute, Shrink: time.Minute}

@@ -2,12 +2,9 @@ package campaign
 
 import (
 	"fmt"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -15,13 +12,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// cellsEnv is the environment variable that says how long a campaign may take to
-// come to the cells, or, with an x behind it, how many conversations are made for that
-// and not played.
-const cellsEnv = "MQTTCHECK_CELLS"
-
-// all are the cells: version, state, packet and validity.
-func all() []generate.Cell {
+// allCells are the combinations of version, state, packet and validity.
+func allCells() []generate.Cell {
 	var list []generate.Cell
 	for _, v := range []wire.Version{wire.V311, wire.V5} {
 		for state := generate.Closed; state <= generate.Holding; state++ {
@@ -62,7 +54,7 @@ func possible(c generate.Cell) bool {
 // reachable are the possible cells, by name.
 func reachable() map[string]bool {
 	names := map[string]bool{}
-	for _, c := range all() {
+	for _, c := range allCells() {
 		if possible(c) {
 			names[c.String()] = true
 		}
@@ -89,13 +81,9 @@ func missing(reachable map[string]bool, seen []Situation) (list []string) {
 // possible only, and to most of them soon.
 func TestConversationsReachTheirCells(t *testing.T) {
 	t.Parallel()
-	most := uint64(20_000)
-	if n, err := strconv.ParseUint(strings.TrimSuffix(os.Getenv(cellsEnv), "x"), 10, 32); err == nil {
-		most = n
-	}
 	cells := map[generate.Cell]int{}
 	g := generate.New(generate.Options{Seed: 1})
-	for n := range most {
+	for n := range *cases {
 		k := g.Case(n)
 		sent := sends(k.Script)
 		for i, c := range k.Cells {
@@ -112,7 +100,7 @@ func TestConversationsReachTheirCells(t *testing.T) {
 	if len(left) > len(can)/4 {
 		t.Error("more than a fourth of the cells are not come to")
 	}
-	t.Logf("%d conversations: %s", most, reached(can, left))
+	t.Logf("%d conversations: %s", *cases, reached(can, left))
 }
 
 // sends are the bytes of the steps that send some: one for each cell.
@@ -138,17 +126,14 @@ func keeps(b []byte, v wire.Version) bool {
 // reached tells to how many cells it was come.
 func reached(can map[string]bool, left []string) string {
 	n := len(can) - len(left)
-	return fmt.Sprintf("%d cells of %d that are possible (%.1f %%), of %d in all; not: %s", n, len(can), 100*float64(n)/float64(len(can)), len(all()), strings.Join(left, ", "))
+	return fmt.Sprintf("%d cells of %d that are possible (%.1f %%), of %d in all; not: %s", n, len(can), 100*float64(n)/float64(len(can)), len(allCells()), strings.Join(left, ", "))
 }
 
 // TestCellsOfACampaign prints to which share of the cells a campaign on the
-// reference broker comes in the time of MQTTCHECK_CELLS.
+// reference broker comes in the time of -for.
 func TestCellsOfACampaign(t *testing.T) {
-	d, err := time.ParseDuration(os.Getenv(cellsEnv))
-	if err != nil {
-		t.Skip(cellsEnv + " is no time: make cells")
-	}
-	o := Options{Seed: 1, Duration: d}
+	long(t)
+	o := Options{Seed: 1, Duration: *duration}
 	o.Address, o.Start = child(t)
 	s, err := Run(t.Context(), o)
 	if err != nil {

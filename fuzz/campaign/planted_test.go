@@ -111,21 +111,19 @@ var planted = []struct {
 	{"takeover-ignored", oracle.Model, "takeover-ignored", 3, 6000, false},
 }
 
-// plantedEnv is the environment variable under which all are looked for.
-const plantedEnv = "MQTTCHECK_PLANTED"
-
 func TestPlantedFaultsAreFound(t *testing.T) {
-	all, ran := os.Getenv(plantedEnv), 0
-	if all == "" {
+	if testing.Short() {
+		t.Skip("it takes seconds")
+	}
+	if !*all {
 		t.Parallel()
 	}
 	for _, p := range planted {
-		if all == "" && (testing.Short() || !p.plain) || all != "" && all != "all" && !strings.Contains(p.defect, all) {
+		if !*all && !p.plain {
 			continue
 		}
-		ran++
 		t.Run(p.defect, func(t *testing.T) {
-			found, s, o := seek(t, p.defect, p.oracle, p.key, uint64(p.most), all != "")
+			found, s, o := seek(t, p.defect, p.oracle, p.key, uint64(p.most), *all)
 			if found == nil {
 				t.Fatalf("%d conversations in %.0f s, not found; found: %+v", s.Conversations, s.Seconds, s.Findings)
 			}
@@ -135,7 +133,7 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			t.Logf("after %d conversations and %.0f s: %s, %s, %d packets, %d bytes\n%s", s.Conversations, s.Seconds, found.About, found.Minimised, found.Script.Packets(), found.Script.Size(), found.Script)
 			t.Logf("minimiser: %s: %d packets, the smallest known script has %d; %d plays", p.defect, found.Script.Packets(), smallest(t, p.defect).Packets(), found.Plays)
 			replays := 10
-			if all == "" {
+			if !*all {
 				replays = 2
 			}
 			for n := range replays {
@@ -145,11 +143,6 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 				}
 			}
 		})
-	}
-	if ran == 0 && all != "" {
-		t.Fatalf("no planted fault has %q in its name", all)
-	} else if ran == 0 {
-		t.Skip("it takes seconds")
 	}
 }
 

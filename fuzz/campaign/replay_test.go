@@ -2,7 +2,6 @@ package campaign
 
 import (
 	"errors"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -92,8 +91,8 @@ func TestEachPlantedFaultHasAKnownScript(t *testing.T) {
 func TestOraclesSeeWhatTheyAreFor(t *testing.T) {
 	for _, k := range known {
 		t.Run(k.defect, func(t *testing.T) {
-			if k.key == "memory" && os.Getenv(plantedEnv) == "" {
-				t.Skip("it takes hundreds of playings: set " + plantedEnv)
+			if k.key == "memory" {
+				long(t) // it takes hundreds of replays
 			}
 			if k.oracle != oracle.Leak && k.key != Busy { // these measure the broker
 				t.Parallel()

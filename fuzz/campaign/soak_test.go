@@ -3,7 +3,6 @@ package campaign
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -40,18 +39,15 @@ func policySets() [][]string {
 }
 
 // TestSoak fuzzes the healthy reference in a process of its own: whatever is found is a fault of
-// the fuzzer. MQTTCHECK_SOAK is the time of all campaigns.
+// the fuzzer. All campaigns share the time of -for.
 func TestSoak(t *testing.T) {
-	const together = 8 // the -parallel of make soak
-	whole, err := time.ParseDuration(os.Getenv("MQTTCHECK_SOAK"))
-	if err != nil {
-		t.Skip("MQTTCHECK_SOAK is no time: make soak")
-	}
+	long(t)
+	const together = 8 // with -parallel 8
 	sets := policySets()
 	for i, policies := range sets {
 		t.Run(fmt.Sprint(i, "-", strings.Join(policies, ",")), func(t *testing.T) {
 			t.Parallel()
-			o := Options{Seed: 100 + uint64(i), Duration: together * whole / time.Duration(len(sets))}
+			o := Options{Seed: 100 + uint64(i), Duration: together * *duration / time.Duration(len(sets))}
 			o.Address, o.Start = child(t, policies...)
 			if level, ok := strings.CutPrefix(strings.Join(policies, ""), "topic-access="); ok {
 				o.Address.TopicPrefix = level + "/"

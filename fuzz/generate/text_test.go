@@ -2,9 +2,8 @@ package generate
 
 import (
 	"bytes"
-	"os"
+	"flag"
 	"runtime"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,27 +11,17 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 )
 
-// scriptsEnv is the environment variable that says of how many conversations the
-// text is read back.
-const scriptsEnv = "MQTTCHECK_SCRIPTS"
+var cases = flag.Uint64("cases", 3000, "how many test cases TestConversationsAreReadBack generates")
 
 // TestConversationsAreReadBack: the text of each conversation is read as the same
 // steps. FuzzParse of fuzz/script holds it of what people may write.
 func TestConversationsAreReadBack(t *testing.T) {
-	most := uint64(3000)
-	if text := os.Getenv(scriptsEnv); text != "" {
-		n, err := strconv.ParseUint(text, 10, 32)
-		if err != nil {
-			t.Fatalf("%s: %v", scriptsEnv, err)
-		}
-		most = n
-	}
 	g := New(everything(11))
 	var next, steps, size atomic.Uint64
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
-			for n := next.Add(1) - 1; n < most && !t.Failed(); n = next.Add(1) - 1 {
+			for n := next.Add(1) - 1; n < *cases && !t.Failed(); n = next.Add(1) - 1 {
 				s := g.Case(n).Script
 				steps.Add(uint64(len(s)))
 				text := s.Append(nil)
@@ -47,7 +36,7 @@ func TestConversationsAreReadBack(t *testing.T) {
 		})
 	}
 	workers.Wait()
-	t.Logf("%d conversations, %d steps, %d bytes of text", most, steps.Load(), size.Load())
+	t.Logf("%d conversations, %d steps, %d bytes of text", *cases, steps.Load(), size.Load())
 }
 
 // differs returns the first step in which two scripts differ, -1 for none.

@@ -1,11 +1,10 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -18,13 +17,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// properties have 500 cases each; MQTTCHECK_SOUND_CASES sets another number.
+// properties have 500 cases each, or those of -cases.
 func properties() *gopter.Properties {
-	parameters := gopter.DefaultTestParametersWithSeed(int64(seed()))
-	parameters.MinSuccessfulTests, parameters.MinSize, parameters.MaxSize = 500, 10, 80
-	if n, err := strconv.Atoi(os.Getenv("MQTTCHECK_SOUND_CASES")); err == nil {
-		parameters.MinSuccessfulTests = n
-	}
+	parameters := gopter.DefaultTestParametersWithSeed(int64(*seed))
+	parameters.MinSuccessfulTests, parameters.MinSize, parameters.MaxSize = int(cmp.Or(*cases, 500)), 10, 80
 	return gopter.NewProperties(parameters)
 }
 

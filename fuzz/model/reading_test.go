@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -24,9 +25,9 @@ func sending(v wire.Version, raw []byte) *play.Log {
 // TestWhatTheJudgeTakesForValidIsValid holds the judge's test of a client's packets against
 // the strict decoder of the reference: else a server would be accused of refusing them.
 func TestWhatTheJudgeTakesForValidIsValid(t *testing.T) {
-	g := generate.New(generate.Options{Seed: seed()})
+	g := generate.New(generate.Options{Seed: *seed})
 	valid, invalid := 0, 0
-	for n := range 5 * cases(t) {
+	for n := range 5 * cmp.Or(*cases, 150) {
 		versions := map[int]wire.Version{}
 		for _, st := range g.Case(n).Script {
 			if st.Op == script.Open {
@@ -54,7 +55,7 @@ func TestWhatTheJudgeTakesForValidIsValid(t *testing.T) {
 }
 
 func TestTheJudgeMatchesTopicsAsTheReferenceDoes(t *testing.T) {
-	r := rand.New(rand.NewPCG(seed(), 0))
+	r := rand.New(rand.NewPCG(*seed, 0))
 	levels := func(alphabet ...string) string {
 		list := make([]string, 1+r.IntN(3))
 		for i := range list {

@@ -1,9 +1,9 @@
 package model
 
 import (
-	"os"
+	"cmp"
+	"flag"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -16,23 +16,11 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// cases is how many conversations the healthy reference has with the model
-// looking on. MQTTCHECK_SOUND_CASES sets another number, MQTTCHECK_SOUND_URL
-// another broker.
-func cases(t *testing.T) uint64 {
-	if n, err := strconv.ParseUint(os.Getenv("MQTTCHECK_SOUND_CASES"), 10, 32); err == nil {
-		return n
-	}
-	return 150
-}
-
-// seed is that of the conversations; MQTTCHECK_SOUND_SEED sets another.
-func seed() uint64 {
-	if n, err := strconv.ParseUint(os.Getenv("MQTTCHECK_SOUND_SEED"), 10, 64); err == nil {
-		return n
-	}
-	return 11
-}
+var (
+	cases     = flag.Uint64("cases", 0, "how many cases each soundness test and property tries (default 150 and 500)")
+	seed      = flag.Uint64("seed", 11, "the seed of those cases")
+	brokerURL = flag.String("url", "", "a broker for TestTheModelAccusesNobodyWrongly in place of the reference broker")
+)
 
 // TestTheModelAccusesNobodyWrongly holds the model against the healthy
 // reference broker, and against it under policies: a finding is a fault of the
@@ -46,9 +34,9 @@ func TestTheModelAccusesNobodyWrongly(t *testing.T) {
 		"window":    {"window": "1", "packet-ids": "lowest", "acknowledges": "first", "retained-delivery": "before-suback"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			watch(t, cases(t), func() string {
-				if url := os.Getenv("MQTTCHECK_SOUND_URL"); url != "" {
-					return url
+			watch(t, cmp.Or(*cases, 150), func() string {
+				if *brokerURL != "" {
+					return *brokerURL
 				}
 				o := reference.Options{Policies: policies}
 				if name == "websocket" {
@@ -79,7 +67,7 @@ func unhurried(s script.Script) (slow script.Script) {
 func watch(t *testing.T, n uint64, start func() (url string)) {
 	t.Helper()
 	url := start()
-	g := generate.New(generate.Options{Seed: seed(), WebSocket: strings.HasPrefix(url, "ws")})
+	g := generate.New(generate.Options{Seed: *seed, WebSocket: strings.HasPrefix(url, "ws")})
 	var profile Profile
 	var wg sync.WaitGroup
 	begin := time.Now()

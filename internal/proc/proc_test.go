@@ -344,16 +344,16 @@ func (r *recorder) Fatalf(f string, args ...any) { r.failed = fmt.Sprintf(f, arg
 
 func TestNeedSkipsOrFails(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	t.Setenv(RequireEnv, "")
+	t.Setenv("CI", "")
 	var r recorder
 	Need(&r, "no-such-broker")
 	if want := "no-such-broker is not installed: apt-get install -y --no-install-recommends no-such-broker"; r.skipped != want || r.failed != "" {
 		t.Fatalf("skipped %q, failed %q", r.skipped, r.failed)
 	}
-	t.Setenv(RequireEnv, "all")
+	t.Setenv("CI", "true")
 	r = recorder{}
 	Need(&r, "no-such-broker")
-	if r.skipped == "" && r.failed == "" || !strings.Contains(r.failed, "MQTTCHECK_REQUIRE=all") {
+	if !strings.Contains(r.failed, "CI=true") {
 		t.Fatalf("skipped %q, failed %q", r.skipped, r.failed)
 	}
 }

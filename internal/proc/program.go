@@ -7,10 +7,6 @@ import (
 	"path/filepath"
 )
 
-// RequireEnv is the environment variable that makes a missing program a
-// failure of the test that needs it: MQTTCHECK_REQUIRE=all.
-const RequireEnv = "MQTTCHECK_REQUIRE"
-
 // packages are the Debian packages of the programs that tests use.
 var packages = map[string]string{
 	"mosquitto":     "mosquitto",
@@ -57,13 +53,13 @@ type TB interface {
 }
 
 // Need returns the path of a program that a test needs. Without the program
-// the test is skipped with the reason, or fails under MQTTCHECK_REQUIRE=all.
+// the test is skipped with the reason, or fails if the environment has CI=true.
 func Need(t TB, program string) string {
 	t.Helper()
 	path, err := Find(program)
 	if err != nil {
-		if os.Getenv(RequireEnv) == "all" {
-			t.Fatalf("%v (%s=all)", err, RequireEnv)
+		if os.Getenv("CI") == "true" {
+			t.Fatalf("%v (required because CI=true)", err)
 		}
 		t.Skipf("%v", err)
 	}

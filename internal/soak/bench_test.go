@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"runtime"
 	"strings"
 	"sync"
@@ -18,10 +17,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// benchmarked returns the default test for the broker of MQTTCHECK_URL, or the reference broker.
+// benchmarked returns the default test for the broker of -url, or the reference broker.
 func benchmarked(b *testing.B, d time.Duration) Config {
 	c := config(serve(b, reference.Options{}), 0)
-	c.Target.URL, c.Target.RunID = cmp.Or(os.Getenv("MQTTCHECK_URL"), c.Target.URL), fmt.Sprint(time.Now().UnixMicro()%1e6)
+	c.Target.URL, c.Target.RunID = cmp.Or(*brokerURL, c.Target.URL), fmt.Sprint(time.Now().UnixMicro()%1e6)
 	c.Clients, c.Duration, c.FaultEvery = 48, d, 0
 	return c
 }
@@ -160,13 +159,10 @@ func (c bareClient) ack(first wire.Type, id []byte) {
 	_, _ = c.out.Write([]byte{byte(first), 2, id[0], id[1]})
 }
 
-// BenchmarkMemory reports the live heap after a tenth of MQTTCHECK_SOAK (default 20s) and at its
-// end. With MQTTCHECK_URL the broker is not part of it.
+// BenchmarkMemory reports the live heap after a tenth of -for (default 20s) and at its
+// end. With -url the broker is not part of it.
 func BenchmarkMemory(b *testing.B) {
-	d, err := time.ParseDuration(cmp.Or(os.Getenv("MQTTCHECK_SOAK"), "20s"))
-	if err != nil {
-		b.Fatal(err)
-	}
+	d := cmp.Or(*duration, 20*time.Second)
 	for b.Loop() {
 		c := benchmarked(b, d)
 		var early, late runtime.MemStats

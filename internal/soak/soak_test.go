@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -22,6 +22,12 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+var (
+	all       = flag.Bool("all", false, "also run the long tests")
+	duration  = flag.Duration("for", 0, "how long the long tests (default 10m) and BenchmarkMemory (default 20s) keep up the load")
+	brokerURL = flag.String("url", "", "a broker for the benchmarks in place of the reference broker")
 )
 
 // served is the reference broker behind an address that stays the same across restarts. Its
@@ -187,7 +193,7 @@ func TestADeathIsAFinding(t *testing.T) {
 	}
 }
 
-// proofs say how each defect for soak tests is found. Those of a take-over are in make test:
+// proofs say how each defect for soak tests is found. Those of a take-over run without -all:
 // 200 take-overs meet traffic often enough however the clients are scheduled.
 var proofs = map[string]struct {
 	messages int64
@@ -211,7 +217,7 @@ func TestDefectsAreFoundOnTheirStatementsAlone(t *testing.T) {
 		if ok != (d.Shows == core.Soak) {
 			t.Errorf("%s shows as %s; it has a proof: %v", d.Name, d.Shows, ok)
 		}
-		if !ok || proof.fault != ledger.TakeOver && os.Getenv("MQTTCHECK_SOAK") == "" {
+		if !ok || proof.fault != ledger.TakeOver && !*all {
 			continue
 		}
 		t.Run(d.Name, func(t *testing.T) {
@@ -239,16 +245,12 @@ func TestDefectsAreFoundOnTheirStatementsAlone(t *testing.T) {
 	}
 }
 
-// long returns the time that make soak gives to a test.
+// long skips a test without -all, and returns the time of -for.
 func long(t *testing.T) time.Duration {
-	d, err := time.ParseDuration(cmp.Or(os.Getenv("MQTTCHECK_SOAK"), "0s"))
-	if err != nil {
-		t.Fatal(err)
+	if !*all {
+		t.Skip("a long test: add -all")
 	}
-	if d == 0 {
-		t.Skip("make soak runs it")
-	}
-	return d
+	return cmp.Or(*duration, 10*time.Minute)
 }
 
 func TestADurableBrokerLosesNothing(t *testing.T) {
@@ -264,7 +266,7 @@ func TestADurableBrokerLosesNothing(t *testing.T) {
 
 // Each value of each policy, and some random combinations, get an equal share of the time.
 func TestNoPolicyIsAFinding(t *testing.T) {
-	const together = 8 // the -parallel of make soak
+	const together = 8 // with -parallel 8
 	d := long(t)
 	var all []map[string]string
 	for _, p := range core.CurrentPolicies() {
