@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -171,17 +172,12 @@ func makeFolder(flag, dir, inner string) error {
 	return nil
 }
 
-// spoken returns the versions to speak: those that were asked for, and of a broker
-// that runs already those that it offers. One that is yet to be started is asked
-// by the campaign.
+// spoken returns the versions to speak: those of -V that the broker offers. A broker that is yet
+// to be started is asked by the campaign.
 func (f fuzzFlags) spoken(ctx context.Context, t probe.Target) ([]wire.Version, error) {
 	asked, err := protocol.Parse(f.versions)
 	if err != nil {
 		return nil, err
-	}
-	offered := map[string]bool{}
-	for _, key := range asked {
-		offered[key] = true
 	}
 	if f.hooks.Start == "" {
 		t.Timeout = f.patience
@@ -189,11 +185,11 @@ func (f fuzzFlags) spoken(ctx context.Context, t probe.Target) ([]wire.Version, 
 		if err := exitOfPreflight(ctx, err); err != nil {
 			return nil, err
 		}
-		offered = found.Offered
+		asked = slices.DeleteFunc(asked, func(key string) bool { return !found.Offered[key] })
 	}
 	var list []wire.Version
 	for _, v := range protocol.All {
-		if offered[v.Key] {
+		if slices.Contains(asked, v.Key) {
 			list = append(list, v.Wire)
 		}
 	}
