@@ -69,6 +69,7 @@ func (p *Process) end(l *life, kill bool) error {
 		await(c.Grace, c.Abort, func() bool { return !l.runs() })
 	}
 	l.kill()
+	l.killed = !stopped || bySIGKILL(l.err)
 	l.die(p.exit(l.job))
 	if !served {
 		err = nil

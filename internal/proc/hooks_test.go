@@ -27,7 +27,7 @@ func runContainer(address string, attached bool) {
 		panic(err)
 	}
 	if attached && c.Wait() != nil {
-		os.Exit(137)
+		os.Exit(128 + int(c.ProcessState.Sys().(syscall.WaitStatus).Signal()))
 	}
 	os.Exit(0)
 }
@@ -59,6 +59,39 @@ func container(t *testing.T, part, stop, kill string) Command {
 func read(c Command, name string) string {
 	text, _ := os.ReadFile(filepath.Join(c.Dir, name))
 	return strings.Join(strings.Fields(string(text)), " ")
+}
+
+// A stop command such as docker stop -t 1 kills before the grace period is over.
+func TestAStopCommandThatKillsIsForced(t *testing.T) {
+	for name, k := range map[string]struct {
+		stop   string
+		forced bool
+	}{"SIGTERM": {stopContainer, false}, "SIGKILL": {killContainer, true}} {
+		t.Run(name, func(t *testing.T) {
+			c := container(t, "attached", k.stop, "")
+			c.Grace = time.Hour
+			wantForced(t, start(t, c), k.forced)
+		})
+	}
+}
+
+func TestAStopThatIsIgnoredIsForced(t *testing.T) {
+	t.Parallel()
+	c := play(t, "listen")
+	c.Grace = time.Hour
+	wantForced(t, start(t, c), false)
+	c = play(t, "stubborn")
+	c.Grace = 10 * time.Millisecond
+	wantForced(t, start(t, c), true)
+}
+
+func wantForced(t *testing.T, p *Process, want bool) {
+	t.Helper()
+	told := !want
+	err := p.RestartWith(t.Context(), false, func(forced bool) { told = forced })
+	if err != nil || told != want || p.Forced() != want {
+		t.Errorf("forced: told %v, asked %v, want %v; %v", told, p.Forced(), want, err)
+	}
 }
 
 func TestHooksDriveAContainer(t *testing.T) {

@@ -134,3 +134,14 @@ func describe(err error) string {
 	}
 	return fmt.Sprintf("exit %d", e.ExitCode())
 }
+
+// bySIGKILL tells whether the error of a command shows that SIGKILL has ended it, or has ended
+// the program that it ran: shells and container runtimes then exit with 128 plus the signal.
+func bySIGKILL(err error) bool {
+	var e *exec.ExitError
+	if !errors.As(err, &e) {
+		return false
+	}
+	status, ok := e.Sys().(syscall.WaitStatus)
+	return ok && status.Signaled() && status.Signal() == syscall.SIGKILL || e.ExitCode() == 128+int(syscall.SIGKILL)
+}

@@ -100,7 +100,9 @@ type life struct {
 	gone  chan struct{} // closed when the broker is known to have ended
 	cause error         // valid once gone is closed
 
-	over bool // by Stop or Kill; under Process.turn
+	// Under Process.turn:
+	over   bool // by Stop or Kill
+	killed bool // it did not end in an orderly way
 }
 
 func (l *life) die(cause error) {
@@ -258,21 +260,29 @@ func (p *Process) Output() string { return p.output.String() }
 // Restart ends the broker, in an orderly way or by a kill, starts it again and waits
 // until it is ready.
 func (p *Process) Restart(ctx context.Context, kill bool) error {
+	return p.RestartWith(ctx, kill, func(bool) {})
+}
+
+// RestartWith is Restart, and calls ended between the end of the broker and its start, with what
+// Forced will return. That function must not call the methods that start or end the broker, or Forced.
+func (p *Process) RestartWith(ctx context.Context, kill bool, ended func(forced bool)) error {
 	p.turn.Lock()
 	defer p.turn.Unlock()
 	if p.closed {
 		return errors.New("proc: the broker has been stopped for good")
 	}
-	began := time.Now()
-	if err := p.end(p.current(), kill); err != nil {
+	l, began := p.current(), time.Now()
+	if err := p.end(l, kill); err != nil {
 		return err
 	}
-	p.forced = kill || time.Since(began) >= p.command.Grace
+	p.forced = kill || l.killed || time.Since(began) >= p.command.Grace
+	ended(p.forced)
 	return p.start(ctx)
 }
 
-// Forced tells whether the last Restart may have ended the broker without letting it finish:
-// a stop command such as docker stop also kills when the grace is over, and does not say so.
+// Forced tells whether the last Restart may have ended the broker without letting it finish: the
+// broker was killed, or took the whole grace period. A stop command such as docker stop kills
+// after that time, and does not say so.
 func (p *Process) Forced() bool {
 	p.turn.Lock()
 	defer p.turn.Unlock()

@@ -13,13 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // benchmarked returns the default test for the broker of -url, or the reference broker.
 func benchmarked(b *testing.B, d time.Duration) Config {
-	c := config(serve(b, reference.Options{}), 0)
+	c := config(serve(b, network.System, reference.Options{}), 0)
 	c.Target.URL, c.Target.RunID = cmp.Or(*brokerURL, c.Target.URL), fmt.Sprint(time.Now().UnixMicro()%1e6)
 	c.Clients, c.Duration, c.FaultEvery = 48, d, 0
 	return c
@@ -159,10 +160,10 @@ func (c bareClient) ack(first wire.Type, id []byte) {
 	_, _ = c.out.Write([]byte{byte(first), 2, id[0], id[1]})
 }
 
-// BenchmarkMemory reports the live heap after a tenth of -for (default 20s) and at its
+// BenchmarkMemory reports the live heap after a tenth of -for and at its
 // end. With -url the broker is not part of it.
 func BenchmarkMemory(b *testing.B) {
-	d := cmp.Or(*duration, 20*time.Second)
+	d := *duration
 	for b.Loop() {
 		c := benchmarked(b, d)
 		var early, late runtime.MemStats

@@ -132,27 +132,31 @@ func (c *client) inflict(ctx context.Context) (offline time.Duration, ended bool
 }
 
 // restart stops or kills the broker while the clients are at work, and starts it again.
+// A stop that had to be forced counts as a kill.
 func (r *run) restart(ctx context.Context, fault Fault) error {
 	r.restarting.Lock()
 	defer r.restarting.Unlock()
-	text := "the broker is stopped and restarted"
-	if fault == ledger.Kill {
-		text = "the broker is killed and restarted"
-	}
-	damages := fault == ledger.Kill && !r.Durable
-	r.restarts = append(r.restarts, ledger.Event{At: r.now(), Kind: ledger.Note, Fault: fault, Bytes: []byte(text)})
-	r.count(&r.faults, string(fault))
-	for _, c := range r.cells {
-		c.locked(func() {
-			if c.happened(nil, fault, text); damages {
-				c.ledger.Killing(true)
-			}
-		})
-	}
 	r.begun.Add(1)
 	r.down.Store(true)
 	defer r.down.Store(false)
-	if err := r.Broker.Restart(ctx, fault == ledger.Kill); err != nil || !damages {
+	kill := fault == ledger.Kill
+	if kill {
+		r.recordRestart(fault, "the broker is killed and restarted")
+	} else {
+		r.tellCells("", "the broker is told to stop")
+	}
+	err := r.Broker.RestartWith(ctx, kill, func(forced bool) {
+		switch {
+		case kill:
+		case forced:
+			fault = ledger.Kill
+			r.note("The broker was told to stop, but was killed or took the whole grace period. Such a restart counts as a kill.")
+			r.recordRestart(fault, "the broker has not stopped in an orderly way; it is killed and restarted")
+		default:
+			r.recordRestart(fault, "the broker has stopped, and is restarted")
+		}
+	})
+	if err != nil || !r.excuses(fault) {
 		return err
 	}
 	r.kills.Add(1)
@@ -163,4 +167,24 @@ func (r *run) restart(ctx context.Context, fault Fault) error {
 		c.poke() // those on other nodes are still connected
 	}
 	return nil
+}
+
+// excuses reports whether a fault permits the broker to lose, duplicate and reorder messages.
+func (r *run) excuses(fault Fault) bool { return fault == ledger.Kill && !r.Durable }
+
+func (r *run) recordRestart(fault Fault, text string) {
+	r.restarts = append(r.restarts, ledger.Event{At: r.now(), Kind: ledger.Note, Fault: fault, Bytes: []byte(text)})
+	r.count(&r.faults, string(fault))
+	r.tellCells(fault, text)
+}
+
+// tellCells records an event of the broker in each ledger.
+func (r *run) tellCells(fault Fault, text string) {
+	for _, c := range r.cells {
+		c.locked(func() {
+			if c.happened(nil, fault, text); r.excuses(fault) {
+				c.ledger.Killing(true)
+			}
+		})
+	}
 }

@@ -64,7 +64,7 @@ func (r *run) plan(ctx context.Context) error {
 		if p.qos[v] = 1; r.has(v, probe.QoS2, "its clients use only QoS 1") {
 			p.qos[v] = 2
 		}
-		p.persistent[v] = r.has(v, probe.Sessions, "the connections of its clients are not interrupted")
+		p.persistent[v] = r.Durable || r.has(v, probe.Sessions, "the connections of its clients are not interrupted")
 	}
 	all := shapesFor(clients, shared)
 	for _, s := range all {
@@ -102,12 +102,17 @@ func (r *run) usableVersions() (list []wire.Version) {
 
 // has reports whether a feature can be built on, and otherwise notes what follows.
 func (r *run) has(v wire.Version, f probe.Feature, consequence string) bool {
-	state := r.Profile.Features[f.Key(v)].State
-	if state != probe.Absent && state != probe.Broken {
+	if !r.lacks(v, f) {
 		return true
 	}
 	r.note("In MQTT %s the broker has no working %s, so %s.", protocol.Of(probe.Prefix(v)).Number, f.Title(), consequence)
 	return false
+}
+
+// lacks reports whether the preflight found a feature absent or broken.
+func (r *run) lacks(v wire.Version, f probe.Feature) bool {
+	state := r.Profile.Features[f.Key(v)].State
+	return state == probe.Absent || state == probe.Broken
 }
 
 // chooseFaults leaves those that can be inflicted.

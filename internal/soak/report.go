@@ -53,6 +53,7 @@ func (r *run) result(info reports.RunInfo, end ending, line timeline, leftovers 
 	for _, note := range r.notes {
 		c.Notes = append(c.Notes, private.Redact(note))
 	}
+	c.Notes = append(c.Notes, r.untried()...)
 	result := reports.BuildCampaign(info, c, faults)
 	for i, f := range result.Findings {
 		if titles[f.ID] != "" { // the hint of a run goes by one trace, in which a resumed Session may be chance
@@ -66,6 +67,29 @@ func (r *run) result(info reports.RunInfo, end ending, line timeline, leftovers 
 	const maxLeftovers = 1000 // as in every result
 	result.Leftovers, result.LeftoversOmitted = leftovers[:min(len(leftovers), maxLeftovers)], max(0, len(leftovers)-maxLeftovers)
 	return result
+}
+
+// untried returns notes on the faults that the broker has not met, although the settings ask for them.
+func (r *run) untried() (notes []string) {
+	var omitted []string
+	for _, f := range r.Faults {
+		if r.faults[string(f)] == 0 {
+			omitted = append(omitted, string(f))
+		}
+	}
+	if len(omitted) > 0 {
+		notes = append(notes, "These faults were not inflicted: "+strings.Join(omitted, ", ")+".")
+	}
+	if !r.Durable || len(r.restarts) > 0 {
+		return notes
+	}
+	remedy := "raise --duration or --messages"
+	if r.Broker == nil {
+		remedy = "add --start COMMAND"
+	} else if len(r.restartFaults()) == 0 {
+		remedy = "add restart or kill to --faults"
+	}
+	return append(notes, "No restart was tried, so --expect durable has not tested whether Sessions and messages survive one: "+remedy+".")
 }
 
 func (r *run) facts(s survey, end ending) []reports.Fact {

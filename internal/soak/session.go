@@ -3,11 +3,13 @@ package soak
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/soak/ledger"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -52,7 +54,8 @@ func (c *client) connect(ctx context.Context) bool {
 				c.cell.locked(c.cell.ledger.Doubt)
 			}
 		case errors.Is(err, errUnanswered):
-			c.doubtful = true
+			// A durable Session survives that CONNECT, like any other.
+			c.doubtful = !c.run.Durable || c.previous == nil
 		}
 	}
 	return false
@@ -108,8 +111,17 @@ func (c *client) lost(l *link) {
 	restarts := r.restarts[c.restarts:]
 	// A node that does not share Sessions still has the old one, which would take a group's messages.
 	c.spoilt, c.previous = c.role.forget() || c.home != c.node, nil
+	if !c.persistent {
+		return
+	}
+	// The broker may have seen the end of the connection before the client did.
+	margin := r.patience / 4
+	if r.Durable {
+		margin = r.Target.Timeout
+	}
 	expiry := previous.connack.Properties.Number(wire.SessionExpiryInterval, sessionExpiry)
-	if !c.persistent || l.opened-c.left.At+r.patience/4 >= time.Duration(expiry)*time.Second {
+	if l.opened-c.left.At+margin >= time.Duration(expiry)*time.Second {
+		r.note("The broker grants a Session Expiry Interval of %d s. Sessions that may have expired do not count as lost.", expiry)
 		return
 	}
 	after := "a reconnect"
@@ -126,17 +138,35 @@ func (c *client) lost(l *link) {
 	if !r.Durable {
 		return
 	}
-	statement := "v311/MQTT-3.1.2-4"
-	if c.version == wire.V5 {
-		statement = "v5/MQTT-3.1.2-23"
-	}
 	asked, denied := previous.conn.Opening[0], l.conn.Opening[1]
 	asked.Role, denied.Role = wire.RoleTrigger, wire.RoleViolation
 	r.add(&ledger.Violation{
-		Statement: statement, Cause: "session-lost", Times: 1,
+		Statement: sessionStatements[c.version], Cause: sessionLost, Times: 1,
 		Expected: "the Session survives " + after + ", as --expect durable demands", Observed: "CONNACK has Session Present 0",
 		Trace: ledger.Trace(append([]ledger.Event{asked, denied, c.left}, restarts...)...),
 	})
+}
+
+const sessionLost = "session-lost"
+
+// sessionStatements demand that a Session is stored.
+var sessionStatements = map[wire.Version]string{wire.V311: "v311/MQTT-3.1.2-4", wire.V5: "v5/MQTT-3.1.2-23"}
+
+// judgeMissingSessions fails a broker that is expected to be durable, and whose Sessions did not
+// work in the preflight. The load need not show that: it may interrupt no connection.
+func (r *run) judgeMissingSessions() {
+	for _, c := range r.clients {
+		statement := sessionStatements[c.version]
+		reported := func(v *ledger.Violation) bool { return v.Cause == sessionLost && v.Statement == statement }
+		if !r.Durable || !r.lacks(c.version, probe.Sessions) || slices.ContainsFunc(r.violations, reported) {
+			continue
+		}
+		r.add(&ledger.Violation{
+			Statement: statement, Cause: sessionLost, Times: 1,
+			Expected: "the Session survives a reconnect, as --expect durable demands",
+			Observed: "before the load began, " + r.Profile.Features[probe.Sessions.Key(c.version)].Seen,
+		})
+	}
 }
 
 // cleanUp discards all Sessions, and returns those that may be left.

@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/control"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/soak/ledger"
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -53,8 +54,9 @@ type Config struct {
 
 // Broker is the process of a broker.
 type Broker interface {
-	// Restart stops it, without warning if kill is set, and returns when it serves again.
-	Restart(ctx context.Context, kill bool) error
+	// RestartWith stops it, without warning if kill is set, and returns when it serves again.
+	// In between it calls ended, which learns whether the broker may have been killed.
+	RestartWith(ctx context.Context, kill bool, ended func(forced bool)) error
 	// Alive says how it has ended, if it has.
 	Alive() error
 	// Output is the last that it wrote.
@@ -102,7 +104,7 @@ type run struct {
 	handshakes chan struct{} // has an element for each that is under way
 
 	// restarting is held for a restart, and shared while a client connects.
-	restarting sync.RWMutex
+	restarting waitlock.Mutex
 	restarts   []ledger.Event
 	kills      atomic.Int64 // that may have damaged Sessions
 	begun      atomic.Int64 // restarts
@@ -136,6 +138,7 @@ func Run(ctx context.Context, c Config, info reports.RunInfo) (reports.Result, e
 	stop()
 	all.Wait()
 	r.judge(&end)
+	r.judgeMissingSessions()
 	leftovers := r.cleanUp()
 	return r.result(info, end, line, leftovers), nil
 }

@@ -1,23 +1,21 @@
 package soak
 
 import (
-	"cmp"
-	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/soak/ledger"
+	"github.com/mqttcheck/mqttcheck/internal/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -26,58 +24,27 @@ import (
 
 var (
 	all       = flag.Bool("all", false, "also run the long tests")
-	duration  = flag.Duration("for", 0, "how long the long tests (default 10m) and BenchmarkMemory (default 20s) keep up the load")
+	duration  = flag.Duration("for", 20*time.Second, "how long the load of BenchmarkMemory lasts, and that of each policy in virtual time")
 	brokerURL = flag.String("url", "", "a broker for the benchmarks in place of the reference broker")
 )
 
-// served is the reference broker behind an address that stays the same across restarts. Its
-// kill is a stop.
-type served struct {
-	*reference.Broker
-	options reference.Options
-	at      atomic.Value // its address
+// inMemory runs a test in virtual time, beside the others.
+func inMemory(t *testing.T, f func(*testing.T, network.Network)) {
+	t.Parallel()
+	virtual.Test(t, func(t *testing.T, n network.Network) { f(t, &paced{Network: n}) })
 }
-
-func serve(t testing.TB, o reference.Options) *served {
-	s := &served{options: o, Broker: brokertest.Reference(t, o)}
-	t.Cleanup(func() { _ = s.Close() })
-	return s
-}
-
-func (s *served) Restart(context.Context, bool) (err error) {
-	_ = s.Close()
-	next, err := reference.Start(s.options)
-	if err == nil {
-		s.Broker = next
-		s.at.Store(next.URL())
-	}
-	return err
-}
-
-func (s *served) Alive() error   { return nil }
-func (s *served) Output() string { return "" }
 
 // config returns a test of some messages that meets many faults. It is not bounded by time.
 func config(s *served, messages int64) Config {
-	return Config{
+	c := Config{
 		Target:   probe.Target{URL: s.URL(), Timeout: probe.DefaultTimeout, RunID: "soaked"},
 		Profile:  preflight.Profile{Offered: map[string]bool{"v311": true, "v5": true}},
 		Versions: []string{"v311", "v5"}, Duration: time.Hour, Messages: messages, Clients: 30, Backlog: 100, Seed: 1,
 		Faults: Faults, FaultEvery: 150,
 	}
+	network.Set(&c.Target, network.Of(&s.options))
+	return c
 }
-
-// restarting lets the test restart the broker.
-func restarting(t testing.TB, s *served, c *Config) {
-	s.at.Store(s.URL())
-	c.Broker = s
-	c.Target.URL = brokertest.Listen(t, func(client net.Conn) {
-		brokertest.Relay(s.at.Load().(string), client, client)
-	})
-}
-
-// impatient is for a test that has to wait for what is missing.
-const impatient = 300 * time.Millisecond
 
 func soak(t testing.TB, c Config) reports.Result {
 	t.Helper()
@@ -113,36 +80,19 @@ func wantText(t *testing.T, r reports.Result, words ...string) {
 }
 
 func TestAHealthyClusterKeepsItsGuarantees(t *testing.T) {
-	t.Parallel()
-	// Two listeners of one broker are a cluster that shares everything.
-	s := serve(t, reference.Options{Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}})
-	c := config(s, 2000)
-	c.Target.Nodes, c.FaultEvery = s.URLs(), 50
-	r := soak(t, c)
-	wantClean(t, r)
-	wantText(t, r, "cut ", "takeover ", "stall ", "move ", "groups 4")
-	if len(r.Observations) > 0 {
-		t.Errorf("observed: %v", r.Observations)
-	}
-	brokertest.HoldsNothing(t, s.Broker)
-}
-
-func TestSessionsLostInARestartFailOnlyIfExpectedDurable(t *testing.T) {
-	t.Parallel()
-	for _, durable := range []bool{false, true} {
-		s := serve(t, reference.Options{})
-		c := config(s, 300)
-		// No message is overdue, which would put the restart off.
-		c.Clients, c.Durable, c.Faults, c.Target.Timeout = 6, durable, []Fault{ledger.Restart}, time.Minute
-		restarting(t, s, &c)
+	inMemory(t, func(t *testing.T, n network.Network) {
+		// Two listeners of one broker are a cluster that shares everything.
+		s := serve(t, n, reference.Options{Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}})
+		c := config(s, 2000)
+		c.Target.Nodes, c.FaultEvery = s.URLs(), 50
 		r := soak(t, c)
-		if !durable {
-			wantText(t, r, "Sessions were lost (Session Present 0)")
+		wantClean(t, r)
+		wantText(t, r, "cut ", "takeover ", "stall ", "move ", "groups 4")
+		if len(r.Observations) > 0 {
+			t.Errorf("observed: %v", r.Observations)
 		}
-		if got, want := statements(r), map[bool]string{true: "v311/MQTT-3.1.2-4 v5/MQTT-3.1.2-23"}[durable]; strings.Join(got, " ") != want {
-			t.Errorf("durable: %v:\n%s", durable, text(r))
-		}
-	}
+		brokertest.HoldsNothing(t, s.Broker)
+	})
 }
 
 func statements(r reports.Result) (keys []string) {
@@ -154,43 +104,32 @@ func statements(r reports.Result) (keys []string) {
 }
 
 func TestTheLoadFitsTheBroker(t *testing.T) {
-	t.Parallel()
-	s := serve(t, reference.Options{Policies: map[string]string{"connections": "16", "maximum-qos": "1", "shared": "no", "receive-maximum": "2"}})
-	c := config(s, 500)
-	c.Profile.Features = map[string]probe.Support{"v5:qos2": {State: probe.Absent}, "v311:qos2": {State: probe.Absent}, "v5:shared": {State: probe.Absent}}
-	r := soak(t, c)
-	wantClean(t, r)
-	wantText(t, r, "clients are used instead of 30", "no working QoS 2", "groups 0")
+	inMemory(t, func(t *testing.T, n network.Network) {
+		s := serve(t, n, reference.Options{Policies: map[string]string{"connections": "16", "maximum-qos": "1", "shared": "no", "receive-maximum": "2"}})
+		c := config(s, 500)
+		c.Profile.Features = map[string]probe.Support{"v5:qos2": {State: probe.Absent}, "v311:qos2": {State: probe.Absent}, "v5:shared": {State: probe.Absent}}
+		r := soak(t, c)
+		wantClean(t, r)
+		wantText(t, r, "clients are used instead of 30", "no working QoS 2", "groups 0")
 
-	c.Profile.Features = map[string]probe.Support{"v5:qos1": {State: probe.Absent}, "v311:qos1": {State: probe.Broken}}
-	if _, err := Run(t.Context(), c, reports.RunInfo{}); !errors.Is(err, ErrNothing) {
-		t.Errorf("without QoS 1: %v", err)
-	}
-}
-
-// dying is a broker whose process ends at the first restart.
-type dying struct{ dead bool }
-
-func (d *dying) Restart(context.Context, bool) error { d.dead = true; return nil }
-func (d *dying) Output() string                      { return "login with sesame\npanic: full" }
-
-func (d *dying) Alive() error {
-	if d.dead {
-		return errors.New("exit status 2")
-	}
-	return nil
+		c.Profile.Features = map[string]probe.Support{"v5:qos1": {State: probe.Absent}, "v311:qos1": {State: probe.Broken}}
+		if _, err := Run(t.Context(), c, reports.RunInfo{}); !errors.Is(err, ErrNothing) {
+			t.Errorf("without QoS 1: %v", err)
+		}
+	})
 }
 
 func TestADeathIsAFinding(t *testing.T) {
-	t.Parallel()
-	c := config(serve(t, reference.Options{}), 300)
-	c.Clients, c.Broker, c.Durable = 6, &dying{}, true
-	c.Target.Username, c.Target.Password = "user", []byte("sesame")
-	r := soak(t, c)
-	wantText(t, r, "The broker died", "exit status 2", "panic: full")
-	if r.ExitCode() != 3 || len(r.Findings) != 1 || strings.Contains(text(r), "sesame") {
-		t.Errorf("exit code %d:\n%s", r.ExitCode(), text(r))
-	}
+	inMemory(t, func(t *testing.T, n network.Network) {
+		c := config(serve(t, n, reference.Options{}), 300)
+		c.Clients, c.Broker, c.Durable = 6, &dying{}, true
+		c.Target.Username, c.Target.Password = "user", []byte("sesame")
+		r := soak(t, c)
+		wantText(t, r, "The broker died", "exit status 2", "panic: full")
+		if r.ExitCode() != 3 || len(r.Findings) != 1 || strings.Contains(text(r), "sesame") {
+			t.Errorf("exit code %d:\n%s", r.ExitCode(), text(r))
+		}
+	})
 }
 
 // proofs say how each defect for soak tests is found. Those of a take-over run without -all:
@@ -221,26 +160,26 @@ func TestDefectsAreFoundOnTheirStatementsAlone(t *testing.T) {
 			continue
 		}
 		t.Run(d.Name, func(t *testing.T) {
-			t.Parallel()
-			o := reference.Options{Defects: []string{d.Name}}
-			if proof.fault == ledger.Kill {
-				o.Data = t.TempDir()
-			}
-			s := serve(t, o)
-			c := config(s, proof.messages)
-			c.Target.Timeout, c.FaultEvery = impatient, 1000
-			switch proof.fault {
-			case ledger.TakeOver:
-				c.Faults, c.FaultEvery = []Fault{proof.fault}, 30
-			case ledger.Kill:
-				c.Durable = true
-				restarting(t, s, &c)
-			}
-			r := soak(t, c)
-			foreign := func(key string) bool { return !slices.Contains(d.Breaks, key) }
-			if r.ExitCode() != 1 || len(r.Findings) != 1 || r.Findings[0].ID != proof.cause || slices.ContainsFunc(statements(r), foreign) {
-				t.Errorf("exit code %d:\n%s", r.ExitCode(), text(r))
-			}
+			inMemory(t, func(t *testing.T, n network.Network) {
+				o := reference.Options{Defects: []string{d.Name}}
+				if proof.fault == ledger.Kill {
+					o.Data = t.TempDir()
+				}
+				s := serve(t, n, o)
+				c := config(s, proof.messages)
+				c.FaultEvery = 1000
+				switch proof.fault {
+				case ledger.TakeOver:
+					c.Faults, c.FaultEvery = []Fault{proof.fault}, 30
+				case ledger.Kill:
+					c.Durable, c.Broker = true, s
+				}
+				r := soak(t, c)
+				foreign := func(key string) bool { return !slices.Contains(d.Breaks, key) }
+				if r.ExitCode() != 1 || len(r.Findings) != 1 || r.Findings[0].ID != proof.cause || slices.ContainsFunc(statements(r), foreign) {
+					t.Errorf("exit code %d:\n%s", r.ExitCode(), text(r))
+				}
+			})
 		})
 	}
 }
@@ -250,66 +189,55 @@ func long(t *testing.T) time.Duration {
 	if !*all {
 		t.Skip("a long test: add -all")
 	}
-	return cmp.Or(*duration, 10*time.Minute)
+	return *duration
 }
 
-func TestADurableBrokerLosesNothing(t *testing.T) {
-	d := long(t)
-	s := serve(t, reference.Options{Data: t.TempDir()})
-	c := config(s, 0)
-	c.Duration, c.Durable, c.FaultEvery = d/10, true, 0
-	restarting(t, s, &c)
-	r := soak(t, c)
-	wantClean(t, r)
-	wantText(t, r, "restart ")
-}
-
-// Each value of each policy, and some random combinations, get an equal share of the time.
+// Each value of each policy, and some random combinations, are tested for the time of -for.
 func TestNoPolicyIsAFinding(t *testing.T) {
-	const together = 8 // with -parallel 8
 	d := long(t)
-	var all []map[string]string
+	var sets []map[string]string
 	for _, p := range core.CurrentPolicies() {
 		for _, value := range p.Values[1:] {
-			all = append(all, map[string]string{p.Name: value})
+			sets = append(sets, map[string]string{p.Name: value})
 		}
 	}
-	singles, random := len(all), rand.New(rand.NewPCG(1, 1))
+	singles, random := len(sets), rand.New(rand.NewPCG(1, 1))
 	for range 40 {
 		combination := map[string]string{}
 		for range 25 {
-			maps.Copy(combination, all[random.IntN(singles)])
+			maps.Copy(combination, sets[random.IntN(singles)])
 		}
 		delete(combination, "topic-access") // it admits no client
 		delete(combination, "resumption")   // it can take minutes
-		all = append(all, combination)
+		sets = append(sets, combination)
 	}
-	for i, policy := range all {
+	for i, policy := range sets {
 		name := fmt.Sprint("combination-", i-singles)
 		if i < singles {
 			name = strings.NewReplacer("map[", "", ":", "=", "]", "").Replace(fmt.Sprint(policy))
 		}
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := serve(t, reference.Options{Policies: policy})
-			c := config(s, 0)
-			c.Duration, c.Seed = together*d/time.Duration(len(all)), int64(i)
-			if level := policy["topic-access"]; level != "" {
-				c.Target.TopicPrefix = level + "/"
-			}
-			var err error
-			if c.Profile, err = preflight.Run(t.Context(), c.Target, c.Versions); err != nil {
-				t.Skipf("no client can use the broker: %v", err)
-			}
-			r, err := Run(t.Context(), c, reports.RunInfo{ID: c.Target.RunID, Started: time.Now()})
-			if errors.Is(err, ErrNothing) {
-				t.Skip(err)
-			} else if err != nil {
-				t.Fatal(err)
-			}
-			if t.Log(policy, r.Campaign.Facts[1:], r.Campaign.Notes); !strings.HasPrefix(r.Run.PartialReason, "no subscription was granted") {
-				wantClean(t, r)
-			}
+			inMemory(t, func(t *testing.T, n network.Network) {
+				s := serve(t, n, reference.Options{Policies: policy})
+				c := config(s, 0)
+				c.Duration, c.Seed = d, int64(i)
+				if level := policy["topic-access"]; level != "" {
+					c.Target.TopicPrefix = level + "/"
+				}
+				var err error
+				if c.Profile, err = preflight.Run(t.Context(), c.Target, c.Versions); err != nil {
+					t.Skipf("no client can use the broker: %v", err)
+				}
+				r, err := Run(t.Context(), c, reports.RunInfo{ID: c.Target.RunID, Started: time.Now()})
+				if errors.Is(err, ErrNothing) {
+					t.Skip(err)
+				} else if err != nil {
+					t.Fatal(err)
+				}
+				if t.Log(policy, r.Campaign.Facts[1:], r.Campaign.Notes); !strings.HasPrefix(r.Run.PartialReason, "no subscription was granted") {
+					wantClean(t, r)
+				}
+			})
 		})
 	}
 }

@@ -175,8 +175,8 @@ func (w *watch) scheduleRestart(took time.Duration, acknowledged int64) {
 	}
 }
 
-func (w *watch) restartFaults() []Fault {
-	return slices.DeleteFunc([]Fault{ledger.Restart, ledger.Kill}, func(f Fault) bool { return !slices.Contains(w.Faults, f) })
+func (r *run) restartFaults() []Fault {
+	return slices.DeleteFunc([]Fault{ledger.Restart, ledger.Kill}, func(f Fault) bool { return !slices.Contains(r.Faults, f) })
 }
 
 // mayRestart puts a restart off while a message is overdue: that may be lost, and the restart
