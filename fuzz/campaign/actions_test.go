@@ -15,8 +15,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/auth"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/reference"
-	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -44,47 +44,45 @@ func TestEachActionFindsADefect(t *testing.T) {
 	long(t)
 	for _, a := range actions {
 		t.Run(a.action, func(t *testing.T) {
-			o := Options{Seed: 1, Duration: 10 * time.Minute, Shrink: time.Minute}
-			o.Address, o.Start, o.Login = brokerFor(t, a.action, a.defect)
-			ctx, stop := context.WithCancel(t.Context())
-			defer stop()
-			var once sync.Once
-			var found finding.File
-			o.Found = func(f finding.File) {
-				t.Log("found", f.ID)
-				if strings.HasPrefix(f.Oracle+"-"+f.Key, a.finding) && regexp.MustCompile(a.left).MatchString(f.Script.String()) {
-					once.Do(func() { found = f; stop() })
+			onNetworkFor(t, a.action == "restart" || needsProcess(t, a.defect), func(t *testing.T, nw network.Network) {
+				o := Options{Seed: 1, Duration: 10 * time.Minute, Shrink: time.Minute}
+				o.Address, o.Start, o.Login = brokerFor(t, nw, a.action, a.defect)
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				var once sync.Once
+				var found finding.File
+				o.Found = func(f finding.File) {
+					t.Log("found", f.ID)
+					if strings.HasPrefix(f.Oracle+"-"+f.Key, a.finding) && regexp.MustCompile(a.left).MatchString(f.Script.String()) {
+						once.Do(func() { found = f; stop() })
+					}
 				}
-			}
-			s, err := Run(ctx, o)
-			if err != nil || found.Script == nil {
-				t.Fatalf("not found in %d test cases: %v; found: %v", s.Conversations, err, s.Seen)
-			}
-			t.Logf("%s after %d test cases and %.0f s: %d packets, %s, %s\n%s", found.ID, s.Conversations, s.Seconds, found.Script.Packets(), found.Minimised, found.Recurs, found.About)
-			read, err := finding.Read(strings.NewReader(string(found.Format())))
-			if err != nil {
-				t.Fatal(err)
-			}
-			again, err := Replay(t.Context(), read, ReplayOptions{Address: o.Address, Start: o.Start, Login: o.Login})
-			if err != nil || !again.Happened {
-				t.Errorf("it does not happen again: %v\n%s", err, found.Script)
-			}
+				s, err := Run(ctx, o)
+				if err != nil || found.Script == nil {
+					t.Fatalf("not found in %d test cases: %v; found: %v", s.Conversations, err, s.Seen)
+				}
+				t.Logf("%s after %d test cases and %.0f s: %d packets, %s, %s\n%s", found.ID, s.Conversations, s.Seconds, found.Script.Packets(), found.Minimised, found.Recurs, found.About)
+				read, err := finding.Read(strings.NewReader(string(found.Format())))
+				if err != nil {
+					t.Fatal(err)
+				}
+				again, err := Replay(t.Context(), read, ReplayOptions{Address: o.Address, Start: o.Start, Login: o.Login})
+				if err != nil || !again.Happened {
+					t.Errorf("it does not happen again: %v\n%s", err, found.Script)
+				}
+			})
 		})
 	}
 }
 
 // brokerFor starts a reference broker that has a defect, and what an action needs.
-func brokerFor(t *testing.T, action, defect string) (address wire.Address, command *Command, login *play.Login) {
-	d, err := core.LookupDefect(defect)
-	if err != nil {
-		t.Fatal(err)
-	}
+func brokerFor(t *testing.T, nw network.Network, action, defect string) (address wire.Address, command *Command, login *play.Login) {
 	o := reference.Options{Defects: []string{defect}}
 	switch {
 	case action == "restart":
 		address, command = child(t, defect, "data="+t.TempDir())
 		return address, command, nil
-	case d.Shows == core.Fuzz:
+	case needsProcess(t, defect):
 		address, command = child(t, defect)
 		return address, command, nil
 	case action == "websocket":
@@ -93,7 +91,7 @@ func brokerFor(t *testing.T, action, defect string) (address wire.Address, comma
 		o.Policies = map[string]string{"auth-secret": reference.AuthSecret}
 		login = &play.Login{Enhanced: auth.Methods{{Name: reference.AuthMethod, Password: reference.AuthSecret}}}
 	}
-	return start(t, o), nil, login
+	return start(t, nw, o), nil, login
 }
 
 // The only test case of the campaign restarts the broker, which is no incident.
@@ -113,21 +111,22 @@ func TestARestartInAScriptIsNoCrash(t *testing.T) {
 
 // A worker goes on while slow test cases wait, also when there is no room for more.
 func TestASlowTestCaseHoldsUpNoWorker(t *testing.T) {
-	t.Parallel()
-	c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Workers: 1, Patience: generous, timing: quick()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	for range mostSlow + 1 {
-		c.dispatch(ctx, generate.Case{Script: script.Script{{Op: script.Pause, Pause: time.Hour}}})
-	}
-	c.dispatch(ctx, c.gen.Case(1))
-	if done, waiting := c.snapshot().Conversations, len(c.slowRoom); done != 1 || waiting != mostSlow {
-		t.Errorf("%d test cases are done, and %d wait", done, waiting)
-	}
-	cancel()
-	c.slow.Wait()
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		c, err := begin(t.Context(), Options{Address: start(t, nw, reference.Options{}), Workers: 1, Patience: generous, timing: quick()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		for range mostSlow + 1 {
+			c.dispatch(ctx, generate.Case{Script: script.Script{{Op: script.Pause, Pause: time.Hour}}})
+		}
+		c.dispatch(ctx, c.gen.Case(1))
+		if done, waiting := c.snapshot().Conversations, len(c.slowRoom); done != 1 || waiting != mostSlow {
+			t.Errorf("%d test cases are done, and %d wait", done, waiting)
+		}
+		cancel()
+		c.slow.Wait()
+	})
 }
 
 func TestReplaySaysWhatAScriptNeeds(t *testing.T) {

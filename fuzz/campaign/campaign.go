@@ -24,6 +24,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -121,7 +122,7 @@ type campaign struct {
 	tasks                            sync.WaitGroup     // all that runs beside the workers
 	quick                            chan struct{}      // holds a token for each quick play of a minimiser
 	slow                             sync.WaitGroup     // the test cases that wait for timers
-	handWritten                      sync.Mutex         // held during a replay that cannot have a prefix of its own
+	handWritten                      waitlock.Mutex     // held during a replay that cannot have a prefix of its own
 	slowRoom                         chan struct{}      // holds a token for each of them
 	startTime                        time.Duration      // that the broker took to start
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -42,10 +43,12 @@ func TestWhatABrokerDoesNotPassOnIsNotLost(t *testing.T) {
 }
 
 func TestAHealthyBrokerPassesEverythingOn(t *testing.T) {
-	for _, policies := range []map[string]string{nil, {"reconnects": "once-a-second"}} {
-		c, err := begin(t.Context(), Options{Address: start(t, reference.Options{Policies: policies}), Patience: generous})
-		if err != nil || strings.Contains(strings.Join(c.summary.Notes, "\n"), "arrive") {
-			t.Errorf("%v: %v, %v", policies, c.summary.Notes, err)
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		for _, policies := range []map[string]string{nil, {"reconnects": "once-a-second"}} {
+			c, err := begin(t.Context(), Options{Address: start(t, nw, reference.Options{Policies: policies}), Patience: generous})
+			if err != nil || strings.Contains(strings.Join(c.summary.Notes, "\n"), "arrive") {
+				t.Errorf("%v: %v, %v", policies, c.summary.Notes, err)
+			}
 		}
-	}
+	})
 }

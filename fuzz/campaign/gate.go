@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/waitlock"
 )
 
 // purpose is what the broker is needed alone for.
@@ -23,8 +25,8 @@ var budgets = [purposes]float64{minimising: 0.25, measuring: 0.1}
 // gate shares the broker. Test cases and most minimising run side by side, each under its own
 // prefix. Who needs the broker alone cancels them, so that nobody waits for a slow test case.
 type gate struct {
-	owner  sync.Mutex // of who has the broker alone, or is next to
-	inside sync.RWMutex
+	owner  waitlock.Mutex // of who has the broker alone, or is next to
+	inside waitlock.Mutex
 	open   context.Context // ends when somebody wants the broker alone
 	shut   context.CancelFunc
 

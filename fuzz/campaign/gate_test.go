@@ -9,6 +9,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/internal/trait"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
@@ -24,31 +25,33 @@ func parsed(t *testing.T, text string) script.Script {
 
 // Two defects have the key undue-delivery, and accepting one does not hide the other.
 func TestABaselineAcceptsOneCauseAndNoOther(t *testing.T) {
-	see := func(defect string, known ...string) Found {
-		o := Options{Address: start(t, reference.Options{Defects: []string{defect}}), Known: known, Patience: generous, Shrink: generous, timing: quick()}
-		c, err := begin(t.Context(), o)
-		if err != nil {
-			t.Fatal(err)
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		see := func(defect string, known ...string) Found {
+			o := Options{Address: start(t, nw, reference.Options{Defects: []string{defect}}), Known: known, Patience: generous, Shrink: generous, timing: quick()}
+			c, err := begin(t.Context(), o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			c.one(t.Context(), generate.Case{Script: smallest(t, defect), Prefix: "a"})
+			c.tasks.Wait()
+			list := c.snapshot().Findings
+			if len(list) != 1 || list[0].Key != "undue-delivery" || list[0].Statement == "" || list[0].Expected == "" ||
+				!slices.ContainsFunc(list[0].Trace, func(e Event) bool { return e.Role == "violation" && e.Type == "PUBLISH" }) {
+				t.Fatalf("%s: %+v", defect, list)
+			}
+			return list[0]
 		}
-		c.one(t.Context(), generate.Case{Script: smallest(t, defect), Prefix: "a"})
-		c.tasks.Wait()
-		list := c.snapshot().Findings
-		if len(list) != 1 || list[0].Key != "undue-delivery" || list[0].Statement == "" || list[0].Expected == "" ||
-			!slices.ContainsFunc(list[0].Trace, func(e Event) bool { return e.Role == "violation" && e.Type == "PUBLISH" }) {
-			t.Fatalf("%s: %+v", defect, list)
+		first := see("plus-many-levels")
+		if first.Known || !strings.Contains(first.Recurs, " of ") || len(trait.Foreign(parsed(t, first.Script), "a")) > 0 {
+			t.Errorf("it recurs %q:\n%s", first.Recurs, first.Script)
 		}
-		return list[0]
-	}
-	first := see("plus-many-levels")
-	if first.Known || !strings.Contains(first.Recurs, " of ") || len(trait.Foreign(parsed(t, first.Script), "a")) > 0 {
-		t.Errorf("it recurs %q:\n%s", first.Recurs, first.Script)
-	}
-	if again := see("plus-many-levels", first.ID); !again.Known || again.Script != "" {
-		t.Errorf("%s is not accepted, or is minimised again: %+v", first.ID, again)
-	}
-	if other := see("unsubscribe-ignored", first.ID); other.Known {
-		t.Errorf("%s hides another cause", first.ID)
-	}
+		if again := see("plus-many-levels", first.ID); !again.Known || again.Script != "" {
+			t.Errorf("%s is not accepted, or is minimised again: %+v", first.ID, again)
+		}
+		if other := see("unsubscribe-ignored", first.ID); other.Known {
+			t.Errorf("%s hides another cause", first.ID)
+		}
+	})
 }
 
 func TestAKeyCoversWhatHasAllItsTraits(t *testing.T) {
@@ -77,20 +80,22 @@ func TestOnlyTheTriggerOfAKnownCrashIsNotSent(t *testing.T) {
 }
 
 func TestReplayFailsOnAnotherViolation(t *testing.T) {
-	f := finding.File{Oracle: "format", Key: "v5/MQTT-3.3.4-9", Prefix: "a", Script: smallest(t, "dup-always")}
-	o := ReplayOptions{Address: start(t, reference.Options{Defects: []string{"dup-always"}}), Patience: generous, timing: quick()}
-	r, err := Replay(t.Context(), f, o)
-	if err != nil || !r.Happened || !r.Other || !strings.Contains(r.Observed, "[violation] A < PUBLISH") {
-		t.Errorf("%+v, %v", r, err)
-	}
-	f.Recurs = finding.Recurrence(20, 20, true)
-	o.Address = start(t, reference.Options{})
-	if r, err := Replay(t.Context(), f, o); err != nil || r.Happened || r.Times != 10 {
-		t.Errorf("%+v, %v", r, err)
-	}
-	if f.Recurs = finding.Recurrence(2, 20, true); playsFor(f) < 100 {
-		t.Errorf("a rare finding gets %d plays", playsFor(f))
-	}
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		f := finding.File{Oracle: "format", Key: "v5/MQTT-3.3.4-9", Prefix: "a", Script: smallest(t, "dup-always")}
+		o := ReplayOptions{Address: start(t, nw, reference.Options{Defects: []string{"dup-always"}}), Patience: generous, timing: quick()}
+		r, err := Replay(t.Context(), f, o)
+		if err != nil || !r.Happened || !r.Other || !strings.Contains(r.Observed, "[violation] A < PUBLISH") {
+			t.Errorf("%+v, %v", r, err)
+		}
+		f.Recurs = finding.Recurrence(20, 20, true)
+		o.Address = start(t, nw, reference.Options{})
+		if r, err := Replay(t.Context(), f, o); err != nil || r.Happened || r.Times != 10 {
+			t.Errorf("%+v, %v", r, err)
+		}
+		if f.Recurs = finding.Recurrence(2, 20, true); playsFor(f) < 100 {
+			t.Errorf("a rare finding gets %d plays", playsFor(f))
+		}
+	})
 }
 
 func TestReportsOfSanitizersAreFindings(t *testing.T) {

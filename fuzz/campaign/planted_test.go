@@ -15,7 +15,9 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -67,6 +69,24 @@ func child(t testing.TB, settings ...string) (wire.Address, *proc.Command) {
 		Args: []string{os.Args[0]}, Env: []string{serveEnv + "=" + address + " " + strings.Join(settings, " ")},
 		Address: address, Grace: time.Second, Ready: generous,
 	}
+}
+
+// onNetworkFor runs a test in virtual time, unless its broker has to be a process.
+func onNetworkFor(t *testing.T, process bool, f func(*testing.T, network.Network)) {
+	if process {
+		f(t, network.System)
+	} else {
+		virtual.Test(t, f)
+	}
+}
+
+// needsProcess tells whether a defect crashes the broker, hangs it or shows in its resources.
+func needsProcess(t *testing.T, defect string) bool {
+	d, err := core.LookupDefect(defect)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d.Shows == core.Fuzz
 }
 
 // planted are faults of the reference broker that the fuzzer has to find, with
@@ -123,25 +143,27 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			continue
 		}
 		t.Run(p.defect, func(t *testing.T) {
-			found, s, o := seek(t, p.defect, p.oracle, p.key, uint64(p.most), *all)
-			if found == nil {
-				t.Fatalf("%d conversations in %.0f s, not found; found: %+v", s.Conversations, s.Seconds, s.Findings)
-			}
-			if n := found.Script.Packets(); n > p.packets {
-				t.Errorf("%d packets are left, more than %d", n, p.packets)
-			}
-			t.Logf("after %d conversations and %.0f s: %s, %s, %d packets, %d bytes\n%s", s.Conversations, s.Seconds, found.About, found.Minimised, found.Script.Packets(), found.Script.Size(), found.Script)
-			t.Logf("minimiser: %s: %d packets, the smallest known script has %d; %d plays", p.defect, found.Script.Packets(), smallest(t, p.defect).Packets(), found.Plays)
-			replays := 10
-			if !*all {
-				replays = 2
-			}
-			for n := range replays {
-				again, err := Replay(t.Context(), *found, o)
-				if err != nil || !again.Happened {
-					t.Fatalf("playing %d: it does not happen: %v\n%s", n+1, err, again.Observed)
+			onNetworkFor(t, needsProcess(t, p.defect), func(t *testing.T, nw network.Network) {
+				found, s, o := seek(t, nw, p.defect, p.oracle, p.key, uint64(p.most), *all)
+				if found == nil {
+					t.Fatalf("%d conversations in %.0f s, not found; found: %+v", s.Conversations, s.Seconds, s.Findings)
 				}
-			}
+				if n := found.Script.Packets(); n > p.packets {
+					t.Errorf("%d packets are left, more than %d", n, p.packets)
+				}
+				t.Logf("after %d conversations and %.0f s: %s, %s, %d packets, %d bytes\n%s", s.Conversations, s.Seconds, found.About, found.Minimised, found.Script.Packets(), found.Script.Size(), found.Script)
+				t.Logf("minimiser: %s: %d packets, the smallest known script has %d; %d plays", p.defect, found.Script.Packets(), smallest(t, p.defect).Packets(), found.Plays)
+				replays := 10
+				if !*all {
+					replays = 2
+				}
+				for n := range replays {
+					again, err := Replay(t.Context(), *found, o)
+					if err != nil || !again.Happened {
+						t.Fatalf("playing %d: it does not happen: %v\n%s", n+1, err, again.Observed)
+					}
+				}
+			})
 		})
 	}
 }
@@ -149,21 +171,17 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 // seek has conversations with a broker that has a defect until it is found. It
 // returns how a finding is to be played again. Only asShipped has the waits and limits
 // of the command line.
-func seek(t *testing.T, defect, oracle, key string, most uint64, asShipped bool) (*finding.File, Summary, ReplayOptions) {
-	d, err := core.LookupDefect(defect)
-	if err != nil {
-		t.Fatal(err)
-	}
+func seek(t *testing.T, nw network.Network, defect, oracle, key string, most uint64, asShipped bool) (*finding.File, Summary, ReplayOptions) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	o := Options{Seed: 1, Most: most}
 	if !asShipped {
 		o.Patience, o.Shrink, o.timing = generous, 5*time.Minute, quick()
 	}
-	if d.Shows == core.Fuzz {
+	if needsProcess(t, defect) {
 		o.Address, o.Start = child(t, defect)
 	} else {
-		o.Address = start(t, reference.Options{Defects: []string{defect}})
+		o.Address = start(t, nw, reference.Options{Defects: []string{defect}})
 	}
 	var mu sync.Mutex
 	var found *finding.File

@@ -14,6 +14,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -21,14 +23,8 @@ import (
 
 // serving is a server that answers each packet by its type, acknowledgements after a
 // while. It ends a connection on which so many packets have come that enough says so.
-func serving(t *testing.T, answers map[wire.Type]string, late time.Duration, enough func(packets int) bool) wire.Address {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+func serving(t *testing.T, nw network.Network, answers map[wire.Type]string, late time.Duration, enough func(packets int) bool) wire.Address {
 	serve := func(nc net.Conn) {
-		defer nc.Close()
 		b := make([]byte, 1000)
 		for have, packets := 0, 0; ; {
 			n, err := nc.Read(b[have:])
@@ -51,16 +47,7 @@ func serving(t *testing.T, answers map[wire.Type]string, late time.Duration, eno
 			}
 		}
 	}
-	go func() {
-		for {
-			nc, err := l.Accept()
-			if err != nil {
-				return
-			}
-			go serve(nc)
-		}
-	}()
-	return wire.Address{URL: "mqtt://" + l.Addr().String()}
+	return at(nw, brokertest.Listen(brokertest.On(t, nw), serve))
 }
 
 func endless(int) bool { return false }
@@ -68,82 +55,83 @@ func endless(int) bool { return false }
 // TestABystanderMayBeSentAwayOnce has a server that ends the connections of those who
 // stay, the first one only and each.
 func TestABystanderMayBeSentAwayOnce(t *testing.T) {
-	const enough = 20 // further packets of the bystander, which show that it is left in peace
-	for often, want := range map[int32]int{1: 0, 1000: 1} {
-		ctx, cancel := context.WithTimeout(t.Context(), generous)
-		defer cancel()
-		c, err := begin(ctx, Options{Address: start(t, reference.Options{}), Patience: generous, Found: func(finding.File) { cancel() }})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var seen atomic.Int32
-		c.timing.healthEvery = 5 * time.Millisecond
-		c.o.Versions = []wire.Version{wire.V311}
-		c.o.Address = serving(t, map[wire.Type]string{
-			wire.CONNECT: "\x20\x02\x00\x00", wire.SUBSCRIBE: "\x90\x03\x00\x01\x02", wire.PUBLISH: "\x50\x02\x00\x02", wire.PUBREL: "\x70\x02\x00\x02", wire.PINGREQ: "\xd0\x00",
-		}, 0, func(packets int) bool {
-			if packets <= 6 {
-				return false
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		const enough = 20 // further packets of the bystander, which show that it is left in peace
+		for often, want := range map[int32]int{1: 0, 1000: 1} {
+			ctx, cancel := context.WithTimeout(t.Context(), generous)
+			defer cancel()
+			c, err := begin(ctx, Options{Address: start(t, nw, reference.Options{}), Patience: generous, Found: func(finding.File) { cancel() }})
+			if err != nil {
+				t.Fatal(err)
 			}
-			n := seen.Add(1)
-			if n > often+enough {
-				cancel()
+			var seen atomic.Int32
+			c.timing.healthEvery = 5 * time.Millisecond
+			c.o.Versions = []wire.Version{wire.V311}
+			c.o.Address = serving(t, nw, map[wire.Type]string{
+				wire.CONNECT: "\x20\x02\x00\x00", wire.SUBSCRIBE: "\x90\x03\x00\x01\x02", wire.PUBLISH: "\x50\x02\x00\x02", wire.PUBREL: "\x70\x02\x00\x02", wire.PINGREQ: "\xd0\x00",
+			}, 0, func(packets int) bool {
+				if packets <= 6 {
+					return false
+				}
+				n := seen.Add(1)
+				if n > often+enough {
+					cancel()
+				}
+				return n <= often
+			})
+			c.watch(ctx)
+			if errors.Is(ctx.Err(), context.DeadlineExceeded) || len(c.records) != want {
+				t.Errorf("sent away %d times: %+v, %v", min(often, seen.Load()), c.snapshot().Findings, ctx.Err())
 			}
-			return n <= often
-		})
-		c.watch(ctx)
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) || len(c.records) != want {
-			t.Errorf("sent away %d times: %+v, %v", min(often, seen.Load()), c.snapshot().Findings, ctx.Err())
 		}
-	}
+	})
 }
 
 // TestARefusalIsAnAnswer holds a server that is full against the oracles of health.
 func TestARefusalIsAnAnswer(t *testing.T) {
-	t.Parallel()
-	c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: generous})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.o.Versions = []wire.Version{wire.V5}
-	c.o.Address = serving(t, map[wire.Type]string{wire.CONNECT: "\x20\x03\x00\x97\x00"}, 0, endless)
-	if f := c.ill(t.Context()); len(f) > 0 || c.unwell(t.Context()) {
-		t.Errorf("a server that is full is ill: %v", f)
-	}
-	if n := len(slices.DeleteFunc(c.summary.Notes, func(s string) bool { return !strings.Contains(s, "0x97") })); n != 1 {
-		t.Errorf("%d notes say so", n)
-	}
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		c, err := begin(t.Context(), Options{Address: start(t, nw, reference.Options{}), Patience: generous})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.o.Versions = []wire.Version{wire.V5}
+		c.o.Address = serving(t, nw, map[wire.Type]string{wire.CONNECT: "\x20\x03\x00\x97\x00"}, 0, endless)
+		if f := c.ill(t.Context()); len(f) > 0 || c.unwell(t.Context()) {
+			t.Errorf("a server that is full is ill: %v", f)
+		}
+		if n := len(slices.DeleteFunc(c.summary.Notes, func(s string) bool { return !strings.Contains(s, "0x97") })); n != 1 {
+			t.Errorf("%d notes say so", n)
+		}
+	})
 }
 
 // TestWhatIsLeftIsClearedAwayInTheEnd ends a conversation in the middle, as the time
 // of a campaign does.
 func TestWhatIsLeftIsClearedAwayInTheEnd(t *testing.T) {
-	b, err := reference.Start(reference.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer b.Close()
-	c, err := begin(t.Context(), Options{Address: wire.Address{URL: b.URL()}, Patience: generous})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := script.Parse(strings.NewReader("A open 3.1.1\n" + resume311 + "A fence\npause 10s"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	k := generate.Case{Script: s, Prefix: "a"}
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	go every(ctx, 10*time.Millisecond, func() {
-		if slices.Contains(b.Holding().Sessions, "a") {
-			cancel()
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		b := brokertest.Reference(brokertest.On(t, nw), reference.Options{})
+		c, err := begin(t.Context(), Options{Address: at(nw, b.URL()), Patience: generous})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := script.Parse(strings.NewReader("A open 3.1.1\n" + resume311 + "A fence\npause 10s"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		k := generate.Case{Script: s, Prefix: "a"}
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go every(ctx, 10*time.Millisecond, func() {
+			if slices.Contains(b.Holding().Sessions, "a") {
+				cancel()
+			}
+		})
+		c.play(ctx, k, oracle.Options{Address: c.o.Address, Patience: generous})
+		k.Script = s[:3]
+		if found := c.play(t.Context(), k, oracle.Options{Address: c.o.Address, Patience: generous}).found; len(found) > 0 {
+			t.Errorf("the next conversation meets the Session: %v", found)
 		}
 	})
-	c.play(ctx, k, oracle.Options{Address: c.o.Address, Patience: generous})
-	k.Script = s[:3]
-	if found := c.play(t.Context(), k, oracle.Options{Address: c.o.Address, Patience: generous}).found; len(found) > 0 {
-		t.Errorf("the next conversation meets the Session: %v", found)
-	}
 }
 
 // TestABrokerThatDoesNotComeBackIsNotJudged replays a leak on a broker that can be
@@ -180,31 +168,32 @@ func TestALimitOnQoSIsNotAnnouncedInMQTT311(t *testing.T) {
 // TestASlowAnswerIsAwaited has a server that takes longer for each acknowledgement than
 // the fuzzer waits while it makes findings small, and one that never sends any.
 func TestASlowAnswerIsAwaited(t *testing.T) {
-	t.Parallel()
-	s, err := script.Parse(strings.NewReader("A open 3.1.1\n" + connect311 + publish1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	answers := map[wire.Type]string{wire.CONNECT: "\x20\x02\x00\x00", wire.PINGREQ: "\xd0\x00", wire.PUBLISH: "\x40\x02\x00\x02"}
-	for late, want := range map[time.Duration]int{500 * time.Millisecond: 0, time.Hour: 1} {
-		c, err := begin(t.Context(), Options{Address: start(t, reference.Options{}), Patience: generous, Shrink: time.Millisecond, timing: quick()})
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		s, err := script.Parse(strings.NewReader("A open 3.1.1\n" + connect311 + publish1))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want == 0 {
-			c.timing.lateEnd = 3 * late
+		answers := map[wire.Type]string{wire.CONNECT: "\x20\x02\x00\x00", wire.PINGREQ: "\xd0\x00", wire.PUBLISH: "\x40\x02\x00\x02"}
+		for late, want := range map[time.Duration]int{500 * time.Millisecond: 0, time.Hour: 1} {
+			c, err := begin(t.Context(), Options{Address: start(t, nw, reference.Options{}), Patience: generous, Shrink: time.Millisecond, timing: quick()})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if want == 0 {
+				c.timing.lateEnd = 3 * late
+			}
+			c.o.Address = serving(t, nw, answers, late, endless)
+			k := generate.Case{Script: s, Prefix: "a"}
+			p := c.play(t.Context(), k, oracle.Options{Address: serving(t, nw, answers, time.Hour, endless), Patience: generous})
+			if len(p.found) != 1 {
+				t.Fatalf("at first %v is found", p.found)
+			}
+			c.examine(t.Context(), p.sighting(p.found[0]), &family{})
+			if n := len(c.records); n != want {
+				t.Errorf("acknowledged after %s: %d findings, want %d", late, n, want)
+			}
 		}
-		c.o.Address = serving(t, answers, late, endless)
-		k := generate.Case{Script: s, Prefix: "a"}
-		p := c.play(t.Context(), k, oracle.Options{Address: serving(t, answers, time.Hour, endless), Patience: generous})
-		if len(p.found) != 1 {
-			t.Fatalf("at first %v is found", p.found)
-		}
-		c.examine(t.Context(), p.sighting(p.found[0]), &family{})
-		if n := len(c.records); n != want {
-			t.Errorf("acknowledged after %s: %d findings, want %d", late, n, want)
-		}
-	}
+	})
 }
 
 // TestWhatRisesAnywayIsNoLeakOfAConversation has a broker that keeps something of each

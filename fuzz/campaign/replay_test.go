@@ -10,6 +10,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
@@ -101,24 +102,26 @@ func TestOraclesSeeWhatTheyAreFor(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, defects := range [][]string{{k.defect}, nil} {
-				r := replayKnown(t, f, defects)
-				if want := defects != nil; r.Happened != want || r.Other {
-					t.Errorf("with %v it happens: %v (%s)\n%s", defects, r.Happened, r.About, r.Observed)
-				} else if want {
-					t.Log(r.About)
+			onNetworkFor(t, k.oracle != oracle.Model, func(t *testing.T, nw network.Network) {
+				for _, defects := range [][]string{{k.defect}, nil} {
+					r := replayKnown(t, nw, f, defects)
+					if want := defects != nil; r.Happened != want || r.Other {
+						t.Errorf("with %v it happens: %v (%s)\n%s", defects, r.Happened, r.About, r.Observed)
+					} else if want {
+						t.Log(r.About)
+					}
 				}
-			}
+			})
 		})
 	}
 }
 
 // replayKnown plays a finding once on the reference broker with defects. The broker is a
 // child process where the finding needs one.
-func replayKnown(t *testing.T, f finding.File, defects []string) (r Replayed) {
+func replayKnown(t *testing.T, nw network.Network, f finding.File, defects []string) (r Replayed) {
 	o := ReplayOptions{Patience: generous, Times: 1, timing: quick()}
 	if f.Oracle == oracle.Model {
-		o.Address = start(t, reference.Options{Defects: defects})
+		o.Address = start(t, nw, reference.Options{Defects: defects})
 	} else {
 		o.Address, o.Start = child(t, defects...)
 	}
@@ -143,37 +146,40 @@ func replayKnown(t *testing.T, f finding.File, defects []string) (r Replayed) {
 // TestOnlyWhatIsSureIsAFinding has pairs of conversations with a broker that has a fault:
 // what the second shows a healthy one may do as well.
 func TestOnlyWhatIsSureIsAFinding(t *testing.T) {
-	for _, k := range []struct{ defect, key, shows, open string }{
-		// What was not answered yet when a client broke the rules is not answered any more.
-		{"qos1-unacknowledged", "unanswered-puback", publish1, publish1 + "A > 00 00\nA fence"},
-	} {
-		address := start(t, reference.Options{Defects: []string{k.defect}})
-		for text, want := range map[string]bool{k.shows: true, k.open: false} {
-			f, err := finding.Read(strings.NewReader("mqttcheck-replay 1\noracle: model\nkey: " + k.key + "\nprefix: a\n-- script --\nA open 3.1.1\n" + connect311 + text))
-			if err != nil {
-				t.Fatal(err)
-			}
-			r, err := Replay(t.Context(), f, ReplayOptions{Address: address, Patience: generous, Times: 1, timing: quick()})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if r.Happened != want {
-				t.Errorf("%s: %s happens: %v\n%s", k.defect, k.key, r.Happened, r.Observed)
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		for _, k := range []struct{ defect, key, shows, open string }{
+			// What was not answered yet when a client broke the rules is not answered any more.
+			{"qos1-unacknowledged", "unanswered-puback", publish1, publish1 + "A > 00 00\nA fence"},
+		} {
+			address := start(t, nw, reference.Options{Defects: []string{k.defect}})
+			for text, want := range map[string]bool{k.shows: true, k.open: false} {
+				f, err := finding.Read(strings.NewReader("mqttcheck-replay 1\noracle: model\nkey: " + k.key + "\nprefix: a\n-- script --\nA open 3.1.1\n" + connect311 + text))
+				if err != nil {
+					t.Fatal(err)
+				}
+				r, err := Replay(t.Context(), f, ReplayOptions{Address: address, Patience: generous, Times: 1, timing: quick()})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if r.Happened != want {
+					t.Errorf("%s: %s happens: %v\n%s", k.defect, k.key, r.Happened, r.Observed)
+				}
 			}
 		}
-	}
+	})
 }
 
 // Some brokers look only now and then for what is queued for a resumed Session.
 func TestReplayWaitsForAResumedSessionAsACampaignDoes(t *testing.T) {
-	t.Parallel()
-	o := ReplayOptions{Address: start(t, reference.Options{Defects: []string{"qos1-forgotten"}}), Patience: generous, Times: 1, timing: quick()}
-	o.timing.lateTick = 2 * time.Second
-	begun := time.Now()
-	r, err := Replay(t.Context(), finding.File{Oracle: oracle.Model, Key: "not-sent-again", Prefix: "a", Script: smallest(t, "qos1-forgotten")}, o)
-	if waited := time.Since(begun); err != nil || !r.Happened || waited < o.timing.lateTick {
-		t.Errorf("happened %v after %s: %v", r.Happened, waited, err)
-	}
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		o := ReplayOptions{Address: start(t, nw, reference.Options{Defects: []string{"qos1-forgotten"}}), Patience: generous, Times: 1, timing: quick()}
+		o.timing.lateTick = 2 * time.Second
+		begun := time.Now()
+		r, err := Replay(t.Context(), finding.File{Oracle: oracle.Model, Key: "not-sent-again", Prefix: "a", Script: smallest(t, "qos1-forgotten")}, o)
+		if waited := time.Since(begun); err != nil || !r.Happened || waited < o.timing.lateTick {
+			t.Errorf("happened %v after %s: %v", r.Happened, waited, err)
+		}
+	})
 }
 
 // TestMemoryIsHeldAgainstConnections: what is kept of each is no leak of a conversation

@@ -9,17 +9,18 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // withholding is the reference broker, except that a delivery on the topic a/ at QoS 1 is
 // discarded, or with release is sent just before the next delivery.
-func withholding(t *testing.T, release bool) wire.Address {
-	url := start(t, reference.Options{}).URL
-	return wire.Address{URL: brokertest.Listen(t, func(client net.Conn) {
-		brokertest.Relay(url, client, &withholder{client: client, release: release})
-	})}
+func withholding(t *testing.T, nw network.Network, release bool) wire.Address {
+	url, on := start(t, nw, reference.Options{}).URL, brokertest.On(t, nw)
+	return at(nw, brokertest.Listen(on, func(client net.Conn) {
+		brokertest.RelayOn(on, url, client, &withholder{client: client, release: release})
+	}))
 }
 
 type withholder struct {
@@ -46,16 +47,17 @@ func (w *withholder) Write(b []byte) (int, error) {
 }
 
 func TestAMessageThatTheNextReleasesIsNotLost(t *testing.T) {
-	t.Parallel()
-	f, err := finding.Read(strings.NewReader("mqttcheck-replay 1\nprefix: a\n-- script --\nA open 3.1.1\n" + connect311 + subscribe1 + publish1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.Oracle, f.Key = oracle.Model, "lost-message"
-	for _, release := range []bool{false, true} {
-		r, err := Replay(t.Context(), f, ReplayOptions{Address: withholding(t, release), Patience: generous, Times: 1, timing: quick()})
-		if err != nil || r.Happened == release || r.Other {
-			t.Errorf("release %v: happened %v: %s, %v\n%s", release, r.Happened, r.About, err, r.Observed)
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		f, err := finding.Read(strings.NewReader("mqttcheck-replay 1\nprefix: a\n-- script --\nA open 3.1.1\n" + connect311 + subscribe1 + publish1))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		f.Oracle, f.Key = oracle.Model, "lost-message"
+		for _, release := range []bool{false, true} {
+			r, err := Replay(t.Context(), f, ReplayOptions{Address: withholding(t, nw, release), Patience: generous, Times: 1, timing: quick()})
+			if err != nil || r.Happened == release || r.Other {
+				t.Errorf("release %v: happened %v: %s, %v\n%s", release, r.Happened, r.About, err, r.Observed)
+			}
+		}
+	})
 }

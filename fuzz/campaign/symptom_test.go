@@ -6,6 +6,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/internal/trait"
+	"github.com/mqttcheck/mqttcheck/internal/network"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
@@ -49,18 +50,20 @@ func TestOnlyASpecificEntryExplainsAnotherRule(t *testing.T) {
 
 // The test case has all that the entry needs, but the defect needs none of it.
 func TestAnEntryDoesNotExplainADefectThatDoesWithoutItsTraits(t *testing.T) {
-	c, err := begin(t.Context(), Options{
-		Address: start(t, reference.Options{Defects: []string{"no-local-ignored"}}), Patience: generous, Shrink: generous, timing: quick(),
-		Known: []string{"model-lost-message/v5+resubscribe", "model-retain-flag/v5"},
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		c, err := begin(t.Context(), Options{
+			Address: start(t, nw, reference.Options{Defects: []string{"no-local-ignored"}}), Patience: generous, Shrink: generous, timing: quick(),
+			Known: []string{"model-lost-message/v5+resubscribe", "model-retain-flag/v5"},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.one(t.Context(), generate.Case{Script: parsed(t, resubscribed), Prefix: "a"})
+		c.tasks.Wait()
+		if list := c.snapshot().Findings; len(list) != 1 || list[0].Key != "no-local" || list[0].Known || list[0].SymptomOf != "" {
+			t.Errorf("%+v", list)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.one(t.Context(), generate.Case{Script: parsed(t, resubscribed), Prefix: "a"})
-	c.tasks.Wait()
-	if list := c.snapshot().Findings; len(list) != 1 || list[0].Key != "no-local" || list[0].Known || list[0].SymptomOf != "" {
-		t.Errorf("%+v", list)
-	}
 }
 
 func TestAFrequentFindingIsNoSymptom(t *testing.T) {

@@ -12,6 +12,9 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -34,21 +37,21 @@ func TestTheModelAccusesNobodyWrongly(t *testing.T) {
 		"window":    {"window": "1", "packet-ids": "lowest", "acknowledges": "first", "retained-delivery": "before-suback"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			watch(t, cmp.Or(*cases, 150), func() string {
-				if *brokerURL != "" {
-					return *brokerURL
-				}
+			if *brokerURL != "" {
+				watch(t, func() wire.Address { return wire.Address{URL: *brokerURL} })
+				return
+			}
+			t.Parallel()
+			virtual.Test(t, func(t *testing.T, nw network.Network) {
 				o := reference.Options{Policies: policies}
 				if name == "websocket" {
 					o.Listen = []string{"ws://127.0.0.1:0"}
 				}
-				b, err := reference.Start(o)
-				if err != nil {
-					t.Error(err)
-					return ""
-				}
-				t.Cleanup(func() { b.Close() })
-				return b.URL()
+				watch(t, func() wire.Address {
+					a := wire.Address{URL: brokertest.Reference(brokertest.On(t, nw), o).URL()}
+					network.Set(&a, nw)
+					return a
+				})
 			})
 		})
 	}
@@ -64,21 +67,20 @@ func unhurried(s script.Script) (slow script.Script) {
 
 // watch plays conversations on a broker. A fence on one connection may overtake the close of
 // another, so an absence counts, as in a campaign, only if it shows without hurry too.
-func watch(t *testing.T, n uint64, start func() (url string)) {
+func watch(t *testing.T, start func() wire.Address) {
 	t.Helper()
-	url := start()
-	g := generate.New(generate.Options{Seed: *seed, WebSocket: strings.HasPrefix(url, "ws")})
+	n, address := cmp.Or(*cases, 150), start()
+	g := generate.New(generate.Options{Seed: *seed, WebSocket: strings.HasPrefix(address.URL, "ws")})
 	var profile Profile
 	var wg sync.WaitGroup
-	begin := time.Now()
 	for k := range uint64(4) {
 		wg.Go(func() {
 			for i := k; i < n && !t.Failed(); i += 4 {
 				c := g.Case(i)
-				log := play.Play(t.Context(), c.Script, play.Options{Address: wire.Address{URL: url}, Patience: 30 * time.Second})
+				log := play.Play(t.Context(), c.Script, play.Options{Address: address, Patience: 30 * time.Second})
 				found := Judge(log, c.Prefix, &profile)
 				if len(found) > 0 && !slices.ContainsFunc(found, func(f Finding) bool { return !f.Absence }) {
-					log = play.Play(t.Context(), unhurried(c.Script), play.Options{Address: wire.Address{URL: start()}, Patience: 30 * time.Second})
+					log = play.Play(t.Context(), unhurried(c.Script), play.Options{Address: start(), Patience: 30 * time.Second})
 					found = Judge(log, c.Prefix, nil)
 				}
 				for _, f := range found {
@@ -96,5 +98,5 @@ func watch(t *testing.T, n uint64, start func() (url string)) {
 		})
 	}
 	wg.Wait()
-	t.Logf("%d conversations in %s\n%v", n, time.Since(begin).Round(time.Millisecond), profile.Lines())
+	t.Logf("%d test cases\n%v", n, profile.Lines())
 }

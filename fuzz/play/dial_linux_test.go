@@ -5,6 +5,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/reference"
 )
 
 // afterAttempt is a context that calls do once Dial has made an attempt: Dial asks for
@@ -24,7 +27,7 @@ func (c *afterAttempt) Deadline() (time.Time, bool) {
 
 // TestAShortageIsNoFaultOfTheBroker has no descriptor left for a while.
 func TestAShortageIsNoFaultOfTheBroker(t *testing.T) {
-	address := start(t)
+	address := start(t, network.System, reference.Options{})
 	var usual syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &usual); err != nil {
 		t.Skip(err)

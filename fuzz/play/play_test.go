@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -14,13 +17,15 @@ import (
 // generous is a wait that runs out only when something hangs.
 const generous = 30 * time.Second
 
-func start(t testing.TB) wire.Address {
-	b, err := reference.Start(reference.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = b.Close() })
-	return wire.Address{URL: b.URL()}
+func start(t testing.TB, nw network.Network, o reference.Options) wire.Address {
+	return at(nw, brokertest.Reference(brokertest.On(t, nw), o).URL())
+}
+
+// at is the address of a URL on a network.
+func at(nw network.Network, url string) wire.Address {
+	a := wire.Address{URL: url}
+	network.Set(&a, nw)
+	return a
 }
 
 func parse(t testing.TB, text string) script.Script {
@@ -63,52 +68,50 @@ B fence
 `
 
 func TestPlayAcknowledgesAndFences(t *testing.T) {
-	log := Play(t.Context(), parse(t, exchange), Options{Address: start(t), Patience: generous})
-	for conn, want := range []map[wire.Type]int{
-		{wire.CONNACK: 1, wire.SUBACK: 1, wire.PUBLISH: 1, wire.PUBREL: 1, wire.PINGRESP: 1},
-		{wire.CONNACK: 1, wire.PUBREC: 1, wire.PINGRESP: 1},
-	} {
-		if got := received(log, conn); !maps.Equal(got, want) {
-			t.Errorf("connection %d received %v, want %v", conn, got, want)
+	virtual.Test(t, func(t *testing.T, nw network.Network) {
+		log := Play(t.Context(), parse(t, exchange), Options{Address: start(t, nw, reference.Options{}), Patience: generous})
+		for conn, want := range []map[wire.Type]int{
+			{wire.CONNACK: 1, wire.SUBACK: 1, wire.PUBLISH: 1, wire.PUBREL: 1, wire.PINGRESP: 1},
+			{wire.CONNACK: 1, wire.PUBREC: 1, wire.PINGRESP: 1},
+		} {
+			if got := received(log, conn); !maps.Equal(got, want) {
+				t.Errorf("connection %d received %v, want %v", conn, got, want)
+			}
 		}
-	}
-	if log.Stuck() || log.Refused() {
-		t.Error("a connection was refused or stuck")
-	}
-	for _, c := range log.Conns {
-		if len(c.Violations) > 0 {
-			t.Errorf("violations: %v", c.Violations)
+		if log.Stuck() || log.Refused() {
+			t.Error("a connection was refused or stuck")
 		}
-	}
+		for _, c := range log.Conns {
+			if len(c.Violations) > 0 {
+				t.Errorf("violations: %v", c.Violations)
+			}
+		}
+	})
 }
 
 func TestAnUnfinishedPacketIsCutShort(t *testing.T) {
-	log := Play(t.Context(), parse(t, "A open 5\nA > 10 20 00\nA fence\n"), Options{Address: start(t), Patience: generous})
-	if log.Stuck() {
-		t.Error("the player waited for an answer to half a packet")
-	}
-	if last := log.Events[len(log.Events)-1]; last.Kind != Ended {
-		t.Errorf("the last event is %v, want the end of the connection", last.Kind)
-	}
+	virtual.Test(t, func(t *testing.T, nw network.Network) {
+		log := Play(t.Context(), parse(t, "A open 5\nA > 10 20 00\nA fence\n"), Options{Address: start(t, nw, reference.Options{}), Patience: generous})
+		if log.Stuck() {
+			t.Error("the player waited for an answer to half a packet")
+		}
+		if last := log.Events[len(log.Events)-1]; last.Kind != Ended {
+			t.Errorf("the last event is %v, want the end of the connection", last.Kind)
+		}
+	})
 }
 
 func TestNobodyThere(t *testing.T) {
-	b, err := reference.Start(reference.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	gone := wire.Address{URL: b.URL()}
-	if err := b.Close(); err != nil {
-		t.Fatal(err)
-	}
-	log := Play(t.Context(), parse(t, exchange), Options{Address: gone})
-	if !log.Refused() {
-		t.Error("no connection was refused")
-	}
+	virtual.Test(t, func(t *testing.T, nw network.Network) {
+		log := Play(t.Context(), parse(t, exchange), Options{Address: at(nw, brokertest.Nobody(brokertest.On(t, nw)))})
+		if !log.Refused() {
+			t.Error("no connection was refused")
+		}
+	})
 }
 
 func BenchmarkPlay(b *testing.B) {
-	address := start(b)
+	address := start(b, network.System, reference.Options{})
 	s := parse(b, exchange)
 	for b.Loop() {
 		Play(b.Context(), s, Options{Address: address})

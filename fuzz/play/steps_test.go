@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -38,58 +40,62 @@ func answers(l *Log) (list []string) {
 }
 
 func TestHeldAcknowledgementsAreSentLater(t *testing.T) {
-	address := start(t)
-	for text, want := range map[string][]string{
-		"A hold\n" + publishQoS2:                                    nil,
-		"A hold\n" + publishQoS2 + "A ack 80":                       {"A ack 80: PUBREC failed"},
-		"A hold pubcomp\n" + publishQoS2 + "A ack":                  {"A fence: PUBREC", "A ack: PUBCOMP"},
-		"A hold\n" + publishQoS2 + "A hold pubcomp\nA fence":        {"A hold pubcomp: PUBREC"},
-		"A stall 10s\n" + publishQoS2 /* a fence ends the stall */ : {"A fence: PUBREC", "A fence: PUBCOMP"},
-	} {
-		l := Play(t.Context(), parse(t, echoing+text), Options{Address: address, Patience: generous})
-		if got := answers(l); !slices.Equal(got, want) {
-			t.Errorf("%s\nsends %q, want %q", text, got, want)
+	virtual.Test(t, func(t *testing.T, nw network.Network) {
+		address := start(t, nw, reference.Options{})
+		for text, want := range map[string][]string{
+			"A hold\n" + publishQoS2:                                    nil,
+			"A hold\n" + publishQoS2 + "A ack 80":                       {"A ack 80: PUBREC failed"},
+			"A hold pubcomp\n" + publishQoS2 + "A ack":                  {"A fence: PUBREC", "A ack: PUBCOMP"},
+			"A hold\n" + publishQoS2 + "A hold pubcomp\nA fence":        {"A hold pubcomp: PUBREC"},
+			"A stall 10s\n" + publishQoS2 /* a fence ends the stall */ : {"A fence: PUBREC", "A fence: PUBCOMP"},
+		} {
+			l := Play(t.Context(), parse(t, echoing+text), Options{Address: address, Patience: generous})
+			if got := answers(l); !slices.Equal(got, want) {
+				t.Errorf("%s\nsends %q, want %q", text, got, want)
+			}
 		}
-	}
+	})
 }
 
 func TestAStalledClientReadsNothing(t *testing.T) {
-	l := Play(t.Context(), parse(t, echoing+"A stall 10s\nA > c000 c000 c000\npause 50ms"), Options{Address: start(t), Patience: generous})
-	read := 0
-	for _, e := range l.Events {
-		if e.Kind == Received && e.Step > 3 && e.Step < len(l.Script) {
-			read++
+	virtual.Test(t, func(t *testing.T, nw network.Network) {
+		l := Play(t.Context(), parse(t, echoing+"A stall 10s\nA > c000 c000 c000\npause 50ms"), Options{Address: start(t, nw, reference.Options{}), Patience: generous})
+		read := 0
+		for _, e := range l.Events {
+			if e.Kind == Received && e.Step > 3 && e.Step < len(l.Script) {
+				read++
+			}
 		}
-	}
-	if read > 1 { // it was waiting for one already
-		t.Errorf("%d packets were read:\n%s", read, l.Text())
-	}
+		if read > 1 { // it was waiting for one already
+			t.Errorf("%d packets were read:\n%s", read, l.Text())
+		}
+	})
 }
 
 func TestARestartEndsAllConnections(t *testing.T) {
-	restarts := 0
-	o := Options{Address: start(t), Patience: generous, Restart: func(context.Context) error { restarts++; return nil }}
-	text := Play(t.Context(), parse(t, echoing+"restart\nA > c0 00"), o).Text()
-	_, after, restarted := strings.Cut(text, "the broker is restarted\n")
-	if restarts != 1 || !restarted || strings.Contains(after, "PING") {
-		t.Errorf("%d restarts:\n%s", restarts, text)
-	}
+	virtual.Test(t, func(t *testing.T, nw network.Network) {
+		restarts := 0
+		o := Options{Address: start(t, nw, reference.Options{}), Patience: generous, Restart: func(context.Context) error { restarts++; return nil }}
+		text := Play(t.Context(), parse(t, echoing+"restart\nA > c0 00"), o).Text()
+		_, after, restarted := strings.Cut(text, "the broker is restarted\n")
+		if restarts != 1 || !restarted || strings.Contains(after, "PING") {
+			t.Errorf("%d restarts:\n%s", restarts, text)
+		}
+	})
 }
 
 func TestFramesReachTheBrokerAsWritten(t *testing.T) {
-	b, err := reference.Start(reference.Options{Listen: []string{"ws://127.0.0.1:0"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer b.Close()
-	for frames, answered := range map[string]bool{
-		"binary:1 binary": true, "binary+more:1 continuation+more continuation": true,
-		"text": false, "binary+unmasked": false, "binary+rsv=1": false, "continuation": false, "ping:126 binary": false, "binary+length=9223372036854775808": false,
-	} {
-		l := Play(t.Context(), parse(t, echoing+"A frames "+frames+" > a2 06 0002 00 0001 74"), Options{Address: wire.Address{URL: b.URL()}, Patience: generous})
-		misframed := slices.ContainsFunc(l.Events, func(e Event) bool { return e.Misframed })
-		if got := received(l, 0)[wire.UNSUBACK] == 1; got != answered || misframed == answered {
-			t.Errorf("%s: answered: %v, misframed: %v", frames, got, misframed)
+	virtual.Test(t, func(t *testing.T, nw network.Network) {
+		address := start(t, nw, reference.Options{Listen: []string{"ws://127.0.0.1:0"}})
+		for frames, answered := range map[string]bool{
+			"binary:1 binary": true, "binary+more:1 continuation+more continuation": true,
+			"text": false, "binary+unmasked": false, "binary+rsv=1": false, "continuation": false, "ping:126 binary": false, "binary+length=9223372036854775808": false,
+		} {
+			l := Play(t.Context(), parse(t, echoing+"A frames "+frames+" > a2 06 0002 00 0001 74"), Options{Address: address, Patience: generous})
+			misframed := slices.ContainsFunc(l.Events, func(e Event) bool { return e.Misframed })
+			if got := received(l, 0)[wire.UNSUBACK] == 1; got != answered || misframed == answered {
+				t.Errorf("%s: answered: %v, misframed: %v", frames, got, misframed)
+			}
 		}
-	}
+	})
 }
