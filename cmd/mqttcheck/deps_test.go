@@ -70,9 +70,9 @@ var arrows = map[string][]string{
 	"fuzz/internal/trait": {"fuzz/script", "internal/transcript", "specs/wire"},
 	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"fuzz/script"},
-	"fuzz/campaign":       {"fuzz/...", "internal/auth", "internal/proc", "specs/wire"},
+	"fuzz/campaign":       {"internal/waitlock", "fuzz/...", "internal/auth", "internal/proc", "specs/wire"},
 
-	"internal/soak":        {"internal/control", "internal/message", "internal/preflight", "internal/protocol", "internal/soak/ledger", "internal/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
+	"internal/soak":        {"internal/waitlock", "internal/control", "internal/message", "internal/preflight", "internal/protocol", "internal/soak/ledger", "internal/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
 	"internal/soak/ledger": {"internal/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
