@@ -16,7 +16,9 @@ type seenTypes struct {
 }
 
 func newSeenTypes() *seenTypes {
-	return &seenTypes{expired: map[string]int{}, seen: map[string]bool{}, shortened: map[string][]string{}}
+	// No run begins before the preflight has had a message delivered.
+	seen := map[string]bool{"CONNACK": true, "PUBLISH": true}
+	return &seenTypes{expired: map[string]int{}, seen: seen, shortened: map[string][]string{}}
 }
 
 // add counts what one check saw; told is what its batch had been told is
