@@ -62,17 +62,21 @@ func TestDefectsFailTheirOwnChecks(t *testing.T) {
 }
 
 // TestPlainRunCatchesDefects judges the reference broker with one defect as a user would: by its
-// address alone, without variants.
+// addresses alone, without variants.
 func TestPlainRunCatchesDefects(t *testing.T) {
 	p := newProver(t)
 	defects := slices.DeleteFunc(provable(), func(d core.Defect) bool { return d.Shows != core.Run })
 	spread(t, sample(defectNames(defects), 50), func(t *testing.T, name string) string {
 		d := lookup(t, name)
 
-		result := broker{defects: []string{name}, setUp: setUp{plain: true}}.judge(t, runner.Config{Select: p.own(d)})
-
+		b := broker{defects: []string{name}, setUp: setUp{plain: true, webSocket: true}}
 		failed := func(st reports.Statement) bool { return st.ID == d.Breaks[0] && st.Verdict == reports.Fail }
-		if !slices.ContainsFunc(result.Statements, failed) {
+		caughtBy := func(checks []string) bool {
+			return slices.ContainsFunc(b.judge(t, runner.Config{Select: checks}).Statements, failed)
+		}
+
+		// The checks that the matrix records may need a variant, although others show the defect too.
+		if !caughtBy(p.own(d)) && !caughtBy(p.ids(isExample)) {
 			t.Errorf("%s does not fail: the defect shows in the variants only, if at all", d.Breaks[0])
 		}
 		return ""

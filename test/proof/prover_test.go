@@ -126,6 +126,13 @@ func (p prover) complete(t *testing.T, tr *trial) {
 		}
 	}
 	p.try(t, tr, runner.Config{Select: selectors})
+	// The judge's violation of a statement is left to a hand-written check that fails for it too.
+	// So such a kill shows only in a run without that check.
+	for _, k := range p.lost(*tr) {
+		if k.ofAll() {
+			p.try(t, tr, runner.Config{Select: p.existing(map[string]bool{k.where(): true})})
+		}
+	}
 }
 
 // lost returns the kills of the matrix that the trial has not shown.

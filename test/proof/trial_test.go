@@ -50,7 +50,10 @@ var alsoViolated = map[string][]string{
 	"retain-qos0-ignored":                {"v5/MQTT-3.3.1-5"},
 	"identifier-kept-by-subscribe":       {"v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"}, // nor is the message acknowledged
 	"alias-forwarded":                    {"v5/MQTT-3.1.2-26"},
-	"qos2-properties-lost":               {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
+	"stalled-by-another":                 {"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, // it discards the message
+	// The Session is lost in both versions, and a delayed will is published when it ends.
+	"session-lost-on-drop": {"v311/MQTT-3.1.2-4", "v311/MQTT-3.2.2-2", "v5/MQTT-3.1.2-8"},
+	"qos2-properties-lost": {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
 }
 
 // violates tells whether a run may hold a statement against a defect.
