@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
@@ -18,6 +19,7 @@ func TestBroker(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer fleet.Close()
+		defer brokertest.FleetHoldsNothing(t, fleet)
 	}
 	runner.Test(t, c)
 }

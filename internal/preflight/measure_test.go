@@ -3,11 +3,11 @@ package preflight
 import (
 	"bufio"
 	"context"
+	"flag"
 	"hash/fnv"
 	"io"
 	"maps"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -169,12 +169,13 @@ func TestTheLimitOfAQueueIsMeasured(t *testing.T) {
 	}
 }
 
-// sampled tells whether a name is among those that go test tries. MQTTCHECK_PROFILES=all
-// has them all.
+var all = flag.Bool("all", false, "try every policy and defect, and not a sample")
+
+// sampled tells whether a name is among those that go test tries.
 func sampled(name string, oneIn uint32) bool {
 	h := fnv.New32a()
 	h.Write([]byte(name))
-	return os.Getenv("MQTTCHECK_PROFILES") == "all" || h.Sum32()>>8%oneIn == 0
+	return *all || h.Sum32()>>8%oneIn == 0
 }
 
 // deniedTopics is the policy value under which nothing can be judged.

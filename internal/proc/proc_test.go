@@ -344,16 +344,16 @@ func (r *recorder) Fatalf(f string, args ...any) { r.failed = fmt.Sprintf(f, arg
 
 func TestNeedSkipsOrFails(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	t.Setenv("CI", "")
+	t.Setenv("REQUIRE_PROGRAMS", "")
 	var r recorder
 	Need(&r, "no-such-broker")
 	if want := "no-such-broker is not installed: apt-get install -y --no-install-recommends no-such-broker"; r.skipped != want || r.failed != "" {
 		t.Fatalf("skipped %q, failed %q", r.skipped, r.failed)
 	}
-	t.Setenv("CI", "true")
+	t.Setenv("REQUIRE_PROGRAMS", "1")
 	r = recorder{}
 	Need(&r, "no-such-broker")
-	if !strings.Contains(r.failed, "CI=true") {
+	if !strings.Contains(r.failed, "REQUIRE_PROGRAMS=1") {
 		t.Fatalf("skipped %q, failed %q", r.skipped, r.failed)
 	}
 }

@@ -53,13 +53,13 @@ type TB interface {
 }
 
 // Need returns the path of a program that a test needs. Without the program
-// the test is skipped with the reason, or fails if the environment has CI=true.
+// the test is skipped with the reason, or fails if the environment has REQUIRE_PROGRAMS=1.
 func Need(t TB, program string) string {
 	t.Helper()
 	path, err := Find(program)
 	if err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatalf("%v (required because CI=true)", err)
+		if os.Getenv("REQUIRE_PROGRAMS") == "1" {
+			t.Fatalf("%v (required because REQUIRE_PROGRAMS=1)", err)
 		}
 		t.Skipf("%v", err)
 	}

@@ -2,7 +2,7 @@ package runner_test
 
 import (
 	"errors"
-	"os"
+	"flag"
 	"slices"
 	"strings"
 	"testing"
@@ -16,15 +16,17 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// limited runs some checks, or the whole suite at the depth MQTTCHECK_LIMITS, through a meter on
+var wholeAt = flag.String("depth", "", "run the whole suite at this depth in the tests of limits")
+
+// limited runs some checks, or with -depth the whole suite, through a meter on
 // the reference broker. Nothing may fail, stay undecided or be left on the broker.
 func limited(t *testing.T, c runner.Config, policies map[string]string) (reports.Result, *brokertest.Meter) {
 	t.Helper()
 	broker := brokertest.Reference(t, reference.Options{Policies: policies})
 	meter := brokertest.Metered(t, broker.URL())
 	c.URL, c.Timeout = meter.URL, 10*time.Second
-	if depth := os.Getenv("MQTTCHECK_LIMITS"); depth != "" {
-		c.Select, c.Depth, c.Timeout = nil, probe.Depth(depth), probe.DefaultTimeout
+	if *wholeAt != "" {
+		c.Select, c.Depth, c.Timeout = nil, probe.Depth(*wholeAt), probe.DefaultTimeout
 	}
 	r, talk := judge(t, c)
 	for _, s := range r.Statements {

@@ -1,5 +1,5 @@
 // Command coverage measures which share of the reference server's statements that the whole suite
-// runs is run by the fuzzer too, and lists the others. `make coverage` runs it in the root of the
+// runs is run by the fuzzer too, and lists the others. Run it with `go run ./test/coverage` in the root of the
 // repository.
 //
 // The suite meets the reference broker with all its variants. The fuzzer gets two thirds of its time

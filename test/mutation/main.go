@@ -1,5 +1,5 @@
 // Command mutation measures how many mechanical mutants of the reference server the
-// suite kills. `make mutation` runs it in the root of the repository.
+// suite kills. Run it with `go run ./test/mutation` in the root of the repository.
 //
 // It draws a sample of mutants, builds one mqttcheck that has each behind a switch, and
 // runs ever larger parts of the suite on each until one kills it. It prints a line for

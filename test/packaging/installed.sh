@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs mqttcheck in each way that the README names, and has it find a fault outside
-# the checkout. Run it with `make installed`, on Debian, as root or with sudo.
+# the checkout. Run it after `make package`, on Debian, as root or with sudo.
 set -euo pipefail
 repository=$PWD
 release=$repository/dist/release
