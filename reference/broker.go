@@ -47,6 +47,7 @@ type Options struct {
 	// it, "" for one that keeps all in memory.
 	Data string
 
+	//lint:ignore U1000 package network reads it through the promoted method
 	onNetwork
 }
 

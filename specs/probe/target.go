@@ -117,6 +117,7 @@ type Target struct {
 	// Alive returns an error when the broker process is no longer there.
 	Alive func() error `json:"-"`
 
+	//lint:ignore U1000 package network reads it through the promoted method
 	onNetwork
 }
 

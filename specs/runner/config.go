@@ -120,6 +120,7 @@ type Config struct {
 	// Origin is recorded in the result.
 	Origin Origin
 
+	//lint:ignore U1000 package network reads it through the promoted method
 	onNetwork
 	lateDeaths
 }

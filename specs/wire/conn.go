@@ -37,6 +37,7 @@ type Address struct {
 	// want topics and Client Identifiers to begin with. Dial leaves them to its caller.
 	TopicPrefix, IDPrefix string
 
+	//lint:ignore U1000 package network reads it through the promoted method
 	onNetwork
 }
 
