@@ -22,6 +22,7 @@ type RunInfo struct {
 	Tool          string // version of the program
 	Seed          int64
 	Command       []string // os.Args; credentials are masked by Build
+	Rerun         []string // as in [Run], without secrets; the default is derived from Command
 	Started       time.Time
 	Duration      time.Duration
 	Versions      []string          // "v311", "v5": those asked for, in the order of the report
@@ -91,7 +92,7 @@ func newResult(info RunInfo) Result {
 		SchemaVersion: SchemaVersion,
 		Tool:          Tool{Name: "mqttcheck", Version: info.Tool},
 		Run: Run{
-			ID: info.ID, Seed: info.Seed, Command: MaskCommand(info.Command),
+			ID: info.ID, Seed: info.Seed, Command: MaskCommand(info.Command), Rerun: info.Rerun,
 			Started: info.Started.UTC(), DurationMs: millis(info.Duration),
 			Versions: info.Versions, Selectors: info.Selectors, Depth: info.Depth, Strict: info.Strict, Safe: info.Safe, Limits: info.Limits,
 			Partial:       info.PartialReason != "" || info.Interrupted || info.BrokerGone,

@@ -66,14 +66,17 @@ func FuzzResult(info RunInfo, summary []byte) (Result, error) {
 	if s.Ended != "" {
 		info.BrokerGone, info.PartialReason = true, s.Ended
 	}
-	flags := replayFlags(MaskCommand(info.Command))
+	replay := info.Rerun
+	if len(replay) < 2 {
+		replay = []string{"mqttcheck", "replay", unmasked("--url", MaskURL(file.Broker))}
+	}
 	var faults []Fault
 	for _, f := range s.Findings {
 		f.Times = cmp.Or(f.Times, s.Seen[f.Oracle+"-"+f.Key])
 		fault := f.fault()
 		fault.Warning = fault.Warning && !info.Strict
 		if f.File != "" {
-			fault.Command = shellJoin(append([]string{"mqttcheck", "replay", f.File, MaskURL(file.Broker)}, flags...))
+			fault.Command = shellJoin(slices.Concat(replay[:2], []string{f.File}, replay[2:]))
 		}
 		faults = append(faults, fault)
 	}
@@ -82,24 +85,6 @@ func FuzzResult(info RunInfo, summary []byte) (Result, error) {
 		Tables: []Table{s.coverage(), s.answers()},
 	}
 	return BuildCampaign(info, c, faults), nil
-}
-
-// replayFlags returns those arguments of fuzz that replay needs too.
-func replayFlags(args []string) (flags []string) {
-	for i := 0; i < len(args); i++ {
-		name, _, assigned := strings.Cut(args[i], "=")
-		switch {
-		case name == "--strict": // replay has no warnings
-		case name == "--allow-remote" || slices.Contains(keptSwitches, name):
-			flags = append(flags, args[i])
-		case name != "--against" && !valueFlags[name].keep:
-		case assigned || i+1 == len(args):
-			flags = append(flags, args[i])
-		default:
-			flags, i = append(flags, name, args[i+1]), i+1
-		}
-	}
-	return flags
 }
 
 // fuzzTitles are those of findings without a statement, by oracle and key or by oracle.

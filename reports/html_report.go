@@ -80,7 +80,7 @@ type behaviour struct {
 
 func newReportPage(r Result) *reportPage {
 	p := &reportPage{
-		Result: r, Head: r.headline(), Name: r.broker(), Versions: r.versions(" and "), Command: shellJoin(r.Run.Command),
+		Result: r, Head: r.headline(), Name: r.broker(), Versions: r.versions(" and "), Command: shellJoin(MaskCommand(r.Run.Command)),
 		Levels: levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
 		Facts: r.campaignFacts(),
 	}

@@ -52,7 +52,7 @@ var resultShape = func() shape {
 		"findings":     {other.quota, map[string]shape{"statements": other, "checks": other, "links": other, "facts": other, "trace": events}},
 		"observations": {quota: &quota{"observations", maxObservations}},
 		"leftovers":    other,
-		"run":          {fields: map[string]shape{"command": other, "versions": other, "selectors": other}},
+		"run":          {fields: map[string]shape{"command": other, "rerun": other, "versions": other, "selectors": other}},
 		"target":       {fields: map[string]shape{"also": other, "nodes": other}},
 		"broker":       {fields: map[string]shape{"announced": other, "offered": other, "features": other}},
 		"summary":      {fields: map[string]shape{"byLevel": other, "bySection": other}},

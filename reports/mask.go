@@ -2,6 +2,7 @@ package reports
 
 import (
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -37,8 +38,8 @@ func maskUser(raw string) string {
 		if at = strings.LastIndexByte(rest, '@'); at < 0 {
 			return raw
 		}
-		if u, err := url.Parse(raw); err == nil && u.User == nil && u.Port() != "" {
-			return raw // an @ in the path
+		if u, err := url.Parse(raw); err == nil && u.User == nil && (u.Port() != "" || strings.Contains(u.RawQuery, "@")) {
+			return raw // an @ in the path or the query
 		}
 	}
 	return scheme + "://" + masked + "@" + rest[at+1:]
@@ -47,22 +48,26 @@ func maskUser(raw string) string {
 // secretFlags are those whose value is a credential.
 var secretFlags = []string{"-u", "-P", "--username", "--password", "--second-username", "--second-password", "--ws-header", "--start", "--stop", "--kill"}
 
-// MaskCommand returns a command line without credentials.
+// shortLogin matches -u and -P, also after switches, as in -qP.
+var shortLogin = regexp.MustCompile(`^-[qv]*[uP]`)
+
+// MaskCommand returns a command line of mqttcheck without credentials.
 func MaskCommand(args []string) []string {
 	out := make([]string, 0, len(args))
 	for i := 0; i < len(args); i++ {
 		arg := args[i]
 		name, _, assigned := strings.Cut(arg, "=")
+		short := shortLogin.FindString(arg)
 		switch {
-		case slices.Contains(secretFlags, arg):
+		case slices.Contains(secretFlags, arg) || short != "" && short == arg:
 			out = append(out, arg)
 			if i++; i < len(args) {
 				out = append(out, standIn(arg))
 			}
 		case assigned && slices.Contains(secretFlags, name):
 			out = append(out, name+"="+standIn(name))
-		case len(arg) > 2 && (strings.HasPrefix(arg, "-u") || strings.HasPrefix(arg, "-P")):
-			out = append(out, arg[:2]+masked)
+		case short != "":
+			out = append(out, short+masked)
 		default:
 			out = append(out, MaskURL(arg))
 		}

@@ -118,12 +118,14 @@ func TestMask(t *testing.T) {
 		}
 	}
 	for in, want := range map[string]string{
-		"run -u joe -P secret v5":        "run -u *** -P *** v5",
-		"run -ujoe -Psecret":             "run -u*** -P***",
-		"run -P=secret":                  "run -P=***",
-		"run --password=secret -P":       "run --password=*** -P",
-		"run mqtt://a:b@h --json o.json": "run mqtt://***@h --json o.json",
-		"run --start ./b --start=./b":    "run --start COMMAND --start=COMMAND",
+		"run -u joe -P secret v5":           "run -u *** -P *** v5",
+		"run -ujoe -Psecret":                "run -u*** -P***",
+		"run -qP secret -vujoe -qvP=secret": "run -qP *** -vu*** -qvP***",
+		"run ws://h/mqtt?token=a@b":         "run ws://h/mqtt?***",
+		"run -P=secret":                     "run -P=***",
+		"run --password=secret -P":          "run --password=*** -P",
+		"run mqtt://a:b@h --json o.json":    "run mqtt://***@h --json o.json",
+		"run --start ./b --start=./b":       "run --start COMMAND --start=COMMAND",
 	} {
 		if got := strings.Join(MaskCommand(strings.Fields(in)), " "); got != want {
 			t.Errorf("MaskCommand(%q) = %q, want %q", in, got, want)
@@ -136,7 +138,8 @@ func TestAgain(t *testing.T) {
 		"mqttcheck run mqtt://h -V 5 v5/3.3 --html a.html --strict --timeout 1s": "mqttcheck run mqtt://h v5/MQTT-3.3.1-4 --strict --timeout 1s --seed 7",
 		"mqttcheck run --policy overlap=each v5":                                 "mqttcheck run v5/MQTT-3.3.1-4 --policy overlap=each --seed 7",
 		"mqttcheck run --defect keeps-dup --json=x --shuffle":                    "mqttcheck run v5/MQTT-3.3.1-4 --defect keeps-dup --shuffle --seed 7",
-		"mqttcheck run --cafile=a'b":                                             `mqttcheck run v5/MQTT-3.3.1-4 '--cafile=a'\''b' --seed 7`,
+		"mqttcheck run --cafile=a'b":                                             `mqttcheck run v5/MQTT-3.3.1-4 --cafile 'a'\''b' --seed 7`,
+		"mqttcheck run -P *** --start=COMMAND":                                   `mqttcheck run v5/MQTT-3.3.1-4 -P "${MQTTCHECK_PASSWORD:?}" --start "${MQTTCHECK_START:?}" --seed 7`,
 	} {
 		r := Result{Run: Run{Seed: 7, Command: strings.Fields(in)}}
 		if strings.Contains(in, "mqtt://h") {
@@ -145,6 +148,14 @@ func TestAgain(t *testing.T) {
 		if got := r.Again("v5/MQTT-3.3.1-4"); got != want {
 			t.Errorf("again after %q:\n%s, want\n%s", in, got, want)
 		}
+	}
+}
+
+func TestAgainExpandsOnlyOurVariables(t *testing.T) {
+	r := Result{Run: Run{Rerun: []string{"mqttcheck", "run", "${MQTTCHECK_URL:?}", "--key", "${HOME:?}", "--cert", "${MQTTCHECK_A:?}$(b)"}}}
+	const want = `mqttcheck run "${MQTTCHECK_URL:?}" v5/3.3 --key '${HOME:?}' --cert '${MQTTCHECK_A:?}$(b)'`
+	if got := r.Again("v5/3.3"); got != want {
+		t.Errorf("%s, want\n%s", got, want)
 	}
 }
 

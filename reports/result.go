@@ -44,7 +44,7 @@ type Tool struct {
 type Run struct {
 	ID            string    `json:"id"`            // random; it is part of the topics and Client Identifiers of the run
 	Seed          int64     `json:"seed"`          // of --seed
-	Command       []string  `json:"command"`       // as typed, without credentials
+	Command       []string  `json:"command"`       // the command line, without credentials
 	Started       time.Time `json:"started"`       // in UTC
 	DurationMs    float64   `json:"durationMs"`    // of the whole run
 	Versions      []string  `json:"versions"`      // "v311", "v5": those asked for
@@ -55,6 +55,9 @@ type Run struct {
 	Interrupted   bool      `json:"interrupted"`   // by Ctrl-C or SIGTERM
 	BrokerGone    bool      `json:"brokerGone"`    // the broker stopped serving, and was not restarted
 	ExitCode      int       `json:"exitCode"`      // of the command
+	// Rerun is the command that shows a finding again, without its selector or file. A word such as
+	// ${MQTTCHECK_PASSWORD:?} stands for the value of that environment variable.
+	Rerun []string `json:"rerun,omitempty"`
 	// Depth is "quick", "default" or "deep". A quick run has "--depth quick" among its
 	// selectors, since it is a part of the suite.
 	Depth string `json:"depth,omitempty"`

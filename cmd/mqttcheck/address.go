@@ -33,11 +33,14 @@ func (c *connectionFlags) add(flags *pflag.FlagSet) {
 	c.flags = flags
 	flags.StringVarP(&c.host, "host", "h", "", "`HOST` of the broker, instead of a URL")
 	flags.IntVarP(&c.port, "port", "p", target.DefaultPort, "`PORT` of the broker, with -h")
+	settings.Declare(flags, settings.Repeated, "host", "port")
 	flags.StringVarP(&c.username, "username", "u", "", "user `NAME` to connect with")
 	flags.StringVarP(&c.password, "password", "P", "", "`PASSWORD` to connect with")
+	settings.Declare(flags, settings.Secret, "username", "password")
 	flags.StringVar(&c.passwordFile, "password-file", "", "read the password from `FILE`")
 	flags.StringVar(&c.topicPrefix, "topic-prefix", "", "use only topics below `PREFIX`, such as bench/")
 	flags.StringVar(&c.idPrefix, "id-prefix", "", "begin Client Identifiers with `PREFIX`")
+	settings.Declare(flags, settings.Repeated, "password-file", "topic-prefix", "id-prefix")
 	flags.StringVar(&c.tls.CAFile, "cafile", "", "trust the certificate authorities in `FILE` (PEM) for mqtts:// and wss://")
 	flags.StringVar(&c.tls.CAPath, "capath", "", "trust the certificate authorities in the files of `DIR` (PEM)")
 	flags.StringVar(&c.tls.Cert, "cert", "", "present the client certificate in `FILE` (PEM)")
@@ -46,7 +49,9 @@ func (c *connectionFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&c.tls.ServerName, "server-name", "", "verify the broker's certificate against `NAME` instead of the host name")
 	flags.BoolVar(&c.tls.Insecure, "insecure", false, "do not verify the broker's certificate")
 	flags.StringSliceVar(&c.tls.ALPN, "alpn", nil, "offer the `PROTOCOLS` by ALPN, such as mqtt (also written --tls-alpn)")
+	settings.Declare(flags, settings.Repeated, "cafile", "capath", "cert", "key", "key-passphrase-file", "server-name", "insecure", "alpn")
 	flags.StringArrayVar(&c.headers, "ws-header", nil, "add `HEADER`, as 'Name: value', to the WebSocket handshake (can be repeated)")
+	settings.Declare(flags, settings.Secret, "ws-header")
 	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		if name == "tls-alpn" { // as in mosquitto_pub
 			name = "alpn"

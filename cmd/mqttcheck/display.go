@@ -10,6 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/layout"
 	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -20,6 +21,7 @@ func (d *displayFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVarP(&d.verbose, "verbose", "v", false, "print every finding, statement and observation in full, with the bytes of marked packets")
 	flags.BoolVarP(&d.quiet, "quiet", "q", false, "print only the verdict, on one line")
 	flags.BoolVar(&d.annotations, "annotations", false, "also print the new failures and the verdict as annotations for GitHub Actions")
+	settings.Declare(flags, settings.Shown, "verbose", "quiet", "annotations")
 }
 
 func (d displayFlags) check() error {

@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -76,6 +77,7 @@ func (a *app) fuzzCommand() *cobra.Command {
 	flags.SortFlags = false
 	f.hooks.add(flags)
 	flags.StringVar(&f.against, "against", "", "also run the test cases on the broker at `URL`, and report differences")
+	settings.Declare(flags, settings.Address, "against")
 	flags.DurationVar(&f.duration, "duration", time.Minute, "run for `D`")
 	flags.Uint64Var(&f.most, "max-conversations", 0, "run at most `N` test cases (default: no limit)")
 	flags.Uint64Var(&f.seed, "seed", 1, "generate the test cases from the seed `N`")
@@ -84,6 +86,7 @@ func (a *app) fuzzCommand() *cobra.Command {
 	flags.Float64Var(&f.rate, "rate", 0, "run at most `N` test cases per second (default: no limit)")
 	flags.StringVar(&f.dir, "out", "", "save the findings in `DIR`/findings, and the summary for fuzz merge")
 	flags.StringVar(&f.corpus, "corpus", "", "save test cases with new behaviour in `DIR`, and resume from those already there")
+	settings.Declare(flags, settings.Shown, "duration", "max-conversations", "seed", "first", "workers", "rate", "out", "corpus")
 	f.reports.add(flags)
 	flags.StringSliceVarP(&f.versions, "protocol-version", "V", nil, "MQTT `VERSIONS` to use: 3.1.1, 5 (default: those that the broker offers)")
 	flags.DurationVar(&f.patience, "timeout", 2*time.Second, "wait `D` for a response")
@@ -91,6 +94,8 @@ func (a *app) fuzzCommand() *cobra.Command {
 	f.conn.add(flags)
 	f.setup.addMethods(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "fuzz a broker on another machine: only with its owner's permission")
+	settings.Declare(flags, settings.Shown, "protocol-version", "shrink")
+	settings.Declare(flags, settings.Repeated, "timeout", "allow-remote")
 	cmd.AddCommand(a.fuzzMergeCommand())
 	return neverSafe(cmd, "sends malformed packets")
 }
@@ -131,7 +136,7 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 	if o.Versions, err = f.spoken(ctx, to.Target); err != nil {
 		return err
 	}
-	info := reports.RunInfo{Tool: version(), Command: a.args, Started: time.Now(), BaselineFile: f.reports.baseline, Known: known}
+	info := reports.RunInfo{Tool: version(), Command: a.args, Rerun: a.rerun, Started: time.Now(), BaselineFile: f.reports.baseline, Known: known}
 	s, err := fuzzing.Run(ctx, o)
 	if errors.Is(err, fuzzing.ErrCorpus) {
 		return exitf(exitUsage, "%s", message.Of(err))

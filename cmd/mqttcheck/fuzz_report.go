@@ -17,6 +17,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/layout"
 	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -48,6 +49,7 @@ func (r *fuzzReports) add(flags *pflag.FlagSet) {
 	flags.StringVar(&r.writeBaseline, "write-baseline", "", "write the findings and those of --baseline to `FILE`; the reasons in it are kept")
 	flags.BoolVar(&r.strict, "strict", false, "count warnings as failures, such as a rare symptom of a known finding")
 	flags.StringVar(&r.json, "json", "", "write the summary to `FILE` as JSON, or - for stdout")
+	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "strict", "json")
 	r.addRenderings(flags)
 }
 

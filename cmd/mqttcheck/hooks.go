@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -29,6 +30,8 @@ func (h *hookFlags) add(flags *pflag.FlagSet) {
 	flags.DurationVar(&h.Timeout, "start-timeout", proc.DefaultReady, "wait `D` for a started broker to answer, and for --stop and --kill to return")
 	flags.StringVar(&h.Stop, "stop", "", "stop the broker with `COMMAND` instead of SIGTERM, such as 'docker stop NAME'")
 	flags.StringVar(&h.Kill, "kill", "", "kill the broker with `COMMAND` instead of SIGKILL, such as 'docker kill NAME'")
+	settings.Declare(flags, settings.Secret, "start", "stop", "kill")
+	settings.Declare(flags, settings.Repeated, "start-timeout")
 }
 
 // check vets the flags. named tells whether the broker's address was given.

@@ -65,6 +65,9 @@ func (a *app) initCommand() *cobra.Command {
 			if err != nil {
 				return exitf(exitUsage, "%w", err)
 			}
+			if err := refuseMasks(cmd.Flags(), cmp.Or(argumentsOf(cmd, args).URL, applied.URL)); err != nil {
+				return err
+			}
 			if applied.URL != "" {
 				args = append(args, applied.URL)
 			}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -15,6 +16,7 @@ import (
 // addNodes adds the flag that names the nodes of a cluster.
 func (f *runFlags) addNodes(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.Nodes, "node", nil, "`URL` of a node of a cluster; clients are spread over all nodes (can be repeated)")
+	settings.Declare(flags, settings.Address, "node")
 }
 
 // orFirstNode returns the addresses among the arguments. Without one, the first node is

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -27,6 +28,7 @@ func (o *outputFlags) addRenderings(flags *pflag.FlagSet) {
 	flags.StringVar(&o.junit, "junit", "", "write a JUnit report to `FILE`")
 	flags.StringVar(&o.html, "html", "", "write an HTML report to `FILE`")
 	flags.StringVar(&o.markdown, "markdown", "", "write a Markdown report to `FILE`")
+	settings.Declare(flags, settings.Shown, "junit", "html", "markdown")
 	o.display.add(flags)
 }
 

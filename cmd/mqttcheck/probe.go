@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/message"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/words"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -47,6 +48,7 @@ func (a *app) probeCommand() *cobra.Command {
 	f.addProbe(cmd)
 	f.addEmbedded(flags)
 	flags.StringVar(&f.Reports.JSON, "json", "", "write the profile to `FILE` as JSON, or - for stdout")
+	settings.Declare(flags, settings.Shown, "json")
 	return cmd
 }
 
@@ -60,6 +62,8 @@ func (f *runFlags) addProbe(cmd *cobra.Command) {
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to show: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK, for clusters")
+	settings.Declare(flags, settings.Shown, "protocol-version")
+	settings.Declare(flags, settings.Repeated, "timeout", "settle")
 }
 
 // profile is what probe prints.

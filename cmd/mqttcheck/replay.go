@@ -17,6 +17,7 @@ import (
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -67,6 +68,9 @@ func (a *app) replayCommand() *cobra.Command {
 	f.conn.add(flags)
 	f.setup.addMethods(flags)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "replay against a broker on another machine: only with its owner's permission")
+	settings.Declare(flags, settings.Shown, "times", "quiet")
+	settings.Declare(flags, settings.Repeated, "timeout", "defect", "allow-remote")
+	settings.Declare(flags, settings.Address, "against")
 	return neverSafe(cmd, "sends malformed packets")
 }
 

@@ -14,7 +14,8 @@ import (
 // app is what every command has: the three streams of the process. Data goes
 // to stdout, talk to stderr.
 type app struct {
-	args           []string // as typed, with the name of the program
+	args           []string // the command line as reports show it
+	rerun          []string // the command that shows a finding again
 	stdin          io.Reader
 	stdout, stderr io.Writer
 	targetFile     *settings.File // of --config, or nil
@@ -22,7 +23,7 @@ type app struct {
 
 // mqttcheck is the whole program: it can run more than once in a process.
 func mqttcheck(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	a := &app{args: append([]string{"mqttcheck"}, args...), stdin: stdin, stdout: stdout, stderr: stderr}
+	a := &app{stdin: stdin, stdout: stdout, stderr: stderr}
 	root := a.root()
 	root.SetArgs(args)
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
@@ -47,6 +48,8 @@ func (a *app) root() *cobra.Command {
 		Args:          noCommand,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+	root.PersistentPreRun = func(cmd *cobra.Command, args []string) { a.args = commandLine(cmd, args) }
+	root.SetFlagErrorFunc(withoutSecrets)
 	root.SuggestionsMinimumDistance = 2
 	root.SetIn(a.stdin)
 	root.SetOut(a.stdout)
@@ -69,13 +72,16 @@ func (a *app) root() *cobra.Command {
 
 // commands returns the commands in the order of the help.
 func (a *app) commands() []*cobra.Command {
+	soak := a.soakCommand()
+	settings.Declare(soak.Flags(), settings.Shown, "duration", "messages", "seed", "clients", "rate", "backlog", "faults",
+		"expect", "allow-remote", "protocol-version", "timeout", "settle")
 	return a.withSettings([]*cobra.Command{
 		a.runCommand(),
 		a.probeCommand(),
 		a.initCommand(),
 		a.fuzzCommand(),
 		a.replayCommand(),
-		a.soakCommand(),
+		soak,
 		a.listCommand(),
 		a.explainCommand(),
 		newReport(),

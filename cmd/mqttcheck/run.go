@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -51,9 +52,11 @@ func (a *app) runCommand() *cobra.Command {
 	flags.SortFlags = false
 	f.conn.add(flags)
 	flags.StringArrayVar(&f.Also, "also", nil, "`URL` of another listener of the same broker, such as ws://HOST:PORT/mqtt (can be repeated)")
+	settings.Declare(flags, settings.Address, "also")
 	f.addNodes(flags)
 	f.hooks.add(flags)
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
+	settings.Declare(flags, settings.Repeated, "exclusive")
 	f.addLimits(cmd)
 	f.setup.add(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
@@ -68,6 +71,8 @@ func (a *app) runCommand() *cobra.Command {
 	flags.BoolVar(&f.Shuffle, "shuffle", false, "run the checks in a random order, given by --seed")
 	flags.BoolVar(&f.Slow, "slow", false, "also run checks that wait longer than three seconds")
 	flags.BoolVar(&f.Strict, "strict", false, "count warnings as failures")
+	settings.Declare(flags, settings.Shown, "protocol-version", "skip", "procs")
+	settings.Declare(flags, settings.Repeated, "depth", "second", "timeout", "settle", "seed", "shuffle", "slow", "strict")
 	f.addEmbedded(flags)
 	f.addOutputs(flags)
 	return cmd
@@ -79,6 +84,7 @@ const defectHelp = "give the embedded reference broker the defect `NAME` (can be
 func (f *runFlags) addEmbedded(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.defects, "defect", nil, defectHelp)
 	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")
+	settings.Declare(flags, settings.Repeated, "defect", "policy")
 }
 
 // addOutputs adds the flags with which run and soak report.
@@ -87,6 +93,7 @@ func (f *runFlags) addOutputs(flags *pflag.FlagSet) {
 	flags.StringVar(&f.out.writeBaseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
 	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: its $SYS/broker/version)")
 	flags.StringVar(&f.out.json, "json", "", "write the result to `FILE` as JSON, or - for stdout")
+	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "name", "json")
 	f.out.addRenderings(flags)
 }
 
@@ -126,7 +133,7 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	defer release()
 	f.Start, f.Stop, f.Kill, f.StartTimeout = f.hooks.Start, f.hooks.Stop, f.hooks.Kill, f.hooks.Timeout
 	f.Abort, f.Progress, f.Quiet = abort, a.stderr, f.out.display.quiet
-	f.Origin.Version, f.Origin.Command = version(), a.args
+	f.Origin.Version, f.Origin.Command, f.Origin.Rerun = version(), a.args, a.rerun
 	result, err := runner.Run(ctx, f.Config)
 	if err != nil && !errors.Is(err, runner.ErrReport) {
 		return exitOf(err)

@@ -29,6 +29,7 @@ func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
 			continue
 		}
 		path := cmd.Flags().String(settings.ConfigFlag, "", "take the flags that are not given from the target file `FILE` (YAML; see mqttcheck init)")
+		settings.Declare(cmd.Flags(), settings.Repeated, settings.ConfigFlag)
 		// The arguments are counted only once the address has been added.
 		count, run := cmd.Args, cmd.RunE
 		cmd.Args = cobra.ArbitraryArgs
@@ -37,6 +38,7 @@ func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
 			if err != nil {
 				return exitf(exitUsage, "%w", err)
 			}
+			url := cmp.Or(argumentsOf(cmd, args).URL, applied.URL)
 			if args = append(args, applied.Select...); applied.URL != "" && len(args) >= addressAt(cmd) {
 				args = append(args, applied.URL)
 			}
@@ -45,6 +47,10 @@ func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
 					return err
 				}
 			}
+			if err := refuseMasks(cmd.Flags(), url); err != nil {
+				return withSource(err, applied.Where)
+			}
+			a.rerun = rerun{cmd, applied, a.targetFile}.words(url)
 			return withSource(run(cmd, args), applied.Where)
 		}
 	}
@@ -68,6 +74,7 @@ func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Key
 	}
 	layers := keys.Environment(cmd.Name())
 	if path = cmp.Or(path, os.Getenv(settings.Variable(settings.ConfigFlag))); path != "" {
+		_ = cmd.Flags().Set(settings.ConfigFlag, path) // a rerun names the file, also if a variable did
 		if a.targetFile, err = settings.Load(path, keys); err != nil {
 			return settings.Applied{}, err
 		}

@@ -33,11 +33,15 @@ func (s *setupFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&s.second.Password, "second-password", "", "`PASSWORD` of the second user")
 	flags.StringArrayVar(&s.deniedPublish, "denied-publish", nil, "the user may subscribe to `TOPIC`, but not publish to it")
 	flags.StringArrayVar(&s.deniedSubscribe, "denied-subscribe", nil, "the user may not subscribe to `FILTER`")
+	settings.Declare(flags, settings.Address, "variant")
+	settings.Declare(flags, settings.Secret, "second-username", "second-password")
+	settings.Declare(flags, settings.Repeated, "checks-passwords", "denied-publish", "denied-subscribe")
 	s.addMethods(flags)
 }
 
 func (s *setupFlags) addMethods(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&s.methods, "auth-method", nil, "the broker offers the Authentication Method `NAME`, such as SCRAM-SHA-256, to the user (can be repeated)")
+	settings.Declare(flags, settings.Repeated, "auth-method")
 }
 
 // given tells whether the flags or the file say anything of the set-up.

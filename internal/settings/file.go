@@ -86,6 +86,11 @@ func (f *File) Layers(command string) []Layer {
 	return []Layer{f.sections[command], shared}
 }
 
+// InSection tells whether the section of a command has a key.
+func (f *File) InSection(command, name string) bool {
+	return slices.ContainsFunc(f.sections[command], func(s setting) bool { return s.key.Name == name })
+}
+
 // Ignored returns those of some keys that the top level has and a command does not take.
 func (f *File) Ignored(command string, names ...string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {

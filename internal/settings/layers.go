@@ -79,6 +79,19 @@ type Applied struct {
 	Where map[string]string
 }
 
+// Variable returns the environment variable that has set a key, or "".
+func (a Applied) Variable(key string) string {
+	if isVariable(a.Where[key]) {
+		return a.Where[key]
+	}
+	return ""
+}
+
+// isVariable tells a variable from the FILE:LINE of a target file.
+func isVariable(where string) bool {
+	return strings.HasPrefix(where, Variable()) && !strings.Contains(where, ":")
+}
+
 // Apply sets each flag that the command line has left out from the first layer that has it.
 func Apply(flags *pflag.FlagSet, given Arguments, layers ...Layer) (Applied, error) {
 	applied := Applied{Where: map[string]string{}}
@@ -165,7 +178,7 @@ func (a *Applied) set(flags *pflag.FlagSet, s setting) error {
 }
 
 func (s setting) wrong(err error) error {
-	if strings.HasPrefix(s.where, Variable()) && !strings.Contains(s.where, ":") {
+	if isVariable(s.where) {
 		return fmt.Errorf("%s is wrong: %w", s.where, err)
 	}
 	return fmt.Errorf("%s: %s is wrong: %w", s.where, s.key.Name, err)

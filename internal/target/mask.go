@@ -23,6 +23,9 @@ func Mask(text string) string {
 // hide the beginning of a path than to show the end of a password.
 func masked(rest string) string {
 	if at := strings.LastIndexByte(rest, '@'); at >= 0 {
+		if strings.Contains(rest[:at], "?") {
+			return mask // either a password has a ?, or a query has an @
+		}
 		rest = mask + "@" + rest[at+1:]
 	}
 	if path, _, ok := strings.Cut(rest, "?"); ok {

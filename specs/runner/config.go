@@ -146,6 +146,9 @@ type Origin struct {
 	Version string
 	// Command is the command line that started the run; credentials in it are masked.
 	Command []string
+	// Rerun is the command that reports offer for running one check again, as in [reports.Run].
+	// It must hold no secret. The default is derived from Command.
+	Rerun []string
 	// Embedded says that the broker is the reference broker inside the program.
 	Embedded bool
 }

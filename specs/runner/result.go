@@ -21,6 +21,7 @@ import (
 func (p plan) info(profile preflight.Profile) reports.RunInfo {
 	info := reports.RunInfo{
 		ID: p.target.RunID, Tool: cmp.Or(p.Origin.Version, version.Module()), Seed: p.Seed, Command: p.Origin.Command,
+		Rerun:    p.Origin.Rerun,
 		Versions: p.selection.Versions, Selectors: slices.Clone(p.Select), Strict: p.Strict, Depth: string(p.Depth),
 		Safe: p.Safe, Limits: p.limits(),
 		NotOffered:   profile.NotOffered,
