@@ -53,6 +53,8 @@ var alsoViolated = map[string][]string{
 	"stalled-by-another":                 {"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, // it discards the message
 	"surplus-bytes-accepted":             {"v311/3.4-fixed-lengths"},               // the decoder tolerates them in both versions
 	"length-in-characters":               {"v5/7.1.1-packet-format"},               // the rest of the topic is read as the Property Length
+	// The undefined code takes the place of whichever was due.
+	"unsuback-code-race": {"v5/3.11.3-unsuback-code-00", "v5/3.11.3-unsuback-code-11"},
 	// The Session is lost in both versions, and a delayed will is published when it ends.
 	"session-lost-on-drop": {"v311/MQTT-3.1.2-4", "v311/MQTT-3.2.2-2", "v5/MQTT-3.1.2-8"},
 	"qos2-properties-lost": {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
