@@ -4,8 +4,8 @@ GO ?= go
 # The nested module, which tests against programs of others.
 PEERS = cd test/peers &&
 # Most tests wait more than they compute, so more run at a time than there are CPUs.
-# make lint does the vetting.
-TEST = $(GO) test -vet=off -parallel 8
+# make lint does the vetting. On a busy machine a package can take longer than Go's ten minutes.
+TEST = $(GO) test -vet=off -parallel 8 -timeout 30m
 # A long test is never cached.
 LONG = $(TEST) -count=1 -timeout 6h
 PROOF = $(LONG) ./test/proof -all
