@@ -218,13 +218,20 @@ func (s *survey) cleanUp() {
 	defer cancel()
 	s.ctx = ctx
 	var wg sync.WaitGroup
+	rejected := make(chan func() bool, len(s.stored)+len(s.retained))
 	visit := func(v wire.Version, do func(*trial)) {
-		wg.Go(func() {
+		try := func() (accepted bool) {
 			t := &trial{survey: s, version: v, alone: true}
 			t.perform(func(t *trial) probe.Support {
 				do(t)
 				return works()
 			})
+			return !t.turnedAway
+		}
+		wg.Go(func() {
+			if !try() {
+				rejected <- try
+			}
 		})
 	}
 	for id, v := range s.stored {
@@ -237,6 +244,10 @@ func (s *survey) cleanUp() {
 		visit(v, func(t *trial) { t.clearRetained(topics) })
 	}
 	wg.Wait()
+	close(rejected)
+	for try := range rejected { // one at a time, for a broker that takes few connections
+		try()
+	}
 }
 
 // cleanUpTime bounds the clean-up.

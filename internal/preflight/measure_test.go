@@ -15,21 +15,30 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// measured returns the profile of a reference broker whose clock runs fast.
-func measured(t *testing.T, o reference.Options) (Profile, *reference.Broker, error) {
-	o.Second = 200 * time.Millisecond
-	if o.Policies["reconnects"] != "" { // two connections may be further apart on a busy machine
-		o.Second = time.Second
-	}
+// inVirtualTime runs a test on a network in memory, so that the load of the machine changes no measurement.
+func inVirtualTime(t *testing.T, test func(testing.TB)) {
+	virtual.Test(t, func(t *testing.T, n network.Network) { test(brokertest.On(t, n)) })
+}
+
+// targetOf returns a target on the network of the test.
+func targetOf(t testing.TB, broker *reference.Broker) probe.Target {
+	target := probe.Target{URL: broker.URL(), RunID: "probe", Timeout: time.Second, Second: time.Second}
+	network.Set(&target, brokertest.NetworkOf(t))
+	return target
+}
+
+// measured returns the profile of a reference broker.
+func measured(t testing.TB, o reference.Options) (Profile, *reference.Broker, error) {
 	broker := brokertest.Reference(t, o)
-	target := probe.Target{URL: broker.URL(), RunID: "probe", Timeout: time.Second, Second: o.Second}
-	profile, err := Run(t.Context(), target, []string{"v311", "v5"})
+	profile, err := Run(t.Context(), targetOf(t, broker), []string{"v311", "v5"})
 	return profile, broker, err
 }
 
@@ -44,39 +53,34 @@ func inState(p Profile, state probe.SupportState) string {
 	return strings.Join(list, " ")
 }
 
-// each runs subtests beside each other, more than -parallel allows: they mostly wait.
-func each[T any](t *testing.T, cases []T, name func(T) string, test func(*testing.T, T)) {
-	var wg sync.WaitGroup
-	slots := make(chan struct{}, 8)
+// each runs a subtest for each case, in virtual time.
+func each[T any](t *testing.T, cases []T, name func(T) string, test func(testing.TB, T)) {
 	for _, c := range cases {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			t.Run(name(c), func(t *testing.T) { test(t, c) })
-		})
+		t.Run(name(c), func(t *testing.T) { inVirtualTime(t, func(t testing.TB) { test(t, c) }) })
 	}
-	wg.Wait()
 }
 
 func TestAHealthyBrokerHasEveryFeature(t *testing.T) {
 	t.Parallel()
-	broker := brokertest.Reference(t, reference.Options{})
+	inVirtualTime(t, func(t testing.TB) {
+		broker := brokertest.Reference(t, reference.Options{})
 
-	p, err := Run(t.Context(), probe.Target{URL: broker.URL(), RunID: "probe"}, []string{"v5"})
+		p, err := Run(t.Context(), targetOf(t, broker), []string{"v5"})
 
-	if err != nil {
-		t.Fatal(err)
-	}
-	list := p.Report([]string{"v311", "v5"})
-	for _, m := range list {
-		if m.State != string(probe.Works) {
-			t.Errorf("%s %s is %s: %s", m.Version, m.Name, m.State, m.Detail)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if len(list) != 37 || p.RoundTrip <= 0 || p.ReconnectPause != 0 || len(p.Lacks) > 0 {
-		t.Errorf("%d features in %+v", len(list), p)
-	}
-	brokertest.HoldsNothing(t, broker)
+		list := p.Report([]string{"v311", "v5"})
+		for _, m := range list {
+			if m.State != string(probe.Works) {
+				t.Errorf("%s %s is %s: %s", m.Version, m.Name, m.State, m.Detail)
+			}
+		}
+		if len(list) != 37 || p.RoundTrip <= 0 || p.ReconnectPause != 0 || len(p.Lacks) > 0 {
+			t.Errorf("%d features in %+v", len(list), p)
+		}
+		brokertest.HoldsNothing(t, broker)
+	})
 }
 
 func TestPermittedChoicesAreMeasured(t *testing.T) {
@@ -94,7 +98,7 @@ func TestPermittedChoicesAreMeasured(t *testing.T) {
 		{"connections=2", "", ""},
 		{"reconnects=once-a-second", "", ""},
 		{"resumption=paced", "", ""},
-	}, func(r row) string { return r.policy }, func(t *testing.T, r row) {
+	}, func(r row) string { return r.policy }, func(t testing.TB, r row) {
 		name, value, _ := strings.Cut(r.policy, "=")
 
 		p, broker, err := measured(t, reference.Options{Policies: map[string]string{name: value}})
@@ -142,7 +146,7 @@ func TestMissingFeaturesAreMeasured(t *testing.T) {
 		{"retained-at-qos-1-not-sent", ""},
 		{"will-not-on-drop", ""},      // it works in another plain way
 		{"session-present-never", ""}, // the Session is there
-	}, func(r row) string { return r.defect }, func(t *testing.T, r row) {
+	}, func(r row) string { return r.defect }, func(t testing.TB, r row) {
 		p, broker, err := measured(t, reference.Options{Defects: []string{r.defect}})
 
 		if got := inState(p, probe.Broken); err != nil || got != r.broken {
@@ -154,19 +158,21 @@ func TestMissingFeaturesAreMeasured(t *testing.T) {
 
 func TestTheLimitOfAQueueIsMeasured(t *testing.T) {
 	t.Parallel()
-	for published, want := range map[int]int{100: 0, 120: 100} {
-		broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"limits": "narrow"}})
-		s := &survey{
-			ctx: t.Context(), target: probe.Target{URL: broker.URL(), RunID: "probe", Timeout: time.Second, Second: time.Second},
-			profile: &Profile{Features: map[string]probe.Support{"v5:qos1": works()}}, stored: map[string]wire.Version{},
-		}
+	inVirtualTime(t, func(t testing.TB) {
+		for published, want := range map[int]int{100: 0, 120: 100} {
+			broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"limits": "narrow"}})
+			s := &survey{
+				ctx: t.Context(), target: targetOf(t, broker),
+				profile: &Profile{Features: map[string]probe.Support{"v5:qos1": works()}}, stored: map[string]wire.Version{},
+			}
 
-		if got := s.queueLimit(wire.V5, published); got != want {
-			t.Errorf("the limit is %d after %d messages, want %d", got, published, want)
+			if got := s.queueLimit(wire.V5, published); got != want {
+				t.Errorf("the limit is %d after %d messages, want %d", got, published, want)
+			}
+			s.cleanUp()
+			brokertest.HoldsNothing(t, broker)
 		}
-		s.cleanUp()
-		brokertest.HoldsNothing(t, broker)
-	}
+	})
 }
 
 var all = flag.Bool("all", false, "try every policy and defect, and not a sample")
@@ -191,7 +197,7 @@ func TestNoPolicyBreaksAFeature(t *testing.T) {
 			}
 		}
 	}
-	each(t, values, func(v string) string { return v }, func(t *testing.T, v string) {
+	each(t, values, func(v string) string { return v }, func(t testing.TB, v string) {
 		name, value, _ := strings.Cut(v, "=")
 
 		p, _, err := measured(t, reference.Options{Policies: map[string]string{name: value}})
@@ -208,7 +214,7 @@ func TestNoPolicyBreaksAFeature(t *testing.T) {
 func TestADefectBreaksOnlyWhatItDeclares(t *testing.T) {
 	t.Parallel()
 	defects := slices.DeleteFunc(core.CurrentDefects(), func(d core.Defect) bool { return !sampled(d.Name, 40) })
-	each(t, defects, func(d core.Defect) string { return d.Name }, func(t *testing.T, d core.Defect) {
+	each(t, defects, func(d core.Defect) string { return d.Name }, func(t testing.TB, d core.Defect) {
 		p, _, err := measured(t, reference.Options{Defects: []string{d.Name}})
 
 		if err != nil {
@@ -224,7 +230,7 @@ func TestADefectBreaksOnlyWhatItDeclares(t *testing.T) {
 }
 
 // logChanges shows with -v how a profile differs from that of the healthy broker.
-func logChanges(t *testing.T, p Profile) {
+func logChanges(t testing.TB, p Profile) {
 	for _, state := range []probe.SupportState{probe.Broken, probe.Absent, probe.Unknown} {
 		if list := inState(p, state); list != "" {
 			t.Logf("%s is %s: %s", t.Name(), state, list)
@@ -234,24 +240,28 @@ func logChanges(t *testing.T, p Profile) {
 
 func TestDeniedTopicsEndThePreflight(t *testing.T) {
 	t.Parallel()
-	_, broker, err := measured(t, reference.Options{Policies: map[string]string{"topic-access": "bench"}})
+	inVirtualTime(t, func(t testing.TB) {
+		_, broker, err := measured(t, reference.Options{Policies: map[string]string{"topic-access": "bench"}})
 
-	if err == nil || !strings.Contains(err.Error(), "access rules") || !strings.Contains(err.Error(), "mqttcheck/#") {
-		t.Errorf("got %v, want the access rules as the cause", err)
-	}
-	brokertest.HoldsNothing(t, broker)
+		if err == nil || !strings.Contains(err.Error(), "access rules") || !strings.Contains(err.Error(), "mqttcheck/#") {
+			t.Errorf("got %v, want the access rules as the cause", err)
+		}
+		brokertest.HoldsNothing(t, broker)
+	})
 }
 
 func TestABrokerForOneClientEndsThePreflight(t *testing.T) {
 	t.Parallel()
-	broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"connections": "1"}})
-	o := Profile{Offered: map[string]bool{"v5": true}, Features: map[string]probe.Support{}}
+	inVirtualTime(t, func(t testing.TB) {
+		broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"connections": "1"}})
+		o := Profile{Offered: map[string]bool{"v5": true}, Features: map[string]probe.Support{}}
 
-	err := o.measure(t.Context(), probe.Target{URL: broker.URL(), Timeout: 100 * time.Millisecond})
+		err := o.measure(t.Context(), targetOf(t, broker))
 
-	if err == nil || !strings.Contains(err.Error(), "limit on connections") {
-		t.Errorf("got %v, want the limit as the cause", err)
-	}
+		if err == nil || !strings.Contains(err.Error(), "limit on connections") {
+			t.Errorf("got %v, want the limit as the cause", err)
+		}
+	})
 }
 
 // Where the broker refuses the topic itself, or does not answer, nothing follows.
