@@ -54,6 +54,7 @@ func TestTargetsAreDocumented(t *testing.T) {
 // TestTargetsAreBuiltForOSSFuzz runs oss-fuzz/build.sh on a copy of the module, with stand-ins for
 // the tools of OSS-Fuzz. With -all they also compile each target and run its seeds.
 func TestTargetsAreBuiltForOSSFuzz(t *testing.T) {
+	t.Parallel()
 	for _, program := range []string{"bash", "zip", "unzip"} {
 		proc.Need(t, program)
 	}

@@ -44,39 +44,37 @@ func TestEachActionFindsADefect(t *testing.T) {
 	long(t)
 	for _, a := range actions {
 		t.Run(a.action, func(t *testing.T) {
-			onNetworkFor(t, a.action == "restart" || needsProcess(t, a.defect), func(t *testing.T, nw network.Network) {
-				o := Options{Seed: 1, Duration: 10 * time.Minute, Shrink: time.Minute}
-				o.Address, o.Start, o.Login = brokerFor(t, nw, a.action, a.defect)
-				ctx, stop := context.WithCancel(t.Context())
-				defer stop()
-				var once sync.Once
-				var found finding.File
-				o.Found = func(f finding.File) {
-					t.Log("found", f.ID)
-					if strings.HasPrefix(f.Oracle+"-"+f.Key, a.finding) && regexp.MustCompile(a.left).MatchString(f.Script.String()) {
-						once.Do(func() { found = f; stop() })
-					}
+			o := Options{Seed: 1, Duration: 10 * time.Minute, Shrink: time.Minute}
+			o.Address, o.Start, o.Login = brokerFor(t, a.action, a.defect)
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			var once sync.Once
+			var found finding.File
+			o.Found = func(f finding.File) {
+				t.Log("found", f.ID)
+				if strings.HasPrefix(f.Oracle+"-"+f.Key, a.finding) && regexp.MustCompile(a.left).MatchString(f.Script.String()) {
+					once.Do(func() { found = f; stop() })
 				}
-				s, err := Run(ctx, o)
-				if err != nil || found.Script == nil {
-					t.Fatalf("not found in %d test cases: %v; found: %v", s.Conversations, err, s.Seen)
-				}
-				t.Logf("%s after %d test cases and %.0f s: %d packets, %s, %s\n%s", found.ID, s.Conversations, s.Seconds, found.Script.Packets(), found.Minimised, found.Recurs, found.About)
-				read, err := finding.Read(strings.NewReader(string(found.Format())))
-				if err != nil {
-					t.Fatal(err)
-				}
-				again, err := Replay(t.Context(), read, ReplayOptions{Address: o.Address, Start: o.Start, Login: o.Login})
-				if err != nil || !again.Happened {
-					t.Errorf("it does not happen again: %v\n%s", err, found.Script)
-				}
-			})
+			}
+			s, err := Run(ctx, o)
+			if err != nil || found.Script == nil {
+				t.Fatalf("not found in %d test cases: %v; found: %v", s.Conversations, err, s.Seen)
+			}
+			t.Logf("%s after %d test cases and %.0f s: %d packets, %s, %s\n%s", found.ID, s.Conversations, s.Seconds, found.Script.Packets(), found.Minimised, found.Recurs, found.About)
+			read, err := finding.Read(strings.NewReader(string(found.Format())))
+			if err != nil {
+				t.Fatal(err)
+			}
+			again, err := Replay(t.Context(), read, ReplayOptions{Address: o.Address, Start: o.Start, Login: o.Login})
+			if err != nil || !again.Happened {
+				t.Errorf("it does not happen again: %v\n%s", err, found.Script)
+			}
 		})
 	}
 }
 
 // brokerFor starts a reference broker that has a defect, and what an action needs.
-func brokerFor(t *testing.T, nw network.Network, action, defect string) (address wire.Address, command *Command, login *play.Login) {
+func brokerFor(t *testing.T, action, defect string) (address wire.Address, command *Command, login *play.Login) {
 	o := reference.Options{Defects: []string{defect}}
 	switch {
 	case action == "restart":
@@ -91,7 +89,7 @@ func brokerFor(t *testing.T, nw network.Network, action, defect string) (address
 		o.Policies = map[string]string{"auth-secret": reference.AuthSecret}
 		login = &play.Login{Enhanced: auth.Methods{{Name: reference.AuthMethod, Password: reference.AuthSecret}}}
 	}
-	return start(t, nw, o), nil, login
+	return start(t, network.System, o), nil, login
 }
 
 // The only test case of the campaign restarts the broker, which is no incident.

@@ -24,7 +24,7 @@ const generous = 30 * time.Second
 func quick() *timing {
 	t := defaultTiming
 	t.onlyQuick = true
-	t.quickPatience = generous
+	t.quickPatience, t.sureTime = generous, 10*generous
 	t.progressEvery, t.verifyTime = time.Millisecond, generous
 	t.restTime, t.busyWindow = 300*time.Millisecond, 150*time.Millisecond
 	t.lateEnd, t.lateTick, t.unhurry = 20*time.Millisecond, 20*time.Millisecond, 10*time.Millisecond

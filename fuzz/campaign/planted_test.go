@@ -80,6 +80,10 @@ func onNetworkFor(t *testing.T, process bool, f func(*testing.T, network.Network
 	}
 }
 
+// virtualRate limits the test cases per second of virtual time. Without it the search would play
+// thousands while a finding is confirmed with pauses.
+const virtualRate = 10
+
 // needsProcess tells whether a defect crashes the broker, hangs it or shows in its resources.
 func needsProcess(t *testing.T, defect string) bool {
 	d, err := core.LookupDefect(defect)
@@ -181,7 +185,7 @@ func seek(t *testing.T, nw network.Network, defect, oracle, key string, most uin
 	if needsProcess(t, defect) {
 		o.Address, o.Start = child(t, defect)
 	} else {
-		o.Address = start(t, nw, reference.Options{Defects: []string{defect}})
+		o.Address, o.Rate = start(t, nw, reference.Options{Defects: []string{defect}}), virtualRate
 	}
 	var mu sync.Mutex
 	var found *finding.File

@@ -204,7 +204,7 @@ func TestWhatRisesAnywayIsNoLeakOfAConversation(t *testing.T) {
 		t.Fatal(err)
 	}
 	address, start := child(t, "leak-descriptor")
-	c, err := begin(t.Context(), Options{Address: address, Start: start, Patience: generous})
+	c, err := begin(t.Context(), Options{Address: address, Start: start, Patience: generous, timing: quick()})
 	if err != nil {
 		t.Fatal(err)
 	}

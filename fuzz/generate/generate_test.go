@@ -69,6 +69,7 @@ func TestSameSeedSameConversations(t *testing.T) {
 // TestLegalConversationsAreLegal holds every packet that is called legal to the
 // strict codec of the reference.
 func TestLegalConversationsAreLegal(t *testing.T) {
+	t.Parallel()
 	o := everything(7)
 	o.Legal = true
 	g := New(o)
@@ -91,6 +92,7 @@ func TestLegalConversationsAreLegal(t *testing.T) {
 }
 
 func TestConversationsReachTheCells(t *testing.T) {
+	t.Parallel()
 	g := New(Options{Seed: 3})
 	seen := map[Cell]int{}
 	legal := 0
@@ -114,6 +116,7 @@ func TestConversationsReachTheCells(t *testing.T) {
 
 // What needs more than a broker's address, or holds up a worker, is made only on request.
 func TestOptionsDecideWhatIsMade(t *testing.T) {
+	t.Parallel()
 	count := func(o Options) (timed, restarting, framed int) {
 		for n := range uint64(1000) {
 			s := New(o).Case(n).Script

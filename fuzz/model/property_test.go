@@ -47,6 +47,7 @@ func randomPolicy(seed uint64) (p core.Policy, chosen []string, err error) {
 }
 
 func TestTheJudgeAccusesNoPolicy(t *testing.T) {
+	t.Parallel()
 	ps := properties()
 	ps.Property("nothing is found on the reference", nothingIsFound(false))
 	ps.Property("nor when connections are read late", nothingIsFound(true))
@@ -77,6 +78,7 @@ func nothingIsFound(lagging bool) gopter.Prop {
 // TestTheJudgeFindsDefects shows that the histories of the property above are rich enough
 // to fail it, and that the judge then names a statement which the defect declares.
 func TestTheJudgeFindsDefects(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{
 		"delivered-at-granted-qos", "unsubscribe-ignored", "suback-missing", "qos1-unacknowledged", "session-present-always",
 		"session-present-never", "no-local-ignored", "dup-always", "will-after-disconnect", "qos1-forgotten", "user-properties-sorted",
@@ -109,6 +111,7 @@ func TestTheJudgeFindsDefects(t *testing.T) {
 }
 
 func TestTheJudgeSurvivesHostileHistories(t *testing.T) {
+	t.Parallel()
 	ps := properties()
 	ps.Property("every violation has its marks and sentences", prop.ForAll(func(seed uint64, moves []uint64) string {
 		h, err := live(core.Config{}, moves)

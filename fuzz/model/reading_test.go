@@ -25,6 +25,7 @@ func sending(v wire.Version, raw []byte) *play.Log {
 // TestWhatTheJudgeTakesForValidIsValid holds the judge's test of a client's packets against
 // the strict decoder of the reference: else a server would be accused of refusing them.
 func TestWhatTheJudgeTakesForValidIsValid(t *testing.T) {
+	t.Parallel()
 	g := generate.New(generate.Options{Seed: *seed})
 	valid, invalid := 0, 0
 	for n := range 5 * cmp.Or(*cases, 150) {

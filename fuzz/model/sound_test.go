@@ -29,6 +29,7 @@ var (
 // reference broker, and against it under policies: a finding is a fault of the
 // model.
 func TestTheModelAccusesNobodyWrongly(t *testing.T) {
+	t.Parallel()
 	for name, policies := range map[string]map[string]string{
 		"defaults":  nil,
 		"websocket": nil,
