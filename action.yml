@@ -6,7 +6,7 @@ inputs:
   url:
     description: Address of the broker, such as mqtt://localhost:1883. Give this or config.
   config:
-    description: Target file that describes the broker.
+    description: Target file that describes the broker. Without the input url it must have the address.
   start:
     description: Command that runs the broker in the foreground.
   baseline:

@@ -7,7 +7,6 @@ fail() {
   exit 2
 }
 
-# Without an address mqttcheck would test its own broker, and the step would pass.
 [[ -n ${INPUT_URL:-}${INPUT_CONFIG:-}${MQTTCHECK_URL:-} ]] || fail "give the input url or config"
 out=${INPUT_OUT:-mqttcheck-out}
 [[ $out != *[$'\r\n']* ]] || fail "the input out has a line break"
@@ -28,6 +27,13 @@ mkdir -p -- "$out"
 rm -f -- "$out"/{result.json,report.html,report.md,junit.xml} # of an earlier step
 status=0
 mqttcheck run "${args[@]}" || status=$?
+
+# The step must never pass for mqttcheck's own broker. Earlier releases test that one if a target
+# file has no address, and all do with --defect or --policy.
+if grep -qs '^ *"embedded": true' "$out/result.json"; then
+  echo "exit-code=2" >>"$GITHUB_OUTPUT"
+  fail "the embedded reference broker was tested: give the input url or a target file with url, and no --defect or --policy"
+fi
 
 echo "exit-code=$status" >>"$GITHUB_OUTPUT"
 if [[ -f $out/result.json ]]; then echo "result=$out/result.json" >>"$GITHUB_OUTPUT"; fi

@@ -80,9 +80,13 @@ func compare(results []Named) (comparison, error) {
 		Announced: comparedAnnounced(results), Behaviours: comparedBehaviours(results),
 	}
 	for _, r := range results {
+		caveats := r.caveats()
+		if r.Target.Embedded {
+			caveats = append(caveats, "it tested "+embeddedName)
+		}
 		c.Results = append(c.Results, comparedResult{
 			Name: clip(oneLine(r.Name), 60), Broker: r.broker(), Counts: r.Summary.ByVerdict,
-			Caveats: r.caveats(), Partial: r.Run.Partial || len(r.Run.Selectors) > 0, Only: r.onlyVersion(), Worst: r.worst(),
+			Caveats: caveats, Partial: r.Run.Partial || len(r.Run.Selectors) > 0, Only: r.onlyVersion(), Worst: r.worst(),
 			Run: r.Run, Tool: clip(oneLine(r.Tool.Version), 60),
 		})
 	}

@@ -185,13 +185,21 @@ func (r Result) footer() string {
 	return done + " in " + duration(r.Run.DurationMs)
 }
 
-// broker is the name of the broker, or of its address.
+const embeddedName = "the embedded reference broker"
+
+// broker is the name of the broker, or of its address. No name hides that it was the embedded one.
 func (r Result) broker() string {
+	var name string
+	if r.Broker.Name != "" {
+		name = clip(strings.TrimSpace(oneLine(r.Broker.Name+" "+r.Broker.Version)), 80)
+	}
 	switch {
-	case r.Broker.Name != "":
-		return clip(strings.TrimSpace(oneLine(r.Broker.Name+" "+r.Broker.Version)), 80)
+	case name != "" && r.Target.Embedded:
+		return name + " (" + embeddedName + ")"
 	case r.Target.Embedded:
-		return "the embedded reference broker"
+		return embeddedName
+	case name != "":
+		return name
 	case r.Target.URL != "" && r.Broker.Version != "":
 		return Visible(clip(MaskURL(r.Target.URL), maxKeyBytes)) + " " + clip(oneLine(r.Broker.Version), 40)
 	case r.Target.URL != "":

@@ -130,6 +130,9 @@ func (t *textReport) conclusion() {
 
 func (t *textReport) sentence() string {
 	h := t.r.headline()
+	if t.r.Target.Embedded {
+		h.Detail += " This is " + embeddedName + "."
+	}
 	return t.paint(styleOf(h.verdict()).Bold(), strings.ToUpper(h.Head)) + ": " + h.Detail
 }
 

@@ -65,11 +65,6 @@ func (c connectionFlags) inputs() []string {
 	return []string{c.passwordFile, c.tls.CAFile, c.tls.Cert, c.tls.Key, c.tls.PassphraseFile}
 }
 
-// hasLogin tells whether a user name or password was given.
-func (c connectionFlags) hasLogin() bool {
-	return slices.ContainsFunc([]string{"username", "password", "password-file"}, c.flags.Changed)
-}
-
 // connection is a broker and how to connect to it.
 type connection struct {
 	// named is false where no address was given: then only the login and the prefixes are set.

@@ -44,6 +44,9 @@ Exit codes:
   5    it offers no version that is asked for
   130  interrupted`
 
+// defaultTargetFile is where init writes without --out.
+const defaultTargetFile = "mqttcheck.yaml"
+
 func (a *app) initCommand() *cobra.Command {
 	var f runFlags
 	var out string
@@ -76,8 +79,8 @@ func (a *app) initCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVarP(&out, "out", "o", "mqttcheck.yaml", "write the target file to `FILE`, or - for stdout")
-	flags.StringVar(&out, settings.ConfigFlag, "mqttcheck.yaml", "the same as --out `FILE`")
+	flags.StringVarP(&out, "out", "o", defaultTargetFile, "write the target file to `FILE`, or - for stdout")
+	flags.StringVar(&out, settings.ConfigFlag, defaultTargetFile, "the same as --out `FILE`")
 	flags.BoolVar(&schema, "schema", false, "only print the JSON Schema of target files, for an editor")
 	f.addProbe(cmd)
 	return cmd

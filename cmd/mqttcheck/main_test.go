@@ -18,7 +18,7 @@ import (
 // command mqttcheck.
 func TestMain(m *testing.M) {
 	if strings.Contains(filepath.Base(os.Args[0]), ".test") {
-		for _, name := range []string{"URL", "CONFIG", "USERNAME", "PASSWORD"} {
+		for _, name := range []string{"URL", "CONFIG", "HOST", "PORT", "USERNAME", "PASSWORD"} {
 			os.Unsetenv("MQTTCHECK_" + name) // the developer's; a script may set its own
 		}
 		os.Unsetenv("COLUMNS")

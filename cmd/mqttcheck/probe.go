@@ -69,6 +69,7 @@ func (f *runFlags) addProbe(cmd *cobra.Command) {
 // profile is what probe prints.
 type profile struct {
 	URL              string            `json:"url"`
+	Embedded         bool              `json:"embedded"`
 	Name             string            `json:"name"`
 	Offered          map[string]bool   `json:"offered"`
 	Announced        map[string]string `json:"announced"`
@@ -119,7 +120,7 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 		return err
 	}
 	p := profileOf(f.URL, measured, versions)
-	p.Cluster = clusterOf(f.Nodes, measured.Cluster)
+	p.Embedded, p.Cluster = f.Origin.Embedded, clusterOf(f.Nodes, measured.Cluster)
 	if f.Reports.JSON != "" {
 		err = a.writeJSON(f.Reports.JSON, p)
 	}
@@ -142,7 +143,11 @@ func profileOf(url string, m preflight.Profile, versions []string) profile {
 }
 
 func (p profile) print(w io.Writer, versions []string, notOffered map[string]string) {
-	head := slices.DeleteFunc([]string{p.URL, p.Name, fmt.Sprintf("round trip %.1f ms", p.RoundTripMs)}, func(s string) bool { return s == "" })
+	where := p.URL
+	if p.Embedded {
+		where = embeddedName
+	}
+	head := slices.DeleteFunc([]string{where, p.Name, fmt.Sprintf("round trip %.1f ms", p.RoundTripMs)}, func(s string) bool { return s == "" })
 	fmt.Fprintln(w, message.OneLine(strings.Join(head, " · ")))
 	if p.ReconnectPauseMs > 0 {
 		fmt.Fprintf(w, "A Client Identifier can connect again after %.1f s.\n", p.ReconnectPauseMs/1000)

@@ -167,11 +167,8 @@ func findingPaths(args []string) (paths []string, err error) {
 
 // vet checks the flags that depend on whether there is an address.
 func (f replayFlags) vet(to connection) error {
-	switch {
-	case to.named && len(f.defects) > 0:
+	if to.named && len(f.defects) > 0 {
 		return exitf(exitUsage, "--defect is for the embedded reference broker: leave the address out")
-	case !to.named && f.conn.hasLogin():
-		return exitf(exitUsage, "-u and -P are for a broker at an address: add a URL")
 	}
 	return vetDefects(f.defects)
 }
@@ -183,7 +180,9 @@ func (a *app) replayFile(ctx context.Context, f replayFlags, o fuzzing.ReplayOpt
 	if err != nil {
 		return false, exitf(exitUsage, "%s: %w", path, err)
 	}
+	var on string
 	if o.Address.URL == "" {
+		on = " (on " + embeddedName + ")"
 		embedded := reference.Options{Defects: f.defects}
 		if file.Script.Framed() {
 			embedded.Listen = []string{"ws://127.0.0.1:0"}
@@ -204,12 +203,13 @@ func (a *app) replayFile(ctx context.Context, f replayFlags, o fuzzing.ReplayOpt
 		return false, exitf(exitBroker, "%s: %s", reports.MaskURL(o.Address.URL), message.Of(err))
 	}
 	name := message.OneLine(file.Oracle + " " + file.Key)
-	verdict := fmt.Sprintf("it does not happen: %s, replayed %d times\n", name, again.Times)
+	verdict := fmt.Sprintf("it does not happen: %s, replayed %d times", name, again.Times)
 	if again.Other {
-		verdict = fmt.Sprintf("the broker fails in another way: %s\n", message.OneLine(again.About))
+		verdict = fmt.Sprintf("the broker fails in another way: %s", message.OneLine(again.About))
 	} else if again.Happened {
-		verdict = fmt.Sprintf("it still happens: %s: %s\n", name, message.OneLine(again.About))
+		verdict = fmt.Sprintf("it still happens: %s: %s", name, message.OneLine(again.About))
 	}
+	verdict += on + "\n"
 	switch {
 	case f.quiet || among && !again.Happened:
 		fmt.Fprint(a.stdout, verdict)

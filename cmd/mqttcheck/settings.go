@@ -47,7 +47,7 @@ func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
 					return err
 				}
 			}
-			if err := refuseMasks(cmd.Flags(), url); err != nil {
+			if err := cmp.Or(refuseMasks(cmd.Flags(), url), a.vetEmbedded(cmd, url)); err != nil {
 				return withSource(err, applied.Where)
 			}
 			a.rerun = rerun{cmd, applied, a.targetFile}.words(url)

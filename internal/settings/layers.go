@@ -66,6 +66,12 @@ func (k Keys) Environment(command string) []Layer {
 // rivals are pairs of keys that say the same in two ways: one overrides both in lower layers.
 var rivals = [][2]string{{URL, "host"}, {URL, "port"}, {URL, "node"}, {"password", "password-file"}, {"verbose", "quiet"}}
 
+// A key of forEmbedded asks for the embedded broker. It overrides the keys of forAnother in lower layers.
+var (
+	forEmbedded = []string{"defect", "policy"}
+	forAnother  = []string{URL, "host", "port", "node", "username", "password", "password-file"}
+)
+
 // Arguments are the settings that are no flags.
 type Arguments struct {
 	URL    string
@@ -99,6 +105,11 @@ func Apply(flags *pflag.FlagSet, given Arguments, layers ...Layer) (Applied, err
 	decide := func(keys []string) {
 		for _, name := range keys {
 			decided[name] = true
+			if slices.Contains(forEmbedded, name) {
+				for _, other := range forAnother {
+					decided[other] = true
+				}
+			}
 			for _, pair := range rivals {
 				if i := slices.Index(pair[:], name); i >= 0 {
 					decided[pair[1-i]] = true
