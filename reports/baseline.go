@@ -134,7 +134,7 @@ func (r *Result) compareWith(file string, list []Known) {
 			of[k.Statement] = append(of[k.Statement], k)
 		}
 	}
-	whole := !r.Run.Partial && !r.Run.Safe && len(r.Run.Selectors) == 0
+	whole := r.whole()
 	for _, kind := range acceptable {
 		r.compareFindings(of[kind], whole)
 	}
@@ -157,7 +157,8 @@ func (r *Result) compareFindings(lines []Known, whole bool) {
 		if recurred && k.Check != "" {
 			r.acceptCulprit(k)
 		}
-		if whole && !recurred {
+		otherVersion := strings.Contains(k.Check, "/") && !slices.Contains(r.Run.Versions, versionOf(k.Check))
+		if whole && !recurred && !otherVersion {
 			r.Baseline.Fixed = append(r.Baseline.Fixed, k.String())
 		}
 	}

@@ -1,9 +1,7 @@
 package reports
 
 import (
-	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,114 +12,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
-
-// ErrIncomplete is what [WriteBaseline] returns, wrapped, for a run that ended
-// early or tested nothing.
-var ErrIncomplete = errors.New("the run is incomplete")
-
-// WriteBaseline writes the checks that failed or were inconclusive as a baseline
-// for the next run. After an incomplete run it writes nothing and returns
-// [ErrIncomplete]: such a baseline would lack the failures that were not reached.
-// The exception is a run that a stall or a stop of routing has ended: the next one will
-// end there too, and the checks that were not reached are listed as inconclusive.
-// An entry has the reason that the baseline of the run gave for it.
-func WriteBaseline(w io.Writer, r Result) error { return RewriteBaseline(w, r, strings.NewReader("")) }
-
-// RewriteBaseline is [WriteBaseline] for a file that is replaced: each entry keeps the
-// reason that old has for it, or for its whole statement. Lines of old that are no
-// entries are ignored. Entries of other commands stay, so run, fuzz and soak can share a file.
-// A campaign is a sample, so it also keeps all that the baseline which it was given has for it.
-func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
-	switch _, recurs := r.ending(); {
-	case r.Campaign != nil && !r.Run.Interrupted && (!r.Run.Partial || r.has(Failure)):
-	case !recurs && (r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone):
-		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
-	case !r.tested():
-		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the broker", ErrIncomplete)
-	}
-	former := entriesIn(old)
-	reasons := map[[2]string]string{}
-	for _, k := range former {
-		if k.Reason != "" {
-			reasons[[2]string{k.Statement, k.id()}] = k.Reason
-		}
-	}
-	b := bufio.NewWriter(w)
-	written := map[string]bool{}
-	write := func(k Known) {
-		line := k.String()
-		if written[line] {
-			return
-		}
-		written[line] = true
-		k.Reason = cmp.Or(reasons[[2]string{k.Statement, k.Check}], reasons[[2]string{k.Statement, ""}], k.Reason)
-		fmt.Fprintln(b, k.withReason())
-	}
-	fmt.Fprintf(b, "# Known failures of %s: with --baseline, mqttcheck fails only for others.\n", r.broker())
-	if r.Campaign == nil {
-		fmt.Fprintf(b, "# An entry is a verdict, a statement and a check id; without an id it covers the whole statement.\n")
-	}
-	fmt.Fprintf(b, "# A comment at the end of an entry is its reason, and --write-baseline keeps it.\n")
-	if len(r.Run.Selectors) > 0 {
-		fmt.Fprintf(b, "# Only of what was selected: %s\n", oneLine(strings.Join(r.Run.Selectors, " ")))
-	}
-	writeAll := func(heading string, list []Known) {
-		for i, k := range list {
-			if i == 0 {
-				fmt.Fprintf(b, "\n# %s\n", heading)
-			}
-			write(k)
-		}
-	}
-	for _, f := range r.Findings {
-		writeAll(f.title(), r.linesOf(f))
-	}
-	for _, s := range r.Statements {
-		heading := "\n# " + oneLine(s.Summary) + "\n"
-		for _, c := range s.Checks {
-			if !c.Elsewhere && (c.Verdict == Fail || c.Verdict == Inconclusive) {
-				b.WriteString(heading)
-				heading = ""
-				write(Known{c.Verdict, oneLine(s.ID), oneLine(c.inBaseline()), c.KnownReason})
-			}
-		}
-	}
-	own := func(k Known) bool { return !k.ofCampaign() }
-	if c := r.Campaign; c != nil {
-		own = func(k Known) bool { return k.Statement == c.Kind }
-		var suspected []Known
-		for _, key := range c.Suspected {
-			suspected = append(suspected, Known{Verdict: Fail, Statement: oneLine(c.Kind), Check: oneLine(key)})
-		}
-		writeAll("Seen and not confirmed: these entries accept nothing, but a rare finding of their rule is only a warning", suspected)
-		writeAll("Not met by the last campaign", entriesIn(strings.NewReader(strings.Join(c.Unseen, "\n"))))
-	}
-	writeAll("Of other commands", slices.DeleteFunc(former, own))
-	return b.Flush()
-}
-
-// linesOf returns the baseline that accepts a finding, unless its checks stand for it.
-func (r Result) linesOf(f Finding) (list []Known) {
-	if r.Campaign == nil || f.Severity != Failure {
-		return f.lines()
-	}
-	for _, key := range f.Checks {
-		list = append(list, Known{Fail, oneLine(r.Campaign.Kind), oneLine(key), f.KnownReason})
-	}
-	return list
-}
-
-// entriesIn returns the entries of a baseline that is about to be replaced. What cannot be
-// read is left out: a typo must not cost the others.
-func entriesIn(baseline io.Reader) (list []Known) {
-	data, _ := readText(baseline, "baseline", maxBaselineBytes, "")
-	for _, line := range entries(data) {
-		if k, err := parseKnown(line); err == nil {
-			list = append(list, k)
-		}
-	}
-	return list
-}
 
 // entries yields the lines of a baseline that are not empty or a comment, with their numbers.
 func entries(data []byte) iter.Seq2[int, string] {
@@ -147,7 +37,7 @@ func ReadBaseline(in io.Reader) ([]Known, error) {
 // LoadBaseline is [ReadBaseline] followed by [CheckBaseline], with the number of
 // its line in each warning.
 func LoadBaseline(in io.Reader, cites map[string][]string) (known []Known, warnings []string, err error) {
-	const remedy = "write it again with --write-baseline"
+	const remedy = "remove it, and write it again with --write-baseline"
 	data, err := readText(in, "baseline", maxBaselineBytes, remedy)
 	if err != nil {
 		return nil, nil, err
@@ -241,7 +131,7 @@ var harmToOthers = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-
 
 // problem says why the entry matches no check, or returns "".
 func (k Known) problem(cites map[string][]string) string {
-	const remedy = "correct or remove the line, or write the baseline again with --write-baseline"
+	const remedy = "correct or remove the line"
 	id := k.id()
 	if cites == nil || k.ofCampaign() || id == "" || checkid.SumsUp(id) {
 		return ""

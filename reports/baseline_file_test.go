@@ -181,23 +181,3 @@ func TestReasonsAreRead(t *testing.T) {
 		}
 	}
 }
-
-func TestRewritingKeepsReasons(t *testing.T) {
-	const fails = "v5/MQTT-3.3.1-4"
-	old := "a typo\nfail " + fails + " v5/3.3/of-3-closes # by design\nfail v5/MQTT-1.5.4-1 # all of it \x1b\nfail stalled # a lock\nfail " + keyA + " # is fixed\n"
-	rewritten := func(r Result, old string) string {
-		return string(render(t, r, func(w io.Writer, r Result) error { return RewriteBaseline(w, r, strings.NewReader(old)) }))
-	}
-	got := rewritten(against(t, ""), old)
-	for _, want := range []string{"v5/3.3/of-3-closes  # by design\n", `v5/all/packet-format  # all of it \x1b` + "\n", "stalled v5/3.3/is-lost  # a lock\n"} {
-		if !strings.Contains(got, want) || strings.Contains(got, "is fixed") {
-			t.Errorf("want %q in\n%s", want, got)
-		}
-	}
-	if again := rewritten(against(t, ""), got); again != got {
-		t.Errorf("the second time:\n%s", again)
-	}
-	if fromResult := rewritten(against(t, got), ""); fromResult != got {
-		t.Errorf("from a result that had it as its baseline:\n%s", fromResult)
-	}
-}

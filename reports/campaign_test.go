@@ -74,7 +74,7 @@ func TestRewritingKeepsWhatACampaignHasNotMet(t *testing.T) {
 	if err := RewriteBaseline(&b, campaignOf(t, RunInfo{}, old), strings.NewReader(old)); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"fail fuzz crash-a\n", "fail fuzz crash-b+x  # ticket 1\n", "fail fuzz dup/v5  # ticket 2\n", "fail fuzz dup/v311\n", "fail v5/MQTT-3.12.4-1  # of run\n"} {
+	for _, want := range []string{"fail fuzz crash-a\n", "fail fuzz crash-b+x  # ticket 1\n", "fail fuzz dup/v5 # ticket 2\n", "fail fuzz dup/v311\n", "fail v5/MQTT-3.12.4-1  # of run\n"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("%q is missing:\n%s", want, &b)
 		}

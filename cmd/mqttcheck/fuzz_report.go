@@ -46,7 +46,7 @@ type fuzzReports struct {
 
 func (r *fuzzReports) add(flags *pflag.FlagSet) {
 	flags.StringVar(&r.baseline, "baseline", "", "fail only on findings that are not listed in `FILE`")
-	flags.StringVar(&r.writeBaseline, "write-baseline", "", "write the findings and those of --baseline to `FILE`; the reasons in it are kept")
+	flags.StringVar(&r.writeBaseline, "write-baseline", "", "add the findings and those of --baseline to the baseline `FILE`")
 	flags.BoolVar(&r.strict, "strict", false, "count warnings as failures, such as a rare symptom of a known finding")
 	flags.StringVar(&r.json, "json", "", "write the summary to `FILE` as JSON, or - for stdout")
 	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "strict", "json")

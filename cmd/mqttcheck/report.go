@@ -37,7 +37,7 @@ func newReport() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringVar(&f.baseline, "baseline", "", "read the known failures from `FILE` instead of the run's baseline")
-	flags.StringVar(&f.writeBaseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
+	flags.StringVar(&f.writeBaseline, "write-baseline", "", "add the failures to the baseline `FILE`, and remove the entries that are shown to be fixed")
 	flags.BoolVar(&f.text, "text", false, "print the text report as well")
 	f.addRenderings(flags)
 	return cmd

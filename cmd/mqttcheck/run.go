@@ -90,7 +90,7 @@ func (f *runFlags) addEmbedded(flags *pflag.FlagSet) {
 // addOutputs adds the flags with which run and soak report.
 func (f *runFlags) addOutputs(flags *pflag.FlagSet) {
 	flags.StringVar(&f.out.baseline, "baseline", "", "fail only on failures that are not listed in `FILE`")
-	flags.StringVar(&f.out.writeBaseline, "write-baseline", "", "write the failures to `FILE` for --baseline; only the reasons in it are kept")
+	flags.StringVar(&f.out.writeBaseline, "write-baseline", "", "add the failures to the baseline `FILE`, and remove the entries that are shown to be fixed")
 	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: its $SYS/broker/version)")
 	flags.StringVar(&f.out.json, "json", "", "write the result to `FILE` as JSON, or - for stdout")
 	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "name", "json")

@@ -21,7 +21,7 @@ type Output struct {
 	Render func(io.Writer, reports.Result) error
 }
 
-// Baseline is the output of --write-baseline, which keeps the reasons in the file that it replaces.
+// Baseline is the output of --write-baseline, which updates a file that exists.
 func Baseline(path string) Output {
 	return Output{path, func(w io.Writer, r reports.Result) error {
 		if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() {

@@ -135,8 +135,8 @@ type (
 // writes to standard output.
 type Reports struct {
 	JSON, JUnit, HTML, Markdown string
-	// Baseline receives the failures, for Config.Baseline. An incomplete run leaves
-	// the file as it is.
+	// Baseline receives the failures, for Config.Baseline. It keeps its comments and the entries
+	// of checks that did not run. An incomplete run leaves the file as it is.
 	Baseline string
 }
 

@@ -72,9 +72,6 @@ func (p plan) write(result reports.Result, show *progress) error {
 		if err := reports.WriteBaseline(io.Discard, result); errors.Is(err, reports.ErrIncomplete) {
 			show.Say("%s is not written: %s", path, message.Of(err))
 		} else {
-			if info, err := os.Stat(path); err == nil && info.Size() > 0 && len(result.Run.Selectors) > 0 {
-				show.Say("warning: %s is replaced by the failures of the selected checks alone", path)
-			}
 			outputs = append(outputs, files.Baseline(path))
 		}
 	}

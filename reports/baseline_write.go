@@ -1,0 +1,225 @@
+package reports
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+)
+
+// ErrIncomplete is what [WriteBaseline] returns, wrapped, for a run that ended
+// early or tested nothing.
+var ErrIncomplete = errors.New("the run is incomplete")
+
+// WriteBaseline writes the checks that failed or were inconclusive as a baseline
+// for the next run. After an incomplete run it writes nothing and returns
+// [ErrIncomplete]: such a baseline would lack the failures that were not reached.
+// The exception is a run that a stall or a stop of routing has ended: the next one will
+// end there too, and the checks that were not reached are listed as inconclusive.
+// An entry has the reason that the baseline of the run gave for it.
+func WriteBaseline(w io.Writer, r Result) error { return RewriteBaseline(w, r, strings.NewReader("")) }
+
+// RewriteBaseline is [WriteBaseline] for a file that exists. It adds the failures that old does
+// not accept, and removes an entry only if the run has shown that it is fixed. All other
+// entries and comments stay where they are, so run, fuzz and soak can share a file. A line that is
+// not a valid entry becomes a comment.
+//
+// A campaign is a sample: it removes nothing, and adds the entries that its own baseline had for it.
+func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
+	switch _, recurs := r.ending(); {
+	case r.Campaign != nil && !r.Run.Interrupted && (!r.Run.Partial || r.has(Failure)):
+	case !recurs && (r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone):
+		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
+	case !r.tested():
+		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the broker", ErrIncomplete)
+	}
+	data, err := readText(old, "baseline", maxBaselineBytes, "remove it, or name another file")
+	if err != nil {
+		return err
+	}
+	if bytes.Count(data, []byte("\n")) > maxBaselineLines {
+		return fmt.Errorf("reports: the baseline has more than %d lines: remove it, or name another file", maxBaselineLines)
+	}
+	file := parseBaselineText(data)
+	if len(file) == 0 {
+		file = parseBaselineText([]byte(r.baselineHeader()))
+	}
+	file = file.without(evidenceOf(r).fixed)
+	for _, g := range r.baselineGroups() {
+		file = file.with(g)
+	}
+	lineEnd := "\n"
+	if bytes.Contains(data, []byte("\r\n")) {
+		lineEnd = "\r\n"
+	}
+	var text strings.Builder
+	for _, l := range file {
+		text.WriteString(l.text + lineEnd)
+	}
+	_, err = io.WriteString(w, text.String())
+	return err
+}
+
+func (r Result) baselineHeader() string {
+	header := "# Known failures of " + r.broker() + ": with --baseline, mqttcheck fails only for others.\n"
+	if r.Campaign == nil {
+		header += "# An entry is a verdict, a statement and a check id; without an id it covers the whole statement.\n"
+	}
+	return header + "# A comment at the end of an entry is its reason, and --write-baseline keeps it.\n"
+}
+
+// entryGroup is entries that belong under one comment.
+type entryGroup struct {
+	heading string
+	entries []Known
+}
+
+// baselineGroups returns the entries that accept the result.
+func (r Result) baselineGroups() (groups []entryGroup) {
+	for _, f := range r.Findings {
+		groups = append(groups, entryGroup{f.title(), r.linesOf(f)})
+	}
+	for _, s := range r.Statements {
+		g := entryGroup{heading: oneLine(s.Summary)}
+		for _, c := range s.Checks {
+			if !c.Elsewhere && (c.Verdict == Fail || c.Verdict == Inconclusive) {
+				g.entries = append(g.entries, Known{c.Verdict, oneLine(s.ID), oneLine(c.inBaseline()), c.KnownReason})
+			}
+		}
+		groups = append(groups, g)
+	}
+	if c := r.Campaign; c != nil {
+		suspected := entryGroup{heading: "Seen and not confirmed: these entries accept nothing, but a rare finding of their rule is only a warning"}
+		for _, key := range c.Suspected {
+			suspected.entries = append(suspected.entries, Known{Verdict: Fail, Statement: oneLine(c.Kind), Check: oneLine(key)})
+		}
+		unseen := entryGroup{heading: "Not met by the last campaign"}
+		for _, l := range parseBaselineText([]byte(strings.Join(c.Unseen, "\n"))) {
+			if l.isEntry() {
+				unseen.entries = append(unseen.entries, l.Known)
+			}
+		}
+		groups = append(groups, suspected, unseen)
+	}
+	return groups
+}
+
+// linesOf returns the baseline that accepts a finding, unless its checks stand for it.
+func (r Result) linesOf(f Finding) (list []Known) {
+	if r.Campaign == nil || f.Severity != Failure {
+		return f.lines()
+	}
+	for _, key := range f.Checks {
+		list = append(list, Known{Fail, oneLine(r.Campaign.Kind), oneLine(key), f.KnownReason})
+	}
+	return list
+}
+
+// baselineText is a baseline that is being edited.
+type baselineText []baselineLine
+
+// baselineLine is a line as the user wrote it, and its entry if it has one.
+type baselineLine struct {
+	text string
+	Known
+}
+
+func (l baselineLine) isEntry() bool { return l.Statement != "" }
+
+func (l baselineLine) isBlank() bool { return strings.TrimSpace(l.text) == "" }
+
+// selectionNote begins a comment of earlier releases, which is false once entries are added.
+const selectionNote = "# Only of what was selected: "
+
+func parseBaselineText(data []byte) (file baselineText) {
+	for text := range strings.Lines(lineEnds.Replace(string(data))) {
+		l := baselineLine{text: strings.TrimSuffix(strings.TrimPrefix(text, byteOrderMark), "\n")}
+		trimmed := strings.TrimSpace(l.text)
+		if strings.HasPrefix(trimmed, selectionNote) {
+			continue
+		}
+		if trimmed != "" && trimmed[0] != '#' {
+			var err error
+			if l.Known, err = parseKnown(trimmed); err != nil {
+				l.text = "# not a valid entry: " + trimmed
+			}
+		}
+		file = append(file, l)
+	}
+	return file.trimmed()
+}
+
+// trimmed returns the file without blank lines at its end.
+func (file baselineText) trimmed() baselineText {
+	for len(file) > 0 && file[len(file)-1].isBlank() {
+		file = file[:len(file)-1]
+	}
+	return file
+}
+
+// without returns the file without the fixed entries. The summary of a statement goes with the
+// last entry below it.
+func (file baselineText) without(fixed func(Known) bool) (kept baselineText) {
+	for i, l := range file {
+		if !l.isEntry() || !fixed(l.Known) {
+			kept = append(kept, l)
+			continue
+		}
+		s, isStatement := normative.Lookup(l.Statement)
+		endsGroup := i+1 == len(file) || file[i+1].isBlank()
+		if last := len(kept) - 1; isStatement && endsGroup && last >= 0 && kept[last].text == "# "+oneLine(s.Summary) {
+			kept = kept[:last].trimmed()
+		}
+	}
+	return kept.trimmed()
+}
+
+// with returns the file with the entries that it does not accept yet. They follow those of the
+// same statement, or else go to the end, under their heading.
+func (file baselineText) with(g entryGroup) baselineText {
+	headed := false
+	for _, k := range g.entries {
+		if file.accept(k) {
+			continue
+		}
+		at := len(file)
+		for at > 0 && file[at-1].Statement != k.Statement {
+			at--
+		}
+		if _, isStatement := normative.Lookup(k.Statement); !isStatement || at == 0 {
+			if !headed {
+				file, headed = append(file, baselineLine{}, baselineLine{text: "# " + g.heading}), true
+			}
+			at = len(file)
+		}
+		file = slices.Insert(file, at, baselineLine{k.withReason(), k})
+	}
+	return file
+}
+
+// accept tells whether the file has a line for an entry. It updates the line of the same check:
+// that gets the check's id in place of a former name, the graver verdict, and a missing reason.
+func (file baselineText) accept(k Known) bool {
+	covered := false
+	for i, l := range file {
+		switch {
+		case l.Statement != k.Statement:
+		case l.id() == k.Check || l.Check == k.Check:
+			if k.Reason = cmp.Or(l.Reason, k.Reason); l.Verdict == Fail {
+				k.Verdict = Fail
+			}
+			if k != l.Known {
+				file[i] = baselineLine{k.withReason(), k}
+			}
+			return true
+		case l.id() == "" && l.expects(k.Verdict):
+			covered = true
+		}
+	}
+	return covered
+}
