@@ -232,7 +232,7 @@ func TestABaselineNamesOnlyTheFamily(t *testing.T) {
 }
 
 func TestAReleasedResultGetsFindings(t *testing.T) {
-	file, err := os.Open("../test/compat/testdata/stored/result.json.gz")
+	file, err := os.Open("../test/compat/testdata/e1dc8cd/stored/result.json.gz")
 	if err != nil {
 		t.Fatal(err)
 	}

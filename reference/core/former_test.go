@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// released returns the lines of a list that the release wrote.
+// released returns the lines of a list that the release e1dc8cd wrote.
 func released(t *testing.T, name string) []string {
 	t.Helper()
-	text, err := os.ReadFile("../../test/compat/testdata/surface/" + name)
+	text, err := os.ReadFile("../../test/compat/testdata/e1dc8cd/surface/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}

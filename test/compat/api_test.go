@@ -9,6 +9,7 @@ import (
 	"go/types"
 	"io"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -173,6 +174,7 @@ func isType(o types.Object) bool {
 }
 
 func TestEveryTypeInTheAPICanBeNamed(t *testing.T) {
+	t.Parallel()
 	for _, line := range unnameable(publicPackages(t)) {
 		t.Errorf("%s, which another module cannot name: export an alias of it", line)
 	}
@@ -209,6 +211,7 @@ var V hidden`
 // TestTypesKeepTheirMembers covers what apidiff does not look into: a type that is an
 // alias of one in another package.
 func TestTypesKeepTheirMembers(t *testing.T) {
+	t.Parallel()
 	var list []string
 	for _, o := range exported(publicPackages(t)) {
 		if !isType(o) {
@@ -222,6 +225,24 @@ func TestTypesKeepTheirMembers(t *testing.T) {
 		}
 	}
 	keeps(t, "members.txt", list)
+}
+
+// TestFieldsKeepTheirJSONNames covers also the optional fields that no sample of a result has.
+func TestFieldsKeepTheirJSONNames(t *testing.T) {
+	t.Parallel()
+	var list []string
+	for _, o := range exported(publicPackages(t)) {
+		s, ok := o.Type().Underlying().(*types.Struct)
+		if !ok || !isType(o) {
+			continue
+		}
+		for i := range s.NumFields() {
+			if name, _, _ := strings.Cut(reflect.StructTag(s.Tag(i)).Get("json"), ","); name != "" && name != "-" {
+				list = append(list, fmt.Sprintf("%s.%s %s", fullName(o), s.Field(i).Name(), name))
+			}
+		}
+	}
+	keeps(t, "json-names.txt", list)
 }
 
 // spelling writes a type without what may change: the names of parameters, and the

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Compares the Go API of a checkout (default: this one) with the released API in
-# testdata/surface/api. Exits 1 on an incompatible change and prints it.
+# Compares the Go API of a checkout (default: this one) with that of each release, in
+# testdata/*/surface/api. Exits 1 on an incompatible change and prints it.
 # Needs the module proxy once, and Go 1.26 or later for the tool.
 set -eu
 
@@ -22,14 +22,21 @@ apidiff() {
 	(cd "$dir" && "$work/apidiff" -m "$@" 2>"$work/log") || { cat "$work/log" >&2; exit 2; }
 }
 
-cp -R "$here/testdata/surface/api" "$work/released"
-cp "$tree/go.mod" "$tree/go.sum" "$work/released"
-apidiff "$work/released" -w "$work/released.api" "$module"
-apidiff "$tree" -incompatible "$work/released.api" "$module" >"$work/changes"
+apidiff "$tree" -w "$work/today.api" "$module"
 
-if [ -s "$work/changes" ]; then
-	cat "$work/changes"
-	echo "apidiff: these changes break programs written for the released API; see docs/compatibility.md" >&2
-	exit 1
-fi
-echo "apidiff: no incompatible change"
+status=0
+for api in "$here"/testdata/*/surface/api; do
+	release=$(basename "${api%/surface/api}")
+	cp -R "$api" "$work/$release"
+	cp "$tree/go.mod" "$tree/go.sum" "$work/$release"
+	apidiff "$work/$release" -w "$work/$release.api" "$module"
+	apidiff "$work" -incompatible "$release.api" today.api >"$work/changes"
+	if [ -s "$work/changes" ]; then
+		cat "$work/changes"
+		echo "apidiff: these changes break programs written for $release; see docs/compatibility.md" >&2
+		status=1
+	else
+		echo "apidiff: no incompatible change since $release"
+	fi
+done
+exit $status

@@ -2,13 +2,17 @@ package compat_test
 
 import (
 	"bufio"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
 // serve runs the reference broker until the test ends and returns its URL.
@@ -50,39 +54,76 @@ func listen(t *testing.T, accept func(net.Conn)) string {
 	return "mqtt://" + l.Addr().String()
 }
 
-func TestExitCodesAreKept(t *testing.T) {
-	t.Parallel()
-	names := strings.NewReplacer(
-		"HEALTHY", serve(t),
-		"FAULTY", serve(t, "--defect", "pingresp-flags"),
-		"NOT_MQTT", listen(t, func(c net.Conn) { _, _ = c.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")); _ = c.Close() }),
-		"FINDING", filepath.Join("testdata", "stored", "findings", "model-qos-too-high.mqr"),
-		"MISSING", filepath.Join(t.TempDir(), "missing"),
-	)
-	for code, calls := range map[int][]string{
-		0: {"version", "--version", "explain v5/MQTT-3.3.1-3", "run HEALTHY v5/3.12", "fuzz HEALTHY --max-conversations 5", "replay FINDING"},
-		1: {"run FAULTY v5/3.12", "fuzz FAULTY --max-conversations 5 --shrink 100ms", "replay FINDING --defect delivered-at-granted-qos"},
-		2: {"no-such-command", "run --no-such-flag", "run --defect no-such-defect", "run --baseline MISSING", "report MISSING", "fuzz", "replay MISSING"},
-		3: {"run NOT_MQTT v5/3.12", "fuzz NOT_MQTT", "replay FINDING NOT_MQTT"},
-		4: {"run v5/MQTT-4.4.0-1 --defect always-clean"},
-		5: {"run v5/3.99", "run v311/3.12 --policy versions=5"},
-	} {
-		for _, line := range calls {
-			t.Run(line, func(t *testing.T) {
-				t.Parallel()
-				args := strings.Fields(line)
-				for i := range args {
-					args[i] = names.Replace(args[i])
-				}
-				exits(t, code, args...)
-			})
-		}
+// freeURL returns the URL of a port for a broker that mqttcheck starts.
+func freeURL(t *testing.T) string {
+	t.Helper()
+	port, err := proc.FreePort()
+	if err != nil {
+		t.Fatal(err)
 	}
+	return fmt.Sprint("mqtt://127.0.0.1:", port)
 }
 
-func TestTheAddressMayStandInTheEnvironment(t *testing.T) {
-	t.Setenv("MQTTCHECK_URL", serve(t, "--defect", "pingresp-flags"))
-	exits(t, 1, "run", "v5/3.12")
+// word matches an argument of a line in exits.txt, which may stand in single quotes.
+var word = regexp.MustCompile(`'[^']*'|\S+`)
+
+// TestExitCodesAreKept runs the lines of exits.txt: an exit code and the arguments of mqttcheck.
+func TestExitCodesAreKept(t *testing.T) {
+	t.Parallel()
+	forEach(t, "exits.txt", func(t *testing.T, path string) {
+		for _, line := range entries(t, path) {
+			t.Run(line, func(t *testing.T) {
+				t.Parallel()
+				args := word.FindAllString(line, -1)
+				code, err := strconv.Atoi(args[0])
+				if err != nil {
+					t.Fatal(err)
+				}
+				values := map[string]string{}
+				for i := range args {
+					args[i] = os.Expand(strings.Trim(args[i], "'"), func(name string) string {
+						if values[name] == "" {
+							values[name] = placeholder(t, filepath.Dir(path), name)
+						}
+						return values[name]
+					})
+				}
+				exits(t, code, args[1:]...)
+			})
+		}
+	})
+}
+
+// placeholder sets up what $NAME stands for in the exits.txt of a release's folder.
+func placeholder(t *testing.T, folder, name string) string {
+	switch name {
+	case "HEALTHY":
+		return serve(t)
+	case "FAULTY":
+		return serve(t, "--defect", "pingresp-flags")
+	case "NOT_MQTT":
+		return listen(t, func(c net.Conn) {
+			_, _ = c.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n"))
+			_ = c.Close()
+		})
+	case "FREE":
+		return freeURL(t)
+	case "FREE_WS":
+		return strings.Replace(freeURL(t), "mqtt:", "ws:", 1)
+	case "MQTTCHECK":
+		if runtime.GOOS == "windows" {
+			t.Skip("the start command is written for a POSIX shell")
+		}
+		return `"` + binary + `"`
+	case "MQTTCHECK_DIR":
+		return `"$MQTTCHECK_DIR"` // for the shell of the start command
+	case "RELEASE":
+		return folder
+	case "MISSING":
+		return filepath.Join(t.TempDir(), "missing")
+	}
+	t.Fatalf("there is no placeholder $%s", name)
+	return ""
 }
 
 // TestAnInterruptExits130 interrupts a command once it has connected to a broker.
@@ -90,10 +131,13 @@ func TestAnInterruptExits130(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("a process cannot be sent an interrupt on Windows")
 	}
-	for _, name := range []string{"run", "fuzz"} {
+	t.Parallel()
+	for _, name := range []string{"run", "probe", "init", "fuzz", "soak"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			connected := make(chan net.Conn, 64)
 			cmd := command(t, name, listen(t, func(c net.Conn) { connected <- c }), "--timeout", "1m")
+			cmd.Dir = t.TempDir()
 			if err := cmd.Start(); err != nil {
 				t.Fatal(err)
 			}

@@ -8,7 +8,14 @@ import (
 )
 
 // hidden are the flags that no help shows, by command.
-var hidden = map[string][]string{"run": {"--second"}}
+var hidden = map[string]map[string]option{
+	"run":    {"--second": {takesValue: true}, "--tls-alpn": {takesValue: true}},
+	"probe":  {"--tls-alpn": {takesValue: true}},
+	"init":   {"--tls-alpn": {takesValue: true}},
+	"fuzz":   {"--safe": {}, "--tls-alpn": {takesValue: true}},
+	"replay": {"--safe": {}, "--tls-alpn": {takesValue: true}},
+	"soak":   {"--safe": {}, "--tls-alpn": {takesValue: true}},
+}
 
 // kinds are the types of flags, each with a value that it takes and no later one does.
 var kinds = []struct{ name, sample string }{
@@ -40,9 +47,9 @@ func options(t *testing.T, name string) map[string]option {
 	for _, m := range flagRow.FindAllStringSubmatch(text, -1) {
 		list[m[2]] = option{m[1], strings.Trim(m[4], `"`), m[3] != ""}
 	}
-	for _, flag := range hidden[strings.TrimPrefix(name, "mqttcheck ")] {
+	for flag, o := range hidden[strings.TrimPrefix(name, "mqttcheck ")] {
 		if _, shown := list[flag]; !shown {
-			list[flag] = option{takesValue: true}
+			list[flag] = o
 		}
 	}
 	return list
@@ -71,14 +78,21 @@ func describe(t *testing.T, name string) []string {
 func TestFlagsAreKept(t *testing.T) {
 	t.Parallel()
 	if *freeze {
-		extend(t, "flags.tsv", describe(t, "mqttcheck"))
+		freezeList(t, "flags.tsv", describe(t, "mqttcheck"))
 	}
+	forEach(t, "surface/flags.tsv", keepsFlags)
+	if help(t, "mqttcheck run", "--second=x").code == 0 {
+		t.Error("--help hides wrong values, so this test cannot see types")
+	}
+}
+
+func keepsFlags(t *testing.T, path string) {
 	samples := map[string]string{}
 	for _, k := range kinds {
 		samples[k.name] = k.sample
 	}
 	now, all := map[string]map[string]option{}, map[string][]string{}
-	for _, row := range released(t, "flags.tsv") {
+	for _, row := range entries(t, path) {
 		f := strings.Split(row, "\t")
 		name, flag, kind, want := f[0], f[1], f[3], option{f[2], f[4], f[3] != "bool"}
 		if now[name] == nil {
@@ -98,9 +112,6 @@ func TestFlagsAreKept(t *testing.T) {
 			t.Errorf("%s refuses a value of the released type: %s", name, o.stderr)
 		}
 	}
-	if help(t, "mqttcheck run", "--second=x").code == 0 {
-		t.Error("--help hides wrong values, so this test cannot see types")
-	}
 }
 
 // TestListsOfValuesAreKept covers what the type of a flag does not show: commas and repetition.
@@ -112,6 +123,4 @@ func TestListsOfValuesAreKept(t *testing.T) {
 			t.Errorf("%v lists\n%s\nwant\n%s", flags, got, both)
 		}
 	}
-	exits(t, 5, "run", "v311/3.12", "v5/3.12", "--skip", "v311", "--skip", "v5")
-	exits(t, 1, "run", "v5/3.12", "--defect", "pingresp-flags", "--defect", "dup-forwarded", "--policy", "overlap=each", "--policy", "retain=no")
 }

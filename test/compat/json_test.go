@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/mqttcheck/mqttcheck/reports"
 )
 
 // keyed are the JSON objects whose keys are data, not field names.
-var keyed = []string{"announced", "offered", "byLevel", "bySection", "sent", "answers", "seen"}
+var keyed = []string{"announced", "offered", "byLevel", "bySection", "sent", "answers", "seen", "links"}
 
 // fields returns the path and type of every field in JSON documents, such as
 // ".run.seed number".
@@ -51,33 +53,53 @@ func fields(t *testing.T, documents ...[]byte) []string {
 	return slices.Collect(maps.Keys(found))
 }
 
-// validate holds a result against the released schema.
-func validate(t *testing.T, result []byte) {
+// validate holds results against the schema of each release.
+func validate(t *testing.T, results ...[]byte) {
 	t.Helper()
-	path := filepath.Join("testdata", "surface", "result.schema.json")
 	if *freeze {
-		write(t, path, read(t, filepath.Join(*tree, "reports", "result.schema.json")))
+		write(t, toFreeze("result.schema.json"), read(t, filepath.Join(*tree, "reports", "result.schema.json")))
 	}
-	schema, err := jsonschema.NewCompiler().Compile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(result))
-	if err == nil {
-		err = schema.Validate(document)
-	}
-	if err != nil {
-		t.Errorf("the released schema rejects the result: %.4000v", err)
+	for _, path := range released(t, "surface/result.schema.json") {
+		schema, err := jsonschema.NewCompiler().Compile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, result := range results {
+			document, err := jsonschema.UnmarshalJSON(bytes.NewReader(result))
+			if err == nil {
+				err = schema.Validate(document)
+			}
+			if err != nil {
+				t.Errorf("%s rejects the result: %.4000v", path, err)
+			}
+		}
 	}
 }
 
 func TestFuzzFieldsAreKept(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "fuzz.json")
-	exits(t, 1, "fuzz", serve(t, "--defect", "pingresp-flags"), "--max-conversations", "20", "--shrink", "100ms", "--out", dir, "--json", path)
-	data := read(t, path)
+	t.Parallel()
+	data := []byte(exits(t, 1, "fuzz", serve(t, "--defect", "pingresp-flags"),
+		"--max-conversations", "20", "--out", t.TempDir(), "--json", "-").stdout)
 	if v := decode[struct{ SchemaVersion int }](t, data).SchemaVersion; v != 1 {
 		t.Errorf("schemaVersion is %d", v)
 	}
 	keeps(t, "fields-fuzz.txt", fields(t, data))
+}
+
+func TestSoakFieldsAreKept(t *testing.T) {
+	t.Parallel()
+	data := []byte(exits(t, 0, "soak", "--clients", "6", "--messages", "100", "--faults", "none", "--json", "-").stdout)
+	validate(t, data)
+	keeps(t, "fields-soak.txt", fields(t, data))
+}
+
+func TestProbeFieldsAndFeatureNamesAreKept(t *testing.T) {
+	t.Parallel()
+	data := []byte(exits(t, 0, "probe", "--json", "-").stdout)
+	var names []string
+	for _, f := range decode[struct{ Features []reports.Feature }](t, data).Features {
+		names = append(names, f.Version+" "+f.Name)
+	}
+	keeps(t, "features.txt", names)
+	keeps(t, "fields-probe.txt", fields(t, data))
 }

@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -26,14 +25,21 @@ const module = "github.com/mqttcheck/mqttcheck"
 // hangLimit ends a program that hangs. It is no bound on speed.
 const hangLimit = 5 * time.Minute
 
-var (
-	tree   = flag.String("tree", "../..", "the `checkout` of mqttcheck to test")
-	freeze = flag.Bool("freeze", false, "add the surface of the checkout to testdata/surface")
+// thisTree is the checkout that these tests belong to.
+const thisTree = "../.."
 
-	binary string // mqttcheck, built from the tree
+var (
+	tree    = flag.String("tree", thisTree, "the `checkout` of mqttcheck to test")
+	release = flag.String("release", "", "test only against this `folder` of testdata")
+	freeze  = flag.Bool("freeze", false, "write the surface of the checkout to the folder of -release")
+
+	binary    string // mqttcheck, built from the tree
+	otherTree bool   // -tree names another checkout
 )
 
 func TestMain(m *testing.M) {
+	// Most tests wait for a child process, so more of them can run at a time than there are cores.
+	_ = flag.Set("test.parallel", "8")
 	flag.Parse()
 	code, err := buildAndRun(m)
 	if err != nil {
@@ -44,6 +50,10 @@ func TestMain(m *testing.M) {
 }
 
 func buildAndRun(m *testing.M) (code int, err error) {
+	if *freeze && *release == "" {
+		return 0, errors.New("-freeze needs -release, the name of the folder to write")
+	}
+	otherTree = *tree != thisTree
 	if *tree, err = filepath.Abs(*tree); err != nil {
 		return 0, err
 	}
@@ -53,10 +63,15 @@ func buildAndRun(m *testing.M) (code int, err error) {
 	}
 	defer os.RemoveAll(dir)
 	binary = filepath.Join(dir, "mqttcheck.exe") // Windows needs the suffix, the others ignore it
-	if _, err := goCommand(*tree, "build", "-o", binary, "./cmd/mqttcheck"); err != nil {
+	if _, err := goCommand(*tree, "build", "-ldflags=-s -w", "-o", binary, "./cmd/mqttcheck"); err != nil {
 		return 0, err
 	}
-	if err := errors.Join(os.Unsetenv("MQTTCHECK_URL"), os.Setenv("GOPROXY", "off")); err != nil {
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "MQTTCHECK_") {
+			_ = os.Unsetenv(name) // a setting of the user
+		}
+	}
+	if err := os.Setenv("GOPROXY", "off"); err != nil {
 		return 0, err
 	}
 	return m.Run(), nil
@@ -91,12 +106,18 @@ type outcome struct {
 	stdout, stderr string
 }
 
-// command prepares a call of mqttcheck.
+// command prepares a call of mqttcheck. As in a shell, the first arguments may set its variables.
 func command(t *testing.T, args ...string) *exec.Cmd {
 	dependOnTree()
 	ctx, cancel := context.WithTimeout(t.Context(), hangLimit)
 	t.Cleanup(cancel)
-	return exec.CommandContext(ctx, binary, args...)
+	env := os.Environ()
+	for len(args) > 0 && strings.HasPrefix(args[0], "MQTTCHECK_") {
+		env, args = append(env, args[0]), args[1:]
+	}
+	cmd := exec.CommandContext(ctx, binary, args...)
+	cmd.Env = env
+	return cmd
 }
 
 // call runs mqttcheck to its end.
@@ -150,41 +171,4 @@ func write(t *testing.T, path string, data []byte) {
 
 func lines(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
-}
-
-// released returns the lines of a list in testdata/surface.
-func released(t *testing.T, name string) []string {
-	t.Helper()
-	list := lines(string(read(t, filepath.Join("testdata", "surface", name))))
-	if len(list) == 0 {
-		t.Fatalf("%s is empty", name)
-	}
-	return list
-}
-
-// extend adds lines to a list in testdata/surface. It removes none.
-func extend(t *testing.T, name string, now []string) {
-	t.Helper()
-	path := filepath.Join("testdata", "surface", name)
-	old, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.Fatal(err)
-	}
-	all := slices.Concat(lines(string(old)), now)
-	slices.Sort(all)
-	write(t, path, []byte(strings.Join(slices.Compact(all), "\n")+"\n"))
-}
-
-// keeps demands that every released line of a list is among today's.
-func keeps(t *testing.T, name string, now []string) {
-	t.Helper()
-	if *freeze {
-		extend(t, name, now)
-	}
-	now = slices.Sorted(slices.Values(now))
-	for _, line := range released(t, name) {
-		if _, found := slices.BinarySearch(now, line); !found {
-			t.Errorf("%s: released, but gone or changed: %s", name, line)
-		}
-	}
 }

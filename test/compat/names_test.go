@@ -17,12 +17,18 @@ func decode[T any](t *testing.T, data []byte) T {
 	return v
 }
 
-func TestStatementKeysAreKept(t *testing.T) {
+func TestStatementKeysAndCheckIDsAreKept(t *testing.T) {
+	t.Parallel()
 	data := []byte(exits(t, 0, "list", "--json", "-").stdout)
-	var keys []string
-	for _, s := range decode[[]struct{ ID string }](t, data) {
-		keys = append(keys, s.ID)
+	type statement struct {
+		ID       string
+		CheckIDs []string
 	}
+	var keys, ids []string
+	for _, s := range decode[[]statement](t, data) {
+		keys, ids = append(keys, s.ID), append(ids, s.CheckIDs...)
+	}
+	keeps(t, "check-ids.txt", ids)
 	keeps(t, "statements.txt", keys)
 	keeps(t, "fields-list.txt", fields(t, data))
 }
@@ -45,6 +51,7 @@ func table(t *testing.T, flag string, columns ...string) [][]string {
 const sentence = `[^\t]+ [^\t]+`
 
 func TestDefectNamesAreKept(t *testing.T) {
+	t.Parallel()
 	const key = `v(311|5)/[^\s,]+`
 	var names []string
 	for _, row := range table(t, "--list-defects", `[a-z0-9-]+`, key+"(,"+key+")*", sentence, "run|warn|hook|deep|fuzz|incident|rare|soak") {
@@ -54,6 +61,7 @@ func TestDefectNamesAreKept(t *testing.T) {
 }
 
 func TestPolicyValuesAreKept(t *testing.T) {
+	t.Parallel()
 	const section = `(3\.1\.1|5\.0):[\d.]+`
 	var values []string
 	seen := map[string]bool{}

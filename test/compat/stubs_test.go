@@ -19,7 +19,7 @@ func TestFreezeAPI(t *testing.T) {
 	if !*freeze {
 		t.Skip("only with -freeze")
 	}
-	dir := filepath.Join("testdata", "surface", "api")
+	dir := toFreeze("api")
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
