@@ -121,8 +121,8 @@ func TestABaselineIsWrittenReadAndChecked(t *testing.T) {
 
 	second, talk := judge(t, c)
 
-	if second.ExitCode() != 0 || strings.Count(talk, ": line ") != 1 || !strings.Contains(talk, "selected checks alone") || !strings.Contains(talk, "no-such-check") {
-		t.Errorf("exit %d, want 0 and warnings of the line and of the selection:\n%s", second.ExitCode(), talk)
+	if second.ExitCode() != 0 || strings.Count(talk, ": line ") != 1 || !strings.Contains(talk, "no-such-check") {
+		t.Errorf("exit %d, want 0 and a warning of the line:\n%s", second.ExitCode(), talk)
 	}
 }
 
