@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/hex"
+	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,8 +16,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// TestNoArtifactHoldsThePassword searches all that a whole run writes. The broker
-// validates as little as it may, so that the traces of malformed packets are reported too.
+var secretsDepth = flag.String("secrets-depth", "quick", "the --depth of the run whose reports are searched for secrets")
+
+// TestNoArtifactHoldsThePassword searches all that a run without selectors writes.
+// The broker validates as little as it may, so that the traces of malformed packets are reported too.
 // The same run shows that no packet leaves the prefixes.
 func TestNoArtifactHoldsThePassword(t *testing.T) {
 	t.Parallel()
@@ -29,9 +32,10 @@ func TestNoArtifactHoldsThePassword(t *testing.T) {
 	const topics, ids = "site/1-2/bench", "bench-"
 	meter := brokertest.Metered(t, broker.URL())
 	args := []string{"run", meter.URL, "--topic-prefix", topics, "--id-prefix", ids, "--ws-header", "Authorization: Bearer " + password + "!", "--also", broker.URLs()[1], "-u", "alice", "-P", password, "--strict", "--exclusive", "--timeout", "500ms"}
+	args = append(args, "--depth", *secretsDepth)
 	formats := []string{"json", "junit", "html", "markdown", "write-baseline"}
-	for _, flag := range formats {
-		args = append(args, "--"+flag, filepath.Join(dir, flag))
+	for _, format := range formats {
+		args = append(args, "--"+format, filepath.Join(dir, format))
 	}
 	var stdout, stderr bytes.Buffer
 
@@ -41,12 +45,12 @@ func TestNoArtifactHoldsThePassword(t *testing.T) {
 
 	expectPrefixes(t, meter, topics+"/", ids)
 	artifacts := map[string]string{"stdout": stdout.String(), "stderr": stderr.String()}
-	for _, flag := range formats {
-		content, err := os.ReadFile(filepath.Join(dir, flag))
+	for _, format := range formats {
+		content, err := os.ReadFile(filepath.Join(dir, format))
 		if err != nil {
 			t.Fatal(err)
 		}
-		artifacts[flag] = string(content)
+		artifacts[format] = string(content)
 	}
 	if n := strings.Count(artifacts["json"], `"CONNECT"`); n < 100 {
 		t.Errorf("the result has only %d CONNECT packets to search", n)

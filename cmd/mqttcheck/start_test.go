@@ -21,7 +21,7 @@ func TestRunStartsAndRestartsItsBroker(t *testing.T) {
 			t.Fatal(err)
 		}
 		address := fmt.Sprintf("127.0.0.1:%d", port)
-		code, result, talk := judge(t, "--start", "mqttcheck serve --listen "+address+c.data, "mqtt://"+address, "v311/MQTT-4.1.0-1")
+		code, result, talk := judge(t, "--start", "mqttcheck serve --listen "+address+c.data, "mqtt://"+address, "v311/4.1/state-after-restart")
 		if code != exitOK {
 			t.Fatalf("exit %d\n%s", code, talk)
 		}
