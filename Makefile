@@ -92,5 +92,6 @@ release: package ## run all that a release needs; it takes hours, and needs Debi
 	$(LONG) ./test/proof -run TestRunsAreStable -stable all
 	$(LONG) ./specs/runner -run 'WithinTheLimits|ASafeRun|APreset' -depth default
 	$(LONG) -p 1 ./internal/preflight ./internal/soak ./fuzz ./fuzz/campaign -all
+	$(LONG) ./cmd/mqttcheck -run NoArtifact -secrets-depth default
 	$(PEERS) $(LONG) . -all
 	PORT=$(PORT) test/packaging/installed.sh
