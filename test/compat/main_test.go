@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -41,6 +42,7 @@ func TestMain(m *testing.M) {
 	// Most tests wait for a child process, so more of them can run at a time than there are cores.
 	_ = flag.Set("test.parallel", "8")
 	flag.Parse()
+	debug.SetGCPercent(400) // for the whole run, which is in this process
 	code, err := buildAndRun(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -16,9 +16,12 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
-// longFamilies are left out of the whole run. No released check became a journey or a sequence,
-// and their own ids are in check-ids.txt.
-var longFamilies = []string{"v311/journey", "v5/journey", "v311/sequence", "v5/sequence"}
+// longFamilies are left out of the whole run. No released check name resolves to a family, and
+// their ids are in check-ids.txt. The short v311/sweep/websocket runs, so the result counts scenarios.
+var longFamilies = []string{
+	"v311/journey", "v311/sequence", "v5/journey", "v5/sequence", "v5/sweep",
+	"v311/sweep/invalid-fields", "v311/sweep/invalid-strings", "v311/sweep/matching", "v311/sweep/unusual-input",
+}
 
 // faultyRun is the run that wrote result.json.gz and baseline.txt.
 var faultyRun = []string{
@@ -117,7 +120,7 @@ func resolvesAll(t *testing.T, whole reports.Result, baseline []string) {
 	for _, line := range baseline {
 		words := strings.SplitN(line, " ", 3)
 		key, name := words[1], words[2]
-		if slices.ContainsFunc(longFamilies, func(family string) bool { return strings.HasPrefix(name, family+"/") }) {
+		if slices.ContainsFunc(longFamilies, func(family string) bool { return strings.HasPrefix(name+"/", family+"/") }) {
 			continue
 		}
 		covered := standingFor(key, name, checks[key])
