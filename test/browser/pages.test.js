@@ -159,7 +159,7 @@ test("a finding is copied as text, and downloaded for Wireshark", () =>
   }));
 
 test("what a broker sent stays text", () => visit("hostile.html", {}, async (page) => {
-  assert.equal(await page.locator("h1").textContent(), hostile);
+  assert.equal(await page.locator("h1").textContent(), `${hostile} (the embedded reference broker)`);
   assert.equal(await shown(page, ".finding h3").textContent(), hostile);
   assert.equal(await page.locator("img").count(), 0);
 }));
