@@ -3,9 +3,9 @@ package proof
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -164,9 +164,15 @@ func (tp *tape) replay(s *core.Server, see func(core.ConnID, timedOutput)) {
 // changesShell tells whether a defect takes effect outside the server.
 func changesShell(t *testing.T, d core.Defect) bool {
 	var blank tape
-	healthy, faulty := blank.server(t), blank.server(t, d.Name)
-	// The rules have functions, which only their printed addresses compare.
-	return fmt.Sprint(faulty.WebSocket()) != fmt.Sprint(healthy.WebSocket()) || faulty.Shell() != healthy.Shell()
+	return strings.HasPrefix(d.Name, "ws-") || blank.server(t, d.Name).Shell() != core.Shell{}
+}
+
+func TestWhichDefectsAreScreened(t *testing.T) {
+	for name, want := range map[string]bool{"dup-forwarded": true, "ws-one-packet-a-frame": false, "will-of-another": false} {
+		if got := screens(t, lookup(t, name)); got != want {
+			t.Errorf("%s is screened: %v, want %v", name, got, want)
+		}
+	}
 }
 
 func TestTheScreenFindsWhatADefectDisturbs(t *testing.T) {
