@@ -64,6 +64,13 @@ func (b *Broker) judgeProfile() judge.Profile {
 // assertions and the rules of package wire have found. It may block some of the outcomes.
 func (b *Broker) judged(outcomes []Outcome, format []wire.Violation, clients []*Client) []Outcome {
 	violations := judge.Judge(b.spec.trace.History(), b.judgeProfile())
+	missing := func(o Outcome) bool { return o.Absence }
+	if len(b.spec.expired) == 0 && slices.ContainsFunc(beyond(violations, outcomes, format), missing) {
+		// The check has not waited for the packet: only a later one shows that it is missing.
+		// If it still arrives, the fault is their order.
+		time.Sleep(b.Timeout)
+		violations = judge.Judge(b.spec.trace.History(), b.judgeProfile())
+	}
 	blockMisled(outcomes, violations)
 	found := beyond(violations, outcomes, format)
 	b.excuseBasics(found, clients)
