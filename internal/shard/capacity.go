@@ -88,16 +88,18 @@ func (c *coordinator) turnedAway(a attempt) {
 const noRoom = "the broker has no capacity for the clients of the check"
 
 // limited tells whether a result may come from a limit of the broker: a client was
-// refused by one that is known to be full, or was disconnected for the load.
+// refused by one that is known to be full, or was disconnected for the load. A family
+// counts a refused scenario as not played, so its pass does not rest on the refusal.
 func (c *coordinator) limited(r *result) bool {
-	return !r.repeated && (r.waits.NoRoom && c.capacity.crowded || c.crowdedOut(r.attempt))
+	return !r.repeated && (r.waits.NoRoom && c.capacity.crowded && !r.Family || c.crowdedOut(r.attempt))
 }
 
-// crowdedOut tells whether an attempt beside others may have gone wrong for a limit.
+// crowdedOut tells whether an attempt may have gone wrong for a limit. A broker that is known to be
+// full may refuse a check that runs alone as well, since other children keep their witnesses connected.
 func (c *coordinator) crowdedOut(a attempt) bool {
-	limits := c.capacity.crowded || c.Target.ReconnectPause > 0
 	wrong := len(a.accusations()) > 0 || a.verdict == reports.Inconclusive
-	return wrong && a.shared && (a.waits.SentAway || a.waits.NoRoom && limits)
+	refused := a.waits.NoRoom && (c.capacity.crowded || a.shared && c.Target.ReconnectPause > 0)
+	return wrong && (refused || a.shared && a.waits.SentAway)
 }
 
 // adapt follows the lag of the control round trips with the number of checks. The lag

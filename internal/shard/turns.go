@@ -72,7 +72,10 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 	}
 	next := d.queues[last][0]
 	alone := c.needsAlone(next)
-	if alone && !idle || c.precedes(next, now) {
+	if c.capacity.crowded && c.incidents.isolation[next.Name] == solitary {
+		d.room = 1 // idle children and control round trips have clients on the broker too
+	}
+	if alone && !idle || c.leaving() || c.precedes(next, now) {
 		return 0, nil, false
 	}
 	if r := c.results[next.Name]; alone && r != nil {

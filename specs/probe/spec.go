@@ -51,6 +51,7 @@ type spec struct {
 	longestFor string
 
 	noRoom, turnedAway, sentAway bool // as in Waits
+	stageRefused                 bool // a CONNACK has refused a client of one of its stages
 }
 
 func (s *spec) record(o Outcome) {
@@ -200,7 +201,7 @@ func (b *Broker) End() {
 	}
 	left := s.clean(b, time.Now().Add(cleanBudget))
 	s.stages.Wait() // those of an interrupted spec are still cleaning up
-	left = append(left, s.left...)
+	left, waits.NoRoom = append(left, s.left...), waits.NoRoom || s.stageRefused
 
 	for _, o := range outcomes {
 		attach("verdict", o)

@@ -245,6 +245,7 @@ func (s *Stage) End() {
 	s.parent.mu.Lock()
 	defer s.parent.mu.Unlock()
 	s.parent.left = append(s.parent.left, left...)
+	s.parent.stageRefused = s.parent.stageRefused || slices.ContainsFunc(s.actors, func(a *Actor) bool { return a.c.welcome().Code != 0 })
 }
 
 // hangUp ends a connection after DISCONNECT without being the first to send FIN: the side

@@ -175,27 +175,13 @@ func TestABrokerWithLittleCapacityIsJudged(t *testing.T) {
 	if result.Run.Partial || !strings.Contains(talk, "rejects clients") {
 		t.Errorf("the run ended early, or nothing is said of the limit: %q", talk)
 	}
-	// On a busy machine the connections of one check may still count when the next begins.
-	var again []string
 	for _, s := range result.Statements {
 		for _, c := range s.Checks {
 			switch c.Verdict {
-			case reports.Fail, reports.Warn, reports.Error:
+			case reports.Fail, reports.Warn, reports.Error, reports.Inconclusive:
 				t.Errorf("%s is %s: %s", c.ID, c.Verdict, c.Reason)
-			case reports.Inconclusive:
-				t.Logf("%s runs again, since it is inconclusive: %s", c.ID, c.Reason)
-				again = append(again, c.ID)
 			}
 		}
-	}
-	again = slices.Compact(slices.Sorted(slices.Values(again))) // a check may cite several statements
-	if len(again) > 0 {
-		if second, _ := judge(t, runner.Config{URL: broker.URL(), Select: again, Procs: 1, Strict: true}); second.ExitCode() != 0 {
-			t.Errorf("exit %d in the second run, want 0", second.ExitCode())
-		}
-	}
-	if ran := result.Summary.Checks; len(again) > ran/2 {
-		t.Errorf("%d of %d checks are inconclusive: the run has not adapted to the limit", len(again), ran)
 	}
 }
 
