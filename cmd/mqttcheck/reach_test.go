@@ -25,7 +25,7 @@ func TestGuardedListeners(t *testing.T) {
 	config := &tls.Config{Certificates: load(t, cert, key), NextProtos: []string{"mqtt"}}
 	alpn := "mqtts" + strings.TrimPrefix(brokertest.Listen(t, func(c net.Conn) {
 		if s := tls.Server(c, config); s.Handshake() == nil && s.ConnectionState().NegotiatedProtocol == "mqtt" {
-			brokertest.Relay(broker.URL(), s, s)
+			brokertest.Relay(t, broker.URL(), s, s)
 		}
 	}), "mqtt")
 	const header = "Authorization: Bearer open-sesame"
@@ -35,7 +35,7 @@ func TestGuardedListeners(t *testing.T) {
 			_, _ = io.WriteString(c, "HTTP/1.1 401 Unauthorized\r\n\r\n")
 			return
 		}
-		brokertest.Relay(broker.URLs()[1], io.MultiReader(&head, c), c)
+		brokertest.Relay(t, broker.URLs()[1], io.MultiReader(&head, c), c)
 	}), "mqtt")
 	trust := "--capath\n" + a.Dir + "\n--server-name\nbroker.test"
 
@@ -77,7 +77,7 @@ func TestUnixSocketAndTopicPrefix(t *testing.T) {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
 			go func() {
 				defer c.Close()
-				brokertest.Relay(broker.URL(), c, c)
+				brokertest.Relay(t, broker.URL(), c, c)
 			}()
 		}
 	}()

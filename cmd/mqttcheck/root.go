@@ -72,16 +72,13 @@ func (a *app) root() *cobra.Command {
 
 // commands returns the commands in the order of the help.
 func (a *app) commands() []*cobra.Command {
-	soak := a.soakCommand()
-	settings.Declare(soak.Flags(), settings.Shown, "duration", "messages", "seed", "clients", "rate", "backlog", "faults",
-		"expect", "allow-remote", "protocol-version", "timeout", "settle")
 	return a.withSettings([]*cobra.Command{
 		a.runCommand(),
 		a.probeCommand(),
 		a.initCommand(),
 		a.fuzzCommand(),
 		a.replayCommand(),
-		soak,
+		a.soakCommand(),
 		a.listCommand(),
 		a.explainCommand(),
 		newReport(),

@@ -86,7 +86,7 @@ variants:
 }
 
 // onlyFor forwards to a broker the clients with a User Name, whatever their password.
-func onlyFor(user, url string) func(net.Conn) {
+func onlyFor(t *testing.T, user, url string) func(net.Conn) {
 	return func(client net.Conn) {
 		in := bufio.NewReader(client)
 		header, err := in.Peek(2)
@@ -96,7 +96,7 @@ func onlyFor(user, url string) func(net.Conn) {
 		if connect, _ := in.Peek(2 + int(header[1]&0x7f)); !bytes.Contains(connect, append([]byte{0, byte(len(user))}, user...)) {
 			return
 		}
-		brokertest.Relay(url, in, client)
+		brokertest.Relay(t, url, in, client)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestAWrongPasswordIsGradedByWhatIsKnown(t *testing.T) {
 	users := []core.User{{Name: "ann", Password: "wrong"}}
 	strict := brokertest.Reference(t, reference.Options{Users: users}).URL()
 	open := brokertest.Reference(t, reference.Options{}).URL()
-	byName := brokertest.Listen(t, onlyFor("ann", open))
+	byName := brokertest.Listen(t, onlyFor(t, "ann", open))
 	const wrong, anonymous, code = "v5/3.1.4/wrong-password-rejected", "v5/3.1.4/anonymous-rejected", "v5/3.2.2/wrong-password-code"
 	for _, c := range []struct {
 		args []string

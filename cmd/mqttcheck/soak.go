@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/layout"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
@@ -76,6 +77,8 @@ func (a *app) soakCommand() *cobra.Command {
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` that clients use: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet, and 20 times as long before a message counts as lost")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK (default: --timeout with --node)")
+	settings.Declare(flags, settings.Shown, "duration", "messages", "seed", "clients", "rate", "backlog", "faults",
+		"expect", "allow-remote", "protocol-version", "timeout", "settle")
 	f.addEmbedded(flags)
 	f.addOutputs(flags)
 	return neverSafe(cmd, "puts the broker under load")

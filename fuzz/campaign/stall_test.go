@@ -19,7 +19,7 @@ import (
 func withholding(t *testing.T, nw network.Network, release bool) wire.Address {
 	url, on := start(t, nw, reference.Options{}).URL, brokertest.On(t, nw)
 	return at(nw, brokertest.Listen(on, func(client net.Conn) {
-		brokertest.RelayOn(on, url, client, &withholder{client: client, release: release})
+		brokertest.Relay(on, url, client, &withholder{client: client, release: release})
 	}))
 }
 

@@ -40,7 +40,7 @@ func Metered(t testing.TB, url string) *Meter {
 			m.peak = max(m.peak, m.open)
 		})
 		defer m.locked(func() { m.open-- })
-		relay(NetworkOf(t), url, io.TeeReader(client, tap{m, v, &v.Sent}), io.MultiWriter(tap{m, v, &v.Got}, client))
+		Relay(t, url, io.TeeReader(client, tap{m, v, &v.Sent}), io.MultiWriter(tap{m, v, &v.Got}, client))
 	})
 	return m
 }

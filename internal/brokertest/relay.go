@@ -13,17 +13,8 @@ import (
 // Relay joins a client to the broker at a URL, and returns when the broker has closed the
 // connection. The end of the client's data is passed on as a half-close. So a client that waits
 // for the close knows that the broker has read everything, as it does without a relay.
-func Relay(url string, fromClient io.Reader, toClient io.Writer) {
-	relay(network.System, url, fromClient, toClient)
-}
-
-// RelayOn is Relay on the network of a test.
-func RelayOn(t testing.TB, url string, fromClient io.Reader, toClient io.Writer) {
-	relay(NetworkOf(t), url, fromClient, toClient)
-}
-
-func relay(n network.Network, url string, fromClient io.Reader, toClient io.Writer) {
-	broker, err := dial(n, url)
+func Relay(t testing.TB, url string, fromClient io.Reader, toClient io.Writer) {
+	broker, err := dial(NetworkOf(t), url)
 	if err != nil {
 		return
 	}

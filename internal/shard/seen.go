@@ -1,6 +1,9 @@
 package shard
 
-import "github.com/mqttcheck/mqttcheck/specs/probe"
+import (
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
 
 // unseenAfter is the number of waits for a kind of packet that must have
 // expired, without one such packet in the whole run, before the wait for it is
@@ -17,7 +20,7 @@ type seenTypes struct {
 
 func newSeenTypes() *seenTypes {
 	// No run begins before the preflight has had a message delivered.
-	seen := map[string]bool{"CONNACK": true, "PUBLISH": true}
+	seen := map[string]bool{wire.CONNACK.String(): true, wire.PUBLISH.String(): true}
 	return &seenTypes{expired: map[string]int{}, seen: seen, shortened: map[string][]string{}}
 }
 

@@ -22,7 +22,7 @@ func TestAnotherModule(t *testing.T) {
 		name := filepath.Base(filepath.Dir(filepath.Dir(path))) + "-" + filepath.Base(path)
 		write(t, filepath.Join(dir, name), read(t, path))
 	}
-	for _, folder := range slices.Concat(released(t, "stored"), released(t, "by-hand")) {
+	for _, folder := range slices.Concat(released(t, "stored"), released(t, "user-files")) {
 		err := filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() {
 				write(t, filepath.Join(dir, strings.TrimSuffix(path, ".gz")), read(t, path))

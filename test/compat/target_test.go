@@ -50,7 +50,7 @@ func TestATargetFileOfInitIsRead(t *testing.T) {
 // TestAHandWrittenTargetFileIsRead gives one file to each command. Its broker demands the login in the file.
 func TestAHandWrittenTargetFileIsRead(t *testing.T) {
 	t.Parallel()
-	forEach(t, "by-hand/target.yaml", func(t *testing.T, path string) {
+	forEach(t, "user-files/target.yaml", func(t *testing.T, path string) {
 		variables := []string{
 			"MQTTCHECK_CONFIG=" + path,
 			"MQTTCHECK_COMPAT_BROKER=" + serve(t, "-u", "tester", "-P", "not-secret"),

@@ -136,7 +136,7 @@ func TestStoredScriptsAreReadWhole(t *testing.T) {
 		}
 		return s
 	}
-	forEach(t, "stored/*/*.mqr stored/corpus/conversations/*.mqr by-hand/*.mqr", func(t *testing.T, path string) {
+	forEach(t, "stored/*/*.mqr stored/corpus/conversations/*.mqr user-files/*.mqr", func(t *testing.T, path string) {
 		if got, want := bare(must(finding.Load(path)).Format()), bare(must(os.ReadFile(path))); got != want {
 			t.Errorf("%s is read as\n%s", path, got)
 		}
