@@ -13,17 +13,15 @@ import (
 // To a client, this broker is one whose small store was full when the will was published, and
 // has some room afterwards.
 func TestAStoreThatWasFullForAMomentIsNotBlamed(t *testing.T) {
-	t.Parallel()
-	const key, id = "v5/MQTT-3.1.2-15", "v5/3.1.2/will-retained"
-	broker := brokertest.Reference(t, reference.Options{Defects: []string{"will-never-retained"}, Policies: map[string]string{"retained-topics": "16"}})
+	inVirtualTime(t, func(t testing.TB) {
+		const key, id = "v5/MQTT-3.1.2-15", "v5/3.1.2/will-retained"
+		broker := brokertest.Reference(t, reference.Options{Defects: []string{"will-never-retained"}, Policies: map[string]string{"retained-topics": "16"}})
 
-	result, err := runner.Run(t.Context(), runner.Config{URL: broker.URL(), Select: []string{id}})
-	if err != nil {
-		t.Fatal(err)
-	}
+		_, result := runChecks(t, runner.Config{URL: broker.URL()}, id)
 
-	s := result.Statements[slices.IndexFunc(result.Statements, func(s reports.Statement) bool { return s.ID == key })]
-	if s.Verdict != reports.Inconclusive {
-		t.Errorf("%s is %s: %s", key, s.Verdict, s.Reason)
-	}
+		s := result.Statements[slices.IndexFunc(result.Statements, func(s reports.Statement) bool { return s.ID == key })]
+		if s.Verdict != reports.Inconclusive {
+			t.Errorf("%s is %s: %s", key, s.Verdict, s.Reason)
+		}
+	})
 }

@@ -28,11 +28,14 @@ func inVirtualTime(t *testing.T, test func(testing.TB)) {
 	virtual.Test(t, func(t *testing.T, n network.Network) { test(brokertest.On(t, n)) })
 }
 
-// targetOf returns a target on the network of the test.
-func targetOf(t testing.TB, broker *reference.Broker) probe.Target {
-	target := probe.Target{URL: broker.URL(), RunID: "probe", Timeout: time.Second, Second: time.Second}
+// reaching returns the target on the network of the test.
+func reaching(t testing.TB, target probe.Target) probe.Target {
 	network.Set(&target, brokertest.NetworkOf(t))
 	return target
+}
+
+func targetOf(t testing.TB, broker *reference.Broker) probe.Target {
+	return reaching(t, probe.Target{URL: broker.URL(), RunID: "probe", Timeout: time.Second, Second: time.Second})
 }
 
 // measured returns the profile of a reference broker.

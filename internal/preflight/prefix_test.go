@@ -4,7 +4,6 @@ import (
 	"io"
 	"net"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -12,28 +11,29 @@ import (
 )
 
 func TestPrefixThatMakesIdentifiersTooLong(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct {
-		prefix       string
-		limit, found int
-	}{{"short", 23, 0}, {"not-so-short", 23, 23}, {"not-so-short", 64, 0}} {
-		url := brokertest.Listen(t, func(c net.Conn) {
-			head := make([]byte, 2)
-			_, _ = io.ReadFull(c, head)
-			body := make([]byte, head[1])
-			_, _ = io.ReadFull(c, body)
-			p, _ := wire.Parse(head[0], body, wire.V311)
-			var answer wire.Connack
-			if connect, _ := p.(wire.Connect); len(connect.ClientID) > tc.limit {
-				answer.Code = 2
+	inVirtualTime(t, func(t testing.TB) {
+		for _, tc := range []struct {
+			prefix       string
+			limit, found int
+		}{{"short", 23, 0}, {"not-so-short", 23, 23}, {"not-so-short", 64, 0}} {
+			url := brokertest.Listen(t, func(c net.Conn) {
+				head := make([]byte, 2)
+				_, _ = io.ReadFull(c, head)
+				body := make([]byte, head[1])
+				_, _ = io.ReadFull(c, body)
+				p, _ := wire.Parse(head[0], body, wire.V311)
+				var answer wire.Connack
+				if connect, _ := p.(wire.Connect); len(connect.ClientID) > tc.limit {
+					answer.Code = 2
+				}
+				_, _ = c.Write(wire.Bytes(wire.V311, answer))
+				brokertest.Silence(c)
+			})
+			var o Profile
+			o.measureIDs(t.Context(), reaching(t, probe.Target{URL: url, IDPrefix: tc.prefix, RunID: "abcdef"}))
+			if o.LongestID != tc.found {
+				t.Errorf("%+v: LongestID is %d", tc, o.LongestID)
 			}
-			_, _ = c.Write(wire.Bytes(wire.V311, answer))
-			brokertest.Silence(c)
-		})
-		var o Profile
-		o.measureIDs(t.Context(), probe.Target{URL: url, IDPrefix: tc.prefix, RunID: "abcdef", Timeout: time.Minute})
-		if o.LongestID != tc.found {
-			t.Errorf("%+v: LongestID is %d", tc, o.LongestID)
 		}
-	}
+	})
 }

@@ -40,7 +40,6 @@ const (
 )
 
 func TestAVersionThatIsNotOfferedHasFiveShapes(t *testing.T) {
-	t.Parallel()
 	for _, tc := range []struct {
 		name    string
 		answers map[wire.Version]string
@@ -57,26 +56,26 @@ func TestAVersionThatIsNotOfferedHasFiveShapes(t *testing.T) {
 		{"only 5.0, 0x01 to the older", map[wire.Version]string{wire.V311: "\x20\x02\x00\x01", wire.V5: ok5}, map[string]bool{"v311": false, "v5": true}, "0x01"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			t.Parallel()
-			target := probe.Target{URL: brokertest.Listen(t, byVersion(tc.answers)), Timeout: 100 * time.Millisecond}
-			o, err := Reach(context.Background(), target, []string{"v311", "v5"})
-			if err != nil {
-				t.Fatal(err)
-			}
-			for v, want := range tc.Offered {
-				if o.Offered[v] != want {
-					t.Errorf("%s offered: %v, want %v", v, o.Offered[v], want)
+			inVirtualTime(t, func(t testing.TB) {
+				target := reaching(t, probe.Target{URL: brokertest.Listen(t, byVersion(tc.answers))})
+				o, err := Reach(context.Background(), target, []string{"v311", "v5"})
+				if err != nil {
+					t.Fatal(err)
 				}
-				if seen, missing := o.NotOffered[v]; missing == want || !want && !strings.Contains(seen, tc.seen) {
-					t.Errorf("%s not offered: %q, want %q", v, seen, tc.seen)
+				for v, want := range tc.Offered {
+					if o.Offered[v] != want {
+						t.Errorf("%s offered: %v, want %v", v, o.Offered[v], want)
+					}
+					if seen, missing := o.NotOffered[v]; missing == want || !want && !strings.Contains(seen, tc.seen) {
+						t.Errorf("%s not offered: %q, want %q", v, seen, tc.seen)
+					}
 				}
-			}
+			})
 		})
 	}
 }
 
 func TestAKeepAliveThatIsRefusedIsShortened(t *testing.T) {
-	t.Parallel()
 	for _, tc := range []struct {
 		name       string
 		connack5   string
@@ -88,70 +87,73 @@ func TestAKeepAliveThatIsRefusedIsShortened(t *testing.T) {
 		{"not without a refusal", ok5, 600, 0},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			t.Parallel()
-			target := probe.Target{URL: brokertest.Listen(t, func(c net.Conn) {
-				_, body, err := brokertest.NextFrame(bufio.NewReader(c))
-				answer := ok311
-				switch {
-				case err != nil || len(body) < 10:
-					return
-				case wire.Version(body[6]) == wire.V5:
-					answer = tc.connack5
-				case uint16(body[8])<<8|uint16(body[9]) > tc.most:
-					answer = "\x20\x02\x00\x02"
+			inVirtualTime(t, func(t testing.TB) {
+				target := reaching(t, probe.Target{URL: brokertest.Listen(t, func(c net.Conn) {
+					_, body, err := brokertest.NextFrame(bufio.NewReader(c))
+					answer := ok311
+					switch {
+					case err != nil || len(body) < 10:
+						return
+					case wire.Version(body[6]) == wire.V5:
+						answer = tc.connack5
+					case uint16(body[8])<<8|uint16(body[9]) > tc.most:
+						answer = "\x20\x02\x00\x02"
+					}
+					_, _ = io.WriteString(c, answer)
+					_, _ = io.Copy(io.Discard, c)
+				})})
+				asked := []string{"v311", "v5"}
+				results := greetAll(t.Context(), target, asked)
+
+				got := shortenKeepAlive(t.Context(), target, results)
+
+				o, err := offers(t.Context(), target, asked, results)
+				if got != tc.want || err != nil || o.Offered["v311"] != (tc.most >= 10) {
+					t.Errorf("Keep Alive %d, want %d; offered: %v, %v", got, tc.want, o.Offered, err)
 				}
-				_, _ = io.WriteString(c, answer)
-				_, _ = io.Copy(io.Discard, c)
-			})}
-			asked := []string{"v311", "v5"}
-			results := greetAll(t.Context(), target, asked)
-
-			got := shortenKeepAlive(t.Context(), target, results)
-
-			o, err := offers(t.Context(), target, asked, results)
-			if got != tc.want || err != nil || o.Offered["v311"] != (tc.most >= 10) {
-				t.Errorf("Keep Alive %d, want %d; offered: %v, %v", got, tc.want, o.Offered, err)
-			}
+			})
 		})
 	}
 }
 
 func TestABrokerWithoutTheVersionIsABroker(t *testing.T) {
-	t.Parallel()
-	target := probe.Target{URL: brokertest.Listen(t, byVersion(map[wire.Version]string{wire.V311: ok311})), Timeout: 100 * time.Millisecond}
+	inVirtualTime(t, func(t testing.TB) {
+		target := reaching(t, probe.Target{URL: brokertest.Listen(t, byVersion(map[wire.Version]string{wire.V311: ok311}))})
 
-	_, err := Run(context.Background(), target, []string{"v5"})
+		_, err := Run(context.Background(), target, []string{"v5"})
 
-	if !errors.Is(err, ErrNoVersion) || !strings.Contains(err.Error(), "5.0: it closes the connection") {
-		t.Errorf("got %v, want ErrNoVersion with what was seen", err)
-	}
+		if !errors.Is(err, ErrNoVersion) || !strings.Contains(err.Error(), "5.0: it closes the connection") {
+			t.Errorf("got %v, want ErrNoVersion with what was seen", err)
+		}
+	})
 }
 
 func TestAnnouncementsAreLearned(t *testing.T) {
-	t.Parallel()
-	ack := wire.Connack{Properties: wire.Properties{
-		{ID: wire.MaximumQoS, Int: 0},
-		{ID: wire.RetainAvailable, Int: 0},
-		{ID: wire.SharedSubscriptionAvailable, Int: 1},
-		{ID: wire.ReceiveMaximum, Int: 20},
-	}}
-	target := probe.Target{URL: brokertest.Listen(t, byVersion(map[wire.Version]string{
-		wire.V311: ok311, wire.V5: string(ack.Append(nil, wire.V5)),
-	}))}
+	inVirtualTime(t, func(t testing.TB) {
+		ack := wire.Connack{Properties: wire.Properties{
+			{ID: wire.MaximumQoS, Int: 0},
+			{ID: wire.RetainAvailable, Int: 0},
+			{ID: wire.SharedSubscriptionAvailable, Int: 1},
+			{ID: wire.ReceiveMaximum, Int: 20},
+		}}
+		target := reaching(t, probe.Target{URL: brokertest.Listen(t, byVersion(map[wire.Version]string{
+			wire.V311: ok311, wire.V5: string(ack.Append(nil, wire.V5)),
+		}))})
 
-	o, err := Reach(context.Background(), target, []string{"v5"})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	if o.Announced["Receive Maximum"] != "20" || o.Announced["Maximum QoS"] != "0" {
-		t.Errorf("announced %v", o.Announced)
-	}
-	for feature, lacking := range map[string]bool{"v5:qos1": true, "v5:qos2": true, "v5:retain": true, "v5:shared": false, "v5:wildcard": false} {
-		if _, ok := o.Lacks[feature]; ok != lacking {
-			t.Errorf("lacks %s: %v, want %v", feature, ok, lacking)
+		o, err := Reach(context.Background(), target, []string{"v5"})
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+
+		if o.Announced["Receive Maximum"] != "20" || o.Announced["Maximum QoS"] != "0" {
+			t.Errorf("announced %v", o.Announced)
+		}
+		for feature, lacking := range map[string]bool{"v5:qos1": true, "v5:qos2": true, "v5:retain": true, "v5:shared": false, "v5:wildcard": false} {
+			if _, ok := o.Lacks[feature]; ok != lacking {
+				t.Errorf("lacks %s: %v, want %v", feature, ok, lacking)
+			}
+		}
+	})
 }
 
 // TestThePreflightBelievesNoLength gives it a CONNACK of 256 megabytes that
@@ -184,14 +186,15 @@ func TestThePreflightBelievesNoLength(t *testing.T) {
 }
 
 func TestAnInterruptEndsThePreflight(t *testing.T) {
-	t.Parallel()
-	ctx, cancel := context.WithCancel(context.Background())
-	time.AfterFunc(100*time.Millisecond, cancel)
-	target := probe.Target{URL: brokertest.Listen(t, brokertest.Silence), Timeout: time.Hour}
+	inVirtualTime(t, func(t testing.TB) {
+		ctx, cancel := context.WithCancel(context.Background())
+		time.AfterFunc(100*time.Millisecond, cancel)
+		target := reaching(t, probe.Target{URL: brokertest.Listen(t, brokertest.Silence), Timeout: time.Hour})
 
-	_, err := Run(ctx, target, []string{"v311"})
+		_, err := Run(ctx, target, []string{"v311"})
 
-	if !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v, want the error of the context", err)
-	}
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v, want the error of the context", err)
+		}
+	})
 }

@@ -2,7 +2,6 @@ package runner_test
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"net"
 	"path/filepath"
@@ -11,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/brokertest"
-	"github.com/mqttcheck/mqttcheck/internal/network"
-	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -28,12 +25,8 @@ const (
 )
 
 // restartable starts a broker at a fixed address, and returns a hook that starts it anew.
-func restartable(t *testing.T, start func(address string) io.Closer) (url string, restart func(bool) error) {
-	port, err := proc.FreePort()
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := fmt.Sprintf("127.0.0.1:%d", port)
+func restartable(t testing.TB, start func(address string) io.Closer) (url string, restart func(bool) error) {
+	address := strings.TrimPrefix(brokertest.Nobody(t), "mqtt://")
 	broker := start(address)
 	return "mqtt://" + address, func(bool) error {
 		_ = broker.Close() // it may have died
@@ -43,17 +36,17 @@ func restartable(t *testing.T, start func(address string) io.Closer) (url string
 }
 
 // mortal starts a broker that dies the moment that it reads a topic of many levels.
-func mortal(t *testing.T) (url string, restart func(bool) error) {
+func mortal(t testing.TB) (url string, restart func(bool) error) {
 	return restartable(t, func(address string) io.Closer {
 		broker := brokertest.Reference(t, reference.Options{})
-		l, err := network.System.Listen(address)
+		l, err := brokertest.NetworkOf(t).Listen(address)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { l.Close() })
 		serve := func(client net.Conn) {
 			defer client.Close()
-			back, err := net.Dial("tcp", strings.TrimPrefix(broker.URL(), "mqtt://"))
+			back, err := brokertest.NetworkOf(t).Dial(t.Context(), strings.TrimPrefix(broker.URL(), "mqtt://"))
 			if err != nil {
 				return
 			}
@@ -80,7 +73,7 @@ func mortal(t *testing.T) (url string, restart func(bool) error) {
 }
 
 // wantFinding demands that the only finding is of a kind, and names the check first.
-func wantFinding(t *testing.T, result reports.Result, kind reports.IncidentKind, check string) {
+func wantFinding(t testing.TB, result reports.Result, kind reports.IncidentKind, check string) {
 	t.Helper()
 	incidents := slices.DeleteFunc(slices.Clone(result.Findings), func(f reports.Finding) bool { return f.Kind == reports.Violation })
 	if f := incidents; len(f) != 1 || f[0].Kind != string(kind) || len(f[0].Checks) == 0 || f[0].Checks[0] != check {
@@ -100,68 +93,72 @@ func verdictOf(result reports.Result, check string) reports.Verdict {
 }
 
 func TestAPoisonedBrokerIsRestartedAndTheCulpritNamed(t *testing.T) {
-	t.Parallel()
-	url, restart := restartable(t, func(address string) io.Closer {
-		return brokertest.Reference(t, reference.Options{Listen: []string{"mqtt://" + address}, Defects: []string{"share-without-filter-poisons"}})
+	inVirtualTime(t, func(t testing.TB) {
+		url, restart := restartable(t, func(address string) io.Closer {
+			return brokertest.Reference(t, reference.Options{Listen: []string{"mqtt://" + address}, Defects: []string{"share-without-filter-poisons"}})
+		})
+
+		result, _ := judge(t, runner.Config{URL: url, Restart: restart, Select: []string{noFilter, harmless, ping}})
+
+		wantFinding(t, result, reports.StoppedRouting, noFilter)
+		if result.Run.Partial || result.ExitCode() != 1 || verdictOf(result, harmless) != reports.Pass {
+			t.Errorf("partial %v, exit %d, %s is %s", result.Run.Partial, result.ExitCode(), harmless, verdictOf(result, harmless))
+		}
 	})
-
-	result, _ := judge(t, runner.Config{URL: url, Restart: restart, Select: []string{noFilter, harmless, ping}})
-
-	wantFinding(t, result, reports.StoppedRouting, noFilter)
-	if result.Run.Partial || result.ExitCode() != 1 || verdictOf(result, harmless) != reports.Pass {
-		t.Errorf("partial %v, exit %d, %s is %s", result.Run.Partial, result.ExitCode(), harmless, verdictOf(result, harmless))
-	}
 }
 
 func TestABrokerThatStallsOnAHalfSentPacketHasNotDied(t *testing.T) {
-	t.Parallel()
-	broker := brokertest.Reference(t, reference.Options{Defects: []string{"half-packet-stalls-all"}})
+	inVirtualTime(t, func(t testing.TB) {
+		broker := brokertest.Reference(t, reference.Options{Defects: []string{"half-packet-stalls-all"}})
 
-	result, _ := judge(t, runner.Config{URL: broker.URL(), Select: []string{halfSent, harmless}})
+		result, _ := judge(t, runner.Config{URL: broker.URL(), Select: []string{halfSent, harmless}})
 
-	wantFinding(t, result, reports.Stalled, halfSent)
-	if result.Run.Partial || result.ExitCode() != 1 {
-		t.Errorf("partial %v, exit %d", result.Run.Partial, result.ExitCode())
-	}
+		wantFinding(t, result, reports.Stalled, halfSent)
+		if result.Run.Partial || result.ExitCode() != 1 {
+			t.Errorf("partial %v, exit %d", result.Run.Partial, result.ExitCode())
+		}
+	})
 }
 
 func TestADeathThatWasRestartedStillFailsTheRun(t *testing.T) {
-	t.Parallel()
-	url, restart := mortal(t)
+	inVirtualTime(t, func(t testing.TB) {
+		url, restart := mortal(t)
 
-	result, _ := judge(t, runner.Config{URL: url, Restart: restart, Select: []string{deepest, harmless}})
+		result, _ := judge(t, runner.Config{URL: url, Restart: restart, Select: []string{deepest, harmless}})
 
-	wantFinding(t, result, reports.Died, deepest)
-	if result.Run.BrokerGone || result.ExitCode() == 0 || verdictOf(result, harmless) != reports.Pass {
-		t.Errorf("broker gone %v, exit %d, %s is %s", result.Run.BrokerGone, result.ExitCode(), harmless, verdictOf(result, harmless))
-	}
+		wantFinding(t, result, reports.Died, deepest)
+		if result.Run.BrokerGone || result.ExitCode() == 0 || verdictOf(result, harmless) != reports.Pass {
+			t.Errorf("broker gone %v, exit %d, %s is %s", result.Run.BrokerGone, result.ExitCode(), harmless, verdictOf(result, harmless))
+		}
+	})
 }
 
 func TestABrokerThatDiesEndsTheRun(t *testing.T) {
-	t.Parallel()
-	baseline := write(t, "# as it was\n")
-	junit := filepath.Join(t.TempDir(), "junit.xml")
-	url, _ := mortal(t)
+	inVirtualTime(t, func(t testing.TB) {
+		baseline := write(t, "# as it was\n")
+		junit := filepath.Join(t.TempDir(), "junit.xml")
+		url, _ := mortal(t)
 
-	result, talk := judge(t, runner.Config{URL: url, Select: []string{deepest, harmless}, Reports: runner.Reports{Baseline: baseline, JUnit: junit}})
+		result, talk := judge(t, runner.Config{URL: url, Select: []string{deepest, harmless}, Reports: runner.Reports{Baseline: baseline, JUnit: junit}})
 
-	if got := read(t, baseline); got != "# as it was\n" || !strings.Contains(talk, "is not written") {
-		t.Errorf("the baseline is now %q, and the run says %q", got, talk)
-	}
-	if !strings.Contains(read(t, junit), "<error") {
-		t.Error("the JUnit report has no error")
-	}
+		if got := read(t, baseline); got != "# as it was\n" || !strings.Contains(talk, "is not written") {
+			t.Errorf("the baseline is now %q, and the run says %q", got, talk)
+		}
+		if !strings.Contains(read(t, junit), "<error") {
+			t.Error("the JUnit report has no error")
+		}
 
-	if code := result.ExitCode(); code != 3 || !result.Run.BrokerGone || !result.Run.Partial {
-		t.Errorf("exit %d, broker gone %v, partial %v", code, result.Run.BrokerGone, result.Run.Partial)
-	}
-	if !strings.Contains(talk, shard.StopGone) {
-		t.Errorf("nothing is said of it: %q", talk)
-	}
-	wantFinding(t, result, reports.Died, deepest)
-	if dead, before := verdictOf(result, deepest), verdictOf(result, harmless); dead != reports.Inconclusive || before != reports.Pass {
-		t.Errorf("the check that it died in is %s, and the one before %s", dead, before)
-	}
+		if code := result.ExitCode(); code != 3 || !result.Run.BrokerGone || !result.Run.Partial {
+			t.Errorf("exit %d, broker gone %v, partial %v", code, result.Run.BrokerGone, result.Run.Partial)
+		}
+		if !strings.Contains(talk, shard.StopGone) {
+			t.Errorf("nothing is said of it: %q", talk)
+		}
+		wantFinding(t, result, reports.Died, deepest)
+		if dead, before := verdictOf(result, deepest), verdictOf(result, harmless); dead != reports.Inconclusive || before != reports.Pass {
+			t.Errorf("the check that it died in is %s, and the one before %s", dead, before)
+		}
+	})
 }
 
 // A broker that takes only so many clients is judged with fewer checks at a time: it
