@@ -81,6 +81,11 @@ var permitted = map[string]func(s *stage){
 	"looked up after SUBACK": func(s *stage) {
 		s.connect("c1").subscribe(topic, 2).publish(retained(msg("m", 2))).deliver(msg("m", 2)).deliver(retained(msg("m", 2)))
 	},
+	"the look-up of a replaced subscription is late": func(s *stage) {
+		s.connect("c2").publish(retained(msg("m", 1)))
+		sub := s.later().connect("c1").subscribe(topic, 0).subscribe(topic, 1)
+		sub.deliver(retained(msg("m", 0))).unsubscribe(topic).deliver(retained(msg("m", 1)))
+	},
 	"buffered before UNSUBSCRIBE": func(s *stage) {
 		s.connect("c1").subscribe(topic, 1).publish(msg("m", 1)).unsubscribe(topic).deliver(msg("m", 1))
 	},

@@ -36,7 +36,7 @@ func (j *judge) mayLookUp(s *subscription, m *message) bool {
 }
 
 // unserved returns the subscriptions that may have brought the second copy of a retained message,
-// without one that had got the first before it was replaced or removed. A downgrade may duplicate.
+// without one that had got the first before the other was asked for. A downgrade may duplicate.
 func (j *judge) unserved(d *delivery, m *message, subs []*subscription) []*subscription {
 	first := d.Earlier
 	if first == nil || first.Earlier != nil || !first.Packet.Retain || !d.Packet.Retain || d.Packet.Dup || d.Repeat ||
@@ -44,7 +44,7 @@ func (j *judge) unserved(d *delivery, m *message, subs []*subscription) []*subsc
 		return subs
 	}
 	for i, s := range subs {
-		if s.Asked < first.At && first.At < s.Ending && s.Ended < d.At && j.settled(m, s.Asked) {
+		if first.At < subs[1-i].Asked && first.At < s.Ending && s.Ended < d.At && j.settled(m, s.Asked) {
 			return subs[1-i : 2-i]
 		}
 	}
