@@ -113,6 +113,15 @@ func (s *Server) sendRetainedLater(c *Conn, fresh []*Subscription) {
 	c.awaitingRetained = append(c.awaitingRetained, fresh...)
 }
 
+// finishLookUp ends the wait before a filter is subscribed again. The subscription that is
+// replaced or was removed must not bring a message that is published afterwards.
+// [v311/MQTT-3.8.4-3] [v311/MQTT-3.10.4-2] [v5/MQTT-3.8.4-3] [v5/MQTT-3.10.4-2]
+func (s *Server) finishLookUp(c *Conn, filter string) {
+	if slices.ContainsFunc(c.awaitingRetained, func(sub *Subscription) bool { return sub.Filter == filter }) {
+		s.sendRetainedNow(c)
+	}
+}
+
 // sendRetainedNow ends the wait of the subscriptions that a connection has made and not
 // taken back.
 func (s *Server) sendRetainedNow(c *Conn) {

@@ -38,6 +38,7 @@ func (s *Server) subscribe(c *Conn, p *packet.Subscribe) {
 	codes := make([]packet.ReasonCode, 0, len(p.Subscriptions))
 	var fresh []*Subscription
 	for i, asked := range s.faults.Subscriptions.Of(p.Subscriptions) {
+		s.finishLookUp(c, asked.Filter)
 		code, sub := s.subscribeOne(c, asked, s.faults.SubscriptionID.Of(c.Session, i, asked.Filter, identifier))
 		if c.Ended {
 			return
