@@ -164,7 +164,7 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 			}
 			scenario.PublishStream(b, topic, 1000)
 			for _, sub := range subs {
-				got := scenario.Collect(sub, scenario.Aside(end))
+				got := scenario.Collect(sub, scenario.Aside(end), scenario.AtLeast(1))
 				if len(got) == 0 {
 					probe.Inconclusive("%s: no message arrived", sub.Name())
 				}
