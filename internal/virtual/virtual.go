@@ -22,6 +22,8 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -73,6 +75,10 @@ func Suite(t *testing.T, f func(t *testing.T, n network.Network)) {
 	prepareSignals()
 	suiteTurn.Lock()
 	defer suiteTurn.Unlock()
+	// The goroutines of a run wait for each other, so a second processor is only woken in vain.
+	// And most of a run's memory is garbage soon.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	defer func() {
 		// Each batch leaves a goroutine of Ginkgo's interrupt handler behind.
 		if r := recover(); r != nil && !strings.Contains(fmt.Sprint(r), "main bubble goroutine has exited") {

@@ -76,8 +76,7 @@ func runWorkers(t *testing.T, folder string) {
 	var running sync.WaitGroup
 	for range *workers {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
-		// The goroutines of a run wait for each other, so a second processor is only woken in vain.
-		cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400")
+		cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // as in a run, also for the screen
 		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 		running.Go(func() {
 			if err := cmd.Run(); err != nil {
