@@ -36,7 +36,8 @@ func TestDefectsAreCaught(t *testing.T) {
 		}
 		disturbed := screen.disturbed(t, name)
 		if hash("unscreened", name)%*unscreened != 0 {
-			return p.report(t, p.prove(t, d, func(c shard.Check) bool { return disturbed[c.Name] }))
+			company := screen.company(p.all, disturbed)
+			return p.report(t, p.prove(t, d, func(c shard.Check) bool { return disturbed[c.Name] || company[c.Name] }))
 		}
 		tr := p.prove(t, d, everyCheck)
 		seen := p.named(disturbed)

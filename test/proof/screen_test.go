@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/shard"
 	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
@@ -30,6 +32,8 @@ type recorder struct {
 	mu     sync.Mutex
 	checks map[string]string // by the address of a client: the name of the check that it belongs to
 	tapes  []*tape
+	// senders has, for each packet type, the checks in which the healthy broker sends it.
+	senders map[packet.Type]map[string]bool
 }
 
 // A tape is all that one healthy server was told, and what it did.
@@ -104,10 +108,33 @@ func (r *recorder) checkAt(client net.Addr) string {
 
 // finish notes what a healthy server does with the events of each tape.
 func (r *recorder) finish(t *testing.T) {
+	r.senders = map[packet.Type]map[string]bool{}
 	for _, tp := range r.tapes {
 		tp.outputs = map[core.ConnID][]timedOutput{}
-		tp.replay(tp.server(t), func(conn core.ConnID, out timedOutput) { tp.outputs[conn] = append(tp.outputs[conn], out) })
+		tp.replay(tp.server(t), func(conn core.ConnID, out timedOutput) {
+			tp.outputs[conn] = append(tp.outputs[conn], out)
+			if len(out.bytes) == 0 {
+				return
+			}
+			kind := packet.Type(out.bytes[0] >> 4)
+			if r.senders[kind] == nil {
+				r.senders[kind] = map[string]bool{}
+			}
+			r.senders[kind][tp.checks[conn]] = true
+		})
 	}
+}
+
+// company returns an undisturbed hand-written check for each packet type. A run stops waiting for
+// a type that it has never seen, so the disturbed checks alone could come out as inconclusive.
+func (r *recorder) company(all []shard.Check, disturbed map[string]bool) map[string]bool {
+	names := map[string]bool{}
+	for _, senders := range r.senders {
+		if i := slices.IndexFunc(all, func(c shard.Check) bool { return isExample(c) && senders[c.Name] && !disturbed[c.Name] }); i >= 0 {
+			names[all[i].Name] = true
+		}
+	}
+	return names
 }
 
 // disturbed returns the names of the checks that a server with the defects would treat differently.
