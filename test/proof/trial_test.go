@@ -53,6 +53,9 @@ var alsoViolated = map[string][]string{
 	"stalled-by-another":                 {"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, // it discards the message
 	"surplus-bytes-accepted":             {"v311/3.4-fixed-lengths"},               // the decoder tolerates them in both versions
 	"length-in-characters":               {"v5/7.1.1-packet-format"},               // the rest of the topic is read as the Property Length
+	// An invalid packet that is ignored gets neither a failure code nor a close.
+	"suback-only-if-granted":       {"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1", "v5/MQTT-4.8.2-2"},
+	"acks-with-code-alone-ignored": {"v5/3.4-ack-undefined-code"},
 	// The undefined code takes the place of whichever was due.
 	"unsuback-code-race": {"v5/3.11.3-unsuback-code-00", "v5/3.11.3-unsuback-code-11"},
 	// The Session is lost in both versions, and a delayed will is published when it ends.
