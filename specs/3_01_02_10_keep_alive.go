@@ -129,6 +129,13 @@ func keepAliveCounts(b *probe.Broker, v version) {
 
 func keepAliveTimeout(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}
+	It("the server disconnects a silent client", v.ID("3.1.2", "keep-alive-silent-client"), Timing, Patient, v.Statement(keys...), func() {
+		c := b.Connect("client", probe.KeepAlive(1))
+		scenario.RequireOwnKeepAlive(b, c)
+
+		Expect(c).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times the Keep Alive after the last packet")
+	})
+
 	It("the server disconnects a silent client and publishes its will", v.ID("3.1.2", "keep-alive-timeout"), Timing, Patient, v.Statement(append(keys, "v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")...), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
