@@ -13,11 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/files"
 	"github.com/mqttcheck/mqttcheck/internal/layout"
 	"github.com/mqttcheck/mqttcheck/internal/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/settings"
 	"github.com/mqttcheck/mqttcheck/internal/soak"
 	"github.com/mqttcheck/mqttcheck/internal/target"
 	"github.com/mqttcheck/mqttcheck/reports"
