@@ -63,18 +63,51 @@ func (b *Broker) judgeProfile() judge.Profile {
 // judged returns what the judge finds in the history of the check, beyond what its own
 // assertions and the rules of package wire have found. It may block some of the outcomes.
 func (b *Broker) judged(outcomes []Outcome, format []wire.Violation, clients []*Client) []Outcome {
-	violations := judge.Judge(b.spec.trace.History(), b.judgeProfile())
-	missing := func(o Outcome) bool { return o.Absence }
-	if len(b.spec.expired) == 0 && slices.ContainsFunc(beyond(violations, outcomes, format), missing) {
-		// The check has not waited for the packet: only a later one shows that it is missing.
-		// If it still arrives, the fault is their order.
-		time.Sleep(b.Timeout)
-		violations = judge.Judge(b.spec.trace.History(), b.judgeProfile())
-	}
+	violations := b.judgeHistory(outcomes, format, clients)
 	blockMisled(outcomes, violations)
 	found := beyond(violations, outcomes, format)
 	b.excuseBasics(found, clients)
 	return slices.DeleteFunc(found, func(o Outcome) bool { return !o.accuses() })
+}
+
+// judgeHistory returns the judge's violations. If the check has waited for nothing in vain, only a
+// later packet can show that one is missing. That one is then given a timeout to arrive: if it does,
+// the fault is their order.
+func (b *Broker) judgeHistory(outcomes []Outcome, format []wire.Violation, clients []*Client) []judge.Violation {
+	for deadline := time.Now().Add(b.Timeout); ; {
+		received := make([]int, len(clients))
+		for i, c := range clients {
+			received[i] = len(c.conn.All())
+		}
+		violations := judge.Judge(b.spec.trace.History(), b.judgeProfile())
+		found := beyond(violations, outcomes, format)
+		i := slices.IndexFunc(clients, func(c *Client) bool { return misses(c, found) })
+		if i < 0 || len(b.spec.expired) > 0 || !time.Now().Before(deadline) || !clients[i].receivesMore(received[i], deadline) {
+			return violations
+		}
+	}
+}
+
+// misses tells whether one of the outcomes is that a packet for the client is missing.
+func misses(c *Client, outcomes []Outcome) bool {
+	return slices.ContainsFunc(outcomes, func(o Outcome) bool {
+		return slices.ContainsFunc(o.Marked(), func(m wire.Mark) bool { return m.Role == wire.RoleMissing && m.Client == c.name })
+	})
+}
+
+// receivesMore tells whether the client has more than so many packets by a deadline.
+func (c *Client) receivesMore(than int, deadline time.Time) bool {
+	list, arrived := c.conn.From(than)
+	if len(list) > 0 {
+		return true
+	}
+	select {
+	case <-arrived:
+		return true
+	case <-c.conn.Done():
+	case <-time.After(time.Until(deadline)):
+	}
+	return false
 }
 
 // beyond leaves out the violations that another statement may explain. A check knows best
