@@ -115,7 +115,7 @@ func byPublisher(m *message) rule {
 
 // byMatching returns the statement of section 4.7 that makes a filter match a topic, if any.
 func (j *judge) byMatching(topic, pattern string) rule {
-	own := topic
+	own := strings.TrimSuffix(pattern, "/#") // only the levels that the filter spells out are compared
 	for _, prefix := range j.TopicPrefixes {
 		own = strings.TrimPrefix(own, prefix)
 	}

@@ -56,6 +56,9 @@ var alsoViolated = map[string][]string{
 	// An invalid packet that is ignored gets neither a failure code nor a close.
 	"suback-only-if-granted":       {"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1", "v5/MQTT-4.8.2-2"},
 	"acks-with-code-alone-ignored": {"v5/3.4-ack-undefined-code"},
+	// MQTT 3.1.1 has no statement about a $ in a later level.
+	"dollar-anywhere-hidden":       {"v311/4.7.1.2-hash-includes-parent", "v311/4.7.1.3-plus-one-level"},
+	"subscribe-user-property-once": {"v5/MQTT-3.8.4-1"}, // a valid SUBSCRIBE gets no SUBACK
 	// The undefined code takes the place of whichever was due.
 	"unsuback-code-race": {"v5/3.11.3-unsuback-code-00", "v5/3.11.3-unsuback-code-11"},
 	// The Session is lost in both versions, and a delayed will is published when it ends.
