@@ -115,7 +115,7 @@ func byPublisher(m *message) rule {
 
 // byMatching returns the statement of section 4.7 that makes a filter match a topic, if any.
 func (j *judge) byMatching(topic, pattern string) rule {
-	own := strings.TrimSuffix(pattern, "/#") // only the levels that the filter spells out are compared
+	own := topic
 	for _, prefix := range j.TopicPrefixes {
 		own = strings.TrimPrefix(own, prefix)
 	}
@@ -128,10 +128,10 @@ func (j *judge) byMatching(topic, pattern string) rule {
 		return plusNotMatched
 	case slices.Contains(strings.Split(topic, "/"), ""):
 		return emptyLevel
-	case !ordinary("x" + own):
-		return topicNormalized
 	case strings.HasSuffix(pattern, "#"):
 		return parentNotMatched
+	case !ordinary("x" + own): // only a filter without wildcards shows that the characters are the cause
+		return topicNormalized
 	}
 	return rule{}
 }
