@@ -76,7 +76,7 @@ fuzz: ## run each native fuzz target (FUZZTIME=30s)
 	done
 
 bench: ## print the speed of the suite, the store, the fuzzer and the soak test
-	$(GO) test -p 1 -timeout 30m -run '^$$' -bench . ./specs/runner ./reference/store ./fuzz/... ./internal/soak
+	$(GO) test -p 1 -timeout 30m -run '^$$' -bench . ./specs/runner ./reference/store ./fuzz/... ./internal/engine/soak
 
 GORELEASER ?= goreleaser
 package: ## build the archive and the Debian package for this machine; needs goreleaser 2
@@ -91,7 +91,7 @@ release: package ## run all that a release needs; it takes hours, and needs Debi
 	$(PROOF) -run 'TestPlainRun|TestNullBrokers'
 	$(LONG) ./test/proof -run TestRunsAreStable -stable all
 	$(LONG) ./specs/runner -run 'WithinTheLimits|ASafeRun|APreset' -depth default
-	$(LONG) -p 1 ./internal/preflight ./internal/soak ./fuzz ./fuzz/campaign -all
+	$(LONG) -p 1 ./internal/engine/preflight ./internal/engine/soak ./fuzz ./fuzz/campaign -all
 	$(LONG) ./cmd/mqttcheck -run NoArtifact -secrets-depth default
 	$(PEERS) $(LONG) . -all
 	PORT=$(PORT) test/packaging/installed.sh

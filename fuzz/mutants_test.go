@@ -43,7 +43,7 @@ var mutants = []struct {
 		"if v == V5 && (p.Code != 0 || p.Properties != nil) {", "if v == V5 && p.Code != 0 {", "! packets of level 5: Falsified"},
 	{"properties-in-order-only", "./fuzz", "TestOrderOfProperties", "reference/packet/decode_properties.go",
 		"seen |= 1 << id", "seen |= 2<<id - 1", "! any order is the same packet: Falsified"},
-	{"ledger-without-duplicates", "./internal/soak/ledger", "TestADeviationIsReportedOnItsStatementAlone", "internal/soak/ledger/delivery.go",
+	{"ledger-without-duplicates", "./internal/engine/soak/ledger", "TestADeviationIsReportedOnItsStatementAlone", "internal/engine/soak/ledger/delivery.go",
 		"r, version := tooManyCopies, a.member.Version", "r, version := lostMessage, a.member.Version", "Falsified"},
 }
 

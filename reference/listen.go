@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 )
 
 // handshakeSeconds is how long a client may take for the handshake of a

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/layout"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
 // CompareText writes the numbers of each result, the features, statements and behaviour

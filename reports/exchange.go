@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/layout"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
 // maxExchangeRows is the number of packets that an exchange shows.

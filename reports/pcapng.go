@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/capture"
+	"github.com/mqttcheck/mqttcheck/internal/base/capture"
 )
 
 // maxCaptured is about how many events a capture has of a long trace.

@@ -9,7 +9,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/layout"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
 // TextOptions are how the text report looks.

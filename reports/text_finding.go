@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/layout"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
 // density is how much is shown of a finding. Its title, what was expected and

@@ -3,7 +3,7 @@ package reports
 import (
 	"fmt"
 
-	"github.com/mqttcheck/mqttcheck/internal/layout"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
 // list prints the first items under a heading, unless there are none.

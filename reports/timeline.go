@@ -5,7 +5,7 @@ import (
 	"html/template"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/layout"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
 // Interval is a part of the time of a soak test. It begins where the one before it ends.

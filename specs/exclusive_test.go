@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/brokertest"
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 	"github.com/mqttcheck/mqttcheck/specs/wire"

@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/brokertest"
-	"github.com/mqttcheck/mqttcheck/internal/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 

@@ -22,31 +22,34 @@ const module = "github.com/mqttcheck/mqttcheck/"
 // are written without the module. Every package of the product has a row.
 var arrows = map[string][]string{
 	// Data, and the tester's own codec: fuzz uses both without a suite.
-	"specs/normative": {},
-	"internal/words":  {},
-	"specs/checkid":   {},
-	"specs/wire":      {"internal/network", "internal/waitlock", "internal/sockerr", "internal/permit", "internal/words", "github.com/gobwas/ws/..."},
+	"specs/normative":     {},
+	"internal/base/words": {},
+	"specs/checkid":       {},
+	"specs/wire":          {"internal/base/network", "internal/base/waitlock", "internal/base/sockerr", "internal/permit", "internal/base/words", "github.com/gobwas/ws/..."},
 
 	// What clients send, in the suite and in the fuzzer.
-	"internal/grammar": {"specs/wire"},
-	"internal/auth":    {"specs/wire", "github.com/xdg-go/scram"},
+	"internal/mqtt/grammar": {"specs/wire"},
+	"internal/mqtt/auth":    {"specs/wire", "github.com/xdg-go/scram"},
 
 	// The model of the specification, for the suite and the fuzzer.
-	"internal/transcript": {"specs/wire"},
-	"specs/judge":         {"internal/words", "internal/transcript", "specs/wire"},
+	"internal/mqtt/transcript": {"specs/wire"},
+	"specs/judge":              {"internal/base/words", "internal/mqtt/transcript", "specs/wire"},
+
+	// From what a run has seen to its verdicts.
+	"internal/verdict/record": {"specs/wire"},
 
 	// What a run may do to a broker.
-	"internal/permit":  {"internal/waitlock"},
-	"internal/guard":   {"internal/setup", "internal/transcript", "specs/wire"},
-	"internal/manners": {"internal/guard", "internal/permit", "internal/target", "specs/probe"},
+	"internal/permit":         {"internal/base/waitlock"},
+	"internal/guard":          {"internal/base/setup", "internal/mqtt/transcript", "specs/wire"},
+	"internal/engine/manners": {"internal/guard", "internal/permit", "internal/base/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/network", "internal/sockerr", "internal/guard", "internal/permit", "internal/setup", "internal/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/auth", "specs/wire", "specs/normative", "specs/judge"},
-	"specs":       {"internal/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
+	"specs/probe": {"internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs":       {"internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
-	"specs/internal/family":   {"internal/waitlock", "internal/grammar", "internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
-	"specs/internal/scenario": {"internal/grammar", "internal/setup", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
+	"specs/internal/family":   {"internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
+	"specs/internal/scenario": {"internal/mqtt/grammar", "internal/base/setup", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
 	// codecs, so that the bug of one shows.
@@ -57,54 +60,54 @@ var arrows = map[string][]string{
 	"reference/internal/defects": {"reference/internal/policy", "reference/internal/server", "reference/packet", "reference/topic"},
 	"reference/core":             {"reference/internal/...", "reference/packet"},
 	"reference/store":            {"reference/core", "go.etcd.io/bbolt/..."},
-	"reference":                  {"internal/network", "internal/waitlock", "reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
+	"reference":                  {"internal/base/network", "internal/base/waitlock", "reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"internal/words", "github.com/onsi/ginkgo/v2/types", "internal/capture", "internal/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":         {"specs/wire"},
-	"fuzz/play":           {"internal/grammar", "internal/sockerr", "fuzz/script", "specs/wire"},
-	"fuzz/generate":       {"fuzz/script", "internal/grammar", "specs/wire"},
-	"fuzz/model":          {"fuzz/play", "fuzz/script", "internal/transcript", "specs/judge", "specs/wire"},
-	"fuzz/oracle":         {"internal/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
-	"fuzz/internal/trait": {"fuzz/script", "internal/transcript", "specs/wire"},
+	"fuzz/play":           {"internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
+	"fuzz/generate":       {"fuzz/script", "internal/mqtt/grammar", "specs/wire"},
+	"fuzz/model":          {"fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
+	"fuzz/oracle":         {"internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
+	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
 	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"fuzz/script"},
-	"fuzz/campaign":       {"internal/waitlock", "fuzz/...", "internal/auth", "internal/proc", "specs/wire"},
+	"fuzz/campaign":       {"internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
 
-	"internal/soak":        {"internal/waitlock", "internal/control", "internal/message", "internal/preflight", "internal/protocol", "internal/soak/ledger", "internal/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
-	"internal/soak/ledger": {"internal/words", "specs/wire"},
+	"internal/engine/soak":        {"internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
+	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":       {"internal/network", "internal/manners", "internal/setup", "internal/catalog", "internal/control", "internal/files", "internal/layout", "internal/message", "internal/preflight", "internal/proc", "internal/protocol", "internal/shard", "internal/target", "internal/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
-	"internal/catalog":   {"internal/nearest", "internal/protocol", "internal/shard", "internal/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/shard":     {"internal/network", "internal/waitlock", "internal/permit", "internal/control", "internal/proc", "internal/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
-	"internal/scenarios": {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
-	"internal/preflight": {"internal/waitlock", "internal/guard", "internal/permit", "internal/setup", "internal/proc", "internal/sockerr", "internal/protocol", "internal/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
-	"internal/control":   {"internal/sockerr", "internal/protocol", "specs/probe", "specs/wire"},
-	"internal/capture":   {"github.com/gopacket/gopacket/..."},
-	"internal/files":     {"internal/message", "reports"},
-	"internal/layout":    {"github.com/charmbracelet/x/ansi", "golang.org/x/term"},
-	"internal/message":   {"reports"},
-	"internal/nearest":   {"specs/normative"},
-	"internal/protocol":  {"specs/wire"},
-	"internal/proc":      {"internal/sockerr", "golang.org/x/sys/windows"},
-	"internal/sockerr":   {},
-	"internal/target":    {"github.com/youmark/pkcs8", "golang.org/x/text/..."},
-	"internal/version":   {},
-	"internal/setup":     {},
-	"internal/settings":  {"internal/nearest", "internal/setup", "internal/target", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
+	"specs/runner":              {"internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
+	"internal/engine/shard":     {"internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/scenarios":        {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
+	"internal/engine/preflight": {"internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
+	"internal/engine/control":   {"internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
+	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
+	"internal/engine/files":     {"internal/engine/message", "reports"},
+	"internal/base/layout":      {"github.com/charmbracelet/x/ansi", "golang.org/x/term"},
+	"internal/engine/message":   {"reports"},
+	"internal/base/nearest":     {"specs/normative"},
+	"internal/mqtt/protocol":    {"specs/wire"},
+	"internal/proc":             {"internal/base/sockerr", "golang.org/x/sys/windows"},
+	"internal/base/sockerr":     {},
+	"internal/base/target":      {"github.com/youmark/pkcs8", "golang.org/x/text/..."},
+	"internal/base/version":     {},
+	"internal/base/setup":       {},
+	"internal/cli/settings":     {"internal/base/nearest", "internal/base/setup", "internal/base/target", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
 
 	// Virtual time for tests.
-	"internal/network":  {},
-	"internal/waitlock": {},
-	"internal/memnet":   {},
-	"internal/virtual":  {"internal/memnet", "internal/network", "github.com/onsi/ginkgo/v2"},
+	"internal/base/network":    {},
+	"internal/base/waitlock":   {},
+	"internal/testkit/memnet":  {},
+	"internal/testkit/virtual": {"internal/testkit/memnet", "internal/base/network", "github.com/onsi/ginkgo/v2"},
 
 	// Where the suite and the reference broker meet.
-	"internal/embedded":   {"internal/network", "internal/shard", "reference", "specs/probe", "specs/runner"},
-	"internal/brokertest": {"internal/network", "reference", "reference/core", "specs/wire"},
-	"cmd/mqttcheck":       {"specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
+	"internal/cli/embedded":       {"internal/base/network", "internal/engine/shard", "reference", "specs/probe", "specs/runner"},
+	"internal/testkit/brokertest": {"internal/base/network", "reference", "reference/core", "specs/wire"},
+	"cmd/mqttcheck":               {"specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
 }
 
 // once are imports that a package keeps in one of its files.

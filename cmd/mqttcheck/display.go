@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/mqttcheck/mqttcheck/internal/layout"
-	"github.com/mqttcheck/mqttcheck/internal/message"
-	"github.com/mqttcheck/mqttcheck/internal/settings"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 

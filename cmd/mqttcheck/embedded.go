@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mqttcheck/mqttcheck/internal/settings"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 )
 
 // embeddedName is how all output names the embedded broker.

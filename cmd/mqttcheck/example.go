@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/embedded"
-	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )

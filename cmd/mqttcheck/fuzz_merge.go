@@ -13,7 +13,7 @@ import (
 	"golang.org/x/text/transform"
 
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
-	"github.com/mqttcheck/mqttcheck/internal/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 

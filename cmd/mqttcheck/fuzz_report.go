@@ -14,10 +14,10 @@ import (
 
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
-	"github.com/mqttcheck/mqttcheck/internal/files"
-	"github.com/mqttcheck/mqttcheck/internal/layout"
-	"github.com/mqttcheck/mqttcheck/internal/message"
-	"github.com/mqttcheck/mqttcheck/internal/settings"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 

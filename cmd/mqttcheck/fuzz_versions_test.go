@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/brokertest"
-	"github.com/mqttcheck/mqttcheck/internal/network"
-	"github.com/mqttcheck/mqttcheck/internal/virtual"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"

@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mqttcheck/mqttcheck/internal/files"
-	"github.com/mqttcheck/mqttcheck/internal/message"
-	"github.com/mqttcheck/mqttcheck/internal/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/protocol"
-	"github.com/mqttcheck/mqttcheck/internal/settings"
-	"github.com/mqttcheck/mqttcheck/internal/words"
+	"github.com/mqttcheck/mqttcheck/internal/base/words"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
+	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mqttcheck/mqttcheck/internal/message"
-	"github.com/mqttcheck/mqttcheck/internal/settings"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 )
 
 // app is what every command has: the three streams of the process. Data goes

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/mqttcheck/mqttcheck/internal/embedded"
-	"github.com/mqttcheck/mqttcheck/internal/settings"
-	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/internal/base/target"
+	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )

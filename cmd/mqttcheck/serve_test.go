@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/nearest"
+	"github.com/mqttcheck/mqttcheck/internal/base/nearest"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )

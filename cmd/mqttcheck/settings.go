@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/mqttcheck/mqttcheck/internal/files"
-	"github.com/mqttcheck/mqttcheck/internal/settings"
-	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/internal/base/target"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 )
 
 // settable are the commands that take a target file and environment variables. The keys

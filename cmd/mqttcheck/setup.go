@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
-	"github.com/mqttcheck/mqttcheck/internal/auth"
-	"github.com/mqttcheck/mqttcheck/internal/nearest"
-	"github.com/mqttcheck/mqttcheck/internal/settings"
-	"github.com/mqttcheck/mqttcheck/internal/setup"
-	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/internal/base/nearest"
+	"github.com/mqttcheck/mqttcheck/internal/base/setup"
+	"github.com/mqttcheck/mqttcheck/internal/base/target"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/auth"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )

@@ -13,13 +13,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mqttcheck/mqttcheck/internal/files"
-	"github.com/mqttcheck/mqttcheck/internal/layout"
-	"github.com/mqttcheck/mqttcheck/internal/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/protocol"
-	"github.com/mqttcheck/mqttcheck/internal/settings"
-	"github.com/mqttcheck/mqttcheck/internal/soak"
-	"github.com/mqttcheck/mqttcheck/internal/target"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
+	"github.com/mqttcheck/mqttcheck/internal/base/target"
+	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/engine/soak"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	stamped "github.com/mqttcheck/mqttcheck/internal/version"
+	stamped "github.com/mqttcheck/mqttcheck/internal/base/version"
 )
 
 // A packager sets these with the linker: -X main.release=VERSION -X main.commit=HASH.

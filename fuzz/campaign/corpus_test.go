@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 

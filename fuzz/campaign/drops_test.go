@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 )
 
 // purpose is what the broker is needed alone for.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
-	"github.com/mqttcheck/mqttcheck/internal/auth"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/auth"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

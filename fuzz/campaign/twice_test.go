@@ -3,7 +3,7 @@ package campaign
 import (
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/internal/grammar"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

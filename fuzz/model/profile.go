@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
-	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 )
 
 // Profile counts which freedoms the broker was seen to use. It is safe for

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
-	"github.com/mqttcheck/mqttcheck/internal/grammar"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

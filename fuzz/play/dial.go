@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/sockerr"
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

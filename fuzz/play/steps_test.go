@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/network"
-	"github.com/mqttcheck/mqttcheck/internal/virtual"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )

@@ -6,7 +6,7 @@ package guard
 import (
 	"fmt"
 
-	"github.com/mqttcheck/mqttcheck/internal/setup"
+	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 )
 
 // Rules say what a run must not send. The zero value allows everything.

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 )
 
 const (

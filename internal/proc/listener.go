@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"github.com/mqttcheck/mqttcheck/internal/sockerr"
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 )
 
 // State is what a client finds at an address.

@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 )
 
 // Sections 3.3.2.1, 3.8 and 3.10: which messages a client may get, and at which QoS.

@@ -19,8 +19,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/transcript"
-	"github.com/mqttcheck/mqttcheck/internal/words"
+	"github.com/mqttcheck/mqttcheck/internal/base/words"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

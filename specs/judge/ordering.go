@@ -1,6 +1,6 @@
 package judge
 
-import "github.com/mqttcheck/mqttcheck/internal/transcript"
+import "github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 
 // Section 4.6: messages of one client with the same topic and QoS keep their order on a
 // subscription that is not shared.

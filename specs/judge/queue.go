@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 )
 
 // LeastQueue is how many messages a server is taken to hold for a Session, unless the profile has

@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 )
 
 // Section 3.3.1.3: RETAIN and the retained store. A server may look up retained messages

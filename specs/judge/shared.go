@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 )
 
 // Section 4.8.2: a message for a Shared Subscription goes to one of its Sessions.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/internal/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

@@ -3,8 +3,8 @@ package probe
 import (
 	"errors"
 
-	"github.com/mqttcheck/mqttcheck/internal/auth"
-	"github.com/mqttcheck/mqttcheck/internal/setup"
+	"github.com/mqttcheck/mqttcheck/internal/base/setup"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/auth"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/setup"
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
-	"github.com/mqttcheck/mqttcheck/internal/setup"
-	"github.com/mqttcheck/mqttcheck/internal/sockerr"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2"
 
-	"github.com/mqttcheck/mqttcheck/internal/auth"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/auth"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

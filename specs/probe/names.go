@@ -3,7 +3,7 @@ package probe
 import (
 	"cmp"
 
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/onsi/gomega/matchers"
 	"github.com/onsi/gomega/types"
 
-	"github.com/mqttcheck/mqttcheck/internal/words"
+	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

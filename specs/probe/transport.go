@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/setup"
+	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

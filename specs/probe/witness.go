@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 

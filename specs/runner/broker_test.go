@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/brokertest"
-	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"

@@ -3,7 +3,7 @@ package runner
 import (
 	"errors"
 
-	"github.com/mqttcheck/mqttcheck/internal/message"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 )
 
 // The kinds of error that Run returns; test for them with [errors.Is].

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/manners"
-	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/layout"
-	"github.com/mqttcheck/mqttcheck/internal/message"
-	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/internal/base/layout"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 

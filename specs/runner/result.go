@@ -9,10 +9,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/mqttcheck/mqttcheck/internal/files"
-	"github.com/mqttcheck/mqttcheck/internal/message"
-	"github.com/mqttcheck/mqttcheck/internal/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/version"
+	"github.com/mqttcheck/mqttcheck/internal/base/version"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
+	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )

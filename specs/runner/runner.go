@@ -16,10 +16,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/control"
-	"github.com/mqttcheck/mqttcheck/internal/manners"
-	"github.com/mqttcheck/mqttcheck/internal/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
+	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 

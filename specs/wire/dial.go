@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 )
 

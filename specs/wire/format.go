@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/words"
+	"github.com/mqttcheck/mqttcheck/internal/base/words"
 )
 
 var typeNames = [16]string{"type 0", "CONNECT", "CONNACK", "PUBLISH", "PUBACK", "PUBREC", "PUBREL", "PUBCOMP",

@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/sockerr"
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 )
 
 // Subprotocol is the name of MQTT among the subprotocols of WebSocket.

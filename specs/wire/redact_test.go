@@ -11,7 +11,7 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/mqttcheck/mqttcheck/internal/words"
+	"github.com/mqttcheck/mqttcheck/internal/base/words"
 )
 
 // exchange sends packets to a broker that answers with some bytes and closes.

@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 )
 
 // Limits of a Stream, of which a program may have a thousand.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/gobwas/ws"
 
-	"github.com/mqttcheck/mqttcheck/internal/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 )
 
 // Opcode is the type of a WebSocket frame [RFC 6455, section 5.2].

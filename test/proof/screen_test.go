@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/network"
-	"github.com/mqttcheck/mqttcheck/internal/shard"
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 	"github.com/mqttcheck/mqttcheck/specs/runner"

@@ -3,7 +3,7 @@ package family
 import (
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/internal/grammar"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )

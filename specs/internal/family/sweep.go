@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/grammar"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )

@@ -1,7 +1,7 @@
 package scenario
 
 import (
-	"github.com/mqttcheck/mqttcheck/internal/setup"
+	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 

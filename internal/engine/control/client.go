@@ -1,0 +1,161 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// client is an accepted connection with a clean Session.
+type client struct {
+	conn     *wire.Conn
+	topic    string
+	qos      byte // the highest that it may use
+	wait     time.Duration
+	deadline time.Time
+	release  func() bool
+	gentle   bool // it lets the broker close first
+}
+
+// clients numbers the clients: each has a Client Identifier of its own, since a broker
+// may limit how often one connects.
+var clients atomic.Int64
+
+// connect sends a plain CONNECT. wait bounds all that the client does.
+func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Duration) (*client, *Fault) {
+	n := clients.Add(1)
+	wait = wait.Round(100 * time.Millisecond) // it is shown
+	c := &client{topic: fmt.Sprintf("%s%s/c%d", t.TopicRoot(), t.RunID, n), qos: 1, gentle: t.Rules.Safe && t.Permits == nil, wait: wait, deadline: time.Now().Add(wait)}
+	dialing, cancel := context.WithDeadline(ctx, c.deadline)
+	defer cancel()
+	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "control", Version: v, Guard: t.Guard(v)})
+	if err != nil {
+		return nil, unreachable(err, wait)
+	}
+	c.conn, c.release = conn, context.AfterFunc(ctx, func() { _ = conn.Close() })
+
+	p := wire.Connect{CleanStart: true, KeepAlive: t.OrdinaryKeepAlive(v), ClientID: fmt.Sprintf("%s%sxc%d", t.IDRoot(), t.RunID, n)}
+	if t.Username != "" {
+		p.Username = &t.Username
+	}
+	if len(t.Password) > 0 {
+		p.Password = t.Password
+	}
+	_ = conn.Send(p) // the read tells
+	r, status := conn.Take(c.deadline, func(r wire.Received) bool { return r.Type == wire.CONNACK })
+	var fault *Fault
+	switch {
+	case status == wire.TimedOut:
+		fault = &Fault{Stalled, fmt.Sprintf("no CONNACK within %s", wait)}
+	case status == wire.Ended:
+		fault = &Fault{Closing, "the connection is closed without CONNACK"}
+	default: // whatever else is wrong with the CONNACK is for the checks
+		if body := wire.Body(r.Raw); len(body) > 1 && body[1] != 0 {
+			fault = &Fault{Refusing, fmt.Sprintf("CONNACK refuses the client with code 0x%02x", body[1])}
+		}
+	}
+	if fault != nil {
+		c.close()
+		return nil, fault
+	}
+	if ack, ok := r.Packet.(wire.Connack); ok {
+		if most, given := ack.Properties.First(wire.MaximumQoS); given && most.Int == 0 {
+			c.qos = 0
+		}
+	}
+	return c, nil
+}
+
+// unreachable tells why there is no connection. It leaves the error's text out, which
+// may hold the credentials of a URL.
+func unreachable(err error, wait time.Duration) *Fault {
+	var late net.Error
+	switch {
+	case sockerr.Exhausted(err):
+		return &Fault{Closing, "this machine is out of ports or file descriptors"}
+	case sockerr.Refused(err):
+		return &Fault{Dead, "the connection is refused"}
+	case errors.As(err, &late) && late.Timeout():
+		return &Fault{Stalled, fmt.Sprintf("no connection within %s", wait)}
+	}
+	return &Fault{Closing, "no connection can be opened"}
+}
+
+// echo has the client send itself a message: at QoS 0, which a loaded server may drop,
+// and also at QoS 1 where that is granted. With repeat it sends more while none comes: a
+// subscription may take effect late.
+func (c *client) echo(repeat bool) *Fault {
+	_ = c.conn.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: c.topic, QoS: c.qos}}})
+	r, fault := c.await("SUBACK", func(r wire.Received) bool { return r.Type == wire.SUBACK })
+	if fault != nil {
+		return fault
+	}
+	ack, _ := r.Packet.(wire.Suback)
+	if len(ack.Codes) > 0 && ack.Codes[0] >= 0x80 {
+		return c.unserved(fmt.Sprintf("SUBACK refuses the subscription with code 0x%02x", ack.Codes[0]))
+	}
+	messages := []wire.Packet{wire.Publish{Topic: c.topic, Payload: "control"}}
+	if c.qos > 0 && len(ack.Codes) > 0 && ack.Codes[0] > 0 {
+		messages = append(messages, wire.Publish{Topic: c.topic, QoS: 1, ID: 2, Payload: "control"})
+	}
+	_ = c.conn.Send(messages...)
+	own := func(r wire.Received) bool { return r.Type == wire.PUBLISH && r.Topic == c.topic }
+	for pause := c.wait / 32; repeat && pause > 0 && pause < time.Until(c.deadline); pause *= 2 {
+		if _, status := c.conn.Take(time.Now().Add(pause), own); status == wire.Got {
+			return nil
+		}
+		_ = c.conn.Send(messages[0])
+	}
+	_, fault = c.await("delivery of the client's own message", own)
+	return fault
+}
+
+func (c *client) await(what string, match func(wire.Received) bool) (wire.Received, *Fault) {
+	r, status := c.conn.Take(c.deadline, match)
+	switch status {
+	case wire.TimedOut:
+		return r, c.unserved(fmt.Sprintf("no %s within %s", what, c.wait))
+	case wire.Ended:
+		return r, c.unserved("the connection is closed before the " + what)
+	}
+	return r, nil
+}
+
+// limitCodes are Server busy, Message rate too high, Quota exceeded and Connection rate exceeded.
+var limitCodes = []byte{0x89, 0x96, 0x97, 0x9f}
+
+// unserved is the fault of an accepted client. A broker that names a limit is only full.
+func (c *client) unserved(seen string) *Fault {
+	for _, r := range c.conn.All() {
+		if codes := wire.Codes(r.Packet); len(codes) > 0 && slices.Contains(limitCodes, codes[0]) {
+			return &Fault{Refusing, fmt.Sprintf("%s names a limit with code 0x%02x", r.Type, codes[0])}
+		}
+	}
+	return &Fault{NotRouting, seen}
+}
+
+func (c *client) leave() {
+	_ = c.conn.Send(wire.Disconnect{})
+	if !c.gentle {
+		c.close()
+		return
+	}
+	// A close before the last packet is read is a reset, which brokers log as an error.
+	// Under permits every close waits so.
+	c.release()
+	_ = c.conn.CloseWrite()
+	time.AfterFunc(time.Second, c.close)
+}
+
+func (c *client) close() {
+	c.release()
+	_ = c.conn.Close()
+}

@@ -1,0 +1,144 @@
+// Package control makes the control round trip, which shows that a broker still serves:
+// a new client connects, subscribes, publishes and gets its message.
+package control
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// State is how a broker fails the round trip.
+type State int
+
+// The states, the worst first.
+const (
+	Dead       State = iota // nobody listens
+	Stalled                 // no CONNACK comes
+	NotRouting              // it accepts the client and does not deliver
+	Closing                 // it closes without CONNACK: it is full, or a proxy for a dead one
+	Refusing                // it refuses the CONNECT that it used to accept, or names a limit: it is full
+)
+
+// Fault is a round trip that failed.
+type Fault struct {
+	State State
+	Seen  string
+}
+
+// Full tells whether the broker may only lack room for another client.
+func (f *Fault) Full() bool { return f.State == Closing || f.State == Refusing }
+
+// Control makes round trips on one broker. It demands in each version only what the
+// broker could do before the run.
+type Control struct {
+	// Idle is how long a round trip takes while the run puts no load on the broker.
+	Idle time.Duration
+
+	target probe.Target
+	routes []route
+	repeat bool // the message is sent until it comes; not while Idle is measured
+}
+
+// route is the round trip of one version.
+type route struct {
+	url      string // of a further node; empty for the target's own
+	version  wire.Version
+	delivers bool // else it ends with CONNACK
+}
+
+// Calibrate finds out what the idle broker can do in the versions that it offers.
+func Calibrate(ctx context.Context, t probe.Target) *Control {
+	c := &Control{target: t}
+	for _, v := range protocol.All {
+		if t.Offered[v.Key] {
+			c.routes = append(c.routes, route{"", v.Wire, true})
+		}
+	}
+	if len(t.Nodes) > 0 && len(c.routes) > 0 {
+		for _, url := range t.Nodes[1:] {
+			c.routes = append(c.routes, route{url, c.routes[0].version, true})
+		}
+	}
+	wait := max(t.Timeout, probe.DefaultTimeout)
+	for i, r := range c.each(ctx, wait) {
+		if r.fault != nil && r.fault.Full() {
+			r = c.try(ctx, c.routes[i], wait)
+		}
+		if r.fault == nil {
+			c.Idle = min(cmp.Or(c.Idle, r.took), r.took)
+		} else if r.fault.State == NotRouting {
+			c.routes[i].delivers = false
+		}
+	}
+	c.repeat = true
+	return c
+}
+
+// RoundTrip returns nil if the broker serves in every version, and else the worst
+// fault. wait bounds the round trip of one client.
+func (c *Control) RoundTrip(ctx context.Context, wait time.Duration) *Fault {
+	var faults []*Fault
+	for i, r := range c.each(ctx, wait) {
+		// The broker may have room for one client only, or have closed this one together
+		// with the client of a check. What is wrong with the broker itself lasts.
+		if r.fault != nil && r.took < wait/2 {
+			r = c.try(ctx, c.routes[i], wait)
+		}
+		if r.fault != nil {
+			faults = append(faults, r.fault)
+		}
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	return slices.MinFunc(faults, func(a, b *Fault) int { return cmp.Compare(a.State, b.State) })
+}
+
+type result struct {
+	fault *Fault
+	took  time.Duration
+}
+
+// each tries all routes at the same time.
+func (c *Control) each(ctx context.Context, wait time.Duration) []result {
+	results := make([]result, len(c.routes))
+	var all sync.WaitGroup
+	for i, r := range c.routes {
+		all.Go(func() { results[i] = c.try(ctx, r, wait) })
+	}
+	all.Wait()
+	return results
+}
+
+func (c *Control) try(ctx context.Context, r route, wait time.Duration) result {
+	ctx, done, err := c.target.Permits.Await(ctx)
+	if err != nil {
+		return result{fault: unreachable(err, wait)}
+	}
+	defer done()
+	start := time.Now()
+	t := c.target
+	t.URL = cmp.Or(r.url, t.URL)
+	client, fault := connect(ctx, t, r.version, wait)
+	if fault == nil {
+		if r.delivers {
+			fault = client.echo(c.repeat)
+		}
+		client.leave()
+	}
+	if fault != nil {
+		fault.Seen = fmt.Sprintf("MQTT %s: %s", protocol.Of(probe.Prefix(r.version)).Number, fault.Seen)
+		if node := slices.Index(t.Nodes, t.URL); node >= 0 {
+			fault.Seen = fmt.Sprintf("node %d, %s", node+1, fault.Seen)
+		}
+	}
+	return result{fault, time.Since(start)}
+}

@@ -1,0 +1,148 @@
+package shard
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
+)
+
+// host is where a child runs: in a process of its own, or as a goroutine in virtual time.
+type host interface {
+	// began is told the name of each spec that begins.
+	began(name string)
+	// interrupt makes the running spec clean up and end.
+	interrupt()
+}
+
+// child runs the batches that its parent sends, one after the other.
+type child struct {
+	host    host
+	orders  chan batch
+	answers chan answer
+	signals chan os.Signal
+
+	mu  sync.Mutex // one line at a time
+	out *json.Encoder
+
+	asking  waitlock.Mutex // one request at a time
+	running atomic.Bool    // a batch
+	enough  atomic.Bool    // the rest of the batch is to be given back
+}
+
+func newChild(stdin io.Reader, stdout io.Writer, h host) *child {
+	c := &child{
+		host:    h,
+		orders:  make(chan batch, 1),
+		answers: make(chan answer, 1),
+		signals: make(chan os.Signal, 1),
+		out:     json.NewEncoder(stdout),
+	}
+	go c.read(json.NewDecoder(stdin))
+	return c
+}
+
+// read passes on what the parent sends. When there is no more, it interrupts
+// the running spec, so that it cleans up. Ginkgo may not listen
+// yet: then it is told to leave out the specs. A second signal would end the
+// cleaning.
+func (c *child) read(in *json.Decoder) {
+	defer close(c.orders)
+	for {
+		var o order
+		if err := in.Decode(&o); err != nil {
+			close(c.answers)
+			c.enough.Store(true)
+			if c.running.Load() {
+				c.host.interrupt()
+			}
+			return
+		}
+		if o.Answer != nil {
+			c.answers <- *o.Answer
+		}
+		if o.GiveBack != 0 {
+			c.enough.Store(true)
+			_ = c.write(line{Gave: o.GiveBack})
+		}
+		if o.Batch != nil {
+			c.enough.Store(false)
+			c.orders <- *o.Batch
+		}
+	}
+}
+
+// run runs batches until there are no more, or until a signal comes.
+func (c *child) run() error {
+	for {
+		// Ginkgo catches signals while specs run and runSpecs gives them back.
+		signal.Notify(c.signals, os.Interrupt, syscall.SIGTERM)
+		select {
+		case <-c.signals:
+			return nil
+		case b, ok := <-c.orders:
+			if !ok {
+				return nil
+			}
+			if err := c.runBatch(b); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (c *child) runBatch(b batch) error {
+	c.running.Store(true)
+	defer c.running.Store(false)
+	target := b.Target
+	target.Permits = permit.Of(b.Permits)
+	if b.Restart {
+		target.Restart = func(kill bool) error { return c.ask(line{Ask: askRestart, Kill: kill}) }
+		target.Alive = func() error { return c.ask(line{Ask: askAlive}) }
+	}
+	err := runSpecs(target, b, c.enough.Load,
+		func(name string) {
+			c.host.began(name)
+			_ = c.write(line{Start: name})
+		},
+		func(r types.SpecReport) { _ = c.write(lineOf(r)) })
+	if err != nil {
+		return c.write(line{Fault: err.Error(), Done: true, Permits: surrender(target.Permits)})
+	}
+	return c.write(line{Done: true, Permits: surrender(target.Permits)})
+}
+
+// write sends one line. An error means that the parent is gone; the end of
+// stdin says so too.
+func (c *child) write(l line) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.out.Encode(l)
+}
+
+// ask sends a request and waits for its answer.
+func (c *child) ask(l line) error {
+	c.asking.Lock()
+	defer c.asking.Unlock()
+	if err := c.write(l); err != nil {
+		return fmt.Errorf("shard: ask for %s: %w", l.Ask, err)
+	}
+	a, ok := <-c.answers
+	switch {
+	case !ok:
+		return errors.New("shard: the parent is gone")
+	case a.Error != "":
+		return errors.New(a.Error)
+	}
+	return nil
+}

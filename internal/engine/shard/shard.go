@@ -1,0 +1,76 @@
+// Package shard runs checks in parallel. Ginkgo runs one spec at a time in a
+// process, so the checks go in batches to child processes.
+//
+// A child is the running executable, started again with an argument that this
+// package answers while it is initialised. Any program or test binary that
+// imports it can therefore be its own children, without a line in main.
+package shard
+
+import (
+	"context"
+	"time"
+
+	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// Options say how checks are run.
+type Options struct {
+	Target  probe.Target
+	Procs   int // the most children at a time; 0 suits the number to the machine
+	Seed    int64
+	Shuffle bool
+	Strict  bool
+	// Bound ends the whole run.
+	Bound time.Duration
+	// Control makes a control round trip, of at most wait for one client. Idle is how
+	// long that takes on the idle broker.
+	Control func(ctx context.Context, wait time.Duration) *control.Fault
+	Idle    time.Duration
+	// ControlPermits are those of Control. The checks share Target.Permits.
+	ControlPermits *permit.Pool
+	// Restart stops or kills the broker and starts it again; nil if it cannot.
+	Restart func(kill bool) error
+	// Abort, once closed, kills children that are still cleaning up.
+	Abort      <-chan struct{}
+	Progress   Progress
+	LateDeaths LateDeaths
+}
+
+// LateDeaths says whether a broker can die some seconds after the check that causes it. By default
+// it can, and a run with such a check watches the broker for that long before it ends.
+type LateDeaths struct{ ruledOut bool }
+
+func (l *LateDeaths) ruleOut() { l.ruledOut = true }
+
+// RuleOutLateDeaths is for the settings of a run on the reference broker without defects. They
+// embed a LateDeaths.
+func RuleOutLateDeaths(settings interface{ ruleOut() }) { settings.ruleOut() }
+
+// Progress is told how a run goes, always from the goroutine that called Run.
+type Progress interface {
+	// Done counts a check that has its verdict.
+	Done(Check, reports.Verdict)
+	// Undone takes a verdict back: a second run has changed it.
+	Undone(Check, reports.Verdict)
+	// Found adds one to the number of checks: a family has reported a scenario.
+	Found()
+	// Say passes on a remark for the user.
+	Say(format string, args ...any)
+}
+
+// Outcome is what came of a run.
+type Outcome struct {
+	Specs     []types.SpecReport // in the order of the checks, then the scenarios that have failed
+	Incidents []reports.Incident
+	Stopped   string // why the run ended early; empty if it did not
+}
+
+// Run runs the checks. When ctx ends, the children clean up and stop.
+func Run(ctx context.Context, o Options, checks []Check) Outcome {
+	return (&coordinator{Options: o}).run(ctx, checks)
+}

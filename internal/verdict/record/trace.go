@@ -1,0 +1,32 @@
+package record
+
+import (
+	"encoding/hex"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Event is one event of a redacted trace. Marks refer to it by N.
+type Event struct {
+	N      wire.EventID `json:"n"`
+	Ms     float64      `json:"ms"`
+	Client string       `json:"client"`
+	Node   int          `json:"node,omitempty"`
+	Dir    string       `json:"dir"` // "send", "recv" or "note"
+	Type   string       `json:"type"`
+	Text   string       `json:"text"`
+	Hex    string       `json:"hex"`
+	Size   int          `json:"size"`
+}
+
+// Events returns the redacted events of a trace. Call Trace.Keep with the marks first.
+func Events(trace *wire.Trace) []Event {
+	var list []Event
+	for _, e := range trace.Events() {
+		list = append(list, Event{
+			N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: e.Client, Node: e.Node, Dir: e.Dir,
+			Type: e.Type, Text: e.Text, Hex: hex.EncodeToString(e.Bytes), Size: e.Size,
+		})
+	}
+	return list
+}

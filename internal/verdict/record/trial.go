@@ -1,0 +1,15 @@
+// Package record holds the facts of a run as plain data. Package grade turns them into verdicts.
+package record
+
+import "github.com/mqttcheck/mqttcheck/specs/wire"
+
+// Trial is the evidence that the profile has found a feature broken, twice in a row.
+type Trial struct {
+	Version   string      `json:"version"` // "v311" or "v5"
+	Feature   string      `json:"feature"`
+	Statement string      `json:"statement"`
+	Expected  string      `json:"expected"`
+	Observed  string      `json:"observed"`
+	Marks     []wire.Mark `json:"marks"`
+	Trace     []Event     `json:"trace"`
+}
