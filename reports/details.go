@@ -22,6 +22,12 @@ func (c Check) details() []pair {
 	if c.BlockedBy != "" {
 		list = append(list, pair{"Blocked by", Visible(clip(c.BlockedBy, maxKeyBytes))})
 	}
+	if c.FollowsFrom != "" {
+		list = append(list, pair{"Caused by", Visible(clip(c.FollowsFrom, maxKeyBytes))})
+	}
+	if len(c.Rules) > 0 {
+		list = append(list, pair{"Graded by", Visible(clip(strings.Join(c.Rules, ", "), maxKeyBytes))})
+	}
 	switch c.Confirmation {
 	case confirmed:
 		list = append(list, pair{"Second run", "confirmed: it was missing again, with a longer wait"})

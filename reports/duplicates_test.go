@@ -34,6 +34,10 @@ func TestAFailureAndTheOtherStatementOfItsCheck(t *testing.T) {
 }
 
 func TestARestatedFailureCountsOnce(t *testing.T) {
+	restatements := map[string][]string{
+		"v5/3.8.4-retained-for-new-subscription": {"v5/MQTT-3.3.1-9"},
+		"v5/4.8.2-no-retained":                   {"v5/3.8.4-no-retained-for-shared-new", "v5/3.8.4-no-retained-for-shared-existing"},
+	}
 	for key, subjects := range restatements {
 		for _, subject := range subjects {
 			specs := []types.SpecReport{failing(t, subject, key)}

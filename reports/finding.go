@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Incident is a broker that died or stopped serving during the run.
@@ -117,7 +120,8 @@ func (r *Result) orderFindings() {
 		if taken[f.ID]++; taken[f.ID] > 1 {
 			f.ID += fmt.Sprintf("-%d", taken[f.ID])
 		}
-		if selectors := slices.Concat(f.Checks, f.Statements); r.Campaign == nil && (len(f.Checks) > 0 || f.Kind == Violation) {
+		selectors := slices.DeleteFunc(slices.Concat(f.Checks, f.Statements), isTrial)
+		if r.Campaign == nil && len(selectors) > 0 && (len(f.Checks) > 0 || f.Kind == Violation) {
 			f.Command = again.Of(clip(selectors[0], maxKeyBytes))
 		}
 		f.Links = map[string]string{}
@@ -164,10 +168,10 @@ func (f Finding) verdict() Verdict {
 }
 
 // incidentFindings returns the findings of a run that are no violations.
-func incidentFindings(info RunInfo, outcomes []outcome) []Finding {
+func incidentFindings(info RunInfo, attempts []record.Attempt) []Finding {
 	var list []Finding
 	for _, incident := range info.Incidents {
-		list = append(list, incident.finding(outcomes))
+		list = append(list, incident.finding(attempts))
 	}
 	for _, delay := range []struct {
 		ms                     float64
@@ -197,7 +201,7 @@ func incidentFindings(info RunInfo, outcomes []outcome) []Finding {
 	return list
 }
 
-func (in Incident) finding(outcomes []outcome) Finding {
+func (in Incident) finding(attempts []record.Attempt) Finding {
 	f := Finding{Kind: string(in.Kind), Category: crash, Severity: Failure, Observed: visibleLines(in.Observed), Checks: slices.Clone(in.Checks), EndedRun: in.EndedRun}
 	switch in.Kind {
 	case Died:
@@ -217,8 +221,9 @@ func (in Incident) finding(outcomes []outcome) Finding {
 	if in.Restarted {
 		f.Title += ", and was restarted"
 	}
-	if i := slices.IndexFunc(outcomes, func(o outcome) bool { return len(in.Checks) > 0 && o.id == in.Checks[0] }); i >= 0 {
-		f.Statements, f.Trace = slices.Clone(outcomes[i].cites), applyMarks(outcomes[i].trace, []mark{{Event: lastStimulus(outcomes[i].trace), Role: RoleTrigger}})
+	if i := slices.IndexFunc(attempts, func(a record.Attempt) bool { return len(in.Checks) > 0 && a.ID == in.Checks[0] }); i >= 0 {
+		trigger := wire.Mark{Event: lastStimulus(attempts[i].Trace), Role: wire.RoleTrigger}
+		f.Statements, f.Trace = slices.Clone(attempts[i].Cites), applyMarks(attempts[i].Trace, []wire.Mark{trigger})
 	}
 	return f
 }
@@ -226,8 +231,9 @@ func (in Incident) finding(outcomes []outcome) Finding {
 // lastStimulus returns the number of the last packet that a check sent of its own accord, which is
 // the likeliest cause of an incident; without one that of its last packet, or 0. What only shows
 // that the broker has stopped serving does not count, nor does the clean-up.
-func lastStimulus(trace []numberedEvent) int {
-	stimulus, last, unanswered := 0, 0, false
+func lastStimulus(trace []record.Event) wire.EventID {
+	var stimulus, last wire.EventID
+	unanswered := false
 	for _, e := range trace {
 		if e.Dir == "recv" {
 			unanswered = false

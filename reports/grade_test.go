@@ -139,8 +139,8 @@ func TestStateOfGinkgo(t *testing.T) {
 		{types.SpecStatePassed, []entry{verdict(judgement{Verdict: Fail, Statement: "v311/MQTT-3.3.1-3"})}, Error, true},
 		{types.SpecStatePassed, []entry{{"standing", standing{Violations: []violation{{Key: "v5/MQTT-9.9.9-9", Text: "x"}}}}}, Error, true},
 	} {
-		o, ran := read(spec(t, "one", "1", c.state, []string{labelA}, c.entries...), false)
-		v, _ := o.verdict()
+		one := spec(t, "one", "1", c.state, []string{labelA}, c.entries...)
+		v, ran := Judge(one, false), build(t, one).Summary.Checks == 1
 		if ran != c.ran || ran && v != c.want {
 			t.Errorf("state %s with %v: %s, ran %v; want %s, %v", c.state, c.entries, v, ran, c.want, c.ran)
 		}

@@ -38,7 +38,7 @@ func (r Result) violations() []Finding {
 		}
 	}
 	var list []Finding
-	for _, g := range clusters(all) {
+	for _, g := range withConsequences(all) {
 		g.acceptScenarios()
 		list = append(list, r.finding(g))
 	}
@@ -94,7 +94,48 @@ type cluster struct {
 	cause    *cause
 	own      []*offence
 	absorbed []*cluster
-	taken    bool // another has absorbed it
+	// following have the cause of one of its offences in their trace.
+	following []*offence
+	taken     bool // another has absorbed it
+}
+
+// withConsequences returns the clusters of the offences. One that follows from another failure joins
+// the cluster of that failure.
+func withConsequences(all []*offence) []*cluster {
+	var independent []*offence
+	origins := map[*offence]*offence{}
+	for _, o := range all {
+		if origins[o] = o.origin(all); origins[o] == nil {
+			independent = append(independent, o)
+		}
+	}
+	list := clusters(independent)
+	home := map[*offence]*cluster{}
+	for _, g := range list {
+		for _, o := range g.offences() {
+			home[o] = g
+		}
+	}
+	for _, o := range all {
+		if g := home[origins[o]]; g != nil {
+			g.following = append(g.following, o)
+		}
+	}
+	return list
+}
+
+// origin returns the failure that an offence follows from, or nil. It prefers one in the same check.
+func (o *offence) origin(all []*offence) (found *offence) {
+	if o.check.FollowsFrom == "" {
+		return nil
+	}
+	for _, other := range all {
+		fits := other.statement.ID == o.check.FollowsFrom && other.check.FollowsFrom == "" && other.check.Verdict == Fail
+		if fits && (found == nil || other.source() == o.source()) {
+			found = other
+		}
+	}
+	return found
 }
 
 // clusters puts each offence with those of its cause, and then merges what is one fault.
@@ -187,7 +228,7 @@ func (g *cluster) offences() []*offence {
 	for _, other := range g.absorbed {
 		list = append(list, other.own...)
 	}
-	return list
+	return append(list, g.following...)
 }
 
 // acceptScenarios makes the failed scenarios of a fault known if the baseline has all its

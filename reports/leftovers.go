@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // Bounds of the leftovers in a result, and of those that a report names.
@@ -16,9 +18,9 @@ const (
 
 // leftovers returns what the checks left on the broker, each once and in order,
 // and how many more there are.
-func leftovers(outcomes []outcome) (list []Leftover, omitted int) {
-	for _, o := range outcomes {
-		list = append(list, o.leftovers...)
+func leftovers(all []record.Leftover) (list []Leftover, omitted int) {
+	for _, l := range all {
+		list = append(list, Leftover(l))
 	}
 	slices.SortFunc(list, func(a, b Leftover) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))

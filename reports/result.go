@@ -188,6 +188,10 @@ type Check struct {
 
 	SeenIn    string `json:"seenIn,omitempty"`    // of a check that sums up all others: the id of the one whose trace it has
 	BlockedBy string `json:"blockedBy,omitempty"` // the statement whose violation kept it from a verdict
+	// FollowsFrom is another failed statement whose cause the trace contains. Both are in one finding.
+	FollowsFrom string `json:"followsFrom,omitempty"`
+	// Rules are the grading rules that changed the verdict or its statement, in order.
+	Rules []string `json:"rules,omitempty"`
 	// Confirmation is how a second run came out, where the verdict rests on something
 	// that did not come: "confirmed", "intermittent", "late" or "unconfirmed".
 	Confirmation string  `json:"confirmation,omitempty"`

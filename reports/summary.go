@@ -4,74 +4,18 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
-	"github.com/mqttcheck/mqttcheck/specs/normative"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
-
-// statements returns all statements of the versions that were asked for, in
-// the order of the catalogue, with what the checks say of each.
-func statements(info RunInfo, l ledger) []Statement {
-	all := normative.All(info.Versions...)
-	list := make([]Statement, 0, len(all))
-	for _, n := range all {
-		s := statementOf(n)
-		if l.settle(&s, n); len(s.Checks) == 0 {
-			s.Verdict, s.Reason = untested(info, l, n)
-		}
-		list = append(list, s)
-	}
-	return list
-}
-
-// statementOf returns a statement that has no verdict yet.
-func statementOf(n normative.Statement) Statement {
-	return Statement{
-		ID: n.Key, Section: n.Section, Title: n.Title, Level: n.Level(),
-		Actor: n.Actor, Testability: n.Testable, Summary: n.Summary,
-	}
-}
-
-// untested says why no check of a statement ran.
-func untested(info RunInfo, l ledger, n normative.Statement) (Verdict, string) {
-	seen, missing := info.NotOffered[n.Version]
-	switch {
-	case n.Testable == "client":
-		return Untested, cmp.Or(n.Reason, "client only: it binds no server")
-	case n.Testable == "none":
-		return Untested, cmp.Or(n.Reason, "not observable")
-	case missing:
-		return Unsupported, "the broker does not offer " + VersionName(n.Version) + ": " + seen
-	case len(info.Cited) > 0 && !l.cited[n.Key]:
-		return Untested, noCheck(n)
-	case info.PartialReason != "" || info.Interrupted || info.BrokerGone:
-		return Untested, "the run ended before its checks"
-	case len(info.Selectors) > 0:
-		return Untested, "left out by the selectors"
-	case l.cited[n.Key]:
-		return Untested, "its checks did not run; those that wait long need --slow"
-	}
-	return Untested, noCheck(n)
-}
-
-func noCheck(n normative.Statement) string {
-	if len(n.DuplicateOf) > 0 {
-		return "no check of its own: it is covered by those of " + strings.Join(n.DuplicateOf, ", ")
-	}
-	if n.Level() == "MAY" && n.IsReasonCode() {
-		return "no check asks for it, and the broker did not send it in this run"
-	}
-	return "no check"
-}
 
 // observations returns what was observed, each key and value once, ordered by
 // section and key.
-func observations(outcomes []outcome) []Observation {
+func observations(attempts []record.Attempt) []Observation {
 	list := []Observation{}
 	seen := map[[3]string]bool{}
-	for _, o := range outcomes {
-		for _, obs := range o.observations {
-			obs.Check, obs.CheckID = o.name, o.id
+	for _, a := range attempts {
+		for _, o := range a.Observations {
+			obs := Observation{Key: o.Key, Value: o.Value, Section: o.Section, Choice: o.Choice, Check: a.Name, CheckID: a.ID}
 			if key := [3]string{obs.Key, obs.Value, obs.Choice}; !seen[key] {
 				seen[key] = true
 				list = append(list, obs)

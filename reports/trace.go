@@ -1,6 +1,11 @@
 package reports
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
 
 // Role is what a marked event has to do with a violation.
 type Role string
@@ -18,37 +23,23 @@ func (e Event) marked() bool {
 	return e.Role == RoleTrigger || e.Role == RoleViolation || e.Role == RoleMissing
 }
 
-// mark points at an event of the report entry "trace" by its number.
-type mark struct {
-	Event  int    `json:"event"`
-	Role   Role   `json:"role"`
-	Client string `json:"client"` // for RoleMissing: who did not get what
-	Text   string `json:"text"`
-}
-
-// numberedEvent is an element of the report entry "trace". Numbers begin at 1.
-type numberedEvent struct {
-	Event
-	N int `json:"n"`
-}
-
 // applyMarks returns a copy of the trace with the roles of the marks. What is missing
 // becomes an event of its own after the marked one, or at the end.
-func applyMarks(trace []numberedEvent, marks []mark) []Event {
-	roles := map[int]Role{}
-	var missing []mark
+func applyMarks(trace []record.Event, marks []wire.Mark) []Event {
+	roles := map[wire.EventID]Role{}
+	var missing []wire.Mark
 	for _, m := range marks {
 		switch {
-		case m.Role == RoleMissing && !slices.Contains(missing, m):
+		case m.Role == wire.RoleMissing && !slices.Contains(missing, m):
 			missing = append(missing, m)
-		case m.Role != RoleMissing && m.Event > 0 && roles[m.Event] != RoleViolation:
-			roles[m.Event] = m.Role
+		case m.Role != wire.RoleMissing && m.Event > 0 && roles[m.Event] != RoleViolation:
+			roles[m.Event] = Role(m.Role)
 		}
 	}
 	events := make([]Event, 0, len(trace)+len(missing))
-	ms, previous := 0.0, 0
-	place := func(due func(mark) bool) {
-		missing = slices.DeleteFunc(missing, func(m mark) bool {
+	ms, previous := 0.0, wire.EventID(0)
+	place := func(due func(wire.Mark) bool) {
+		missing = slices.DeleteFunc(missing, func(m wire.Mark) bool {
 			if due(m) {
 				events = append(events, Event{Ms: ms, Client: m.Client, Dir: "note", Text: m.Text, Role: RoleMissing})
 			}
@@ -56,10 +47,12 @@ func applyMarks(trace []numberedEvent, marks []mark) []Event {
 		})
 	}
 	for _, e := range trace {
-		place(func(m mark) bool { return m.Event > 0 && (m.Event < e.N || m.Event == previous) })
-		e.Role, ms, previous = roles[e.N], e.Ms, e.N
-		events = append(events, e.Event)
+		place(func(m wire.Mark) bool { return m.Event > 0 && (m.Event < e.N || m.Event == previous) })
+		ms, previous = e.Ms, e.N
+		events = append(events, Event{
+			Ms: e.Ms, Client: e.Client, Node: e.Node, Dir: e.Dir, Type: e.Type, Text: e.Text, Hex: e.Hex, Size: e.Size, Role: roles[e.N],
+		})
 	}
-	place(func(mark) bool { return true })
+	place(func(wire.Mark) bool { return true })
 	return events
 }

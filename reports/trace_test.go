@@ -8,19 +8,24 @@ import (
 	"testing"
 
 	"github.com/onsi/ginkgo/v2/types"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 func TestApplyMarks(t *testing.T) {
 	// Events 3 to 8 were cut, and a note without a number says so.
-	var cut []numberedEvent
-	for _, n := range []int{1, 2, 0, 9} {
-		cut = append(cut, numberedEvent{Event{Text: fmt.Sprint(n)}, n})
+	var cut []record.Event
+	for _, n := range []wire.EventID{1, 2, 0, 9} {
+		cut = append(cut, record.Event{N: n, Text: fmt.Sprint(n)})
 	}
-	missing := func(after int) mark { return mark{after, RoleMissing, "sub", "x"} }
-	for want, marks := range map[string][]mark{
+	missing := func(after wire.EventID) wire.Mark {
+		return wire.Mark{Event: after, Role: wire.RoleMissing, Client: "sub", Text: "x"}
+	}
+	for want, marks := range map[string][]wire.Mark{
 		"1 2 0 9":                   nil,
-		"trigger:1 2 0 violation:9": {{Event: 9, Role: RoleViolation}, {Event: 9, Role: RoleTrigger}, {Event: 1, Role: RoleTrigger}, {Role: RoleViolation}},
-		"1 trigger:2 missing:x 0 9": {missing(2), {Event: 2, Role: RoleTrigger}, missing(2)},
+		"trigger:1 2 0 violation:9": {{Event: 9, Role: wire.RoleViolation}, {Event: 9, Role: wire.RoleTrigger}, {Event: 1, Role: wire.RoleTrigger}, {Role: wire.RoleViolation}},
+		"1 trigger:2 missing:x 0 9": {missing(2), {Event: 2, Role: wire.RoleTrigger}, missing(2)},
 		"1 2 0 missing:x 9":         {missing(5)},
 		"1 2 0 9 missing:x":         {missing(0)},
 	} {

@@ -22,23 +22,8 @@ const (
 // Verdicts is every verdict in the order of tables and filters.
 var Verdicts = []Verdict{Fail, Error, Inconclusive, Warn, Pass, Info, Unsupported, Skip, Untested}
 
-// ofCheck ranks the entries of one check: the first that occurs is the verdict
-// of the check. A check that is unsupported or skipped half-way has not passed,
-// so pass stands last.
+// ofCheck is the order in which the checks of a statement are shown.
 var ofCheck = []Verdict{Fail, Error, Inconclusive, Warn, Unsupported, Skip, Info, Pass}
-
-// ofStatement ranks the checks of one statement: the first that occurs is the verdict
-// of the statement.
-var ofStatement = []Verdict{Fail, Error, Warn, Pass, Inconclusive, Info, Unsupported, Skip}
-
-// first returns the verdict of the two that stands first in the order.
-func first(order []Verdict, a, b Verdict) Verdict {
-	i, j := slices.Index(order, a), slices.Index(order, b)
-	if i < 0 || j >= 0 && j < i {
-		return b
-	}
-	return a
-}
 
 // known tells whether v is one of the verdicts.
 func (v Verdict) known() bool { return slices.Contains(Verdicts, v) }

@@ -93,7 +93,7 @@ func remainingLength(b *probe.Broker, v version) {
 
 func truncatedPackets(b *probe.Broker, v version) {
 	short := []string{"v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"}
-	It("a packet truncated at any byte, with a matching Remaining Length, closes the connection", v.ID(v.section("2.2.3", "2.1.4"), "truncated-at-every-byte"), Serial, Disruptive, v.Statement(short...), func() {
+	It("a packet truncated at any byte, with a matching Remaining Length, closes the connection", v.ID(v.section("2.2.3", "2.1.4"), "truncated-at-every-byte"), killsBrokers, v.Statement(short...), func() {
 		watch := b.Bystander()
 		var names []string
 		var cuts [][]byte

@@ -44,7 +44,7 @@ func retain(b *probe.Broker, v version) {
 			})
 		}
 
-		It("a subscription to # receives a retained message", v.ID("3.3.1", "retained-root-wildcard"), Serial, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
+		It("a subscription to # receives a retained message", v.ID("3.3.1", "retained-root-wildcard"), subscribesToAll, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/3.8.4-retained-for-new-subscription", "v5/4.7.1.2-hash-alone"), func() {
 			topic := b.Topic()
 			// The subscription is at QoS 0, where each message comes at most once.
 			scenario.Barrier(b, b.Connect("pub"), scenario.Retained(topic, 1, topic), scenario.Retained(topic+"/2", 1, topic), scenario.Retained(topic+"/3", 1, topic))

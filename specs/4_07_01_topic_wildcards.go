@@ -143,7 +143,7 @@ func matching(b *probe.Broker, v version) {
 		})
 	}
 
-	It("in topic matching, # alone matches names of any depth", v.ID("4.7.1", "root-wildcard-any-depth"), Serial, v.Statement("v311/MQTT-4.5.0-1", "v5/4.7.1.2-hash-alone"), func() {
+	It("in topic matching, # alone matches names of any depth", v.ID("4.7.1", "root-wildcard-any-depth"), subscribesToAll, v.Statement("v311/MQTT-4.5.0-1", "v5/4.7.1.2-hash-alone"), func() {
 		topic := b.Topic()
 		names := []string{topic, topic + "/", topic + "/a/b/c"}
 		root := b.Connect("root").Subscribe("#", 0) // at QoS 0 the messages of others use no quota up

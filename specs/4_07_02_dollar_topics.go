@@ -49,7 +49,7 @@ func dollarTopics(b *probe.Broker, v version) {
 func dollarHidden(b *probe.Broker, v version) {
 	for i, c := range []textCase{{"hash", "#"}, {"plus-hash", "+/#"}, {"plus-name", "+/..."}, {"plus", "+"}} {
 		filter := c.text
-		It("a topic that begins with $ does not match "+filter, v.ID("4.7.2", "root-wildcard-live", c.id), Needs(probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+		It("a topic that begins with $ does not match "+filter, v.ID("4.7.2", "root-wildcard-live", c.id), Needs(probe.Wildcards), subscribesToAll, v.Statement(scenario.RootWildcardKeys...), func() {
 			own := b.DollarTopic("x") // the others mean something special to some brokers
 			topics := []string{own, "$" + own, "$SYS/" + own[1:], scenario.SingleLevelDollarTopic(b)}
 			root := b.Connect("root").Subscribe(append(scenario.RootFilters(topics[0]), "+")[i], 0)
@@ -68,7 +68,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		})
 	}
 
-	It("a retained message on a topic that begins with $ does not match #, +/# or +/...", v.ID("4.7.2", "root-wildcard-retained"), Needs(probe.Retain, probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+	It("a retained message on a topic that begins with $ does not match #, +/# or +/...", v.ID("4.7.2", "root-wildcard-retained"), Needs(probe.Retain, probe.Wildcards), subscribesToAll, v.Statement(scenario.RootWildcardKeys...), func() {
 		topic := b.DollarTopic("r")
 		scenario.TryPublish(b, wire.Publish{Topic: topic, QoS: 1, Retain: true, Payload: "kept"})
 		// Without RETAIN 1 it may have been on its way when the subscription was made.
@@ -82,7 +82,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		}
 	})
 
-	It("a topic that begins with $ does not match #, +/# or +/... for an offline client", v.ID("4.7.2", "root-wildcard-queued"), Needs(probe.Sessions, probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+	It("a topic that begins with $ does not match #, +/# or +/... for an offline client", v.ID("4.7.2", "root-wildcard-queued"), Needs(probe.Sessions, probe.Wildcards), subscribesToAll, v.Statement(scenario.RootWildcardKeys...), func() {
 		topic := b.DollarTopic("q")
 		exact, root := scenario.ExactSubscribers(b, topic), b.Connect("root", probe.Persistent)
 		if v.is5() {
@@ -100,7 +100,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		scenario.ExpectNoDollarTopics(scenario.Collect(again, scenario.Aside(pub)), "#, +/# or +/...", topic)
 	})
 
-	It("a Will Topic that begins with $ does not match #, +/# or +/...", v.ID("4.7.2", "root-wildcard-will"), Needs(probe.Wildcards, probe.Wills), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+	It("a Will Topic that begins with $ does not match #, +/# or +/...", v.ID("4.7.2", "root-wildcard-will"), Needs(probe.Wildcards, probe.Wills), subscribesToAll, v.Statement(scenario.RootWildcardKeys...), func() {
 		topic := b.DollarTopic("w")
 		exact, root := scenario.ExactSubscribers(b, topic)[0], b.Connect("root")
 		for _, filter := range scenario.RootFilters(topic) {
@@ -122,7 +122,7 @@ func dollarHidden(b *probe.Broker, v version) {
 	}
 
 	if v.is5() {
-		It("a topic that begins with $ does not match a shared #, +/# or +/...", v.ID("4.7.2", "root-wildcard-shared"), Needs(probe.Wildcards, probe.Shared), Serial, v.Statement("v5/MQTT-4.7.2-1"), func() {
+		It("a topic that begins with $ does not match a shared #, +/# or +/...", v.ID("4.7.2", "root-wildcard-shared"), Needs(probe.Wildcards, probe.Shared), subscribesToAll, v.Statement("v5/MQTT-4.7.2-1"), func() {
 			topic := b.DollarTopic("s")
 			exact := scenario.ExactSubscribers(b, topic)
 			root, name := b.Connect("root"), b.ClientID()
@@ -154,7 +154,7 @@ func dollarNamed(b *probe.Broker, v version) {
 		}
 	})
 
-	It("a client subscribed to # and to a $ topic receives each message once, and can remove either filter", v.ID("4.7.2", "dollar-filter-with-root-wildcard"), Needs(probe.Wildcards), Serial, v.Statement(append(scenario.RootWildcardKeys, scenario.DollarFilterKeys...)...), func() {
+	It("a client subscribed to # and to a $ topic receives each message once, and can remove either filter", v.ID("4.7.2", "dollar-filter-with-root-wildcard"), Needs(probe.Wildcards), subscribesToAll, v.Statement(append(scenario.RootWildcardKeys, scenario.DollarFilterKeys...)...), func() {
 		topic, plain := b.DollarTopic("x"), b.Topic("plain")
 		explicit := strings.TrimSuffix(topic, "x") + "#"
 		exact, both := scenario.ExactSubscribers(b, topic), b.Connect("both").Subscribe("#", 1)

@@ -23,7 +23,7 @@ func sysTopics(b *probe.Broker, v version) {
 
 // serverTopics judges the topics that the server itself publishes on.
 func serverTopics(b *probe.Broker, v version) {
-	It("the server's $SYS topics do not match #, +/# or +/...", v.ID("4.7.2", "sys-root-wildcard"), Needs(probe.Wildcards), Serial, v.Statement(scenario.RootWildcardKeys...), func() {
+	It("the server's $SYS topics do not match #, +/# or +/...", v.ID("4.7.2", "sys-root-wildcard"), Needs(probe.Wildcards), subscribesToAll, v.Statement(scenario.RootWildcardKeys...), func() {
 		list := scenario.RetainedSysTopics(b)
 		joins := b.Connect("joins").Subscribe("#", 0).Subscribe("+/#", 0)
 		for _, p := range scenario.SampleSysTopics(list) {
@@ -46,7 +46,7 @@ func serverTopics(b *probe.Broker, v version) {
 		}
 	})
 
-	It("a client subscribed to both $SYS/# and # receives the server's $SYS messages", v.ID("4.7.2", "sys-filter-with-root-wildcard"), Needs(probe.Sessions, probe.Wildcards), Serial, v.Statement(append(scenario.DollarFilterKeys, scenario.RootWildcardKeys...)...), func() {
+	It("a client subscribed to both $SYS/# and # receives the server's $SYS messages", v.ID("4.7.2", "sys-filter-with-root-wildcard"), Needs(probe.Sessions, probe.Wildcards), subscribesToAll, v.Statement(append(scenario.DollarFilterKeys, scenario.RootWildcardKeys...)...), func() {
 		list := scenario.Topics(scenario.RetainedSysTopics(b))
 		want, id := list[0], b.ClientID()
 		both := b.Connect("both", probe.ID(id), probe.Persistent).Subscribe("#", 0)

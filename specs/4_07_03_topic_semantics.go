@@ -66,7 +66,7 @@ func topicSemantics(b *probe.Broker, v version) {
 		})
 
 		// By itself, as all that takes a broker long: others would wait meanwhile.
-		It("a topic with the maximum number of levels does not affect other clients", v.ID("4.7.3", "deepest-topic-isolation"), Disruptive, Serial, v.Statement(scenario.IsolationKeys...), func() {
+		It("a topic with the maximum number of levels does not affect other clients", v.ID("4.7.3", "deepest-topic-isolation"), killsBrokers, v.Statement(scenario.IsolationKeys...), func() {
 			defer scenario.AwaitIdle(b)
 			watch := b.Bystander()
 			unharmed := func(c *probe.Client) {
@@ -185,7 +185,7 @@ func slash(b *probe.Broker, v version) {
 
 func manyLevels(b *probe.Broker, v version) {
 	keys := []string{"v311/4.7.3-many-levels", "v5/4.7.3-many-levels"}
-	It("the server may limit the number of levels in a Topic Name", v.ID("4.7.3", "topic-level-limit"), Disruptive, Serial, v.Observation(keys...), func() {
+	It("the server may limit the number of levels in a Topic Name", v.ID("4.7.3", "topic-level-limit"), killsBrokers, v.Observation(keys...), func() {
 		defer scenario.AwaitIdle(b)
 		most := "none"
 		for _, n := range []string{"100", "300", "1000", "10000"} {

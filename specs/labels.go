@@ -3,6 +3,7 @@ package specs
 import (
 	. "github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/label"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -37,7 +38,13 @@ func labelIf(condition bool, labels Labels) Labels {
 	return scenario.Either(condition, labels, Labels{})
 }
 
+// The decorators of checks that cannot share the broker. Package label describes them.
+var (
+	killsBrokers    = []any{Serial, Disruptive, Label(label.KillsBrokers)}
+	subscribesToAll = []any{Serial, Label(label.SubscribesToAll)}
+)
+
 // fatalIf has those cases of a table run last of all that are known to kill a broker.
 func fatalIf(condition bool) []any {
-	return scenario.Either(condition, []any{Serial, Disruptive}, nil)
+	return scenario.Either(condition, killsBrokers, nil)
 }

@@ -95,7 +95,7 @@ func (v version) failOnFormat(r SpecReport) {
 		}
 	}
 	if len(problems) > 0 {
-		// Package reports knows this failure by its first word.
+		// Package specreport knows this failure by its first word.
 		Fail(checkid.Format(v.prefix) + "\n" + strings.Join(problems, "\n"))
 	}
 	if len(judged) > 0 {

@@ -36,7 +36,11 @@ var arrows = map[string][]string{
 	"specs/judge":              {"internal/base/words", "internal/mqtt/transcript", "specs/wire"},
 
 	// From what a run has seen to its verdicts.
-	"internal/verdict/record": {"specs/wire"},
+	"internal/verdict/record":     {"specs/wire"},
+	"internal/verdict/assess":     {"internal/verdict/record", "specs/judge", "specs/normative", "specs/wire"},
+	"internal/verdict/specreport": {"internal/verdict/record", "specs/checkid", "specs/normative", "github.com/onsi/ginkgo/v2/types"},
+	"internal/verdict/grade":      {"internal/verdict/record", "internal/mqtt/protocol", "specs/checkid", "specs/normative", "specs/wire"},
+	"internal/base/label":         {},
 
 	// What a run may do to a broker.
 	"internal/permit":         {"internal/base/waitlock"},
@@ -44,8 +48,8 @@ var arrows = map[string][]string{
 	"internal/engine/manners": {"internal/guard", "internal/permit", "internal/base/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
-	"specs":       {"internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
+	"specs/probe": {"internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs":       {"internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
 	"specs/internal/family":   {"internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
@@ -63,7 +67,7 @@ var arrows = map[string][]string{
 	"reference":                  {"internal/base/network", "internal/base/waitlock", "reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/scenarios", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":         {"specs/wire"},
 	"fuzz/play":           {"internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
@@ -79,10 +83,9 @@ var arrows = map[string][]string{
 	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":              {"internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":              {"internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/engine/shard":     {"internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/scenarios", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
-	"internal/scenarios":        {"github.com/onsi/ginkgo/v2/types", "specs/checkid", "specs/normative"},
+	"internal/engine/shard":     {"internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/engine/preflight": {"internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
@@ -112,9 +115,10 @@ var arrows = map[string][]string{
 
 // once are imports that a package keeps in one of its files.
 var once = map[string][]string{
-	"specs/wire":      {"github.com/gobwas/ws/..."},
-	"reports":         {"github.com/onsi/ginkgo/v2/types"},
-	"reference/store": {"go.etcd.io/bbolt/..."},
+	"internal/engine/shard": {"github.com/onsi/ginkgo/v2/..."},
+	"specs/wire":            {"github.com/gobwas/ws/..."},
+	"reports":               {"github.com/onsi/ginkgo/v2/types"},
+	"reference/store":       {"go.etcd.io/bbolt/..."},
 }
 
 // banned are packages of the standard library that some packages may not
@@ -124,6 +128,8 @@ var banned = map[string]map[string]string{
 	"specs/internal/scenario":    {"os/...": "a spec knows a broker by its address", "net/...": "a spec knows a broker by its address"},
 	"specs/probe":                {"os/...": "the parent owns the outside", "net": "wire dials", "net/http/...": "wire dials"},
 	"reference/core":             impure,
+	"internal/verdict/assess":    impure,
+	"internal/verdict/grade":     impure,
 	"reference/internal/server":  impure,
 	"reference/internal/defects": impure,
 	"reference/store":            {"testing": "it is a product"},
@@ -137,6 +143,8 @@ var calls = map[string]map[string]string{
 	"specs/internal/scenario":    {"Sleep": "absence is proved by a sentinel"},
 	"specs/probe":                {"Sleep": "absence is proved by a sentinel"},
 	"reference/core":             clocks,
+	"internal/verdict/assess":    clocks,
+	"internal/verdict/grade":     clocks,
 	"reference/internal/server":  clocks,
 	"reference/internal/defects": clocks,
 }
@@ -145,9 +153,9 @@ var calls = map[string]map[string]string{
 // to a broker that refused it. No verdict rests on that.
 const backsOff = "specs/probe/clean.go"
 
-// What the core of the reference broker may not use.
+// What pure code, such as the core of the reference broker, may not use.
 var (
-	impure = map[string]string{"net/...": "the core is pure", "os/...": "the core is pure", "math/rand/...": "random bytes come with the event", "crypto/rand": "random bytes come with the event", "testing": "it is a product"}
+	impure = map[string]string{"net/...": "the package is pure", "os/...": "the package is pure", "math/rand/...": "random bytes come with the event", "crypto/rand": "random bytes come with the event", "testing": "it is a product"}
 	clocks = map[string]string{"Sleep": "the core does not wait", "Now": "time comes with the event", "Since": "time comes with the event", "Until": "time comes with the event", "After": "the core asks to be woken", "AfterFunc": "the core asks to be woken", "NewTimer": "the core asks to be woken", "Tick": "the core asks to be woken", "NewTicker": "the core asks to be woken"}
 )
 
@@ -213,6 +221,22 @@ func TestPackagesUseNoClockThatTheyMayNot(t *testing.T) {
 			return true
 		})
 	})
+}
+
+// layers are the folders of internal, lowest first.
+var layers = []string{"base", "mqtt", "verdict", "engine", "cli"}
+
+func TestNoLayerImportsAHigherOne(t *testing.T) {
+	layerOf := func(path string) int {
+		return slices.IndexFunc(layers, func(layer string) bool { return matchesPath("internal/"+layer+"/...", path) })
+	}
+	for from, imported := range arrows {
+		for _, to := range imported {
+			if own := layerOf(from); own >= 0 && layerOf(to) > own {
+				t.Errorf("%s may import %s, which is of a higher layer", from, to)
+			}
+		}
+	}
 }
 
 // The test is worth nothing if its patterns match too much or too little.

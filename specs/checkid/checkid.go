@@ -36,6 +36,9 @@ func ReasonCodes(version string) string { return version + "/all/reason-codes" }
 // statement of the version.
 func History(version string) string { return version + "/all/history" }
 
+// Profile returns the id under which a feature fails that the broker's profile has found broken.
+func Profile(version, feature string) string { return version + "/profile/" + feature }
+
 // SumsUp tells whether id is [Format], [History] or [ReasonCodes] of a version: no
 // spec, but a sum over all the checks that ran.
 func SumsUp(id string) bool {

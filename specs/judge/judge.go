@@ -71,8 +71,10 @@ type Violation struct {
 	// slow looks the same, so it needs a second run.
 	Absence bool
 	// General tells that the behaviour is wrong, but that several statements could explain
-	// it. Statement is then the one that the history points to, and accuses nobody by itself.
+	// it. Statement is then the one that the history points to.
 	General bool
+	// Broad is the key of the statement that is violated whatever the explanation, if there is one.
+	Broad string
 	// Warning tells that the specification does not strictly forbid it.
 	Warning bool
 	// Marks point at what obliged the server, and last at the violation or at the place
@@ -193,7 +195,7 @@ func (j *judge) report(f finding) {
 	j.seen[k] = true
 	v := Violation{
 		Statement: key, Cause: f.cause, Client: f.on.Name, Expected: f.expected, Observed: f.observed,
-		Absence: absence, General: f.general, Warning: f.warning,
+		Absence: absence, General: f.general, Broad: f.broad(), Warning: f.warning,
 	}
 	slices.Sort(f.triggers)
 	for _, at := range slices.Compact(f.triggers) {

@@ -3,10 +3,14 @@ package judge
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
+
+// shortTimer is the longest interval, in seconds, that can run out during a check.
+const shortTimer = 10
 
 // Traits returns the versions and features that the clients of a history use. A fault that
 // needs a trait cannot explain a history without it.
@@ -31,6 +35,10 @@ func Traits(h wire.History) []string {
 		note("reconnect", c.Before != nil)
 		note("pipelined", len(c.Sent) > 1 && c.Sent[1].At < c.Answered)
 		note("disconnect-code", c.Disconnect.Code != 0)
+		note("keep-alive", c.Connect.KeepAlive > 0 && c.Connect.KeepAlive <= shortTimer)
+		least, _ := c.Lifetime()
+		note("session-expiry", least > 0 && least <= shortTimer)
+		note("error-ack", slices.ContainsFunc(c.Flights, func(f *flight) bool { return f.Rejected }))
 		for _, r := range c.Requests {
 			note("unsubscribe", r.Type == wire.UNSUBSCRIBE)
 			// The Packet Identifiers of client and server can meet.
@@ -44,6 +52,9 @@ func Traits(h wire.History) []string {
 		note("expiry", m.Expires())
 		note("alias", aliased)
 		note("retained", m.Packet.Retain)
+		note("dollar", strings.HasPrefix(m.Topic.Name, "$"))
+		note("empty-payload", m.Payload == "")
+		note("reused-identifier", m.Reuses != nil)
 		note("qos2", m.Packet.QoS == 2)
 		note("unusual-topic", !ordinary("x"+m.Topic.Name))
 		for _, to := range m.Topic.Audience {
@@ -52,6 +63,8 @@ func Traits(h wire.History) []string {
 	}
 	for _, s := range t.Subscriptions {
 		note("shared", s.Of.Shared)
+		note("subscription-identifier", s.Identifier != 0)
+		note("no-local", s.NoLocal)
 		note("replaced", !s.First)
 		note("several-filters", s.Several)
 		note("wildcard", s.Of.Wildcard())

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -12,16 +14,16 @@ import (
 type basic struct {
 	Feature
 	// explains tells whether the lack may explain a violation in a check with these clients.
-	explains func(Outcome, []*Client) bool
+	explains func(record.Outcome, []*Client) bool
 }
 
 var basics = []basic{
-	{OneCopy, func(o Outcome, clients []*Client) bool {
+	{OneCopy, func(o record.Outcome, clients []*Client) bool {
 		return !slices.Contains(atMostOnce, o.Statement) && slices.ContainsFunc(clients, (*Client).gotCopies)
 	}},
-	{SeveralSubscriptions, func(_ Outcome, clients []*Client) bool { return severalFilters(clients) }},
+	{SeveralSubscriptions, func(_ record.Outcome, clients []*Client) bool { return severalFilters(clients) }},
 	// Any two packets that are sent back to back may arrive in one read.
-	{JoinedPackets, func(o Outcome, _ []*Client) bool { return o.Absence }},
+	{JoinedPackets, func(o record.Outcome, _ []*Client) bool { return o.Absence }},
 }
 
 // atMostOnce are the statements that rule out a second copy at QoS 0 or 2.
@@ -39,24 +41,15 @@ func (b *Broker) RequireBasics() {
 	}
 }
 
-// excuseBasics replaces the violations that a missing basic feature may explain.
-func (b *Broker) excuseBasics(outcomes []Outcome, clients []*Client) {
+// missingBasics returns the basic features that the broker lacks, for a check with these clients.
+func (b *Broker) missingBasics(clients []*Client) (lacks []assess.Lack) {
 	for _, basic := range basics {
-		if !b.missing(basic.Feature) {
-			continue
-		}
-		s := b.support(basic.Feature)
-		for i, o := range outcomes {
-			o.Statement = cmp.Or(o.Statement, subject())
-			switch {
-			case !o.accuses(), o.Statement == s.Statement, !basic.explains(o, clients):
-			case s.State == Absent:
-				outcomes[i] = Outcome{Verdict: "unsupported", Reason: basic.lacking(s)}
-			default:
-				outcomes[i] = blocked(s.Statement, basic.lacking(s))
-			}
+		if s := b.support(basic.Feature); b.missing(basic.Feature) {
+			explains := func(o record.Outcome) bool { return basic.explains(o, clients) }
+			lacks = append(lacks, assess.Lack{Statement: s.Statement, Why: basic.lacking(s), Explains: explains})
 		}
 	}
+	return lacks
 }
 
 // gotCopies tells whether the client has received two messages with the same topic and payload.

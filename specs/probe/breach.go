@@ -1,6 +1,8 @@
 package probe
 
 import (
+	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -19,12 +21,12 @@ func (s *Stage) Violate(a *Actor, b judge.Breach, strict bool, raw []byte) {
 	a.SendBytes(raw)
 }
 
-func (s *Stage) undetected(h wire.History) (violations []Outcome) {
+func (s *Stage) undetected(h wire.History) (violations []record.Outcome) {
 	for _, b := range s.breaches {
 		if v, ok := b.Undetected(h, b.conn, b.from); ok {
-			o := outcomeOf(v)
+			o := assess.Outcome(v)
 			if !b.strict && reaction(known(v.Statement)) == "warn" {
-				o.Verdict, o.Reason = "warn", "lenient: "+o.Reason
+				o.Verdict, o.Reason = record.Warn, "lenient: "+o.Reason
 			}
 			violations = append(violations, o)
 		}
@@ -33,12 +35,5 @@ func (s *Stage) undetected(h wire.History) (violations []Outcome) {
 }
 
 // Concerns names the statement about what sets the scenario apart from a plain one that has
-// passed. A violation that is general, or rests on absence, is then attributed to it.
+// passed. It fails too for a violation that is general or rests on absence, if that is evidence against it.
 func (s *Stage) Concerns(key string) { s.subject = key }
-
-func (s *Stage) attributed(v judge.Violation) judge.Violation {
-	if s.subject != "" && (v.General || v.Absence) {
-		v.Statement, v.General = s.subject, true
-	}
-	return v
-}

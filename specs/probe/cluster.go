@@ -168,15 +168,9 @@ func (c *Client) step(follows, changes bool) {
 	}
 }
 
-// unlessDelayed asks for a second run of the violations in a history that spans nodes: a
-// delay between them, longer than was waited for, can make any packet look wrong.
-func (s *spec) unlessDelayed(outcomes []Outcome) []Outcome {
+// spansNodes tells whether a client has relied on what was done on another node.
+func (s *spec) spansNodes() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i, o := range outcomes {
-		if s.spread.crossed && o.accuses() && o.Cause != "packet-format" {
-			outcomes[i].Absence = true
-		}
-	}
-	return outcomes
+	return s.spread.crossed
 }

@@ -99,10 +99,12 @@ func (e evidence) missing(c *Client, kinds []wire.Type, payload string) proof {
 		p.observed = fmt.Sprintf("the broker closed the connection of %s without %s", c.name, what)
 		p.marks, at = append(p.marks, wire.Mark{Event: end.Event, Role: wire.RoleViolation}), end.Event
 	}
+	gap := wire.Mark{Event: at, Role: wire.RoleMissing, Client: c.name, Text: what}
 	if len(kinds) > 0 {
+		gap.Awaited = kinds[0]
 		p.marks = append(e.trigger(c, kinds[0], wire.Publish{Payload: payload}, at+1), p.marks...)
 	}
-	p.marks = append(p.marks, wire.Mark{Event: at, Role: wire.RoleMissing, Client: c.name, Text: what})
+	p.marks = append(p.marks, gap)
 	return p
 }
 

@@ -1,12 +1,13 @@
 package probe
 
 import (
-	"math"
 	"slices"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -60,38 +61,28 @@ func (b *Broker) judgeProfile() judge.Profile {
 	}
 }
 
-// judged returns what the judge finds in the history of the check, beyond what its own
-// assertions and the rules of package wire have found. It may block some of the outcomes.
-func (b *Broker) judged(outcomes []Outcome, format []wire.Violation, clients []*Client) []Outcome {
-	violations := b.judgeHistory(outcomes, format, clients)
-	blockMisled(outcomes, violations)
-	found := beyond(violations, outcomes, format)
-	b.excuseBasics(found, clients)
-	return slices.DeleteFunc(found, func(o Outcome) bool { return !o.accuses() })
-}
-
 // judgeHistory returns the judge's violations. If the check has waited for nothing in vain, only a
 // later packet can show that one is missing. That one is then given a timeout to arrive: if it does,
 // the fault is their order.
-func (b *Broker) judgeHistory(outcomes []Outcome, format []wire.Violation, clients []*Client) []judge.Violation {
+func (b *Broker) judgeHistory(h assess.History, clients []*Client) []judge.Violation {
 	for deadline := time.Now().Add(b.Timeout); ; {
 		received := make([]int, len(clients))
 		for i, c := range clients {
 			received[i] = len(c.conn.All())
 		}
-		violations := judge.Judge(b.spec.trace.History(), b.judgeProfile())
-		found := beyond(violations, outcomes, format)
+		h.Judged = judge.Judge(b.spec.trace.History(), b.judgeProfile())
+		_, found := assess.Check(h)
 		i := slices.IndexFunc(clients, func(c *Client) bool { return misses(c, found) })
 		if i < 0 || len(b.spec.expired) > 0 || !time.Now().Before(deadline) || !clients[i].receivesMore(received[i], deadline) {
-			return violations
+			return h.Judged
 		}
 	}
 }
 
 // misses tells whether one of the outcomes is that a packet for the client is missing.
-func misses(c *Client, outcomes []Outcome) bool {
-	return slices.ContainsFunc(outcomes, func(o Outcome) bool {
-		return slices.ContainsFunc(o.Marked(), func(m wire.Mark) bool { return m.Role == wire.RoleMissing && m.Client == c.name })
+func misses(c *Client, outcomes []record.Outcome) bool {
+	return slices.ContainsFunc(outcomes, func(o record.Outcome) bool {
+		return slices.ContainsFunc(o.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing && m.Client == c.name })
 	})
 }
 
@@ -108,45 +99,4 @@ func (c *Client) receivesMore(than int, deadline time.Time) bool {
 	case <-time.After(time.Until(deadline)):
 	}
 	return false
-}
-
-// beyond leaves out the violations that another statement may explain. A check knows best
-// what it has provoked, so nothing counts from the first event that a failed assertion marks.
-func beyond(violations []judge.Violation, outcomes []Outcome, format []wire.Violation) []Outcome {
-	explained := wire.EventID(math.MaxInt)
-	for _, o := range outcomes {
-		if !o.accuses() {
-			continue
-		}
-		if len(o.Marked()) == 0 {
-			return nil
-		}
-		for _, m := range o.Marked() {
-			explained = min(explained, m.Event)
-		}
-	}
-	var list []Outcome
-	for _, v := range violations {
-		if !v.General && !malformed(v, format) && v.Marks[len(v.Marks)-1].Event < explained {
-			list = append(list, outcomeOf(v))
-		}
-	}
-	return list
-}
-
-// malformed tells whether a packet that violates a rule of package wire may explain a violation.
-func malformed(v judge.Violation, format []wire.Violation) bool {
-	last := v.Marks[len(v.Marks)-1].Event
-	return slices.ContainsFunc(format, func(f wire.Violation) bool { return f.Event == last || v.Absence && f.Event < last })
-}
-
-func outcomeOf(v judge.Violation) Outcome {
-	o := Outcome{
-		Verdict: "fail", Statement: v.Statement, Cause: v.Cause, Absence: v.Absence, General: v.General, Marks: &v.Marks,
-		Expected: v.Expected, Observed: v.Client + ": " + v.Observed, Reason: v.Client + ": " + v.Expected + ", but " + v.Observed,
-	}
-	if v.Warning {
-		o.Verdict = "warn"
-	}
-	return o
 }

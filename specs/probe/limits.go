@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -122,8 +123,8 @@ func (s *spec) deadline() time.Time {
 }
 
 // wantsPermits tells whether the check might come out differently with more permits.
-func (s *spec) wantsPermits(outcomes []Outcome) bool {
-	doubtful := func(o Outcome) bool { return o.Verdict == "fail" || o.Verdict == "warn" || o.Verdict == "inconclusive" }
+func (s *spec) wantsPermits(outcomes []record.Outcome) bool {
+	doubtful := func(o record.Outcome) bool { return o.Verdict.IsViolation() || o.Verdict == record.Inconclusive }
 	return s.short.Load() || s.heldUp > 0 && slices.ContainsFunc(outcomes, doubtful)
 }
 

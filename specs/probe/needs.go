@@ -6,6 +6,7 @@ import (
 	"github.com/onsi/ginkgo/v2"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -97,13 +98,9 @@ func (b *Broker) requireUnbroken(features ...Feature) {
 // Blocked ends the check as inconclusive: its premise is broken, which is the matter of
 // the statement with this key.
 func Blocked(key, format string, args ...any) {
-	o := blocked(key, fmt.Sprintf(format, args...))
-	record(o)
+	o := outcomeOf(record.Blocked(key, fmt.Sprintf(format, args...)))
+	addOutcome(o)
 	ginkgo.Fail("inconclusive: "+redactedText(o.Reason), inSpec(0))
-}
-
-func blocked(key, why string) Outcome {
-	return Outcome{Verdict: "inconclusive", Reason: "blocked by " + key + ": " + why, BlockedBy: key}
 }
 
 // support returns what the profile says of a feature to the running check. It says

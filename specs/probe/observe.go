@@ -33,7 +33,7 @@ func Observe(key, format string, args ...any) { ObserveChoice(key, "", format, a
 func ObserveChoice(key, choice, format string, args ...any) {
 	value := fmt.Sprintf(format, args...)
 	if slices.Contains(ginkgo.CurrentSpecReport().Labels(), "kind:observation") {
-		record(Outcome{Verdict: "info", Reason: value})
+		addOutcome(Outcome{Verdict: "info", Reason: value})
 	}
 	attach("observation", Observation{Key: key, Value: value, Section: sectionOf(key), Choice: choice})
 }

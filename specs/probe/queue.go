@@ -2,7 +2,6 @@ package probe
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -44,5 +43,5 @@ func (e evidence) excuseFullQueue(p proof) {
 var queueing = []string{"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}
 
 func (p proof) missesMessage() bool {
-	return slices.ContainsFunc(p.marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing && strings.HasPrefix(m.Text, "PUBLISH") })
+	return slices.ContainsFunc(p.marks, func(m wire.Mark) bool { return m.Awaited == wire.PUBLISH })
 }

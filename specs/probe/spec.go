@@ -12,6 +12,8 @@ import (
 
 	"github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -35,7 +37,7 @@ type spec struct {
 
 	mu         sync.Mutex
 	over       bool // End has begun: no connection is opened any more
-	outcomes   []Outcome
+	outcomes   []record.Outcome
 	clients    []*Client
 	names      map[string]int       // how many connections were given each
 	sessions   map[stored][]*Client // with the clients that asked for them
@@ -57,7 +59,7 @@ type spec struct {
 func (s *spec) record(o Outcome) {
 	s.enter()
 	defer s.mu.Unlock()
-	s.outcomes = append(s.outcomes, o)
+	s.outcomes = append(s.outcomes, o.recorded())
 }
 
 // distinct returns the name for a new connection: "sub", then "sub #2".
@@ -187,13 +189,14 @@ func (b *Broker) End() {
 	b.witness.ask()
 	deadline := time.Now().Add(min(b.Timeout, 250*time.Millisecond))
 	standing := s.drain(clients, b.Version, deadline)
-	standing.Judged = s.unlessDelayed(b.judged(outcomes, standing.Violations, clients))
-	b.excuseBasics(outcomes, clients)
-	outcomes = s.unlessDelayed(outcomes)
-	if topic, ok := b.witness.stray(deadline); ok && s.seen[wire.PUBLISH.String()] {
-		outcomes = append(outcomes, Outcome{Verdict: "inconclusive", Reason: "the broker delivers messages to a client that did not subscribe to them (such as " +
-			topic + "): what it delivers proves nothing"})
+	history := assess.History{
+		Subject: subject(), Asserted: outcomes, Malformed: standing.Malformed, Lacks: b.missingBasics(clients), SpansNodes: s.spansNodes(),
 	}
+	history.Judged = b.judgeHistory(history, clients)
+	if topic, ok := b.witness.stray(deadline); ok && s.seen[wire.PUBLISH.String()] {
+		history.Stray = topic
+	}
+	outcomes, standing.Judged = assess.Check(history)
 	waits := Waits{Expired: s.expired, Seen: s.seen, NoRoom: s.noRoom, TurnedAway: s.turnedAway, SentAway: s.sentAway, Longest: s.longest, LongestFor: s.longestFor}
 	for _, c := range clients {
 		c.farewell()
@@ -214,10 +217,10 @@ func (b *Broker) End() {
 		attach("leftovers", left)
 	}
 	for _, o := range slices.Concat(outcomes, standing.Judged) {
-		s.trace.Keep(o.Marked()...)
+		s.trace.Keep(o.Marks...)
 	}
 	failed := ginkgo.CurrentSpecReport().Failed()
-	if len(outcomes) > 0 || len(standing.Violations) > 0 || len(standing.Judged) > 0 || failed {
+	if len(outcomes) > 0 || len(standing.Malformed) > 0 || len(standing.Judged) > 0 || failed {
 		attach("traits", traits(judge.Traits(s.trace.History())))
 		attach("trace", s.trace)
 	}
@@ -226,12 +229,12 @@ func (b *Broker) End() {
 // drain waits until each connection has ended or answered a PINGREQ, so that
 // what the broker still had to send is judged too, by the rules of the client's version,
 // which need not be that of the spec.
-func (s *spec) drain(clients []*Client, v wire.Version, deadline time.Time) Standing {
+func (s *spec) drain(clients []*Client, v wire.Version, deadline time.Time) record.Validation {
 	for _, c := range clients {
 		c.startDrain()
 	}
 	evidence, sent := map[string]bool{}, map[string]bool{}
-	standing := Standing{Evidence: []string{}, Violations: []wire.Violation{}}
+	standing := record.Validation{Applied: []string{}, Malformed: []wire.Violation{}}
 	for _, c := range clients {
 		c.finishDrain(deadline)
 		received := c.conn.All()
@@ -259,10 +262,10 @@ func (s *spec) drain(clients []*Client, v wire.Version, deadline time.Time) Stan
 		for _, v := range c.conn.Violations() {
 			v.Text, v.Observed = c.name+": "+v.Text, c.name+": "+v.Observed
 			s.trace.Keep(wire.Mark{Event: v.Event, Role: wire.RoleViolation})
-			standing.Violations = append(standing.Violations, v)
+			standing.Malformed = append(standing.Malformed, v)
 		}
 	}
-	standing.Evidence = append(standing.Evidence, slices.Sorted(maps.Keys(evidence))...)
+	standing.Applied = append(standing.Applied, slices.Sorted(maps.Keys(evidence))...)
 	standing.Sent = slices.Sorted(maps.Keys(sent))
 	return standing
 }

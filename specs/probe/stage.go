@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -155,22 +157,24 @@ func (s *Stage) waitedLong() wire.History {
 }
 
 func (s *Stage) judge(h wire.History) (violations []Outcome, owed bool) {
-	var format []wire.Violation
+	found := assess.History{Subject: s.subject, Asserted: s.undetected(h), SpansNodes: s.b.spec.spansNodes()}
 	for _, a := range s.actors {
 		for _, v := range a.c.conn.Violations() {
-			format = append(format, v)
+			found.Malformed = append(found.Malformed, v)
 			violations = append(violations, formatOutcome(a.c.name, v))
 		}
 	}
 	for _, v := range judge.Judge(h, s.profile(s.settle)) {
-		switch {
-		case v.Marks[len(v.Marks)-1].Event == madeUp:
+		if v.Marks[len(v.Marks)-1].Event == madeUp {
 			owed = true
-		case !malformed(v, format):
-			violations = append(violations, outcomeOf(s.attributed(v)))
+		} else {
+			found.Judged = append(found.Judged, v)
 		}
 	}
-	return s.b.spec.unlessDelayed(append(violations, s.undetected(h)...)), owed
+	for _, o := range assess.Scenario(found) {
+		violations = append(violations, outcomeOf(o))
+	}
+	return violations, owed
 }
 
 // owedTypes are the packets that a server may owe without having been asked.
@@ -190,7 +194,7 @@ func (s *Stage) Took(what wire.Type, wait time.Duration) { s.b.spec.took(what.St
 
 func formatOutcome(client string, v wire.Violation) Outcome {
 	return Outcome{
-		Verdict: "fail", Statement: v.Key, Cause: "packet-format", Reason: client + ": " + v.Text,
+		Verdict: "fail", Statement: v.Key, Cause: record.PacketFormat, Reason: client + ": " + v.Text,
 		Expected: v.Expected, Observed: client + ": " + v.Observed, Marks: &[]wire.Mark{{Event: v.Event, Role: wire.RoleViolation}},
 	}
 }

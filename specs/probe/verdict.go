@@ -12,6 +12,7 @@ import (
 	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/gomega"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -32,14 +33,33 @@ type Outcome struct {
 	// Cause names the rule or the assertion: the same in every check that has it.
 	Cause string `json:"cause,omitempty"`
 	// General tells that the behaviour is wrong, but that the violation of a more exact
-	// statement could explain it. Only scenarios report such outcomes.
+	// statement could explain it.
 	General bool `json:"general,omitempty"`
+	// Broad is the statement that is violated whatever the explanation, if there is one.
+	Broad string `json:"broad,omitempty"`
+	// FollowsFrom is a violated statement whose cause is in the same history.
+	FollowsFrom string `json:"followsFrom,omitempty"`
 	// BlockedBy is the statement whose violation broke the premise of the check.
 	BlockedBy string `json:"blockedBy,omitempty"`
 }
 
-// accuses tells whether the outcome is a failure or a warning.
-func (o Outcome) accuses() bool { return o.Verdict == "fail" || o.Verdict == "warn" }
+// recorded returns the outcome as a record has it.
+func (o Outcome) recorded() record.Outcome {
+	return record.Outcome{
+		Verdict: record.Verdict(o.Verdict), Statement: o.Statement, Cause: o.Cause, Marks: o.Marked(), Absence: o.Absence,
+		General: o.General, Broad: o.Broad, FollowsFrom: o.FollowsFrom, BlockedBy: o.BlockedBy,
+		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed,
+	}
+}
+
+// outcomeOf is the reverse of recorded.
+func outcomeOf(o record.Outcome) Outcome {
+	return Outcome{
+		Verdict: string(o.Verdict), Statement: o.Statement, Cause: o.Cause, Marks: &o.Marks, Absence: o.Absence,
+		General: o.General, Broad: o.Broad, FollowsFrom: o.FollowsFrom, BlockedBy: o.BlockedBy,
+		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed,
+	}
+}
 
 // Marked returns the marks of the outcome.
 func (o Outcome) Marked() []wire.Mark {
@@ -87,7 +107,7 @@ func (g grade) report(o Outcome) {
 	if g.lenient {
 		o.Reason = "lenient: " + o.Reason
 	}
-	record(o)
+	addOutcome(o)
 	message := o.Reason
 	if o.Observed != "" {
 		message = fmt.Sprintf("expected: %s\nobserved: %s", o.Expected, o.Observed)
@@ -103,7 +123,7 @@ func (g grade) report(o Outcome) {
 
 // broken ends the spec for a fault of its own, which accuses nobody.
 func broken(message string) {
-	record(Outcome{Verdict: "error", Reason: message})
+	addOutcome(Outcome{Verdict: "error", Reason: message})
 	ginkgo.Fail(redactedText(message), inSpec(0))
 }
 
@@ -120,7 +140,7 @@ func inSpec(skip int) int {
 	}
 }
 
-func record(o Outcome) {
+func addOutcome(o Outcome) {
 	if s := current.Load(); s != nil {
 		s.record(o)
 	}
@@ -183,7 +203,7 @@ func Unsupported(format string, args ...any) {
 // Inconclusive ends the spec: it did not get as far as its own matter.
 func Inconclusive(format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
-	record(Outcome{Verdict: "inconclusive", Reason: message})
+	addOutcome(Outcome{Verdict: "inconclusive", Reason: message})
 	ginkgo.Fail("inconclusive: "+redactedText(message), inSpec(0))
 }
 
@@ -194,6 +214,6 @@ func SkipFor(format string, args ...any) {
 
 func end(verdict, format string, args ...any) {
 	message := fmt.Sprintf(format, args...)
-	record(Outcome{Verdict: verdict, Reason: message})
+	addOutcome(Outcome{Verdict: verdict, Reason: message})
 	ginkgo.Skip(verdict+": "+redactedText(message), inSpec(0))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
-	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // How often progress is shown on a terminal, and in a log.
@@ -27,7 +27,7 @@ type progress struct {
 	out             io.Writer
 	terminal, quiet bool
 	done, total     int
-	verdicts        map[reports.Verdict]int
+	verdicts        map[record.Verdict]int
 	shown           time.Time
 	drawn           bool // the bar is on the terminal
 }
@@ -36,7 +36,7 @@ func newProgress(out io.Writer, quiet bool) *progress {
 	if out == nil {
 		out = io.Discard
 	}
-	return &progress{out: out, terminal: layout.IsTerminal(out), quiet: quiet, verdicts: map[reports.Verdict]int{}}
+	return &progress{out: out, terminal: layout.IsTerminal(out), quiet: quiet, verdicts: map[record.Verdict]int{}}
 }
 
 // begin takes in the number of checks.
@@ -46,7 +46,7 @@ func (p *progress) begin(total int) {
 }
 
 // Done counts a check that has ended.
-func (p *progress) Done(_ shard.Check, v reports.Verdict) {
+func (p *progress) Done(_ shard.Check, v record.Verdict) {
 	p.done++
 	p.verdicts[v]++
 	if since := time.Since(p.shown); since > logEvery || p.terminal && since > redrawEvery {
@@ -55,7 +55,7 @@ func (p *progress) Done(_ shard.Check, v reports.Verdict) {
 }
 
 // Undone takes back a check that runs again.
-func (p *progress) Undone(_ shard.Check, v reports.Verdict) {
+func (p *progress) Undone(_ shard.Check, v record.Verdict) {
 	p.done--
 	p.verdicts[v]--
 }
@@ -111,7 +111,7 @@ func (p *progress) bar() string {
 // tally counts the checks that have ended, and those of them that need attention.
 func (p *progress) tally() string {
 	text := fmt.Sprintf("%d/%d checks", p.done, p.total)
-	for _, v := range []reports.Verdict{reports.Fail, reports.Error, reports.Inconclusive, reports.Warn} {
+	for _, v := range []record.Verdict{record.Fail, record.Error, record.Inconclusive, record.Warn} {
 		if n := p.verdicts[v]; n > 0 {
 			text += fmt.Sprintf(", %d %s", n, v)
 		}

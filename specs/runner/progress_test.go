@@ -6,7 +6,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
-	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // shown returns what a run of two checks prints, one of which runs again.
@@ -15,11 +15,11 @@ func shown(terminal, quiet bool) string {
 	p := newProgress(&out, quiet)
 	p.terminal = terminal
 	p.begin(2)
-	p.Done(shard.Check{}, reports.Inconclusive)
-	p.Undone(shard.Check{}, reports.Inconclusive)
-	p.Done(shard.Check{}, reports.Fail)
+	p.Done(shard.Check{}, record.Inconclusive)
+	p.Undone(shard.Check{}, record.Inconclusive)
+	p.Done(shard.Check{}, record.Fail)
 	p.Say("a warning")
-	p.Done(shard.Check{}, reports.Pass)
+	p.Done(shard.Check{}, record.Pass)
 	p.finish()
 	return out.String()
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -113,5 +114,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	info.Started, info.Duration = started, time.Since(started)
 	info.PartialReason, info.Incidents = out.Stopped, out.Incidents
 	info.Interrupted, info.BrokerGone = out.Stopped == shard.StopInterrupted, out.Stopped == shard.StopGone || out.Stopped == shard.StopNoRestart
-	return reports.Build(info, out.Specs), nil
+	record.Publish(ctx, out.Record)
+	*record.In(&info) = out.Record
+	return reports.Build(info, nil), nil
 }

@@ -32,6 +32,8 @@ type Mark struct {
 	// Client and Text say, for RoleMissing, where what did not come.
 	Client string `json:"client,omitempty"`
 	Text   string `json:"text,omitempty"`
+	// Awaited is the type of the missing packet, if the Cause of the violation does not tell it.
+	Awaited Type `json:"awaited,omitempty"`
 }
 
 // History is all that happened on the connections of a Trace, in the order in which the

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -60,13 +62,15 @@ func (b broker) judge(t *testing.T, c runner.Config) reports.Result {
 // attempt starts the broker and runs the suite on it, in virtual time.
 func (b broker) attempt(t *testing.T, c runner.Config) (result reports.Result, err error) {
 	t.Helper()
+	var recorded record.Run
 	virtual.Suite(t, func(t *testing.T, n network.Network) {
+		ctx := record.WithObserver(t.Context(), func(r record.Run) { recorded = r })
 		if b.recorder != nil {
 			n = b.recorder.on(n)
 		}
 		network.Set(&c, n)
 		if b.setUp != (setUp{}) {
-			result, err = b.runSetUp(t, c)
+			result, err = b.runSetUp(ctx, t, c)
 			return
 		}
 		var fleet *reference.Fleet
@@ -74,15 +78,19 @@ func (b broker) attempt(t *testing.T, c runner.Config) (result reports.Result, e
 			return
 		}
 		defer fleet.Close()
-		if result, err = runner.Run(t.Context(), c); b.cleans {
+		if result, err = runner.Run(ctx, c); b.cleans {
 			brokertest.FleetHoldsNothing(t, fleet)
 		}
 	})
 	demandClarity(t, result)
+	for _, problem := range hidden(recorded, result) {
+		t.Error(problem)
+	}
+	b.save(t, recorded)
 	return result, err
 }
 
-func (b broker) runSetUp(t *testing.T, c runner.Config) (reports.Result, error) {
+func (b broker) runSetUp(ctx context.Context, t *testing.T, c runner.Config) (reports.Result, error) {
 	const free = "mqtt://127.0.0.1:0"
 	o := reference.Options{Listen: []string{free}, Defects: b.defects, Policies: b.policies, Second: c.Second}
 	network.Set(&o, network.Of(&c))
@@ -116,5 +124,5 @@ func (b broker) runSetUp(t *testing.T, c runner.Config) (reports.Result, error) 
 			return err
 		}
 	}
-	return runner.Run(t.Context(), c)
+	return runner.Run(ctx, c)
 }

@@ -75,8 +75,8 @@ func tryPair(t *testing.T, p pair, selectors []string) reports.Result {
 		t.Error(err)
 	}
 	for _, st := range result.Statements {
-		declared := slices.ContainsFunc(p.defects, func(d core.Defect) bool { return violates(d, st.ID) })
 		for _, c := range st.Checks {
+			declared := slices.ContainsFunc(p.defects, func(d core.Defect) bool { return violates(d, st.ID) || isConsequence(d, st.ID, c) })
 			if !c.Elsewhere && (c.Verdict == reports.Error || c.Verdict == reports.Fail && !declared) {
 				t.Errorf("%s %s: %s\n\texpected %s\n\tobserved %s", c.Verdict, st.ID, cmp.Or(c.SeenIn, c.ID), cmp.Or(c.Expected, c.Reason), c.Observed)
 			}

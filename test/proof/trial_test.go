@@ -71,6 +71,22 @@ func violates(d core.Defect, key string) bool {
 	return slices.Contains(d.Breaks, key) || slices.Contains(alsoViolated[d.Name], key)
 }
 
+// isConsequence tells whether a check fails an undeclared statement as the direct result of a declared
+// one, such as MQTT-4.5.0-1 for the message that a wrong match loses. Only the judge's broad statements
+// can fail so, and only in the finding of their cause.
+func isConsequence(d core.Defect, key string, c reports.Check) bool {
+	return !violates(d, key) && violates(d, c.FollowsFrom) && slices.Contains(broadStatements, key)
+}
+
+var broadStatements = []string{
+	"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/4.8.2-one-member-gets-it", // a message is lost
+	"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v5/MQTT-3.8.3-3", "v5/MQTT-3.3.2-5", // or not due
+	"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2", // its QoS
+	"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1", // its retransmission
+	"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5", // its order
+	"v5/MQTT-3.3.4-3", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-6", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20", // its properties
+}
+
 // sureCheck names, for a defect that most checks meet only by chance, the one that always does.
 var sureCheck = map[string]string{"retained-local-to-node": "/retained-for-every-connection"}
 
@@ -97,7 +113,7 @@ func (tr *trial) add(result reports.Result, err error) {
 		for _, c := range st.Checks {
 			k := killOf(tr.defect.Name, st.ID, c)
 			switch {
-			case c.Elsewhere, tr.kills.has(k), intermittent(c):
+			case c.Elsewhere, tr.kills.has(k), intermittent(c), isConsequence(tr.defect, st.ID, c):
 			case late(c) && !slices.Contains(tr.defect.Breaks, st.ID):
 			case c.Verdict == reports.Error:
 				tr.errors = append(tr.errors, fmt.Sprintf("%s: %s is an error: %s", st.ID, c.ID, c.Reason))

@@ -6,13 +6,12 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/onsi/ginkgo/v2/types"
-
-	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -21,7 +20,7 @@ const actArg = "__act"
 
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == actArg {
-		act(os.Stdin, os.Stdout)
+		act(os.Stdin, os.Stdout, nil)
 		return
 	}
 	m.Run()
@@ -30,7 +29,7 @@ func TestMain(m *testing.M) {
 // act plays a child: what each check does is in its name.
 //
 //	passes, fails    the verdict
-//	dies             ends the process with a word on stderr
+//	dies             ends the process with a word on stderr; it needs asProcess, as do dies-once and garbles
 //	dies-once FILE   ends the process unless FILE exists, which it makes
 //	dawdles          takes half a second
 //	hangs FILE       makes FILE, and goes on until it is interrupted
@@ -49,11 +48,11 @@ func TestMain(m *testing.M) {
 //	dooms FILE       the same, and says that the fault may come later
 //	plays WHAT       is a family, whose scenario "a" does WHAT and whose scenario "b" fails by a packet
 //	holds FILE       makes FILE until it is interrupted
-func act(stdin io.Reader, stdout io.Writer) {
+func act(stdin io.Reader, stdout io.Writer, killed <-chan struct{}) {
 	ended := make(chan struct{})
 	fmt.Fprint(stdout, "what another package prints", ready)
 	out := json.NewEncoder(stdout)
-	orders := make(chan order)
+	orders := make(chan order, 1)
 	var enough atomic.Bool
 	go func() {
 		defer close(orders)
@@ -76,15 +75,11 @@ func act(stdin io.Reader, stdout io.Writer) {
 			}
 			_ = out.Encode(line{Start: name})
 			what, argument, _ := strings.Cut(strings.Fields(name)[3], ":")
-			r := types.SpecReport{
-				ContainerHierarchyTexts: []string{"MQTT 3.1.1", "acts"},
-				LeafNodeType:            types.NodeTypeIt,
-				LeafNodeText:            strings.TrimPrefix(name, "MQTT 3.1.1 acts "),
-				State:                   types.SpecStatePassed,
-			}
+			r := record.Attempt{Check: listedActor(name)}
+			time.Sleep(time.Millisecond) // so that checks begin at different times
 			switch what {
 			case "fails":
-				r = entered(r, "verdict", probe.Outcome{Verdict: "fail", Reason: "it fails"})
+				r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: "fail", Reason: "it fails"})
 			case "dies":
 				fmt.Fprintln(os.Stderr, "panic: last words")
 				os.Exit(7)
@@ -98,41 +93,41 @@ func act(stdin io.Reader, stdout io.Writer) {
 			case "hangs":
 				touch(argument)
 				<-ended
-				r.State = types.SpecStateInterrupted
+				r.Interrupted = true
 			case "dawdles":
 				time.Sleep(500 * time.Millisecond)
 			case "deaf":
 				touch(argument)
-				time.Sleep(time.Hour)
+				<-killed
 			case "misses":
-				r = entered(r, "waits", probe.Waits{Expired: map[string]int{argument: 1}})
-				verdict := "fail"
+				r.Waits = record.Waits{Expired: map[string]int{argument: 1}}
+				verdict := record.Fail
 				if o.Batch.Target.Unseen[argument] {
-					verdict = "inconclusive"
+					verdict = record.Inconclusive
 				}
-				r = entered(r, "verdict", probe.Outcome{Verdict: verdict, Reason: verdict})
+				r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: verdict})
 			case "lacks", "flaky", "late", "blocked", "wrong", "unserved":
 				r = absent(r, what, argument, o.Batch.Target.Timeout > actTimeout)
 			case "litters":
 				r = absent(r, "flaky", "a", o.Batch.Target.Timeout > actTimeout)
-				r = entered(r, "leftovers", []reports.Leftover{{Kind: "session", Name: fmt.Sprint(o.Batch.Target.Shard)}})
+				r.Leftovers = []record.Leftover{{Kind: "session", Name: fmt.Sprint(o.Batch.Target.Shard)}}
 			case "plays":
 				r = played(r, argument, o.Batch.Target)
 			case "harms":
 				touch(argument)
 			case "dooms":
 				touch(argument)
-				r = entered(r, "waits", probe.Waits{Aftermath: time.Minute})
+				r.Waits = record.Waits{Aftermath: time.Minute}
 			case "holds":
 				touch(argument)
 				<-ended
 				_ = os.Remove(argument)
-				r.State = types.SpecStateInterrupted
+				r.Interrupted = true
 			case "sees":
-				r = entered(r, "waits", probe.Waits{Seen: map[string]bool{argument: true}})
+				r.Waits = record.Waits{Seen: map[string]bool{argument: true}}
 			}
-			_ = out.Encode(lineOf(r))
-			if r.State == types.SpecStateInterrupted {
+			_ = out.Encode(line{End: name, Attempt: &r})
+			if r.Interrupted {
 				return
 			}
 		}
@@ -144,58 +139,104 @@ func act(stdin io.Reader, stdout io.Writer) {
 const actTimeout = 2 * time.Second
 
 // absent plays a check in which something does not come.
-func absent(r types.SpecReport, what, cause string, second bool) types.SpecReport {
-	missing := probe.Outcome{Verdict: "fail", Absence: true, Cause: cause}
-	setUp := probe.Outcome{Verdict: "inconclusive", Reason: "no SUBACK"}
+func absent(r record.Attempt, what, cause string, second bool) record.Attempt {
+	missing := record.Outcome{Verdict: "fail", Absence: true, Cause: cause}
+	setUp := record.Outcome{Verdict: "inconclusive", Reason: "no SUBACK"}
 	switch {
 	case what == "unserved" && !second:
 		missing.Statement = "v311/MQTT-3.8.4-1"
-		return entered(entered(r, "verdict", setUp), "standing", probe.Standing{Judged: []probe.Outcome{missing}})
+		r.Outcomes, r.Validation.Judged = []record.Outcome{setUp}, []record.Outcome{missing}
 	case what == "lacks" || !second:
-		return entered(r, "verdict", missing)
+		r.Outcomes = append(r.Outcomes, missing)
 	case what == "late":
-		return entered(r, "waits", probe.Waits{Longest: actTimeout + time.Second})
+		r.Waits = record.Waits{Longest: actTimeout + time.Second}
 	case what == "wrong":
-		return entered(r, "verdict", probe.Outcome{Verdict: "fail", Statement: "v311/MQTT-3.8.4-2"})
+		r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: "fail", Statement: "v311/MQTT-3.8.4-2"})
 	case what == "blocked":
-		return entered(r, "verdict", setUp)
+		r.Outcomes = append(r.Outcomes, setUp)
 	}
 	return r
 }
 
 // played plays a family spec. Alone, "a" passes unless it lacks something.
-func played(r types.SpecReport, what string, t probe.Target) types.SpecReport {
-	a := probe.ScenarioReport{ID: "v311/journey/x/a", Name: "a", Outcomes: []probe.Outcome{{Verdict: "fail", Statement: "v311/MQTT-4.5.0-1", Absence: true, Cause: "lost"}}}
-	b := probe.ScenarioReport{ID: "v311/journey/x/b", Name: "b", Outcomes: []probe.Outcome{{Verdict: "fail", Statement: "v5/MQTT-3.3.1-1"}}}
+func played(r record.Attempt, what string, t probe.Target) record.Attempt {
+	a := record.Attempt{
+		Check:    record.Check{ID: "v311/journey/x/a", Name: "a"},
+		Outcomes: []record.Outcome{{Verdict: "fail", Statement: "v311/MQTT-4.5.0-1", Absence: true, Cause: "lost"}},
+	}
+	b := record.Attempt{
+		Check:    record.Check{ID: "v311/journey/x/b", Name: "b"},
+		Outcomes: []record.Outcome{{Verdict: "fail", Statement: "v5/MQTT-3.3.1-1"}},
+	}
 	if len(t.Scenarios) == 0 {
-		return entered(entered(entered(r, "played", probe.Played{Played: 100}), "scenario", a), "scenario", b)
+		r.Played.Played, r.Scenarios = 100, []record.Attempt{a, b}
+		return r
 	}
 	if what != "lacks" {
 		a.Outcomes = nil
 	}
-	return entered(entered(r, "played", probe.Played{Played: 1}), "scenario", a)
+	r.Played.Played, r.Scenarios = 1, []record.Attempt{a}
+	return r
 }
 
-// touch makes a file, if there is a name for it.
-func touch(name string) { _ = os.WriteFile(name, nil, 0o600) }
-
-// entered returns the report with one more entry.
-func entered(r types.SpecReport, name string, v any) types.SpecReport {
-	r.ReportEntries = append(r.ReportEntries, types.ReportEntry{Name: name, Value: types.WrapEntryValue(v)})
-	return r
+// touch makes a file with the time of the test's clock, if there is a name for it.
+func touch(name string) {
+	if name != "" {
+		_ = os.WriteFile(name+".new", nil, 0o600)
+		_ = os.Chtimes(name+".new", time.Now(), time.Now())
+		_ = os.Rename(name+".new", name)
+	}
 }
 
 // actors returns checks that a child plays, by what they do.
 func actors(parts ...string) []Check {
 	out := make([]Check, len(parts))
 	for i, part := range parts {
-		text := fmt.Sprintf("%s #%d", part, i)
-		out[i] = Check{
-			ID: fmt.Sprint("#", i), Name: "MQTT 3.1.1 acts " + text, Version: "v311", Keys: []string{"v311/MQTT-3.12.4-1"},
-			preview: &types.SpecReport{
-				ContainerHierarchyTexts: []string{"MQTT 3.1.1", "acts"}, LeafNodeText: text, LeafNodeType: types.NodeTypeIt,
-			},
-		}
+		name := fmt.Sprintf("MQTT 3.1.1 acts %s #%d", part, i)
+		listed := listedActor(name)
+		listed.Position = i
+		out[i] = Check{ID: listed.ID, Name: name, Version: "v311", Keys: listed.Cites, listed: listed}
 	}
 	return out
+}
+
+func listedActor(name string) record.Check {
+	words := strings.Fields(name)
+	return record.Check{ID: words[4], Name: words[3] + " " + words[4], Cites: []string{"v311/MQTT-3.12.4-1"}}
+}
+
+// asProcess starts an actor in a process of its own, for the tests that are about processes.
+func asProcess(stderr io.Writer) (handle, io.WriteCloser, io.Reader, error) {
+	return startProcess(actArg, stderr)
+}
+
+// asGoroutine starts an actor for a test in virtual time.
+func asGoroutine(io.Writer) (handle, io.WriteCloser, io.Reader, error) {
+	stdin, orders := io.Pipe()
+	lines, stdout := io.Pipe()
+	killed, ended := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(ended)
+		defer stdout.Close()
+		defer stdin.Close()
+		act(stdin, stdout, killed)
+	}()
+	stop := sync.OnceFunc(func() {
+		_ = lines.Close()
+		close(killed)
+	})
+	return actor{stop, ended}, orders, lines, nil
+}
+
+type actor struct {
+	stop  func()
+	ended <-chan struct{}
+}
+
+func (a actor) kill()                { a.stop() }
+func (actor) starved() time.Duration { return 0 }
+
+func (a actor) wait() error {
+	<-a.ended
+	return nil
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
-	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // capacity is what is known of the broker's limits. A broker may limit how many clients
@@ -77,7 +77,7 @@ func (c *coordinator) turnedAway(a attempt) {
 	c.capacity.rejections[a.Name]++
 	switch n := c.capacity.rejections[a.Name]; {
 	case n > 2*maxRejections:
-		c.giveUp(a, reports.Inconclusive, noRoom)
+		c.giveUp(a, record.BrokerFull, noRoom)
 		return
 	case n >= maxRejections:
 		a.kind, c.incidents.isolation[a.Name] = last, solitary
@@ -91,15 +91,15 @@ const noRoom = "the broker has no capacity for the clients of the check"
 // refused by one that is known to be full, or was disconnected for the load. A family
 // counts a refused scenario as not played, so its pass does not rest on the refusal.
 func (c *coordinator) limited(r *result) bool {
-	return !r.repeated && (r.waits.NoRoom && c.capacity.crowded && !r.Family || c.crowdedOut(r.attempt))
+	return !r.repeated && (r.facts.Waits.NoRoom && c.capacity.crowded && !r.Family || c.crowdedOut(r.attempt))
 }
 
 // crowdedOut tells whether an attempt may have gone wrong for a limit. A broker that is known to be
 // full may refuse a check that runs alone as well, since other children keep their witnesses connected.
 func (c *coordinator) crowdedOut(a attempt) bool {
-	wrong := len(a.accusations()) > 0 || a.verdict == reports.Inconclusive
-	refused := a.waits.NoRoom && (c.capacity.crowded || a.shared && c.Target.ReconnectPause > 0)
-	return wrong && (refused || a.shared && a.waits.SentAway)
+	wrong := len(a.facts.Violations()) > 0 || a.verdict() == record.Inconclusive
+	refused := a.facts.Waits.NoRoom && (c.capacity.crowded || a.shared && c.Target.ReconnectPause > 0)
+	return wrong && (refused || a.shared && a.facts.Waits.SentAway)
 }
 
 // adapt follows the lag of the control round trips with the number of checks. The lag

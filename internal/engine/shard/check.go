@@ -8,13 +8,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/onsi/ginkgo/v2/types"
-
-	"github.com/mqttcheck/mqttcheck/internal/scenarios"
-	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/internal/base/label"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs"
-	"github.com/mqttcheck/mqttcheck/specs/checkid"
-	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -35,12 +31,14 @@ type Check struct {
 	Needs      []probe.Feature // its declared premises
 	Source     string          // file:line
 
+	// KillsBrokers and SubscribesToAll are described in package label.
+	KillsBrokers, SubscribesToAll bool
 	// Wanted says which violations of a family's scenarios the run reports.
-	Wanted scenarios.Filter
+	Wanted record.Selection
 
 	spec    string // of a scenario, whose Name is its id: the Name of the spec that plays it
 	section int    // the function of package specs that registers it
-	preview *types.SpecReport
+	listed  record.Check
 }
 
 // Checks returns every check of the suite in the order of the specification.
@@ -59,7 +57,7 @@ var listed = sync.OnceValues(func() ([]Check, error) {
 	log := &tail{}
 	cmd.Stderr = log
 	out, err := cmd.Output()
-	var previews []specResult
+	var previews []listing
 	if err == nil {
 		// The program's own packages may have printed before the child began.
 		_, list, _ := strings.Cut(string(out), ready)
@@ -70,39 +68,36 @@ var listed = sync.OnceValues(func() ([]Check, error) {
 	}
 	all := make([]Check, len(previews))
 	for i, p := range previews {
-		all[i] = checkOf(p.report())
+		all[i] = p.check()
 	}
 	// Ginkgo shuffles the root containers.
 	slices.SortStableFunc(all, func(x, y Check) int { return strings.Compare(x.Version, y.Version) })
+	for i := range all {
+		all[i].listed.Position = i
+	}
 	return all, nil
 })
 
-func checkOf(r types.SpecReport) Check {
-	labels := r.Labels()
-	has := func(l []string) bool { return slices.Contains(labels, l[0]) }
-	c := Check{
-		Name: r.FullText(), Source: reports.SourceOf(r.LeafNodeLocation), preview: &r,
-		Timing: has(specs.Timing), Patient: has(specs.Patient), Slow: has(specs.Slow), Serial: r.IsSerial,
-		Disruptive: has(specs.Disruptive), Family: has(specs.Family), Long: has(specs.Long), Deep: has(specs.Deep),
-	}
-	c.Needs = specs.NeedsOf(labels)
-	c.ID, _ = checkid.FromLabels(labels)
-	c.section, _ = specs.SectionOf(labels)
-	for _, label := range labels {
-		if key, ok := normative.FromLabel(label); ok {
-			c.Keys = append(c.Keys, key)
-			c.Version, _, _ = strings.Cut(key, "/")
-		}
-	}
-	return c
+// listing is a check as the child that lists them sends it.
+type listing struct {
+	record.Check
+	FullText string   `json:"fullText"`
+	Labels   []string `json:"labels"`
+	Serial   bool     `json:"serial,omitempty"`
 }
 
-// blank returns the report of the check without a run.
-func (c Check) blank() types.SpecReport {
-	if c.spec != "" {
-		return scenarios.Named(*c.preview, c.ID, c.ID)
+func (l listing) check() Check {
+	has := func(labels ...string) bool { return slices.Contains(l.Labels, labels[0]) }
+	c := Check{
+		ID: l.ID, Name: l.FullText, Keys: l.Cites, Source: l.Source, Needs: specs.NeedsOf(l.Labels), listed: l.Check,
+		Timing: has(specs.Timing...), Patient: has(specs.Patient...), Slow: has(specs.Slow...),
+		Family: has(specs.Family...), Long: has(specs.Long...), Deep: has(specs.Deep...),
+		Serial: l.Serial, Disruptive: has(specs.Disruptive...),
+		KillsBrokers: has(label.KillsBrokers), SubscribesToAll: has(label.SubscribesToAll),
 	}
-	return *c.preview
+	c.Version, _, _ = strings.Cut(l.ID, "/")
+	c.section, _ = specs.SectionOf(l.Labels)
+	return c
 }
 
 // sectionsOf returns the sections that register the checks.

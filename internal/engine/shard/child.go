@@ -11,10 +11,9 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/onsi/ginkgo/v2/types"
-
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // host is where a child runs: in a process of its own, or as a goroutine in virtual time.
@@ -115,7 +114,7 @@ func (c *child) runBatch(b batch) error {
 			c.host.began(name)
 			_ = c.write(line{Start: name})
 		},
-		func(r types.SpecReport) { _ = c.write(lineOf(r)) })
+		func(name string, a record.Attempt) { _ = c.write(line{End: name, Attempt: &a}) })
 	if err != nil {
 		return c.write(line{Fault: err.Error(), Done: true, Permits: surrender(target.Permits)})
 	}

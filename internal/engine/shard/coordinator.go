@@ -5,23 +5,27 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/onsi/ginkgo/v2/types"
-
 	"github.com/mqttcheck/mqttcheck/internal/permit"
-	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // coordinator runs checks in children and collects their reports. One goroutine
 // owns all of it; workers and the control round trip send it events.
 type coordinator struct {
 	Options
-	limit    time.Duration // of one check without a sign of life; 0 is specLimit
-	childArg string        // of a child; "" is runArg
+	limit time.Duration // of one check without a sign of life; 0 is specLimit
+	// startChild, if a test sets it, starts the children in place of the real ones.
+	startChild func(stderr io.Writer) (_ handle, stdin io.WriteCloser, stdout io.Reader, _ error)
+
+	recorded record.Run
+	log      *grade.Log // of the recorded attempts
 
 	checks    map[string]Check
 	results   map[string]*result
@@ -29,10 +33,9 @@ type coordinator struct {
 	seenTypes *seenTypes
 	workers   map[*worker]bool
 	batches   int
-	died      map[string]bool                // checks that run in a child of their own because one died
-	leftovers map[string]types.ReportEntries // of all runs of a check, also those that do not count
-	shared    time.Time                      // when several checks last ran at a time
-	stop      string                         // why it ends early
+	died      map[string]bool // checks that run in a child of their own because one died
+	shared    time.Time       // when several checks last ran at a time
+	stop      string          // why it ends early
 
 	watch     watch
 	capacity  capacity
@@ -60,9 +63,8 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
 	c.watch.results = make(chan look, 1)
 	c.capacity = capacity{rejections: map[string]int{}, needs: map[string]permit.Size{}, lastRoom: c.scheduler.room}
-	c.doubts.known = map[claim]belief{}
 	c.incidents.isolation, c.incidents.voided = map[string]isolation{}, map[string]bool{}
-	c.leftovers = map[string]types.ReportEntries{}
+	c.recorded.Timeout, c.log = c.Target.Timeout, grade.NewLog(c.Target.Timeout)
 
 	period := silentAfter / 2
 	if c.virtual() {
@@ -88,14 +90,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.closeAll()
 	c.account()
 
-	out := Outcome{Incidents: c.incidents.report(), Stopped: c.stop}
-	slices.SortFunc(c.families.found, func(a, b Check) int { return cmp.Compare(a.ID, b.ID) })
-	for _, ch := range slices.Concat(checks, c.families.found) {
-		if report, ok := c.finalReport(ch); ok {
-			out.Specs = append(out.Specs, report)
-		}
-	}
-	return out
+	return Outcome{Record: c.recorded, Incidents: c.incidents.report(), Stopped: c.stop}
 }
 
 // drive runs what is queued until all of it has its verdict, the broker fails a control
@@ -286,8 +281,8 @@ func (c *coordinator) handle(ev event) {
 	switch {
 	case ev.exited:
 		c.exited(w, ev.err)
-	case ev.line.Spec != nil:
-		c.reported(w, ev.line.Spec.report())
+	case ev.line.Attempt != nil:
+		c.reported(w, w.checkOf(ev.line.End), *ev.line.Attempt)
 	case ev.line.Start != "":
 		if w.stopped.IsZero() { // else it is left out
 			w.current = w.checkOf(ev.line.Start)
@@ -334,32 +329,29 @@ func (c *coordinator) answer(l line) *answer {
 }
 
 // reported takes in the report of a check, which counts only after a control round trip.
-func (c *coordinator) reported(w *worker, r types.SpecReport) {
-	name := w.checkOf(r.FullText())
+func (c *coordinator) reported(w *worker, name string, r record.Attempt) {
 	if !w.pending[name] {
 		return
 	}
-	began := time.Now().Add(-r.RunTime)
+	began := time.Now().Add(-r.Duration)
+	c.recorded.Leftovers, r.Leftovers = append(c.recorded.Leftovers, r.Leftovers...), nil
 	if w.scenario != "" {
 		r = c.scenarioReport(c.checks[name], r)
 	}
 	delete(w.pending, name)
 	w.current = ""
-	c.scheduler.took(w.kind, r.RunTime)
-	c.leftovers[name] = append(c.leftovers[name], entriesNamed(r, "leftovers")...)
-	r.ReportEntries = slices.DeleteFunc(r.ReportEntries, func(e types.ReportEntry) bool { return e.Name == "leftovers" })
+	c.scheduler.took(w.kind, r.Duration)
 	a := attemptOf(c.checks[name], r)
 	a.kind, a.unseen, a.began = w.kind, w.unseen, began
 	a.shared = c.shared.After(a.began)
-	cut := r.State.Is(types.SpecStateInterrupted | types.SpecStateAborted)
-	switch {
+	switch cut := r.Interrupted; {
 	case c.stop == StopInterrupted && cut:
 	case c.stop != "" && cut:
-		c.giveUp(a, reports.Inconclusive, c.stop)
+		c.giveUp(a, record.RunEnded, c.stop)
 	case w.cause != "" && cut:
-		c.giveUp(a, reports.Error, w.cause)
+		c.giveUp(a, record.ChildFailed, w.cause)
 	default:
-		if a.waits.TurnedAway && c.proceeds() && (a.shared || !c.capacity.crowded) {
+		if a.facts.Waits.TurnedAway && c.proceeds() && (a.shared || !c.capacity.crowded) {
 			c.throttle(a.began)
 		}
 		c.watch.held = append(c.watch.held, a)
@@ -381,13 +373,13 @@ func (c *coordinator) release(w *worker, how string) {
 		switch {
 		case c.stop != "": // accounted for at the end
 		case w.cause != "" && name == w.current:
-			c.giveUp(a, reports.Error, w.cause)
+			c.giveUp(a, record.ChildFailed, w.cause)
 		case c.watch.fault != nil && name == w.current:
 			c.watch.held = append(c.watch.held, a)
 		case c.watch.fault != nil:
 			c.requeue(a)
 		case c.died[name]:
-			c.giveUp(a, reports.Error, how)
+			c.giveUp(a, record.ChildFailed, how)
 		default:
 			if c.died[name] = true; a.kind.ordinary() {
 				a.kind = lone

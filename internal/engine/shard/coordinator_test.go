@@ -9,45 +9,45 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/onsi/ginkgo/v2/types"
 	"go.uber.org/goleak"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
-	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // recorder is a Progress that counts the checks with a verdict.
 type recorder struct{ done int }
 
-func (r *recorder) Done(Check, reports.Verdict)   { r.done++ }
-func (r *recorder) Undone(Check, reports.Verdict) { r.done-- }
-func (*recorder) Found()                          {}
-func (*recorder) Say(string, ...any)              {}
+func (r *recorder) Done(Check, record.Verdict)   { r.done++ }
+func (r *recorder) Undone(Check, record.Verdict) { r.done-- }
+func (*recorder) Found()                         {}
+func (*recorder) Say(string, ...any)             {}
 
 // conduct runs actors and returns "name: verdict" for each check that has a
 // result, in the order of the suite.
 func conduct(ctx context.Context, t *testing.T, c *coordinator, procs int, checks []Check) []string {
 	t.Helper()
 	progress := &recorder{}
-	c.Procs, c.Seed, c.Progress, c.childArg = procs, 1, progress, actArg
+	c.Procs, c.Seed, c.Progress = procs, 1, progress
+	if c.startChild == nil {
+		c.startChild = asGoroutine
+	}
 	c.Bound = cmp.Or(c.Bound, time.Minute)
 	c.Target.Timeout = actTimeout
 	if c.Control == nil {
 		c.Control = func(context.Context, time.Duration) *control.Fault { return nil }
 	}
-	before := goleak.IgnoreCurrent()
-	specs := c.run(ctx, checks).Specs
+	specs := grade.Run(c.run(ctx, checks).Record, grade.Options{}).Attempts
 	if progress.done != len(specs) {
 		t.Errorf("the progress counts %d checks, and %d have a result", progress.done, len(specs))
 	}
-	if err := goleak.Find(before); err != nil {
-		t.Errorf("the coordinator leaves goroutines: %v", err)
-	}
 	var out []string
 	for _, r := range specs {
-		out = append(out, r.LeafNodeText+": "+string(reports.Judge(r, false)))
+		out = append(out, r.Name+": "+string(grade.Alone(r, false)))
 	}
 	return out
 }
@@ -55,23 +55,25 @@ func conduct(ctx context.Context, t *testing.T, c *coordinator, procs int, check
 func TestEveryCheckReports(t *testing.T) {
 	for _, procs := range []int{0, 1, 3} {
 		t.Run(fmt.Sprint(procs), func(t *testing.T) {
-			parts := slices.Repeat([]string{"passes"}, 40)
-			checks := actors(parts...)
-			for i := range 8 {
-				checks[i*5].Timing = true
-			}
-			checks[7].Serial, checks[8].Serial = true, true
-
-			got := conduct(t.Context(), t, &coordinator{}, procs, checks)
-
-			if len(got) != len(checks) {
-				t.Fatalf("%d results, want %d", len(got), len(checks))
-			}
-			for i, line := range got {
-				if want := fmt.Sprintf("passes #%d: pass", i); line != want {
-					t.Errorf("result %d is %q, want %q", i, line, want)
+			synctest.Test(t, func(t *testing.T) {
+				parts := slices.Repeat([]string{"passes"}, 40)
+				checks := actors(parts...)
+				for i := range 8 {
+					checks[i*5].Timing = true
 				}
-			}
+				checks[7].Serial, checks[8].Serial = true, true
+
+				got := conduct(t.Context(), t, &coordinator{}, procs, checks)
+
+				if len(got) != len(checks) {
+					t.Fatalf("%d results, want %d", len(got), len(checks))
+				}
+				for i, line := range got {
+					if want := fmt.Sprintf("passes #%d: pass", i); line != want {
+						t.Errorf("result %d is %q, want %q", i, line, want)
+					}
+				}
+			})
 		})
 	}
 }
@@ -79,7 +81,8 @@ func TestEveryCheckReports(t *testing.T) {
 func TestDeathOfAChildCostsOnlyTheCulprit(t *testing.T) {
 	once := filepath.Join(t.TempDir(), "been-here")
 	checks := actors("passes", "dies", "passes", "fails", "dies-once:"+once, "passes", "garbles", "passes")
-	c := &coordinator{}
+	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
+	c := &coordinator{startChild: asProcess}
 
 	got := conduct(t.Context(), t, c, 1, checks)
 
@@ -90,20 +93,22 @@ func TestDeathOfAChildCostsOnlyTheCulprit(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if reason := reasonIn(c.results[checks[1].Name].report); !strings.Contains(reason, "exit status 7") || !strings.Contains(reason, "last words") {
+	if reason := c.results[checks[1].Name].facts.Why; !strings.Contains(reason, "exit status 7") || !strings.Contains(reason, "last words") {
 		t.Errorf("the reason does not say how the process ended: %q", reason)
 	}
 }
 
 func TestAHungCheckIsAnError(t *testing.T) {
-	c := &coordinator{limit: 2 * time.Second}
+	synctest.Test(t, func(t *testing.T) {
+		c := &coordinator{limit: 2 * time.Second}
 
-	got := conduct(t.Context(), t, c, 1, actors("passes", "hangs", "passes"))
+		got := conduct(t.Context(), t, c, 1, actors("passes", "hangs", "passes"))
 
-	want := []string{"passes #0: pass", "hangs #1: error", "passes #2: pass"}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
+		want := []string{"passes #0: pass", "hangs #1: error", "passes #2: pass"}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
 }
 
 // whenMade calls do as soon as an actor has made the file.
@@ -120,91 +125,103 @@ func whenMade(t *testing.T, file string, do func()) {
 }
 
 func TestInterruptLeavesAPartialResult(t *testing.T) {
-	hanging := filepath.Join(t.TempDir(), "hanging")
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	whenMade(t, hanging, cancel)
-	c := &coordinator{}
+	synctest.Test(t, func(t *testing.T) {
+		hanging := filepath.Join(t.TempDir(), "hanging")
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		whenMade(t, hanging, cancel)
+		c := &coordinator{}
 
-	got := conduct(ctx, t, c, 1, actors("passes", "passes", "hangs:"+hanging, "passes"))
+		got := conduct(ctx, t, c, 1, actors("passes", "passes", "hangs:"+hanging, "passes"))
 
-	if want := []string{"passes #0: pass", "passes #1: pass"}; !slices.Equal(got, want) || c.stop != StopInterrupted {
-		t.Errorf("got %q (%s), want %q", got, c.stop, want)
-	}
+		if want := []string{"passes #0: pass", "passes #1: pass"}; !slices.Equal(got, want) || c.stop != StopInterrupted {
+			t.Errorf("got %q (%s), want %q", got, c.stop, want)
+		}
+	})
 }
 
 func TestAbortKillsAChildThatDoesNotStop(t *testing.T) {
-	deaf := filepath.Join(t.TempDir(), "deaf")
-	abort := make(chan struct{})
-	whenMade(t, deaf, func() { close(abort) })
-	c := &coordinator{Options: Options{Abort: abort}}
-	checks := actors("passes", "deaf:"+deaf, "passes")
-	checks[1].Serial, checks[2].Serial, checks[2].Disruptive = true, true, true
+	synctest.Test(t, func(t *testing.T) {
+		deaf := filepath.Join(t.TempDir(), "deaf")
+		abort := make(chan struct{})
+		whenMade(t, deaf, func() { close(abort) })
+		c := &coordinator{Options: Options{Abort: abort}}
+		checks := actors("passes", "deaf:"+deaf, "passes")
+		checks[1].Serial, checks[2].Serial, checks[2].KillsBrokers = true, true, true
 
-	got := conduct(t.Context(), t, c, 1, checks)
+		got := conduct(t.Context(), t, c, 1, checks)
 
-	if want := []string{"passes #0: pass"}; !slices.Equal(got, want) || c.stop != StopInterrupted {
-		t.Errorf("got %q (%s), want %q", got, c.stop, want)
-	}
+		if want := []string{"passes #0: pass"}; !slices.Equal(got, want) || c.stop != StopInterrupted {
+			t.Errorf("got %q (%s), want %q", got, c.stop, want)
+		}
+	})
 }
 
 func TestARunEndsAtItsBound(t *testing.T) {
-	c := &coordinator{Options: Options{Bound: 200 * time.Millisecond}}
+	synctest.Test(t, func(t *testing.T) {
+		c := &coordinator{Options: Options{Bound: 200 * time.Millisecond}}
 
-	got := conduct(t.Context(), t, c, 1, actors("hangs", "passes"))
+		got := conduct(t.Context(), t, c, 1, actors("hangs", "passes"))
 
-	if want := []string{"hangs #0: inconclusive", "passes #1: inconclusive"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
+		if want := []string{"hangs #0: inconclusive", "passes #1: inconclusive"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
 }
 
 func TestAKindThatComesLateChangesNoVerdict(t *testing.T) {
-	misses := slices.Repeat([]string{"misses:PUBREL"}, 15)
-	parts := slices.Concat(misses, []string{"dawdles"}, misses, []string{"misses:PUBCOMP", "sees:PUBREL"})
+	synctest.Test(t, func(t *testing.T) {
+		misses := slices.Repeat([]string{"misses:PUBREL"}, 15)
+		parts := slices.Concat(misses, []string{"dawdles"}, misses, []string{"misses:PUBCOMP", "sees:PUBREL"})
 
-	got := conduct(t.Context(), t, &coordinator{}, 1, actors(parts...))
+		got := conduct(t.Context(), t, &coordinator{}, 1, actors(parts...))
 
-	if len(got) != len(parts) {
-		t.Fatalf("%d results, want %d", len(got), len(parts))
-	}
-	for _, line := range got {
-		if strings.HasPrefix(line, "misses") && !strings.HasSuffix(line, ": fail") {
-			t.Errorf("%s, want fail: such a packet came in the run", line)
+		if len(got) != len(parts) {
+			t.Fatalf("%d results, want %d", len(got), len(parts))
 		}
-	}
+		for _, line := range got {
+			if strings.HasPrefix(line, "misses") && !strings.HasSuffix(line, ": fail") {
+				t.Errorf("%s, want fail: such a packet came in the run", line)
+			}
+		}
+	})
 }
 
 func TestAKindThatNeverComesIsWaitedForBriefly(t *testing.T) {
-	misses := slices.Repeat([]string{"misses:PUBREL"}, 30)
+	synctest.Test(t, func(t *testing.T) {
+		misses := slices.Repeat([]string{"misses:PUBREL"}, 30)
 
-	got := conduct(t.Context(), t, &coordinator{}, 1, actors(slices.Concat(misses, []string{"dawdles"}, misses)...))
+		got := conduct(t.Context(), t, &coordinator{}, 1, actors(slices.Concat(misses, []string{"dawdles"}, misses)...))
 
-	n := 0
-	for _, line := range got {
-		if strings.HasSuffix(line, ": inconclusive") {
-			n++
+		n := 0
+		for _, line := range got {
+			if strings.HasSuffix(line, ": inconclusive") {
+				n++
+			}
 		}
-	}
-	if n == 0 {
-		t.Errorf("no check was told that the run has seen no PUBREL: %q", got)
-	}
+		if n == 0 {
+			t.Errorf("no check was told that the run has seen no PUBREL: %q", got)
+		}
+	})
 }
 
 // What a child has not begun of a slow batch goes to others, and no check is lost
 // or run twice on the way.
 func TestABatchThatTakesLongIsTakenBack(t *testing.T) {
-	checks := actors(slices.Repeat([]string{"passes", "dawdles"}, 20)...)
+	synctest.Test(t, func(t *testing.T) {
+		checks := actors(slices.Repeat([]string{"passes", "dawdles"}, 20)...)
 
-	got := conduct(t.Context(), t, &coordinator{}, 0, checks)
+		got := conduct(t.Context(), t, &coordinator{}, 0, checks)
 
-	if len(got) != len(checks) {
-		t.Errorf("%d results, want %d", len(got), len(checks))
-	}
-	for i, line := range got {
-		if !strings.HasSuffix(line, ": pass") {
-			t.Errorf("result %d is %q", i, line)
+		if len(got) != len(checks) {
+			t.Errorf("%d results, want %d", len(got), len(checks))
 		}
-	}
+		for i, line := range got {
+			if !strings.HasSuffix(line, ": pass") {
+				t.Errorf("result %d is %q", i, line)
+			}
+		}
+	})
 }
 
 func TestAnOverdueBatchIsAskedBack(t *testing.T) {
@@ -213,21 +230,4 @@ func TestAnOverdueBatchIsAskedBack(t *testing.T) {
 	if c.tooLong(w, w.began.Add(batchAim)) || !c.tooLong(w, w.began.Add(4*batchAim)) {
 		t.Errorf("a batch is to be taken back after three times %s, and not before", batchAim)
 	}
-}
-
-// reasonIn returns the reason that a report gives.
-func reasonIn(r types.SpecReport) string {
-	result := reports.Build(reports.RunInfo{Versions: []string{"v311"}}, []types.SpecReport{labelled(r)})
-	for _, s := range result.Statements {
-		for _, c := range s.Checks {
-			return c.Reason
-		}
-	}
-	return ""
-}
-
-// labelled returns the report as that of a check of some statement.
-func labelled(r types.SpecReport) types.SpecReport {
-	r.LeafNodeLabels = []string{"v311:MQTT-3.12.4-1"}
-	return r
 }

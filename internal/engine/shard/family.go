@@ -1,20 +1,15 @@
 package shard
 
 import (
-	"slices"
 	"time"
 
-	"github.com/onsi/ginkgo/v2/types"
-
-	"github.com/mqttcheck/mqttcheck/internal/scenarios"
-	"github.com/mqttcheck/mqttcheck/specs/checkid"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // families is what the run knows of the specs that play generated scenarios.
 type families struct {
 	since time.Time // when the first began
-	found []Check   // the scenarios that they have reported
 	// starved is for how long they have waited for a processor, for each of their slots.
 	starved time.Duration
 }
@@ -37,6 +32,7 @@ const (
 // Scenario returns the check that plays one scenario of a family spec.
 func (c Check) Scenario(id string) Check {
 	c.ID, c.Name, c.spec, c.Family, c.Deep = id, id, c.Name, false, false
+	c.listed.ID, c.listed.Name = id, id
 	return c
 }
 
@@ -117,31 +113,32 @@ func (c *coordinator) loads(w *worker, now time.Time) bool {
 // adopt makes each scenario that a family spec has reported a check with a result of its
 // own, and returns the attempt without them.
 func (c *coordinator) adopt(a attempt) attempt {
-	rest, own := scenarios.Split(a.report, a.Wanted)
-	a.report = rest
+	var own []record.Attempt
+	a.facts, own = a.facts.Split(a.Wanted)
 	for _, r := range own {
-		id, _ := checkid.FromLabels(r.Labels())
+		id := r.ID
 		if _, known := c.checks[id]; known {
 			continue
 		}
 		s := attemptOf(a.Scenario(id), r)
 		s.kind, s.began, s.shared, s.strained = a.kind, a.began, true, a.strained
-		c.checks[id], c.families.found = s.Check, append(c.families.found, s.Check)
+		c.checks[id] = s.Check
 		c.Progress.Found()
-		c.keep(s)
+		c.enter(s)
 	}
 	return a
 }
 
-// scenarioReport returns the report of a scenario, given that of the spec that has played it alone.
-func (c *coordinator) scenarioReport(ch Check, r types.SpecReport) types.SpecReport {
+// scenarioReport returns the attempt of a scenario, given that of the spec that has played it alone.
+func (c *coordinator) scenarioReport(ch Check, r record.Attempt) record.Attempt {
 	if c.results[ch.Name] != nil { // it was counted in its first run
-		r.ReportEntries = slices.DeleteFunc(r.ReportEntries, func(e types.ReportEntry) bool { return e.Name == "played" })
+		r.Played = record.Played{}
 	}
-	rest, own := scenarios.Split(r, ch.Wanted)
-	if len(own) == 0 || r.State.Is(types.SpecStateInterrupted|types.SpecStateAborted|types.SpecStatePanicked) {
-		return scenarios.Named(rest, ch.ID, ch.ID)
+	rest, own := r.Split(ch.Wanted)
+	if len(own) == 0 || r.Interrupted || len(r.Faults) > 0 {
+		rest.Check = ch.listed
+		return rest
 	}
-	own[0].ReportEntries = append(own[0].ReportEntries, entriesNamed(rest, "played", "leftovers")...)
+	own[0].Played = r.Played
 	return own[0]
 }

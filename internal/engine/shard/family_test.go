@@ -3,6 +3,7 @@ package shard
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -14,39 +15,45 @@ func familyOf(what string) Check {
 }
 
 func TestAScenarioIsConfirmedLikeACheck(t *testing.T) {
-	for what, want := range map[string]string{"lacks": "a: fail", "flaky": "a: inconclusive"} {
-		c := &coordinator{}
+	synctest.Test(t, func(t *testing.T) {
+		for what, want := range map[string]string{"lacks": "a: fail", "flaky": "a: warn"} {
+			c := &coordinator{}
 
-		got := conduct(t.Context(), t, c, 0, []Check{familyOf(what)})
+			got := conduct(t.Context(), t, c, 0, []Check{familyOf(what)})
 
-		if want := []string{"plays:" + what + " #0: pass", want, "b: fail"}; !slices.Equal(got, want) {
-			t.Errorf("got %q, want %q", got, want)
+			if want := []string{"plays:" + what + " #0: pass", want, "b: fail"}; !slices.Equal(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+			if a, b := c.results["v311/journey/x/a"], c.results["v311/journey/x/b"]; !a.repeated || b.repeated {
+				t.Errorf("%s: second runs of the absence %v, and of what a packet proves %v", what, a.repeated, b.repeated)
+			}
 		}
-		if a, b := c.results["v311/journey/x/a"], c.results["v311/journey/x/b"]; !a.repeated || b.repeated {
-			t.Errorf("%s: second runs of the absence %v, and of what a packet proves %v", what, a.repeated, b.repeated)
-		}
-	}
+	})
 }
 
 func TestAScenarioRunsAlone(t *testing.T) {
-	for what, want := range map[string]string{"lacks": "a: fail", "flaky": "a: pass"} {
-		got := conduct(t.Context(), t, &coordinator{}, 0, []Check{familyOf(what).Scenario("v311/journey/x/a")})
+	synctest.Test(t, func(t *testing.T) {
+		for what, want := range map[string]string{"lacks": "a: fail", "flaky": "a: pass"} {
+			got := conduct(t.Context(), t, &coordinator{}, 0, []Check{familyOf(what).Scenario("v311/journey/x/a")})
 
-		if !slices.Equal(got, []string{want}) {
-			t.Errorf("got %q, want %q", got, want)
+			if !slices.Equal(got, []string{want}) {
+				t.Errorf("got %q, want %q", got, want)
+			}
 		}
-	}
+	})
 }
 
 func TestAViolationThatIsNotWantedIsLeftOut(t *testing.T) {
-	spec := familyOf("lacks")
-	spec.Wanted = func(_, key string) bool { return key == "v5/MQTT-3.3.1-1" }
+	synctest.Test(t, func(t *testing.T) {
+		spec := familyOf("lacks")
+		spec.Wanted = func(_, key string) bool { return key == "v5/MQTT-3.3.1-1" }
 
-	got := conduct(t.Context(), t, &coordinator{}, 0, []Check{spec})
+		got := conduct(t.Context(), t, &coordinator{}, 0, []Check{spec})
 
-	if want := []string{"plays:lacks #0: pass", "b: fail"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
+		if want := []string{"plays:lacks #0: pass", "b: fail"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
 }
 
 func TestFamiliesBeginWhenOnlyWaitsAreLeft(t *testing.T) {

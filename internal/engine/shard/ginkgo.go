@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/signal"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -19,6 +18,8 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/specreport"
 	"github.com/mqttcheck/mqttcheck/specs"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -29,7 +30,7 @@ import (
 // that calls ginkgo.RunSpecs, which ends the process on a bad configuration and
 // is therefore given none that was not vetted. It can be called again, but
 // leaves one goroutine of Ginkgo behind each time.
-func runSpecs(target probe.Target, b batch, enough func() bool, start func(name string), done func(types.SpecReport)) error {
+func runSpecs(target probe.Target, b batch, enough func() bool, start func(name string), done func(name string, a record.Attempt)) error {
 	focus := exactly(b.Names)
 	if _, err := regexp.Compile(focus); err != nil {
 		return fmt.Errorf("focus expression: %w", err)
@@ -58,7 +59,8 @@ func runSpecs(target probe.Target, b batch, enough func() bool, start func(name 
 	}
 	ginkgo.ReportAfterEach(func(r types.SpecReport) {
 		if !filtered(r) && r.FailureMessage() != leftOut {
-			done(r)
+			a, _ := specreport.Attempt(r)
+			done(r.FullText(), a)
 		}
 	})
 
@@ -72,15 +74,19 @@ func runSpecs(target probe.Target, b batch, enough func() bool, start func(name 
 // leftOut is the message of a spec that runSpecs did not begin.
 const leftOut = "left out: the parent has taken it back"
 
-// previewSpecs returns a report of every spec without running any. A process
+// previewSpecs lists every spec without running any. A process
 // that previews runs none afterwards.
-func previewSpecs() []types.SpecReport {
+func previewSpecs() (list []listing) {
 	globals.Reset()
 	specs.Register(probe.Target{})
 	defer silence()()
 	suite, reporter := configuration()
-	all := ginkgo.PreviewSpecs(specs.Suite, suite, reporter).SpecReports
-	return slices.DeleteFunc(all, func(r types.SpecReport) bool { return !r.LeafNodeType.Is(types.NodeTypeIt) })
+	for _, r := range ginkgo.PreviewSpecs(specs.Suite, suite, reporter).SpecReports {
+		if r.LeafNodeType.Is(types.NodeTypeIt) {
+			list = append(list, listing{Check: specreport.Check(r), FullText: r.FullText(), Labels: r.Labels(), Serial: r.IsSerial})
+		}
+	}
+	return list
 }
 
 // configuration returns Ginkgo's configuration with nothing of the command

@@ -24,7 +24,7 @@ func (c *coordinator) hunt(ctx context.Context) {
 		c.Progress.Say("running %d checks again to find the one that the broker dies of", len(in.suspects))
 		for left := in.suspects; len(left) > 0 && c.stop == "" && time.Now().Before(deadline); {
 			half := left[:(len(left)+1)/2]
-			if i := slices.IndexFunc(left, func(a attempt) bool { return a.waits.Aftermath > 0 }); i >= 0 {
+			if i := slices.IndexFunc(left, func(a attempt) bool { return a.facts.Waits.Aftermath > 0 }); i >= 0 {
 				left = slices.Concat(left[i:i+1], left[:i], left[i+1:]) // the likeliest is worth a run of its own
 				half = left[:1]
 			}

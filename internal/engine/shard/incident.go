@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/probe"
-	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // incidents is what is known of the times that the broker stopped serving.
@@ -58,10 +57,10 @@ const (
 
 // ran notes a check that the broker has survived so far.
 func (in *incidents) ran(a attempt) {
-	if a.kind == last && a.verdict != reports.Skip || a.waits.Aftermath > 0 {
+	if a.kind == last && a.verdict() != record.Skip || a.facts.Waits.Aftermath > 0 {
 		in.recent = append(in.recent, a)
 	}
-	if until := a.began.Add(a.report.RunTime + a.waits.Aftermath); a.waits.Aftermath > 0 && until.After(in.aftermath) {
+	if until := a.began.Add(a.facts.Duration + a.facts.Waits.Aftermath); a.facts.Waits.Aftermath > 0 && until.After(in.aftermath) {
 		in.aftermath = until
 	}
 }
@@ -128,7 +127,7 @@ func (c *coordinator) recovered(fault *control.Fault, at time.Time, void []attem
 		return
 	}
 	if fault.Full() {
-		c.giveUp(void[0], reports.Inconclusive, noRoom)
+		c.giveUp(void[0], record.BrokerFull, noRoom)
 		return
 	}
 	in := &incident{kind: reports.Stalled, observed: fault.Seen, at: at, suspects: void}
@@ -161,7 +160,7 @@ func (c *coordinator) resume(void []attempt) bool {
 // abandon makes the checks inconclusive that the end of the run leaves without a verdict.
 func (c *coordinator) abandon(void []attempt) {
 	for _, a := range void {
-		c.giveUp(a, reports.Inconclusive, c.stop)
+		c.giveUp(a, record.RunEnded, c.stop)
 	}
 }
 
@@ -256,8 +255,8 @@ func (in *incidents) suspects(of *incident, void []attempt) []attempt {
 	// A check that got no packet probably began too late, unless it was the first such.
 	list := slices.Clone(void)
 	slices.SortStableFunc(list, func(a, b attempt) int {
-		if len(a.waits.Seen) == 0 || len(b.waits.Seen) == 0 {
-			return cmp.Or(cmp.Compare(len(b.waits.Seen), len(a.waits.Seen)), a.began.Compare(b.began))
+		if len(a.facts.Waits.Seen) == 0 || len(b.facts.Waits.Seen) == 0 {
+			return cmp.Or(cmp.Compare(len(b.facts.Waits.Seen), len(a.facts.Waits.Seen)), a.began.Compare(b.began))
 		}
 		return b.began.Compare(a.began)
 	})
@@ -265,19 +264,19 @@ func (in *incidents) suspects(of *incident, void []attempt) []attempt {
 		return list
 	}
 	recent := slices.DeleteFunc(slices.Clone(in.recent), func(a attempt) bool {
-		return of.at.Sub(a.began) > suspectFor+a.report.RunTime
+		return of.at.Sub(a.began) > suspectFor+a.facts.Duration
 	})
 	passed := func(a attempt) int {
-		if a.verdict == reports.Pass {
+		if a.verdict() == record.Pass {
 			return 1
 		}
 		return 0
 	}
 	slices.SortFunc(recent, func(a, b attempt) int {
-		if a.waits.Aftermath > 0 && b.waits.Aftermath > 0 {
+		if a.facts.Waits.Aftermath > 0 && b.facts.Waits.Aftermath > 0 {
 			return a.began.Compare(b.began) // the first cause takes effect first
 		}
-		return cmp.Or(cmp.Compare(b.waits.Aftermath, a.waits.Aftermath), passed(a)-passed(b), b.began.Compare(a.began))
+		return cmp.Or(cmp.Compare(b.facts.Waits.Aftermath, a.facts.Waits.Aftermath), passed(a)-passed(b), b.began.Compare(a.began))
 	})
 	for _, a := range recent {
 		if !among(list, a.Name) {
@@ -298,8 +297,10 @@ func (c *coordinator) record(in *incident) {
 		c.incidents.list = slices.DeleteFunc(c.incidents.list, func(old *incident) bool {
 			return old.kind == in.kind && among(old.suspects, in.suspects[0].Name)
 		})
-		if r := c.results[in.suspects[0].Name]; r != nil && r.verdict == reports.Pass {
-			c.keep(r.with(probe.Outcome{Verdict: string(reports.Inconclusive), Reason: deeds[in.kind] + " after this check"}))
+		if r := c.results[in.suspects[0].Name]; r != nil {
+			a := r.attempt
+			a.facts.Conditions = record.Conditions{Obstacle: record.LaterIncident, Why: deeds[in.kind] + " after this check"}
+			c.enter(a)
 		}
 		c.Progress.Say("%s after the check %s (%s)", deeds[in.kind], in.suspects[0].ID, in.observed)
 	} else if c.Restart != nil {
@@ -308,37 +309,13 @@ func (c *coordinator) record(in *incident) {
 	c.incidents.list = append(c.incidents.list, in)
 }
 
-// othersUnharmed are the statements that a broker violates when one client makes it stop
-// serving the others.
-var othersUnharmed = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-sessions-unharmed"}
-
-// convict gives the culprit of an incident its verdict. Of what it found on a broker that
-// still runs, that stays which the incident confirms or which a packet proves.
+// convict records that a check is the culprit of an incident.
 func (c *coordinator) convict(in *incident, a attempt) {
-	var packets []wire.EventID
-	for _, e := range entriesNamed(a.report, "trace") {
-		for _, event := range decoded[[]struct {
-			N   wire.EventID
-			Dir string
-		}](e) {
-			if event.Dir == "recv" {
-				packets = append(packets, event.N)
-			}
-		}
+	obstacle := record.BrokerStalled
+	if in.kind == reports.Died {
+		obstacle = record.BrokerDied
 	}
-	proves := func(m wire.Mark) bool { return m.Role == wire.RoleViolation && slices.Contains(packets, m.Event) }
-	kept := slices.DeleteFunc(slices.Clone(a.outcomes), func(o probe.Outcome) bool {
-		harm := slices.Contains(othersUnharmed, cmp.Or(o.Statement, a.Keys[0]))
-		return !accuses(reports.Verdict(o.Verdict)) || !harm && (o.Absence || !slices.ContainsFunc(o.Marked(), proves))
-	})
-	if in.kind == reports.Died || len(kept) == 0 || c.results[a.Name] != nil {
-		c.giveUp(a, reports.Inconclusive, deeds[in.kind]+" while this check ran")
-		return
-	}
-	c.keep(a.with(kept...))
-	r := c.results[a.Name]
-	r.repeated = true
-	c.settleAll(r, probe.Confirmation{Result: probe.Confirmed})
+	c.giveUp(a, obstacle, deeds[in.kind]+" while this check ran")
 }
 
 // report returns the incidents as a result has them.

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -34,7 +36,7 @@ func frail(t *testing.T, state control.State, delay time.Duration, restarts bool
 // strictly has the checks run last and strictly one after the other.
 func strictly(checks []Check) []Check {
 	for i := range checks {
-		checks[i].Serial, checks[i].Disruptive = true, true
+		checks[i].Serial, checks[i].Disruptive, checks[i].KillsBrokers = true, true, true
 	}
 	return checks
 }
@@ -58,106 +60,120 @@ func wantIncident(t *testing.T, c *coordinator, kind reports.IncidentKind, resta
 }
 
 func TestNoVerdictOutlivesTheBroker(t *testing.T) {
-	o, file := frail(t, control.Dead, 0, false)
-	c := &coordinator{Options: o}
+	synctest.Test(t, func(t *testing.T) {
+		o, file := frail(t, control.Dead, 0, false)
+		c := &coordinator{Options: o}
 
-	got := conduct(t.Context(), t, c, 0, strictly(actors("passes", "lacks:a", "harms:"+file, "passes")))
+		got := conduct(t.Context(), t, c, 0, strictly(actors("passes", "lacks:a", "harms:"+file, "passes")))
 
-	wantVerdicts(t, got, "pass", "fail", "inconclusive", "inconclusive")
-	wantIncident(t, c, reports.Died, false, "#2", "#1", "#0")
-	if c.stop != StopGone {
-		t.Errorf("stopped for %q", c.stop)
-	}
+		wantVerdicts(t, got, "pass", "fail", "inconclusive", "inconclusive")
+		wantIncident(t, c, reports.Died, false, "#2", "#1", "#0")
+		if c.stop != StopGone {
+			t.Errorf("stopped for %q", c.stop)
+		}
+	})
 }
 
 func TestPoisoningIsNoDeath(t *testing.T) {
-	o, file := frail(t, control.NotRouting, 0, false)
-	c := &coordinator{Options: o}
+	synctest.Test(t, func(t *testing.T) {
+		o, file := frail(t, control.NotRouting, 0, false)
+		c := &coordinator{Options: o}
 
-	got := conduct(t.Context(), t, c, 0, strictly(actors("passes", "harms:"+file, "passes")))
+		got := conduct(t.Context(), t, c, 0, strictly(actors("passes", "harms:"+file, "passes")))
 
-	wantVerdicts(t, got, "pass", "inconclusive", "inconclusive")
-	wantIncident(t, c, reports.StoppedRouting, false, "#1")
-	if c.stop != StopNotRouting || !c.incidents.report()[0].EndedRun {
-		t.Errorf("stopped for %q, with %+v", c.stop, c.incidents.report())
-	}
+		wantVerdicts(t, got, "pass", "inconclusive", "inconclusive")
+		wantIncident(t, c, reports.StoppedRouting, false, "#1")
+		if c.stop != StopNotRouting || !c.incidents.report()[0].EndedRun {
+			t.Errorf("stopped for %q, with %+v", c.stop, c.incidents.report())
+		}
+	})
 }
 
 func TestAfterARestartTheRunGoesOnAndNamesTheCulprit(t *testing.T) {
 	for name, label := range map[string]func([]Check) []Check{"last": strictly, "ordinary": slices.Clone[[]Check]} {
 		t.Run(name, func(t *testing.T) {
-			o, file := frail(t, control.Dead, 0, true)
-			c := &coordinator{Options: o}
+			synctest.Test(t, func(t *testing.T) {
+				o, file := frail(t, control.Dead, 0, true)
+				c := &coordinator{Options: o}
 
-			got := conduct(t.Context(), t, c, 0, label(actors("passes", "harms:"+file, "fails", "passes")))
+				got := conduct(t.Context(), t, c, 0, label(actors("passes", "harms:"+file, "fails", "passes")))
 
-			wantVerdicts(t, got, "pass", "inconclusive", "fail", "pass")
-			wantIncident(t, c, reports.Died, true, "#1")
-			if c.stop != "" {
-				t.Errorf("stopped for %q", c.stop)
-			}
+				wantVerdicts(t, got, "pass", "inconclusive", "fail", "pass")
+				wantIncident(t, c, reports.Died, true, "#1")
+				if c.stop != "" {
+					t.Errorf("stopped for %q", c.stop)
+				}
+			})
 		})
 	}
 }
 
 func TestTheCulpritOfALateDeathIsFound(t *testing.T) {
-	o, file := frail(t, control.Dead, 250*time.Millisecond, true)
-	c := &coordinator{Options: o}
+	synctest.Test(t, func(t *testing.T) {
+		o, file := frail(t, control.Dead, 250*time.Millisecond, true)
+		c := &coordinator{Options: o}
 
-	got := conduct(t.Context(), t, c, 0, strictly(actors("harms:"+file, "dawdles")))
+		got := conduct(t.Context(), t, c, 0, strictly(actors("harms:"+file, "dawdles")))
 
-	wantVerdicts(t, got, "inconclusive", "pass")
-	wantIncident(t, c, reports.Died, true, "#0")
+		wantVerdicts(t, got, "inconclusive", "pass")
+		wantIncident(t, c, reports.Died, true, "#0")
+	})
 }
 
 func TestADeathAfterTheLastCheckIsWaitedForWhereOneIsLikely(t *testing.T) {
-	o, file := frail(t, control.Dead, 500*time.Millisecond, false)
-	c := &coordinator{Options: o}
+	synctest.Test(t, func(t *testing.T) {
+		o, file := frail(t, control.Dead, 500*time.Millisecond, false)
+		c := &coordinator{Options: o}
 
-	conduct(t.Context(), t, c, 0, actors("dooms:"+file))
+		conduct(t.Context(), t, c, 0, actors("dooms:"+file))
 
-	wantIncident(t, c, reports.Died, false, "#0")
-	if c.stop != StopGone {
-		t.Errorf("stopped for %q", c.stop)
-	}
+		wantIncident(t, c, reports.Died, false, "#0")
+		if c.stop != StopGone {
+			t.Errorf("stopped for %q", c.stop)
+		}
+	})
 }
 
 func TestAStallThatEndsWithItsCheckIsNoDeath(t *testing.T) {
-	o, file := frail(t, control.Stalled, 0, false)
-	c := &coordinator{Options: o}
+	synctest.Test(t, func(t *testing.T) {
+		o, file := frail(t, control.Stalled, 0, false)
+		c := &coordinator{Options: o}
 
-	got := conduct(t.Context(), t, c, 0, actors("passes", "holds:"+file, "fails"))
+		got := conduct(t.Context(), t, c, 0, actors("passes", "holds:"+file, "fails"))
 
-	wantVerdicts(t, got, "pass", "inconclusive", "fail")
-	wantIncident(t, c, reports.Stalled, false, "#1")
-	if c.stop != "" {
-		t.Errorf("stopped for %q", c.stop)
-	}
+		wantVerdicts(t, got, "pass", "inconclusive", "fail")
+		wantIncident(t, c, reports.Stalled, false, "#1")
+		if c.stop != "" {
+			t.Errorf("stopped for %q", c.stop)
+		}
+	})
 }
 
 func TestAFaultThatDoesNotRecurIsNoIncident(t *testing.T) {
-	for _, state := range []control.State{control.Dead, control.Stalled, control.NotRouting, control.Refusing} {
-		var asked atomic.Int32
-		c := &coordinator{}
-		c.Control = func(context.Context, time.Duration) *control.Fault {
-			if asked.Add(1) == 2 {
-				return &control.Fault{State: state}
+	synctest.Test(t, func(t *testing.T) {
+		for _, state := range []control.State{control.Dead, control.Stalled, control.NotRouting, control.Refusing} {
+			var asked atomic.Int32
+			c := &coordinator{}
+			c.Control = func(context.Context, time.Duration) *control.Fault {
+				if asked.Add(1) == 2 {
+					return &control.Fault{State: state}
+				}
+				return nil
 			}
-			return nil
-		}
 
-		got := conduct(t.Context(), t, c, 1, actors("fails", "dawdles", "passes"))
+			got := conduct(t.Context(), t, c, 1, actors("fails", "dawdles", "passes"))
 
-		wantVerdicts(t, got, "fail", "pass", "pass")
-		if len(c.incidents.list) > 0 || c.stop != "" {
-			t.Errorf("state %d: stopped for %q with %+v", state, c.stop, c.incidents.report())
+			wantVerdicts(t, got, "fail", "pass", "pass")
+			if len(c.incidents.list) > 0 || c.stop != "" {
+				t.Errorf("state %d: stopped for %q with %+v", state, c.stop, c.incidents.report())
+			}
 		}
-	}
+	})
 }
 
 // idleCoordinator has not begun its checks.
 func idleCoordinator(timeout time.Duration, roundTrip func() *control.Fault) *coordinator {
-	c := &coordinator{Options: Options{Progress: &recorder{}}, results: map[string]*result{}}
+	c := &coordinator{Options: Options{Progress: &recorder{}}, results: map[string]*result{}, log: grade.NewLog(timeout)}
 	c.Target.Timeout, c.scheduler = timeout, newScheduler(nil, 1, false, 1)
 	c.incidents.isolation, c.incidents.voided = map[string]isolation{}, map[string]bool{}
 	c.Control = func(context.Context, time.Duration) *control.Fault { return roundTrip() }
@@ -192,7 +208,7 @@ func TestABanIsNoIncident(t *testing.T) {
 
 		c.recover(t.Context())
 
-		if len(c.incidents.list) > 0 || c.stop != StopRefusing || c.results[a.Name].verdict != reports.Inconclusive {
+		if len(c.incidents.list) > 0 || c.stop != StopRefusing || c.results[a.Name].verdict != record.Inconclusive {
 			t.Errorf("stopped for %q with %+v", c.stop, c.incidents.report())
 		}
 	})

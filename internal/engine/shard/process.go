@@ -58,11 +58,7 @@ func serve(arg string) error {
 		return newChild(os.Stdin, out, ownProcess{}).run()
 	}
 	debug.SetGCPercent(-1) // it ends at once, and every run waits for it
-	var previews []*specResult
-	for _, r := range previewSpecs() {
-		previews = append(previews, lineOf(r).Spec)
-	}
-	return json.NewEncoder(out).Encode(previews)
+	return json.NewEncoder(out).Encode(previewSpecs())
 }
 
 // ownProcess is the host of a child that has a process to itself.

@@ -83,7 +83,7 @@ func (c *coordinator) collect(w *worker, share *permit.Share) {
 
 // outgrew runs a check again that was short of permits, if it can have more.
 func (c *coordinator) outgrew(a attempt) bool {
-	if !a.waits.ShortOfPermits {
+	if !a.facts.Waits.ShortOfPermits {
 		return false
 	}
 	had, again := c.capacity.needs[a.Name]

@@ -100,7 +100,7 @@ func (d *scheduler) overLongLink(shuffled bool) {
 // judged by as many others as possible.
 func (c Check) danger() int {
 	switch {
-	case c.Disruptive && c.Serial:
+	case c.KillsBrokers:
 		return 3
 	case c.Disruptive && c.Family:
 		return 2

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // dealt plays a coordinator on paper: every batch that may start does, the oldest
@@ -93,6 +93,7 @@ func TestWhatAlwaysWaitsGoesAheadOfWhatMay(t *testing.T) {
 func TestTheMostDangerousChecksComeLast(t *testing.T) {
 	checks := dealing(0, 4, 2)
 	checks[0].Disruptive, checks[2].Disruptive = true, true
+	checks[0].KillsBrokers = true
 
 	got := names(newScheduler(checks, 1, false, 1).queues[last])
 
@@ -199,10 +200,11 @@ func TestALastCheckThatWaitsGoesAheadOfItsKind(t *testing.T) {
 
 func TestOnlyTheSecondRunOfAWarningLetsADisruptiveCheckBegin(t *testing.T) {
 	now := time.Now()
-	for verdict, waits := range map[string]bool{"warn": false, "fail": true, "inconclusive": true} {
-		first := unreported(actors("lacks")[0]).with(probe.Outcome{Verdict: verdict, Absence: true})
+	for verdict, waits := range map[record.Verdict]bool{"warn": false, "fail": true, "inconclusive": true} {
+		first := unreported(actors("lacks")[0])
+		first.facts.Outcomes = []record.Outcome{{Verdict: verdict, Absence: true}}
 		c := &coordinator{
-			results: map[string]*result{first.Name: {attempt: first}},
+			results: map[string]*result{first.Name: {attempt: first, verdict: verdict}},
 			workers: map[*worker]bool{{busy: true, kind: second, current: first.Name, heard: now.Add(-time.Minute)}: true},
 		}
 		if got := c.precedes(Check{Disruptive: true}, now); got != waits {

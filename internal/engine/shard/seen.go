@@ -1,7 +1,7 @@
 package shard
 
 import (
-	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -28,7 +28,7 @@ func newSeenTypes() *seenTypes {
 // unseen. It returns the checks that have to run again because they waited
 // only briefly for a kind that has come now: the order of the checks must not
 // change what is said of a broker that does send it.
-func (s *seenTypes) add(name string, w probe.Waits, told map[string]bool) (again []string) {
+func (s *seenTypes) add(name string, w record.Waits, told map[string]bool) (again []string) {
 	for kind, n := range w.Expired {
 		s.expired[kind] += n
 		if told[kind] && !s.seen[kind] {

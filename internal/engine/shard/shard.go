@@ -10,10 +10,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/onsi/ginkgo/v2/types"
-
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -54,9 +53,9 @@ func RuleOutLateDeaths(settings interface{ ruleOut() }) { settings.ruleOut() }
 // Progress is told how a run goes, always from the goroutine that called Run.
 type Progress interface {
 	// Done counts a check that has its verdict.
-	Done(Check, reports.Verdict)
+	Done(Check, record.Verdict)
 	// Undone takes a verdict back: a second run has changed it.
-	Undone(Check, reports.Verdict)
+	Undone(Check, record.Verdict)
 	// Found adds one to the number of checks: a family has reported a scenario.
 	Found()
 	// Say passes on a remark for the user.
@@ -65,7 +64,7 @@ type Progress interface {
 
 // Outcome is what came of a run.
 type Outcome struct {
-	Specs     []types.SpecReport // in the order of the checks, then the scenarios that have failed
+	Record    record.Run
 	Incidents []reports.Incident
 	Stopped   string // why the run ended early; empty if it did not
 }

@@ -5,8 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // Why a run ends before its checks do.
@@ -89,15 +88,13 @@ func (c *coordinator) killAll() {
 	}
 }
 
-// account settles what the run has left open. A check that an early end kept from
-// running is inconclusive; an interruption is nobody's fault and leaves it out.
+// account records why checks have not had the attempts that they needed. An interruption is nobody's
+// fault, and leaves out the checks that have not run.
 func (c *coordinator) account() {
 	for name, ch := range c.checks {
-		if r, ok := c.results[name]; ok {
-			c.cover(r)
-			c.settleAll(r, probe.Confirmation{Result: probe.Unconfirmed, Reason: cmp.Or(c.stop, "the run had no time left for it")})
-		} else if c.stop != "" && c.stop != StopInterrupted {
-			c.giveUp(unreported(ch), reports.Inconclusive, c.stop)
+		_, ran := c.results[name]
+		if ran && len(c.log.Open(ch.ID)) > 0 || !ran && c.stop != "" && c.stop != StopInterrupted {
+			c.giveUp(unreported(ch), record.RunEnded, cmp.Or(c.stop, "the run had no time left for it"))
 		}
 	}
 }

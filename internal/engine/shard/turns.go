@@ -4,8 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // turns lets second runs and the last checks have the broker one after the other. The
@@ -79,7 +78,7 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 		return 0, nil, false
 	}
 	if r := c.results[next.Name]; alone && r != nil {
-		t.spent += r.report.RunTime * 3 / 2
+		t.spent += r.facts.Duration * 3 / 2
 	}
 	if t.since.IsZero() || d.busy() > d.running[last] { // their waits are not of this budget
 		t.since = now
@@ -115,19 +114,19 @@ func (c *coordinator) precedes(next Check, now time.Time) bool {
 // the packet is missing again, late or in time.
 func (c *coordinator) onlyWarns(w *worker) bool {
 	r := c.results[w.current]
-	return w.kind == second && r != nil && r.verdict == reports.Warn && !c.limited(r) &&
-		!slices.ContainsFunc(r.accusations(), func(o probe.Outcome) bool { return reports.Verdict(o.Verdict) == reports.Fail })
+	return w.kind == second && r != nil && r.verdict == record.Warn && !c.limited(r) &&
+		!slices.ContainsFunc(r.facts.Violations(), func(o record.Outcome) bool { return o.Verdict == record.Fail })
 }
 
 // needsAlone tells whether a last check must not run beside one that waits.
 func (c *coordinator) needsAlone(ch Check) bool {
 	switch {
-	case c.incidents.isolation[ch.Name] >= solitary, ch.Disruptive && (ch.Serial || ch.Family):
+	case c.incidents.isolation[ch.Name] >= solitary, ch.KillsBrokers, ch.Disruptive && ch.Family:
 		return true
 	case ch.Serial && c.Restart != nil: // it may restart the broker
 		return true
 	}
 	// The second run of a failure: the check beside it may be what failed the first.
 	r := c.results[ch.Name]
-	return r != nil && (r.verdict == reports.Fail || len(r.judged) > 0) && !c.incidents.hunting && c.turns.spent < aloneLimit*c.Target.Timeout
+	return r != nil && (r.verdict == record.Fail || len(r.facts.Validation.Judged) > 0) && !c.incidents.hunting && c.turns.spent < aloneLimit*c.Target.Timeout
 }

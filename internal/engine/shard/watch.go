@@ -118,14 +118,13 @@ func (c *coordinator) looked(l look) {
 // overheard tells whether a check that may subscribe to every topic has run since a time.
 // A broker may give it the control message instead, which is that check's matter.
 func (c *coordinator) overheard(since time.Time) bool {
-	listens := func(ch Check) bool { return ch.Serial && !ch.Disruptive }
 	for w := range c.workers {
-		if w.busy && listens(c.checks[w.current]) {
+		if w.busy && c.checks[w.current].SubscribesToAll {
 			return true
 		}
 	}
 	return slices.ContainsFunc(c.watch.held, func(a attempt) bool {
-		return listens(a.Check) && a.began.Add(a.report.RunTime).After(since)
+		return a.SubscribesToAll && a.began.Add(a.facts.Duration).After(since)
 	})
 }
 

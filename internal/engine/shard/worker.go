@@ -62,9 +62,14 @@ type event struct {
 func (c *coordinator) startWorker() (w *worker, err error) {
 	w = &worker{log: &tail{}, heard: time.Now()}
 	var stdout io.Reader
-	if c.virtual() {
+	if c.startChild != nil {
+		w.child, w.stdin, stdout, err = c.startChild(w.log)
+	} else if c.virtual() {
 		w.child, w.stdin, stdout = startGoroutine(network.Of(&c.Target))
-	} else if w.child, w.stdin, stdout, err = startProcess(cmp.Or(c.childArg, runArg), w.log); err != nil {
+	} else {
+		w.child, w.stdin, stdout, err = startProcess(runArg, w.log)
+	}
+	if err != nil {
 		return nil, err
 	}
 	go w.read(stdout, c.events)

@@ -1,4 +1,3 @@
-// Package record holds the facts of a run as plain data. Package grade turns them into verdicts.
 package record
 
 import "github.com/mqttcheck/mqttcheck/specs/wire"

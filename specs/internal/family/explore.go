@@ -258,16 +258,17 @@ type cause struct {
 
 func causeOf(o probe.Outcome) cause { return cause{o.Statement, o.Cause} }
 
-// smallest returns for each cause the simplest scenario that shows it. A scenario that
-// contains another failing one adds nothing: its further violations may follow from the same fault.
+// smallest returns for each cause the simplest scenario that shows it. The further violations of a
+// scenario that contains a failing one are reported as following from that failure.
 func (e *explorer) smallest() []probe.ScenarioReport {
 	failing := slices.DeleteFunc(slices.Collect(maps.Values(e.results)), func(r *result) bool { return !r.played || len(r.violations) == 0 })
 	slices.SortFunc(failing, func(a, b *result) int { return simpler(a.scenario, b.scenario) })
-	var reports []probe.ScenarioReport
+	var reports, larger []probe.ScenarioReport
 	var minimal []*result
 	seen := map[cause]bool{}
 	for _, r := range failing {
-		if slices.ContainsFunc(minimal, func(m *result) bool { return r.contains(m.scenario) }) {
+		if i := slices.IndexFunc(minimal, func(m *result) bool { return r.contains(m.scenario) }); i >= 0 {
+			larger = append(larger, followingFrom(minimal[i], e.report(r, func(o probe.Outcome) bool { return !o.General || o.Broad != "" })))
 			continue
 		}
 		first := func(o probe.Outcome) bool {
@@ -283,7 +284,41 @@ func (e *explorer) smallest() []probe.ScenarioReport {
 			seen[causeOf(o)] = seen[causeOf(o)] || !o.General
 		}
 	}
-	return withoutRepeatedGeneral(reports)
+	return withNewRules(withoutRepeatedGeneral(reports), larger)
+}
+
+// followingFrom notes in a report that its scenario contains one that has failed.
+func followingFrom(part *result, r probe.ScenarioReport) probe.ScenarioReport {
+	for _, failure := range slices.Backward(part.violations) {
+		for i := range r.Outcomes {
+			if failure.Verdict == "fail" {
+				r.Outcomes[i].FollowsFrom = failure.Statement
+			}
+		}
+	}
+	return r
+}
+
+// withNewRules adds to some reports the violations in further ones that they do not show yet.
+func withNewRules(reports, further []probe.ScenarioReport) []probe.ScenarioReport {
+	shown := map[cause]bool{}
+	repeats := func(o probe.Outcome) bool {
+		c := cause{cmp.Or(o.Broad, o.Statement), o.Cause}
+		before := shown[c]
+		shown[c] = true
+		return before
+	}
+	for _, r := range reports {
+		for _, o := range r.Outcomes {
+			repeats(o)
+		}
+	}
+	for _, r := range further {
+		if r.Outcomes = slices.DeleteFunc(r.Outcomes, repeats); len(r.Outcomes) > 0 {
+			reports = append(reports, r)
+		}
+	}
+	return reports
 }
 
 // explains tells whether a result is likely to have the same fault as a general violation in another

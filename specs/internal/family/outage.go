@@ -211,7 +211,7 @@ func (e *explorer) charged(r *result, o probe.Outcome, restart wire.EventID) pro
 		return o
 	}
 	marks := append([]wire.Mark{{Event: restart, Role: wire.RoleTrigger}}, o.Marked()...)
-	o.Marks, o.General, o.Absence = &marks, false, true
+	o.Marks, o.General, o.Broad, o.Absence = &marks, false, "", true
 	o.Expected = "after a restart as without one, " + o.Expected
 	switch {
 	case e.ofRetained(r):

@@ -1,11 +1,11 @@
-package probe
+package assess
 
 import (
 	"cmp"
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/specs/judge"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -22,9 +22,9 @@ type misleadingFault struct {
 }
 
 // misleads tells whether the fault may explain a failed assertion.
-func (f misleadingFault) misleads(o Outcome) bool {
-	key := cmp.Or(o.Statement, subject())
-	if !o.accuses() || slices.Contains(f.statements, key) || slices.Contains(f.related, key) {
+func (f misleadingFault) misleads(o record.Outcome, subject string) bool {
+	key := cmp.Or(o.Statement, subject)
+	if !o.Verdict.IsViolation() || slices.Contains(f.statements, key) || slices.Contains(f.related, key) {
 		return false
 	}
 	s, _ := normative.Lookup(key)
@@ -49,16 +49,19 @@ var misleadingFaults = []misleadingFault{
 }
 
 // blockMisled blocks the assertions that failed at or after a misleading fault.
-func blockMisled(outcomes []Outcome, violations []judge.Violation) {
-	for _, v := range violations {
-		at := slices.IndexFunc(misleadingFaults, func(f misleadingFault) bool { return f.cause == v.Cause && slices.Contains(f.statements, v.Statement) })
+func (h History) blockMisled() {
+	for _, v := range h.Judged {
+		at := slices.IndexFunc(misleadingFaults, func(f misleadingFault) bool {
+			return f.cause == v.Cause && slices.Contains(f.statements, v.Statement)
+		})
 		if at < 0 || v.General {
 			continue
 		}
-		later := func(m wire.Mark) bool { return m.Event >= v.Marks[len(v.Marks)-1].Event }
-		for i, o := range outcomes {
-			if slices.ContainsFunc(o.Marked(), later) && misleadingFaults[at].misleads(o) {
-				outcomes[i] = blocked(v.Statement, outcomeOf(v).Reason)
+		later := func(m wire.Mark) bool { return m.Event >= shownAt(v.Marks) }
+		for i, o := range h.Asserted {
+			if slices.ContainsFunc(o.Marks, later) && misleadingFaults[at].misleads(o, h.Subject) {
+				h.Asserted[i] = record.Blocked(v.Statement, Outcome(v).Reason)
+				h.Asserted[i].Rules = []record.Rule{Misled}
 			}
 		}
 	}

@@ -1,8 +1,9 @@
-package reports
+package grade
 
 import (
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -19,12 +20,12 @@ var restatements = map[string][]string{
 
 // restated returns the verdict that follows for the statement key when a check that
 // cites it has failed or warned for subject; false when none follows.
-func restated(key, subject string, v Verdict) (Verdict, bool) {
+func restated(key, subject string, v record.Verdict) (record.Verdict, bool) {
 	s, _ := normative.Lookup(key)
 	namesTheError := s.Keyword == "MALFORMED" || s.Keyword == "PROTOCOL-ERROR"
 	if namesTheError && slices.Contains(s.DuplicateOf, subject) {
 		// It says what kind of error the same packet is, and not that a server has to detect it.
-		return Warn, true
+		return record.Warn, true
 	}
 	return v, slices.Contains(restatements[key], subject)
 }

@@ -1,0 +1,171 @@
+// Package assess reconciles what the assertions, the packet rules and the judge have found in one
+// history. It is pure, and runs in the child because a history holds credentials. Whatever needs
+// more than one history is left to package grade.
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/judge"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// The rules that change a verdict, in the order in which they apply. docs/grading.md describes them.
+const (
+	Misled         record.Rule = "misled"
+	MissingFeature record.Rule = "missing-feature"
+	StrayDelivery  record.Rule = "stray-delivery"
+)
+
+// History is what was found in the history of a check or scenario.
+type History struct {
+	// Subject is the first statement that a check cites. For a scenario it is the statement about what
+	// sets it apart from a plain one that has passed, or empty.
+	Subject   string
+	Asserted  []record.Outcome
+	Judged    []judge.Violation
+	Malformed []wire.Violation
+	// Lacks are the features that the check has used in passing and that the broker lacks.
+	Lacks []Lack
+	// SpansNodes tells that the clients were on several nodes of a cluster.
+	SpansNodes bool
+	// Stray is a topic that reached a client without a matching subscription meanwhile, or empty.
+	Stray string
+}
+
+// Lack is a missing feature, as a cause of violations.
+type Lack struct {
+	Statement string // that the lack violates; empty if the specification permits it
+	Why       string
+	Explains  func(record.Outcome) bool
+}
+
+// Check returns the outcomes of a hand-written check, and the further violations that the judge found.
+func Check(h History) (asserted, judged []record.Outcome) {
+	h.Asserted = slices.Clone(h.Asserted)
+	h.blockMisled()
+	for _, v := range h.wellFormed() {
+		if o, adds := h.beyondAssertions(Outcome(v)); adds {
+			judged = append(judged, o)
+		}
+	}
+	h.excuseLacks(h.Asserted)
+	h.excuseLacks(judged)
+	judged = slices.DeleteFunc(judged, func(o record.Outcome) bool { return !o.Verdict.IsViolation() })
+	if h.Stray != "" {
+		h.Asserted = append(h.Asserted, record.Outcome{
+			Verdict: record.Inconclusive, Rules: []record.Rule{StrayDelivery},
+			Reason: "the broker delivers messages to a client that did not subscribe to them (such as " + h.Stray +
+				"): what it delivers proves nothing",
+		})
+	}
+	return h.doubtAcrossNodes(h.Asserted), h.doubtAcrossNodes(judged)
+}
+
+// Scenario returns the violations of a generated scenario, other than its malformed packets.
+func Scenario(h History) (violations []record.Outcome) {
+	for _, v := range h.wellFormed() {
+		violations = append(violations, h.pointToSubject(Outcome(v)))
+	}
+	return h.doubtAcrossNodes(append(violations, h.Asserted...))
+}
+
+// Outcome restates a violation of the judge.
+func Outcome(v judge.Violation) record.Outcome {
+	o := record.Outcome{
+		Verdict: record.Fail, Statement: v.Statement, Cause: v.Cause, Marks: v.Marks,
+		Absence: v.Absence, General: v.General, Broad: v.Broad,
+		Expected: v.Expected, Observed: v.Client + ": " + v.Observed, Reason: v.Client + ": " + v.Expected + ", but " + v.Observed,
+	}
+	if v.Warning {
+		o.Verdict = record.Warn
+	}
+	return o
+}
+
+// shownAt returns the event at which a violation showed.
+func shownAt(marks []wire.Mark) wire.EventID { return marks[len(marks)-1].Event }
+
+// wellFormed returns the judge's violations that do not rest on a malformed packet. The judge may have
+// misread such a packet, or may miss it.
+func (h History) wellFormed() []judge.Violation {
+	return slices.DeleteFunc(slices.Clone(h.Judged), func(v judge.Violation) bool {
+		at := shownAt(v.Marks)
+		return slices.ContainsFunc(h.Malformed, func(m wire.Violation) bool { return m.Event == at || v.Absence && m.Event < at })
+	})
+}
+
+// beyondAssertions returns what a violation of the judge adds to the outcomes of the check.
+//
+// A check knows what it has provoked. So a violation that its failed assertion covers adds only its
+// broad statement, and a general violation adds nothing where the check has found the behaviour permitted.
+func (h History) beyondAssertions(o record.Outcome) (_ record.Outcome, adds bool) {
+	for _, a := range h.Asserted {
+		switch {
+		case a.Verdict.IsViolation() && covers(a, o):
+			o.General, o.FollowsFrom = true, cmp.Or(a.Statement, h.Subject)
+			return o, a.Verdict == record.Fail && o.Broad != "" && o.Broad != o.FollowsFrom
+		case o.General && (a.Verdict == record.Info || a.Verdict == record.Unsupported):
+			return o, false
+		}
+	}
+	return o, true
+}
+
+// covers tells whether a failed assertion is about the same behaviour as a violation of the judge.
+// An exact violation that another packet proves is a fault of its own.
+func covers(assertion, o record.Outcome) bool {
+	at := shownAt(o.Marks)
+	return len(assertion.Marks) == 0 || slices.ContainsFunc(assertion.Marks, func(m wire.Mark) bool {
+		return m.Event == at || m.Event < at && (o.General || o.Absence)
+	})
+}
+
+// excuseLacks replaces the violations that a missing feature may explain.
+func (h History) excuseLacks(outcomes []record.Outcome) {
+	for _, lack := range h.Lacks {
+		for i, o := range outcomes {
+			o.Statement = cmp.Or(o.Statement, h.Subject)
+			if !o.Verdict.IsViolation() || o.Statement == lack.Statement || !lack.Explains(o) {
+				continue
+			}
+			outcomes[i] = record.Outcome{Verdict: record.Unsupported, Reason: lack.Why}
+			if lack.Statement != "" {
+				outcomes[i] = record.Blocked(lack.Statement, lack.Why)
+			}
+			outcomes[i].Rules = []record.Rule{MissingFeature}
+		}
+	}
+}
+
+// doubtAcrossNodes asks for a confirmation of each violation in a history that spans nodes. A delay
+// between them that is longer than the check waited can make any packet look wrong.
+func (h History) doubtAcrossNodes(outcomes []record.Outcome) []record.Outcome {
+	for i, o := range outcomes {
+		outcomes[i].Absence = o.Absence || h.SpansNodes && o.Verdict.IsViolation()
+	}
+	return outcomes
+}
+
+// aboutDeliveryOptions are the causes that concern how a message is delivered. A scenario's subject is
+// about whether packets are accepted and where messages go, so these are no evidence against it.
+var aboutDeliveryOptions = []string{
+	"qos-too-high", "qos-too-low", "overlap-qos", "overlap-identifier", "dup-first", "retransmitted-without-dup", "out-of-order",
+	"retain-flag", "retain-flag-cleared", "retained-without-flag", "no-local",
+	"subscription-identifier-missing", "subscription-identifier-foreign", "subscription-identifier-stale",
+}
+
+// pointToSubject proposes the subject of a scenario as the narrower statement of a violation. Package
+// grade decides whether the evidence is enough.
+func (h History) pointToSubject(o record.Outcome) record.Outcome {
+	if h.Subject == "" || !o.General && !o.Absence || slices.Contains(aboutDeliveryOptions, o.Cause) {
+		return o
+	}
+	if !o.General {
+		o.Broad = o.Statement
+	}
+	o.Statement, o.General = h.Subject, true
+	return o
+}
