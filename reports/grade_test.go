@@ -79,15 +79,15 @@ func TestOtherVerdictsCountForAllCited(t *testing.T) {
 	wantVerdict(t, r, keyB, Pass)
 }
 
-func TestDoubtAccusesNobody(t *testing.T) {
+func TestAWarningStandsIfItsCheckThenEndsEarly(t *testing.T) {
 	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA, labelB},
 		verdict(judgement{Verdict: Warn}), verdict(judgement{Verdict: Inconclusive, Reason: "lost"})))
-	wantVerdict(t, r, keyA, Inconclusive)
+	wantVerdict(t, r, keyA, Warn)
 	wantVerdict(t, r, keyB, Inconclusive)
 }
 
 func TestWorstEntryCounts(t *testing.T) {
-	order := []Verdict{Fail, Error, Inconclusive, Warn, Unsupported, Skip, Info, Pass}
+	order := []Verdict{Fail, Error, Warn, Inconclusive, Unsupported, Skip, Info, Pass}
 	for i, worse := range order {
 		for _, better := range order[i:] {
 			for _, entries := range [][]entry{

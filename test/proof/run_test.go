@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -27,6 +28,11 @@ func incidents(result reports.Result) []reports.Finding {
 func late(c reports.Check) bool { return c.Verdict == reports.Warn && c.Confirmation == "late" }
 func intermittent(c reports.Check) bool {
 	return c.Verdict == reports.Warn && c.Confirmation == "intermittent"
+}
+
+// uncertain tells the warning that says itself that it may be about another statement.
+func uncertain(c reports.Check) bool {
+	return slices.Contains(c.Rules, string(grade.UncertainStatement))
 }
 
 func allChecks(t *testing.T) []shard.Check {

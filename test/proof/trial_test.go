@@ -114,7 +114,7 @@ func (tr *trial) add(result reports.Result, err error) {
 			k := killOf(tr.defect.Name, st.ID, c)
 			switch {
 			case c.Elsewhere, tr.kills.has(k), intermittent(c), isConsequence(tr.defect, st.ID, c):
-			case late(c) && !slices.Contains(tr.defect.Breaks, st.ID):
+			case (late(c) || uncertain(c)) && !slices.Contains(tr.defect.Breaks, st.ID):
 			case c.Verdict == reports.Error:
 				tr.errors = append(tr.errors, fmt.Sprintf("%s: %s is an error: %s", st.ID, c.ID, c.Reason))
 			case c.Verdict == reports.Fail, c.Verdict == reports.Warn:

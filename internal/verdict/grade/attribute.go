@@ -8,10 +8,6 @@ import (
 )
 
 // attribute decides which statements the general violations fail. It never withdraws one.
-//
-// The broad statement always fails. The narrower one that the history points to fails only on
-// evidence: the history is reduced, and does not contain the cause of another failure. A violation
-// without a broad statement that does contain such a cause is one more instance of that failure.
 func (g grading) attribute() {
 	type general struct {
 		*sheet
@@ -34,23 +30,29 @@ func (g grading) attribute() {
 	})
 	faults := g.exactFaults()
 	for _, v := range open {
-		s, d := v.sheet, v.Decision
-		if d.FollowsFrom == "" {
-			d.FollowsFrom = causeOf(d, faults)
-		}
-		if d.FollowsFrom == d.Statement {
-			d.FollowsFrom = ""
-		}
-		switch {
-		case d.Broad == d.Statement:
-		case d.Broad == "":
-			d.change(CommonCause, d.Verdict, cmp.Or(d.FollowsFrom, d.Statement))
-		case d.FollowsFrom != "" || !s.generated() || d.Verdict != record.Fail:
-			d.change(BroadStatement, d.Verdict, d.Broad)
-		}
+		d := v.Decision
+		d.attribute(cmp.Or(d.FollowsFrom, causeOf(d, faults)), v.generated())
 		if d.FollowsFrom == "" && d.Verdict == record.Fail {
 			faults = append(faults, faultOf(d))
 		}
+	}
+}
+
+// attribute charges a general violation, given the failed statement whose cause its history contains,
+// if any. The narrower statement that the history points to fails only on evidence: the history is
+// reduced, and contains the cause of no other failure.
+func (d *Decision) attribute(cause string, reduced bool) {
+	otherCause := cause != "" && cause != d.Statement
+	switch d.FollowsFrom = cause; {
+	case !otherCause && (reduced || d.Broad == d.Statement):
+		d.FollowsFrom = ""
+	case d.Broad != "":
+		d.change(BroadStatement, d.Verdict, d.Broad)
+	case cause != "":
+		d.change(CommonCause, d.Verdict, cause)
+	default:
+		d.change(UncertainStatement, record.Warn, d.Statement)
+		d.Observed += "\nThe trace does not show whether this statement or a related one is violated."
 	}
 }
 

@@ -13,8 +13,8 @@ type fault struct {
 	*Decision
 	// needs are the traits of its history that provoke it.
 	needs []string
-	// shows is the harm in its own history, and reach all the harm that it can do.
-	shows, reach harm
+	// reach is all the harm that it can do.
+	reach harm
 }
 
 // exactFaults returns the failures whose statement is certain. A broker that accepts an invalid packet
@@ -44,15 +44,46 @@ var incidental = map[string][]string{
 	"reconnect": {"3.1.2.4", "3.1.2.5", "3.1.2.11.2", "3.1.3.2.2", "3.1.4", "3.2.2", "3.3.1.1", "4.1", "4.4", "4.5", "4.6"},
 }
 
+// corrupts has the traits that make the server keep state, and the harm that a fault in that state can do.
+var corrupts = map[string]harm{
+	"replaced": anyHarm, "unsubscribe": anyHarm, "several-filters": anyHarm,
+	"reconnect": misrouted | wrongSession, "shared": misrouted, "alias": misrouted, "will": misrouted,
+	"retained": misrouted, "wildcard": misrouted, "unusual-topic": misrouted, "qos2": misrouted,
+	"reused-identifier": misrouted, "both-directions": misrouted, "pipelined": misrouted,
+}
+
+const misrouted = lostMessage | undueMessage | wrongAnswer
+
+// confined has the sections that are about one field of a delivery, and all that a wrong value there can
+// look like.
+var confined = map[string]harm{
+	"3.3.1.1": wrongDup, "3.3.2.3.2": wrongProperty, "3.3.2.3.3": wrongProperty, "3.3.2.3.5": wrongProperty,
+	"3.3.2.3.6": wrongProperty, "3.3.2.3.7": wrongProperty, "3.3.2.3.9": wrongProperty,
+}
+
 func faultOf(d *Decision) fault {
 	n, _ := normative.Lookup(d.Statement)
 	within := func(section string) bool { return strings.HasPrefix(n.Section+".", section+".") }
-	f := fault{Decision: d, shows: d.harm()}
-	f.reach = f.shows
+	f := fault{Decision: d, reach: d.harm()}
 	for _, trait := range d.Evidence.Traits {
 		if sections, is := incidental[trait]; !is || slices.ContainsFunc(sections, within) {
 			f.needs = append(f.needs, trait)
 		}
+	}
+	if only, is := confined[n.Section]; is && f.reach&(lostMessage|wrongAnswer) == 0 {
+		f.reach = only
+		return f
+	}
+	switch f.reach {
+	case wrongGrant: // a client and a server that disagree on a subscription disagree on its messages
+		f.reach = anyHarm
+	case wrongOrder: // a message that is overtaken looks lost
+		f.reach |= lostMessage
+	case wrongQoS, wrongDup, wrongProperty, wrongIdentifier:
+		return f
+	}
+	for _, trait := range f.needs {
+		f.reach |= corrupts[trait]
 	}
 	return f
 }

@@ -13,16 +13,17 @@ import (
 
 // The rules, in the order in which they apply. Results name them, and docs/grading.md describes them.
 const (
-	NoFairAttempt  record.Rule = "no-fair-attempt"
-	BrokenFeature  record.Rule = "broken-feature"
-	SuiteFault     record.Rule = "suite-fault"
-	SecondRun      record.Rule = "second-run"
-	LateWill       record.Rule = "late-will"
-	BroadStatement record.Rule = "broad-statement"
-	CommonCause    record.Rule = "common-cause"
-	Recommendation record.Rule = "recommendation"
-	Strict         record.Rule = "strict"
-	Restated       record.Rule = "restated"
+	NoFairAttempt      record.Rule = "no-fair-attempt"
+	BrokenFeature      record.Rule = "broken-feature"
+	SuiteFault         record.Rule = "suite-fault"
+	SecondRun          record.Rule = "second-run"
+	LateWill           record.Rule = "late-will"
+	BroadStatement     record.Rule = "broad-statement"
+	CommonCause        record.Rule = "common-cause"
+	UncertainStatement record.Rule = "uncertain-statement"
+	Recommendation     record.Rule = "recommendation"
+	Strict             record.Rule = "strict"
+	Restated           record.Rule = "restated"
 )
 
 // grading is the state that the rules work on.
@@ -37,7 +38,7 @@ func (g grading) applyRules() {
 		s.secondRun()
 	}
 	g.lateWill()
-	g.attribute() // BroadStatement and CommonCause
+	g.attribute() // BroadStatement, CommonCause and UncertainStatement
 	for _, s := range g.sheets {
 		s.addBroad()
 		s.nameBlocker()
