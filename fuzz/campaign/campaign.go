@@ -126,6 +126,9 @@ type campaign struct {
 	slowRoom                         chan struct{}      // holds a token for each of them
 	startTime                        time.Duration      // that the broker took to start
 
+	// reporting is held until a new record has its file, so that the next one can replace both.
+	reporting waitlock.Mutex
+
 	mu       sync.Mutex
 	records  []*record
 	accepted map[string]bool    // statements that the baseline has as a whole

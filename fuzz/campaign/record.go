@@ -154,6 +154,8 @@ func (c *campaign) fileOf(s sighting) finding.File {
 // report makes a record of a new finding, and saves it. It takes the place of the new
 // findings that turn out to be special cases of it.
 func (c *campaign) report(s sighting, file finding.File, more ...key) {
+	c.reporting.Lock()
+	defer c.reporting.Unlock()
 	if c.counted(s) {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 )
@@ -213,10 +214,15 @@ func (f File) path(dir string) string {
 	return plain
 }
 
+// saving keeps two findings from choosing the same free name.
+var saving sync.Mutex
+
 // Save writes the file into a folder, beside what is there already: a finding that is
 // known is replaced only by one that is reproducible where that is not, or smaller. It
 // returns the path.
 func (f File) Save(dir string) (string, error) {
+	saving.Lock()
+	defer saving.Unlock()
 	path := f.path(dir)
 	if old, err := Load(path); err == nil && !f.better(old) {
 		return path, nil

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"testing/iotest"
 	"unicode/utf16"
@@ -140,4 +141,25 @@ func FuzzRead(f *testing.F) {
 			t.Fatalf("%v\n%q\n%q", err, one.Format(), two.Format())
 		}
 	})
+}
+
+func TestFindingsThatAreSavedAtOnceKeepTheirFiles(t *testing.T) {
+	const findings = 16
+	for range 20 {
+		dir := t.TempDir()
+		var saves sync.WaitGroup
+		for i := range findings {
+			f := sample()
+			f.ID = strings.Repeat("x", i+1)
+			saves.Go(func() {
+				if _, err := f.Save(dir); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		saves.Wait()
+		if files, _ := filepath.Glob(filepath.Join(dir, "*"+Extension)); len(files) != findings {
+			t.Fatalf("%d findings have %d files", findings, len(files))
+		}
+	}
 }
