@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
 // fuzzFile is what fuzz --json writes, as far as the reports show it.
@@ -103,9 +105,10 @@ var fuzzTitles = map[string]string{
 
 func (f fuzzFinding) fault() Fault {
 	name := f.Oracle + "-" + f.Key
+	violated, _ := normative.Lookup(f.Statement)
 	fault := Fault{
 		Keys: strings.Fields(f.ID), Statement: f.Statement, Cause: f.Cause, Expected: f.Expected, Observed: cmp.Or(f.Observed, f.About),
-		Warning: f.Intermittent || f.SymptomOf != "", Trace: f.Trace, Output: f.Output,
+		Warning: f.Intermittent || f.SymptomOf != "" || violated.Level() == "SHOULD", Trace: f.Trace, Output: f.Output,
 	}
 	if len(fault.Keys) == 0 {
 		fault.Keys = []string{name}

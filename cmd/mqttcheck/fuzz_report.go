@@ -86,7 +86,12 @@ func (r fuzzReports) write(cmd *cobra.Command, info reports.RunInfo, file fuzzFi
 }
 
 func (a *app) tellFinding(f finding.File) {
-	fmt.Fprintf(a.stderr, "found %s: %s (%d packets, %d bytes, %s)\n", filepath.Base(cmp.Or(f.Path, f.Name())), message.OneLine(f.About), f.Script.Packets(), f.Script.Size(), f.Minimised)
+	about := message.OneLine(f.About)
+	if f.Statement != "" {
+		about += " [" + f.Statement + "]"
+	}
+	fmt.Fprintf(a.stderr, "found %s: %s (%d packets, %d bytes, %s)\n",
+		filepath.Base(cmp.Or(f.Path, f.Name())), about, f.Script.Packets(), f.Script.Size(), f.Minimised)
 }
 
 // fuzzProgress returns what prints the progress of a campaign: less often into a log.

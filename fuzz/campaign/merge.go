@@ -97,7 +97,7 @@ func sumFindings(dir string, list []Found) []Found {
 			found := Found{
 				Oracle: f.Oracle, Key: f.Key, About: f.About, Seed: f.Seed, Packets: f.Script.Packets(), Bytes: f.Script.Size(), File: path,
 				Minimised: f.Minimised == finding.Fully, Script: f.Script.String(), Statement: f.Statement, Recurs: f.Recurs,
-				ID: cmp.Or(f.ID, strings.ReplaceAll(f.Oracle+"-"+f.Key, " ", "-")),
+				ID: cmp.Or(f.ID, strings.ReplaceAll(f.Oracle+"-"+f.Key, " ", "-")), Intermittent: unconfirmed(f),
 			}
 			saved[found.ID], list = found, append(list, found)
 		}

@@ -187,8 +187,7 @@ func (c *campaign) save(r *record, s sighting, file finding.File) {
 	file.ID, file.Statement, file.About, file.Observed = r.keys[0].String(), found.Statement, found.About, c.observed(s)
 	found.Packets, found.Bytes, found.Script = file.Script.Packets(), file.Script.Size(), file.Script.String()
 	found.Seed, found.Minimised, found.Recurs = file.Seed, file.Minimised == finding.Fully, file.Recurs
-	times, plays := file.Rate()
-	found.Intermittent = s.f.Absence() && plays > 0 && times == 0
+	found.Intermittent = unconfirmed(file)
 	if c.o.Dir != "" {
 		var err error
 		if found.File, err = file.Save(FindingsDir(c.o.Dir)); err != nil {

@@ -56,9 +56,16 @@ func (c *campaign) verify(ctx context.Context, s sighting, fresh bool) (sighting
 	return shown, finding.Recurrence(hits, plays, fresh)
 }
 
+// unconfirmed tells whether a finding needs a replay to count as a failure, and none has repeated it.
+// A packet that violates a rule of its own connection needs none, nor does harm to the whole broker.
+func unconfirmed(f finding.File) bool {
+	needsReplay := f.Oracle == oracle.Model || f.Oracle == oracle.Differ || f.Oracle == oracle.Hang && f.Statement != ""
+	times, _ := f.Rate()
+	return needsReplay && times == 0 && f.Recurs != "" // the files of the first release do not say
+}
+
 // verifyAll measures again how often each new wrong response recurs, now that the search has
-// ended, and after a restart if the broker is ours. What did not come only under the load of
-// the search becomes a warning.
+// ended, and after a restart if the broker is ours.
 func (c *campaign) verifyAll() {
 	var list []*record
 	for _, r := range c.records {
