@@ -25,7 +25,7 @@ func Annotations(w io.Writer, r Result) error {
 	if r.ExitCode() != 0 {
 		level = "error"
 	}
-	message := h.Head + ": " + h.Detail
+	message := strings.TrimSpace(h.Head + ": " + h.Detail + "\n" + h.Rest)
 	if more := len(failures) - maxAnnotations; more > 0 {
 		message += fmt.Sprintf("\nThe log has %s.", plural(more, "more failure", "more failures"))
 	}

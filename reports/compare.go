@@ -27,6 +27,8 @@ type comparison struct {
 	Features   []comparedFact
 	Announced  []comparedFact
 	Behaviours []comparedBehaviour
+
+	total int // statements in any result, also those without a row
 }
 
 // comparedResult is the head of a column. Its texts are visible.
@@ -79,7 +81,11 @@ func compare(results []Named) (comparison, error) {
 		Sections: comparedSections(results), Features: comparedFeatures(results),
 		Announced: comparedAnnounced(results), Behaviours: comparedBehaviours(results),
 	}
+	keys := map[string]bool{}
 	for _, r := range results {
+		for _, s := range r.Statements {
+			keys[s.ID] = true
+		}
 		caveats := r.caveats()
 		if r.Target.Embedded {
 			caveats = append(caveats, "it tested "+embeddedName)
@@ -90,6 +96,7 @@ func compare(results []Named) (comparison, error) {
 			Run: r.Run, Tool: clip(oneLine(r.Tool.Version), 60),
 		})
 	}
+	c.total = len(keys)
 	if len(results) == 2 {
 		changes := changesBetween(results[0].Result, results[1].Result)
 		c.Changes = &changes
@@ -241,8 +248,8 @@ func (c comparison) Sentence() string {
 		}
 	}
 	sentence := fmt.Sprintf("The results differ on %s and agree on %d.", plural(n[differ], "statement", "statements"), n[agree])
-	if n[uncompared] > 0 {
-		sentence += fmt.Sprintf(" Fewer than two of them tested the other %d.", n[uncompared])
+	if rest := c.total - n[differ] - n[agree]; rest > 0 {
+		sentence += fmt.Sprintf(" Fewer than two of them tested the other %d.", rest)
 	}
 	return sentence
 }

@@ -23,16 +23,13 @@ type heatCell struct {
 	Shade   int    // 0 to 2: deeper with more violations
 }
 
-// testedIn counts as the verdict sentence of a report does.
-func testedIn(c Counts) int { return c.Judged() + c.Info }
-
 func newHeatCell(c Counts) heatCell {
 	var cell heatCell
 	switch cell.Verdict, cell.Text = heat(c); cell.Verdict {
 	case Fail, Warn:
-		cell.Of = fmt.Sprint("of ", testedIn(c))
+		cell.Of = fmt.Sprint("of ", c.tested())
 	case Pass, Info:
-		cell.Of = fmt.Sprint(testedIn(c))
+		cell.Of = fmt.Sprint(c.tested())
 	}
 	switch {
 	case c.Fail >= 6:

@@ -71,11 +71,13 @@ func tableRow(first string, cells ...string) string {
 func (m *comparisonMarkdown) overview(c comparison) {
 	var rows []string
 	for i, r := range c.Results {
+		other := r.Counts.Total() - r.Counts.Judged() - r.Counts.Unsupported
 		rows = append(rows, tableRow(m.names[i], markdownCode(r.Broker), fmt.Sprint(r.Counts.Fail), fmt.Sprint(r.Counts.Warn),
-			fmt.Sprint(r.Counts.Pass), fmt.Sprint(r.Counts.Unsupported), markdownText(strings.Join(r.Caveats, "; "))))
+			fmt.Sprint(r.Counts.Pass), fmt.Sprint(r.Counts.Unsupported), fmt.Sprint(other), markdownText(strings.Join(r.Caveats, "; "))))
 	}
 	m.block(fmt.Sprintf("### MQTT conformance: %d results compared\n\n", len(rows))+
-		"| Result | Broker | Violated | Warnings | Passed | Unsupported | Note |\n|---|---|--:|--:|--:|--:|---|\n", rows, "\n"+c.Sentence()+"\n\n")
+		"| Result | Broker | Violated | Warnings | Passed | Unsupported | Other | Note |\n|---|---|--:|--:|--:|--:|--:|---|\n",
+		rows, "\n"+c.Sentence()+"\n\n")
 }
 
 func (m *comparisonMarkdown) changes(c comparison) {

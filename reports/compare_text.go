@@ -151,11 +151,12 @@ func (t *comparisonText) changes() {
 func (t *comparisonText) overview() {
 	name := 0
 	for _, r := range t.Results {
-		name = max(name, min(layout.Columns(r.Name), t.width-36))
+		name = max(name, min(layout.Columns(r.Name), t.width-40))
 	}
-	t.hang(layout.Pad("", 4+name+2), "violated  warnings  passed", layout.Bold)
+	t.hang(layout.Pad("", 4+name+2), "violated  warnings  passed  other", layout.Bold)
 	for i, r := range t.Results {
-		t.printf("%2d  %s  %8d  %8d  %6d\n", i+1, layout.Pad(layout.Clip(r.Name, name), name), r.Counts.Fail, r.Counts.Warn, r.Counts.Pass)
+		t.printf("%2d  %s  %8d  %8d  %6d  %5d\n", i+1, layout.Pad(layout.Clip(r.Name, name), name),
+			r.Counts.Fail, r.Counts.Warn, r.Counts.Pass, r.Counts.Total()-r.Counts.Judged())
 		for _, caveat := range r.Caveats {
 			t.hang("    ", caveat, layout.Yellow)
 		}

@@ -289,6 +289,7 @@ func (r Result) finding(all *cluster) Finding {
 			f.KnownReason = cmp.Or(f.KnownReason, o.check.KnownReason)
 		}
 	}
+	f.Statements = r.withRestatements(f.Statements, all.offences())
 	if f.Known = f.Known && f.Severity == Failure; !f.Known {
 		f.KnownReason = ""
 	}

@@ -48,7 +48,7 @@ var templates = sync.OnceValue(func() *template.Template {
 		"command":  func(words ...string) string { return shellJoin(words) },
 		"bar":      bar,
 		"heat":     newHeatCell,
-		"tested":   testedIn,
+		"tested":   Counts.tested,
 		"letter":   letter,
 	}).ParseFS(templateFiles, "web/*.gohtml"))
 })

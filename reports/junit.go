@@ -118,7 +118,8 @@ func (s *junitSuite) add(c junitCase, ms float64) {
 
 // junitRun is the suite for what goes wrong with a run and not with one check.
 func junitRun(r Result) *junitSuite {
-	c := junitCase{Name: "the run finished"}
+	h := r.headline()
+	c := junitCase{Name: "the run finished", Out: strings.TrimSpace(h.Head + ": " + h.Detail + " " + h.Rest)}
 	code := r.ExitCode()
 	var message string
 	switch {

@@ -12,7 +12,7 @@ type headline struct {
 	Mood   string // "good", "bad" or "open"
 	Head   string // "Not conformant"
 	Detail string // "the broker violates 4 of 63 tested statements (2 findings)."
-	Rest   string // further sentences, on what was not tested
+	Rest   string // further sentences: the statements by verdict, and what was not tested
 }
 
 // verdict returns the verdict whose sign and colour the headline is shown with.
@@ -42,31 +42,23 @@ func (r Result) headline() headline {
 	} else if h.Mood == "good" {
 		counts = append(counts, "no warnings")
 	}
-	if n := all.Inconclusive + all.Error; n > 0 {
+	if n := all.undecided(); n > 0 {
 		counts = append(counts, fmt.Sprintf("%d undecided", n))
 	}
-	if n := all.Unsupported + all.Skip + r.untested(); n > 0 {
+	if n := all.notTested(); n > 0 {
 		counts = append(counts, fmt.Sprintf("%d not tested", n))
 	}
 	if len(counts) > 0 {
 		clauses = append(clauses, strings.Join(counts, ", "))
 	}
-	h.Detail, h.Rest = strings.Join(clauses, "; ")+".", r.notTested()
+	h.Detail, h.Rest = strings.Join(clauses, "; ")+".", r.coverage()
 	return h
-}
-
-// untested counts the statements without a check that ran, unless selectors have left them out.
-func (r Result) untested() int {
-	if len(r.Run.Selectors) > 0 {
-		return 0
-	}
-	return r.Summary.ByVerdict.Untested
 }
 
 // outcomeInWords returns the headline with the first clause of its Detail.
 func (r Result) outcomeInWords() headline {
 	all := r.Summary.ByVerdict
-	tested := plural(all.Judged()+all.Info, "tested statement", "tested statements")
+	tested := plural(all.tested(), "tested statement", "tested statements")
 	none := "no violation in " + tested
 	switch {
 	case all.Fail > 0:
@@ -90,9 +82,9 @@ func (r Result) outcomeInWords() headline {
 	case !r.judged():
 		return headline{Mood: "good", Head: "No violation", Detail: "the checks found only missing optional features or implementation-defined behaviour"}
 	case len(r.Run.Selectors) > 0:
-		return headline{Mood: "good", Head: "No violation", Detail: "the selected checks cover " + plural(all.Judged()+all.Info, "statement", "statements")}
+		return headline{Mood: "good", Head: "No violation", Detail: "the selected checks cover " + plural(all.tested(), "statement", "statements")}
 	case r.Run.Safe && all.Pass > 0:
-		return headline{Mood: "good", Head: "No violation", Detail: "the safe checks cover " + plural(all.Judged()+all.Info, "statement", "statements")}
+		return headline{Mood: "good", Head: "No violation", Detail: "the safe checks cover " + plural(all.tested(), "statement", "statements")}
 	case all.Pass == 0:
 		return headline{Mood: "open", Head: "Nothing was decided", Detail: "no statement passed and none failed"}
 	}
@@ -120,22 +112,9 @@ func (r Result) failuresInWords() string {
 	return " (" + count + ")"
 }
 
-// notTested says why statements and checks have no verdict.
-func (r Result) notTested() string {
-	var sentences, counts []string
-	for _, part := range []struct {
-		n   int
-		why string
-	}{
-		{r.Summary.ByVerdict.Skip, "skipped"}, {r.Summary.ByVerdict.Unsupported, "not supported by the broker"}, {r.untested(), "without a check that ran"},
-	} {
-		if part.n > 0 {
-			counts = append(counts, fmt.Sprintf("%d %s", part.n, part.why))
-		}
-	}
-	if len(counts) > 0 {
-		sentences = append(sentences, "Statements not tested: "+strings.Join(counts, ", ")+".")
-	}
+// coverage counts the statements, and says which scenarios and checks have no verdict.
+func (r Result) coverage() string {
+	sentences := []string{r.Summary.ByVerdict.inWords()}
 	if n := r.Run.Scenarios.Unplayed; n > 0 {
 		sentences = append(sentences, plural(n, "scenario", "scenarios")+" did not run: the time was up, or the broker was full.")
 	}

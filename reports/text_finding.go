@@ -116,11 +116,9 @@ func (t *textReport) violated(f Finding, d density) {
 	if len(f.Statements) == 0 {
 		return
 	}
-	name := "Concerns"
-	if f.Kind == Violation && f.Severity == Failure {
-		name = "Violates"
-	}
-	t.field(name, some(f.Statements, d.keys))
+	violated, others := t.r.splitStatements(f)
+	t.field("Violates", some(violated, d.keys))
+	t.field("Concerns", some(others, d.keys))
 	if f.Kind == Violation && d.rule {
 		if i := slices.IndexFunc(t.r.Statements, func(s Statement) bool { return s.ID == f.Statements[0] }); i >= 0 {
 			t.field("Rule", d.sentence(t.r.Statements[i].Summary))

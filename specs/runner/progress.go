@@ -27,7 +27,6 @@ type progress struct {
 	out             io.Writer
 	terminal, quiet bool
 	done, total     int
-	verdicts        map[record.Verdict]int
 	shown           time.Time
 	drawn           bool // the bar is on the terminal
 }
@@ -36,7 +35,7 @@ func newProgress(out io.Writer, quiet bool) *progress {
 	if out == nil {
 		out = io.Discard
 	}
-	return &progress{out: out, terminal: layout.IsTerminal(out), quiet: quiet, verdicts: map[record.Verdict]int{}}
+	return &progress{out: out, terminal: layout.IsTerminal(out), quiet: quiet}
 }
 
 // begin takes in the number of checks.
@@ -46,19 +45,15 @@ func (p *progress) begin(total int) {
 }
 
 // Done counts a check that has ended.
-func (p *progress) Done(_ shard.Check, v record.Verdict) {
+func (p *progress) Done(shard.Check, record.Verdict) {
 	p.done++
-	p.verdicts[v]++
 	if since := time.Since(p.shown); since > logEvery || p.terminal && since > redrawEvery {
 		p.show()
 	}
 }
 
 // Undone takes back a check that runs again.
-func (p *progress) Undone(_ shard.Check, v record.Verdict) {
-	p.done--
-	p.verdicts[v]--
-}
+func (p *progress) Undone(shard.Check, record.Verdict) { p.done-- }
 
 // Found counts a further check.
 func (p *progress) Found() { p.total++ }
@@ -108,13 +103,6 @@ func (p *progress) bar() string {
 	return strings.Repeat("█", full) + strings.Repeat("░", cells-full)
 }
 
-// tally counts the checks that have ended, and those of them that need attention.
-func (p *progress) tally() string {
-	text := fmt.Sprintf("%d/%d checks", p.done, p.total)
-	for _, v := range []record.Verdict{record.Fail, record.Error, record.Inconclusive, record.Warn} {
-		if n := p.verdicts[v]; n > 0 {
-			text += fmt.Sprintf(", %d %s", n, v)
-		}
-	}
-	return text
-}
+// tally counts the checks that have ended. It has no verdicts: grading needs the whole run, and
+// counts statements.
+func (p *progress) tally() string { return fmt.Sprintf("%d/%d checks", p.done, p.total) }

@@ -25,7 +25,7 @@ func shown(terminal, quiet bool) string {
 }
 
 func TestProgress(t *testing.T) {
-	if log := shown(false, false); !strings.HasPrefix(log, "0/2 checks\n") || !strings.HasSuffix(log, "\n2/2 checks, 1 fail\n") {
+	if log := shown(false, false); !strings.HasPrefix(log, "0/2 checks\n") || !strings.HasSuffix(log, "\n2/2 checks\n") {
 		t.Errorf("in a log: %q", log)
 	}
 	screen := shown(true, false)
