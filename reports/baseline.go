@@ -16,10 +16,17 @@ type Known struct {
 	Statement string  // or the kind of a [Finding] or a [Campaign]
 	Check     string  // its id, or its name in a released version; "": every check of the statement
 	Reason    string  // why it is accepted: the comment at the end of the line
+	// Exact tells that the line accepts one fault. Otherwise it is broad: it also accepts all that
+	// the judge finds of the statement.
+	Exact bool
+	Cause string // of an exact line: the rule of the judge that is violated, if the check is not hand-written
 }
 
 // String returns the line without its reason.
 func (k Known) String() string {
+	if k.Exact {
+		return strings.TrimSpace(fmt.Sprintf("%s %s %s %s %s", k.Verdict, k.Statement, exactWord, k.Check, k.Cause))
+	}
 	return strings.TrimSpace(fmt.Sprintf("%s %s %s", k.Verdict, k.Statement, k.Check))
 }
 
@@ -46,7 +53,7 @@ func (k Known) id() string {
 	return checkid.ForStatement(k.Statement, k.Check)
 }
 
-// inBaseline returns how a baseline names a check. Of a scenario it has only the family:
+// inBaseline returns how a broad line names a check. Of a scenario it has only the family:
 // which is the smallest that fails may change from run to run.
 func (c Check) inBaseline() string {
 	if family, ok := checkid.FamilySpec(c.ID); ok {
@@ -126,9 +133,13 @@ func (r Result) WithBaseline(file string, known []Known) Result {
 // that are of no use any more.
 func (r *Result) compareWith(file string, list []Known) {
 	r.Baseline = &Baseline{File: file, Fixed: []string{}}
-	of := map[string][]Known{}
+	broad, exact := map[string][]Known{}, map[string][]Known{}
 	seen := map[string]bool{}
 	for _, k := range list {
+		of := broad
+		if k.Exact {
+			of = exact
+		}
 		if line := k.String(); !seen[line] {
 			seen[line] = true
 			of[k.Statement] = append(of[k.Statement], k)
@@ -136,11 +147,20 @@ func (r *Result) compareWith(file string, list []Known) {
 	}
 	whole := r.whole()
 	for _, kind := range acceptable {
-		r.compareFindings(of[kind], whole)
+		r.compareFindings(broad[kind], whole)
 	}
 	for _, s := range r.Statements {
-		r.compareChecks(s, of[s.ID], whole)
+		r.compareChecks(s, broad[s.ID], whole)
 	}
+	for _, g := range r.faults() { // before the exact lines, which do not extend to a finding
+		g.acceptScenarios()
+	}
+	tested := evidenceOf(*r)
+	for _, s := range r.Statements {
+		r.compareExactly(s, exact[s.ID], tested)
+	}
+	r.acceptReattributed(list)
+	r.acceptConsequences()
 	r.markRestatements()
 }
 
@@ -173,40 +193,6 @@ func (r *Result) acceptCulprit(k Known) {
 				s.Checks[i].Known = true
 			}
 		}
-	}
-}
-
-// compareChecks is compareWith for the lines on one statement. Any of them accepts what
-// the judge finds of it: in which check or scenario a violation shows is a matter of chance.
-func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
-	checks := checksByKey(s)
-	historyID := checkid.History(s.Version())
-	history := slices.DeleteFunc(slices.Clone(checks[""]), func(c *Check) bool {
-		return c.ID != historyID && !(c.generated() && c.Verdict != Pass)
-	})
-	var fixed []string
-	for _, k := range lines {
-		for _, c := range history {
-			if c.Verdict != Warn && (!c.generated() || k.expects(c.Verdict)) {
-				c.acceptFor(k)
-			}
-		}
-		// What the packets of all checks show may not have been asked for in a part of them.
-		_, scenario := checkid.FamilySpec(k.id())
-		ran, well := (k.id() == historyID || scenario && r.Run.Scenarios.Unplayed+r.Run.Scenarios.Skipped == 0) && whole && !s.Verdict.accuses(), true
-		for _, c := range k.covered(checks) {
-			bad := c.Verdict == Fail || c.Verdict == Inconclusive
-			ran, well = true, well && !bad && c.Verdict != Error && c.Verdict != Skip && c.Confirmation != intermittent && (whole || !c.sumsUp())
-			if bad && k.expects(c.Verdict) {
-				c.acceptFor(k)
-			}
-		}
-		if ran && well {
-			fixed = append(fixed, k.String())
-		}
-	}
-	if stillNeeded := slices.ContainsFunc(history, func(c *Check) bool { return c.Known }) && len(fixed) == len(lines); !stillNeeded {
-		r.Baseline.Fixed = append(r.Baseline.Fixed, fixed...)
 	}
 }
 

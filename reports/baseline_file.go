@@ -86,6 +86,8 @@ func parseKnown(line string) (Known, error) {
 	case slices.Contains(acceptable, statement) || k.ofCampaign():
 		id, _, _ := strings.Cut(rest, "#")
 		k.Check = strings.TrimSpace(id)
+	case len(words) > 2 && words[2] == exactWord:
+		return parseExact(k, strings.Join(words[3:], " "))
 	default:
 		k.Check = withoutComment(versionOf(statement), rest)
 	}
@@ -93,6 +95,20 @@ func parseKnown(line string) (Known, error) {
 		return Known{}, fmt.Errorf("write the key of a finding after %s", k)
 	}
 	k.Reason = strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(rest[len(k.Check):]), "#"))
+	return k, nil
+}
+
+// parseExact completes an entry from the text after "only".
+func parseExact(k Known, rest string) (Known, error) {
+	fault, reason, _ := strings.Cut(rest, "#")
+	k.Check, k.Cause, _ = strings.Cut(strings.TrimSpace(fault), " ")
+	k.Exact, k.Reason = true, strings.TrimSpace(reason)
+	switch {
+	case k.Check == "":
+		return Known{}, fmt.Errorf("write a check id after %q", exactWord)
+	case k.Cause != "" && !foundByJudge(k.Check), k.Cause != anchorText(k.Cause):
+		return Known{}, fmt.Errorf("%s is not a cause for %s: write # before a comment", quote(k.Cause), quote(k.Check))
+	}
 	return k, nil
 }
 
@@ -133,7 +149,10 @@ var harmToOthers = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-
 func (k Known) problem(cites map[string][]string) string {
 	const remedy = "correct or remove the line"
 	id := k.id()
-	if cites == nil || k.ofCampaign() || id == "" || checkid.SumsUp(id) {
+	if k.Exact && k.Verdict == Fail && foundByJudge(id) && k.Cause == "" {
+		return fmt.Sprintf("a cause has to follow %s: %s", quote(id), remedy)
+	}
+	if cites == nil || k.ofCampaign() || id == "" || checkid.SumsUp(id) || isTrial(id) || k.Exact && id == anyScenario {
 		return ""
 	}
 	if spec, ok := checkid.FamilySpec(id); ok && cites[spec] != nil {

@@ -43,7 +43,7 @@ func savedForms(s string) map[string][]byte {
 
 func TestBaselineAsSaved(t *testing.T) {
 	file := "# café\nfail " + hashKey + " " + hashID + "  # why\n\ninconclusive " + keyA + " v5/3.3/gone\n"
-	want := []Known{{Fail, hashKey, hashID, "why"}, {Inconclusive, keyA, "v5/3.3/gone", ""}}
+	want := []Known{{Verdict: Fail, Statement: hashKey, Check: hashID, Reason: "why"}, {Verdict: Inconclusive, Statement: keyA, Check: "v5/3.3/gone"}}
 	for name, saved := range savedForms(file) {
 		known, warnings, err := LoadBaseline(strings.NewReader(string(saved)), map[string][]string{hashID: {hashKey}})
 		if err != nil || !slices.Equal(known, want) || len(warnings) != 1 || !strings.HasPrefix(warnings[0], "line 4: ") {
@@ -112,7 +112,7 @@ func TestNameOfAMergedCheckCoversTheStatement(t *testing.T) {
 	if since := r.since(statement(t, r, keyC)); since != "known" {
 		t.Errorf("the failure is %q", since)
 	}
-	if warnings := CheckBaseline([]Known{{Fail, keyC, "3.3 merged", ""}}, map[string][]string{}); len(warnings) > 0 {
+	if warnings := CheckBaseline([]Known{{Verdict: Fail, Statement: keyC, Check: "3.3 merged"}}, map[string][]string{}); len(warnings) > 0 {
 		t.Error(warnings)
 	}
 	old := Result{Statements: []Statement{{ID: keyC, Checks: []Check{{Name: "3.3 merged"}}}}}
@@ -124,15 +124,15 @@ func TestNameOfAMergedCheckCoversTheStatement(t *testing.T) {
 func TestCheckBaseline(t *testing.T) {
 	cites := map[string][]string{hashID: {keyA, hashKey}}
 	for k, want := range map[Known]string{
-		{Fail, hashKey, hashID, ""}:              "",
-		{Fail, hashKey, hashName, ""}:            "",
-		{Fail, keyB, "", ""}:                     "",
-		{Fail, keyB, "v5/all/packet-format", ""}: "",
-		{Fail, keyB, StandingCheck, ""}:          "",
-		{Fail, keyB, hashID, ""}:                 "does not cite " + keyB,
-		{Fail, keyB, hashName, ""}:               "does not cite " + keyB,
-		{Fail, hashKey, "v5/4.7.2/typo", ""}:     `has no check "v5/4.7.2/typo"`,
-		{Fail, hashKey, "4.7 \x1b[2J\n", ""}:     "has no check",
+		{Verdict: Fail, Statement: hashKey, Check: hashID}:              "",
+		{Verdict: Fail, Statement: hashKey, Check: hashName}:            "",
+		{Verdict: Fail, Statement: keyB}:                                "",
+		{Verdict: Fail, Statement: keyB, Check: "v5/all/packet-format"}: "",
+		{Verdict: Fail, Statement: keyB, Check: StandingCheck}:          "",
+		{Verdict: Fail, Statement: keyB, Check: hashID}:                 "does not cite " + keyB,
+		{Verdict: Fail, Statement: keyB, Check: hashName}:               "does not cite " + keyB,
+		{Verdict: Fail, Statement: hashKey, Check: "v5/4.7.2/typo"}:     `has no check "v5/4.7.2/typo"`,
+		{Verdict: Fail, Statement: hashKey, Check: "4.7 \x1b[2J\n"}:     "has no check",
 	} {
 		got := strings.Join(CheckBaseline([]Known{k}, cites), "\n")
 		if (got == "") != (want == "") || !strings.Contains(got, want) || strings.ContainsAny(got, "\n\x1b") {
@@ -169,12 +169,12 @@ func TestIncompleteRunKeepsTheOldBaseline(t *testing.T) {
 
 func TestReasonsAreRead(t *testing.T) {
 	for line, want := range map[string]Known{
-		"fail " + keyA:                                   {Fail, keyA, "", ""},
-		"fail " + keyA + "#by design":                    {Fail, keyA, "", "by design"},
-		"fail " + keyA + " v5/3.3/one\t# see  #12 ":      {Fail, keyA, "v5/3.3/one", "see #12"},
-		"fail stalled v5/3.3/one # a lock":               {Fail, "stalled", "v5/3.3/one", "a lock"},
-		"fail " + hashKey + " " + hashName:               {Fail, hashKey, hashName, ""},
-		"fail " + hashKey + " " + hashName + " # #1 too": {Fail, hashKey, hashName, "#1 too"},
+		"fail " + keyA:                                   {Verdict: Fail, Statement: keyA},
+		"fail " + keyA + "#by design":                    {Verdict: Fail, Statement: keyA, Reason: "by design"},
+		"fail " + keyA + " v5/3.3/one\t# see  #12 ":      {Verdict: Fail, Statement: keyA, Check: "v5/3.3/one", Reason: "see #12"},
+		"fail stalled v5/3.3/one # a lock":               {Verdict: Fail, Statement: "stalled", Check: "v5/3.3/one", Reason: "a lock"},
+		"fail " + hashKey + " " + hashName:               {Verdict: Fail, Statement: hashKey, Check: hashName},
+		"fail " + hashKey + " " + hashName + " # #1 too": {Verdict: Fail, Statement: hashKey, Check: hashName, Reason: "#1 too"},
 	} {
 		if got, err := parseKnown(line); got != want || err != nil {
 			t.Errorf("%q: %#v, %v", line, got, err)

@@ -60,7 +60,11 @@ func (e evidence) fixed(k Known) bool {
 		return e.incidentFixed(k) && (!scenario || playedAll)
 	case scenario:
 		return playedAll && e.clean[familyOrCheck(id)]
-	case checkid.SumsUp(id):
+	case isTrial(id):
+		return slices.ContainsFunc(e.Broker.Features, func(f Feature) bool {
+			return id == checkid.Profile(f.Version, f.Name) && f.State == "works"
+		})
+	case checkid.SumsUp(id), id == anyScenario:
 		return playedAll && s.Verdict == Pass
 	case id == "":
 		return e.whole() && conforms

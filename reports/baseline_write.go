@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -68,7 +69,8 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 func (r Result) baselineHeader() string {
 	header := "# Known failures of " + r.broker() + ": with --baseline, mqttcheck fails only for others.\n"
 	if r.Campaign == nil {
-		header += "# An entry is a verdict, a statement and a check id; without an id it covers the whole statement.\n"
+		header += "# An entry is a verdict, a statement, \"only\", a check id and, if the judge found the fault, its cause.\n" +
+			"# A verdict and a statement alone cover the whole statement.\n"
 	}
 	return header + "# A comment at the end of an entry is its reason, and --write-baseline keeps it.\n"
 }
@@ -87,8 +89,10 @@ func (r Result) baselineGroups() (groups []entryGroup) {
 	for _, s := range r.Statements {
 		g := entryGroup{heading: oneLine(s.Summary)}
 		for _, c := range s.Checks {
-			if !c.Elsewhere && (c.Verdict == Fail || c.Verdict == Inconclusive) {
-				g.entries = append(g.entries, Known{c.Verdict, oneLine(s.ID), oneLine(c.inBaseline()), c.KnownReason})
+			// The entry of its origin accepts a consequence. One for all histories would accept other faults too.
+			consequence := c.Verdict == Fail && c.FollowsFrom != "" && checkid.SumsUp(c.ID)
+			if !c.Elsewhere && !consequence && (c.Verdict == Fail || c.Verdict == Inconclusive) {
+				g.entries = append(g.entries, r.entryFor(s, c))
 			}
 		}
 		groups = append(groups, g)
@@ -109,13 +113,22 @@ func (r Result) baselineGroups() (groups []entryGroup) {
 	return groups
 }
 
+// entryFor returns the entry that accepts a check. It is exact, except for a result from before there
+// were depths and scenarios: today's suite shows the same faults in checks that such a result lacks.
+func (r Result) entryFor(s Statement, c Check) Known {
+	if r.Run.Depth == "" || c.ID == "" {
+		return Known{Verdict: c.Verdict, Statement: oneLine(s.ID), Check: oneLine(c.inBaseline()), Reason: c.KnownReason}
+	}
+	return exactEntry(s.ID, c)
+}
+
 // linesOf returns the baseline that accepts a finding, unless its checks stand for it.
 func (r Result) linesOf(f Finding) (list []Known) {
 	if r.Campaign == nil || f.Severity != Failure {
 		return f.lines()
 	}
 	for _, key := range f.Checks {
-		list = append(list, Known{Fail, oneLine(r.Campaign.Kind), oneLine(key), f.KnownReason})
+		list = append(list, Known{Verdict: Fail, Statement: oneLine(r.Campaign.Kind), Check: oneLine(key), Reason: f.KnownReason})
 	}
 	return list
 }
@@ -204,20 +217,31 @@ func (file baselineText) with(g entryGroup) baselineText {
 
 // accept tells whether the file has a line for an entry. It updates the line of the same check:
 // that gets the check's id in place of a former name, the graver verdict, and a missing reason.
+// A broad line stays broad.
 func (file baselineText) accept(k Known) bool {
+	broad := Known{Verdict: k.Verdict, Statement: k.Statement, Check: k.Check, Reason: k.Reason}
+	if k.Exact {
+		broad.Check = Check{ID: k.Check}.inBaseline()
+	}
 	covered := false
 	for i, l := range file {
+		updated := k
+		if !l.Exact {
+			updated = broad
+		}
 		switch {
 		case l.Statement != k.Statement:
-		case l.id() == k.Check || l.Check == k.Check:
-			if k.Reason = cmp.Or(l.Reason, k.Reason); l.Verdict == Fail {
-				k.Verdict = Fail
+		case (l.id() == updated.Check || l.Check == updated.Check) && l.Cause == updated.Cause:
+			if updated.Reason = cmp.Or(l.Reason, k.Reason); l.Verdict == Fail {
+				updated.Verdict = Fail
 			}
-			if k != l.Known {
-				file[i] = baselineLine{k.withReason(), k}
+			if updated != l.Known {
+				file[i] = baselineLine{updated.withReason(), updated}
 			}
 			return true
 		case l.id() == "" && l.expects(k.Verdict):
+			covered = true
+		case l.Exact && strings.HasSuffix(l.Check, anyScenario) && k.Verdict == Fail && l.acceptsExactly(k):
 			covered = true
 		}
 	}

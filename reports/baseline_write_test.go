@@ -69,7 +69,7 @@ func TestRewritingEditsTheFileInPlace(t *testing.T) {
 	r.Run.Selectors = []string{"v5/3.3"}
 	const rest = "\n# Ask Zoë.\nfail " + keyB + "\n"
 	old := "# Ours\n" + selectionNote + "v5\ninconclusive " + keyA + " v5/3.3/worse # slow\nfail " + keyA + " v5/3.3/passes\n" + rest + "fial x\n"
-	want := "# Ours\nfail " + keyA + " v5/3.3/worse  # slow\nfail " + keyA + " v5/3.3/new\n" + rest + "# not a valid entry: fial x\n"
+	want := "# Ours\nfail " + keyA + " v5/3.3/worse  # slow\nfail " + keyA + " only v5/3.3/new\n" + rest + "# not a valid entry: fial x\n"
 	for name, saved := range savedForms(old) {
 		got := rewritten(t, r, string(saved))
 		if strings.ReplaceAll(got, "\r\n", "\n") != want || name == "CRLF" && strings.Count(got, "\r\n") != strings.Count(want, "\n") {

@@ -46,7 +46,7 @@ func TestARestatedFailureCountsOnce(t *testing.T) {
 			if n := strings.Count(string(render(t, r, JUnit)), "<failure"); n != 1 || strings.Contains(string(render(t, r, WriteBaseline)), key) {
 				t.Errorf("%s: %d failures in JUnit, or a line in the baseline", key, n)
 			}
-			r = Build(RunInfo{BaselineFile: "known.txt", Known: []Known{{Fail, subject, "", ""}}}, specs)
+			r = Build(RunInfo{BaselineFile: "known.txt", Known: []Known{{Verdict: Fail, Statement: subject}}}, specs)
 			if since := r.since(statement(t, r, key)); r.ExitCode() != 0 || since != "known" {
 				t.Errorf("%s with a baseline of %s: exit %d, %q", key, subject, r.ExitCode(), since)
 			}

@@ -14,7 +14,7 @@ func TestExitCode(t *testing.T) {
 		return spec(t, string(v), "1", types.SpecStatePassed, []string{labelA, labelB}, verdict(judgement{Verdict: v}), packets)
 	}
 	known := func(v Verdict) RunInfo {
-		return RunInfo{BaselineFile: "known.txt", Known: []Known{{v, keyA, "", ""}, {v, keyB, "", ""}}}
+		return RunInfo{BaselineFile: "known.txt", Known: []Known{{Verdict: v, Statement: keyA}, {Verdict: v, Statement: keyB}}}
 	}
 	for _, c := range []struct {
 		name       string

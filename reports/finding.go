@@ -276,7 +276,7 @@ func (f Finding) lines() []Known {
 	}
 	var list []Known
 	for _, id := range f.Checks {
-		list = append(list, Known{Fail, f.Kind, oneLine(id), f.KnownReason})
+		list = append(list, Known{Verdict: Fail, Statement: f.Kind, Check: oneLine(id), Reason: f.KnownReason})
 	}
 	return list
 }

@@ -85,7 +85,7 @@ func TestAnIncidentMarksTheLastStimulus(t *testing.T) {
 func TestABaselineAcceptsOnlyItsOwnStall(t *testing.T) {
 	info := RunInfo{
 		Incidents:    []Incident{{Kind: Stalled, Checks: []string{"v5/3.3/one"}}},
-		BaselineFile: "known.txt", Known: []Known{{Fail, "stalled", "v5/3.3/two", ""}, {Fail, "stopped-routing", "", ""}},
+		BaselineFile: "known.txt", Known: []Known{{Verdict: Fail, Statement: "stalled", Check: "v5/3.3/two"}, {Verdict: Fail, Statement: "stopped-routing"}},
 	}
 	if r := Build(info, nil); r.ExitCode() != exitFail {
 		t.Errorf("exit %d", r.ExitCode())

@@ -28,7 +28,15 @@ func (o *offence) unsteady() bool {
 }
 
 // violations groups the failed checks and the warnings by their cause.
-func (r Result) violations() []Finding {
+func (r Result) violations() (list []Finding) {
+	for _, g := range r.faults() {
+		list = append(list, r.finding(g))
+	}
+	return list
+}
+
+// faults returns a cluster for each finding.
+func (r Result) faults() []*cluster {
 	all := r.offences()
 	for _, o := range all {
 		if o.cause = knownCause(o); o.cause != nil {
@@ -37,12 +45,7 @@ func (r Result) violations() []Finding {
 			o.cause = plainCause(o)
 		}
 	}
-	var list []Finding
-	for _, g := range withConsequences(all) {
-		g.acceptScenarios()
-		list = append(list, r.finding(g))
-	}
-	return list
+	return withConsequences(all)
 }
 
 func (r Result) offences() (all []*offence) {
@@ -229,18 +232,6 @@ func (g *cluster) offences() []*offence {
 		list = append(list, other.own...)
 	}
 	return append(list, g.following...)
-}
-
-// acceptScenarios makes the failed scenarios of a fault known if the baseline has all its
-// other failures: the judge may charge the same fault to a more general statement.
-func (g *cluster) acceptScenarios() {
-	written := slices.DeleteFunc(g.offences(), func(o *offence) bool { return o.check.Verdict != Fail || o.check.generated() })
-	if len(written) == 0 || slices.ContainsFunc(written, func(o *offence) bool { return !o.check.Known }) {
-		return
-	}
-	for _, o := range g.offences() {
-		o.check.Known = o.check.Verdict == Fail
-	}
 }
 
 // lead returns the cluster whose title and trace the finding has: the first that has a failure.

@@ -63,7 +63,7 @@ func TestHistoryBlocksASetUp(t *testing.T) {
 
 // The line that accepts what the judge finds is still needed, though its own check passes.
 func TestABaselineKeepsTheLineThatAcceptsTheHistory(t *testing.T) {
-	info := RunInfo{BaselineFile: "known.txt", Known: []Known{{Fail, keyA, "v5/3.3/one", ""}}}
+	info := RunInfo{BaselineFile: "known.txt", Known: []Known{{Verdict: Fail, Statement: keyA, Check: "v5/3.3/one"}}}
 	r := Build(info, []types.SpecReport{spec(t, "one", "1", types.SpecStatePassed, []string{labelA}, judged(judgement{Verdict: Fail, Statement: keyA}))})
 	if r.ExitCode() != 0 || len(r.Baseline.Fixed) > 0 {
 		t.Errorf("exit %d, fixed %q", r.ExitCode(), r.Baseline.Fixed)
