@@ -10,7 +10,7 @@ TEST = $(GO) test -vet=off -parallel 8 -timeout 30m
 LONG = $(TEST) -count=1 -timeout 6h
 PROOF = $(LONG) ./test/proof -all
 
-.PHONY: help build test lint docs proof policies pairs matrix browser fuzz bench package release
+.PHONY: help build test lint docs proof policies pairs sets matrix browser fuzz bench package release
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-9s %s\n", $$1, $$2 }' Makefile
@@ -53,6 +53,10 @@ SEED ?= 1
 pairs: ## with two random policies or defects, only what the defects violate fails (PAIRS=N, SEED=N)
 	$(PROOF) -run TestPairsFail -pairs $(PAIRS) -seed $(SEED)
 
+SETS ?= 100
+sets: ## a baseline for four random defects holds, and fails with a fifth (SETS=N, SEED=N)
+	$(PROOF) -v -run TestSetsOfDefects -sets $(SETS) -seed $(SEED)
+
 # RERUN=0 takes the results of the last run.
 matrix: build ## test the real brokers of brokers/ and write docs/findings (BROKERS=NAMES)
 	$(GO) run ./test/matrix $(if $(filter 0,$(RERUN)),,-program ./mqttcheck) $(BROKERS)
@@ -87,7 +91,7 @@ package: ## build the archive and the Debian package for this machine; needs gor
 PORT ?= 18830
 release: package ## run all that a release needs; it takes hours, and needs Debian and root or sudo
 	.ci/run
-	$(MAKE) proof policies pairs fuzz matrix
+	$(MAKE) proof policies pairs sets fuzz matrix
 	$(PROOF) -run 'TestPlainRun|TestNullBrokers'
 	$(LONG) ./test/proof -run TestRunsAreStable -stable all
 	$(LONG) ./specs/runner -run 'WithinTheLimits|ASafeRun|APreset' -depth default

@@ -43,7 +43,7 @@ func drawPair(seed uint64, n int) pair {
 
 var (
 	pairs = flag.Int("pairs", 60, "how many pairs TestPairsFailOnlyWhatTheyViolate draws with -all")
-	seed  = flag.Uint64("seed", 1, "from which they are drawn")
+	seed  = flag.Uint64("seed", 1, "from which pairs and sets are drawn")
 )
 
 // TestPairsFailOnlyWhatTheyViolate runs the suite on brokers with two peculiarities: nothing
@@ -74,17 +74,23 @@ func tryPair(t *testing.T, p pair, selectors []string) reports.Result {
 	if err != nil {
 		t.Error(err)
 	}
+	demandOnlyViolated(t, result, p.defects)
+	return result
+}
+
+// demandOnlyViolated fails the test for an error of the suite, and for a failure that none of the defects causes.
+func demandOnlyViolated(t *testing.T, result reports.Result, defects []core.Defect) {
+	t.Helper()
 	for _, st := range result.Statements {
 		for _, c := range st.Checks {
-			declared := slices.ContainsFunc(p.defects, func(d core.Defect) bool { return violates(d, st.ID) || isConsequence(d, st.ID, c) })
+			declared := slices.ContainsFunc(defects, func(d core.Defect) bool { return violates(d, st.ID) || isConsequence(d, st.ID, c) })
 			if !c.Elsewhere && (c.Verdict == reports.Error || c.Verdict == reports.Fail && !declared) {
 				t.Errorf("%s %s: %s\n\texpected %s\n\tobserved %s", c.Verdict, st.ID, cmp.Or(c.SeenIn, c.ID), cmp.Or(c.Expected, c.Reason), c.Observed)
 			}
 		}
 	}
-	harms := slices.ContainsFunc(p.defects, harmsOthers)
-	if found := incidents(result); len(found) > 0 && !harms && !slices.ContainsFunc(p.defects, causesIncident) {
+	harms := slices.ContainsFunc(defects, harmsOthers)
+	if found := incidents(result); len(found) > 0 && !harms && !slices.ContainsFunc(defects, causesIncident) {
 		t.Errorf("finding: %s", found[0].Title)
 	}
-	return result
 }
