@@ -130,6 +130,15 @@ func TestExactEntriesThatAreFixed(t *testing.T) {
 	}
 }
 
+func TestAWrittenBaselineGetsNoWarning(t *testing.T) {
+	r := failuresOf("v5/3.3/one", "v5/profile/retain", "v5/all/packet-format", "v5/all/history out-of-order", "v5/journey/live/will lost")
+	cites := map[string][]string{"v5/3.3/one": {keyB}, "v5/journey/live": {keyB}}
+
+	if _, warnings, err := LoadBaseline(strings.NewReader(rewritten(t, r, "")), cites); err != nil || len(warnings) > 0 {
+		t.Errorf("error %v, warnings %q", err, warnings)
+	}
+}
+
 func TestMistakesInAnExactEntry(t *testing.T) {
 	for rest, want := range map[string]string{
 		"# why":                      "line 1: write a check id",

@@ -162,6 +162,7 @@ func (k Known) problem(cites map[string][]string) string {
 	switch {
 	case !exists:
 		return fmt.Sprintf("%s has no check %q: %s", Visible(k.Statement), Visible(clip(k.Check, maxKeyBytes)), remedy)
+	case k.Exact: // a run has seen it, and a check can fail a statement that it does not cite
 	case !slices.Contains(slices.Concat(keys, acceptable, harmToOthers), k.Statement):
 		return fmt.Sprintf("the check %s does not cite %s: %s", Visible(id), Visible(k.Statement), remedy)
 	}
