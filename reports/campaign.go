@@ -44,7 +44,7 @@ type Fault struct {
 	Keys []string
 	// Statement is the key of the statement that it violates, if there is one.
 	Statement string
-	// Cause is that of the judge. Faults of a statement with the same title and cause become one finding.
+	// Cause is that of the judge. Violations with the same title become one finding, in soak only with the same cause.
 	Cause string
 	// Title says what the broker did. Without one, the statement and the marks of the trace decide.
 	Title              string
@@ -65,8 +65,9 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 	r.Campaign = &c
 	r.Campaign.Unseen = nil
 	type group struct {
-		id    string
-		known bool
+		id, cause string
+		severity  Severity
+		known     bool
 	}
 	index, offences := map[group]int{}, map[int][]*offence{}
 	for _, fault := range faults {
@@ -76,7 +77,10 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 			r.Findings = append(r.Findings, f)
 			continue
 		}
-		g := group{cmp.Or(fault.Title, o.cause.id) + " " + fault.Cause + " " + string(f.Severity), f.Known}
+		g := group{cmp.Or(fault.Title, o.cause.id), fault.Cause, f.Severity, f.Known}
+		if c.Kind == "fuzz" { // as in run: a packet rule and a rule of the judge may see one fault
+			g.cause = ""
+		}
 		i, grouped := index[g]
 		if !grouped {
 			i, r.Findings = len(r.Findings), append(r.Findings, f)
