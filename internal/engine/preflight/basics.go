@@ -9,7 +9,7 @@ import (
 
 // ownMessages has a client publish to its own subscription.
 func (t *trial) ownMessages() probe.Support {
-	c := t.connect()
+	c := t.connect("client")
 	if c == nil {
 		return notAccepted
 	}
@@ -18,10 +18,14 @@ func (t *trial) ownMessages() probe.Support {
 	if _, came := t.deliver(c, c, wire.Publish{Topic: topic, QoS: t.qos()}); came {
 		return works()
 	}
-	if other := t.connect(); other == nil || !t.lacks(other, c, topic) {
+	if other := t.connect("other"); other == nil || !t.lacks(other, c, topic) {
 		return notDelivered
 	}
-	return broken(t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), "a client gets only the messages of other clients")
+	return t.lost(c, t.routeOf(c, c, topic), fault{
+		statement: t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"),
+		expected:  "a message reaches the subscription of the client that published it",
+		observed:  "a client gets only the messages of other clients",
+	})
 }
 
 // oneCopy counts the copies of a message that is published once. QoS 1 permits several.
@@ -58,23 +62,35 @@ func (t *trial) severalSubscriptions() probe.Support {
 	topics := []string{t.topic(), t.topic()}
 	for _, topic := range topics {
 		if code, answered := t.subscribe(sub, wire.Subscription{Filter: topic, QoS: t.qos()}); !answered || code >= 0x80 {
-			return unknown("a subscription is not granted")
+			return notGranted
 		}
 	}
-	lost := slices.DeleteFunc(topics, func(topic string) bool {
-		_, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: t.qos()})
-		return came
-	})
-	switch {
-	case len(lost) == 0:
+	var served, starved string
+	for _, topic := range topics {
+		if _, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: t.qos()}); came {
+			served = topic
+		} else {
+			starved = topic
+		}
+	}
+	if starved == "" {
 		return works()
-	case len(lost) == 2 || sub.closed() || pub.closed():
+	}
+	if served == "" {
 		return notDelivered
 	}
-	if _, late := sub.await(t.glance(), carrying(lost[0])); late {
+	if _, late := sub.await(t.grace(), carrying(starved)); late {
 		return works()
 	}
-	return broken(t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), "of two subscriptions of a client, only one gets messages")
+	// The control message cannot have a subscription of its own here.
+	if _, came := t.deliver(pub, sub, wire.Publish{Topic: served, QoS: t.qos(), Payload: t.topic()}); !came {
+		return notDelivered
+	}
+	return t.lost(sub, t.routeOf(pub, sub, starved), fault{
+		statement: t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"),
+		expected:  "each subscription of a client gets its messages",
+		observed:  "of two subscriptions of a client, only one gets messages",
+	})
 }
 
 // selectiveUnsubscribe has a client end one of two subscriptions.
@@ -99,12 +115,17 @@ func (t *trial) selectiveUnsubscribe() probe.Support {
 	if !t.lacks(pub, sub, payload) {
 		return notDelivered
 	}
-	return broken(t.key("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1"), "an UNSUBSCRIBE also ends the client's subscription to another topic")
+	return t.lost(sub, route{kept, t.sent(sub, wire.SUBSCRIBE, kept), t.sent(pub, wire.PUBLISH, payload)}, fault{
+		statement: t.key("v311/MQTT-3.10.4-1", "v5/MQTT-3.10.4-1"),
+		expected:  "a subscription that UNSUBSCRIBE does not name still gets messages",
+		observed:  "an UNSUBSCRIBE also ends the client's subscription to another topic",
+		triggers:  []request{t.sent(sub, wire.UNSUBSCRIBE, ended)},
+	})
 }
 
 // joinedPackets sends two requests in one write, and in a second trial in the other order.
 func (t *trial) joinedPackets() probe.Support {
-	c := t.connect()
+	c := t.connect("client")
 	if c == nil {
 		return notAccepted
 	}
@@ -118,8 +139,13 @@ func (t *trial) joinedPackets() probe.Support {
 	if _, came := c.await(t.target.Timeout, ofType(answers[0])); !came {
 		return unknown("a request is not answered")
 	}
-	if _, came := c.await(t.target.Timeout, ofType(answers[1])); came {
+	if _, came := c.await(t.target.Timeout+t.grace(), ofType(answers[1])); came {
 		return works()
 	}
-	return broken(t.key("v311/MQTT-7.1.1-1", "v5/2.1.4-split-and-joined-packets"), "of two packets in one write, only the first is answered")
+	return t.missing(c, answers[1].String(), fault{
+		statement: t.key("v311/MQTT-7.1.1-1", "v5/2.1.4-split-and-joined-packets"),
+		expected:  "a PINGREQ and a SUBSCRIBE that are sent in one write are both answered",
+		observed:  "of two packets in one write, only the first is answered",
+		triggers:  []request{t.sent(c, wire.PINGREQ, ""), t.sent(c, wire.SUBSCRIBE, "")},
+	})
 }

@@ -16,6 +16,7 @@ import (
 // client is an accepted connection of the preflight. It acknowledges all that it gets and
 // judges nothing: a packet counts whatever is wrong with its form.
 type client struct {
+	name    string // in the trace
 	conn    *wire.Conn
 	connack wire.Connack
 	timeout time.Duration // for an answer
@@ -46,6 +47,11 @@ func plainConnect(t probe.Target) wire.Connect {
 // admit returns a client that the broker has accepted, or nil. At the end of ctx it
 // disconnects, and waits for the close: what it has sent must not overtake the clean-up.
 func admit(ctx context.Context, t probe.Target, v wire.Version, p wire.Connect) *client {
+	return admitWith(ctx, t, wire.Options{Name: "preflight", Version: v}, p)
+}
+
+// admitWith is admit for a connection with a name and a trace.
+func admitWith(ctx context.Context, t probe.Target, o wire.Options, p wire.Connect) *client {
 	wait := max(t.Timeout, probe.DefaultTimeout)
 	dialing, done, err := t.Permits.Await(ctx)
 	if err != nil {
@@ -54,11 +60,12 @@ func admit(ctx context.Context, t probe.Target, v wire.Version, p wire.Connect) 
 	defer done()
 	dialing, cancel := context.WithTimeout(dialing, wait)
 	defer cancel()
-	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "preflight", Version: v, MaxPacket: replyLimit, WriteTimeout: wait, Guard: t.Guard(v)})
+	o.MaxPacket, o.WriteTimeout, o.Guard = replyLimit, wait, t.Guard(o.Version)
+	conn, err := wire.Dial(dialing, t.Address(), o)
 	if err != nil {
 		return nil
 	}
-	c := &client{conn: conn, timeout: t.Timeout}
+	c := &client{name: o.Name, conn: conn, timeout: t.Timeout}
 	c.send(p)
 	c.release = context.AfterFunc(ctx, func() {
 		c.send(wire.Disconnect{})

@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -133,7 +134,8 @@ func (s *survey) note(change func()) {
 }
 
 // decide returns the state of a feature. One trial shows that it works; that it is broken
-// or absent has to be announced, or come out twice.
+// or absent has to be announced, or come out twice. The first trial is the evidence for a broken
+// feature, because the second may use QoS 0.
 func (s *survey) decide(e experiment, v wire.Version) probe.Support {
 	if why, announced := s.announcedAbsent(e.feature, v); announced {
 		return absent("%s", why)
@@ -143,15 +145,22 @@ func (s *survey) decide(e experiment, v wire.Version) probe.Support {
 	if !delivers && !slices.ContainsFunc(roundTrips, func(r experiment) bool { return r.feature == e.feature }) {
 		return notDelivered
 	}
-	first := s.attempt(e, v, false)
+	first, evidence := s.attempt(e, v, false)
 	if first.State == probe.Works {
 		return first
 	}
-	second := s.attempt(e, v, true)
+	second, _ := s.attempt(e, v, true)
 	if second.State != probe.Works && (first.State != second.State || first.Statement != second.Statement) {
 		return unknown("%s; in a second trial %s", first.Seen, second.Seen)
 	}
-	return second
+	if second.State != probe.Broken {
+		return second
+	}
+	if evidence == nil {
+		return absent("%s (tried only at QoS 0, at which a message may be lost)", first.Seen)
+	}
+	s.note(func() { s.profile.addTrial(e.feature, *evidence) })
+	return first
 }
 
 // announcedAbsent tells whether CONNACK, or a preset, has ruled a feature out.
@@ -175,19 +184,18 @@ func (s *survey) announcedAbsent(f probe.Feature, v wire.Version) (why string, a
 }
 
 // attempt makes one trial, and once more with the broker to itself if that had no room.
-func (s *survey) attempt(e experiment, v wire.Version, second bool) probe.Support {
-	try := func(turn sync.Locker, alone bool) (probe.Support, bool) {
+func (s *survey) attempt(e experiment, v wire.Version, second bool) (probe.Support, *record.Trial) {
+	try := func(turn sync.Locker, alone bool) (probe.Support, *trial) {
 		turn.Lock()
 		defer turn.Unlock()
 		t := &trial{survey: s, version: v, second: second, alone: alone}
-		support := t.perform(e.try)
-		return support, t.turnedAway
+		return t.perform(e.try), t
 	}
-	support, turnedAway := try(s.turn.RLocker(), false)
-	if turnedAway && support.State != probe.Works && s.ctx.Err() == nil {
-		support, _ = try(&s.turn, true)
+	support, t := try(s.turn.RLocker(), false)
+	if t.turnedAway && support.State != probe.Works && s.ctx.Err() == nil {
+		support, t = try(&s.turn, true)
 	}
-	return support
+	return support, t.evidence
 }
 
 // noteGrants takes in which QoS a broker does not grant in MQTT 3.1.1, where it cannot
@@ -237,7 +245,7 @@ func (s *survey) cleanUp() {
 	for id, v := range s.stored {
 		visit(v, func(t *trial) {
 			t.pause(pause)
-			t.connect(func(p *wire.Connect) { p.ClientID = id })
+			t.connect("client", func(p *wire.Connect) { p.ClientID = id })
 		})
 	}
 	for v, topics := range s.retained {

@@ -42,6 +42,7 @@ func targetOf(t testing.TB, broker *reference.Broker) probe.Target {
 func measured(t testing.TB, o reference.Options) (Profile, *reference.Broker, error) {
 	broker := brokertest.Reference(t, o)
 	profile, err := Run(t.Context(), targetOf(t, broker), []string{"v311", "v5"})
+	wantEvidence(t, profile)
 	return profile, broker, err
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -25,6 +26,7 @@ type Profile struct {
 	Name       string            // its name and version, where it publishes them
 
 	Features       map[string]probe.Support // as in probe.Target
+	Trials         []record.Trial           // the evidence for each broken feature, by version and name
 	RoundTrip      time.Duration            // the shortest wait for a SUBACK
 	QoS0Delay      time.Duration            // how long a message at QoS 0 took, if longer than the timeout
 	ResumeDelay    time.Duration            // the same for what was queued for a resumed Session

@@ -1,7 +1,9 @@
 package preflight
 
 import (
+	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -46,19 +48,15 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 		t.note(func() { t.delivers[t.version] = true })
 	}
 
-	switch closed := qos > 0 && !acknowledged && pub.closed() && !pub.overloaded(); {
-	case closed && !t.servedAtQoS0():
-		return unknown("the broker closes the connection of a client that publishes")
-	case closed && qos == 2 && !t.is5(): // as for what is not authorized [v311/MQTT-3.3.5-2]
-		return absent("the broker closes the connection of a client that publishes at QoS 2")
-	case closed:
-		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.2.2-9"), "the broker closes the connection of a client that publishes at QoS %d", qos)
-	case qos == 2 && ack.Type == wire.PUBACK:
-		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS 2 is answered with PUBACK")
-	case qos == 2 && !acknowledged && t.neverSends(pub, acknowledges): // at QoS 1 the checks still see what is delivered
-		return broken(t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"), "a PUBLISH at QoS 2 is not acknowledged")
-	case qos == 2 && t.neverReleases(sub):
-		return broken(t.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"), "PUBREC is not answered with PUBREL")
+	if qos > 0 && !acknowledged && pub.closed() && !pub.overloaded() {
+		return t.closedAtQoS(pub, qos)
+	}
+	if qos == 2 { // at QoS 1 the checks still see what is delivered
+		if support := t.flowAtQoS2(pub, sub, ack); support.State != probe.Works {
+			return support
+		}
+	}
+	switch {
 	case !came && granted >= 0x80:
 		return unknown("SUBACK refuses the filter with 0x%02x", granted)
 	case !came && refuses(ack):
@@ -75,15 +73,55 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 	return works()
 }
 
+// closedAtQoS judges that the broker has closed the connection for a PUBLISH at QoS 1 or 2.
+func (t *trial) closedAtQoS(pub *client, qos byte) probe.Support {
+	if !t.servedAtQoS0() {
+		return unknown("the broker closes the connection of a client that publishes")
+	}
+	seen := fmt.Sprintf("the broker closes the connection of a client that publishes at QoS %d", qos)
+	if !t.is5() { // as for a message that is not authorized [v311/MQTT-3.3.5-2]
+		return absent("%s", seen)
+	}
+	return t.wrongClose(pub, fault{
+		statement: "v5/MQTT-3.2.2-9",
+		expected:  fmt.Sprintf("a PUBLISH at QoS %d is accepted, since CONNACK has no lower Maximum QoS", qos),
+		observed:  seen,
+		triggers:  []request{t.sent(pub, wire.PUBLISH, "")},
+	})
+}
+
+// flowAtQoS2 judges the answers to a PUBLISH at QoS 2 and to the PUBREC of its subscriber.
+func (t *trial) flowAtQoS2(pub, sub *client, ack wire.Received) probe.Support {
+	noPubrec := fault{
+		statement: t.key("v311/MQTT-3.3.4-1", "v5/MQTT-3.3.4-1"),
+		expected:  "a PUBLISH at QoS 2 is answered with PUBREC",
+		triggers:  []request{t.sent(pub, wire.PUBLISH, "")},
+	}
+	switch {
+	case ack.Type == wire.PUBACK:
+		noPubrec.observed = "a PUBLISH at QoS 2 is answered with PUBACK"
+		return t.wrongPacket(pub, ack, noPubrec)
+	case ack.Type != wire.PUBREC && t.neverSends(pub, acknowledges):
+		noPubrec.observed = "a PUBLISH at QoS 2 is not acknowledged"
+		return t.missing(pub, "PUBREC", noPubrec)
+	case t.neverReleases(sub):
+		return t.missing(sub, "PUBREL", fault{
+			statement: t.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"),
+			expected:  "the PUBREC of a subscriber is answered with PUBREL",
+			observed:  "PUBREC is not answered with PUBREL",
+			triggers:  []request{t.sent(sub, wire.PUBREC, "")},
+		})
+	}
+	return works()
+}
+
 // neverSends tells whether the broker answers a PINGREQ of a client, and still does not send an
-// answer that it owes. A second trial waits as long as a check does in its second run.
+// answer that it owes.
 func (t *trial) neverSends(c *client, answer func(wire.Received) bool) bool {
 	if !c.ping(t.target.Timeout) {
 		return false
 	}
-	if t.second {
-		c.await(2*t.target.Timeout, answer)
-	}
+	c.await(t.grace(), answer)
 	_, answered := c.conn.Find(answer)
 	return !answered && !c.closed()
 }
@@ -116,7 +154,7 @@ func (t *trial) noteSuback(requested, granted byte, took time.Duration) {
 // servedAtQoS0 tells whether a new client gets a message at QoS 0 through to the first
 // client of the trial.
 func (t *trial) servedAtQoS0() bool {
-	sub, pub, topic := t.clients[0], t.connect(), t.topic()
+	sub, pub, topic := t.clients[0], t.connect("pub"), t.topic()
 	if pub == nil {
 		return false
 	}
@@ -130,7 +168,7 @@ const nodes = 4
 
 // retain has new connections subscribe to a retained message.
 func (t *trial) retain() probe.Support {
-	pub := t.connect()
+	pub := t.connect("pub")
 	if pub == nil {
 		return notAccepted
 	}
@@ -155,30 +193,18 @@ func (t *trial) retain() probe.Support {
 	if t.turnedAway = len(clients) < nodes; t.turnedAway && !t.alone || len(clients) == 0 {
 		return notAccepted
 	}
-	subscribe := func(c *client) {
-		c.send(wire.Subscribe{ID: c.nextID(), Subscriptions: filters})
+	states := make([]probe.SupportState, len(clients))
+	var wg sync.WaitGroup
+	for i, c := range clients {
+		wg.Go(func() { states[i] = t.lookUp(c, filters, topic) })
 	}
-	results := make(chan probe.SupportState)
-	for _, c := range clients {
-		go func() {
-			if _, came := t.repeat(func() { subscribe(c) }, c, carrying(topic)); came {
-				results <- probe.Works
-			} else if t.lacks(c, c, topic) {
-				results <- probe.Broken
-			} else {
-				results <- probe.Unknown
-			}
-		}()
-	}
-	var states []probe.SupportState
-	for range clients {
-		states = append(states, <-results)
-	}
+	wg.Wait()
 	gotFirst := func(c *client) bool {
 		_, got := c.conn.Find(func(r wire.Received) bool { return r.Topic == topic })
 		return got
 	}
-	switch some := slices.Contains(states, probe.Works); {
+	some := slices.Contains(states, probe.Works)
+	switch {
 	case some && t.second && !slices.ContainsFunc(clients, gotFirst):
 		return unknown("only a message that is retained at QoS 0 is sent")
 	case !slices.Contains(states, probe.Broken) && some:
@@ -187,10 +213,31 @@ func (t *trial) retain() probe.Support {
 		return notDelivered
 	case qos == 0:
 		return unknown("a message that is retained at QoS 0 is discarded")
-	case some:
-		return broken(t.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"), "only some new connections get a retained message")
 	}
-	return broken(t.key("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"), "a new subscription does not get a retained message")
+	f := fault{
+		statement: t.key("v311/MQTT-3.3.1-5", "v5/MQTT-3.3.1-5"),
+		expected:  "a message with RETAIN 1 is stored, and sent to each new subscription",
+		observed:  "a new subscription does not get a retained message",
+	}
+	if some {
+		f.statement = t.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9")
+		f.observed = "only some new connections get a retained message"
+	}
+	sub := clients[slices.Index(states, probe.Broken)]
+	return t.lost(sub, t.routeOf(pub, sub, topic), f)
+}
+
+// lookUp subscribes until the retained message with a payload arrives.
+func (t *trial) lookUp(c *client, filters []wire.Subscription, payload string) probe.SupportState {
+	subscribe := func() { c.send(wire.Subscribe{ID: c.nextID(), Subscriptions: filters}) }
+	if _, came := t.repeat(subscribe, c, carrying(payload)); came {
+		return probe.Works
+	}
+	subscribe() // only now has the broker had a whole timeout to store the message
+	if t.lacks(c, c, payload) {
+		return probe.Broken
+	}
+	return probe.Unknown
 }
 
 // retainForwarded publishes with RETAIN 1 to a subscription that exists. It is broken only if the
@@ -202,7 +249,7 @@ func (t *trial) retainForwarded() probe.Support {
 	}
 	topic, qos := t.retainedTopic(), t.reliableQoS()
 	if code, answered := t.subscribe(sub, wire.Subscription{Filter: topic, QoS: qos}); !answered || code >= 0x80 {
-		return unknown("a subscription is not granted")
+		return notGranted
 	}
 	if _, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: qos, Retain: true}); came {
 		return works()
@@ -214,7 +261,11 @@ func (t *trial) retainForwarded() probe.Support {
 	if !t.lacks(pub, sub, topic) {
 		return notDelivered
 	}
-	return broken(t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), "a message with RETAIN 1 is stored, and not forwarded to an existing subscription")
+	return t.lost(sub, t.routeOf(pub, sub, topic), fault{
+		statement: t.key("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"),
+		expected:  "a message with RETAIN 1 also reaches the subscriptions that exist",
+		observed:  "a message with RETAIN 1 is stored, and not forwarded to an existing subscription",
+	})
 }
 
 // refusedRetain tells whether the broker has turned a retained message down, and what
@@ -228,15 +279,24 @@ func (t *trial) refusedRetain(pub *client, ack wire.Received) (probe.Support, bo
 	case !refuses(ack) && !pub.closed():
 		return probe.Support{}, false
 	case pub.overloaded():
-		return unknown("the broker disconnects the client"), true
+		return disconnected, true
 	}
-	if other := t.connect(); other == nil || !t.control(other, other) {
+	if other := t.connect("other"); other == nil || !t.control(other, other) {
 		return notDelivered, true
 	}
 	if !t.is5() { // as for what is not authorized [v311/MQTT-3.3.5-2]
 		return absent("the broker closes the connection of a client that publishes with RETAIN 1"), true
 	}
-	return broken("v5/3.2.2.3.5-retain-available-default", "the broker refuses a PUBLISH with RETAIN 1, and CONNACK does not say Retain Available = 0"), true
+	f := fault{
+		statement: "v5/3.2.2.3.5-retain-available-default",
+		expected:  "a PUBLISH with RETAIN 1 is accepted unless CONNACK rules it out",
+		observed:  "the broker refuses a PUBLISH with RETAIN 1, and CONNACK does not say Retain Available = 0",
+		triggers:  []request{t.sent(pub, wire.PUBLISH, "")},
+	}
+	if refuses(ack) {
+		return t.wrongPacket(pub, ack, f), true
+	}
+	return t.wrongClose(pub, f), true
 }
 
 // topicAliases sets an alias and publishes under it.
@@ -258,13 +318,24 @@ func (t *trial) topicAliases() probe.Support {
 		return works()
 	}
 	if pub.overloaded() {
-		return unknown("the broker disconnects the client")
+		return disconnected
 	}
+	closed := pub.closed()
 	pub.leave()
-	if other := t.connect(); other == nil || !t.lacks(other, sub, payload) {
+	if other := t.connect("other"); other == nil || !t.lacks(other, sub, payload) {
 		return notDelivered
 	}
-	return broken("v5/3.3.2.3.4-alias-set-and-use", "a message that is published under a Topic Alias is not delivered")
+	f := fault{
+		statement: "v5/3.3.2.3.4-alias-set-and-use",
+		expected:  "a message that is published under a Topic Alias reaches the subscription to its topic",
+		observed:  "a message that is published under a Topic Alias is not delivered",
+		triggers:  []request{t.sent(pub, wire.PUBLISH, topic)},
+	}
+	if closed {
+		f.observed = "the broker closes the connection of a client that uses a Topic Alias"
+		return t.wrongClose(pub, f)
+	}
+	return t.lost(sub, route{topic, t.sent(sub, wire.SUBSCRIBE, topic), t.sent(pub, wire.PUBLISH, payload)}, f)
 }
 
 // comesLate waits on for a message at QoS 0, if the broker has delivered others by now.

@@ -34,12 +34,12 @@ func (t *trial) queued(n int) int {
 		return 0
 	}
 	id, persistent := t.persistent()
-	pub := t.connect()
+	pub := t.connect("pub")
 	if pub == nil {
 		return 0
 	}
 	t.note(func() { t.stored[id] = t.version })
-	first, topic := t.connect(persistent), t.topic()
+	first, topic := t.connect("sub", persistent), t.topic()
 	if first == nil {
 		return 0
 	}

@@ -28,17 +28,18 @@ func (t *trial) persistent() (id string, option func(*wire.Connect)) {
 // comes, however late, or at least one that is published afterwards.
 func (t *trial) sessions() probe.Support {
 	id, persistent := t.persistent()
-	pub := t.connect()
+	pub := t.connect("pub")
 	if pub == nil {
 		return notAccepted
 	}
 	t.note(func() { t.stored[id] = t.version }) // the Session may exist although no CONNACK is read
-	first := t.connect(persistent)
+	first := t.connect("sub", persistent)
 	if first == nil {
 		return notAccepted
 	}
-	if left := first.connack.Properties.Number(wire.SessionExpiryInterval, askedExpiry); left < leastExpiry {
-		return absent("CONNACK says Session Expiry Interval = %d", left)
+	expiry := first.connack.Properties.Number(wire.SessionExpiryInterval, askedExpiry)
+	if expiry < leastExpiry {
+		return absent("CONNACK says Session Expiry Interval = %d", expiry)
 	}
 	// Only the first trial waits long, and the second ends the connection in another way.
 	patience, end := max(10*t.target.Timeout, 20*t.target.Second), first.leave
@@ -49,6 +50,7 @@ func (t *trial) sessions() probe.Support {
 	if code, answered := t.subscribe(first, wire.Subscription{Filter: topic, QoS: qos}); !answered || code >= 0x80 {
 		return unknown("the subscription is not granted")
 	}
+	expires := time.Now().Add(time.Duration(expiry-1) * t.target.Second) // a broker may count whole seconds
 	end()
 	pub.publish(wire.Publish{Topic: topic, QoS: qos, Payload: topic}, t.target.Timeout)
 	pub.ping(t.glance())
@@ -72,7 +74,21 @@ func (t *trial) sessions() probe.Support {
 	if !t.lacks(pub, again, topic) {
 		return notDelivered
 	}
-	return broken(t.key("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), "a client that resumes its Session gets no message for its subscription")
+	f := fault{
+		statement: t.key("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"),
+		expected:  "the Session is resumed with its subscription",
+		observed:  "a client that resumes its Session gets no message for its subscription",
+		triggers:  []request{t.sent(first, wire.CONNECT, ""), t.sent(again, wire.CONNECT, "")},
+	}
+	if again.connack.SessionPresent() {
+		return t.lost(again, t.routeOf(pub, first, topic), f)
+	}
+	if t.is5() && start.After(expires) {
+		return unknown("the Session may have expired before the broker accepted its client again")
+	}
+	f.observed = "a client that resumes its Session gets Session Present 0, and no message for its subscription"
+	connack, _ := again.conn.Find(ofType(wire.CONNACK))
+	return t.wrongPacket(again, connack, f)
 }
 
 // resumedAfter takes in how long a resumed Session held its message back.
@@ -89,10 +105,10 @@ func (t *trial) resumedAfter(delay time.Duration) probe.Support {
 func (t *trial) reconnect(option func(*wire.Connect)) *client {
 	gap := t.target.ReconnectGap
 	t.pause(gap)
-	if c := t.connectOnce(option); c != nil {
+	if c := t.connectOnce("sub", option); c != nil {
 		return c
 	}
-	other := t.connect()
+	other := t.connect("other")
 	if other == nil {
 		return nil
 	}
@@ -102,7 +118,7 @@ func (t *trial) reconnect(option func(*wire.Connect)) *client {
 		return nil
 	}
 	if t.pause(max(t.target.Second/10, gap)) {
-		if c := t.connectOnce(option); c != nil {
+		if c := t.connectOnce("sub", option); c != nil {
 			return c
 		}
 	}
@@ -112,7 +128,7 @@ func (t *trial) reconnect(option func(*wire.Connect)) *client {
 		if !t.pause(pause) {
 			return nil
 		}
-		if c := t.connectOnce(option); c != nil {
+		if c := t.connectOnce("sub", option); c != nil {
 			t.note(func() { t.profile.ReconnectPause = max(t.profile.ReconnectPause, pause) })
 			return c
 		}
@@ -123,7 +139,7 @@ func (t *trial) reconnect(option func(*wire.Connect)) *client {
 // wills ends connections that have a Will Message. The first trial closes one; the second
 // also resets one and has the broker close one, and waits much longer.
 func (t *trial) wills() probe.Support {
-	sub := t.connect()
+	sub := t.connect("sub")
 	if sub == nil {
 		return notAccepted
 	}
@@ -142,18 +158,23 @@ func (t *trial) wills() probe.Support {
 	}
 	topic, qos := t.topic(), t.qos()
 	t.subscribe(sub, wire.Subscription{Filter: topic, QoS: qos})
+	withWill := func(p *wire.Connect) { p.Will = &wire.Will{Topic: topic, QoS: qos, Payload: []byte(topic)} }
+	var owner *client
 	for _, end := range endings {
-		c := t.connect(func(p *wire.Connect) { p.Will = &wire.Will{Topic: topic, QoS: qos, Payload: []byte(topic)} })
-		if c == nil {
+		if owner = t.connect("client", withWill); owner == nil {
 			return notAccepted
 		}
-		end(c)
+		end(owner)
 	}
 	if _, came := sub.await(patience, carrying(topic)); came {
 		return works()
 	}
-	if pub := t.connect(); pub == nil || !t.lacks(pub, sub, topic) {
+	if pub := t.connect("pub"); pub == nil || !t.lacks(pub, sub, topic) {
 		return notDelivered
 	}
-	return broken(t.key("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"), "no Will Message is published when a connection ends without DISCONNECT")
+	return t.lost(sub, route{topic, t.sent(sub, wire.SUBSCRIBE, topic), t.sent(owner, wire.CONNECT, topic)}, fault{
+		statement: t.key("v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"),
+		expected:  "the Will Message reaches the subscription to its topic",
+		observed:  "no Will Message is published when a connection ends without DISCONNECT",
+	})
 }

@@ -71,7 +71,11 @@ func (t *trial) filter(kind, statement string, form func(topic string) string) p
 	if !t.lacks(pub, sub, topic+"/x") {
 		return notDelivered
 	}
-	return broken(statement, "a %s filter is granted and matches no message", kind)
+	return t.lost(sub, route{topic + "/x", t.sent(sub, wire.SUBSCRIBE, topic), t.sent(pub, wire.PUBLISH, topic)}, fault{
+		statement: statement,
+		expected:  "a " + kind + " filter that is granted gets the messages that it matches",
+		observed:  "a " + kind + " filter is granted and matches no message",
+	})
 }
 
 // unanswered judges a SUBSCRIBE of MQTT 5.0 that got no SUBACK.
@@ -79,7 +83,13 @@ func (t *trial) unanswered(sub, pub *client, statement, what string) probe.Suppo
 	if !sub.closed() || sub.overloaded() || !t.control(pub, pub) {
 		return unknown("a SUBSCRIBE with %s is not answered", what)
 	}
-	return broken(statement, "the broker closes the connection of a client that subscribes with %s, and CONNACK does not rule that out", what)
+	return t.wrongClose(sub, fault{
+		statement: statement,
+		expected:  "a SUBSCRIBE with " + what + " is answered with SUBACK",
+		observed: "the broker closes the connection of a client that subscribes with " + what +
+			", and CONNACK does not rule that out",
+		triggers: []request{t.sent(sub, wire.SUBSCRIBE, "")},
+	})
 }
 
 func (t *trial) subscriptionIDs() probe.Support {
@@ -92,7 +102,13 @@ func (t *trial) subscriptionIDs() probe.Support {
 	code, answered := t.subscribe(sub, wire.Subscription{Filter: topic, QoS: t.qos()}, wire.Property{ID: wire.SubscriptionIdentifier, Int: 7})
 	switch {
 	case code == notSupported:
-		return broken(available, "SUBACK refuses a Subscription Identifier with 0x%02x, and CONNACK does not rule it out", code)
+		suback, _ := sub.conn.Find(ofType(wire.SUBACK))
+		return t.wrongPacket(sub, suback, fault{
+			statement: available,
+			expected:  "Subscription Identifiers are supported unless CONNACK rules them out",
+			observed:  "SUBACK refuses a Subscription Identifier with 0xa1, and CONNACK does not rule it out",
+			triggers:  []request{t.sent(sub, wire.SUBSCRIBE, topic)},
+		})
 	case code >= 0x80:
 		return unknown("SUBACK refuses the filter with 0x%02x", code)
 	case !answered:
@@ -104,7 +120,12 @@ func (t *trial) subscriptionIDs() probe.Support {
 		return notDelivered
 	}
 	if _, given := p.Properties.First(wire.SubscriptionIdentifier); !given {
-		return broken("v5/MQTT-3.3.4-3", "a message is delivered without the Subscription Identifier of its subscription")
+		return t.wrongPacket(sub, r, fault{
+			statement: "v5/MQTT-3.3.4-3",
+			expected:  "the message arrives with Subscription Identifier 7",
+			observed:  "a message is delivered without the Subscription Identifier of its subscription",
+			triggers:  []request{t.sent(sub, wire.SUBSCRIBE, topic)},
+		})
 	}
 	return works()
 }
@@ -124,8 +145,13 @@ func (t *trial) noLocal() probe.Support {
 	if _, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: t.qos()}); !came {
 		return notDelivered
 	}
-	if _, returned := sub.conn.Find(carrying(own)); returned {
-		return broken("v5/MQTT-3.8.3-3", "a client gets its own message through a subscription with No Local")
+	if r, returned := sub.conn.Find(carrying(own)); returned {
+		return t.wrongPacket(sub, r, fault{
+			statement: "v5/MQTT-3.8.3-3",
+			expected:  "a subscription with No Local gets no message of its own client",
+			observed:  "a client gets its own message through a subscription with No Local",
+			triggers:  []request{t.sent(sub, wire.SUBSCRIBE, topic), t.sent(sub, wire.PUBLISH, own)},
+		})
 	}
 	return works()
 }
@@ -142,7 +168,12 @@ func (t *trial) retainAsPublished() probe.Support {
 	case !came:
 		return unknown("a message with RETAIN 1 is not forwarded")
 	case r.Flags&retain == 0:
-		return broken("v5/MQTT-3.3.1-13", "a subscription with Retain As Published gets RETAIN 0 where 1 was published")
+		return t.wrongPacket(sub, r, fault{
+			statement: "v5/MQTT-3.3.1-13",
+			expected:  "the message is forwarded with RETAIN 1, as it was published",
+			observed:  "a subscription with Retain As Published gets RETAIN 0 where 1 was published",
+			triggers:  []request{t.sent(sub, wire.SUBSCRIBE, topic), t.sent(pub, wire.PUBLISH, topic)},
+		})
 	}
 	return works()
 }
@@ -150,7 +181,7 @@ func (t *trial) retainAsPublished() probe.Support {
 // retainHandling subscribes where the option has to hold a retained message back: with
 // 1 to a filter that the client has, and with 2 to a new one.
 func (t *trial) retainHandling(option byte, statement string) probe.Support {
-	c := t.connect()
+	c := t.connect("client")
 	if c == nil {
 		return notAccepted
 	}
@@ -163,8 +194,12 @@ func (t *trial) retainHandling(option byte, statement string) probe.Support {
 	if _, came := c.await(t.target.Timeout, stored); !came {
 		return unknown("a new subscription does not get a retained message")
 	}
+	// That copy may have been the forwarded one. A late look-up must not count against the option.
+	if t.second {
+		t.pause(t.target.Timeout)
+	}
 	if option == 2 {
-		if c = t.connect(); c == nil {
+		if c = t.connect("sub"); c == nil {
 			return notAccepted
 		}
 	}
@@ -174,11 +209,20 @@ func (t *trial) retainHandling(option byte, statement string) probe.Support {
 	if !t.control(c, c) {
 		return notDelivered
 	}
-	if !slices.ContainsFunc(c.conn.All()[before:], stored) {
+	later := c.conn.All()[before:]
+	i := slices.IndexFunc(later, stored)
+	if i < 0 {
 		return works()
 	}
-	if option == 1 {
-		return broken(statement, "a repeated SUBSCRIBE with Retain Handling 1 gets the retained message again")
+	f := fault{
+		statement: statement,
+		expected:  "no retained message is sent for a SUBSCRIBE with Retain Handling 2",
+		observed:  "a SUBSCRIBE with Retain Handling 2 gets the retained message",
+		triggers:  t.requests(c, wire.SUBSCRIBE, topic),
 	}
-	return broken(statement, "a SUBSCRIBE with Retain Handling 2 gets the retained message")
+	if option == 1 {
+		f.expected = "with Retain Handling 1, no retained message is sent for a subscription that exists"
+		f.observed = "a repeated SUBSCRIBE with Retain Handling 1 gets the retained message again"
+	}
+	return t.wrongPacket(c, later[i], f)
 }

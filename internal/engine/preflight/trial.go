@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -22,6 +23,10 @@ type trial struct {
 	permits    *permit.Pool // its share of those of the target
 	clients    []*client
 	turnedAway bool
+
+	trace    *wire.Trace
+	roles    map[string]int // how many connections have had each role
+	evidence *record.Trial  // of the latest fault, if the trace proves it
 }
 
 // trialPermits are enough for the most connections that a trial has at a time.
@@ -30,6 +35,7 @@ var trialPermits = permit.Size{Connections: 1 + nodes, Rate: 1 + nodes}
 // perform runs a trial with permits of its own. It shows nothing if the limits of the run have
 // kept one of its packets back.
 func (t *trial) perform(try func(*trial) probe.Support) probe.Support {
+	t.trace, t.roles = wire.NewPrivateTrace(t.target.Privacy()), map[string]int{}
 	var err error
 	if t.permits, err = t.target.Permits.Split(t.ctx, trialPermits); err != nil {
 		return notAccepted
@@ -46,10 +52,18 @@ func (t *trial) perform(try func(*trial) probe.Support) probe.Support {
 }
 
 // admit connects under the permits of the trial.
-func (t *trial) admit(p wire.Connect) *client {
+func (t *trial) admit(name string, p wire.Connect) *client {
 	own := t.target
 	own.Permits = t.permits
-	return admit(t.ctx, own, t.version, p)
+	return admitWith(t.ctx, own, wire.Options{Name: name, Version: t.version, Trace: t.trace}, p)
+}
+
+// name returns the name of the next connection with a role: "sub", then "sub #2".
+func (t *trial) name(role string) string {
+	if t.roles[role]++; t.roles[role] > 1 {
+		return fmt.Sprintf("%s #%d", role, t.roles[role])
+	}
+	return role
 }
 
 func works() probe.Support { return probe.Support{State: probe.Works} }
@@ -66,13 +80,11 @@ func unknown(format string, args ...any) probe.Support {
 	return probe.Support{State: probe.Unknown, Seen: fmt.Sprintf(format, args...)}
 }
 
-func broken(statement, format string, args ...any) probe.Support {
-	return probe.Support{State: probe.Broken, Statement: statement, Seen: fmt.Sprintf(format, args...)}
-}
-
 // The trials that did not get as far as their feature.
 var (
 	notAccepted  = unknown("the broker does not accept the CONNECT")
+	notGranted   = unknown("a subscription is not granted")
+	disconnected = unknown("the broker disconnects the client")
 	notDelivered = unknown("an ordinary message is not delivered")
 )
 
@@ -95,7 +107,7 @@ func (t *trial) topic() string {
 func (t *trial) reliableQoS() (qos byte) {
 	t.note(func() {
 		key := probe.QoS1.Key(t.version)
-		if _, notGranted := t.profile.Lacks[key]; !notGranted && t.profile.Features[key].State == probe.Works {
+		if _, lacking := t.profile.Lacks[key]; !lacking && t.profile.Features[key].State == probe.Works {
 			qos = 1
 		}
 	})
@@ -115,10 +127,10 @@ func (t *trial) qos() byte {
 
 // connect returns an accepted client, or nil. A trial that is alone asks again for a
 // while: the broker may not have noticed yet that other connections have ended.
-func (t *trial) connect(options ...func(*wire.Connect)) *client {
+func (t *trial) connect(role string, options ...func(*wire.Connect)) *client {
 	deadline := time.Now().Add(t.target.Timeout)
 	for pause := max(20*time.Millisecond, t.target.ReconnectGap); ; pause *= 2 {
-		if c := t.connectOnce(options...); c != nil {
+		if c := t.connectOnce(role, options...); c != nil {
 			return c
 		}
 		if !t.alone || time.Until(deadline) < pause || !t.pause(pause) {
@@ -128,7 +140,7 @@ func (t *trial) connect(options ...func(*wire.Connect)) *client {
 	}
 }
 
-func (t *trial) connectOnce(options ...func(*wire.Connect)) *client {
+func (t *trial) connectOnce(role string, options ...func(*wire.Connect)) *client {
 	if !t.permits.Fits(1) {
 		return nil
 	}
@@ -138,7 +150,7 @@ func (t *trial) connectOnce(options ...func(*wire.Connect)) *client {
 	}
 	t.dialing.RLock()
 	defer t.dialing.RUnlock()
-	c := t.admit(p)
+	c := t.admit(t.name(role), p)
 	if c != nil {
 		t.clients = append(t.clients, c)
 	}
@@ -147,8 +159,8 @@ func (t *trial) connectOnce(options ...func(*wire.Connect)) *client {
 
 // pair returns two clients; false if the broker does not accept both.
 func (t *trial) pair() (sub, pub *client, ok bool) {
-	if sub = t.connect(); sub != nil {
-		pub = t.connect()
+	if sub = t.connect("sub"); sub != nil {
+		pub = t.connect("pub")
 	}
 	return sub, pub, pub != nil
 }
@@ -164,7 +176,8 @@ func (t *trial) consecutive(n int) []*client {
 	clients := make([]*client, n)
 	var wg sync.WaitGroup
 	for i := range n {
-		wg.Go(func() { clients[i] = t.admit(plainConnect(t.target)) })
+		name := t.name("sub")
+		wg.Go(func() { clients[i] = t.admit(name, plainConnect(t.target)) })
 	}
 	wg.Wait()
 	clients = slices.DeleteFunc(clients, func(c *client) bool { return c == nil })
@@ -193,6 +206,15 @@ func (t *trial) pause(d time.Duration) bool {
 
 // glance is the wait for what a trial can do without, and between repetitions.
 func (t *trial) glance() time.Duration { return t.target.Timeout / 8 }
+
+// grace is the last wait for a packet that is overdue. The first trial is the evidence, so it
+// waits as long as a check does in its second run.
+func (t *trial) grace() time.Duration {
+	if t.second {
+		return t.glance()
+	}
+	return 2 * t.target.Timeout
+}
 
 // subscribe is that of the client, with the time that a cluster is given to spread it.
 func (t *trial) subscribe(c *client, s wire.Subscription, properties ...wire.Property) (code byte, answered bool) {
@@ -236,8 +258,8 @@ func (t *trial) lacks(pub, sub *client, payload string) bool {
 	if !t.control(pub, sub) {
 		return false
 	}
-	_, late := sub.await(t.glance(), carrying(payload))
-	return !late
+	_, late := sub.await(t.grace(), carrying(payload))
+	return !late && !sub.closed()
 }
 
 // retainedTopic returns a topic that the clean-up clears.
@@ -254,7 +276,7 @@ func (t *trial) clearRetained(topics []string) {
 		clients = t.consecutive(nodes)
 	}
 	if len(clients) == 0 {
-		if c := t.connect(); c != nil {
+		if c := t.connect("client"); c != nil {
 			clients = append(clients, c)
 		}
 	}
