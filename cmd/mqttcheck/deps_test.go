@@ -36,6 +36,7 @@ var arrows = map[string][]string{
 	"specs/judge":              {"internal/base/words", "internal/mqtt/transcript", "specs/wire"},
 
 	// From what a run has seen to its verdicts.
+	"internal/verdict/profile":    {"specs/judge", "specs/wire"},
 	"internal/verdict/record":     {"specs/wire"},
 	"internal/verdict/assess":     {"internal/verdict/record", "specs/judge", "specs/normative", "specs/wire"},
 	"internal/verdict/specreport": {"internal/verdict/record", "specs/checkid", "specs/normative", "github.com/onsi/ginkgo/v2/types"},
@@ -48,7 +49,7 @@ var arrows = map[string][]string{
 	"internal/engine/manners": {"internal/guard", "internal/permit", "internal/base/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
@@ -72,7 +73,7 @@ var arrows = map[string][]string{
 	"fuzz/script":         {"specs/wire"},
 	"fuzz/play":           {"internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
 	"fuzz/generate":       {"fuzz/script", "internal/mqtt/grammar", "specs/wire"},
-	"fuzz/model":          {"fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
+	"fuzz/model":          {"internal/verdict/profile", "fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
 	"fuzz/oracle":         {"internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
 	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
 	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
@@ -86,7 +87,7 @@ var arrows = map[string][]string{
 	"specs/runner":              {"internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
 	"internal/engine/shard":     {"internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
-	"internal/engine/preflight": {"internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
+	"internal/engine/preflight": {"internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
 	"internal/engine/files":     {"internal/engine/message", "reports"},

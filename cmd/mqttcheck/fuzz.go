@@ -2,11 +2,9 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,11 +12,7 @@ import (
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
-	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/probe"
-	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // fuzzFlags are the flags of fuzz.
@@ -133,7 +127,7 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 		o.Found, o.Progress = a.tellFinding, a.fuzzProgress()
 	}
 	o.Against, o.AsOther = other.optional()
-	if o.Versions, err = f.spoken(ctx, to.Target); err != nil {
+	if o.Versions, o.Measured, err = a.measureForFuzz(ctx, f, to.Target, abort); err != nil {
 		return err
 	}
 	info := reports.RunInfo{Tool: version(), Command: a.args, Rerun: a.rerun, Started: time.Now(), BaselineFile: f.reports.baseline, Known: known}
@@ -175,30 +169,6 @@ func makeFolder(flag, dir, inner string) error {
 		return exitf(exitUsage, "%s %s: %w", flag, dir, plainReason(err))
 	}
 	return nil
-}
-
-// spoken returns the versions to speak: those of -V that the broker offers. A broker that is yet
-// to be started is asked by the campaign.
-func (f fuzzFlags) spoken(ctx context.Context, t probe.Target) ([]wire.Version, error) {
-	asked, err := protocol.Parse(f.versions)
-	if err != nil {
-		return nil, err
-	}
-	if f.hooks.Start == "" {
-		t.Timeout = f.patience
-		found, err := preflight.Reach(ctx, t, asked)
-		if err := exitOfPreflight(ctx, err); err != nil {
-			return nil, err
-		}
-		asked = slices.DeleteFunc(asked, func(key string) bool { return !found.Offered[key] })
-	}
-	var list []wire.Version
-	for _, v := range protocol.All {
-		if slices.Contains(asked, v.Key) {
-			list = append(list, v.Wire)
-		}
-	}
-	return list, nil
 }
 
 // plainReason is an error without the name of a package.

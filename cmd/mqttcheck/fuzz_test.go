@@ -15,7 +15,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 )
 
-// The start command returns at once, like that of a container. Test case 128 restarts the broker.
+// The start command returns at once, like that of a container. The first start is for the profile.
+// Test case 128 restarts the broker.
 func TestFuzzDrivesABrokerWithHooks(t *testing.T) {
 	t.Parallel()
 	port, err := proc.FreePort()
@@ -30,7 +31,7 @@ func TestFuzzDrivesABrokerWithHooks(t *testing.T) {
 		"--stop", fmt.Sprintf("cd '%s'; echo stop >>log; kill $(cat pid)", dir),
 	}, nil, &out, &out)
 	log, _ := os.ReadFile(filepath.Join(dir, "log"))
-	if code != exitOK || !regexp.MustCompile(`^(start\nstop\n){2,}$`).Match(log) {
+	if code != exitOK || !regexp.MustCompile(`^(start\nstop\n){3,}$`).Match(log) {
 		t.Errorf("exit %d after the hooks\n%s\n%s", code, log, &out)
 	}
 	if conn, err := net.Dial("tcp", address); err == nil {

@@ -20,7 +20,7 @@ func TestFuzzUsesOnlyTheRequestedVersions(t *testing.T) {
 		network.Set(&target, n)
 		for asked, want := range map[string][]wire.Version{"3.1.1": {wire.V311}, "5": {wire.V5}, "all": {wire.V311, wire.V5}} {
 			f := fuzzFlags{versions: []string{asked}, patience: time.Second}
-			if got, err := f.spoken(t.Context(), target); err != nil || !slices.Equal(got, want) {
+			if got, _, err := new(app).measureForFuzz(t.Context(), f, target, nil); err != nil || !slices.Equal(got, want) {
 				t.Errorf("-V %s: got %v, want %v: %v", asked, got, want, err)
 			}
 		}

@@ -24,12 +24,14 @@ func checkWaits(timeout, settle time.Duration) error {
 	return nil
 }
 
+func newRunID() string { return strings.ToLower(rand.Text()[:6]) }
+
 // target returns what aim has found, for the same commands.
 func (f *runFlags) target() (t probe.Target, err error) {
 	t = probe.Target{
 		URL: f.URL, TLS: f.TLS, Username: f.Username, Password: []byte(f.Password),
 		Headers: f.Headers, TopicPrefix: f.TopicPrefix, IDPrefix: f.IDPrefix,
-		Timeout: f.Timeout, Settle: f.Settle, RunID: strings.ToLower(rand.Text()[:6]),
+		Timeout: f.Timeout, Settle: f.Settle, RunID: newRunID(),
 	}
 	own, _ := target.Parse(f.URL) // aim has read it
 	own.Username, own.Password = f.Username, f.Password

@@ -107,6 +107,9 @@ func (a *app) replay(cmd *cobra.Command, f replayFlags, args []string) error {
 	if o.Against, o.AsOther = other.optional(); cmd.Flags().Changed("times") {
 		o.Times = f.times
 	}
+	if o.Measured, err = a.measureForReplay(ctx, f, to.Target, abort); err != nil {
+		return err
+	}
 	happened, unplayed := 0, 0
 	var failed error
 	for _, path := range paths {

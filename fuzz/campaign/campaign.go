@@ -51,6 +51,8 @@ type Options struct {
 	// Versions to speak. Where there are none, those that the broker turns out to
 	// offer are spoken.
 	Versions []wire.Version
+	// Measured are the limits of the broker, if they are known. A loss beyond them is no finding.
+	Measured model.Measured
 	// Start is the broker as a child process; nil where it is not ours.
 	Start *Command
 	// Against is another broker, which is given the same conversations; nil for
@@ -253,6 +255,7 @@ func begin(ctx context.Context, o Options) (*campaign, error) {
 		searching: ctx, shrinks: ctx, hunts: ctx, whole: ctx, stop: func() {},
 		accepted: map[string]bool{}, families: map[string]*family{}, screened: map[string]int{}, hunted: map[string]key{},
 	}
+	c.profile.Measured = o.Measured
 	c.prefixes.Store(mathrand.Uint64() >> 1)
 	c.readBaseline()
 	c.timing = *cmp.Or(o.timing, &defaultTiming)

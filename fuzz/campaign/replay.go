@@ -12,6 +12,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
+	"github.com/mqttcheck/mqttcheck/fuzz/model"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -28,6 +29,8 @@ type ReplayOptions struct {
 	Patience time.Duration
 	// Times is how often it is played at most. With 0 that is often enough for the rate in its file.
 	Times int
+	// Measured is as in Options.
+	Measured model.Measured
 
 	timing *timing // nil for the default
 }
@@ -72,7 +75,10 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 			versions = append(versions, st.Version)
 		}
 	}
-	c, err := begin(ctx, Options{Address: o.Address, Login: o.Login, Start: o.Start, Against: o.Against, AsOther: o.AsOther, Patience: o.Patience, Versions: versions, Workers: 1, timing: o.timing})
+	c, err := begin(ctx, Options{
+		Address: o.Address, Login: o.Login, Start: o.Start, Against: o.Against, AsOther: o.AsOther,
+		Measured: o.Measured, Patience: o.Patience, Versions: versions, Workers: 1, timing: o.timing,
+	})
 	defer func() { c.process.Close() }() // begin may fail after it has started the broker
 	if err != nil {
 		return r, err

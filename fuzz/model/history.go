@@ -8,6 +8,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -52,7 +53,13 @@ const settle = 2 * time.Second
 // judgeProfile is what the judge is told. It has no patience: what has not come by the last fence
 // is reported as an absence, which is then confirmed with more time.
 func judgeProfile(prefix string, p *Profile) judge.Profile {
-	return judge.Profile{Listeners: []string{""}, TopicPrefixes: []string{prefix + "/"}, Drops: p.drops, Second: time.Second, Settle: settle}
+	var measured Measured
+	if p != nil {
+		measured = p.Measured
+	}
+	return profile.ForJudge(measured, profile.Use{
+		Listeners: []string{""}, TopicPrefixes: []string{prefix + "/"}, Drops: p.drops, Second: time.Second, Settle: settle,
+	})
 }
 
 func read(log *play.Log) *transcript.Transcript {

@@ -9,11 +9,18 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 )
 
-// Profile counts which freedoms the broker was seen to use. It is safe for
-// concurrent use.
+// Measured are the features and limits of a broker that decide which messages it owes.
+type Measured = profile.Measured
+
+// Profile is what is known of a broker, and counts the implementation-defined behaviour that
+// it has shown. It is safe for concurrent use.
 type Profile struct {
+	// Measured must not change once the profile is in use.
+	Measured Measured
+
 	mu   sync.Mutex
 	seen map[string]map[string]int
 	// dropped are the messages that it does not pass on.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/reference/core"
-	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -42,10 +42,10 @@ type peer struct {
 }
 
 // worldProfile is patient enough for the slowest policies.
-var worldProfile = judge.Profile{
+var worldProfile = profile.ForJudge(Measured{Retains: true, ResumeDelay: 15 * time.Second}, profile.Use{
 	Listeners: []string{""}, TopicPrefixes: []string{"mqttcheck/"},
-	Patience: 9 * time.Second, ResumeDelay: 15 * time.Second, Second: time.Second, Settle: 500 * time.Millisecond, Retains: true,
-}
+	Patience: 9 * time.Second, Second: time.Second, Settle: 500 * time.Millisecond,
+})
 
 // live plays some moves, each derived from its number, and returns what happened.
 func live(cfg core.Config, moves []uint64) (wire.History, error) {

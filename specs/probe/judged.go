@@ -7,6 +7,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -48,15 +49,19 @@ func (s *Stage) Restarting(kill bool) wire.EventID {
 }
 
 // judgeProfile is what the judge may rely on.
-func (b *Broker) judgeProfile() judge.Profile {
-	return judge.Profile{
+func (b *Broker) judgeProfile() judge.Profile { return profile.ForJudge(b.measured(), b.use()) }
+
+func (b *Broker) measured() profile.Measured {
+	retains := b.Features[Retain.Key(b.Version)].State == Works
+	return profile.Measured{Retains: retains, QueueLimit: b.QueueLimit, ResumeDelay: b.ResumeDelay}
+}
+
+func (b *Broker) use() profile.Use {
+	return profile.Use{
 		Listeners:     slices.Concat([]string{b.URL}, b.Also, b.Nodes),
 		TopicPrefixes: []string{b.topics, "$" + b.topics},
 		ClientPrefix:  b.clientIDs(),
 		Patience:      b.Timeout,
-		ResumeDelay:   b.ResumeDelay,
-		Retains:       b.Features[Retain.Key(b.Version)].State == Works,
-		QueueLimit:    b.permittedQueueLimit(),
 		Second:        b.Second,
 	}
 }

@@ -3,19 +3,9 @@ package probe
 import (
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
-
-// smallestQueue is the least that counts as a limit: a broker that keeps fewer messages loses them.
-const smallestQueue = 5
-
-// permittedQueueLimit is QueueLimit, or 0 if that is too small to excuse a loss.
-func (b *Broker) permittedQueueLimit() int {
-	if b.QueueLimit < smallestQueue {
-		return 0
-	}
-	return b.QueueLimit
-}
 
 // excuseFullQueue ends a check that misses a message, and has received enough others to have
 // filled the broker's queue. A queue that is too small is left to the checks of queueing.
@@ -32,7 +22,7 @@ func (e evidence) excuseFullQueue(p proof) {
 	const why = "%s, but the broker holds only %d message(s) for a Session, and the check may have had more"
 	switch {
 	case b.QueueLimit == 0 || received < b.QueueLimit:
-	case b.QueueLimit >= smallestQueue:
+	case b.QueueLimit >= profile.SmallestQueue:
 		Unsupported(why, p.observed, b.QueueLimit)
 	case slices.ContainsFunc(e.clients, func(c *Client) bool { return c.resumed }) && !slices.Contains(queueing, subject()):
 		Blocked(b.Key("MQTT-4.5.0-1"), why, p.observed, b.QueueLimit)

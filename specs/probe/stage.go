@@ -10,6 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -134,13 +135,12 @@ func (s *Stage) Flawless() bool {
 const ordinarySize = 4096
 
 func (s *Stage) profile(settle time.Duration) judge.Profile {
-	profile := s.b.judgeProfile()
-	profile.ValidFrames = true
+	use := s.b.use()
+	use.ValidFrames, use.StoreMayBeFull = true, s.cramped
 	// A server of MQTT 3.1.1 cannot announce a limit on the size of messages, nor refuse one.
-	profile.Drops = func(v wire.Version, _ wire.Publish, size int) bool { return v == wire.V311 && size > ordinarySize }
-	profile.Retains = profile.Retains && !s.cramped
-	profile.TopicPrefixes, profile.Settle = []string{s.topic, "$" + s.topic}, settle
-	return profile
+	use.Drops = func(v wire.Version, _ wire.Publish, size int) bool { return v == wire.V311 && size > ordinarySize }
+	use.TopicPrefixes, use.Settle = []string{s.topic, "$" + s.topic}, settle
+	return profile.ForJudge(s.b.measured(), use)
 }
 
 func (s *Stage) waitedLong() wire.History {

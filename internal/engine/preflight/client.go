@@ -135,6 +135,11 @@ func carrying(text string) func(wire.Received) bool {
 	return func(r wire.Received) bool { return r.Type == wire.PUBLISH && bytes.Contains(r.Raw, []byte(text)) }
 }
 
+// retainedCopy matches the first attempt to deliver such a message with RETAIN 1.
+func retainedCopy(text string) func(wire.Received) bool {
+	return func(r wire.Received) bool { return carrying(text)(r) && r.Flags&(retain|dup) == retain }
+}
+
 func (c *client) nextID() uint16 {
 	c.lastID++
 	return c.lastID

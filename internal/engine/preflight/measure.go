@@ -79,7 +79,7 @@ type survey struct {
 
 // measure fills in the features of the versions that are offered. The error says that no
 // message comes through.
-func (o *Profile) measure(ctx context.Context, t probe.Target) error {
+func (o *Profile) measure(ctx context.Context, t probe.Target, list []experiment) error {
 	t.Timeout, t.Second = cmp.Or(t.Timeout, probe.DefaultTimeout), cmp.Or(t.Second, time.Second)
 	s := &survey{
 		ctx: ctx, target: t, profile: o, delivers: map[wire.Version]bool{}, grants: map[byte]byte{},
@@ -92,7 +92,7 @@ func (o *Profile) measure(ctx context.Context, t probe.Target) error {
 	o.noteGrants(s.grants)
 	latest, limit := o.latest(), make(chan int)
 	go func() { limit <- s.queueLimit(latest, judge.LeastQueue) }()
-	s.run(experiments)
+	s.run(list)
 	o.noteQueueLimit(<-limit)
 	s.cleanUp()
 	if w := o.Features[probe.Wildcards.Key(wire.V311)]; w.State == probe.Absent {
@@ -174,7 +174,7 @@ func (s *survey) announcedAbsent(f probe.Feature, v wire.Version) (why string, a
 		return "", false
 	}
 	switch f {
-	case probe.RetainForwarded, probe.RetainAsPublished, probe.RetainHandling1, probe.RetainHandling2:
+	case probe.RetainForwarded, probe.RetainAsPublished, probe.RetainHandling1, probe.RetainHandling2, roomyStore:
 		f = probe.Retain
 	case probe.PlusWildcard, probe.HashWildcard:
 		f = probe.Wildcards
@@ -221,6 +221,9 @@ func (s *survey) cleanUp() {
 	pause, bound := max(s.profile.ReconnectPause, s.target.ReconnectGap), cleanUpTime
 	if s.target.Permits != nil { // each visit may have to wait for the one before
 		bound += time.Duration(len(s.stored)+len(s.retained)) * (pause + 2*time.Second)
+	}
+	for _, topics := range s.retained { // each is cleared in a round trip on each node
+		bound += time.Duration(len(topics)*nodes) * s.profile.RoundTrip
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), pause+bound)
 	defer cancel()

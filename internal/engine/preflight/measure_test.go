@@ -260,7 +260,7 @@ func TestABrokerForOneClientEndsThePreflight(t *testing.T) {
 		broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"connections": "1"}})
 		o := Profile{Offered: map[string]bool{"v5": true}, Features: map[string]probe.Support{}}
 
-		err := o.measure(t.Context(), targetOf(t, broker))
+		err := o.measure(t.Context(), targetOf(t, broker), experiments)
 
 		if err == nil || !strings.Contains(err.Error(), "limit on connections") {
 			t.Errorf("got %v, want the limit as the cause", err)
@@ -343,7 +343,7 @@ func TestAnInterruptionDoesNotOvertakeWhatIsStored(t *testing.T) {
 			})
 			o := Profile{Offered: map[string]bool{"v311": true}, Lacks: map[string]string{}, Features: map[string]probe.Support{}}
 
-			_ = o.measure(ctx, probe.Target{URL: url, RunID: "probe", Timeout: 10 * time.Second})
+			_ = o.measure(ctx, probe.Target{URL: url, RunID: "probe", Timeout: 10 * time.Second}, experiments)
 
 			if ctx.Err() == nil {
 				t.Fatal("nothing was stored")

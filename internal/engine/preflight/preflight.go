@@ -50,7 +50,7 @@ func (o Profile) Apply(t probe.Target) probe.Target {
 		t.Settle, t.NodeLocal = o.Settle, o.NodeLocal
 	}
 	// With a margin. What is sent periodically was measured at any point of the period.
-	t.QoS0Delay, t.ResumeDelay, t.ReconnectPause = 2*o.QoS0Delay, o.ResumeDelay*5/4, o.ReconnectPause
+	t.QoS0Delay, t.ResumeDelay, t.ReconnectPause = 2*o.QoS0Delay, o.Measured().ResumeDelay, o.ReconnectPause
 	t.LongestID, t.LongestKeepAlive, t.QueueLimit = o.LongestID, o.LongestKeepAlive, o.QueueLimit
 	return t
 }
@@ -80,7 +80,7 @@ func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
 	if err := o.further(ctx, t); err != nil {
 		return o, err
 	}
-	if err = o.measure(ctx, t); err == nil {
+	if err = o.measure(ctx, t, experiments); err == nil {
 		err = o.measureCluster(ctx, t)
 	}
 	if err == nil {

@@ -186,7 +186,7 @@ func (t *trial) retainHandling(option byte, statement string) probe.Support {
 		return notAccepted
 	}
 	topic := t.retainedTopic()
-	stored := func(r wire.Received) bool { return carrying(topic)(r) && r.Flags&(retain|dup) == retain }
+	stored := retainedCopy(topic)
 	c.publish(wire.Publish{Topic: topic, QoS: t.reliableQoS(), Retain: true, Payload: topic}, t.glance())
 	c.ping(t.glance())
 	// One SUBSCRIBE only: with a second one its answer could not be told from that of the option.

@@ -58,6 +58,7 @@ func (r *run) plan(ctx context.Context) error {
 		return err
 	}
 	r.chooseFaults()
+	r.fitBacklog()
 	shared := slices.Contains(versions, wire.V5) && r.has(wire.V5, probe.Shared, "there are no groups")
 	p := planner{run: r, versions: versions, qos: map[wire.Version]byte{}, persistent: map[wire.Version]bool{}}
 	for _, v := range versions {
@@ -124,6 +125,22 @@ func (r *run) chooseFaults() {
 		r.note("A resumed Session delivers only after %s, so the connections of subscribers are not interrupted.", r.Profile.ResumeDelay.Round(time.Second))
 	}
 }
+
+// fitBacklog keeps the backlog within the measured limit of the broker's queues.
+func (r *run) fitBacklog() {
+	limit := r.Profile.Measured().PermittedQueueLimit()
+	if limit == 0 || limit >= r.Backlog {
+		return
+	}
+	r.note("The broker queues only %d messages for a Session, so that is the backlog instead of %d.", limit, r.Backlog)
+	if r.Backlog = limit; r.mayOverflow() {
+		r.note("The test can overflow a queue of fewer than %d messages, so a lost message is only a warning.", MinBacklog)
+	}
+}
+
+// mayOverflow reports whether the broker's queues are too short for one message of each stream
+// and its retransmissions.
+func (r *run) mayOverflow() bool { return r.Backlog < MinBacklog }
 
 // spare is how many connections are left for take-overs and control round trips.
 const spare = 3

@@ -189,6 +189,7 @@ func (r *run) findings() (list []reports.Fault) {
 		if v.Times == 0 { // a rule of package wire, which has no cause
 			f.Keys = []string{v.Cause + "/" + v.Statement}
 		}
+		f.Warning = f.Warning || v.Loss() && r.mayOverflow()
 		f.Facts = r.frequency(v)
 		list = append(list, f)
 	}

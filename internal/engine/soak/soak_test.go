@@ -119,6 +119,23 @@ func TestTheLoadFitsTheBroker(t *testing.T) {
 	})
 }
 
+func TestALossFailsUnlessTheMeasuredQueueMayOverflow(t *testing.T) {
+	for limit, want := range map[int]reports.Severity{40: reports.Failure, 10: reports.Warning, 1: reports.Failure} {
+		run := func(t *testing.T, n network.Network) {
+			c := config(serve(t, n, reference.Options{Defects: []string{"offline-queue-of-one"}}), 600)
+			c.Clients, c.Faults, c.FaultEvery, c.Profile.QueueLimit = 4, []Fault{ledger.Cut}, 20, limit
+			r := soak(t, c)
+			if len(r.Findings) != 1 || r.Findings[0].ID != "lost-message" || r.Findings[0].Severity != want {
+				t.Errorf("want a %s:\n%s", want, text(r))
+			}
+			if limit > 1 {
+				wantText(t, r, "that is the backlog instead of 100")
+			}
+		}
+		t.Run(fmt.Sprint(limit), func(t *testing.T) { inMemory(t, run) })
+	}
+}
+
 func TestADeathIsAFinding(t *testing.T) {
 	inMemory(t, func(t *testing.T, n network.Network) {
 		c := config(serve(t, n, reference.Options{}), 300)

@@ -40,6 +40,9 @@ type Violation struct {
 	Around map[Fault]int
 }
 
+// Loss reports whether the violation is that a message has not arrived.
+func (v *Violation) Loss() bool { return v.Cause == lostMessage.cause || v.Cause == sharedLost.cause }
+
 type verdicts struct{ found []*Violation }
 
 // Violations returns those that were found so far.
