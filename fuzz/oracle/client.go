@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -39,13 +40,13 @@ func Join(ctx context.Context, address wire.Address, login *play.Login, v wire.V
 	if ack, ok := got.Packet.(wire.Connack); ok && ack.Code != 0 {
 		err = fmt.Errorf("%w with CONNACK 0x%02x", ErrRefused, ack.Code)
 	} else if ok {
-		c.qos = byte(ack.Properties.Number(wire.MaximumQoS, 2))
+		c.qos = peer.MaximumQoS(ack)
 	}
 	if err != nil {
 		_ = conn.Close()
 		return nil, err
 	}
-	_ = conn.Send(wire.Subscribe{ID: c.next(), Subscriptions: []wire.Subscription{{Filter: c.topic, QoS: c.qos}}})
+	_ = conn.Send(wire.Subscribe{ID: peer.NextID(&c.id), Subscriptions: []wire.Subscription{{Filter: c.topic, QoS: c.qos}}})
 	got, err = c.await(wire.SUBACK)
 	if err != nil {
 		_ = conn.Close()
@@ -62,7 +63,7 @@ func Join(ctx context.Context, address wire.Address, login *play.Login, v wire.V
 func (c *Client) RoundTrip() error {
 	p := wire.Publish{Topic: c.topic, QoS: c.qos, Payload: c.topic}
 	if c.qos > 0 {
-		p.ID = c.next()
+		p.ID = peer.NextID(&c.id)
 	}
 	_ = c.conn.Send(p)
 	switch c.qos {
@@ -101,34 +102,13 @@ func (c *Client) await(kind wire.Type) (wire.Received, error) {
 		case status == wire.TimedOut:
 			return got, fmt.Errorf("a client gets no %s within %s", kind, c.patience)
 		}
-		c.acknowledge(got)
+		if ack, due := peer.Due(got.Packet); due {
+			_ = c.conn.Send(ack)
+		}
 		if got.Type == kind {
 			return got, nil
 		}
 	}
-}
-
-func (c *Client) acknowledge(got wire.Received) {
-	switch p := got.Packet.(type) {
-	case wire.Publish:
-		switch p.QoS {
-		case 1:
-			_ = c.conn.Send(wire.Ack{Type: wire.PUBACK, ID: p.ID})
-		case 2:
-			_ = c.conn.Send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
-		}
-	case wire.Ack:
-		if p.Type == wire.PUBREL {
-			_ = c.conn.Send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
-		}
-	}
-}
-
-func (c *Client) next() uint16 {
-	if c.id++; c.id == 0 {
-		c.id = 1
-	}
-	return c.id
 }
 
 // Leave ends the connection.

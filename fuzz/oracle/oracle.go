@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/model"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -118,10 +119,9 @@ func Slowly(s script.Script, pause time.Duration) (slow script.Script) {
 
 // endsWithin tells whether bytes end within a packet: the next fence then ends the connection.
 func endsWithin(b []byte) bool {
-	for size, ok := wire.FrameSize(b); ok && size <= len(b); size, ok = wire.FrameSize(b) {
-		b = b[size:]
-	}
-	return len(b) > 0
+	var tail peer.Tail
+	tail.Follow(b)
+	return len(tail) > 0
 }
 
 // settle is how long a broker is given to bring what is due.

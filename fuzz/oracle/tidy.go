@@ -10,6 +10,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -88,30 +89,20 @@ func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Versio
 			add(&topics, topic)
 		}
 	}
-	aliased := map[[2]int]string{} // by connection and Topic Alias
-	tails := map[int][]byte{}      // a packet may be written in several steps
+	aliases, tails := make([]peer.Aliases, len(log.Conns)), make([]peer.Tail, len(log.Conns))
 	for _, e := range log.Events {
 		version := log.Conns[e.Conn].Version
-		if e.Kind == play.Received {
-			if ack, ok := e.Packet.Packet.(wire.Connack); ok {
-				if version == wire.V5 {
-					v = wire.V5
-				}
-				if id, given := ack.Properties.First(wire.AssignedClientIdentifier); given {
-					add(&ids, id.Str)
-				}
-			}
+		if _, connack := e.Packet.Packet.(wire.Connack); connack && version == wire.V5 {
+			v = wire.V5
+		}
+		if id, assigned := peer.AssignedID(e.Packet.Packet); assigned {
+			add(&ids, id)
 		}
 		if e.Kind != play.Sent {
 			continue
 		}
-		rest := append(slices.Clip(tails[e.Conn]), e.Bytes...)
-		for len(rest) > 0 {
-			size, ok := wire.FrameSize(rest)
-			if !ok || size > len(rest) || size == 0 {
-				break
-			}
-			p, _ := wire.Parse(rest[0], wire.Body(rest[:size]), version)
+		for _, raw := range tails[e.Conn].Follow(e.Bytes) {
+			p, _ := wire.Parse(raw[0], wire.Body(raw), version)
 			switch p := p.(type) {
 			case wire.Connect:
 				id := strings.TrimPrefix(p.ClientID, log.IDPrefix)
@@ -122,22 +113,17 @@ func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Versio
 					retained(p.Will.Topic)
 				}
 			case wire.Publish:
-				alias := [2]int{e.Conn, int(p.Properties.Number(wire.TopicAlias, 0))}
-				if p.Topic != "" {
-					aliased[alias] = p.Topic
-				}
+				topic := aliases[e.Conn].Resolve(p.Properties.Number(wire.TopicAlias, 0), p.Topic)
 				if p.Retain && p.Payload != "" {
-					retained(aliased[alias])
+					retained(topic)
 				}
 			default:
 				// A lenient broker may retain a PUBLISH that does not parse.
-				if body := wire.Body(rest[:size]); wire.Type(rest[0]>>4) == wire.PUBLISH && rest[0]&1 == 1 && len(body) > 2 {
+				if body := wire.Body(raw); wire.Type(raw[0]>>4) == wire.PUBLISH && raw[0]&1 == 1 && len(body) > 2 {
 					retained(string(body[2:min(len(body), 2+int(body[0])<<8+int(body[1]))]))
 				}
 			}
-			rest = rest[size:]
 		}
-		tails[e.Conn] = rest
 	}
 	return ids, topics, v
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -73,15 +74,15 @@ type link struct {
 	index  int
 	client int
 	conn   *wire.Conn
-	seen   int    // packets taken into the log
-	tail   []byte // what was sent of a packet that is not complete
-	pings  int    // PINGREQ sent
-	pongs  int    // PINGRESP received
-	cut    bool   // ended by the player
-	ended  bool   // noted in the log
+	seen   int // packets taken into the log
+	tail   peer.Tail
+	pings  int  // PINGREQ sent
+	pongs  int  // PINGRESP received
+	cut    bool // ended by the player
+	ended  bool // noted in the log
 
 	holds  []wire.Type // acknowledgements that it keeps back
-	held   []wire.Ack
+	held   peer.Held
 	code   byte   // of its PUBACK and PUBREC
 	resume func() // ends its stall
 
@@ -211,16 +212,10 @@ func (p *player) restart(ctx context.Context) {
 
 // follow keeps track of the borders of packets, and counts PINGREQ.
 func (l *link) follow(b []byte) {
-	l.tail = append(l.tail, b...)
-	for {
-		size, ok := wire.FrameSize(l.tail)
-		if !ok || size > len(l.tail) {
-			return
-		}
-		if wire.Type(l.tail[0]>>4) == wire.PINGREQ {
+	for _, packet := range l.tail.Follow(b) {
+		if wire.Type(packet[0]>>4) == wire.PINGREQ {
 			l.pings++
 		}
-		l.tail = l.tail[size:]
 	}
 }
 
@@ -327,28 +322,8 @@ func (p *player) pump(l *link) <-chan struct{} {
 
 // acknowledge answers a delivery as a client has to.
 func (p *player) acknowledge(l *link, r wire.Received) {
-	answer := wire.Ack{}
-	switch got := r.Packet.(type) {
-	case wire.Publish:
-		answer.ID = got.ID
-		switch got.QoS {
-		case 1:
-			answer.Type = wire.PUBACK
-		case 2:
-			answer.Type = wire.PUBREC
-		default:
-			return
-		}
-	case wire.Ack:
-		if got.Type != wire.PUBREL {
-			return
-		}
-		answer.Type, answer.ID = wire.PUBCOMP, got.ID
-	default:
-		return
-	}
 	// A broker may retransmit what is held back.
-	if !slices.ContainsFunc(l.held, func(a wire.Ack) bool { return a.Type == answer.Type && a.ID == answer.ID }) {
+	if answer, due := peer.Due(r.Packet); due && !l.held.Has(answer) {
 		p.answer(l, answer)
 	}
 }
@@ -356,7 +331,7 @@ func (p *player) acknowledge(l *link, r wire.Received) {
 // answer sends an acknowledgement, or holds it back.
 func (p *player) answer(l *link, a wire.Ack) {
 	if slices.Contains(l.holds, a.Type) || l.cut || !l.whole() {
-		l.held = append(l.held, a)
+		l.held.Add(a)
 		return
 	}
 	if a.Type != wire.PUBCOMP {
@@ -367,9 +342,7 @@ func (p *player) answer(l *link, a wire.Ack) {
 
 // release sends the acknowledgements that need not be held back any longer.
 func (p *player) release(l *link) {
-	held := l.held
-	l.held = nil
-	for _, a := range held {
+	for _, a := range l.held.Release() {
 		p.answer(l, a)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -196,14 +197,7 @@ func (b *Broker) ConnectPacket(options ...Option) wire.Connect {
 }
 
 func (b *Broker) plainConnect(id string) wire.Connect {
-	p := wire.Connect{CleanStart: true, KeepAlive: b.OrdinaryKeepAlive(b.Version), ClientID: id}
-	if b.Username != "" {
-		p.Username = &b.Username
-	}
-	if len(b.Password) > 0 {
-		p.Password = slices.Clone(b.Password)
-	}
-	return p
+	return peer.Connect(id, b.OrdinaryKeepAlive(b.Version), b.Username, b.Password)
 }
 
 // Connect opens a connection, sends CONNECT and waits until it is accepted.
@@ -315,7 +309,7 @@ func (b *Broker) dialWith(ctx context.Context, url string, o wire.Options) (*Cli
 	if err != nil {
 		return nil, err
 	}
-	return &Client{b: b, name: o.Name, url: url, node: o.Node, conn: conn, guard: o.Guard, granted: map[string]byte{}, aliases: map[uint32]string{}}, nil
+	return &Client{b: b, name: o.Name, url: url, node: o.Node, conn: conn, guard: o.Guard, granted: map[string]byte{}}, nil
 }
 
 // Seconds returns n seconds of the protocol as time.

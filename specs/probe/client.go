@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -23,15 +24,15 @@ type Client struct {
 	second    wire.Connect // for a broker that answers nothing
 	pushed    bool         // and was sent
 	ended     bool         // the tester ended the connection
-	tail      []byte       // what was sent of a packet that is not complete
+	tail      peer.Tail    // what was sent of a packet that is not complete
 	nextID    uint16
-	asides    uint16            // subscriptions made for sentinels
-	missed    *Answer           // its latest wait, if that brought nothing
-	sentinels []uint16          // Packet Identifiers of those that it has published
-	unheard   bool              // no PINGRESP came since it published at QoS 1 or 2
-	filters   []string          // asked for, granted or not
-	granted   map[string]byte   // by Topic Filter
-	aliases   map[uint32]string // Topic Names
+	asides    uint16          // subscriptions made for sentinels
+	missed    *Answer         // its latest wait, if that brought nothing
+	sentinels []uint16        // Packet Identifiers of those that it has published
+	unheard   bool            // no PINGRESP came since it published at QoS 1 or 2
+	filters   []string        // asked for, granted or not
+	granted   map[string]byte // by Topic Filter
+	aliases   peer.Aliases
 }
 
 // Name returns the name that the client has in traces.
@@ -62,7 +63,7 @@ func (c *Client) Force(packets ...wire.Packet) {
 	for _, p := range packets {
 		c.note(p)
 	}
-	c.frame(all)
+	c.tail.Follow(all)
 	_ = c.conn.Send(packets...)
 }
 
@@ -73,39 +74,19 @@ func (c *Client) SendBytes(raw ...[]byte) {
 		all = append(all, r...)
 	}
 	c.vet(all, nil)
-	c.noteBytes(c.frame(all))
+	c.noteBytes(c.tail.Follow(all))
 	_ = c.conn.SendBytes(all)
 }
 
 // SendSplit writes the bytes n at a time.
 func (c *Client) SendSplit(raw []byte, n int) {
 	c.vet(raw, nil)
-	c.noteBytes(c.frame(raw))
+	c.noteBytes(c.tail.Follow(raw))
 	_ = c.conn.SendSplit(raw, n)
 }
 
-// frame follows the borders of what was sent, to know whether the broker is
-// left in the middle of a packet, and returns the packets that are complete.
-func (c *Client) frame(sent []byte) (whole [][]byte) {
-	c.tail = append(c.tail, sent...)
-	for {
-		size, ok := wire.FrameSize(c.tail)
-		if !ok || len(c.tail) < size {
-			return whole
-		}
-		whole = append(whole, c.tail[:size])
-		c.tail = c.tail[size:]
-	}
-}
-
 // NextID returns a Packet Identifier that the client has not used yet.
-func (c *Client) NextID() uint16 {
-	c.nextID++
-	if c.nextID == 0 {
-		c.nextID = 1
-	}
-	return c.nextID
-}
+func (c *Client) NextID() uint16 { return peer.NextID(&c.nextID) }
 
 // Connack waits for the CONNACK that the set-up needs.
 func (c *Client) Connack() wire.Connack {

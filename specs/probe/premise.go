@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -44,7 +45,7 @@ func (c *Client) MaximumQoS() byte {
 }
 
 // announcedQoS returns the Maximum QoS of the CONNACK. MQTT 3.1.1 has none.
-func (c *Client) announcedQoS() byte { return byte(min(2, c.Limit(wire.MaximumQoS, 2))) }
+func (c *Client) announcedQoS() byte { return peer.MaximumQoS(c.welcome()) }
 
 // qosFeature returns the feature of QoS 1 or 2.
 func qosFeature(qos byte) Feature {

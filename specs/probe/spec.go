@@ -12,6 +12,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
@@ -134,17 +135,7 @@ type Waits struct {
 // NoRoom tells whether a CONNACK refuses a client not for what it is, but because
 // there are too many, or come too fast: server unavailable, server busy, quota
 // exceeded, connection rate exceeded.
-func NoRoom(v wire.Version, code byte) bool {
-	if v == wire.V5 {
-		return code == 0x88 || code == 0x89 || code == 0x97 || code == 0x9F
-	}
-	return code == 3
-}
-
-// shedding are the Reason Codes with which a server sends a client away for its own
-// sake: server busy, server shutting down, message rate too high, quota exceeded,
-// administrative action, use another server, server moved, connection rate exceeded.
-var shedding = []byte{0x89, 0x8b, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f}
+func NoRoom(v wire.Version, code byte) bool { return peer.Full(v, code) }
 
 func newSpec(t Target) *spec {
 	return &spec{
@@ -245,7 +236,7 @@ func (s *spec) drain(clients []*Client, v wire.Version, deadline time.Time) reco
 				s.noRoom = s.noRoom || p.Code != 0
 				s.turnedAway = s.turnedAway || c.refusedPlain()
 			case wire.Disconnect:
-				s.sentAway = s.sentAway || slices.Contains(shedding, p.Code)
+				s.sentAway = s.sentAway || peer.Sheds(p.Code)
 			}
 		}
 		if c.b.Version != v && !c.served() {

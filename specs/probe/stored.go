@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -89,11 +90,7 @@ func (c *Client) noteRetained(topic string, r retention) {
 func (c *Client) noteRetain(p wire.Publish) {
 	topic := p.Topic
 	if alias, ok := p.Properties.First(wire.TopicAlias); ok {
-		if topic == "" {
-			topic = c.aliases[alias.Int]
-		} else {
-			c.aliases[alias.Int] = topic
-		}
+		topic = c.aliases.Resolve(alias.Int, topic)
 	}
 	if p.Retain && topic != "" {
 		r := retention{by: c, empty: p.Payload == ""}
@@ -143,10 +140,8 @@ func (c *Client) noteAssigned() {
 	defer c.b.spec.mu.Unlock()
 	// A server may have sent more than one.
 	for _, r := range c.conn.All() {
-		if ack, ok := r.Packet.(wire.Connack); ok {
-			if id, given := ack.Properties.First(wire.AssignedClientIdentifier); given {
-				c.noteSession(id.Str)
-			}
+		if id, assigned := peer.AssignedID(r.Packet); assigned {
+			c.noteSession(id)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func (c *Client) SendFrames(frames ...wire.WSFrame) {
 		}
 	}
 	c.vet(data, frames)
-	c.noteBytes(c.frame(data))
+	c.noteBytes(c.tail.Follow(data))
 	_ = c.conn.SendFrames(frames...)
 }
 

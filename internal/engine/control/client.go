@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -42,14 +42,8 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 	}
 	c.conn, c.release = conn, context.AfterFunc(ctx, func() { _ = conn.Close() })
 
-	p := wire.Connect{CleanStart: true, KeepAlive: t.OrdinaryKeepAlive(v), ClientID: fmt.Sprintf("%s%sxc%d", t.IDRoot(), t.RunID, n)}
-	if t.Username != "" {
-		p.Username = &t.Username
-	}
-	if len(t.Password) > 0 {
-		p.Password = t.Password
-	}
-	_ = conn.Send(p) // the read tells
+	id := fmt.Sprintf("%s%sxc%d", t.IDRoot(), t.RunID, n)
+	_ = conn.Send(peer.Connect(id, t.OrdinaryKeepAlive(v), t.Username, t.Password)) // the read tells
 	r, status := conn.Take(c.deadline, func(r wire.Received) bool { return r.Type == wire.CONNACK })
 	var fault *Fault
 	switch {
@@ -58,8 +52,8 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 	case status == wire.Ended:
 		fault = &Fault{Closing, "the connection is closed without CONNACK"}
 	default: // whatever else is wrong with the CONNACK is for the checks
-		if body := wire.Body(r.Raw); len(body) > 1 && body[1] != 0 {
-			fault = &Fault{Refusing, fmt.Sprintf("CONNACK refuses the client with code 0x%02x", body[1])}
+		if code, _ := peer.ConnackCode(r); code != 0 {
+			fault = &Fault{Refusing, fmt.Sprintf("CONNACK refuses the client with code 0x%02x", code)}
 		}
 	}
 	if fault != nil {
@@ -67,9 +61,7 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 		return nil, fault
 	}
 	if ack, ok := r.Packet.(wire.Connack); ok {
-		if most, given := ack.Properties.First(wire.MaximumQoS); given && most.Int == 0 {
-			c.qos = 0
-		}
+		c.qos = min(c.qos, peer.MaximumQoS(ack))
 	}
 	return c, nil
 }
@@ -129,13 +121,10 @@ func (c *client) await(what string, match func(wire.Received) bool) (wire.Receiv
 	return r, nil
 }
 
-// limitCodes are Server busy, Message rate too high, Quota exceeded and Connection rate exceeded.
-var limitCodes = []byte{0x89, 0x96, 0x97, 0x9f}
-
 // unserved is the fault of an accepted client. A broker that names a limit is only full.
 func (c *client) unserved(seen string) *Fault {
 	for _, r := range c.conn.All() {
-		if codes := wire.Codes(r.Packet); len(codes) > 0 && slices.Contains(limitCodes, codes[0]) {
+		if codes := wire.Codes(r.Packet); len(codes) > 0 && peer.AtLimit(codes[0]) {
 			return &Fault{Refusing, fmt.Sprintf("%s names a limit with code 0x%02x", r.Type, codes[0])}
 		}
 	}

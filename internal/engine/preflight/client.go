@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/guard"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -34,14 +35,7 @@ func newID(t probe.Target) string { return fmt.Sprintf("%s%sp%d", t.IDRoot(), t.
 
 // plainConnect returns the CONNECT of an ordinary client.
 func plainConnect(t probe.Target) wire.Connect {
-	p := wire.Connect{CleanStart: true, KeepAlive: t.OrdinaryKeepAlive(wire.V311), ClientID: newID(t)}
-	if t.Username != "" {
-		p.Username = &t.Username
-	}
-	if len(t.Password) > 0 {
-		p.Password = t.Password
-	}
-	return p
+	return peer.Connect(newID(t), t.OrdinaryKeepAlive(wire.V311), t.Username, t.Password)
 }
 
 // admit returns a client that the broker has accepted, or nil. At the end of ctx it
@@ -83,8 +77,8 @@ func admitWith(ctx context.Context, t probe.Target, o wire.Options, p wire.Conne
 
 // succeeds tells whether a CONNACK has the code 0, whatever else is wrong with it.
 func succeeds(connack wire.Received) bool {
-	body := wire.Body(connack.Raw)
-	return len(body) > 1 && body[1] == 0
+	code, ok := peer.ConnackCode(connack)
+	return ok && code == 0
 }
 
 // acknowledge carries on each flow of the broker until the connection ends.
@@ -93,17 +87,8 @@ func (c *client) acknowledge() {
 		list, arrived := c.conn.From(n)
 		n += len(list)
 		for _, r := range list {
-			switch p := r.Packet.(type) {
-			case wire.Publish:
-				if p.QoS == 1 {
-					c.send(wire.Ack{Type: wire.PUBACK, ID: p.ID})
-				} else if p.QoS == 2 {
-					c.send(wire.Ack{Type: wire.PUBREC, ID: p.ID})
-				}
-			case wire.Ack:
-				if p.Type == wire.PUBREL {
-					c.send(wire.Ack{Type: wire.PUBCOMP, ID: p.ID})
-				}
+			if ack, due := peer.Due(r.Packet); due {
+				c.send(ack)
 			}
 		}
 		select {
@@ -140,10 +125,7 @@ func retainedCopy(text string) func(wire.Received) bool {
 	return func(r wire.Received) bool { return carrying(text)(r) && r.Flags&(retain|dup) == retain }
 }
 
-func (c *client) nextID() uint16 {
-	c.lastID++
-	return c.lastID
-}
+func (c *client) nextID() uint16 { return peer.NextID(&c.lastID) }
 
 // subscribe returns the code of the SUBACK, and whether one came.
 func (c *client) subscribe(s wire.Subscription, properties ...wire.Property) (code byte, answered bool) {
@@ -196,9 +178,7 @@ func (c *client) closed() bool {
 func (c *client) overloaded() bool {
 	r, _ := c.conn.Find(ofType(wire.DISCONNECT))
 	codes := wire.Codes(r.Packet)
-	// Not authorized, busy, shutting down, rate too high, quota exceeded, administrative
-	// action, use another server, server moved, connection rate exceeded.
-	return len(codes) > 0 && bytes.IndexByte([]byte("\x87\x89\x8b\x96\x97\x98\x9c\x9d\x9f"), codes[0]) >= 0
+	return len(codes) > 0 && peer.Sheds(codes[0]) || c.unauthorized()
 }
 
 // unauthorized tells whether the broker has disconnected the client as not authorized.

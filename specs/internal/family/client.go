@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -25,7 +26,7 @@ type client struct {
 
 	// holds are the types of acknowledgement that it keeps back until release.
 	holds []wire.Type
-	held  []wire.Ack
+	held  peer.Held
 	// amend changes each acknowledgement of a delivery before it is sent.
 	amend func(*wire.Ack)
 	// write sends the bytes of its packets, if not all in one write, and observe sees what it reads.
@@ -125,10 +126,7 @@ func (c *client) hello(packet wire.Connect, options []option, behind ...wire.Pac
 }
 
 // nextID returns a Packet Identifier that the Session has not used, until they wrap around.
-func (c *client) nextID() uint16 {
-	c.lastID = max(1, c.lastID+1)
-	return c.lastID
-}
+func (c *client) nextID() uint16 { return peer.NextID(&c.lastID) }
 
 // ask sends packets in one write, and notes the answers that they are owed. It gives a Packet
 // Identifier to those that lack one, and ends the play at what the broker does not offer.
@@ -253,12 +251,12 @@ func (c *client) receive(r wire.Received) (ack wire.Ack, due bool) {
 	case wire.Publish:
 		c.deliveries = append(c.deliveries, q)
 		c.p.settled = false
-		return wire.Ack{Type: []wire.Type{0, wire.PUBACK, wire.PUBREC, 0}[q.QoS&3], ID: q.ID}, q.QoS == 1 || q.QoS == 2
+		return peer.Due(q)
 	case wire.Ack:
 		got.id = q.ID
 		switch {
 		case q.Type == wire.PUBREL:
-			return wire.Ack{Type: wire.PUBCOMP, ID: q.ID}, true
+			return peer.Due(q)
 		case q.Type == wire.PUBREC && !failure(q.Code):
 			ack, due = wire.Ack{Type: wire.PUBREL, ID: q.ID}, true
 		default:
@@ -280,9 +278,7 @@ func (c *client) acknowledge(acks []wire.Ack) {
 	var packets []wire.Packet
 	for _, ack := range acks {
 		if slices.Contains(c.holds, ack.Type) {
-			if !slices.ContainsFunc(c.held, func(h wire.Ack) bool { return h.Type == ack.Type && h.ID == ack.ID }) {
-				c.held = append(c.held, ack)
-			}
+			c.held.Add(ack)
 			continue
 		}
 		if c.amend != nil && ack.Type != wire.PUBREL {
@@ -303,9 +299,8 @@ func (c *client) hold(types ...wire.Type) *client {
 
 // release sends what was held back, in the order of c.held, and holds nothing any more.
 func (c *client) release() {
-	held := c.held
-	c.holds, c.held = nil, nil
-	c.acknowledge(held)
+	c.holds = nil
+	c.acknowledge(c.held.Release())
 	c.answered()
 }
 
