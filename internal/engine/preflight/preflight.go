@@ -32,6 +32,8 @@ type Profile struct {
 	ResumeDelay    time.Duration            // the same for what was queued for a resumed Session
 	ReconnectPause time.Duration            // as in probe.Target
 
+	Resumes []wire.Version // those in which a reconnect got Session Present 1
+
 	LongestKeepAlive uint16 // as in probe.Target
 	QueueLimit       int    // the same
 

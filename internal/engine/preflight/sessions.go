@@ -59,6 +59,9 @@ func (t *trial) sessions() probe.Support {
 	if again == nil {
 		return notAccepted
 	}
+	if again.connack.SessionPresent() {
+		t.note(func() { t.profile.Resumes = append(t.profile.Resumes, t.version) })
+	}
 	if qos == 0 { // nothing has to be queued
 		patience = 0
 	} else if !again.connack.SessionPresent() {

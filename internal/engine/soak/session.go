@@ -109,6 +109,10 @@ func (c *client) attempt(ctx context.Context) error {
 func (c *client) lost(l *link) {
 	r, previous := c.run, c.previous
 	restarts := r.restarts[c.restarts:]
+	// The take-over is the cause only if the broker resumes a Session after a plain reconnect.
+	takenOver := c.displaced != nil && slices.Contains(r.Profile.Resumes, c.version)
+	sub, _ := c.role.(*subscriber)
+	subscribed := sub != nil && sub.subscribed && sub.granted > 0
 	// A node that does not share Sessions still has the old one, which would take a group's messages.
 	c.spoilt, c.previous = c.role.forget() || c.home != c.node, nil
 	if !c.persistent {
@@ -124,7 +128,7 @@ func (c *client) lost(l *link) {
 		r.note("The broker grants a Session Expiry Interval of %d s. Sessions that may have expired do not count as lost.", expiry)
 		return
 	}
-	after := "a reconnect"
+	after, statement, binding := "a reconnect", sessionStatements[c.version], false
 	switch {
 	case len(restarts) > 0:
 		after = "a restart"
@@ -133,16 +137,23 @@ func (c *client) lost(l *link) {
 		if !r.immobile.Swap(true) {
 			r.note("A Session did not follow its client to another node, so no more clients were moved.")
 		}
+	case takenOver:
+		// A Session lasts at least as long as its connection [section 4.1]. Only the subscription
+		// shows that this one had any state.
+		after, statement, binding = "a take-over", takeOverStatements[c.version], subscribed
 	}
-	r.count(&r.sessionsLost, after)
-	if !r.Durable {
-		return
+	expected := "the Session survives " + after
+	if !binding {
+		if r.count(&r.sessionsLost, after); !r.Durable {
+			return
+		}
+		expected += ", as --expect durable demands"
 	}
 	asked, denied := previous.conn.Opening[0], l.conn.Opening[1]
 	asked.Role, denied.Role = wire.RoleTrigger, wire.RoleViolation
 	r.add(&ledger.Violation{
-		Statement: sessionStatements[c.version], Cause: sessionLost, Times: 1,
-		Expected: "the Session survives " + after + ", as --expect durable demands", Observed: "CONNACK has Session Present 0",
+		Statement: statement, Cause: sessionLost, Times: 1,
+		Expected: expected, Observed: "CONNACK has Session Present 0",
 		Trace: ledger.Trace(append([]ledger.Event{asked, denied, c.left}, restarts...)...),
 	})
 }
@@ -151,6 +162,9 @@ const sessionLost = "session-lost"
 
 // sessionStatements demand that a Session is stored.
 var sessionStatements = map[wire.Version]string{wire.V311: "v311/MQTT-3.1.2-4", wire.V5: "v5/MQTT-3.1.2-23"}
+
+// takeOverStatements demand that a CONNECT which takes a connection over resumes its Session.
+var takeOverStatements = map[wire.Version]string{wire.V311: "v311/MQTT-3.1.4-3", wire.V5: "v5/MQTT-3.1.4-4"}
 
 // judgeMissingSessions fails a broker that is expected to be durable, and whose Sessions did not
 // work in the preflight. The load need not show that: it may interrupt no connection.

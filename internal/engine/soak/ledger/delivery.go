@@ -42,6 +42,9 @@ func (t *Topic) Deliver(s Seat, p wire.Publish, e Event) ID {
 		t.again(s.Audience, id, m, a)
 	} else {
 		t.Delivered++
+		if audience := t.audiences[s.Audience]; m.at > audience.silentSince.At {
+			audience.silentSince = Event{}
+		}
 		t.order(s.Audience, m, a)
 		m.got, m.owed, m.first[s.Audience] = m.got|bit, m.owed&^bit, a
 		t.retire(m)

@@ -89,6 +89,11 @@ func (t *Topic) Happened(e Event) {
 	if e.Conn == nil {
 		e.Role = wire.RoleTrigger
 		t.restart = e
+		for _, a := range t.audiences {
+			if e.Fault != "" && a.silentSince.Kind == 0 {
+				a.silentSince = e
+			}
+		}
 	}
 	for _, s := range t.streams {
 		for _, m := range s.open {

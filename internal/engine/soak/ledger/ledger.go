@@ -90,6 +90,8 @@ type stream struct {
 type audience struct {
 	Audience
 	members []*member
+	// silentSince is a restart, until a message that was published after it has arrived.
+	silentSince Event
 }
 
 type member struct {
@@ -152,6 +154,7 @@ func (t *Topic) member(s Seat) *member { return t.audiences[s.Audience].members[
 func (t *Topic) Subscribed(s Seat, granted byte, exchange ...Event) {
 	m := t.member(s)
 	m.subscribed, m.granted, m.suback = true, granted, exchange
+	t.audiences[s.Audience].silentSince = Event{}
 }
 
 // Limits of the messages that are probably lost, and no longer hold up their stream.

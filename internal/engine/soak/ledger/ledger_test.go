@@ -364,3 +364,24 @@ func TestAStreamWaitsForItsSlowestAudience(t *testing.T) {
 		t.Error("a stream may publish although a member has no subscription")
 	}
 }
+
+func TestALossIsDueToARestartOnlyIfNothingHasArrivedSince(t *testing.T) {
+	for served, want := range map[bool]string{false: "v5/MQTT-3.1.2-23", true: "v5/4.8.2-one-member-gets-it"} {
+		w := newWorld(1)
+		queued := w.acknowledged(0)
+		restart := w.event(nil, Note, 0)
+		restart.Fault = Restart
+		w.Happened(restart)
+		w.deliver(queued, plain, member1)
+		if served {
+			w.deliver(w.acknowledged(0), plain, member1)
+		}
+		w.deliver(w.acknowledged(0), plain)
+
+		w.Finish(w.clock, func(int) bool { return true })
+
+		if found := w.Violations(); len(found) != 1 || found[0].Statement != want || found[0].Cause != "shared-lost" {
+			t.Errorf("served since the restart: %v; got %+v, want %s", served, found, want)
+		}
+	}
+}

@@ -61,12 +61,16 @@ func (t *Topic) lost(audience int, m *message, now time.Duration) {
 			conn = e.Conn
 		}
 	}
-	ack := m.acknowledgement()
+	ack, fault := m.acknowledgement(), m.circumstance(to.members, until)
+	if to.silentSince.Kind != 0 && ack.At > to.silentSince.At {
+		r, fault, marks = r.inRestart(), to.silentSince.Fault, append(marks, to.silentSince)
+		observed += "; nothing that was published since the restart has arrived, although the Session was present"
+	}
 	missing := Event{At: max(until, ack.At), Conn: conn, Kind: Missing, Bytes: []byte("PUBLISH with " + t.named(m.ID)), Role: wire.RoleMissing}
 	t.report(r, to.members[0].Version, func(v *Violation) {
 		v.Expected = fmt.Sprintf("%s, published at QoS %d, reaches %s%s", t.named(m.ID), qos, reaches, words.Quote(to.Filter))
 		v.Observed, v.Trace = observed, t.evidence(m, to.members, until, append(marks, ack, missing)...)
-	}).note(m.circumstance(to.members, until))
+	}).note(fault)
 }
 
 func rounded(d time.Duration) time.Duration { return d.Round(100 * time.Millisecond) }

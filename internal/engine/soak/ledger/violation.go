@@ -28,6 +28,13 @@ var (
 	sharedQoS2Moved        = rule{cause: "shared-qos2-moved", v5: "MQTT-4.8.2-4"}
 )
 
+// inRestart returns the rule for Session State that a restart has lost. It keeps its cause,
+// which is the key in a baseline.
+func (r rule) inRestart() rule {
+	r.v311, r.v5 = "MQTT-4.1.0-1", "MQTT-3.1.2-23"
+	return r
+}
+
 // Violation is one way in which the broker violates one statement, with its first instance.
 type Violation struct {
 	Statement          string
