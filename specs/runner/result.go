@@ -13,6 +13,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -44,6 +46,16 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 		info.Cited = append(info.Cited, c.Keys...)
 	}
 	return info
+}
+
+// selectedTrials returns the broken features whose statement is the subject of a selected check.
+func selectedTrials(trials []record.Trial, checks []shard.Check) (selected []record.Trial) {
+	for _, t := range trials {
+		if slices.ContainsFunc(checks, func(c shard.Check) bool { return c.Keys[0] == t.Statement }) {
+			selected = append(selected, t)
+		}
+	}
+	return selected
 }
 
 // describe is what the reports say of the broker. The user's name for it goes

@@ -114,6 +114,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	info.Started, info.Duration = started, time.Since(started)
 	info.PartialReason, info.Incidents = out.Stopped, out.Incidents
 	info.Interrupted, info.BrokerGone = out.Stopped == shard.StopInterrupted, out.Stopped == shard.StopGone || out.Stopped == shard.StopNoRestart
+	out.Record.Trials = selectedTrials(b.Trials, checks)
 	record.Publish(ctx, out.Record)
 	*record.In(&info) = out.Record
 	return reports.Build(info, nil), nil

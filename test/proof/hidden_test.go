@@ -25,8 +25,7 @@ func hidden(run record.Run, result reports.Result) (problems []string) {
 	for _, st := range result.Statements {
 		passes[st.ID] = st.Verdict == reports.Pass
 		lateWills = lateWills || st.Verdict == reports.Warn && strings.HasSuffix(st.ID, "-will-promptly")
-		failsHere := func(c reports.Check) bool { return c.Verdict == reports.Fail && !c.Elsewhere }
-		if slices.ContainsFunc(st.Checks, failsHere) && !inFinding[st.ID] {
+		if st.Verdict == reports.Fail && !inFinding[st.ID] {
 			problems = append(problems, fmt.Sprintf("hidden: %s fails and is in no finding", st.ID))
 		}
 	}

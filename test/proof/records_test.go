@@ -53,7 +53,10 @@ func TestSavedRecords(t *testing.T) {
 		t.Fatalf("no records in %s: %v", *records, err)
 	}
 	for _, name := range files {
-		t.Run(filepath.Base(name), func(t *testing.T) { regrade(t, name) })
+		t.Run(filepath.Base(name), func(t *testing.T) {
+			defects, result := regrade(t, name)
+			demandOnlyViolated(t, result, defects)
+		})
 	}
 }
 
