@@ -187,7 +187,8 @@ func (c *campaign) save(r *record, s sighting, file finding.File) {
 	file.ID, file.Statement, file.About, file.Observed = r.keys[0].String(), found.Statement, found.About, c.observed(s)
 	found.Packets, found.Bytes, found.Script = file.Script.Packets(), file.Script.Size(), file.Script.String()
 	found.Seed, found.Minimised, found.Recurs = file.Seed, file.Minimised == finding.Fully, file.Recurs
-	found.Intermittent = unconfirmed(file)
+	provedByPacket := s.f.Oracle == oracle.Model && s.f.Violation != nil && !s.f.Violation.Absence
+	found.Intermittent = !provedByPacket && unconfirmed(file)
 	if c.o.Dir != "" {
 		var err error
 		if found.File, err = file.Save(FindingsDir(c.o.Dir)); err != nil {

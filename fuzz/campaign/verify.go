@@ -56,7 +56,7 @@ func (c *campaign) verify(ctx context.Context, s sighting, fresh bool) (sighting
 	return shown, finding.Recurrence(hits, plays, fresh)
 }
 
-// unconfirmed tells whether a finding needs a replay to count as a failure, and none has repeated it.
+// unconfirmed tells whether a finding may need a replay to count as a failure, and none has repeated it.
 // A packet that violates a rule of its own connection needs none, nor does harm to the whole broker.
 func unconfirmed(f finding.File) bool {
 	needsReplay := f.Oracle == oracle.Model || f.Oracle == oracle.Differ || f.Oracle == oracle.Hang && f.Statement != ""

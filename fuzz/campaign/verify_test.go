@@ -9,7 +9,8 @@ import (
 )
 
 func TestAFindingWithoutProofOrReplayIsAWarning(t *testing.T) {
-	violation := &judge.Violation{Statement: "v5/MQTT-3.12.4-1"}
+	violation := &judge.Violation{Statement: "v5/MQTT-3.12.4-1", Absence: true}
+	wrongPacket := &judge.Violation{Statement: "v5/MQTT-3.3.1-3"}
 	never, once := finding.Recurrence(0, 20, true), finding.Recurrence(1, 20, true)
 	for _, tc := range []struct {
 		oracle    string
@@ -20,6 +21,7 @@ func TestAFindingWithoutProofOrReplayIsAWarning(t *testing.T) {
 		{oracle.Model, violation, once, false},
 		{oracle.Model, violation, never, true},
 		{oracle.Model, violation, finding.Unverified, true},
+		{oracle.Model, wrongPacket, never, false},
 		{oracle.Differ, nil, never, true},
 		{oracle.Hang, violation, finding.Unverified, true},
 		{oracle.Hang, nil, finding.Unverified, false},
