@@ -9,8 +9,6 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
-	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // How often progress is shown on a terminal, and in a log.
@@ -45,15 +43,12 @@ func (p *progress) begin(total int) {
 }
 
 // Done counts a check that has ended.
-func (p *progress) Done(shard.Check, record.Verdict) {
+func (p *progress) Done() {
 	p.done++
 	if since := time.Since(p.shown); since > logEvery || p.terminal && since > redrawEvery {
 		p.show()
 	}
 }
-
-// Undone takes back a check that runs again.
-func (p *progress) Undone(shard.Check, record.Verdict) { p.done-- }
 
 // Found counts a further check.
 func (p *progress) Found() { p.total++ }

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
-	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // shown returns what a run of two checks prints, one of which runs again.
@@ -15,11 +13,9 @@ func shown(terminal, quiet bool) string {
 	p := newProgress(&out, quiet)
 	p.terminal = terminal
 	p.begin(2)
-	p.Done(shard.Check{}, record.Inconclusive)
-	p.Undone(shard.Check{}, record.Inconclusive)
-	p.Done(shard.Check{}, record.Fail)
+	p.Done()
 	p.Say("a warning")
-	p.Done(shard.Check{}, record.Pass)
+	p.Done()
 	p.finish()
 	return out.String()
 }

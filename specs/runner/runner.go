@@ -88,7 +88,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	defer stopVariants()
 
 	o := shard.Options{
-		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle, Strict: p.Strict,
+		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle,
 		Bound: runBound, Control: b.roundTrip, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
 	}
 	watched, err := limit(ctx, &o)

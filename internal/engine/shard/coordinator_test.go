@@ -16,16 +16,14 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
-	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // recorder is a Progress that counts the checks with a verdict.
 type recorder struct{ done int }
 
-func (r *recorder) Done(Check, record.Verdict)   { r.done++ }
-func (r *recorder) Undone(Check, record.Verdict) { r.done-- }
-func (*recorder) Found()                         {}
-func (*recorder) Say(string, ...any)             {}
+func (r *recorder) Done()            { r.done++ }
+func (*recorder) Found()             {}
+func (*recorder) Say(string, ...any) {}
 
 // conduct runs actors and returns "name: verdict" for each check that has a
 // result, in the order of the suite.

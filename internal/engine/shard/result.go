@@ -10,7 +10,6 @@ import (
 type result struct {
 	attempt
 	verdict   record.Verdict // of the attempt by itself
-	counted   record.Verdict // as Progress was told
 	shortened bool           // it waited only briefly for a kind of packet that came later
 	pending   bool           // a second run is queued or under way
 	repeated  bool           // it has had a second run, or is one
@@ -45,16 +44,14 @@ func (c *coordinator) enter(a attempt) {
 	old := c.results[a.Name]
 	a.facts.Repeat = old != nil
 	c.recorded.Attempts = append(c.recorded.Attempts, a.facts)
-	if old != nil {
-		c.Progress.Undone(a.Check, old.counted)
+	if old == nil {
+		c.Progress.Done()
 	}
 	r := old
 	if c.log.Add(a.facts) {
-		r = &result{attempt: a, verdict: c.log.Verdict(a.ID, false)}
+		r = &result{attempt: a, verdict: c.log.Verdict(a.ID)}
 	}
 	r.pending, r.repeated = false, old != nil || a.facts.Obstacle != ""
-	r.counted = c.log.Verdict(a.ID, c.Strict)
-	c.Progress.Done(a.Check, r.counted)
 	c.results[a.Name], c.doubts.changed = r, true
 }
 

@@ -23,7 +23,6 @@ type Options struct {
 	Procs   int // the most children at a time; 0 suits the number to the machine
 	Seed    int64
 	Shuffle bool
-	Strict  bool
 	// Bound ends the whole run.
 	Bound time.Duration
 	// Control makes a control round trip, of at most wait for one client. Idle is how
@@ -52,10 +51,8 @@ func RuleOutLateDeaths(settings interface{ ruleOut() }) { settings.ruleOut() }
 
 // Progress is told how a run goes, always from the goroutine that called Run.
 type Progress interface {
-	// Done counts a check that has its verdict.
-	Done(Check, record.Verdict)
-	// Undone takes a verdict back: a second run has changed it.
-	Undone(Check, record.Verdict)
+	// Done counts a check that has had its first attempt.
+	Done()
 	// Found adds one to the number of checks: a family has reported a scenario.
 	Found()
 	// Say passes on a remark for the user.

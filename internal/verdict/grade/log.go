@@ -139,10 +139,8 @@ func (l *Log) Open(id string) []Absence {
 // Tried tells whether some check has had a second attempt for the absence.
 func (l *Log) Tried(a Absence) bool { return l.first[a] != "" }
 
-// Verdict returns the verdict of a check so far.
-func (l *Log) Verdict(id string, strict bool) record.Verdict {
-	return Alone(l.byID[id].counting, strict)
-}
+// Verdict returns the verdict of a check so far, without Options.Strict.
+func (l *Log) Verdict(id string) record.Verdict { return Alone(l.byID[id].counting, false) }
 
 // Absences returns what an attempt needs a confirmation for.
 func Absences(a record.Attempt) (list []Absence) {
