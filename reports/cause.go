@@ -108,6 +108,17 @@ func plainCause(o *offence) *cause {
 	return c
 }
 
+// featureOf names the optional feature that a statement is about.
+var featureOf = map[string]string{
+	"v5/MQTT-3.2.2-9":                               "a QoS level",
+	"v5/3.2.2.3.5-retain-available-default":         "retained messages",
+	"v5/3.2.2.3.5-retain-available-value":           "retained messages",
+	"v5/3.2.2.3.11-wildcard-available-value":        "Wildcard Subscriptions",
+	"v311/3.8.3-wildcards":                          "Wildcard Subscriptions",
+	"v5/3.2.2.3.12-subscription-id-available-value": "Subscription Identifiers",
+	"v5/3.2.2.3.13-shared-available-value":          "Shared Subscriptions",
+}
+
 // titleOf returns the title for some offences. Each word in braces lists what their
 // traces show, so that none of them is hidden behind the one that is shown.
 func (c *cause) titleOf(list []*offence) string {
@@ -131,6 +142,7 @@ func (c *cause) titleOf(list []*offence) string {
 		"{missing}", all("the packet that is due", func(o *offence) []string { return []string{o.missing} }),
 		"{code}", all("a code", func(o *offence) []string { return []string{o.code} }),
 		"{properties}", all("properties", func(o *offence) []string { return o.altered }),
+		"{features}", all("a feature", func(o *offence) []string { return []string{featureOf[o.statement.ID]} }),
 		"{messages}", all(anyMessages, func(o *offence) []string { return []string{o.messages()} }),
 	).Replace(c.title)
 }

@@ -191,6 +191,7 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 		"flag":           m.trigger.has(func(f packetField) bool { return f.illegal && f.Name == "Fixed header flags" }),
 		"illegal-string": m.trigger.has(func(f packetField) bool { return f.illegal && f.text != nil }),
 	}
+	is["received-before"] = receivedBefore(rows, m.violation)
 	note := func(circumstance string, holds bool) { is[circumstance] = is[circumstance] || holds }
 	ended, identifiers := false, 0
 	packetID, clientID := source.value("Packet Identifier"), source.value("Client Identifier")
@@ -218,6 +219,22 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 		ended = is["takeover"] || is["disconnect"] || own && row.ends()
 	}
 	return is
+}
+
+// receivedBefore tells whether the client of a first delivery got the same message on an earlier connection.
+func receivedBefore(rows []traceRow, delivery traceRow) bool {
+	clientOf := func(packet traceRow) string {
+		for _, row := range rows {
+			if row.Conn == packet.Conn && row.Type == "CONNECT" {
+				return row.value("Client Identifier")
+			}
+		}
+		return ""
+	}
+	return delivery.value("DUP") == "0" && slices.ContainsFunc(rows, func(row traceRow) bool {
+		earlier := row.Dir == "recv" && row.Type == "PUBLISH" && row.Conn != delivery.Conn && row.Ms <= delivery.Ms
+		return earlier && row.value("Payload") == delivery.value("Payload") && clientOf(row) == clientOf(delivery)
+	})
 }
 
 func (row traceRow) has(is func(packetField) bool) bool { return slices.ContainsFunc(row.Fields, is) }

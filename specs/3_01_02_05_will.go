@@ -97,7 +97,7 @@ func willRetain(b *probe.Broker, v version) {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		b.Connect("client", probe.WithWill(wire.Will{Topic: topic, QoS: 1, Retain: true, Payload: []byte("gone")})).Drop()
-		scenario.AwaitNext(sub, "gone")
+		sub.Awaits(wire.PUBLISH) // it shows that the will is published, even if it cannot be acknowledged
 		scenario.AwaitStored(b, scenario.Retained(topic, 1, "gone"))
 
 		Expect(scenario.FindRetained(b, topic)).To(scenario.BeWill(), "the server sends a will with Will Retain 1 to a later subscriber")

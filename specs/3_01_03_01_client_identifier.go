@@ -74,7 +74,9 @@ func clientIDs(b *probe.Broker, v version) {
 	})
 
 	It("an empty identifier is replaced by a unique one, or refused", v.ID("3.1.3", "empty-client-id-unique"), v.Statement("v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6"), func() {
-		b.Connect("twin").Disconnect()
+		twin := b.Connect("twin")
+		twin.Ping()
+		twin.Disconnect()
 		one := b.Open("one")
 		one.Send(b.ConnectPacket(probe.ID("")))
 		a := one.Answer(wire.CONNACK)
@@ -90,10 +92,11 @@ func clientIDs(b *probe.Broker, v version) {
 			return
 		}
 		two := b.Connect("two", probe.ID(""))
-		two.Ping()
 
-		one.Send(wire.Pingreq{})
-		Expect(one.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "the second client does not take over the connection of the first")
+		for _, c := range []*probe.Client{two, one} {
+			c.Send(wire.Pingreq{})
+			Expect(c.Answer(wire.PINGRESP)).To(probe.BeA(wire.PINGRESP), "neither client takes over the connection of the other")
+		}
 	})
 
 	if !v.is5() {

@@ -61,9 +61,15 @@ func retain(b *probe.Broker, v version) {
 			const n = 150
 			topic := b.Topic()
 			all := scenario.RetainMany(b, topic, n)
-			got := scenario.CollectRetained(b, b.Connect("later").Subscribe(topic+"/+", 1), n)
 			// A server may limit its store and its queues, and the specification names no minimum.
-			probe.Warns(v.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9")).Expect(len(scenario.DistinctPayloads(got))).To(Equal(len(all)), "the server sends the retained message of each of %d topics", n)
+			limited := probe.Warns(v.key("v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"))
+			c := b.Connect("later").Subscribe(b.Topic()+"/+", 1) // the same kind of filter without a match
+
+			c.Send(scenario.SubscribePacket(c, topic+"/+", 1))
+
+			limited.Expect(c.Answer(wire.SUBACK)).To(probe.BeA(wire.SUBACK), "the server serves a subscription to %d retained messages", n)
+			got := scenario.CollectRetained(b, c, n)
+			limited.Expect(len(scenario.DistinctPayloads(got))).To(Equal(len(all)), "the server sends the retained message of each of %d topics", n)
 		})
 
 		for _, qos := range []byte{0, 1} {

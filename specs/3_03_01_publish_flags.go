@@ -93,9 +93,9 @@ func dupFlag(b *probe.Broker, v version) {
 				pub := b.Connect("pub")
 
 				pub.Publish(wire.Publish{Topic: topic, QoS: 0, Payload: "at 0"})
-				Expect(scenario.AwaitPayload(sub, "at 0")).To(HaveField("Dup", false), "the server sends a message at QoS 0 with DUP 0")
+				Expect(scenario.AwaitAtQoS0(sub, "at 0")).To(HaveField("Dup", false), "the server sends a message at QoS 0 with DUP 0")
 				pub.Publish(wire.Publish{Topic: topic, QoS: 1, Dup: true, Payload: "at 1"})
-				Expect(scenario.AwaitPayload(sub, "at 1")).To(HaveField("Dup", false), "the server sends a message at QoS 0 with DUP 0")
+				Expect(scenario.AwaitAtQoS0(sub, "at 1")).To(HaveField("Dup", false), "the server sends a message at QoS 0 with DUP 0")
 			})
 	})
 }

@@ -106,6 +106,21 @@ func expired(b *probe.Broker, v version) {
 		scenario.ExpireAwaitingQuota(b, 4, scenario.ExpectExpired) // a server may choose at random what it sends first, and then send no more
 	})
 
+	It("a message that waits for send quota after an expired one is delivered", v.ID("3.3.2", "delivered-after-expired"),
+		Timing, v.Statement("v5/MQTT-4.5.0-1"), func() {
+			topic := b.Topic()
+			sub, pub := b.Connect("sub", scenario.WithReceiveMaximum(1)).Subscribe(topic, 1), b.Connect("pub")
+			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "in flight"})
+			inFlight := sub.Unacknowledged()
+			scenario.PublishShortAndLong(pub, wire.Publish{Topic: topic, QoS: 1})
+			scenario.Sleep(b, scenario.ExpiredSeconds)
+
+			sub.Acknowledge(inFlight)
+
+			got := scenario.Collect(sub, scenario.Including([]string{"long"})) // a sentinel could restart a stuck queue
+			Expect(got).To(ContainElement(HaveField("Payload", "long")), "the server delivers the message that has not expired")
+		})
+
 	It("removing an expired message keeps the order of the remaining queue", v.ID("3.3.2", "expired-keeps-order"), Timing, v.Statement("v5/MQTT-4.6.0-5"), func() {
 		scenario.ExpireAwaitingQuota(b, 1, func(list []wire.Publish) {
 			got := scenario.Payloads(list)

@@ -133,7 +133,7 @@ func unsubackPerRequest(b *probe.Broker, v version) {
 		c := b.Connect("client").Subscribe(topic+"/a", 0).Subscribe(topic+"/b", 0).Subscribe(topic+"/c", 0)
 		pub, single := b.Connect("pub"), b.Connect("single").Subscribe(topic+"/a", 0)
 		single.Unsubscribe(topic + "/a")
-		c.Send(wire.Unsubscribe{ID: 30, Filters: []string{topic + "/a", topic + "/b", topic + "/c"}})
+		c.Send(wire.Unsubscribe{ID: 30, Filters: []string{topic + "/a", topic + "/b", topic + "/unknown", topic + "/c"}})
 		a := c.Answer(wire.UNSUBACK)
 		Expect(a).To(probe.BeA(wire.UNSUBACK), "the server answers an UNSUBSCRIBE with several filters")
 		if scenario.RefusedFilters(a) > 0 {

@@ -1,6 +1,8 @@
 package specs
 
 import (
+	"slices"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -30,7 +32,11 @@ func unsuback(b *probe.Broker, v version) {
 			}
 			c.Subscribe(one, 0).Subscribe(two, 0)
 			Expect(scenario.UnsubackCodes(c, one, b.Topic(), b.Topic())).To(HaveExactElements(held, unknown, unknown), "the first code belongs to the filter that was subscribed to")
-			Expect(scenario.UnsubackCodes(c, b.Topic(), b.Topic(), two)).To(HaveExactElements(unknown, unknown, held), "the last code belongs to the filter that was subscribed to")
+			codes := scenario.UnsubackCodes(c, b.Topic(), b.Topic(), two)
+			if !slices.Contains(codes, held) && scenario.UnsubackCodes(c, two)[0] == held {
+				probe.Blocked("v5/MQTT-3.10.4-6", "the broker has not removed the last filter of an UNSUBSCRIBE")
+			}
+			Expect(codes).To(HaveExactElements(unknown, unknown, held), "the last code belongs to the filter that was subscribed to")
 		})
 
 		key := "v5/3.11.3-unsuback-code-11"

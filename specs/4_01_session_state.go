@@ -19,8 +19,8 @@ func sessionState(b *probe.Broker, v version) {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Drop()
 			scenario.Resume(b, "second", id).Drop()
-			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
 			third := scenario.Resume(b, "third", id)
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "open"})
 			Expect(third.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "open")), "the server keeps the subscription after the connection has ended")
 			third.Drop()
 
@@ -133,6 +133,20 @@ func incomingState(b *probe.Broker, v version) {
 		}
 		Expect(got).To(HaveExactElements(HaveField("Payload", "once")), "the server forwards the message exactly once")
 	})
+
+	It("a QoS 2 message is forwarded if its PUBREL arrives on the next connection",
+		v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-released-after-resume"),
+		Needs(probe.QoS2, probe.Sessions), v.Statement(keys...), func() {
+			id, topic := b.ClientID(), b.Topic()
+			sub := b.Connect("sub").Subscribe(topic, 2)
+			scenario.DropBeforePubrel(b, id, wire.Publish{Topic: topic, QoS: 2, ID: 7, Payload: "accepted"})
+			again := scenario.Resume(b, "again", id)
+
+			again.Send(wire.Ack{Type: wire.PUBREL, ID: 7})
+
+			again.Awaits(wire.PUBCOMP)
+			Expect(sub.Arrival()).To(probe.BeA(wire.PUBLISH), "the server forwards a message that it has accepted with PUBREC")
+		})
 
 	It("a clean start discards incomplete QoS 2 exchanges", v.ID(v.section("3.1.2", "4.1"), "inbound-qos2-discarded-with-session"), Needs(probe.QoS2), v.Statement("v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"), func() {
 		id, topic := b.ClientID(), b.Topic()

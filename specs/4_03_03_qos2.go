@@ -117,7 +117,7 @@ func exactlyOnce(b *probe.Broker, v version) {
 					probe.Inconclusive("a message that has not expired is not retransmitted either: %s", a.GomegaString())
 				}
 				expired.Ping()
-				Expect(expired.Within(scenario.OptionalWait(b), wire.PUBLISH, wire.PUBREL)).To(probe.BeA(kind), "the server retransmits %s for a message that expired after it was sent", kind)
+				Expect(expired.Within(scenario.OptionalWait(b), scenario.Retransmissions(kind)...)).To(probe.BeA(kind), "the server retransmits %s for a message that expired after it was sent", kind)
 			})
 		}
 
@@ -170,7 +170,7 @@ func senderQoS2(b *probe.Broker, v version) {
 		sub.Drop()
 		for _, name := range []string{"second", "third"} {
 			c := resume(name)
-			a := scenario.AwaitRetransmission(b, c, wire.PUBLISH, wire.PUBREL)
+			a := scenario.AwaitRetransmission(b, c, scenario.Retransmissions(wire.PUBREL)...)
 			Expect(a).NotTo(probe.BeA(wire.PUBLISH), "the server does not retransmit PUBLISH once it has sent PUBREL")
 			probe.For(open).Expect(a).To(probe.BeA(wire.PUBREL), "the server retransmits PUBREL when the Session is resumed")
 			c.Drop()

@@ -127,7 +127,8 @@ func begunShared(b *probe.Broker, v version) {
 			Expect(scenario.Collect(other, scenario.Aside(b.Connect("pub")))).To(BeEmpty(), "the other member does not get the message")
 			again := scenario.Resume(b, "again", taker.ID())
 			// Which packet is retransmitted, and with which Packet Identifier, is the matter of other checks.
-			a := scenario.AwaitRetransmission(b, again, wire.PUBLISH, wire.PUBREL)
+			due := scenario.Either(pubrec, wire.PUBREL, wire.PUBLISH)
+			a := scenario.AwaitRetransmission(b, again, scenario.Retransmissions(due)...)
 			if !pubrec || a.Came && a.Type == wire.PUBLISH {
 				Expect(a).To(probe.BeA(wire.PUBLISH), "the delivery continues with the member")
 				again.Send(wire.Ack{Type: wire.PUBREC, ID: a.Publish().ID})

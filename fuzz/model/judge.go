@@ -69,7 +69,6 @@ func Judge(log *play.Log, prefix string, p *Profile) []Finding {
 		if v.Warning {
 			continue
 		}
-		v.Statement = ofOwner(log, v)
 		key := cmp.Or(releasedKeys[v.Cause], v.Cause)
 		if v.Cause == "wrong-acknowledgement" {
 			key = "unanswered-" + strings.ToLower(awaitedInstead(log, v).String())
@@ -95,29 +94,6 @@ func OfFormat(log *play.Log, conn int, v wire.Violation) *judge.Violation {
 		j.Marks = []wire.Mark{{Event: wire.EventID(i + 1), Role: wire.RoleViolation}}
 	}
 	return j
-}
-
-// ofWill has the statements about publishing a will, whose numbers are the same in both versions.
-var ofWill = map[string]string{"will-missing": "MQTT-3.1.2-8", "will-while-connected": "MQTT-3.1.2-8", "will-after-disconnect": "MQTT-3.14.4-3"}
-
-// ofOwner returns the statement of a violation. The judge names it in the version of the client that
-// saw it, but whether a will is published is a matter of the version of the client that left it.
-func ofOwner(log *play.Log, v judge.Violation) string {
-	for _, m := range v.Marks {
-		e := log.Events[m.Event-1]
-		if ofWill[v.Cause] == "" || len(e.Bytes) == 0 || wire.Type(e.Bytes[0]>>4) != wire.CONNECT {
-			continue
-		}
-		version := "v311/"
-		if log.Conns[e.Conn].Version == wire.V5 {
-			version = "v5/"
-		}
-		if !strings.HasPrefix(v.Statement, version) {
-			return version + ofWill[v.Cause]
-		}
-		break
-	}
-	return v.Statement
 }
 
 // eventOf returns the event at which a violation showed.

@@ -21,6 +21,9 @@ type Breach struct {
 	Filter int
 	// Unanswered tells that MQTT 3.1.1 permits no CONNACK at all [v311/MQTT-3.1.4-1].
 	Unanswered bool
+	// Ignorable tells that the packet is an acknowledgement with Packet Identifier 0. The server may
+	// ignore it like any unknown one, so only an answer with that identifier shows that it was accepted.
+	Ignorable bool
 }
 
 // Close stands for the end of the connection among the packets that a client has waited for.
@@ -55,6 +58,9 @@ func (b Breach) Undetected(h wire.History, conn, from int) (Violation, bool) {
 			v.Statement, v.Cause = "v311/MQTT-3.1.4-1", "malformed-connect-answered"
 			v.Expected = "the server closes the connection without CONNACK on " + b.Packet
 			return v, true
+		case s.Packet.Type == wire.CONNACK && h.Conns[conn].Version == wire.V5:
+			// The server has detected the error, so it can only violate the duty to close.
+			b.Statement = "v5/MQTT-3.1.4-1"
 		case s.Packet.Type == wire.PINGRESP:
 			served = s
 		case s.Kind != wire.StepWaited || !slices.Contains(s.Awaited, Close):
@@ -70,6 +76,9 @@ func (b Breach) Undetected(h wire.History, conn, from int) (Violation, bool) {
 }
 
 func (b Breach) expected() string {
+	if b.Ignorable {
+		return "the server closes the connection or sends no answer on " + b.Packet
+	}
 	if b.Refusable {
 		return "the server sends a failure code or closes the connection on " + b.Packet
 	}
@@ -98,6 +107,8 @@ func (b Breach) GrantedBy(answer wire.Packet) bool {
 		return p.Code == 0
 	case wire.Suback:
 		return b.Filter < len(p.Codes) && p.Codes[b.Filter] < 0x80
+	case wire.Ack:
+		return b.Ignorable && p.ID == 0
 	}
 	return false
 }

@@ -54,6 +54,10 @@ func (j *judge) closed(c *conn) {
 	if !c.V5() && j.unconfirmedPublish(c, i) {
 		return // MQTT 3.1.1 has no other way to refuse a message [v311/MQTT-3.3.5-2]
 	}
+	longAck := longAckBefore(c, i)
+	if longAck < end {
+		f.triggers = append(f.triggers, longAck)
+	}
 	if limit := keepAliveOf(c); c.DismissCode == keepAliveTimeout || c.Dismissed == never && limit > 0 && j.seconds(c.Asked, end) > limit {
 		f.rule = f.under(closedAsSilent)
 		f.expected = say("the connection stays open, since the client has never been silent for its Keep Alive of %.0f s", limit)
@@ -62,9 +66,9 @@ func (j *judge) closed(c *conn) {
 		f.observed = "the server sent DISCONNECT 0x8e, Session taken over, although no other connection has its Client Identifier"
 	} else if c.DismissCode == topicAliasInvalid {
 		f.rule = f.under(aliasNotTaken)
-	} else if i >= 0 && c.Requests[i].At < end && c.Requests[i].Type != wire.PINGREQ {
+	} else if i >= 0 && c.Requests[i].At < end && c.Requests[i].Type != wire.PINGREQ && longAck == never {
 		r := c.Requests[i]
-		f.v311, f.v5, f.triggers = unanswered[r.Awaits].v311, unanswered[r.Awaits].v5, []place{r.At}
+		f.rule, f.triggers = f.under(unanswered[r.Awaits]), []place{r.At}
 		f.expected = say("a valid %s is answered with %s", r.Type, answerTo(r))
 		f.general = falseReason(c) || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, end) ||
 			slices.ContainsFunc(r.Subscriptions, func(s *subscription) bool { return s.Identifier != 0 }) ||
@@ -79,6 +83,21 @@ func (j *judge) closed(c *conn) {
 		f.rule = f.under(closedForErrorAck)
 	}
 	j.report(f)
+}
+
+// longAckBefore returns an acknowledgement with a Reason Code or properties between the i-th request and
+// the one before it, or never. The server may have closed because of it, and never read the request.
+func longAckBefore(c *conn, i int) place {
+	const shortAck = 4 // bytes
+	if i <= 0 {
+		return never
+	}
+	for _, p := range c.Sent[c.Requests[i-1].Nth+1 : c.Requests[i].Nth] {
+		if wire.PUBACK <= p.Type && p.Type <= wire.PUBCOMP && p.Size > shortAck {
+			return p.At
+		}
+	}
+	return never
 }
 
 // callsFilterInvalid tells whether the server answers a client that has only subscribed with the

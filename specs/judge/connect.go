@@ -9,11 +9,12 @@ import (
 // Sections 3.1 and 3.2: CONNECT, Session Present, take-over and Keep Alive.
 var (
 	connectMalformed   = rule{"valid-connect-refused", "", "MQTT-3.1.4-5"}
-	connectWillRefused = rule{"will-properties-refused", "", willProperties}
+	connectWillRefused = rule{"will-properties-refused", "", willProperties.v5}
 	presentUnknown     = rule{"session-present-unknown", "MQTT-3.2.2-3", "MQTT-3.2.2-3"}
 	presentEnded       = rule{"session-present-ended", "MQTT-3.1.2-6", "MQTT-4.1.0-2"}
 	presentDenied      = rule{"session-present-denied", "MQTT-3.2.2-2", "MQTT-3.2.2-3"}
 	sessionLost        = rule{"session-lost", "MQTT-3.1.2-4", "MQTT-3.1.2-23"}
+	emptySessionLost   = rule{v311: "3.1.2.4-session-without-content", v5: "MQTT-3.2.2-3"}
 	stateOutlives      = rule{"delivery-after-session-end", "MQTT-3.1.2-6", "MQTT-4.1.0-2"}
 	takeOverIgnored    = rule{"takeover-ignored", "MQTT-3.1.4-2", "MQTT-3.1.4-3"}
 	keepAliveIgnored   = rule{"keep-alive-ignored", "MQTT-3.1.2-24", "MQTT-3.1.2-22"}
@@ -92,8 +93,8 @@ func (j *judge) sessionPresent(c *conn) {
 		if d := j.fromEarlierState(c); d != nil {
 			f.rule, f.absence, f.general, f.triggers = presentDenied, false, false, append(f.triggers, d.At)
 			f.observed += ", although a subscription of that Session still delivers"
-		} else if !c.Session.HasFilters() {
-			f.rule = f.under(presentDenied)
+		} else if !j.subscribedAt(c.Session, c.Asked) {
+			f.rule = f.under(emptySessionLost)
 		}
 	case !present:
 		d := j.fromEarlierState(c)
@@ -107,6 +108,11 @@ func (j *judge) sessionPresent(c *conn) {
 		return
 	}
 	j.report(f)
+}
+
+// subscribedAt tells whether a Session may have had a subscription at a place.
+func (j *judge) subscribedAt(se *session, at place) bool {
+	return slices.ContainsFunc(j.subscribed[se], func(s *subscription) bool { return s.Asked < at && at < s.Ended && !s.Refused })
 }
 
 // lifetime is Conn.Lifetime, or 0 if the server has surely read a DISCONNECT that says so.

@@ -21,8 +21,8 @@ var connections = []violation{
 	{"session-lost MQTT-3.1.2-4 MQTT-3.1.2-23 absence general", func(s *stage) {
 		s.connect("c1", persistent).subscribe(topic, 0).leave().connect("c1", persistent).violates()
 	}},
-	{"session-lost MQTT-3.2.2-2 MQTT-3.2.2-3 absence general", func(s *stage) { // it held nothing
-		s.connect("c1", persistent).leave().connect("c1", persistent).violates()
+	{"session-lost 3.1.2.4-session-without-content MQTT-3.2.2-3 absence general", func(s *stage) {
+		s.connect("c1", persistent).leave().connect("c1", persistent).violates().subscribe(topic, 0)
 	}},
 	{"session-present-denied MQTT-3.2.2-2 MQTT-3.2.2-3", func(s *stage) {
 		c := s.connect("c1", persistent).subscribe(topic, 0).leave().connect("c1", persistent).violates()

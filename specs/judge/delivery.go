@@ -234,7 +234,7 @@ func (j *judge) qos(a *arrival) *finding {
 	published := a.m.Packet.QoS
 	r, want := qosTooHigh, min(published, most)
 	switch got := a.Packet.QoS; {
-	case got > most && a.shared():
+	case got > most && a.narrowedToLookups().shared():
 		r = sharedQoSTooHigh
 	case got > want:
 	case got < min(published, least) && a.m.Conn.Garbled == never && !a.shared():

@@ -138,6 +138,23 @@ var deliveries = []violation{
 		s.connect("c1").subscribeWith(wire.Subscription{Filter: topic, RetainAsPublished: true}).publish(retained(msg("m", 0))).deliver(msg("m", 0))
 	}},
 	{"retained-without-flag MQTT-3.3.1-8 3.3.1.3-retained-flag-on-subscribe absence", lookUp(plainly, retained(msg("m", 1)), msg("m", 1))},
+	{"subscription-identifier-missing - MQTT-3.3.4-3", func(s *stage) { // the Shared Subscription has no part in it
+		m := retained(msg("m", 1))
+		c := s.connect("c1").publish(m)
+		c.subscribeWith(wire.Subscription{Filter: shared, QoS: 1}, number(wire.SubscriptionIdentifier, 1))
+		c.subscribeWith(plainly, number(wire.SubscriptionIdentifier, 3)).deliver(m)
+	}},
+	// Without a pause, the message may have been forwarded late and with the wrong flag.
+	{"retained-unwanted - MQTT-3.3.1-11 general", func(s *stage) {
+		m := retained(msg("m", 1))
+		s.connect("c2").publish(m)
+		s.connect("c1").subscribeWith(wire.Subscription{Filter: topic, QoS: 1, RetainHandling: 2}).deliver(m)
+	}},
+	{"retained-empty MQTT-3.3.1-11 MQTT-3.3.1-7 general", func(s *stage) {
+		m := retained(msg("", 1))
+		s.connect("c2").publish(m)
+		s.connect("c1").subscribe(topic, 1).deliver(m)
+	}},
 	{"retained-unwanted - MQTT-3.3.1-11", lookUp(wire.Subscription{Filter: topic, QoS: 1, RetainHandling: 2}, retained(msg("m", 1)), retained(msg("m", 1)))},
 	{"retained-unwanted - MQTT-3.3.1-11 general", func(s *stage) {
 		m := retained(msg("m", 1))

@@ -59,7 +59,8 @@ type Profile struct {
 
 // Violation is something that the server did and must not, or had to and did not.
 type Violation struct {
-	// Statement is the key of the statement, in the version of the connection.
+	// Statement is the key of the statement, in the version of the connection. For whether a will is
+	// published, that is the connection which left the will.
 	Statement string
 	// Cause names the rule of the model. It is the same in both versions, and stable.
 	Cause string
@@ -88,7 +89,7 @@ func Judge(h wire.History, p Profile) []Violation {
 		Profile: p, truncated: h.Truncated, seen: map[kind]bool{}, starved: map[*session]bool{},
 		copies: map[copyKey]*copies{}, latest: map[stream]*arrival{}, furthest: map[filterSource]*arrival{},
 		repeated: map[flightOn]bool{}, lookups: map[sessionTopic]int{}, stored: map[*message]place{}, groups: map[groupMessage]*delivery{},
-		writes: map[*transcript.Topic][]write{},
+		writes: map[*transcript.Topic][]write{}, surelyStored: map[*message]place{},
 	}
 	j.Transcript = transcript.Read(h, func(url string) string {
 		if slices.Contains(p.Listeners, url) {
@@ -152,9 +153,11 @@ type judge struct {
 	repeated map[flightOn]bool
 	lookups  map[sessionTopic]int
 	stored   map[*message]place // where a look-up showed it in the retained store
-	groups   map[groupMessage]*delivery
-	writes   map[*transcript.Topic][]write
-	crowds   map[*session]place // made when first needed
+	// surelyStored is stored, without the copies that may have been forwarded late with a wrong flag.
+	surelyStored map[*message]place
+	groups       map[groupMessage]*delivery
+	writes       map[*transcript.Topic][]write
+	crowds       map[*session]place // made when first needed
 }
 
 type kind struct {
@@ -174,6 +177,7 @@ func (r rule) under(other rule) rule {
 type finding struct {
 	rule
 	on                 *conn
+	owner              *conn // of a will: its version decides whether the will is due
 	triggers           []place
 	at                 place
 	missing            string // what did not come after at; empty if at is the violation
@@ -184,7 +188,7 @@ type finding struct {
 
 func (j *judge) report(f finding) {
 	key := "v311/" + f.v311
-	if f.on.V5() {
+	if cmp.Or(f.owner, f.on).V5() {
 		key = "v5/" + f.v5
 	}
 	absence := f.absence || f.missing != ""

@@ -146,7 +146,12 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 		// queue may only be late. If the client was still connected, it is a retransmission.
 		f.rule, f.general = lostOffline, f.general || !overtaken || !waited || c.Before != s.Conn || s.Conn.Ended > m.At || m.Taken > c.Asked
 	}
-	if f.general {
+	switch {
+	case oldNoLocalApplies(m, s):
+		f.rule = f.under(notReplaced)
+	case !m.Will && afterLarge(m, s.Conn.Session):
+		f.rule, f.general = lostMessage, true
+	case f.general:
 		f.rule = f.under(j.suspect(m, s, f.on, f.at))
 	}
 	j.blameEnding(&f, m)
@@ -154,9 +159,40 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	j.report(f)
 }
 
+// oldNoLocalApplies tells whether a subscription that s has replaced would have withheld a message.
+func oldNoLocalApplies(m *message, s *subscription) bool {
+	if m.Conn.ClientID() != s.Conn.ClientID() {
+		return false
+	}
+	for s != nil && s.Replaces {
+		if s = s.Of.Latest(s.Asked); s != nil && s.NoLocal {
+			return true
+		}
+	}
+	return false
+}
+
+// afterLarge tells whether a Session had many bytes queued or in flight when a message was published.
+// A limit on those explains a loss as well as anything else on the way of the message does.
+func afterLarge(m *message, to *session) bool {
+	const many = 32 << 10
+	pending := 0
+	for _, c := range to.Conns {
+		for _, f := range c.Flights {
+			if len(f.First.Content.Before(m.At)) > 0 && f.Over > m.At {
+				pending += len(f.First.Payload)
+			}
+		}
+	}
+	return pending >= many
+}
+
 // blameEnding names the way in which a connection ended, if nobody has got its will and that
 // way has a statement of its own.
 func (j *judge) blameEnding(f *finding, m *message) {
+	if f.rule == willMissing {
+		f.owner = m.Conn
+	}
 	switch owner := m.Conn; {
 	case !m.Will || m.Seen < never:
 	case j.mayBeTakenOver(owner):

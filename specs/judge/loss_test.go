@@ -94,6 +94,16 @@ var losses = []violation{
 		c := s.connect("c1", with(number(wire.MaximumPacketSize, uint32(len(wire.Bytes(wire.V5, m)))))).subscribe(topic, 1)
 		c.publish(msg("m", 1)).deliver(msg("m", 1)).publish(m).wait(wire.PUBLISH).misses()
 	}},
+	{"lost-message - MQTT-3.8.4-3 absence general", func(s *stage) { // the old No Local was kept
+		c := s.connect("c1").subscribeWith(wire.Subscription{Filter: topic, QoS: 1, NoLocal: true})
+		c.subscribe(topic, 1).subscribe(topic, 1).publish(msg("m", 1)).wait(wire.PUBLISH).misses()
+	}},
+	{"lost-message MQTT-4.5.0-1 MQTT-4.5.0-1 absence general", func(s *stage) { // a limit on bytes needs no resume
+		large := msg(string(make([]byte, 70000)), 1)
+		c := s.connect("c1", persistent).subscribe(topic, 1).leave().resume("c1")
+		s.connect("c2").publish(large).publish(msg("m", 1))
+		c.deliver(large).wait(wire.PUBLISH).misses()
+	}},
 	{"lost-on-resume MQTT-3.1.2-4 MQTT-3.1.2-5 absence general", func(s *stage) {
 		s.connect("c1", persistent).subscribe(topic, 1).leave().resume("c1").publish(msg("m", 1)).wait(wire.PUBLISH).misses()
 	}},
@@ -163,7 +173,7 @@ var losses = []violation{
 	{"retained-missing MQTT-3.3.1-12 MQTT-3.3.1-8 absence general", notLookedUp(func(c client) { c.publish(retained(msg("m", 1))).publish(msg("", 1)) })},
 	{"retained-missing MQTT-3.1.2-17 MQTT-3.1.2-15 absence general", notLookedUp(func(c client) { c.connect("c2", retainedWill).connect("c2") })},
 	{"retained-missing MQTT-3.8.4-3 MQTT-3.8.4-4 absence general", func(s *stage) {
-		c := s.connect("c1").publish(retained(msg("m", 1))).subscribe(topic, 1).deliver(retained(msg("m", 1)))
+		c := s.connect("c1").publish(retained(msg("m", 1))).wait(wire.PUBLISH).subscribe(topic, 1).deliver(retained(msg("m", 1)))
 		c.subscribe(topic, 1).wait(wire.PUBLISH).misses()
 	}},
 }

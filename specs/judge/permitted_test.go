@@ -12,6 +12,10 @@ import (
 var permitted = map[string]func(s *stage){
 	"nobody waited":      func(s *stage) { s.connect("c1").send(subscribeP).ping() },
 	"the wait was short": func(s *stage) { s.connect("c1").send(subscribeP).waitFor(time.Second, wire.SUBACK) },
+	"a copy with RETAIN 1 may precede the storing": func(s *stage) {
+		m := retained(msg("m", 1))
+		s.connect("c1").publish(m).subscribe(topic, 1).deliver(m).connect("c2").subscribe(topic, 1).wait(wire.PUBLISH)
+	},
 	"the answer was late": func(s *stage) {
 		s.connect("c1").send(subscribeP).wait(wire.SUBACK).get(wire.Suback{ID: 9, Codes: []byte{1}})
 	},

@@ -32,14 +32,14 @@ var (
 )
 
 // The statements on the properties of messages that take a particular route.
-const (
-	willProperties     = "3.1.3.2-will-properties-forwarded"
-	willPropertyOrder  = "MQTT-3.1.3-10"
-	willExpiry         = "3.1.3.2.4-will-expiry-sent"
-	retainedProperties = "3.3.1.3-retained-properties-kept"
-	retainedExpiry     = "3.3.1.3-retained-message-expiry"
-	sharedIdentifier   = "3.3.4-subscription-id-shared"
-	resumedIdentifier  = "3.8.4-subscription-ids-in-session"
+var (
+	willProperties     = rule{v5: "3.1.3.2-will-properties-forwarded"}
+	willPropertyOrder  = rule{v5: "MQTT-3.1.3-10"}
+	willExpiry         = rule{v5: "3.1.3.2.4-will-expiry-sent"}
+	retainedProperties = rule{v5: "3.3.1.3-retained-properties-kept"}
+	retainedExpiry     = rule{v5: "3.3.1.3-retained-message-expiry"}
+	sharedIdentifier   = rule{v5: "3.3.4-subscription-id-shared"}
+	resumedIdentifier  = rule{v5: "3.8.4-subscription-ids-in-session"}
 )
 
 func travels(p wire.Property) bool {
@@ -72,8 +72,8 @@ func (j *judge) properties(a *arrival) *finding {
 		return a.altered(userPropertyLost, wire.UserProperty)
 	}
 	f := a.altered(userPropertyOrder, wire.UserProperty)
-	if f.v5 == willProperties {
-		f.v5 = willPropertyOrder
+	if f.v5 == willProperties.v5 {
+		f.rule = f.under(willPropertyOrder)
 	}
 	return f
 }
@@ -81,9 +81,9 @@ func (j *judge) properties(a *arrival) *finding {
 func (a *arrival) altered(r rule, id wire.PropertyID) *finding {
 	f := a.finding(r, say("%s arrives with %s", named(a.Content), listed(a.m.Packet.Properties, id)), "it arrives with "+listed(a.Packet.Properties, id))
 	if a.Packet.Retain && !a.live() {
-		f.v5, f.general = retainedProperties, true // the server may alter it on every route
+		f.rule, f.general = f.under(retainedProperties), true // the server may alter it on every route
 	} else if a.m.Will {
-		f.v5 = willProperties
+		f.rule = f.under(willProperties)
 	}
 	return f
 }
@@ -139,7 +139,7 @@ func (j *judge) expiry(a *arrival) *finding {
 		f := a.finding(expiredDelivered, say("%s is discarded when its Message Expiry Interval of %d s has passed", named(a.Content), sent.Int),
 			say("it arrives after %.1f s in the server", held))
 		if a.Packet.Retain && !a.live() {
-			f.v5 = retainedExpiry
+			f.rule = f.under(retainedExpiry)
 		}
 		f.general = blocked || a.m.Will
 		return f
@@ -159,7 +159,7 @@ func (j *judge) expiry(a *arrival) *finding {
 		"it arrives with "+listed(a.Packet.Properties, wire.MessageExpiryInterval))
 	f.general = short || blocked || a.m.Will && has && got.Int <= sent.Int
 	if a.m.Will {
-		f.v5 = willExpiry
+		f.rule = f.under(willExpiry)
 	}
 	return f
 }
@@ -191,11 +191,12 @@ func (j *judge) subscriptionIdentifiers(a *arrival) *finding {
 		return say("%s arrives with %s", named(a.Content), listed(got, wire.SubscriptionIdentifier))
 	}
 	if len(got) == 0 && a.Conn.V5() && all(a.subs, func(s *subscription) bool { return s.Identifier != 0 && s.Ending > a.At }) {
+		a := a.narrowedToLookups()
 		f := a.ofOptions(identifierMissing, say("a message for %s has its Subscription Identifier %d", quote(a.subs[0].Filter), a.subs[0].Identifier), observed())
 		if a.inherited() {
-			f.v5, f.general = resumedIdentifier, true
+			f.rule, f.general = f.under(resumedIdentifier), true
 		} else if a.shared() {
-			f.v5 = sharedIdentifier
+			f.rule = f.under(sharedIdentifier)
 		}
 		return f
 	}

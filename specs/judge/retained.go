@@ -58,6 +58,25 @@ func (j *judge) lookedUp(a *arrival) bool {
 	return a.Packet.Retain && all(a.subs, func(s *subscription) bool { return !s.RetainAsPublished || j.settled(a.m, s.Asked) })
 }
 
+// narrowedToLookups returns a delivery from the retained store with only the subscriptions that ask for
+// retained messages, if there are any. It returns other deliveries as they are.
+func (a *arrival) narrowedToLookups() *arrival {
+	asking := slices.DeleteFunc(slices.Clone(a.subs), func(s *subscription) bool { return !looksUp(s) })
+	if !a.Packet.Retain || a.live() || len(asking) == 0 {
+		return a
+	}
+	return &arrival{a.delivery, a.m, asking}
+}
+
+// mayBeForwarded tells whether the server may have routed a message only after it made one of the
+// subscriptions. RETAIN 1 then does not prove that a copy is from the store: the flag may be the fault.
+func (j *judge) mayBeForwarded(m *message, subs ...*subscription) bool {
+	return !all(subs, func(s *subscription) bool {
+		seenBefore := len(m.Content.Messages) == 1 && m.Seen < s.Asked
+		return seenBefore || j.settled(m, s.Asked)
+	})
+}
+
 func (j *judge) retainFlag(a *arrival) *finding {
 	switch published := a.m.Packet.Retain; {
 	case a.Packet.Retain && !published:
@@ -101,6 +120,12 @@ func (j *judge) retainedStore(a *arrival) *finding {
 	}
 	if _, ok := j.stored[a.m]; !ok && !a.live() {
 		j.stored[a.m] = a.At
+	}
+	// The flag is trusted in a history without times, and for a caller that sets Settle: such a caller
+	// confirms an absence with pauses.
+	trusted := j.Second <= 0 || j.Settle > 0 || !j.mayBeForwarded(a.m, a.subs...)
+	if _, ok := j.surelyStored[a.m]; !ok && !a.live() && trusted {
+		j.surelyStored[a.m] = a.At
 	}
 	if f := j.unwanted(a); f != nil {
 		return f
@@ -173,7 +198,7 @@ func (j *judge) unwanted(a *arrival) *finding {
 		f.general = true
 		return f
 	}
-	f.general = slices.ContainsFunc(a.subs, asPublished) || s.Of.Shared || a.inherited() ||
+	f.general = slices.ContainsFunc(a.subs, asPublished) || s.Of.Shared || a.inherited() || j.mayBeForwarded(a.m, s) ||
 		len(ever) > 2 || !all(ever, func(other *subscription) bool { return other.Of == s.Of })
 	return f
 }
@@ -186,7 +211,7 @@ func (j *judge) emptyRetained(d *delivery, sent []*message, subs []*subscription
 	last := sent[len(sent)-1]
 	if last.Packet.Retain && !last.Will && d.Conn.Server.Doubt > d.At && all(subs, func(s *subscription) bool { return s.Asked > last.At }) {
 		j.report(finding{
-			rule: emptyStored, on: d.Conn, triggers: []place{last.At, subs[0].Asked}, at: d.At,
+			rule: emptyStored, on: d.Conn, triggers: []place{last.At, subs[0].Asked}, at: d.At, general: j.mayBeForwarded(last, subs...),
 			expected: "a message with an empty payload is not stored as retained",
 			observed: say("a new subscription receives one on %s with RETAIN 1", quote(d.Topic.Name)),
 		})

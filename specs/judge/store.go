@@ -39,7 +39,7 @@ func (j *judge) routedFrom(m *message) place {
 // settled tells whether the server has surely routed and stored a message before a place: a
 // look-up has shown it, or it has had its time.
 func (j *judge) settled(m *message, at place) bool {
-	if seen, ok := j.stored[m]; ok && seen < at {
+	if seen, ok := j.surelyStored[m]; ok && seen < at {
 		return true
 	}
 	switch {
@@ -149,6 +149,8 @@ func (j *judge) retainedLoss(t *transcript.Topic, s *subscription) {
 		f.rule = f.under(retainStored)
 	case !shown && m.Seen == never && byAlias(m) != rule{}:
 		f.rule = f.under(byAlias(m))
+	case oldNoLocalApplies(m, s):
+		f.rule = f.under(notReplaced)
 	case s.RetainHandling == 1:
 		f.rule = retainedMissingIf
 	case s.Replaces:

@@ -16,14 +16,15 @@ type survey struct {
 	lastOfRun  map[*conn]*conn
 	narrowest  map[*conn]*conn   // by Run: the connection with the smallest Maximum Packet Size
 	altered    map[*session]bool // it got a message that nobody has published so
-	retaining  int               // topics with a message that has RETAIN 1
-	lean       bool              // messages have come in MQTT 5.0, and none with a property that the server has added
+	subscribed map[*session][]*subscription
+	retaining  int  // topics with a message that has RETAIN 1
+	lean       bool // messages have come in MQTT 5.0, and none with a property that the server has added
 }
 
 func (j *judge) takeSurvey() {
 	s := survey{
 		map[versionAt]*conn{}, map[*conn]bool{}, map[*conn]bool{}, map[*conn]*conn{},
-		map[*conn]*conn{}, map[*session]bool{}, 0, false,
+		map[*conn]*conn{}, map[*session]bool{}, map[*session][]*subscription{}, 0, false,
 	}
 	for _, m := range j.Messages {
 		s.trespassed[m.Conn] = s.trespassed[m.Conn] || !j.own(m.Topic.Name)
@@ -33,6 +34,7 @@ func (j *judge) takeSurvey() {
 	}
 	for _, sub := range j.Subscriptions {
 		s.trespassed[sub.Conn] = s.trespassed[sub.Conn] || !j.own(sub.Of.Pattern)
+		s.subscribed[sub.Conn.Session] = append(s.subscribed[sub.Conn.Session], sub)
 		s.unusual[sub.Conn] = s.unusual[sub.Conn] || !ordinary(sub.Filter)
 	}
 	padded := false

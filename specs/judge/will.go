@@ -58,6 +58,7 @@ func (j *judge) will(a *arrival) *finding {
 	default:
 		return nil
 	}
+	f.owner = owner
 	return f
 }
 

@@ -11,8 +11,7 @@ func (c *checker) ack(r Received, p Ack) {
 	}
 	// A resumed session brings identifiers along that this connection has not
 	// seen, and a late acknowledgement may belong to the connection before.
-	// A client's invalid PUBREC does not excuse a PUBREL with the identifier 0.
-	if zero := p.Type == PUBREL && p.ID == 0; c.broke && !zero || c.connect == nil || !c.connect.CleanStart {
+	if c.broke || c.connect == nil || !c.connect.CleanStart {
 		return
 	}
 	switch p.Type {

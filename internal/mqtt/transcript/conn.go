@@ -85,6 +85,8 @@ type Conn struct {
 type Sent struct {
 	At   Place
 	Type wire.Type
+	// Size is its length in bytes.
+	Size int
 }
 
 // Request is a packet of the client that has to be answered.
@@ -247,7 +249,7 @@ func (c *Conn) garble(at Place) {
 }
 
 func (c *Conn) request(at Place, sent, awaits wire.Type, id uint16) *Request {
-	r := &Request{Sent: Sent{at, sent}, Nth: len(c.Sent) - 1, Began: c.partialAt, Awaits: awaits, ID: id, Answered: Never, Unacked: c.unacked}
+	r := &Request{Sent: Sent{at, sent, c.Sent[len(c.Sent)-1].Size}, Nth: len(c.Sent) - 1, Began: c.partialAt, Awaits: awaits, ID: id, Answered: Never, Unacked: c.unacked}
 	c.Requests = append(c.Requests, r)
 	key := awaited{awaits, id}
 	c.pending[key] = append(c.pending[key], r)

@@ -167,7 +167,7 @@ func (t *Transcript) packet(c *Conn, at Place, raw []byte) {
 		uint64(len(raw)) > uint64(c.Limit(wire.MaximumPacketSize, math.MaxUint32)) {
 		c.doubt(at)
 	}
-	c.Sent = append(c.Sent, Sent{At: at, Type: wire.Type(raw[0] >> 4)})
+	c.Sent = append(c.Sent, Sent{At: at, Type: wire.Type(raw[0] >> 4), Size: len(raw)})
 	if len(raw) > ordinarySize || len(c.Sent) > ordinaryPackets {
 		c.excuse(at)
 	}

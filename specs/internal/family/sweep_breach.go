@@ -82,7 +82,7 @@ func (b *breach) commit(p *play) {
 
 	p.stage.Violate(c.Actor, declared, b.strict, packet.Append(nil, p.v))
 
-	if declared.Statement == "" { // any reaction will do that keeps to the packet rules
+	if declared.Statement == "" || declared.Ignorable { // any reaction will do that keeps to the packet rules
 		c.Send(wire.Pingreq{})
 		p.until(p.target.Timeout, known)
 		return

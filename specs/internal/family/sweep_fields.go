@@ -126,9 +126,9 @@ func zeroIdentifiers() (list []breach) {
 			return m
 		}, needs)
 	}
-	// No statement has the server reject these, but it must not answer with that identifier.
 	for _, in := range inAcks {
-		add(in.id, in.name, keys{}, func(*play) wire.Packet { return wire.Ack{Type: in.kind} }, in.needs...)
+		add(in.id, in.name, keys{"MQTT-2.3.1-6", "MQTT-2.2.1-5"}, func(*play) wire.Packet { return wire.Ack{Type: in.kind} }, in.needs...)
+		list[len(list)-1].Ignorable = true
 	}
 	return list
 }

@@ -28,3 +28,12 @@ func RequireDowngrade(b *probe.Broker, replaced *probe.Client) {
 		probe.Blocked(keyOf(b, "v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"), "a new subscription at QoS 0 gets a message at QoS %d as well", p.QoS)
 	}
 }
+
+// AwaitAtQoS0 is AwaitPayload for a check about deliveries at QoS 0. The judge reports a higher QoS.
+func AwaitAtQoS0(c *probe.Client, payload string) wire.Publish {
+	p := AwaitPayload(c, payload)
+	if p.QoS > 0 {
+		probe.Inconclusive("%s: the set-up needs a delivery at QoS 0, but got %s", c.Name(), p)
+	}
+	return p
+}

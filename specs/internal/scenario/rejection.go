@@ -28,9 +28,18 @@ func ExpectConnectRejected(b *probe.Broker, key, why string, raw []byte) probe.A
 	// Most rules on CONNECT bind the client. What binds the server is the duty to validate it.
 	validates := "the server validates CONNECT (MQTT-3.1.4-1) and "
 	probe.Reaction(key).Expect(ack).NotTo(probe.BeSuccess(), validates+"does not accept "+why)
-	probe.Reaction(key).Expect(c).To(probe.BeClosed(), validates+"closes the connection after "+why)
+	closeAfter(b, ack, probe.Reaction(key)).Expect(c).To(probe.BeClosed(), validates+"closes the connection after "+why)
 	probe.Reaction(key).Expect(c.Within(0, wire.CONNACK)).NotTo(probe.BeSuccess(), validates+"does not accept "+why)
 	return ack
+}
+
+// closeAfter returns the assertions on the close that follows an invalid CONNECT. A server that has
+// refused it with CONNACK has detected the error, so it can only violate the duty to close.
+func closeAfter(b *probe.Broker, refusal probe.Answer, undetected Gomega) Gomega {
+	if refusal.Came {
+		return probe.For(b.Key("MQTT-3.1.4-1"))
+	}
+	return undetected
 }
 
 // ExpectPublishRejected publishes a valid message and then the bytes of a broken one
@@ -108,8 +117,9 @@ func ExpectPacketRejected(b *probe.Broker, key, why string, broken []byte) {
 func ExpectNotAccepted(b *probe.Broker, judge Gomega, why string, p wire.Connect) {
 	c := b.Open("client")
 	c.Send(p)
-	judge.Expect(c.Answer(wire.CONNACK)).NotTo(probe.BeSuccess(), why+": the server sends no successful CONNACK")
-	judge.Expect(c).To(probe.BeClosed(), why+": the server closes the connection")
+	ack := c.Answer(wire.CONNACK)
+	judge.Expect(ack).NotTo(probe.BeSuccess(), why+": the server sends no successful CONNACK")
+	closeAfter(b, ack, judge).Expect(c).To(probe.BeClosed(), why+": the server closes the connection")
 }
 
 // ExpectWillPropertiesRejected asserts that a CONNECT with broken Will Properties is not

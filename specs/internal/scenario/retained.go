@@ -82,8 +82,8 @@ func RetainMany(b *probe.Broker, below string, n int) []string {
 }
 
 // CollectRetained reads and acknowledges the retained messages for a wildcard filter
-// until n different ones have come or there is a pause. If none comes, the check is
-// inconclusive: other checks judge whether such a filter finds retained messages.
+// until n different ones have come or there is a pause. If none comes on a connection that stays open,
+// the check is inconclusive: other checks judge whether such a filter finds retained messages.
 func CollectRetained(b *probe.Broker, c *probe.Client, n int) (got []wire.Publish) {
 	for seen := map[string]bool{}; len(seen) < n && len(got) < maxCollected; {
 		p, ok := c.Within(OptionalWait(b), wire.PUBLISH).Packet.(wire.Publish)
@@ -93,7 +93,7 @@ func CollectRetained(b *probe.Broker, c *probe.Client, n int) (got []wire.Publis
 		c.Acknowledge(p)
 		got, seen[p.Payload] = append(got, p), true
 	}
-	if len(got) == 0 {
+	if len(got) == 0 && !c.Gone() {
 		probe.Inconclusive("the set-up needs retained messages for a filter with a wildcard, but none arrived")
 	}
 	return got

@@ -284,6 +284,12 @@ func AwaitRetransmission(b *probe.Broker, c *probe.Client, kinds ...wire.Type) p
 	return a
 }
 
+// Retransmissions returns the types of packet that a server retransmits. The type that is due comes
+// first, because a finding names the first type of a wait as missing.
+func Retransmissions(due wire.Type) []wire.Type {
+	return []wire.Type{due, Either(due == wire.PUBLISH, wire.PUBREL, wire.PUBLISH)}
+}
+
 // ForwardsQoS2Duplicates tells whether a PUBLISH at QoS 2 that is repeated on one connection
 // arrives twice. A server of MQTT 5.0 may close that connection instead.
 func ForwardsQoS2Duplicates(b *probe.Broker) bool {
