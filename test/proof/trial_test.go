@@ -32,8 +32,7 @@ var alsoViolated = map[string][]string{
 		"v311/MQTT-3.3.1-5", "v311/MQTT-3.3.1-7", "v311/MQTT-3.3.1-10", "v311/3.8.4-new-subscription-retained",
 		"v5/MQTT-3.3.1-5", "v5/MQTT-3.3.1-6", "v5/MQTT-3.3.1-10", "v5/3.8.4-retained-for-new-subscription",
 	},
-	"short-packets-accepted":   {"v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"}, // it answers a truncated PUBREC with PUBREL 0
-	"packet-id-constant":       {"v5/MQTT-3.3.1-1", "v5/MQTT-4.4.0-1"},   // a second copy is then a retransmission
+	"packet-id-constant":       {"v5/MQTT-3.3.1-1", "v5/MQTT-4.4.0-1"}, // a second copy is then a retransmission
 	"unsubscribe-first-only":   {"v311/MQTT-3.10.4-1", "v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-1", "v5/MQTT-3.10.4-2"},
 	"takeover-cleans-up-late":  {"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"}, // if a check is still running by then
 	"qos2-unacknowledged":      {"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-8"},

@@ -134,9 +134,28 @@ var packetIdentifierDefects = []Defect{
 		},
 	},
 	{
-		Name: "ack-id-0-accepted", Shows: Run,
+		Name: "ack-id-0-accepted", Shows: Warn,
 		About:  "An acknowledgement with Packet Identifier 0 is accepted, and PUBREC 0 is answered with PUBREL 0.",
 		Breaks: []string{"v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"},
 		apply:  tolerate(packet.RuleAckID),
+	},
+	{
+		Name: "will-packet-id-0", Shows: Run,
+		About:  "A will with Will Retain 1 is forwarded with Packet Identifier 0.",
+		Breaks: []string{"v311/MQTT-2.3.1-1", "v5/MQTT-2.2.1-4"},
+		apply: func(f *faults) {
+			topics := map[string]string{} // by Client Identifier
+			f.Connect = func(p *packet.Connect) *packet.Connect {
+				if p.Will != nil && p.Will.Retain {
+					topics[p.ClientID] = p.Will.Topic
+				}
+				return p
+			}
+			f.Publication = func(_ *server.Server, d *server.Delivery, p *packet.Publish) {
+				if !d.OnSubscribe && topics[d.Message.Publisher] == d.Message.Topic {
+					p.ID = 0
+				}
+			}
+		},
 	},
 }

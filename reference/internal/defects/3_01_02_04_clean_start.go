@@ -57,12 +57,9 @@ var cleanStartDefects = []Defect{
 	},
 	{
 		Name: "offline-not-queued", Shows: Run,
-		About: "No message is queued for an offline client.",
-		Breaks: []string{
-			"v311/MQTT-3.1.2-5", "v311/MQTT-4.1.0-1", "v311/MQTT-4.5.0-1", "v5/MQTT-3.1.2-23", "v5/MQTT-4.5.0-1",
-			"v5/4.8.2-one-member-gets-it",
-		},
-		apply: func(f *faults) { f.DropsOffline = func(*server.Delivery) bool { return true } },
+		About:  "No message is queued for an offline client.",
+		Breaks: []string{"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/4.8.2-one-member-gets-it"},
+		apply:  func(f *faults) { f.DropsOffline = func(*server.Delivery) bool { return true } },
 	},
 	{
 		Name: "offline-qos2-not-queued", Shows: Run,

@@ -396,6 +396,23 @@ var connectPayloadDefects = []Defect{
 				ps.CorrelationData != nil
 		}),
 	},
+	{
+		Name: "second-empty-id-closed", Shows: Run, HarmsOthers: true,
+		About:  "Of two clients with an empty Client Identifier, the second is accepted and then disconnected.",
+		Breaks: []string{"v311/MQTT-3.1.3-6", "v5/MQTT-3.1.3-6"},
+		apply: func(f *faults) {
+			var latest string
+			rivals := map[string]string{} // for each assigned identifier, the one assigned before it
+			f.AssignedID = func(id string) string {
+				rivals[id], latest = latest, id
+				return id
+			}
+			closesOn(func(s *server.Server, c *server.Conn, _ packet.Packet) bool {
+				rival := s.Sessions[rivals[c.Session.ID]]
+				return rival != nil && rival.Conn != nil
+			})(f)
+		},
+	},
 }
 
 // malformedIf is the fault of taking some CONNECT packets for malformed, which MQTT 3.1.1

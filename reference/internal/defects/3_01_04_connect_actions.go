@@ -159,4 +159,21 @@ var connectActionDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "malformed-connect-left-open", Shows: Run,
+		About:  "A malformed CONNECT of MQTT 5.0 is refused with CONNACK, but the connection stays open.",
+		Breaks: []string{"v5/MQTT-3.1.4-1", "v5/MQTT-3.2.2-7", "v5/MQTT-4.13.2-1"},
+		apply: func(f *faults) {
+			refused := false
+			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+				ack, ok := p.(*packet.Connack)
+				refused = ok && ack.Code == packet.MalformedPacket
+				return []packet.Packet{p}
+			}
+			f.LeavesOpen = func(server.Ending) (open bool) {
+				open, refused = refused, false
+				return open
+			}
+		},
+	},
 }

@@ -131,7 +131,7 @@ var connackDefects = []Defect{
 	{
 		Name: "refused-will-left-open", Shows: Run,
 		About:  "A CONNECT with Will QoS 3 is refused, but the connection stays open.",
-		Breaks: []string{"v5/MQTT-3.2.2-7", "v5/MQTT-3.1.2-12", "v311/MQTT-3.1.2-14", "v5/MQTT-4.13.2-1"},
+		Breaks: []string{"v5/MQTT-3.2.2-7", "v5/MQTT-3.1.4-1", "v311/MQTT-3.1.2-14", "v5/MQTT-4.13.2-1"},
 		apply: func(f *faults) {
 			f.SurvivesMalformedConnect = func(broken packet.Rule) bool { return broken == packet.RuleWillQoS3 }
 		},

@@ -424,6 +424,22 @@ var retainDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "retained-plus-matches-parent", Shows: Run,
+		About:  "A subscription to t/+ receives the retained message of the topic t.",
+		Breaks: []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"},
+		apply: func(f *faults) {
+			f.RetainedMatches = func(filter, name string, matches bool) bool { return matches || filter == name+"/+" }
+		},
+	},
+	{
+		Name: "many-retained-close", Shows: Warn,
+		About:  "A SUBSCRIBE that matches more than 100 retained messages closes the connection without SUBACK.",
+		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
+		apply: closesOnFilter(func(s *server.Server, c *server.Conn, filter string) bool {
+			return len(s.RetainedFor(&server.Subscription{Session: c.Session, Match: filter})) > 100
+		}),
+	},
 }
 
 // retainedMatching makes a defect of how retained messages are looked up.

@@ -284,6 +284,38 @@ var publishActionDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "overlap-qos-of-hash", Shows: Run,
+		About:  "Of overlapping subscriptions, the one whose filter ends in # decides the QoS.",
+		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
+		apply: func(f *faults) {
+			f.Delivery = func(d *server.Delivery, _ []*server.Subscription) {
+				for _, sub := range d.Subs {
+					if strings.HasSuffix(sub.Match, "#") {
+						d.QoS = min(d.QoS, sub.QoS)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "incoming-excess-refused", Shows: Hook,
+		About:  "A message beyond the server's Receive Maximum is refused with 0x97, and the connection stays open.",
+		Breaks: []string{"v5/MQTT-3.3.4-7"},
+		apply: func(f *faults) {
+			f.Publish = func(s *server.Server, c *server.Conn, p *packet.Publish, _ *server.Message) bool {
+				if !c.IsV5() || p.QoS == 0 || c.Incoming[p.ID] || len(c.Incoming) < s.Policy.ReceiveMaximum {
+					return false
+				}
+				refusal := &packet.Ack{Kind: packet.PUBACK, ID: p.ID, Code: packet.QuotaExceeded}
+				if p.QoS == 2 {
+					refusal.Kind = packet.PUBREC
+				}
+				s.Send(c, refusal)
+				return true
+			}
+		},
+	},
 }
 
 // anyNumberAlong makes a defect of sending what takes a way whatever the client's

@@ -234,4 +234,18 @@ var subscriptionIdentifierDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "queued-will-without-identifier", Shows: Run,
+		About:  "A will that is queued for an offline client has no Subscription Identifier.",
+		Breaks: []string{"v5/3.8.4-subscription-ids-in-session", "v5/MQTT-3.3.4-3"},
+		apply: func(f *faults) {
+			isWill := leftAsWill(f)
+			f.DropsOffline = func(d *server.Delivery) bool {
+				if isWill(d.Message) {
+					d.SubIDs = nil
+				}
+				return false
+			}
+		},
+	},
 }

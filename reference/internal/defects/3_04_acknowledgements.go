@@ -170,6 +170,15 @@ var acknowledgementDefects = []Defect{
 			return nil
 		}),
 	},
+	{
+		Name: "puback-reason-string-closes", Shows: Run,
+		About:  "A PUBACK with a Reason String closes the connection.",
+		Breaks: []string{"v5/MQTT-4.1.0-1"},
+		apply: closesOn(func(_ *server.Server, _ *server.Conn, p packet.Packet) bool {
+			ack, ok := p.(*packet.Ack)
+			return ok && ack.Kind == packet.PUBACK && ack.Properties.ReasonString != nil
+		}),
+	},
 }
 
 // instead replaces the code of an acknowledgement.

@@ -3,6 +3,7 @@ package defects
 import (
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -118,11 +119,9 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "delivered-at-published-qos", Shows: Run,
-		About: "A message is delivered at the QoS it was published with, even if a lower one was granted.",
-		Breaks: []string{
-			"v311/MQTT-3.8.4-6", "v311/MQTT-3.3.5-1", "v5/MQTT-3.8.4-8", "v5/MQTT-3.3.4-2", "v5/MQTT-4.8.2-3",
-		},
-		apply: func(f *faults) { f.deliveredQoS = func(m *server.Message, _ byte) byte { return m.QoS } },
+		About:  "A message is delivered at the QoS it was published with, even if a lower one was granted.",
+		Breaks: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/MQTT-4.8.2-3"},
+		apply:  func(f *faults) { f.deliveredQoS = func(m *server.Message, _ byte) byte { return m.QoS } },
 	},
 	{
 		Name: "granted-qos-lost-on-resume", Shows: Run,
@@ -347,6 +346,38 @@ var subscribeActionDefects = []Defect{
 				}
 			}
 		},
+	},
+	{
+		Name: "qos-capped-by-last-filter", Shows: Run,
+		About: "No filter of a SUBSCRIBE delivers above the QoS of the last one, although SUBACK grants more.",
+		Breaks: []string{
+			"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1",
+		},
+		apply: func(f *faults) {
+			var asked []packet.Subscription
+			f.Subscriptions = func(list []packet.Subscription) []packet.Subscription {
+				asked = list
+				return list
+			}
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if p.Type() == packet.SUBACK {
+					for _, one := range asked {
+						if sub := c.Session.Subs[one.Filter]; sub != nil {
+							sub.QoS = min(sub.QoS, asked[len(asked)-1].QoS)
+						}
+					}
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "non-ascii-filter-closes", Shows: Run,
+		About:  "A Topic Filter with a character outside ASCII closes a connection of MQTT 3.1.1.",
+		Breaks: []string{"v311/MQTT-3.8.4-1"},
+		apply: closesOnFilter(func(_ *server.Server, c *server.Conn, filter string) bool {
+			return !c.IsV5() && utf8.RuneCountInString(filter) < len(filter)
+		}),
 	},
 }
 

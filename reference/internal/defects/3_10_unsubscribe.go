@@ -252,4 +252,22 @@ var unsubscribeDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "unsubscribe-stops-at-unknown", Shows: Run,
+		About:  "An UNSUBSCRIBE removes nothing after the first filter that has no subscription.",
+		Breaks: []string{"v311/MQTT-3.10.4-6", "v5/MQTT-3.10.4-6", "v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-2"},
+		apply: func(f *faults) {
+			stopped := false
+			f.UnsubscribeFilters = func(filters []string) []string {
+				stopped = false
+				return filters
+			}
+			f.UnsubscribeFinds = func(_ *server.Session, _ string, named []*server.Subscription) []*server.Subscription {
+				if stopped = stopped || len(named) == 0; stopped {
+					return nil
+				}
+				return named
+			}
+		},
+	},
 }

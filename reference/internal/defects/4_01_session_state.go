@@ -139,4 +139,21 @@ var sessionStateDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "unreleased-qos2-lost", Shows: Run,
+		About: "A QoS 2 message that awaits PUBREL is lost with the connection, although PUBCOMP reports success.",
+		Breaks: []string{
+			"v311/3.1.2.4-inbound-qos2-in-session", "v5/4.1-qos2-receiver-state", "v311/MQTT-4.5.0-1",
+			"v5/MQTT-4.5.0-1",
+		},
+		apply: func(f *faults) {
+			f.Publish = func(_ *server.Server, c *server.Conn, p *packet.Publish, m *server.Message) bool {
+				if se := c.Session; p.QoS == 2 && se.Expiry > 0 && se.Held[p.ID] == nil {
+					se.Pending[p.ID], se.Held[p.ID] = true, m
+				}
+				return false
+			}
+			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { clear(se.Held) }
+		},
+	},
 }

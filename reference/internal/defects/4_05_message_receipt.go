@@ -310,4 +310,61 @@ var receiptDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "pending-bytes-drop", Shows: Run,
+		About:  "A message is dropped for a Session that has more than 64 KiB of payload in flight.",
+		Breaks: []string{"v5/MQTT-4.5.0-1", "v311/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					pending := 0
+					for _, d := range se.ByID {
+						pending += len(d.Message.Payload)
+					}
+					if pending > 64<<10 {
+						delete(found, se)
+					}
+				}
+			}
+		},
+	},
+	{
+		Name: "filter-dead-after-clean-start", Shows: Run,
+		About:  "After a clean start over a stored Session, a filter which that Session had receives nothing.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			stored := map[string][]string{} // Topic Filters by Client Identifier
+			dead := map[*server.Session][]string{}
+			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) {
+				if se.Expiry > 0 {
+					stored[se.ID] = slices.Collect(maps.Keys(se.Subs))
+				}
+			}
+			f.Attached = func(_ *server.Server, se *server.Session, resumed bool) {
+				if !resumed {
+					dead[se] = stored[se.ID]
+				}
+				delete(stored, se.ID)
+			}
+			f.SessionEnded = func(_ *server.Server, se *server.Session) { delete(dead, se) }
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se, x := range found {
+					x.Subs = slices.DeleteFunc(x.Subs, func(sub *server.Subscription) bool {
+						return slices.Contains(dead[se], sub.Filter)
+					})
+				}
+			}
+		},
+	},
+	{
+		Name: "disconnect-race", Shows: Rare,
+		About:  "Now and then the first message for a client that has gone offline is not queued.",
+		Breaks: []string{"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			races := everyNth(20)
+			f.DropsOffline = func(d *server.Delivery) bool {
+				return d.Share == nil && len(d.Subs[0].Session.Queue) == 0 && races()
+			}
+		},
+	},
 }

@@ -435,6 +435,17 @@ var topicDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "hash-not-empty", Shows: Run,
+		About: "The wildcard # does not match if the first level in its place is empty.",
+		Breaks: []string{
+			"v311/4.7.1.1-empty-levels", "v5/4.7.1.1-empty-levels", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1",
+		},
+		apply: neverMatch(func(filter, name string) bool {
+			parent, hash := strings.CutSuffix(filter, "/#")
+			return hash && strings.HasPrefix(name+"/", parent+"//")
+		}),
+	},
 }
 
 // matchedWithDollar tells whether a filter that begins with a wildcard matches a

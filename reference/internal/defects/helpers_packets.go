@@ -357,3 +357,26 @@ func takesAckOfZero(s *server.Server, c *server.Conn, first byte, body []byte) b
 	}
 	return ok
 }
+
+// closesOn makes a defect of closing the connection on some valid packets, without DISCONNECT.
+func closesOn(fatal func(s *server.Server, c *server.Conn, p packet.Packet) bool) func(*faults) {
+	return func(f *faults) {
+		f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+			if c.State != server.Established || !fatal(s, c, p) {
+				return p
+			}
+			s.Close(c, server.Failed)
+			return nil
+		}
+	}
+}
+
+// closesOnFilter is closesOn for a SUBSCRIBE with a certain kind of Topic Filter.
+func closesOnFilter(fatal func(s *server.Server, c *server.Conn, filter string) bool) func(*faults) {
+	return closesOn(func(s *server.Server, c *server.Conn, p packet.Packet) bool {
+		request, ok := p.(*packet.Subscribe)
+		return ok && slices.ContainsFunc(request.Subscriptions, func(asked packet.Subscription) bool {
+			return fatal(s, c, asked.Filter)
+		})
+	})
+}
