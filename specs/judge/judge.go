@@ -176,6 +176,7 @@ func (r rule) under(other rule) rule {
 // finding is a violation before it is recorded.
 type finding struct {
 	rule
+	certain            rule // its broad statements, if the cause alone does not tell them
 	on                 *conn
 	owner              *conn // of a will: its version decides whether the will is due
 	triggers           []place

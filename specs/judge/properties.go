@@ -80,6 +80,7 @@ func (j *judge) properties(a *arrival) *finding {
 
 func (a *arrival) altered(r rule, id wire.PropertyID) *finding {
 	f := a.finding(r, say("%s arrives with %s", named(a.Content), listed(a.m.Packet.Properties, id)), "it arrives with "+listed(a.Packet.Properties, id))
+	f.certain = r
 	if a.Packet.Retain && !a.live() {
 		f.rule, f.general = f.under(retainedProperties), true // the server may alter it on every route
 	} else if a.m.Will {

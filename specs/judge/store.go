@@ -139,6 +139,11 @@ func (j *judge) retainedLoss(t *transcript.Topic, s *subscription) {
 		general: !shown || seen > s.Asked || s.Of.Wildcard() || j.unusual[s.Conn] || !s.First || m.Will || m.Expires() || len(t.Messages) > 1 ||
 			m.Conn.Closing() < w.At || w.On != s.Conn,
 	}
+	if published := !m.Will || m.Seen < never; published {
+		if f.certain = retainedMissing; s.RetainHandling == 1 {
+			f.certain = retainedMissingIf
+		}
+	}
 	if shown {
 		f.triggers = append(f.triggers, seen)
 	}

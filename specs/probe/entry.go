@@ -68,7 +68,7 @@ func redacted(trace *wire.Trace, entry any) any {
 // anything that was sent.
 var identifiers = map[string]bool{
 	"verdict": true, "statement": true, "key": true, "section": true, "evidence": true, "sent": true, "kind": true, "choice": true,
-	"role": true, "cause": true, "blockedBy": true, "broad": true, "followsFrom": true, "rules": true,
+	"role": true, "cause": true, "blockedBy": true, "broad": true, "followsFrom": true, "rules": true, "symptom": true,
 }
 
 func redactTree(trace *wire.Trace, node any) any {

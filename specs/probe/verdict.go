@@ -37,8 +37,6 @@ type Outcome struct {
 	General bool `json:"general,omitempty"`
 	// Broad is the statement that is violated whatever the explanation, if there is one.
 	Broad string `json:"broad,omitempty"`
-	// FollowsFrom is a violated statement whose cause is in the same history.
-	FollowsFrom string `json:"followsFrom,omitempty"`
 	// BlockedBy is the statement whose violation broke the premise of the check.
 	BlockedBy string `json:"blockedBy,omitempty"`
 }
@@ -47,7 +45,7 @@ type Outcome struct {
 func (o Outcome) recorded() record.Outcome {
 	return record.Outcome{
 		Verdict: record.Verdict(o.Verdict), Statement: o.Statement, Cause: o.Cause, Marks: o.Marked(), Absence: o.Absence,
-		General: o.General, Broad: o.Broad, FollowsFrom: o.FollowsFrom, BlockedBy: o.BlockedBy,
+		General: o.General, Broad: o.Broad, BlockedBy: o.BlockedBy,
 		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed,
 	}
 }
@@ -56,7 +54,7 @@ func (o Outcome) recorded() record.Outcome {
 func outcomeOf(o record.Outcome) Outcome {
 	return Outcome{
 		Verdict: string(o.Verdict), Statement: o.Statement, Cause: o.Cause, Marks: &o.Marks, Absence: o.Absence,
-		General: o.General, Broad: o.Broad, FollowsFrom: o.FollowsFrom, BlockedBy: o.BlockedBy,
+		General: o.General, Broad: o.Broad, BlockedBy: o.BlockedBy,
 		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed,
 	}
 }

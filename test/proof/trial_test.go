@@ -58,6 +58,9 @@ var alsoViolated = map[string][]string{
 	// MQTT 3.1.1 has no statement about a $ in a later level.
 	"dollar-anywhere-hidden":       {"v311/4.7.1.2-hash-includes-parent", "v311/4.7.1.3-plus-one-level"},
 	"subscribe-user-property-once": {"v5/MQTT-3.8.4-1"}, // a valid SUBSCRIBE gets no SUBACK
+	// The copy for a Shared Subscription lacks its identifier too.
+	"identifiers-missing":          {"v5/3.3.4-subscription-id-shared"},
+	"share-identifiers-with-plain": {"v5/3.3.4-subscription-id-shared"},
 	// The undefined code takes the place of whichever was due.
 	"unsuback-code-race": {"v5/3.11.3-unsuback-code-00", "v5/3.11.3-unsuback-code-11"},
 	// The Session is lost in both versions, and a delayed will is published when it ends.
@@ -82,7 +85,9 @@ var broadStatements = []string{
 	"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v5/MQTT-3.8.3-3", "v5/MQTT-3.3.2-5", // or not due
 	"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2", // its QoS
 	"v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1", "v311/MQTT-3.3.1-1", "v5/MQTT-3.3.1-1", // its retransmission
-	"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5", // its order
+	"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5", "v311/MQTT-3.3.1-3", "v5/MQTT-3.3.1-3", // its order and DUP
+	"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v5/MQTT-3.3.1-10", // its look-up as a retained message
+	"v5/MQTT-3.3.2-17", "v5/MQTT-3.3.2-18",
 	"v5/MQTT-3.3.4-3", "v5/MQTT-3.3.2-4", "v5/MQTT-3.3.2-6", "v5/MQTT-3.3.2-15", "v5/MQTT-3.3.2-16", "v5/MQTT-3.3.2-20", // its properties
 }
 

@@ -47,6 +47,7 @@ func Check(h History) (asserted, judged []record.Outcome) {
 	h.Asserted = slices.Clone(h.Asserted)
 	h.blockMisled()
 	for _, v := range h.wellFormed() {
+		h.noteSymptom(v)
 		if o, adds := h.beyondAssertions(Outcome(v)); adds {
 			judged = append(judged, o)
 		}
@@ -95,6 +96,18 @@ func (h History) wellFormed() []judge.Violation {
 		at := shownAt(v.Marks)
 		return slices.ContainsFunc(h.Malformed, func(m wire.Violation) bool { return m.Event == at || v.Absence && m.Event < at })
 	})
+}
+
+// noteSymptom gives the cause of a violation to the assertions that failed for the same packet, or that
+// miss a packet on the same connection.
+func (h History) noteSymptom(v judge.Violation) {
+	last := v.Marks[len(v.Marks)-1]
+	same := func(m wire.Mark) bool { return m == last || m.Awaited != 0 && m.Client == last.Client }
+	for i, a := range h.Asserted {
+		if a.Symptom == "" && slices.ContainsFunc(a.Marks, same) {
+			h.Asserted[i].Symptom = v.Cause
+		}
+	}
 }
 
 // beyondAssertions returns what a violation of the judge adds to the outcomes of the check.

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -13,8 +14,10 @@ type fault struct {
 	*Decision
 	// needs are the traits of its history that provoke it.
 	needs []string
-	// reach is all the harm that it can do.
-	reach harm
+	// shows is the harm in its own history, and reach all the harm that it can do.
+	shows, reach harm
+	// asserted tells that a hand-written check was made to provoke it.
+	asserted bool
 }
 
 // exactFaults returns the failures whose statement is certain. A broker that accepts an invalid packet
@@ -29,7 +32,9 @@ func (g grading) exactFaults() (list []fault) {
 			missedError := n.Actor == "client" && (n.Basis != "" || slices.Contains(s.Traits, "invalid"))
 			onlyFormat := (d.Cause == record.PacketFormat || slices.Contains(s.format, d)) && d.harm()&wrongMessage == 0
 			if !missedError && !onlyFormat && n.Level() != "SHOULD" {
-				list = append(list, faultOf(d))
+				f := faultOf(d)
+				f.asserted = !s.generated() && slices.Contains(s.own, d)
+				list = append(list, f)
 			}
 		}
 	}
@@ -44,53 +49,62 @@ var incidental = map[string][]string{
 	"reconnect": {"3.1.2.4", "3.1.2.5", "3.1.2.11.2", "3.1.3.2.2", "3.1.4", "3.2.2", "3.3.1.1", "4.1", "4.4", "4.5", "4.6"},
 }
 
-// corrupts has the traits that make the server keep state, and the harm that a fault in that state can do.
-var corrupts = map[string]harm{
-	"replaced": anyHarm, "unsubscribe": anyHarm, "several-filters": anyHarm,
-	"reconnect": misrouted | wrongSession, "shared": misrouted, "alias": misrouted, "will": misrouted,
-	"retained": misrouted, "wildcard": misrouted, "unusual-topic": misrouted, "qos2": misrouted,
-	"reused-identifier": misrouted, "both-directions": misrouted, "pipelined": misrouted,
-}
+const misrouted = lostMessage | notRetransmitted | undueMessage
 
-const misrouted = lostMessage | undueMessage | wrongAnswer
-
-// confined has the sections that are about one field of a delivery, and all that a wrong value there can
-// look like.
-var confined = map[string]harm{
-	"3.3.1.1": wrongDup, "3.3.2.3.2": wrongProperty, "3.3.2.3.3": wrongProperty, "3.3.2.3.5": wrongProperty,
-	"3.3.2.3.6": wrongProperty, "3.3.2.3.7": wrongProperty, "3.3.2.3.9": wrongProperty,
+// reaches says what a fault in each part of the specification can do, besides the harm that its own history
+// shows. A part is a list of statements, or of sections by the numbers of either version. The first row
+// that fits counts.
+var reaches = []struct {
+	parts string
+	harm  harm
+	only  bool // a wrong PUBLISH is wrong in this respect alone
+}{
+	{"v311/MQTT-3.8.4-6 v5/MQTT-3.8.4-8 v5/MQTT-4.8.2-3 v311/4.3-independent-receivers", wrongQoS, true},
+	{"3.3.1.1", wrongDup, true},
+	{"4.6", wrongOrder, true},
+	{"3.3.2.3.2 3.3.2.3.5 3.3.2.3.6 3.3.2.3.7 3.3.2.3.9", wrongProperty, true},
+	// A client and a server that disagree on a subscription disagree on its messages.
+	{"v311/MQTT-3.8.4-3 v311/MQTT-3.8.4-4 v5/MQTT-3.8.4-3 v5/MQTT-3.8.4-5 3.9 3.10 3.11", anyHarm, false},
+	// The Session, routing, and the state of the QoS flows.
+	{"3.1.2.4 3.1.2.11.2 3.1.4 3.2.2.1 3.2.2.2 3.14.2.2.2 4.1", misrouted | wrongSession, false},
+	{"3.3.2.3.4 4.7 4.8.2 v311/MQTT-3.3.5-1 v5/MQTT-3.3.4-2", misrouted, false},
+	{"2.2.1 2.3.1 4.3.2 4.3.3", misrouted | wrongAnswer, false},
 }
 
 func faultOf(d *Decision) fault {
 	n, _ := normative.Lookup(d.Statement)
-	within := func(section string) bool { return strings.HasPrefix(n.Section+".", section+".") }
-	f := fault{Decision: d, reach: d.harm()}
+	within := func(part string) bool { return part == n.Key || strings.HasPrefix(n.Section+".", part+".") }
+	f := fault{Decision: d, shows: d.harm()}
 	for _, trait := range d.Evidence.Traits {
 		if sections, is := incidental[trait]; !is || slices.ContainsFunc(sections, within) {
 			f.needs = append(f.needs, trait)
 		}
 	}
-	if only, is := confined[n.Section]; is && f.reach&(lostMessage|wrongAnswer) == 0 {
-		f.reach = only
+	switch f.reach = f.shows; f.shows {
+	case wrongDup, wrongProperty, wrongOrder:
 		return f
-	}
-	switch f.reach {
-	case wrongGrant: // a client and a server that disagree on a subscription disagree on its messages
+	case wrongGrant:
 		f.reach = anyHarm
-	case wrongOrder: // a message that is overtaken looks lost
-		f.reach |= lostMessage
-	case wrongQoS, wrongDup, wrongProperty, wrongIdentifier:
-		return f
+	case lostMessage:
+		f.reach |= notRetransmitted
 	}
-	for _, trait := range f.needs {
-		f.reach |= corrupts[trait]
+	for _, row := range reaches {
+		if !slices.ContainsFunc(strings.Fields(row.parts), within) {
+			continue
+		}
+		if row.only {
+			f.reach &^= wrongMessage
+		}
+		f.reach |= row.harm
+		break
 	}
 	return f
 }
 
 // causeOf returns the statement of the fault whose cause the history of a violation contains, or "".
+// Of several it takes one with the same harm, and then the one that needs the most traits.
 func causeOf(d *Decision, faults []fault) string {
-	if i := slices.IndexFunc(faults, func(f fault) bool { return f.Evidence == d.Evidence && !f.General }); i >= 0 {
+	if i := slices.IndexFunc(faults, func(f fault) bool { return f.Evidence == d.Evidence && f.asserted }); i >= 0 {
 		return faults[i].Statement
 	}
 	var best *fault
@@ -102,7 +116,7 @@ func causeOf(d *Decision, faults []fault) string {
 		if f.Statement == d.Statement {
 			return f.Statement
 		}
-		if best == nil || len(f.needs) > len(best.needs) {
+		if best == nil || cmp.Or(trueFirst(f.shows&h != 0, best.shows&h != 0), len(best.needs)-len(f.needs)) < 0 {
 			best = &faults[i]
 		}
 	}

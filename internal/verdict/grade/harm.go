@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -11,8 +12,9 @@ import (
 type harm uint
 
 const (
-	lostMessage  harm = 1 << iota
-	undueMessage      // also a surplus copy
+	lostMessage harm = 1 << iota
+	notRetransmitted
+	undueMessage // also a surplus copy
 	wrongQoS
 	wrongDup
 	wrongRetain
@@ -22,20 +24,24 @@ const (
 	wrongSession // Session Present
 	wrongGrant   // a code in SUBACK or UNSUBACK
 	wrongAnswer  // any other packet, a missing one, or a close
+	notClosed
 
 	wrongMessage = undueMessage | wrongQoS | wrongDup | wrongRetain | wrongProperty | wrongIdentifier | wrongOrder
-	anyHarm      = lostMessage | wrongMessage | wrongSession | wrongGrant | wrongAnswer
+	anyHarm      = lostMessage | notRetransmitted | wrongMessage | wrongSession | wrongGrant | wrongAnswer
 )
 
 // harmOfCause has the causes of the judge whose harm the marked packet does not tell.
 var harmOfCause = map[string]harm{
-	"lost-message": lostMessage, "lost-on-resume": lostMessage, "shared-lost": lostMessage, "will-missing": lostMessage,
-	"retained-missing": lostMessage, "not-sent-again": lostMessage, "pubrel-not-sent-again": lostMessage,
-	"unanswered-pubrel": lostMessage | wrongAnswer,
+	"lost-message": lostMessage, "lost-on-resume": lostMessage | notRetransmitted,
+	"shared-lost": lostMessage, "will-missing": lostMessage,
+	"retained-missing": lostMessage, "not-sent-again": notRetransmitted, "pubrel-not-sent-again": notRetransmitted,
+	"unanswered-pubrel": notRetransmitted | wrongAnswer,
 
 	"stray-delivery": undueMessage, "undue-delivery": undueMessage, "wrong-topic": undueMessage, "no-local": undueMessage,
 	"delivery-after-unsubscribe": undueMessage, "delivery-after-clean-start": undueMessage, "wildcard-matches-dollar": undueMessage,
 	"delivery-of-earlier-message": undueMessage, "retained-stale": undueMessage, "shared-twice": undueMessage,
+	"will-before-delay": undueMessage, "will-after-return": undueMessage, "will-after-disconnect": undueMessage,
+	"delivery-after-session-end": undueMessage, "expired-message": undueMessage, "too-many-copies": undueMessage,
 
 	"qos-too-high": wrongQoS, "qos-too-low": wrongQoS, "overlap-qos": wrongQoS | lostMessage,
 	"dup-first": wrongDup, "retransmitted-without-dup": wrongDup,
@@ -48,21 +54,31 @@ var harmOfCause = map[string]harm{
 
 // harm returns what the violation may do, as exactly as its cause and its marks tell.
 func (d *Decision) harm() harm {
-	if h, known := harmOfCause[d.Cause]; known {
+	cause := cmp.Or(d.Symptom, d.Cause)
+	if h, known := harmOfCause[cause]; known {
 		return h
 	}
-	if strings.HasPrefix(d.Cause, "property-") {
+	if strings.HasPrefix(cause, "property-") {
 		return wrongProperty
+	}
+	if strings.HasPrefix(cause, "unanswered-") {
+		return wrongAnswer
 	}
 	if len(d.Marks) == 0 {
 		return anyHarm
 	}
 	var h harm
 	if i := slices.IndexFunc(d.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing }); i >= 0 {
-		if awaited := d.Marks[i].Awaited; awaited != wire.PUBLISH && awaited != wire.PUBREL {
+		switch d.Marks[i].Awaited {
+		case wire.PUBLISH:
+			h = lostMessage
+		case wire.PUBREL:
+			h = notRetransmitted | wrongAnswer
+		case 0:
+			return notClosed
+		default:
 			return wrongAnswer
 		}
-		h = lostMessage
 	}
 	switch e := violatingEvent(d.Evidence.Trace, d.Marks); {
 	case e.N == 0 && h != 0:

@@ -258,8 +258,7 @@ type cause struct {
 
 func causeOf(o probe.Outcome) cause { return cause{o.Statement, o.Cause} }
 
-// smallest returns for each cause the simplest scenario that shows it. The further violations of a
-// scenario that contains a failing one are reported as following from that failure.
+// smallest returns for each cause the simplest scenario that shows it.
 func (e *explorer) smallest() []probe.ScenarioReport {
 	failing := slices.DeleteFunc(slices.Collect(maps.Values(e.results)), func(r *result) bool { return !r.played || len(r.violations) == 0 })
 	slices.SortFunc(failing, func(a, b *result) int { return simpler(a.scenario, b.scenario) })
@@ -267,8 +266,8 @@ func (e *explorer) smallest() []probe.ScenarioReport {
 	var minimal []*result
 	seen := map[cause]bool{}
 	for _, r := range failing {
-		if i := slices.IndexFunc(minimal, func(m *result) bool { return r.contains(m.scenario) }); i >= 0 {
-			larger = append(larger, followingFrom(minimal[i], e.report(r, func(o probe.Outcome) bool { return !o.General || o.Broad != "" })))
+		if slices.ContainsFunc(minimal, func(m *result) bool { return r.contains(m.scenario) }) {
+			larger = append(larger, e.unreduced(r))
 			continue
 		}
 		first := func(o probe.Outcome) bool {
@@ -287,16 +286,15 @@ func (e *explorer) smallest() []probe.ScenarioReport {
 	return withNewRules(withoutRepeatedGeneral(reports), larger)
 }
 
-// followingFrom notes in a report that its scenario contains one that has failed.
-func followingFrom(part *result, r probe.ScenarioReport) probe.ScenarioReport {
-	for _, failure := range slices.Backward(part.violations) {
-		for i := range r.Outcomes {
-			if failure.Verdict == "fail" {
-				r.Outcomes[i].FollowsFrom = failure.Statement
-			}
+// unreduced reports a scenario that contains a failing one. It is no evidence for a narrower statement.
+func (e *explorer) unreduced(r *result) probe.ScenarioReport {
+	report := e.report(r, func(o probe.Outcome) bool { return !o.General || o.Broad != "" })
+	for i, o := range report.Outcomes {
+		if o.General {
+			report.Outcomes[i].Statement = o.Broad
 		}
 	}
-	return r
+	return report
 }
 
 // withNewRules adds to some reports the violations in further ones that they do not show yet.
