@@ -26,6 +26,9 @@ type Breach struct {
 	Ignorable bool
 }
 
+// closesAfterRefusal is the statement on the protocol level. It demands the close after CONNACK itself.
+const closesAfterRefusal = "v5/MQTT-3.1.2-2"
+
 // Close stands for the end of the connection among the packets that a client has waited for.
 const Close = wire.DISCONNECT
 
@@ -58,7 +61,7 @@ func (b Breach) Undetected(h wire.History, conn, from int) (Violation, bool) {
 			v.Statement, v.Cause = "v311/MQTT-3.1.4-1", "malformed-connect-answered"
 			v.Expected = "the server closes the connection without CONNACK on " + b.Packet
 			return v, true
-		case s.Packet.Type == wire.CONNACK && h.Conns[conn].Version == wire.V5:
+		case s.Packet.Type == wire.CONNACK && h.Conns[conn].Version == wire.V5 && b.Statement != closesAfterRefusal:
 			// The server has detected the error, so it can only violate the duty to close.
 			b.Statement = "v5/MQTT-3.1.4-1"
 		case s.Packet.Type == wire.PINGRESP:

@@ -78,10 +78,20 @@ func (b *Broker) judgeHistory(h assess.History, clients []*Client) []judge.Viola
 		h.Judged = judge.Judge(b.spec.trace.History(), b.judgeProfile())
 		_, found := assess.Check(h)
 		i := slices.IndexFunc(clients, func(c *Client) bool { return misses(c, found) })
-		if i < 0 || len(b.spec.expired) > 0 || !time.Now().Before(deadline) || !clients[i].receivesMore(received[i], deadline) {
-			return h.Judged
+		if i >= 0 && len(b.spec.expired) == 0 && time.Now().Before(deadline) && clients[i].receivesMore(received[i], deadline) {
+			continue
 		}
+		waited := !time.Now().Before(deadline)
+		return slices.DeleteFunc(h.Judged, func(v judge.Violation) bool { return b.spec.evidence().mayStillArrive(v, waited) })
 	}
+}
+
+// mayStillArrive tells whether a check has ended too soon to show a general loss: the broker is known to
+// deliver late, or a later message has overtaken this one and nobody has waited for it.
+func (e evidence) mayStillArrive(v judge.Violation, waitedAtEnd bool) bool {
+	last := v.Marks[len(v.Marks)-1]
+	waited := slices.ContainsFunc(e.steps, func(s wire.Step) bool { return s.Kind == wire.StepWaited && s.Event == last.Event })
+	return v.General && last.Role == wire.RoleMissing && (e.holdsBack() || !waited && !waitedAtEnd)
 }
 
 // misses tells whether one of the outcomes is that a packet for the client is missing.

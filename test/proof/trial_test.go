@@ -56,15 +56,27 @@ var alsoViolated = map[string][]string{
 	"suback-only-if-granted":       {"v311/MQTT-4.7.1-2", "v5/MQTT-4.7.1-1", "v5/MQTT-4.8.2-2"},
 	"acks-with-code-alone-ignored": {"v5/3.4-ack-undefined-code"},
 	// MQTT 3.1.1 has no statement about a $ in a later level.
-	"dollar-anywhere-hidden":       {"v311/4.7.1.2-hash-includes-parent", "v311/4.7.1.3-plus-one-level"},
+	"dollar-anywhere-hidden":       {"v311/4.7.1.2-hash-includes-parent", "v311/4.7.1.3-plus-one-level", "v311/MQTT-4.5.0-1"},
 	"subscribe-user-property-once": {"v5/MQTT-3.8.4-1"}, // a valid SUBSCRIBE gets no SUBACK
 	// The copy for a Shared Subscription lacks its identifier too.
 	"identifiers-missing":          {"v5/3.3.4-subscription-id-shared"},
 	"share-identifiers-with-plain": {"v5/3.3.4-subscription-id-shared"},
+	// A message that is due does not arrive, in a history that does not show why.
+	"clean-session-takes-retained": {"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
+	"retain-handling-of-first":     {"v5/MQTT-3.3.1-9"},
+	"subscribe-third-ignored":      {"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+	"will-lost-with-session":       {"v5/MQTT-3.1.2-8"},
+	"puback-ignored":               {"v5/MQTT-4.5.0-1"},
+	"property-length-twice":        {"v5/MQTT-4.5.0-1"}, // the message then exceeds the Maximum Packet Size
+	"short-payload-cut":            {"v5/MQTT-4.5.0-1"},
+	// The PUBLISH that it ignores may have changed a Topic Alias.
+	"dollar-publish-unanswered": {"v5/3.3.2.3.4-alias-change"},
+	// The other clients lose their connections, and with them their Sessions.
+	"loss-in-flight-ends-others": {"v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"},
 	// The undefined code takes the place of whichever was due.
 	"unsuback-code-race": {"v5/3.11.3-unsuback-code-00", "v5/3.11.3-unsuback-code-11"},
 	// The Session is lost in both versions, and a delayed will is published when it ends.
-	"session-lost-on-drop": {"v311/MQTT-3.1.2-4", "v311/MQTT-3.2.2-2", "v5/MQTT-3.1.2-8"},
+	"session-lost-on-drop": {"v311/MQTT-3.1.2-4", "v311/MQTT-3.2.2-2", "v311/3.1.2.4-session-without-content", "v5/MQTT-3.1.2-8"},
 	"qos2-properties-lost": {"v5/3.3.1.3-retained-properties-kept", "v5/3.1.3.2-will-properties-forwarded"},
 }
 

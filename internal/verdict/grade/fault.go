@@ -45,7 +45,7 @@ func (g grading) exactFaults() (list []fault) {
 // if its statement is in one of these sections, by the numbers of either version.
 var incidental = map[string][]string{
 	"wildcard": {"4.7"}, "unusual-topic": {"4.7"}, "qos2": {"4.3.3"}, "replaced": {"3.8.4"}, "unsubscribe": {"3.10"},
-	"several-filters": {"3.8.4"}, "overlap": {"3.3.4", "3.3.5"}, "both-directions": {"2.2.1", "2.3.1"},
+	"dollar": {"4.7"}, "several-filters": {"3.8.4"}, "overlap": {"3.3.4", "3.3.5"}, "both-directions": {"2.2.1", "2.3.1"},
 	"reconnect": {"3.1.2.4", "3.1.2.5", "3.1.2.11.2", "3.1.3.2.2", "3.1.4", "3.2.2", "3.3.1.1", "4.1", "4.4", "4.5", "4.6"},
 }
 
@@ -65,10 +65,10 @@ var reaches = []struct {
 	{"3.3.2.3.2 3.3.2.3.5 3.3.2.3.6 3.3.2.3.7 3.3.2.3.9", wrongProperty, true},
 	// A client and a server that disagree on a subscription disagree on its messages.
 	{"v311/MQTT-3.8.4-3 v311/MQTT-3.8.4-4 v5/MQTT-3.8.4-3 v5/MQTT-3.8.4-5 3.9 3.10 3.11", anyHarm, false},
-	// The Session, routing, and the state of the QoS flows.
-	{"3.1.2.4 3.1.2.11.2 3.1.4 3.2.2.1 3.2.2.2 3.14.2.2.2 4.1", misrouted | wrongSession, false},
-	{"3.3.2.3.4 4.7 4.8.2 v311/MQTT-3.3.5-1 v5/MQTT-3.3.4-2", misrouted, false},
-	{"2.2.1 2.3.1 4.3.2 4.3.3", misrouted | wrongAnswer, false},
+	// The Session, routing, and the state of Topic Aliases and QoS flows.
+	{"3.1.2.4 3.1.2.11.2 3.1.4 3.2.2.1 3.2.2.2 3.2.2.3.2 3.14.2.2.2 4.1", misrouted | wrongSession | wrongGrant, false},
+	{"4.7 4.8.2 v311/MQTT-3.3.5-1 v5/MQTT-3.3.4-2", misrouted, false},
+	{"2.2.1 2.3.1 3.3.2.3.4 4.3.2 4.3.3", misrouted | wrongAnswer, false},
 }
 
 func faultOf(d *Decision) fault {
@@ -86,6 +86,9 @@ func faultOf(d *Decision) fault {
 	case wrongGrant:
 		f.reach = anyHarm
 	case lostMessage:
+		f.reach |= notRetransmitted
+	}
+	if cmp.Or(d.Symptom, d.Cause) == "qos-too-low" { // at QoS 0 a Session need not keep the message
 		f.reach |= notRetransmitted
 	}
 	for _, row := range reaches {
@@ -110,7 +113,9 @@ func causeOf(d *Decision, faults []fault) string {
 	var best *fault
 	h := d.harm()
 	for i, f := range faults {
-		if f.reach&h == 0 || !f.provokedBy(d.Evidence.Traits) || f.General && f.Cause == d.Cause {
+		// Of two narrower statements that one rule points to, neither is the cause of the other.
+		sibling := f.General && f.Cause == d.Cause && f.Statement != f.Broad
+		if f.reach&h == 0 || !f.provokedBy(d.Evidence.Traits) || sibling {
 			continue
 		}
 		if f.Statement == d.Statement {
