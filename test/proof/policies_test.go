@@ -335,6 +335,7 @@ func accusations(result reports.Result, policies map[string]string, may allowanc
 			problem := fmt.Sprintf("%s %s: %s: %s", c.Verdict, st.ID, cmp.Or(c.SeenIn, c.ID), evidenceOf(c))
 			switch {
 			case c.Elsewhere:
+			case intermittent(c) && slices.Contains(unchecked, st.ID): // a periodic sweep can fall either way
 			case late(c), intermittent(c):
 				delays = append(delays, problem)
 			case c.Verdict == reports.Fail, c.Verdict == reports.Error, c.Verdict == reports.Warn && !should:
