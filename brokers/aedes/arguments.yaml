@@ -108,9 +108,11 @@ arguments:
       (MQTT-4.8.0-1).
 
   - title: "# delivers retained and queued messages on topics that begin with $"
-    fail: [v311/MQTT-4.7.2-1, v5/MQTT-4.7.2-1]
+    fail: [v311/MQTT-4.7.2-1, v5/MQTT-4.7.2-1, v311/MQTT-3.3.2-3, v5/MQTT-3.3.2-3]
     text: |
       A filter that begins with a wildcard must match no such topic. Live messages are not delivered.
+
+      The Topic Name of such a delivery matches no filter of its receiver, which MQTT-3.3.2-3 forbids.
 
   - title: A retransmitted QoS 2 PUBLISH is forwarded again
     fail: [v311/MQTT-4.3.3-2]
@@ -124,6 +126,22 @@ arguments:
       A client with a stored Session subscribes at QoS 1, gets a retained message, and loses the
       connection before it acknowledges it. When it resumes the Session, the message is not sent. Section
       4.4 makes no exception for retained messages.
+
+  - title: PUBREC for a retained message closes the connection
+    fail: [v311/MQTT-4.1.0-2, v5/MQTT-4.1.0-1]
+    occurs: scenario
+    text: |
+      A client with a stored Session subscribes at QoS 2, gets a retained message and sends PUBREC. The
+      broker closes the connection and sends no PUBREL. It has not kept the delivery, which is Session
+      State (section 4.1) and has to last while the connection is open.
+
+  - title: "+ does not find a retained message with an empty last level"
+    fail: [v311/MQTT-3.3.1-6, v5/MQTT-3.3.1-9]
+    occurs: scenario
+    text: |
+      A message is retained at QoS 1 on `a/b/`. A new subscription to `a/b/+` is granted and does not
+      get it. By section 4.7.1, `+` also matches an empty level, and a new subscription has to get each
+      retained message that matches.
 
   - title: A new message overtakes the retransmitted ones
     fail: [v311/MQTT-4.6.0-6, v5/MQTT-4.6.0-5]
@@ -150,19 +168,32 @@ arguments:
       with a PUBREL of the same Packet Identifier.
 
   - title: PUBREC with Packet Identifier 0 is answered with PUBREL 0
-    fail: [v311/MQTT-2.3.1-6, v5/MQTT-2.2.1-5]
+    warn: [v311/MQTT-2.3.1-6, v5/MQTT-2.2.1-5]
     occurs: scenario
     text: |
-      No PUBLISH can have Packet Identifier 0, so no PUBREL may have it. The client's PUBREC is invalid
-      too, but that permits a close, not an invalid answer.
+      No PUBLISH can have Packet Identifier 0, so the client's PUBREC is invalid. The answer shows that
+      the broker has not detected this error, which the specification only implies.
 
   - title: A Packet Identifier of the old Session suppresses a message of the new one
-    fail: [v311/MQTT-3.1.2-6, v5/MQTT-3.1.2-4]
+    fail: [v311/MQTT-3.1.2-6, v5/MQTT-3.1.2-4, v311/MQTT-4.5.0-1, v5/MQTT-4.5.0-1]
     only: aedes-2
     text: |
       A client leaves an exchange at QoS 2 in flight under identifier 7, and connects with a clean
       start. A new message under 7 gets PUBREC and PUBCOMP, and reaches nobody: the received identifier is not
       discarded with the Session.
+
+      The broker has acknowledged the message, so it owes it to each matching subscription
+      (MQTT-4.5.0-1).
+
+  - title: A queued message is lost in two quick reconnects
+    fail: [v5/MQTT-4.5.0-1]
+    only: aedes-2
+    occurs: scenario
+    text: |
+      A QoS 1 message is queued for an offline client. The client resumes its Session with a Session
+      Expiry Interval of 0, and at once takes that connection over. Both CONNACK packets have Session
+      Present 1, and a later message arrives, but the queued one never does. The broker has acknowledged
+      the message, so it owes it to each matching subscription (MQTT-4.5.0-1).
 
   - title: The Receive Maximum of the client is exceeded
     fail: [v5/MQTT-3.3.4-9, v5/MQTT-4.9.0-1, v5/MQTT-4.9.0-2]

@@ -73,13 +73,16 @@ arguments:
       DISCONNECT flows from client to server only (table of 2.2.1).
 
   - title: A PUBLISH from the client deletes the delivery with its identifier
-    fail: [v311/2.3.1-directions-independent, v5/2.2.1-identifier-directions-independent]
+    fail: [v311/2.3.1-directions-independent, v5/2.2.1-identifier-directions-independent, v311/MQTT-4.4.0-1]
     text: |
       A delivery with identifier 1 is in flight, and its client publishes a message with
       identifier 1 of its own; PUBACK arrives. When the connection breaks and the Session is
       resumed, the delivery is not retransmitted: there is one table for both directions, and
       `processPublish` deletes the entry in it. Client and server assign identifiers
       independently (2.3.1; in MQTT 5.0 2.2.1). A message at QoS 1 or 2 is lost.
+
+      The deleted delivery was never acknowledged, so MQTT-4.4.0-1 requires its retransmission when the
+      Session is resumed.
 
   - title: SUBACK has code 0x91
     fail: [v311/MQTT-3.9.3-2]
@@ -108,12 +111,29 @@ arguments:
       delivers `t/a/b` and `t/c`. `#` includes the parent level (4.7.1.2), so `t/a` matches as
       well.
 
+  - title: Retained messages of the parent level are missing in both versions
+    fail: [v311/MQTT-3.3.1-6, v5/MQTT-3.3.1-9]
+    occurs: scenario
+    text: |
+      A message is retained at QoS 1 on `a`, and a new subscription to `a/#` does not get it. The filter
+      matches its parent level (section 4.7.1.2), and a new subscription has to get each retained
+      message that matches.
+
   - title: "+/# does not match the parent level"
     fail: [v311/4.7.1-wildcards-combined, v5/4.7.1-wildcards-combined]
     text: |
       A client subscribes to `+/x/t/+/#`. Of messages on `m/x/t/a/b` and `m/x/t/a` only the
       first arrives; `t/a/#` with a plain level does match `t/a`. Section 4.7.1.2 makes no
       exception for a `+` before the `#`; `scanSubscribers` makes one.
+
+  - title: Faults of matching and of the send quota lose messages
+    fail: [v311/MQTT-4.5.0-1, v5/MQTT-4.5.0-1, v5/4.8.2-one-member-gets-it]
+    occurs: scenario
+    text: |
+      A QoS 1 message on `t/` never reaches `t/+/#`, nor any member of a Shared Subscription with that
+      filter. With Receive Maximum 1, a queued message never arrives although the client has
+      acknowledged all others. The broker has acknowledged the message, so it owes it to each matching
+      subscription (MQTT-4.5.0-1). Section 4.8.2 says the same of one member of each group.
 
   - title: A will on a topic with a wildcard is published
     fail: [v311/MQTT-3.3.2-2, v311/MQTT-4.7.1-1, v5/MQTT-3.3.2-2, v5/MQTT-4.7.0-1]
@@ -332,12 +352,14 @@ arguments:
       success has to name the method. Without a hook for it the broker ignores the property.
 
   - title: "# delivers the retained message of a topic that begins with $"
-    fail: [v311/MQTT-4.7.2-1, v5/MQTT-4.7.2-1]
+    fail: [v311/MQTT-4.7.2-1, v5/MQTT-4.7.2-1, v311/MQTT-3.3.2-3, v5/MQTT-3.3.2-3]
     text: |
       A message is retained on `$mqttcheck/.../r`, and a client subscribes to `#`: SUBACK, and
       then that message. Live messages on such topics are not delivered to `#`; the search of the
       retained ones makes an exception for `$SYS` only. A Shared Subscription to `#` gets live
       ones too. A filter that begins with a wildcard must match no topic that begins with `$`.
+
+      The Topic Name of such a delivery matches no filter of its receiver, which MQTT-3.3.2-3 forbids.
 
   - title: A Session that has expired leaves its subscriptions
     fail: [v5/MQTT-4.1.0-2, v5/4.8.2-leave-on-session-end]
@@ -382,11 +404,11 @@ arguments:
       while its connection is open.
 
   - title: PUBREC with Packet Identifier 0 is answered with PUBREL 0
-    fail: [v311/MQTT-2.3.1-6, v5/MQTT-2.2.1-5]
+    warn: [v311/MQTT-2.3.1-6, v5/MQTT-2.2.1-5]
     occurs: scenario
     text: |
-      No PUBLISH can have Packet Identifier 0, so no PUBREL may have it. The client's PUBREC is invalid
-      too, but that permits a close, not an invalid answer.
+      No PUBLISH can have Packet Identifier 0, so the client's PUBREC is invalid. The answer shows that
+      the broker has not detected this error, which the specification only implies.
 
       In MQTT 5.0 that PUBREL has Reason Code 0x92.
 

@@ -87,6 +87,13 @@ arguments:
       The broker drops expired messages of a client's in-flight list when it
       reconnects, regardless of their state.
 
+  - title: The expired QoS 2 delivery is not retransmitted
+    fail: [v5/MQTT-4.4.0-1]
+    occurs: scenario
+    text: |
+      Expiry does not apply to a QoS 2 message that was sent (MQTT-4.3.3-7). It is therefore still
+      unacknowledged when the Session is resumed, and section 4.4 requires its retransmission.
+
   - title: Messages queued after an expired message are overtaken
     fail: [v5/MQTT-4.6.0-5]
     text: |
@@ -98,8 +105,22 @@ arguments:
       delivered first, and the others after its PUBACK. Section 4.6 requires messages of
       one publisher, topic and QoS to be delivered in the order in which the server
       received them. The same happens when a Session is resumed whose in-flight message has
-      expired: the next one waits until a third is published. That by itself gets no verdict,
-      since the message is stored (MQTT-4.5.0-1) and the specification names no time for it.
+      expired: the next one waits until a third is published.
+
+  - title: Messages queued after an expired message are stuck
+    fail: [v5/MQTT-4.5.0-1]
+    text: |
+      In the same exchange, if nothing further is published, `long` never arrives, although the client
+      is connected and has no message in flight. The broker has acknowledged the message, so it owes it
+      to each matching subscription (MQTT-4.5.0-1). A message is lost in the same way after one that is
+      too large, and for a subscription whose No Local was cleared.
+
+  - title: Messages for a Shared Subscription are stuck too
+    fail: [v5/4.8.2-one-member-gets-it]
+    occurs: scenario
+    text: |
+      The only member of a group has Receive Maximum 1, and a message that waits for it expires. The
+      next message reaches no member, although section 4.8.2 gives each message to one.
 
   - title: No will when a Session is taken over
     fail: [v311/3.1.2.5-will-on-takeover]
@@ -215,7 +236,7 @@ arguments:
       same for two messages at QoS 1 from a publisher of MQTT 3.1.1.
 
   - title: No Local of the first SUBSCRIBE stays
-    fail: [v5/MQTT-3.8.4-3]
+    fail: [v5/MQTT-3.8.4-3, v5/MQTT-3.8.3-3]
     text: |
       A client subscribes to `t` at QoS 1, gets SUBACK, and subscribes to `t` again
       with No Local (options byte 05); SUBACK grants it. What it then publishes to `t`
@@ -227,6 +248,9 @@ arguments:
       adds that the options may be different; No Local is one of them, and forbids
       the delivery unconditionally (MQTT-3.8.3-3). Nothing was queued from before
       the change.
+
+      After a SUBSCRIBE that sets No Local, the client still gets its own messages, which MQTT-3.8.3-3
+      forbids.
 
   - title: A shared subscription delivers retained messages
     fail: [v5/3.8.4-no-retained-for-shared-new, v5/3.8.4-no-retained-for-shared-existing, v5/4.8.2-no-retained]

@@ -14,11 +14,14 @@ arguments:
       It does keep the message, so the checks of what a Session stores are blocked and do not fail.
 
   - title: A Packet Identifier of the old Session suppresses a message of the new one
-    fail: [v311/MQTT-3.1.2-6]
+    fail: [v311/MQTT-3.1.2-6, v311/MQTT-4.5.0-1]
     text: |
       A client leaves an exchange at QoS 2 in flight under identifier 7, and connects with Clean
       Session 1. A new message under 7 gets PUBREC and PUBCOMP, and reaches nobody. State must
       not be used again in a later Session.
+
+      The broker has acknowledged the message, so it owes it to each matching subscription
+      (MQTT-4.5.0-1).
 
   - title: No will is published when a connection is taken over
     fail: [v311/3.1.2.5-will-on-takeover]
@@ -52,10 +55,12 @@ arguments:
       at spaces, as the NATS protocol does, and looks for `t`. `t fwc` stays.
 
   - title: "> and * in a filter match other topics"
-    fail: [v311/MQTT-4.7.3-4]
+    fail: [v311/MQTT-4.7.3-4, v311/MQTT-3.3.2-3]
     text: |
       `t/a/>` matches `t/a/b` and `t/a/b/c`, `t/*/x` matches `t/a/x`: the wildcards of NATS show
       through. In MQTT they are characters.
+
+      The Topic Name of such a delivery matches no filter of its receiver, which MQTT-3.3.2-3 forbids.
 
 notes:
   - title: Packet Identifiers begin again while a connection is taken over (v311/MQTT-2.3.1-4)

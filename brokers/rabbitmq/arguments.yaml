@@ -22,10 +22,14 @@ arguments:
       the exact filter each is delivered. The specification requires the last message of each matching topic to be sent.
 
   - title: ". is treated as /, and * as +"
-    fail: [v311/MQTT-4.7.3-4, v5/MQTT-4.7.3-4]
+    fail: [v311/MQTT-4.7.3-4, v5/MQTT-4.7.3-4, v311/MQTT-3.3.2-3, v5/MQTT-3.3.2-3, v311/MQTT-4.5.0-1, v5/MQTT-4.5.0-1]
     text: |
       A subscription to `t/a.b` gets what is published to `t/a/b`; one to `t/*/x` gets `t/a/x` and
       `t//x`. A server may not replace characters when it matches.
+
+      The Topic Name of such a delivery matches no filter of its receiver, which MQTT-3.3.2-3 forbids.
+      An UNSUBSCRIBE of `a.b` also removes `a/b`, whose next message is then lost. The broker has
+      acknowledged the message, so it owes it to each matching subscription (MQTT-4.5.0-1).
 
   - title: Messages are delivered with a wildcard in their Topic Name, or an empty one
     fail: [v311/MQTT-3.3.2-2, v311/MQTT-4.7.1-1, v311/MQTT-4.7.3-1, v5/MQTT-3.3.2-2, v5/MQTT-4.7.0-1,
@@ -119,12 +123,14 @@ arguments:
       on an idle broker. The statement forbids that once a new connection to the Session is made.
 
   - title: The Will Delay Interval is added to the will's Message Expiry Interval
-    fail: [v5/3.1.3.2.4-will-expiry-sent]
+    fail: [v5/3.1.3.2.4-will-expiry-sent, v5/MQTT-3.3.2-6]
     occurs: scenario
     text: |
       A will has a Message Expiry Interval of 600 and a long Will Delay Interval. Its Session ends with the
       connection, so it is published at once, and arrives with a Message Expiry Interval of 1199.
       Section 3.1.3.2.4 has the server send the interval that the client gave.
+
+      MQTT-3.3.2-6 lets the interval of a delivery only decrease.
 
   - title: Retain Handling 1 sends retained messages to an existing subscription
     fail: [v5/MQTT-3.3.1-10]
