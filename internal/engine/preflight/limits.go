@@ -11,10 +11,9 @@ import (
 )
 
 // roomyStore is a retained store that concurrent test cases do not fill: it takes roomyTopics topics.
-const (
-	roomyStore  probe.Feature = "roomy-store"
-	roomyTopics               = 64
-)
+const roomyStore probe.Feature = "roomy-store"
+
+const roomyTopics = 64
 
 var limitExperiments = []experiment{
 	{probe.Sessions, false, (*trial).sessions},
