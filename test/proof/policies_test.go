@@ -129,7 +129,7 @@ var allowances = map[string]allowance{
 	"empty-will=refused":          {},                                    // with refusals=close it is the defect empty-will-closes
 	"qos0-pace=slow":              {finding: "late-qos0", blocked: 27},   // they wait for many such messages
 	"throughput=1000":             {},
-	"subscribe-timing=uneven":     {blocked: 50, delayed: 10}, // one request in 500 is late, and a run has tens of thousands
+	"subscribe-timing=uneven":     {blocked: 10, delayed: 50}, // one request in 500 is late, and a run has tens of thousands
 	"closes=delayed":              {},
 	"limits=narrow":               {},
 	"connections=100":             {},
