@@ -141,19 +141,29 @@ func (r *Result) addFault(fault Fault) (Finding, *offence) {
 	return f, o
 }
 
+// soakLosses are the statements that a soak test fails for a lost message, by its key. A loss in a
+// restart fails another statement, which released baselines do not name.
+var soakLosses = map[string]string{"lost-message": "MQTT-4.5.0-1", "shared-lost": "4.8.2-one-member-gets-it"}
+
 // accept marks a finding of a campaign as known if the baseline has its id, or each of its
 // statements as a whole.
 func (f *Finding) accept(kind string, known []Known) {
 	f.Known, f.KnownReason = false, ""
-	whole := map[string]bool{}
+	covered := map[string]bool{}
 	for _, k := range known {
-		own := k.Statement == kind && slices.Contains(f.Checks, k.Check)
-		if k.Verdict != Fail || !own && (k.Check != "" || !slices.Contains(f.Statements, k.Statement)) {
+		if k.Verdict != Fail {
 			continue
 		}
-		whole[k.Statement] = true
-		f.Known = f.Known || own || len(whole) == len(f.Statements)
-		f.KnownReason = cmp.Or(f.KnownReason, k.Reason)
+		if k.Statement == kind && slices.Contains(f.Checks, k.Check) {
+			f.Known, f.KnownReason = true, cmp.Or(f.KnownReason, k.Reason)
+		}
+		for _, statement := range f.Statements {
+			sameLoss := kind == "soak" && k.Statement == versionOf(statement)+"/"+soakLosses[f.ID]
+			if k.Check == "" && (k.Statement == statement || sameLoss) {
+				covered[statement] = true
+				f.Known, f.KnownReason = f.Known || len(covered) == len(f.Statements), cmp.Or(f.KnownReason, k.Reason)
+			}
+		}
 	}
 	if !f.Known {
 		f.KnownReason = ""

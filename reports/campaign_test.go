@@ -44,6 +44,16 @@ func TestACampaignFailsOnlyBeyondItsBaseline(t *testing.T) {
 	}
 }
 
+func TestAReleasedBaselineAcceptsALossInARestart(t *testing.T) {
+	lost := []Fault{{Keys: []string{"shared-lost"}, Statement: "v5/MQTT-3.1.2-23", Cause: "shared-lost"}}
+	for statement, want := range map[string]int{"v5/4.8.2-one-member-gets-it": 0, "v5/MQTT-3.1.2-23": 0, "v5/MQTT-4.5.0-1": 1} {
+		info := RunInfo{BaselineFile: "known.txt", Known: []Known{{Verdict: Fail, Statement: statement}}}
+		if got := BuildCampaign(info, Campaign{Kind: "soak"}, lost).ExitCode(); got != want {
+			t.Errorf("with a line for %s the exit code is %d, want %d", statement, got, want)
+		}
+	}
+}
+
 func TestACampaignHasTheFormatsOfARun(t *testing.T) {
 	var stored strings.Builder
 	if err := JSON(&stored, campaignOf(t, RunInfo{}, "")); err != nil {
