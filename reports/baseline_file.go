@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
@@ -142,9 +143,6 @@ func CheckBaseline(known []Known, cites map[string][]string) (warnings []string)
 	return warnings
 }
 
-// harmToOthers are the statements that any check with a bystander can find violated.
-var harmToOthers = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-sessions-unharmed"}
-
 // problem says why the entry matches no check, or returns "".
 func (k Known) problem(cites map[string][]string) string {
 	const remedy = "correct or remove the line"
@@ -163,7 +161,7 @@ func (k Known) problem(cites map[string][]string) string {
 	case !exists:
 		return fmt.Sprintf("%s has no check %q: %s", Visible(k.Statement), Visible(clip(k.Check, maxKeyBytes)), remedy)
 	case k.Exact: // a run has seen it, and a check can fail a statement that it does not cite
-	case !slices.Contains(slices.Concat(keys, acceptable, harmToOthers), k.Statement):
+	case !slices.Contains(slices.Concat(keys, acceptable, grade.OthersUnharmed), k.Statement):
 		return fmt.Sprintf("the check %s does not cite %s: %s", Visible(id), Visible(k.Statement), remedy)
 	}
 	return ""

@@ -81,8 +81,8 @@ func (b *Broker) judgeHistory(h assess.History, clients []*Client) []judge.Viola
 		if i >= 0 && len(b.spec.expired) == 0 && time.Now().Before(deadline) && clients[i].receivesMore(received[i], deadline) {
 			continue
 		}
-		waited := !time.Now().Before(deadline)
-		return slices.DeleteFunc(h.Judged, func(v judge.Violation) bool { return b.spec.evidence().mayStillArrive(v, waited) })
+		seen, waited := b.spec.evidence(), !time.Now().Before(deadline)
+		return slices.DeleteFunc(h.Judged, func(v judge.Violation) bool { return seen.mayStillArrive(v, waited) })
 	}
 }
 

@@ -60,9 +60,9 @@ var reaches = []struct {
 	only  bool // a wrong PUBLISH is wrong in this respect alone
 }{
 	{"v311/MQTT-3.8.4-6 v5/MQTT-3.8.4-8 v5/MQTT-4.8.2-3 v311/4.3-independent-receivers", wrongQoS, true},
-	{"3.3.1.1", wrongDup, true},
+	{"3.3.1.1 v311/MQTT-4.3.1-1 v5/MQTT-4.3.1-1", wrongDup, true},
 	{"4.6", wrongOrder, true},
-	{"3.3.2.3.2 3.3.2.3.5 3.3.2.3.6 3.3.2.3.7 3.3.2.3.9", wrongProperty, true},
+	{"v5/MQTT-3.3.2-6 3.3.2.3.2 3.3.2.3.5 3.3.2.3.6 3.3.2.3.7 3.3.2.3.9", wrongProperty, true},
 	// A client and a server that disagree on a subscription disagree on its messages.
 	{"v311/MQTT-3.8.4-3 v311/MQTT-3.8.4-4 v5/MQTT-3.8.4-3 v5/MQTT-3.8.4-5 3.9 3.10 3.11", anyHarm, false},
 	// The Session, routing, and the state of Topic Aliases and QoS flows.

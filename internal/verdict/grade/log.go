@@ -186,8 +186,8 @@ func withViolations(a record.Attempt, keep func(record.Outcome) bool) record.Att
 	return a
 }
 
-// othersUnharmed are the statements that a broker violates if one client makes it stop serving others.
-var othersUnharmed = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-sessions-unharmed"}
+// OthersUnharmed are the statements that a broker violates if one client makes it stop serving others.
+var OthersUnharmed = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-sessions-unharmed"}
 
 // obstructed applies the rule NoFairAttempt. A check that has stalled the broker keeps the violations
 // that a packet proves or the stall confirms. Any other obstacle leaves only the trace.
@@ -199,7 +199,7 @@ func obstructed(a record.Attempt) record.Attempt {
 	if a.Obstacle == record.BrokerStalled {
 		rest.Traits = a.Traits
 		rest.Outcomes = withViolations(a, func(o record.Outcome) bool {
-			return slices.Contains(othersUnharmed, a.StatementOf(o)) || !o.Absence && violatingEvent(a.Trace, o.Marks).Dir == "recv"
+			return slices.Contains(OthersUnharmed, a.StatementOf(o)) || !o.Absence && violatingEvent(a.Trace, o.Marks).Dir == "recv"
 		}).Outcomes
 	}
 	if len(rest.Outcomes) == 0 {
