@@ -36,6 +36,7 @@ var alsoViolated = map[string][]string{
 	"unsubscribe-first-only":   {"v311/MQTT-3.10.4-1", "v311/MQTT-3.10.4-2", "v5/MQTT-3.10.4-1", "v5/MQTT-3.10.4-2"},
 	"takeover-cleans-up-late":  {"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"}, // if a check is still running by then
 	"qos2-unacknowledged":      {"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-8"},
+	"alias-without-retain":     {"v5/MQTT-3.3.1-13"}, // with Retain As Published
 	"empty-topic-to-everybody": {"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v5/4.13.1-other-sessions-unharmed"},
 
 	"will-of-another": {
