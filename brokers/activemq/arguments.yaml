@@ -53,17 +53,20 @@ arguments:
       for the messages that a new subscription causes; a delivery to an existing one has RETAIN 0.
 
   - title: Some characters of topics have a special meaning
-    fail: [v311/MQTT-4.7.3-4]
+    fail: [v311/MQTT-4.7.3-4, v311/MQTT-3.3.2-3]
     text: |
       A subscription to `t/{a}:[b]?` gets the message on `t/{a}:[b]`, and not the one on its own topic.
       Apart from wildcards, a filter has to match character for character.
 
+      A subscription to `a` followed by a space also gets the message on `a`, which its filter does not
+      match.
+
   - title: PUBREC with Packet Identifier 0 is answered with PUBREL 0
-    fail: [v311/MQTT-2.3.1-6]
+    warn: [v311/MQTT-2.3.1-6]
     occurs: scenario
     text: |
-      No PUBLISH can have Packet Identifier 0, so no PUBREL may have it. The client's PUBREC is invalid
-      too, but that permits a close, not an invalid answer.
+      No PUBLISH can have Packet Identifier 0, so the client's PUBREC is invalid. The answer shows that
+      the broker has not detected this error, which the specification only implies.
 
   - title: Packets are answered before CONNECT
     fail: [v311/MQTT-3.2.0-1]

@@ -120,6 +120,13 @@ arguments:
       A client sends a PUBLISH at QoS 2 and, in the same write, twice more with DUP 1. The subscriber gets
       the message more than once. Until PUBREL the receiver must not deliver a duplicate.
 
+  - title: A message is delivered twice right after a Session is resumed
+    fail: [v311/MQTT-4.3.3-2, v5/MQTT-4.3.3-10]
+    occurs: race
+    text: |
+      A message at QoS 2 is published just after the CONNACK of a resumed Session. It arrives twice,
+      with two Packet Identifiers, although QoS 2 means exactly once.
+
   - title: A retained message that is in flight is not retransmitted
     fail: [v311/MQTT-4.4.0-1, v5/MQTT-4.4.0-1]
     text: |
@@ -128,7 +135,7 @@ arguments:
       4.4 makes no exception for retained messages.
 
   - title: PUBREC for a retained message closes the connection
-    fail: [v311/MQTT-4.1.0-2, v5/MQTT-4.1.0-1]
+    fail: [v311/MQTT-4.1.0-2, v5/MQTT-4.1.0-1, v311/MQTT-4.3.3-1]
     occurs: scenario
     text: |
       A client with a stored Session subscribes at QoS 2, gets a retained message and sends PUBREC. The

@@ -8,11 +8,13 @@ about: |
 
 arguments:
   - title: The first message for an offline client keeps its Message Expiry Interval
-    fail: [v5/MQTT-3.3.2-6]
+    fail: [v5/MQTT-3.3.2-6, v311/MQTT-3.3.1-3, v5/MQTT-3.3.1-3]
     text: |
       A client with a stored Session is offline, and a message with Message Expiry Interval 60 is queued
       for it. Seconds later it is delivered with 60, while a second one has 57: the broker treats the first
       as in flight. The server has to send the received value less the time that the message has waited.
+
+      The flag must only say whether the packet is a retransmission (MQTT-3.3.1-3).
 
   - title: The first message for an offline client has DUP 1
     fail: [v311/MQTT-4.3.2-1, v5/MQTT-4.3.2-2]

@@ -171,6 +171,12 @@ arguments:
       published meanwhile among the in-flight deliveries, and `ResendInflightMessages` sets the
       flag on all of these.
 
+  - title: The first attempt to deliver a queued message has DUP 1
+    fail: [v311/MQTT-4.3.2-1, v5/MQTT-4.3.2-2]
+    occurs: scenario
+    text: |
+      This is the same fault at QoS 1, where the sender has to send a new message with DUP 0.
+
   - title: A will loses its properties
     fail: [v5/3.1.3.2-will-properties-forwarded, v5/MQTT-3.3.2-4, v5/MQTT-3.3.2-15, v5/MQTT-3.3.2-16,
       v5/MQTT-3.3.2-20]

@@ -107,12 +107,29 @@ arguments:
       Since the identifiers of a resumed Session start at 1 again, a message can get the identifier of
       another one that is still unacknowledged. The statements require an identifier that is not in use.
 
+  - title: A new message for a resumed Session has DUP 1
+    fail: [v311/MQTT-3.3.1-3, v5/MQTT-3.3.1-3]
+    occurs: race
+    text: |
+      A client closes its connection and resumes its Session at once. A message that is published after
+      the CONNACK arrives with DUP 1, although it was never sent to the client. The flag must only say
+      whether the packet is a retransmission.
+
   - title: A delayed will is not retained
     fail: [v5/MQTT-3.1.2-15]
     text: |
       A will with Will Retain 1 and a Will Delay Interval is delivered to existing subscribers, but a
       later subscriber to its exact topic gets nothing. The statement requires it to be published as a
       retained message, whatever its delay.
+
+  - title: A client that follows the protocol is disconnected
+    fail: [v5/MQTT-4.1.0-1]
+    occurs: scenario
+    text: |
+      A client subscribes to the topic of a retained will that had a Will Delay Interval. After SUBACK
+      the broker closes the connection without DISCONNECT, which discards a Session that is in use. It
+      also closes the connection of a client that publishes to a filter of its former Session right
+      after that Session has ended.
 
   - title: A delayed will is published although the Session was resumed in time
     fail: [v5/MQTT-3.1.3-9]
