@@ -36,6 +36,9 @@ func (r Result) headline() headline {
 	if r.Run.Partial {
 		clauses = append(clauses, "the run ended early ("+r.whyPartial()+")")
 	}
+	if n := r.Run.Scenarios.Unplayed; n > 0 {
+		clauses = append(clauses, plural(n, "scenario was", "scenarios were")+" not played")
+	}
 	var counts []string
 	if all.Warn > 0 {
 		counts = append(counts, fmt.Sprintf("%d with warnings", all.Warn))
@@ -85,6 +88,8 @@ func (r Result) outcomeInWords() headline {
 		return headline{Mood: "good", Head: "No violation", Detail: "the selected checks cover " + plural(all.tested(), "statement", "statements")}
 	case r.Run.Safe && all.Pass > 0:
 		return headline{Mood: "good", Head: "No violation", Detail: "the safe checks cover " + plural(all.tested(), "statement", "statements")}
+	case r.Run.Scenarios.Unplayed > 0:
+		return headline{Mood: "open", Head: "Incomplete run", Detail: none}
 	case all.Pass == 0:
 		return headline{Mood: "open", Head: "Nothing was decided", Detail: "no statement passed and none failed"}
 	}
@@ -115,8 +120,8 @@ func (r Result) failuresInWords() string {
 // coverage counts the statements, and says which scenarios and checks have no verdict.
 func (r Result) coverage() string {
 	sentences := []string{r.Summary.ByVerdict.inWords()}
-	if n := r.Run.Scenarios.Unplayed; n > 0 {
-		sentences = append(sentences, plural(n, "scenario", "scenarios")+" did not run: the time was up, or the broker was full.")
+	if r.Run.Scenarios.Unplayed > 0 && !r.Run.Partial {
+		sentences = append(sentences, "The broker was too full or too slow for the scenarios that were not played.")
 	}
 	if n := r.Run.Scenarios.Skipped; n > 0 {
 		sentences = append(sentences, plural(n, "scenario was", "scenarios were")+" skipped.")

@@ -111,7 +111,7 @@ const (
 )
 
 // ExitCode returns the exit code of the run: 130 interrupted, 3 the broker died,
-// 1 a failure, 4 an error or an inconclusive statement, 5 nothing was tested,
+// 1 a failure, 4 an error, an inconclusive statement or an early end, 5 nothing was tested,
 // else 0. What the baseline has does not count.
 func (r Result) ExitCode() int { return r.exitCode(true) }
 
@@ -140,7 +140,7 @@ func (r Result) exitCode(baseline bool) int {
 		return exitBroker
 	case failed:
 		return exitFail
-	case unsure:
+	case unsure, r.Run.Partial && !ending.Known:
 		return exitUnsure
 	case !r.tested():
 		return exitNothing
@@ -172,7 +172,7 @@ func (r Result) anyCheck(verdicts ...Verdict) bool {
 // conformant tells whether the whole suite ran to its end and found nothing
 // that the broker breaks or that stayed open, known or not.
 func (r Result) conformant() bool {
-	return r.exitCode(false) == 0 && !r.Run.Partial && !r.Run.Safe && len(r.Run.Selectors) == 0 && r.Summary.ByVerdict.Pass > 0 && r.judged()
+	return r.exitCode(false) == 0 && r.whole() && r.Run.Scenarios.Unplayed == 0 && r.Summary.ByVerdict.Pass > 0 && r.judged()
 }
 
 // fillLists makes every list and map of r non-nil, so that none is null in

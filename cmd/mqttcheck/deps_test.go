@@ -50,11 +50,11 @@ var arrows = map[string][]string{
 	"internal/engine/manners": {"internal/guard", "internal/permit", "internal/base/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/base/quota", "internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
-	"specs/internal/family":   {"internal/mqtt/peer", "internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "internal/proc", "specs/wire", "specs/probe", "specs/judge"},
+	"specs/internal/family":   {"internal/base/quota", "internal/mqtt/peer", "internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "specs/wire", "specs/probe", "specs/judge"},
 	"specs/internal/scenario": {"internal/mqtt/grammar", "internal/base/setup", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
@@ -87,7 +87,7 @@ var arrows = map[string][]string{
 	// The engine. It knows a broker by its address, and no exit code.
 	"specs/runner":              {"internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/engine/shard":     {"internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/engine/shard":     {"internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/engine/preflight": {"internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
@@ -104,6 +104,7 @@ var arrows = map[string][]string{
 	"internal/cli/settings":     {"internal/base/nearest", "internal/base/setup", "internal/base/target", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
 
 	// Virtual time for tests.
+	"internal/base/quota":      {},
 	"internal/base/network":    {},
 	"internal/base/waitlock":   {},
 	"internal/testkit/memnet":  {},

@@ -62,6 +62,8 @@ func (a *app) runCommand() *cobra.Command {
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
 	flags.StringArrayVar(&f.Skip, "skip", nil, "skip the checks that `SELECTOR` matches (can be repeated)")
 	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick skips checks that wait, deep adds more scenarios and --slow")
+	flags.DurationVar(&f.MaxTime, "max-time", 0, "end the run after `D` (default: 10m; 90m with --slow, 12h with a limit on connections)")
+	flags.BoolVar(&f.FailFast, "fail-fast", false, "end the run at the first failure that the baseline does not accept")
 	flags.IntVar(&f.Procs, "procs", 0, "run at most `N` checks at a time (default: chosen for this machine)")
 	flags.DurationVar(&f.Second, "second", 0, "make a protocol second last `D` on the embedded reference broker")
 	_ = flags.MarkHidden("second")
@@ -71,7 +73,7 @@ func (a *app) runCommand() *cobra.Command {
 	flags.BoolVar(&f.Shuffle, "shuffle", false, "run the checks in a random order, given by --seed")
 	flags.BoolVar(&f.Slow, "slow", false, "also run checks that wait longer than three seconds")
 	flags.BoolVar(&f.Strict, "strict", false, "count warnings as failures")
-	settings.Declare(flags, settings.Shown, "protocol-version", "skip", "procs")
+	settings.Declare(flags, settings.Shown, "protocol-version", "skip", "procs", "max-time", "fail-fast")
 	settings.Declare(flags, settings.Repeated, "depth", "second", "timeout", "settle", "seed", "shuffle", "slow", "strict")
 	f.addEmbedded(flags)
 	f.addOutputs(flags)
@@ -111,6 +113,9 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	}
 	if f.Timeout == 0 { // for the runner that would be the default
 		return exitf(exitUsage, "--timeout 0s: must be between 50ms and 1m")
+	}
+	if f.MaxTime == 0 && cmd.Flags().Changed("max-time") {
+		return exitf(exitUsage, "--max-time 0s: write a time above 0, such as 10m")
 	}
 	if !cmd.Flags().Changed("timeout") { // the default depends on the depth
 		f.Timeout = 0

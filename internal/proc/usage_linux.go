@@ -58,3 +58,20 @@ func (u *Usage) add(m member) bool {
 	}
 	return true
 }
+
+// threadTime is for how long a thread has run, and has waited for a processor.
+type threadTime struct{ ran, waited time.Duration }
+
+// threadTimes returns those of the process with a folder in /proc, by a name for each thread.
+func threadTimes(dir string) map[string]threadTime {
+	times := map[string]threadTime{}
+	paths, _ := filepath.Glob(filepath.Join(dir, "task", "*", "schedstat"))
+	for _, path := range paths {
+		var t threadTime
+		text, _ := os.ReadFile(path) // a thread may have ended
+		if _, err := fmt.Sscan(string(text), &t.ran, &t.waited); err == nil {
+			times[path] = t
+		}
+	}
+	return times
+}

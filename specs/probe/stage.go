@@ -31,6 +31,7 @@ type Stage struct {
 
 	breaches []committed
 	subject  string
+	known    []Outcome // see Overlook
 }
 
 // NewStage returns a stage in the running spec, or nil if that is ending. End it with End.
@@ -117,7 +118,7 @@ func (s *Stage) Cramp() { s.cramped = true }
 // Suspicions returns the causes of what would be wrong or owed if all that the broker has
 // acknowledged took effect at once. They prove nothing.
 func (s *Stage) Suspicions() (causes []string) {
-	for _, v := range judge.Judge(s.waitedLong(), s.profile(time.Nanosecond)) {
+	for _, v := range s.judged(s.waitedLong(), time.Nanosecond) {
 		if !v.Warning {
 			causes = append(causes, v.Cause)
 		}
@@ -127,8 +128,23 @@ func (s *Stage) Suspicions() (causes []string) {
 
 // Flawless tells whether the judge has no suspicion and no warning, and the packet rules no violation.
 func (s *Stage) Flawless() bool {
-	return !slices.ContainsFunc(s.actors, func(a *Actor) bool { return len(a.c.conn.Violations()) > 0 }) &&
-		len(judge.Judge(s.waitedLong(), s.profile(time.Nanosecond))) == 0 && len(s.undetected(s.b.spec.trace.History())) == 0
+	return !slices.ContainsFunc(s.actors, func(a *Actor) bool { return len(s.malformed(a)) > 0 }) &&
+		len(s.judged(s.waitedLong(), time.Nanosecond)) == 0 && len(s.undetected(s.b.spec.trace.History())) == 0
+}
+
+// Overlook leaves out further violations of the same rules as some that are reported already.
+func (s *Stage) Overlook(known []Outcome) { s.known = known }
+
+func (s *Stage) judged(h wire.History, settle time.Duration) []judge.Violation {
+	return slices.DeleteFunc(judge.Judge(h, s.profile(settle)), func(v judge.Violation) bool {
+		return slices.ContainsFunc(s.known, func(o Outcome) bool { return o.Cause == v.Cause })
+	})
+}
+
+func (s *Stage) malformed(a *Actor) []wire.Violation {
+	return slices.DeleteFunc(slices.Clone(a.c.conn.Violations()), func(v wire.Violation) bool {
+		return slices.ContainsFunc(s.known, func(o Outcome) bool { return o.Cause == record.PacketFormat && o.Statement == v.Key })
+	})
 }
 
 // ordinarySize is the size in bytes of a PUBLISH that no server is taken to find too large.
@@ -159,12 +175,12 @@ func (s *Stage) waitedLong() wire.History {
 func (s *Stage) judge(h wire.History) (violations []Outcome, owed bool) {
 	found := assess.History{Subject: s.subject, Asserted: s.undetected(h), SpansNodes: s.b.spec.spansNodes()}
 	for _, a := range s.actors {
-		for _, v := range a.c.conn.Violations() {
+		for _, v := range s.malformed(a) {
 			found.Malformed = append(found.Malformed, v)
 			violations = append(violations, formatOutcome(a.c.name, v))
 		}
 	}
-	for _, v := range judge.Judge(h, s.profile(s.settle)) {
+	for _, v := range s.judged(h, s.settle) {
 		if v.Marks[len(v.Marks)-1].Event == madeUp {
 			owed = true
 		} else {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/quota"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -102,8 +103,8 @@ type Target struct {
 	Depth Depth `json:"depth,omitempty"`
 	// Scenarios are ids of scenarios. A family spec that has some of them plays only those.
 	Scenarios []string `json:"scenarios,omitempty"`
-	// ScenariosAtOnce is how many scenarios a family spec plays at a time (default 4). Up to
-	// 16 more may be waiting for a packet that is overdue, or four times as many for a timer.
+	// ScenariosAtOnce is how many scenarios a family spec plays at a time (default 4). Some
+	// more may be waiting for a timer, or for a packet that is overdue.
 	ScenariosAtOnce int `json:"scenariosAtOnce,omitempty"`
 	// ScenarioTime is for how long a family spec begins new scenarios (default a minute).
 	ScenarioTime time.Duration `json:"scenarioTime,omitempty"`
@@ -119,10 +120,15 @@ type Target struct {
 
 	//lint:ignore U1000 package network reads it through the promoted method
 	onNetwork
+	//lint:ignore U1000 package quota reads it through the promoted method
+	scenarioQuota
 }
 
 // onNetwork is embedded where tests replace the network. It exports nothing.
 type onNetwork = network.Setting
+
+// scenarioQuota overrides ScenariosAtOnce while a family runs. It exports nothing.
+type scenarioQuota = quota.Setting
 
 // OrdinaryKeepAlive returns the Keep Alive in seconds of a client that is not about it.
 func (t Target) OrdinaryKeepAlive(v wire.Version) uint16 {

@@ -95,6 +95,12 @@ type Config struct {
 	// Baseline is a file of known failures, which do not fail the run.
 	Baseline string
 
+	// MaxTime bounds the run, from the start of the broker to the last check. A run that it cuts short is
+	// partial. The default is 10 minutes; 90 with slow checks, and 12 hours under a limit on connections.
+	MaxTime time.Duration
+	// FailFast ends the run at the first confirmed failure that the baseline does not accept.
+	FailFast bool
+
 	// Procs is the most checks at a time (default: as suits the machine).
 	Procs int
 	// Timeout is the wait for a packet that must come (default: 2 s; 1 s in a quick run).

@@ -4,14 +4,27 @@ import (
 	"context"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
-// limitedBound bounds a run whose connections are limited: at two a second it takes hours.
-const limitedBound = 12 * time.Hour
+// maxTime is Config.MaxTime with its default.
+func (p plan) maxTime() time.Duration {
+	switch {
+	case p.MaxTime > 0:
+		return p.MaxTime
+	case network.Of(&p.target) != network.System: // in virtual time the waits of checks do not overlap
+		return 48 * time.Hour
+	case p.target.Permits != nil: // at two connections a second a run takes hours
+		return 12 * time.Hour
+	case p.selection.Slow:
+		return 90 * time.Minute
+	}
+	return 10 * time.Minute
+}
 
 func (p *plan) readLimits() (err error) {
 	settings := manners.Settings{Safe: p.Safe, Preset: p.Preset, MaxConnections: p.MaxConnections, ConnectRate: p.ConnectRate, ReconnectGap: p.ReconnectGap}

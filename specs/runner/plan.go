@@ -56,6 +56,8 @@ func (p *plan) checkNumbers() error {
 		return fmt.Errorf("--timeout %s: between 50ms and 1m", p.Timeout)
 	case p.Settle < 0 || p.Settle > time.Minute:
 		return fmt.Errorf("--settle %s: between 0 and 1m", p.Settle)
+	case p.MaxTime < 0:
+		return fmt.Errorf("--max-time %s: write a time above 0, such as 10m", p.MaxTime)
 	case p.Second < 0:
 		return fmt.Errorf("--second %s: write a time above 0", p.Second)
 	}

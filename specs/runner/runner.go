@@ -12,6 +12,7 @@ package runner
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"time"
@@ -22,13 +23,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
-)
-
-// runBound bounds a whole run, slowBound one with slow checks: far more than any
-// broker needs whose packets come at all.
-const (
-	runBound  = 20 * time.Minute
-	slowBound = 90 * time.Minute
 )
 
 // Run judges the broker, writes the reports and returns the result.
@@ -55,10 +49,14 @@ func Run(ctx context.Context, c Config) (reports.Result, error) {
 	if notice := manners.Notice(ctx, net.DefaultResolver, p.target); notice != "" {
 		show.Say("%s", notice)
 	}
-	result, err := p.run(ctx, started, show)
+	limited, cancel := context.WithDeadlineCause(ctx, started.Add(p.maxTime()), shard.ErrTimeUp)
+	defer cancel()
+	result, err := p.run(limited, started, show)
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return reports.Result{}, ctx.Err()
+	case err != nil && limited.Err() != nil:
+		return reports.Result{}, runError{ErrNoBroker, fmt.Errorf("--max-time %s was up before the first check: raise it", p.maxTime())}
 	case err != nil:
 		return reports.Result{}, err
 	}
@@ -89,7 +87,8 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 
 	o := shard.Options{
 		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle,
-		Bound: runBound, Control: b.roundTrip, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
+		Deadline: started.Add(p.maxTime()), FailFast: p.FailFast, Interim: p.announcer(b.Profile, show),
+		Control: b.roundTrip, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
 	}
 	watched, err := limit(ctx, &o)
 	if err != nil {
@@ -97,12 +96,6 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	}
 	b.control = control.Calibrate(ctx, watched)
 	o.Idle = b.control.Idle
-	if p.selection.Slow {
-		o.Bound = slowBound
-	}
-	if o.Target.Permits != nil {
-		o.Bound = limitedBound
-	}
 	if b.hook != nil && !p.Safe {
 		o.Restart = func(kill bool) error { return b.restart(ctx, kill) }
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
@@ -36,6 +37,8 @@ type setUp struct {
 	restarts  bool // a run may restart it
 	stores    bool // its Sessions survive that
 	cluster   bool // it has two listeners, which a run takes for the nodes of a cluster
+
+	roundTrip time.Duration // of the link to it
 }
 
 // withDefects returns the broker in the set-up that the defects need to show.
@@ -109,6 +112,9 @@ func (b broker) runSetUp(ctx context.Context, t *testing.T, c runner.Config) (re
 	}
 	defer func() { _ = running.Close() }()
 	c.URL, c.Exclusive, o.Listen = running.URL(), true, running.URLs()
+	if b.roundTrip > 0 {
+		c.URL = brokertest.Distant(brokertest.On(t, network.Of(&c)), c.URL, b.roundTrip)
+	}
 	if b.cluster {
 		c.Nodes = slices.Clone(o.Listen)
 	} else {

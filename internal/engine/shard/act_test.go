@@ -233,8 +233,7 @@ type actor struct {
 	ended <-chan struct{}
 }
 
-func (a actor) kill()                { a.stop() }
-func (actor) starved() time.Duration { return 0 }
+func (a actor) kill() { a.stop() }
 
 func (a actor) wait() error {
 	<-a.ended

@@ -39,8 +39,6 @@ func (c *coordinator) room() int {
 		most = 1
 	case c.Procs > 0:
 		most = min(c.Procs, MaxProcs)
-	case c.Idle >= farAway:
-		most = farProcs
 	}
 	return rations(c.Target.Permits.Size(), c.ration(), most)
 }

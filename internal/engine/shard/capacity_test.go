@@ -51,15 +51,3 @@ func TestAFullBrokerHalvesTheChecksOnceForEachCrowd(t *testing.T) {
 		t.Errorf("room for %d after a refusal among 8, want 4", c.scheduler.room)
 	}
 }
-
-func TestALongLinkGetsMoreChecksAtATimeUnlessProcsIsGiven(t *testing.T) {
-	for _, tc := range []struct {
-		idle        time.Duration
-		procs, want int
-	}{{time.Millisecond, 0, MaxProcs}, {300 * time.Millisecond, 0, farProcs}, {300 * time.Millisecond, 5, 5}} {
-		c := &coordinator{Options: Options{Idle: tc.idle, Procs: tc.procs}}
-		if got := c.room(); got != tc.want {
-			t.Errorf("round trip %s, --procs %d: %d at a time, want %d", tc.idle, tc.procs, got, tc.want)
-		}
-	}
-}

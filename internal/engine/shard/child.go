@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/quota"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -37,6 +38,7 @@ type child struct {
 	asking  waitlock.Mutex // one request at a time
 	running atomic.Bool    // a batch
 	enough  atomic.Bool    // the rest of the batch is to be given back
+	quota   atomic.Int64   // of the last order that had one
 }
 
 func newChild(stdin io.Reader, stdout io.Writer, h host) *child {
@@ -74,7 +76,11 @@ func (c *child) read(in *json.Decoder) {
 			c.enough.Store(true)
 			_ = c.write(line{Gave: o.GiveBack})
 		}
+		if o.Quota != 0 {
+			c.quota.Store(int64(o.Quota))
+		}
 		if o.Batch != nil {
+			c.quota.Store(0)
 			c.enough.Store(false)
 			c.orders <- *o.Batch
 		}
@@ -105,6 +111,7 @@ func (c *child) runBatch(b batch) error {
 	defer c.running.Store(false)
 	target := b.Target
 	target.Permits = permit.Of(b.Permits)
+	quota.Follow(&target, &c.quota)
 	if b.Restart {
 		target.Restart = func(kill bool) error { return c.ask(line{Ask: askRestart, Kill: kill}) }
 		target.Alive = func() error { return c.ask(line{Ask: askAlive}) }

@@ -14,12 +14,8 @@ import (
 // doubts decides which checks get a second run: to confirm what rests on absence, or
 // because the first run was not a fair one.
 type doubts struct {
-	changed bool      // since the last plan
-	since   time.Time // when the first second run was planned
+	changed bool // since the last plan
 }
-
-// optionalLimit is for how many timeouts second runs begin that no failure depends on alone.
-const optionalLimit = 20
 
 // secondTimeout is the timeout of a second run. A quick run has half the usual one, and
 // accuses no broker for less than a default run waits at first.
@@ -79,9 +75,6 @@ func (c *coordinator) plan() {
 	// one of which the broker may not survive.
 	for _, r := range due {
 		r.pending = true
-		if c.doubts.since.IsZero() {
-			c.doubts.since = time.Now()
-		}
 		if r.kind == last {
 			c.scheduler.first(last, r.Check)
 		} else {
@@ -92,9 +85,8 @@ func (c *coordinator) plan() {
 
 // dropOptional takes out of the queues what the run has no more time for: all but the
 // first confirmation of each absence, and results that a limit of the broker may explain.
-func (c *coordinator) dropOptional(now time.Time) {
-	inTime := c.virtual() || c.doubts.since.IsZero() || now.Sub(c.doubts.since) < optionalLimit*c.Target.Timeout
-	if inTime || c.incidents.hunting {
+func (c *coordinator) dropOptional() {
+	if c.incidents.hunting {
 		return
 	}
 	for _, k := range []kind{second, last} {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -42,11 +41,13 @@ type coordinator struct {
 	turns     turns
 	doubts    doubts
 	incidents incidents
-	families  families
+	timetable timetable
+	interim   interim
 
 	events           chan event
-	tick, bound      <-chan time.Time
+	tick             <-chan time.Time
 	interrupt, abort <-chan struct{}
+	whyInterrupted   func() string
 }
 
 // run runs all checks, or as many as it gets to.
@@ -59,7 +60,11 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	if c.Idle >= farAway {
 		c.scheduler.overLongLink(c.Shuffle)
 	}
-	c.seenTypes = newSeenTypes()
+	if c.FailFast {
+		c.scheduler.move(family, postponed)
+	}
+	c.seenTypes, c.timetable = newSeenTypes(), newTimetable(time.Now(), c.Deadline)
+	c.interim = interim{violating: map[string]bool{}, unsettled: map[string]bool{}, settled: map[string]bool{}}
 	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
 	c.watch.results = make(chan look, 1)
 	c.capacity = capacity{rejections: map[string]int{}, needs: map[string]permit.Size{}, lastRoom: c.scheduler.room}
@@ -68,13 +73,13 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 
 	period := silentAfter / 2
 	if c.virtual() {
-		period, c.Bound = virtualTick, virtualBound
+		period = virtualTick
 	}
-	tick, bound := time.NewTicker(period), time.NewTimer(c.Bound)
+	tick := time.NewTicker(period)
 	defer tick.Stop()
-	defer bound.Stop()
-	c.events, c.tick, c.bound = make(chan event, MaxProcs), tick.C, bound.C
+	c.events, c.tick = make(chan event, MaxProcs), tick.C
 	c.interrupt, c.abort = ctx.Done(), c.Abort
+	c.whyInterrupted = func() string { return stopOf(ctx) }
 
 	for c.stop == "" {
 		c.drive()
@@ -98,7 +103,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 func (c *coordinator) drive() {
 	for {
 		c.dispatch(time.Now())
-		waiting := c.proceeds() && c.scheduler.left(plain, timing, family, lone, second, last) > 0
+		waiting := c.proceeds() && c.scheduler.left(plain, timing, family, postponed, lone, second, last) > 0
 		if !waiting && c.scheduler.busy() == 0 && !c.watch.looking {
 			return
 		}
@@ -118,11 +123,10 @@ func (c *coordinator) wait() {
 		c.looked(l)
 	case now := <-c.tick:
 		c.supervise(now)
-	case <-c.bound:
-		c.end(fmt.Sprintf("the run reached its limit of %s", c.Bound))
+		c.reportInterim(now)
 	case <-c.interrupt:
 		c.interrupt = nil
-		c.end(StopInterrupted)
+		c.end(c.whyInterrupted())
 	case <-c.abort:
 		c.abort = nil
 		c.end(StopInterrupted)
@@ -135,8 +139,12 @@ func (c *coordinator) wait() {
 func (c *coordinator) dispatch(now time.Time) {
 	c.scheduler.silent = c.silent(now)
 	if c.proceeds() && c.quiet(now) {
-		c.plan()
+		if c.plan(); c.scheduler.left(second)+c.scheduler.busy()+len(c.watch.held) == 0 {
+			c.reportInterim(now)
+			c.scheduler.move(postponed, family)
+		}
 	}
+	c.keepTime(now)
 	for c.proceeds() && c.hasRoom(now) {
 		k, checks, ok := c.scheduler.next()
 		if !ok {
@@ -157,6 +165,7 @@ func (c *coordinator) dispatch(now time.Time) {
 		}
 		c.give(w, k, checks, permits)
 	}
+	c.shareScenarios()
 	if c.scheduler.busy() > 1 {
 		c.shared = now
 	}
@@ -260,9 +269,8 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 	w.scenario, w.plays = "", 0
 	switch first := checks[0]; {
 	case first.Family:
-		target.ScenariosAtOnce, target.ScenarioTime = c.bounds(k, w.began)
-		w.plays, w.starved = target.ScenarioTime, w.child.starved()
-		target.ScenariosAtOnce = rations(w.permits, permit.Size{Connections: 4, Rate: 4}.Within(w.permits), target.ScenariosAtOnce)
+		w.quota, w.plays = c.quota(w), c.scenarioTime(k, w.began)
+		target.ScenariosAtOnce, target.ScenarioTime = w.quota, w.plays
 	case first.spec != "":
 		w.scenario, target.Scenarios = first.ID, []string{first.ID}
 	}
@@ -340,12 +348,15 @@ func (c *coordinator) reported(w *worker, name string, r record.Attempt) {
 	}
 	delete(w.pending, name)
 	w.current = ""
+	if r.Played.Unplayed > 0 && w.plays > 0 && time.Since(w.began) >= w.plays {
+		c.timetable.omitted = true
+	}
 	c.scheduler.took(w.kind, r.Duration)
 	a := attemptOf(c.checks[name], r)
 	a.kind, a.unseen, a.began = w.kind, w.unseen, began
 	a.shared = c.shared.After(a.began)
 	switch cut := r.Interrupted; {
-	case c.stop == StopInterrupted && cut:
+	case c.stoppedOnRequest() && cut:
 	case c.stop != "" && cut:
 		c.giveUp(a, record.RunEnded, c.stop)
 	case w.cause != "" && cut:
@@ -366,7 +377,6 @@ func (c *coordinator) release(w *worker, how string) {
 	}
 	w.busy = false
 	c.scheduler.running[w.kind]--
-	c.refund(w)
 	for _, name := range slices.Sorted(maps.Keys(w.pending)) {
 		a := unreported(c.checks[name])
 		a.kind, a.began = w.kind, w.began

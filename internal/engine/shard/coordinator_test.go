@@ -34,7 +34,9 @@ func conduct(ctx context.Context, t *testing.T, c *coordinator, procs int, check
 	if c.startChild == nil {
 		c.startChild = asGoroutine
 	}
-	c.Bound = cmp.Or(c.Bound, time.Minute)
+	c.Deadline = cmp.Or(c.Deadline, time.Now().Add(10*time.Minute))
+	ctx, cancel := context.WithDeadlineCause(ctx, c.Deadline, ErrTimeUp)
+	defer cancel()
 	c.Target.Timeout = actTimeout
 	if c.Control == nil {
 		c.Control = func(context.Context, time.Duration) *control.Fault { return nil }
@@ -155,9 +157,9 @@ func TestAbortKillsAChildThatDoesNotStop(t *testing.T) {
 	})
 }
 
-func TestARunEndsAtItsBound(t *testing.T) {
+func TestARunEndsAtItsDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &coordinator{Options: Options{Bound: 200 * time.Millisecond}}
+		c := &coordinator{Options: Options{Deadline: time.Now().Add(200 * time.Millisecond)}}
 
 		got := conduct(t.Context(), t, c, 1, actors("hangs", "passes"))
 

@@ -3,16 +3,10 @@ package shard
 import (
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
-
-// families is what the run knows of the specs that play generated scenarios.
-type families struct {
-	since time.Time // when the first began
-	// starved is for how long they have waited for a processor, for each of their slots.
-	starved time.Duration
-}
 
 const (
 	// familyWidth is how many family specs run at a time. Each ends with a few scenarios
@@ -23,10 +17,8 @@ const (
 	mostScenarios = 96
 	// scenariosAlone is how many a spec plays at a time that has the broker to itself.
 	scenariosAlone = 16
-	// leastScenarioTime is what a family spec gets when the time for all is used up.
-	leastScenarioTime = 250 * time.Millisecond
-	// mostStretch is how many times their time the families get in addition on a busy machine.
-	mostStretch = 3
+	// farScenarios is how many times as many they play over a long link, where each mostly waits.
+	farScenarios = 2
 )
 
 // Scenario returns the check that plays one scenario of a family spec.
@@ -36,70 +28,55 @@ func (c Check) Scenario(id string) Check {
 	return c
 }
 
-// familyTime is for how long all family specs together begin new scenarios.
-func (c *coordinator) familyTime() time.Duration {
-	switch {
-	case c.Target.Depth == probe.DepthDeep:
-		return 100 * time.Second
-	case c.scheduler.far:
-		return 2 * time.Second
-	case c.Target.Depth == probe.DepthQuick:
-		return 10 * time.Second
-	}
-	return 45 * time.Second
-}
-
 // scenarioRoom is how many scenarios the broker is given at a time.
 func (c *coordinator) scenarioRoom() int {
 	slots := c.scheduler.slots()
 	switch {
-	case c.capacity.crowded || c.capacity.slow:
-		return max(1, min(slots, mostScenarios)/2)
+	case c.capacity.crowded:
+		return max(1, slots/2)
 	case c.Procs > 0:
 		return slots
+	case c.scheduler.far:
+		slots *= farScenarios
 	}
-	return mostScenarios
+	return max(1, slots*mostScenarios/MaxProcs)
 }
 
 // familySlots is how many family specs may run at a time.
-// Over a long link even one scenario takes a second, so most specs have to begin at once.
 func (d *scheduler) familySlots() int {
-	if d.far {
-		return min(3*familyWidth, max(1, d.slots()/4))
+	if d.allFamilies {
+		return max(1, d.slots()/2)
 	}
 	return min(familyWidth, max(1, d.slots()/4))
 }
 
-// bounds returns how many scenarios a family spec that begins now plays at a time, and for
-// how long: its share of the time that is left. Among the last checks it runs alone.
-func (c *coordinator) bounds(k kind, now time.Time) (atOnce int, within time.Duration) {
-	d := c.scheduler
-	limited := c.Target.Permits != nil
-	if c.virtual() {
-		return scenariosAlone, virtualScenarioTime
+// quota is how many scenarios the family spec of a worker may play at a time now.
+func (c *coordinator) quota(w *worker) int {
+	d, room := c.scheduler, c.scenarioRoom()
+	switch {
+	case c.virtual():
+		room = scenariosAlone
+	case w.kind == family:
+		room /= max(d.running[family], min(d.running[family]+d.left(family), d.familySlots()))
+	case w.kind == timing && c.Target.Permits == nil: // it begins with the run
+		room = min(room/min(d.familySlots(), mostScenarios/scenariosAlone), scenariosAlone)
+	default:
+		room = min(room, scenariosAlone)
 	}
-	if k == last || k == timing && limited { // scenarios that wait keep their permits
-		return min(c.scenarioRoom(), scenariosAlone), max(c.familyTime()/8, leastScenarioTime)
-	}
-	if k == timing { // it begins with the run
-		return max(1, c.scenarioRoom()/min(d.familySlots(), mostScenarios/scenariosAlone)), c.familyTime() / 2
-	}
-	if c.families.since.IsZero() {
-		c.families.since = now
-	}
-	left := c.familyTime() - now.Sub(c.families.since) + min(c.families.starved, mostStretch*c.familyTime())
-	rounds := 1 + d.left(family)/d.familySlots()
-	if !c.capacity.slow && !limited && c.Target.Depth != probe.DepthDeep { // all are expected to fit, also on busy processors
-		rounds = min(rounds, 2)
-	}
-	return max(1, c.scenarioRoom()/d.familySlots()), max(left/time.Duration(rounds), leastScenarioTime)
+	return rations(w.permits, permit.Size{Connections: 4, Rate: 4}.Within(w.permits), room)
 }
 
-// refund gives the families back the time for which a worker's spec has waited for a processor:
-// a busy machine is to find what an idle one finds.
-func (c *coordinator) refund(w *worker) {
-	if w.kind == family {
-		c.families.starved += max(0, w.child.starved()-w.starved) / time.Duration(c.scheduler.familySlots())
+// shareScenarios tells the running families their quotas, which grow as others end and shrink while
+// the broker is slow or full.
+func (c *coordinator) shareScenarios() {
+	for w := range c.workers {
+		if !w.busy || w.finished || w.plays == 0 {
+			continue
+		}
+		if n := c.quota(w); n != w.quota {
+			w.quota = n
+			w.send(order{Quota: n})
+		}
 	}
 }
 

@@ -71,24 +71,22 @@ func TestFamiliesBeginWhenOnlyWaitsAreLeft(t *testing.T) {
 	}
 }
 
-func TestFamiliesShareTheBrokerAndTheTime(t *testing.T) {
-	now := time.Now()
+func TestFamiliesShareTheBroker(t *testing.T) {
 	for _, tc := range []struct {
-		procs int
-		full  bool
-		most  int
-	}{{0, false, mostScenarios}, {1, false, 1}, {16, false, 16}, {16, true, 8}} {
+		procs     int
+		full, far bool
+		most      int
+	}{{most: mostScenarios}, {far: true, most: farScenarios * mostScenarios}, {procs: 1, most: 1}, {procs: 16, far: true, most: 16}, {procs: 16, full: true, most: 8}} {
 		c := &coordinator{Options: Options{Procs: tc.procs}, capacity: capacity{crowded: tc.full}}
 		c.scheduler = newScheduler(slices.Repeat([]Check{familyOf("lacks")}, 20), c.room(), false, 1)
+		c.scheduler.far, c.scheduler.running[family] = tc.far, 1
 
-		atOnce, within := c.bounds(family, now)
-		_, late := c.bounds(family, now.Add(time.Hour))
+		first := c.quota(&worker{kind: family})
+		c.scheduler.take(family, 20)
+		last := c.quota(&worker{kind: family})
 
-		if all := atOnce * c.scheduler.familySlots(); all < 1 || all > tc.most {
-			t.Errorf("%+v: %d scenarios at a time", tc, all)
-		}
-		if within >= c.familyTime() || late != leastScenarioTime {
-			t.Errorf("%+v: the first spec has %s of %s, and a late one %s", tc, within, c.familyTime(), late)
+		if first*c.scheduler.familySlots() != tc.most || last != tc.most {
+			t.Errorf("%+v: the first family plays %d scenarios at a time, and the last %d", tc, first, last)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func runSpecs(target probe.Target, b batch, enough func() bool, start func(name 
 	suite.FocusStrings = []string{focus}
 	suite.RandomSeed = b.Seed
 	suite.RandomizeAllSpecs = b.Shuffle
-	suite.Timeout = suiteBound
+	suite.Timeout = suiteBound + target.ScenarioTime
 	suite.GracePeriod = 2 * time.Second
 
 	globals.Reset()

@@ -72,7 +72,7 @@ func (c *coordinator) recover(ctx context.Context) {
 	c.closeAll()
 	void, lasting := c.watch.void(), c.probe(ctx)
 	if ctx.Err() != nil {
-		c.end(StopInterrupted)
+		c.end(c.whyInterrupted())
 	}
 	c.incidents.faults++
 	switch {
@@ -223,7 +223,7 @@ func (c *coordinator) restart(kill, planned bool) error {
 	err := c.Restart(kill)
 	switch {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		c.end(StopInterrupted)
+		c.end(c.whyInterrupted())
 	case errors.Is(err, ErrKilled):
 	case err != nil && planned && c.stop == "":
 		c.Progress.Say("%s: %v", StopNoRestart, err)

@@ -13,16 +13,10 @@ import (
 
 // No other process can reach a network that a test has made in memory. On such a network the
 // child is a goroutine, and the run is taken to be in virtual time (see internal/testkit/virtual). Ginkgo's
-// state is global, so there is one child at a time. Waits cost nothing, so nothing is left out
-// for lack of time.
-const (
-	// virtualTick thins out the control round trips during a wait: they do cost CPU time.
-	virtualTick = 500 * time.Millisecond
-	// virtualScenarioTime is the time of each family spec. It is below suiteBound.
-	virtualScenarioTime = 30 * time.Minute
-	// virtualBound replaces Options.Bound, which is meant for checks whose waits overlap.
-	virtualBound = 24 * time.Hour
-)
+// state is global, so there is one child at a time.
+
+// virtualTick thins out the control round trips during a wait: they do cost CPU time.
+const virtualTick = 500 * time.Millisecond
 
 func (c *coordinator) virtual() bool { return network.Of(&c.Target) != network.System }
 
@@ -72,8 +66,6 @@ func (g *goroutine) wait() error {
 	<-g.ended
 	return nil
 }
-
-func (g *goroutine) starved() time.Duration { return 0 }
 
 // interrupt lets the running spec go on to its end: Ginkgo takes an interruption only as a signal.
 func (g *goroutine) interrupt() {}

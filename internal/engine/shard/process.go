@@ -75,9 +75,8 @@ func (ownProcess) interrupt() {
 // process is a child process as the parent holds it.
 type process struct{ cmd *exec.Cmd }
 
-func (p process) kill()                  { proc.KillGroup(p.cmd) }
-func (p process) wait() error            { return p.cmd.Wait() }
-func (p process) starved() time.Duration { return proc.Starved(p.cmd.Process.Pid) }
+func (p process) kill()       { proc.KillGroup(p.cmd) }
+func (p process) wait() error { return p.cmd.Wait() }
 
 // startProcess starts a child process, and returns it with its stdin and stdout.
 func startProcess(arg string, stderr io.Writer) (_ handle, stdin io.WriteCloser, stdout io.Reader, err error) {

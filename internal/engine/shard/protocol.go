@@ -19,6 +19,8 @@ type order struct {
 	Batch    *batch  `json:"batch,omitempty"`
 	Answer   *answer `json:"answer,omitempty"`
 	GiveBack int     `json:"giveBack,omitempty"`
+	// Quota replaces Target.ScenariosAtOnce in the running batch.
+	Quota int `json:"quota,omitempty"`
 }
 
 // batch is the specs to run next, and all that they know of the outside.

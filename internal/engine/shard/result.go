@@ -53,6 +53,9 @@ func (c *coordinator) enter(a attempt) {
 	}
 	r.pending, r.repeated = false, old != nil || a.facts.Obstacle != ""
 	c.results[a.Name], c.doubts.changed = r, true
+	if c.Interim != nil {
+		c.interim.note(r)
+	}
 }
 
 // giveUp ends the tries to run a check fairly, and records why.

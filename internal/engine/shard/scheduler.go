@@ -12,12 +12,13 @@ import (
 type kind int
 
 const (
-	plain  kind = iota
-	timing      // checks that wait, or may: they cost no CPU
-	family      // a spec that plays generated scenarios
-	lone        // one check again, in a child of its own, after a child died
-	second      // an ordinary check once more, when the broker is quiet
-	last        // a check that disturbs others or is disturbed by them
+	plain     kind = iota
+	timing         // checks that wait, or may: they cost no CPU
+	family         // a spec that plays generated scenarios
+	postponed      // a family that waits until the other checks are confirmed, for Options.FailFast
+	lone           // one check again, in a child of its own, after a child died
+	second         // an ordinary check once more, when the broker is quiet
+	last           // a check that disturbs others or is disturbed by them
 )
 
 // ordinary tells whether batches of a kind run beside each other at will.
@@ -27,9 +28,6 @@ func (k kind) ordinary() bool { return k < second }
 // checks that wait are done when two processors are done with the others. Each takes
 // some 7 MB and seven threads, and more of them would not fit into a small container.
 const MaxProcs = 64
-
-// farProcs is MaxProcs over a long link, where every check mostly waits.
-const farProcs = 224
 
 // batchAim is how long a batch of ordinary checks should take. Setting Ginkgo
 // up for one costs some 10 ms of CPU, so much shorter ones are waste, and much
@@ -41,13 +39,14 @@ const farBatch = 3
 
 // scheduler decides which checks run next, and how many at a time.
 type scheduler struct {
-	queues  map[kind][]Check
-	room    int           // for children: by --procs, the link, and a broker that is full
-	pace    int           // how many of them a slow broker keeps up with
-	mean    time.Duration // of the ordinary checks so far
-	far     bool          // the link is long: every check mostly waits
-	running map[kind]int  // workers
-	silent  int           // workers with ordinary checks that wait for the broker
+	queues      map[kind][]Check
+	room        int           // for children: by --procs, the link, and a broker that is full
+	pace        int           // how many of them a slow broker keeps up with
+	mean        time.Duration // of the ordinary checks so far
+	far         bool          // the link is long: every check mostly waits
+	allFamilies bool          // the time may be too short to play them in turn
+	running     map[kind]int  // workers
+	silent      int           // workers with ordinary checks that wait for the broker
 }
 
 // newScheduler sorts the checks into queues. With shuffle the seed decides the
@@ -174,7 +173,7 @@ func (d *scheduler) next() (k kind, batch []Check, ok bool) {
 		// One at a time: beside seconds of waiting the cost of a batch is nothing,
 		// and all children are done with them at about the same time.
 		return timing, d.take(timing, 1), true
-	case len(d.queues[family]) > 0 && (d.onlyWaits() || d.lastRound()) && d.running[family] < d.familySlots():
+	case len(d.queues[family]) > 0 && d.onlyWaits() && d.running[family] < d.familySlots():
 		return family, d.take(family, 1), true
 	case len(d.queues[plain]) > 0 && d.running[plain]-d.silent < d.plainSlots():
 		return plain, d.take(plain, d.size()), true
@@ -192,10 +191,6 @@ func (d *scheduler) roomy() bool { return d.slots() >= MaxProcs }
 func (d *scheduler) onlyWaits() bool {
 	return d.left(plain, timing) == 0 && d.running[plain] <= d.silent
 }
-
-// lastRound tells whether the ordinary checks that are left can all begin at once over a long
-// link. The families take longer than they do.
-func (d *scheduler) lastRound() bool { return d.far && d.left(plain, timing) < d.slots() }
 
 // size is the number of ordinary checks in the next batch: what takes about
 // batchAim by the mean so far, and near the end less, so that all children end
@@ -239,4 +234,10 @@ func (d *scheduler) again(k kind, checks ...Check) {
 // first puts checks at the head of a queue.
 func (d *scheduler) first(k kind, checks ...Check) {
 	d.queues[k] = slices.Concat(checks, d.queues[k])
+}
+
+// move appends one queue to another.
+func (d *scheduler) move(from, to kind) {
+	d.again(to, d.queues[from]...)
+	delete(d.queues, from)
 }

@@ -221,17 +221,12 @@ func TestOverALongLinkWhatTakesLongBeginsEarly(t *testing.T) {
 	for i := range checks {
 		checks[i].section = i / 100
 	}
-	checks[0].Family = true
-	d := newScheduler(checks, farProcs, false, 1)
+	d := newScheduler(checks, MaxProcs, false, 1)
 	d.overLongLink(false)
 
-	kinds, batches, _ := dealt(d)
+	_, batches, _ := dealt(d)
 
 	if got := batches[0][0].section; got != 9 {
 		t.Errorf("section %d comes first, want the last one", got)
-	}
-	at := slices.Index(kinds, family)
-	if after := len(slices.Concat(batches[at+1:]...)); at < 0 || after == 0 || after >= farProcs {
-		t.Errorf("the family is batch %d, and %d checks follow it: want one round of them", at, after)
 	}
 }

@@ -23,8 +23,12 @@ type Options struct {
 	Procs   int // the most children at a time; 0 suits the number to the machine
 	Seed    int64
 	Shuffle bool
-	// Bound ends the whole run.
-	Bound time.Duration
+	// Deadline is when the context of the run ends, with the cause ErrTimeUp.
+	Deadline time.Time
+	// Interim, if set, is called as violations are confirmed, and tells whether they fail the run.
+	// FailFast then ends it.
+	Interim  func(Interim) (failed bool)
+	FailFast bool
 	// Control makes a control round trip, of at most wait for one client. Idle is how
 	// long that takes on the idle broker.
 	Control func(ctx context.Context, wait time.Duration) *control.Fault

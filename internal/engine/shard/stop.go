@@ -14,6 +14,8 @@ const (
 	StopGone        = "the broker is gone"
 	StopNotRouting  = "the broker has stopped routing messages"
 	StopRefusing    = "the broker refuses every client"
+	StopTimeUp      = "the time of --max-time was up"
+	StopFailFast    = "--fail-fast stopped it at the first failure"
 	StopInterrupted = "interrupted"
 )
 
@@ -88,13 +90,20 @@ func (c *coordinator) killAll() {
 	}
 }
 
-// account records why checks have not had the attempts that they needed. An interruption is nobody's
-// fault, and leaves out the checks that have not run.
+// account records why checks have not had the attempts that they needed. A run that was
+// stopped on request leaves out the checks that have not run.
 func (c *coordinator) account() {
+	if c.stop == "" && c.timetable.omitted {
+		c.stop = StopTimeUp
+	}
 	for name, ch := range c.checks {
 		_, ran := c.results[name]
-		if ran && len(c.log.Open(ch.ID)) > 0 || !ran && c.stop != "" && c.stop != StopInterrupted {
-			c.giveUp(unreported(ch), record.RunEnded, cmp.Or(c.stop, "the run had no time left for it"))
+		if ran && len(c.log.Open(ch.ID)) > 0 || !ran && c.stop != "" && !c.stoppedOnRequest() {
+			c.giveUp(unreported(ch), record.RunEnded, cmp.Or(c.stop, "it has had its second run"))
 		}
 	}
+}
+
+func (c *coordinator) stoppedOnRequest() bool {
+	return c.stop == StopInterrupted || c.stop == StopFailFast
 }

@@ -33,8 +33,7 @@ const (
 
 // Budgets, in timeouts.
 const (
-	lastNear   = 20 // for the turns of all last checks
-	lastFar    = 2  // the same over a long link, where nearly none ends within its turn
+	lastTurns  = 20 // for the turns of all last checks
 	aloneLimit = 20 // for second runs of last checks that are strictly alone
 )
 
@@ -58,7 +57,6 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 	if !c.quiet(now) || c.lag(now) > overdue+c.Idle || !idle && (t.alone || now.Before(t.ends)) {
 		return 0, nil, false
 	}
-	c.dropOptional(now)
 	if d.left(second) > 0 {
 		if d.running[second] >= secondWidth || d.running[last] > 0 {
 			return 0, nil, false
@@ -66,7 +64,7 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 		t.ends, t.alone = now.Add(secondTurn), false
 		return second, d.take(second, 1), true
 	}
-	if d.left(last) == 0 {
+	if d.left(last) == 0 || d.left(postponed) > 0 {
 		return 0, nil, false
 	}
 	next := d.queues[last][0]
@@ -83,10 +81,7 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 	if t.since.IsZero() || d.busy() > d.running[last] { // their waits are not of this budget
 		t.since = now
 	}
-	budget := lastNear * c.Target.Timeout
-	if d.far {
-		budget = lastFar * c.Target.Timeout
-	}
+	budget := lastTurns * c.Target.Timeout
 	share := max(budget-now.Sub(t.since), 0) / time.Duration(d.left(last))
 	if next.Timing { // it is known to be waiting by then
 		share = 0

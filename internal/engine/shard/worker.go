@@ -19,8 +19,6 @@ type handle interface {
 	kill()
 	// wait returns when the child has ended, and says how. Its output has to be read first.
 	wait() error
-	// starved is for how long it has waited for a processor.
-	starved() time.Duration
 }
 
 // worker is a child as the parent sees it. Only the coordinator's
@@ -37,7 +35,7 @@ type worker struct {
 	current  string          // the running spec
 	scenario string          // the id, if that is all that the batch plays
 	plays    time.Duration   // for how long its family spec begins scenarios
-	starved  time.Duration   // for how long it had waited for a processor by then
+	quota    int             // how many it plays at a time
 	began    time.Time       // when it got the batch
 	shard    int             // the number of the batch
 	asked    bool            // to give the batch back

@@ -412,7 +412,7 @@ func (c *client) closed(wait time.Duration) bool {
 	if c.p.until(min(wait, prompt), gone) {
 		return true
 	}
-	defer c.p.turn.pause(false)()
+	defer c.p.turn.pause()()
 	return c.p.until(wait-prompt, gone)
 }
 

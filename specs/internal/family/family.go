@@ -7,8 +7,9 @@
 //
 //	family.go, grid.go, sequence.go   how scenarios are generated
 //	play.go, client.go, packets.go    the steps that they are written in
-//	explore.go, schedule.go, outage.go playing, and choosing what to report
-//	reduce.go                         the smallest form of a scenario that fails
+//	explore.go, schedule.go, outage.go playing
+//	depend.go, broad.go               which scenarios a failure rules out
+//	reduce.go, report.go              the smallest form of a scenario that fails
 //	journey*.go, sequence_*.go, ...   the families
 package family
 
@@ -53,6 +54,8 @@ type generator struct {
 	// valid tells whether tokens make a scenario.
 	valid func(scenario) bool
 	run   func(*play, scenario)
+	// repeats is set in a sweep of invalid packets: see repeatedBreach.
+	repeats func(s, earlier scenario) bool
 	// lead and joint put the words of the tokens into the name of a scenario.
 	lead, joint string
 }

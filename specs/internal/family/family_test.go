@@ -1,10 +1,10 @@
 package family
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -110,10 +110,8 @@ func TestAWalkIsCutToTheStepsThatMatter(t *testing.T) {
 	}
 	e := withFault(f, list[first], fault)
 
-	e.reduce(e.resultOf(list[first]))
-
-	if len(e.failed) == 0 || !slices.Equal(e.failed[0], fault) {
-		t.Errorf("reduced to %v, want %v", e.failed, fault)
+	if got := e.cut(e.resultOf(list[first])); got.long() || !got.contains(fault) {
+		t.Errorf("cut to %v, want a short scenario with %v", got, fault)
 	}
 }
 
@@ -128,8 +126,8 @@ func TestAReductionEndsWithTheSmallestPartThatExplainsIt(t *testing.T) {
 
 	e.reduce(e.resultOf(row))
 
-	if len(fault) != 2 || len(e.failed) != 1 || !slices.Equal(e.failed[0], fault) {
-		t.Errorf("reduced to %v, want %v", e.failed, fault)
+	if got := e.smallest(); len(got) != 1 || got[0].ID != "v5/journey/live/qos2/window-1" {
+		t.Errorf("reduced to %v, want %v", got, fault)
 	}
 }
 
@@ -156,13 +154,14 @@ func TestOnlyTheSimplestOfTwoScenariosWithOneFaultIsReported(t *testing.T) {
 
 // withFault returns an explorer that has played a scenario and its parts. Those that contain the fault have failed.
 func withFault(f *Family, whole, fault scenario) *explorer {
-	e := &explorer{Family: f, scheduler: newScheduler(4, false), until: time.Now().Add(time.Hour), results: map[string]*result{}, causes: map[cause]bool{}}
+	e := newExplorer(context.Background(), f, &probe.Broker{Version: wire.V5})
 	for size := range len(whole) + 1 {
 		for _, s := range whole.parts(size) {
 			if r := e.resultOf(s); !r.begun.Swap(true) {
 				if s.contains(fault) {
 					r.ending, r.violations = violated, []probe.Outcome{{Verdict: "fail", Cause: "lost"}}
 				}
+				r.played, r.report.Outcomes = true, r.violations
 				close(r.done)
 			}
 		}

@@ -1,7 +1,6 @@
 package family
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -29,7 +28,6 @@ type Survival struct {
 type outage struct {
 	reached sync.WaitGroup // the plays have got to the step, or have ended
 	over    chan struct{}
-	ctx     context.Context // of the time afterwards
 	err     error
 
 	mu        sync.Mutex
@@ -43,13 +41,9 @@ type crossing struct {
 	event  wire.EventID // of the restart in its trace
 }
 
-// afterOutage is the time for finishing all scenarios. The engine takes a spec for hung after 90 seconds.
-const afterOutage = 60 * time.Second
-
 // playAcross plays scenarios across one restart. It begins none after until, if that is set.
+// No scenario can be played again with pauses: the pauses around the restart stand in for that.
 func (e *explorer) playAcross(list []scenario, until time.Time) Survival {
-	// None can be played again to look closer: the pauses around the restart stand in for that.
-	e.cleared.always = true
 	e.store.small.Store(true)
 	o := &outage{over: make(chan struct{})}
 	var plays sync.WaitGroup
@@ -67,19 +61,14 @@ func (e *explorer) playAcross(list []scenario, until time.Time) Survival {
 	}
 	o.reached.Wait()
 	o.err = e.restart(o.crossings)
-	var cancel func()
-	o.ctx, cancel = context.WithTimeout(e.ctx, afterOutage)
-	defer cancel()
 	close(o.over)
 	plays.Wait()
-	e.ctx = o.ctx
 	return e.assess(o)
 }
 
 func (e *explorer) playAlone(t *ticket, r *result) {
 	e.playOnce(t, r, 0)
 	e.leave()
-	e.finish(t)
 }
 
 // cross waits for the restart, without a turn.
@@ -90,8 +79,8 @@ func (e *explorer) cross(o *outage, p *play, reached func()) {
 	e.leave()
 	reached()
 	<-o.over
-	e.finish(e.admit(p.scenario))
-	if p.ctx = o.ctx; o.err != nil {
+	e.admit(p.scenario)
+	if p.ctx = e.ctx; o.err != nil {
 		p.stop(unsupported, "the broker was not restarted: %v", o.err)
 	}
 	p.stage.Pace(paceOf(p.target))

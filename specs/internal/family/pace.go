@@ -1,8 +1,6 @@
 package family
 
 import (
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -14,45 +12,19 @@ import (
 // If it looks so, the scenario is played again with a pause before each step.
 type pacing struct {
 	pace       time.Duration // zero in a quick play
-	cleared    *cleared
-	publishing bool // the last step was a message with RETAIN 0
+	once       bool          // the scenario cannot be played again
+	publishing bool          // the last step was a message with RETAIN 0
 }
 
 func paceOf(t probe.Target) time.Duration { return t.Timeout/8 + t.Settle }
 
-// cleared counts the suspicions that a paced play did not bear out, by cause.
-type cleared struct {
-	mu     sync.Mutex
-	times  map[string]int
-	always bool // no play is paced
-}
-
-// mostCleared is after how many of them the broker is taken to be late in that matter as a
-// rule: pacing each scenario would take minutes.
-const mostCleared = 6
-
-func (c *cleared) add(cause string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.times == nil {
-		c.times = map[string]int{}
-	}
-	c.times[cause]++
-}
-
-func (c *cleared) often(cause string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.always || c.times[cause] >= mostCleared
-}
-
 // suspects ends a quick play in which something looks wrong that the judge cannot prove. It
 // returns true if a packet has arrived that may change the picture.
 func (p *play) suspects() bool {
-	if p.pace > 0 {
+	if p.pace > 0 || p.once {
 		return false
 	}
-	causes := slices.DeleteFunc(p.stage.Suspicions(), p.cleared.often)
+	causes := p.stage.Suspicions()
 	if len(causes) == 0 {
 		return false
 	}
@@ -83,7 +55,7 @@ func (p *play) paceBefore(packets []wire.Packet) {
 // pause gives the broker its time in a paced play.
 func (p *play) pause() {
 	if p.publishing = false; p.pace > 0 {
-		defer p.turn.pause(true)()
+		defer p.turn.pause()()
 		p.until(p.pace, func() bool { return false })
 	}
 }

@@ -22,7 +22,6 @@ type play struct {
 	stage    *probe.Stage
 	turn     turn
 	scenario scenario
-	claims   *claims
 	clients  []*client
 	payloads int
 	// violations are those of the history when it was last judged, and settled tells that
@@ -34,9 +33,8 @@ type play struct {
 
 // A turn is the place of a play among those that use the broker at a time.
 type turn interface {
-	// pause gives the place to another play until resume is called. A play that is suspect
-	// waits for a packet that is late.
-	pause(suspect bool) (resume func())
+	// pause gives the place to another play until resume is called.
+	pause() (resume func())
 	// restart returns when the broker has been restarted under the play.
 	restart(*play)
 }
@@ -50,6 +48,7 @@ const (
 	unsupported        // it needs what the broker does not offer
 	blocked            // the broker did not cooperate; the judge says whether that is a violation
 	noRoom             // the broker refused a connection
+	refused            // it did so, and accepted an ordinary one
 	unproved           // something would be wrong if the broker had had more time: see pacing
 	interrupted
 	skipped // it is not safe, or exceeds the limits of the run
@@ -154,14 +153,13 @@ func (p *play) until(wait time.Duration, done func() bool) bool {
 	}
 }
 
-// await is until for what the broker has to send. After a while the play is suspect, and
-// others take its turn.
+// await is until for what the broker has to send. After a while other plays take its turn.
 func (p *play) await(what wire.Type, first time.Duration, done func() bool) bool {
 	began := time.Now()
 	if p.until(min(first, p.target.Timeout), done) {
 		return true
 	}
-	defer p.turn.pause(true)()
+	defer p.turn.pause()()
 	if !p.until(p.target.Timeout-time.Since(began), done) {
 		return false
 	}
@@ -171,7 +169,7 @@ func (p *play) await(what wire.Type, first time.Duration, done func() bool) bool
 
 // sleep lets seconds of the protocol pass.
 func (p *play) sleep(seconds float64) {
-	defer p.turn.pause(false)()
+	defer p.turn.pause()()
 	p.until(time.Duration(seconds*float64(p.target.Second)), func() bool { return false })
 }
 

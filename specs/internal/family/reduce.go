@@ -3,7 +3,7 @@ package family
 import (
 	"math/bits"
 	"slices"
-	"time"
+	"sync"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -11,31 +11,21 @@ import (
 // reduce plays the parts of a scenario that did not pass, the smallest first, until they show all
 // that it has shown. Those of one size are played side by side: each may cost a timeout.
 func (e *explorer) reduce(r *result) {
-	if r.long() {
-		e.cutting.Lock()
-		defer e.cutting.Unlock()
-		if !e.excluded(r.scenario) && (e.news(r) || r.stopped()) {
-			r = e.resultOf(e.cut(r))
-		}
-	}
-	if e.excluded(r.scenario) {
-		return
-	}
+	var stopped []scenario
 	unshown := slices.Clone(r.violations)
-	explained := func() bool { return len(unshown) == 0 && (!r.stopped() || e.excluded(r.scenario)) }
-	for size := 0; size < len(r.scenario) && !r.long() && !explained(); size++ {
-		parts := slices.DeleteFunc(e.distinct(r.parts(size)), e.excluded)
+	for size := 0; size < len(r.scenario) && (len(unshown) > 0 || r.stopped() && len(stopped) == 0); size++ {
+		parts := slices.DeleteFunc(e.distinct(r.parts(size)), func(s scenario) bool { return slices.ContainsFunc(stopped, s.contains) })
 		e.playAll(parts)
 		for _, part := range parts {
 			shown := e.resultOf(part)
 			unshown = slices.DeleteFunc(unshown, shown.shows)
 			if shown.stopped() {
-				e.exclude(part)
+				stopped = append(stopped, part)
+			}
+			if !shown.played {
+				r.unfinished.Store(true)
 			}
 		}
-	}
-	if r.stopped() {
-		e.exclude(r.scenario)
 	}
 }
 
@@ -46,17 +36,28 @@ func (r *result) shows(other probe.Outcome) bool {
 	})
 }
 
-// news notes the causes of a result's violations, and tells whether one is the first of its kind.
-func (e *explorer) news(r *result) (first bool) {
-	for _, o := range r.violations {
-		first = first || !e.causes[causeOf(o)]
-		e.causes[causeOf(o)] = true
+// reduceWalks reduces the first walk that shows each cause. The others take a long time to show the same.
+func (e *explorer) reduceWalks(list []scenario) {
+	shown := map[string]bool{}
+	var reductions sync.WaitGroup
+	defer reductions.Wait()
+	for _, s := range list {
+		if !s.long() {
+			continue
+		}
+		walk, first := e.resultOf(s), false
+		for _, o := range walk.violations {
+			first, shown[o.Cause] = first || !shown[o.Cause], true
+		}
+		if first {
+			reductions.Go(func() {
+				if r := e.resultOf(e.cut(walk)); !r.long() {
+					e.reduce(r)
+				}
+			})
+		}
 	}
-	return first
 }
-
-// cutTimeouts is for how many timeouts after the family's time a walk is still cut.
-const cutTimeouts = 5
 
 // cut leaves runs of steps out of a walk for as long as it comes out like the whole, the
 // longest runs first.
@@ -66,7 +67,7 @@ func (e *explorer) cut(whole *result) scenario {
 		return r.stopped() || !whole.stopped() && len(r.violations) > 0
 	}
 	s, untried := whole.scenario, e.distinct(whole.cuts())
-	for s.long() && len(untried) > 0 && (e.inTime() || time.Since(e.until) < cutTimeouts*e.b.Timeout) {
+	for s.long() && len(untried) > 0 && e.ctx.Err() == nil {
 		some := untried[:min(len(untried), mostPaused)]
 		e.playAll(some)
 		if i := slices.IndexFunc(some, alike); i >= 0 {
@@ -87,6 +88,9 @@ func (e *explorer) distinct(list []scenario) []scenario {
 
 // stopped tells whether a fault of the broker has kept a scenario from its end.
 func (r *result) stopped() bool { return r.ending == violated || r.ending == blocked }
+
+// faulty tells whether a scenario has stopped, or has a warning.
+func (r *result) faulty() bool { return r.stopped() || len(r.violations) > 0 }
 
 // long tells whether a scenario has too many tokens to play every subset of them.
 func (s scenario) long() bool { return len(s) > journeyWidth+2 }

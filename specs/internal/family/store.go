@@ -36,7 +36,7 @@ func (e *explorer) smallStore(t *ticket) bool {
 		stage.Cramp()
 		ctx, cancel := context.WithTimeout(e.ctx, e.longest())
 		defer cancel()
-		p := &play{v: e.b.Version, target: e.b.Target, ctx: ctx, stage: stage, turn: t, pacing: pacing{cleared: &e.cleared}, claims: &e.claims}
+		p := &play{v: e.b.Version, target: e.b.Target, ctx: ctx, stage: stage, turn: t}
 		p.perform(func() {
 			c := p.connect("client")
 			e.store.small.Store(true) // a broker may also close the connection when its store is full

@@ -2,7 +2,6 @@ package family
 
 import (
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/judge"
@@ -44,6 +43,7 @@ func invalidSweep(id, name string, breaches []breach, others ...string) *Family 
 		}
 	}
 	f.generator = table(nil, rows)
+	f.repeats = repeatedBreach(breaches)
 	return f
 }
 
@@ -61,8 +61,6 @@ const (
 func (b *breach) commit(p *play) {
 	declared := b.Breach
 	declared.Statement = b.violates.in(p.v)
-	suspicion := cause{declared.Statement, b.Kind}
-	p.yieldTo(suspicion, false)
 	c, packet := b.prepare(p)
 	connected := c.accepted
 	var decided bool
@@ -96,49 +94,12 @@ func (b *breach) commit(p *play) {
 		wait = closeTimeouts * p.target.Timeout
 	}
 	began := time.Now()
-	defer p.turn.pause(false)()
-	if p.until(p.target.Timeout, known); reacted() {
-		return
-	}
-	p.yieldTo(suspicion, true)
-	p.until(wait-time.Since(began), known)
+	defer p.turn.pause()()
+	p.until(wait, known)
 	if p.until(max(min(closeAfterServing, p.target.Timeout), p.target.Timeout/4), reacted) {
-		p.claims.clear(suspicion, p.scenario)
 		return
 	}
 	c.Waited(time.Since(began).Round(100*time.Millisecond), judge.Close)
-}
-
-// claims has for each cause the simplest scenario that seems to show it. Only that one is
-// reported, so a lenient broker costs one wait for a statement, and not one for each scenario.
-type claims struct {
-	mu       sync.Mutex
-	simplest map[cause]scenario
-}
-
-// yieldTo ends the play if a simpler one seems to show a cause. Otherwise it may claim the cause.
-func (p *play) yieldTo(c cause, claim bool) {
-	s := p.claims
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if other, ok := s.simplest[c]; ok && simpler(other, p.scenario) < 0 && len(p.target.Scenarios) == 0 {
-		p.stop(blocked, "the broker does not detect a simpler violation of %s", c.statement)
-	}
-	if claim {
-		if s.simplest == nil {
-			s.simplest = map[cause]scenario{}
-		}
-		s.simplest[c] = p.scenario
-	}
-}
-
-// clear withdraws the claim of a scenario.
-func (s *claims) clear(c cause, by scenario) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if slices.Equal(s.simplest[c], by) {
-		delete(s.simplest, c)
-	}
 }
 
 // A carrier is a packet of a client, or the Will Properties, in a state in which it is expected.

@@ -1,0 +1,72 @@
+package shard
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+)
+
+// Interim is what a run has found so far.
+type Interim struct {
+	// Outcome has the attempts of the checks with a violation.
+	Outcome
+	// Settled has the ids of those whose failures no later attempt can withdraw or explain.
+	Settled map[string]bool
+}
+
+// interim is what Options.Interim has been told.
+type interim struct {
+	violating map[string]bool // by id
+	unsettled map[string]bool // by name
+	settled   map[string]bool // by id
+	next      time.Time       // before which it is not called again
+}
+
+// interimShare keeps the grading of interim results to a fiftieth of the time.
+const interimShare = 50
+
+// note takes in the attempt that counts for a check.
+func (in *interim) note(r *result) {
+	culprit := r.facts.Obstacle == record.BrokerDied || r.facts.Obstacle == record.BrokerStalled
+	if culprit || len(r.facts.Violations())+len(r.facts.Validation.Malformed) > 0 {
+		in.violating[r.ID], in.unsettled[r.Name] = true, true
+	}
+}
+
+// settled tells whether the violations of a check will hold. While ordinary checks run, the broker may
+// yet turn out to be full, and a general violation to be the consequence of another.
+func (c *coordinator) settled(r *result, quiet bool) bool {
+	unexplained := slices.ContainsFunc(r.facts.Violations(), func(o record.Outcome) bool { return o.General && o.FollowsFrom == "" })
+	return !r.pending && len(c.log.Open(r.ID)) == 0 && !c.limited(r) && (quiet || !r.facts.Waits.NoRoom && !unexplained)
+}
+
+// reportInterim calls Options.Interim if there is news, and ends the run if that says so.
+func (c *coordinator) reportInterim(now time.Time) {
+	in := &c.interim
+	if c.Interim == nil || c.stop != "" || now.Before(in.next) {
+		return
+	}
+	news, quiet := false, c.quiet(now)
+	for name := range in.unsettled {
+		if r := c.results[name]; c.settled(r, quiet) {
+			delete(in.unsettled, name)
+			in.settled[r.ID], news = true, true
+		}
+	}
+	if !news {
+		return
+	}
+	found := Interim{Settled: maps.Clone(in.settled)}
+	found.Record.Timeout, found.Incidents = c.recorded.Timeout, c.incidents.report()
+	for _, a := range c.recorded.Attempts {
+		if in.violating[a.ID] {
+			found.Record.Attempts = append(found.Record.Attempts, a)
+		}
+	}
+	if failed := c.Interim(found); failed && c.FailFast {
+		c.end(StopFailFast)
+	}
+	in.next = now.Add(interimShare * time.Since(now))
+}
