@@ -77,15 +77,14 @@ func webSocket(b *probe.Broker, v version) {
 	})
 }
 
-// textFrames are about what travels in text frames: packets whose bytes are all
-// ASCII, so that nothing else is wrong with the frame.
+// textFrames are about what travels in text frames: packets whose bytes are valid
+// UTF-8 if the login permits, so that nothing else is wrong with the frame.
 func textFrames(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-6.0.0-1", "v5/MQTT-6.0.0-1"}
 	It("the server closes the connection on CONNECT in a text frame", v.ID("6", "connect-in-text-frame"), v.Statement(keys...), func() {
 		ws := b.OverWebSocket()
-		ws.Connect("twin")
-		packet := ws.ConnectPacket()
-		packet.Username, packet.Password = nil, nil
+		ws.Connect("twin", scenario.AsText)
+		packet := ws.ConnectPacket(scenario.AsText)
 		c := ws.Open("client")
 
 		c.SendFrames(wire.WSFrame{Op: wire.OpText, Payload: wire.Bytes(v.Version, packet)})

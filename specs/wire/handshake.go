@@ -69,7 +69,7 @@ func shakeHands(nc net.Conn, a Address, u *url.URL) (*webSocket, error) {
 		return nil, fmt.Errorf("the WebSocket handshake: %w", err)
 	}
 	defer answer.Body.Close()
-	if err := judgeHandshake(answer, key); err != nil {
+	if err := judgeHandshake(answer, key, offeredExtensions(a)); err != nil {
 		return nil, err
 	}
 	bounded.N = math.MaxInt64
@@ -112,7 +112,7 @@ func hostHeader(u *url.URL) string {
 
 // judgeHandshake tells whether the answer makes the connection a WebSocket. The
 // subprotocol is left to whoever wants to judge it.
-func judgeHandshake(answer *http.Response, key string) error {
+func judgeHandshake(answer *http.Response, key string, offered []string) error {
 	refused := func(format string, args ...any) error {
 		return &HandshakeError{Status: answer.StatusCode, Text: fmt.Sprintf(format, args...)}
 	}
@@ -122,8 +122,38 @@ func judgeHandshake(answer *http.Response, key string) error {
 		return refused("it answers the WebSocket handshake with HTTP status %d %s", answer.StatusCode, http.StatusText(answer.StatusCode))
 	case !strings.EqualFold(answer.Header.Get("Upgrade"), "websocket"):
 		return refused("its answer to the WebSocket handshake lacks the header Upgrade: websocket")
+	case !slices.Contains(headerTokens(answer.Header.Values("Connection")...), "upgrade"):
+		return refused("its answer to the WebSocket handshake lacks the header Connection: Upgrade")
 	case answer.Header.Get("Sec-WebSocket-Accept") != base64.StdEncoding.EncodeToString(accept[:]):
 		return refused("its answer to the WebSocket handshake has the wrong Sec-WebSocket-Accept")
 	}
+	for _, name := range headerTokens(answer.Header.Values(extensionsHeader)...) {
+		if !slices.Contains(offered, name) {
+			return refused("its answer to the WebSocket handshake has the extension %q, which was not offered", name)
+		}
+	}
 	return nil
+}
+
+const extensionsHeader = "Sec-WebSocket-Extensions"
+
+// offeredExtensions returns the extensions in the user's own headers. mqttcheck itself offers none.
+func offeredExtensions(a Address) (names []string) {
+	for _, header := range a.Headers {
+		if name, value, _ := strings.Cut(header, ":"); strings.EqualFold(name, extensionsHeader) {
+			names = append(names, headerTokens(value)...)
+		}
+	}
+	return names
+}
+
+// headerTokens returns the items of comma-separated header values, in lower case and without parameters.
+func headerTokens(values ...string) (tokens []string) {
+	for item := range strings.SplitSeq(strings.Join(values, ","), ",") {
+		token, _, _ := strings.Cut(item, ";")
+		if token = strings.TrimSpace(token); token != "" {
+			tokens = append(tokens, strings.ToLower(token))
+		}
+	}
+	return tokens
 }

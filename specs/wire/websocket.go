@@ -86,7 +86,7 @@ func (f WSFrame) bytes() []byte {
 
 // Limits of a WebSocket against a hostile broker.
 const (
-	maxIdleFrames  = 20_000 // frames of a connection that carry nothing for MQTT
+	maxIdleFrames  = 20_000 // consecutive frames that carry nothing for MQTT
 	farewellWindow = 200 * time.Millisecond
 )
 
@@ -102,7 +102,7 @@ type webSocket struct {
 	saw  func(op Opcode)
 	rest int64 // bytes of the data frame that are not read yet
 	open bool  // the message goes on behind the frame
-	idle int   // frames without a byte for MQTT
+	idle int   // frames since the last byte for MQTT
 
 	writing waitlock.Mutex
 	closing bool // a Close frame was sent
@@ -151,6 +151,7 @@ func (s *webSocket) nextFrame() error {
 	if h.Length == 0 {
 		return s.idled()
 	}
+	s.idle = 0
 	return nil
 }
 

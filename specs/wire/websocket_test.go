@@ -189,9 +189,15 @@ func TestHandshakesThatFail(t *testing.T) {
 		answer func(r *http.Request) string
 		want   string
 	}{
-		"not found":   {func(*http.Request) string { return "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n" }, "it answers the WebSocket handshake with HTTP status 404 Not Found"},
-		"a page":      {func(*http.Request) string { return "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi" }, "it answers the WebSocket handshake with HTTP status 200 OK"},
-		"no upgrade":  {func(*http.Request) string { return "HTTP/1.1 101 Switching Protocols\r\n\r\n" }, "lacks the header Upgrade: websocket"},
+		"not found":  {func(*http.Request) string { return "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n" }, "it answers the WebSocket handshake with HTTP status 404 Not Found"},
+		"a page":     {func(*http.Request) string { return "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi" }, "it answers the WebSocket handshake with HTTP status 200 OK"},
+		"no upgrade": {func(*http.Request) string { return "HTTP/1.1 101 Switching Protocols\r\n\r\n" }, "lacks the header Upgrade: websocket"},
+		"no Connection": {func(r *http.Request) string {
+			return strings.Replace(switching(r, ""), "Connection: Upgrade", "Connection: keep-alive", 1)
+		}, "lacks the header Connection: Upgrade"},
+		"an extension": {func(r *http.Request) string {
+			return switching(r, "Sec-WebSocket-Extensions: permessage-deflate; server_no_context_takeover\r\n")
+		}, `"permessage-deflate", which was not offered`},
 		"another key": {func(*http.Request) string { return switching(&http.Request{}, "") }, "has the wrong Sec-WebSocket-Accept"},
 		"nothing":     {func(*http.Request) string { return "" }, "it closes the connection during the WebSocket handshake"},
 		"MQTT":        {func(*http.Request) string { return "\x20\x02\x00\x00" }, "malformed HTTP"},
@@ -329,4 +335,14 @@ func inFrames(stream, cuts []byte) []byte {
 		}
 	}
 	return append(out, frame(op, false, stream)...)
+}
+
+func TestOnlyConsecutiveEmptyFramesAreAFlood(t *testing.T) {
+	empty := string(frame(OpBinary, false, nil))
+	most, data := strings.Repeat(empty, maxIdleFrames), string(frame(OpBinary, false, []byte("x")))
+	s := &webSocket{in: bufio.NewReader(strings.NewReader(most + data + most + data + most + empty + data))}
+
+	if got, err := io.ReadAll(s); string(got) != "xx" || !errors.Is(err, errFlood) {
+		t.Errorf("read %q, %v; want two bytes and then a flood", got, err)
+	}
 }

@@ -62,3 +62,11 @@ func Fragments(b []byte, n int) []wire.WSFrame {
 	frames[0].Op = wire.OpBinary
 	return frames
 }
+
+// AsText keeps a CONNECT with a short login valid UTF-8. Its Connect Flags, 0xc2, begin a character
+// of two bytes, which the first byte of the Keep Alive has to complete.
+func AsText(b *probe.Broker, p *wire.Connect) {
+	if p.Username != nil && p.Password != nil && b.LongestKeepAlive == 0 {
+		p.KeepAlive = 0x8000
+	}
+}
