@@ -45,7 +45,8 @@ type Exchange struct {
 	// Last is the server's last AUTH.
 	Last wire.Auth
 
-	next func(data []byte) []byte // from the server's data to the client's
+	next     func(data []byte) []byte // from the server's data to the client's
+	unproved bool                     // the server has yet to prove that it knows the password
 }
 
 // WithMethods returns the broker that offers enhanced authentication: the variant "auth", or
@@ -73,19 +74,31 @@ func (b *Broker) EachMethod(do func(b *Broker, m AuthMethod)) {
 
 // Exchange returns a new exchange under the method.
 func (m AuthMethod) Exchange() *Exchange {
-	next, err := auth.Method{Name: m.Name, Username: m.Username, Password: m.Password, Steps: m.Steps}.Begin()
+	method := auth.Method{Name: m.Name, Username: m.Username, Password: m.Password, Steps: m.Steps}
+	next, err := method.Begin()
 	if errors.Is(err, auth.ErrLogin) {
 		SkipFor("needs a user name and password that are valid for %s: %s", m.Name, setup.AddSteps("username and password"))
 	} else if err != nil {
 		SkipFor("needs the client's data for the method %q: %s", m.Name, setup.AddSteps("steps"))
 	}
-	return &Exchange{Method: m, next: func(data []byte) []byte {
+	x := &Exchange{Method: m}
+	x.next = func(data []byte) []byte {
 		answer, err := next(data)
 		if err != nil {
 			Inconclusive("%v", err)
 		}
+		x.unproved = method.Mutual() && len(answer) > 0
 		return answer
-	}}
+	}
+	return x
+}
+
+// verifyServer ends the check unless the server's proof is valid. It is in the CONNACK if no AUTH had it.
+func (x *Exchange) verifyServer(ack wire.Properties) {
+	if x.unproved {
+		data, _ := ack.First(wire.AuthenticationData)
+		x.next(data.Bin)
+	}
 }
 
 // Begin returns the properties that begin the exchange, in CONNECT or in AUTH
@@ -167,6 +180,7 @@ func (b *Broker) Authenticate(name string, m AuthMethod, options ...Option) *Cli
 	if ack, ok := a.Packet.(wire.Connack); !ok || ack.Code != 0 {
 		Inconclusive("%s: the set-up needs %s to succeed, but %s", name, m.Name, a.GomegaString())
 	}
+	x.verifyServer(wire.PropertiesOf(a.Packet))
 	return c
 }
 

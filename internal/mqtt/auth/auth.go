@@ -48,6 +48,10 @@ func (m Method) Begin() (next func(data []byte) ([]byte, error), err error) {
 	return nil, ErrUnknown
 }
 
+// Mutual tells whether the server's last data are a proof that the client verifies. The function of
+// Begin answers a valid proof with empty data.
+func (m Method) Mutual() bool { return m.Steps == nil && scrams[m.Name] != nil }
+
 // scramClients holds one for each method, user and password: it remembers the keys that
 // it has derived, at thousands of rounds each.
 var scramClients sync.Map
