@@ -31,10 +31,6 @@ const (
 	endsUnserved = 18
 )
 
-// filler is how many bytes are sent behind a packet without an answer: some brokers read
-// on until all its fields are there, and notice only then that its length is wrong.
-const filler = 1 << 16
-
 // worded is a matcher that can say what it asks for.
 type worded struct {
 	types.GomegaMatcher
@@ -92,7 +88,7 @@ func (c *Client) closes() bool {
 		if !c.pushed && !c.b.Rules.Safe && len(c.tail) == 0 && most == endsUnserved && time.Since(start) > c.b.Timeout {
 			c.pushed = true
 			// A broker that threw the first packet away accepts this one.
-			_ = c.conn.Send(c.second, c.behind())
+			_ = c.conn.Send(c.second, c.filler())
 		}
 		if time.Since(start) > max(c.b.Timeout, min(most*c.b.Timeout, time.Until(c.b.spec.deadline()))) {
 			return false
@@ -110,7 +106,7 @@ func (c *Client) closes() bool {
 	_ = c.conn.Send(wire.Pingreq{})
 	_, status := c.conn.Take(time.Now().Add(c.b.Timeout), func(r wire.Received) bool { return r.Type == wire.PINGRESP })
 	if status == wire.TimedOut {
-		_ = c.conn.Send(c.behind())
+		_ = c.conn.Send(c.filler())
 		_, status = c.conn.Take(time.Now().Add((endsServed-1)*c.b.Timeout), func(r wire.Received) bool { return r.Type == wire.PINGRESP })
 	}
 	if status == wire.Ended {
@@ -118,17 +114,6 @@ func (c *Client) closes() bool {
 	}
 	return c.awaitEnd(max(min(closeRest, c.b.Timeout), c.b.Timeout/4))
 }
-
-// behind is what is sent behind a packet whose end the broker may not have seen: no more
-// than it says to take.
-func (c *Client) behind() wire.Packet {
-	const rest = 8 // of the packet
-	topic := c.fillerTopic()
-	room := int(c.Limit(wire.MaximumPacketSize, 2*filler)) - len(topic) - rest
-	return wire.Publish{Topic: topic, Payload: string(make([]byte, max(0, min(filler, room))))}
-}
-
-func (c *Client) fillerTopic() string { return c.b.TopicRoot() + c.b.RunID + "/filler" }
 
 // thrown tells whether the broker threw the first packet away: it has accepted the second.
 func (c *Client) thrown() bool { return c.pushed && c.served() }
