@@ -18,7 +18,7 @@ func cleanStart(b *probe.Broker, v version) {
 	})
 
 	Describe("3.1.4 CONNECT:", func() {
-		It("the server resumes a Session that has queued messages of any QoS", v.ID("3.1.2", "session-resumed-with-queue"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
+		It("the server resumes a Session that has queued messages of any QoS", v.ID("3.1.2", "session-resumed-with-queue"), Needs(probe.QoS1, probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			for _, qos := range scenario.QoSFrom(b.Connect("asks"), 0) {
 				topic, id := b.Topic(), b.ClientID()
 				b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, qos).Disconnect()
@@ -50,7 +50,7 @@ func expectQueuedInResumed(b *probe.Broker, v version, c *probe.Client, queued w
 }
 
 func resuming(b *probe.Broker, v version) {
-	It("a Session is resumed by its Client Identifier, with its subscriptions and queued messages", v.ID("3.1.2", "session-resumed"),
+	It("a Session is resumed by its Client Identifier, with its subscriptions and queued messages", v.ID("3.1.2", "session-resumed"), Needs(probe.QoS1),
 		v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1).Disconnect()
@@ -62,7 +62,7 @@ func resuming(b *probe.Broker, v version) {
 			expectQueuedInResumed(b, v, again, queued)
 		})
 
-	It("QoS 1 and 2 messages are queued while the client is offline", v.ID("3.1.2", "messages-queued-offline"),
+	It("QoS 1 and 2 messages are queued while the client is offline", v.ID("3.1.2", "messages-queued-offline"), Needs(probe.QoS1),
 		v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			id, topic := b.ClientID(), b.Topic()
 			pub := b.Connect("pub")

@@ -114,7 +114,7 @@ func expiryRunsOut(b *probe.Broker, v version) {
 }
 
 func cleanAndLasting(b *probe.Broker, v version) {
-	It("an interval above 0 also queues messages for a Session that began with Clean Start 1", v.ID("3.1.2", "queue-kept-with-clean-start"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
+	It("an interval above 0 also queues messages for a Session that began with Clean Start 1", v.ID("3.1.2", "queue-kept-with-clean-start"), Needs(probe.QoS1, probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		scenario.LongSession(b, id, topic).Disconnect()
 		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "meanwhile"})

@@ -190,7 +190,7 @@ func discarded(b *probe.Broker, v version) {
 	}
 
 	for _, away := range []bool{false, true} {
-		It("an oversized message is discarded permanently, "+map[bool]string{false: "even for a later connection without a limit", true: "even if it was queued"}[away], v.ID("3.1.2", "oversized-stays-discarded", scenario.Either(away, "queued", "live")), Needs(probe.Sessions), v.Statement(done), func() {
+		It("an oversized message is discarded permanently, "+map[bool]string{false: "even for a later connection without a limit", true: "even if it was queued"}[away], v.ID("3.1.2", "oversized-stays-discarded", scenario.Either(away, "queued", "live")), Needs(probe.QoS1, probe.Sessions), v.Statement(done), func() {
 			topic, id := b.Topic(), b.ClientID()
 			first := b.Connect("first", probe.ID(id), probe.Persistent, scenario.WithMaximumPacketSize(scenario.SmallPacketLimit)).Subscribe(topic, 1)
 			pub := b.Connect("pub")

@@ -17,7 +17,7 @@ import (
 // clientIdentifier holds the checks of section 3.1.3.1, Client Identifier.
 func clientIdentifier(b *probe.Broker, v version) {
 	Describe("3.1.2.4 Session:", func() {
-		It("different Client Identifiers have separate Sessions", v.ID("3.1.3", "sessions-separate-by-client-id"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"), func() {
+		It("different Client Identifiers have separate Sessions", v.ID("3.1.3", "sessions-separate-by-client-id"), Needs(probe.QoS1, probe.Sessions), v.Statement("v311/MQTT-3.1.3-2", "v5/MQTT-3.1.3-2"), func() {
 			one, two, topic := b.ClientID(), b.ClientID(), b.Topic()
 			b.Connect("one", probe.ID(one), probe.Persistent).Subscribe(topic+"/one", 1).Disconnect()
 			b.Connect("two", probe.ID(two), probe.Persistent).Subscribe(topic+"/two", 1).Disconnect()

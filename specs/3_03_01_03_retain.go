@@ -57,7 +57,7 @@ func retain(b *probe.Broker, v version) {
 			Expect(scenario.AmongForeign(b, c, a)).To(probe.BeA(wire.PUBLISH), "the server sends a retained message to a new subscription with the filter #")
 		})
 
-		It("a subscription receives all of 150 matching retained messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, lengthy, Needs(probe.Wildcards), found, func() {
+		It("a subscription receives all of 150 matching retained messages", v.ID("3.3.1", "retained-many-topics"), Disruptive, lengthy, Needs(probe.QoS1, probe.Wildcards), found, func() {
 			const n = 150
 			topic := b.Topic()
 			all := scenario.RetainMany(b, topic, n)
@@ -73,7 +73,7 @@ func retain(b *probe.Broker, v version) {
 		})
 
 		for _, qos := range []byte{0, 1} {
-			It("a wildcard subscription receives retained messages at no more than the granted QoS "+scenario.Digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), Needs(probe.Wildcards), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
+			It("a wildcard subscription receives retained messages at no more than the granted QoS "+scenario.Digit(qos), v.ID("3.3.1", "retained-at-granted-qos", qosLevel(qos)), Needs(probe.QoS1, probe.Wildcards), v.Statement("v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8", "v5/3.3.1.3-retained-qos-minimum"), func() {
 				topic, pub := b.Topic(), b.Connect("pub")
 				scenario.Barrier(b, pub, scenario.Retained(topic+"/one", 1, "one"), scenario.Retained(topic+"/two", max(1, scenario.HighestQoS(b)), "two"))
 				// Other checks judge whether a wildcard finds them: the exact filter has to.
@@ -86,7 +86,7 @@ func retain(b *probe.Broker, v version) {
 			})
 		}
 
-		It("a message with RETAIN 1 is also queued for an offline client", v.ID("3.3.1", "retained-also-queued"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
+		It("a message with RETAIN 1 is also queued for an offline client", v.ID("3.3.1", "retained-also-queued"), Needs(probe.QoS1, probe.Sessions), v.Statement("v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic, 1)
 			sub.Disconnect()
@@ -94,7 +94,7 @@ func retain(b *probe.Broker, v version) {
 			Expect(resume("again").Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "while offline")), "the server queues a message with RETAIN 1 for an offline Session")
 		})
 
-		It("RETAIN is 1 on retained messages that wait for earlier ones to be acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), Disruptive, Needs(probe.Wildcards), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
+		It("RETAIN is 1 on retained messages that wait for earlier ones to be acknowledged", v.ID("3.3.1", "retain-set-awaiting-quota"), Disruptive, Needs(probe.QoS1, probe.Wildcards), v.Statement("v311/MQTT-3.3.1-8", "v5/3.3.1.3-retained-flag-on-subscribe"), func() {
 			const many = 12 // more than some servers keep in flight to a client of MQTT 3.1.1
 			topic := b.Topic()
 			scenario.RetainMany(b, topic, many)
@@ -132,7 +132,7 @@ func retainStored(b *probe.Broker, v version) {
 			scenario.BarrierUnderTest(b, pub, scenario.Retained(topic, qos, "kept at "+scenario.Digit(qos)))
 			got := scenario.RetainedFor(b, 1, topic, wire.Subscription{Filter: topic, QoS: highest})
 			Expect(scenario.DistinctPayloads(got)).To(HaveExactElements("kept at "+scenario.Digit(qos)), "the server stores the message and sends it to a new subscription")
-			if !v.is5() { // there it is the matter of [v5/MQTT-3.8.4-8]
+			if !v.is5() && scenario.HighestQoS(b) > 0 { // MQTT 5.0 has [v5/MQTT-3.8.4-8] for that
 				// A higher one violates [v311/MQTT-3.8.4-6].
 				Expect(got).To(ContainElement(HaveField("QoS", BeNumerically(">=", qos))), "the server stores the message with the QoS it was published with")
 			}
@@ -203,7 +203,7 @@ func retainFlag(b *probe.Broker, v version) {
 	if v.is5() {
 		return
 	}
-	It("resuming a Session delivers no message with RETAIN 1", v.ID("3.3.1", "no-retain-flag-on-resume"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.3.1-9"), func() {
+	It("resuming a Session delivers no message with RETAIN 1", v.ID("3.3.1", "no-retain-flag-on-resume"), Needs(probe.QoS1, probe.Sessions), v.Statement("v311/MQTT-3.3.1-9"), func() {
 		topic := b.Topic()
 		scenario.StoreRetained(b, topic)
 		c, resume := scenario.Offline(b, topic, 1)

@@ -62,7 +62,7 @@ func dupFlag(b *probe.Broker, v version) {
 		}
 
 		if v.is5() {
-			It("DUP is 0 on the first delivery to a member of a Shared Subscription", v.ID("3.3.1", "dup-not-propagated", "shared"), Needs(probe.Shared), v.Statement("v5/MQTT-3.3.1-3"), func() {
+			It("DUP is 0 on the first delivery to a member of a Shared Subscription", v.ID("3.3.1", "dup-not-propagated", "shared"), Needs(probe.QoS1, probe.Shared), v.Statement("v5/MQTT-3.3.1-3"), func() {
 				m := scenario.Message(b)
 				m.Dup = true
 				Expect(scenario.PathShared.Delivery(b, m)).To(HaveField("Dup", false), "the server sends a message with DUP 0 the first time")

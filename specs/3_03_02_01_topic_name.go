@@ -21,7 +21,7 @@ func publishTopic(b *probe.Broker, v version) {
 	utf8Keys := []string{"v311/MQTT-3.3.2-1", "v5/MQTT-3.3.2-1"}
 	It("a Topic Name that is ill-formed UTF-8 closes the connection", v.ID("3.3.2", "ill-formed-topic-name"), v.Statement(utf8Keys...), func() {
 		scenario.ExpectPublishRejected(b, v.key(utf8Keys...), "a Topic Name that is ill-formed UTF-8 closes the connection", func(topic string) []byte {
-			return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/\xff", QoS: 1, ID: 9})
+			return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/\xff", QoS: scenario.OrdinaryQoS(b), ID: 9})
 		})
 	})
 

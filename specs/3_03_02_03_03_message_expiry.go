@@ -150,7 +150,7 @@ func expired(b *probe.Broker, v version) {
 		scenario.ExpectExpired(got)
 	})
 
-	It("an expired will is not delivered from the queue of an offline client", v.ID("3.3.2", "expired-queued-will"), Timing, Needs(probe.Sessions, probe.Wills), v.Statement(deleted), func() {
+	It("an expired will is not delivered from the queue of an offline client", v.ID("3.3.2", "expired-queued-will"), Timing, Needs(probe.QoS1, probe.Sessions, probe.Wills), v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()
@@ -204,7 +204,7 @@ func expiredFor311(b *probe.Broker, v version) {
 		}
 		probe.Warns(key).Expect(got).NotTo(ContainElement(And(HaveField("Payload", "short"), HaveField("Dup", false))), "the server sends no expired message to a client of MQTT 3.1.1")
 	}
-	It("an expired message is not delivered from the queue of an offline MQTT 3.1.1 client", v.ID("3.3.2", "expired-queued-v311-subscriber"), Timing, v.Statement(deleted), func() {
+	It("an expired message is not delivered from the queue of an offline MQTT 3.1.1 client", v.ID("3.3.2", "expired-queued-v311-subscriber"), Needs(probe.QoS1), Timing, v.Statement(deleted), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(scenario.InOtherVersion(b), topic, 1)
 		sub.Disconnect()
@@ -229,7 +229,7 @@ func expiredFor311(b *probe.Broker, v version) {
 
 func expiryZero(b *probe.Broker, v version) {
 	const zero = "v5/3.3.2.3.3-expiry-zero"
-	It("a message with an interval of 0 is not queued for an offline client", v.ID("3.3.2", "message-expiry-zero-not-queued"), Timing, Needs(probe.Sessions), v.Statement(zero), func() {
+	It("a message with an interval of 0 is not queued for an offline client", v.ID("3.3.2", "message-expiry-zero-not-queued"), Timing, Needs(probe.QoS1, probe.Sessions), v.Statement(zero), func() {
 		topic := b.Topic()
 		sub, resume := scenario.Offline(b, topic, 1)
 		sub.Disconnect()

@@ -150,7 +150,7 @@ func endedAliases(b *probe.Broker, v version) {
 
 			next := how.next(pub)
 			p := scenario.AliasedPublish("", 1, "carried over")
-			p.ID = 99
+			p.ID, p.QoS = 99, scenario.OrdinaryQoS(b)
 			next.Send(p)
 			next.BeforePing()
 
@@ -299,6 +299,7 @@ var aliasReceivers = []struct {
 		return func() *probe.Client { return c }
 	}},
 	{"offline", "a client that was offline", func(b *probe.Broker, topic string) func() *probe.Client {
+		b.Require(probe.QoS1)
 		c, resume := scenario.Offline(b, topic, 1)
 		c.Disconnect()
 		return func() *probe.Client { return resume("again") }

@@ -186,7 +186,7 @@ func keptTogether(b *probe.Broker) {
 			}), "the subscription has an identifier")
 			pub.Publish(scenario.Retained(topic, scenario.HighestQoS(b), name))
 			other := scenario.AwaitPayload(c, name)
-			probe.For(lower).Expect(other).To(HaveField("QoS", byte(1)), "the server sends at the granted QoS")
+			probe.For(lower).Expect(other).To(HaveField("QoS", scenario.OrdinaryQoS(b)), "the server sends at the granted QoS")
 			probe.For(asPublished).Expect(other).To(HaveField("Retain", true), "with Retain As Published the server forwards RETAIN unchanged")
 			probe.For(noLocal).Expect(scenario.Payloads(scenario.Collect(c, scenario.Aside(pub)))).NotTo(ContainElement("own"), "the server does not forward the client's own message to it")
 			c.Drop()

@@ -134,7 +134,7 @@ func subackPerRequest(b *probe.Broker, v version) {
 		}
 	})
 
-	It("each filter of a SUBSCRIBE is subscribed to", v.ID("3.8.4", "each-filter-subscribed"), Needs(probe.QoS1), v.Statement("v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"), func() {
+	It("each filter of a SUBSCRIBE is subscribed to", v.ID("3.8.4", "each-filter-subscribed"), v.Statement("v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-5"), func() {
 		c, pub := b.Connect("client"), b.Connect("pub")
 		first, second := b.Topic(), b.Topic()
 		c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: first, QoS: 1}, {Filter: second, QoS: 1}}})
@@ -223,7 +223,7 @@ func subscribeChoices(b *probe.Broker, v version) {
 	})
 
 	twice := []string{"v311/3.8.4-duplicates-when-downgraded", "v5/3.8.4-duplicates-when-downgraded"}
-	It("a QoS 1 message may be delivered more than once to a QoS 0 subscription", v.ID("3.8.4", "downgraded-copies"), v.Observation(twice...), func() {
+	It("a QoS 1 message may be delivered more than once to a QoS 0 subscription", v.ID("3.8.4", "downgraded-copies"), Needs(probe.QoS1), v.Observation(twice...), func() {
 		topic := b.Topic()
 		c, pub := b.Connect("client").Subscribe(topic, 0), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "downgraded"})

@@ -101,7 +101,7 @@ func replacing(b *probe.Broker, v version) {
 		Expect(sub.Answer(wire.PUBLISH)).To(probe.BePacket(HaveField("Payload", "kept")), "the server sends the retained message again")
 	})
 
-	It("replacing a subscription does not interrupt the flow of messages", v.ID("3.8.4", "resubscribe-loses-nothing"), v.Statement(flow...), func() {
+	It("replacing a subscription does not interrupt the flow of messages", v.ID("3.8.4", "resubscribe-loses-nothing"), Needs(probe.QoS1), v.Statement(flow...), func() {
 		topic := b.Topic()
 		sub := b.Connect("sub").Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -148,7 +148,7 @@ func replacingBlocked(b *probe.Broker, v version) {
 	if !v.is5() {
 		return
 	}
-	It("replacing a subscription keeps the client's queued messages", v.ID("3.8.4", "resubscribe-keeps-queue"), v.Statement("v5/MQTT-3.8.4-4"), func() {
+	It("replacing a subscription keeps the client's queued messages", v.ID("3.8.4", "resubscribe-keeps-queue"), Needs(probe.QoS1), v.Statement("v5/MQTT-3.8.4-4"), func() {
 		topic := b.Topic()
 		sub, twin := b.Connect("sub", scenario.WithReceiveMaximum(2)).Subscribe(topic, 1), b.Connect("twin", scenario.WithReceiveMaximum(2)).Subscribe(topic, 1)
 		pub := b.Connect("pub")
@@ -224,11 +224,14 @@ func identifierLifetime(b *probe.Broker, v version) {
 		id, topic := b.ClientID(), b.Topic()
 		c := b.Connect("client", probe.ID(id), probe.Persistent)
 		c.SubscribeWith(scenario.SubscribeWithID(5, topic))
+		queues := c.Granted(topic) > 0 && c.MaximumQoS() > 0
 		c.Disconnect()
-		b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "waited"})
+		if queues {
+			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "waited"})
+		}
 		for _, name := range []string{"second", "third"} {
 			again := scenario.Resume(b, name, id)
-			if name == "second" {
+			if name == "second" && queues {
 				scenario.ExpectSubscriptionIDs(scenario.RequireSubscriptionIDs(b, again.Delivery()), "the queued message has the identifier", 5)
 			}
 			next(again, topic, "the message has the identifier on the "+name+" connection", 5)

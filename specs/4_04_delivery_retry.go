@@ -38,7 +38,7 @@ func deliveryRetry(b *probe.Broker, v version) {
 		retransmissions(b, v)
 
 		inFlight, queued := v.key("v311/MQTT-4.4.0-1", "v5/MQTT-4.4.0-1"), v.key("v311/MQTT-3.1.2-4", "v5/MQTT-4.5.0-1")
-		It("a take-over retransmits the messages in flight and loses no queued message", v.ID("4.4", "retransmitted-on-takeover"), Needs(probe.Sessions), v.Statement(inFlight, queued), func() {
+		It("a take-over retransmits the messages in flight and loses no queued message", v.ID("4.4", "retransmitted-on-takeover"), Needs(probe.QoS1, probe.Sessions), v.Statement(inFlight, queued), func() {
 			id, topic := b.ClientID(), b.Topic()
 			sub := b.Connect("sub", probe.ID(id), probe.Persistent).Subscribe(topic, 1)
 			pub := b.Connect("pub")

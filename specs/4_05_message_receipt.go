@@ -23,7 +23,7 @@ func messageReceipt(b *probe.Broker, v version) {
 	})
 
 	Describe("4.5 Message receipt:", func() {
-		It("every acknowledged message is forwarded, even if DISCONNECT follows at once", v.ID("4.5", "delivered-despite-disconnect"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+		It("every acknowledged message is forwarded, even if DISCONNECT follows at once", v.ID("4.5", "delivered-despite-disconnect"), Needs(probe.QoS1), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
 			pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: scenario.Control})
@@ -109,7 +109,7 @@ func unsolicitedMessages(b *probe.Broker, v version) {
 }
 
 func everyClient(b *probe.Broker, v version) {
-	It("a message is added to the Session of every matching client, online or offline", v.ID("4.5", "every-matching-session"), Needs(probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
+	It("a message is added to the Session of every matching client, online or offline", v.ID("4.5", "every-matching-session"), Needs(probe.QoS1, probe.Sessions), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/3.3.4-many-subscribers", "v5/4.8.1-own-copy"), func() {
 		topic := b.Topic()
 		pub := b.Connect("pub")
 		top := scenario.QoSUpTo(pub, 2)
@@ -127,7 +127,7 @@ func everyClient(b *probe.Broker, v version) {
 		}
 	})
 
-	It("a message is delivered to a matching subscription of its publisher", v.ID("4.5", "own-message"), Needs(probe.QoS1), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("a message is delivered to a matching subscription of its publisher", v.ID("4.5", "own-message"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		topic := b.Topic()
 		c := b.Connect("client").Subscribe(topic, 1)
 
@@ -136,7 +136,7 @@ func everyClient(b *probe.Broker, v version) {
 		Expect(c.Arrival()).To(probe.BePacket(HaveField("Payload", "own")), "the client gets its own message")
 	})
 
-	It("each subscription of a client gets its messages", v.ID("4.5", "several-subscriptions"), Needs(probe.QoS1), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("each subscription of a client gets its messages", v.ID("4.5", "several-subscriptions"), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		first, second := b.Topic(), b.Topic()
 		sub, pub := b.Connect("sub").Subscribe(first, 1).Subscribe(second, 1), b.Connect("pub")
 
@@ -147,7 +147,7 @@ func everyClient(b *probe.Broker, v version) {
 		Expect(scenario.DistinctPayloads(got)).To(ConsistOf("first", "second"), "the client gets the messages of both subscriptions")
 	})
 
-	It("a message with RETAIN 1 is forwarded to an existing subscription", v.ID("4.5", "retain-forwarded"), Needs(probe.QoS1, probe.Retain), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("a message with RETAIN 1 is forwarded to an existing subscription", v.ID("4.5", "retain-forwarded"), Needs(probe.Retain), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		topic := b.Topic()
 		sub, pub := b.Connect("sub").Subscribe(topic, 1), b.Connect("pub")
 		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "plain"})
@@ -161,7 +161,7 @@ func everyClient(b *probe.Broker, v version) {
 
 // wildcardReceived judges what waits because of a wildcard.
 func wildcardReceived(b *probe.Broker, v version) {
-	It("a message is queued for an offline client with a matching wildcard subscription", v.ID("4.5", "queued-by-wildcard"), Needs(probe.Sessions, probe.Wildcards), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("a message is queued for an offline client with a matching wildcard subscription", v.ID("4.5", "queued-by-wildcard"), Needs(probe.QoS1, probe.Sessions, probe.Wildcards), v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		for _, wild := range []string{"/+", "/#"} {
 			topic := b.Topic()
 			sub, resume := scenario.Offline(b, topic+wild, 1)
@@ -174,7 +174,7 @@ func wildcardReceived(b *probe.Broker, v version) {
 
 // willReceived judges a will for a client that is not there.
 func willReceived(b *probe.Broker, v version) {
-	It("the server delivers a message "+scenario.PathQueuedWill.Name, v.ID("4.5", "will-queued"), Needs(probe.Sessions, probe.Wills), Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("the server delivers a message "+scenario.PathQueuedWill.Name, v.ID("4.5", "will-queued"), Needs(probe.QoS1, probe.Sessions, probe.Wills), Patient, v.Statement("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		if scenario.PathWill.Delivery(b, scenario.Message(b)).QoS == 0 {
 			probe.Inconclusive("the will arrives at QoS 0, so it need not be queued")
 		}
@@ -203,7 +203,7 @@ func wholePayload(b *probe.Broker, v version) {
 
 // offlineQueueLimit observes how much a server keeps for a client that is away.
 func offlineQueueLimit(b *probe.Broker, v version) {
-	It("the server may limit the queue of an offline client", v.ID("4.5", "offline-queue-limit"), Needs(probe.Sessions), Disruptive, Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
+	It("the server may limit the queue of an offline client", v.ID("4.5", "offline-queue-limit"), Needs(probe.QoS1, probe.Sessions), Disruptive, Patient, v.Observation("v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"), func() {
 		const published = 1200 // more than many servers let wait
 		which := scenario.DescribeNumbers(scenario.QueuedNumbers(b, published), published)
 		probe.ObserveChoice(v.prefix+"/4.5-waiting", which.Choice, "%s at QoS 1 are queued for an offline client", which)

@@ -44,7 +44,7 @@ func wildcards(b *probe.Broker, v version) {
 		keys := []string{"v311/MQTT-4.7.1-1", "v5/MQTT-4.7.0-1"}
 		It("the server rejects the wildcard "+wild+" in a Topic Name", v.ID("4.7.1", "wildcard-in-topic-name", c.id), v.Statement(keys...), func() {
 			scenario.ExpectTopicRejected(b, v.key(keys...), "a wildcard in a Topic Name closes the connection", func(topic string) []byte {
-				return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/" + wild, QoS: 1, ID: 9, Payload: "wild"})
+				return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/" + wild, QoS: scenario.OrdinaryQoS(b), ID: 9, Payload: "wild"})
 			})
 		})
 

@@ -82,7 +82,7 @@ func dollarHidden(b *probe.Broker, v version) {
 		}
 	})
 
-	It("a topic that begins with $ does not match #, +/# or +/... for an offline client", v.ID("4.7.2", "root-wildcard-queued"), Needs(probe.Sessions, probe.Wildcards), subscribesToAll, v.Statement(scenario.RootWildcardKeys...), func() {
+	It("a topic that begins with $ does not match #, +/# or +/... for an offline client", v.ID("4.7.2", "root-wildcard-queued"), Needs(probe.QoS1, probe.Sessions, probe.Wildcards), subscribesToAll, v.Statement(scenario.RootWildcardKeys...), func() {
 		topic := b.DollarTopic("q")
 		exact, root := scenario.ExactSubscribers(b, topic), b.Connect("root", probe.Persistent)
 		if v.is5() {

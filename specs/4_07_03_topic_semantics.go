@@ -124,7 +124,7 @@ func emptyTopics(b *probe.Broker, v version) {
 	keys := []string{"v311/MQTT-4.7.3-1", "v5/MQTT-4.7.3-1"}
 	It("an empty Topic Name in PUBLISH is rejected", v.ID("4.7.3", "empty-topic-name"), Disruptive, v.Statement(keys...), func() {
 		scenario.ExpectPublishRejected(b, v.key(keys...), "an empty Topic Name closes the connection", func(string) []byte {
-			return wire.Bytes(b.Version, wire.Publish{Topic: "", QoS: 1, ID: 9, Payload: "without-topic"})
+			return wire.Bytes(b.Version, wire.Publish{Topic: "", QoS: scenario.OrdinaryQoS(b), ID: 9, Payload: "without-topic"})
 		})
 	})
 

@@ -28,7 +28,7 @@ func sharedDelivery(b *probe.Broker, v version) {
 // sharedQoS judges with what QoS, identifiers and RETAIN flag members get
 // their messages, and that joining brings none that are retained.
 func sharedQoS(b *probe.Broker, v version) {
-	It("a member receives messages at no more than its granted QoS", v.ID("4.8.2", "granted-qos-per-member"), v.Statement("v5/MQTT-4.8.2-3"), func() {
+	It("a member receives messages at no more than its granted QoS", v.ID("4.8.2", "granted-qos-per-member"), Needs(probe.QoS1), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		low, high := b.Connect("at QoS 0").Subscribe(scenario.SharedFilter("g", topic), 0), b.Connect("at QoS 1")
 		top := scenario.QoSUpTo(low, 2)
@@ -40,7 +40,7 @@ func sharedQoS(b *probe.Broker, v version) {
 		}
 	})
 
-	It("a member that subscribes again receives messages at the new QoS", v.ID("4.8.2", "granted-qos-after-resubscribe"), v.Statement("v5/MQTT-4.8.2-3"), func() {
+	It("a member that subscribes again receives messages at the new QoS", v.ID("4.8.2", "granted-qos-after-resubscribe"), Needs(probe.QoS1), v.Statement("v5/MQTT-4.8.2-3"), func() {
 		topic := b.Topic()
 		pub := b.Connect("pub")
 		c := b.Connect("client").Subscribe(scenario.SharedFilter("g", topic), scenario.QoSUpTo(pub, 2)).Subscribe(scenario.SharedFilter("g", topic), 0)
@@ -180,21 +180,21 @@ func refusedByMember(b *probe.Broker, v version) {
 // whatever freedom the server uses.
 func offlineMembers(b *probe.Broker, v version) {
 	one := "v5/4.8.2-one-member-gets-it"
-	It("no message is lost while a member is offline", v.ID("4.8.2", "no-loss-with-offline-member"), Needs(probe.Sessions), v.Statement(one), func() {
+	It("no message is lost while a member is offline", v.ID("4.8.2", "no-loss-with-offline-member"), Needs(probe.QoS1, probe.Sessions), v.Statement(one), func() {
 		scenario.PublishWithOfflineMember(b, b.Topic(), 20).ExpectOnceEach(probe.For(one), 20, "one of two members was offline")
 	})
 
-	It("no message is lost while the only member is offline and another joins", v.ID("4.8.2", "no-loss-when-member-joins-offline-group"), Needs(probe.Sessions), v.Statement(one), func() {
+	It("no message is lost while the only member is offline and another joins", v.ID("4.8.2", "no-loss-when-member-joins-offline-group"), Needs(probe.QoS1, probe.Sessions), v.Statement(one), func() {
 		scenario.PublishWithLateJoiner(b, b.Topic(), 10).ExpectOnceEach(probe.For(one), 10, "the only member was offline")
 	})
 
-	It("an unacknowledged QoS 1 message is kept for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Needs(probe.Sessions), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
+	It("an unacknowledged QoS 1 message is kept for one of the members", v.ID("4.8.2", "unacknowledged-qos1-kept"), Needs(probe.QoS1, probe.Sessions), Patient, v.Statement("v5/MQTT-4.4.0-1"), func() {
 		Expect(scenario.InFlightReceiver(b)).NotTo(BeEmpty(), "the server delivers the message to one of the members, since the Session is stored")
 	})
 
 	after := "v5/4.8.2-qos1-redelivery-after-session-end"
 	for _, e := range scenario.SessionEnds {
-		It("an unacknowledged QoS 1 message goes to another member when the Session ends "+e.Name, v.ID("4.8.2", "qos1-reassigned", e.ID), Patient, timingOf(e, v.Statement(after)), func() {
+		It("an unacknowledged QoS 1 message goes to another member when the Session ends "+e.Name, v.ID("4.8.2", "qos1-reassigned", e.ID), Needs(probe.QoS1), Patient, timingOf(e, v.Statement(after)), func() {
 			topic := b.Topic()
 			one, two := e.Member(b, "one", scenario.SharedFilter("g", topic), 1), e.Member(b, "two", scenario.SharedFilter("g", topic), 1)
 			gone, stays := scenario.EndSessionInFlight(b, one, two, topic, e)
@@ -208,7 +208,7 @@ func offlineMembers(b *probe.Broker, v version) {
 		})
 	}
 
-	It("a message redelivered to another member has DUP 0 and that member's Subscription Identifier", v.ID("4.8.2", "reassigned-dup-and-subscription-id"), Needs(probe.SubscriptionIDs), Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
+	It("a message redelivered to another member has DUP 0 and that member's Subscription Identifier", v.ID("4.8.2", "reassigned-dup-and-subscription-id"), Needs(probe.QoS1, probe.SubscriptionIDs), Patient, v.Statement("v5/MQTT-3.3.1-3", "v5/3.3.4-subscription-id-shared"), func() {
 		topic := b.Topic()
 		one, two := b.Connect("one"), b.Connect("two")
 		one.SubscribeWith(scenario.SubscribeWithID(1, scenario.SharedFilter("g", topic)))

@@ -30,7 +30,7 @@ func sharedMembership(b *probe.Broker, v version) {
 			}
 		})
 
-		It("all messages queued for the only member are delivered", v.ID("4.8.2", "queued-for-only-member"), Needs(probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
+		It("all messages queued for the only member are delivered", v.ID("4.8.2", "queued-for-only-member"), Needs(probe.QoS1, probe.Sessions), v.Statement("v5/MQTT-4.5.0-1"), func() {
 			topic := b.Topic()
 			c, resume := scenario.Offline(b, scenario.SharedFilter("g", topic), 1)
 			c.Disconnect()
@@ -74,7 +74,7 @@ func joining(b *probe.Broker, v version) {
 		})
 	}
 
-	It("no message is lost or duplicated when members join while messages flow", v.ID("4.8.2", "join-during-traffic"), v.Statement(one), func() {
+	It("no message is lost or duplicated when members join while messages flow", v.ID("4.8.2", "join-during-traffic"), Needs(probe.QoS1), v.Statement(one), func() {
 		topic := b.Topic()
 		now, pub := []*probe.Client{}, b.Connect("pub")
 		for i, name := range []string{"one", "two", "three", "four"} {
@@ -153,7 +153,7 @@ func leaving(b *probe.Broker, v version) {
 
 	end := "v5/4.8.2-leave-on-session-end"
 	for _, e := range scenario.SessionEnds {
-		It("a member leaves the group when its Session ends "+e.Name, v.ID("4.8.2", "membership-ends-with-session", e.ID), Patient, timingOf(e, v.Statement(end)), func() {
+		It("a member leaves the group when its Session ends "+e.Name, v.ID("4.8.2", "membership-ends-with-session", e.ID), Needs(probe.QoS1), Patient, timingOf(e, v.Statement(end)), func() {
 			topic := b.Topic()
 			gone, stays := e.Member(b, "gone", scenario.SharedFilter("g", topic), 1), scenario.Member(b, "stays", scenario.SharedFilter("g", topic))
 			scenario.Distribute(b, topic, 4, 1, gone, stays)
@@ -188,7 +188,7 @@ func leaving(b *probe.Broker, v version) {
 		Expect(scenario.Distribute(b, topic, 4, 1, one, two).All()).To(scenario.ContainNumbers(4), "the group is created anew")
 	})
 
-	It("a group ends with its last Session, and its queued messages are deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), Needs(probe.Sessions), v.Statement(last), func() {
+	It("a group ends with its last Session, and its queued messages are deleted", v.ID("4.8.2", "queue-deleted-with-last-session"), Needs(probe.QoS1, probe.Sessions), v.Statement(last), func() {
 		topic := b.Topic()
 		filter := scenario.SharedFilter("g", topic)
 		sole := scenario.Member(b, "sole", filter, probe.Persistent)

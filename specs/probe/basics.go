@@ -31,6 +31,12 @@ var atMostOnce = []string{"v311/MQTT-4.3.1-1", "v311/MQTT-4.3.3-2", "v5/MQTT-4.3
 
 // RequireBasics ends a family unless the broker has the features that all scenarios use.
 func (b *Broker) RequireBasics() {
+	if b.spec.hasDeclared(QoS1) {
+		b.Lacking(string(QoS1))
+	}
+	if !b.Has(b.Version, QoS1) && b.spec.hasDeclared(Retain) {
+		b.requireRetainAtQoS0()
+	}
 	for _, basic := range basics {
 		switch s := b.Features[basic.Key(b.Version)]; s.State {
 		case Absent:

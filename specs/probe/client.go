@@ -48,10 +48,12 @@ func (c *Client) Granted(filter string) byte { return c.granted[filter] }
 // that fails because the broker has closed is no fault: what follows shows it.
 // A packet that asks for what the broker said in CONNACK that it does not offer
 // ends the spec as unsupported; a spec that is about such packets sends them
-// with Force.
+// with Force. A will falls back to QoS 0 like a message of Publish.
 func (c *Client) Send(packets ...wire.Packet) {
-	for _, p := range packets {
-		c.honour(p)
+	packets = slices.Clone(packets)
+	for i, p := range packets {
+		packets[i] = c.b.withOfferedWill(p)
+		c.honour(packets[i])
 	}
 	c.Force(packets...)
 }
@@ -73,6 +75,7 @@ func (c *Client) SendBytes(raw ...[]byte) {
 	for _, r := range raw {
 		all = append(all, r...)
 	}
+	c.requireQoSOf(all)
 	c.vet(all, nil)
 	c.noteBytes(c.tail.Follow(all))
 	_ = c.conn.SendBytes(all)
@@ -94,7 +97,8 @@ func (c *Client) Connack() wire.Connack {
 }
 
 // Subscribe subscribes and waits until the filter is granted at that QoS. A
-// refusal or a lower grant is a freedom: the spec ends as unsupported.
+// refusal or a lower grant is permitted: the spec ends as unsupported. On a broker that grants
+// only QoS 0, that will do for QoS 1 unless the check requires QoS1 or QoS2.
 func (c *Client) Subscribe(filter string, qos byte) *Client {
 	c.SubscribeWith(wire.Subscribe{Subscriptions: []wire.Subscription{{Filter: filter, QoS: qos}}})
 	return c
@@ -129,7 +133,7 @@ func (c *Client) subscribe(p wire.Subscribe, lower bool) wire.Suback {
 		if code >= 0x80 {
 			Unsupported("the broker refused the filter %q with SUBACK code 0x%02x", s.Filter, code)
 		}
-		if code < s.QoS && !lower {
+		if code < s.QoS && !lower && !c.b.fallBack(s.QoS) {
 			Unsupported("the broker granted QoS %d where QoS %d was asked for (filter %q)", code, s.QoS, s.Filter)
 		}
 		c.granted[s.Filter] = code
@@ -148,8 +152,15 @@ func (c *Client) Unsubscribe(filters ...string) wire.Unsuback {
 }
 
 // Publish publishes and completes the exchange that the QoS asks for. A
-// Packet Identifier is chosen if there is none.
+// Packet Identifier is chosen if there is none. On a broker without QoS 1, such a message
+// is sent at QoS 0 unless the check requires QoS1 or QoS2, or has set its identifier or DUP.
 func (c *Client) Publish(p wire.Publish) {
+	if p.ID == 0 && !p.Dup && c.b.sendsAtQoS0(p.QoS, p.Retain) {
+		p.QoS = 0
+		c.Send(p)
+		c.Ping() // in place of PUBACK
+		return
+	}
 	if p.QoS > 0 && p.ID == 0 {
 		p.ID = c.NextID()
 	}

@@ -72,7 +72,16 @@ const (
 
 // Require ends the check unless the broker has the features: as unsupported where one
 // is absent, and otherwise as inconclusive where one is broken.
+// A check that requires QoS1 or QoS2 keeps its set-up from falling back to QoS 0.
 func (b *Broker) Require(features ...Feature) {
+	b.require(features...)
+	if b.spec != nil {
+		b.spec.declare(features...)
+	}
+}
+
+// require is Require for features that a packet uses in passing.
+func (b *Broker) require(features ...Feature) {
 	for _, f := range features {
 		if s := b.support(f); s.State == Absent {
 			Unsupported("%s", s.Seen)

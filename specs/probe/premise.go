@@ -83,7 +83,7 @@ func (c *Client) honour(p wire.Packet) {
 	}
 	if !c.b.V5() {
 		if p, ok := p.(wire.Publish); ok {
-			c.b.Require(publishFeatures(p)...)
+			c.b.require(publishFeatures(p)...)
 		}
 		return
 	}
@@ -211,7 +211,7 @@ func (c *Client) grantable(p wire.Subscribe, lower bool) {
 		if strings.ContainsAny(s.Filter, "#+") {
 			c.b.Lacking("wildcard")
 		}
-		if s.QoS == 0 || lower {
+		if s.QoS == 0 || lower || c.b.fallBack(s.QoS) {
 			continue
 		}
 		if why, ok := c.b.Lacks[qosFeature(s.QoS).Key(c.b.Version)]; ok {

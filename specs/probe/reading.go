@@ -230,13 +230,14 @@ func (c *Client) Awaits(kind wire.Type) Answer {
 
 // Delivery waits for the next message and acknowledges it as its QoS asks.
 func (c *Client) Delivery() wire.Publish {
-	p := c.Unacknowledged()
+	p := need[wire.Publish](c, wire.PUBLISH)
 	c.Acknowledge(p)
 	return p
 }
 
-// Unacknowledged waits for the next message and leaves it open.
+// Unacknowledged waits for the next message and leaves it open, which rules out a fallback to QoS 0.
 func (c *Client) Unacknowledged() wire.Publish {
+	c.b.spec.declare(QoS1)
 	return need[wire.Publish](c, wire.PUBLISH)
 }
 

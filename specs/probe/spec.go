@@ -36,6 +36,9 @@ type spec struct {
 	heldUp  time.Duration  // by waits for permits; only its body writes it
 	earlier span           // the numbers of the topics of the specs before it
 
+	declared sync.Map    // the Features that it requires
+	fellBack atomic.Bool // its set-up has used QoS 0 in place of QoS 1
+
 	mu         sync.Mutex
 	over       bool // End has begun: no connection is opened any more
 	outcomes   []record.Outcome

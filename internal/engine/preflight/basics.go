@@ -36,6 +36,11 @@ func (t *trial) oneCopy() probe.Support {
 	}
 	topic, qos := t.topic(), t.reliableQoS()
 	t.subscribe(sub, wire.Subscription{Filter: topic, QoS: qos})
+	t.note(func() {
+		if t.profile.Features[probe.QoS1.Key(t.version)].State == probe.Works {
+			qos = 1 // checks publish at QoS 1 even if only QoS 0 is granted
+		}
+	})
 	pub.publish(wire.Publish{Topic: topic, QoS: qos, Payload: "counted"}, t.target.Timeout)
 	if _, came := t.deliver(pub, sub, wire.Publish{Topic: topic, QoS: qos, Payload: "sentinel"}); !came {
 		return notDelivered

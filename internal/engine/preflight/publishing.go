@@ -36,7 +36,9 @@ func (t *trial) roundTrip(qos byte) probe.Support {
 		_, came = t.deliver(pub, sub, p)
 	}
 	if !came && t.second && !pub.closed() {
-		_, came = sub.await(t.target.Timeout, carrying(topic))
+		if _, came = sub.await(t.target.Timeout, carrying(topic)); came && qos == 0 {
+			t.note(func() { t.profile.QoS0Delay = max(t.profile.QoS0Delay, time.Since(sent)) })
+		}
 	}
 	if !came && qos == 0 && !pub.closed() {
 		if delay, late := t.comesLate(sub, topic, sent); late {

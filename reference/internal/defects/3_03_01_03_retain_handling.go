@@ -45,6 +45,12 @@ var retainHandlingDefects = []Defect{
 		},
 	},
 	{
+		Name: "retain-handling-ignored", Shows: Run,
+		About:  "Retained messages are sent whatever the Retain Handling.",
+		Breaks: []string{"v5/MQTT-3.3.1-10", "v5/MQTT-3.3.1-11"},
+		apply:  func(f *faults) { f.SendsRetained = func(byte, bool, bool) bool { return true } },
+	},
+	{
 		Name: "retain-handling-2-on-resubscribe", Shows: Run,
 		About:  "With Retain Handling 2 retained messages are sent when a subscription is replaced.",
 		Breaks: []string{"v5/MQTT-3.3.1-11"},

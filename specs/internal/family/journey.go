@@ -20,8 +20,8 @@ func journeys() []*Family {
 	message := slices.Concat(origins(), qualities(), contents(), subscriptions(), audiences(), receivers(), sequels())
 	return []*Family{{
 		ID: "journey/live", Name: "A message reaches a connected subscriber", Long: true,
-		Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, Needs: []probe.Feature{probe.QoS1},
-		generator: route([][]choice[journey]{message, streams(), ownMessages(), liveSessions()}, (*travel).live),
+		Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		generator:  route([][]choice[journey]{message, streams(), ownMessages(), liveSessions()}, (*travel).live),
 	}, {
 		ID: "journey/queued", Name: "A message is queued for an offline subscriber", Long: true,
 		Statements: []string{"v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions},
@@ -32,7 +32,7 @@ func journeys() []*Family {
 		generator: route([][]choice[journey]{message, streams(), ownMessages(), returns(), interruptions()}, (*travel).inFlight),
 	}, {
 		ID: "journey/retained", Name: "A retained message reaches a new subscription", Long: true,
-		Statements: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"}, Needs: []probe.Feature{probe.QoS1, probe.Retain},
+		Statements: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"}, Needs: []probe.Feature{probe.Retain},
 		generator: route([][]choice[journey]{message, stores(), ownMessages(), liveSessions()}, (*travel).fromStore),
 	}}
 }

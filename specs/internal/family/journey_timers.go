@@ -19,13 +19,13 @@ func timedJourneys() []*Family {
 		Statements: []string{"v5/MQTT-3.3.2-5"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions}, generator: expiringMessages(),
 	}, {
 		ID: "journey/session-expiry", Name: "A Session lasts for the Session Expiry Interval that was set last", Timed: true,
-		Statements: []string{"v5/MQTT-3.1.2-23"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions}, generator: expiringSessions(),
+		Statements: []string{"v5/MQTT-3.1.2-23"}, Needs: []probe.Feature{probe.Sessions}, generator: expiringSessions(),
 	}, {
 		ID: "journey/will-delay", Name: "A delayed will is published when its delay or its Session ends, unless the client reconnects", Timed: true,
-		Statements: []string{"v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions, probe.Wills}, generator: delayedWill(),
+		Statements: []string{"v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.Sessions, probe.Wills}, generator: delayedWill(),
 	}, {
 		ID: "journey/keep-alive", Name: "Keep Alive ends a connection only if it is silent, and its will is then published", Timed: true,
-		Statements: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}, Needs: []probe.Feature{probe.QoS1}, generator: keptAlive(),
+		Statements: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}, generator: keptAlive(),
 	}}
 }
 

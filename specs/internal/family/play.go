@@ -115,8 +115,12 @@ func (p *play) payload() string {
 	return "m" + strconv.Itoa(p.payloads)
 }
 
-// message returns a new message on a topic of the scenario.
+// message returns a new message on a topic of the scenario. QoS 1 falls back to 0 on a broker without
+// it, so a family or a token that is about QoS 1 has to declare that need.
 func (p *play) message(levels string, qos byte) wire.Publish {
+	if qos == 1 && !p.target.Has(p.v, probe.QoS1) && p.target.QoS0Delay == 0 {
+		qos = 0
+	}
 	return wire.Publish{Topic: p.topic(levels), QoS: qos, Payload: p.payload()}
 }
 

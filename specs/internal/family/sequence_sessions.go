@@ -60,7 +60,7 @@ func sessionSequences() *Family {
 	}
 	return &Family{
 		ID: "sequence/session", Name: "A Session keeps its subscriptions and messages until it ends", Long: true,
-		Statements: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions},
+		Statements: []string{"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"}, Needs: []probe.Feature{probe.Sessions},
 		generator: sequences(4, steps,
 			func(p *play, c *pair, _ state) {
 				c.client, c.other = p.connect("subscriber", persistent), p.connect("publisher")
@@ -106,7 +106,7 @@ func willSequences() *Family {
 	}
 	return &Family{
 		ID: "sequence/wills", Name: "The will of each connection is published once, unless DISCONNECT discards it", Long: true,
-		Statements: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions, probe.Wills},
+		Statements: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.Sessions, probe.Wills},
 		generator: sequences(3, steps,
 			func(p *play, c *pair, _ state) {
 				c.other = p.connect("watcher")

@@ -61,7 +61,7 @@ func retainedSequences() *Family {
 	}
 	return &Family{
 		ID: "sequence/retained", Name: "New subscriptions get the last retained message of each topic",
-		Statements: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"}, Needs: []probe.Feature{probe.QoS1, probe.Retain},
+		Statements: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"}, Needs: []probe.Feature{probe.Retain},
 		generator: sequences(4, steps,
 			func(p *play, c *clients, _ state) { c.c = p.connect("client") },
 			func(p *play, c *clients) {
@@ -133,7 +133,7 @@ func subscriptionSequences() *Family {
 	}
 	return &Family{
 		ID: "sequence/subscriptions", Name: "A client gets the messages of the subscriptions that it has",
-		Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, Needs: []probe.Feature{probe.QoS1},
+		Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		generator: sequences(4, steps,
 			func(p *play, c *clients, last state) {
 				if last.reconnects {
@@ -185,7 +185,7 @@ func handlingSequences() *Family {
 	}
 	return &Family{
 		ID: "sequence/retain-handling", Name: "Retain Handling 1 sends retained messages only for a new subscription",
-		Statements: []string{"v5/MQTT-3.3.1-10"}, Needs: []probe.Feature{probe.QoS1, probe.Retain, probe.Sessions, probe.RetainHandling1},
+		Statements: []string{"v5/MQTT-3.3.1-10"}, Needs: []probe.Feature{probe.Retain, probe.Sessions, probe.RetainHandling1},
 		generator: sequences(3, steps,
 			func(p *play, c *pair, _ state) {
 				c.client, c.other = p.connect("subscriber", persistent), p.connect("publisher")
@@ -232,7 +232,7 @@ func aliasSequences() *Family {
 	}
 	return &Family{
 		ID: "sequence/aliases", Name: "A Topic Alias maps to the topic that its connection has last set",
-		Statements: []string{"v5/MQTT-3.3.2-12"}, Needs: []probe.Feature{probe.QoS1, probe.TopicAliases},
+		Statements: []string{"v5/MQTT-3.3.2-12"}, Needs: []probe.Feature{probe.TopicAliases},
 		generator: sequences(3, steps, begin, func(p *play, c *clients) {
 			for alias, set := range c.set {
 				if set {

@@ -21,8 +21,8 @@ func sweeps() []*Family {
 			generator: table(echoOne, unusualInput()),
 		}, {
 			ID: "sweep/matching", Name: "A Topic Filter matches the right Topic Names",
-			Statements: []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"}, Needs: []probe.Feature{probe.QoS1},
-			generator: table(echoOne, matching()),
+			Statements: []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"},
+			generator:  table(echoOne, matching()),
 		}, {
 			ID: "sweep/websocket", Name: "Packets over WebSocket need not be aligned with frames",
 			Statements: []string{"v311/MQTT-6.0.0-2", "v5/MQTT-6.0.0-2"}, Needs: []probe.Feature{probe.QoS1}, WebSocket: true,

@@ -79,7 +79,7 @@ func RequireDollarMessage(came bool, what string) {
 	}
 }
 
-// TryPublish publishes at QoS 1 or 2 as a client of its own, since the broker may
+// TryPublish publishes as a client of its own, since the broker may
 // refuse it in any way, and tells in words what became of it; taken is false
 // where it was refused.
 func TryPublish(b *probe.Broker, p wire.Publish) (said Observed, taken bool) {
@@ -87,6 +87,10 @@ func TryPublish(b *probe.Broker, p wire.Publish) (said Observed, taken bool) {
 	want := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[p.QoS]
 	p.ID = 1
 	stranger.Send(p)
+	if p.QoS == 0 {
+		stranger.LetPassOn(ShortWait(b))
+		return NoAnswer, !stranger.Gone()
+	}
 	a := stranger.Answer(want, wire.DISCONNECT)
 	switch ack := a.Packet.(type) {
 	case wire.Disconnect:
@@ -127,7 +131,7 @@ func PublishDollarAndPlain(b *probe.Broker, pub, c *probe.Client, topic, plain, 
 	topics, tag := []string{topic, plain}, b.ClientID()+" for "+filters
 	payloads := []string{"$ " + tag, "plain " + tag}
 	for i, t := range topics {
-		TryPublish(b, wire.Publish{Topic: t, QoS: 1, Payload: payloads[i]})
+		TryPublish(b, wire.Publish{Topic: t, QoS: OrdinaryQoS(b), Payload: payloads[i]})
 	}
 	count := func(got []wire.Publish) []int {
 		came := make([]int, len(topics))

@@ -94,6 +94,7 @@ func ExpectInFlightAtMost(judge Gomega, inFlight []wire.Publish, most uint32) {
 // ConnectWithQuota connects a client that takes n deliveries at a time, with a
 // persistent subscription at the highest QoS.
 func ConnectWithQuota(b *probe.Broker, n uint32) *QuotaClient {
+	b.Require(probe.QoS1)
 	c := &QuotaClient{b: b, id: b.ClientID(), Topic: b.Topic(), Pub: b.Connect("pub")}
 	c.Client = b.Connect("sub", probe.ID(c.id), probe.Persistent, WithReceiveMaximum(n)).Subscribe(c.Topic, QoSUpTo(c.Pub, 2))
 	c.witness = b.Connect("witness").Subscribe(c.Topic, QoSUpTo(c.Pub, 2))

@@ -22,8 +22,12 @@ type Path struct {
 // Deliver brings a message on its way and returns the subscriber: the next
 // PUBLISH that it gets is the delivery.
 func (p Path) Deliver(j Transfer) *probe.Client {
-	if j.Message.QoS > 0 {
-		j.From.Require(probe.Feature("qos" + Digit(j.Message.QoS)))
+	if j.Message.QoS == 2 {
+		j.From.Require(probe.QoS2)
+	}
+	if slices.Contains(p.Needs, probe.QoS1) {
+		j.From.Require(probe.QoS1)
+		j.To.Require(probe.QoS1)
 	}
 	return p.deliverFunc(j)
 }
@@ -113,8 +117,8 @@ func (j Transfer) PublishAsWill() {
 var (
 	PathLive          = Path{ID: "live", Name: "that is delivered at once", deliverFunc: deliverLive}
 	PathRetained      = Path{ID: "retained", Name: "that was retained", Needs: []probe.Feature{probe.Retain}, deliverFunc: deliverRetained}
-	PathQueued        = Path{ID: "queued", Name: "that was queued for an offline client", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverQueued}
-	PathRetransmitted = Path{ID: "retransmitted", Name: "that is retransmitted", Needs: []probe.Feature{probe.Sessions}, deliverFunc: deliverRetransmitted}
+	PathQueued        = Path{ID: "queued", Name: "that was queued for an offline client", Needs: []probe.Feature{probe.Sessions, probe.QoS1}, deliverFunc: deliverQueued}
+	PathRetransmitted = Path{ID: "retransmitted", Name: "that is retransmitted", Needs: []probe.Feature{probe.Sessions, probe.QoS1}, deliverFunc: deliverRetransmitted}
 	PathWill          = Path{ID: "will", Name: "that is a will", Needs: []probe.Feature{probe.Wills}, deliverFunc: deliverWill, Will: true}
 	PathShared        = Path{ID: "shared", Name: "that goes through a Shared Subscription", Needs: []probe.Feature{probe.Shared}, deliverFunc: deliverShared, only5: true}
 )
@@ -122,12 +126,12 @@ var (
 // These are two ways one behind the other, for rules that may hold on each and not on both.
 var (
 	PathRetainedWill = Path{ID: "retained-will", Name: "that is a retained will", Needs: []probe.Feature{probe.Wills, probe.Retain}, deliverFunc: deliverRetainedWill, Will: true}
-	PathQueuedWill   = Path{ID: "queued-will", Name: "that is a will queued for an offline client", Needs: []probe.Feature{probe.Wills, probe.Sessions}, deliverFunc: deliverQueuedWill, Will: true}
+	PathQueuedWill   = Path{ID: "queued-will", Name: "that is a will queued for an offline client", Needs: []probe.Feature{probe.Wills, probe.Sessions, probe.QoS1}, deliverFunc: deliverQueuedWill, Will: true}
 )
 
 // PathQueuedShared may bring nothing: a server need not keep messages for a group of
 // which nobody is there.
-var PathQueuedShared = Path{ID: "queued-shared", Name: "that was queued for an offline member of a Shared Subscription", Needs: []probe.Feature{probe.Shared, probe.Sessions}, deliverFunc: deliverQueuedShared, only5: true}
+var PathQueuedShared = Path{ID: "queued-shared", Name: "that was queued for an offline member of a Shared Subscription", Needs: []probe.Feature{probe.Shared, probe.Sessions, probe.QoS1}, deliverFunc: deliverQueuedShared, only5: true}
 
 // SinglePaths are the single ways.
 var SinglePaths = []Path{PathLive, PathRetained, PathQueued, PathRetransmitted, PathWill, PathShared}

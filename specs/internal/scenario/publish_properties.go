@@ -115,7 +115,7 @@ func PropertiesLostOn(b *probe.Broker, p Path) (delivery wire.Publish, lost []st
 
 // PublishBytes is a PUBLISH to a topic below the given one, as bytes.
 func PublishBytes(b *probe.Broker, topic string, properties ...wire.Property) []byte {
-	return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/broken", QoS: 1, ID: 9, Payload: "broken", Properties: properties})
+	return wire.Bytes(b.Version, wire.Publish{Topic: topic + "/broken", QoS: OrdinaryQoS(b), ID: 9, Payload: "broken", Properties: properties})
 }
 
 // SingleMessageProperties are the properties that a message has at most once, with two values.

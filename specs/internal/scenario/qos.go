@@ -14,6 +14,15 @@ func HighestQoS(b *probe.Broker) byte {
 	return 2
 }
 
+// OrdinaryQoS returns 1, or 0 on a broker without QoS 1. It is for packets that a check sends as they
+// are: only the steps of the set-up fall back to QoS 0 by themselves.
+func OrdinaryQoS(b *probe.Broker) byte {
+	if b.LimitedToQoS0() {
+		return 0
+	}
+	return 1
+}
+
 // QoSUpTo returns the QoS, or 1 in place of 2 where the client cannot publish at QoS 2.
 // Unlike HighestQoS it follows the client's own CONNACK, and never lowers a QoS to 0.
 func QoSUpTo(c *probe.Client, qos byte) byte { return min(qos, max(1, c.MaximumQoS())) }

@@ -184,7 +184,7 @@ func PublishAnywhere(b *probe.Broker, pub *probe.Client, topic string) {
 		pub.Publish(message)
 		return
 	}
-	message.ID = 1
+	message.ID, message.QoS = 1, OrdinaryQoS(b)
 	stranger := b.Connect("stranger")
 	stranger.Send(message)
 	if stranger.Within(ShortWait(b), wire.PUBACK, wire.DISCONNECT).Type == wire.PUBACK {
@@ -226,7 +226,7 @@ func ExpectNotGranted(b *probe.Broker, key, filter, why, twin, topic string) {
 	c.Send(SubscribePacket(c, filter, 1))
 	a := c.Answer(wire.SUBACK)
 	pub := b.Connect("pub")
-	pub.Send(wire.Publish{Topic: topic, QoS: 1, ID: 1, Payload: "harm"}) // where the filter was granted, the first message may do it
+	pub.Send(wire.Publish{Topic: topic, QoS: OrdinaryQoS(b), ID: 1, Payload: "harm"}) // where the filter was granted, the first message may do it
 	pub.Within(b.Timeout, wire.PUBACK)
 	watch.Unharmed()
 	ExpectFilterRefused(b, c, a, key, fmt.Sprintf("%s: %q is not granted", why, filter))

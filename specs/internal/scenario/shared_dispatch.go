@@ -40,6 +40,7 @@ const GroupPrefix = "shared subscriptions: "
 // three members. An order shows in the first 200; how even a share without one is
 // takes 1000, or it is told by chance.
 func describeDispatch(b *probe.Broker) Observed {
+	b.Require(probe.QoS1)
 	topic := b.Topic()
 	members := []*probe.Client{Member(b, "one", SharedFilter("g", topic)), Member(b, "two", SharedFilter("g", topic)), Member(b, "three", SharedFilter("g", topic))}
 	const each, first, n = 10, 200, 1000
@@ -149,6 +150,7 @@ func describeGroupOrder(b *probe.Broker) Observed {
 // describeOfflineMember tells who gets the messages of a group one of whose two members
 // is away.
 func describeOfflineMember(b *probe.Broker) Observed {
+	b.Require(probe.QoS1)
 	got := PublishWithOfflineMember(b, b.Topic(), 20)
 	switch len(got[1]) {
 	case 0:
@@ -172,6 +174,7 @@ func PublishWithOfflineMember(b *probe.Broker, topic string, n int) Distribution
 // describeOfflineGroup tells who gets what is published while the only member is away:
 // that member, or one that joins before it is back.
 func describeOfflineGroup(b *probe.Broker) Observed {
+	b.Require(probe.QoS1)
 	got := PublishWithLateJoiner(b, b.Topic(), 10)
 	switch len(got[0]) {
 	case 0:
@@ -205,6 +208,7 @@ func collectWithResumed(b *probe.Broker, pub *probe.Client, n int, here, away *p
 // describeBusyMember tells what becomes of the messages of a group one of whose two
 // members leaves a delivery open and takes no more.
 func describeBusyMember(b *probe.Broker) Observed {
+	b.Require(probe.QoS1)
 	open, rest := PublishWithBusyMember(b, b.Topic(), 40)
 	switch {
 	case rest == 0:

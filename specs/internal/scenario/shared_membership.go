@@ -86,6 +86,7 @@ func InFlightReceiver(b *probe.Broker) (came []string) {
 // describeRedelivery tells who gets an unacknowledged message again: when the connection has
 // broken, and where the other member does not get it then, when the Session ends.
 func describeRedelivery(b *probe.Broker) Observed {
+	b.Require(probe.QoS1)
 	came := InFlightReceiver(b)
 	same, other := slices.Contains(came, "the same member"), slices.Contains(came, "the other member")
 	what := Observed{

@@ -39,7 +39,7 @@ type AliasReader struct {
 // Next waits for the next message, resolves its Topic Name and acknowledges
 // it. An alias without Topic Name that was not set fails for key.
 func (r *AliasReader) Next(key string) (wire.Publish, string) {
-	p := r.Client.Unacknowledged()
+	p := r.Client.Awaits(wire.PUBLISH).Publish()
 	alias, aliased := p.Properties.First(wire.TopicAlias)
 	name := p.Topic
 	if aliased && name != "" {
@@ -97,14 +97,19 @@ func AliasClient(b *probe.Broker, name string, n uint32, options ...probe.Option
 }
 
 // ExpectAccepted publishes at QoS 1 and asserts, for a statement, that the server takes
-// it.
+// it. On a broker without QoS 1, a PINGRESP after the message shows that.
 func ExpectAccepted(c *probe.Client, key string, p wire.Publish) {
-	p.ID = c.NextID()
+	p.ID, p.QoS = c.NextID(), min(p.QoS, c.MaximumQoS())
 	c.Send(p)
+	answer := wire.PUBACK
+	if p.QoS == 0 {
+		c.Send(wire.Pingreq{})
+		answer = wire.PINGRESP
+	}
 	alias := p.Properties.Number(wire.TopicAlias, 0)
-	a := c.Answer(wire.PUBACK)
-	probe.For(key).Expect(a).To(probe.BeA(wire.PUBACK), "the message %q with the Topic Alias %d is accepted", p.Payload, alias)
-	if Refuses(a) {
+	a := c.Answer(answer)
+	probe.For(key).Expect(a).To(probe.BeA(answer), "the message %q with the Topic Alias %d is accepted", p.Payload, alias)
+	if p.QoS > 0 && Refuses(a) {
 		probe.Inconclusive("the broker refused the message: %s", a.GomegaString())
 	}
 }
@@ -134,7 +139,7 @@ func ExpectAliasRejected(b *probe.Broker, pub *probe.Client, key string, codes [
 	AwaitNext(sub, Control)
 
 	p := broken(topic)
-	p.ID = 99
+	p.ID, p.QoS = 99, min(p.QoS, pub.MaximumQoS())
 	pub.Send(p)
 
 	probe.Reaction(key).Expect(pub).To(probe.BeClosed(), "the server closes the connection")
