@@ -1,11 +1,6 @@
 package family
 
-import (
-	"slices"
-	"strings"
-
-	"github.com/mqttcheck/mqttcheck/specs/probe"
-)
+import "github.com/mqttcheck/mqttcheck/specs/judge"
 
 // dependsOn tells whether a scenario is played only after an earlier one of its list has passed. Otherwise
 // it would wait for the same missing packet, and show nothing new. The relation is transitive.
@@ -26,7 +21,7 @@ func (f *Family) rulesOutLater(r *result) bool {
 	if f.repeats == nil {
 		return r.stopped()
 	}
-	return slices.ContainsFunc(r.violations, func(o probe.Outcome) bool { return strings.HasPrefix(o.Cause, "undetected-") })
+	return r.report.Waits.Expired[judge.Close.String()] > 0 // a broker that grants the packet costs no wait
 }
 
 // repeatedBreach orders the breaches of each statement and kind into rounds of 1, 4, 16 and so on, and
