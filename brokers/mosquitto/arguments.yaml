@@ -298,6 +298,26 @@ arguments:
       (section 4.3.3) and returns its send quota (section 4.9). The broker acknowledges the 21st message
       to its publisher and never sends it.
 
+  - title: A new message overtakes a backlog of mixed QoS
+    fail: [v311/MQTT-4.6.0-6]
+    occurs: scenario
+    text: |
+      A client subscribes at QoS 2 and holds back its acknowledgements. Another client
+      publishes one message at QoS 1, 20 at QoS 2 and 22 at QoS 1, all on one topic. The
+      subscriber sends a few PUBACK packets. A message that is now published at QoS 1 arrives
+      before older ones at QoS 1 that are still queued. Messages of one publisher with the
+      same topic and QoS have to be forwarded in the order of their arrival.
+
+  - title: Over WebSocket, packets after a refused CONNECT are answered with DISCONNECT
+    fail: [v5/MQTT-3.14.0-1, v5/MQTT-3.14.4-1]
+    only: mosquitto
+    occurs: scenario
+    text: |
+      A client sends a CONNECT with an unknown Authentication Method, a PUBLISH and a
+      SUBSCRIBE in one WebSocket message. The broker refuses it with CONNACK 0x8C, and then
+      sends DISCONNECT 0x82 twice. A server may send DISCONNECT only after a successful
+      CONNACK, and no packet after its DISCONNECT. Over TCP the broker sends neither.
+
   - title: An acknowledgement with a third byte is accepted
     warn: [v311/3.4-fixed-lengths]
     occurs: scenario

@@ -40,6 +40,9 @@ func (j *judge) closed(c *conn) {
 	if !falseReason(c) && (c.Excuse < end || c.Dismissed < never && !blamesClient(c.DismissCode) || hasPacketLimit(c)) {
 		return
 	}
+	if !falseReason(c) && j.keptWaiting(c, end) {
+		return
+	}
 	if c.Next != nil && c.Next.Asked < c.Ended || !j.fresh(c) && c.ClientID() != "" {
 		return // another connection may have taken over
 	}
@@ -83,6 +86,21 @@ func (j *judge) closed(c *conn) {
 		f.rule = f.under(closedForErrorAck)
 	}
 	j.report(f)
+}
+
+// keptWaiting tells whether a client has left an exchange unfinished for so long before a place that the
+// server may take it for unresponsive [section 5.4.8].
+func (j *judge) keptWaiting(c *conn, at place) bool {
+	const patience = 4 // seconds
+	for _, d := range c.Deliveries {
+		if d.Flight != nil && j.seconds(d.At, min(d.Flight.Over, at)) > patience {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.Requests, func(r *request) bool {
+		p := r.Publication
+		return p != nil && p.Received < at && j.seconds(p.Received, min(p.Released, at)) > patience
+	})
 }
 
 // longAckBefore returns an acknowledgement with a Reason Code or properties between the i-th request and

@@ -36,6 +36,11 @@ var connections = []violation{
 	{"keep-alive-ignored MQTT-3.1.2-24 MQTT-3.1.2-22 absence", func(s *stage) {
 		s.connect("c1", func(p *wire.Connect) { p.KeepAlive = 2 }).triggers().waitFor(time.Minute, wire.DISCONNECT).ping().violates()
 	}},
+	{"will-missing MQTT-3.1.2-8 MQTT-3.1.2-8 absence general", func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 1)
+		s.connect("c2", will()).send(wire.Raw{0x30}).cut().triggers()
+		sub.wait(wire.PUBLISH).misses()
+	}},
 	{"unanswered-connack MQTT-3.1.4-4 MQTT-3.1.4-5 absence general", func(s *stage) { s.open("c1").triggers().wait(wire.CONNACK).misses() }},
 	{"unanswered-suback MQTT-3.8.4-1 MQTT-3.8.4-1 absence", func(s *stage) {
 		s.connect("c1").send(subscribeP).triggers().send(wire.Pingreq{}).wait(wire.SUBACK).misses().wait(wire.PINGRESP)

@@ -198,7 +198,7 @@ func (j *judge) blameEnding(f *finding, m *message) {
 	case j.mayBeTakenOver(owner):
 		// MQTT 5.0 can be read so that the new connection cancels even a will without delay.
 		f.rule, f.warning = f.under(willOnTakeOver), owner.V5()
-	case f.general && owner.Doubt < never && owner.Disconnected == never:
+	case f.general && owner.Doubt < never && !owner.Torn && owner.Disconnected == never:
 		f.rule = f.under(willOnError)
 	}
 }

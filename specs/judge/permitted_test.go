@@ -40,6 +40,16 @@ var permitted = map[string]func(s *stage){
 		s.connect("c2").publish(msg("m", 1))
 		sub.wait(wire.PUBLISH).ended()
 	},
+	"a client that does not acknowledge for long loses its connection": func(s *stage) {
+		sub, _ := inFlight(s, 1)
+		s.later()
+		sub.ended()
+	},
+	"a client that withholds PUBREL for long loses its connection": func(s *stage) {
+		c := s.connect("c1").send(wire.Publish{Topic: topic, QoS: 2, ID: 1, Payload: "m"}).get(ack(wire.PUBREC, 1))
+		s.later()
+		c.ended()
+	},
 	"frames that a server need not read": func(s *stage) {
 		sub := s.connect("c1").subscribe(topic, 1)
 		s.connect("c2").step(wire.Step{Kind: wire.StepSent, Bytes: wire.Bytes(s.version, msg("m", 1)), Misframed: true}).wait(wire.PUBACK).ended()

@@ -109,7 +109,7 @@ func (j *judge) willDue(m *message) place {
 	said := slices.ContainsFunc(c.Sent, func(p sent) bool { return p.Type == wire.DISCONNECT })
 	switch {
 	case due == never || c.Accepted > c.Closing() || c.Garbled < never || j.framed(c):
-	case c.Doubt < never && (said || c.Ended > c.Cut || next != nil || j.Second <= 0):
+	case c.Doubt < never && (said || c.Ended > c.Cut && !c.Torn || next != nil || j.Second <= 0):
 		// What the server has made of the client's bytes is not known.
 	case said && c.Disconnect.Code == 0:
 	case willDelay(m) > 0 && (j.Second <= 0 || j.willWait(m) > longestDelay):

@@ -73,3 +73,9 @@ func (a *Actor) Drop() { a.c.Drop() }
 
 // Reset ends the connection with RST.
 func (a *Actor) Reset() { a.c.Reset() }
+
+// CloseWrite sends FIN. The client still reads.
+func (a *Actor) CloseWrite() { a.c.CloseWrite() }
+
+// KeepOpen keeps the socket open after the broker has closed its side, until Drop, Reset or the end of the stage.
+func (a *Actor) KeepOpen() { a.c.conn.KeepOpen() }

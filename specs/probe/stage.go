@@ -273,6 +273,7 @@ func (s *Stage) End() {
 func (c *Client) hangUp(wait time.Duration) {
 	switch {
 	case c.Gone() || c.awaitEnd(wait):
+		_ = c.conn.Close() // the socket may have been kept open
 	case c.b.Permits != nil: // a reset does not show when the broker has noticed it
 		_ = c.conn.Close()
 	default:

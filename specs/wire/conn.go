@@ -107,6 +107,7 @@ type Conn struct {
 	index   int                             // in the history of the trace
 	stalled atomic.Pointer[context.Context] // the reader waits until it is done
 	over    atomic.Bool                     // the history has the end of the connection
+	kept    atomic.Bool                     // only Close and Reset close the socket
 	nc      net.Conn
 	done    chan struct{}
 	notify  chan<- struct{}
@@ -270,6 +271,16 @@ func (c *Conn) Reset() error {
 func (c *Conn) Stall(ctx context.Context) {
 	c.trace.step(Step{Kind: StepStalled, Conn: c.index, Event: c.trace.note(c.name, "the client stops reading")})
 	c.stalled.Store(&ctx)
+}
+
+// KeepOpen keeps the client's side of the socket open after the broker has closed its side. The connection
+// still counts as ended then, and the caller has to call Close or Reset.
+func (c *Conn) KeepOpen() {
+	c.trace.Note(c.name, "from now on the client keeps its socket open, even if the broker closes")
+	c.kept.Store(true)
+	if s, ok := c.nc.(*webSocket); ok {
+		s.kept.Store(true)
+	}
 }
 
 // Done is closed when the connection has ended, from either side, and all

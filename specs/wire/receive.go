@@ -27,7 +27,10 @@ func (c *Conn) read() {
 			<-(*stalled).Done()
 		}
 	}
-	_ = c.nc.Close()
+	byClient := errors.Is(err, ErrTooMuch) || errors.Is(err, errEnough)
+	if byClient || !c.kept.Load() {
+		_ = c.nc.Close()
+	}
 	c.mu.Lock()
 	c.why, c.endedAt = describe(err), time.Now()
 	c.mu.Unlock()
@@ -35,7 +38,7 @@ func (c *Conn) read() {
 		c.traceText(closed.reason)
 	}
 	kind := StepEnded
-	if errors.Is(err, ErrTooMuch) || errors.Is(err, errEnough) {
+	if byClient {
 		kind = StepCut
 	}
 	c.traceEnd(kind, c.trace.note(c.name, "%v", describe(err)))

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/gobwas/ws"
@@ -104,6 +105,8 @@ type webSocket struct {
 	open bool  // the message goes on behind the frame
 	idle int   // frames since the last byte for MQTT
 
+	kept atomic.Bool // a Close frame is not answered: see Conn.KeepOpen
+
 	writing waitlock.Mutex
 	closing bool // a Close frame was sent
 	patient time.Duration
@@ -174,7 +177,9 @@ func (s *webSocket) control(op Opcode, size int) error {
 			return err
 		}
 	case OpClose:
-		_ = s.answer(WSFrame{Op: OpClose, Payload: payload[:min(size, 2)]})
+		if !s.kept.Load() {
+			_ = s.answer(WSFrame{Op: OpClose, Payload: payload[:min(size, 2)]})
+		}
 		return closedByFrame(payload)
 	}
 	return s.idled()

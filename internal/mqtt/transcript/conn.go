@@ -47,6 +47,8 @@ type Conn struct {
 	// StrayAck is its first PUBACK or PUBCOMP for no delivery, and OtherDoubt its first
 	// Doubt for another reason.
 	StrayAck, OtherDoubt Place
+	// Torn tells that the only reason for Doubt is that the client closed in the middle of a packet.
+	Torn bool
 	// Excuse is where it first sends a valid packet that a server may refuse by closing.
 	Excuse Place
 	// Garbled is the first packet of the server that cannot be read or answers nothing.

@@ -84,6 +84,7 @@ func read(h wire.History, serverName func(url string) string) *Transcript {
 	}
 	for _, c := range t.Conns {
 		if len(c.partial) > 0 {
+			c.Torn = c.Doubt == Never && c.Cut < c.Ended
 			c.doubt(c.partialAt)
 		}
 	}

@@ -158,4 +158,24 @@ var packetIdentifierDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "packet-id-for-each-share", Shows: Run,
+		About:  "Two Shared Subscriptions of a Session give the same Packet Identifier to messages on different topics.",
+		Breaks: []string{"v5/MQTT-2.2.1-4"},
+		apply: func(f *faults) {
+			f.Publication = func(_ *server.Server, d *server.Delivery, p *packet.Publish) {
+				if d.Share == nil || d.On == nil || !d.On.IsV5() || p.Dup {
+					return
+				}
+				se := d.On.Session
+				for _, other := range se.Unacked {
+					if !other.Finished && other.Share != nil && other.Share != d.Share && other.Message.Topic != d.Message.Topic {
+						p.ID = other.ID
+						se.Finish(d)
+						return
+					}
+				}
+			}
+		},
+	},
 }

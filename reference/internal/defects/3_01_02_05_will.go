@@ -372,4 +372,30 @@ var willDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "will-unheard-not-retained", Shows: Run,
+		About:  "A will with Will Retain 1 is discarded if nobody is subscribed to its topic.",
+		Breaks: []string{"v311/MQTT-3.1.2-17", "v5/MQTT-3.1.2-15"},
+		apply: func(f *faults) {
+			f.Event = func(s *server.Server, ev server.Event) bool {
+				closed, ok := ev.(server.Closed)
+				if c := s.Conns[closed.Conn]; ok && c != nil && c.Will != nil && c.Will.Message.Retain {
+					if found := s.RecipientsOf(c.Will.Message.Topic); len(found.Sessions)+len(found.Shares) == 0 {
+						c.Will = nil
+					}
+				}
+				return false
+			}
+		},
+	},
+	{
+		Name: "will-lost-in-packet", Shows: Run,
+		About:  "The will is not published if the connection ends in the middle of a packet.",
+		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8"},
+		apply: func(f *faults) {
+			f.PublishesWill = func(c *server.Conn, why server.Ending, due bool) bool {
+				return due && (why != server.Dropped || len(c.Buf) == 0)
+			}
+		},
+	},
 }

@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"time"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -176,4 +178,48 @@ var connectActionDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "takeover-awaits-close", Shows: Run,
+		About:  "A CONNECT that takes over is answered only if the old client closes its socket within a second.",
+		Breaks: []string{"v311/MQTT-3.1.4-4", "v5/MQTT-3.1.4-5"},
+		apply:  awaitsOldSocket,
+	},
+}
+
+// awaitsOldSocket holds back the packets for a connection that takes over, until the old connection has closed.
+func awaitsOldSocket(f *faults) {
+	type successor struct {
+		conn  *server.Conn
+		until time.Time
+	}
+	successors, held := map[server.ConnID]successor{}, map[*server.Conn][]packet.Packet{}
+	var old *server.Conn
+	f.SkipsTakeover = func(c *server.Conn) bool {
+		old = c
+		return false
+	}
+	f.Attached = func(s *server.Server, se *server.Session, _ bool) {
+		if old != nil {
+			successors[old.ID], held[se.Conn] = successor{se.Conn, s.Now.Add(time.Second)}, []packet.Packet{}
+		}
+		old = nil
+	}
+	f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+		if held[c] == nil {
+			return []packet.Packet{p}
+		}
+		held[c] = append(held[c], p)
+		return nil
+	}
+	f.Event = func(s *server.Server, ev server.Event) bool {
+		closed, ok := ev.(server.Closed)
+		if next := successors[closed.Conn]; ok && s.Now.Before(next.until) {
+			packets := held[next.conn]
+			delete(held, next.conn)
+			for _, p := range packets {
+				s.Send(next.conn, p)
+			}
+		}
+		return false
+	}
 }

@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"time"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -105,6 +107,36 @@ var publishFlagDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "late-retry-without-dup", Shows: Run,
+		About:  "In MQTT 3.1.1, a message that stays unacknowledged for 20 seconds is retransmitted with DUP 0.",
+		Breaks: []string{"v311/MQTT-3.3.1-1"},
+		apply:  retriesWithoutDup,
+	},
 }
 
 func keptDup(m *server.Message, p *packet.Publish) { p.Dup = p.Dup || m.Dup && p.QoS > 0 }
+
+func retriesWithoutDup(f *faults) {
+	type retry struct {
+		*server.Delivery
+		conn  *server.Conn
+		first packet.Publish
+		due   time.Time
+	}
+	var queue []retry
+	f.Publication = func(s *server.Server, d *server.Delivery, p *packet.Publish) {
+		if d.On != nil && !d.On.IsV5() && !p.Dup {
+			queue = append(queue, retry{d, d.On, *p, s.Now.Add(s.Seconds(20))})
+			s.Timers.Set(server.TimerKey{Kind: server.FaultTimer, Conn: d.On.ID}, queue[len(queue)-1].due)
+		}
+	}
+	f.Event = func(s *server.Server, _ server.Event) bool {
+		for ; len(queue) > 0 && !s.Now.Before(queue[0].due); queue = queue[1:] {
+			if r := queue[0]; !r.Finished && r.Released == 0 {
+				s.Send(r.conn, &r.first)
+			}
+		}
+		return false
+	}
+}

@@ -316,6 +316,20 @@ var publishActionDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "overlap-hash-qos", Shows: Run,
+		About:  "Overlapping subscriptions at QoS 1 and 2 deliver at the QoS of the filter that ends with #.",
+		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
+		apply: func(f *faults) {
+			f.Delivery = func(d *server.Delivery, _ []*server.Subscription) {
+				for _, sub := range d.Subs {
+					if sub.QoS > 0 && strings.HasSuffix(sub.Filter, "#") {
+						d.QoS = min(d.QoS, sub.QoS)
+					}
+				}
+			}
+		},
+	},
 }
 
 // anyNumberAlong makes a defect of sending what takes a way whatever the client's

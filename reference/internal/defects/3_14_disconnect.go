@@ -325,4 +325,47 @@ var disconnectDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "disconnect-lost-before-fin", Shows: Run,
+		About:  "If PUBLISH, DISCONNECT and FIN arrive together, the DISCONNECT is not read and the will is published.",
+		Breaks: []string{"v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"},
+		apply:  losesDisconnectAfter(packet.PUBLISH),
+	},
+	{
+		Name: "disconnect-lost-before-connack", Shows: Run,
+		About:  "If CONNECT, DISCONNECT and FIN arrive together, the DISCONNECT is not read and the will is published.",
+		Breaks: []string{"v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"},
+		apply:  losesDisconnectAfter(packet.CONNECT),
+	},
+}
+
+// losesDisconnectAfter makes a defect that delays a DISCONNECT at the end of a read which begins with a packet
+// of a type. The DISCONNECT is lost if the client closes meanwhile.
+func losesDisconnectAfter(first packet.Type) func(*faults) {
+	type delayed struct {
+		conn *server.Conn
+		due  time.Time
+	}
+	return func(f *faults) {
+		var queue []delayed
+		var affected bool
+		f.Event = func(s *server.Server, ev server.Event) bool {
+			for ; len(queue) > 0 && !s.Now.Before(queue[0].due); queue = queue[1:] {
+				s.Close(queue[0].conn, server.Disconnected)
+			}
+			read, _ := ev.(server.Received)
+			affected = len(read.Bytes) > 0 && packet.Type(read.Bytes[0]>>4) == first
+			return false
+		}
+		f.Frame = func(s *server.Server, c *server.Conn, header byte, body []byte) bool {
+			endsRead := header == byte(packet.DISCONNECT)<<4 && len(body) == 0 && len(c.Buf) == 0
+			if !affected || !endsRead || c.Will == nil {
+				return false
+			}
+			due := s.Now.Add(20 * time.Millisecond)
+			queue = append(queue, delayed{c, due})
+			s.Timers.Set(server.TimerKey{Kind: server.FaultTimer, Conn: c.ID}, due)
+			return true
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package defects
 
 import (
+	"cmp"
 	"maps"
 	"time"
 
@@ -154,6 +155,40 @@ var sessionStateDefects = []Defect{
 				return false
 			}
 			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { clear(se.Held) }
+		},
+	},
+	{
+		Name: "subscriptions-age-out", Shows: Run,
+		About:  "A persistent Session loses its subscriptions 10 seconds after CONNECT, although its client is connected.",
+		Breaks: []string{"v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"},
+		apply: func(f *faults) {
+			connected := map[*server.Session]time.Time{}
+			f.Attached = func(s *server.Server, se *server.Session, _ bool) { connected[se] = s.Now }
+			f.matched = func(s *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				maps.DeleteFunc(found, func(se *server.Session, _ *server.Match) bool {
+					return se.Conn != nil && se.Expiry > 0 && s.Now.Sub(connected[se]) > s.Seconds(10)
+				})
+			}
+		},
+	},
+	{
+		Name: "further-listener-resumes-nothing", Shows: Run,
+		About:  "On any listener but the one that was used first, a Session gets no messages after DISCONNECT.",
+		Breaks: []string{"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			var first string
+			listeners := map[*server.Session]string{}
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+				first, listeners[se] = cmp.Or(first, se.Conn.Address), se.Conn.Address
+			}
+			f.Detached = func(s *server.Server, se *server.Session, why server.Ending) {
+				if why == server.Disconnected && listeners[se] != first {
+					for _, sub := range se.Subs {
+						s.RemoveSubscription(se, sub)
+					}
+				}
+				delete(listeners, se)
+			}
 		},
 	},
 }

@@ -480,4 +480,21 @@ var qosDefects = []Defect{
 			return p
 		}),
 	},
+	{
+		Name: "qos2-unheard-never-released", Shows: Run,
+		About:  "After a QoS 2 message without subscribers, the next one with its Packet Identifier is not forwarded.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"},
+		apply: func(f *faults) {
+			unheard := map[*server.Session]uint16{}
+			publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+				if id, ok := unheard[c.Session]; ok && id == p.ID {
+					c.Session.Pending[id] = true
+				}
+				if found := s.RecipientsOf(p.Topic); len(found.Sessions)+len(found.Shares) == 0 && !p.Retain && p.Topic != "" {
+					unheard[c.Session] = p.ID
+				}
+				return p
+			})(f)
+		},
+	},
 }

@@ -166,4 +166,24 @@ var orderingDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "mixed-backlog-overtaken", Shows: Run,
+		About:  "With more than 20 messages of mixed QoS behind a window of 20, the newest overtakes the others.",
+		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
+		apply: func(f *faults) {
+			const window = 20
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if p.Type() == packet.CONNACK {
+					c.Quota = min(c.Quota, window)
+				}
+				return []packet.Packet{p}
+			}
+			f.NextInQueue = func(queue []*server.Delivery, oldest int) int {
+				if newest := len(queue) - 1; newest >= window && queue[oldest].QoS == 2 && queue[newest].QoS == 1 {
+					return newest
+				}
+				return oldest
+			}
+		},
+	},
 }

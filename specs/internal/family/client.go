@@ -54,7 +54,9 @@ type answer struct {
 func (c *client) open() bool { return c.accepted && c.Open() }
 
 // dial opens a connection and sends nothing.
-func (p *play) dial(name string, v wire.Version) *client { return p.dialAt(p.target.URL, name, v) }
+func (p *play) dial(name string, v wire.Version) *client {
+	return p.dialAt(p.urlFor(name, false), name, v)
+}
 
 func (p *play) dialAt(url, name string, v wire.Version) *client {
 	if !p.target.Has(v) {
@@ -104,7 +106,7 @@ func (c *client) redial(options ...option) *client { return c.redialWith(options
 
 // redialWith is redial with further packets in the same write as CONNECT.
 func (c *client) redialWith(options []option, behind ...wire.Packet) *client {
-	next := c.p.dial(c.name+" #"+strconv.Itoa(c.nth+1), c.v)
+	next := c.p.dialAt(c.p.urlFor(c.name, true), c.name+" #"+strconv.Itoa(c.nth+1), c.v)
 	next.name, next.nth, next.lastID, next.receives = c.name, c.nth+1, c.lastID, c.receives
 	packet := c.p.stage.ConnectPacket()
 	packet.ClientID = c.connect.ClientID
@@ -359,6 +361,30 @@ func (c *client) publish(messages ...wire.Publish) {
 		c.ask(packets...)
 	}
 	c.answered()
+}
+
+// publishEach completes the exchange of each message before it sends the next. A server of MQTT 3.1.1 may
+// discard messages that exceed a limit on those in flight.
+func (c *client) publishEach(messages ...wire.Publish) {
+	for _, m := range messages {
+		c.publish(m)
+	}
+}
+
+// sendLast sends any packets in one write. The client acknowledges nothing afterwards.
+func (c *client) sendLast(packets ...wire.Packet) {
+	c.hold(wire.PUBACK, wire.PUBREC, wire.PUBREL, wire.PUBCOMP)
+	if len(packets) > 0 {
+		c.ask(packets...)
+	}
+}
+
+// freeze makes the client look like a stopped process: it sends nothing more, and keeps its socket open after
+// the broker has closed its side. Packets that would wait in the socket's buffer are still recorded.
+func (c *client) freeze() {
+	c.sendLast()
+	c.KeepOpen()
+	c.accepted = false
 }
 
 // An exit is a way in which a client ends its connection.

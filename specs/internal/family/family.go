@@ -10,6 +10,7 @@
 //	explore.go, schedule.go, outage.go playing
 //	depend.go, broad.go               which scenarios a failure rules out
 //	reduce.go, report.go              the smallest form of a scenario that fails
+//	listeners.go                      the same scenarios on further listeners
 //	journey*.go, sequence_*.go, ...   the families
 package family
 
@@ -66,6 +67,8 @@ type token struct {
 	words string
 	only  wire.Version // zero for both
 	needs []probe.Feature
+	// placement is set for the tokens of listeners.go, which no generator uses.
+	placement *placement
 }
 
 // A scenario is indexes into the tokens of its family.
@@ -76,11 +79,19 @@ const plain = "plain"
 
 // All returns the families.
 var All = sync.OnceValue(func() []*Family {
-	return slices.Concat(
-		timedJourneys(), journeys(),
+	all := slices.Concat(
+		timedJourneys(), journeys(), []*Family{endingJourneys(), backlogJourneys(), subscriptionJourneys()},
 		[]*Family{outboundSequences(), sessionSequences(), groupSequences(), inboundSequences(), retainedSequences(), subscriptionSequences(), willSequences(), handlingSequences(), aliasSequences()},
 		sweeps(), endurance(), restartJourneys(),
 	)
+	for _, f := range all {
+		// Of the timers, only Keep Alive belongs to a connection and so to its transport.
+		waitsNeedlessly := f.Timed && f.ID != keepAliveID
+		if !waitsNeedlessly && !f.Deep && !f.Restarts && !f.WebSocket {
+			f.addListeners()
+		}
+	}
+	return all
 })
 
 // levels returns the id of a scenario below that of its spec.
@@ -158,11 +169,11 @@ func (t token) in(v wire.Version) bool { return t.only == 0 || t.only == v }
 func (f *Family) scenarios(t probe.Target, v wire.Version) []scenario {
 	var usable []int
 	for i, token := range f.tokens {
-		if token.in(v) && t.Has(v, token.needs...) {
+		if token.placement == nil && token.in(v) && t.Has(v, token.needs...) {
 			usable = append(usable, i)
 		}
 	}
-	list := f.generate(usable, t.Depth)
+	list := append(f.generate(usable, t.Depth), f.onListeners(t, usable)...)
 	slices.SortStableFunc(list, func(a, b scenario) int { return len(a) - len(b) })
 	return list
 }

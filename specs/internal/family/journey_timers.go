@@ -12,9 +12,11 @@ import (
 // pastOneSecond is after how many seconds the judge is sure that a timer of one second has fired.
 const pastOneSecond = 3.2
 
+const keepAliveID = "journey/keep-alive"
+
 // timedJourneys let a timer of the broker run out, or come close to that.
 func timedJourneys() []*Family {
-	return []*Family{{
+	return []*Family{agedJourneys(), {
 		ID: "journey/message-expiry", Name: "A queued message expires, and others are delivered", Timed: true,
 		Statements: []string{"v5/MQTT-3.3.2-5"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions}, generator: expiringMessages(),
 	}, {
@@ -24,7 +26,7 @@ func timedJourneys() []*Family {
 		ID: "journey/will-delay", Name: "A delayed will is published when its delay or its Session ends, unless the client reconnects", Timed: true,
 		Statements: []string{"v5/MQTT-3.1.2-8"}, Needs: []probe.Feature{probe.Sessions, probe.Wills}, generator: delayedWill(),
 	}, {
-		ID: "journey/keep-alive", Name: "Keep Alive ends a connection only if it is silent, and its will is then published", Timed: true,
+		ID: keepAliveID, Name: "Keep Alive ends a connection only if it is silent, and its will is then published", Timed: true,
 		Statements: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"}, generator: keptAlive(),
 	}}
 }
@@ -288,6 +290,17 @@ func keptAlive() generator {
 		by("pubrec", "PUBREC and PUBCOMP", delivered(2)).with(probe.QoS2),
 		silent("will-retained", "a will with Will Retain 1", 1, true).with(probe.Retain),
 		silent("will-qos2", "a will at QoS 2 and a persistent Session", 2, false, persistent).with(probe.QoS2, probe.Sessions),
+		playing("frozen", "a silent client has a will, gets a message and never closes its socket", func(p *play) {
+			watcher := p.connect("watcher")
+			watcher.subscribe(p.filter("will", 1))
+			c := p.attempt("owner", keepAlive(1), withWill(p.message("will", 1)))
+			c.subscribe(p.filter("a", 1))
+			c.freeze()
+			watcher.publish(p.message("a", 1))
+			timeOut(c)
+			p.settle()
+			c.again()
+		}).with(probe.Wills),
 		playing("session", "a silent client resumes its Session", func(p *play) {
 			c := pair{p.attempt("subscriber", persistent, keepAlive(1)), p.connect("publisher")}
 			c.client.subscribe(p.filter("a", 1))

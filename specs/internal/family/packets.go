@@ -58,6 +58,14 @@ func (p *play) filter(levels string, qos byte) wire.Subscription {
 	return wire.Subscription{Filter: p.topic(levels), QoS: qos}
 }
 
+func subscribing(s wire.Subscription) wire.Subscribe {
+	return wire.Subscribe{Subscriptions: []wire.Subscription{s}}
+}
+
+func (p *play) unsubscribing(levels string) wire.Unsubscribe {
+	return wire.Unsubscribe{Filters: []string{p.topic(levels)}}
+}
+
 // shared returns the subscription as a Shared Subscription of a group.
 func shared(group string, s wire.Subscription) wire.Subscription {
 	s.Filter = "$share/" + group + "/" + s.Filter

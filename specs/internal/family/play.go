@@ -24,6 +24,8 @@ type play struct {
 	scenario scenario
 	clients  []*client
 	payloads int
+	// placement is nil if all clients use the main listener.
+	placement *placement
 	// violations are those of the history when it was last judged, and settled tells that
 	// nothing has been sent since.
 	violations []probe.Outcome

@@ -20,6 +20,10 @@ func sweeps() []*Family {
 			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/MQTT-3.2.2-20"}, Needs: []probe.Feature{probe.QoS1},
 			generator: table(echoOne, unusualInput()),
 		}, {
+			ID: "sweep/peers", Name: "Clients are served although other clients are frozen or absent",
+			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+			generator:  table(echoOne, append(frozenPeers(), absentPeers()...)),
+		}, {
 			ID: "sweep/matching", Name: "A Topic Filter matches the right Topic Names",
 			Statements: []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"},
 			generator:  table(echoOne, matching()),
@@ -105,7 +109,7 @@ func (k keys) version() wire.Version {
 // table generates a scenario for each row. The control, if there is one, is the plain scenario:
 // the rows are played only if it passes.
 func table(control func(*play), rows []row) generator {
-	g := generator{lead: ": "}
+	g := generator{lead: ": ", joint: ", "}
 	for _, r := range rows {
 		g.tokens = append(g.tokens, r.token)
 	}

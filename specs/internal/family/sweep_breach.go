@@ -16,6 +16,8 @@ type breach struct {
 	violates keys
 	// strict tells that the server has to detect it, whatever the basis of the statement.
 	strict bool
+	// conditional tells that it needs a limit which only some brokers announce.
+	conditional bool
 	// prepare returns a client that is ready to send the invalid packet, and that packet.
 	prepare func(*play) (*client, wire.Packet)
 }
@@ -36,8 +38,9 @@ func invalidSweep(id, name string, breaches []breach, others ...string) *Family 
 	for i := range breaches {
 		b := &breaches[i]
 		rows[i], rows[i].run = b.row, b.commit
+		everywhere := len(b.needs) == 0 && !b.conditional
 		for _, v := range []wire.Version{wire.V311, wire.V5} {
-			if key := b.violates.in(v); key != "" && b.in(v) && len(b.needs) == 0 && !slices.Contains(f.Statements, key) {
+			if key := b.violates.in(v); key != "" && b.in(v) && everywhere && !slices.Contains(f.Statements, key) {
 				f.Statements = append(f.Statements, key)
 			}
 		}

@@ -12,7 +12,9 @@ import (
 )
 
 func invalidProperties() []breach {
-	return slices.Concat(misplacedProperties(), repeatedProperties(), propertyValues(), aliasesAboveMaximum(), undefinedCodes())
+	list := slices.Concat(misplacedProperties(), repeatedProperties(), propertyValues(), aliasesAboveMaximum(),
+		undefinedCodes(), oversizedPackets())
+	return append(list, inOtherForms(list)...)
 }
 
 // misplacedProperties are those that a packet must not have [section 2.2.2.2].

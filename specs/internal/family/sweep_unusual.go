@@ -14,7 +14,7 @@ import (
 
 func unusualInput() []row {
 	return slices.Concat(unusualStrings(), userProperties(), legalCodes(), packetIdentifiers(), filterCounts(),
-		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers(), crowds(), pipelining())
+		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers(), crowds(), pipelining(), crossings())
 }
 
 // echo has a client subscribe to the topic of a message and publish it.
