@@ -7,26 +7,6 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
-	"github.com/mqttcheck/mqttcheck/specs/wire"
-)
-
-// Incident is a broker that died or stopped serving during the run.
-type Incident struct {
-	Kind      IncidentKind
-	Checks    []string // ids of the checks that may have caused it, the most likely first
-	Observed  string   // what the control round trip saw
-	Restarted bool     // the broker was restarted, and the run went on
-	EndedRun  bool     // the broker did not recover, and there was no way to restart it
-}
-
-// IncidentKind is how a broker stopped serving.
-type IncidentKind string
-
-// The kinds of incidents.
-const (
-	Died           IncidentKind = "died"
-	Stalled        IncidentKind = "stalled"         // it served nobody for a time
-	StoppedRouting IncidentKind = "stopped-routing" // it accepts clients and delivers nothing
 )
 
 // Finding is one fault of the broker, with all statements and checks that show it.
@@ -55,7 +35,7 @@ type Finding struct {
 	// Links has the address in the OASIS text of the section of each statement.
 	Links map[string]string `json:"links,omitempty"`
 	// Checks are the ids of those that show it, first that of the trace. Of an incident
-	// they are those that may have caused it, the most likely first. Of a campaign they
+	// they are those that caused it, or else the suspects. Of a campaign they
 	// are its keys in a baseline.
 	Checks []string `json:"checks"`
 	// Command runs only the first of the checks again.
@@ -121,7 +101,8 @@ func (r *Result) orderFindings() {
 			f.ID += fmt.Sprintf("-%d", taken[f.ID])
 		}
 		selectors := slices.DeleteFunc(slices.Concat(f.Checks, f.Statements), isTrial)
-		if r.Campaign == nil && len(selectors) > 0 && (len(f.Checks) > 0 || f.Kind == Violation) {
+		hasCulprit := len(f.Checks) == 1 || len(f.Checks) > 1 && len(f.Statements)+len(f.Trace) > 0
+		if r.Campaign == nil && len(selectors) > 0 && (hasCulprit || f.Kind == Violation) {
 			f.Command = again.Of(clip(selectors[0], maxKeyBytes))
 		}
 		f.Links = map[string]string{}
@@ -170,8 +151,8 @@ func (f Finding) verdict() Verdict {
 // incidentFindings returns the findings of a run that are no violations.
 func incidentFindings(info RunInfo, attempts []record.Attempt) []Finding {
 	var list []Finding
-	for _, incident := range info.Incidents {
-		list = append(list, incident.finding(attempts))
+	for _, group := range bySite(info.Incidents) {
+		list = append(list, siteFinding(group, attempts))
 	}
 	for _, delay := range []struct {
 		ms                     float64
@@ -199,56 +180,6 @@ func incidentFindings(info RunInfo, attempts []record.Attempt) []Finding {
 		list = append(list, f)
 	}
 	return list
-}
-
-func (in Incident) finding(attempts []record.Attempt) Finding {
-	f := Finding{Kind: string(in.Kind), Category: crash, Severity: Failure, Observed: visibleLines(in.Observed), Checks: slices.Clone(in.Checks), EndedRun: in.EndedRun}
-	switch in.Kind {
-	case Died:
-		f.Title, f.Severity = "The broker died", Critical
-	case StoppedRouting:
-		f.Title = "The broker stopped delivering messages"
-	default:
-		f.Title = "The broker stopped answering its clients"
-	}
-	switch len(in.Checks) {
-	case 0:
-	case 1:
-		f.Title += " after the check " + in.Checks[0]
-	default:
-		f.Title += fmt.Sprintf(" after one of %d checks, most likely %s", len(in.Checks), in.Checks[0])
-	}
-	if in.Restarted {
-		f.Title += ", and was restarted"
-	}
-	if i := slices.IndexFunc(attempts, func(a record.Attempt) bool { return len(in.Checks) > 0 && a.ID == in.Checks[0] }); i >= 0 {
-		trigger := wire.Mark{Event: lastStimulus(attempts[i].Trace), Role: wire.RoleTrigger}
-		f.Statements, f.Trace = slices.Clone(attempts[i].Cites), applyMarks(attempts[i].Trace, []wire.Mark{trigger})
-	}
-	return f
-}
-
-// lastStimulus returns the number of the last packet that a check sent of its own accord, which is
-// the likeliest cause of an incident; without one that of its last packet, or 0. What only shows
-// that the broker has stopped serving does not count, nor does the clean-up.
-func lastStimulus(trace []record.Event) wire.EventID {
-	var stimulus, last wire.EventID
-	unanswered := false
-	for _, e := range trace {
-		if e.Dir == "recv" {
-			unanswered = false
-		}
-		if e.Dir != "send" {
-			continue
-		}
-		switch last = e.N; {
-		case e.Client == "bystander", e.Client == "cleaner", e.Type == "PINGREQ", e.Type == "DISCONNECT":
-		case e.Type == "CONNECT" && unanswered, strings.Contains(e.Text, `payload "sentinel-`):
-		default:
-			stimulus, unanswered = e.N, true
-		}
-	}
-	return cmp.Or(stimulus, last)
 }
 
 // has tells whether some finding has the severity.

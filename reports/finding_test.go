@@ -21,7 +21,7 @@ func TestFindingsDecideTheExitCode(t *testing.T) {
 		code, accepted int // without and with the baseline that the run writes
 	}{
 		{after(Died, "v5/3.3/one"), "The broker died after the check v5/3.3/one, and was restarted", 3, 3},
-		{after(Stalled, "v5/3.3/one", "v5/3.3/two"), "The broker stopped answering its clients after one of 2 checks, most likely v5/3.3/one", 1, 0},
+		{after(Stalled, "v5/3.3/one", "v5/3.3/two"), "The broker stopped answering its clients after one of 2 checks, and was restarted", 1, 0},
 		{after(StoppedRouting), "The broker stopped delivering messages", 1, 0},
 		{RunInfo{Broker: Broker{QoS0DelayMs: 3_000}}, "QoS 0 is delivered only after 3.0 s", 0, 0},
 		{RunInfo{Broker: Broker{ResumeDelayMs: 15_000}}, "only after 15.0 s", 0, 0},

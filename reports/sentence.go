@@ -68,6 +68,8 @@ func (r Result) outcomeInWords() headline {
 		return headline{Mood: "bad", Head: "Not conformant", Detail: fmt.Sprintf("the broker violates %d of %s%s", all.Fail, tested, r.failuresInWords())}
 	case r.Run.PartialReason == notRestarted && !r.has(Critical) && !r.has(Failure): // a hook may be to blame
 		return headline{Mood: "bad", Head: "Partial run", Detail: none}
+	case r.Run.BrokerGone && r.Summary.Checks+len(r.Findings) == 0:
+		return headline{Mood: "bad", Head: "Nothing was tested", Detail: "no check ran"}
 	case r.has(Critical) || r.Run.BrokerGone && !r.has(Failure):
 		return headline{Mood: "bad", Head: "The broker died", Detail: "otherwise " + none}
 	case r.has(Failure):

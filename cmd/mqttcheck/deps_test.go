@@ -50,7 +50,7 @@ var arrows = map[string][]string{
 	"internal/engine/manners": {"internal/guard", "internal/permit", "internal/base/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/base/quota", "internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/mqtt/hazard", "internal/base/quota", "internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
@@ -79,16 +79,16 @@ var arrows = map[string][]string{
 	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
 	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"fuzz/script"},
-	"fuzz/campaign":       {"internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
+	"fuzz/campaign":       {"internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
 
 	"internal/engine/soak":        {"internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
 	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":              {"internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":              {"internal/engine/keeper", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/engine/shard":     {"internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
-	"internal/engine/preflight": {"internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
+	"internal/engine/shard":     {"internal/mqtt/hazard", "internal/engine/keeper", "internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/engine/preflight": {"specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
 	"internal/engine/files":     {"internal/engine/message", "reports"},
@@ -102,6 +102,11 @@ var arrows = map[string][]string{
 	"internal/base/version":     {},
 	"internal/base/setup":       {},
 	"internal/cli/settings":     {"internal/base/nearest", "internal/base/setup", "internal/base/target", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
+
+	// A broker that crashes.
+	"internal/base/stack":    {},
+	"internal/mqtt/hazard":   {"specs/wire"},
+	"internal/engine/keeper": {"internal/base/stack", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/hazard", "internal/proc", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
 
 	// Virtual time for tests.
 	"internal/base/quota":      {},

@@ -128,7 +128,7 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 	}
 	o.Against, o.AsOther = other.optional()
 	if o.Versions, o.Measured, err = a.measureForFuzz(ctx, f, to.Target, abort); err != nil {
-		return err
+		return a.reportUnfuzzed(f, o.Broker, err)
 	}
 	info := reports.RunInfo{Tool: version(), Command: a.args, Rerun: a.rerun, Started: time.Now(), BaselineFile: f.reports.baseline, Known: known}
 	s, err := fuzzing.Run(ctx, o)
@@ -136,7 +136,7 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 		return exitf(exitUsage, "%s", message.Of(err))
 	}
 	if err != nil && ctx.Err() == nil {
-		return exitf(exitBroker, "cannot fuzz %s: %s", reports.MaskURL(address.URL()), message.Of(plainReason(err)))
+		return a.reportUnfuzzed(f, o.Broker, exitf(exitBroker, "cannot fuzz %s: %s", o.Broker, message.Of(plainReason(err))))
 	}
 	info.Interrupted = ctx.Err() != nil
 	result, err := f.reports.write(cmd, info, fuzzFile{SchemaVersion: 1, Broker: o.Broker, Seed: f.seed, Summary: s}, f.dir)

@@ -2,13 +2,16 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/pflag"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
@@ -20,7 +23,8 @@ import (
 const hookHelp = `The --start command must stay in the foreground; it is ended with SIGTERM, followed by SIGKILL
 after ten seconds. For a container or a service, add --stop and --kill: then the start command
 may also return at once. The broker is ready when it answers a CONNECT. $MQTTCHECK_DIR is a
-folder for its data, empty at the first start and removed at the end.`
+folder for its data, empty at the first start and removed at the end. Write {port} in the URL
+and in these commands to use a free port.`
 
 // hookFlags are the commands that drive a broker, the same for all that connect to one.
 type hookFlags struct{ proc.Hooks }
@@ -48,6 +52,20 @@ func (h hookFlags) check(named bool) error {
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	}
 	return nil
+}
+
+// choosePort replaces {port} in the address among the arguments, and in the hooks.
+func choosePort(flags *pflag.FlagSet, args []string) error {
+	i := slices.IndexFunc(args, target.HasAnyPort)
+	if i < 0 {
+		return nil
+	}
+	start, stop, kill := flags.Lookup("start").Value, flags.Lookup("stop").Value, flags.Lookup("kill").Value
+	h := proc.Hooks{Start: start.String(), Stop: stop.String(), Kill: kill.String()}
+	if err := preflight.ChoosePort(&args[i], &h.Start, &h.Stop, &h.Kill); err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
+	return errors.Join(start.Set(h.Start), stop.Set(h.Stop), kill.Set(h.Kill))
 }
 
 // supervised returns the command that drives the broker of a target, nil without --start.

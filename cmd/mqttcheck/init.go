@@ -20,6 +20,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
+	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
@@ -98,7 +99,7 @@ func (a *app) initialize(cmd *cobra.Command, f runFlags, urls []string, out stri
 	}
 	d := draft{Given: map[string]bool{}, V5: true, Variants: missingVariants(preflight.Profile{Offered: map[string]bool{normative.V5: true}})}
 	if len(urls)+len(f.Nodes) > 0 || cmd.Flags().Changed("host") || cmd.Flags().Changed("port") {
-		measured, versions, err := a.measure(cmd, &f, urls)
+		measured, versions, err := a.measureForDraft(cmd, &f, urls)
 		if err != nil {
 			return err
 		}
@@ -124,6 +125,21 @@ func (a *app) initialize(cmd *cobra.Command, f runFlags, urls []string, out stri
 	}
 	fmt.Fprintf(a.stderr, "Wrote %s. %s mqttcheck run --config %[1]s\n", message.OneLine(out), next)
 	return nil
+}
+
+// measureForDraft is measure, but leaves {port} in the address and the hooks.
+func (a *app) measureForDraft(cmd *cobra.Command, f *runFlags, urls []string) (preflight.Profile, []string, error) {
+	anyPort, hooks := slices.ContainsFunc(urls, target.HasAnyPort), f.hooks
+	if anyPort {
+		if err := preflight.ChoosePort(&urls[0], &f.hooks.Start, &f.hooks.Stop, &f.hooks.Kill); err != nil {
+			return preflight.Profile{}, nil, exitf(exitUsage, "%w", err)
+		}
+	}
+	measured, versions, err := a.measure(cmd, f, urls)
+	if anyPort {
+		f.URL, f.hooks = target.WithoutPort(f.URL), hooks
+	}
+	return measured.Profile, versions, err
 }
 
 func writeNew(path string, data []byte) error {

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 		}
 		os.Unsetenv("COLUMNS")
 	}
-	testscript.Main(m, map[string]func(){"mqttcheck": main})
+	testscript.Main(m, map[string]func(){"mqttcheck": main, "frail": frail})
 }
 
 // judge runs the command run, and returns its exit code, result and stderr.

@@ -3,13 +3,19 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak"
+	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -52,4 +58,32 @@ func exitOfPreflight(ctx context.Context, err error) error {
 		return exitf(exitBroker, "%w", err)
 	}
 	return nil
+}
+
+type renderer = func(io.Writer, reports.Result) error
+
+// reportUntested writes the reports of a campaign that has found no broker to test. It returns
+// failure, the error with which the command ends.
+func (a *app) reportUntested(out outputFlags, url string, started time.Time, failure error, asJSON renderer) error {
+	code, text := exitCode(failure)
+	if code != exitBroker && code != exitNothing {
+		return failure
+	}
+	info := reports.RunInfo{
+		Tool: version(), Command: a.args, Started: started, Target: reports.Target{URL: url}, BrokerGone: code == exitBroker,
+	}
+	outputs := append(out.renderings(), files.Output{Path: out.json, Render: asJSON})
+	if err := files.Write(a.stdout, files.Untested(info, errors.New(text)), outputs); err != nil {
+		fmt.Fprintln(a.stderr, "mqttcheck: warning:", message.Of(err))
+	}
+	return failure
+}
+
+// reportUnfuzzed is reportUntested for fuzz, whose JSON has its own format.
+func (a *app) reportUnfuzzed(f fuzzFlags, url string, failure error) error {
+	return a.reportUntested(f.reports.outputFlags, url, time.Now(), failure, func(w io.Writer, r reports.Result) error {
+		file := fuzzFile{SchemaVersion: 1, Broker: url, Seed: f.seed}
+		file.Summary.Ended = r.Run.PartialReason
+		return json.NewEncoder(w).Encode(file)
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/keeper"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
@@ -25,7 +26,7 @@ const probeExitHelp = `Exit codes:
   0    no feature is broken
   1    a feature is broken: mqttcheck run shows the packets
   2    wrong usage, file or output path
-  3    the broker cannot be reached, refuses the credentials or delivers no message
+  3    the broker cannot be reached, refuses the credentials, delivers no message, dies or stalls
   5    it offers no version that is asked for
   130  interrupted`
 
@@ -79,10 +80,17 @@ type profile struct {
 	ReconnectPauseMs float64           `json:"reconnectPauseMs,omitempty"`
 	Features         []reports.Feature `json:"features"`
 	Cluster          *clusterProfile   `json:"cluster,omitempty"`
+	Findings         []reports.Finding `json:"findings,omitempty"` // the broker died or stalled
+}
+
+// measurement is a profile, with the times that the broker died or stalled while it was measured.
+type measurement struct {
+	preflight.Profile
+	incidents []reports.Incident
 }
 
 // measure points f at its broker, and returns the profile and the keys of the versions asked for.
-func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured preflight.Profile, versions []string, err error) {
+func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured measurement, versions []string, err error) {
 	versions, err = protocol.Parse(f.Versions)
 	if err = errors.Join(err, needPaths(cmd), files.Check(f.conn.inputs(), []string{f.Reports.JSON})); err != nil {
 		return measured, nil, exitf(exitUsage, "%w", err)
@@ -109,7 +117,11 @@ func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured 
 	}
 	defer broker.Close()
 
-	measured, err = preflight.Run(ctx, t, versions)
+	kept := keeper.Broker{Target: t, Process: broker, Say: func(format string, args ...any) {
+		fmt.Fprintln(a.stderr, "mqttcheck:", message.OneLine(fmt.Sprintf(format, args...)))
+	}}
+	measured.Profile, err = kept.Measure(ctx, versions)
+	measured.incidents = kept.Incidents
 	return measured, versions, exitOfPreflight(ctx, err)
 }
 
@@ -119,13 +131,19 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 	if err != nil {
 		return err
 	}
-	p := profileOf(f.URL, measured, versions)
+	p := profileOf(f.URL, measured.Profile, versions)
+	if len(measured.incidents) > 0 {
+		p.Findings = reports.Build(reports.RunInfo{Incidents: measured.incidents}, nil).Findings
+	}
 	p.Embedded, p.Cluster = f.Origin.Embedded, clusterOf(f.Nodes, measured.Cluster)
 	if f.Reports.JSON != "" {
 		err = a.writeJSON(f.Reports.JSON, p)
 	}
 	if err == nil && f.Reports.JSON != "-" {
 		err = written(a.stdout, func(w io.Writer) { p.print(w, versions, measured.NotOffered) })
+	}
+	if err == nil && len(p.Findings) > 0 {
+		return exitWith(exitBroker)
 	}
 	if err == nil && slices.ContainsFunc(p.Features, func(f reports.Feature) bool { return f.State == string(probe.Broken) }) {
 		return exitWith(exitFail)
@@ -153,6 +171,15 @@ func (p profile) print(w io.Writer, versions []string, notOffered map[string]str
 		fmt.Fprintf(w, "A Client Identifier can connect again after %.1f s.\n", p.ReconnectPauseMs/1000)
 	}
 	p.Cluster.print(w)
+	for _, f := range p.Findings {
+		fmt.Fprintf(w, "\n%s: %s\n", f.Title, message.OneLine(f.Observed))
+		if len(f.Checks) > 1 {
+			fmt.Fprintln(w, "  Trials:", strings.Join(f.Checks, ", "))
+		}
+		for line := range strings.Lines(f.Output) {
+			fmt.Fprintln(w, "  |", message.OneLine(strings.TrimSpace(line)))
+		}
+	}
 	for _, v := range versions {
 		if !p.Offered[v] {
 			fmt.Fprintf(w, "\nMQTT %s is not offered: %s\n", protocol.Of(v).Number, message.OneLine(notOffered[v]))

@@ -92,7 +92,7 @@ func (r rerun) words(url string) []string {
 
 // address returns the URL, followed by flags for a login that was in it.
 func (r rerun) address(url string) []string {
-	address, err := target.Parse(url)
+	address, err := target.Parse(target.WithPort(url, target.DefaultPort))
 	if err != nil || r.staysInFile(settings.URL) {
 		return nil
 	}
@@ -101,6 +101,9 @@ func (r rerun) address(url string) []string {
 		return []string{fromVariable(cmp.Or(variable, settings.Variable(settings.URL)))}
 	}
 	words, changed := []string{address.URL()}, r.cmd.Flags().Changed
+	if target.HasAnyPort(url) {
+		words[0] = target.WithoutPort(words[0])
+	}
 	if address.HasUsername && !changed("username") {
 		words = append(words, "--username", fromVariable(settings.Variable("username")))
 	}

@@ -51,6 +51,9 @@ func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
 				return withSource(err, applied.Where)
 			}
 			a.rerun = rerun{cmd, applied, a.targetFile}.words(url)
+			if err := choosePort(cmd.Flags(), args); err != nil {
+				return err
+			}
 			return withSource(run(cmd, args), applied.Where)
 		}
 	}

@@ -113,7 +113,7 @@ func (a *app) soak(cmd *cobra.Command, f soakFlags, args []string) error {
 	}
 	result, err := a.soakBroker(cmd.Context(), f, info)
 	if err != nil {
-		return err
+		return a.reportUntested(f.out, f.URL, info.Started, err, reports.JSON)
 	}
 	return cmp.Or(f.out.write(cmd, result, files.Output{Path: f.out.json, Render: reports.JSON}), exitWith(result.ExitCode()))
 }

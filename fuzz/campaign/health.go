@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
+	"github.com/mqttcheck/mqttcheck/internal/base/stack"
 )
 
 // healthName names a client that nobody else is: one that took another over would
@@ -189,7 +190,7 @@ func (c *campaign) crash(reports []sighting) []sighting {
 	}
 	output := c.hide(c.process.LastOutput())
 	var cause []string
-	if n := len(reports) - 1; n >= 0 && (abortsAfter(reports) || lastWords(output, true) == nil) && !leaksAtExit(reports[n].f) {
+	if n := len(reports) - 1; n >= 0 && (abortsAfter(reports) || stack.LastWords(output, true) == nil) && !leaksAtExit(reports[n].f) {
 		reports, cause = reports[:n], strings.Split(c.hide(reports[n].output), "\n")
 	}
 	return append(reports, crashed(c.hide(end), output, cause))

@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
+	"github.com/mqttcheck/mqttcheck/internal/base/stack"
 )
 
 // Bounds of what is kept of the broker's output.
 const (
 	mostLineBytes   = 1000
-	mostReportLines = 80
+	mostReportLines = stack.MostLines
 	mostReports     = 100
 	// reportPause ends a report that has no last line. A sanitizer pauses to look up its stack.
 	reportPause = 4 * time.Second
@@ -51,14 +52,11 @@ func (s *scanner) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// colour matches what a sanitizer adds when it is told to use colours.
-var colour = regexp.MustCompile("\x1b\\[[0-9;]*m")
-
 func (s *scanner) read(line string) {
 	if s.open == nil && !slices.ContainsFunc(reportHints, func(hint string) bool { return strings.Contains(line, hint) }) {
 		return
 	}
-	line = colour.ReplaceAllString(line, "")
+	line = stack.Plain(line)
 	if reportBegins.MatchString(line) {
 		s.close()
 		s.open = []string{line}
@@ -141,7 +139,7 @@ const (
 
 // sanitized returns the finding in a report.
 func sanitized(lines []string) sighting {
-	said, kind, place := strings.TrimSpace(lines[0]), kindOf(lines[0]), function(lines[1:])
+	said, kind, place := strings.TrimSpace(lines[0]), kindOf(lines[0]), stack.Function(lines[1:])
 	switch {
 	case strings.HasPrefix(said, "Direct leak"):
 		kind = leakReport
@@ -149,7 +147,7 @@ func sanitized(lines []string) sighting {
 		// Which of the two accesses came second is a matter of chance.
 		kind = raceReport
 		if i := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), "Previous ") }); i > 0 {
-			place = strings.Join(slices.Compact(slices.Sorted(slices.Values([]string{place, function(lines[i+1:])}))), " and ")
+			place = strings.Join(slices.Compact(slices.Sorted(slices.Values([]string{place, stack.Function(lines[i+1:])}))), " and ")
 		}
 	case place == "":
 		if file, _, undefined := strings.Cut(said, ": runtime error: "); undefined {
@@ -180,19 +178,8 @@ func sanitizerEnv(getenv func(string) string) string {
 }
 
 var (
-	digits = regexp.MustCompile(`0x[0-9a-f]+|[0-9]+`)
-	// signs are in the line in which a program says why it ends, the surest first.
-	signs = []string{"ERROR: AddressSanitizer", "panic:", "fatal error:", "panicked at", "Assertion", "Exception in thread", "Error: ", "Segmentation fault"}
-	// frames match the lines of a stack that name a function: of Go, a sanitizer, Node.js or Java.
-	frames = []*regexp.Regexp{
-		regexp.MustCompile(`^\s*([\w./*()-]+[.)][\w.*()\[\]]+)\(`),
-		regexp.MustCompile(`^\s*#\d+ (?:0x[0-9a-f]+ in )?([A-Za-z_][^\s(]*)`),
-		regexp.MustCompile(`^\s+at (?:new )?([\w.$<>]+) ?\(`),
-	}
-	foreignFrame = regexp.MustCompile(`^\s*(?:runtime[./]|panic\()|libsanitizer|compiler-rt|lib[almt]san|libubsan|libc\.so|sysdeps/| (?:__interceptor_|__[almt]san|operator |(?:m|c|re)alloc |abort |raise )`)
-	closure      = regexp.MustCompile(`(\.(?:func|gowrap)\d+)(\.\d+)*$`)
-	preamble     = regexp.MustCompile(`^.*(?:Sanitizer|runtime error|panic|fatal error): `)
-	opening      = regexp.MustCompile(`^(?:[A-Za-z-]+ ?){1,4}`)
+	preamble = regexp.MustCompile(`^.*(?:Sanitizer|runtime error|panic|fatal error): `)
+	opening  = regexp.MustCompile(`^(?:[A-Za-z-]+ ?){1,4}`)
 )
 
 // kindOf returns the first words of the reason in a line, which have no values.
@@ -202,43 +189,13 @@ func kindOf(said string) string {
 	return strings.ToLower(slug(words))
 }
 
-// lastWords returns the lines in which a program says why it ends, or nothing. An ordinary log
-// may have "Error: " too, so that counts only if the program has ended of its own accord.
-func lastWords(output string, signalled bool) []string {
-	lines := strings.Split(strings.TrimSpace(output), "\n")
-	for _, sign := range signs {
-		from := 0
-		if sign == "Error: " {
-			if from = max(0, len(lines)-30); signalled {
-				continue
-			}
-		}
-		if i := slices.IndexFunc(lines[from:], func(line string) bool { return strings.Contains(line, sign) }); i >= 0 {
-			return lines[from+i : min(len(lines), from+i+mostReportLines)]
-		}
-	}
-	return nil
-}
-
-// function is the first function in a stack that is of the program itself.
-func function(stack []string) string {
-	for _, line := range stack {
-		for _, frame := range frames {
-			if m := frame.FindStringSubmatch(line); m != nil && !foreignFrame.MatchString(line) {
-				return closure.ReplaceAllString(m[1][strings.LastIndexByte(m[1], '/')+1:], "")
-			}
-		}
-	}
-	return ""
-}
-
 // crashed returns the finding of a process that has ended as end says. Crashes are told apart by
 // what it said last, and by the place in its code where it names one.
 func crashed(end, output string, report []string) sighting {
 	s := sighting{f: oracle.Finding{Oracle: oracle.Crash, Key: "process", Text: end}}
 	_, signal, signalled := strings.Cut(end, "signal: ")
 	lines := report
-	if own := lastWords(output, signalled || strings.HasSuffix(end, "exit 139")); own != nil && function(lines) == "" {
+	if own := stack.LastWords(output, signalled || strings.HasSuffix(end, "exit 139")); own != nil && stack.Function(lines) == "" {
 		lines = own
 	}
 	kind := ""
@@ -246,10 +203,10 @@ func crashed(end, output string, report []string) sighting {
 		lines = strings.Split(strings.TrimSpace(output), "\n")
 		lines = lines[max(0, len(lines)-10):]
 		s.f.Key = strings.TrimSuffix("process-"+signal, "-")
-	} else if said, place := strings.TrimSpace(lines[0]), function(lines[1:]); place != "" {
+	} else if said, place := strings.TrimSpace(lines[0]), stack.Function(lines[1:]); place != "" {
 		s.f.Key, s.f.Text, kind = "process-"+place, end+": "+said+", in "+place, "/"+cmp.Or(kindOf(said), "error")
 	} else {
-		s.f.Key, s.f.Text = "process-"+digits.ReplaceAllString(said, "n"), end+": "+said
+		s.f.Key, s.f.Text = "process-"+stack.WithoutNumbers(said), end+": "+said
 	}
 	s.key.rule, s.output = slug(s.f.Name())+kind, strings.Join(lines, "\n")
 	return s

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -26,7 +27,7 @@ func (p *Process) Close() {
 	p.turn.Lock()
 	defer p.turn.Unlock()
 	p.closed = true
-	defer os.RemoveAll(p.scratch) // what a container wrote may belong to another user
+	defer os.RemoveAll(p.home) // what a container wrote may belong to another user
 	if err := p.end(p.current(), false); err != nil {
 		p.warn(err)
 	}
@@ -58,6 +59,9 @@ func (p *Process) end(l *life, kill bool) error {
 	}
 	if !stopped && c.Kill != nil {
 		err = cmp.Or(err, c.hook("kill", c.Kill, nil))
+		if err == nil { // the start command may still clean up, as docker run --rm does
+			await(c.Grace, c.Abort, func() bool { return closed(l.done) })
+		}
 	}
 	if err != nil {
 		// The hooks have failed. A stop command may still work, and so may a signal: the
@@ -69,7 +73,7 @@ func (p *Process) end(l *life, kill bool) error {
 		await(c.Grace, c.Abort, func() bool { return !l.runs() })
 	}
 	l.kill()
-	l.killed = !stopped || bySIGKILL(l.err)
+	l.killed = !stopped || bySignal(l.err, syscall.SIGKILL)
 	l.die(p.exit(l.job))
 	if !served {
 		err = nil

@@ -210,3 +210,25 @@ func TestTheScratchFolderLastsUntilClose(t *testing.T) {
 		t.Errorf("it had %q, and is still there: %v", lives, err == nil)
 	}
 }
+
+func TestAnotherUserCanWriteToTheScratchFolder(t *testing.T) {
+	c := play(t, "listen")
+	c.Scratch = true
+	p := start(t, c)
+	defer p.Close()
+	for dir, want := range map[string]os.FileMode{p.home: 0o711, p.scratch: 0o777} {
+		if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != want {
+			t.Errorf("%s: %v, %v; want the mode %v", dir, info, err, want)
+		}
+	}
+}
+
+func TestTheStartCommandMayCleanUpAfterTheKillCommand(t *testing.T) {
+	c := play(t, "listen")
+	c.Dir, c.Grace = t.TempDir(), time.Minute
+	c.Args = append(Shell(`mkdir name || exit 1; "$0" & echo $! >pid; wait; sleep 0.3; rmdir name`), c.Args...)
+	c.Kill = Shell(`kill -9 $(cat pid)`)
+	if err := start(t, c).Restart(t.Context(), true); err != nil {
+		t.Error(err)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -135,13 +136,16 @@ func describe(err error) string {
 	return fmt.Sprintf("exit %d", e.ExitCode())
 }
 
-// bySIGKILL tells whether the error of a command shows that SIGKILL has ended it, or has ended
+// bySignal tells whether the error of a command shows that one of the signals has ended it, or has ended
 // the program that it ran: shells and container runtimes then exit with 128 plus the signal.
-func bySIGKILL(err error) bool {
+func bySignal(err error, signals ...syscall.Signal) bool {
 	var e *exec.ExitError
 	if !errors.As(err, &e) {
 		return false
 	}
 	status, ok := e.Sys().(syscall.WaitStatus)
-	return ok && status.Signaled() && status.Signal() == syscall.SIGKILL || e.ExitCode() == 128+int(syscall.SIGKILL)
+	if ok && status.Signaled() {
+		return slices.Contains(signals, status.Signal())
+	}
+	return slices.Contains(signals, syscall.Signal(e.ExitCode()-128))
 }

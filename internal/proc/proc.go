@@ -12,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -62,6 +63,9 @@ func (c Command) hooked() bool { return c.Stop != nil || c.Kill != nil }
 // the broker was started: what one would then talk to is another broker.
 var ErrInUse = errors.New("something listens there already")
 
+// ErrCrashed matches the error of Alive after a signal that reports a fault, such as SIGSEGV.
+var ErrCrashed = errors.New("the broker has crashed")
+
 // failure is a whole message of one line, which matches a kind of error.
 type failure struct {
 	text string
@@ -80,6 +84,7 @@ type Process struct {
 	command Command
 	output  *tail
 	scratch string // the folder of Command.Scratch
+	home    string // its parent
 	// idle is, for each listener, the most that it shows without the broker: a
 	// forwarder in front of it goes on accepting.
 	idle []State
@@ -134,14 +139,13 @@ func Start(ctx context.Context, c Command) (*Process, error) {
 		p.idle = append(p.idle, max(state, Unreachable))
 	}
 	if c.Scratch {
-		var err error
-		if p.scratch, err = os.MkdirTemp("", "mqttcheck-"); err != nil {
+		if err := p.makeScratch(); err != nil {
+			_ = os.RemoveAll(p.home)
 			return nil, fmt.Errorf("proc: %w", err)
 		}
-		p.command.Env = append(slices.Clip(c.Env), "MQTTCHECK_DIR="+p.scratch)
 	}
 	if err := p.start(ctx); err != nil {
-		_ = os.RemoveAll(p.scratch)
+		_ = os.RemoveAll(p.home)
 		return nil, err
 	}
 	return p, nil
@@ -174,7 +178,11 @@ func (p *Process) start(ctx context.Context) error {
 }
 
 func (p *Process) exit(j *job) error {
-	return fmt.Errorf("proc: %s has ended: %s", p.command.Args[0], describe(j.err))
+	var kind error
+	if bySignal(j.err, syscall.SIGSEGV, syscall.SIGABRT, syscall.SIGBUS, syscall.SIGILL, syscall.SIGFPE) {
+		kind = ErrCrashed
+	}
+	return failf(kind, "%s has ended: %s", p.command.Args[0], describe(j.err))
 }
 
 // awaitReady waits until every listener has answered.

@@ -301,7 +301,7 @@ func TestOutputIsBounded(t *testing.T) {
 		t.Fatalf("got %v", err)
 	}
 	var out tail
-	for range 5000 {
+	for range (maxHead + maxTail) / 50 {
 		fmt.Fprintln(&out, strings.Repeat("x", 99))
 	}
 	fmt.Fprint(&out, "last words")

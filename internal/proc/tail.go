@@ -9,7 +9,7 @@ import (
 // words of a crash, and the end.
 const (
 	maxHead = 32 << 10
-	maxTail = 32 << 10
+	maxTail = 512 << 10 // a Go program may print the stacks of all its goroutines
 )
 
 // tail is an io.Writer that keeps a bounded part of what is written to it.
@@ -34,7 +34,7 @@ func (t *tail) Write(b []byte) (int, error) {
 	}
 	if over := len(t.end) + len(b) - maxTail; over > 0 {
 		t.dropped += over
-		t.end = append(t.end[:0], t.end[over:]...)
+		t.end = t.end[over:]
 	}
 	t.end = append(t.end, b...)
 	return n, nil

@@ -146,7 +146,7 @@ var (
 func (k cleaner) attempt(ctx context.Context, at stored, p wire.Connect, due time.Time) (*Client, error) {
 	ctx, cancel := context.WithDeadline(ctx, due)
 	defer cancel()
-	c, err := k.b.In(at.version).dialContext(ctx, at.url, "cleaner", nil)
+	c, err := k.b.In(at.version).dialContext(ctx, at.url, "cleaner", k.s.exposure.cleanUp)
 	if err != nil {
 		return nil, err
 	}
@@ -171,6 +171,10 @@ func success(connack wire.Received) bool {
 
 // send writes packets; a broker that does not read holds it up until the deadline at most.
 func (k cleaner) send(c *Client, packets ...wire.Packet) {
+	if k.s.fatal(c, wire.Bytes(c.b.Version, packets...)) != "" {
+		_ = c.conn.Close()
+		return
+	}
 	stop := time.AfterFunc(time.Until(k.deadline()), func() { _ = c.conn.Close() })
 	defer stop.Stop()
 	_ = c.conn.Send(packets...)

@@ -43,6 +43,7 @@ func (b *Broker) Spread(id string, timed, disruptive bool, needs ...Feature) {
 
 // Spread is that of a Broker, for a scenario.
 func (s *Stage) Spread(id string, timed bool, needs ...Feature) {
+	s.b.spec.exposure.scenario = id
 	s.b.Spread(id, timed, false, needs...)
 }
 

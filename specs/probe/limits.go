@@ -35,6 +35,7 @@ func (c *Client) vet(data []byte, frames []wire.WSFrame) {
 	if r := (*guard.Refusal)(nil); c.guard != nil && errors.As(c.guard.Check(data, frames), &r) {
 		c.b.refuse(r)
 	}
+	c.avoidCrash(data)
 }
 
 func labelled(labels ...string) bool {

@@ -38,6 +38,7 @@ type spec struct {
 
 	declared sync.Map    // the Features that it requires
 	fellBack atomic.Bool // its set-up has used QoS 0 in place of QoS 1
+	exposure exposure
 
 	mu         sync.Mutex
 	over       bool // End has begun: no connection is opened any more
@@ -144,6 +145,7 @@ func newSpec(t Target) *spec {
 	return &spec{
 		trace:    wire.NewPrivateTrace(t.Privacy()),
 		started:  time.Now(),
+		exposure: newExposure(t),
 		sessions: map[stored][]*Client{},
 		retained: map[place][]retention{},
 		expired:  map[string]int{},
@@ -197,6 +199,7 @@ func (b *Broker) End() {
 		c.noteAssigned()
 	}
 	left := s.clean(b, time.Now().Add(cleanBudget))
+	b.keepExchange()
 	s.stages.Wait() // those of an interrupted spec are still cleaning up
 	left, waits.NoRoom = append(left, s.left...), waits.NoRoom || s.stageRefused
 

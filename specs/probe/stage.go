@@ -261,6 +261,7 @@ func (s *Stage) End() {
 		a.c.noteAssigned()
 	}
 	left := s.b.spec.clean(s.b, time.Now().Add(cleanBudget))
+	s.b.keepExchange()
 	s.pool.Join(s.b.Permits)
 	s.parent.mu.Lock()
 	defer s.parent.mu.Unlock()

@@ -120,6 +120,8 @@ type Target struct {
 
 	//lint:ignore U1000 package network reads it through the promoted method
 	onNetwork
+	//lint:ignore U1000 package hazard reads it through the promoted method
+	watched
 	//lint:ignore U1000 package quota reads it through the promoted method
 	scenarioQuota
 }

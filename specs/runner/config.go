@@ -49,7 +49,8 @@ type Config struct {
 	ReconnectGap time.Duration
 
 	// Start is a shell command that runs the broker in the foreground. The run
-	// starts it, restarts it for the checks of stored state, and stops it.
+	// starts it, restarts it for the checks of stored state, and stops it. If the port of URL
+	// is {port}, a free port replaces that word there and in Start, Stop and Kill.
 	Start string
 	// Stop and Kill are shell commands that end the broker in place of SIGTERM and SIGKILL,
 	// such as docker stop and docker kill. With Stop, Start may return at once.

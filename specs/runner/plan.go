@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/engine/catalog"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
@@ -94,6 +95,9 @@ func (p *plan) readTarget() error {
 		return errors.New("both Start and Restart are set: leave Restart out for a broker that the run starts")
 	}
 	if err := p.hooks().Check(); err != nil {
+		return err
+	}
+	if err := preflight.ChoosePort(&p.URL, &p.Start, &p.Stop, &p.Kill); err != nil {
 		return err
 	}
 	own, err := target.Parse(p.URL)

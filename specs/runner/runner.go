@@ -32,7 +32,7 @@ import (
 // result is partial; if none had begun, the error is that of ctx. Other errors wrap
 // [ErrConfig], [ErrNoBroker], [ErrNoChecks] or [ErrReport], or are a fault of
 // mqttcheck. With any error but ErrReport the result is empty, and its ExitCode means
-// nothing. Several runs may go on at the same time.
+// nothing. The reports are also written if the preflight fails. Several runs may go on at the same time.
 func Run(ctx context.Context, c Config) (reports.Result, error) {
 	started := time.Now()
 	p, err := newPlan(c)
@@ -56,22 +56,35 @@ func Run(ctx context.Context, c Config) (reports.Result, error) {
 	case err != nil && ctx.Err() != nil:
 		return reports.Result{}, ctx.Err()
 	case err != nil && limited.Err() != nil:
-		return reports.Result{}, runError{ErrNoBroker, fmt.Errorf("--max-time %s was up before the first check: raise it", p.maxTime())}
-	case err != nil:
+		err = runError{ErrNoBroker, fmt.Errorf("--max-time %s was up before the first check: raise it", p.maxTime())}
+		result.Run.PartialReason = err.Error()
+	}
+	if err != nil {
+		if preflightFailed := result.Run.Partial; preflightFailed {
+			p.Reports.Baseline = ""
+			if err := p.write(result, show); err != nil {
+				show.Say("warning: %v", err)
+			}
+		}
 		return reports.Result{}, err
 	}
 	return result, p.write(result, show)
 }
 
-// run takes the broker from its start to its stop.
+// run takes the broker from its start to its stop. After a failed preflight it returns a result with the error.
 func (p plan) run(ctx context.Context, started time.Time, show *progress) (reports.Result, error) {
 	b, err := p.connect(ctx, show)
-	if errors.Is(err, preflight.ErrNoVersion) {
-		return reports.Result{}, runError{ErrNoChecks, err}
-	} else if err != nil {
-		return reports.Result{}, runError{ErrNoBroker, err}
-	}
 	defer b.stop()
+	switch {
+	case errors.Is(err, preflight.ErrNoVersion):
+		return p.untested(b, started, err, false), runError{ErrNoChecks, err}
+	case err != nil:
+		return p.untested(b, started, err, true), runError{ErrNoBroker, err}
+	case b.Gone():
+		return p.untested(b, started, errors.New(shard.StopGone), true), ctx.Err()
+	case p.FailFast && len(b.Incidents) > 0 && b.Incidents[0].Kind == reports.Died:
+		return p.untested(b, started, errors.New(shard.StopFailFast), false), ctx.Err()
+	}
 
 	checks, err := p.selection.Checks(p.all)
 	if err != nil {
@@ -88,16 +101,16 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	o := shard.Options{
 		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle,
 		Deadline: started.Add(p.maxTime()), FailFast: p.FailFast, Interim: p.announcer(b.Profile, show),
-		Control: b.roundTrip, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
+		Control: b.Broker.RoundTrip, Hazards: b.Hazards, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
 	}
 	watched, err := limit(ctx, &o)
 	if err != nil {
 		return reports.Result{}, err
 	}
-	b.control = control.Calibrate(ctx, watched)
-	o.Idle = b.control.Idle
-	if b.hook != nil && !p.Safe {
-		o.Restart = func(kill bool) error { return b.restart(ctx, kill) }
+	b.Control = control.Calibrate(ctx, watched)
+	o.Idle = b.Control.Idle
+	if b.CanRestart() {
+		o.Restart = func(kill bool) error { return b.Restart(ctx, kill) }
 	}
 	show.begin(len(checks))
 	out := shard.Run(ctx, o, checks)
@@ -105,7 +118,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 
 	info := p.info(b.Profile)
 	info.Started, info.Duration = started, time.Since(started)
-	info.PartialReason, info.Incidents = out.Stopped, out.Incidents
+	info.PartialReason, info.Incidents = out.Stopped, slices.Concat(b.Incidents, out.Incidents)
 	info.Interrupted, info.BrokerGone = out.Stopped == shard.StopInterrupted, out.Stopped == shard.StopGone || out.Stopped == shard.StopNoRestart
 	out.Record.Trials = selectedTrials(b.Trials, checks)
 	record.Publish(ctx, out.Record)

@@ -40,7 +40,7 @@ func (p plan) prepare(ctx context.Context, offered map[string]bool, show *progre
 	for _, name := range slices.Sorted(maps.Keys(t.Variants)) {
 		v := &variant{}
 		v.Variant, _ = setup.VariantNamed(name)
-		v.target, _ = variantOf(p.target, name, "")
+		v.Target, _ = variantOf(p.target, name, "")
 		variants = append(variants, v)
 		running.Go(func() { p.startVariant(ctx, v, versions, show) })
 	}
@@ -72,17 +72,17 @@ func (p plan) prepare(ctx context.Context, offered map[string]bool, show *progre
 // startVariant starts a variant if it has a command, and measures it.
 func (p plan) startVariant(ctx context.Context, v *variant, versions []string, show *progress) {
 	measure := func() (err error) {
-		v.unfit, err = preflight.Unfit(ctx, v.target, v.Variant, versions)
+		v.unfit, err = preflight.Unfit(ctx, v.Target, v.Variant, versions)
 		return err
 	}
 	hooks := p.VariantHooks[v.Name]
 	var err error
 	if hooks.Start == "" {
 		err = measure()
-	} else if v.process, err = p.start(ctx, proc.Hooks{Start: hooks.Start, Stop: hooks.Stop, Timeout: p.StartTimeout}, v.target, show); err == nil {
-		err = v.awaitLoaded(ctx, measure)
+	} else if v.Process, err = p.start(ctx, proc.Hooks{Start: hooks.Start, Stop: hooks.Stop, Timeout: p.StartTimeout}, v.Target, show); err == nil {
+		err = v.AwaitLoaded(ctx, measure)
 	} else {
-		v.notStarted = preflight.Redact(v.target, message.Of(err))
+		v.notStarted = preflight.Redact(v.Target, message.Of(err))
 	}
 	if err != nil {
 		why := "does not work: " + message.Of(err)

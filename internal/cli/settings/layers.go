@@ -169,7 +169,7 @@ func (a *Applied) set(flags *pflag.FlagSet, s setting) error {
 		}
 		switch s.key.Name {
 		case URL:
-			_, err = target.Parse(text)
+			_, err = target.Parse(target.WithPort(text, target.DefaultPort))
 			a.URL = text
 		case Select:
 			a.Select = append(a.Select, text)

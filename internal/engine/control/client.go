@@ -48,12 +48,12 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 	var fault *Fault
 	switch {
 	case status == wire.TimedOut:
-		fault = &Fault{Stalled, fmt.Sprintf("no CONNACK within %s", wait)}
+		fault = &Fault{State: Stalled, Seen: fmt.Sprintf("no CONNACK within %s", wait)}
 	case status == wire.Ended:
-		fault = &Fault{Closing, "the connection is closed without CONNACK"}
+		fault = &Fault{State: Closing, Seen: "the connection is closed without CONNACK"}
 	default: // whatever else is wrong with the CONNACK is for the checks
 		if code, _ := peer.ConnackCode(r); code != 0 {
-			fault = &Fault{Refusing, fmt.Sprintf("CONNACK refuses the client with code 0x%02x", code)}
+			fault = &Fault{State: Refusing, Seen: fmt.Sprintf("CONNACK refuses the client with code 0x%02x", code)}
 		}
 	}
 	if fault != nil {
@@ -72,13 +72,13 @@ func unreachable(err error, wait time.Duration) *Fault {
 	var late net.Error
 	switch {
 	case sockerr.Exhausted(err):
-		return &Fault{Closing, "this machine is out of ports or file descriptors"}
+		return &Fault{State: Closing, Seen: "this machine is out of ports or file descriptors"}
 	case sockerr.Refused(err):
-		return &Fault{Dead, "the connection is refused"}
+		return &Fault{State: Dead, Seen: "the connection is refused"}
 	case errors.As(err, &late) && late.Timeout():
-		return &Fault{Stalled, fmt.Sprintf("no connection within %s", wait)}
+		return &Fault{State: Stalled, Seen: fmt.Sprintf("no connection within %s", wait)}
 	}
-	return &Fault{Closing, "no connection can be opened"}
+	return &Fault{State: Closing, Seen: "no connection can be opened"}
 }
 
 // echo has the client send itself a message: at QoS 0, which a loaded server may drop,
@@ -125,10 +125,10 @@ func (c *client) await(what string, match func(wire.Received) bool) (wire.Receiv
 func (c *client) unserved(seen string) *Fault {
 	for _, r := range c.conn.All() {
 		if codes := wire.Codes(r.Packet); len(codes) > 0 && peer.AtLimit(codes[0]) {
-			return &Fault{Refusing, fmt.Sprintf("%s names a limit with code 0x%02x", r.Type, codes[0])}
+			return &Fault{State: Refusing, Seen: fmt.Sprintf("%s names a limit with code 0x%02x", r.Type, codes[0])}
 		}
 	}
-	return &Fault{NotRouting, seen}
+	return &Fault{State: NotRouting, Seen: seen}
 }
 
 func (c *client) leave() {

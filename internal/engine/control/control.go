@@ -31,6 +31,8 @@ const (
 type Fault struct {
 	State State
 	Seen  string
+	// Site, Place and Output are as in reports.Incident, for a broker whose process has ended.
+	Site, Place, Output string
 }
 
 // Full tells whether the broker may only lack room for another client.
@@ -52,6 +54,16 @@ type route struct {
 	url      string // of a further node; empty for the target's own
 	version  wire.Version
 	delivers bool // else it ends with CONNACK
+}
+
+// Connecting returns a Control whose round trip ends with a CONNACK in the first version that is offered.
+func Connecting(t probe.Target, offered map[string]bool) *Control {
+	for _, v := range protocol.All {
+		if offered[v.Key] {
+			return &Control{target: t, routes: []route{{version: v.Wire}}}
+		}
+	}
+	return &Control{target: t}
 }
 
 // Calibrate finds out what the idle broker can do in the versions that it offers.

@@ -68,6 +68,9 @@ type survey struct {
 	turn waitlock.Mutex
 	// dialing is held alone while connections are opened that are to be consecutive.
 	dialing waitlock.Mutex
+	// single is held by each trial under Observer.Singly.
+	single waitlock.Mutex
+	harms  sync.Map // what a trial has done to the broker, by the key of its feature
 
 	mu       sync.Mutex
 	profile  *Profile
@@ -189,7 +192,7 @@ func (s *survey) attempt(e experiment, v wire.Version, second bool) (probe.Suppo
 		turn.Lock()
 		defer turn.Unlock()
 		t := &trial{survey: s, version: v, second: second, alone: alone}
-		return t.perform(e.try), t
+		return t.observed(string(e.feature), e.try), t
 	}
 	support, t := try(s.turn.RLocker(), false)
 	if t.turnedAway && support.State != probe.Works && s.ctx.Err() == nil {
@@ -230,10 +233,10 @@ func (s *survey) cleanUp() {
 	s.ctx = ctx
 	var wg sync.WaitGroup
 	rejected := make(chan func() bool, len(s.stored)+len(s.retained))
-	visit := func(v wire.Version, do func(*trial)) {
+	visit := func(v wire.Version, name string, do func(*trial)) {
 		try := func() (accepted bool) {
 			t := &trial{survey: s, version: v, alone: true}
-			t.perform(func(t *trial) probe.Support {
+			t.observed(name, func(t *trial) probe.Support {
 				do(t)
 				return works()
 			})
@@ -246,13 +249,13 @@ func (s *survey) cleanUp() {
 		})
 	}
 	for id, v := range s.stored {
-		visit(v, func(t *trial) {
+		visit(v, "discard-session", func(t *trial) {
 			t.pause(pause)
 			t.connect("client", func(p *wire.Connect) { p.ClientID = id })
 		})
 	}
 	for v, topics := range s.retained {
-		visit(v, func(t *trial) { t.clearRetained(topics) })
+		visit(v, "delete-retained", func(t *trial) { t.clearRetained(topics) })
 	}
 	wg.Wait()
 	close(rejected)

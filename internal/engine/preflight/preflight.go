@@ -39,6 +39,8 @@ type Profile struct {
 
 	Cluster       // if the target has nodes
 	LongestID int // the same
+
+	observer Observer
 }
 
 // ErrNoVersion is wrapped by the error about a broker that offers none of the
@@ -72,13 +74,18 @@ func (o Profile) latest() wire.Version {
 // the keys of the versions to check. The error is that of ctx, wraps ErrNoVersion,
 // or says why there is no broker to judge.
 func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
-	results := greetAll(ctx, t, asked)
+	return Observe(ctx, t, asked, Observer{})
+}
+
+// Observe is Run with an observer of its trials.
+func Observe(ctx context.Context, t probe.Target, asked []string, observer Observer) (Profile, error) {
+	results := observer.greetAll(ctx, t, asked)
 	t.LongestKeepAlive = shortenKeepAlive(ctx, t, results)
 	o, err := offers(ctx, t, asked, results)
 	if err != nil {
 		return o, err
 	}
-	o.LongestKeepAlive = t.LongestKeepAlive
+	o.LongestKeepAlive, o.observer = t.LongestKeepAlive, observer
 	if err := o.further(ctx, t); err != nil {
 		return o, err
 	}
@@ -87,9 +94,11 @@ func Run(ctx context.Context, t probe.Target, asked []string) (Profile, error) {
 	}
 	if err == nil {
 		o.measureIDs(ctx, t)
+		observer.ended(o.latest(), "client-identifiers", Trial{Worked: true})
 	}
 	if err == nil && !t.Rules.Safe && !t.Rules.Service.NoDollarTopics {
 		o.Name = introduce(ctx, t, o.latest())
+		observer.ended(o.latest(), "sys-version", Trial{Worked: true})
 	}
 	if ctx.Err() != nil {
 		return Profile{}, ctx.Err()

@@ -13,7 +13,7 @@ import (
 // agree that these are fewer than n, and otherwise 0.
 func (s *survey) queueLimit(v wire.Version, n int) int {
 	held := func(second bool) (limit int) {
-		s.attempt(experiment{try: func(t *trial) probe.Support {
+		s.attempt(experiment{feature: "queue", try: func(t *trial) probe.Support {
 			if limit = t.queued(n); t.turnedAway {
 				return notAccepted
 			}

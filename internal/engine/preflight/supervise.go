@@ -55,9 +55,7 @@ func stateOf(ctx context.Context, t probe.Target) (proc.State, string) {
 		switch r = greet(ctx, t, v.Wire); r.shape {
 		case unreachable:
 			return dialState(r.err), r.seen
-		case silent:
-			return proc.Accepts, r.seen
-		case closed, unavailable: // it may be the version that it does not take
+		case silent, closed, unavailable: // it may be the version that it does not take
 		default:
 			return proc.Answers, r.seen
 		}
@@ -81,4 +79,23 @@ func dialState(err error) proc.State {
 		return proc.Accepts // a proxy without its server
 	}
 	return proc.Answers
+}
+
+// ChoosePort replaces {port} in an address and its hooks with a free port. It changes nothing unless
+// the address has {port}.
+func ChoosePort(url, start, stop, kill *string) error {
+	if !target.HasAnyPort(*url) {
+		return nil
+	}
+	if target.WithPort(*start, 0) == *start {
+		return errors.New("{port} in the address needs a --start command with {port}, such as 'mosquitto -p {port}'")
+	}
+	port, err := proc.FreePort()
+	if err != nil {
+		return err
+	}
+	for _, text := range []*string{url, start, stop, kill} {
+		*text = target.WithPort(*text, port)
+	}
+	return nil
 }

@@ -3,6 +3,7 @@ package shard
 import (
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
@@ -11,6 +12,8 @@ import (
 type attempt struct {
 	Check
 	facts record.Attempt
+	// exchanges are kept until the broker is known to have survived them.
+	exchanges []hazard.Exchange
 
 	kind     kind
 	began    time.Time

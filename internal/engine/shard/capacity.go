@@ -61,9 +61,6 @@ func (c *coordinator) throttle(came time.Time) {
 	if d.room == 1 || c.leaving() || came.Before(c.capacity.throttled) {
 		return
 	}
-	if !c.capacity.crowded {
-		c.Progress.Say("the broker rejects clients: fewer checks run at a time")
-	}
 	d.room = max(1, min(d.room, len(c.workers))/2)
 	c.capacity.crowded, c.doubts.changed = true, true
 	c.capacity.throttled, c.capacity.resized = time.Now(), time.Now()
@@ -103,6 +100,9 @@ func (c *coordinator) crowdedOut(a attempt) bool {
 // adapt follows the lag of the control round trips with the number of checks. The lag
 // also grows when this machine's CPUs are busy, and then fewer checks are right as well.
 func (c *coordinator) adapt(lag time.Duration) {
+	if c.capacity.crowded && !c.capacity.lastCrowded { // only now is it clear that the broker was not dying
+		c.Progress.Say("the broker rejects clients: fewer checks run at a time")
+	}
 	c.capacity.lastRoom, c.capacity.lastCrowded = c.scheduler.room, c.capacity.crowded
 	switch d := c.scheduler; {
 	case lag > c.Target.Timeout/2:

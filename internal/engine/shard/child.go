@@ -13,6 +13,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/quota"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
@@ -112,7 +113,9 @@ func (c *child) runBatch(b batch) error {
 	target := b.Target
 	target.Permits = permit.Of(b.Permits)
 	quota.Follow(&target, &c.quota)
+	watch := &hazard.Watch{Avoid: b.Avoid}
 	if b.Restart {
+		hazard.Set(&target, watch)
 		target.Restart = func(kill bool) error { return c.ask(line{Ask: askRestart, Kill: kill}) }
 		target.Alive = func() error { return c.ask(line{Ask: askAlive}) }
 	}
@@ -121,7 +124,13 @@ func (c *child) runBatch(b batch) error {
 			c.host.began(name)
 			_ = c.write(line{Start: name})
 		},
-		func(name string, a record.Attempt) { _ = c.write(line{End: name, Attempt: &a}) })
+		func(name string, a record.Attempt) {
+			exchanges := watch.Take()
+			if len(exchanges) > 1 && !b.Frail && !a.Interrupted && a.Played.Unplayed == 0 {
+				exchanges = nil // those of a whole family are too many to send without a sign of trouble
+			}
+			_ = c.write(line{End: name, Attempt: &a, Exchanges: exchanges})
+		})
 	if err != nil {
 		return c.write(line{Fault: err.Error(), Done: true, Permits: surrender(target.Permits)})
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -68,7 +69,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
 	c.watch.results = make(chan look, 1)
 	c.capacity = capacity{rejections: map[string]int{}, needs: map[string]permit.Size{}, lastRoom: c.scheduler.room}
-	c.incidents.isolation, c.incidents.voided = map[string]isolation{}, map[string]bool{}
+	c.incidents = newIncidents()
 	c.recorded.Timeout, c.log = c.Target.Timeout, grade.NewLog(c.Target.Timeout)
 
 	period := silentAfter / 2
@@ -279,6 +280,7 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 		Target: target, Names: names(checks), Version: checks[0].Version, Sections: sectionsOf(checks),
 		Permits: permits, Rest: c.Target.Permits != nil && c.rests(checks),
 		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Restart != nil,
+		Avoid: c.Hazards.Avoid(), Frail: len(c.incidents.list) > 0,
 	}})
 }
 
@@ -290,7 +292,7 @@ func (c *coordinator) handle(ev event) {
 	case ev.exited:
 		c.exited(w, ev.err)
 	case ev.line.Attempt != nil:
-		c.reported(w, w.checkOf(ev.line.End), *ev.line.Attempt)
+		c.reported(w, w.checkOf(ev.line.End), *ev.line.Attempt, ev.line.Exchanges)
 	case ev.line.Start != "":
 		if w.stopped.IsZero() { // else it is left out
 			w.current = w.checkOf(ev.line.Start)
@@ -337,7 +339,7 @@ func (c *coordinator) answer(l line) *answer {
 }
 
 // reported takes in the report of a check, which counts only after a control round trip.
-func (c *coordinator) reported(w *worker, name string, r record.Attempt) {
+func (c *coordinator) reported(w *worker, name string, r record.Attempt, exchanges []hazard.Exchange) {
 	if !w.pending[name] {
 		return
 	}
@@ -353,7 +355,7 @@ func (c *coordinator) reported(w *worker, name string, r record.Attempt) {
 	}
 	c.scheduler.took(w.kind, r.Duration)
 	a := attemptOf(c.checks[name], r)
-	a.kind, a.unseen, a.began = w.kind, w.unseen, began
+	a.kind, a.unseen, a.began, a.exchanges = w.kind, w.unseen, began, exchanges
 	a.shared = c.shared.After(a.began)
 	switch cut := r.Interrupted; {
 	case c.stoppedOnRequest() && cut:

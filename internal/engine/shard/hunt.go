@@ -8,21 +8,22 @@ import (
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
-// huntLimit is for how many timeouts the culprits of late deaths are looked for.
-const huntLimit = 30
-
 // hunt looks for the culprit of each death that came some time after its cause, when all
 // checks have their verdicts. It halves the suspects by running them again.
 func (c *coordinator) hunt(ctx context.Context) {
 	c.incidents.hunting = true
 	defer func() { c.incidents.hunting = false }()
-	deadline := time.Now().Add(huntLimit * max(c.Target.Timeout, time.Second))
+	done := map[string]bool{} // one culprit or one search is enough for each site
+	for _, in := range c.incidents.list {
+		done[in.Site] = done[in.Site] || len(in.suspects) == 1
+	}
 	for _, in := range slices.Clone(c.incidents.list) {
-		if in.kind != reports.Died || !in.restarted || len(in.suspects) < 2 || c.stop != "" || !slices.Contains(c.incidents.list, in) {
+		if in.Kind != reports.Died || !in.Restarted || len(in.suspects) < 2 || c.stop != "" || done[in.Site] {
 			continue
 		}
+		done[in.Site] = true
 		c.Progress.Say("running %d checks again to find the one that the broker dies of", len(in.suspects))
-		for left := in.suspects; len(left) > 0 && c.stop == "" && time.Now().Before(deadline); {
+		for left := in.suspects; len(left) > 0 && c.stop == ""; {
 			half := left[:(len(left)+1)/2]
 			if i := slices.IndexFunc(left, func(a attempt) bool { return a.facts.Waits.Aftermath > 0 }); i >= 0 {
 				left = slices.Concat(left[i:i+1], left[:i], left[i+1:]) // the likeliest is worth a run of its own
@@ -32,7 +33,7 @@ func (c *coordinator) hunt(ctx context.Context) {
 				left = left[len(half):]
 				continue
 			}
-			if left, in.suspects = half, half; len(half) == 1 {
+			if left, in.suspects, in.Likely = half, half, false; len(half) == 1 {
 				c.record(in)
 				break
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/engine/keeper"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -21,16 +22,21 @@ type incidents struct {
 	isolation map[string]isolation
 	voided    map[string]bool // checks that a failed control round trip has left without a verdict
 	hunting   bool            // checks run only to see whether the broker survives them
+	fruitless map[string]int  // searches in a row that found no culprit, by kind and site
+	culprits  map[string]int  // fatal exchanges, by the name of their check
+}
+
+func newIncidents() incidents {
+	return incidents{
+		isolation: map[string]isolation{}, voided: map[string]bool{}, fruitless: map[string]int{}, culprits: map[string]int{},
+	}
 }
 
 // incident is a broker that died, stalled or stopped routing.
 type incident struct {
-	kind      reports.IncidentKind
-	observed  string
-	at        time.Time
-	suspects  []attempt // the most likely first; one, if the culprit is known
-	restarted bool
-	endedRun  bool
+	reports.Incident // without its Checks
+	at               time.Time
+	suspects         []attempt // one, if the culprit is known
 }
 
 // isolation is how far a check is kept from the others, because it was running when the
@@ -80,7 +86,7 @@ func (c *coordinator) recover(ctx context.Context) {
 	case lasting != nil && lasting.State == control.Refusing:
 		c.refused(lasting, void)
 	case lasting != nil:
-		c.failed(lasting, at, void)
+		c.failed(ctx, lasting, at, void)
 	case c.incidents.faults > maxFaults:
 		c.end("the broker stops serving again and again")
 	default:
@@ -130,9 +136,10 @@ func (c *coordinator) recovered(fault *control.Fault, at time.Time, void []attem
 		c.giveUp(void[0], record.BrokerFull, noRoom)
 		return
 	}
-	in := &incident{kind: reports.Stalled, observed: fault.Seen, at: at, suspects: void}
+	in := &incident{Incident: reports.Incident{Kind: reports.Stalled, Observed: fault.Seen}, at: at, suspects: void}
 	if fault.State == control.Dead { // something else restarts it
-		in.kind, in.restarted = reports.Died, true
+		in.Incident = keeper.Incident(fault)
+		in.Restarted = true
 	}
 	c.record(in)
 	c.convict(in, void[0])
@@ -141,20 +148,22 @@ func (c *coordinator) recovered(fault *control.Fault, at time.Time, void []attem
 // refused deals with a broker that goes on refusing clients. A limit or a ban is no incident.
 func (c *coordinator) refused(fault *control.Fault, void []attempt) {
 	c.Progress.Say("%s (%s): raise its limits on connections, or lift its ban of this client", StopRefusing, fault.Seen)
-	if !c.resume(void) {
+	if !c.revive() {
 		c.end(StopRefusing)
 		c.abandon(void)
-	}
-}
-
-// resume restarts the broker if that is possible, and has the checks without a verdict run again.
-func (c *coordinator) resume(void []attempt) bool {
-	if c.Restart == nil || c.incidents.faults > maxFaults || c.restart(true, false) != nil {
-		return false
+		return
 	}
 	c.Progress.Say("the broker was restarted")
 	c.isolate(void, apart)
-	return true
+}
+
+// revive restarts the broker if that is possible, and tells whether it serves again.
+func (c *coordinator) revive() bool {
+	if c.Restart == nil || c.incidents.faults > maxFaults || c.stop != "" {
+		return false
+	}
+	_ = c.restart(true, false) // a failure ends the run
+	return c.stop == ""
 }
 
 // abandon makes the checks inconclusive that the end of the run leaves without a verdict.
@@ -165,42 +174,57 @@ func (c *coordinator) abandon(void []attempt) {
 }
 
 // failed deals with a broker that does not serve although it is left alone.
-func (c *coordinator) failed(fault *control.Fault, at time.Time, void []attempt) {
+func (c *coordinator) failed(ctx context.Context, fault *control.Fault, at time.Time, void []attempt) {
 	c.scheduler.room, c.capacity.crowded = c.capacity.lastRoom, c.capacity.lastCrowded
-	in := &incident{kind: kindOf(fault), observed: fault.Seen, at: at}
+	in := &incident{Incident: keeper.Incident(fault), at: at}
 	in.suspects = c.incidents.suspects(in, void)
-	c.record(in)
-	if len(in.suspects) == 1 && len(void) == 1 {
-		c.convict(in, void[0])
-		void = nil
+	ranAlone := len(void) == 1 && void[0].kind == last && !void[0].shared
+	in.Likely = ranAlone || len(in.suspects) > 0 && in.suspects[0].facts.Waits.Aftermath > 0
+	c.incidents.list = append(c.incidents.list, in)
+	if c.Restart != nil {
+		c.Progress.Say("%s (%s)", keeper.Deed(in.Kind), in.Observed)
 	}
-	if in.restarted = c.resume(void); in.restarted {
-		return
+	found := false
+	if in.Restarted = c.revive(); in.Restarted {
+		c.Progress.Say("the broker was restarted")
+		void, found = c.findCulprit(ctx, in, void)
 	}
-	in.endedRun = c.stop == "" // else the restart has
-	if in.kind == reports.StoppedRouting {
-		c.end(StopNotRouting)
-	} else {
-		c.gone(fault.Seen)
+	if !found && len(in.suspects) == 1 {
+		c.record(in)
+		if len(void) == 1 {
+			c.convictAlone(in, void[0])
+			void = nil
+		}
 	}
-	c.abandon(void)
+	switch {
+	case c.stop != "":
+		c.abandon(void)
+	case found && c.FailFast && in.Kind == reports.Died: // no baseline accepts a death
+		c.end(StopFailFast)
+	case found: // the others are cleared, and the fault does not count towards maxFaults
+		c.incidents.faults--
+		for _, a := range slices.Backward(void) {
+			c.requeue(a)
+		}
+	case in.Restarted:
+		c.isolate(void, apart)
+	default:
+		if in.EndedRun = true; in.Kind == reports.StoppedRouting {
+			c.end(StopNotRouting)
+		} else {
+			c.gone(fault.Seen)
+		}
+		c.abandon(void)
+	}
 }
 
-func kindOf(fault *control.Fault) reports.IncidentKind {
-	switch fault.State {
-	case control.Stalled:
-		return reports.Stalled
-	case control.NotRouting:
-		return reports.StoppedRouting
+// convictAlone convicts the only suspect of an incident that no replay has repeated.
+func (c *coordinator) convictAlone(in *incident, a attempt) {
+	if c.convict(in, a); len(a.exchanges) == 1 {
+		fatal := a.exchanges[0]
+		fatal.ID = a.ID
+		c.learn(in, fatal)
 	}
-	return reports.Died
-}
-
-// deeds say what the broker did.
-var deeds = map[reports.IncidentKind]string{
-	reports.Died:           "the broker died",
-	reports.Stalled:        "the broker stopped answering its clients",
-	reports.StoppedRouting: "the broker stopped routing messages",
 }
 
 // gone ends the run because the broker has died.
@@ -211,20 +235,20 @@ func (c *coordinator) gone(cause string) {
 	}
 }
 
-// ErrKilled is the error of Options.Restart for a broker that runs again, but may not have
-// stopped in an orderly way as it was asked to.
-var ErrKilled = errors.New("it took ten seconds or more to stop, and may have been killed")
-
 // restart restarts the broker, and ends the run if it does not come back. A check asks for
 // a planned restart.
 func (c *coordinator) restart(kill, planned bool) error {
 	c.watch.forget()
 	c.incidents.recent, c.incidents.aftermath = nil, time.Time{}
 	err := c.Restart(kill)
+	var setback *keeper.Setback
 	switch {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		c.end(c.whyInterrupted())
-	case errors.Is(err, ErrKilled):
+	case errors.As(err, &setback):
+		if setback.Incident != nil {
+			c.recordFailedStart(*setback.Incident)
+		}
 	case err != nil && planned && c.stop == "":
 		c.Progress.Say("%s: %v", StopNoRestart, err)
 		c.end(StopNoRestart)
@@ -249,18 +273,21 @@ func (c *coordinator) isolate(void []attempt, least isolation) {
 	}
 }
 
-// suspects returns who may have caused an incident, the most likely first: the checks
+// suspects returns who may have caused an incident, in the order of the search: the checks
 // without a verdict, and for a death, which may come late, those that ran shortly before.
 func (in *incidents) suspects(of *incident, void []attempt) []attempt {
 	// A check that got no packet probably began too late, unless it was the first such.
 	list := slices.Clone(void)
+	for i := range list {
+		list[i].exchanges = nil // the incident outlasts them
+	}
 	slices.SortStableFunc(list, func(a, b attempt) int {
 		if len(a.facts.Waits.Seen) == 0 || len(b.facts.Waits.Seen) == 0 {
 			return cmp.Or(cmp.Compare(len(b.facts.Waits.Seen), len(a.facts.Waits.Seen)), a.began.Compare(b.began))
 		}
 		return b.began.Compare(a.began)
 	})
-	if of.kind != reports.Died && len(void) > 0 {
+	if of.Kind != reports.Died && len(void) > 0 {
 		return list
 	}
 	recent := slices.DeleteFunc(slices.Clone(in.recent), func(a attempt) bool {
@@ -290,21 +317,30 @@ func among(list []attempt, name string) bool {
 	return slices.ContainsFunc(list, func(a attempt) bool { return a.Name == name })
 }
 
-// record adds an incident. One whose culprit is known explains the earlier ones of which
-// that was a suspect.
+// record adds an incident whose culprit is known. It replaces the earlier incidents of the same kind and
+// site in which the culprit was only a suspect.
 func (c *coordinator) record(in *incident) {
-	if len(in.suspects) == 1 {
-		c.incidents.list = slices.DeleteFunc(c.incidents.list, func(old *incident) bool {
-			return old.kind == in.kind && among(old.suspects, in.suspects[0].Name)
-		})
-		if r := c.results[in.suspects[0].Name]; r != nil {
-			a := r.attempt
-			a.facts.Conditions = record.Conditions{Obstacle: record.LaterIncident, Why: deeds[in.kind] + " after this check"}
-			c.enter(a)
+	culprit := in.suspects[0]
+	c.incidents.list = slices.DeleteFunc(c.incidents.list, func(old *incident) bool {
+		proved := len(record.In(&old.Incident).Attempts) > 0
+		return old.Kind == in.Kind && old.Site == in.Site && !proved && among(old.suspects, culprit.Name)
+	})
+	c.incidents.list = append(c.incidents.list, in)
+	if r := c.results[culprit.Name]; r != nil {
+		a := r.attempt
+		a.facts.Conditions = record.Conditions{Obstacle: record.LaterIncident, Why: keeper.Deed(in.Kind) + " after this check"}
+		c.enter(a)
+	}
+	c.Progress.Say("%s after the check %s", keeper.Deed(in.Kind), culprit.ID)
+}
+
+// recordFailedStart adds the incident of a restart, with the check that has asked for the restart.
+func (c *coordinator) recordFailedStart(failure reports.Incident) {
+	in := &incident{Incident: failure, at: time.Now()}
+	for w := range c.workers {
+		if ch := c.checks[w.current]; w.busy && ch.Serial {
+			in.suspects = []attempt{unreported(ch)}
 		}
-		c.Progress.Say("%s after the check %s (%s)", deeds[in.kind], in.suspects[0].ID, in.observed)
-	} else if c.Restart != nil {
-		c.Progress.Say("%s (%s)", deeds[in.kind], in.observed)
 	}
 	c.incidents.list = append(c.incidents.list, in)
 }
@@ -312,17 +348,17 @@ func (c *coordinator) record(in *incident) {
 // convict records that a check is the culprit of an incident.
 func (c *coordinator) convict(in *incident, a attempt) {
 	obstacle := record.BrokerStalled
-	if in.kind == reports.Died {
+	if in.Kind == reports.Died {
 		obstacle = record.BrokerDied
 	}
-	c.giveUp(a, obstacle, deeds[in.kind]+" while this check ran")
+	c.giveUp(a, obstacle, keeper.Deed(in.Kind)+" while this check ran")
 }
 
 // report returns the incidents as a result has them.
 func (in *incidents) report() []reports.Incident {
 	var list []reports.Incident
 	for _, i := range in.list {
-		out := reports.Incident{Kind: i.kind, Observed: i.observed, Restarted: i.restarted, EndedRun: i.endedRun}
+		out := i.Incident
 		for _, a := range i.suspects {
 			out.Checks = append(out.Checks, a.ID)
 		}

@@ -175,7 +175,7 @@ func TestAFaultThatDoesNotRecurIsNoIncident(t *testing.T) {
 func idleCoordinator(timeout time.Duration, roundTrip func() *control.Fault) *coordinator {
 	c := &coordinator{Options: Options{Progress: &recorder{}}, results: map[string]*result{}, log: grade.NewLog(timeout)}
 	c.Target.Timeout, c.scheduler = timeout, newScheduler(nil, 1, false, 1)
-	c.incidents.isolation, c.incidents.voided = map[string]isolation{}, map[string]bool{}
+	c.incidents = newIncidents()
 	c.Control = func(context.Context, time.Duration) *control.Fault { return roundTrip() }
 	return c
 }

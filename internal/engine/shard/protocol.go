@@ -3,6 +3,7 @@ package shard
 import (
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -37,6 +38,9 @@ type batch struct {
 	Rest    bool         `json:"rest,omitempty"`
 	// Restart tells that the parent can restart the broker.
 	Restart bool `json:"restart,omitempty"`
+	// Avoid is the input that crashes the broker, and Frail tells that the broker has stopped serving before.
+	Avoid hazard.Avoid `json:"avoid,omitzero"`
+	Frail bool         `json:"frail,omitempty"`
 }
 
 // answer is the outcome of a request; Error is empty when it was done.
@@ -54,8 +58,9 @@ type line struct {
 	Kill  bool   `json:"kill,omitempty"`  // with askRestart: without warning
 	Fault string `json:"fault,omitempty"` // the batch could not be run
 
-	Attempt *record.Attempt `json:"attempt,omitempty"` // with End
-	Permits *permit.Share   `json:"permits,omitempty"` // with Done: those of the batch
+	Attempt   *record.Attempt   `json:"attempt,omitempty"`   // with End
+	Exchanges []hazard.Exchange `json:"exchanges,omitempty"` // with End, if the parent can restart the broker
+	Permits   *permit.Share     `json:"permits,omitempty"`   // with Done: those of the batch
 }
 
 // What a child can ask of its parent.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -36,7 +37,10 @@ type Options struct {
 	// ControlPermits are those of Control. The checks share Target.Permits.
 	ControlPermits *permit.Pool
 	// Restart stops or kills the broker and starts it again; nil if it cannot.
+	// After a *keeper.Setback the broker serves all the same.
 	Restart func(kill bool) error
+	// Hazards is what the profile has shown about input that crashes the broker.
+	Hazards hazard.Learner
 	// Abort, once closed, kills children that are still cleaning up.
 	Abort      <-chan struct{}
 	Progress   Progress

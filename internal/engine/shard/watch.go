@@ -100,6 +100,8 @@ func (c *coordinator) looked(l look) {
 		w.held = w.held[w.covers:]
 		for _, a := range passed {
 			a.strained = w.strained.After(a.began)
+			c.Hazards.Survived(a.exchanges...)
+			a.exchanges = nil
 			c.accept(a)
 		}
 	case l.fault.State == control.NotRouting && c.stop == "" && c.overheard(w.began):
