@@ -266,7 +266,7 @@ arguments:
 
   - title: A message in the last second of its lifetime loses its Message Expiry Interval
     fail: [v5/MQTT-3.3.2-6]
-    occurs: race
+    occurs: scenario
     text: |
       A message with the interval 1 is delivered within the same second, without the property, so that it
       would never expire at its next receiver. The statement requires the received value less the waiting

@@ -27,6 +27,8 @@ type client struct {
 	// holds are the types of acknowledgement that it keeps back until release.
 	holds []wire.Type
 	held  peer.Held
+	// postponed are the acknowledgements that wait for a round trip: see afterRoundTrip.
+	postponed []wire.Packet
 	// amend changes each acknowledgement of a delivery before it is sent.
 	amend func(*wire.Ack)
 	// write sends the bytes of its packets, if not all in one write, and observe sees what it reads.
@@ -288,9 +290,28 @@ func (c *client) acknowledge(acks []wire.Ack) {
 		}
 		packets = append(packets, ack)
 	}
-	if len(packets) > 0 && c.Open() {
+	if packets = c.afterRoundTrip(packets); len(packets) > 0 && c.Open() {
 		c.ask(packets...)
 	}
+}
+
+// afterRoundTrip returns the packets to send now in place of some acknowledgements. A client with a Receive
+// Maximum first reads all that the broker has sent. Otherwise an acknowledgement could cross a message
+// that exceeds the maximum, and hide it by chance.
+func (c *client) afterRoundTrip(acks []wire.Packet) []wire.Packet {
+	if _, limited := c.connect.Properties.First(wire.ReceiveMaximum); !limited {
+		return acks
+	}
+	first := len(c.postponed) == 0 && len(acks) > 0
+	c.postponed = append(c.postponed, acks...)
+	switch {
+	case first:
+		return []wire.Packet{wire.Pingreq{}}
+	case slices.Contains(c.awaited, answer{Type: wire.PINGRESP}):
+		return nil
+	}
+	acks, c.postponed = c.postponed, nil
+	return acks
 }
 
 // hold has the client keep back acknowledgements of these types, and of no others.
@@ -374,7 +395,7 @@ func (c *client) publishEach(messages ...wire.Publish) {
 // sendLast sends any packets in one write. The client acknowledges nothing afterwards.
 func (c *client) sendLast(packets ...wire.Packet) {
 	c.hold(wire.PUBACK, wire.PUBREC, wire.PUBREL, wire.PUBCOMP)
-	if len(packets) > 0 {
+	if c.postponed = nil; len(packets) > 0 {
 		c.ask(packets...)
 	}
 }

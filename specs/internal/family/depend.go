@@ -7,7 +7,7 @@ import "github.com/mqttcheck/mqttcheck/specs/judge"
 func (f *Family) dependsOn(s, earlier scenario) bool {
 	switch {
 	case f.repeats != nil:
-		return f.repeats(s, earlier)
+		return len(earlier) <= len(s) && f.repeats(s, earlier) // those on a further listener come last
 	case f.Timed: // each step of a chain would take seconds
 		return len(earlier) == 0
 	case s.long(): // a walk is taken to run into any fault, in some form

@@ -12,7 +12,7 @@ import (
 func endingJourneys() *Family {
 	base := departure{end: halfClosing(), session: []option{persistent}}
 	return &Family{
-		ID: "journey/ending", Name: "The will and the Session are handled correctly when a connection ends",
+		ID: "journey/ending", Name: "The will and the Session are handled correctly when a connection ends", Long: true,
 		Statements: []string{"v311/MQTT-3.1.2-8", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.14.4-3"},
 		Needs:      []probe.Feature{probe.Sessions, probe.Wills},
 		generator:  covering(3, base, slices.Concat(lastPackets(), ends(), departingClients()), departing),

@@ -104,12 +104,33 @@ func expiringMessages() generator {
 			wait(t)
 			t.arrive()
 		}),
+		choose("route origin published count filter audience window expiry", "last-second", "it is released shortly before it expires", func(j *journey) {
+			j.published, j.granted, j.route = 2, 2, (*travel).releasedLate
+		}).with(probe.QoS2),
 		inFlight("in-flight", "it is in flight when the subscriber leaves", (*client).drop),
 		inFlight("taken-over", "it is in flight until the subscriber's connection is taken over", nil),
 		choose("expiry", "lasting", "it expires only after a minute", func(j *journey) { j.properties = set(j.properties, number(one.ID, 60)) }),
 	}, pick(slices.Concat(origins(), qualities(), streams(), subscriptions(), audiences(), receivers()),
 		"alias", "will", "qos2", "qos1-to-0", "count-3", "hash", "shared", "twin", "window-1"))
 	return covering(3, base, choices, travelling)
+}
+
+// releasedLate sends QoS 2 messages whose waits for PUBREL overlap and span more than a second. One of them
+// therefore meets the tick of a broker that counts in whole seconds.
+func (t *travel) releasedLate() {
+	const step = 0.25
+	t.count = 6
+	t.prepare()
+	t.listen()
+	publisher := t.publisher().hold(wire.PUBREL)
+	for i, m := range t.messages {
+		if publisher.publish(m); i > 0 {
+			publisher.releaseOne()
+		}
+		t.sleep(step)
+	}
+	publisher.release()
+	t.arrive()
 }
 
 // A life is the connections of one Session.
@@ -265,7 +286,8 @@ func keptAlive() generator {
 		return func(p *play, c *pair, _ int) { c.other.publish(p.message("a", qos)) }
 	}
 	timeOut := func(c *client) {
-		if !c.closed(2 * seconds * c.p.target.Second) {
+		const patience = 9 // some brokers look for silent clients only every five seconds
+		if !c.closed(patience * c.p.target.Second) {
 			c.p.stop(unsupported, "the broker has not closed the silent connection yet")
 		}
 	}
