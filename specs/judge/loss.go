@@ -140,7 +140,8 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	f.general = !j.plain(m, s) || s.Ending < f.at
 	switch c := f.on; {
 	case m.Will:
-		f.rule = willMissing
+		// For a subscriber that was offline, the will may have been published and then not queued.
+		f.rule, f.general = willMissing, f.general || c != s.Conn
 	case c != s.Conn:
 		// Without a later message the subscription may be what was lost. Without a wait the
 		// queue may only be late. If the client was still connected, it is a retransmission.

@@ -68,6 +68,7 @@ var alsoViolated = map[string][]string{
 	"subscribe-third-ignored":      {"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 	"will-lost-with-session":       {"v5/MQTT-3.1.2-8"},
 	"pings-wear-subscriptions-out": {"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+	"sessions-mixed-up":            {"v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"},
 	"puback-ignored":               {"v5/MQTT-4.5.0-1"},
 	"property-length-twice":        {"v5/MQTT-4.5.0-1"}, // the message then exceeds the Maximum Packet Size
 	"short-payload-cut":            {"v5/MQTT-4.5.0-1"},

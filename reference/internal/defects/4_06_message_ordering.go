@@ -168,7 +168,7 @@ var orderingDefects = []Defect{
 	},
 	{
 		Name: "mixed-backlog-overtaken", Shows: Run,
-		About:  "With more than 20 messages of mixed QoS behind a window of 20, the newest overtakes the others.",
+		About:  "If more than 20 messages of mixed QoS wait for a window of 20, the newest overtakes the others.",
 		Breaks: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"},
 		apply: func(f *faults) {
 			const window = 20
