@@ -44,7 +44,7 @@ func (s *served) RestartWith(_ context.Context, kill bool, ended func(bool)) err
 }
 
 func (s *served) Alive() error   { return nil }
-func (s *served) Output() string { return "" }
+func (s *served) Output() string { return "cannot save: permission denied" }
 
 // dying is a broker whose process ends at the first restart.
 type dying struct{ dead bool }

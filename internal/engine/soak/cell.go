@@ -8,11 +8,11 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
 )
 
-// cell is a topic with its clients. They hold its lock while they process packets, and
+// cell is two topics with their clients. They hold its lock while they process packets, and
 // never while they wait.
 type cell struct {
 	run        *run
-	topic      string
+	topics     []string
 	credit     int // of each stream
 	publishers []*publisher
 	audiences  [][]*subscriber

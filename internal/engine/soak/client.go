@@ -15,6 +15,8 @@ import (
 type role interface {
 	// forget drops what rests on the Session, and reports whether the Session has to be discarded.
 	forget() bool
+	// subscription returns the SUBSCRIBE with which a Session begins.
+	subscription() wire.Subscribe
 	// resume begins a connection, and suspend ends it.
 	resume()
 	suspend()
@@ -171,7 +173,7 @@ func (c *client) receive() {
 	l.unread = l.unread[1:]
 	e := c.remember(ledger.Received, r.Raw)
 	if len(violations) > 0 {
-		c.malformed(violations, append(c.latest[:len(c.latest):len(c.latest)], e))
+		c.malformed(violations, append(c.before(r), e))
 	}
 	switch r.Type {
 	case wire.PINGRESP:
@@ -182,6 +184,15 @@ func (c *client) receive() {
 		c.cell.ledger.Happened(e)
 	}
 	c.role.handle(r, e)
+}
+
+// before returns the events that can explain why a packet is invalid.
+func (c *client) before(r wire.Received) (events []ledger.Event) {
+	sub, subscribes := c.role.(*subscriber)
+	if p, ok := r.Packet.(wire.Publish); ok && subscribes {
+		events = c.cell.ledger.InFlight(sub.seat, c.link.conn, p)
+	}
+	return append(events, c.latest[:]...)
 }
 
 func (c *client) remember(kind ledger.Kind, raw []byte) ledger.Event {
@@ -234,5 +245,8 @@ func (c *client) ping() {
 
 // ended records why the connection ends.
 func (c *client) ended(fault Fault, text string) {
-	c.cell.locked(func() { c.left = c.cell.happened(c.link.conn, fault, text) })
+	c.cell.locked(func() {
+		c.left = c.cell.happened(c.link.conn, fault, text)
+		c.link.conn.End = c.left
+	})
 }

@@ -29,6 +29,7 @@ func TestSessionsLostInARestartFailOnlyIfExpectedDurable(t *testing.T) {
 			c.Clients, c.Durable, c.Faults, c.Broker = 6, durable, []Fault{ledger.Restart}, s
 			if r := soak(t, c); durable {
 				wantLostSessions(t, r)
+				wantText(t, r, s.Output())
 			} else {
 				wantClean(t, r)
 				wantText(t, r, "Sessions were lost (Session Present 0)")
@@ -107,6 +108,22 @@ func TestAForcedStopCountsAsAKill(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) { inMemory(t, run) })
 	}
+}
+
+func TestTheLoadAndTheRestartsGoOnAfterALoss(t *testing.T) {
+	inMemory(t, func(t *testing.T, n network.Network) {
+		s := serve(t, n, reference.Options{Defects: []string{"restart-drops-subscriptions"}, Data: t.TempDir()})
+		c := config(s, 0)
+		c.Clients, c.Rate, c.Duration = 6, 20, 24*time.Second
+		c.Faults, c.Broker = []Fault{ledger.Restart, ledger.Kill}, s
+
+		r := soak(t, c)
+
+		wantText(t, r, "kill 1, restart 1", "since the restart", "restored after a restart", "The load paused", s.Output())
+		if r.ExitCode() != 1 || len(r.Findings) != 1 || strings.Contains(text(r), "The load ended") {
+			t.Errorf("exit code %d:\n%s", r.ExitCode(), text(r))
+		}
+	})
 }
 
 func TestADurableBrokerLosesNothing(t *testing.T) {

@@ -156,6 +156,7 @@ func (r *run) restart(ctx context.Context, fault Fault) error {
 			r.recordRestart(fault, "the broker has stopped, and is restarted")
 		}
 	})
+	r.outputs = append(r.outputs, r.lastWords(restartLines))
 	if err != nil || !r.excuses(fault) {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// shape is the clients of one topic.
+// shape is the clients of one cell.
 type shape struct {
 	publishers, plain int
 	groups            []int // the members of each
@@ -26,7 +26,7 @@ var shapes = []shape{{2, 2, []int{2}}, {3, 3, nil}, {1, 1, []int{2, 2}}, {4, 2, 
 
 const cellSize = 6
 
-// shapesFor divides the clients among topics.
+// shapesFor divides the clients among cells.
 func shapesFor(clients int, shared bool) []shape {
 	if clients < cellSize {
 		return []shape{{publishers: clients - clients/2, plain: clients / 2}}
@@ -60,7 +60,7 @@ func (r *run) plan(ctx context.Context) error {
 	r.chooseFaults()
 	r.fitBacklog()
 	shared := slices.Contains(versions, wire.V5) && r.has(wire.V5, probe.Shared, "there are no groups")
-	p := planner{run: r, versions: versions, qos: map[wire.Version]byte{}, persistent: map[wire.Version]bool{}}
+	p := planner{run: r, versions: versions, shared: shared, qos: map[wire.Version]byte{}, persistent: map[wire.Version]bool{}}
 	for _, v := range versions {
 		if p.qos[v] = 1; r.has(v, probe.QoS2, "its clients use only QoS 1") {
 			p.qos[v] = 2
@@ -71,14 +71,43 @@ func (r *run) plan(ctx context.Context) error {
 	for _, s := range all {
 		p.addCell(s, keptMessages/len(all))
 	}
-	if r.Rate > 0 {
-		r.pace()
+	r.pace()
+	return r.vetPackets()
+}
+
+// vetPackets refuses a test whose names or packets exceed the limits of the preset.
+func (r *run) vetPackets() error {
+	for _, c := range r.clients {
+		guard := r.Target.Guard(c.version)
+		if guard == nil {
+			continue
+		}
+		packets := c.role.subscription().Append(c.connectPacket(false).Append(nil, c.version), c.version)
+		if err := guard.Check(packets, nil); err != nil {
+			return fmt.Errorf("%w: %w", ErrPreset, err)
+		}
 	}
 	return nil
 }
 
+// fitRate keeps the messages of each connection within the limit of the preset. A subscriber gets
+// the messages of all publishers of its cell, and half of the limit is left for retransmissions.
+func (r *run) fitRate() {
+	service, publishers, most := r.Target.Rules.Service, 0, 0
+	for _, c := range r.cells {
+		publishers, most = publishers+len(c.publishers), max(most, len(c.publishers))
+	}
+	if limit := service.Messages / 2 * publishers / most; limit > 0 && (r.Rate == 0 || r.Rate > limit) {
+		r.note("--preset %s limits the load to %d messages per second.", service.Preset, limit)
+		r.Rate = limit
+	}
+}
+
 // pace divides the rate among the publishers, and spreads their first messages.
 func (r *run) pace() {
+	if r.fitRate(); r.Rate == 0 {
+		return
+	}
 	step := time.Second / time.Duration(r.Rate)
 	for _, c := range r.cells {
 		for _, p := range c.publishers {
@@ -162,7 +191,10 @@ func (r *run) capacity(ctx context.Context, v wire.Version) (int, error) {
 		r.Clients = most - spare
 	}
 	connect := func(ctx context.Context, i int) error {
-		c := &client{run: r, cell: &cell{run: r}, id: fmt.Sprintf("%s%sx1x%d", r.Target.IDRoot(), r.Target.RunID, i), version: v}
+		c := &client{
+			run: r, cell: &cell{run: r}, version: v,
+			name: fmt.Sprint("probe", i+1), id: fmt.Sprintf("%s%sx1x%d", r.Target.IDRoot(), r.Target.RunID, i),
+		}
 		l, err := c.handshake(ctx, i%len(r.nodes), true)
 		mu.Lock()
 		defer mu.Unlock()
@@ -208,6 +240,7 @@ func (r *run) capacity(ctx context.Context, v wire.Version) (int, error) {
 type planner struct {
 	*run
 	versions   []wire.Version
+	shared     bool                  // the broker has Shared Subscriptions
 	qos        map[wire.Version]byte // the highest
 	persistent map[wire.Version]bool
 	turns      [2]int // publishers and plain subscribers so far
@@ -224,39 +257,47 @@ var receiveMaximums = []uint32{20, 0, 10, 0, 0}
 
 func (p *planner) addCell(s shape, kept int) {
 	// The names have the form that reports shorten to "t1" and "c1".
-	cell := &cell{run: p.run, topic: fmt.Sprintf("%s%s/0-%d", p.Target.TopicRoot(), p.Target.RunID, len(p.cells)+1)}
+	topic := fmt.Sprintf("%s%s/0-%d", p.Target.TopicRoot(), p.Target.RunID, len(p.cells)+1)
+	cell := &cell{run: p.run, topics: []string{topic, topic + "/b"}}
 	p.cells = append(p.cells, cell)
-	plan := ledger.Plan{Name: cell.topic}
-	for range s.publishers {
+	plan := ledger.Plan{Topics: cell.topics}
+	for i := range s.publishers {
 		pub := &publisher{client: p.addClient(cell, "pub", p.version(0))}
 		for qos := byte(1); qos <= p.qos[pub.version]; qos++ {
-			pub.streams, plan.Streams = append(pub.streams, stream{len(plan.Streams), qos}), append(plan.Streams, qos)
+			on := (i + int(qos)) % len(cell.topics)
+			pub.streams = append(pub.streams, stream{len(plan.Streams), qos, cell.topics[on]})
+			plan.Streams = append(plan.Streams, ledger.Stream{QoS: qos, Topic: on})
 		}
 		// Half of them go through all Packet Identifiers, and half reuse a few.
 		pub.lastPacketID = [2]uint16{anchorID - 1, 64}[p.turns[0]/2%2]
 		pub.role, cell.publishers = pub, append(cell.publishers, pub)
 	}
-	audience := func(filter string, members int, version wire.Version, qos byte) {
-		a := ledger.Audience{Filter: filter, Shared: filter != cell.topic}
+	audience := func(filters []string, members int, version wire.Version, qos byte) {
+		a := ledger.Audience{Filters: filters}
 		var subs []*subscriber
 		for i := range members {
-			sub := &subscriber{client: p.addClient(cell, "sub", version), seat: ledger.Seat{Audience: len(plan.Audiences), Member: i}, filter: filter, qos: qos}
+			sub := &subscriber{client: p.addClient(cell, "sub", version), filters: filters, qos: qos}
+			sub.seat = ledger.Seat{Audience: len(plan.Audiences), Member: i}
 			sub.role, sub.receiveMaximum = sub, receiveMaximums[len(p.clients)%len(receiveMaximums)]
 			a.Members, subs = append(a.Members, ledger.Member{Name: sub.name, Version: version}), append(subs, sub)
 		}
 		plan.Audiences, cell.audiences = append(plan.Audiences, a), append(cell.audiences, subs)
 	}
 	for i := range s.plain {
-		v := p.version(1)
-		audience(cell.topic, 1, v, min(p.qos[v], 2-byte(i/2%2))) // the third and fourth at QoS 1
+		v, filters := p.version(1), slices.Clone(cell.topics)
+		if i > 0 && v == wire.V5 && p.shared { // a Session with both kinds of subscription
+			filters[1] = fmt.Sprintf("$share/alone%d/%s", i, filters[1])
+		}
+		audience(filters, 1, v, min(p.qos[v], 2-byte(i/2%2))) // the third and fourth at QoS 1
 	}
 	for i, members := range s.groups {
-		audience(fmt.Sprintf("$share/g%d/%s", i+1, cell.topic), members, wire.V5, p.qos[wire.V5])
+		share := fmt.Sprintf("$share/g%d/", i+1)
+		audience([]string{share + cell.topics[0], share + cell.topics[1]}, members, wire.V5, p.qos[wire.V5])
 	}
 	// A publisher's retransmission at QoS 1 is a second copy in the queues.
 	copies := 0
-	for _, qos := range plan.Streams {
-		copies += [3]int{1: 2, 2: 1}[qos]
+	for _, s := range plan.Streams {
+		copies += [3]int{1: 2, 2: 1}[s.QoS]
 	}
 	plan.Credit = max(1, min(p.Backlog/copies, max(4, kept/len(plan.Streams))))
 	cell.credit = plan.Credit

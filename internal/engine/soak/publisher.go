@@ -39,6 +39,7 @@ type publisher struct {
 type stream struct {
 	index int // in the ledger
 	qos   byte
+	topic string
 }
 
 // flight is a message whose flow is not complete.
@@ -75,7 +76,7 @@ func (p *publisher) forget() bool {
 // resume retransmits each PUBREL, and leaves each PUBLISH to pump [v5/MQTT-4.4.0-1].
 func (p *publisher) resume() {
 	if p.persistent && !p.anchored {
-		p.send(wire.Subscribe{ID: anchorID, Subscriptions: []wire.Subscription{{Filter: p.cell.topic + "/idle", QoS: 1}}})
+		p.send(p.subscription())
 	}
 	p.window = int(min(maxWindow, max(1, p.link.connack.Properties.Number(wire.ReceiveMaximum, maxWindow))))
 	for _, f := range slices.SortedFunc(slices.Values(p.flights), func(a, b *flight) int { return cmp.Compare(a.released, b.released) }) {
@@ -83,6 +84,10 @@ func (p *publisher) resume() {
 			p.transmit(f, wire.Ack{Type: wire.PUBREL, ID: f.packet.ID})
 		}
 	}
+}
+
+func (p *publisher) subscription() wire.Subscribe {
+	return wire.Subscribe{ID: anchorID, Subscriptions: []wire.Subscription{{Filter: p.cell.topics[0] + "/idle", QoS: 1}}}
 }
 
 func (p *publisher) suspend() {}
@@ -137,7 +142,7 @@ func (p *publisher) mayPublish() bool {
 		p.alarm.Reset(wait)
 		return false
 	}
-	if p.run.Rate > 0 {
+	if p.run.interval > 0 {
 		p.notBefore = max(p.notBefore, now-rateSlack) + p.run.interval
 	}
 	return true
@@ -147,7 +152,7 @@ func (p *publisher) publish(s stream) {
 	for taken := true; taken; taken = p.flight(p.packetID) != nil {
 		p.packetID = p.packetID%p.lastPacketID + 1
 	}
-	f := &flight{packet: wire.Publish{Topic: p.cell.topic, QoS: s.qos, ID: p.packetID}}
+	f := &flight{packet: wire.Publish{Topic: s.topic, QoS: s.qos, ID: p.packetID}}
 	f.id, f.packet.Payload = p.cell.ledger.Publish(s.index, p.version, p.cell.clock)
 	p.flights = append(p.flights, f)
 	if s.qos == 1 {

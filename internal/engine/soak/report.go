@@ -57,7 +57,7 @@ func (r *run) result(info reports.RunInfo, end ending, line timeline, leftovers 
 	result := reports.BuildCampaign(info, c, faults)
 	for i, f := range result.Findings {
 		if titles[f.ID] != "" { // the hint of a run goes by one trace, in which a resumed Session may be chance
-			result.Findings[i].Hint = hints[f.ID]
+			result.Findings[i].Hint = r.hint(f)
 		}
 	}
 	result.Observations = r.observations(s, !result.Run.Partial)
@@ -93,11 +93,12 @@ func (r *run) untried() (notes []string) {
 }
 
 func (r *run) facts(s survey, end ending) []reports.Fact {
-	publishers, groups := 0, 0
+	publishers, topics, groups := 0, 0, 0
 	for _, c := range r.cells {
 		publishers += len(c.publishers)
+		topics += len(c.topics)
 		for _, members := range c.audiences {
-			if members[0].filter != c.topic {
+			if len(members) > 1 {
 				groups++
 			}
 		}
@@ -108,7 +109,8 @@ func (r *run) facts(s survey, end ending) []reports.Fact {
 		faults = r.faults.list("%[2]s %[1]d")
 	}
 	facts := []reports.Fact{
-		{Name: "Clients", Value: Sprintf("%d publishers and %d subscribers; topics %d, groups %d; seed %s", publishers, len(r.clients)-publishers, len(r.cells), groups, fmt.Sprint(r.Seed))},
+		{Name: "Clients", Value: Sprintf("%d publishers and %d subscribers; topics %d, groups %d; seed %s",
+			publishers, len(r.clients)-publishers, topics, groups, fmt.Sprint(r.Seed))},
 		{Name: "Published", Value: Sprintf("%d acknowledged (%.0f/s), %d indeterminate", s.Acknowledged, float64(s.Acknowledged)/seconds, s.Indeterminate)},
 		{Name: "Delivered", Value: Sprintf("%d (%.0f/s), and %d permitted duplicates", s.Delivered, float64(s.Delivered)/seconds, s.Repeated)},
 		{Name: "Faults", Value: faults},
@@ -171,9 +173,44 @@ var hints = map[string]string{
 const lossHint = "Check that the broker queues at least --backlog messages for a Session. If all losses met a fault, look at what " +
 	"a Session keeps across it; --faults narrows that down."
 
+func (r *run) hint(f reports.Finding) string {
+	if slices.ContainsFunc(r.violations, func(v *ledger.Violation) bool { return v.Cause == f.ID && v.SessionStateLost() }) {
+		return "Check that each subscription, plain or shared, is stored with its Session and restored after a restart."
+	}
+	return hints[f.ID]
+}
+
+// clearestFirst orders the violations of one cause, of which a finding shows the first.
+func clearestFirst(a, b *ledger.Violation) int {
+	switch {
+	case a.SessionStateLost() != b.SessionStateLost():
+		if a.SessionStateLost() { // it also explains the losses during the restart
+			return -1
+		}
+		return 1
+	case a.Clearer(b):
+		return -1
+	case b.Clearer(a):
+		return 1
+	}
+	return cmp.Compare(a.Statement, b.Statement)
+}
+
+// outputAround returns what the broker wrote around the last restart in a trace, if it has one.
+func (r *run) outputAround(trace []ledger.Event) (output string) {
+	for _, e := range trace {
+		for i, restart := range r.restarts {
+			if e.Conn == nil && e.Fault != "" && restart.At <= e.At {
+				output = r.outputs[i]
+			}
+		}
+	}
+	return output
+}
+
 func (r *run) findings() (list []reports.Fault) {
 	slices.SortFunc(r.violations, func(a, b *ledger.Violation) int {
-		return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(len(a.Trace), len(b.Trace)), cmp.Compare(a.Statement, b.Statement))
+		return cmp.Or(cmp.Compare(a.Cause, b.Cause), clearestFirst(a, b))
 	})
 	reorders := slices.ContainsFunc(r.violations, func(v *ledger.Violation) bool { return v.Cause == "out-of-order" })
 	for _, v := range r.violations {
@@ -186,10 +223,13 @@ func (r *run) findings() (list []reports.Fault) {
 			Keys: []string{v.Cause}, Statement: v.Statement, Cause: v.Cause, Title: titles[v.Cause], Warning: v.Warning, Trace: trace,
 			Expected: r.shortened(private.Redact(v.Expected)), Observed: r.shortened(private.Redact(v.Observed)),
 		}
-		if v.Times == 0 { // a rule of package wire, which has no cause
+		if v.Cause == invalidPacket {
 			f.Keys = []string{v.Cause + "/" + v.Statement}
 		}
 		f.Warning = f.Warning || v.Loss() && r.mayOverflow()
+		if v.Loss() || v.Cause == sessionLost {
+			f.Output = r.outputAround(v.Trace)
+		}
 		f.Facts = r.frequency(v)
 		list = append(list, f)
 	}
@@ -200,7 +240,7 @@ func (r *run) findings() (list []reports.Fault) {
 func (r *run) frequency(of *ledger.Violation) []reports.Fact {
 	times, around := 0, counts{}
 	for _, v := range r.violations {
-		if v.Cause == of.Cause {
+		if v.Cause == of.Cause && (v.Cause != invalidPacket || v == of) {
 			times += v.Times
 			for fault, n := range v.Around {
 				around[string(fault)] += int64(n)
@@ -208,8 +248,8 @@ func (r *run) frequency(of *ledger.Violation) []reports.Fact {
 		}
 	}
 	switch {
-	case times == 0:
-		return nil
+	case of.Cause == invalidPacket: // a connection reports only its first violations of a rule
+		return []reports.Fact{{Name: "Times", Value: Sprintf("at least %d", times)}}
 	case len(around) > 0:
 		return []reports.Fact{{Name: "Times", Value: Sprintf("%d, of which %d met a fault on their way (%s)", times, around.total(), around.list("%[2]s %[1]d"))}}
 	}
@@ -252,14 +292,19 @@ func (r *run) incidentFinding(end ending) reports.Fault {
 		f.Keys, f.Title = []string{string(reports.StoppedRouting)}, "The broker stopped delivering messages"
 	}
 	if r.Broker != nil {
-		f.Output = r.lastWords()
+		f.Output = r.lastWords(incidentLines)
 	}
 	return f
 }
 
+// How many lines of the broker's output a finding has.
+const (
+	incidentLines = 40
+	restartLines  = 20
+)
+
 // lastWords returns the end of the broker's output, without the lines that have a credential.
-func (r *run) lastWords() string {
-	const most = 40
+func (r *run) lastWords(most int) string {
 	lines := strings.Split(strings.TrimSpace(r.Broker.Output()), "\n")
 	secrets := r.Target.Privacy().Secrets
 	lines = slices.DeleteFunc(lines[max(0, len(lines)-most):], func(line string) bool {

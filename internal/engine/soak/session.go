@@ -221,13 +221,16 @@ func (r *run) cleanUp() (left []reports.Leftover) {
 	return left
 }
 
+// invalidPacket is the cause of all violations that package wire finds.
+const invalidPacket = "packet"
+
 // malformed records the rules of package wire that the last of some events violates.
 func (c *client) malformed(violations []wire.Violation, events []ledger.Event) {
 	for _, v := range violations {
 		marked := events[len(events)-1]
 		marked.Role = wire.RoleViolation
 		c.run.add(&ledger.Violation{
-			Statement: v.Key, Cause: "packet", Expected: v.Expected, Observed: v.Observed,
+			Statement: v.Key, Cause: invalidPacket, Times: 1, Expected: v.Expected, Observed: v.Observed,
 			Trace: ledger.Trace(append([]ledger.Event{marked}, events...)...),
 		})
 	}

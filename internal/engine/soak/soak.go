@@ -83,6 +83,8 @@ var (
 	ErrNothing = errors.New("nothing to test")
 	// ErrFull is wrapped by the error about a broker that does not accept enough clients.
 	ErrFull = errors.New("the broker does not accept enough clients")
+	// ErrPreset is wrapped by the error about a test that cannot keep to the limits of the preset.
+	ErrPreset = errors.New("the test cannot begin")
 )
 
 // run is one soak test.
@@ -106,6 +108,7 @@ type run struct {
 	// restarting is held for a restart, and shared while a client connects.
 	restarting waitlock.Mutex
 	restarts   []ledger.Event
+	outputs    []string     // the last that the broker had written after each restart
 	kills      atomic.Int64 // that may have damaged Sessions
 	begun      atomic.Int64 // restarts
 	down       atomic.Bool  // a restart is under way
@@ -115,7 +118,7 @@ type run struct {
 
 // Run tests the broker and returns the result, which info describes. When ctx ends, the
 // clients clean up and nothing counts as missing. The error is that of ctx, or wraps
-// ErrNothing or ErrFull.
+// ErrNothing, ErrFull or ErrPreset.
 func Run(ctx context.Context, c Config, info reports.RunInfo) (reports.Result, error) {
 	r := newRun(c)
 	if err := r.plan(ctx); err != nil {
@@ -148,6 +151,10 @@ func (r *run) begin(ctx context.Context) {
 	for r.online.Load() < int64(len(r.clients)) && r.now() < r.patience/4 && pause(ctx, time.Millisecond) {
 	}
 	r.began = r.now()
+	r.startLoad()
+}
+
+func (r *run) startLoad() {
 	r.loading.Store(true)
 	for _, c := range r.clients {
 		c.poke()

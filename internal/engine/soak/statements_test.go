@@ -9,6 +9,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reports"
 )
 
 // The proof holds run to the statements that a defect declares. The keys are those of released baselines.
@@ -44,5 +45,40 @@ func TestAFaultHasTheStatementsThatRunNames(t *testing.T) {
 			}
 		}
 		t.Run(name, func(t *testing.T) { inMemory(t, run) })
+	}
+}
+
+func TestATraceHasThePacketsInFlight(t *testing.T) {
+	for defect, want := range map[string]struct {
+		key                  string
+		deliveries, triggers int
+	}{
+		"packet-id-for-each-share": {"packet/v5/MQTT-2.2.1-4", 2, 1},
+		"receive-maximum-ignored":  {"packet/v5/MQTT-3.3.4-9", 11, 0},
+	} {
+		run := func(t *testing.T, n network.Network) {
+			c := config(serve(t, n, reference.Options{Defects: []string{defect}}), 1000)
+			c.Faults = nil
+
+			r := soak(t, c)
+
+			i := slices.IndexFunc(r.Findings, func(f reports.Finding) bool { return slices.Contains(f.Checks, want.key) })
+			if i < 0 {
+				t.Fatalf("%s is missing:\n%s", want.key, text(r))
+			}
+			deliveries, triggers := 0, 0
+			for _, e := range r.Findings[i].Trace {
+				if e.Type == "PUBLISH" {
+					deliveries++
+				}
+				if e.Role == "trigger" {
+					triggers++
+				}
+			}
+			if wantText(t, r, "Times at least"); deliveries < want.deliveries || triggers < want.triggers {
+				t.Errorf("%d deliveries and %d triggers:\n%s", deliveries, triggers, text(r))
+			}
+		}
+		t.Run(defect, func(t *testing.T) { inMemory(t, run) })
 	}
 }

@@ -1,6 +1,7 @@
 package soak
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -9,12 +10,13 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// subscriber has one subscription, plain or shared. The ledger keeps its Packet Identifiers at QoS 2.
+// subscriber has a plain or shared subscription for each topic of its cell.
+// The ledger keeps its Packet Identifiers at QoS 2.
 type subscriber struct {
 	*client
-	seat   ledger.Seat
-	filter string
-	qos    byte
+	seat    ledger.Seat
+	filters []string
+	qos     byte
 
 	subscribed bool
 	exchange   []ledger.Event // SUBSCRIBE, and SUBACK once it has arrived
@@ -37,7 +39,23 @@ func (s *subscriber) forget() bool {
 
 func (s *subscriber) resume() {
 	if !s.subscribed {
-		s.exchange = []ledger.Event{s.send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: s.filter, QoS: s.qos}}})}
+		s.exchange = []ledger.Event{s.send(s.subscription())}
+	}
+}
+
+func (s *subscriber) subscription() wire.Subscribe {
+	p := wire.Subscribe{ID: 1}
+	for _, filter := range s.filters {
+		p.Subscriptions = append(p.Subscriptions, wire.Subscription{Filter: filter, QoS: s.qos})
+	}
+	return p
+}
+
+// subscribeAgain makes the client repeat its SUBSCRIBE, unless one is under way.
+func (s *subscriber) subscribeAgain() {
+	if s.subscribed {
+		s.subscribed, s.exchange = false, nil
+		s.poke()
 	}
 }
 
@@ -82,10 +100,11 @@ func (s *subscriber) suback(p wire.Suback, e ledger.Event) {
 	if s.subscribed || len(s.exchange) != 1 || len(p.Codes) == 0 {
 		return
 	}
-	s.exchange, s.granted, s.effective = append(s.exchange, e), min(p.Codes[0], s.qos), e.At+s.run.Target.Settle
-	if p.Codes[0] == 0 || p.Codes[0] > 2 {
+	s.exchange, s.granted, s.effective = append(s.exchange, e), min(slices.Min(p.Codes), s.qos), e.At+s.run.Target.Settle
+	if i := slices.IndexFunc(p.Codes, func(code byte) bool { return code == 0 || code > 2 }); i >= 0 {
 		s.granted = 0
-		s.run.note("A subscription in %s got SUBACK %s, so nothing is owed to it.", versionName(s.version), words.Code("SUBACK", p.Codes[0], s.version == wire.V5))
+		s.run.note("A subscription in %s got SUBACK %s, so nothing is owed to its client.",
+			versionName(s.version), words.Code("SUBACK", p.Codes[i], s.version == wire.V5))
 	}
 	if s.run.Target.Settle > 0 {
 		time.AfterFunc(s.run.Target.Settle, s.poke)
@@ -93,6 +112,9 @@ func (s *subscriber) suback(p wire.Suback, e ledger.Event) {
 }
 
 func (s *subscriber) pump() {
+	if s.exchange == nil {
+		s.resume()
+	}
 	if !s.subscribed && len(s.exchange) == 2 && s.cell.clock >= s.effective {
 		s.subscribed = true
 		s.cell.ledger.Subscribed(s.seat, s.granted, s.exchange...)

@@ -19,6 +19,8 @@ type tally struct {
 	sessionsLost counts // by what preceded it
 	refusals     counts // by Reason Code
 	drops        counts // connections that ended unasked, by how
+
+	firstDrop sync.Once
 }
 
 type counts map[string]int64
@@ -54,7 +56,7 @@ func (t *tally) note(format string, args ...any) {
 	}
 }
 
-// add records a violation. Of one statement and cause the shortest failure is kept, and all are counted.
+// add records a violation. Of one statement and cause the clearest is kept, and all are counted.
 func (t *tally) add(v *ledger.Violation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -64,7 +66,7 @@ func (t *tally) add(v *ledger.Violation) {
 		return
 	}
 	kept, other := t.violations[i], v
-	if kept.Warning && !v.Warning || kept.Warning == v.Warning && len(v.Trace) < len(kept.Trace) {
+	if v.Clearer(kept) {
 		kept, other = v, kept
 	}
 	kept.Times += other.Times
@@ -82,16 +84,30 @@ func (c *client) dropped(why error) {
 		r.count(&r.drops, "for an unanswered PINGREQ")
 	default:
 		r.count(&r.drops, "by the broker")
+		r.firstDrop.Do(c.noteDrop)
 	}
+}
+
+// noteDrop gives an example of a connection that the broker has closed. The specification permits that.
+func (c *client) noteDrop() {
+	last := map[ledger.Kind]string{}
+	events := ledger.Trace(append(slices.Clone(c.latest[:]), c.left)...)
+	for i, shown := range traceOf(events, c.run.privacy()) {
+		last[events[i].Kind] = c.run.shortened(shown.Text)
+	}
+	c.run.note("The broker closed connections of valid clients, first that of %s after %s. Last sent: %s. Last received: %s.",
+		c.link.conn.Name, c.left.At.Round(time.Millisecond), last[ledger.Sent], last[ledger.Received])
 }
 
 // survey is the state of all topics.
 type survey struct {
 	ledger.Counts
-	steps      int64
-	pending    bool          // a message is unacknowledged or undelivered
-	oldest     time.Duration // when the oldest of those was published
-	violations int           // instances so far
+	steps         int64
+	pending       bool          // a message is unacknowledged or undelivered
+	oldest        time.Duration // when the oldest of those was published
+	missing       bool          // an acknowledged message is undelivered
+	oldestMissing time.Duration
+	violations    int // instances so far
 }
 
 func (r *run) survey() (s survey) {
@@ -106,6 +122,9 @@ func (r *run) survey() (s survey) {
 			s.steps += c.steps
 			if at, found := c.ledger.Oldest(); found && (!s.pending || at < s.oldest) {
 				s.pending, s.oldest = true, at
+			}
+			if at, found := c.ledger.OldestMissing(); found && (!s.missing || at < s.oldestMissing) {
+				s.missing, s.oldestMissing = true, at
 			}
 			for _, v := range c.ledger.Violations() {
 				s.violations += v.Times

@@ -40,6 +40,8 @@ type watch struct {
 	nudged      bool // and nothing was delivered since
 	delivered   int64
 
+	recess
+
 	restartAt       time.Duration
 	restartMessages int64
 }
@@ -58,16 +60,21 @@ func (r *run) watch(ctx context.Context, controls []*control.Control) ending {
 }
 
 func (w *watch) endLoad() {
-	if w.loading.Swap(false) {
-		w.load = w.now() - w.began
+	if w.loading.Swap(false) || w.paused {
+		w.load = w.loaded()
 	}
 }
 
 // step reports whether the run goes on.
 func (w *watch) step(ctx context.Context) bool {
 	s := w.survey()
-	restarts := (w.now() >= w.restartAt || s.Acknowledged >= w.restartMessages) && w.mayRestart(s)
-	if w.now() >= w.began+w.Duration || w.Messages > 0 && s.Acknowledged >= w.Messages && !(restarts && len(w.restarts) == 0) {
+	restartDue := len(w.restartFaults()) > 0 && (w.now() >= w.restartAt || s.Acknowledged >= w.restartMessages)
+	restarts := restartDue && w.mayRestart(s)
+	enough := w.Messages > 0 && s.Acknowledged >= w.Messages && !(restarts && len(w.restarts) == 0)
+	if !w.paused && (w.loaded() >= w.Duration || enough) {
+		if w.loading.Load() && restartDue && !restarts {
+			w.note("A restart was left out, because it could have excused the loss of an overdue message.")
+		}
 		w.endLoad()
 	}
 	if s.steps != w.steps {
@@ -78,25 +85,35 @@ func (w *watch) step(ctx context.Context) bool {
 		return false
 	}
 	switch loading := w.loading.Load(); {
+	case w.paused && !s.missing:
+		w.resumeLoad()
+	case !loading && s.missing && w.repeatsLosses():
+		w.giveUp(func(*client) bool { return true })
 	case !loading && !s.pending && w.online.Load() == int64(len(w.clients)):
 		return w.quiet+w.sick < w.moment() // a duplicate may follow the last message
 	case loading && restarts:
 		return w.restartNow(ctx, s.Acknowledged)
+	case loading && w.needsRecess(s, restartDue):
+		w.pauseLoad()
 	case w.quiet >= w.patience/2 && !w.nudged:
 		w.nudged, w.delivered = true, s.Delivered
 		w.nudge()
 	case w.quiet >= w.patience:
 		// A client that has only just connected has not waited yet.
-		w.waited = map[*client]bool{}
+		waited := map[*client]bool{}
 		for _, c := range w.clients {
 			if w.hasWaited(c) {
-				w.waited[c] = true
+				waited[c] = true
 			}
 		}
-		if len(w.waited) == len(w.clients) || w.quiet >= 2*w.patience {
+		switch {
+		case len(waited) < len(w.clients) && w.quiet < 2*w.patience:
+		case w.paused:
+			w.decideRecess(waited)
+		default:
+			w.waited = waited
 			return false
 		}
-		w.waited = nil
 	}
 	return true
 }
@@ -182,7 +199,7 @@ func (r *run) restartFaults() []Fault {
 // mayRestart puts a restart off while a message is overdue: that may be lost, and the restart
 // would excuse it.
 func (w *watch) mayRestart(s survey) bool {
-	return len(w.restartFaults()) > 0 && (w.Durable || !s.pending || w.now()-s.oldest < w.Target.Timeout)
+	return w.Durable || !s.pending || w.now()-s.oldest < w.Target.Timeout
 }
 
 func (w *watch) restartNow(ctx context.Context, acknowledged int64) bool {
@@ -204,9 +221,7 @@ func (r *run) judge(end *ending) {
 		if c.ledger.Acknowledged == 0 && !end.interrupted {
 			r.note("On some topics no message was acknowledged.")
 		}
-		end.undecided += c.ledger.Finish(end.drained, func(audience int) bool {
-			return !slices.ContainsFunc(c.audiences[audience], func(s *subscriber) bool { return !end.waited[s.client] })
-		})
+		end.undecided += c.ledger.Finish(end.drained, c.everyMember(func(c *client) bool { return end.waited[c] }))
 		for _, v := range c.ledger.Violations() {
 			r.add(v)
 		}

@@ -2,12 +2,13 @@ package ledger
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// Deliver judges a PUBLISH that a member has accepted, which is on the topic of the ledger
+// Deliver judges a PUBLISH that a member has accepted, which is on a topic of the ledger
 // or on another of the same run. It returns the message, or the zero ID.
 func (t *Topic) Deliver(s Seat, p wire.Publish, e Event) ID {
 	to := t.member(s)
@@ -18,13 +19,13 @@ func (t *Topic) Deliver(s Seat, p wire.Publish, e Event) ID {
 	}
 	genuine := m != nil && p.Payload == m.payload || m == nil && claimed && p.Payload == t.payload(id)
 	switch {
-	case !genuine && p.Topic != t.name:
+	case !genuine && !slices.Contains(t.names, p.Topic):
 		t.stray(to, p, e)
 		return ID{}
 	case !genuine:
 		t.unpublished(s, m, p, e)
 		return ID{}
-	case p.Topic != t.name:
+	case p.Topic != t.names[t.streams[id.Stream].topic]:
 		t.report(wrongTopic, to.Version, func(v *Violation) {
 			v.Expected, v.Observed = t.named(id)+" keeps its Topic Name", "it arrives on "+words.Quote(p.Topic)
 			v.Trace = t.evidence(m, []*member{to}, e.At, e.as(wire.RoleViolation))
@@ -42,8 +43,8 @@ func (t *Topic) Deliver(s Seat, p wire.Publish, e Event) ID {
 		t.again(s.Audience, id, m, a)
 	} else {
 		t.Delivered++
-		if audience := t.audiences[s.Audience]; m.at > audience.silentSince.At {
-			audience.silentSince = Event{}
+		if since := &t.audiences[s.Audience].silentSince[t.streams[id.Stream].topic]; m.at > since.At {
+			*since = Event{}
 		}
 		t.order(s.Audience, m, a)
 		m.got, m.owed, m.first[s.Audience] = m.got|bit, m.owed&^bit, a
@@ -78,10 +79,7 @@ func (t *Topic) unpublished(s Seat, like *message, p wire.Publish, e Event) {
 		v.Trace = t.evidence(like, []*member{to}, e.At, e.as(wire.RoleViolation))
 	})
 	if like != nil {
-		like.owed &^= 1 << s.Audience
-		like.unordered = true // it may yet be retransmitted unaltered
-		t.streams[like.Stream].unsettled = max(t.streams[like.Stream].unsettled, like.N+1)
-		t.retire(like)
+		t.waive(s.Audience, like) // it may yet be retransmitted unaltered
 	}
 }
 
@@ -116,7 +114,7 @@ func (t *Topic) again(audience int, id ID, m *message, a arrival) {
 	case m.retransmissions > 0:
 		version, observed = m.version, observed+", after its publisher has retransmitted it"
 	case first.member != a.member:
-		r, expected = sharedTwice, fmt.Sprintf("%s goes to one member of %s", t.named(id), words.Quote(to.Filter))
+		r, expected = sharedTwice, fmt.Sprintf("%s goes to one member of %s", t.named(id), words.Quote(t.filter(audience, id)))
 		observed = fmt.Sprintf("%s and %s both get it at QoS 2", first.member.Name, a.member.Name)
 		if m.interrupted(first.Conn) {
 			r = sharedQoS2Moved
@@ -133,15 +131,15 @@ func (t *Topic) again(audience int, id ID, m *message, a arrival) {
 // order judges the first delivery of a message by those before it [section 4.6].
 func (t *Topic) order(audience int, m *message, a arrival) {
 	s := t.streams[m.Stream]
-	before := s.furthest[audience]
+	before, shared := s.furthest[audience], Shared(t.filter(audience, m.ID))
 	switch {
-	case m.awaited&m.owed&(1<<audience) != 0 && (before.n < m.N || t.audiences[audience].Shared):
+	case m.awaited&m.owed&(1<<audience) != 0 && (before.n < m.N || shared):
 		t.report(lateMessage, a.member.Version, func(v *Violation) {
 			v.Expected = t.named(m.ID) + " arrives while its subscriber is connected and idle"
 			v.Observed = fmt.Sprintf("it arrives only after %s", rounded(a.At-m.at))
 			v.Trace = t.evidence(m, []*member{a.member}, a.At, a.as(wire.RoleViolation))
 		})
-	case before.n < m.N, t.audiences[audience].Shared, !t.judged(m.ID), m.unordered, a.qos == 0, a.qos != before.qos:
+	case before.n < m.N, shared, !t.judged(m.ID), m.unordered, a.qos == 0, a.qos != before.qos:
 	default:
 		later := ID{m.Stream, before.n}
 		r := outOfOrder

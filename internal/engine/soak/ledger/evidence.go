@@ -9,12 +9,13 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// Conn is a network connection. It does not change once it is accepted.
+// Conn is a network connection.
 type Conn struct {
 	Client  string // the name of its client, as in Member
 	Name    string
 	Version wire.Version
 	Opening []Event // CONNECT and CONNACK
+	End     Event   // why it ended, once it has
 }
 
 // Kind is what an Event is.
@@ -78,6 +79,32 @@ func (t *Topic) Packets(id ID) []Event {
 	return t.evidence(t.find(id), nil, math.MaxInt64)
 }
 
+// InFlight returns the PUBLISH packets that a member has got and whose flows are not complete.
+// The packet that p repeats on a connection, or whose Packet Identifier it takes, is marked as a trigger.
+func (t *Topic) InFlight(s Seat, conn *Conn, p wire.Publish) []Event {
+	to := t.member(s)
+	var used Event
+	var events []Event
+	for _, stream := range t.streams {
+		for _, m := range slices.Concat(stream.recent, stream.open) {
+			first := m.first[s.Audience]
+			if first.member != to || first.n != m.N {
+				continue
+			}
+			related := to.pending[p.ID] == m.ID || first.Conn == conn && m.payload == p.Payload
+			if related && first.packetID == p.ID && first.At > used.At {
+				used = first.as(wire.RoleTrigger)
+			}
+			for _, e := range m.events {
+				if e.is(Received, wire.PUBLISH) && e.Conn.Client == to.Name && to.pending[first.packetID] == m.ID {
+					events = append(events, e)
+				}
+			}
+		}
+	}
+	return append([]Event{used}, events...)
+}
+
 func (m *message) record(e Event) {
 	if m != nil && e.Kind != 0 && len(m.events) < maxEvents {
 		m.events = append(m.events, e)
@@ -90,8 +117,10 @@ func (t *Topic) Happened(e Event) {
 		e.Role = wire.RoleTrigger
 		t.restart = e
 		for _, a := range t.audiences {
-			if e.Fault != "" && a.silentSince.Kind == 0 {
-				a.silentSince = e
+			for i, since := range a.silentSince {
+				if e.Fault != "" && since.Kind == 0 {
+					a.silentSince[i] = e
+				}
 			}
 		}
 	}
@@ -183,13 +212,23 @@ func (t *Topic) evidence(m *message, to []*member, until time.Duration, marked .
 	return Trace(events...)
 }
 
-// Trace puts events in order, each once, and adds how their connections began. Of two that
-// are the same the first counts.
+// Trace puts events in order, each once, and adds how their connections began, and how a
+// connection ended that has a successor. Of two events that are the same the first counts.
 func Trace(events ...Event) []Event {
 	events = slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.Kind == 0 })
-	for _, e := range slices.Clone(events) {
+	latest := map[string]time.Duration{} // by client
+	for _, e := range events {
 		if e.Conn != nil {
-			events = append(events, e.Conn.Opening...)
+			latest[e.Conn.Client] = max(latest[e.Conn.Client], e.At)
+		}
+	}
+	for _, e := range slices.Clone(events) {
+		if e.Conn == nil {
+			continue
+		}
+		events = append(events, e.Conn.Opening...)
+		if end := e.Conn.End; end.Kind != 0 && end.At < latest[e.Conn.Client] {
+			events = append(events, end)
 		}
 	}
 	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Kind, b.Kind)) })

@@ -1,11 +1,11 @@
-// Package ledger judges the numbered messages of one topic as they are published and
+// Package ledger judges the numbered messages of a few topics as they are published and
 // delivered. It has no clock and no socket, and its memory does not grow with their number.
 //
 // Package judge is the model of the specification, and needs a whole history. This package
 // has only its guarantees for streams of messages, under the same statements and causes.
 //
 // Each publisher has a stream for each QoS. A message is owed to each audience, which is a
-// Session with a plain subscription or the members of a Shared Subscription, once its
+// single Session or the members of a group, once its
 // acknowledgement flow is complete. Until then it is indeterminate: it may arrive or not.
 package ledger
 
@@ -13,17 +13,17 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// Plan says who publishes and who subscribes on a topic.
+// Plan says who publishes and who subscribes.
 type Plan struct {
-	// Name is the Topic Name.
-	Name string
-	// Streams has the QoS of each stream.
-	Streams []byte
+	// Topics are the Topic Names.
+	Topics  []string
+	Streams []Stream
 	// Audiences are at most 64.
 	Audiences []Audience
 	// Credit is how many messages of a stream may be unacknowledged or undelivered.
@@ -32,12 +32,20 @@ type Plan struct {
 	Recent int
 }
 
-// Audience is a subscription of one Session, or a Shared Subscription of several.
+// Stream is the messages of one publisher at one QoS.
+type Stream struct {
+	QoS   byte
+	Topic int // an index of Plan.Topics
+}
+
+// Audience is one Session, or several that share their subscriptions.
 type Audience struct {
-	Filter  string
-	Shared  bool
+	Filters []string // one for each topic
 	Members []Member
 }
+
+// Shared reports whether a Topic Filter is that of a Shared Subscription.
+func Shared(filter string) bool { return strings.HasPrefix(filter, "$share/") }
 
 // Member is a Session that subscribes.
 type Member struct {
@@ -63,10 +71,10 @@ type Counts struct {
 	Excused       int64 // deliveries that were not made, and that a lost Session or a kill excuses
 }
 
-// Topic is the ledger of one topic. It is not safe for concurrent use.
+// Topic is the ledger of the topics of one Plan. It is not safe for concurrent use.
 type Topic struct {
 	Counts
-	name           string
+	names          []string
 	salt           uint32
 	credit, recent int
 	streams        []*stream
@@ -78,6 +86,7 @@ type Topic struct {
 
 type stream struct {
 	qos      byte
+	topic    int
 	next     uint64
 	open     []*message // unacknowledged or undelivered, by number
 	recent   []*message // the latest that are neither
@@ -90,8 +99,8 @@ type stream struct {
 type audience struct {
 	Audience
 	members []*member
-	// silentSince is a restart, until a message that was published after it has arrived.
-	silentSince Event
+	// silentSince has a restart for each topic, until a message that was published after it has arrived.
+	silentSince []Event
 }
 
 type member struct {
@@ -133,12 +142,12 @@ type arrival struct {
 
 // New returns an empty ledger. Nothing may be published until all members have subscribed.
 func New(p Plan) *Topic {
-	t := &Topic{name: p.Name, salt: checksum(0, p.Name), credit: p.Credit, recent: p.Recent}
-	for _, qos := range p.Streams {
-		t.streams = append(t.streams, &stream{qos: qos, next: 1, furthest: make([]arrival, len(p.Audiences))})
+	t := &Topic{names: p.Topics, salt: checksum(0, p.Topics[0]), credit: p.Credit, recent: p.Recent}
+	for _, s := range p.Streams {
+		t.streams = append(t.streams, &stream{qos: s.QoS, topic: s.Topic, next: 1, furthest: make([]arrival, len(p.Audiences))})
 	}
 	for _, a := range p.Audiences {
-		to := &audience{Audience: a}
+		to := &audience{Audience: a, silentSince: make([]Event, len(p.Topics))}
 		for _, m := range a.Members {
 			to.members = append(to.members, &member{Member: m, pending: map[uint16]ID{}})
 		}
@@ -149,12 +158,17 @@ func New(p Plan) *Topic {
 
 func (t *Topic) member(s Seat) *member { return t.audiences[s.Audience].members[s.Member] }
 
+// filter returns the subscription by which an audience gets a message.
+func (t *Topic) filter(audience int, id ID) string {
+	return t.audiences[audience].Filters[t.streams[id.Stream].topic]
+}
+
 // Subscribed takes note that a subscription is in effect. One that is refused counts as
 // granted at QoS 0, at which nothing is owed.
 func (t *Topic) Subscribed(s Seat, granted byte, exchange ...Event) {
 	m := t.member(s)
 	m.subscribed, m.granted, m.suback = true, granted, exchange
-	t.audiences[s.Audience].silentSince = Event{}
+	clear(t.audiences[s.Audience].silentSince)
 }
 
 // Limits of the messages that are probably lost, and no longer hold up their stream.
@@ -189,8 +203,8 @@ func (t *Topic) Ready(stream int) bool {
 // writtenOff reports whether each audience that misses a message has got many later ones.
 // In a group that means nothing: the message may be queued for a member that is offline.
 func (t *Topic) writtenOff(m *message) bool {
-	for i, a := range t.audiences {
-		if m.owed&(1<<i) != 0 && (a.Shared || t.streams[m.Stream].furthest[i].n < m.N+writeOffAfter) {
+	for i := range t.audiences {
+		if m.owed&(1<<i) != 0 && (Shared(t.filter(i, m.ID)) || t.streams[m.Stream].furthest[i].n < m.N+writeOffAfter) {
 			return false
 		}
 	}

@@ -42,9 +42,9 @@ const credit, recent = 4, 3
 
 func newWorld(seed uint64) *world {
 	w := &world{random: rand.New(rand.NewPCG(seed, 0)), pub: &Conn{Client: "pub", Name: "pub"}, conns: map[Seat]*Conn{}}
-	w.Topic = New(Plan{Name: "t", Streams: []byte{1, 2}, Credit: credit, Recent: recent, Audiences: []Audience{
-		{Filter: "t", Members: []Member{{"sub", wire.V311}}},
-		{Filter: "$share/g/t", Shared: true, Members: []Member{{"m1", wire.V5}, {"m2", wire.V5}}},
+	w.Topic = New(Plan{Topics: []string{"t"}, Streams: []Stream{{QoS: 1}, {QoS: 2}}, Credit: credit, Recent: recent, Audiences: []Audience{
+		{Filters: []string{"t"}, Members: []Member{{"sub", wire.V311}}},
+		{Filters: []string{"$share/g/t"}, Members: []Member{{"m1", wire.V5}, {"m2", wire.V5}}},
 	}})
 	for _, s := range []Seat{plain, member1, member2} {
 		w.conns[s] = &Conn{Client: w.member(s).Name, Name: w.member(s).Name}

@@ -35,7 +35,7 @@ func (r rule) inRestart() rule {
 	return r
 }
 
-// Violation is one way in which the broker violates one statement, with its first instance.
+// Violation is one way in which the broker violates one statement, with one instance as the example.
 type Violation struct {
 	Statement          string
 	Cause              string
@@ -50,26 +50,57 @@ type Violation struct {
 // Loss reports whether the violation is that a message has not arrived.
 func (v *Violation) Loss() bool { return v.Cause == lostMessage.cause || v.Cause == sharedLost.cause }
 
+// SessionStateLost reports whether the violation is that a subscription did not survive a restart.
+func (v *Violation) SessionStateLost() bool {
+	r := rule{}.inRestart()
+	return v.Loss() && (v.Statement == r.statement(wire.V311) || v.Statement == r.statement(wire.V5))
+}
+
+// Clearer reports whether v is a better example than another. A failure is better than a warning.
+// Then a trace counts that shows the trigger, then one that shows a fault, and then the shorter one.
+func (v *Violation) Clearer(other *Violation) bool {
+	if v.Warning != other.Warning {
+		return other.Warning
+	}
+	isTrigger := func(e Event) bool { return e.Role == wire.RoleTrigger }
+	isFault := func(e Event) bool { return e.Fault != "" }
+	for _, wanted := range []func(Event) bool{isTrigger, isFault} {
+		if has := slices.ContainsFunc(v.Trace, wanted); has != slices.ContainsFunc(other.Trace, wanted) {
+			return has
+		}
+	}
+	return len(v.Trace) < len(other.Trace)
+}
+
+func (r rule) statement(version wire.Version) string {
+	if version == wire.V5 {
+		return "v5/" + r.v5
+	}
+	return "v311/" + r.v311
+}
+
 type verdicts struct{ found []*Violation }
 
 // Violations returns those that were found so far.
 func (v *verdicts) Violations() []*Violation { return v.found }
 
-// report counts an instance of a violation. Only the first is described, unless that is a
-// warning and this one is not.
+// maxExamples is how many instances of a violation are compared for the clearest.
+const maxExamples = 32
+
+// report counts an instance of a violation, and keeps the clearest as the example.
 func (v *verdicts) report(r rule, version wire.Version, describe func(*Violation)) *Violation {
-	key := "v311/" + r.v311
-	if version == wire.V5 {
-		key = "v5/" + r.v5
-	}
+	key := r.statement(version)
 	i := slices.IndexFunc(v.found, func(v *Violation) bool { return v.Statement == key && v.Cause == r.cause })
 	if i < 0 {
 		i, v.found = len(v.found), append(v.found, &Violation{Statement: key, Cause: r.cause, Around: map[Fault]int{}})
 	}
 	found := v.found[i]
-	if found.Times++; found.Times == 1 || found.Warning && !r.warning {
-		found.Warning = r.warning
-		describe(found)
+	if found.Times++; found.Times <= maxExamples || found.Warning && !r.warning {
+		example := *found
+		example.Warning = r.warning
+		if describe(&example); found.Times == 1 || example.Clearer(found) {
+			*found = example
+		}
 	}
 	return found
 }
