@@ -1,6 +1,9 @@
 package shard
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
@@ -16,6 +19,8 @@ type capacity struct {
 	needs      map[string]permit.Size // of the checks that were short of permits
 	throttled  time.Time              // when there were last more children than it has room for
 	resized    time.Time              // when the room was last changed
+
+	processes int // the most children, once the machine has refused to start one; else 0
 
 	// At the last good control round trip: a dying broker turns clients away too.
 	lastRoom    int
@@ -40,6 +45,9 @@ func (c *coordinator) room() int {
 	case c.Procs > 0:
 		most = min(c.Procs, MaxProcs)
 	}
+	if c.capacity.processes > 0 {
+		most = min(most, c.capacity.processes)
+	}
 	return rations(c.Target.Permits.Size(), c.ration(), most)
 }
 
@@ -52,7 +60,30 @@ func (c *coordinator) hasRoom(now time.Time) bool {
 }
 
 // leaving tells whether children that are too many have yet to end: each has clients.
-func (c *coordinator) leaving() bool { return c.capacity.crowded && len(c.workers) > c.scheduler.room }
+func (c *coordinator) leaving() bool {
+	return (c.capacity.crowded || c.capacity.processes > 0) && len(c.workers) > c.scheduler.room
+}
+
+// moreProcesses is the remedy if no child can be started.
+const moreProcesses = "raise the limit on processes (ulimit -u, or --pids-limit of a container), open files or memory"
+
+// notStarted takes back a batch for which no child could be started. The run goes on with half
+// of the children, since a limit on processes also counts the threads that they may yet need.
+func (c *coordinator) notStarted(err error, k kind, checks []Check, permits permit.Share) {
+	c.scheduler.first(k, checks...)
+	if c.Target.Permits != nil {
+		c.Target.Permits.Put(permits)
+	}
+	if len(c.workers) == 0 {
+		c.end(fmt.Sprintf("no process for the checks can be started (%v): %s", cmp.Or(errors.Unwrap(err), err), moreProcesses))
+		return
+	}
+	if c.capacity.processes == 0 {
+		c.Progress.Say("this machine starts no more processes: fewer checks run at a time (--procs sets their number)")
+	}
+	most := max(1, min(c.scheduler.room, len(c.workers)/2))
+	c.capacity.processes, c.capacity.lastRoom, c.scheduler.room = most, most, most
+}
 
 // throttle halves the number of checks, since a client that came at some time found the
 // broker full. If fewer checks run by now, or soon will, that is enough.

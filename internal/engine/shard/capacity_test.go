@@ -1,7 +1,12 @@
 package shard
 
 import (
+	"io"
+	"slices"
+	"strings"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -49,5 +54,27 @@ func TestAFullBrokerHalvesTheChecksOnceForEachCrowd(t *testing.T) {
 	c.throttle(time.Now().Add(time.Second))
 	if c.scheduler.room != 4 {
 		t.Errorf("room for %d after a refusal among 8, want 4", c.scheduler.room)
+	}
+}
+
+func TestARunGoesOnWithTheProcessesThatItCanStart(t *testing.T) {
+	for _, most := range []int{0, 1} {
+		synctest.Test(t, func(t *testing.T) {
+			c, refusals := &coordinator{}, 0
+			c.startChild = func(stderr io.Writer) (handle, io.WriteCloser, io.Reader, error) {
+				if len(c.workers) >= most {
+					refusals++
+					return nil, nil, nil, syscall.EAGAIN
+				}
+				return asGoroutine(stderr)
+			}
+
+			got := conduct(t.Context(), t, c, 8, actors(slices.Repeat([]string{"passes"}, 200)...))
+
+			passed := strings.Count(strings.Join(got, "\n"), ": pass")
+			if refusals == 0 || (passed == 200) != (most > 0) || strings.Contains(c.stop, "ulimit -u") != (most == 0) {
+				t.Errorf("with %d processes: %d refusals, %d checks passed, stopped by %q", most, refusals, passed, c.stop)
+			}
+		})
 	}
 }

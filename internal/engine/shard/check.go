@@ -57,6 +57,9 @@ var listed = sync.OnceValues(func() ([]Check, error) {
 	log := &tail{}
 	cmd.Stderr = log
 	out, err := cmd.Output()
+	if cmd.Process == nil {
+		return nil, fmt.Errorf("cannot list the checks (%w): %s", err, moreProcesses)
+	}
 	var previews []listing
 	if err == nil {
 		// The program's own packages may have printed before the child began.

@@ -161,7 +161,7 @@ func (c *coordinator) dispatch(now time.Time) {
 		}
 		w, err := c.idle(k, checks[0].Version)
 		if err != nil {
-			c.end(err.Error())
+			c.notStarted(err, k, checks, permits)
 			break
 		}
 		c.give(w, k, checks, permits)
