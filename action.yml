@@ -3,6 +3,9 @@ description: Test an MQTT broker against the MQTT 3.1.1 and 5.0 specifications
 branding: {icon: check-circle, color: blue}
 
 inputs:
+  command:
+    description: The command of mqttcheck, which is run, fuzz or soak.
+    default: run
   url:
     description: Address of the broker, such as mqtt://localhost:1883. Give this or config.
   config:
@@ -12,7 +15,7 @@ inputs:
   baseline:
     description: File of known failures, which do not fail the step.
   args:
-    description: Further arguments of mqttcheck run. Quotes group words; nothing is expanded.
+    description: Further arguments of the command. Quotes group words; nothing is expanded.
   version:
     description: >-
       Release to download, such as v1.2.3. The default is the tag by which the action is used.
@@ -21,7 +24,7 @@ inputs:
     description: Address of a mirror of the releases, with a folder for each tag.
     default: https://github.com/mqttcheck/mqttcheck/releases/download
   out:
-    description: Folder for result.json, report.html, report.md and junit.xml.
+    description: Folder for result.json, report.html, report.md and junit.xml, and for the findings of fuzz.
     default: mqttcheck-out
   artifact:
     description: Name under which the reports are uploaded. Empty uploads nothing.
@@ -29,7 +32,7 @@ inputs:
 
 outputs:
   exit-code:
-    description: Exit code of mqttcheck run.
+    description: Exit code of the command.
     value: ${{ steps.run.outputs.exit-code }}
   result:
     description: Path of result.json, if the run wrote one.
@@ -51,6 +54,7 @@ runs:
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/packaging/run.sh"
       env:
+        INPUT_COMMAND: ${{ inputs.command }}
         INPUT_URL: ${{ inputs.url }}
         INPUT_CONFIG: ${{ inputs.config }}
         INPUT_START: ${{ inputs.start }}
@@ -59,7 +63,7 @@ runs:
         INPUT_OUT: ${{ inputs.out }}
     - name: Upload the reports
       if: always() && inputs.artifact != '' && steps.run.outputs.result != ''
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact }}
         path: ${{ inputs.out }}

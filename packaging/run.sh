@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The second step of action.yml: runs the suite, and ends with its exit code.
+# The second step of action.yml: runs the command, and ends with its exit code.
 set -euo pipefail
 
 fail() {
@@ -8,10 +8,13 @@ fail() {
 }
 
 [[ -n ${INPUT_URL:-}${INPUT_CONFIG:-}${MQTTCHECK_URL:-} ]] || fail "give the input url or config"
+command=${INPUT_COMMAND:-run}
+[[ $command =~ ^(run|fuzz|soak)$ ]] || fail "the input command must be run, fuzz or soak"
 out=${INPUT_OUT:-mqttcheck-out}
 [[ $out != *[$'\r\n']* ]] || fail "the input out has a line break"
 
 args=(--annotations "--json=$out/result.json" "--html=$out/report.html" "--markdown=$out/report.md" "--junit=$out/junit.xml")
+if [[ $command == fuzz ]]; then args+=("--out=$out"); fi # the scripts are uploaded with the reports
 if [[ -n ${INPUT_URL:-} ]]; then args+=("$INPUT_URL"); fi
 if [[ -n ${INPUT_CONFIG:-} ]]; then args+=("--config=$INPUT_CONFIG"); fi
 if [[ -n ${INPUT_START:-} ]]; then args+=("--start=$INPUT_START"); fi
@@ -26,7 +29,7 @@ fi
 mkdir -p -- "$out"
 rm -f -- "$out"/{result.json,report.html,report.md,junit.xml} # of an earlier step
 status=0
-mqttcheck run "${args[@]}" || status=$?
+mqttcheck "$command" "${args[@]}" || status=$?
 
 # The step must never pass for mqttcheck's own broker. Earlier releases test that one if a target
 # file has no address, and all do with --defect or --policy.
