@@ -89,6 +89,27 @@ func FuzzResult(info RunInfo, summary []byte) (Result, error) {
 	return BuildCampaign(info, c, faults), nil
 }
 
+func isFuzzSummary(data []byte) bool {
+	var file struct{ Summary struct{ Conversations *int } }
+	return json.Unmarshal(data, &file) == nil && file.Summary.Conversations != nil
+}
+
+// readFuzzSummary is FuzzResult for a stored summary, whose known findings stay known.
+func readFuzzSummary(data []byte) (Result, error) {
+	var file fuzzFile
+	if err := json.Unmarshal(data, &file); err != nil {
+		return Result{}, fmt.Errorf("reports: damaged summary of fuzz: %s: run the campaign again", jsonFault(data, err))
+	}
+	var info RunInfo
+	for _, f := range file.Summary.Findings {
+		if f.Known {
+			info.BaselineFile = "that of the campaign"
+			info.Known = append(info.Known, Known{Verdict: Fail, Statement: "fuzz", Check: f.fault().Keys[0]})
+		}
+	}
+	return FuzzResult(info, data)
+}
+
 // fuzzTitles are those of findings without a statement, by oracle and key or by oracle.
 var fuzzTitles = map[string]string{
 	"crash":            "The broker crashes",

@@ -12,7 +12,8 @@ import (
 )
 
 // Read reads a result.json of any version 1.x, in UTF-8 or UTF-16, and adds the
-// ids of checks to one that was written without them. The error is one line that
+// ids of checks to one that was written without them. It also reads the JSON of fuzz.
+// The error is one line that
 // says what is wrong with the file; docs/reports.md lists the limits.
 func Read(in io.Reader) (Result, error) {
 	data, err := readText(in, "result", maxResultBytes, "run fewer checks at a time, with selectors")
@@ -32,6 +33,9 @@ func Read(in io.Reader) (Result, error) {
 	// After a value of the wrong type the rest is still decoded, so that a file of
 	// another major version is refused as that.
 	err = json.Unmarshal(data, &file)
+	if string(file.SchemaVersion) == "1" && isFuzzSummary(data) {
+		return readFuzzSummary(data)
+	}
 	r := file.Result
 	_ = json.Unmarshal(file.SchemaVersion, &r.SchemaVersion) // what is no string stays "" and is refused
 	major, _, _ := strings.Cut(r.SchemaVersion, ".")

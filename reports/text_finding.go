@@ -72,7 +72,7 @@ func (t *textReport) findingBody(f Finding, d density) {
 		t.field(p.Name, p.Value)
 	}
 	if t.r.Campaign != nil {
-		t.field("Key", some(f.Checks, d.keys))
+		t.baselineKeys(f.Checks)
 	} else if f.Kind != Violation && len(f.Checks) > 1 {
 		t.field("Suspects", some(f.Checks, d.keys))
 	} else if d.verbose {
@@ -83,6 +83,15 @@ func (t *textReport) findingBody(f Finding, d density) {
 	}
 	t.field("Known", d.sentence(f.KnownReason))
 	t.verbatim("Run it", Visible(clip(f.Command, maxRerun+maxKeyBytes)))
+}
+
+// baselineKeys prints each key whole on a line of its own, to be copied.
+func (t *textReport) baselineKeys(keys []string) {
+	name := "Key"
+	for _, key := range keys[:min(len(keys), complete.keys)] {
+		t.verbatim(name, oneLine(clip(key, maxKeyBytes)))
+		name = ""
+	}
 }
 
 // output prints the first lines of what the broker wrote.

@@ -25,7 +25,7 @@ func newReport() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report RESULT.json",
 		Short: "Render a result.json as HTML, JUnit, Markdown or text",
-		Long: "Renders the result of an earlier run, as written by run --json. RESULT.json may\n" +
+		Long: "Renders the result of an earlier run, from --json of run, soak or fuzz. RESULT.json may\n" +
 			"be - for standard input, FILE may be - for standard output. Without a FILE to write it\n" +
 			"prints the text report.\n\n" +
 			"It exits with 0 whatever the result. With --baseline it exits as the run would have.",
