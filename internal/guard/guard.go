@@ -2,6 +2,7 @@ package guard
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"sync"
@@ -24,7 +25,7 @@ func For(r Rules, v wire.Version, own Own) wire.Guard {
 	}
 	return &guard{state: state{
 		Rules: r, Own: own, version: v,
-		filters: map[string]bool{}, aliases: map[uint32]bool{}, awaited: map[uint16]wire.Type{}, owed: map[answer]int{},
+		filters: map[string]bool{}, aliases: map[uint32]string{}, awaited: map[uint16]wire.Type{}, owed: map[answer]int{},
 	}}
 }
 
@@ -46,9 +47,11 @@ type state struct {
 
 	bytes, messages, subscribings int
 	filters                       map[string]bool
-	aliases                       map[uint32]bool
+	aliases                       map[uint32]string
 	awaited                       map[uint16]wire.Type // the next packet in the flow of each Packet Identifier of the client
 	owed                          map[answer]int       // acknowledgements that the client may send
+
+	retains []string // the topics of the retained messages in the last write
 }
 
 type answer struct {
@@ -64,20 +67,30 @@ func (g *guard) Check(data []byte, frames []wire.WSFrame) error {
 	return err
 }
 
-// Sending is Check for a write that follows unless it is refused.
+// Sending is Check for a write that follows unless it is refused. It delays a write that would
+// retain a message too soon after the last one on its topic.
 func (g *guard) Sending(data []byte, frames []wire.WSFrame) error {
 	g.mu.Lock()
-	defer g.mu.Unlock()
 	next, err := g.after(data, frames)
 	if err == nil {
 		g.state = next
 	}
+	g.mu.Unlock()
+	if err == nil && len(next.retains) > 0 {
+		retained.await(next.retains, next.Service.RetainGap)
+	}
 	return err
+}
+
+// topicOf returns the Topic Name of a message, which may come from its Topic Alias.
+func (s *state) topicOf(p wire.Publish) string {
+	return cmp.Or(p.Topic, s.aliases[p.Properties.Number(wire.TopicAlias, 0)])
 }
 
 // after returns the state that a write would leave. A write is refused as a whole.
 func (s state) after(data []byte, frames []wire.WSFrame) (state, error) {
 	s.filters, s.aliases, s.awaited, s.owed = maps.Clone(s.filters), maps.Clone(s.aliases), maps.Clone(s.awaited), maps.Clone(s.owed)
+	s.retains = nil
 	if s.Safe && !validFrames(frames) {
 		return s, Unsafe("send WebSocket frames that are not valid for MQTT")
 	}
@@ -149,7 +162,10 @@ func (s *state) advance(p wire.Packet) {
 		s.awaited[p.ID] = wire.UNSUBACK
 	case wire.Publish:
 		if alias, given := p.Properties.First(wire.TopicAlias); given {
-			s.aliases[alias.Int] = true
+			s.aliases[alias.Int] = s.topicOf(p)
+		}
+		if p.Retain && s.Service.RetainGap > 0 {
+			s.retains = append(s.retains, s.topicOf(p))
 		}
 		if p.QoS > 0 {
 			s.awaited[p.ID] = firstAck(p.QoS)

@@ -1,8 +1,11 @@
 package guard_test
 
 import (
+	"crypto/rand"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -137,4 +140,23 @@ func TestSafeWebSocketFrames(t *testing.T) {
 			t.Errorf("%v: %v", tc.frames, err)
 		}
 	}
+}
+
+func TestRetainedMessagesOnOneTopicAreSpacedAcrossConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		send := func(packets ...wire.Packet) error {
+			g := guard.For(guard.Rules{Service: guard.Service{RetainGap: time.Second}}, wire.V5, own)
+			return g.Sending(wire.Bytes(wire.V5, packets...), nil)
+		}
+		a, b := wire.Publish{Topic: rand.Text(), Retain: true}, wire.Publish{Topic: rand.Text(), Retain: true}
+		for i, p := range []wire.Publish{a, b, {Topic: a.Topic}, a} {
+			began := time.Now()
+			if err := send(p); err != nil || (time.Since(began) >= time.Second) != (i == 3) {
+				t.Errorf("message %d waited for %s of virtual time: %v", i, time.Since(began), err)
+			}
+		}
+		if send(a, a) == nil {
+			t.Error("two in one write are allowed")
+		}
+	})
 }

@@ -5,6 +5,7 @@ package guard
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 )
@@ -29,6 +30,8 @@ type Service struct {
 	UserBytes     int // of all User Properties of a packet
 	KeepAlive     int // seconds
 	WillDelay     int // seconds
+
+	RetainGap time.Duration // between two retained messages on one topic
 
 	FiltersPerPacket int
 	// The next three are for the whole life of a connection, so they also hold in each second.

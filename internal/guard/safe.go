@@ -130,7 +130,7 @@ func (s *state) harmOfPublish(p wire.Publish) string {
 	switch {
 	case uint32(p.QoS) > s.announced(wire.MaximumQoS, 2), p.Retain && s.announced(wire.RetainAvailable, 1) == 0, alias > s.announced(wire.TopicAliasMaximum, 0):
 		return "publish with a QoS, RETAIN or Topic Alias that the broker does not offer"
-	case p.Topic == "" && !s.aliases[alias]:
+	case p.Topic == "" && s.aliases[alias] == "":
 		return "publish under a Topic Alias that is not set"
 	case p.Topic != "" && !strings.HasPrefix(p.Topic, s.Topics):
 		return s.outside("publish on", p.Topic)

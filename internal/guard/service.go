@@ -44,6 +44,8 @@ func (s *state) excess(packet wire.Packet, size int) string {
 			over(len(p.ClientID), l.ClientIDBytes, "a Client Identifier of more than %d bytes"),
 			over(int(p.KeepAlive), l.KeepAlive, "a Keep Alive above %d"))
 	case wire.Publish:
+		retainsAgain := p.Retain && slices.Contains(s.retains, s.topicOf(p))
+		what = cmp.Or(what, when(retainsAgain, "several retained messages on one topic at once"))
 		return cmp.Or(what, l.ofMessage(p.Topic, p.QoS, p.Properties), over(s.messages, l.Messages, "more than %d messages in a burst"))
 	case wire.Subscribe:
 		for _, sub := range p.Subscriptions {

@@ -145,7 +145,7 @@ var services = map[string]service{
 			"maximum-qos": "1", "granted-qos-311": "1", "connections": "100", "maximum-packet-size": "524288", "receive-maximum": "100", "shared": "no",
 			"subscription-identifiers": "no", "outgoing-aliases": "never", "sys": "none", "maximum-session-expiry": "3600",
 		},
-		connections: 100, rate: 200, levels: 8, topicBytes: 256, filters: 10, subscriptions: 50, subscribes: 5, messages: 100, noQoS2: true,
+		connections: 100, rate: 200, gap: time.Second, levels: 15, topicBytes: 256, filters: 10, subscriptions: 50, subscribes: 5, messages: 100, noQoS2: true,
 	},
 	"hivemq-cloud": {policies: map[string]string{"connections": "100", "full-code": "5", "sys": "none"}, connections: 100},
 }

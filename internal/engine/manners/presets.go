@@ -27,6 +27,7 @@ var presets = map[string]preset{
 		settle: 250 * time.Millisecond,
 		service: guard.Service{
 			PacketBytes: 128 << 10, ClientIDBytes: 128, TopicBytes: 256, TopicLevels: 8,
+			PropertyBytes: 8 << 10, UserBytes: 8 << 10, RetainGap: time.Second,
 			FiltersPerPacket: 8, Filters: 50, Messages: 100,
 			NoQoS2: true, NoDollarTopics: true,
 		},
@@ -35,8 +36,9 @@ var presets = map[string]preset{
 		// Of 100 Sessions for one authentication name, offline ones included, and of 200 a
 		// second; SUBSCRIBE has the same limit.
 		load: permit.Size{Connections: 50, Rate: 100},
+		gap:  time.Second,
 		service: guard.Service{
-			PacketBytes: 512 << 10, TopicBytes: 256, TopicLevels: 8, PropertyBytes: 256, UserBytes: 32 << 10,
+			PacketBytes: 512 << 10, TopicBytes: 256, TopicLevels: 15, PropertyBytes: 256, UserBytes: 32 << 10,
 			KeepAlive: 1160, WillDelay: 300,
 			FiltersPerPacket: 10, Filters: 50, Subscribings: 5, Messages: 100,
 			NoQoS2: true, NoUserProperties: true, NoFailureInAcks: true,
