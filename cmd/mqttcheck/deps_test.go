@@ -72,14 +72,14 @@ var arrows = map[string][]string{
 	"reports": {"internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"fuzz/script":         {"specs/wire"},
-	"fuzz/play":           {"internal/mqtt/peer", "internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
+	"fuzz/play":           {"internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
 	"fuzz/generate":       {"fuzz/script", "internal/mqtt/grammar", "specs/wire"},
 	"fuzz/model":          {"internal/verdict/profile", "fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
-	"fuzz/oracle":         {"internal/mqtt/peer", "internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
+	"fuzz/oracle":         {"internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
 	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
 	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"fuzz/script"},
-	"fuzz/campaign":       {"internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
+	"fuzz/campaign":       {"internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
 
 	"internal/engine/soak":        {"internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
 	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},

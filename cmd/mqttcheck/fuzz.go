@@ -12,12 +12,14 @@ import (
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
 // fuzzFlags are the flags of fuzz.
 type fuzzFlags struct {
 	fuzzedFlags
+	limits         fuzzLimits
 	duration       time.Duration
 	most           uint64
 	seed, first    uint64
@@ -87,6 +89,7 @@ func (a *app) fuzzCommand() *cobra.Command {
 	flags.DurationVar(&f.slim, "shrink", 20*time.Second, "spend at most `D` minimising each finding")
 	f.conn.add(flags)
 	f.setup.addMethods(flags)
+	f.limits.add(cmd)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "fuzz a broker on another machine: only with its owner's permission")
 	settings.Declare(flags, settings.Shown, "protocol-version", "shrink")
 	settings.Declare(flags, settings.Repeated, "timeout", "allow-remote")
@@ -107,6 +110,9 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 	}
 	if !to.named {
 		return exitf(exitUsage, fuzzTakes)
+	}
+	if to.Permits, err = f.limits.permits(cmd.Name()); err != nil {
+		return err
 	}
 	address := to.address
 	if err := cmp.Or(makeFolder("--out", f.dir, fuzzing.FindingsDir(f.dir)), makeFolder("--corpus", f.corpus, f.corpus)); err != nil {
@@ -129,6 +135,9 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 	o.Against, o.AsOther = other.optional()
 	if o.Versions, o.Measured, err = a.measureForFuzz(ctx, f, to.Target, abort); err != nil {
 		return a.reportUnfuzzed(f, o.Broker, err)
+	}
+	if ctx, err = permit.WithBudget(ctx, to.Permits); err != nil {
+		return exitWith(exitInterrupted)
 	}
 	info := reports.RunInfo{Tool: version(), Command: a.args, Rerun: a.rerun, Started: time.Now(), BaselineFile: f.reports.baseline, Known: known}
 	s, err := fuzzing.Run(ctx, o)

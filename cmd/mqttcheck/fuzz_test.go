@@ -27,6 +27,7 @@ func TestFuzzDrivesABrokerWithHooks(t *testing.T) {
 	var out bytes.Buffer
 	code := mqttcheck([]string{
 		"fuzz", "mqtt://" + address, "--first", "128", "--max-conversations", "1", "--timeout", "30s",
+		"--max-connections", "50", // a restart must not wait for the permits of the campaign
 		"--start", fmt.Sprintf("cd '%s'; echo start >>log; sh -c 'echo $$ >pid; exec mqttcheck serve --listen %s' >/dev/null 2>&1 &", dir, address),
 		"--stop", fmt.Sprintf("cd '%s'; echo stop >>log; kill $(cat pid)", dir),
 	}, nil, &out, &out)

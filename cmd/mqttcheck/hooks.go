@@ -70,6 +70,7 @@ func choosePort(flags *pflag.FlagSet, args []string) error {
 
 // supervised returns the command that drives the broker of a target, nil without --start.
 func (a *app) supervised(h hookFlags, t probe.Target, abort <-chan struct{}) *proc.Command {
+	t.Permits = nil // the attempts to reach a starting broker are not counted, and a campaign holds all permits
 	return preflight.Supervised(h.Hooks, t, abort, func(line string) { fmt.Fprintln(a.stderr, message.OneLine(line)) })
 }
 

@@ -16,7 +16,10 @@ const doublePress = 500 * time.Millisecond
 // first cancels ctx, so that the checks clean up; a later one closes abort.
 func interruptible(parent context.Context) (ctx context.Context, abort <-chan struct{}, release func()) {
 	signals := make(chan os.Signal, 4)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
+		signal.Notify(signals, syscall.SIGHUP)
+	}
 	ctx, cancel := context.WithCancel(parent)
 	aborted := make(chan struct{})
 	go escalate(signals, time.Now, cancel, aborted)

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"os"
@@ -158,5 +159,23 @@ func TestOnlyALaterSignalAborts(t *testing.T) {
 		if !cancelled || aborted != want {
 			t.Errorf("a second signal after %s: cancelled %v, aborted %v", after, cancelled, aborted)
 		}
+	}
+}
+
+func TestAHangUpIsIgnoredUnderNohup(t *testing.T) {
+	t.Parallel()
+	cmd := exec.CommandContext(t.Context(), "nohup", "mqttcheck", "soak", "--duration", "2s", "--clients", "2", "--rate", "20")
+	progress, err := cmd.StderrPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	for lines := bufio.NewScanner(progress); lines.Scan(); {
+		_ = cmd.Process.Signal(syscall.SIGHUP) // it may have ended
+	}
+	if err := cmd.Wait(); err != nil {
+		t.Error(err)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -25,6 +26,7 @@ import (
 // replayFlags are the flags of replay.
 type replayFlags struct {
 	fuzzedFlags
+	limits  fuzzLimits
 	times   int
 	timeout time.Duration
 	quiet   bool
@@ -67,6 +69,7 @@ func (a *app) replayCommand() *cobra.Command {
 	flags.StringVar(&f.against, "against", "", "also replay against the broker at `URL`, for a finding that is a difference")
 	f.conn.add(flags)
 	f.setup.addMethods(flags)
+	f.limits.add(cmd)
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "replay against a broker on another machine: only with its owner's permission")
 	settings.Declare(flags, settings.Shown, "times", "quiet")
 	settings.Declare(flags, settings.Repeated, "timeout", "defect", "allow-remote")
@@ -101,6 +104,11 @@ func (a *app) replay(cmd *cobra.Command, f replayFlags, args []string) error {
 	if err := cmp.Or(err, f.vet(to)); err != nil {
 		return err
 	}
+	if to.named { // the limits are not meant for the embedded broker
+		if to.Permits, err = f.limits.permits(cmd.Name()); err != nil {
+			return err
+		}
+	}
 	ctx, abort, release := interruptible(cmd.Context())
 	defer release()
 	o := fuzzing.ReplayOptions{Address: to.Address(), Login: login, Patience: f.timeout, Start: a.supervised(f.hooks, to.Target, abort)}
@@ -109,6 +117,9 @@ func (a *app) replay(cmd *cobra.Command, f replayFlags, args []string) error {
 	}
 	if o.Measured, err = a.measureForReplay(ctx, f, to.Target, abort); err != nil {
 		return err
+	}
+	if ctx, err = permit.WithBudget(ctx, to.Permits); err != nil {
+		return exitWith(exitInterrupted)
 	}
 	happened, unplayed := 0, 0
 	var failed error
@@ -200,7 +211,7 @@ func (a *app) replayFile(ctx context.Context, f replayFlags, o fuzzing.ReplayOpt
 	again, err := fuzzing.Replay(ctx, file, o)
 	switch {
 	case errors.Is(err, fuzzing.ErrNeedsStart), errors.Is(err, fuzzing.ErrNeedsAgainst), errors.Is(err, fuzzing.ErrNoFinding),
-		errors.Is(err, fuzzing.ErrNeedsRestart), errors.Is(err, fuzzing.ErrNeedsWebSocket):
+		errors.Is(err, fuzzing.ErrNeedsRestart), errors.Is(err, fuzzing.ErrNeedsWebSocket), errors.Is(err, fuzzing.ErrNeedsConnections):
 		return false, exitf(exitUsage, "%s: %w", path, err)
 	case err != nil:
 		return false, exitf(exitBroker, "%s: %s", reports.MaskURL(o.Address.URL), message.Of(err))

@@ -50,6 +50,7 @@ func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
 			if err := cmp.Or(refuseMasks(cmd.Flags(), url), a.vetEmbedded(cmd, url)); err != nil {
 				return withSource(err, applied.Where)
 			}
+			a.warnOfTLS(cmd.Flags())
 			a.rerun = rerun{cmd, applied, a.targetFile}.words(url)
 			if err := choosePort(cmd.Flags(), args); err != nil {
 				return err
@@ -83,9 +84,6 @@ func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Key
 		}
 		_ = cmd.Flags().SetAnnotation(settings.ConfigFlag, listenersNote, a.targetFile.Listeners())
 		layers = append(layers, a.targetFile.Layers(cmd.Name())...)
-		if ignored := a.targetFile.Ignored(cmd.Name(), "preset", "max-connections", "connect-rate", "reconnect-gap"); len(ignored) > 0 {
-			fmt.Fprintf(a.stderr, "mqttcheck: %s does not keep to %s of %s\n", cmd.Name(), strings.Join(ignored, ", "), path)
-		}
 	}
 	applied, err := settings.Apply(cmd.Flags(), argumentsOf(cmd, args), layers...)
 	if err != nil || path == "" {
@@ -97,6 +95,20 @@ func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Key
 		}
 	}
 	return applied, err
+}
+
+// warnOfTLS names the settings that protect a connection less than they seem to.
+func (a *app) warnOfTLS(flags *pflag.FlagSet) {
+	value := func(name string) string { return flags.Lookup(name).Value.String() }
+	insecure := value("insecure") == "true"
+	if insecure && value("cafile")+value("capath") != "" {
+		fmt.Fprintln(a.stderr, "mqttcheck: --insecure accepts any certificate, so --cafile and --capath have no effect; "+
+			"for a certificate with another name, use --server-name instead")
+	}
+	asksForTLS := slices.ContainsFunc([]string{"cafile", "capath", "cert", "server-name", "alpn"}, flags.Changed)
+	if value("port") == "8883" && !insecure && !asksForTLS {
+		fmt.Fprintln(a.stderr, "mqttcheck: -p 8883 connects without TLS; for TLS, write the address as mqtts://HOST")
+	}
 }
 
 // listenersNote annotates --config with the further addresses in its file.

@@ -64,7 +64,7 @@ func (a *app) soakCommand() *cobra.Command {
 	flags.DurationVar(&f.load.Duration, "duration", time.Minute, "keep up the load and the faults for `D`")
 	flags.Int64Var(&f.load.Messages, "messages", 0, "end the load earlier, after `N` acknowledged messages")
 	flags.Int64Var(&f.load.Seed, "seed", 1, "seed `N` for the choice of faults and their packets")
-	flags.IntVar(&f.load.Clients, "clients", 48, "connect `N` clients, six to a topic")
+	flags.IntVar(&f.load.Clients, "clients", 48, "connect `N` clients, six to a pair of topics")
 	flags.IntVar(&f.load.Rate, "rate", 0, "publish at most `N` messages per second in all (default: no limit)")
 	flags.IntVar(&f.load.Backlog, "backlog", 100, "let at most `N` messages queue up for a Session: no more than the broker's limit")
 	flags.StringSliceVar(&f.faults, "faults", nil, "inflict only these `KINDS`: "+faultNames()+", or none (default: all that are possible)")
@@ -73,7 +73,7 @@ func (a *app) soakCommand() *cobra.Command {
 	f.conn.add(flags)
 	f.addNodes(flags)
 	f.hooks.add(flags)
-	f.addConnectionLimits(flags)
+	f.addLoadLimits(cmd)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` that clients use: 3.1.1, 5 (default: both)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet, and 20 times as long before a message counts as lost")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK (default: --timeout with --node)")
@@ -218,6 +218,9 @@ func (a *app) soakBroker(ctx context.Context, f soakFlags, info reports.RunInfo)
 		}
 		result, err = soak.Run(ctx, c, info)
 		show.clear()
+	}
+	if errors.Is(err, soak.ErrPreset) {
+		return result, exitf(exitUsage, "%w", err)
 	}
 	if err != nil {
 		return result, exitOfPreflight(ctx, err)

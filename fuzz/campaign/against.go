@@ -15,7 +15,7 @@ func (c *campaign) compare(ctx context.Context, p played) (list []sighting) {
 	if other.Refused() {
 		c.note("the other broker accepts no connection: differences are no longer checked")
 	}
-	if other.Refused() || p.log.Refused() || ctx.Err() != nil {
+	if other.Refused() || p.log.Refused() || other.Truncated || p.log.Truncated || ctx.Err() != nil {
 		return nil
 	}
 	for _, f := range model.Compare(p.log, other, p.as) {

@@ -49,6 +49,8 @@ var (
 	ErrNeedsStart   = errors.New("resource use can be measured only for a broker that mqttcheck starts: add --start COMMAND")
 	ErrNeedsAgainst = errors.New("a difference needs a second broker: add --against URL")
 	ErrNoFinding    = errors.New("this is a test case from a corpus, not a finding")
+
+	ErrNeedsConnections = errors.New("the script needs more connections at a time: raise --max-connections")
 )
 
 // Replay plays a finding again until the broker violates anything, dies or hangs,
@@ -139,6 +141,9 @@ func (c *campaign) replayOnce(ctx context.Context, f finding.File, k generate.Ca
 	o := c.looking(c.o.Patience, "")
 	p := played{Case: k, as: c.newPrefix(k.Prefix)}
 	p.log, p.found = oracle.Examine(ctx, renamed(k.Script, k.Prefix, p.as), p.as, o)
+	if p.log.Truncated {
+		c.lose(ErrNeedsConnections)
+	}
 	// The broker may also die of the clearing away, which a hanging one would hold up.
 	if seen = c.ill(ctx); len(seen) == 0 || !seen[len(seen)-1].key.fatal() {
 		oracle.Tidy(ctx, p.log, cmp.Or(p.as, strings.TrimSuffix(root, "/")), o)

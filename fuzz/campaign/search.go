@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 )
 
 // search plays the corpus and then new test cases, and watches the broker meanwhile.
@@ -69,6 +70,9 @@ func (c *campaign) one(ctx context.Context, k generate.Case) {
 		return
 	}
 	c.count(k, p.log)
+	if p.log.Truncated {
+		c.note("some test cases ended early, because they need more connections than --max-connections allows")
+	}
 	if p.log.Short {
 		c.note("this machine ran out of ports or file descriptors for a while, and the campaign waited")
 	}
@@ -146,7 +150,7 @@ func (c *campaign) tidy(ctx context.Context, log *play.Log, prefix string, o ora
 		return
 	}
 	c.gate.whole(context.WithoutCancel(ctx), func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, tidyTime)
+		ctx, cancel := context.WithTimeout(ctx, permit.BudgetOf(ctx).Allow(tidyTime))
 		defer cancel()
 		play.Play(ctx, s, playing(o))
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -20,7 +21,7 @@ import (
 // a leak. It does so also when the context has ended: the next campaign would meet
 // what is left.
 func Tidy(ctx context.Context, log *play.Log, prefix string, o Options) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), permit.BudgetOf(ctx).Allow(tidyTime))
 	defer cancel()
 	if s := TidyScript(log, prefix); len(s) > 0 {
 		play.Play(ctx, s, play.Options{Address: o.Address, Login: o.Login, Patience: o.Patience})

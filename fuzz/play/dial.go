@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -12,10 +13,24 @@ import (
 // descriptor left, which is no fault of the broker's, it waits until there is one, and
 // tells so.
 func Dial(ctx context.Context, a wire.Address, o wire.Options, patience time.Duration) (c *wire.Conn, short bool, err error) {
+	return dial(ctx, a, o, patience, permit.BudgetOf(ctx).Health.Await)
+}
+
+// awaitPermit is the method Await of a permit.Pool.
+type awaitPermit func(context.Context) (_ context.Context, done func(), _ error)
+
+func dial(
+	ctx context.Context, a wire.Address, o wire.Options, patience time.Duration, await awaitPermit,
+) (c *wire.Conn, short bool, err error) {
 	for begun := time.Now(); ; {
-		dialing, cancel := context.WithTimeout(ctx, patience)
+		permitted, done, err := await(ctx)
+		if err != nil {
+			return nil, short, err
+		}
+		dialing, cancel := context.WithTimeout(permitted, patience)
 		c, err = wire.Dial(dialing, a, o)
 		cancel()
+		done()
 		if end, bounded := ctx.Deadline(); err != nil && bounded && !time.Now().Before(end) {
 			<-ctx.Done() // the attempt ends with the context, and may be a moment earlier
 		}

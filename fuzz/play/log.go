@@ -62,6 +62,8 @@ type Log struct {
 	Idle time.Duration
 	// Short tells that this machine had no port or descriptor left for a while.
 	Short bool
+	// Truncated reports that the script ended early, at a connection that --max-connections did not allow.
+	Truncated bool
 }
 
 // Refused tells whether a connection could not be made.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -37,12 +38,21 @@ func Play(ctx context.Context, s script.Script, o Options) *Log {
 		o.Patience = 2 * time.Second
 	}
 	log := &Log{Script: s, TopicPrefix: o.Address.TopicPrefix, IDPrefix: o.Address.IDPrefix}
-	p := &player{o: o, log: log, now: map[int]*link{}, begun: time.Now(), arrived: make(chan struct{}, 1)}
+	budget := permit.BudgetOf(ctx)
+	permits, err := budget.Reserve(ctx, connections(s))
+	if err != nil {
+		return log
+	}
+	defer budget.Release(permits)
+	p := &player{o: o, permits: permits, log: log, now: map[int]*link{}, begun: time.Now(), arrived: make(chan struct{}, 1)}
 	for i, st := range prefixed(s, o.Address) {
 		if ctx.Err() != nil {
 			break
 		}
 		p.step = i
+		if log.Truncated = st.Op == script.Open && !p.fits(); log.Truncated {
+			break
+		}
 		p.carryOut(ctx, st)
 	}
 	p.step = len(s)
@@ -57,6 +67,8 @@ type player struct {
 	step  int
 	now   map[int]*link // the latest connection of each client
 	links []*link
+
+	permits *permit.Pool // nil without a limit
 
 	begun        time.Time
 	arrived      chan struct{} // something has happened on a connection
@@ -136,7 +148,8 @@ func (p *player) carryOut(ctx context.Context, st script.Step) {
 func (p *player) open(ctx context.Context, st script.Step) {
 	index := len(p.log.Conns)
 	p.log.Conns = append(p.log.Conns, Conn{Client: st.Client, Version: st.Version})
-	conn, short, err := Dial(ctx, p.o.Address, wire.Options{Name: script.Name(st.Client), Version: st.Version, Trace: p.o.Trace, Arrived: p.arrived}, p.o.Patience)
+	o := wire.Options{Name: script.Name(st.Client), Version: st.Version, Trace: p.o.Trace, Arrived: p.arrived}
+	conn, short, err := dial(ctx, p.o.Address, o, p.o.Patience, p.awaitPermit)
 	p.log.Short = p.log.Short || short
 	if err != nil {
 		if ctx.Err() == nil {

@@ -91,13 +91,6 @@ func (f *File) InSection(command, name string) bool {
 	return slices.ContainsFunc(f.sections[command], func(s setting) bool { return s.key.Name == name })
 }
 
-// Ignored returns those of some keys that the top level has and a command does not take.
-func (f *File) Ignored(command string, names ...string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return f.keys.Shares(command, name) || !slices.ContainsFunc(f.top, func(s setting) bool { return s.key.Name == name })
-	})
-}
-
 // Listeners returns the URLs of also and of the variants, as far as they can be read.
 func (f *File) Listeners() (urls []string) {
 	var values []Value
