@@ -95,3 +95,7 @@ func (c pacedConn) Read(b []byte) (int, error) {
 	}
 	return c.Resetter.Read(b)
 }
+
+func (c pacedConn) CloseWrite() error {
+	return c.Resetter.(interface{ CloseWrite() error }).CloseWrite()
+}
