@@ -97,3 +97,14 @@ func TestSummaryAddsUp(t *testing.T) {
 		t.Errorf("%d checks, want 8: the one that a filter left out does not count", r.Summary.Checks)
 	}
 }
+
+func TestARunWithUnplayedScenariosIsNotConformant(t *testing.T) {
+	r := Result{Statements: []Statement{{ID: "v5/MQTT-3.3.1-1", Verdict: Pass, Checks: []Check{{Verdict: Pass}}}}}
+	r.Summary = summarize(r, 1)
+	for unplayed, want := range []string{"Conformant", "Incomplete run"} {
+		r.Run.Scenarios.Unplayed = unplayed
+		if got := r.headline().Head; got != want || r.conformant() != (unplayed == 0) {
+			t.Errorf("with %d unplayed scenarios the verdict is %q, and conformant is %t", unplayed, got, r.conformant())
+		}
+	}
+}

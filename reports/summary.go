@@ -111,7 +111,8 @@ const (
 )
 
 // ExitCode returns the exit code of the run: 130 interrupted, 3 the broker died,
-// 1 a failure, 4 an error, an inconclusive statement or an early end, 5 nothing was tested,
+// 1 a failure, 4 an error, an inconclusive statement or work that an early end left undone,
+// 5 nothing was tested,
 // else 0. What the baseline has does not count.
 func (r Result) ExitCode() int { return r.exitCode(true) }
 
@@ -140,7 +141,7 @@ func (r Result) exitCode(baseline bool) int {
 		return exitBroker
 	case failed:
 		return exitFail
-	case unsure, r.Run.Partial && !ending.Known:
+	case unsure, r.Run.Partial && r.Run.Scenarios.Unplayed > 0 && !ending.Known:
 		return exitUnsure
 	case !r.tested():
 		return exitNothing

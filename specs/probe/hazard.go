@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -33,7 +34,7 @@ func (c *Client) avoidCrash(data []byte) {
 	switch why := c.b.spec.fatal(c, data); {
 	case why == "":
 	case c.b.stage != "":
-		c.b.refuse(&guard.Refusal{Reason: why})
+		c.b.refuse(&guard.Refusal{Reason: why + ": " + setup.Alone(c.b.spec.exposure.scenario)})
 	default:
 		Inconclusive("%s", why)
 	}

@@ -42,6 +42,9 @@ func Change(verb string, flags ...string) string {
 // Without is Change for flags that keep a check from running.
 func Without(flags ...string) string { return Change("run it without", flags...) }
 
+// Alone is the remedy for a scenario that only the rest of the run keeps from being played.
+func Alone(id string) string { return "run it alone, with the selector " + id }
+
 func remedy(flags, keys string) string { return "add " + flags + inFile(keys) }
 
 func inFile(keys string) string { return " (target file: " + keys + ")" }
