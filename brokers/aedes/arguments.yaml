@@ -127,6 +127,14 @@ arguments:
       A message at QoS 2 is published just after the CONNACK of a resumed Session. It arrives twice,
       with two Packet Identifiers, although QoS 2 means exactly once.
 
+  - title: A DISCONNECT before CONNACK does not discard the will
+    fail: [v311/MQTT-3.14.4-3, v5/MQTT-3.14.4-3]
+    occurs: race
+    text: |
+      A client sends CONNECT with a will and, without waiting for CONNACK, DISCONNECT. The broker
+      publishes the will. A client need not wait for CONNACK (section 3.1.4), and DISCONNECT has to
+      discard the will.
+
   - title: A retained message that is in flight is not retransmitted
     fail: [v311/MQTT-4.4.0-1, v5/MQTT-4.4.0-1]
     text: |

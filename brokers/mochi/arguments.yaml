@@ -84,6 +84,14 @@ arguments:
       The deleted delivery was never acknowledged, so MQTT-4.4.0-1 requires its retransmission when the
       Session is resumed.
 
+  - title: A PUBCOMP from the client ends its own exchange with that identifier
+    fail: [v5/MQTT-4.3.3-10]
+    occurs: race
+    text: |
+      A delivery and a PUBLISH of the client both have Packet Identifier 3. After the client completes
+      the delivery, its PUBREL gets PUBCOMP 0x92. The server has to know the identifier until that
+      PUBREL.
+
   - title: SUBACK has code 0x91
     fail: [v311/MQTT-3.9.3-2]
     text: |
@@ -283,6 +291,13 @@ arguments:
       by a message that is published right after the CONNACK of a resumed Session: it arrives
       with DUP 0, and from `ResendInflightMessages` with DUP 1.
 
+  - title: The second copy has a Packet Identifier that is in use
+    fail: [v5/MQTT-2.2.1-4]
+    occurs: race
+    text: |
+      After a resume, a queued message arrives with DUP 1 and then as a new PUBLISH with the same Packet
+      Identifier, before the client has acknowledged it. A new PUBLISH needs an unused identifier.
+
   - title: An in-flight QoS 2 delivery ends when its message expires
     fail: [v5/MQTT-4.3.3-7]
     text: |
@@ -327,6 +342,13 @@ arguments:
       has no Topic Alias Maximum. The message is retransmitted as it was first sent, with the alias.
       Without that property the server must not send any.
 
+  - title: A client of MQTT 3.1.1 gets an empty Topic Name
+    fail: [v311/MQTT-4.7.3-1]
+    occurs: race
+    text: |
+      A message with a Topic Alias is in flight when its Session is resumed in MQTT 3.1.1. It is
+      retransmitted with an empty Topic Name, which has to have at least one character.
+
   - title: A PUBACK stays in the buffer behind a message that is too large
     fail: [v5/MQTT-3.3.4-1]
     occurs: race
@@ -334,6 +356,13 @@ arguments:
       A client with a Maximum Packet Size publishes at QoS 1 to its own subscription, and the messages
       are too large for it. A PUBACK does not arrive. While a delivery is queued, `WritePacket` leaves
       the answer in the buffer for that delivery to flush, and one that is too large returns before it does.
+
+  - title: Other answers stay in the buffer too
+    fail: [v5/MQTT-3.8.4-1, v5/MQTT-3.10.4-4, v5/MQTT-3.12.4-1]
+    occurs: race
+    text: |
+      A client sends itself messages above its Maximum Packet Size, and then SUBSCRIBE, UNSUBSCRIBE or
+      PINGREQ. The required answer does not arrive.
 
   - title: Reserved bits of the Subscription Options are ignored
     fail: [v5/MQTT-3.8.3-5]
