@@ -179,7 +179,7 @@ var missedFaults = []exchange{
 		name:    "a race with DISCONNECT loses a message",
 		defects: "disconnect-race", version: "v5",
 		selects: "journey/queued",
-		warns:   "MQTT-4.5.0-1",
+		warns:   "MQTT-4.5.0-1", spares: "MQTT-4.3.2-5",
 	},
 	{
 		name:    "many retained messages close the connection", // the specification names no minimum

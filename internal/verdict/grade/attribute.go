@@ -31,7 +31,9 @@ func (g grading) attribute() {
 	faults := g.exactFaults()
 	for _, v := range open {
 		d := v.Decision
-		d.attribute(cmp.Or(d.FollowsFrom, causeOf(d, faults)), v.generated())
+		// The parts of a scenario that fails only sometimes may have passed by chance.
+		reduced := v.generated() && d.Confirmation.Result != record.Intermittent
+		d.attribute(cmp.Or(d.FollowsFrom, causeOf(d, faults)), reduced)
 		if d.FollowsFrom == "" && d.Verdict == record.Fail {
 			faults = append(faults, faultOf(d))
 		}

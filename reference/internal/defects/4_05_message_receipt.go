@@ -358,12 +358,16 @@ var receiptDefects = []Defect{
 	},
 	{
 		Name: "disconnect-race", Shows: Rare,
-		About:  "Now and then the first message for a client that has gone offline is not queued.",
+		About:  "Ten times after the start, the first message for a client that has gone offline is not queued.",
 		Breaks: []string{"v311/MQTT-3.1.2-5", "v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 		apply: func(f *faults) {
-			races := everyNth(20)
+			races, losses := everyNth(20), 0
 			f.DropsOffline = func(d *server.Delivery) bool {
-				return d.Share == nil && len(d.Subs[0].Session.Queue) == 0 && races()
+				lost := losses < 10 && d.Share == nil && len(d.Subs[0].Session.Queue) == 0 && races()
+				if lost {
+					losses++
+				}
+				return lost
 			}
 		},
 	},
