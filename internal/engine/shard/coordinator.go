@@ -182,7 +182,9 @@ func (c *coordinator) dispatch(now time.Time) {
 		}
 		spare++
 		surplus := spare > secondWidth/2 && c.scheduler.left(plain, timing) == 0 && w.kind != last
-		if leaving || surplus || c.scheduler.running[last] > 0 && w.kind != last {
+		// The witness of an idle child takes a connection that a full broker could give to a scenario.
+		crowding := c.capacity.crowded && c.scheduler.running[family]+c.scheduler.running[timing] > 0 && c.scheduler.left(plain) == 0
+		if leaving || surplus || crowding || c.scheduler.running[last] > 0 && w.kind != last {
 			w.finish()
 		}
 	}

@@ -174,7 +174,7 @@ func (e *explorer) play(t *ticket, r *result) {
 		case len(r.violations) > 0:
 			return
 		case r.ending == noRoom && try < triesWhenFull:
-			e.backOff(e.ctx, try)
+			t.backOff(e.ctx, try)
 		case r.ending == refused && try < triesWhenRefused: // a connection may have ended just in time for the ordinary one
 		case r.ending == refused:
 			r.ending = unsupported

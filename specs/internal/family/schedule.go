@@ -132,12 +132,14 @@ func (s *scheduler) excluded(sc scenario) bool {
 	return s.ruledOut(sc)
 }
 
-// backOff plays fewer scenarios at a time for a broker that has refused a connection, and
-// lets it notice those that have ended.
-func (s *scheduler) backOff(ctx context.Context, try int) {
-	s.update(func() { s.capacity = max(1, s.turns()-1) })
+// backOff plays fewer scenarios at a time for a broker that has refused a connection, and lets it notice
+// the connections that have ended. The ticket then waits for one of the remaining turns.
+func (t *ticket) backOff(ctx context.Context, try int) {
+	t.s.update(func() { t.s.capacity = max(1, t.s.turns()-1) })
 	select {
 	case <-ctx.Done():
 	case <-time.After(time.Duration(try*try) * 25 * time.Millisecond):
 	}
+	t.s.leave()
+	t.s.admit(t.scenario)
 }
