@@ -92,7 +92,7 @@ func (j *judge) sessionPresent(c *conn) {
 		f.observed = "CONNACK has Session Present 0"
 		if d := j.fromEarlierState(c); d != nil {
 			f.rule, f.absence, f.general, f.triggers = presentDenied, false, false, append(f.triggers, d.At)
-			f.observed += ", although a subscription of that Session still delivers"
+			f.observed += ", although a message for that Session is delivered"
 		} else if !j.subscribedAt(c.Session, c.Asked) {
 			f.rule = f.under(emptySessionLost)
 		}

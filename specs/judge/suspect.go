@@ -49,8 +49,6 @@ func (j *judge) suspect(m *message, s *subscription, c *conn, at place) rule {
 	switch {
 	case m.Will && m.Seen == never:
 		return rule{}
-	case m.Seen == never && byPublisher(m) != rule{}:
-		return byPublisher(m)
 	case s.Replaces || s.Ending < at:
 		return lostInReplacing
 	case slices.ContainsFunc(c.Requests, func(r *request) bool { return r.Type == wire.UNSUBSCRIBE && s.Asked < r.At && r.At < at }):
@@ -61,6 +59,8 @@ func (j *judge) suspect(m *message, s *subscription, c *conn, at place) rule {
 		return quotaNotReturned
 	case rejected(c, 2, at):
 		return quotaKeptByPubrec
+	case m.Seen == never && byPublisher(m) != rule{}: // after the above, which may only need its earlier message
+		return byPublisher(m)
 	case c != s.Conn && m.At > c.Accepted:
 		return notResumed
 	case c != s.Conn:
