@@ -90,6 +90,23 @@ func expiryRunsOut(b *probe.Broker, v version) {
 		scenario.ExpectSessionsExpire(b, "v5/MQTT-4.1.0-2", sessions)
 	})
 
+	for _, takeOver := range []bool{false, true} {
+		how := scenario.Either(takeOver, "take-over", "reconnect")
+		It("a "+how+" with a shorter interval shortens the Session", v.ID("3.1.2", "session-shortened-by", how), Needs(probe.Sessions), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
+			sessions := scenario.ShortSessions(b, func(s scenario.ShortSession) {
+				if first := scenario.LongSession(b, s.ID, s.Topic); !takeOver {
+					first.Disconnect()
+				}
+				scenario.StoredSession(b, 1, s.ID, s.Topic, scenario.ResumeOption).Disconnect()
+			})
+			keepsOthers := scenario.LongControlSession(b)
+			scenario.Sleep(b, 3)
+
+			keepsOthers()
+			scenario.ExpectSessionsExpire(b, "v5/MQTT-4.1.0-2", sessions)
+		})
+	}
+
 	It("messages for an offline client do not extend its Session", v.ID("3.1.2", "session-expires-despite-messages"), Needs(probe.Sessions, probe.QoS1), Timing, v.Statement("v5/MQTT-4.1.0-2"), func() {
 		sessions := [3]scenario.ShortSession{scenario.ExpiringSession(b), scenario.ExpiringSession(b), scenario.ExpiringSession(b)}
 

@@ -124,6 +124,19 @@ func willAtSessionEnd(b *probe.Broker, v version) {
 	})
 
 	clean := "v5/3.1.3.2.2-will-on-takeover-clean-start"
+	It("a pending will is published if a clean start ends the offline Session", v.ID("3.1.3", "pending-will-on-clean-start"), Needs(probe.Sessions), v.Statement(clean), func() {
+		id := b.ClientID()
+		older, sub, _ := scenario.DelayedWillClient(b, id, scenario.LongExpiry)
+		scenario.MustDrop(b, older)
+
+		if _, ack := scenario.ConnectWithConnack(b, "newer", probe.ID(id)); ack.SessionPresent() {
+			probe.Inconclusive("the set-up needs Clean Start to end the Session, but CONNACK has Session Present 1")
+		}
+
+		// Only a warning: MQTT-3.1.2-8 exempts any new connection within the delay.
+		probe.Warns(clean).Expect(scenario.AwaitWillAtSessionEnd(b, sub)).To(scenario.BeWill(), "the server publishes a delayed will when Clean Start ends the Session")
+	})
+
 	It("the will is published early if a clean start takes over the connection", v.ID("3.1.3", "delayed-will-on-clean-start"), Needs(probe.Sessions), v.Statement(clean), func() {
 		id := b.ClientID()
 		older, sub, _ := scenario.DelayedWillClient(b, id, scenario.LongExpiry)

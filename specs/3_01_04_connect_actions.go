@@ -142,6 +142,19 @@ func takeOver(b *probe.Broker, v version) {
 		}
 	})
 
+	It("each take-over in a series closes the connection before it", v.ID("3.1.4", "takeovers-close-each-connection"), Needs(probe.Sessions), Patient, v.Statement("v311/MQTT-3.1.4-2", "v5/MQTT-3.1.4-3"), func() {
+		id := b.ClientID()
+		older := b.Connect("client", probe.ID(id), probe.Persistent)
+		for _, session := range [][]probe.Option{{probe.Persistent}, nil, nil, {probe.Persistent}, {probe.Persistent}} {
+			older.Ping()
+
+			newer := b.Connect("client", append(session, probe.ID(id))...)
+
+			Expect(older).To(probe.BeEnded(scenario.TakeoverWait(b)), "the server closes the existing connection of the Client Identifier")
+			older = newer
+		}
+	})
+
 	It("the Session survives repeated take-overs", v.ID("3.1.4", "repeated-takeover"), Needs(probe.Sessions), v.Statement("v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5"), func() {
 		id, topic := b.ClientID(), b.Topic()
 		b.Connect("first", probe.ID(id), probe.Persistent).Subscribe(topic, 1)

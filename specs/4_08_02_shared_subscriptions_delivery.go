@@ -238,6 +238,22 @@ func offlineMembers(b *probe.Broker, v version) {
 		Expect(scenario.SubscriptionIDs(got[0])).To(BeEmpty(), "the message has no identifier, since its receiver subscribed without one")
 	})
 
+	It("a message redelivered to another member has at most that member's granted QoS", v.ID("4.8.2", "reassigned-at-granted-qos"), Needs(probe.QoS1), Patient, v.Statement("v5/MQTT-4.8.2-3"), func() {
+		topic, pub := b.Topic(), b.Connect("pub")
+		one := scenario.Member(b, "one", scenario.SharedFilter("g", topic), probe.ID(b.ClientID()))
+		pub.Publish(wire.Publish{Topic: topic, QoS: 1, Payload: "1"})
+		one.Unacknowledged()
+		two := b.Connect("two").Subscribe(scenario.SharedFilter("g", topic), 0)
+
+		scenario.SessionEnds[0].Happens(b, one)
+
+		got := scenario.CollectEach(b, pub, 1, two)[0]
+		if len(got) == 0 {
+			probe.Unsupported("a message that a departed member left unacknowledged is not redelivered")
+		}
+		Expect(got[0]).To(HaveField("QoS", byte(0)), "the message arrives at QoS 0, which this member was granted")
+	})
+
 	nobody := "v5/3.4.2.1-puback-pubrec-code-10"
 	It("the server does not report No matching subscribers while the only member is offline", v.ID("4.8.2", "offline-member-counts-as-subscriber"), Needs(probe.Sessions), v.Statement(nobody), func() {
 		topic := b.Topic()

@@ -288,15 +288,7 @@ var publishActionDefects = []Defect{
 		Name: "overlap-qos-of-hash", Shows: Run,
 		About:  "Of overlapping subscriptions, the one whose filter ends in # decides the QoS.",
 		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
-		apply: func(f *faults) {
-			f.Delivery = func(d *server.Delivery, _ []*server.Subscription) {
-				for _, sub := range d.Subs {
-					if strings.HasSuffix(sub.Match, "#") {
-						d.QoS = min(d.QoS, sub.QoS)
-					}
-				}
-			}
-		},
+		apply:  hashDecidesQoS(0),
 	},
 	{
 		Name: "incoming-excess-refused", Shows: Hook,
@@ -317,18 +309,10 @@ var publishActionDefects = []Defect{
 		},
 	},
 	{
-		Name: "overlap-hash-qos", Shows: Run,
+		Name: "overlap-qos1-of-hash", Shows: Run,
 		About:  "Overlapping subscriptions at QoS 1 and 2 deliver at the QoS of the filter that ends with #.",
 		Breaks: []string{"v311/MQTT-3.3.5-1", "v5/MQTT-3.3.4-2"},
-		apply: func(f *faults) {
-			f.Delivery = func(d *server.Delivery, _ []*server.Subscription) {
-				for _, sub := range d.Subs {
-					if sub.QoS > 0 && strings.HasSuffix(sub.Filter, "#") {
-						d.QoS = min(d.QoS, sub.QoS)
-					}
-				}
-			}
-		},
+		apply:  hashDecidesQoS(1),
 	},
 }
 
@@ -349,6 +333,19 @@ func swallow(lost func(p packet.Packet) bool) func(*faults) {
 				return nil
 			}
 			return []packet.Packet{p}
+		}
+	}
+}
+
+// hashDecidesQoS caps a delivery at the QoS of each filter that ends in # and has at least the given QoS.
+func hashDecidesQoS(lowest byte) func(*faults) {
+	return func(f *faults) {
+		f.Delivery = func(d *server.Delivery, _ []*server.Subscription) {
+			for _, sub := range d.Subs {
+				if sub.QoS >= lowest && strings.HasSuffix(sub.Match, "#") {
+					d.QoS = min(d.QoS, sub.QoS)
+				}
+			}
 		}
 	}
 }

@@ -56,6 +56,43 @@ func cycles() (list []row) {
 			c.other.publish(m)
 		})
 		*tooLarge = tooLarge.only(wire.V5).about(keys{v5: "MQTT-3.1.2-25"})
+		list = append(list, discardedOnEachRoute(qos)...)
 	}
+	return list
+}
+
+// discardedOnEachRoute gives a subscriber with a Receive Maximum of 1 a message that is too large for it, and
+// then a small one. A broker that keeps the quota of the first message never sends the second.
+func discardedOnEachRoute(qos byte) (list []row) {
+	narrow := []option{persistent, having(number(wire.MaximumPacketSize, padding)), having(number(wire.ReceiveMaximum, 1))}
+	add := func(id, what string, feature probe.Feature, send func(p *play, c *pair, large wire.Publish)) {
+		words := fmt.Sprintf("a message at QoS %d after %s that is too large for the subscriber", qos, what)
+		r := newRow("discarded", fmt.Sprintf("%s-qos%d", id, qos), words, func(p *play) {
+			c := pair{p.connect("subscriber", narrow...), p.connect("publisher")}
+			c.client.subscribe(p.filter(kept, 1))
+			large := p.message("a", qos)
+			large.Payload += strings.Repeat(".", padding)
+			send(p, &c, large)
+			p.settle()
+			c.other.publish(p.message("a", qos))
+		})
+		r = r.with(probe.Sessions, feature, []probe.Feature{1: probe.QoS1, 2: probe.QoS2}[qos])
+		list = append(list, r.only(wire.V5).about(keys{v5: "MQTT-3.1.2-25"}))
+	}
+	add("retained", "a retained message", probe.Retain, func(p *play, c *pair, large wire.Publish) {
+		c.other.publish(retained(large))
+		p.settle()
+		c.client.subscribe(p.filter("a", qos))
+	})
+	add("queued", "a queued message", probe.Sessions, func(p *play, c *pair, large wire.Publish) {
+		c.client.subscribe(p.filter("a", qos))
+		c.client.disconnect()
+		c.other.publish(large)
+		c.reconnect(nil, narrow...)
+	})
+	add("will", "a will", probe.Wills, func(p *play, c *pair, large wire.Publish) {
+		c.client.subscribe(p.filter("a", qos))
+		p.connect("owner", withWill(large)).drop()
+	})
 	return list
 }
