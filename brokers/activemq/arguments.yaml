@@ -18,6 +18,14 @@ arguments:
       reconnects. Of the messages that are published then, only those on the second are delivered. The
       subscriptions are part of the Session, whatever their QoS (3.1.2.4).
 
+  - title: A take-over with Clean Session 1 keeps the old subscriptions
+    fail: [v311/MQTT-3.1.2-6]
+    occurs: scenario
+    text: |
+      A persistent client subscribes. A connection with Clean Session 1 takes it over, and is taken over
+      in turn by one with Clean Session 0. That connection receives messages for the first subscription,
+      which Clean Session 1 had to discard.
+
   - title: No will is published when a connection is taken over
     fail: [v311/3.1.2.5-will-on-takeover]
     text: |

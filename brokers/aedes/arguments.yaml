@@ -44,11 +44,14 @@ arguments:
       Each gets CONNACK 0. MQTT-3.1.4-1 requires the server to validate CONNECT and close the connection.
 
   - title: Session Present is 0 for a Session without subscriptions
-    fail: [v311/3.1.2.4-session-without-content, v5/MQTT-3.2.2-3]
+    fail: [v311/3.1.2.4-session-without-content, v5/MQTT-3.2.2-3, v311/MQTT-3.2.2-2]
     text: |
       A client connects with Clean Session 0, gets CONNACK, and connects again with the same Client
       Identifier and Clean Session 0: CONNACK has Session Present 0. The state of a Session is also that
       it exists, even if the rest is empty (3.1.2.4).
+
+      The flag is also 0 when the broker goes on to retransmit an in-flight message of that Session,
+      which shows that the Session was stored.
 
   - title: An empty Client Identifier with Clean Session 0 is accepted
     fail: [v311/MQTT-3.1.3-8]
@@ -181,6 +184,15 @@ arguments:
       Two QoS 2 deliveries follow each other closely in a stored Session, and the client sends PUBREC for
       each. It gets PUBREL twice for the second and never for the first. Each PUBREC has to be answered
       with a PUBREL of the same Packet Identifier.
+
+  - title: PUBLISH is retransmitted after its PUBREL
+    fail: [v5/MQTT-4.3.3-6]
+    only: aedes-2
+    occurs: scenario
+    text: |
+      Two deliveries at QoS 2 have reached PUBREL when the client disconnects. On the resumed Session
+      the broker sends the PUBREL of the second message, and then its PUBLISH again. A sender must not
+      repeat a PUBLISH once it has sent the PUBREL.
 
   - title: PUBREC with Packet Identifier 0 is answered with PUBREL 0
     warn: [v311/MQTT-2.3.1-6, v5/MQTT-2.2.1-5]

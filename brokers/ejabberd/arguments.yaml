@@ -32,11 +32,21 @@ arguments:
       An empty last level is a level like any other (4.7.1.1), so the filter matches.
 
   - title: The largest Message Expiry Interval is not forwarded
-    fail: [v5/MQTT-3.3.2-6]
+    fail: [v5/MQTT-3.3.2-6, v5/3.1.3.2.4-will-expiry-sent]
     occurs: scenario
     text: |
       A message with the interval 4294967295 is delivered without the property. Unlike the Session Expiry
       Interval, this one has no value that means "never", so the statement requires it to be sent.
+
+      A will with that interval also arrives without the property.
+
+  - title: A repeated UNSUBSCRIBE ends another client's subscription
+    fail: [v5/MQTT-4.5.0-1]
+    occurs: scenario
+    text: |
+      A client unsubscribes from a filter, and a second client subscribes to the same filter. The first
+      client resumes its Session and unsubscribes again. The next message is acknowledged with 0x10, No
+      matching subscribers, and the second client never receives it.
 
   - title: The Maximum Packet Size of the client is ignored
     fail: [v5/MQTT-3.1.2-24, v5/MQTT-3.14.2-3]

@@ -636,18 +636,6 @@ notes:
       reconnects at once with the same Client Identifier: sometimes CONNACK has Session
       Present 1. The broker closes a connection before it deletes the Session.
 
-  - title: An alias of an earlier connection stays in retransmissions (v5/MQTT-3.1.2-27, v311/MQTT-4.7.3-1)
-    text: |
-      Found by `mqttcheck fuzz`, oracle format, keys v5/MQTT-3.1.2-27 and v311/MQTT-4.7.3-1.
-
-      A client of MQTT 5.0 with Topic Alias Maximum 3 leaves a delivery at QoS 1 unacknowledged
-      and resumes its Session with a CONNECT that has no Topic Alias Maximum: the PUBLISH is
-      retransmitted with Topic Alias 1. Without the property no alias may be sent. Resumed as a
-      client of MQTT 3.1.1, a second delivery on the same topic arrives as
-      `3A ... 00 00 00 02 6D`, with an empty Topic Name, which has to have at least one
-      character (MQTT-4.7.3-1): the stored message has the alias and no name. The cause is that
-      of v5/3.3.2.3.4-alias-unknown.
-
   - title: UNSUBSCRIBE fails for an identifier of the other direction (v5/2.2.1-identifier-directions-independent)
     text: |
       Found by `mqttcheck fuzz`, oracle model, key undue-delivery.

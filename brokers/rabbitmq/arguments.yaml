@@ -31,13 +31,18 @@ arguments:
       An UNSUBSCRIBE of `a.b` also removes `a/b`, whose next message is then lost. The broker has
       acknowledged the message, so it owes it to each matching subscription (MQTT-4.5.0-1).
 
-  - title: Messages are delivered with a wildcard in their Topic Name, or an empty one
-    fail: [v311/MQTT-3.3.2-2, v311/MQTT-4.7.1-1, v311/MQTT-4.7.3-1, v5/MQTT-3.3.2-2, v5/MQTT-4.7.0-1,
-      v5/MQTT-4.7.3-1]
+  - title: Messages are delivered with a wildcard in their Topic Name
+    fail: [v311/MQTT-3.3.2-2, v311/MQTT-4.7.1-1, v5/MQTT-3.3.2-2, v5/MQTT-4.7.0-1]
     text: |
-      A PUBLISH or a will on `t/#` is accepted, and delivered under that name. A message with an empty
-      Topic Name is delivered to an empty Topic Filter. The broker is the sender of these packets, and the
-      requirement on a sender is unconditional.
+      A PUBLISH or a will on `t/#` is accepted, and delivered under that name. The broker is the sender of
+      these packets, and the requirement on a sender is unconditional.
+
+  - title: A message with an empty Topic Name is delivered
+    fail: [v311/MQTT-4.7.3-1, v5/MQTT-4.7.3-1]
+    occurs: race
+    text: |
+      The broker accepts an empty Topic Name and an empty Topic Filter. If the two checks overlap, it
+      delivers the message. A sender must not use an empty Topic Name.
 
   - title: "# and + match topics that begin with $"
     fail: [v311/MQTT-4.7.2-1, v5/MQTT-4.7.2-1]
@@ -121,6 +126,14 @@ arguments:
       A will with Will Retain 1 and a Will Delay Interval is delivered to existing subscribers, but a
       later subscriber to its exact topic gets nothing. The statement requires it to be published as a
       retained message, whatever its delay.
+
+  - title: The will is published after PINGREQ, DISCONNECT and FIN
+    fail: [v5/MQTT-3.14.4-3]
+    occurs: race
+    text: |
+      A client sends PINGREQ and DISCONNECT in one write, ends its half of the connection, and goes on
+      reading. The broker publishes the will. No reset or other network error occurred, so the broker
+      has received the DISCONNECT and had to discard the will.
 
   - title: A client that follows the protocol is disconnected
     fail: [v5/MQTT-4.1.0-1]
