@@ -111,12 +111,15 @@ func (j *judge) subscriptionCodes(c *conn, r *request) {
 				expected: say("the subscription %s is granted at most QoS %d, which it asks for", quote(s.Filter), s.Requested),
 				observed: say("code %d of SUBACK grants QoS %d", i+1, s.QoS),
 			}
-			if slices.ContainsFunc(r.Subscriptions, func(other *subscription) bool { return other.Granted == never || other.QoS < other.Requested }) {
-				f.rule = f.under(subackOrder)
-			} else if s.Several {
-				f.rule = f.under(oneOfSeveral)
-			} else if s.Replaces {
+			gotLess := func(other *subscription) bool { return other.Granted == never || other.QoS < other.Requested }
+			switch {
+			case s.Replaces && s.Of.Shared: // the statement on replacing is about other subscriptions
+			case s.Replaces:
 				f.rule = f.under(notReplaced)
+			case slices.ContainsFunc(r.Subscriptions, gotLess):
+				f.rule = f.under(subackOrder)
+			case s.Several:
+				f.rule = f.under(oneOfSeveral)
 			}
 			j.report(f)
 		}

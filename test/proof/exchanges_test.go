@@ -62,6 +62,18 @@ var hiddenFaults = []exchange{
 // wrongStatements look like the violation of a statement that the broker conforms to.
 var wrongStatements = []exchange{
 	{
+		name:    "another filter matches wrongly after an UNSUBSCRIBE that works",
+		defects: "case-folded", version: "v5",
+		selects: "sweep/unusual-input/unsubscribe.upper-case",
+		fails:   "MQTT-3.3.2-3", spares: "MQTT-3.10.4-2",
+	},
+	{
+		name:    "a Shared Subscription that is made again keeps its grant",
+		defects: "share-keeps-first-grant", version: "v5",
+		selects: "journey/in-flight/qos2-to-0/replaced/shared journey/queued/overlapping/replaced/member-left",
+		fails:   "MQTT-3.8.4-7", spares: "MQTT-3.8.4-3 MQTT-3.9.3-1",
+	},
+	{
 		name:    "the QoS is too low after an UNSUBSCRIBE that works",
 		defects: "qos-capped-by-last-filter", version: "v311",
 		selects: "sweep/unusual-input/unsubscribe.filters.2 3.10.4/multiple-filters",

@@ -98,7 +98,7 @@ func unknown(result reports.Result) (list []string) {
 		for _, c := range st.Checks {
 			against := c.Verdict == reports.Fail || c.Verdict == reports.Inconclusive || c.Verdict == reports.Error
 			if against && c.Verdict == st.Verdict && !c.Known && !c.Elsewhere {
-				list = append(list, fmt.Sprint(c.Verdict, " ", st.ID, " ", c.ID, " ", c.Cause))
+				list = append(list, fmt.Sprint(c.Verdict, " ", st.ID, " ", c.ID, " ", c.Cause, ": ", c.Reason))
 			}
 		}
 	}

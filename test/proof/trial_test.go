@@ -59,7 +59,10 @@ var alsoViolated = map[string][]string{
 	// MQTT 3.1.1 has no statement about a $ in a later level.
 	"dollar-anywhere-hidden":       {"v311/4.7.1.2-hash-includes-parent", "v311/4.7.1.3-plus-one-level", "v311/MQTT-4.5.0-1"},
 	"subscribe-user-property-once": {"v5/MQTT-3.8.4-1"}, // a valid SUBSCRIBE gets no SUBACK
+	"ws-one-packet-a-frame":        {"v311/MQTT-3.8.4-1", "v5/MQTT-3.8.4-1"},
+	"share-keeps-first-grant":      {"v5/MQTT-3.8.4-7"}, // SUBACK grants more than was asked for
 	// The copy for a Shared Subscription lacks its identifier too.
+	"identifiers-for-5-only":       {"v5/3.3.4-subscription-id-shared"},
 	"identifiers-missing":          {"v5/3.3.4-subscription-id-shared"},
 	"share-identifiers-with-plain": {"v5/3.3.4-subscription-id-shared"},
 	// A message that is due does not arrive, in a history that does not show why.

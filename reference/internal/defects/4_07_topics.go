@@ -428,7 +428,8 @@ var topicDefects = []Defect{
 				}
 			}
 			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
-				if m, ok := p.(*packet.Publish); ok && m.Properties.TopicAlias != nil && *m.Properties.TopicAlias == c.AliasesOut[""] {
+				alias, set := c.AliasesOut[""]
+				if m, ok := p.(*packet.Publish); ok && set && m.Properties.TopicAlias != nil && *m.Properties.TopicAlias == alias {
 					m.Properties.TopicAlias = nil
 				}
 				return []packet.Packet{p}

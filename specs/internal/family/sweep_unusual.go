@@ -51,7 +51,10 @@ func unusualStrings() (list []row) {
 		})
 		add("unsubscribe", "an UNSUBSCRIBE", func(p *play) {
 			c := p.connect("client")
-			c.subscribe(p.filter(s.Text, 1), p.filter(s.Twin, 1))
+			c.subscribe(p.filter(s.Twin, 1))
+			c.publish(twins(p)...)
+			p.settle() // a broker that matches the twin would seem to ignore the UNSUBSCRIBE
+			c.subscribe(p.filter(s.Text, 1))
 			c.unsubscribe(p.topic(s.Text))
 			c.publish(twins(p)...)
 		})
