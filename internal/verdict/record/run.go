@@ -15,6 +15,8 @@ type Run struct {
 	// or failed the control round trip after it, and the check therefore ran again.
 	Attempts []Attempt `json:"attempts"`
 	Trials   []Trial   `json:"trials,omitempty"`
+	// Reductions are those of the checks that lead the new failures.
+	Reductions []Reduction `json:"reductions,omitempty"`
 	// Leftovers are those of all attempts, the missing ones included.
 	Leftovers []Leftover `json:"leftovers,omitempty"`
 }
