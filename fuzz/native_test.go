@@ -38,15 +38,15 @@ func targets(t *testing.T) (list []target) {
 	return list
 }
 
-// Every native fuzz target stands in docs/fuzzing.md, with its package.
+// Every native fuzz target is listed in docs/contributing/native-fuzzing.md, with its package.
 func TestTargetsAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile(filepath.Join("..", "docs", "fuzzing.md"))
+	doc, err := os.ReadFile(filepath.Join("..", "docs", "contributing", "native-fuzzing.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, k := range targets(t) {
 		if row := "| `" + k.folder + "` | `" + k.name + "` |"; !strings.Contains(string(doc), row) {
-			t.Errorf("docs/fuzzing.md has no row that begins with %s", row)
+			t.Errorf("docs/contributing/native-fuzzing.md has no row that begins with %s", row)
 		}
 	}
 }

@@ -25,7 +25,7 @@ const repository = "../.."
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "brokers/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "brokers/*.md", "test/*/*.md"} {
 		paths, err := filepath.Glob(filepath.Join(repository, pattern))
 		if err != nil {
 			t.Fatal(err)
@@ -159,7 +159,7 @@ func TestSessionsInTheDocsRun(t *testing.T) {
 		if lines == "" {
 			continue
 		}
-		t.Run(filepath.Base(path), func(t *testing.T) {
+		t.Run(strings.TrimPrefix(filepath.ToSlash(path), repository+"/"), func(t *testing.T) {
 			t.Parallel()
 			s := session{t: t, dir: t.TempDir(), addresses: map[string]string{}}
 			for _, step := range strings.Split(lines, "\n$ ")[1:] {

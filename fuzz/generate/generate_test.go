@@ -49,7 +49,7 @@ func digest(seed uint64, workers int) string {
 // sumOfSeed1 is the sum of seed 1. It stands here so that it is the same in another
 // process too, with and without the race detector. A change of the generator changes
 // it: then seeds that were noted somewhere mean other conversations, and the figures
-// of docs/fuzzing.md are to be measured again.
+// of docs/contributing/fuzzer.md are to be measured again.
 const sumOfSeed1 = "417f87db07b4a60a1396bbe14aae9d1d712b5ad21400b8c93cd58cac92feb016"
 
 func TestSameSeedSameConversations(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 )
 
 // Defect is a deliberate fault. It proves that the checks of the statements it
-// breaks can fail. docs/reference.md says how to add one.
+// breaks can fail. docs/contributing/reference-broker.md says how to add one.
 type Defect struct {
 	// Name is lower case with hyphens.
 	Name string

@@ -10,10 +10,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-// TestFieldFaultsAreKnown holds docs/field-faults.md: the defects that it names
+// TestFieldFaultsAreKnown holds docs/contributing/field-faults.md: the defects that it names
 // are there, and break the statements that it says find them.
 func TestFieldFaultsAreKnown(t *testing.T) {
-	text := document(t, "field-faults.md")
+	text := document(t, "contributing", "field-faults.md")
 	names := regexp.MustCompile("`([^`]+)`")
 	faults := 0
 	for line := range strings.Lines(text) {

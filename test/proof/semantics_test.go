@@ -12,10 +12,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-// TestSemanticsNamesWhatThereIs holds docs/semantics.md against the catalogue,
+// TestSemanticsNamesWhatThereIs holds docs/contributing/semantics.md against the catalogue,
 // the defects and the policies.
 func TestSemanticsNamesWhatThereIs(t *testing.T) {
-	text := document(t, "semantics.md")
+	text := document(t, "contributing", "semantics.md")
 	var defects, policies []string
 	for _, d := range core.CurrentDefects() {
 		defects = append(defects, d.Name)

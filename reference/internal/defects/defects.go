@@ -1,7 +1,7 @@
 // Package defects holds the deliberate faults of the reference broker. Each
 // proves that the checks of the statements it breaks can fail. A defect stands in
 // the file of the section whose statement it breaks most directly;
-// docs/reference.md says how to add one.
+// docs/contributing/reference-broker.md says how to add one.
 package defects
 
 import (
