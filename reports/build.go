@@ -56,8 +56,9 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 		Versions: info.Versions, Strict: info.Strict, NotOffered: info.NotOffered, Cited: info.Cited, Listed: cited,
 		Selective: len(info.Selectors) > 0, EndedEarly: r.Run.Partial,
 	})
-	r.Findings = incidentFindings(info, graded.Attempts)
+	r.Findings = reduceIncidents(incidentFindings(info, graded.Attempts), run.Reductions, r.names())
 	r.Statements, r.Observations = statements(graded), observations(graded.Attempts)
+	r.reduceChecks(run.Reductions)
 	r.Leftovers, r.LeftoversOmitted = leftovers(run.Leftovers)
 	for _, a := range graded.Attempts {
 		r.Run.Scenarios.add(Scenarios(a.Played))

@@ -50,6 +50,14 @@ type Finding struct {
 	KnownReason string `json:"knownReason,omitempty"`
 	// Trace is the smallest trace that shows it.
 	Trace []Event `json:"trace,omitempty"`
+	// Reduced tells that the trace was reduced by experiments on the broker.
+	Reduced bool `json:"reduced,omitempty"`
+	// NotReduced says why an attempt to reduce the trace failed.
+	NotReduced string `json:"notReduced,omitempty"`
+	// Control is a change to the reduced exchange after which the broker behaves correctly.
+	Control string `json:"control,omitempty"`
+	// Script is the reduced exchange as a whole .mqr file, for mqttcheck replay.
+	Script string `json:"script,omitempty"`
 	// Facts are what a campaign adds, such as how often it recurs, or the nodes of a cluster.
 	Facts []Fact `json:"facts,omitempty"`
 	// Output is what the broker wrote about it, such as a stack.
@@ -76,6 +84,14 @@ const (
 
 // words returns the category as a report shows it.
 func (c Category) words() string { return Visible(strings.ReplaceAll(clip(string(c), 30), "-", " ")) }
+
+// statement returns the key of the statement that the trace is about, or "".
+func (f Finding) statement() string {
+	if len(f.Statements) == 0 {
+		return ""
+	}
+	return f.Statements[0]
+}
 
 // incidents returns the findings that no verdict of a statement accounts for.
 func (r Result) incidents() []Finding {

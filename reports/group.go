@@ -29,7 +29,7 @@ func (o *offence) unsteady() bool {
 
 // violations groups the failed checks and the warnings by their cause.
 func (r Result) violations() (list []Finding) {
-	for _, g := range r.faults() {
+	for _, g := range mergeBySignature(r.faults()) {
 		list = append(list, r.finding(g))
 	}
 	return list
@@ -244,10 +244,27 @@ func (g *cluster) lead() *cluster {
 	return g
 }
 
+// ordered returns the offences of the cluster, first the one whose trace the finding shows. That is a reduced
+// one if there is any, but never a known failure in place of a new one.
+func (g *cluster) ordered() []*offence {
+	own := slices.SortedStableFunc(slices.Values(g.lead().own), clearer)
+	others := slices.DeleteFunc(g.offences(), func(o *offence) bool { return slices.Contains(own, o) })
+	slices.SortStableFunc(others, clearer)
+	list := append(own, others...)
+	i := slices.IndexFunc(list, func(o *offence) bool {
+		return o.check.Reduction.succeeded() && (!o.check.Known || list[0].check.Known)
+	})
+	if i > 0 {
+		list = slices.Concat(list[i:i+1], list[:i], list[i+1:])
+	}
+	return list
+}
+
+func (g *cluster) shown() *offence { return g.ordered()[0] }
+
 func (r Result) finding(all *cluster) Finding {
-	g := all.lead()
-	slices.SortStableFunc(g.own, clearer)
-	shown := g.own[0]
+	g, offences := all.lead(), all.ordered()
+	shown := offences[0]
 	c := shown.check
 	f := Finding{
 		ID: g.cause.id, Kind: Violation, Severity: Warning, Category: g.cause.category, Hint: g.cause.hint,
@@ -262,13 +279,8 @@ func (r Result) finding(all *cluster) Finding {
 			f.Title = "The broker reacts late, after " + duration(c.LateMs) + " (" + Visible(clip(shown.statement.Title, maxKeyBytes)) + ")"
 		}
 	}
-	for _, other := range append([]*cluster{all}, all.absorbed...) {
-		if other != g && other.own[0].known {
-			f.Observed += "\nProbably for the same reason, t" + strings.TrimPrefix(other.cause.titleOf(other.own), "T") + "."
-		}
-	}
 	listed := map[string]bool{"": true}
-	for _, o := range slices.Concat(g.own, all.offences()) {
+	for _, o := range offences {
 		if !listed[o.statement.ID] {
 			listed[o.statement.ID], f.Statements = true, append(f.Statements, o.statement.ID)
 		}
@@ -280,7 +292,13 @@ func (r Result) finding(all *cluster) Finding {
 			f.KnownReason = cmp.Or(f.KnownReason, o.check.KnownReason)
 		}
 	}
-	f.Statements = r.withRestatements(f.Statements, all.offences())
+	f.Statements = r.withRestatements(f.Statements, offences)
+	f.apply(c.Reduction, r.names())
+	for _, other := range append([]*cluster{all}, all.absorbed...) {
+		if other != g && other.own[0].known {
+			f.Observed += "\nProbably for the same reason, t" + strings.TrimPrefix(other.cause.titleOf(other.own), "T") + "."
+		}
+	}
 	if f.Known = f.Known && f.Severity == Failure; !f.Known {
 		f.KnownReason = ""
 	}
@@ -300,5 +318,6 @@ func clearer(a, b *offence) int {
 		}
 		return append(rank, len(o.check.Trace))
 	}
-	return slices.Compare(rank(a), rank(b))
+	return cmp.Or(slices.Compare(rank(a), rank(b)), cmp.Compare(a.source(), b.source()),
+		cmp.Compare(a.statement.ID, b.statement.ID))
 }

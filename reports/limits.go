@@ -46,7 +46,8 @@ type shape struct {
 var resultShape = func() shape {
 	other := shape{quota: &quota{"entries in its other lists", maxEntries}}
 	events := shape{quota: &quota{"trace events", maxResultEvents}}
-	checks := shape{&quota{"checks", maxResultChecks}, map[string]shape{"trace": events, "rules": other}}
+	reduction := shape{fields: map[string]shape{"trace": events}}
+	checks := shape{&quota{"checks", maxResultChecks}, map[string]shape{"trace": events, "rules": other, "reduction": reduction}}
 	return shape{fields: map[string]shape{
 		"statements":   {&quota{"statements", maxStatements}, map[string]shape{"checks": checks}},
 		"findings":     {other.quota, map[string]shape{"statements": other, "checks": other, "links": other, "facts": other, "trace": events}},

@@ -196,6 +196,8 @@ type Check struct {
 	// that did not come: "confirmed", "intermittent", "late" or "unconfirmed".
 	Confirmation string  `json:"confirmation,omitempty"`
 	LateMs       float64 `json:"lateMs,omitempty"` // how long it took in that run, if it was late
+	// Reduction is present if the run tried to reduce the trace of this failure.
+	Reduction *Reduction `json:"reduction,omitempty"`
 }
 
 // ownReason returns the reason unless it only repeats what was expected and

@@ -1,0 +1,128 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+)
+
+// Reduction is the smallest exchange that still shows the failure of a check. It changes no verdict.
+type Reduction struct {
+	Obstacle string  `json:"obstacle,omitempty"` // why the exchange could not be reduced; the other fields are empty then
+	Expected string  `json:"expected,omitempty"` // what the specification asks for, if the check's text does not fit
+	Observed string  `json:"observed,omitempty"` // what the broker did, if the check's text does not fit
+	Trace    []Event `json:"trace,omitempty"`    // the whole exchange
+	// Signature is equal for reductions that violate the same rule with the same packets.
+	Signature string `json:"signature,omitempty"`
+	Control   string `json:"control,omitempty"` // a change to the exchange after which the broker behaves correctly
+	Script    string `json:"script,omitempty"`  // the steps of a .mqr file, without its header
+}
+
+func reductionOf(from record.Reduction) *Reduction {
+	to := &Reduction{
+		Obstacle: visibleLines(from.Obstacle), Expected: visibleLines(from.Expected), Observed: visibleLines(from.Observed),
+		Signature: from.Signature, Control: visibleLines(from.Control), Script: from.Script,
+	}
+	if len(from.Trace) > 0 {
+		to.Trace = applyMarks(from.Trace, from.Marks)
+	}
+	return to
+}
+
+// succeeded tells whether there is a reduced exchange. The receiver may be nil.
+func (red *Reduction) succeeded() bool { return red != nil && len(red.Trace) > 0 }
+
+// signature returns "" if there is no reduced exchange.
+func (red *Reduction) signature() string {
+	if !red.succeeded() {
+		return ""
+	}
+	return red.Signature
+}
+
+// reduceChecks stores each reduction with its check, from which the findings can be grouped again.
+func (r *Result) reduceChecks(list []record.Reduction) {
+	for _, red := range list {
+		for _, s := range r.Statements {
+			for i, c := range s.Checks {
+				if s.ID == red.Statement && cmp.Or(c.SeenIn, c.ID) == red.Check && c.Verdict == Fail && !c.Elsewhere {
+					s.Checks[i].Reduction = reductionOf(red)
+				}
+			}
+		}
+	}
+}
+
+// reduceIncidents applies the reductions of crashes. Deaths with the same signature become one finding.
+func reduceIncidents(incidents []Finding, list []record.Reduction, run runNames) (kept []Finding) {
+	deaths := map[string]int{} // signature → index in kept
+	for _, f := range incidents {
+		var red *Reduction
+		if i := slices.IndexFunc(list, f.isReducedBy); i >= 0 {
+			red = reductionOf(list[i])
+			f.apply(red, run)
+		}
+		if signature := red.signature(); signature != "" && f.Kind == string(Died) {
+			if i, seen := deaths[signature]; seen {
+				kept[i].Checks = appendNew(kept[i].Checks, f.Checks...)
+				kept[i].EndedRun = kept[i].EndedRun || f.EndedRun
+				continue
+			}
+			deaths[signature] = len(kept)
+		}
+		kept = append(kept, f)
+	}
+	return kept
+}
+
+// isReducedBy tells whether a reduction is that of an incident.
+func (f Finding) isReducedBy(red record.Reduction) bool {
+	sameStatement := red.Statement == "" || red.Statement == f.statement()
+	return len(f.Checks) > 0 && red.Check == f.Checks[0] && sameStatement
+}
+
+// apply gives a finding the reduction of its first check, if there is one. The finding has its title already.
+func (f *Finding) apply(red *Reduction, run runNames) {
+	if red == nil {
+		return
+	}
+	if f.Reduced, f.NotReduced = red.succeeded(), red.Obstacle; !f.Reduced {
+		return
+	}
+	f.Trace, f.Control = red.Trace, withoutRun(red.Control, run)
+	f.Expected = cmp.Or(withoutRun(red.Expected, run), f.Expected)
+	f.Observed = cmp.Or(withoutRun(red.Observed, run), f.Observed)
+	if red.Script == "" {
+		return
+	}
+	f.Script = "mqttcheck-replay 3\nabout: " + f.title() + "\n"
+	if f.statement() != "" {
+		f.Script += "statement: " + oneLine(f.statement()) + "\n"
+	}
+	f.Script += "\n" + red.Script
+}
+
+// mergeBySignature makes one cluster of those whose reduced exchanges have the same signature.
+func mergeBySignature(list []*cluster) (kept []*cluster) {
+	first := map[string]*cluster{}
+	for _, g := range list {
+		signature := g.shown().check.Reduction.signature()
+		if same := first[signature]; same != nil && signature != "" {
+			same.following = append(same.following, g.offences()...)
+			continue
+		}
+		first[signature], kept = g, append(kept, g)
+	}
+	return kept
+}
+
+// appendNew appends the words that the list does not have.
+func appendNew(list []string, words ...string) []string {
+	for _, word := range words {
+		if !slices.Contains(list, word) {
+			list = append(list, word)
+		}
+	}
+	return list
+}
