@@ -5,9 +5,12 @@ package script
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -29,23 +32,37 @@ const (
 	Acknowledge // send the acknowledgements that were held back, and all later ones
 	Stall       // read nothing for a time, or until the client's next Fence
 	Restart     // stop the broker in an orderly way, and start it again
+
+	// These need format 3.
+	Expect // wait for packets; if they do not arrive, the set-up has failed
+	Must   // wait for packets; if they do not arrive, the broker has failed
+	Never  // wait for packets; if they arrive, the broker has failed
+	Answer // wait for a message, and send an acknowledgement with its Packet Identifier
 )
 
-// MaxClients is how many clients a script may have. Each can have any number of connections,
+// MaxClients is how many clients a script may have that are known by a letter. Each can have any number of connections,
 // with any Client Identifiers.
 const MaxClients = 8
 
 // Step is one step of one client.
 type Step struct {
-	Client  int // 0 to MaxClients-1
+	Client  int // 0 to MaxClients-1, or above for a client with a Name
 	Op      Op
 	Version wire.Version  // of Open
-	Bytes   []byte        // of Send
+	Bytes   []byte        // of Send, and of Answer with Packet Identifier 0
 	Split   int           // Send writes so many bytes at a time; 0 for all at once
 	Pause   time.Duration // of Pause and Stall
 	Code    byte          // of Acknowledge: the Reason Code of each PUBACK and PUBREC in MQTT 5.0
 	Frames  []Frame       // of Send over WebSocket; none stands for one binary frame
+
+	// These are of format 3.
+	Name string          // of a client that is not known by its letter
+	Want *fields.Pattern // what Expect, Must and Never wait for, and the message of Answer if not any
+	Line int             // in the text that ParseText has read
 }
+
+// ClientName returns the name or letter of the step's client.
+func (s Step) ClientName() string { return cmp.Or(s.Name, Name(s.Client)) }
 
 // OfClient tells whether a client does the step.
 func (s Step) OfClient() bool { return s.Op != Pause && s.Op != Restart }
@@ -54,7 +71,8 @@ func (s Step) OfClient() bool { return s.Op != Pause && s.Op != Restart }
 func (s Step) Equal(other Step) bool {
 	return s.Client == other.Client && s.Op == other.Op && s.Version == other.Version &&
 		s.Split == other.Split && s.Pause == other.Pause && bytes.Equal(s.Bytes, other.Bytes) &&
-		s.Code == other.Code && slices.EqualFunc(s.Frames, other.Frames, Frame.equal)
+		s.Code == other.Code && slices.EqualFunc(s.Frames, other.Frames, Frame.equal) &&
+		s.Name == other.Name && fmt.Sprint(s.Want) == fmt.Sprint(other.Want)
 }
 
 // Script is a conversation.
@@ -64,18 +82,19 @@ type Script []Step
 // steps.
 func (s Script) Clients() []int {
 	var list []int
-	var seen [MaxClients]bool
 	for _, st := range s {
-		if st.OfClient() && !seen[st.Client] {
-			seen[st.Client] = true
+		if st.OfClient() && !slices.Contains(list, st.Client) {
 			list = append(list, st.Client)
 		}
 	}
 	return list
 }
 
-// Format returns the earliest version of the text form that has all steps: 1 or 2.
+// Format returns the earliest version of the text form that has all steps: 1, 2 or 3.
 func (s Script) Format() int {
+	if slices.ContainsFunc(s, func(st Step) bool { return st.Op > Restart || st.Name != "" }) {
+		return 3
+	}
 	if s.Framed() || slices.ContainsFunc(s, func(st Step) bool { return st.Op > Pause }) {
 		return 2
 	}

@@ -1,16 +1,13 @@
 package script
 
 import (
-	"bufio"
-	"bytes"
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -34,7 +31,7 @@ import (
 //	A frames binary+more:1 continuation > c0 00
 //	restart
 //
-// What follows a # is for the reader.
+// What follows a # is for the reader. Format 3 adds names; see ParseText.
 
 // The bounds of a file that is read.
 const (
@@ -60,41 +57,60 @@ const stepWords = "open, >, frames, fence, fin, rst, hold, ack or stall"
 // Name returns the letter of a client.
 func Name(client int) string { return string(rune('A' + client)) }
 
-// Append writes the steps as lines, with what each packet is beside it.
+// Append writes the steps as lines, with what each packet is beside it. It uses the earliest
+// format that has all steps.
 func (s Script) Append(b []byte) []byte {
+	if s.Format() == 3 {
+		return append(b, s.Text()...)
+	}
 	versions := map[int]wire.Version{}
 	for _, st := range s {
-		switch {
-		case st.Op == Pause:
-			b = fmt.Appendf(b, "pause %s\n", st.Pause)
-		case st.Op == Restart:
-			b = append(b, "restart\n"...)
-		case st.Op == Stall:
-			b = fmt.Appendf(b, "%s stall %s\n", Name(st.Client), st.Pause)
-		case st.Op == Acknowledge && st.Code != 0:
-			b = fmt.Appendf(b, "%s ack %02x\n", Name(st.Client), st.Code)
-		case st.Op == Open:
+		if st.Op == Open {
 			versions[st.Client] = st.Version
-			b = fmt.Appendf(b, "%s open %s\n", Name(st.Client), VersionName(st.Version))
-		case st.Op == Send:
-			if b = append(b, Name(st.Client)...); len(st.Frames) > 0 {
-				b = append(b, " frames"...)
-			}
-			for _, f := range st.Frames {
-				b = fmt.Appendf(b, " %s", f)
-			}
-			b = append(b, " >"...)
-			if st.Split > 0 {
-				b = strconv.AppendInt(b, int64(st.Split), 10)
-			}
-			b = appendBytes(b, st.Bytes)
-			if what := Describe(st.Bytes, versions[st.Client]); what != "" {
-				b = fmt.Appendf(b, "  # %s", what)
-			}
-			b = append(b, '\n')
-		default:
-			b = fmt.Appendf(b, "%s %s\n", Name(st.Client), words[st.Op])
 		}
+		b = append(st.appendPlain(b, versions[st.Client]), '\n')
+	}
+	return b
+}
+
+// appendPlain writes a step of format 1 or 2, on a connection with a protocol version.
+func (s Step) appendPlain(b []byte, v wire.Version) []byte {
+	switch {
+	case s.Op == Pause:
+		return fmt.Appendf(b, "pause %s", s.Pause)
+	case s.Op == Restart:
+		return append(b, "restart"...)
+	case s.Op == Stall:
+		return fmt.Appendf(b, "%s stall %s", s.ClientName(), s.Pause)
+	case s.Op == Acknowledge && s.Code != 0:
+		return fmt.Appendf(b, "%s ack %02x", s.ClientName(), s.Code)
+	case s.Op == Open:
+		return fmt.Appendf(b, "%s open %s", s.ClientName(), VersionName(s.Version))
+	case s.Op == Send:
+		return s.appendRaw(s.appendArrow(b), v)
+	}
+	return fmt.Appendf(b, "%s %s", s.ClientName(), words[s.Op])
+}
+
+// appendArrow writes the part of a Send that stands before its bytes.
+func (s Step) appendArrow(b []byte) []byte {
+	if b = append(b, s.ClientName()...); len(s.Frames) > 0 {
+		b = append(b, " frames"...)
+	}
+	for _, f := range s.Frames {
+		b = fmt.Appendf(b, " %s", f)
+	}
+	if b = append(b, " >"...); s.Split > 0 {
+		b = strconv.AppendInt(b, int64(s.Split), 10)
+	}
+	return b
+}
+
+// appendRaw writes the bytes of a Send, and a comment that describes them.
+func (s Step) appendRaw(b []byte, v wire.Version) []byte {
+	b = appendBytes(b, s.Bytes)
+	if what := Describe(s.Bytes, v); what != "" {
+		b = fmt.Appendf(b, "  # %s", what)
 	}
 	return b
 }
@@ -103,12 +119,7 @@ func (s Script) Append(b []byte) []byte {
 func (s Script) String() string { return string(s.Append(nil)) }
 
 // VersionName is how a script writes a version.
-func VersionName(v wire.Version) string {
-	if v == wire.V5 {
-		return "5"
-	}
-	return "3.1.1"
-}
+func VersionName(v wire.Version) string { return fields.VersionName(v) }
 
 // Describe names the packets in the bytes, on one line.
 func Describe(b []byte, v wire.Version) string {
@@ -175,214 +186,4 @@ func plain(b []byte) int {
 		n++
 	}
 	return n
-}
-
-// Parse reads the text form. An error names the line.
-func Parse(r io.Reader) (Script, error) {
-	var s Script
-	size := 0
-	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, maxLine)
-	for n := 1; lines.Scan(); n++ {
-		st, ok, err := parseLine(lines.Text())
-		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", n, err)
-		}
-		if !ok {
-			continue
-		}
-		s = append(s, st)
-		for _, f := range st.Frames {
-			size += frameBytes + f.Size
-		}
-		if size += len(st.Bytes); len(s) > maxSteps || size > maxBytes {
-			return nil, fmt.Errorf("line %d: %w", n, errTooLarge)
-		}
-	}
-	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
-		return nil, errTooLarge
-	} else if err != nil {
-		return nil, fmt.Errorf("the text cannot be read: %w", err)
-	}
-	return s, nil
-}
-
-func parseLine(line string) (st Step, ok bool, err error) {
-	// Only a Send may be more than three words: its frames and bytes are read one by one.
-	var fields []string
-	for len(fields) < 4 && (len(fields) != 2 || !strings.HasPrefix(fields[1], ">") && fields[1] != "frames") {
-		var word string
-		if word, line, err = nextWord(line); err != nil {
-			return st, false, err
-		}
-		if word == "" {
-			break
-		}
-		fields = append(fields, word)
-	}
-	if len(fields) == 0 {
-		return st, false, nil
-	}
-	if fields[0] == "pause" {
-		if len(fields) != 2 {
-			return st, false, errors.New("write pause and a time, such as pause 20ms")
-		}
-		st.Op = Pause
-		err = st.parseTime("pause", fields[1])
-		return st, err == nil, err
-	}
-	if fields[0] == "restart" {
-		if len(fields) != 1 {
-			return st, false, errors.New("write restart alone on its line")
-		}
-		return Step{Op: Restart}, true, nil
-	}
-	if len(fields[0]) != 1 || fields[0][0] < 'A' || fields[0][0] >= 'A'+MaxClients {
-		return st, false, fmt.Errorf("%.40q is not a client: they are called A to %s", fields[0], Name(MaxClients-1))
-	}
-	st.Client = int(fields[0][0] - 'A')
-	if len(fields) == 1 {
-		return st, false, fmt.Errorf("client %s does nothing: write %s", fields[0], stepWords)
-	}
-	if count, sends := strings.CutPrefix(fields[1], ">"); sends {
-		err = st.parseSend(count, line)
-	} else if fields[1] == "frames" {
-		err = st.parseFrames(line)
-	} else {
-		err = st.parseOp(fields[1], fields[2:])
-	}
-	return st, err == nil, err
-}
-
-func (st *Step) parseTime(op, text string) (err error) {
-	if st.Pause, err = time.ParseDuration(text); err != nil || st.Pause < 0 || st.Pause > maxPause {
-		return fmt.Errorf("%s %.40q: write a time from 0 to %s, such as 20ms", op, text, maxPause)
-	}
-	return nil
-}
-
-// maxFrames bounds those of one step.
-const maxFrames = 64
-
-// parseFrames reads the frames of a Send, and then its bytes.
-func (st *Step) parseFrames(rest string) error {
-	for {
-		word, after, err := nextWord(rest)
-		if err != nil {
-			return err
-		}
-		count, sends := strings.CutPrefix(word, ">")
-		switch f, ok := parseFrame(word); {
-		case sends && len(st.Frames) > 0:
-			return st.parseSend(count, after)
-		case sends || word == "" || len(st.Frames) == maxFrames:
-			return fmt.Errorf("write 1 to %d frames, > and the bytes, such as frames binary:1 binary > c0 00", maxFrames)
-		case !ok:
-			return fmt.Errorf("%.40q is not a frame: write an opcode, attributes and a size, such as binary+more:3", word)
-		default:
-			st.Frames, rest = append(st.Frames, f), after
-		}
-	}
-}
-
-func (st *Step) parseOp(op string, rest []string) error {
-	if op == "open" {
-		if len(rest) != 1 || rest[0] != "5" && rest[0] != "3.1.1" {
-			return errors.New("write open 5 or open 3.1.1")
-		}
-		st.Op, st.Version = Open, wire.V311
-		if rest[0] == "5" {
-			st.Version = wire.V5
-		}
-		return nil
-	}
-	if op == "stall" {
-		st.Op = Stall
-		return st.parseTime(op, strings.Join(rest, " "))
-	}
-	if op == "ack" && len(rest) > 0 {
-		code, err := hex.DecodeString(strings.Join(rest, " "))
-		if err != nil || len(code) != 1 {
-			return errors.New("write ack alone, or with a Reason Code in hex, such as ack 80")
-		}
-		st.Op, st.Code = Acknowledge, code[0]
-		return nil
-	}
-	op = strings.Join(append([]string{op}, rest...), " ")
-	for code, word := range words {
-		if word == op {
-			st.Op = code
-			return nil
-		}
-	}
-	return fmt.Errorf("%.40q is not a step: write %s", op, stepWords)
-}
-
-func (st *Step) parseSend(count, rest string) error {
-	st.Op = Send
-	if count != "" {
-		n, err := strconv.ParseUint(count, 10, 16)
-		if err != nil || n == 0 {
-			return fmt.Errorf(">%.40s: write > and how many bytes are written at a time", count)
-		}
-		st.Split = int(n)
-	}
-	for {
-		word, after, err := nextWord(rest)
-		if err != nil || word == "" {
-			return err
-		}
-		rest = after
-		b, err := parseBytes(word)
-		if err != nil {
-			return err
-		}
-		if st.Bytes = append(st.Bytes, b...); len(st.Bytes) > maxBytes {
-			return errTooLarge
-		}
-	}
-}
-
-// parseBytes reads one word: hex, "text", or hex*count.
-func parseBytes(word string) ([]byte, error) {
-	if strings.HasPrefix(word, `"`) {
-		text, err := strconv.Unquote(word)
-		if err != nil {
-			return nil, fmt.Errorf("%.40s is not a quoted text", word)
-		}
-		return []byte(text), nil
-	}
-	digits, times, repeated := strings.Cut(word, "*")
-	b, err := hex.DecodeString(digits)
-	if err != nil || len(b) == 0 {
-		return nil, fmt.Errorf("%.40q is not hex: write pairs of hex digits, \"text\" or 61*300", word)
-	}
-	if repeated {
-		n, err := strconv.ParseUint(times, 10, 32)
-		if err != nil || n*uint64(len(b)) > maxBytes {
-			return nil, fmt.Errorf("%.40q: write how many times, at most %d bytes", word, maxBytes)
-		}
-		b = bytes.Repeat(b, int(n))
-	}
-	return b, nil
-}
-
-// blanks separate words. A script that is copied from a web page has no-break spaces.
-const blanks = " \t\r\u00a0"
-
-// nextWord returns the first word of a line and the rest; the word is "" at the end of
-// the line or at a comment. A text in quotes is one word.
-func nextWord(line string) (word, rest string, err error) {
-	line = strings.TrimLeft(line, blanks)
-	if strings.HasPrefix(line, `"`) {
-		if word, err = strconv.QuotedPrefix(line); err != nil {
-			return "", "", errors.New("a quoted text has no closing quote")
-		}
-		return word, line[len(word):], nil
-	}
-	end := strings.IndexAny(line, blanks+`#"`)
-	if end < 0 {
-		end = len(line)
-	}
-	return line[:end], line[end:], nil
 }
