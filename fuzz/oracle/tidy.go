@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -80,50 +79,29 @@ func farewell(client int, v wire.Version, id string, topics ...string) script.Sc
 // with the version to ask in.
 func leavings(log *play.Log, prefix string) (ids, topics []string, v wire.Version) {
 	v = wire.V311
-	add := func(list *[]string, s string) {
-		if utf8.ValidString(s) && !strings.ContainsRune(s, 0) && !slices.Contains(*list, s) {
-			*list = append(*list, s)
-		}
-	}
-	retained := func(topic string) {
-		if topic = strings.TrimPrefix(topic, log.TopicPrefix); strings.HasPrefix(topic, prefix+"/") && !strings.ContainsAny(topic, "#+") {
-			add(&topics, topic)
-		}
-	}
-	aliases, tails := make([]peer.Aliases, len(log.Conns)), make([]peer.Tail, len(log.Conns))
+	var left peer.Leavings
 	for _, e := range log.Events {
 		version := log.Conns[e.Conn].Version
 		if _, connack := e.Packet.Packet.(wire.Connack); connack && version == wire.V5 {
 			v = wire.V5
 		}
-		if id, assigned := peer.AssignedID(e.Packet.Packet); assigned {
-			add(&ids, id)
+		if left.Received(e.Packet.Packet); e.Kind == play.Sent {
+			left.Sent(e.Conn, version, e.Bytes)
 		}
-		if e.Kind != play.Sent {
-			continue
+	}
+	for _, id := range left.IDs {
+		if id = strings.TrimPrefix(id, log.IDPrefix); id != "" && (strings.HasPrefix(id, prefix) || strings.HasPrefix(id, grammar.Unnamed)) {
+			ids = append(ids, id)
 		}
-		for _, raw := range tails[e.Conn].Follow(e.Bytes) {
-			p, _ := wire.Parse(raw[0], wire.Body(raw), version)
-			switch p := p.(type) {
-			case wire.Connect:
-				id := strings.TrimPrefix(p.ClientID, log.IDPrefix)
-				if id != "" && (strings.HasPrefix(id, prefix) || strings.HasPrefix(id, grammar.Unnamed)) {
-					add(&ids, id)
-				}
-				if p.Will != nil && p.Will.Retain {
-					retained(p.Will.Topic)
-				}
-			case wire.Publish:
-				topic := aliases[e.Conn].Resolve(p.Properties.Number(wire.TopicAlias, 0), p.Topic)
-				if p.Retain && p.Payload != "" {
-					retained(topic)
-				}
-			default:
-				// A lenient broker may retain a PUBLISH that does not parse.
-				if body := wire.Body(raw); wire.Type(raw[0]>>4) == wire.PUBLISH && raw[0]&1 == 1 && len(body) > 2 {
-					retained(string(body[2:min(len(body), 2+int(body[0])<<8+int(body[1]))]))
-				}
-			}
+	}
+	for _, id := range left.Assigned {
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	for _, topic := range left.Retained {
+		if topic = strings.TrimPrefix(topic, log.TopicPrefix); strings.HasPrefix(topic, prefix+"/") {
+			topics = append(topics, topic)
 		}
 	}
 	return ids, topics, v

@@ -48,6 +48,24 @@ type Conn struct {
 	Client     int
 	Version    wire.Version
 	Violations []wire.Violation // of the format rules, by the broker
+
+	name string // as in script.Step
+}
+
+func (c Conn) clientName() string { return script.Step{Client: c.Client, Name: c.name}.ClientName() }
+
+// connName returns the name of a connection in a trace: that of its client, and from the second on a number.
+func (l *Log) connName(index int) string {
+	n := 1
+	for _, earlier := range l.Conns[:index] {
+		if earlier.Client == l.Conns[index].Client {
+			n++
+		}
+	}
+	if n == 1 {
+		return l.Conns[index].clientName()
+	}
+	return fmt.Sprintf("%s #%d", l.Conns[index].clientName(), n)
 }
 
 // Log is what happened in one playing of a script.
@@ -58,6 +76,8 @@ type Log struct {
 	TopicPrefix, IDPrefix string
 	Conns                 []Conn
 	Events                []Event
+	// Waits are the results of the steps that waited for packets, in their order.
+	Waits []Wait
 	// Idle is the time spent in waits that ran out.
 	Idle time.Duration
 	// Short tells that this machine had no port or descriptor left for a while.
@@ -94,7 +114,7 @@ func (l *Log) Text() string {
 			fmt.Fprintf(&b, "%.1f s later\n", passed.Seconds())
 		}
 		before = e.At
-		name := script.Name(l.Conns[e.Conn].Client)
+		name := l.Conns[e.Conn].clientName()
 		switch e.Kind {
 		case Sent:
 			fmt.Fprintf(&b, "%s > %s\n", name, script.Describe(e.Bytes, l.Conns[e.Conn].Version))

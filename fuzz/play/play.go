@@ -1,12 +1,14 @@
 package play
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -25,6 +27,15 @@ type Options struct {
 	// Restart stops the broker and returns when it serves again. Where it is nil, steps that
 	// restart the broker are left out.
 	Restart func(context.Context) error
+
+	// Run replaces {run} in the script, and has five letters and digits (default: random ones).
+	Run string
+	// Guard returns the guard of each connection; nil allows everything.
+	Guard func(wire.Version) wire.Guard
+	// Lenient, if set, replaces Patience for Expect and Answer, and the script goes on when they fail.
+	Lenient time.Duration
+	// Linger, if set, replaces the fences at the end. The connections stay open while it returns true.
+	Linger func(since time.Duration) bool
 }
 
 // farewell is how long a connection whose half the player has ended may stay
@@ -32,7 +43,7 @@ type Options struct {
 const farewell = 250 * time.Millisecond
 
 // Play runs a script. Connections that are open at its end are fenced
-// and then dropped. It returns early when the context ends.
+// and then dropped. It returns early when the context ends, and after a wait that fails.
 func Play(ctx context.Context, s script.Script, o Options) *Log {
 	if o.Patience <= 0 {
 		o.Patience = 2 * time.Second
@@ -45,8 +56,9 @@ func Play(ctx context.Context, s script.Script, o Options) *Log {
 	}
 	defer budget.Release(permits)
 	p := &player{o: o, permits: permits, log: log, now: map[int]*link{}, begun: time.Now(), arrived: make(chan struct{}, 1)}
-	for i, st := range prefixed(s, o.Address) {
-		if ctx.Err() != nil {
+	p.payloads = map[flow]string{}
+	for i, st := range prefixed(renewed(s, cmp.Or(o.Run, fields.NewRun())), o.Address) {
+		if ctx.Err() != nil || p.stopped {
 			break
 		}
 		p.step = i
@@ -56,7 +68,15 @@ func Play(ctx context.Context, s script.Script, o Options) *Log {
 		p.carryOut(ctx, st)
 	}
 	p.step = len(s)
-	p.finish(ctx)
+	if o.Linger != nil {
+		p.linger(ctx)
+	} else {
+		p.finish(ctx)
+	}
+	for _, w := range p.late {
+		log.Waits[w.index].Met = w.met()
+	}
+	p.dropAll()
 	return p.log
 }
 
@@ -73,6 +93,10 @@ type player struct {
 	begun        time.Time
 	arrived      chan struct{} // something has happened on a connection
 	stalledUntil time.Time     // when all stalls are over at the latest
+
+	payloads map[flow]string // of the deliveries whose acknowledgements are held back
+	late     []lateWait
+	stopped  bool // by a wait that failed
 }
 
 // note appends an event to the log.
@@ -87,6 +111,7 @@ type link struct {
 	client int
 	conn   *wire.Conn
 	seen   int // packets taken into the log
+	inbox  inbox
 	tail   peer.Tail
 	pings  int  // PINGREQ sent
 	pongs  int  // PINGRESP received
@@ -105,10 +130,10 @@ type link struct {
 func (p *player) carryOut(ctx context.Context, st script.Step) {
 	switch st.Op {
 	case script.Pause:
-		for end := time.Now().Add(st.Pause); time.Now().Before(end) && ctx.Err() == nil; {
-			sleepUntil(ctx, end, p.arrived, nil)
-			p.pumpAll() // what is acknowledged lets more come
-		}
+		p.serve(ctx, time.Now().Add(st.Pause), func() bool { return false })
+		return
+	case script.Expect, script.Must, script.Never, script.Answer:
+		p.await(ctx, p.now[st.Client], st)
 		return
 	case script.Restart:
 		p.restart(ctx)
@@ -147,8 +172,12 @@ func (p *player) carryOut(ctx context.Context, st script.Step) {
 
 func (p *player) open(ctx context.Context, st script.Step) {
 	index := len(p.log.Conns)
-	p.log.Conns = append(p.log.Conns, Conn{Client: st.Client, Version: st.Version})
-	o := wire.Options{Name: script.Name(st.Client), Version: st.Version, Trace: p.o.Trace, Arrived: p.arrived}
+	p.log.Conns = append(p.log.Conns, Conn{Client: st.Client, Version: st.Version, name: st.Name})
+	o := wire.Options{Name: p.log.connName(index), Version: st.Version, Trace: p.o.Trace, Arrived: p.arrived}
+	if p.o.Guard != nil {
+		o.Guard = p.o.Guard(st.Version)
+	}
+	delete(p.now, st.Client)
 	conn, short, err := dial(ctx, p.o.Address, o, p.o.Patience, p.awaitPermit)
 	p.log.Short = p.log.Short || short
 	if err != nil {
@@ -335,6 +364,9 @@ func (p *player) pump(l *link) <-chan struct{} {
 
 // acknowledge answers a delivery as a client has to.
 func (p *player) acknowledge(l *link, r wire.Received) {
+	if message, ok := r.Packet.(wire.Publish); ok && l.holds != nil {
+		p.payloads[flow{l.client, message.ID}] = message.Payload
+	}
 	// A broker may retransmit what is held back.
 	if answer, due := peer.Due(r.Packet); due && !l.held.Has(answer) {
 		p.answer(l, answer)
@@ -365,7 +397,7 @@ const rounds = 100
 
 // finish fences what is open until nothing new comes: what one round brought
 // about, such as the next message that had to wait for an acknowledgement, is
-// dealt with in the next. Then it drops all connections.
+// dealt with in the next.
 func (p *player) finish(ctx context.Context) {
 	for range rounds {
 		before := p.substance()
@@ -378,7 +410,6 @@ func (p *player) finish(ctx context.Context) {
 			break
 		}
 	}
-	p.dropAll()
 }
 
 func (p *player) dropAll() {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -21,6 +22,15 @@ func prefixed(s script.Script, a wire.Address) script.Script {
 	}
 	s = slices.Clone(s)
 	for i, open := range s {
+		if open.Want != nil {
+			want := open.Want.Mapped(func(f fields.Field) string {
+				if f.Name == "topic" {
+					return a.TopicPrefix + f.Value
+				}
+				return f.Value
+			})
+			s[i].Want = &want
+		}
 		if open.Op != script.Open {
 			continue
 		}

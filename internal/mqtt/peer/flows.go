@@ -53,3 +53,9 @@ func NextID(last *uint16) uint16 {
 	*last = max(1, *last+1)
 	return *last
 }
+
+// ServerTypes are the packets that a server may owe a client. DISCONNECT also stands for a close.
+var ServerTypes = []wire.Type{
+	wire.CONNACK, wire.PUBLISH, wire.PUBACK, wire.PUBREC, wire.PUBREL, wire.PUBCOMP,
+	wire.SUBACK, wire.UNSUBACK, wire.PINGRESP, wire.DISCONNECT,
+}
