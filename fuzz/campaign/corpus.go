@@ -197,7 +197,7 @@ func (k *corpus) keep(c generate.Case, seed uint64, keys []string) error {
 		return nil
 	}
 	k.kept[sum] = true
-	f := finding.File{Oracle: kept, Key: keys[0], Covers: strings.Join(keys[1:], "; "), Prefix: c.Prefix, Seed: c.Name(seed), Script: c.Script}
+	f := finding.File{Oracle: kept, Key: keys[0], Covers: strings.Join(keys[1:], "; "), Prefix: c.Prefix, Seed: c.Name(seed), Script: c.Script, Readable: true}
 	_, err := f.Save(k.conversations())
 	return errors.Join(err, k.export(c.Script))
 }

@@ -147,7 +147,7 @@ func (c *campaign) avoids(s script.Script) bool {
 func (c *campaign) fileOf(s sighting) finding.File {
 	return finding.File{
 		Oracle: s.f.Oracle, Key: s.f.Key, Broker: c.broker(), Prefix: s.Prefix, Seed: s.Name(c.o.Seed),
-		Script: s.Script, Minimised: finding.Not, Recurs: finding.Unverified,
+		Script: s.Script, Readable: true, Minimised: finding.Not, Recurs: finding.Unverified,
 	}
 }
 

@@ -43,6 +43,9 @@ type File struct {
 	// Path is where a campaign has saved the file. It is not saved.
 	Path   string
 	Script script.Script
+	// Readable tells that the file is in format 3, which has packets and fields by name. A script
+	// with steps that only format 3 has is always written in it.
+	Readable bool
 	// Observed is what was seen when it was played, for the reader only.
 	Observed string
 }
@@ -142,12 +145,11 @@ func (f *File) headers() []header {
 	}
 }
 
-// title is the first line of a file; the number is the version of the format. Only a script
-// with steps that format 1 lacks has title2.
-const (
-	title  = "mqttcheck-replay 1"
-	title2 = "mqttcheck-replay 2"
-)
+// title begins the first line of a file, and the version of the format follows it.
+const title = "mqttcheck-replay"
+
+// readable is the latest version of the format.
+const readable = 3
 
 const (
 	scriptMark   = "-- script --"
@@ -157,11 +159,11 @@ const (
 // Format writes the file.
 func (f File) Format() []byte {
 	var b bytes.Buffer
-	if f.Script.Format() == 1 {
-		fmt.Fprintln(&b, title)
-	} else {
-		fmt.Fprintln(&b, title2)
+	version, text := readable, f.Script.Text
+	if !f.Readable {
+		version, text = f.Script.Format(), f.Script.String
 	}
+	fmt.Fprintln(&b, title, version)
 	for _, h := range f.headers() {
 		if *h.value != "" {
 			fmt.Fprintf(&b, "%s: %s\n", h.name, oneLine(*h.value))
@@ -171,7 +173,7 @@ func (f File) Format() []byte {
 		fmt.Fprintln(&b, "minimised:", oneLine(string(f.Minimised)))
 	}
 	fmt.Fprintln(&b, scriptMark)
-	b.Write(f.Script.Append(nil))
+	b.WriteString(text())
 	if f.Observed != "" {
 		fmt.Fprintf(&b, "%s\n%s\n", observedMark, strings.TrimRight(f.Observed, "\n"))
 	}

@@ -53,14 +53,14 @@ func TestWhatABrokerSaidStaysOnItsLine(t *testing.T) {
 
 func TestBrokenFilesAreExplained(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                         "not an mqttcheck finding",
-		"{}":                       "not an mqttcheck finding",
-		"mqttcheck-replay 3":       "a later version",
-		title:                      "is missing",
-		title + "\noracle crash\n": "not a header",
-		title + "\noracle: crash\n-- script --\nA dance\n": "line 4",
-		title + "\noracle: crash\n-- script --\n":          "empty",
-		title + "\n" + strings.Repeat("#\n", maxHeader):    "longer",
+		"":                           "not an mqttcheck script",
+		"{}":                         "not an mqttcheck script",
+		"mqttcheck-replay 4":         "a later version",
+		title + " 1":                 "is missing",
+		title + " 1\noracle crash\n": "not a header",
+		title + " 1\noracle: crash\n-- script --\nA dance\n": "line 4",
+		title + " 1\noracle: crash\n-- script --\n":          "empty",
+		title + " 1\n" + strings.Repeat("#\n", maxHeader):    "longer",
 	} {
 		if _, err := Read(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: %v, want %q in it", text, err, want)
@@ -77,7 +77,7 @@ func TestAFileThatIsTooLongIsNotReadInPart(t *testing.T) {
 
 func TestAnotherKindOfFileIsRefusedByItsBeginning(t *testing.T) {
 	r := io.MultiReader(bytes.NewReader(make([]byte, 1<<16)), iotest.ErrReader(errors.New("read too far")))
-	if _, err := Read(r); err == nil || !strings.Contains(err.Error(), "not an mqttcheck finding") {
+	if _, err := Read(r); err == nil || !strings.Contains(err.Error(), "not an mqttcheck script") {
 		t.Errorf("the error is %v", err)
 	}
 }
@@ -129,7 +129,7 @@ func TestASmallerFindingReplacesALargerOne(t *testing.T) {
 // that it reads the same.
 func FuzzRead(f *testing.F) {
 	f.Add(sample().Format())
-	f.Add([]byte(title + "\nminimised: no\n-- script --\nA > \"x\" 61*9\n-- observed --\nx"))
+	f.Add([]byte(title + " 1\nminimised: no\n-- script --\nA > \"x\" 61*9\n-- observed --\nx"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		one, err := Read(bytes.NewReader(b))
 		// One word can stand for more bytes than are read back in the time that the engine gives.

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
+	"strconv"
 	"strings"
 	"unicode/utf16"
 
@@ -21,7 +23,7 @@ const (
 	maxFile     = maxHeader + script.MaxText + maxObserved
 )
 
-var errTooLong = fmt.Errorf("the file is longer than %d MB, the limit for a finding: shorten its script", maxFile/1_000_000)
+var errTooLong = fmt.Errorf("the file is longer than %d MB, the limit for a script: shorten its script", maxFile/1_000_000)
 
 // Load reads a file by its path.
 func Load(path string) (File, error) {
@@ -45,7 +47,8 @@ func Read(r io.Reader) (File, error) {
 	if err != nil && err != io.EOF {
 		return File{}, fmt.Errorf("the file cannot be read: %w", err)
 	}
-	if err := checkTitle(decode(head)); err != nil {
+	version, err := checkTitle(decode(head))
+	if err != nil {
 		return File{}, err
 	}
 	data, err := io.ReadAll(in)
@@ -55,7 +58,7 @@ func Read(r io.Reader) (File, error) {
 	case len(data) > maxFile:
 		return File{}, errTooLong
 	}
-	return parse(decode(data))
+	return parse(decode(data), version == readable)
 }
 
 // decode returns a file as UTF-8 without a byte order mark, with LF line ends.
@@ -78,31 +81,49 @@ func decode(data []byte) string {
 	return strings.ReplaceAll(strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\r\n", "\n"), "\r", "\n")
 }
 
-// checkTitle checks the first line that is not blank.
-func checkTitle(text string) error {
-	first, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	name, _, _ := strings.Cut(title, " ")
-	switch first = strings.TrimSpace(first); {
-	case first == title || first == title2:
-		return nil
-	case strings.HasPrefix(first, name+" "):
-		return fmt.Errorf("the format is %.40q, and this mqttcheck reads up to %q: use a later version", first, title2)
+// isBlank tells whether a line without its surrounding spaces is empty or a comment.
+func isBlank(line string) bool { return line == "" || line[0] == '#' }
+
+// checkTitle checks the first line that is not blank, and returns the version of the format.
+func checkTitle(text string) (version int, err error) {
+	var words []string
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		if words = strings.Fields(line); len(words) > 0 {
+			break
+		}
 	}
-	return fmt.Errorf("this is not an mqttcheck finding: the first line must be %q", title)
+	if len(words) != 2 || !strings.EqualFold(words[0], title) {
+		return 0, fmt.Errorf("this is not an mqttcheck script: the first line must be \"%s %d\"", title, readable)
+	}
+	if version, err = strconv.Atoi(words[1]); err != nil || version < 1 || version > readable {
+		return 0, fmt.Errorf("the format is %.40q, and this mqttcheck reads up to %d: use a later version", words[1], readable)
+	}
+	return version, nil
 }
 
-// parse reads a text whose title has been checked.
-func parse(text string) (File, error) {
-	var f File
+// headerLine matches a line of the header. No step looks like one.
+var headerLine = regexp.MustCompile(`^[A-Za-z-]+\s*:`)
+
+// parse reads a text whose title has been checked. In format 3 the script may follow the header without a mark.
+func parse(text string, named bool) (File, error) {
+	f := File{Readable: named}
 	size, number, titled := 0, 0, false
-	for line := range strings.Lines(text) {
-		if size, number = size+len(line), number+1; size > maxHeader {
+	for whole := range strings.Lines(text) {
+		line := strings.TrimSpace(whole)
+		marked := strings.EqualFold(line, scriptMark)
+		if named && titled && !marked && !isBlank(line) && !headerLine.MatchString(line) {
+			err := f.readBody(text[size:], number)
+			return f, err
+		}
+		if size, number = size+len(whole), number+1; size > maxHeader {
 			return f, fmt.Errorf("the header is longer than %d bytes: end it with the line %q", maxHeader, scriptMark)
 		}
-		switch line = strings.TrimSpace(line); {
+		switch {
+		case isBlank(line):
 		case !titled:
-			titled = line != ""
-		case line == scriptMark:
+			titled = true
+		case marked:
 			err := f.readBody(text[size:], number)
 			return f, err
 		default:
@@ -111,18 +132,20 @@ func parse(text string) (File, error) {
 			}
 		}
 	}
+	if named {
+		return f, errEmpty
+	}
 	return f, fmt.Errorf("the line %q is missing", scriptMark)
 }
 
+var errEmpty = errors.New("the script is empty: add steps such as sub > CONNECT")
+
 func (f *File) readHeader(line string) error {
-	if line == "" || strings.HasPrefix(line, "#") {
-		return nil
-	}
 	name, value, ok := strings.Cut(line, ":")
 	if !ok {
 		return fmt.Errorf("%.40q is not a header: write NAME: VALUE, or %s", line, scriptMark)
 	}
-	name, value = strings.TrimSpace(name), strings.TrimSpace(value)
+	name, value = strings.ToLower(strings.TrimSpace(name)), strings.TrimSpace(value)
 	if name == "minimised" && value != "yes" {
 		f.Minimised = Minimised(value)
 	}
@@ -145,9 +168,14 @@ func (f *File) readBody(body string, before int) (err error) {
 		size += len(line)
 	}
 	// Blank lines in place of the header make the line numbers those of the file.
-	f.Script, err = script.Parse(io.MultiReader(strings.NewReader(strings.Repeat("\n", before)), strings.NewReader(body[:size])))
+	text := strings.Repeat("\n", before) + body[:size]
+	if f.Readable {
+		f.Script, err = script.ParseText(text)
+	} else {
+		f.Script, err = script.Parse(strings.NewReader(text))
+	}
 	if err == nil && len(f.Script) == 0 {
-		return errors.New("the script is empty")
+		return errEmpty
 	}
 	return err
 }

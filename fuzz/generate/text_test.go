@@ -27,10 +27,12 @@ func TestConversationsAreReadBack(t *testing.T) {
 				text := s.Append(nil)
 				size.Add(uint64(len(text)))
 				again, err := script.Parse(bytes.NewReader(text))
-				if err != nil {
-					t.Errorf("conversation %d: %v\n%s", n, err, text)
-				} else if at := differs(s, again); at >= 0 {
-					t.Errorf("conversation %d: step %d of %d is read as another\n%s", n, at+1, len(s), text)
+				if at := differs(s, again); err != nil || at >= 0 {
+					t.Errorf("conversation %d: step %d of %d is read as another: %v\n%s", n, at+1, len(s), err, text)
+				}
+				again, err = script.ParseText(s.Text())
+				if at := differs(s, again); err != nil || at >= 0 {
+					t.Errorf("conversation %d: step %d of %d is read as another: %v\n%s", n, at+1, len(s), err, s.Text())
 				}
 			}
 		})
