@@ -29,6 +29,7 @@ var arrows = map[string][]string{
 
 	// What clients send, in the suite and in the fuzzer.
 	"internal/mqtt/peer":    {"specs/wire"},
+	"internal/mqtt/fields":  {"internal/base/nearest", "specs/wire"},
 	"internal/mqtt/grammar": {"specs/wire"},
 	"internal/mqtt/auth":    {"specs/wire", "github.com/xdg-go/scram"},
 
@@ -71,8 +72,10 @@ var arrows = map[string][]string{
 	// Reports are of any broker: they read what the suite said, as data.
 	"reports": {"internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
-	"fuzz/script":         {"specs/wire"},
-	"fuzz/play":           {"internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
+	"reports/internal/python": {"fuzz/script", "internal/mqtt/fields", "internal/mqtt/peer", "specs/wire"},
+
+	"fuzz/script":         {"internal/mqtt/fields", "internal/mqtt/peer", "specs/wire"},
+	"fuzz/play":           {"internal/mqtt/fields", "internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
 	"fuzz/generate":       {"fuzz/script", "internal/mqtt/grammar", "specs/wire"},
 	"fuzz/model":          {"internal/verdict/profile", "fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
 	"fuzz/oracle":         {"internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
