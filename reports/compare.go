@@ -121,6 +121,9 @@ func (r Result) caveats() []string {
 			list = append(list, VersionName(version)+" was not tested")
 		}
 	}
+	if r.storesOnlyFailures() {
+		list = append(list, "of its verdicts, only the failures are stored")
+	}
 	if r.Run.Safe {
 		list = append(list, safeRun)
 	}

@@ -28,7 +28,7 @@ func changesBetween(before, after Result) changes {
 		switch old := (change{Rule: clip(oneLine(was.Title), 300)}); {
 		case has && !had:
 			c.New = append(c.New, change{Rule: clip(oneLine(is.Title), 300), Note: clip(oneLine(is.Observed), 300)})
-		case had && !has && (after.Run.Partial || len(after.Run.Selectors) > 0):
+		case had && !has && (after.Run.Partial || len(after.Run.Selectors) > 0 || after.stored()):
 			c.Unverified = append(c.Unverified, old)
 		case had && !has:
 			c.Fixed = append(c.Fixed, old)

@@ -52,6 +52,8 @@ var resultShape = func() shape {
 		"statements":   {&quota{"statements", maxStatements}, map[string]shape{"checks": checks}},
 		"findings":     {other.quota, map[string]shape{"statements": other, "checks": other, "links": other, "facts": other, "trace": events}},
 		"observations": {quota: &quota{"observations", maxObservations}},
+		"verdicts":     {quota: &quota{"statements", maxStatements}},
+		"choices":      {quota: &quota{"observations", maxObservations}},
 		"leftovers":    other,
 		"run":          {fields: map[string]shape{"command": other, "rerun": other, "versions": other, "selectors": other}},
 		"target":       {fields: map[string]shape{"also": other, "nodes": other}},

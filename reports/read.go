@@ -13,8 +13,10 @@ import (
 
 // Read reads a result.json of any version 1.x, in UTF-8 or UTF-16, and adds the
 // ids of checks to one that was written without them. It also reads the JSON of fuzz.
-// The error is one line that
-// says what is wrong with the file; docs/reports.md lists the limits.
+// The error is one line that says what is wrong with the file; docs/reports.md lists the limits.
+//
+// Read also takes a stored result from the folder brokers/ of the repository, and gives it the
+// SchemaVersion "stored". Such a result has no checks, so it is only of use in a comparison.
 func Read(in io.Reader) (Result, error) {
 	data, err := readText(in, "result", maxResultBytes, "run fewer checks at a time, with selectors")
 	if err != nil {
@@ -29,12 +31,16 @@ func Read(in io.Reader) (Result, error) {
 	var file struct {
 		Result
 		SchemaVersion json.RawMessage `json:"schemaVersion"`
+		Verdicts      *ignored        `json:"verdicts"` // only a stored result has them
 	}
 	// After a value of the wrong type the rest is still decoded, so that a file of
 	// another major version is refused as that.
 	err = json.Unmarshal(data, &file)
 	if string(file.SchemaVersion) == "1" && isFuzzSummary(data) {
 		return readFuzzSummary(data)
+	}
+	if file.SchemaVersion == nil && file.Verdicts != nil {
+		return readStored(data)
 	}
 	r := file.Result
 	_ = json.Unmarshal(file.SchemaVersion, &r.SchemaVersion) // what is no string stays "" and is refused

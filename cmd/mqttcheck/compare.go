@@ -21,8 +21,11 @@ func newCompare() *cobra.Command {
 		Long: "Compares results that run --json has written: of several brokers, or of one broker before\n" +
 			"and after a change. Each has the name of its file. Of exactly two, it also lists the\n" +
 			"failures that are new in the second and those that are fixed. Without --html or\n" +
-			"--markdown it prints what differs. FILE may be - for standard output.",
-		Example: "  mqttcheck compare --html brokers.html mosquitto.json nanomq.json\n  mqttcheck compare --fail-on-regression before.json after.json",
+			"--markdown it prints what differs. FILE may be - for standard output.\n\n" +
+			"It also takes the stored results of other brokers, from the folder brokers/ of\n" +
+			"mqttcheck's repository.",
+		Example: "  mqttcheck compare --html brokers.html mine.json brokers/*/*.json\n" +
+			"  mqttcheck compare --fail-on-regression before.json after.json",
 		GroupID: "reports",
 		Args:    arguments(2, 0, "compare takes two results or more; write them with mqttcheck run --json RESULT.json"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -63,6 +66,9 @@ func newCompare() *cobra.Command {
 	return cmd
 }
 
+// isStored tells whether a result is one of brokers/, which has verdicts but no checks.
+func isStored(r reports.Result) bool { return r.SchemaVersion == "stored" }
+
 // regression returns the outcome of --fail-on-regression. A run that did not get to its end
 // cannot show that there is none.
 func regression(before, after reports.Named) error {
@@ -70,6 +76,9 @@ func regression(before, after reports.Named) error {
 	switch n := reports.Regressions(before.Result, after.Result); {
 	case n > 0:
 		return exitf(exitFail, "regression: %s has failures that %s has not (%d)", is, was, n)
+	case isStored(after.Result):
+		return exitf(exitUnsure, "%s is a stored result, which omits crashes, so a regression cannot be ruled out; "+
+			"give the result of run --json as the second file", is)
 	case after.Run.Partial:
 		return exitf(exitUnsure, "the run of %s ended early, so a regression cannot be ruled out; run it again", is)
 	case after.ExitCode() == exitNothing:

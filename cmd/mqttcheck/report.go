@@ -67,6 +67,10 @@ func (f reportFlags) read(stdin io.Reader, path string) (reports.Result, error) 
 		return reports.Result{}, exitf(exitUsage, "the result and --baseline cannot both be standard input: name a file for one")
 	}
 	result, err := files.Read(stdin, path, reports.Read)
+	if isStored(result) {
+		return result, exitf(exitUsage, "%s is a stored result, without the checks and packets that a report needs: "+
+			"show it beside another result with mqttcheck compare, or read its findings in docs/findings", path)
+	}
 	if err != nil || f.baseline == "" {
 		return result, err
 	}

@@ -158,7 +158,11 @@ func (m matrix) write(products []*product) error {
 	}
 	var results []reports.Named
 	for _, b := range recorded(brokersOf(products)) {
-		results = append(results, b.result())
+		r, err := b.result()
+		if err != nil {
+			return err
+		}
+		results = append(results, r)
 	}
 	return reports.WriteFile(filepath.Join(m.root, "mqttcheck-out", "matrix.html"), func(w io.Writer) error { return reports.CompareHTML(w, results) })
 }

@@ -39,7 +39,11 @@ func TestStoredFilesAreCurrentAndArgued(t *testing.T) {
 			t.Errorf("%s has no stored result: run make matrix BROKERS=%[1]s", b.Target)
 			continue
 		}
-		if lines := b.objections(b.result().Result); len(lines) > 0 {
+		stored, err := b.result()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if lines := b.objections(stored.Result); len(lines) > 0 {
 			t.Errorf("%s: %q", b.Target, lines)
 		}
 		if _, err := reports.ReadBaseline(bytes.NewReader(files[b.path(".baseline")])); err != nil {
@@ -109,7 +113,7 @@ func (w workshop) run(verdicts map[string]reports.Verdict, findings ...reports.F
 
 func TestOnlyAnArguedResultIsStored(t *testing.T) {
 	w := newWorkshop(t, acme)
-	w.write("brokers/acme/absent.json", `{"version": "0.9", "date": "2020-01-01"}`)
+	w.write("brokers/acme/absent.json", `{"version": "0.9", "date": "2020-01-01", "verdicts": {}}`)
 
 	log, err := w.run(map[string]reports.Verdict{pingresp: reports.Fail, suback: reports.Pass})
 

@@ -44,7 +44,8 @@ func generate(root string, products []*product) (map[string][]byte, error) {
 		files[b.path(".json")] = append(stored, '\n')
 		files[b.path(".baseline")] = b.baseline()
 		files["docs/findings/"+b.Product.Folder+".md"] = render("findings", b.Product)
-		r := b.result()
+		r, err := b.result()
+		errs = append(errs, err)
 		r.Observations = nil // too many for Markdown
 		results = append(results, r)
 	}

@@ -1,13 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -15,6 +14,7 @@ import (
 )
 
 // record is what is stored of a result. It has no packets, and names no check.
+// reports.Read turns it into a result again.
 type record struct {
 	Version   string             `json:"version"` // of the broker
 	Date      string             `json:"date"`
@@ -39,7 +39,7 @@ type counts struct {
 func (b *broker) recordOf(r reports.Result, version string) *record {
 	rec := &record{
 		Version: version, Date: r.Run.Started.Format(time.DateOnly), Tool: r.Tool.Version, Scenarios: r.Run.Scenarios.Played,
-		Broker: reports.Broker{Announced: r.Broker.Announced, Offered: r.Broker.Offered},
+		Broker: reports.Broker{Name: b.Product.Name, Announced: r.Broker.Announced, Offered: r.Broker.Offered},
 		All:    r.Summary.ByVerdict, Numbered: map[string]*counts{}, Verdicts: map[string]reports.Verdict{},
 	}
 	for _, f := range r.Broker.Features {
@@ -110,25 +110,15 @@ func readRecord(path string) (*record, error) {
 // Name is that of a broker that has a record, with its version.
 func (b *broker) Name() string { return b.Product.Name + " " + b.Record.Version }
 
-// result returns as much of the result as a comparison needs.
-func (b *broker) result() reports.Named {
-	rec := b.Record
-	r := reports.Result{Tool: reports.Tool{Version: rec.Tool}, Broker: rec.Broker, Summary: reports.Summary{ByVerdict: rec.All}}
-	r.Broker.Name = b.Name()
-	r.Run.Versions = []string{normative.V311, normative.V5}
-	r.Run.Started, _ = time.Parse(time.DateOnly, rec.Date)
-	for _, st := range normative.All(r.Run.Versions...) {
-		verdict, ok := rec.Verdicts[st.Key]
-		if !ok {
-			verdict = reports.Untested
-		}
-		r.Statements = append(r.Statements, reports.Statement{
-			ID: st.Key, Section: st.Section, Title: st.Title, Level: st.Level(), Actor: st.Actor,
-			Testability: st.Testable, Summary: st.Summary, Verdict: verdict,
-		})
+// result returns the record as mqttcheck compare reads it.
+func (b *broker) result() (reports.Named, error) {
+	text, err := json.Marshal(b.Record)
+	if err != nil {
+		return reports.Named{}, err
 	}
-	for _, key := range slices.Sorted(maps.Keys(rec.Choices)) {
-		r.Observations = append(r.Observations, reports.Observation{Key: key, Choice: rec.Choices[key], Value: rec.Choices[key]})
+	r, err := reports.Read(bytes.NewReader(text))
+	if err != nil {
+		return reports.Named{}, fmt.Errorf("%s: %w", b.path(".json"), err)
 	}
-	return reports.Named{Name: b.Target, Result: r}
+	return reports.Named{Name: b.Target, Result: r}, nil
 }
