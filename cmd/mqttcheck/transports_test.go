@@ -92,7 +92,7 @@ func TestStrangersBehindTLS(t *testing.T) {
 	for name, tt := range map[string]struct{ url, want string }{
 		"close":  {behind(func(c net.Conn) { _, _ = c.Read(make([]byte, 1)); _ = c.Close() }), "is not an MQTT broker: it closes the connection"},
 		"HTTP":   {behind(brokertest.Answering("HTTP/1.1 400 Bad Request\r\n\r\n")), "it speaks HTTP: for MQTT over WebSocket write wss://127.0.0.1:"},
-		"refuse": {behind(brokertest.Answering("\x20\x02\x00\x05")), "refuses the credentials"},
+		"refuse": {behind(brokertest.Answering("\x20\x02\x00\x05")), "refuses a client without credentials"},
 	} {
 		code, _, talk := judge(t, tt.url, "--cafile", a.File("ca.pem"), "-V", "3.1.1")
 		if code != exitBroker || !strings.Contains(talk, tt.want) || strings.Count(talk, "\n") != 1 {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -67,7 +68,7 @@ func greet(ctx context.Context, t probe.Target, v wire.Version) reply {
 		return reply{shape: unreachable, seen: alertError(t, alert)}
 	}
 	h := recognize(got, readErr, sent, v)
-	h.seen = Redact(t, h.seen)
+	h.seen = Redact(t, h.seen) + reasonString(t, h.connack)
 	switch h.shape {
 	case silent:
 		if ctx.Err() == nil && !t.Rules.Safe && speaksHTTP(conn) {
@@ -146,7 +147,7 @@ func ofConnack(ack wire.Connack, v wire.Version) reply {
 	if v == wire.V5 {
 		name = "reason code"
 	}
-	seen := fmt.Sprintf("CONNACK with %s 0x%02x", name, ack.Code)
+	seen := fmt.Sprintf("CONNACK with %s %s", name, words.Code("CONNACK", ack.Code, v == wire.V5))
 	credentials := []byte{4, 5}
 	if v == wire.V5 {
 		credentials = []byte{0x86, 0x87, 0x8C}

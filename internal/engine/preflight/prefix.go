@@ -29,20 +29,3 @@ func (o *Profile) measureIDs(ctx context.Context, t probe.Target) {
 	}
 	o.LongestID = max(requiredID, stem+len("p1"))
 }
-
-// idAdvice is added to a refusal whose cause may be the Client Identifier.
-func idAdvice(t probe.Target, code byte) string {
-	const (
-		rejected, notValid        = 2, 0x85
-		unauthorized, notAllowed5 = 5, 0x87
-	)
-	switch invalid := code == rejected || code == notValid; {
-	case invalid && t.IDPrefix != "":
-		return "; it rejects the Client Identifier: check --id-prefix, or give a shorter one"
-	case invalid:
-		return "; it rejects the Client Identifier: if that has to begin in a certain way, give --id-prefix"
-	case code != unauthorized && code != notAllowed5:
-		return ""
-	}
-	return "; check -u and -P, and --id-prefix if its access rules are about Client Identifiers"
-}

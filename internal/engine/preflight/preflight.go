@@ -241,7 +241,10 @@ func (o Profile) judge(t probe.Target, asked []string, results []reply) error {
 		return nil
 	}
 	worst := func(s shape) (reply, bool) {
-		i := slices.IndexFunc(results, func(h reply) bool { return h.shape == s })
+		i := slices.IndexFunc(results, func(h reply) bool { return h.shape == s && reasonString(t, h.connack) != "" })
+		if i < 0 {
+			i = slices.IndexFunc(results, func(h reply) bool { return h.shape == s })
+		}
 		if i < 0 {
 			return reply{}, false
 		}
@@ -251,7 +254,7 @@ func (o Profile) judge(t probe.Target, asked []string, results []reply) error {
 		return fmt.Errorf("cannot reach %s: %s", where, h.seen)
 	}
 	if h, ok := worst(refused); ok {
-		return fmt.Errorf("%s refuses the credentials: %s%s", where, h.seen, idAdvice(t, h.connack.Code))
+		return loginError(t, h)
 	}
 	_, speaks := worst(accepted)
 	_, says := worst(unoffered)
