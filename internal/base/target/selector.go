@@ -76,7 +76,7 @@ func ParseSelector(text string) (Selector, error) {
 	case strings.HasPrefix(text, "v5:MQTT-"), strings.HasPrefix(text, "v311:MQTT-"):
 		return Selector{}, fmt.Errorf("%q is not a selector: write %s", text, printable(strings.Replace(text, ":", "/", 1)))
 	case strings.Contains(text, ":"):
-		return Selector{}, fmt.Errorf("%q is not an address: write mqtt://%s", masked(text), printable(masked(text)))
+		return Selector{}, notAnAddress(text)
 	default:
 		return Selector{}, fmt.Errorf("%q is neither an address such as mqtt://localhost:1883 nor a selector such as v5/3.3", masked(text))
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -60,7 +61,7 @@ const defaultPath = "/mqtt"
 func Parse(text string) (Address, error) {
 	scheme, rest, ok := strings.Cut(text, "://")
 	if !ok {
-		return Address{}, fmt.Errorf("%q is not an address: write mqtt://%s", masked(text), printable(masked(text)))
+		return Address{}, notAnAddress(text)
 	}
 	name := strings.ToLower(scheme)
 	if other, ok := aliases[name]; ok {
@@ -110,6 +111,26 @@ func Parse(text string) (Address, error) {
 		}
 	}
 	return a, nil
+}
+
+// mistypedScheme matches a scheme that is followed by something other than "://". It does not
+// match mqtt:1883, which is a host and a port.
+var mistypedScheme = regexp.MustCompile(`^(?i)(mqtts?|wss?|tcp|ssl|tls|unix)(?:[:;]?/+(.*)|:(\D.*|.*[.:].*))$`)
+
+// notAnAddress is the error for a text without "://". It suggests only an address that is valid.
+func notAnAddress(text string) error {
+	scheme, rest := "mqtt", text
+	if m := mistypedScheme.FindStringSubmatch(text); m != nil {
+		scheme, rest = strings.ToLower(m[1]), m[2]+m[3]
+	}
+	if scheme == unix {
+		rest = "/" + rest
+	}
+	suggestion := scheme + "://" + rest
+	if _, err := Parse(suggestion); err != nil {
+		suggestion = "mqtt://HOST:PORT"
+	}
+	return fmt.Errorf("%q is not an address: write %s", masked(text), shown(suggestion))
 }
 
 // escaped returns a query that can stand in the request line of HTTP: net/url

@@ -63,6 +63,13 @@ func TestParse(t *testing.T) {
 
 func TestParseSaysHowToMendAnAddress(t *testing.T) {
 	for text, want := range map[string]string{
+		"mqtt:/h:1":                    `"mqtt:/h:1" is not an address: write mqtt://h:1`,
+		"mqtts//h":                     `"mqtts//h" is not an address: write mqtts://h`,
+		"ws:127.0.0.1:1":               `"ws:127.0.0.1:1" is not an address: write ws://127.0.0.1:1`,
+		"unix:/run/s":                  `"unix:/run/s" is not an address: write unix:///run/s`,
+		"mqtt:1883":                    `"mqtt:1883" is not an address: write mqtt://mqtt:1883`,
+		"h:port":                       `"h:port" is not an address: write mqtt://HOST:PORT`,
+		"mqtts:/ann:secret@h":          `"***@h" is not an address: write mqtts://***@h`,
 		"localhost:1883":               `"localhost:1883" is not an address: write mqtt://localhost:1883`,
 		"http://localhost:1883":        `http://localhost:1883: the scheme is mqtt, mqtts, ws, wss or unix, not "http": write mqtt://localhost:1883`,
 		"://localhost":                 `://localhost: the scheme is mqtt, mqtts, ws, wss or unix, not "": write mqtt://localhost`,

@@ -132,7 +132,7 @@ func (f TLSFlags) ReadPair() (cert, key []byte, err error) {
 	case certFile == "":
 		return nil, nil, errors.New("--key without --cert: a private key needs its certificate")
 	}
-	if cert, err = readPEM("--cert", certFile); err != nil {
+	if cert, err = readOnlyPEM("--cert", certFile); err != nil {
 		return nil, nil, err
 	}
 	files := "--cert " + printable(certFile)
@@ -142,7 +142,7 @@ func (f TLSFlags) ReadPair() (cert, key []byte, err error) {
 		files += " and " + keySource
 	}
 	if keyFile != "" && keyFile != certFile { // a pipe can be read only once
-		if key, err = readPEM("--key", keyFile); err != nil {
+		if key, err = readOnlyPEM("--key", keyFile); err != nil {
 			return nil, nil, err
 		}
 	}

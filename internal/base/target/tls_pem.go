@@ -25,6 +25,16 @@ func readPEM(flag, file string) ([]byte, error) {
 	return normalPEM(b), err
 }
 
+// readOnlyPEM is readPEM, and refuses a file in another format.
+func readOnlyPEM(flag, file string) ([]byte, error) {
+	b, err := readPEM(flag, file)
+	if err == nil && !bytes.Contains(b, []byte("-----BEGIN")) {
+		return nil, fmt.Errorf("%s %s is not in PEM format: convert it, for PKCS #12 with openssl pkcs12 -in FILE -out FILE.pem",
+			flag, printable(file))
+	}
+	return b, err
+}
+
 // readFile reads the file of a flag.
 func readFile(flag, file string) ([]byte, error) {
 	b, err := readBounded(file)

@@ -132,6 +132,7 @@ func TestWhatIsWrongWithTLSIsSaid(t *testing.T) {
 	junk := put(t, dir, "junk", []byte("junk"))
 	locked := put(t, dir, "locked", pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: []byte("x")}))
 	large := put(t, dir, "large", make([]byte, 5<<20))
+	const notPEM = " is not in PEM format: convert it, for PKCS #12 with openssl pkcs12 -in FILE -out FILE.pem"
 	for _, tc := range []struct {
 		flags target.TLSFlags
 		want  string
@@ -146,7 +147,9 @@ func TestWhatIsWrongWithTLSIsSaid(t *testing.T) {
 		{target.TLSFlags{Cert: dir + "/none", Key: key}, "--cert DIR/none: no such file or directory"},
 		{target.TLSFlags{Cert: cert, Key: dir + "/none"}, "--key DIR/none: no such file or directory"},
 		{target.TLSFlags{Cert: cert, Key: other}, "--cert DIR/a.pem and --key DIR/b.key: private key does not match public key"},
-		{target.TLSFlags{Cert: junk, Key: key}, "--cert DIR/junk and --key DIR/a.key: failed to find any PEM data in certificate input"},
+		{target.TLSFlags{Cert: junk, Key: key}, "--cert DIR/junk" + notPEM},
+		{target.TLSFlags{Cert: junk}, "--cert DIR/junk" + notPEM},
+		{target.TLSFlags{Cert: cert, Key: junk}, "--key DIR/junk" + notPEM},
 		{target.TLSFlags{Cert: put(t, dir, "both", []byte(text(t, cert)+text(t, locked)))}, "--cert DIR/both is encrypted: give its passphrase with --key-passphrase-file or MQTTCHECK_KEY_PASSPHRASE"},
 		{target.TLSFlags{Cert: put(t, dir, "odd", []byte(text(t, cert)+text(t, other)))}, "--cert DIR/odd: private key does not match public key"},
 		{target.TLSFlags{Cert: cert, Key: locked}, "--key DIR/locked is encrypted: give its passphrase with --key-passphrase-file or MQTTCHECK_KEY_PASSPHRASE"},
