@@ -43,7 +43,8 @@ func (v Value) Read() (string, error) {
 	case v.kind == Path && text != "-":
 		return within(v.dir, text), nil
 	case v.kind == Shell && v.dir != ".":
-		return runIn(v.dir, text)
+		dir, err := filepath.Abs(v.dir)
+		return runIn(dir, text), err
 	}
 	return text, nil
 }
@@ -56,12 +57,14 @@ func within(dir, path string) string {
 }
 
 // runIn returns a command line that runs another in a folder.
-func runIn(dir, line string) (string, error) {
-	dir, err := filepath.Abs(dir)
-	if runtime.GOOS == "windows" {
-		return `cd /d "` + dir + `" && ` + line, err
+func runIn(dir, line string) string {
+	if dir == "." {
+		return line
 	}
-	return "cd '" + strings.ReplaceAll(dir, "'", `'\''`) + "' || exit; " + line, err
+	if runtime.GOOS == "windows" {
+		return `cd /d "` + dir + `" && ` + line
+	}
+	return "cd '" + strings.ReplaceAll(dir, "'", `'\''`) + "' || exit; " + line
 }
 
 // maxFile is far more than a target file needs.

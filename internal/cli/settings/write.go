@@ -20,7 +20,9 @@ func Line(f *pflag.Flag, dir string) string {
 		switch key.Kind {
 		case Path:
 			written[i] = Quote(relative(dir, value))
-		case Text, Shell:
+		case Shell: // it was written for the current folder, and will run in dir
+			written[i] = Quote(runIn(relative(dir, "."), value))
+		case Text:
 			written[i] = Quote(value)
 		default:
 			written[i] = value
