@@ -49,6 +49,11 @@ func (f storedFile) result() (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("date is %s, not a date such as 2026-01-31", quote(f.Date))
 	}
+	for _, feature := range f.Broker.Features {
+		if !slices.Contains([]string{"works", "absent", "broken", "unknown"}, feature.State) {
+			return Result{}, fmt.Errorf("the feature %s has the unknown state %s", quote(feature.Name), quote(feature.State))
+		}
+	}
 	r := Result{
 		SchemaVersion: storedSchema,
 		Tool:          Tool{Version: f.Tool},

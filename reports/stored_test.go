@@ -71,6 +71,7 @@ func TestDamagedStoredResultIsRefused(t *testing.T) {
 		{`"v311/9.9-newer"`, `"v311/\u001b[2J"`, "has no valid id"},
 		{`"2026-01-31"`, `"31.1.2026"`, `date is "31.1.2026"`},
 		{`"1.2"`, `1.2`, "line 2: version cannot be a JSON number"},
+		{`"offered"`, `"features": [{"name": "qos0", "state": "Works"}], "offered"`, `unknown state "Works"`},
 		{`"all"`, `"none"`, `"all" or "verdicts" is missing`},
 		{`"verdicts": {`, `"verdicts": {` + many.String(), "more than 5000 statements"},
 		{`"choices": {`, `"choices": {` + many.String(), "more than 50000 observations"},

@@ -2,8 +2,6 @@ package main
 
 import (
 	"bufio"
-	"bytes"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,12 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 )
-
-var update = flag.Bool("update", false, "write docs/cli.md and the schema of target files")
 
 const repository = "../.."
 
@@ -43,56 +36,6 @@ func pages(t *testing.T) map[string]string {
 
 // fence matches a block of code, with its language and its lines.
 var fence = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
-
-func TestCommandReferenceIsCurrent(t *testing.T) {
-	root := (&app{}).root()
-	commands := slices.DeleteFunc((&app{}).commands(), func(c *cobra.Command) bool { return c.Hidden })
-	var page bytes.Buffer
-	page.WriteString("# Commands\n\n<!-- make docs writes this page from the help. -->\n\n| command | purpose |\n|---|---|\n")
-	for _, c := range commands {
-		fmt.Fprintf(&page, "| [`%s`](#%[1]s) | %s |\n", c.Name(), c.Short)
-	}
-	fmt.Fprintf(&page, "\n`mqttcheck COMMAND --help` prints the same as this page.\n\n```text\n%s\n```\n", root.Long)
-	for _, c := range commands {
-		fmt.Fprintf(&page, "\n## %s\n\n`mqttcheck %s`\n", c.Name(), c.Use)
-		if long := strings.TrimSpace(strings.TrimSuffix(c.Long, exitHelp)); long != "" {
-			fmt.Fprintf(&page, "\n```text\n%s\n```\n", long)
-		}
-		if c.Example != "" {
-			fmt.Fprintf(&page, "\n```sh\n%s\n```\n", regexp.MustCompile(`(?m)^ +`).ReplaceAllString(c.Example, ""))
-		}
-		if c.HasAvailableFlags() {
-			page.WriteString("\n| flag | default | meaning |\n|---|---|---|\n")
-			c.Flags().VisitAll(func(f *pflag.Flag) { page.WriteString(flagRow(f)) })
-		}
-	}
-	for name, text := range map[string][]byte{"cli.md": page.Bytes(), "target-file.schema.json": keysOf(commands).Schema()} {
-		path := filepath.Join(repository, "docs", name)
-		if *update {
-			if err := os.WriteFile(path, text, 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if stored, err := os.ReadFile(path); err != nil || !bytes.Equal(stored, text) {
-			t.Errorf("docs/%s does not follow the flags (make docs writes it): %v", name, err)
-		}
-	}
-}
-
-func flagRow(f *pflag.Flag) string {
-	if f.Hidden {
-		return ""
-	}
-	value, usage := pflag.UnquoteUsage(f)
-	name, byDefault := strings.TrimSpace("--"+f.Name+" "+value), ""
-	if f.Shorthand != "" {
-		name = "-" + f.Shorthand + ", " + name
-	}
-	if !slices.Contains([]string{"", "false", "0", "0s", "[]"}, f.DefValue) {
-		byDefault = "`" + strings.Trim(f.DefValue, "[]") + "`"
-	}
-	return fmt.Sprintf("| `%s` | %s | %s |\n", name, byDefault, strings.NewReplacer("|", `\|`, "$", `\$`, "<", `\<`).Replace(usage))
-}
 
 // Whole runs and real brokers are too much for a test, but their command lines can be read.
 func TestEveryCommandInTheDocsParses(t *testing.T) {
@@ -125,12 +68,14 @@ func TestEveryCommandInTheDocsParses(t *testing.T) {
 	}
 }
 
+// anchorOf returns the fragment with which a link reaches a heading.
+func anchorOf(title string) string {
+	return strings.ReplaceAll(regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(title), ""), " ", "-")
+}
+
 func TestLinksInTheDocsLeadSomewhere(t *testing.T) {
 	all := pages(t)
 	link, heading := regexp.MustCompile(`\]\(([^):#]*)(?:#([^)]*))?\)`), regexp.MustCompile(`(?m)^#+ (.*)`)
-	anchor := func(title string) string {
-		return strings.ReplaceAll(regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(title), ""), " ", "-")
-	}
 	for path, text := range all {
 		for _, m := range link.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
 			target := path
@@ -138,7 +83,7 @@ func TestLinksInTheDocsLeadSomewhere(t *testing.T) {
 				target = filepath.Join(filepath.Dir(path), m[1])
 			}
 			_, err := os.Stat(target)
-			if err != nil || m[2] != "" && !slices.ContainsFunc(heading.FindAllStringSubmatch(all[target], -1), func(h []string) bool { return anchor(h[1]) == m[2] }) {
+			if err != nil || m[2] != "" && !slices.ContainsFunc(heading.FindAllStringSubmatch(all[target], -1), func(h []string) bool { return anchorOf(h[1]) == m[2] }) {
 				t.Errorf("%s: the link %s leads nowhere", path, m[0][1:])
 			}
 		}

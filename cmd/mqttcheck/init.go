@@ -64,6 +64,9 @@ func (a *app) initCommand() *cobra.Command {
 				_, err := a.stdout.Write(keysOf(cmd.Root().Commands()).Schema())
 				return err
 			}
+			if err := refuseTargetFileAsAddress(cmd, args); err != nil {
+				return err
+			}
 			keys := settings.KeysOf([]settings.Command{{Name: cmd.Name(), Flags: cmd.Flags()}})
 			applied, err := settings.Apply(cmd.Flags(), argumentsOf(cmd, args), keys.Environment(cmd.Name())...)
 			if err != nil {
@@ -84,6 +87,7 @@ func (a *app) initCommand() *cobra.Command {
 	flags.StringVar(&out, settings.ConfigFlag, defaultTargetFile, "the same as --out `FILE`")
 	flags.BoolVar(&schema, "schema", false, "only print the JSON Schema of target files, for an editor")
 	f.addProbe(cmd)
+	f.addAlso(flags)
 	return cmd
 }
 
@@ -192,6 +196,14 @@ func (d *draft) address(url string, name ...string) string {
 	return settings.Quote(url)
 }
 
+// addresses is address for each URL of a list.
+func (d *draft) addresses(urls []string, key string) (items []string) {
+	for i, url := range urls {
+		items = append(items, d.address(url, key, strconv.Itoa(i+1)))
+	}
+	return items
+}
+
 // take puts the address and the flags in front of what was measured, for a file in dir.
 func (d *draft) take(flags *pflag.FlagSet, f runFlags, dir string) {
 	measured := d.Lines
@@ -216,9 +228,9 @@ func (d *draft) take(flags *pflag.FlagSet, f runFlags, dir string) {
 				items = append(items, d.secret("header", strconv.Itoa(i+1)))
 			}
 		case "node":
-			for i, url := range f.Nodes {
-				items = append(items, d.address(url, "node", strconv.Itoa(i+1)))
-			}
+			items = d.addresses(f.Nodes, flag.Name)
+		case "also":
+			items = d.addresses(f.Also, flag.Name)
 		default:
 			measured = slices.DeleteFunc(measured, func(line string) bool { return strings.HasPrefix(line, flag.Name+":") })
 			d.Given[flag.Name], d.Lines = true, append(d.Lines, settings.Line(flag, dir))

@@ -39,7 +39,11 @@ func (f *runFlags) target() (t probe.Target, err error) {
 		Headers: f.Headers, TopicPrefix: f.TopicPrefix, IDPrefix: f.IDPrefix,
 		Timeout: f.Timeout, Settle: f.Settle, RunID: newRunID(),
 	}
-	own, _ := target.Parse(f.URL) // aim has read it
+	also, _ := target.Also(f.Also) // aim has read these addresses
+	for _, listener := range also {
+		t.Also = append(t.Also, listener.URL())
+	}
+	own, _ := target.Parse(f.URL)
 	own.Username, own.Password = f.Username, f.Password
 	if t.Nodes, err = target.Nodes(own, f.Nodes); err != nil {
 		return t, err

@@ -160,18 +160,3 @@ func refuseMasks(flags *pflag.FlagSet, url string) (err error) {
 	})
 	return err
 }
-
-// withoutSecrets rewords the errors of pflag that could repeat a password.
-func withoutSecrets(_ *cobra.Command, err error) error {
-	switch e := err.(type) {
-	case *pflag.NotExistError:
-		if e.GetSpecifiedShortnames() != "" {
-			return fmt.Errorf("unknown flag: -%s", e.GetSpecifiedName())
-		}
-	case *pflag.InvalidValueError:
-		if e.GetFlag().Name == "port" {
-			return fmt.Errorf("-p takes the number of a port; the flag for a password is -P")
-		}
-	}
-	return err
-}

@@ -25,11 +25,10 @@ type app struct {
 func mqttcheck(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	a := &app{stdin: stdin, stdout: stdout, stderr: stderr}
 	root := a.root()
-	root.SetArgs(args)
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
 		addCompletions(root)
 	}
-	code, text := exitCode(root.Execute())
+	code, text := exitCode(execute(root, args))
 	if text != "" {
 		fmt.Fprintln(stderr, "mqttcheck:", message.OneLine(text))
 	}
@@ -49,7 +48,6 @@ func (a *app) root() *cobra.Command {
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.PersistentPreRun = func(cmd *cobra.Command, args []string) { a.args = commandLine(cmd, args) }
-	root.SetFlagErrorFunc(withoutSecrets)
 	root.SuggestionsMinimumDistance = 2
 	root.SetIn(a.stdin)
 	root.SetOut(a.stdout)
@@ -59,7 +57,8 @@ func (a *app) root() *cobra.Command {
 	root.PersistentFlags().Bool("help", false, "show this help")
 	root.SetVersionTemplate("mqttcheck {{.Version}}\n")
 	root.Flags().Bool("version", false, "show the version")
-	root.SetHelpCommand(&cobra.Command{Use: "no-help", Hidden: true})
+	root.SetHelpCommand(helpCommand())
+	root.SetHelpFunc(printHelp)
 	root.AddGroup(
 		&cobra.Group{ID: "check", Title: "Check a broker"},
 		&cobra.Group{ID: "understand", Title: "Understand"},

@@ -51,8 +51,7 @@ func (a *app) runCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	f.conn.add(flags)
-	flags.StringArrayVar(&f.Also, "also", nil, "`URL` of another listener of the same broker, such as ws://HOST:PORT/mqtt (can be repeated)")
-	settings.Declare(flags, settings.Address, "also")
+	f.addAlso(flags)
 	f.addNodes(flags)
 	f.hooks.add(flags)
 	flags.BoolVar(&f.Exclusive, "exclusive", false, "no other client uses the broker: also run the checks that could disturb one (implied by --start)")
@@ -78,6 +77,13 @@ func (a *app) runCommand() *cobra.Command {
 	f.addEmbedded(flags)
 	f.addOutputs(flags)
 	return cmd
+}
+
+// addAlso adds the flag that names further listeners of the broker.
+func (f *runFlags) addAlso(flags *pflag.FlagSet) {
+	flags.StringArrayVar(&f.Also, "also", nil,
+		"`URL` of another listener of the same broker, such as ws://HOST:PORT/mqtt (can be repeated)")
+	settings.Declare(flags, settings.Address, "also")
 }
 
 const defectHelp = "give the embedded reference broker the defect `NAME` (can be repeated)"

@@ -34,6 +34,9 @@ func (a *app) withSettings(commands []*cobra.Command) []*cobra.Command {
 		count, run := cmd.Args, cmd.RunE
 		cmd.Args = cobra.ArbitraryArgs
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			if err := refuseTargetFileAsAddress(cmd, args); err != nil {
+				return err
+			}
 			applied, err := a.applySettings(cmd, args, keys, *path)
 			if err != nil {
 				return exitf(exitUsage, "%w", err)

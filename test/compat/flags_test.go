@@ -37,6 +37,12 @@ func help(t *testing.T, name string, flags ...string) outcome {
 	return call(t, slices.Concat(strings.Fields(strings.TrimPrefix(name, "mqttcheck")), flags, []string{"--help"})...)
 }
 
+// unwrapped joins the lines of each flag's description, with two spaces before the first.
+func unwrapped(help string) string {
+	help = regexp.MustCompile(`(?m)^( +(?:-\w, )?--[\w-]+(?: \S+)?)\n {8,}`).ReplaceAllString(help, "$1  ")
+	return regexp.MustCompile(`\n {8,}`).ReplaceAllString(help, " ")
+}
+
 func options(t *testing.T, name string) map[string]option {
 	t.Helper()
 	text := help(t, name).stdout
@@ -44,7 +50,7 @@ func options(t *testing.T, name string) map[string]option {
 		t.Errorf("there is no command %q", name)
 	}
 	list := map[string]option{}
-	for _, m := range flagRow.FindAllStringSubmatch(text, -1) {
+	for _, m := range flagRow.FindAllStringSubmatch(unwrapped(text), -1) {
 		list[m[2]] = option{m[1], strings.Trim(m[4], `"`), m[3] != ""}
 	}
 	for flag, o := range hidden[strings.TrimPrefix(name, "mqttcheck ")] {
