@@ -58,7 +58,7 @@ func within(dir, path string) string {
 
 // runIn returns a command line that runs another in a folder.
 func runIn(dir, line string) string {
-	if dir == "." {
+	if dir == "." || line == "" {
 		return line
 	}
 	if runtime.GOOS == "windows" {

@@ -147,7 +147,8 @@ func ofConnack(ack wire.Connack, v wire.Version) reply {
 	if v == wire.V5 {
 		name = "reason code"
 	}
-	seen := fmt.Sprintf("CONNACK with %s %s", name, words.Code("CONNACK", ack.Code, v == wire.V5))
+	const firstRefusal5 = 0x80 // a lower code is one of 3.1.1, also in answer to a CONNECT of 5.0
+	seen := fmt.Sprintf("CONNACK with %s %s", name, words.Code("CONNACK", ack.Code, ack.Code >= firstRefusal5))
 	credentials := []byte{4, 5}
 	if v == wire.V5 {
 		credentials = []byte{0x86, 0x87, 0x8C}

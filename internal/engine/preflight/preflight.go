@@ -240,6 +240,7 @@ func (o Profile) judge(t probe.Target, asked []string, results []reply) error {
 	if slices.ContainsFunc(asked, func(v string) bool { return o.Offered[v] }) {
 		return nil
 	}
+	// Of the replies with a shape, one with a Reason String says the most.
 	worst := func(s shape) (reply, bool) {
 		i := slices.IndexFunc(results, func(h reply) bool { return h.shape == s && reasonString(t, h.connack) != "" })
 		if i < 0 {

@@ -20,7 +20,8 @@ func notAuthorized(reason string) func(net.Conn) {
 		_, _ = io.ReadFull(c, head)
 		answer := wire.Bytes(wire.V311, wire.Connack{Code: 5})
 		if head[levelAt] == 5 {
-			answer = wire.Bytes(wire.V5, wire.Connack{Code: 0x87, Properties: wire.Properties{{ID: wire.ReasonString, Str: reason}}})
+			properties := wire.Properties{{ID: wire.ReasonString, Str: reason}}
+			answer = wire.Bytes(wire.V5, wire.Connack{Code: 0x87, Properties: properties})
 		}
 		_, _ = c.Write(answer)
 		brokertest.Silence(c)
