@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs mqttcheck in each way that the README names, and has it find a fault outside
+# Installs mqttcheck in each way that docs/installing.md names, and has it find a fault outside
 # the checkout. Run it after `make package`, on Debian, as root or with sudo.
 set -euo pipefail
 repository=$PWD
