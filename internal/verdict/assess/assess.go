@@ -86,6 +86,14 @@ func Outcome(v judge.Violation) record.Outcome {
 	return o
 }
 
+// Malformed restates a violation of the packet rules on the connection of a client.
+func Malformed(client string, v wire.Violation) record.Outcome {
+	return record.Outcome{
+		Verdict: record.Fail, Statement: v.Key, Cause: record.PacketFormat, Reason: client + ": " + v.Text,
+		Expected: v.Expected, Observed: client + ": " + v.Observed, Marks: []wire.Mark{{Event: v.Event, Role: wire.RoleViolation}},
+	}
+}
+
 // shownAt returns the event at which a violation showed.
 func shownAt(marks []wire.Mark) wire.EventID { return marks[len(marks)-1].Event }
 

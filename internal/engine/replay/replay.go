@@ -1,0 +1,86 @@
+// Package replay plays a script on a broker within the limits of a run, has the judge read what
+// happened, and cleans up. The reducer and the replay command both use it.
+package replay
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// Broker is where scripts are played. Limits on connections come with the context, as a permit.Budget.
+type Broker struct {
+	// Target has the address, login, timeout, rules and profile.
+	Target probe.Target
+	// Avoid is the input that is known to crash the broker.
+	Avoid hazard.Avoid
+}
+
+// Options of one play.
+type Options struct {
+	// Prefix puts the prefixes of the target before the script's topics and Client Identifiers.
+	Prefix bool
+	// Lenient is that of play.Options.
+	Lenient time.Duration
+	// Settle is that of judge.Profile.
+	Settle time.Duration
+	// Linger keeps the connections open after the last step while it returns true. The Log of the play
+	// is still nil then.
+	Linger func(p *Played, since time.Duration) bool
+	// Restart is that of play.Options.
+	Restart func(context.Context) error
+	// Enhanced has the data for Authentication Methods, or is nil.
+	Enhanced play.Authenticator
+}
+
+// Played is one play of a script.
+type Played struct {
+	Script script.Script
+	Log    *play.Log
+	Trace  *wire.Trace
+	// Run stands in place of fields.Run in the packets.
+	Run string
+	// Refusal tells why the limits of the run kept a packet back, or is nil.
+	Refusal error
+	// Leftovers are what the clean-up could not remove.
+	Leftovers []record.Leftover
+
+	target probe.Target
+	settle time.Duration
+	began  time.Time
+}
+
+// Play plays a script. It cleans up even if the context has ended.
+func (b Broker) Play(ctx context.Context, s script.Script, o Options) *Played {
+	p := &Played{Script: s, Run: fields.NewRun(), target: b.Target, settle: o.Settle, began: time.Now()}
+	privacy := b.Target.Privacy()
+	privacy.Own = []string{p.Run}
+	p.Trace = wire.NewPrivateTrace(privacy)
+	limits := newLimits(b, p.Run)
+	options := play.Options{
+		Address: b.Target.Address(), Patience: cmp.Or(b.Target.Timeout, probe.DefaultTimeout) + b.Target.ResumeDelay + b.Target.QoS0Delay,
+		Run: p.Run, Guard: limits.guard,
+	}
+	options.Address.TopicPrefix, options.Address.IDPrefix = "", ""
+	if t := b.Target; t.Username != "" || len(t.Password) > 0 || o.Enhanced != nil {
+		options.Login = &play.Login{Username: t.Username, Password: string(t.Password), Enhanced: o.Enhanced}
+	}
+	forCleanUp := options
+	if o.Prefix {
+		options.Address = b.Target.Address()
+	}
+	options.Trace, options.Lenient, options.Restart = p.Trace, o.Lenient, o.Restart
+	options.Linger = func(since time.Duration) bool { return limits.refusal == nil && o.Linger != nil && o.Linger(p, since) }
+	p.Log = play.Play(ctx, s, options)
+	p.Refusal = limits.refusal
+	p.Leftovers = cleanUp(ctx, p.Log, forCleanUp)
+	return p
+}
