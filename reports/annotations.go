@@ -19,7 +19,7 @@ func Annotations(w io.Writer, r Result) error {
 	}
 	failures, _, _ := r.triage()
 	for _, f := range failures[:min(len(failures), maxAnnotations)] {
-		annotate("error", f.title(), textOf(r, TextOptions{}, func(t *textReport) { t.findingBody(f, densities[2]) }))
+		annotate("error", f.title(), textOf(r, TextOptions{}, func(t *textReport) { t.findingBody(f) }))
 	}
 	level, h := "notice", r.headline()
 	if r.ExitCode() != 0 {

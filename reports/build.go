@@ -56,7 +56,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 		Versions: info.Versions, Strict: info.Strict, NotOffered: info.NotOffered, Cited: info.Cited, Listed: cited,
 		Selective: len(info.Selectors) > 0, EndedEarly: r.Run.Partial,
 	})
-	r.Findings = reduceIncidents(incidentFindings(info, graded.Attempts), run.Reductions, r.names())
+	r.Findings = r.reduceIncidents(incidentFindings(info, graded.Attempts), run.Reductions)
 	r.Statements, r.Observations = statements(graded), observations(graded.Attempts)
 	r.reduceChecks(run.Reductions)
 	r.Leftovers, r.LeftoversOmitted = leftovers(run.Leftovers)

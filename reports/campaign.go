@@ -69,7 +69,7 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 		severity  Severity
 		known     bool
 	}
-	index, offences := map[group]int{}, map[int][]*offence{}
+	index := map[group]int{}
 	for _, fault := range faults {
 		f, o := r.addFault(fault)
 		f.accept(c.Kind, info.Known)
@@ -83,17 +83,12 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 		}
 		i, grouped := index[g]
 		if !grouped {
-			i, r.Findings = len(r.Findings), append(r.Findings, f)
+			index[g], r.Findings = len(r.Findings), append(r.Findings, f)
+			continue
 		}
-		index[g], offences[i] = i, append(offences[i], o)
 		all := &r.Findings[i]
-		all.Title = cmp.Or(fault.Title, o.cause.titleOf(offences[i]))
-		if grouped {
-			all.Checks = slices.Compact(append(all.Checks, f.Checks...))
-			if !slices.Contains(all.Statements, fault.Statement) {
-				all.Statements = append(all.Statements, fault.Statement)
-			}
-		}
+		all.Checks = slices.Compact(append(all.Checks, f.Checks...))
+		all.Statements = appendNew(all.Statements, fault.Statement)
 	}
 	if info.BaselineFile != "" {
 		r.compareCampaign(info.BaselineFile, info.Known)
@@ -133,10 +128,8 @@ func (r *Result) addFault(fault Fault) (Finding, *offence) {
 	if s.Verdict != Fail {
 		s.Verdict = f.verdict()
 	}
-	o := newOffence(s, &Check{Cause: fault.Cause, Trace: fault.Trace}, "")
-	if o.cause = knownCause(o); o.cause == nil {
-		o.cause = plainCause(o)
-	}
+	o := newOffence(s, &Check{Cause: fault.Cause, Trace: fault.Trace})
+	f.Title = cmp.Or(fault.Title, o.title())
 	f.Kind, f.Statements, f.Category, f.Hint = Violation, []string{n.Key}, o.cause.category, o.cause.hint
 	return f, o
 }

@@ -25,6 +25,7 @@ type cause struct {
 	statements, consequences []pattern
 	title                    string // follows "The broker"; see [cause.titleOf] for the words in braces
 	hint                     string
+	plain                    bool // it is no row of causes.tsv
 }
 
 // pattern is "KEY" or "KEY@circumstance". The key may have the wildcards of [path.Match].
@@ -41,7 +42,7 @@ var causes = sync.OnceValue(func() (list []*cause) {
 	_, rows, _ := strings.Cut(causesFile, "\n")
 	for row := range strings.Lines(rows) {
 		f := strings.Split(strings.TrimRight(row, "\r\n"), "\t")
-		list = append(list, &cause{f[0], Category(f[1]), strings.Fields(f[2]), patterns(f[3]), patterns(f[4]), f[5], f[6]})
+		list = append(list, &cause{f[0], Category(f[1]), strings.Fields(f[2]), patterns(f[3]), patterns(f[4]), f[5], f[6], false})
 	}
 	return list
 })
@@ -83,7 +84,8 @@ func knownCause(o *offence) *cause {
 // plainCause is the cause of an offence that no row has: its title says no more than the marks do.
 func plainCause(o *offence) *cause {
 	key := cmp.Or(o.v5, o.statement.ID)
-	c := &cause{id: strings.TrimSuffix(strings.ReplaceAll(key, "/", "-")+"-"+string(o.act), "-"), category: wrongResponse}
+	id := strings.TrimSuffix(strings.ReplaceAll(key, "/", "-")+"-"+string(o.act), "-")
+	c := &cause{id: id, category: wrongResponse, plain: true}
 	switch {
 	case o.act == accepts:
 		c.category, c.title = missingValidation, "does not close the connection after {trigger}"
@@ -95,6 +97,8 @@ func plainCause(o *offence) *cause {
 		c.category, c.title = loss, "does not deliver {messages}"
 	case o.act == omits:
 		c.title = "does not send {missing}"
+	case o.act == sends && o.circumstances["delivered-before"]:
+		c.category, c.title = wrongDelivery, "delivers a message again"
 	case o.act == sends && o.sent == "PUBLISH":
 		c.category, c.title = wrongDelivery, "sends a wrong or unexpected PUBLISH"
 	case o.act == sends:
@@ -102,59 +106,5 @@ func plainCause(o *offence) *cause {
 	default:
 		c.title = "violates " + Visible(o.statement.ID)
 	}
-	if o.act != unmarked {
-		c.title += " (" + Visible(bareID(o.statement.ID)) + ")"
-	}
 	return c
-}
-
-// featureOf names the optional feature that a statement is about.
-var featureOf = map[string]string{
-	"v5/MQTT-3.2.2-9":                               "a QoS level",
-	"v5/3.2.2.3.5-retain-available-default":         "retained messages",
-	"v5/3.2.2.3.5-retain-available-value":           "retained messages",
-	"v5/3.2.2.3.11-wildcard-available-value":        "Wildcard Subscriptions",
-	"v311/3.8.3-wildcards":                          "Wildcard Subscriptions",
-	"v5/3.2.2.3.12-subscription-id-available-value": "Subscription Identifiers",
-	"v5/3.2.2.3.13-shared-available-value":          "Shared Subscriptions",
-}
-
-// titleOf returns the title for some offences. Each word in braces lists what their
-// traces show, so that none of them is hidden behind the one that is shown.
-func (c *cause) titleOf(list []*offence) string {
-	all := func(otherwise string, of func(*offence) []string) string {
-		var words []string
-		for _, o := range list {
-			for _, word := range of(o) {
-				if word != "" && !slices.Contains(words, word) {
-					words = append(words, word)
-				}
-			}
-		}
-		if slices.Contains(words, anyMessages) {
-			return anyMessages
-		}
-		return cmp.Or(enumerate(words), otherwise)
-	}
-	return "The broker " + strings.NewReplacer(
-		"{trigger}", all("a packet", func(o *offence) []string { return []string{o.trigger} }),
-		"{sent}", all("a packet", func(o *offence) []string { return []string{o.sent} }),
-		"{missing}", all("the packet that is due", func(o *offence) []string { return []string{o.missing} }),
-		"{code}", all("a code", func(o *offence) []string { return []string{o.code} }),
-		"{properties}", all("properties", func(o *offence) []string { return o.altered }),
-		"{features}", all("a feature", func(o *offence) []string { return []string{featureOf[o.statement.ID]} }),
-		"{messages}", all(anyMessages, func(o *offence) []string { return []string{o.messages()} }),
-	).Replace(c.title)
-}
-
-// enumerate joins some words as a sentence does.
-func enumerate(words []string) string {
-	const most = 5
-	if len(words) > most {
-		words = append(words[:most-1:most-1], plural(len(words)-most+1, "other", "others"))
-	}
-	if last := len(words) - 1; last > 0 {
-		return strings.Join(words[:last], ", ") + " and " + words[last]
-	}
-	return strings.Join(words, "")
 }

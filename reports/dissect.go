@@ -13,10 +13,10 @@ import (
 
 // packetField is one field of a packet, under its name in the specification.
 type packetField struct {
-	Name, Value string // visible text; a long string is shortened unless it is Deciding
+	Name, Value string // visible text; of a long string both ends and its size
 	From, To    int    // its bytes are Bytes[From:To]; flags share their byte
 	Routine     bool   // a default or a length: a one-line form leaves it out
-	Deciding    bool   // the verdict rests on it: never Routine, and never to be cut
+	Deciding    bool   // the verdict rests on it: never Routine
 
 	text    *string // of a string or Binary Data: what was recorded of it
 	size    int     // and its length on the wire
@@ -125,8 +125,7 @@ func (d *dissector) element(t wire.Type) {
 func (d *dissector) connect() {
 	name := d.string("Protocol Name")
 	name.Routine = name.text != nil && *name.text == "MQTT"
-	level := d.number("Protocol Level", 1)
-	level.Routine, d.v5 = level.Value == "4" || level.Value == "5", level.Value == "5"
+	d.v5 = d.number("Protocol Level", 1).Value == "5"
 	b, ok := d.take(1, "Connect Flags")
 	if !ok {
 		return
@@ -152,10 +151,10 @@ func (d *dissector) connect() {
 		d.binary("Will Payload")
 	}
 	if flags&0x80 != 0 {
-		d.string("User Name").Routine = true
+		d.string("User Name")
 	}
 	if flags&0x40 != 0 {
-		d.binary("Password").Routine = true
+		d.binary("Password")
 	}
 }
 
@@ -166,8 +165,12 @@ func (d *dissector) optionalCode(t wire.Type) {
 	if d.v5 && d.more() {
 		d.code(t)
 	}
-	if d.more() {
-		d.properties("")
+	if !d.more() {
+		return
+	}
+	d.properties("")
+	if last := &d.fields[len(d.fields)-1]; last.Name == "Property Length" {
+		last.Routine = false // it could have been left out
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
-// maxExchangeRows is the number of packets that an exchange shows.
+// maxExchangeRows is the number of packets that [Exchange] shows.
 const maxExchangeRows = 24
 
 // Link returns the address of the section of a statement in the OASIS text, or ""
@@ -23,12 +23,8 @@ func Exchange(w io.Writer, r Result, s Statement, c Check, o TextOptions) error 
 	for i := range events {
 		events[i].Role = RoleTrigger // a view shows the fields that the text names only in marked packets
 	}
-	v := newView(events, s.ID, r.names(), about, everyEvent)
-	rows := worthShowing(v.Rows, about)
-	clients := 0
-	for _, row := range rows {
-		clients = min(max(clients, layout.Columns(row.Client)), maxClientColumns)
-	}
+	rows := worthShowing(newView(events, s.ID, r.names(), about).Rows, about)
+	clients := clientColumns(rows)
 	t := newText(w, r, o)
 	left := len(rows) - maxExchangeRows
 	for i, row := range rows {
@@ -38,11 +34,10 @@ func Exchange(w io.Writer, r Result, s Statement, c Check, o TextOptions) error 
 			}
 			continue
 		}
-		text := row.line()
 		if pause := row.Ms - rows[max(i-1, 0)].Ms; pause > pauseMs {
-			text += " (" + duration(pause) + " later)"
+			row.Remark = duration(pause) + " later"
 		}
-		t.hang("  "+layout.Pad(clipName(row.Client, clients), clients)+" "+ways[row.Dir]+"  ", text, nil)
+		t.event("  ", row, clients, nil)
 	}
 	return t.b.Flush()
 }
@@ -60,10 +55,10 @@ func worthShowing(rows []traceRow, about string) []traceRow {
 		if !row.acknowledges() && row.Type != "" {
 			aids[row.flow()] = row.isAid()
 		}
-		show := row.weight() != routine
+		show := true
 		switch row.Type {
 		case "CONNECT":
-			show = show || named("CONNECT") || named("CONNACK")
+			show = !row.plainConnect() || named("CONNECT") || named("CONNACK")
 			special[row.Conn] = show
 		case "CONNACK":
 			show = special[row.Conn] || row.refusal() != ""
@@ -78,4 +73,35 @@ func worthShowing(rows []traceRow, about string) []traceRow {
 		return rows
 	}
 	return kept
+}
+
+// flow is a packet with its acknowledgements.
+type flow struct {
+	conn     int
+	outbound bool // the broker began it
+	id       string
+}
+
+func (row traceRow) flow() flow {
+	reply := row.acknowledges() && row.Type != "PUBREL"
+	return flow{row.Conn, (row.Dir == "recv") != reply, row.value("Packet Identifier")}
+}
+
+func (row traceRow) acknowledges() bool {
+	return slices.Contains([]string{"PUBACK", "PUBREC", "PUBREL", "PUBCOMP", "SUBACK", "UNSUBACK"}, row.Type)
+}
+
+// isAid tells whether a packet belongs to a sentinel: a message with which a check only
+// learns that the broker has dealt with all before it.
+func (row traceRow) isAid() bool {
+	return strings.HasPrefix(row.value("Payload"), "sentinel-") || strings.HasSuffix(row.value("Topic Filter"), "/sentinel")
+}
+
+// plainConnect tells whether a CONNECT asks for nothing but a clean Session.
+func (row traceRow) plainConnect() bool {
+	usual := []string{"Protocol Level", "Client Identifier", "User Name", "Password"}
+	return !row.has(func(f packetField) bool {
+		clean := strings.HasPrefix(f.Name, "Clean ") && f.Value == "1"
+		return f.Deciding || !f.Routine && !clean && !slices.Contains(usual, f.Name)
+	})
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -16,7 +15,6 @@ type offence struct {
 	v5        string // the statement of MQTT 5.0 that the same behaviour violates, if that is known
 	symptom
 	cause *cause
-	known bool // the cause is one of causes.tsv
 }
 
 // source returns the id of the check whose trace it has.
@@ -37,48 +35,30 @@ func (r Result) violations() (list []Finding) {
 
 // faults returns a cluster for each finding.
 func (r Result) faults() []*cluster {
-	all := r.offences()
-	for _, o := range all {
-		if o.cause = knownCause(o); o.cause != nil {
-			o.known = true
-		} else {
-			o.cause = plainCause(o)
-		}
-	}
-	return withConsequences(all)
+	return withConsequences(r.offences())
 }
 
 func (r Result) offences() (all []*offence) {
-	twins := map[string]string{} // id of a check of MQTT 5.0, without the version → its subject
-	for _, s := range r.Statements {
-		for _, c := range s.Checks {
-			if s.Version() == normative.V5 && !checkid.SumsUp(c.ID) && c.ID != "" {
-				twins[bareID(c.ID)] = c.Subject
-			}
-		}
-	}
 	for i := range r.Statements {
 		s := &r.Statements[i]
 		for j := range s.Checks {
 			if c := &s.Checks[j]; c.Verdict.accuses() && !c.Elsewhere {
-				all = append(all, newOffence(s, c, twins[bareID(c.ID)]))
+				all = append(all, newOffence(s, c))
 			}
 		}
 	}
 	return all
 }
 
-// newOffence reads the trace of a check. twin is the subject of the same check in MQTT 5.0.
-func newOffence(s *Statement, c *Check, twin string) *offence {
+// newOffence reads the trace of a check, and finds its cause. No other check has a part in that.
+func newOffence(s *Statement, c *Check) *offence {
 	_, rows := decode(c.Trace, s.ID)
-	o := &offence{statement: s, check: c, v5: s.ID, symptom: symptomOf(rows)}
+	o := &offence{statement: s, check: c, symptom: symptomOf(rows)}
 	n, _ := normative.Lookup(s.ID)
-	switch {
-	case s.Version() == normative.V5:
-	case len(n.Counterparts) == 1:
+	if s.Version() == normative.V5 {
+		o.v5 = s.ID
+	} else if len(n.Counterparts) == 1 {
 		o.v5 = n.Counterparts[0]
-	default:
-		o.v5 = twin
 	}
 	o.circumstances[c.Cause] = c.Cause != ""
 	o.circumstances["nodes"] = strings.HasSuffix(c.ID, "-across-nodes")
@@ -88,6 +68,9 @@ func newOffence(s *Statement, c *Check, twin string) *offence {
 		o.act, o.circumstances["format"] = sends, true
 	case n.Basis != "":
 		o.act = accepts
+	}
+	if o.cause = knownCause(o); o.cause == nil {
+		o.cause = plainCause(o)
 	}
 	return o
 }
@@ -162,11 +145,11 @@ func clusters(all []*offence) []*cluster {
 		}
 	}
 	owner := map[string]*cluster{}
-	for _, known := range []bool{true, false} {
+	for _, plain := range []bool{false, true} {
 		for _, g := range list {
 			for _, o := range g.offences() {
 				for _, tie := range o.ties(true) {
-					if !g.taken && g.own[0].known == known && owner[tie] == nil && !o.unsteady() {
+					if !g.taken && g.cause.plain == plain && owner[tie] == nil && !o.unsteady() {
 						owner[tie] = g
 					}
 				}
@@ -174,10 +157,10 @@ func clusters(all []*offence) []*cluster {
 		}
 	}
 	for _, other := range list {
-		for _, tie := range other.own[0].ties(!other.own[0].known) {
+		for _, tie := range other.own[0].ties(other.cause.plain) {
 			if g := owner[tie]; g != nil {
 				g.absorb([]*cluster{other}, func(o *offence) bool {
-					return slices.ContainsFunc(o.ties(!o.known), func(tie string) bool { return owner[tie] == g })
+					return slices.ContainsFunc(o.ties(o.cause.plain), func(tie string) bool { return owner[tie] == g })
 				})
 			}
 		}
@@ -188,7 +171,7 @@ func clusters(all []*offence) []*cluster {
 // mayExplain tells whether a consequence of the cause could look like the offence. What has a
 // known cause of its own must do the same harm, or be a packet that violates a format rule.
 func (c *cause) mayExplain(o *offence) bool {
-	if !o.known || o.circumstances["format"] {
+	if o.cause.plain || o.circumstances["format"] {
 		return true
 	}
 	return o.cause.category == c.category && slices.Contains(c.acts, string(o.act))
@@ -247,8 +230,11 @@ func (g *cluster) lead() *cluster {
 // ordered returns the offences of the cluster, first the one whose trace the finding shows. That is a reduced
 // one if there is any, but never a known failure in place of a new one.
 func (g *cluster) ordered() []*offence {
-	own := slices.SortedStableFunc(slices.Values(g.lead().own), clearer)
-	others := slices.DeleteFunc(g.offences(), func(o *offence) bool { return slices.Contains(own, o) })
+	own, isOwn := slices.SortedStableFunc(slices.Values(g.lead().own), clearer), map[*offence]bool{}
+	for _, o := range own {
+		isOwn[o] = true
+	}
+	others := slices.DeleteFunc(g.offences(), func(o *offence) bool { return isOwn[o] })
 	slices.SortStableFunc(others, clearer)
 	list := append(own, others...)
 	i := slices.IndexFunc(list, func(o *offence) bool {
@@ -263,21 +249,21 @@ func (g *cluster) ordered() []*offence {
 func (g *cluster) shown() *offence { return g.ordered()[0] }
 
 func (r Result) finding(all *cluster) Finding {
-	g, offences := all.lead(), all.ordered()
-	shown := offences[0]
-	c := shown.check
+	offences := all.ordered()
+	first, c := offences[0], offences[0].check
+	// The id does not depend on whether the run has reduced the trace. The title describes the trace that is shown.
+	shown := first
+	if reduced := c.reduced(); c.Reduction.succeeded() {
+		shown = newOffence(first.statement, &reduced)
+	}
 	f := Finding{
-		ID: g.cause.id, Kind: Violation, Severity: Warning, Category: g.cause.category, Hint: g.cause.hint,
-		Title:    g.cause.titleOf(g.own),
-		Expected: withoutRun(c.Expected, r.names()), Observed: withoutRun(cmp.Or(c.Observed, c.Reason), r.names()),
+		ID: first.cause.id, Kind: Violation, Severity: Warning,
+		Title: shown.title(), Category: shown.cause.category, Hint: shown.cause.hint,
+		Expected: r.inWords(c.Expected, c.Trace), Observed: r.inWords(cmp.Or(c.Observed, c.Reason), c.Trace),
 		Confirmation: c.Confirmation, Trace: c.Trace, Known: true,
 	}
 	if shown.unsteady() {
 		f.Category, f.Hint = timing, ""
-		f.Title = "In one of two runs, t" + strings.TrimPrefix(f.Title, "T")
-		if c.Confirmation == late {
-			f.Title = "The broker reacts late, after " + duration(c.LateMs) + " (" + Visible(clip(shown.statement.Title, maxKeyBytes)) + ")"
-		}
 	}
 	listed := map[string]bool{"": true}
 	for _, o := range offences {
@@ -293,16 +279,26 @@ func (r Result) finding(all *cluster) Finding {
 		}
 	}
 	f.Statements = r.withRestatements(f.Statements, offences)
-	f.apply(c.Reduction, r.names())
-	for _, other := range append([]*cluster{all}, all.absorbed...) {
-		if other != g && other.own[0].known {
-			f.Observed += "\nProbably for the same reason, t" + strings.TrimPrefix(other.cause.titleOf(other.own), "T") + "."
-		}
-	}
+	r.apply(c.Reduction, &f)
+	f.Observed += all.beyond(first)
 	if f.Known = f.Known && f.Severity == Failure; !f.Known {
 		f.KnownReason = ""
 	}
 	return f
+}
+
+// beyond returns a line for each thing that the other checks of the cluster show, and the first does not.
+func (g *cluster) beyond(first *offence) (lines string) {
+	for _, other := range append([]*cluster{g}, g.absorbed...) {
+		switch together := other.cause.titleOf(other.own); {
+		case other.cause.plain:
+		case other.cause != first.cause:
+			lines += "\nProbably for the same reason, " + inSentence(slices.MinFunc(other.own, clearer).title()) + "."
+		case together != first.cause.titleOf([]*offence{first}):
+			lines += "\nIn all checks together, " + inSentence(together) + "."
+		}
+	}
+	return lines
 }
 
 // clearer orders offences by how well their traces show a finding: a new failure first,

@@ -89,16 +89,19 @@ func TestFindingsGoByCause(t *testing.T) {
 				failed("v5/MQTT-3.1.2-8", "journey/live/takeover-will", lostWill(wire.V5, takeOver)),
 				failed("v5/3.1.4-takeover-will", "3.1.4/other", lostWill(wire.V5, takeOver)),
 			},
-			[]string{"The broker drops the Will Message on a take-over"},
+			[]string{"The broker drops the Will Message after a take-over with Clean Session 0"},
 		},
 		"two faults against one statement": {
 			[]Statement{
 				failed("v5/MQTT-3.1.2-8", "3.1.2/one", lostWill(wire.V5, takeOver)),
 				failed("v5/MQTT-3.1.2-8", "3.1.2/two", lostWill(wire.V5, leaveWithError)),
 			},
-			[]string{"The broker drops the Will Message on a take-over", "The broker drops the Will Message after a DISCONNECT that is not a normal one"},
+			[]string{
+				"The broker drops the Will Message after a take-over with Clean Start 0",
+				"The broker drops the Will Message after DISCONNECT 0x80",
+			},
 		},
-		"the title names all that is merged, and a loss comes first": {
+		"the title names only what is shown, and a loss comes first": {
 			[]Statement{
 				failed("v311/MQTT-2.2.2-2", "2.2.2/pingreq", accepted(wire.V311, wire.Raw{0xc1, 0})),
 				failed("v5/MQTT-3.6.1-1", "3.6.1/pubrel", accepted(wire.V5, wire.Raw{0x60, 2, 0, 1})),
@@ -107,7 +110,7 @@ func TestFindingsGoByCause(t *testing.T) {
 			},
 			[]string{
 				"The broker does not publish the Will Message", "The broker drops or alters the Content Type of retained messages",
-				"The broker accepts PINGREQ and PUBREL with wrong fixed header flags",
+				"The broker accepts PINGREQ with wrong fixed header flags",
 			},
 		},
 		"a consequence that does another harm": {
@@ -167,7 +170,7 @@ func TestAFindingSaysWhatItHasAbsorbed(t *testing.T) {
 
 	r.addViolations()
 
-	if len(r.Findings) != 1 || !strings.HasSuffix(r.Findings[0].Observed, "same reason, the broker drops the Will Message on a take-over.") {
+	if len(r.Findings) != 1 || !strings.HasSuffix(r.Findings[0].Observed, "the Will Message after a take-over with Clean Start 0.") {
 		t.Errorf("got %+v", r.Findings)
 	}
 }

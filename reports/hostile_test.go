@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"reflect"
@@ -76,6 +77,11 @@ func TestEveryTextOfAResultIsHostile(t *testing.T) {
 	formats["comparison"] = func(w io.Writer, _ Result) error {
 		return errors.Join(CompareText(w, both, TextOptions{}), CompareHTML(w, both), CompareMarkdown(w, both))
 	}
+	formats["reproducers"] = func(w io.Writer, r Result) error {
+		r.Findings[0].Severity = Failure
+		_, err := fmt.Fprint(w, Reproducers(r))
+		return err
+	}
 	for name, f := range formats {
 		out := string(render(t, r, f))
 		if i := strings.IndexFunc(out, func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }); i >= 0 {
@@ -120,11 +126,19 @@ func TestNoCredentials(t *testing.T) {
 			t.Errorf("%s shows a user name or password", name)
 		}
 	}
+	for name, text := range Reproducers(sample(t)) {
+		if strings.Contains(text, "secret") || strings.Contains(text, "joe") {
+			t.Errorf("%s shows a user name or password", name)
+		}
+	}
 }
 
 func TestMarkdownHasNoMeaningOfTheBroker(t *testing.T) {
-	fence := ""
-	for line := range strings.Lines(string(render(t, sample(t), Markdown))) {
+	text, fence := string(render(t, sample(t), Markdown)), ""
+	for _, issue := range Reproducers(sample(t)) {
+		text += issue
+	}
+	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
 		switch {
 		case fence == "" && strings.HasPrefix(line, "```"):

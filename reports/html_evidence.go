@@ -1,17 +1,13 @@
 package reports
 
 import (
-	"bytes"
-	"encoding/base64"
 	"fmt"
-	"html/template"
 	"slices"
 	"strings"
 )
 
 // Bounds of what the page shows of one trace.
 const (
-	diagramRows    = 16
 	lanesOnOneSide = 3
 	decodedPackets = 4
 	decodedRows    = 24 // of one packet, beside the deciding ones
@@ -22,11 +18,9 @@ const (
 // diagram is a trace as a sequence diagram, and its marked packets decoded. The broker
 // stands in the middle, and the connections take turns on its left and right.
 type diagram struct {
-	Lanes    []lane
-	Arrows   []arrow
-	GapAfter int
-	Routine  int
-	Packets  []decodedPacket
+	Lanes   []lane
+	Arrows  []arrow
+	Packets []decodedPacket
 }
 
 // lane is the lifeline of a connection, or of all that have no room for their own.
@@ -37,7 +31,6 @@ type lane struct {
 
 // arrow is one event in a diagram.
 type arrow struct {
-	Gap        int
 	Ms         float64
 	PauseMs    float64 // before it, if that was long
 	Place      string  // of its lane; "" for a note on no connection
@@ -47,6 +40,7 @@ type arrow struct {
 	Shared     bool // its lane does not name the client
 	Close      bool
 	Type, Text string
+	Hex        string // of a malformed packet
 }
 
 // decodedPacket is a marked packet, field by field.
@@ -67,7 +61,7 @@ type byteSpan struct {
 
 func newDiagram(v traceView) diagram {
 	const lanes = 2 * lanesOnOneSide
-	d := diagram{GapAfter: v.GapAfter, Routine: v.Routine}
+	var d diagram
 	place := func(conn int) string {
 		conn = min(conn, lanes-1)
 		return fmt.Sprintf("%c%d", "lr"[conn%2], conn/2)
@@ -81,10 +75,10 @@ func newDiagram(v traceView) diagram {
 	}
 	decoded := packetsToDecode(v.Rows)
 	for i, row := range v.Rows {
-		a := arrow{Gap: row.Gap, Ms: row.Ms, Way: row.Dir, Role: row.Role, Client: row.Client, Type: row.Type}
+		a := arrow{Ms: row.Ms, PauseMs: row.PauseMs, Way: row.Dir, Role: row.Role, Client: row.Client, Type: row.Type}
 		a.Text = strings.TrimSpace(strings.TrimPrefix(row.line(), row.Type))
-		if i > 0 && row.Ms-v.Rows[i-1].Ms >= pauseMs {
-			a.PauseMs = row.Ms - v.Rows[i-1].Ms
+		if row.malformed() && !slices.Contains(decoded, i) {
+			a.Hex = spacedHex(row.Bytes, maxDumped)
 		}
 		if row.Conn >= 0 {
 			a.Place, a.Shared = place(row.Conn), crowded && row.Conn >= lanes-1
@@ -143,7 +137,7 @@ func byteSpans(row traceRow) []byteSpan {
 	}
 	for i, f := range fields {
 		if f.text != nil { // beside its bytes a topic keeps the prefix of the run
-			fields[i].Value = quoted(*f.text, len(*f.text) == f.size, f.size, maxDecidingValue)
+			fields[i].Value = quoted(*f.text, len(*f.text) == f.size, f.size, maxValue)
 		}
 	}
 	var spans []byteSpan
@@ -178,13 +172,4 @@ func spacedHex(b []byte, most int) string {
 		return fmt.Sprintf("% x", b)
 	}
 	return fmt.Sprintf("% x … % x", b[:most/2-1], b[len(b)-most/2:])
-}
-
-// captureLink returns the capture of a finding as an address that holds its bytes.
-func (r Result) captureLink(f Finding) (template.URL, error) {
-	var b bytes.Buffer
-	if err := r.pcapng(&b, f); err != nil {
-		return "", fmt.Errorf("reports: write a capture: %w", err)
-	}
-	return template.URL("data:application/x-pcapng;base64," + base64.StdEncoding.EncodeToString(b.Bytes())), nil
 }

@@ -48,7 +48,7 @@ type findingCard struct {
 	MoreChecks   int
 	OfCampaign   bool
 	Evidence     template.HTML
-	Capture      template.URL
+	Downloads    []download
 }
 
 type pageSection struct {
@@ -138,7 +138,7 @@ func (r Result) statementCard(s Statement, again rerun) *statementCard {
 		return cmp.Compare(slices.Index(ofCheck, a.Verdict), slices.Index(ofCheck, b.Verdict))
 	})
 	for _, c := range checks[:len(checks)-card.More] {
-		c.Expected, c.Observed = withoutRun(c.Expected, r.names()), withoutRun(c.Observed, r.names())
+		c.Expected, c.Observed = r.inWords(c.Expected, c.Trace), r.inWords(c.Observed, c.Trace)
 		card.Listed = append(card.Listed, checkCard{c, c.ownReason(), c.details()})
 	}
 	if len(checks) > 0 && slices.Contains([]Verdict{Fail, Error, Inconclusive, Warn}, s.Verdict) {
@@ -147,32 +147,38 @@ func (r Result) statementCard(s Statement, again rerun) *statementCard {
 	return card
 }
 
-// addEvidence gives every failure its packets. Warnings, and then statements without a
+// addEvidence gives every failure its packets and files. Warnings, and then statements without a
 // verdict, get theirs as long as the page has room.
 func (p *reportPage) addEvidence() error {
 	bare, err := execute("report.gohtml", p)
 	if err != nil {
 		return err
 	}
-	room := maxPage - len(bare)
+	room, names := maxPage-len(bare), fileNames{}
 	for _, card := range p.Cards {
-		if len(card.Trace) == 0 || room <= 0 && card.Verdict != Fail {
+		if room <= 0 && card.Verdict != Fail {
 			continue
 		}
-		if card.Evidence, err = execute("diagram", newDiagram(p.view(card.Finding, diagramRows))); err != nil {
+		if card.Downloads, err = p.downloads(card.Finding, names.add(card.ID)); err != nil {
 			return err
 		}
-		if card.Capture, err = p.captureLink(card.Finding); err != nil {
+		for _, d := range card.Downloads {
+			room -= len(d.URL)
+		}
+		if len(card.Trace) == 0 {
+			continue
+		}
+		if card.Evidence, err = execute("diagram", newDiagram(p.view(card.Finding))); err != nil {
 			return err
 		}
-		room -= len(card.Evidence) + len(card.Capture)
+		room -= len(card.Evidence)
 	}
 	for _, card := range p.Unsettled {
 		i := slices.IndexFunc(card.Checks, func(c Check) bool { return c.Verdict == card.Verdict && len(c.Trace) > 0 })
 		if i < 0 || room <= 0 {
 			continue
 		}
-		if card.Evidence, err = execute("diagram", newDiagram(p.viewOfCheck(card.Statement, card.Checks[i], diagramRows))); err != nil {
+		if card.Evidence, err = execute("diagram", newDiagram(p.viewOfCheck(card.Statement, card.Checks[i]))); err != nil {
 			return err
 		}
 		room -= len(card.Evidence)

@@ -22,7 +22,7 @@ func TestPageAsksForNothing(t *testing.T) {
 		}
 	}
 	for _, m := range regexp.MustCompile(`href="([^"]*)"`).FindAllStringSubmatch(page, -1) {
-		if !regexp.MustCompile(`^(#|data:application/x-pcapng;|https://docs\.oasis-open\.org/mqtt/)`).MatchString(m[1]) {
+		if !regexp.MustCompile(`^(#|data:application/octet-stream;base64,|https://docs\.oasis-open\.org/mqtt/)`).MatchString(m[1]) {
 			t.Errorf("a link leads neither into the page nor to the specification: %s", m[1])
 		}
 	}
@@ -79,7 +79,7 @@ func TestWarningsGiveWayToFailures(t *testing.T) {
 	for _, c := range []struct {
 		failures, warnings int
 		small              bool
-	}{{20, 150, true}, {150, 1, false}} {
+	}{{8, 150, true}, {40, 1, false}} {
 		page := string(render(t, broken(c.failures, c.warnings), HTML))
 		if c.small && len(page) > 2_000_000 {
 			t.Errorf("%+v: %d bytes, want less than 2 MB", c, len(page))
@@ -104,7 +104,7 @@ func TestTheDecidingByteIsMarked(t *testing.T) {
 		{Client: "pub", Dir: "send", Type: "PUBLISH", Hex: "360a0003742f310001006869", Size: 12, Role: RoleTrigger},
 		{Client: "pub", Dir: "note", Text: "a close", Role: RoleMissing},
 	}}
-	d := newDiagram(Result{}.view(f, diagramRows))
+	d := newDiagram(Result{}.view(f))
 	var marked, all []string
 	for _, span := range d.Packets[0].Spans {
 		if all = append(all, span.Hex); span.Deciding {
@@ -143,7 +143,7 @@ func TestADecodedPacketShowsWhatItsBytesHold(t *testing.T) {
 		{Client: "sub", Dir: "send", Type: "SUBSCRIBE", Hex: "821800010013" + hex.EncodeToString([]byte(topic)) + "00", Size: 26, Role: RoleTrigger},
 		{Ms: 2000, Client: "sub", Dir: "recv", Type: "SUBACK", Hex: "90050001000000", Size: 7, Role: RoleViolation},
 	}}
-	page, err := execute("diagram", newDiagram(Result{Run: Run{ID: "run"}}.view(f, diagramRows)))
+	page, err := execute("diagram", newDiagram(Result{Run: Run{ID: "run"}}.view(f)))
 	if err != nil {
 		t.Fatal(err)
 	}

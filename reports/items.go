@@ -107,6 +107,13 @@ func firstLine(s Statement) string {
 	return oneLine(cmp.Or(s.Reason, s.Summary))
 }
 
+// checkLine is the line of a check in the words of a report.
+func (r Result) checkLine(c Check) string {
+	c = c.reduced()
+	c.Observed = r.inWords(c.Observed, c.Trace)
+	return withoutRun(c.line(), r.names())
+}
+
 // line says in one line what came of a check.
 func (c Check) line() string {
 	switch {

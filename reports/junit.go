@@ -165,7 +165,7 @@ func junitFinding(r Result, f Finding) junitCase {
 	}
 	c := junitCase{Name: oneLine(clip(name, maxTitle))}
 	title := f.title()
-	body := textOf(r, TextOptions{}, func(t *textReport) { t.findingBody(f, complete) })
+	body := textOf(r, TextOptions{Verbose: true}, func(t *textReport) { t.findingBody(f) })
 	outcome := &junitOutcome{Message: title, Type: Visible(clip(string(f.Severity), 12)), Body: "\n" + body}
 	switch {
 	case f.Severity == Critical:
@@ -244,9 +244,9 @@ func junitGroup(r Result, g *group, timed map[string]bool) *junitSuite {
 func junitCheck(r Result, st Statement, c Check) junitCase {
 	name := "check: " + oneLine(c.Name)
 	jc := junitCase{Name: Visible(bareID(st.ID) + " " + cmp.Or(c.ID, c.Name)), Out: name}
-	line := withoutRun(c.line(), r.names())
+	line := r.checkLine(c)
 	evidence := func() string {
-		return "\n" + textOf(r, TextOptions{}, func(t *textReport) {
+		return "\n" + textOf(r, TextOptions{Verbose: true}, func(t *textReport) {
 			t.field("Rule", visibleLines(st.Summary))
 			t.checkBody(st, c, true)
 		})

@@ -12,19 +12,19 @@ const maxMarkdown = 65_536
 
 // Markdown writes the result for a comment, an issue or a job summary, in at most 65,536
 // characters: the verdict, the failures that the baseline does not have with their
-// packets, and a line for each other finding.
+// packets, and a line for each other finding. Failures that do not fit are listed by title.
 func Markdown(w io.Writer, r Result) error {
 	failures, _, _ := r.triage()
 	head, tail := markdownVerdict(r), markdownLists(r, maxListBytes)
-	body, whole := "", false
-	for _, d := range densities {
-		if body, whole = markdownFailures(r, failures, d, maxMarkdown-len(head)-len(tail)); whole {
-			break
+	body, rest := markdownFailures(r, failures, maxMarkdown-len(head)-len(tail))
+	if len(rest) > 0 { // the lists give way, and the titles need room
+		const heading = "### %s\n\nThe HTML report and `mqttcheck report --verbose` show their packets.\n\n%s\n"
+		tail = markdownLists(r, maxListBytes/8)
+		titleBytes := min(len(markdownItems(numbered(failures), maxMarkdown)), maxMarkdown/3)
+		body, rest = markdownFailures(r, failures, maxMarkdown-len(head)-len(tail)-titleBytes-2*len(heading))
+		if len(rest) > 0 {
+			body += fmt.Sprintf(heading, plural(len(rest), "more failure", "more failures"), markdownItems(rest, titleBytes))
 		}
-	}
-	if !whole { // the lists give way
-		tail = markdownLists(r, maxListBytes/16)
-		body, _ = markdownFailures(r, failures, densities[len(densities)-1], maxMarkdown-len(head)-len(tail))
 	}
 	_, err := io.WriteString(w, head+body+tail)
 	return err
@@ -36,31 +36,34 @@ func markdownVerdict(r Result) string {
 		h.Head, markdownText(h.Detail), markdownText(r.footer()+". "+h.Rest))
 }
 
-// markdownFailures returns as many of the failures as fit into room bytes, and whether that is all.
-func markdownFailures(r Result, failures []Finding, d density, room int) (text string, whole bool) {
-	const leftOut = "%s left out here. The HTML report and `mqttcheck report` have all.\n\n"
+// markdownFailures returns the failures that fit into room bytes whole, and the titles of the others.
+func markdownFailures(r Result, failures []Finding, room int) (text string, rest []item) {
 	var b strings.Builder
-	for i, f := range failures {
-		one := markdownFinding(r, i+1, f, d)
-		if b.Len()+len(one) > room-2*len(leftOut) {
-			fmt.Fprintf(&b, leftOut, plural(len(failures)-i, "more failure is", "more failures are"))
-			return b.String(), false
+	for i, title := range numbered(failures) {
+		if one := markdownFinding(r, i+1, failures[i]); b.Len()+len(one) <= room {
+			b.WriteString(one)
+		} else {
+			rest = append(rest, title)
 		}
-		b.WriteString(one)
 	}
-	return b.String(), true
+	return b.String(), rest
 }
 
-func markdownFinding(r Result, n int, f Finding, d density) string {
+func markdownFinding(r Result, n int, f Finding) string {
 	about := markdownText(r.tags(f))
-	for _, key := range f.Statements[:min(len(f.Statements), d.keys/2)] {
+	for _, key := range f.Statements[:min(len(f.Statements), maxKeys/2)] {
 		if link := specLink(key); link != "" { // so the key is one of ours
 			about += fmt.Sprintf(" · [%s](%s)", key, link)
 		}
 	}
-	body := textOf(r, TextOptions{}, func(t *textReport) { t.findingBody(f, d) })
-	fence := fenceFor(body)
-	return fmt.Sprintf("### %s %d. %s\n\n%s\n\n%stext\n%s%s\n\n", f.verdict().glyph(), n, markdownText(f.title()), about, fence, body, fence)
+	body := textOf(r, TextOptions{}, func(t *textReport) { t.findingBody(f) })
+	return fmt.Sprintf("### %s %d. %s\n\n%s\n\n%s", f.verdict().glyph(), n, markdownText(f.title()), about, fenced(body))
+}
+
+// fenced returns lines as a block in which nothing has a meaning.
+func fenced(lines string) string {
+	fence := fenceFor(lines)
+	return fence + "text\n" + strings.TrimSuffix(lines, "\n") + "\n" + fence + "\n\n"
 }
 
 // maxListBytes bounds each of the seven lists, which so cannot fill the report.
@@ -70,19 +73,9 @@ const maxListBytes = 8_000
 func markdownLists(r Result, room int) string {
 	var b strings.Builder
 	list := func(heading string, items []item) {
-		if len(items) == 0 {
-			return
+		if len(items) > 0 {
+			fmt.Fprintf(&b, "<details><summary>%s</summary>\n\n%s\n</details>\n\n", heading, markdownItems(items, room))
 		}
-		fmt.Fprintf(&b, "<details><summary>%s</summary>\n\n", heading)
-		for i, end := 0, b.Len()+room; i < len(items); i++ {
-			line := items[i].markdown()
-			if b.Len()+len(line) > end {
-				fmt.Fprintf(&b, "- and %d more\n", len(items)-i)
-				break
-			}
-			b.WriteString(line)
-		}
-		b.WriteString("\n</details>\n\n")
 	}
 	_, known, warnings := r.triage()
 	fixed := r.fixedItems()
@@ -107,8 +100,22 @@ func markdownLists(r Result, room int) string {
 	return b.String()
 }
 
+// markdownItems returns the items that fit into room bytes as a list, and counts the others.
+func markdownItems(items []item, room int) string {
+	var b strings.Builder
+	for i, it := range items {
+		line := it.markdown()
+		if b.Len()+len(line) > room {
+			fmt.Fprintf(&b, "- and %d more\n", len(items)-i)
+			break
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}
+
 func (it item) markdown() string {
-	line := "- " + it.verdict.glyph() + " " + markdownText(it.text)
+	line := "- " + it.verdict.glyph() + " " + markdownText(it.number+it.text)
 	if it.note != "" {
 		line += " " + markdownCode(it.note)
 	}

@@ -36,7 +36,8 @@ func (r Result) nodesOf(trace []Event) string {
 func (r *Result) nameNodes() {
 	for i, f := range r.Findings {
 		if nodes := r.nodesOf(f.Trace); nodes != "" {
-			r.Findings[i].Facts = []Fact{{nodesFact, nodes}}
+			others := slices.DeleteFunc(slices.Clone(f.Facts), func(fact Fact) bool { return fact.Name == nodesFact })
+			r.Findings[i].Facts = append(others, Fact{nodesFact, nodes})
 		}
 	}
 }

@@ -3,37 +3,23 @@ package reports
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/capture"
 )
 
-// maxCaptured is about how many events a capture has of a long trace.
-const maxCaptured = 100
+// capturedAfterFault is the number of events that a capture has after the last marked one.
+const capturedAfterFault = 10
 
 // pcapng writes the trace of a finding for Wireshark. Marked packets have a comment, and so
 // has the packet before a missing one.
 func (r Result) pcapng(w io.Writer, f Finding) error {
-	rows := r.view(f, everyEvent).Rows
-	near := slices.Repeat([]bool{true}, len(rows))
-	if len(rows) > maxCaptured {
-		near = rowsToShow(weigh(rows), maxCaptured)
-	}
-	wanted := map[int]bool{} // connections
-	for i, row := range rows {
-		wanted[row.Conn] = wanted[row.Conn] || near[i]
-	}
 	var segments []capture.Segment
 	var early []string // comments that no packet precedes
-	named, leftOut := map[int]bool{}, 0
-	for i, row := range rows {
-		// Wireshark takes the protocol version of a connection from its CONNECT.
-		if !near[i] && !(row.Type == "CONNECT" && wanted[row.Conn]) {
-			leftOut++
-			continue
-		}
+	named := map[int]bool{}
+	trace := f.Trace[:min(len(f.Trace), len(untilFault(f.Trace))+capturedAfterFault)]
+	for _, row := range newView(trace, f.statement(), r.names(), "").Rows {
 		comment := row.comment(f)
 		s, ok := row.segment(r.Run.Started)
 		switch {
@@ -56,9 +42,6 @@ func (r Result) pcapng(w io.Writer, f Finding) error {
 		clip(oneLine(f.Title), maxTitle), "Expected: " + clip(oneLine(f.Expected), 500), "Observed: " + clip(oneLine(f.Observed), 500),
 		"Made by mqttcheck from the recorded MQTT bytes, with credentials masked. IP and TCP headers are made up. Filter: frame.comment",
 	}, early...)
-	if leftOut > 0 {
-		about = append(about, plural(leftOut, "event is", "events are")+" left out.")
-	}
 	return capture.Write(w, clip(strings.Join(about, "\n"), 4000), segments)
 }
 

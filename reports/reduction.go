@@ -41,6 +41,15 @@ func (red *Reduction) signature() string {
 	return red.Signature
 }
 
+// reduced returns the check with the reduced exchange in place of its own, if it has one.
+func (c Check) reduced() Check {
+	if red := c.Reduction; red.succeeded() {
+		c.Reason = c.ownReason()
+		c.Trace, c.Expected, c.Observed = red.Trace, cmp.Or(red.Expected, c.Expected), cmp.Or(red.Observed, c.Observed)
+	}
+	return c
+}
+
 // reduceChecks stores each reduction with its check, from which the findings can be grouped again.
 func (r *Result) reduceChecks(list []record.Reduction) {
 	for _, red := range list {
@@ -55,13 +64,13 @@ func (r *Result) reduceChecks(list []record.Reduction) {
 }
 
 // reduceIncidents applies the reductions of crashes. Deaths with the same signature become one finding.
-func reduceIncidents(incidents []Finding, list []record.Reduction, run runNames) (kept []Finding) {
+func (r Result) reduceIncidents(incidents []Finding, list []record.Reduction) (kept []Finding) {
 	deaths := map[string]int{} // signature → index in kept
 	for _, f := range incidents {
 		var red *Reduction
 		if i := slices.IndexFunc(list, f.isReducedBy); i >= 0 {
 			red = reductionOf(list[i])
-			f.apply(red, run)
+			r.apply(red, &f)
 		}
 		if signature := red.signature(); signature != "" && f.Kind == string(Died) {
 			if i, seen := deaths[signature]; seen {
@@ -83,20 +92,20 @@ func (f Finding) isReducedBy(red record.Reduction) bool {
 }
 
 // apply gives a finding the reduction of its first check, if there is one. The finding has its title already.
-func (f *Finding) apply(red *Reduction, run runNames) {
+func (r Result) apply(red *Reduction, f *Finding) {
 	if red == nil {
 		return
 	}
 	if f.Reduced, f.NotReduced = red.succeeded(), red.Obstacle; !f.Reduced {
 		return
 	}
-	f.Trace, f.Control = red.Trace, withoutRun(red.Control, run)
-	f.Expected = cmp.Or(withoutRun(red.Expected, run), f.Expected)
-	f.Observed = cmp.Or(withoutRun(red.Observed, run), f.Observed)
+	f.Trace, f.Control = red.Trace, r.inWords(red.Control, red.Trace)
+	f.Expected = cmp.Or(r.inWords(red.Expected, red.Trace), f.Expected)
+	f.Observed = cmp.Or(r.inWords(red.Observed, red.Trace), f.Observed)
 	if red.Script == "" {
 		return
 	}
-	f.Script = "mqttcheck-replay 3\nabout: " + f.title() + "\n"
+	f.Script = scriptHeader + f.title() + "\n"
 	if f.statement() != "" {
 		f.Script += "statement: " + oneLine(f.statement()) + "\n"
 	}

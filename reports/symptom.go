@@ -1,8 +1,11 @@
 package reports
 
 import (
+	"maps"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // act is what the marks of a trace say that the broker did.
@@ -26,6 +29,7 @@ type symptom struct {
 	// circumstances are those that causes.tsv may ask for: the type of the violating packet, and
 	// the words in this file.
 	circumstances map[string]bool
+	history       history
 }
 
 // marks are the rows of a trace that have a role: the last trigger, the first of each other.
@@ -51,7 +55,8 @@ func symptomOf(rows []traceRow) symptom {
 	if s.missing == "PUBACK" && m.trigger.value("QoS") == "2" { // the check has waited for either
 		s.missing = "PUBREC"
 	}
-	s.circumstances = circumstances(rows, m)
+	s.history = historyOf(rows)
+	s.circumstances = circumstances(rows, m, s.history)
 	s.circumstances["no-"+s.missing] = true
 	switch {
 	case s.circumstances["format"]:
@@ -80,7 +85,7 @@ func awaited(text string) string {
 		return ""
 	}
 	for word := range strings.FieldsSeq(text) {
-		if word = strings.Trim(word, ",:"); headFields[word] != nil || word == "PINGRESP" {
+		if word = strings.Trim(word, ",:"); isPacketType(word) {
 			return word
 		}
 	}
@@ -88,6 +93,15 @@ func awaited(text string) string {
 		return "PUBLISH"
 	}
 	return ""
+}
+
+func isPacketType(word string) bool {
+	for t := wire.CONNECT; t <= wire.AUTH; t++ {
+		if word == t.String() {
+			return true
+		}
+	}
+	return false
 }
 
 // refusal returns the code with which a packet of the broker refuses something, or "".
@@ -163,17 +177,13 @@ func differing(source, delivery traceRow) (names []string) {
 }
 
 // circumstances tells how the marked packets came about.
-func circumstances(rows []traceRow, m marks) map[string]bool {
+func circumstances(rows []traceRow, m marks, h history) map[string]bool {
 	source, found := publication(rows, m.violation)
 	if !found {
 		source = m.trigger
 		if i := slices.IndexFunc(rows, func(row traceRow) bool { return row.Role == RoleTrigger && row.publishes() }); i >= 0 {
 			source = rows[i]
 		}
-	}
-	victim := m.violation.Conn
-	if m.missing.Role != "" {
-		victim = m.missing.Conn
 	}
 	is := map[string]bool{
 		m.violation.Type: true,
@@ -191,6 +201,14 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 		"flag":           m.trigger.has(func(f packetField) bool { return f.illegal && f.Name == "Fixed header flags" }),
 		"illegal-string": m.trigger.has(func(f packetField) bool { return f.illegal && f.text != nil }),
 	}
+	before, after, resubscribed := h.resubscription()
+	is["same-subscription"] = resubscribed && maps.Equal(before, after)
+	is["never-subscribed"] = h.first("CONNECT").Type != "" && h.subscriptions() == nil
+	is["live"] = h.subscribedOnlyBefore(source.Ms) && m.violation.value("RETAIN") != "1"
+	is["resumed"], is["renumbered"], is["repeated"] = h.resumed(), h.renumbered(), h.copiesPublished() > 1
+	is["replaced"] = h.replaced()
+	is["delivered-before"] = h.deliveredBefore()
+	is["first-with-dup"] = is["dup-1"] && !is["delivered-before"]
 	is["received-before"] = receivedBefore(rows, m.violation)
 	note := func(circumstance string, holds bool) { is[circumstance] = is[circumstance] || holds }
 	ended, identifiers := false, 0
@@ -198,8 +216,8 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 	for _, row := range rows {
 		note("shared", strings.HasPrefix(row.value("Topic Filter"), "$share/"))
 		note("alias", row.value("Topic Alias") != "")
-		if row.Conn == victim {
-			note("resumed", row.value("Session Present") == "1")
+		note("client-alias", row.value("Topic Alias") != "" && row.Dir == "send")
+		if row.Conn == h.fault.Conn {
 			note("no-session", row.value("Session Present") == "0")
 			note("size", row.Dir == "send" && row.value("Maximum Packet Size") != "")
 			note("refused", row.refusal() != "")
@@ -253,6 +271,8 @@ func (s symptom) messages() string {
 	switch is := s.circumstances; {
 	case is["will"]:
 		return "Will Messages"
+	case is["retained"] && is["live"]:
+		return "messages with RETAIN 1"
 	case is["retained"]:
 		return "retained messages"
 	case is["resumed"]:

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
@@ -24,10 +23,6 @@ type TextOptions struct {
 // can be written over.
 func IsTerminal(w io.Writer) bool { return layout.IsTerminal(w) }
 
-// maxLines is the length that the text report keeps to, unless the marked packets of
-// its failures alone need more.
-const maxLines = 290
-
 // Text writes the report for a terminal: the failures that the baseline does not
 // have with their packets, a line for each other finding, and the verdict.
 func Text(w io.Writer, r Result, o TextOptions) error {
@@ -38,61 +33,56 @@ func Text(w io.Writer, r Result, o TextOptions) error {
 	case o.Verbose:
 		t.everything()
 	default:
-		t.brief(t.fitting(o))
+		t.brief()
 	}
 	return t.b.Flush()
 }
 
-// fitting returns the first of the densities at which the report keeps to maxLines, and
-// how many findings then have room for the one before it.
-func (t *textReport) fitting(o TextOptions) (level, favoured int) {
-	fits := func(level, favoured int) bool {
-		return t.height(textOf(t.r, o, func(t *textReport) { t.brief(level, favoured) })) <= maxLines
-	}
-	for level := range densities {
-		if fits(level, 0) {
-			return level, sort.Search(len(t.r.Findings), func(n int) bool { return level == 0 || !fits(level, n+1) })
-		}
-	}
-	return len(densities) - 1, maxFewFindings // it is too long anyway
+// FindingText writes one finding of a result as [Text] does, without a number.
+func FindingText(w io.Writer, r Result, f Finding, o TextOptions) error {
+	t := newText(w, r, o)
+	t.finding("", f)
+	return t.b.Flush()
 }
 
 // brief prints the default report.
-func (t *textReport) brief(level, favoured int) {
-	d := densities[level]
+func (t *textReport) brief() {
 	t.header()
 	failures, known, warnings := t.r.triage()
-	inFull := failures
+	inFull := failures[:min(len(failures), maxWholeFindings)]
 	if len(failures)+len(warnings) <= maxFewFindings {
 		inFull, warnings = slices.Concat(failures, warnings), nil
 	}
 	for i, f := range inFull {
-		if i < favoured {
-			t.finding(i+1, f, densities[level-1])
-		} else {
-			t.finding(i+1, f, d)
-		}
+		t.finding(fmt.Sprint(i+1, ". "), f)
 	}
-	t.list("Warnings", findingItems(warnings), d)
-	t.list("Known failures", findingItems(known), d)
-	aside := d
-	aside.items /= 4
-	t.list("Undecided", t.r.undecided(), aside)
-	t.list("Skipped", t.r.reasons(Skip), aside)
+	t.list("Warnings", findingItems(warnings), maxItems)
+	t.list("Known failures", findingItems(known), maxItems)
+	t.list("Undecided", t.r.undecided(), maxAsideItems)
+	t.list("Skipped", t.r.reasons(Skip), maxAsideItems)
 	if len(t.r.Run.Selectors) > 0 && len(failures) == 0 {
-		t.list("Not supported by the broker", t.r.reasons(Unsupported), aside)
+		t.list("Not supported by the broker", t.r.reasons(Unsupported), maxAsideItems)
 	}
-	t.fixed(d)
+	t.fixed(maxItems)
 	t.leftovers()
 	t.campaign()
+	heading := "Failures"
+	if len(failures) > maxWholeFindings {
+		heading += fmt.Sprintf(" (the first %d are shown above; --verbose shows all)", maxWholeFindings)
+	}
 	if len(failures) > 1 { // they have scrolled off by now
-		t.list("Failures", numbered(failures), d)
+		t.list(heading, numbered(failures), maxEntries)
 	}
 	t.conclusion()
 }
 
-// maxFewFindings is the number of findings up to which warnings show their packets too.
-const maxFewFindings = 5
+// Bounds of the default report.
+const (
+	maxWholeFindings = 36 // failures with their packets; further ones have only a title
+	maxFewFindings   = 5  // up to so many findings, warnings show their packets too
+	maxItems         = 20 // of a list of findings
+	maxAsideItems    = 5  // of a list of reasons
+)
 
 // triage returns the findings by what a reader has to do about them.
 func (r Result) triage() (failures, known, warnings []Finding) {
@@ -142,13 +132,16 @@ type textReport struct {
 	r     Result
 	width int
 	color bool
+	// verbose adds the time of every event, the bytes of marked packets, all checks, and a link.
+	verbose bool
 }
 
 // minWidth is the least width that leaves room beside the labels.
 const minWidth = 50
 
 func newText(w io.Writer, r Result, o TextOptions) *textReport {
-	return &textReport{b: bufio.NewWriter(w), r: r, width: max(cmp.Or(o.Width, layout.DefaultWidth), minWidth), color: o.Color}
+	width := max(cmp.Or(o.Width, layout.DefaultWidth), minWidth)
+	return &textReport{b: bufio.NewWriter(w), r: r, width: width, color: o.Color, verbose: o.Verbose}
 }
 
 // textOf returns what print prints. The other formats quote packets with it.
@@ -158,14 +151,6 @@ func textOf(r Result, o TextOptions, print func(*textReport)) string {
 	print(t)
 	_ = t.b.Flush() // a Builder does not fail
 	return s.String()
-}
-
-// height returns the rows that a text takes on the terminal, which breaks long commands.
-func (t *textReport) height(text string) (rows int) {
-	for line := range strings.Lines(text) {
-		rows += 1 + max(0, layout.Columns(line)-1)/t.width
-	}
-	return rows
 }
 
 func (t *textReport) printf(format string, args ...any) { fmt.Fprintf(t.b, format, args...) }

@@ -8,38 +8,22 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
-// density is how much is shown of a finding. Its title, what was expected and
-// observed, its marked packets and its command always are.
-type density struct {
-	rows       int  // of the trace, marked ones included
-	marks      int  // rows of one role
-	text       int  // bytes of a sentence
-	keys       int  // statements
-	items      int  // of a list of findings
-	rule, hint bool // the summary of its first statement; its hint
-	roomy      bool // gaps in a trace and second runs have a line, and the items of lists all have their note
-	verbose    bool // the time of every event, the bytes of marked ones, all checks, and a link
-}
-
-// densities are tried in turn until a report is short enough.
-var densities = []density{
-	{rows: 12, marks: 4, text: 1000, keys: 12, items: 20, rule: true, hint: true, roomy: true},
-	{rows: 7, marks: 3, text: 500, keys: 6, items: 20, rule: true, hint: true},
-	{rows: 6, marks: 2, text: 400, keys: 4, items: 20, hint: true},
-	{rows: 4, marks: 2, text: 300, keys: 2, items: 15, hint: true},
-	{rows: 2, marks: 1, text: 200, keys: 2, items: 15},
-}
-
-// complete is the density of a verbose report, and of JUnit.
-var complete = density{rows: 40, marks: 40, text: 4000, keys: 100, items: maxEntries, rule: true, hint: true, roomy: true, verbose: true}
+// Bounds of what is shown of a finding.
+const (
+	maxSentence    = 4000 // bytes
+	maxKeys        = 12   // statements or checks
+	maxVerboseKeys = 100
+	maxOutputLines = 80 // of what the broker wrote
+)
 
 // sentence returns a text of the result as visible lines.
-func (d density) sentence(s string) string { return visibleLines(clip(s, d.text)) }
+func sentence(s string) string { return visibleLines(clip(s, maxSentence)) }
 
-// finding prints the nth finding in full.
-func (t *textReport) finding(n int, f Finding, d density) {
-	t.hang(t.verdict(f.verdict(), fmt.Sprintf("%s %d. ", f.verdict().glyph(), n)), t.paint(layout.Bold, f.title())+" "+t.paint(layout.Dim, "("+t.r.tags(f)+")"), nil)
-	t.findingBody(f, d)
+// finding prints a finding in full, after its number.
+func (t *textReport) finding(number string, f Finding) {
+	head := t.verdict(f.verdict(), f.verdict().glyph()+" "+number)
+	t.hang(head, t.paint(layout.Bold, f.title())+" "+t.paint(layout.Dim, "("+t.r.tags(f)+")"), nil)
+	t.findingBody(f)
 	t.printf("\n")
 }
 
@@ -55,48 +39,59 @@ func (r Result) tags(f Finding) string {
 }
 
 // findingBody prints what stands beneath the title of a finding.
-func (t *textReport) findingBody(f Finding, d density) {
-	t.field("Expected", d.sentence(f.Expected))
-	if !strings.EqualFold(strings.TrimSuffix(f.Observed, "."), f.Title) {
-		t.field("Observed", d.sentence(f.Observed))
-	}
-	rows := d.rows
-	if !slices.ContainsFunc(f.Trace, Event.marked) { // as after a crash: its end is all there is to go on
-		rows = max(rows, densities[0].rows)
-	}
-	t.trace(t.r.view(f, rows), d)
-	t.field("Second run", secondRun(f.Confirmation, d))
-	t.violated(f, d)
-	t.output(f.Output, d)
+func (t *textReport) findingBody(f Finding) {
+	t.evidence(f)
+	t.violated(f)
+	t.output(f.Output)
 	for _, p := range shownFacts(f.Facts) {
 		t.field(p.Name, p.Value)
 	}
 	if t.r.Campaign != nil {
 		t.baselineKeys(f.Checks)
 	} else if f.Kind != Violation && len(f.Checks) > 1 {
-		t.field("Suspects", some(f.Checks, d.keys))
-	} else if d.verbose {
-		t.field("Checks", some(f.Checks, d.keys))
+		t.keys("Suspects", f.Checks)
+	} else if t.verbose {
+		t.keys("Checks", f.Checks)
 	}
-	if d.hint {
-		t.field("Hint", d.sentence(f.Hint))
+	t.field("Hint", sentence(f.Hint))
+	t.field("Known", sentence(f.KnownReason))
+	t.verbatim("Run it", f.command())
+}
+
+func (f Finding) command() string { return Visible(clip(f.Command, maxRerun+maxKeyBytes)) }
+
+// evidence prints what was expected and observed, the exchange, and the control.
+func (t *textReport) evidence(f Finding) {
+	t.field("Expected", sentence(f.Expected))
+	if !strings.EqualFold(strings.TrimSuffix(f.Observed, "."), f.Title) {
+		t.field("Observed", sentence(f.Observed))
 	}
-	t.field("Known", d.sentence(f.KnownReason))
-	t.verbatim("Run it", Visible(clip(f.Command, maxRerun+maxKeyBytes)))
+	t.trace(t.r.view(f))
+	t.field("Control", sentence(f.Control))
+	t.field("Not reduced", sentence(f.NotReduced))
+	t.field("Second run", secondRuns[f.Confirmation])
+}
+
+func (t *textReport) keys(name string, keys []string) {
+	if t.verbose {
+		t.field(name, some(keys, maxVerboseKeys))
+	} else {
+		t.field(name, some(keys, maxKeys))
+	}
 }
 
 // baselineKeys prints each key whole on a line of its own, to be copied.
 func (t *textReport) baselineKeys(keys []string) {
 	name := "Key"
-	for _, key := range keys[:min(len(keys), complete.keys)] {
+	for _, key := range keys[:min(len(keys), maxVerboseKeys)] {
 		t.verbatim(name, oneLine(clip(key, maxKeyBytes)))
 		name = ""
 	}
 }
 
 // output prints the first lines of what the broker wrote.
-func (t *textReport) output(text string, d density) {
-	name, left := "Output", 2*d.rows
+func (t *textReport) output(text string) {
+	name, left := "Output", maxOutputLines
 	for line := range strings.Lines(text) {
 		if left--; left < 0 {
 			t.verbatim("", "…")
@@ -107,35 +102,34 @@ func (t *textReport) output(text string, d density) {
 	}
 }
 
-// secondRun says what running a check again has shown.
-func secondRun(confirmation string, d density) string {
-	switch {
-	case confirmation == confirmed && d.roomy:
-		return "the same result, with a longer wait"
-	case confirmation == intermittent:
-		return "intermittent: it did not recur when the check ran alone"
-	case confirmation == late:
-		return "late, not lost"
-	}
-	return ""
+// secondRuns say what running a check again has shown.
+var secondRuns = map[string]string{
+	confirmed:    "the same result, with a longer wait",
+	intermittent: "intermittent: it did not recur when the check ran alone",
+	late:         "late, not lost",
 }
 
 // violated prints the statements of a finding.
-func (t *textReport) violated(f Finding, d density) {
+func (t *textReport) violated(f Finding) {
 	if len(f.Statements) == 0 {
 		return
 	}
 	violated, others := t.r.splitStatements(f)
-	t.field("Violates", some(violated, d.keys))
-	t.field("Concerns", some(others, d.keys))
-	if f.Kind == Violation && d.rule {
-		if i := slices.IndexFunc(t.r.Statements, func(s Statement) bool { return s.ID == f.Statements[0] }); i >= 0 {
-			t.field("Rule", d.sentence(t.r.Statements[i].Summary))
-		}
-	}
-	if d.verbose {
+	t.keys("Violates", violated)
+	t.keys("Concerns", others)
+	t.field("Rule", sentence(t.r.rule(f)))
+	if t.verbose {
 		t.verbatim("Read", specLink(f.Statements[0]))
 	}
+}
+
+// rule returns the summary of the statement that the trace of a finding violates, or "".
+func (r Result) rule(f Finding) string {
+	i := slices.IndexFunc(r.Statements, func(s Statement) bool { return s.ID == f.statement() })
+	if i < 0 || f.Kind != Violation {
+		return ""
+	}
+	return r.Statements[i].Summary
 }
 
 // some names the first of a list of keys, and counts the others.
@@ -152,20 +146,25 @@ func some(keys []string, most int) string {
 
 // checkBody prints what one check says of a statement.
 func (t *textReport) checkBody(s Statement, c Check, withTrace bool) {
-	d := complete
-	said := func(text string) string { return d.sentence(withoutRun(text, t.r.names())) }
-	t.field("Check", d.sentence(c.Name)+" ("+string(c.Verdict)+")")
+	if withTrace {
+		c = c.reduced()
+	}
+	said := func(text string) string { return sentence(t.r.inWords(text, c.Trace)) }
+	t.field("Check", sentence(c.Name)+" ("+string(c.Verdict)+")")
 	t.verbatim("Check id", Visible(clip(c.ID, maxKeyBytes)))
 	t.field("Reason", said(c.ownReason()))
 	t.field("Expected", said(c.Expected))
 	t.field("Observed", said(c.Observed))
 	t.field(nodesFact, t.r.nodesOf(c.Trace))
 	if withTrace {
-		t.trace(t.r.viewOfCheck(s, c, d.rows), d)
+		t.trace(t.r.viewOfCheck(s, c))
+		if c.Reduction != nil {
+			t.field("Control", said(c.Reduction.Control))
+		}
 	}
 	for _, p := range c.details() {
 		t.field(p.Name, p.Value)
 	}
-	t.field("Known", d.sentence(c.KnownReason))
+	t.field("Known", sentence(c.KnownReason))
 	t.field("Source", Visible(clip(c.Source, maxKeyBytes)))
 }

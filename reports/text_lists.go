@@ -7,17 +7,13 @@ import (
 )
 
 // list prints the first items under a heading, unless there are none.
-func (t *textReport) list(heading string, items []item, d density) {
+func (t *textReport) list(heading string, items []item, most int) {
 	if len(items) == 0 {
 		return
 	}
-	t.printf("%s\n", t.paint(layout.Bold, heading))
-	most := d.items
+	t.hang("", heading, layout.Bold)
 	for _, it := range items[:min(len(items), most)] {
 		head, text := "  "+t.verdict(it.verdict, it.verdict.glyph()+" "+it.number), it.text
-		if room := t.width - layout.Columns(head); !d.roomy && layout.Columns(it.text+" ("+it.note+")") > room {
-			text, it.note = layout.Clip(it.text, 2*room), ""
-		}
 		if it.note != "" {
 			text += " " + t.paint(layout.Dim, "("+it.note+")")
 		}
@@ -29,7 +25,7 @@ func (t *textReport) list(heading string, items []item, d density) {
 	t.printf("\n")
 }
 
-// numbered is the table of contents of the findings that were printed in full.
+// numbered is the table of contents of the findings.
 func numbered(findings []Finding) []item {
 	items := make([]item, len(findings))
 	for i, f := range findings {
@@ -39,9 +35,9 @@ func numbered(findings []Finding) []item {
 }
 
 // fixed prints the entries of the baseline that can go.
-func (t *textReport) fixed(d density) {
+func (t *textReport) fixed(most int) {
 	if t.r.Baseline != nil {
-		t.list("Fixed: remove from "+Visible(clip(t.r.Baseline.File, maxKeyBytes)), t.r.fixedItems(), d)
+		t.list("Fixed: remove from "+Visible(clip(t.r.Baseline.File, maxKeyBytes)), t.r.fixedItems(), most)
 	}
 }
 

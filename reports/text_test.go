@@ -61,29 +61,26 @@ func TestTextFollowsTheWidth(t *testing.T) {
 	}
 }
 
-func TestTextGetsDenserAndKeepsEveryMarkedPacket(t *testing.T) {
-	for n, most := range map[int]int{3: maxLines, 14: maxLines, 70: 70 * 13} {
+func TestTextShowsFindingsWholeOrByTitle(t *testing.T) {
+	for n, whole := range map[int]int{3: 3, 14: 14, 70: maxWholeFindings} {
 		out := textAt(t, manyFindings(t, n), TextOptions{Width: 80})
-		if lines := strings.Count(out, "\n"); lines > most || offending(out) != n {
-			t.Errorf("%d failures: %d lines, %d marked packets", n, lines, offending(out))
+		if published := strings.Count(out, "→ broker  PUBLISH"); offending(out) != whole || published != 40*whole {
+			t.Errorf("%d failures: %d marked packets, and %d packets before them", n, offending(out), published)
 		}
-		if _, end, _ := strings.Cut(out, "\nFailures\n"); !strings.Contains(end, "Fault 0 ") || strings.Count(end, "\n") > 24 {
-			t.Errorf("%d failures: the last screen does not list the first:\n%s", n, end)
+		if _, end, _ := strings.Cut(out, "\nFailures"); strings.Count(end, ". Fault ") != n {
+			t.Errorf("%d failures: the end does not list all:\n%s", n, end)
 		}
 	}
 }
 
-func TestManyMarksAreThinned(t *testing.T) {
-	var rows []traceRow
-	for i, role := range []Role{RoleTrigger, RoleTrigger, RoleTrigger, "", RoleViolation, RoleViolation, RoleViolation, RoleMissing} {
-		rows = append(rows, traceRow{Ms: float64(i), Role: role})
-	}
-	var got string
-	for _, row := range thinned(rows, 1) {
-		got += fmt.Sprintf("%v after a gap of %d; ", row.Ms, row.Gap)
-	}
-	if want := "2 after a gap of 2; 3 after a gap of 0; 4 after a gap of 0; 7 after a gap of 2; "; got != want {
-		t.Errorf("%s\nwant %s", got, want)
+func TestVerbosePrintsATraceOnce(t *testing.T) {
+	failure := verdict(judgement{Verdict: Fail, Expected: "a close", Marks: []mark{{Event: 6, Role: RoleViolation}}})
+	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA}, failure, qos3()))
+
+	out := textAt(t, r, TextOptions{Verbose: true})
+
+	if strings.Count(out, "> violation") != 1 || strings.Count(out, "50 02 00 01") != 1 {
+		t.Error(out)
 	}
 }
 
@@ -100,16 +97,19 @@ func TestQuietIsTheVerdictAlone(t *testing.T) {
 }
 
 func TestMarkdownFitsAComment(t *testing.T) {
-	for _, n := range []int{14, 70, 400} {
+	for _, n := range []int{4, 70, 400} {
 		r := manyFindings(t, n)
 		r.Baseline, r.Findings[0].Known, r.Findings[0].KnownReason = &Baseline{}, true, "by design"
 		out := string(render(t, r, Markdown))
 		left := 0
-		if m := regexp.MustCompile(`(\d+) more failures are left out`).FindStringSubmatch(out); m != nil {
+		if m := regexp.MustCompile(`### (\d+) more failures`).FindStringSubmatch(out); m != nil {
 			fmt.Sscan(m[1], &left)
 		}
-		if len(out) > maxMarkdown || offending(out)+left != n-1 || (left > 0) != (n == 400) {
+		if len(out) > maxMarkdown || offending(out)+left != n-1 || (left > 0) != (n > 4) || !strings.Contains(out, fmt.Sprintf("Fault %d ", n-1)) {
 			t.Errorf("%d failures: %d bytes, %d marked packets, %d left out", n, len(out), offending(out), left)
+		}
+		if published := strings.Count(out, "→ broker  PUBLISH"); published != 40*offending(out) {
+			t.Errorf("%d failures: %d exchanges have %d packets before their marks", n, offending(out), published)
 		}
 		if known := regexp.MustCompile(`(?m)^- ✗ Fault 0 .*by design`).FindStringIndex(out); known == nil || known[0] < strings.Index(out, "Fault 1 ") {
 			t.Errorf("%d failures: the known one is not a line after the new ones", n)

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,8 +18,12 @@ func (t *textReport) everything() {
 	}
 	failures, known, warnings := t.r.triage()
 	findings := slices.Concat(failures, known, warnings)
+	printed := map[string]bool{} // ids of the checks whose trace is in the report
 	for i, f := range findings {
-		t.finding(i+1, f, complete)
+		t.finding(fmt.Sprint(i+1, ". "), f)
+		if f.Kind == Violation && len(f.Checks) > 0 {
+			printed[f.Checks[0]] = true
+		}
 	}
 	if t.r.Campaign != nil {
 		t.leftovers()
@@ -27,17 +32,17 @@ func (t *textReport) everything() {
 		return
 	}
 	for _, s := range attention(t.r) {
-		t.statement(s)
+		t.statement(s, printed)
 	}
-	t.list("Implementation-defined behaviour", t.r.observationItems(), complete)
-	t.list("Undecided", t.r.undecided(), complete)
-	t.list("Skipped", t.r.reasons(Skip), complete)
-	t.list("Not supported by the broker", t.r.reasons(Unsupported), complete)
+	t.list("Implementation-defined behaviour", t.r.observationItems(), maxEntries)
+	t.list("Undecided", t.r.undecided(), maxEntries)
+	t.list("Skipped", t.r.reasons(Skip), maxEntries)
+	t.list("Not supported by the broker", t.r.reasons(Unsupported), maxEntries)
 	t.chapters()
 	t.levels()
-	t.fixed(complete)
+	t.fixed(maxEntries)
 	t.leftovers()
-	t.list("Findings", numbered(findings), complete)
+	t.list("Findings", numbered(findings), maxEntries)
 	t.conclusion()
 }
 
@@ -55,8 +60,8 @@ func (t *textReport) profile() {
 	t.printf("\n")
 }
 
-// statement prints a statement with each of its checks that did not pass.
-func (t *textReport) statement(s Statement) {
+// statement prints a statement with each of its checks that did not pass, and the traces that are not yet printed.
+func (t *textReport) statement(s Statement, printed map[string]bool) {
 	head := t.verdict(s.Verdict, fmt.Sprintf("%s %s ", s.Verdict.glyph(), strings.ToUpper(string(s.Verdict))))
 	t.hang(head, t.paint(layout.Bold, Visible(s.ID))+" "+t.paint(layout.Dim, Visible("("+s.Level+", section "+s.Section+")")), nil)
 	t.field("Rule", visibleLines(s.Summary))
@@ -65,7 +70,10 @@ func (t *textReport) statement(s Statement) {
 			continue
 		}
 		t.printf("\n")
-		t.checkBody(s, c, !c.Elsewhere && c.Verdict != Skip && c.Verdict != Unsupported)
+		id := cmp.Or(c.SeenIn, c.ID)
+		withTrace := !c.Elsewhere && c.Verdict != Skip && c.Verdict != Unsupported && (id == "" || !printed[id])
+		t.checkBody(s, c, withTrace)
+		printed[id] = printed[id] || withTrace
 	}
 	t.printf("\n")
 }

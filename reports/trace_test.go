@@ -52,10 +52,10 @@ func TestEachStatementHasItsOwnMarks(t *testing.T) {
 	}
 }
 
-func TestEveryFormatCutsAroundMarks(t *testing.T) {
+func TestEveryFormatShowsTheWholeExchange(t *testing.T) {
 	events := make([]Event, 300)
 	for i := range events {
-		events[i] = ev(float64(i), "c", "recv", "PUBLISH", fmt.Sprintf("PUBLISH no%d.", i+1), strings.Repeat("30", 500))
+		events[i] = ev(float64(i), "c", "recv", "PUBLISH", fmt.Sprintf("PUBLISH no%d.", i+1), "30")
 	}
 	marks := []mark{{Event: 110, Role: RoleTrigger}, {Event: 170, Role: RoleViolation}, {200, RoleMissing, "c", "PUBACK id=7"}}
 	r := build(t, spec(t, "one", "1", types.SpecStateFailed, []string{labelA}, trace(events...), verdict(judgement{Verdict: Fail, Marks: marks})))
@@ -65,9 +65,14 @@ func TestEveryFormatCutsAroundMarks(t *testing.T) {
 		}
 		out := strings.NewReplacer("</em>", "", "</b>", "", "]", "").Replace(strings.ToLower(string(render(t, r, f))))
 		out = regexp.MustCompile(` +([0-9.]+ ms +)?c +(← broker +)?`).ReplaceAllString(out, " ")
-		for _, want := range []string{"trigger publish no110.", "violation publish no170.", "missing puback id=7", "no169.", "events left out"} {
+		for _, want := range []string{"trigger publish no110.", "violation publish no170.", "missing puback id=7"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("%s lacks %q", name, want)
+			}
+		}
+		for n := 1; n <= len(events); n++ {
+			if shown := strings.Contains(out, fmt.Sprintf("publish no%d.", n)); shown != (n <= 200) {
+				t.Errorf("%s: event %d is shown: %v", name, n, shown)
 			}
 		}
 	}

@@ -11,10 +11,8 @@ import (
 
 // traceView is a trace as every format shows it. All its texts are visible.
 type traceView struct {
-	Conns    []traceConn // those that Rows refer to, in the order of their first row
-	Rows     []traceRow
-	GapAfter int // events left out after the last row
-	Routine  int // further events left out, which no gap counts: set-up, clean-up and round trips
+	Conns []traceConn // in the order of their first row
+	Rows  []traceRow
 }
 
 // traceConn is one network connection.
@@ -25,67 +23,75 @@ type traceConn struct {
 
 // traceRow is one event.
 type traceRow struct {
-	Gap    int // events left out before this one
-	Ms     float64
-	Conn   int    // index in Conns; -1: a note on no connection
-	Client string // the name of that connection
-	Dir    string // "send" to the broker, "recv" from it, or "note"
-	Role   Role   // "" or one of the three
-	Type   string // "PUBLISH"; "" for a note, and for bytes that are no whole packet
-	Label  string // for an arrow: the type and what matters most; the whole text of a note
-	Fields []packetField
-	Bytes  []byte // credentials masked; of a long packet the beginning
-	Size   int    // of the whole packet
+	Ms      float64
+	PauseMs float64 // since the event before, if that was long
+	Conn    int     // index in Conns; -1: a note on no connection
+	Client  string  // the name of that connection
+	Dir     string  // "send" to the broker, "recv" from it, or "note"
+	Role    Role    // "" or one of the three
+	Type    string  // "PUBLISH"; "" for a note, and for bytes that are no whole packet
+	Label   string  // the text of an event that has no fields
+	Remark  string  // it follows the text in parentheses
+	Fields  []packetField
+	Bytes   []byte // credentials masked; of a long packet the beginning
+	Size    int    // of the whole packet
 }
 
-// everyEvent, as the limit of a view, also keeps set-up and clean-up.
-const everyEvent = -1
-
-// view returns the trace of a finding in about most rows. Marked events are always among them.
-func (r Result) view(f Finding, most int) traceView {
-	var first string
-	if len(f.Statements) > 0 {
-		first = f.Statements[0]
-	}
-	return newView(f.Trace, first, r.names(), f.Title+"\n"+f.Expected, most)
+// view returns the exchange of a finding.
+func (r Result) view(f Finding) traceView {
+	return r.exchange(f.Trace, f.statement(), f.Title+"\n"+f.Expected, f.Observed)
 }
 
 // viewOfCheck is view for one check of a statement.
-func (r Result) viewOfCheck(s Statement, c Check, most int) traceView {
-	return newView(c.Trace, s.ID, r.names(), s.Summary+"\n"+c.Expected, most)
+func (r Result) viewOfCheck(s Statement, c Check) traceView {
+	return r.exchange(c.Trace, s.ID, s.Summary+"\n"+c.Expected, r.inWords(c.Observed, nil))
+}
+
+// exchange returns the view of every event up to the fault. The time of a missing event is only that of the
+// event before it, so its row takes the length of the wait from the text observed.
+func (r Result) exchange(trace []Event, key, about, observed string) traceView {
+	v := newView(untilFault(trace), key, r.names(), about)
+	for i, row := range v.Rows {
+		switch wait := row.Ms - v.Rows[max(i-1, 0)].Ms; {
+		case row.Role == RoleMissing && waited(observed) != "":
+			v.Rows[i].Remark = "not within " + waited(observed)
+		case wait > pauseMs:
+			v.Rows[i].PauseMs = wait
+		}
+	}
+	return v
+}
+
+// pauseMs is the longest time between two events that is not worth mentioning.
+const pauseMs = 300
+
+// untilFault returns the events up to the last marked one. If no mark shows a fault, as after a crash, it
+// returns all.
+func untilFault(trace []Event) []Event {
+	if !slices.ContainsFunc(trace, func(e Event) bool { return e.Role == RoleViolation || e.Role == RoleMissing }) {
+		return trace
+	}
+	for !trace[len(trace)-1].marked() {
+		trace = trace[:len(trace)-1]
+	}
+	return trace
 }
 
 // newView makes the view of a trace that is evidence on the statement key. The fields
 // that about names are the deciding ones.
-func newView(events []Event, key string, run runNames, about string, most int) traceView {
+func newView(events []Event, key string, run runNames, about string) traceView {
+	if left := len(events) - maxViewEvents; left > 0 {
+		first, last := events[:maxViewEvents/2], events[len(events)-maxViewEvents/2:]
+		note := Event{Ms: last[0].Ms, Dir: "note", Text: plural(left, "more event", "more events")}
+		events = slices.Concat(first, []Event{note}, last)
+	}
 	conns, rows := decode(events, key)
 	decideFields(rows, about)
-	var v traceView
-	index := map[int]int{}
-	weights := weigh(rows)
-	for i, shown := range rowsToShow(weights, most) {
-		switch {
-		case shown || most == everyEvent:
-		case weights[i] == routine:
-			v.Routine++
-			continue
-		default:
-			v.GapAfter++
-			continue
-		}
-		row := rows[i]
-		if row.Conn >= 0 {
-			if _, ok := index[row.Conn]; !ok {
-				index[row.Conn] = len(v.Conns)
-				v.Conns = append(v.Conns, conns[row.Conn])
-			}
-			row.Conn = index[row.Conn]
-		}
-		row.word(run)
-		row.Gap, v.GapAfter = v.GapAfter, 0
-		v.Rows = append(v.Rows, row)
+	addSizes(rows, about)
+	for i := range rows {
+		rows[i].word(run)
 	}
-	return v
+	return traceView{conns, rows}
 }
 
 // decode makes a row of each event, and tells the connections apart. In the trace of
@@ -130,14 +136,16 @@ func decode(events []Event, key string) (conns []traceConn, rows []traceRow) {
 // maxFields bounds the decoded fields of a trace. Later packets are shown by their text.
 const maxFields = 50_000
 
+// maxViewEvents bounds the rows of a view. A run records about 300 events of a check.
+const maxViewEvents = 1000
+
 // Bounds in bytes of what a view shows.
 const (
-	maxConnName      = 60
-	maxNote          = 1000
-	maxRecorded      = 4096 // of a packet
-	maxValue         = 36   // of a string
-	maxDecidingValue = 120
-	maxLineFields    = 10 // fields, beside the deciding ones
+	maxConnName = 60
+	maxNote     = 1000
+	maxRecorded = 4096 // of a packet
+	maxValue    = 120  // of a string
+	longValue   = 36   // of a string that is longer than maxValue and does not decide
 )
 
 // row returns what can be said of an event without knowing its connection.
@@ -199,53 +207,36 @@ func (row *traceRow) word(run runNames) {
 		if f.text == nil {
 			continue
 		}
-		most := maxValue
-		if f.Deciding {
-			most = maxDecidingValue
+		text, most := withoutRun(*f.text, run), maxValue
+		if !f.Deciding && len(text) > maxValue {
+			most = longValue
 		}
-		row.Fields[i].Value = quoted(withoutRun(*f.text, run), len(*f.text) == f.size, f.size, most)
+		row.Fields[i].Value = quoted(text, len(*f.text) == f.size, f.size, most)
 	}
-	if len(row.Fields) == 0 {
-		row.Label = Visible(clip(withoutRun(row.Label, run), maxNote))
-		return
-	}
-	row.Label = row.say(func(f packetField) bool { return !f.Routine && slices.Contains(headFields[row.Type], f.Name) }, 3)
+	row.Label = Visible(clip(withoutRun(row.Label, run), maxNote))
 }
 
-// headFields are the fields that a label has beside the deciding ones.
-var headFields = map[string][]string{
-	"CONNECT": {"Client Identifier", "Will Topic"}, "CONNACK": {"Reason Code", "Return Code"},
-	"PUBLISH": {"QoS", "DUP", "RETAIN", "Topic Name"}, "SUBSCRIBE": {"Topic Filter", "QoS"}, "UNSUBSCRIBE": {"Topic Filter"},
-	"PUBACK": {"Packet Identifier"}, "PUBREC": {"Packet Identifier"}, "PUBREL": {"Packet Identifier"}, "PUBCOMP": {"Packet Identifier"},
-	"SUBACK": {"Reason Code", "Return Code"}, "UNSUBACK": {"Reason Code"}, "DISCONNECT": {"Reason Code"}, "AUTH": {"Reason Code"},
+// malformed tells whether only its bytes describe a packet in full.
+func (row traceRow) malformed() bool {
+	return row.Dir != "note" && (len(row.Fields) == 0 || row.has(func(f packetField) bool { return f.illegal }))
 }
 
 // line returns the event on one line, with all fields that are not routine.
 func (row traceRow) line() string {
-	if len(row.Fields) == 0 {
-		return row.Label
-	}
-	return row.say(func(f packetField) bool { return !f.Routine }, maxLineFields)
-}
-
-// say returns the type, the deciding fields, and at most most of the wanted ones.
-func (row traceRow) say(wanted func(packetField) bool, most int) string {
-	var parts []string
-	deciding, others := 0, 0
-	for _, f := range counted(row.Fields) {
-		if f.Deciding {
-			deciding++
-		} else if wanted(f) {
-			others++
+	text := row.Label
+	if len(row.Fields) > 0 {
+		var parts []string
+		for _, f := range counted(row.Fields) {
+			if !f.Routine {
+				parts = append(parts, f.brief())
+			}
 		}
-		if f.Deciding && deciding <= maxLineFields || !f.Deciding && wanted(f) && others <= most {
-			parts = append(parts, f.brief())
-		}
+		text = strings.TrimSpace(row.Type + " " + strings.Join(parts, ", "))
 	}
-	if n := max(0, others-most) + max(0, deciding-maxLineFields); n > 0 && most == maxLineFields {
-		parts = append(parts, plural(n, "more field", "more fields"))
+	if row.Remark != "" {
+		text += " (" + row.Remark + ")"
 	}
-	return strings.TrimSpace(row.Type + " " + strings.Join(parts, ", "))
+	return text
 }
 
 // counted makes one field of each run of equal ones.
@@ -263,11 +254,17 @@ func counted(fields []packetField) (list []packetField) {
 	return list
 }
 
+var levelNames = map[string]string{"4": "MQTT 3.1.1", "5": "MQTT 5.0"}
+
 // brief returns the field as it stands in a line.
 func (f packetField) brief() string {
 	switch f.Name {
-	case "Reason Code", "Return Code", "Topic Name", "Topic Filter", "Client Identifier":
+	case "Reason Code", "Return Code", "Topic Name", "Topic Filter":
 		return f.Value
+	case "Protocol Level":
+		return cmp.Or(levelNames[f.Value], f.Name+" "+f.Value)
+	case "Client Identifier":
+		return "client id " + f.Value
 	case "Packet Identifier":
 		return "id " + f.Value
 	case "Payload":

@@ -126,19 +126,10 @@ function route() {
 
 // Copying.
 
+// The link that downloads the issue text holds it in Base64.
 function issueText(finding) {
-  const lines = (selector, line) => $$(selector, finding).map(line);
-  const cells = (e) => [...e.children].map((cell) => cell.textContent).join("  ") || e.textContent;
-  const body = [
-    lines(".outcome div", cells), lines(".hint", (e) => e.textContent), lines(".seq li", cells),
-    ...lines(".packet", (table) => [table.caption.textContent, ...$$("tr:not(.vh)", table).map(cells)]),
-    lines(".rules li", (e) => e.textContent), lines(".cmd code", (e) => e.textContent),
-  ].filter((part) => part.length).map((part) => part.join("\n")).join("\n\n");
-  // All that a broker sent stays inside the fence.
-  const text = `${$("h3", finding).textContent}\n\n${body}`;
-  let fence = "```";
-  while (text.includes(fence)) fence += "`";
-  return `Found by mqttcheck:\n\n${fence}text\n${text}\n${fence}\n`;
+  const bytes = atob($("[download$='.md']", finding).href.split(",")[1]);
+  return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
 }
 
 async function copy(button, text) {

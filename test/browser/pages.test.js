@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
@@ -149,9 +149,12 @@ test("a finding is copied as text, and downloaded for Wireshark", () =>
     await page.getByRole("button", { name: "Copy as issue text" }).click();
     await page.getByRole("button", { name: "Copied" }).waitFor();
     const text = await page.evaluate(() => navigator.clipboard.readText());
-    for (const part of [finding.title, finding.command, wrongPacket, "violation PUBLISH"]) assert.ok(text.includes(part), `no ${part} in\n${text}`);
+    for (const part of [finding.title, finding.command, finding.links[wrongPacket], "> violation", "CONNECT MQTT"]) assert.ok(text.includes(part), `no ${part} in\n${text}`);
 
-    const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: ".pcapng" }).click()]);
+    const save = async (name) => (await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name }).click()]))[0];
+    assert.equal(readFileSync(await (await save(".md")).path(), "utf8"), text);
+
+    const download = await save(".pcapng");
     assert.match(download.suggestedFilename(), /\.pcapng$/);
     const marked = execFileSync("tshark", ["-n", "-r", await download.path(), "-Y", 'frame.comment contains "VIOLATION"',
       "-T", "fields", "-e", "tcp.srcport", "-e", "mqtt.msgtype", "-e", "mqtt.dupflag"], { encoding: "utf8", stdio: "pipe" });

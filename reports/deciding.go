@@ -1,0 +1,51 @@
+package reports
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// everywhere are fields that a text may name without their being the point.
+var everywhere = []string{
+	"Packet Type", "Topic Name", "Topic Filter", "Client Identifier", "Packet Identifier", "QoS", "Reason Code",
+	"Return Code", "Payload", "Will Flag", "Clean Start", "Clean Session",
+}
+
+// decideFields marks the fields that the verdict rests on: those that are illegal, those in which a
+// marked delivery differs from its publication, and those that the text about names.
+func decideFields(rows []traceRow, about string) {
+	about = strings.ReplaceAll(about, "payload", "Payload")
+	violation := marksOf(rows).violation
+	var altered []string
+	if source, ok := publication(rows, violation); ok {
+		altered = differing(source, violation)
+	}
+	for _, row := range rows {
+		for i, f := range row.Fields {
+			named := strings.Contains(about, f.Name) && f.Name != "Packet Type"
+			inMarked := row.Role != "" && (named || slices.Contains(altered, row.inMessage(f)))
+			setsState := row.Type == "CONNECT" && !f.Routine || row.Type == "SUBSCRIBE" ||
+				row.Type == "CONNACK" && strings.Contains(about, "own "+f.Name)
+			if f.illegal || inMarked || named && setsState && !slices.Contains(everywhere, f.Name) {
+				row.Fields[i].Deciding, row.Fields[i].Routine = true, false
+			}
+		}
+	}
+}
+
+// addSizes adds the size of a packet as its last field where the other fields do not tell it and it may matter:
+// to a packet that is recorded only in part, and to messages and marked packets if there is a Maximum Packet Size.
+func addSizes(rows []traceRow, about string) {
+	isPoint := strings.Contains(about, "Maximum Packet Size")
+	limited := isPoint || slices.ContainsFunc(rows, func(row traceRow) bool {
+		return row.Type == "CONNECT" && row.value("Maximum Packet Size") != ""
+	})
+	for i, row := range rows {
+		mayExceed := limited && (row.Type == "PUBLISH" || row.Role != "")
+		if len(row.Fields) > 0 && (mayExceed || row.value("Not recorded") != "") {
+			size := packetField{Name: "Packet size", Value: fmt.Sprint(row.Size, " bytes"), Deciding: isPoint && row.Role != ""}
+			rows[i].Fields = append(row.Fields, size)
+		}
+	}
+}
