@@ -145,6 +145,9 @@ type Reports struct {
 	// Baseline receives the failures, for Config.Baseline. It keeps its comments and the entries
 	// of checks that did not run. An incomplete run leaves the file as it is.
 	Baseline string
+	// Reproducers is a folder that receives an issue text for each failure, and a script and a
+	// Python file for each one that was reduced. It is created if its parent exists.
+	Reproducers string
 }
 
 // Origin tells where a result came from. It changes no verdict.

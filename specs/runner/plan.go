@@ -142,6 +142,9 @@ func (p plan) hooks() proc.Hooks {
 }
 
 func (p *plan) checkOutputs() error {
+	if err := files.CheckReproducers(p.Reports.Reproducers); err != nil {
+		return err
+	}
 	// The baseline may be read and then written anew; no report may replace it.
 	if err := files.Check([]string{p.Baseline}, files.Paths(p.reports())); err != nil {
 		return err

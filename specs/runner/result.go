@@ -87,7 +87,8 @@ func (p plan) write(result reports.Result, show *progress) error {
 			outputs = append(outputs, files.Baseline(path))
 		}
 	}
-	if err := files.Write(os.Stdout, result, outputs); err != nil {
+	err := errors.Join(files.Write(os.Stdout, result, outputs), files.WriteReproducers(p.Reports.Reproducers, result))
+	if err != nil {
 		return runError{ErrReport, err}
 	}
 	return nil

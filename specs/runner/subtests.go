@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -45,9 +46,13 @@ func Test(t *testing.T, c Config) reports.Result {
 	if err != nil {
 		t.Errorf("mqttcheck: %v", err)
 	}
+	printed := map[string]string{} // id of a finding → the statement whose subtest has it
 	for _, s := range result.Statements {
 		if s.Verdict != reports.Untested {
-			t.Run(s.ID, func(t *testing.T) { report(t, s) })
+			t.Run(s.ID, func(t *testing.T) {
+				printFindings(t, result, s, printed)
+				report(t, result, s)
+			})
 		}
 	}
 	acceptedEnd := false
@@ -56,11 +61,10 @@ func Test(t *testing.T, c Config) reports.Result {
 			continue // the subtests of its statements have said it
 		}
 		acceptedEnd = acceptedEnd || f.EndedRun && f.Known && result.Run.ExitCode == 0
-		say := t.Errorf
-		if f.Known || f.Severity == reports.Warning {
-			say = t.Logf
+		if !f.Known && f.Severity != reports.Warning {
+			t.Fail()
 		}
-		say("mqttcheck: %s: %s", reports.Visible(f.Title), reports.Visible(f.Observed))
+		_ = reports.FindingText(t.Output(), result, f, reports.TextOptions{}) // the output of a test does not fail
 	}
 	for _, left := range result.Leftovers {
 		t.Logf("mqttcheck: left on the broker: %s %q", left.Kind, left.Name)
@@ -79,8 +83,28 @@ func Test(t *testing.T, c Config) reports.Result {
 // exitNothingTested is the exit code of a result in which every check was skipped.
 const exitNothingTested = 5
 
+// printFindings prints the findings on a statement that the baseline does not have. Of a failure that another
+// subtest has printed it prints only the title. Without -v only failing subtests are seen, so only those count.
+func printFindings(t *testing.T, r reports.Result, s reports.Statement, printed map[string]string) {
+	fails := slices.ContainsFunc(s.Checks, func(c reports.Check) bool {
+		return c.Verdict == reports.Fail && !c.Known && !c.Elsewhere
+	})
+	for _, f := range r.Findings {
+		switch {
+		case f.Kind != reports.Violation || f.Known || !slices.Contains(f.Statements, s.ID):
+		case printed[f.ID] != "":
+			fmt.Fprintf(t.Output(), "%s: see %s\n", reports.Visible(f.Title), printed[f.ID])
+		default:
+			_ = reports.FindingText(t.Output(), r, f, reports.TextOptions{}) // the output of a test does not fail
+			if fails {
+				printed[f.ID] = s.ID
+			}
+		}
+	}
+}
+
 // report gives a subtest the verdict of its statement.
-func report(t *testing.T, s reports.Statement) {
+func report(t *testing.T, r reports.Result, s reports.Statement) {
 	known := false
 	for _, c := range s.Checks {
 		switch {
@@ -89,11 +113,12 @@ func report(t *testing.T, s reports.Statement) {
 			fmt.Fprint(t.Output(), describeCheck(s, c))
 		case c.Known:
 			known = true
-		case c.Verdict == reports.Fail, c.Verdict == reports.Error, c.Verdict == reports.Inconclusive:
+		case c.Verdict == reports.Fail:
 			t.Fail()
-			fmt.Fprint(t.Output(), describeCheck(s, c), describeTrace(c.Trace))
-		case c.Verdict == reports.Warn:
+		case c.Verdict == reports.Error, c.Verdict == reports.Inconclusive:
+			t.Fail()
 			fmt.Fprint(t.Output(), describeCheck(s, c))
+			_ = reports.Exchange(t.Output(), r, s, c, reports.TextOptions{})
 		}
 	}
 	switch {
@@ -105,6 +130,7 @@ func report(t *testing.T, s reports.Statement) {
 	}
 }
 
+// describeCheck says why a check has no verdict.
 func describeCheck(s reports.Statement, c reports.Check) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s: %s\n", c.Verdict, c.ID)
@@ -121,19 +147,6 @@ func describeCheck(s reports.Statement, c reports.Check) string {
 			fmt.Fprintf(&text, "  %-12s %s\n", name, reports.Visible(strings.TrimSuffix(line, "\n")))
 			name = ""
 		}
-	}
-	return text.String()
-}
-
-func describeTrace(trace []reports.Event) string {
-	arrows := map[string]string{"send": "-> broker", "recv": "<- broker"}
-	var text strings.Builder
-	for _, e := range trace {
-		role := ""
-		if e.Role != "" {
-			role = "[" + strings.ToUpper(string(e.Role)) + "] "
-		}
-		fmt.Fprintf(&text, "  %8.1f ms  %s %s  %s\n", e.Ms, reports.Visible(e.Client), arrows[e.Dir], reports.Visible(role+e.Text))
 	}
 	return text.String()
 }

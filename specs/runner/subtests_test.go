@@ -51,7 +51,7 @@ func TestGoTestHasTheVerdictsOfTheCommand(t *testing.T) {
 	}{
 		{"healthy", "Runner", "", ping, "", false, "--- PASS: TestSubjectRunner/" + ping},
 		{"format", "Runner", "pingresp-flags", ping, "", true, "--- FAIL: TestSubjectRunner/" + flags},
-		{"with its packets", "Runner", "dup-forwarded", "v5/MQTT-3.3.1-3", "", true, "<- broker  [VIOLATION] PUBLISH"},
+		{"with its packets", "Runner", "dup-forwarded", "v5/MQTT-3.3.1-3", "", true, "> violation   sub ← broker  PUBLISH"},
 		{"known", "Runner", "pingresp-flags", ping, "fail " + flags, false, "--- SKIP: TestSubjectRunner/" + flags},
 		{"nothing tested", "Runner", "", "v5/MQTT-4.12.0-2", "", true, "nothing was tested"},
 		{"wrong selector", "Runner", "", "v5/9.9", "", true, "no statement is in section 9.9"},
