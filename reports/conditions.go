@@ -120,11 +120,15 @@ func (h history) restart() string {
 	return ""
 }
 
-// expiredMessage finds a message that expired before the client with the fault received it, and before the
-// last step of the exchange. The final wait for a missing packet does not count.
+// expiredMessage finds a message that expired before the last step of the exchange, and before the client with
+// the fault had acknowledged it. The final wait for a missing packet does not count.
 func (h history) expiredMessage() string {
 	lastStep, received, subscribed := 0.0, map[string]float64{}, -1
+	firstAck := 0.0
 	for i, row := range h.rows {
+		if firstAck == 0 && row.Dir == "send" && h.ofVictim(row) && (row.Type == "PUBACK" || row.Type == "PUBREC") {
+			firstAck = row.Ms
+		}
 		if row.Type != "" && !strings.HasPrefix(row.Type, "PING") && h.involved[h.client(row)] {
 			lastStep = row.Ms
 		}
@@ -140,7 +144,11 @@ func (h history) expiredMessage() string {
 		expiry := row.Ms + 1000*float64(seconds)
 		at, arrived := received[row.value("Payload")]
 		switch {
-		case !row.publishes() || err != nil || seconds == 0 || lastStep < expiry || arrived && at < expiry:
+		case !row.publishes() || err != nil || seconds == 0 || lastStep < expiry:
+		case arrived && at < expiry:
+			if row.value("QoS") != "0" && expiry < firstAck {
+				return "a message has expired in flight"
+			}
 		case 0 <= subscribed && subscribed < i:
 			return "a queued message has expired"
 		case row.value("RETAIN") == "1":
@@ -160,7 +168,10 @@ func (h history) oversizedMessage() string {
 }
 
 func (h history) repeatedPublish() string {
-	if n := h.copiesPublished(); n > 1 {
+	switch n := h.copiesPublished(); {
+	case n == 2:
+		return "the client has sent the same PUBLISH twice"
+	case n > 2:
 		return fmt.Sprintf("the client has sent the same PUBLISH %d times", n)
 	}
 	return ""
@@ -261,8 +272,11 @@ func (h history) resumption() string {
 // option returns a function that finds a Subscription Option other than 0.
 func option(name string) func(history) string {
 	return func(h history) string {
+		if _, _, replaced := h.resubscription(); replaced {
+			return "" // repeatedSubscribe names the option that has changed
+		}
 		for _, s := range h.subscriptions() {
-			if s[name] > "0" && h.repeatedSubscribe() == "" {
+			if s[name] > "0" {
 				return name + " " + s[name]
 			}
 		}

@@ -35,7 +35,8 @@ func decideFields(rows []traceRow, about string) {
 }
 
 // addSizes adds the size of a packet as its last field where the other fields do not tell it and it may matter:
-// to a packet that is recorded only in part, and to messages and marked packets if there is a Maximum Packet Size.
+// to a large packet that is marked or recorded only in part, and to all messages and marked packets if there is a
+// Maximum Packet Size.
 func addSizes(rows []traceRow, about string) {
 	isPoint := strings.Contains(about, "Maximum Packet Size")
 	limited := isPoint || slices.ContainsFunc(rows, func(row traceRow) bool {
@@ -43,7 +44,8 @@ func addSizes(rows []traceRow, about string) {
 	})
 	for i, row := range rows {
 		mayExceed := limited && (row.Type == "PUBLISH" || row.Role != "")
-		if len(row.Fields) > 0 && (mayExceed || row.value("Not recorded") != "") {
+		large := row.Role != "" && row.Size > 2*maxValue || row.value("Not recorded") != ""
+		if len(row.Fields) > 0 && (mayExceed || large) {
 			size := packetField{Name: "Packet size", Value: fmt.Sprint(row.Size, " bytes"), Deciding: isPoint && row.Role != ""}
 			rows[i].Fields = append(row.Fields, size)
 		}

@@ -142,7 +142,7 @@ func (d *dissector) connect() {
 	d.flag("Password Flag", flags>>6&1).Routine = true
 	d.reserved(flags & 1)
 	keepAlive := d.number("Keep Alive", 2)
-	keepAlive.Routine = keepAlive.Value == usualKeepAlive
+	keepAlive.Routine = keepAlive.Value == "600" || keepAlive.Value == "60" // the defaults of checks and of scripts
 	d.properties("")
 	d.string("Client Identifier")
 	if flags&0x04 != 0 {
@@ -157,9 +157,6 @@ func (d *dissector) connect() {
 		d.binary("Password")
 	}
 }
-
-// usualKeepAlive is that of a client whose check is about something else.
-const usualKeepAlive = "600"
 
 func (d *dissector) optionalCode(t wire.Type) {
 	if d.v5 && d.more() {

@@ -71,9 +71,11 @@ func (h history) resumed() bool {
 	return !clean && h.first("CONNACK").value("Session Present") == "1"
 }
 
-// replaced tells whether a later connection has the Client Identifier of the connection of the fault.
+// replaced tells whether a valid CONNECT has followed with the Client Identifier of the connection of the fault.
 func (h history) replaced() bool {
-	return slices.ContainsFunc(h.rows, func(row traceRow) bool { return row.Conn > h.fault.Conn && h.ofVictim(row) })
+	return slices.ContainsFunc(h.rows, func(row traceRow) bool {
+		return row.Type == "CONNECT" && row.Conn > h.fault.Conn && h.ofVictim(row) && !row.malformed()
+	})
 }
 
 // aboutMessage tells whether the fault is a wrong or missing delivery.
@@ -88,46 +90,63 @@ type subscription map[string]string
 
 var subscriptionOptions = []string{"No Local", "Retain As Published", "Retain Handling", "QoS"}
 
-// subscriptions returns all that the client with the fault has asked for, in order.
-func (h history) subscriptions() (list []subscription) {
-	for _, row := range h.rows {
-		if row.Type != "SUBSCRIBE" || !h.ofVictim(row) || row.isAid() {
-			continue
-		}
-		for _, f := range row.Fields {
-			if f.Name == "Topic Filter" {
-				list = append(list, subscription{f.Name: f.raw()})
-			} else if len(list) > 0 && slices.Contains(subscriptionOptions, f.Name) {
-				list[len(list)-1][f.Name] = f.Value
-			}
+// subscriptions returns what a SUBSCRIBE asks for. A packet of a sentinel has none.
+func (row traceRow) subscriptions() (list []subscription) {
+	if row.Type != "SUBSCRIBE" || row.isAid() {
+		return nil
+	}
+	for _, f := range row.Fields {
+		if f.Name == "Topic Filter" {
+			list = append(list, subscription{f.Name: f.raw()})
+		} else if len(list) > 0 && slices.Contains(subscriptionOptions, f.Name) {
+			list[len(list)-1][f.Name] = f.Value
 		}
 	}
 	return list
 }
 
-// resubscription returns the last subscription whose Topic Filter the client had asked for before.
-func (h history) resubscription() (before, after subscription, found bool) {
-	latest := map[string]subscription{}
-	for _, s := range h.subscriptions() {
-		if earlier := latest[s["Topic Filter"]]; earlier != nil {
-			before, after, found = earlier, s, true
+// subscriptions returns all that the client with the fault has asked for, in order.
+func (h history) subscriptions() (list []subscription) {
+	for _, row := range h.rows {
+		if h.ofVictim(row) {
+			list = append(list, row.subscriptions()...)
 		}
-		latest[s["Topic Filter"]] = s
+	}
+	return list
+}
+
+// resubscription returns the last subscription that has replaced one of the client with the fault.
+func (h history) resubscription() (before, after subscription, found bool) {
+	current := map[string]subscription{}
+	for _, row := range h.rows {
+		if !h.ofVictim(row) {
+			continue
+		}
+		if row.Type == "UNSUBSCRIBE" || row.value("Session Present") == "0" {
+			clear(current)
+		}
+		for _, s := range row.subscriptions() {
+			if earlier := current[s["Topic Filter"]]; earlier != nil {
+				before, after, found = earlier, s, true
+			}
+			current[s["Topic Filter"]] = s
+		}
 	}
 	return before, after, found
 }
 
 // copiesPublished returns how often a client has sent one QoS 2 PUBLISH without a PUBREL in between, at most.
 func (h history) copiesPublished() (most int) {
-	copies := map[[2]string]int{}
+	copies, payloads := map[[2]string]int{}, map[[2]string]string{}
 	for _, row := range h.sent("PUBLISH", "PUBREL") {
 		flow := [2]string{h.client(row), row.value("Packet Identifier")}
-		if row.value("QoS") != "2" {
-			delete(copies, flow)
-			continue
+		if row.Type == "PUBREL" || payloads[flow] != row.value("Payload") {
+			copies[flow], payloads[flow] = 0, row.value("Payload")
 		}
-		copies[flow]++
-		most = max(most, copies[flow])
+		if row.value("QoS") == "2" {
+			copies[flow]++
+			most = max(most, copies[flow])
+		}
 	}
 	return most
 }

@@ -3,30 +3,33 @@ package reports
 import (
 	"cmp"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 )
 
-// runNames is how the topics and Client Identifiers of a run begin, up to the number of the batch.
-type runNames struct{ topics, clients string }
+// runNames is what the topics and Client Identifiers of a run begin with: a prefix, and the id of the run.
+type runNames struct{ topicPrefix, idPrefix, id string }
 
 func (r Result) names() runNames {
-	if r.Run.ID == "" {
-		return runNames{}
-	}
-	return runNames{
-		topics:  cmp.Or(r.Target.TopicPrefix, "mqttcheck/") + r.Run.ID + "/",
-		clients: cmp.Or(r.Target.IDPrefix, "mc") + r.Run.ID + "x",
-	}
+	return runNames{cmp.Or(r.Target.TopicPrefix, "mqttcheck/"), cmp.Or(r.Target.IDPrefix, "mc"), r.Run.ID}
 }
 
 // withoutRun shortens the names of a run in a text: the topic "mqttcheck/RUN/4-7/a"
-// becomes "t7/a", and the Client Identifier "mcRUNx4x2" becomes "c2".
+// becomes "t7/a", and the Client Identifier "mcRUNx4x2" becomes "c2". In a reduced
+// exchange "mqttcheck/{run}/t1" becomes "t1", and "mc{run}sub" becomes "sub".
 func withoutRun(text string, run runNames) string {
-	return shortened(shortened(text, run.topics, "-", "t"), run.clients, "x", "c")
+	if run.id == "" {
+		return text
+	}
+	text = shortened(text, run.topicPrefix+run.id+"/", "-", "t")
+	text = shortened(text, run.idPrefix+run.id+"x", "x", "c")
+	text = strings.ReplaceAll(text, run.topicPrefix+fields.Run+"/t", "t")
+	return strings.ReplaceAll(text, run.idPrefix+fields.Run, "")
 }
 
 // shortened replaces each stem that is followed by a number and a mark, together with those.
 func shortened(text, stem, mark, short string) string {
-	if stem == "" || !strings.Contains(text, stem) {
+	if !strings.Contains(text, stem) {
 		return text
 	}
 	parts := strings.Split(text, stem)

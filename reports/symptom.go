@@ -206,7 +206,7 @@ func circumstances(rows []traceRow, m marks, h history) map[string]bool {
 	is["never-subscribed"] = h.first("CONNECT").Type != "" && h.subscriptions() == nil
 	is["live"] = h.subscribedOnlyBefore(source.Ms) && m.violation.value("RETAIN") != "1"
 	is["resumed"], is["renumbered"], is["repeated"] = h.resumed(), h.renumbered(), h.copiesPublished() > 1
-	is["replaced"] = h.replaced()
+	is["owed-disconnect"] = h.replaced() && h.setting("Protocol Level") == "5" && awaited(m.missing.Label) != "PINGRESP"
 	is["delivered-before"] = h.deliveredBefore()
 	is["first-with-dup"] = is["dup-1"] && !is["delivered-before"]
 	is["received-before"] = receivedBefore(rows, m.violation)
@@ -272,7 +272,7 @@ func (s symptom) messages() string {
 	case is["will"]:
 		return "Will Messages"
 	case is["retained"] && is["live"]:
-		return "messages with RETAIN 1"
+		return "messages published with RETAIN 1"
 	case is["retained"]:
 		return "retained messages"
 	case is["resumed"]:

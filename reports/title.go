@@ -11,14 +11,17 @@ import (
 func (o *offence) title() string {
 	title := o.cause.titleOf([]*offence{o})
 	fault, accepted := strings.CutPrefix(title, "The broker accepts ")
+	aboutValue := marksAreGuessed(o.check.Observed) || strings.Contains(o.check.Observed, " and should be ")
 	switch refusal := o.history.refusalAfterTrigger(); {
+	case o.cause.plain && (o.act == unmarked || aboutValue): // the marks do not tell what is wrong
+		title = "The broker violates " + Visible(o.statement.ID)
 	case accepted && o.act == accepts && refusal.Type != "":
 		code, _, _ := strings.Cut(refusal.refusal(), " ")
 		title = "The broker sends " + refusal.Type + " " + code + " but leaves the connection open after " + fault
 	case o.cause.category != missingValidation && !o.circumstances["format"]:
 		title = withConditions(title, o.history)
 	}
-	if o.cause.plain && o.act != unmarked {
+	if o.cause.plain && !strings.Contains(title, o.statement.ID) {
 		title += " (" + Visible(bareID(o.statement.ID)) + ")"
 	}
 	switch {
@@ -64,13 +67,21 @@ func (c *cause) titleOf(list []*offence) string {
 	}
 	return "The broker " + strings.NewReplacer(
 		"{trigger}", all("a packet", func(o *offence) []string { return []string{o.trigger} }),
-		"{sent}", all("a packet", func(o *offence) []string { return []string{o.sent} }),
+		"{sent}", all("a packet", (*offence).wrongPacket),
 		"{missing}", all("the packet that is due", func(o *offence) []string { return []string{o.missing} }),
 		"{code}", all("a code", func(o *offence) []string { return []string{o.code} }),
 		"{properties}", all("properties", func(o *offence) []string { return o.altered }),
 		"{features}", all("a feature", func(o *offence) []string { return []string{featureOf[o.statement.ID]} }),
 		"{messages}", all(anyMessages, func(o *offence) []string { return []string{o.messages()} }),
 	).Replace(c.title)
+}
+
+// wrongPacket returns the type of the packet that the broker should not have sent so, if that is known.
+func (o *offence) wrongPacket() []string {
+	if marksAreGuessed(o.check.Observed) {
+		return nil
+	}
+	return []string{o.sent}
 }
 
 // enumerate joins some words as a sentence does.

@@ -67,7 +67,7 @@ func TestATitleDescribesItsExchange(t *testing.T) {
 		{
 			"v5/MQTT-4.5.0-1",
 			subscribed(wire.V5).add("pub", "send", RoleTrigger, retained).note("sub", RoleMissing, "PUBLISH"),
-			"does not deliver messages with RETAIN 1 to a matching subscription",
+			"does not deliver messages published with RETAIN 1 to a matching subscription",
 		},
 		{
 			"v5/MQTT-3.8.4-3",
@@ -138,5 +138,18 @@ func TestATitleAndIDDoNotDependOnOtherChecks(t *testing.T) {
 	}
 	if want := "\nIn all checks together, the broker accepts PUBREL and PINGREQ with wrong fixed header flags."; w.Observed != want {
 		t.Errorf("observed: %q", w.Observed)
+	}
+}
+
+func TestGuessedMarksMakeNoTitleAndCutNothing(t *testing.T) {
+	x := (&exchange{version: wire.V5}).add("c", "send", RoleTrigger, plainClient("1")).add("c", "recv", RoleViolation, wire.Connack{}).
+		add("c", "send", "", wire.Publish{QoS: 1, ID: 1, Topic: ownTopic})
+	r := Result{Statements: []Statement{failed("v5/MQTT-3.3.4-1", "a/check", x)}}
+	r.Statements[0].Checks[0].Observed = "there is none; c received CONNACK"
+
+	r.addViolations()
+
+	if f := r.Findings[0]; f.Title != "The broker violates v5/MQTT-3.3.4-1" || len(r.view(f).Rows) != len(x.events) {
+		t.Errorf("%q has %d rows", f.Title, len(r.view(f).Rows))
 	}
 }

@@ -47,16 +47,23 @@ func (r Result) viewOfCheck(s Statement, c Check) traceView {
 	return r.exchange(c.Trace, s.ID, s.Summary+"\n"+c.Expected, r.inWords(c.Observed, nil))
 }
 
-// exchange returns the view of every event up to the fault. The time of a missing event is only that of the
-// event before it, so its row takes the length of the wait from the text observed.
+// exchange returns the view of every event up to the fault. A missing event has the time of the event before
+// it, so the length of the wait comes from the text observed, or else from the next event.
 func (r Result) exchange(trace []Event, key, about, observed string) traceView {
-	v := newView(untilFault(trace), key, r.names(), about)
+	shown, wait := untilFault(trace), waited(observed)
+	if marksAreGuessed(observed) {
+		shown = trace
+	}
+	if n := len(shown); wait == "" && n < len(trace) && trace[n].Ms-trace[n-1].Ms > pauseMs {
+		wait = duration(trace[n].Ms - trace[n-1].Ms)
+	}
+	v := newView(shown, key, r.names(), about)
 	for i, row := range v.Rows {
-		switch wait := row.Ms - v.Rows[max(i-1, 0)].Ms; {
-		case row.Role == RoleMissing && waited(observed) != "":
-			v.Rows[i].Remark = "not within " + waited(observed)
-		case wait > pauseMs:
-			v.Rows[i].PauseMs = wait
+		switch pause := row.Ms - v.Rows[max(i-1, 0)].Ms; {
+		case row.Role == RoleMissing && wait != "":
+			v.Rows[i].Remark = "not within " + wait
+		case pause > pauseMs:
+			v.Rows[i].PauseMs = pause
 		}
 	}
 	return v

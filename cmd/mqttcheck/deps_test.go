@@ -70,7 +70,7 @@ var arrows = map[string][]string{
 	"reference":                  {"internal/base/network", "internal/base/waitlock", "reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"fuzz/script", "reports/internal/python", "internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"fuzz/script", "internal/mqtt/fields", "reports/internal/python", "internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"reports/internal/python": {"fuzz/script", "internal/mqtt/fields", "internal/mqtt/peer", "specs/wire"},
 
