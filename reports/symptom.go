@@ -29,7 +29,6 @@ type symptom struct {
 	// circumstances are those that causes.tsv may ask for: the type of the violating packet, and
 	// the words in this file.
 	circumstances map[string]bool
-	history       history
 }
 
 // marks are the rows of a trace that have a role: the last trigger, the first of each other.
@@ -55,8 +54,7 @@ func symptomOf(rows []traceRow) symptom {
 	if s.missing == "PUBACK" && m.trigger.value("QoS") == "2" { // the check has waited for either
 		s.missing = "PUBREC"
 	}
-	s.history = historyOf(rows)
-	s.circumstances = circumstances(rows, m, s.history)
+	s.circumstances = circumstances(rows, m)
 	s.circumstances["no-"+s.missing] = true
 	switch {
 	case s.circumstances["format"]:
@@ -177,7 +175,8 @@ func differing(source, delivery traceRow) (names []string) {
 }
 
 // circumstances tells how the marked packets came about.
-func circumstances(rows []traceRow, m marks, h history) map[string]bool {
+func circumstances(rows []traceRow, m marks) map[string]bool {
+	h := historyOf(rows)
 	source, found := publication(rows, m.violation)
 	if !found {
 		source = m.trigger

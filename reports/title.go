@@ -9,17 +9,18 @@ import (
 // title says what the trace of an offence shows, and names its conditions. No other check has a part in it,
 // so a run of this check alone has the same title.
 func (o *offence) title() string {
-	title := o.cause.titleOf([]*offence{o})
+	_, rows := decode(o.check.Trace, o.statement.ID)
+	title, h := o.cause.titleOf([]*offence{o}), historyOf(rows)
 	fault, accepted := strings.CutPrefix(title, "The broker accepts ")
 	aboutValue := marksAreGuessed(o.check.Observed) || strings.Contains(o.check.Observed, " and should be ")
-	switch refusal := o.history.refusalAfterTrigger(); {
+	switch refusal := h.refusalAfterTrigger(); {
 	case o.cause.plain && (o.act == unmarked || aboutValue): // the marks do not tell what is wrong
 		title = "The broker violates " + Visible(o.statement.ID)
 	case accepted && o.act == accepts && refusal.Type != "":
 		code, _, _ := strings.Cut(refusal.refusal(), " ")
 		title = "The broker sends " + refusal.Type + " " + code + " but leaves the connection open after " + fault
 	case o.cause.category != missingValidation && !o.circumstances["format"]:
-		title = withConditions(title, o.history)
+		title = withConditions(title, h)
 	}
 	if o.cause.plain && !strings.Contains(title, o.statement.ID) {
 		title += " (" + Visible(bareID(o.statement.ID)) + ")"
@@ -48,8 +49,7 @@ var featureOf = map[string]string{
 	"v5/3.2.2.3.13-shared-available-value":          "Shared Subscriptions",
 }
 
-// titleOf returns the title for some offences. Each word in braces lists what their
-// traces show, so that none of them is hidden behind the one that is shown.
+// titleOf returns the title for some offences. Each word in braces lists what their traces show.
 func (c *cause) titleOf(list []*offence) string {
 	all := func(otherwise string, of func(*offence) []string) string {
 		var words []string

@@ -67,6 +67,6 @@ func replaceable(path string) bool {
 		return errors.Is(err, fs.ErrNotExist)
 	}
 	start, err := Read(nil, path, func(in io.Reader) ([]byte, error) { return io.ReadAll(io.LimitReader(in, 200)) })
-	isScript := strings.HasPrefix(string(start), "mqttcheck-replay 3\nabout: The broker ")
+	isScript := strings.HasPrefix(string(start), "mqttcheck-replay 3\nabout: ")
 	return err == nil && (isScript || strings.Contains(string(start), "Written by mqttcheck"))
 }
