@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"slices"
 	"strings"
 	"time"
@@ -117,9 +118,9 @@ func (p *player) await(ctx context.Context, l *link, st script.Step) {
 	w.Closed = l == nil || l.ended
 	switch {
 	case w.Met && st.Op == script.Answer && !l.ended:
-		st.Bytes = slices.Clone(st.Bytes)
 		body := wire.Body(st.Bytes)
-		body[0], body[1] = byte(id>>8), byte(id)
+		binary.BigEndian.PutUint16(body, id)
+		st.Bytes = wire.WithBody(st.Bytes, body)
 		p.send(ctx, l, st)
 	case w.Met:
 	case lenient:
