@@ -40,6 +40,7 @@ var arrows = map[string][]string{
 	// From what a run has seen to its verdicts.
 	"internal/verdict/profile":    {"specs/judge", "specs/wire"},
 	"internal/verdict/record":     {"specs/wire"},
+	"internal/verdict/evidence":   {"internal/verdict/record", "specs/wire"},
 	"internal/verdict/assess":     {"internal/verdict/record", "specs/judge", "specs/normative", "specs/wire"},
 	"internal/verdict/specreport": {"internal/verdict/record", "specs/checkid", "specs/normative", "github.com/onsi/ginkgo/v2/types"},
 	"internal/verdict/grade":      {"internal/verdict/record", "internal/mqtt/protocol", "specs/checkid", "specs/normative", "specs/wire"},
@@ -51,7 +52,7 @@ var arrows = map[string][]string{
 	"internal/engine/manners": {"internal/guard", "internal/permit", "internal/base/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/mqtt/hazard", "internal/base/quota", "internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/verdict/evidence", "internal/mqtt/hazard", "internal/base/quota", "internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
@@ -80,7 +81,7 @@ var arrows = map[string][]string{
 	"fuzz/model":          {"internal/verdict/profile", "fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
 	"fuzz/oracle":         {"internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
 	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
-	"fuzz/shrink":         {"fuzz/internal/trait", "fuzz/script", "specs/wire"},
+	"fuzz/shrink":         {"internal/mqtt/fields", "fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"fuzz/script"},
 	"fuzz/campaign":       {"internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
 
@@ -88,11 +89,12 @@ var arrows = map[string][]string{
 	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":              {"internal/engine/keeper", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":              {"internal/verdict/evidence", "internal/engine/reduce", "internal/engine/keeper", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/replay":    {"fuzz/play", "fuzz/script", "internal/guard", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "specs/judge", "specs/probe", "specs/wire"},
+	"internal/engine/reduce":    {"fuzz/play", "fuzz/script", "fuzz/shrink", "internal/base/network", "internal/base/waitlock", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/engine/shard":     {"internal/mqtt/hazard", "internal/engine/keeper", "internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
-	"internal/engine/preflight": {"specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
+	"internal/engine/shard":     {"internal/verdict/evidence", "internal/mqtt/hazard", "internal/engine/keeper", "internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/engine/preflight": {"internal/verdict/evidence", "specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
 	"internal/engine/files":     {"internal/engine/message", "reports"},
@@ -110,7 +112,7 @@ var arrows = map[string][]string{
 	// A broker that crashes.
 	"internal/base/stack":    {},
 	"internal/mqtt/hazard":   {"specs/wire"},
-	"internal/engine/keeper": {"internal/base/stack", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/hazard", "internal/proc", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
+	"internal/engine/keeper": {"internal/verdict/evidence", "internal/base/stack", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/hazard", "internal/proc", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
 
 	// Virtual time for tests.
 	"internal/base/quota":      {},
@@ -120,7 +122,7 @@ var arrows = map[string][]string{
 	"internal/testkit/virtual": {"internal/testkit/memnet", "internal/base/network", "github.com/onsi/ginkgo/v2"},
 
 	// Where the suite and the reference broker meet.
-	"internal/cli/embedded":       {"internal/base/network", "internal/engine/shard", "reference", "specs/probe", "specs/runner"},
+	"internal/cli/embedded":       {"internal/engine/reduce", "internal/base/network", "internal/engine/shard", "reference", "specs/probe", "specs/runner"},
 	"internal/testkit/brokertest": {"internal/base/network", "reference", "reference/core", "specs/wire"},
 	"cmd/mqttcheck":               {"specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
 }

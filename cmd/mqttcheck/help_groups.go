@@ -27,9 +27,9 @@ var flagGroups = []struct {
 	{"completion", "Flags", "no-descriptions"},
 
 	{"", "Connection", "config host port username password password-file ws-header also node"},
-	{"", "Checks", "skip depth slow max-time fail-fast procs shuffle seed"},
+	{"", "Checks", "skip depth slow max-time fail-fast no-reduce procs shuffle seed"},
 	{"", "Protocol and timing", "protocol-version timeout settle"},
-	{"", "Reports", "html json junit markdown annotations name text verbose quiet"},
+	{"", "Reports", "html json junit markdown reproducers annotations name text verbose quiet"},
 	{"", "Known failures", "baseline write-baseline strict"},
 	{"", "TLS", "cafile capath cert key key-passphrase-file server-name insecure alpn"},
 	{"", "Starting the broker", "start start-timeout stop kill"},

@@ -15,6 +15,7 @@ import (
 
 // reportFlags are the flags of report.
 type reportFlags struct {
+	reproducers string
 	outputFlags
 	text bool
 }
@@ -40,12 +41,13 @@ func newReport() *cobra.Command {
 	flags.StringVar(&f.writeBaseline, "write-baseline", "", "add the failures to the baseline `FILE`, and remove the entries that are shown to be fixed")
 	flags.BoolVar(&f.text, "text", false, "print the text report as well")
 	f.addRenderings(flags)
+	addReproducers(flags, &f.reproducers)
 	return cmd
 }
 
 // report is the command report.
 func (f reportFlags) report(cmd *cobra.Command, path string) error {
-	if err := f.check(cmd, []string{path}); err != nil {
+	if err := cmp.Or(f.check(cmd, []string{path}), vetReproducers(cmd, f.reproducers), files.CheckReproducers(f.reproducers)); err != nil {
 		return err
 	}
 	result, err := f.read(cmd.InOrStdin(), path)
@@ -53,8 +55,10 @@ func (f reportFlags) report(cmd *cobra.Command, path string) error {
 		return err
 	}
 	outputs, paths := append(f.renderings(), files.Baseline(f.writeBaseline)), f.paths()
-	text := f.text || f.display.verbose || f.display.quiet || cmp.Or(paths...) == ""
-	err = errors.Join(files.Write(cmd.OutOrStdout(), result, outputs), f.display.show(cmd, result, text, slices.Contains(paths, "-")))
+	text := f.text || f.display.verbose || f.display.quiet || cmp.Or(paths...)+f.reproducers == ""
+	err = errors.Join(
+		files.Write(cmd.OutOrStdout(), result, outputs), files.WriteReproducers(f.reproducers, result),
+		f.display.show(cmd, result, text, slices.Contains(paths, "-")))
 	if err != nil || f.baseline == "" {
 		return err
 	}

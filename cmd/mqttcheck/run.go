@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -63,6 +64,7 @@ func (a *app) runCommand() *cobra.Command {
 	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick skips checks that wait, deep adds more scenarios and --slow")
 	flags.DurationVar(&f.MaxTime, "max-time", 0, "end the run after `D` (default: 10m; 90m with --slow, 12h with a limit on connections)")
 	flags.BoolVar(&f.FailFast, "fail-fast", false, "end the run at the first failure that the baseline does not accept")
+	flags.BoolVar(&f.NoReduce, "no-reduce", false, "do not reduce the exchange of each new failure on the broker")
 	flags.IntVar(&f.Procs, "procs", 0, "run at most `N` checks at a time (default: chosen for this machine)")
 	flags.DurationVar(&f.Second, "second", 0, "make a protocol second last `D` on the embedded reference broker")
 	_ = flags.MarkHidden("second")
@@ -72,10 +74,11 @@ func (a *app) runCommand() *cobra.Command {
 	flags.BoolVar(&f.Shuffle, "shuffle", false, "run the checks in a random order, given by --seed")
 	flags.BoolVar(&f.Slow, "slow", false, "also run checks that wait longer than three seconds")
 	flags.BoolVar(&f.Strict, "strict", false, "count warnings as failures")
-	settings.Declare(flags, settings.Shown, "protocol-version", "skip", "procs", "max-time", "fail-fast")
+	settings.Declare(flags, settings.Shown, "protocol-version", "skip", "procs", "max-time", "fail-fast", "no-reduce")
 	settings.Declare(flags, settings.Repeated, "depth", "second", "timeout", "settle", "seed", "shuffle", "slow", "strict")
 	f.addEmbedded(flags)
 	f.addOutputs(flags)
+	addReproducers(flags, &f.Reports.Reproducers)
 	return cmd
 }
 
@@ -114,7 +117,7 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	for _, s := range selectors {
 		f.Select = append(f.Select, s.Text)
 	}
-	if err := f.out.check(cmd, f.conn.inputs()); err != nil {
+	if err := cmp.Or(f.out.check(cmd, f.conn.inputs()), vetReproducers(cmd, f.Reports.Reproducers)); err != nil {
 		return err
 	}
 	if f.Timeout == 0 { // for the runner that would be the default
@@ -127,7 +130,10 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 		f.Timeout = 0
 	}
 	f.Baseline = f.out.baseline
-	f.Reports = runner.Reports{JSON: f.out.json, JUnit: f.out.junit, HTML: f.out.html, Markdown: f.out.markdown, Baseline: f.out.writeBaseline}
+	f.Reports = runner.Reports{
+		JSON: f.out.json, JUnit: f.out.junit, HTML: f.out.html, Markdown: f.out.markdown,
+		Baseline: f.out.writeBaseline, Reproducers: f.Reports.Reproducers,
+	}
 	if err := f.setup.into(&f.Config, a.targetFile); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
@@ -145,6 +151,7 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	f.Start, f.Stop, f.Kill, f.StartTimeout = f.hooks.Start, f.hooks.Stop, f.hooks.Kill, f.hooks.Timeout
 	f.Abort, f.Progress, f.Quiet = abort, a.stderr, f.out.display.quiet
 	f.Origin.Version, f.Origin.Command, f.Origin.Rerun = version(), a.args, a.rerun
+	embedded.CheckScripts(&f.Config)
 	result, err := runner.Run(ctx, f.Config)
 	if err != nil && !errors.Is(err, runner.ErrReport) {
 		return exitOf(err)

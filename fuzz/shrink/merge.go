@@ -23,7 +23,7 @@ func (k *shrinker) merge() bool {
 // behind all else. Its own are not made: CONNECT and what ends them is left out.
 func merged(s script.Script, into, from int, last bool) script.Script {
 	var less, behind script.Script
-	var versions [script.MaxClients]wire.Version
+	versions := map[int]wire.Version{}
 	for _, st := range s {
 		if st.Op == script.Open {
 			versions[st.Client] = st.Version

@@ -10,37 +10,22 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// An edit leaves out a step, or gives it fewer bytes.
-type edit struct {
-	at    int
-	bytes []byte // nil leaves it out
-}
-
-func edited(s script.Script, edits ...edit) (less script.Script) {
-	for at, st := range s {
-		if i := slices.IndexFunc(edits, func(e edit) bool { return e.at == at }); i >= 0 {
-			if st.Bytes = edits[i].bytes; st.Bytes == nil {
-				continue
-			}
-		}
-		less = append(less, st)
-	}
-	return less
-}
-
 // edits returns those of a script, the ones that leave out a step first. Making names and payloads
 // shorter is not worth the seconds of a play.
 func edits(s script.Script) (list []edit) {
 	var simpler []edit
-	var versions [script.MaxClients]wire.Version
+	versions := map[int]wire.Version{}
 	for at, st := range s {
-		list = append(list, edit{at: at})
+		list = append(list, leavingOut("", at))
 		if versions[st.Client] = spoken(st, versions[st.Client]); st.Op != script.Send {
 			continue
 		}
 		for _, b := range simplify(st.Bytes, versions[st.Client]) {
 			if parts(b, versions[st.Client]) < parts(st.Bytes, versions[st.Client]) {
-				simpler = append(simpler, edit{at, b})
+				simpler = append(simpler, edit{changes: map[int]change{at: func(st script.Step) []script.Step {
+					st.Bytes = b
+					return []script.Step{st}
+				}}})
 			}
 		}
 	}
@@ -85,7 +70,7 @@ func (k *shrinker) together(ctx context.Context, most int) (whole bool) {
 		var kept []edit
 		var more []script.Script
 		for i, shown := range k.playAll(alone) {
-			if shown && !slices.ContainsFunc(kept, func(e edit) bool { return e.at == all[i].at }) {
+			if shown && !slices.ContainsFunc(kept, all[i].overlaps) {
 				kept = append(kept, all[i])
 				more = append(more, edited(k.best, kept...))
 			}

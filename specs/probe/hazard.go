@@ -4,6 +4,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	kept "github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -43,4 +45,12 @@ func (c *Client) avoidCrash(data []byte) {
 // keepExchange lets the run replay the check or scenario if the broker has crashed meanwhile.
 func (b *Broker) keepExchange() {
 	hazard.Of(&b.Target).Ended(b.spec.exposure.scenario, b.spec.trace, b.spec.exposure.cleanUp)
+}
+
+// evidenceStore is embedded in Target for a run that reduces its failures. It exports nothing.
+type evidenceStore = kept.Setting
+
+// keepEvidence lets the run reduce the check or scenario if one of its outcomes is a violation.
+func (b *Broker) keepEvidence(outcomes []record.Outcome) {
+	kept.Of(&b.Target).Keep(b.spec.exposure.scenario, b.spec.trace, outcomes)
 }

@@ -194,6 +194,11 @@ func (b *Broker) End() {
 	}
 	outcomes, standing.Judged = assess.Check(history)
 	waits := Waits{Expired: s.expired, Seen: s.seen, NoRoom: s.noRoom, TurnedAway: s.turnedAway, SentAway: s.sentAway, Longest: s.longest, LongestFor: s.longestFor}
+	found := slices.Concat(outcomes, standing.Judged)
+	for _, v := range standing.Malformed {
+		found = append(found, assess.Malformed("", v))
+	}
+	b.keepEvidence(found)
 	for _, c := range clients {
 		c.farewell()
 		c.noteAssigned()

@@ -177,7 +177,7 @@ func (s *Stage) judge(h wire.History) (violations []Outcome, owed bool) {
 	for _, a := range s.actors {
 		for _, v := range s.malformed(a) {
 			found.Malformed = append(found.Malformed, v)
-			violations = append(violations, formatOutcome(a.c.name, v))
+			violations = append(violations, outcomeOf(assess.Malformed(a.c.name, v)))
 		}
 	}
 	for _, v := range s.judged(h, s.settle) {
@@ -208,13 +208,6 @@ func (s *Stage) Waited(wait time.Duration) {
 // Took records how long a packet that had to arrive has taken.
 func (s *Stage) Took(what wire.Type, wait time.Duration) { s.b.spec.took(what.String(), wait) }
 
-func formatOutcome(client string, v wire.Violation) Outcome {
-	return Outcome{
-		Verdict: "fail", Statement: v.Key, Cause: record.PacketFormat, Reason: client + ": " + v.Text,
-		Expected: v.Expected, Observed: client + ": " + v.Observed, Marks: &[]wire.Mark{{Event: v.Event, Role: wire.RoleViolation}},
-	}
-}
-
 // Report returns the scenario with its trace, redacted. Call it before End, whose packets
 // are not part of the scenario.
 func (s *Stage) Report(outcomes []Outcome) ScenarioReport {
@@ -226,6 +219,11 @@ func (s *Stage) Report(outcomes []Outcome) ScenarioReport {
 	if len(outcomes) == 0 {
 		return r
 	}
+	var recorded []record.Outcome
+	for _, o := range outcomes {
+		recorded = append(recorded, o.recorded())
+	}
+	s.b.keepEvidence(recorded)
 	hidden, err := json.Marshal(redacted(own.trace, outcomes))
 	if err == nil {
 		err = json.Unmarshal(hidden, &r.Outcomes)

@@ -124,6 +124,8 @@ type Target struct {
 	watched
 	//lint:ignore U1000 package quota reads it through the promoted method
 	scenarioQuota
+	//lint:ignore U1000 package evidence reads it through the promoted method
+	evidenceStore
 }
 
 // onNetwork is embedded where tests replace the network. It exports nothing.

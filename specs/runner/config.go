@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/engine/reduce"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -101,6 +102,9 @@ type Config struct {
 	MaxTime time.Duration
 	// FailFast ends the run at the first confirmed failure that the baseline does not accept.
 	FailFast bool
+	// NoReduce leaves each failure with the exchange of its check. Otherwise the run reduces the exchange of each
+	// new failure on the broker, unless the depth is quick.
+	NoReduce bool
 
 	// Procs is the most checks at a time (default: as suits the machine).
 	Procs int
@@ -130,12 +134,14 @@ type Config struct {
 	//lint:ignore U1000 package network reads it through the promoted method
 	onNetwork
 	lateDeaths
+	references
 }
 
 // These settings are for the embedded broker and for tests. Embedded in Config, they export nothing.
 type (
 	onNetwork  = network.Setting
 	lateDeaths = shard.LateDeaths
+	references = reduce.Setting
 )
 
 // Reports names the files that a run writes. An empty path writes none, and "-"

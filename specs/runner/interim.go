@@ -5,22 +5,27 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/engine/reduce"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
-// announcer returns a function that prints the title of each new failure while the run goes on, and
-// tells whether there is one. It is nil if nobody needs to know.
-func (p plan) announcer(profile preflight.Profile, show *progress) func(shard.Interim) bool {
+// follower returns a function that prints the title of each new failure while the run goes on, begins to
+// reduce it, and tells whether there is one. It is nil if nobody needs to know.
+func (p plan) follower(profile preflight.Profile, reducer *reduce.Reducer, show *progress) func(shard.Interim) bool {
 	silent := p.Progress == nil || p.Quiet
-	if silent && !p.FailFast {
+	if silent && !p.FailFast && reducer == nil {
 		return nil
 	}
 	info, announced := p.info(profile), map[string]bool{}
 	return func(found shard.Interim) bool {
 		*record.In(&info), info.Incidents = found.Record, found.Incidents
-		for _, f := range settledFailures(reports.Build(info, nil), found.Settled) {
+		result := reports.Build(info, nil)
+		if reducer != nil {
+			reducer.Follow(result)
+		}
+		for _, f := range settledFailures(result, found.Settled) {
 			if !announced[f.ID] && !silent && f.Kind == reports.Violation { // the scheduler announces incidents
 				show.Say("found: %s", reports.Visible(f.Title))
 			}

@@ -19,6 +19,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -123,6 +124,9 @@ func (p *plan) readTarget() error {
 		RunID: strings.ToLower(rand.Text()[:6]),
 	}
 	network.Set(&p.target, network.Of(p))
+	if p.reduces() {
+		evidence.Set(&p.target, &evidence.Store{})
+	}
 	for _, a := range also {
 		p.target.Also = append(p.target.Also, a.URL())
 	}

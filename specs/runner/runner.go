@@ -100,7 +100,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 
 	o := shard.Options{
 		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle,
-		Deadline: started.Add(p.maxTime()), FailFast: p.FailFast, Interim: p.announcer(b.Profile, show),
+		Deadline: started.Add(p.maxTime()), FailFast: p.FailFast,
 		Control: b.Broker.RoundTrip, Hazards: b.Hazards, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
 	}
 	watched, err := limit(ctx, &o)
@@ -112,6 +112,8 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	if b.CanRestart() {
 		o.Restart = func(kill bool) error { return b.Restart(ctx, kill) }
 	}
+	reducer := p.newReducer(ctx, b, &o, show)
+	o.Interim = p.follower(b.Profile, reducer, show)
 	show.begin(len(checks))
 	out := shard.Run(ctx, o, checks)
 	show.finish()
@@ -123,5 +125,9 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	out.Record.Trials = selectedTrials(b.Trials, checks)
 	record.Publish(ctx, out.Record)
 	*record.In(&info) = out.Record
+	if reducer != nil {
+		finishReducing(ctx, reducer, b, o, out, &info, show)
+		info.Duration = time.Since(started)
+	}
 	return reports.Build(info, nil), nil
 }

@@ -28,6 +28,8 @@ type broker struct {
 	recorder *recorder
 	// cleans demands that nothing is left on the embedded broker after the run.
 	cleans bool
+	// reduces has the run reduce its failures, which no verdict depends on.
+	reduces bool
 }
 
 // A setUp is a single broker, of which a run knows no variants and no users.
@@ -66,6 +68,9 @@ func (b broker) judge(t *testing.T, c runner.Config) reports.Result {
 func (b broker) attempt(t *testing.T, c runner.Config) (result reports.Result, err error) {
 	t.Helper()
 	var recorded record.Run
+	if c.NoReduce = !b.reduces; b.reduces {
+		embedded.CheckScripts(&c)
+	}
 	virtual.Suite(t, func(t *testing.T, n network.Network) {
 		ctx := record.WithObserver(t.Context(), func(r record.Run) { recorded = r })
 		if b.recorder != nil {

@@ -97,6 +97,7 @@ func onNull(t *testing.T, start func(testing.TB) string, c runner.Config) (resul
 	t.Helper()
 	virtual.Suite(t, func(t *testing.T, n network.Network) {
 		network.Set(&c, n)
+		c.NoReduce = true
 		c.URL = start(brokertest.On(t, n))
 		result, err = runner.Run(t.Context(), c)
 	})

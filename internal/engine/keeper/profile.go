@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -108,6 +109,7 @@ func (b *Broker) measureSingly(ctx context.Context, versions []string) (prefligh
 		in.Phase, in.Checks = reports.Profiling, []string{t.ID}
 		if t.Trace != nil {
 			Attach(&in, record.Check{ID: t.ID}, t.Trace)
+			evidence.Of(&b.Target).Add(evidence.New(t.ID, t.Trace, nil))
 		}
 		Learn(&b.Hazards, &in, exchange)
 		if first := &b.Incidents[0]; first.Site == "" && first.Kind == in.Kind {

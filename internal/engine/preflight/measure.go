@@ -11,8 +11,10 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -148,7 +150,7 @@ func (s *survey) decide(e experiment, v wire.Version) probe.Support {
 	if !delivers && !slices.ContainsFunc(roundTrips, func(r experiment) bool { return r.feature == e.feature }) {
 		return notDelivered
 	}
-	first, evidence := s.attempt(e, v, false)
+	first, trial := s.attempt(e, v, false)
 	if first.State == probe.Works {
 		return first
 	}
@@ -159,10 +161,10 @@ func (s *survey) decide(e experiment, v wire.Version) probe.Support {
 	if second.State != probe.Broken {
 		return second
 	}
-	if evidence == nil {
+	if trial == nil {
 		return absent("%s (tried only at QoS 0, at which a message may be lost)", first.Seen)
 	}
-	s.note(func() { s.profile.addTrial(e.feature, *evidence) })
+	s.note(func() { s.profile.addTrial(e.feature, *trial) })
 	return first
 }
 
@@ -197,6 +199,10 @@ func (s *survey) attempt(e experiment, v wire.Version, second bool) (probe.Suppo
 	support, t := try(s.turn.RLocker(), false)
 	if t.turnedAway && support.State != probe.Works && s.ctx.Err() == nil {
 		support, t = try(&s.turn, true)
+	}
+	if found := t.evidence; found != nil && !second {
+		violation := record.Outcome{Verdict: record.Fail, Statement: found.Statement, Marks: found.Marks}
+		evidence.Of(&s.target).Keep(checkid.Profile(found.Version, string(e.feature)), t.trace, []record.Outcome{violation})
 	}
 	return support, t.evidence
 }

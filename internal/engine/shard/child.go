@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
@@ -119,6 +120,9 @@ func (c *child) runBatch(b batch) error {
 		target.Restart = func(kill bool) error { return c.ask(line{Ask: askRestart, Kill: kill}) }
 		target.Alive = func() error { return c.ask(line{Ask: askAlive}) }
 	}
+	if b.KeepEvidence {
+		evidence.Set(&target, &evidence.Store{})
+	}
 	err := runSpecs(target, b, c.enough.Load,
 		func(name string) {
 			c.host.began(name)
@@ -129,7 +133,7 @@ func (c *child) runBatch(b batch) error {
 			if len(exchanges) > 1 && !b.Frail && !a.Interrupted && a.Played.Unplayed == 0 {
 				exchanges = nil // those of a whole family are too many to send without a sign of trouble
 			}
-			_ = c.write(line{End: name, Attempt: &a, Exchanges: exchanges})
+			_ = c.write(line{End: name, Attempt: &a, Exchanges: exchanges, Evidence: evidence.Of(&target).Take(a)})
 		})
 	if err != nil {
 		return c.write(line{Fault: err.Error(), Done: true, Permits: surrender(target.Permits)})

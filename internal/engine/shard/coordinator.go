@@ -12,6 +12,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
@@ -96,7 +97,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.closeAll()
 	c.account()
 
-	return Outcome{Record: c.recorded, Incidents: c.incidents.report(), Stopped: c.stop}
+	return Outcome{Record: c.recorded, Incidents: c.incidents.report(), Stopped: c.stop, Avoid: c.Hazards.Avoid(), Crowded: c.capacity.crowded}
 }
 
 // drive runs what is queued until all of it has its verdict, the broker fails a control
@@ -109,6 +110,13 @@ func (c *coordinator) drive() {
 			return
 		}
 		c.wait()
+	}
+}
+
+// claim has other traffic leave the broker to the checks, for the rest of the run.
+func (c *coordinator) claim() {
+	if c.Claim != nil {
+		c.Claim()
 	}
 }
 
@@ -164,7 +172,13 @@ func (c *coordinator) dispatch(now time.Time) {
 			c.notStarted(err, k, checks, permits)
 			break
 		}
+		if k == last && (c.turns.alone || checks[0].Disruptive) {
+			c.claim()
+		}
 		c.give(w, k, checks, permits)
+	}
+	if !c.proceeds() || c.capacity.crowded {
+		c.claim()
 	}
 	c.shareScenarios()
 	if c.scheduler.busy() > 1 {
@@ -282,7 +296,7 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 		Target: target, Names: names(checks), Version: checks[0].Version, Sections: sectionsOf(checks),
 		Permits: permits, Rest: c.Target.Permits != nil && c.rests(checks),
 		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Restart != nil,
-		Avoid: c.Hazards.Avoid(), Frail: len(c.incidents.list) > 0,
+		Avoid: c.Hazards.Avoid(), Frail: len(c.incidents.list) > 0, KeepEvidence: evidence.Of(&c.Target) != nil,
 	}})
 }
 
@@ -294,6 +308,7 @@ func (c *coordinator) handle(ev event) {
 	case ev.exited:
 		c.exited(w, ev.err)
 	case ev.line.Attempt != nil:
+		evidence.Of(&c.Target).Add(ev.line.Evidence...)
 		c.reported(w, w.checkOf(ev.line.End), *ev.line.Attempt, ev.line.Exchanges)
 	case ev.line.Start != "":
 		if w.stopped.IsZero() { // else it is left out

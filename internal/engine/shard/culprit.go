@@ -9,6 +9,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/keeper"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -128,6 +129,7 @@ func (c *coordinator) blame(k candidate, fault *control.Fault, trace *wire.Trace
 	in := &incident{Incident: keeper.Incident(fault), at: time.Now(), suspects: []attempt{k.of}}
 	in.suspects[0].ID, in.Restarted = k.ID, true
 	keeper.Attach(&in.Incident, k.of.Scenario(k.ID).listed, trace)
+	evidence.Of(&c.Target).Add(evidence.New(k.ID, trace, nil))
 	c.record(in)
 	c.learn(in, k.Exchange)
 	if c.incidents.culprits[k.of.Name]++; k.of.Family && c.incidents.culprits[k.of.Name] < mostCulprits {

@@ -238,6 +238,7 @@ func (c *coordinator) gone(cause string) {
 // restart restarts the broker, and ends the run if it does not come back. A check asks for
 // a planned restart.
 func (c *coordinator) restart(kill, planned bool) error {
+	c.claim()
 	c.watch.forget()
 	c.incidents.recent, c.incidents.aftermath = nil, time.Time{}
 	err := c.Restart(kill)

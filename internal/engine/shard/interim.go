@@ -21,6 +21,7 @@ type interim struct {
 	violating map[string]bool // by id
 	unsettled map[string]bool // by name
 	settled   map[string]bool // by id
+	found     bool            // there is a new attempt with a violation
 	next      time.Time       // before which it is not called again
 }
 
@@ -31,7 +32,7 @@ const interimShare = 50
 func (in *interim) note(r *result) {
 	culprit := r.facts.Obstacle == record.BrokerDied || r.facts.Obstacle == record.BrokerStalled
 	if culprit || len(r.facts.Violations())+len(r.facts.Validation.Malformed) > 0 {
-		in.violating[r.ID], in.unsettled[r.Name] = true, true
+		in.violating[r.ID], in.unsettled[r.Name], in.found = true, true, true
 	}
 }
 
@@ -48,7 +49,8 @@ func (c *coordinator) reportInterim(now time.Time) {
 	if c.Interim == nil || c.stop != "" || now.Before(in.next) {
 		return
 	}
-	news, quiet := false, c.quiet(now)
+	news, quiet := in.found, c.quiet(now)
+	in.found = false
 	for name := range in.unsettled {
 		if r := c.results[name]; c.settled(r, quiet) {
 			delete(in.unsettled, name)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -41,6 +42,8 @@ type batch struct {
 	// Avoid is the input that crashes the broker, and Frail tells that the broker has stopped serving before.
 	Avoid hazard.Avoid `json:"avoid,omitzero"`
 	Frail bool         `json:"frail,omitempty"`
+	// KeepEvidence asks for the histories of violations.
+	KeepEvidence bool `json:"keepEvidence,omitempty"`
 }
 
 // answer is the outcome of a request; Error is empty when it was done.
@@ -60,6 +63,7 @@ type line struct {
 
 	Attempt   *record.Attempt   `json:"attempt,omitempty"`   // with End
 	Exchanges []hazard.Exchange `json:"exchanges,omitempty"` // with End, if the parent can restart the broker
+	Evidence  []evidence.Case   `json:"evidence,omitempty"`  // with End, if the batch asks for it
 	Permits   *permit.Share     `json:"permits,omitempty"`   // with Done: those of the batch
 }
 

@@ -26,10 +26,13 @@ type Options struct {
 	Shuffle bool
 	// Deadline is when the context of the run ends, with the cause ErrTimeUp.
 	Deadline time.Time
-	// Interim, if set, is called as violations are confirmed, and tells whether they fail the run.
+	// Interim, if set, is called as violations are found and confirmed, and tells whether they fail the run.
 	// FailFast then ends it.
 	Interim  func(Interim) (failed bool)
 	FailFast bool
+	// Claim, if set, is called whenever the checks need the broker to themselves for the rest of the run:
+	// before one that can hurt others, and once the broker is full or has stopped serving.
+	Claim func()
 	// Control makes a control round trip, of at most wait for one client. Idle is how
 	// long that takes on the idle broker.
 	Control func(ctx context.Context, wait time.Duration) *control.Fault
@@ -72,6 +75,9 @@ type Outcome struct {
 	Record    record.Run
 	Incidents []reports.Incident
 	Stopped   string // why the run ended early; empty if it did not
+	// Avoid is the input that crashes the broker, and Crowded tells that the broker has run out of connections.
+	Avoid   hazard.Avoid
+	Crowded bool
 }
 
 // Run runs the checks. When ctx ends, the children clean up and stop.

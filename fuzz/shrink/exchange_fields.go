@@ -1,0 +1,215 @@
+package shrink
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// rewriting returns the edit that changes the fields of the packet at a place.
+func (x exchange) rewriting(words string, at int, rewrite func(fields.List) fields.List) edit {
+	version := x.packets[at].version
+	return edit{words: words, changes: map[int]change{at: func(st script.Step) []script.Step {
+		if t, list, named := fields.Decode(st.Bytes, version); named {
+			if raw, err := fields.Build(t, version, rewrite(list)); err == nil {
+				st.Bytes = raw
+			}
+		}
+		return []script.Step{st}
+	}}}
+}
+
+// replacing returns a function that puts some fields, or none, in place of the first that equals old.
+func replacing(old fields.Field, with ...fields.Field) func(fields.List) fields.List {
+	return func(l fields.List) fields.List {
+		if i := slices.Index(l, old); i >= 0 {
+			return slices.Concat(l[:i], with, l[i+1:])
+		}
+		return l
+	}
+}
+
+// identifying are the fields that simplifyFields does not leave out on their own.
+var identifying = []string{"v", "client-id", "id", "topic", "payload", "filter", "qos", "code", "will-topic", "will-payload", "will-qos"}
+
+func (x exchange) simplifyFields() (edits []edit) {
+	for at, p := range x.packets {
+		for _, f := range p.fields[:min(len(p.fields), mostEdits)] {
+			switch {
+			case !slices.Contains(identifying, f.Name):
+				edits = append(edits, x.rewriting(fmt.Sprintf("without %s in %s", brief(f), x.describe(at)), at, replacing(f)))
+			case f.Name == "will-topic":
+				edits = append(edits, x.rewriting("without the will in "+x.describe(at), at, withoutWill))
+			case f.Name == "payload" && len(f.Value) > longPayload:
+				edits = append(edits, x.shortenPayload(at, f))
+			}
+		}
+		edits = append(edits, x.dropFilters(at)...)
+	}
+	return edits
+}
+
+// dropFilters leaves out each Topic Filter of a packet that has several; of many, each eighth.
+func (x exchange) dropFilters(at int) (edits []edit) {
+	filters := x.packets[at].fields.Values("filter")
+	if len(filters) < 2 {
+		return nil
+	}
+	for some := range slices.Chunk(filters, (len(filters)+7)/8) {
+		words := fmt.Sprintf("without %s in %s", brief(fields.Field{Name: "filter", Value: some[0]}), x.describe(at))
+		if len(some) > 1 {
+			words = ""
+		}
+		edits = append(edits, x.rewriting(words, at, func(l fields.List) fields.List {
+			for _, filter := range some {
+				l = withoutFilter(l, filter)
+			}
+			return l
+		}))
+	}
+	return edits
+}
+
+// brief returns a field with its value, unless that is long.
+func brief(f fields.Field) string {
+	const longest = 60
+	if text := f.String(); len(text) <= longest {
+		return text
+	}
+	return "the long " + f.Name
+}
+
+func withoutWill(l fields.List) fields.List {
+	return slices.DeleteFunc(l, func(f fields.Field) bool { return strings.HasPrefix(f.Name, "will-") })
+}
+
+// withoutFilter leaves out a Topic Filter with the options that follow it, unless it is the last one.
+func withoutFilter(l fields.List, filter string) fields.List {
+	from := slices.Index(l, fields.Field{Name: "filter", Value: filter})
+	if from < 0 || len(l.Values("filter")) == 1 {
+		return l
+	}
+	to := from + 1
+	for to < len(l) && l[to].Name != "filter" && !l[to].IsProperty() {
+		to++
+	}
+	return slices.Delete(l, from, to)
+}
+
+const longPayload = 24
+
+func (x exchange) shortenPayload(at int, payload fields.Field) edit {
+	short := fields.Field{Name: "payload", Value: fmt.Sprintf("s%d", at)}
+	e := x.rewriting("with a short payload in "+x.describe(at), at, replacing(payload, short))
+	for _, place := range x.deliveries(at) {
+		e.changes[place] = func(st script.Step) []script.Step {
+			want := *st.Want
+			want.Fields = replacing(payload, short)(want.Fields)
+			st.Want = &want
+			return []script.Step{st}
+		}
+	}
+	return e
+}
+
+// lowerQoS lowers one QoS by one level, and repairs the acknowledgements.
+func (x exchange) lowerQoS() (edits []edit) {
+	for at, p := range x.packets {
+		for _, f := range p.fields {
+			if f.Name != "qos" && f.Name != "will-qos" || f.Value == "3" {
+				continue
+			}
+			lower := fields.Field{Name: f.Name, Value: map[string]string{"2": "1", "1": "0"}[f.Value]}
+			e := x.rewriting(fmt.Sprintf("with %s in %s", lower, x.describe(at)), at, func(l fields.List) fields.List {
+				if l = replacing(f, lower)(l); p.kind == wire.PUBLISH && lower.Value == "0" {
+					return l.Without("id", "dup")
+				}
+				return l
+			})
+			if p.kind == wire.PUBLISH {
+				for _, place := range x.release(at) {
+					e.changes[place] = leaveOut
+				}
+				for _, place := range slices.Concat(x.answerTo(at), x.deliveries(at)) {
+					e.changes[place] = atQoS(lower.Value)
+				}
+			}
+			edits = append(edits, e)
+		}
+	}
+	return edits
+}
+
+// atQoS changes a step that sends or waits for an acknowledgement to fit a lower QoS.
+func atQoS(qos string) change {
+	return func(st script.Step) []script.Step {
+		kind := st.Want.Type
+		if st.Op == script.Answer {
+			kind = wire.Type(st.Bytes[0] >> 4)
+		}
+		switch {
+		case kind == wire.PUBLISH:
+		case qos == "0", kind == wire.PUBCOMP:
+			return nil
+		case st.Op == script.Answer:
+			st.Bytes = append([]byte{byte(wire.PUBACK) << 4}, st.Bytes[1:]...)
+		default:
+			st.Want = &fields.Pattern{Type: wire.PUBACK, Fields: st.Want.Fields}
+		}
+		return []script.Step{st}
+	}
+}
+
+// replaceEndings puts the ordinary way to end a flow or a connection in place of an unusual one.
+func (x exchange) replaceEndings() (edits []edit) {
+	for at, p := range x.packets {
+		code := fields.Field{Name: "code", Value: p.fields.Get("code")}
+		switch {
+		case p.kind == wire.DISCONNECT && code.Value != "" && code.Value != "4":
+			withWill := fields.Field{Name: "code", Value: "4"}
+			edits = append(edits, x.rewriting("with DISCONNECT 0x04", at, replacing(code, withWill)))
+		case x.Script[at].Op == script.Answer && code.Value != "" && len(x.actions()) <= manyActions:
+			e := x.rewriting(fmt.Sprintf("with %s 0x00", p.kind), at, replacing(code))
+			if succeed := e.changes[at]; p.kind == wire.PUBREC {
+				e.changes[at] = func(st script.Step) []script.Step {
+					complete := st
+					complete.Bytes = wire.Bytes(p.version, wire.Ack{Type: wire.PUBCOMP})
+					return append(succeed(st), complete)
+				}
+			}
+			edits = append(edits, e)
+		case p.kind != 0 && !p.opens && (!p.named || p.kind == wire.CONNECT || p.fields.Get("qos") == "3"):
+			words := fmt.Sprintf("if %s closes the connection itself in place of the invalid packet", x.Script[at].ClientName())
+			closes := x.onConnection(at, func(_ int, st script.Step) bool { return st.Op == script.Expect && st.Want.Type == fields.Close })
+			e := leavingOut(words, closes...)
+			e.changes[at] = func(st script.Step) []script.Step {
+				return []script.Step{{Client: st.Client, Name: st.Name, Op: script.Finish}}
+			}
+			edits = append(edits, e)
+		}
+	}
+	return edits
+}
+
+// narrowWindows gives a client Receive Maximum 1, and keeps only the first and the last message. A fault that
+// needs a full window then shows after one message.
+func (x exchange) narrowWindows() (edits []edit) {
+	messages := x.messages()
+	for at, p := range x.packets {
+		answers := x.onConnection(at, func(_ int, st script.Step) bool { return st.Op == script.Answer })
+		if p.kind != wire.CONNECT || !p.named || p.version != wire.V5 || len(answers) < 2 || len(messages) < 3 {
+			continue
+		}
+		e := x.rewriting("", at, func(l fields.List) fields.List {
+			return append(l.Without("receive-maximum"), fields.Field{Name: "receive-maximum", Value: "1"})
+		})
+		maps.Copy(e.changes, leavingOut("", x.withDependants(messages[1:len(messages)-1]...)...).changes)
+		edits = append(edits, e)
+	}
+	return edits
+}

@@ -1,0 +1,144 @@
+package reduce
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/fuzz/play"
+	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
+	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// reduceAsserted reduces the exchange of a violation that only the check can see. Its oracle is an assertion
+// that the broker fails and the reference broker passes. Such a comparison also accepts behaviour that the
+// specification permits, so the marked packets stay and the edits are careful.
+func (j *job) reduceAsserted(source script.Script) (record.Reduction, error) {
+	if len(j.references()) == 0 {
+		return record.Reduction{}, errNotJudged
+	}
+	j.quiet = max(j.quiet, min(j.waited, j.longestWait)) // the judge does not know what the reference brokers owe
+	source, found := j.withAssertion(source)
+	if !found {
+		return record.Reduction{}, errNoAssertion
+	}
+	assertion := source[len(source)-1]
+	quick := func(s script.Script) (script.Script, bool) {
+		healthy := j.meanwhile(func() bool {
+			_, failed := j.references()[0].Play(j.ctx, j.hurried(s, script.Never), replay.Options{}).Log.Failed()
+			return !failed
+		})
+		p := j.play(j.hurried(s, script.Must), replay.Options{})
+		return s, healthy() && j.fair(p) && failsLastStep(p)
+	}
+	forms := variants(source, j.broker.Target)
+	first := slices.Index(inParallel(j, forms, func(s script.Script) bool { _, shows := quick(s); return shows }), true)
+	if first < 0 {
+		return record.Reduction{}, errNoRecurrence
+	}
+	stages, _ := j.shrink(forms[first], shrink.Oracle{
+		Shows: quick,
+		Keeps: func(st script.Step) bool { return st.Op == assertion.Op || j.isTrigger(st) },
+		// A close that the reference broker makes is due whatever else is left out.
+		Careful: assertion.Op != script.Must || assertion.Want.Type != fields.Close,
+	})
+	for _, s := range slices.CompactFunc([]script.Script{stages[len(stages)-1], stages[0]}, sameScript) {
+		healthy := j.meanwhile(func() bool { return j.referencesPass(s) })
+		if p := j.play(s, replay.Options{}); healthy() && j.fair(p) && failsLastStep(p) {
+			return j.reduction(p, j.marksOf(p), true), nil
+		}
+	}
+	return record.Reduction{}, errNoRecurrence
+}
+
+// withAssertion returns the script of the check's history, with an assertion for the marks of that history.
+func (j *job) withAssertion(source script.Script) (script.Script, bool) {
+	forms := j.portableForms(source)
+	best, references := j.mostPortable(forms, func(int) bool { return true })
+	if references == nil {
+		return nil, false
+	}
+	var taken []wire.EventID
+	for _, st := range forms[best] {
+		if st.Op == script.Expect && st.Want.Type != fields.Close {
+			taken = append(taken, wire.EventID(st.Line))
+		}
+	}
+	f := fault{
+		script: forms[best], marks: j.outcome.Marks, triggers: triggersOf(j.history, j.outcome.Marks), references: references,
+		broker: observe(j.history, strings.NewReplacer(j.broker.Target.RunID, runStandIn), taken),
+		counts: j.outcome.Cause == record.PacketFormat,
+	}
+	assertion, found := f.assertion()
+	return append(withGrants(forms[best], f), assertion), found
+}
+
+// hurried returns a script whose assertion waits only briefly, if it is of a kind.
+func (j *job) hurried(s script.Script, kind script.Op) script.Script {
+	s = slices.Clone(s)
+	if last := &s[len(s)-1]; last.Op == kind && last.Want.Within == 0 {
+		want := *last.Want
+		want.Within, last.Want = 2*j.settle()+4*j.o.Idle, &want
+	}
+	return s
+}
+
+// isTrigger tells whether a step sends a packet that the check has marked.
+func (j *job) isTrigger(st script.Step) bool {
+	marked := wire.Mark{Event: wire.EventID(st.Line), Role: wire.RoleTrigger}
+	return (st.Op == script.Send || st.Op == script.Answer) && slices.Contains(j.outcome.Marks, marked)
+}
+
+// marksOf marks the triggers in a play, and what has failed its assertion.
+func (j *job) marksOf(p *replay.Played) (marks []wire.Mark) {
+	history := p.Trace.History()
+	for at, event := range sentEvents(p) {
+		if j.isTrigger(p.Script[at]) {
+			marks = append(marks, wire.Mark{Event: event, Role: wire.RoleTrigger})
+		}
+	}
+	slices.SortFunc(marks, func(a, b wire.Mark) int { return int(a.Event - b.Event) })
+	failed, _ := p.Log.Failed()
+	assertion, conn := p.Script[failed.Step], latestConn(p, p.Script[failed.Step].Client)
+	if closed := observePlay(p)[conn].closed; closed != nil && (assertion.Op == script.Must || assertion.Want.Type == fields.Close) {
+		marks = append(marks, wire.Mark{Event: closed.event, Role: wire.RoleViolation})
+	} else if assertion.Op == script.Never {
+		marks = append(marks, wire.Mark{Event: failed.Event, Role: wire.RoleViolation})
+	}
+	if assertion.Op == script.Must {
+		gap := wire.Mark{Event: failed.Event, Role: wire.RoleMissing, Client: history.Conns[conn].Name, Text: assertion.Want.Type.String()}
+		if i := slices.IndexFunc(j.outcome.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing }); i >= 0 {
+			gap.Text, gap.Awaited = j.outcome.Marks[i].Text, j.outcome.Marks[i].Awaited
+		}
+		marks = append(marks, gap)
+	}
+	return marks
+}
+
+// sentEvents returns the event in the trace for each step of a play that has sent something.
+func sentEvents(p *replay.Played) map[int]wire.EventID {
+	events := map[int]wire.EventID{}
+	sent := slices.DeleteFunc(slices.Clone(p.Trace.History().Steps), func(s wire.Step) bool { return s.Kind != wire.StepSent })
+	for _, e := range p.Log.Events {
+		if e.Kind == play.Sent && len(sent) > 0 {
+			if !e.Auto {
+				events[e.Step] = sent[0].Event
+			}
+			sent = sent[1:]
+		}
+	}
+	return events
+}
+
+// latestConn returns the index of a client's last connection in a play, or -1.
+func latestConn(p *replay.Played, client int) int {
+	for i, c := range slices.Backward(p.Log.Conns) {
+		if c.Client == client {
+			return i
+		}
+	}
+	return -1
+}

@@ -1,0 +1,273 @@
+package reduce
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
+	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/assess"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/judge"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// A goal tells which violation of the judge or the packet rules a reduction is about.
+type goal func(record.Outcome) bool
+
+// sighting is a play on the broker, with the violation of a goal if it showed.
+type sighting struct {
+	*replay.Played
+	all       []record.Outcome
+	violation record.Outcome
+	shows     bool
+}
+
+// look plays a script on the broker. A quick play is lenient, and waits only briefly for a missing packet.
+func (j *job) look(s script.Script, wanted goal, quick bool) sighting {
+	patience := j.broker.Target.Timeout
+	foresees := func(p *replay.Played, more time.Duration) bool {
+		return slices.ContainsFunc(p.Foreseen(patience, more), func(v judge.Violation) bool { return wanted(assess.Outcome(v)) })
+	}
+	o := replay.Options{Settle: j.settle()}
+	o.Linger = j.every(func(p *replay.Played, since time.Duration) bool {
+		brief := j.brief(p)
+		if quick {
+			patience = brief
+		}
+		return !foresees(p, 0) && (since < brief || since < j.longestWait && foresees(p, j.longestWait))
+	})
+	if quick {
+		o.Lenient = j.settle() + 4*j.o.Idle
+	}
+	seen := sighting{Played: j.play(s, o)}
+	if j.fair(seen.Played) {
+		seen.all = slices.DeleteFunc(seen.Violations(patience), func(v record.Outcome) bool { return v.Verdict != record.Fail })
+		if i := slices.IndexFunc(seen.all, wanted); i >= 0 {
+			seen.violation, seen.shows = seen.all[i], true
+		}
+	}
+	return seen
+}
+
+// every returns a function for replay.Options.Linger that asks another one only now and then. The judge is too
+// slow to read the histories of all plays all the time.
+func (j *job) every(goesOn func(*replay.Played, time.Duration) bool) func(*replay.Played, time.Duration) bool {
+	next := j.settle()
+	return func(p *replay.Played, since time.Duration) bool {
+		if since < next {
+			return true
+		}
+		next = since + j.settle()/2
+		return goesOn(p, since)
+	}
+}
+
+// settle is the time that the broker has to store a message, as in the paced play of a scenario.
+func (j *job) settle() time.Duration { return j.broker.Target.Timeout/8 + j.broker.Target.Settle }
+
+// brief is how long a quick play waits for a packet. It follows the slowest answer in the play, and so the load.
+func (j *job) brief(p *replay.Played) time.Duration {
+	read, slowest := p.Transcript(), j.o.Idle
+	for _, c := range read.Conns {
+		for _, r := range c.Requests {
+			if r.Answered < transcript.Never && r.Answered > r.At {
+				slowest = max(slowest, read.Elapsed(r.At, r.Answered))
+			}
+		}
+	}
+	return min(j.settle()+4*slowest, j.broker.Target.Timeout)
+}
+
+// fair tells whether all packets of a play were sent, to a broker that accepted its clients.
+func (j *job) fair(p *replay.Played) bool {
+	if j.ctx.Err() != nil || p.Refusal != nil || p.Log.Truncated || p.Log.Refused() {
+		return false
+	}
+	for _, w := range p.Log.Waits {
+		if st := p.Script[w.Step]; st.Op == script.Expect && st.Want.Type == wire.CONNACK && !w.Met {
+			return false
+		}
+	}
+	return true
+}
+
+// invalidClients counts the connections on which the client has violated the specification.
+func invalidClients(p *replay.Played) (n int) {
+	for _, c := range p.Transcript().Conns {
+		if c.Doubt < transcript.Never {
+			n++
+		}
+	}
+	return n
+}
+
+// tidy returns the script of a play without the waits that were not met, or that the violation has met.
+func (s sighting) tidy() script.Script {
+	last := s.violation.Marks[len(s.violation.Marks)-1]
+	var void []int
+	for _, w := range s.Log.Waits {
+		tooLate := last.Role == wire.RoleViolation && w.Event >= last.Event && s.Script[w.Step].Op == script.Expect
+		if !w.Met || tooLate {
+			void = append(void, w.Step)
+		}
+	}
+	return normalised(without(s.Script, void))
+}
+
+func without(s script.Script, places []int) (rest script.Script) {
+	for at, st := range s {
+		if !slices.Contains(places, at) {
+			rest = append(rest, st)
+		}
+	}
+	return rest
+}
+
+// firstSighting replays the check's own exchange. It tells whether the judge sees the check's violation in it.
+func (j *job) firstSighting(source script.Script) (sighting, bool) {
+	o := j.outcome
+	role := func(v record.Outcome) wire.Role { return v.Marks[len(v.Marks)-1].Role }
+	sameRule := func(v record.Outcome) bool {
+		return v.Cause == cmp.Or(o.Symptom, o.Cause) && (v.Cause != record.PacketFormat || v.Statement == o.Statement)
+	}
+	// The judge has not named the rule for an assertion that did not wait as long as the judge does.
+	unnamed := o.Symptom == "" && !o.General
+	possible := func(v record.Outcome) bool { return sameRule(v) || unnamed && role(v) == role(o) }
+	plays := inParallel(j, variants(source, j.broker.Target), func(s script.Script) sighting { return j.look(s, possible, true) })
+	for _, seen := range plays {
+		i := slices.IndexFunc(seen.all, sameRule)
+		if i < 0 && unnamed {
+			i = slices.IndexFunc(seen.all, func(v record.Outcome) bool {
+				return v.Statement == j.statement || v.Broad == j.statement || role(v) == role(o) && j.sharesTrigger(seen.Played, v)
+			})
+		}
+		if i >= 0 {
+			seen.violation, seen.shows = seen.all[i], true
+			return seen, true
+		}
+	}
+	return sighting{}, false
+}
+
+// sharesTrigger tells whether a violation in a play has a trigger that the check has marked too.
+func (j *job) sharesTrigger(p *replay.Played, v record.Outcome) bool {
+	for at, event := range sentEvents(p) {
+		if j.isTrigger(p.Script[at]) && slices.Contains(v.Marks, wire.Mark{Event: event, Role: wire.RoleTrigger}) {
+			return true
+		}
+	}
+	return false
+}
+
+// reduceJudged reduces an exchange with the judge as the oracle. The statement and the cause stay those of
+// the first replay, and no client may become invalid.
+func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
+	same := func(v record.Outcome) bool {
+		return v.Statement == first.violation.Statement && v.Cause == first.violation.Cause
+	}
+	invalid := invalidClients(first.Played)
+	var plays memo[sighting]
+	look := func(s script.Script) sighting {
+		seen := j.look(s, same, true)
+		seen.shows = seen.shows && invalidClients(seen.Played) <= invalid
+		plays.put(s, seen)
+		return seen
+	}
+	stages, needed := j.shrink(first.tidy(), shrink.Oracle{
+		Shows: func(s script.Script) (script.Script, bool) {
+			if seen := look(s); seen.shows {
+				return seen.tidy(), true
+			}
+			return nil, false
+		},
+		Reached: j.prefetch,
+	})
+	for i, s := range slices.Backward(stages) {
+		if i < len(stages)-2 && i > 0 {
+			continue // two stages that were wrong make the others doubtful too
+		}
+		seen, played := plays.get(s)
+		if !played || !seen.shows {
+			seen = look(s)
+		}
+		red, assertion, confirmed := j.confirm(seen, same, look)
+		if !confirmed {
+			continue
+		}
+		if assertion != nil && i == len(stages)-1 {
+			red.Control = control(*assertion, needed, &plays)
+		}
+		return red, nil
+	}
+	return record.Reduction{}, errNoRecurrence
+}
+
+// confirm plays a reduced script with the whole timeout, and with an assertion if there is one.
+func (j *job) confirm(seen sighting, same goal, look func(script.Script) sighting) (_ record.Reduction, assertion *script.Step, confirmed bool) {
+	if !seen.shows {
+		return record.Reduction{}, nil, false
+	}
+	s := seen.Script
+	if portable, references := j.portable(seen, look); references != nil {
+		f := fault{
+			script: portable.Script, marks: portable.violation.Marks, triggers: triggersOf(portable.Trace.History(), portable.violation.Marks),
+			broker: observePlay(portable.Played), references: references, counts: portable.violation.Cause == record.PacketFormat,
+		}
+		if st, found := f.assertion(); found {
+			s, assertion = append(withGrants(portable.Script, f), st), &st
+		}
+	}
+	healthy := j.meanwhile(func() bool { return assertion != nil && j.referencesPass(s) })
+	// The plays begin in different parts of a second, since some brokers count whole seconds.
+	finals := inParallel(j, []time.Duration{0, 1, 2}, func(nth time.Duration) sighting {
+		time.Sleep(nth * cmp.Or(j.broker.Target.Second, time.Second) / 3)
+		return j.look(s, same, false)
+	})
+	plays := len(finals)
+	if finals = slices.DeleteFunc(finals, func(s sighting) bool { return !s.shows }); len(finals) == 0 {
+		return record.Reduction{}, nil, false
+	}
+	final := finals[max(0, slices.IndexFunc(finals, func(s sighting) bool { return failsLastStep(s.Played) }))]
+	if !healthy() || !failsLastStep(final.Played) {
+		assertion = nil
+	}
+	red := j.reduction(final.Played, final.violation.Marks, assertion != nil)
+	red.Expected, red.Observed = j.shown(final.Played, final.violation.Expected), j.shown(final.Played, final.violation.Observed)
+	if len(finals) < plays {
+		note := fmt.Sprintf("The fault depends on timing: it showed in %d of %d replays.", len(finals), plays)
+		if red.Observed += "\n" + note; red.Script != "" {
+			red.Script = "# " + note + "\n" + red.Script
+		}
+	}
+	red.Signature = signature(final.violation.Cause, seen.Script)
+	return red, assertion, true
+}
+
+// control describes the first change of a script after which the missing packet arrives, or returns "".
+func control(assertion script.Step, needed []shrink.Change, plays *memo[sighting]) string {
+	what := "the " + assertion.Want.Type.String()
+	switch {
+	case assertion.Op != script.Must || assertion.Want.Type == fields.Close:
+		return ""
+	case assertion.Want.Type == wire.PUBLISH:
+		what = "the message"
+	}
+	for _, change := range needed {
+		seen, played := plays.get(change.Script)
+		if !played || seen.Log.Refused() {
+			continue
+		}
+		conn := latestConn(seen.Played, assertion.Client)
+		if conn >= 0 && observePlay(seen.Played)[conn].passes(assertion) {
+			return strings.ToUpper(change.Words[:1]) + change.Words[1:] + ", " + what + " arrives."
+		}
+	}
+	return ""
+}
