@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -69,16 +70,26 @@ func (l *link) take(want fields.Pattern) (last wire.EventID, met bool) {
 }
 
 // takeHeld takes the oldest acknowledgement of a type that is due for a message, or for any if that is nil.
-func (p *player) takeHeld(l *link, kind wire.Type, message *fields.Pattern) (id uint16, met bool) {
+// It also takes the packet that is acknowledged, unless a wait has.
+func (p *player) takeHeld(l *link, kind wire.Type, message *fields.Pattern) (id uint16, event wire.EventID, met bool) {
 	i := slices.IndexFunc(l.held, func(a wire.Ack) bool {
 		return a.Type == kind && (message == nil || p.payloads[flow{l.client, a.ID}] == message.Fields.Get("payload"))
 	})
 	if i < 0 {
-		return 0, false
+		return 0, 0, false
 	}
 	id = l.held[i].ID
 	l.held = slices.Delete(l.held, i, i+1)
-	return id, true
+	acknowledged := fields.Pattern{Type: wire.PUBLISH, Fields: fields.List{{Name: "id", Value: strconv.Itoa(int(id))}}}
+	if kind == wire.PUBCOMP {
+		acknowledged.Type = wire.PUBREL
+	}
+	in := l.readInbox()
+	if found := acknowledged.Find(in.packets); len(found) > 0 {
+		latest := found[len(found)-1]
+		in.taken[latest], event = true, in.events[latest]
+	}
+	return id, event, true
 }
 
 // flow is a delivery to a client. It may go on after a reconnect.
@@ -96,7 +107,7 @@ func (p *player) await(ctx context.Context, l *link, st script.Step) {
 		case l == nil:
 			w.Met = st.Want != nil && st.Want.Type == fields.Close
 		case st.Op == script.Answer:
-			id, w.Met = p.takeHeld(l, wire.Type(st.Bytes[0]>>4), st.Want)
+			id, w.Event, w.Met = p.takeHeld(l, wire.Type(st.Bytes[0]>>4), st.Want)
 		default:
 			w.Event, w.Met = l.take(*st.Want)
 		}

@@ -257,6 +257,8 @@ def answer(name, packet, payload=None):
         raise SetUp("%s has no message to answer with %s" % (name, TYPES[packet[0] >> 4]))
     first, number = due()[0]
     c.held.remove((first, number))
+    kind = "PUBREL" if first == 0x70 else "PUBLISH"
+    c.taken.update([i for i, (other, has) in enumerate(c.packets) if other == kind and ("id", number) in has][-1:])
     r = Reader(fresh(packet))
     r.byte()
     c.write(frame(first, struct.pack(">H", number) + r.take(r.varint())[2:]))
