@@ -35,7 +35,7 @@ func decideFields(rows []traceRow, about string) {
 }
 
 // addSizes adds the size of a packet as its last field where the other fields do not tell it and it may matter:
-// to a large packet that is marked or recorded only in part, and to all messages and marked packets if there is a
+// to a large packet that is marked or recorded only in part, and to all messages and wrong packets if there is a
 // Maximum Packet Size.
 func addSizes(rows []traceRow, about string) {
 	isPoint := strings.Contains(about, "Maximum Packet Size")
@@ -43,7 +43,7 @@ func addSizes(rows []traceRow, about string) {
 		return row.Type == "CONNECT" && row.value("Maximum Packet Size") != ""
 	})
 	for i, row := range rows {
-		mayExceed := limited && (row.Type == "PUBLISH" || row.Role != "")
+		mayExceed := limited && (row.Type == "PUBLISH" || row.Role == RoleViolation || isPoint && row.Role != "")
 		large := row.Role != "" && row.Size > 2*maxValue || row.value("Not recorded") != ""
 		if len(row.Fields) > 0 && (mayExceed || large) {
 			size := packetField{Name: "Packet size", Value: fmt.Sprint(row.Size, " bytes"), Deciding: isPoint && row.Role != ""}

@@ -56,11 +56,33 @@ func (r *Result) reduceChecks(list []record.Reduction) {
 		for _, s := range r.Statements {
 			for i, c := range s.Checks {
 				if s.ID == red.Statement && cmp.Or(c.SeenIn, c.ID) == red.Check && c.Verdict == Fail && !c.Elsewhere {
-					s.Checks[i].Reduction = reductionOf(red)
+					s.Checks[i].Reduction = r.reductionFor(s, c, red)
 				}
 			}
 		}
 	}
+}
+
+// reductionFor returns the reduction of a check. If that has no text of what was observed, and the text of the
+// check names a client, topic or time of the longer exchange, it takes a text from its marks.
+func (r Result) reductionFor(s Statement, c Check, from record.Reduction) *Reduction {
+	red := reductionOf(from)
+	namesOtherClient := quoteClients(c.Observed, c.Trace) != quoteClients(c.Observed, red.Trace)
+	namesTopic := withoutRun(c.Observed, r.names()) != c.Observed
+	if red.Observed != "" || !namesOtherClient && !namesTopic && waited(c.Observed) == "" {
+		return red
+	}
+	switch m := marksOf(newView(red.Trace, s.ID, r.names(), "").Rows); {
+	case m.violation.Dir == "recv":
+		red.Observed = m.violation.Client + " received " + m.violation.line()
+	case m.violation.Role != "":
+		red.Observed = m.violation.Client + ": " + m.violation.line()
+	case awaited(m.missing.Label) != "":
+		red.Observed = m.missing.Client + " received no " + m.missing.line()
+	case m.missing.Role != "":
+		red.Observed = "the connection of " + m.missing.Client + " stays open"
+	}
+	return red
 }
 
 // reduceIncidents applies the reductions of crashes. Deaths with the same signature become one finding.

@@ -90,3 +90,21 @@ func TestACrashShowsItsReduction(t *testing.T) {
 		t.Errorf("the crashes are %+v", got)
 	}
 }
+
+func TestObservedFitsTheReducedExchange(t *testing.T) {
+	r := Result{Run: Run{ID: runID}}
+	red := reducedPing("v5/3.3/one", keyA, "")
+	red.Observed = ""
+	for observed, want := range map[string]string{
+		"the server has answered":              "",
+		"the connection of c stays open":       "",
+		"the connection of later stays open":   "the connection of c stays open",
+		"it has forwarded " + ownTopic:         "the connection of c stays open",
+		"c: no DISCONNECT arrived within 2.2s": "the connection of c stays open",
+	} {
+		c := Check{Observed: observed, Trace: []Event{{Client: "c"}, {Client: "later"}}}
+		if got := r.reductionFor(Statement{ID: keyA}, c, red).Observed; got != want {
+			t.Errorf("%q becomes %q, want %q", observed, got, want)
+		}
+	}
+}

@@ -61,20 +61,20 @@ func (r Result) reproducerFiles(f Finding, name string) []pair {
 
 // programs returns the script of a finding and its translation, or says why there is none.
 func (r Result) programs(f Finding) (mqr, py, obstacle string) {
-	const none = "There is no script: "
+	const none = "There is no script, because "
 	switch {
 	case r.Campaign != nil:
 		return "", "", ""
 	case f.Script != "":
 	case f.NotReduced != "":
-		return "", "", none + "the exchange could not be reduced, for the reason above."
+		return "", "", none + "the exchange could not be reduced. The reason stands above."
 	case f.Reduced:
 		return "", "", none + "mqttcheck found no assertion that this broker fails and every conforming broker passes."
 	case f.verdict() != Fail:
 		return "", "", none + "mqttcheck reduces only failures."
 	default:
-		return "", "", none + "the run did not reduce this failure. It reduces new failures, unless it is a quick run " +
-			"or reducing is turned off."
+		return "", "", none + "the run did not reduce this failure. A run reduces new failures, unless it is " +
+			"a quick run or reducing is turned off."
 	}
 	_, steps, _ := strings.Cut(f.Script, "\n\n")
 	hidden := func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }

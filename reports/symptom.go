@@ -207,6 +207,7 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 	is["resumed"], is["renumbered"], is["repeated"] = h.resumed(), h.renumbered(), h.copiesPublished() > 1
 	is["owed-disconnect"] = h.replaced() && h.setting("Protocol Level") == "5" && awaited(m.missing.Label) != "PINGRESP"
 	is["delivered-before"] = h.deliveredBefore()
+	is["to-other-member"] = h.sharedSubscription() != "" && !is["delivered-before"]
 	is["first-with-dup"] = is["dup-1"] && !is["delivered-before"]
 	is["received-before"] = receivedBefore(rows, m.violation)
 	note := func(circumstance string, holds bool) { is[circumstance] = is[circumstance] || holds }
