@@ -2,6 +2,7 @@ package shrink
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -21,25 +22,32 @@ type Oracle struct {
 	// Careful leaves out only whole connections, pings and short pauses. It is for an oracle that cannot
 	// tell the fault from behaviour that the specification permits.
 	Careful bool
+	// Frugal plays few candidates, one at a time. It is for plays that cannot share the broker.
+	Frugal bool
 }
 
 // Change is one edit of a reduced script, after which the fault did not show.
 type Change struct {
-	// Words describe it, such as "without retain=1 in the PUBLISH of pub".
+	// Words describe it, such as "without RETAIN 1 in the PUBLISH of pub".
 	Words  string
 	Script script.Script
 }
 
 // The bounds of Exchange. They count rounds and not time, so that a result does not depend on the load.
 const (
-	mostRounds = 8
-	mostEdits  = 64 // of one round
+	mostRounds  = 8
+	mostEdits   = 64   // of one round
+	mostSteps   = 8000 // of the edited scripts of one round together
+	frugalPlays = 24
 )
 
 // Exchange reduces a script with waits, which shows a fault. Each round first plays every edit alone, and then
 // growing sets of the edits that kept the fault. It returns the script after each round, s first, and the
 // changes of the last script that made the fault disappear, the most telling first.
 func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.Script, needed []Change) {
+	if o.Frugal {
+		return frugally(ctx, s, o), nil
+	}
 	r := rounds{Oracle: o, results: map[string]script.Script{}}
 	stages = []script.Script{s}
 	for round := 0; round < mostRounds && ctx.Err() == nil; round++ {
@@ -48,7 +56,7 @@ func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.S
 			o.Reached(best)
 		}
 		all := exchangeEdits(best, o)
-		all = all[:min(len(all), mostEdits)]
+		all = all[:min(len(all), mostEdits, mostSteps/len(best))]
 		var alone []script.Script
 		for _, e := range all {
 			alone = append(alone, edited(best, e))
@@ -75,10 +83,43 @@ func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.S
 			return stages, needed
 		}
 		smaller := slices.Concat(shown[:len(all)], r.play(growingSets(best, kept)))
-		smaller = slices.DeleteFunc(smaller, func(s script.Script) bool { return s == nil })
-		stages = append(stages, slices.MinFunc(smaller, func(a, b script.Script) int { return weight(a) - weight(b) }))
+		stages = append(stages, lightest(smaller))
 	}
 	return stages, nil
+}
+
+// frugally tries one edit after the other, each time the one that would leave the least.
+func frugally(ctx context.Context, s script.Script, o Oracle) (stages []script.Script) {
+	stages = []script.Script{s}
+	tried := map[string]bool{}
+	for range frugalPlays {
+		var untried []script.Script
+		for _, e := range exchangeEdits(s, o) {
+			if less := edited(s, e); len(less) > 0 && !tried[less.Text()] {
+				untried = append(untried, less)
+			}
+		}
+		next := lightest(untried)
+		if next == nil || weight(next) >= weight(s) || ctx.Err() != nil {
+			break
+		}
+		tried[next.Text()] = true
+		if tidy, shows := o.Shows(next); shows {
+			s, stages = tidy, append(stages, tidy)
+		}
+	}
+	return stages
+}
+
+// lightest returns the script with the least weight among those that are not nil.
+func lightest(scripts []script.Script) (best script.Script) {
+	least := math.MaxInt
+	for _, s := range scripts {
+		if w := weight(s); s != nil && w < least {
+			best, least = s, w
+		}
+	}
+	return best
 }
 
 // growingSets applies ever more of some edits, from both ends of the list: one edit may rule out another.

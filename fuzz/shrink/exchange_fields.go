@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -42,7 +43,7 @@ func (x exchange) simplifyFields() (edits []edit) {
 		for _, f := range p.fields[:min(len(p.fields), mostEdits)] {
 			switch {
 			case !slices.Contains(identifying, f.Name):
-				edits = append(edits, x.rewriting(fmt.Sprintf("without %s in %s", brief(f), x.describe(at)), at, replacing(f)))
+				edits = append(edits, x.rewriting(x.without(f, at), at, replacing(f)))
 			case f.Name == "will-topic":
 				edits = append(edits, x.rewriting("without the will in "+x.describe(at), at, withoutWill))
 			case f.Name == "payload" && len(f.Value) > longPayload:
@@ -61,27 +62,58 @@ func (x exchange) dropFilters(at int) (edits []edit) {
 		return nil
 	}
 	for some := range slices.Chunk(filters, (len(filters)+7)/8) {
-		words := fmt.Sprintf("without %s in %s", brief(fields.Field{Name: "filter", Value: some[0]}), x.describe(at))
+		words := x.without(fields.Field{Name: "filter", Value: some[0]}, at)
 		if len(some) > 1 {
 			words = ""
 		}
-		edits = append(edits, x.rewriting(words, at, func(l fields.List) fields.List {
-			for _, filter := range some {
-				l = withoutFilter(l, filter)
-			}
-			return l
-		}))
+		edits = append(edits, x.withoutFilters(words, at, some))
 	}
 	return edits
 }
 
-// brief returns a field with its value, unless that is long.
-func brief(f fields.Field) string {
-	const longest = 60
-	if text := f.String(); len(text) <= longest {
-		return text
+func (x exchange) withoutFilters(words string, at int, filters []string) edit {
+	return x.rewriting(words, at, func(l fields.List) fields.List {
+		for _, filter := range filters {
+			l = withoutFilter(l, filter)
+		}
+		return l
+	})
+}
+
+// without describes the edit that leaves a field out of the packet at a place.
+func (x exchange) without(f fields.Field, at int) string {
+	switch {
+	case f.Name == "clean-start" && x.packets[at].version == wire.V311:
+		return "with Clean Session 1 in " + x.describe(at)
+	case f.Name == "clean-start":
+		return "with Clean Start 1 in " + x.describe(at)
 	}
-	return "the long " + f.Name
+	return "without " + inWords(f) + " in " + x.describe(at)
+}
+
+// specificationNames are the names of fields that are not just their words with capitals.
+var specificationNames = map[string]string{
+	"qos": "QoS", "will-qos": "Will QoS", "dup": "DUP", "retain": "RETAIN", "filter": "the Topic Filter", "username": "User Name",
+}
+
+// inWords returns a field in the terms of the specification, with its value unless that is long.
+func inWords(f fields.Field) string {
+	const longest = 60
+	name, special := specificationNames[f.Name]
+	if !special {
+		words := strings.Split(f.Name, "-")
+		for i, word := range words {
+			words[i] = strings.ToUpper(word[:1]) + word[1:]
+		}
+		name = strings.Join(words, " ")
+	}
+	switch {
+	case f.IsNumber():
+		return name + " " + f.Value
+	case len(f.Value) > longest:
+		return name
+	}
+	return name + " " + strconv.QuoteToASCII(f.Value)
 }
 
 func withoutWill(l fields.List) fields.List {
@@ -125,7 +157,7 @@ func (x exchange) lowerQoS() (edits []edit) {
 				continue
 			}
 			lower := fields.Field{Name: f.Name, Value: map[string]string{"2": "1", "1": "0"}[f.Value]}
-			e := x.rewriting(fmt.Sprintf("with %s in %s", lower, x.describe(at)), at, func(l fields.List) fields.List {
+			e := x.rewriting(fmt.Sprintf("with %s in %s", inWords(lower), x.describe(at)), at, func(l fields.List) fields.List {
 				if l = replacing(f, lower)(l); p.kind == wire.PUBLISH && lower.Value == "0" {
 					return l.Without("id", "dup")
 				}
@@ -210,6 +242,26 @@ func (x exchange) narrowWindows() (edits []edit) {
 		})
 		maps.Copy(e.changes, leavingOut("", x.withDependants(messages[1:len(messages)-1]...)...).changes)
 		edits = append(edits, e)
+	}
+	return edits
+}
+
+// lowerPacketLimits leaves out half of the many Topic Filters in a request, and lowers the client's Maximum
+// Packet Size by as much as the answer shrinks: a byte for each filter.
+func (x exchange) lowerPacketLimits() (edits []edit) {
+	const few = 16
+	for connect, p := range x.packets {
+		limit := fields.Field{Name: "maximum-packet-size", Value: p.fields.Get("maximum-packet-size")}
+		size, _ := strconv.Atoi(limit.Value)
+		for _, at := range x.onConnection(connect, func(at int, _ script.Step) bool { return size > 0 && x.packets[at].named }) {
+			filters := x.packets[at].fields.Values("filter")
+			if surplus := filters[len(filters)/2:]; len(filters) > few && len(surplus) < size {
+				lower := fields.Field{Name: limit.Name, Value: strconv.Itoa(size - len(surplus))}
+				e := x.withoutFilters("", at, surplus)
+				maps.Copy(e.changes, x.rewriting("", connect, replacing(limit, lower)).changes)
+				edits = append(edits, e)
+			}
+		}
 	}
 	return edits
 }

@@ -52,7 +52,7 @@ func exchangeEdits(s script.Script, o Oracle) []edit {
 		if many { // the bound on edits must not cut these off
 			all = slices.Concat(all, x.dropRuns(), x.narrowWindows(), x.acknowledgeAtOnce())
 		}
-		all = slices.Concat(x.replaceEndings(), all, x.simplifyFields(), x.lowerQoS(), x.dropActions())
+		all = slices.Concat(x.replaceEndings(), all, x.lowerPacketLimits(), x.simplifyFields(), x.lowerQoS(), x.dropActions())
 		if !many {
 			all = append(all, x.acknowledgeAtOnce()...)
 		}

@@ -134,6 +134,7 @@ type Config struct {
 	//lint:ignore U1000 package network reads it through the promoted method
 	onNetwork
 	lateDeaths
+	//lint:ignore U1000 package reduce reads it through the promoted method
 	references
 }
 

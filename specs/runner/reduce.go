@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/keeper"
@@ -11,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -26,7 +28,7 @@ func (p plan) newReducer(ctx context.Context, b *broker, o *shard.Options, show 
 	}
 	options := reduce.Options{
 		Target: o.Target, Evidence: evidence.Of(&o.Target), Avoid: b.Hazards.Avoid(), Idle: o.Idle,
-		References: reduce.ReferencesOf(&p), Say: show.Say,
+		References: reduce.ReferencesOf(&p), Disturbs: p.disturbs, Say: show.Say,
 	}
 	if b.CanRestart() {
 		options.Revive = func(ctx context.Context) bool {
@@ -40,6 +42,14 @@ func (p plan) newReducer(ctx context.Context, b *broker, o *shard.Options, show 
 	reducer := reduce.New(ctx, options)
 	o.Claim = reducer.Yield
 	return reducer
+}
+
+// disturbs tells whether a check, or the family of a scenario, is one of those that run last.
+func (p plan) disturbs(id string) bool {
+	if family, generated := checkid.FamilySpec(id); generated {
+		id = family
+	}
+	return slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.ID == id && (c.Serial || c.Disruptive) })
 }
 
 // finishReducing adds the reductions to the record of a run. If the broker does not survive them, that is an incident.

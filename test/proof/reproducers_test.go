@@ -23,12 +23,12 @@ import (
 // otherPolicies are conforming brokers that the reducer has not tried its scripts on.
 var otherPolicies = []map[string]string{
 	{
-		"retained-delivery": "later", "acknowledges": "early", "closes": "delayed", "delay": "10", "share-dispatch": "random",
+		"subscribe-timing": "later", "ping-order": "at-once", "closes": "delayed", "delay": "10", "share-dispatch": "random",
 		"no-local-overlap": "any", "qos0-while-blocked": "hold", "unknown-acks": "close", "payload-format": "checked",
 	},
 	{
-		"resumption": "later", "wills": "periodic", "clock": "seconds", "suback-refusal": "close", "refusals": "close",
-		"segments": "bytes", "response-order": "freely", "disconnect-detection": "later", "keep-alive-slack": "2",
+		"resumption": "later", "suback-refusal": "close", "refusals": "close",
+		"segments": "bytes", "response-order": "freely", "keep-alive-slack": "2",
 	},
 }
 

@@ -24,6 +24,10 @@ var witnesses = []map[string]string{
 		"no-matching-subscribers": "success", "reason-codes": "general", "share-offline": "counted",
 		"unsubscribe-buffered": "drop", "identifier-in-use": "refused", "resent-identifiers": "current",
 	},
+	{
+		"wills": "periodic", "disconnect-detection": "later", "retained-delivery": "later", "acknowledges": "early",
+		"clock": "seconds",
+	},
 }
 
 // CheckScripts has a run try each script of a finding on healthy reference brokers. Without that, findings

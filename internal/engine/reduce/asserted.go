@@ -3,12 +3,14 @@ package reduce
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
 	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -27,11 +29,8 @@ func (j *job) reduceAsserted(source script.Script) (record.Reduction, error) {
 	}
 	assertion := source[len(source)-1]
 	quick := func(s script.Script) (script.Script, bool) {
-		healthy := j.meanwhile(func() bool {
-			_, failed := j.references()[0].Play(j.ctx, j.hurried(s, script.Never), replay.Options{}).Log.Failed()
-			return !failed
-		})
-		p := j.play(j.hurried(s, script.Must), replay.Options{})
+		healthy := j.meanwhile(func() bool { return j.referencesPass(within(s, script.Never, j.briefWait()), true) })
+		p := j.play(within(s, script.Must, j.briefWait()), replay.Options{})
 		return s, healthy() && j.fair(p) && failsLastStep(p)
 	}
 	forms := variants(source, j.broker.Target)
@@ -46,7 +45,7 @@ func (j *job) reduceAsserted(source script.Script) (record.Reduction, error) {
 		Careful: assertion.Op != script.Must || assertion.Want.Type != fields.Close,
 	})
 	for _, s := range slices.CompactFunc([]script.Script{stages[len(stages)-1], stages[0]}, sameScript) {
-		healthy := j.meanwhile(func() bool { return j.referencesPass(s) })
+		healthy := j.meanwhile(func() bool { return j.referencesPass(s, false) })
 		if p := j.play(s, replay.Options{}); healthy() && j.fair(p) && failsLastStep(p) {
 			return j.reduction(p, j.marksOf(p), true), nil
 		}
@@ -65,6 +64,8 @@ func (j *job) withAssertion(source script.Script) (script.Script, bool) {
 	for _, st := range forms[best] {
 		if st.Op == script.Expect && st.Want.Type != fields.Close {
 			taken = append(taken, wire.EventID(st.Line))
+		} else if st.Op == script.Answer {
+			taken = append(taken, acknowledgedBy(j.history, wire.EventID(st.Line)))
 		}
 	}
 	f := fault{
@@ -76,12 +77,29 @@ func (j *job) withAssertion(source script.Script) (script.Script, bool) {
 	return append(withGrants(forms[best], f), assertion), found
 }
 
-// hurried returns a script whose assertion waits only briefly, if it is of a kind.
-func (j *job) hurried(s script.Script, kind script.Op) script.Script {
+// acknowledgedBy returns the packet of the broker that an acknowledgement in a history answers.
+func acknowledgedBy(h wire.History, event wire.EventID) wire.EventID {
+	at := slices.IndexFunc(h.Steps, func(s wire.Step) bool { return s.Kind == wire.StepSent && s.Event == event })
+	sent := h.Steps[at]
+	packet, _ := wire.Parse(sent.Bytes[0], wire.Body(sent.Bytes), h.Conns[sent.Conn].Version)
+	ack, _ := packet.(wire.Ack)
+	for _, s := range slices.Backward(h.Steps[:at]) {
+		if due, is := peer.Due(s.Packet.Packet); is && s.Conn == sent.Conn && due.Type == ack.Type && due.ID == ack.ID {
+			return s.Event
+		}
+	}
+	return 0
+}
+
+// briefWait is how long a quick play waits at its assertion.
+func (j *job) briefWait() time.Duration { return 2*j.settle() + 4*j.o.Idle }
+
+// within returns a script whose assertion waits for some time, if it is of a kind and has no time of its own.
+func within(s script.Script, kind script.Op, d time.Duration) script.Script {
 	s = slices.Clone(s)
 	if last := &s[len(s)-1]; last.Op == kind && last.Want.Within == 0 {
 		want := *last.Want
-		want.Within, last.Want = 2*j.settle()+4*j.o.Idle, &want
+		want.Within, last.Want = d, &want
 	}
 	return s
 }
@@ -110,7 +128,9 @@ func (j *job) marksOf(p *replay.Played) (marks []wire.Mark) {
 	}
 	if assertion.Op == script.Must {
 		gap := wire.Mark{Event: failed.Event, Role: wire.RoleMissing, Client: history.Conns[conn].Name, Text: assertion.Want.Type.String()}
-		if i := slices.IndexFunc(j.outcome.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing }); i >= 0 {
+		if assertion.Want.Type == fields.Close {
+			gap.Text = "the broker closes the connection"
+		} else if i := slices.IndexFunc(j.outcome.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing }); i >= 0 {
 			gap.Text, gap.Awaited = j.outcome.Marks[i].Text, j.outcome.Marks[i].Awaited
 		}
 		marks = append(marks, gap)

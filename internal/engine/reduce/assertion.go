@@ -172,6 +172,11 @@ func (f fault) unwanted(conn, index int) []fields.Pattern {
 	if f.counts {
 		sized := fields.Pattern{Type: p.Type, Fields: only(p.Fields, "size")}
 		patterns = append(patterns, f.ifUnanswered(conn, same, sized)...)
+		for _, field := range p.Fields { // a packet rule may be about a field that is incidental otherwise
+			if field == (fields.Field{Name: "id", Value: "0"}) || field.Name == "topic-alias" && !f.allowsAlias(conn, field) {
+				patterns = append(patterns, fields.Pattern{Type: p.Type, Fields: only(p.Fields, field.Name)})
+			}
+		}
 	}
 	patterns = append(patterns, upTo(surplus, r, index))
 	for _, earlier := range slices.Backward(r.packets[:index]) {
@@ -185,15 +190,37 @@ func (f fault) unwanted(conn, index int) []fields.Pattern {
 
 const mostCodes = 8
 
+// connect returns the fields of the CONNECT on a connection.
+func (f fault) connect(conn int) fields.List {
+	opened := -1
+	for at, open := range f.script {
+		if open.Op != script.Open {
+			continue
+		}
+		if opened++; opened != conn {
+			continue
+		}
+		for _, st := range f.script[at:] {
+			if st.Op == script.Send && st.Client == open.Client {
+				_, list, _ := fields.Decode(st.Bytes, open.Version)
+				return list
+			}
+		}
+	}
+	return nil
+}
+
+// allowsAlias tells whether a Topic Alias is within the range that the client of a connection has allowed.
+func (f fault) allowsAlias(conn int, alias fields.Field) bool {
+	n, _ := strconv.Atoi(alias.Value)
+	most, _ := strconv.Atoi(f.connect(conn).Get("topic-alias-maximum"))
+	return 1 <= n && n <= most
+}
+
 // ifUnanswered returns a candidate only for a client that has set a Maximum Packet Size and gets no such packet
 // from the reference broker.
 func (f fault) ifUnanswered(conn int, same, want fields.Pattern) []fields.Pattern {
-	st, _ := f.step(conn, script.Never, same)
-	limited := slices.ContainsFunc(f.script, func(other script.Step) bool {
-		_, list, _ := fields.Decode(other.Bytes, wire.V5)
-		return other.Client == st.Client && list.Has("maximum-packet-size")
-	})
-	if !limited || len(same.Find(f.references[0][conn].packets)) > 0 {
+	if !f.connect(conn).Has("maximum-packet-size") || len(same.Find(f.references[0][conn].packets)) > 0 {
 		return nil
 	}
 	return []fields.Pattern{want}

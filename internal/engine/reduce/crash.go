@@ -7,7 +7,6 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
-	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -16,38 +15,23 @@ import (
 
 var errNoHook = errors.New("a crash is repeated only if mqttcheck can restart the broker: add --start")
 
-// mostCrashes bounds the restarts for one reduction.
-const mostCrashes = 16
-
-// reduceCrash reduces an exchange that kills the broker, one play at a time. Nothing else may use the broker.
+// reduceCrash reduces an exchange that kills the broker. Each play that shows the fault costs a restart.
 func (j *job) reduceCrash(source script.Script) (record.Reduction, error) {
-	var turn waitlock.Mutex
-	var smallest script.Script
-	crashes := 0
 	shows := func(s script.Script) (script.Script, bool) {
-		turn.Lock()
-		defer turn.Unlock()
-		if crashes >= mostCrashes || j.ctx.Err() != nil {
-			return nil, false
-		}
 		p, crashed := j.playFatal(s, j.settle()+4*j.o.Idle)
-		if s = without(s, unmet(p)); crashed {
-			if crashes++; smallest == nil || len(s) <= len(smallest) {
-				smallest = s
-			}
-		}
-		return s, crashed
+		return normalised(without(s, unmet(p))), crashed
 	}
+	var stages []script.Script
 	for _, s := range variants(source, j.broker.Target) {
 		if first, crashed := shows(s); crashed {
-			j.shrink(first, shrink.Oracle{Shows: shows})
+			stages, _ = j.shrink(first, shrink.Oracle{Shows: shows})
 			break
 		}
 	}
-	if smallest == nil {
+	if stages == nil {
 		return record.Reduction{}, errNoRecurrence
 	}
-	s := smallest
+	s := stages[len(stages)-1]
 	if len(j.references()) > 0 {
 		s = without(s, unmet(j.onReferences(s)...))
 	}
@@ -62,7 +46,7 @@ func (j *job) reduceCrash(source script.Script) (record.Reduction, error) {
 			fatal = max(fatal, event)
 		}
 	}
-	red := j.reduction(p, []wire.Mark{{Event: fatal, Role: wire.RoleTrigger}}, failsLastStep(p) && j.referencesPass(final))
+	red := j.reduction(p, []wire.Mark{{Event: fatal, Role: wire.RoleTrigger}}, failsLastStep(p) && j.referencesPass(final, false))
 	red.Signature = signature("crash", s)
 	return red, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
+	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
@@ -45,6 +46,10 @@ type job struct {
 	waited time.Duration
 	// longestWait bounds the wait for a missing packet, and quiet is the wait for one that nothing announces.
 	longestWait, quiet time.Duration
+
+	// alone tells that the exchange can disturb others or be disturbed by them. Its plays take turns.
+	alone                      bool
+	brokerTurn, referencesTurn waitlock.Mutex
 
 	healthy    memo[func() []*replay.Played] // the plays on the reference brokers
 	background sync.WaitGroup
@@ -102,6 +107,7 @@ func inParallel[In, Out any](j *job, items []In, f func(In) Out) []Out {
 // shrink is shrink.Exchange for the work of a job.
 func (j *job) shrink(s script.Script, o shrink.Oracle) ([]script.Script, []shrink.Change) {
 	shows := o.Shows
+	o.Frugal = j.alone
 	o.Shows = func(s script.Script) (tidy script.Script, shown bool) {
 		j.survive(func() { tidy, shown = shows(s) })
 		return tidy, shown
@@ -126,6 +132,11 @@ func (j *job) reduce() (record.Reduction, error) {
 	if err != nil {
 		return record.Reduction{}, err
 	}
+	if _, err := script.ParseText(source.Text()); err != nil { // it is beyond the limits of a script
+		return record.Reduction{}, errTooLong
+	}
+	j.alone = j.crash || j.o.Disturbs(j.check) || usesCommonNames(source)
+	defer j.turns.admit(j.ctx, j.alone)()
 	t := j.broker.Target
 	j.waited = waitedIn(j.history, j.outcome.Marks)
 	j.longestWait, j.quiet = j.waited+3*t.Timeout+t.ResumeDelay, 2*j.settle()
@@ -156,18 +167,18 @@ func (j *job) violationIn(c evidence.Case) (record.Outcome, bool) {
 	return slices.MaxFunc(marked, func(a, b record.Outcome) int { return fit(a) - fit(b) }), true
 }
 
-// waitedIn returns the longest silence of the clients in a history, up to the step after its last mark.
-func waitedIn(h wire.History, marks []wire.Mark) (longest time.Duration) {
+// waitedIn returns for how long the clients of a history were silent around its last mark.
+func waitedIn(h wire.History, marks []wire.Mark) (silence time.Duration) {
 	var acted time.Duration
 	for _, s := range h.Steps {
-		if len(marks) > 0 && s.Event > marks[len(marks)-1].Event {
+		if silence = s.At - acted; len(marks) > 0 && s.Event > marks[len(marks)-1].Event {
 			break
 		}
-		if longest = s.At - acted; s.Kind == wire.StepSent {
+		if s.Kind == wire.StepSent {
 			acted = s.At
 		}
 	}
-	return longest
+	return silence
 }
 
 // triggersOf returns the packets of the clients that are marked as triggers.

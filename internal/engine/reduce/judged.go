@@ -166,6 +166,9 @@ func (j *job) sharesTrigger(p *replay.Played, v record.Outcome) bool {
 	return false
 }
 
+// receiveMaximum is the statement on the number of messages in flight.
+const receiveMaximum = "v5/MQTT-3.3.4-9"
+
 // reduceJudged reduces an exchange with the judge as the oracle. The statement and the cause stay those of
 // the first replay, and no client may become invalid.
 func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
@@ -188,6 +191,8 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 			return nil, false
 		},
 		Reached: j.prefetch,
+		// With automatic acknowledgements, no assertion could count the messages in flight.
+		Keeps: func(st script.Step) bool { return st.Op == script.Hold && first.violation.Statement == receiveMaximum },
 	})
 	for i, s := range slices.Backward(stages) {
 		if i < len(stages)-2 && i > 0 {
@@ -224,7 +229,7 @@ func (j *job) confirm(seen sighting, same goal, look func(script.Script) sightin
 			s, assertion = append(withGrants(portable.Script, f), st), &st
 		}
 	}
-	healthy := j.meanwhile(func() bool { return assertion != nil && j.referencesPass(s) })
+	healthy := j.meanwhile(func() bool { return assertion != nil && j.referencesPass(s, false) })
 	// The plays begin in different parts of a second, since some brokers count whole seconds.
 	finals := inParallel(j, []time.Duration{0, 1, 2}, func(nth time.Duration) sighting {
 		time.Sleep(nth * cmp.Or(j.broker.Target.Second, time.Second) / 3)

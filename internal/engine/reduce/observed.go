@@ -62,7 +62,7 @@ func observe(h wire.History, names *strings.Replacer, taken []wire.EventID) (o o
 func observePlay(p *replay.Played) observed {
 	var taken []wire.EventID
 	for _, w := range p.Log.Waits {
-		if st := p.Script[w.Step]; w.Met && st.Op == script.Expect && st.Want.Type != fields.Close {
+		if st := p.Script[w.Step]; w.Met && (st.Op == script.Answer || st.Op == script.Expect && st.Want.Type != fields.Close) {
 			taken = append(taken, w.Event)
 		}
 	}

@@ -34,6 +34,8 @@ type Options struct {
 	Avoid hazard.Avoid
 	// Idle is the time of a control round trip on the idle broker.
 	Idle time.Duration
+	// Disturbs tells whether a check or scenario cannot share the broker with others.
+	Disturbs func(id string) bool
 	// References may be nil. No reduction has a script then.
 	References References
 	// Revive restarts the broker if it has stopped serving, and tells whether it had. It is nil without a restart hook.
@@ -176,7 +178,6 @@ func (r *Reducer) reduceDeath(f reports.Finding) record.Reduction {
 	if r.o.Revive == nil {
 		return record.Reduction{Check: l.check, Obstacle: errNoHook.Error()}
 	}
-	r.all.Wait()
 	j := r.job(l)
 	<-j.done
 	return j.result
@@ -247,6 +248,10 @@ func (j *job) ended() bool {
 
 // play plays a script on the broker. A play that had to yield to the checks begins again after them.
 func (j *job) play(s script.Script, o replay.Options) *replay.Played {
+	if j.alone {
+		j.brokerTurn.Lock()
+		defer j.brokerTurn.Unlock()
+	}
 	for {
 		ctx, avoid, leave := j.turns.enter(j.ctx)
 		if j.ctx.Err() != nil {

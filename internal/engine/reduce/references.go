@@ -14,7 +14,7 @@ import (
 )
 
 // References starts conforming brokers that differ in their implementation-defined behaviour, the most
-// ordinary one first. A script is published only if it passes on them.
+// ordinary one first and a slow one last. A script is published only if it passes on them.
 type References func(n network.Network, second time.Duration) (urls []string, stop func(), err error)
 
 // Setting lets a public struct hold References without exporting anything. The struct embeds it.
@@ -30,6 +30,12 @@ func SetReferences(h holder, start References) { h.references().start = start }
 // ReferencesOf returns the References in a struct that embeds a Setting, or nil.
 func ReferencesOf(h holder) References { return h.references().start }
 
+// How long the Python file of a script waits for a packet that must arrive, and for one that must not.
+const (
+	mustWait  = 6 * time.Second
+	neverWait = 2 * time.Second
+)
+
 // startReferences returns none if there are none, or if they do not start.
 func (r *Reducer) startReferences() (brokers []replay.Broker) {
 	if r.o.References == nil {
@@ -43,7 +49,7 @@ func (r *Reducer) startReferences() (brokers []replay.Broker) {
 	}
 	r.stopReferences = stop
 	for _, url := range urls {
-		b := replay.Broker{Target: probe.Target{URL: url, Timeout: max(t.Timeout, probe.DefaultTimeout), Second: t.Second}}
+		b := replay.Broker{Target: probe.Target{URL: url, Timeout: mustWait, Second: t.Second}}
 		network.Set(&b.Target, network.Of(&t))
 		brokers = append(brokers, b)
 	}
@@ -52,7 +58,9 @@ func (r *Reducer) startReferences() (brokers []replay.Broker) {
 
 // prefetch begins to play a script on the reference brokers, in case it is the last of its reduction.
 func (j *job) prefetch(s script.Script) {
-	j.background.Go(func() { j.survive(func() { j.onReferences(s) }) })
+	if !j.alone {
+		j.background.Go(func() { j.survive(func() { j.onReferences(s) }) })
+	}
 }
 
 // onReferences plays a script leniently on each reference broker, until it owes no more packets.
@@ -61,10 +69,17 @@ func (j *job) onReferences(s script.Script) []*replay.Played {
 		return since < j.quiet || since < j.longestWait && len(p.Foreseen(j.settle(), j.longestWait)) > 0
 	}
 	return j.healthy.getOr(s, once(func() []*replay.Played {
-		return inParallel(j, j.references(), func(b replay.Broker) *replay.Played {
-			return b.Play(j.ctx, s, replay.Options{Lenient: 2 * j.settle(), Linger: j.every(owes)})
-		})
+		prompt := j.references()[:max(0, len(j.references())-1)]
+		return j.playOn(prompt, s, replay.Options{Lenient: 2 * j.settle(), Linger: j.every(owes)})
 	}))()
+}
+
+func (j *job) playOn(references []replay.Broker, s script.Script, o replay.Options) []*replay.Played {
+	if j.alone {
+		j.referencesTurn.Lock()
+		defer j.referencesTurn.Unlock()
+	}
+	return inParallel(j, references, func(b replay.Broker) *replay.Played { return b.Play(j.ctx, s, o) })
 }
 
 // unmet returns the places of the waits that were not met in some plays.
@@ -156,9 +171,19 @@ func withGrants(s script.Script, f fault) script.Script {
 }
 
 // referencesPass tells whether the first reference broker passes a script, and no other fails its assertion.
-func (j *job) referencesPass(s script.Script) bool {
-	plays := inParallel(j, j.references(), func(b replay.Broker) *replay.Played { return b.Play(j.ctx, s, replay.Options{}) })
-	if len(plays) == 0 || j.ctx.Err() != nil {
+// A quick test uses only the first, and also the slow one if a late packet can fail the assertion.
+func (j *job) referencesPass(s script.Script, quick bool) bool {
+	all := j.references()
+	if len(all) == 0 {
+		return false
+	}
+	if quick && s[len(s)-1].Op == script.Never {
+		all = []replay.Broker{all[0], all[len(all)-1]}
+	} else if quick {
+		all = all[:1]
+	}
+	plays := j.playOn(all, within(s, script.Never, neverWait), replay.Options{})
+	if j.ctx.Err() != nil {
 		return false
 	}
 	_, failed := plays[0].Log.Failed()

@@ -24,6 +24,10 @@ type turns struct {
 
 	mu     sync.Mutex
 	inside sync.WaitGroup // the plays beside the checks
+
+	// jobs counts the reductions that share the broker, and is -1 while one has it alone.
+	jobs    int
+	changed *sync.Cond
 }
 
 type period struct {
@@ -35,7 +39,36 @@ type period struct {
 func newTurns(avoid hazard.Avoid) *turns {
 	t := &turns{beside: period{slots: make(chan struct{}, playsBesideChecks), avoid: avoid}, resumed: make(chan struct{})}
 	t.beside.ctx, t.endBeside = context.WithCancel(context.Background())
+	t.changed = sync.NewCond(&t.mu)
 	return t
+}
+
+// admit waits until a reduction may begin. One that needs the broker alone waits for the last check, and until
+// no other reduction is under way.
+func (t *turns) admit(ctx context.Context, alone bool) (leave func()) {
+	step := 1
+	if alone {
+		select {
+		case <-t.resumed:
+		case <-ctx.Done():
+		}
+		step = -1
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for ctx.Err() == nil && (t.jobs < 0 || alone && t.jobs > 0) {
+		t.changed.Wait()
+	}
+	if ctx.Err() != nil {
+		return func() {}
+	}
+	t.jobs += step
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.jobs -= step
+		t.changed.Broadcast()
+	}
 }
 
 // yield ends the first period, and returns when its plays have cleaned up.

@@ -141,6 +141,24 @@ func normalised(s script.Script) (normal script.Script) {
 	return normal
 }
 
+// usesCommonNames tells whether a script has a topic, filter or Client Identifier that other plays may have too.
+func usesCommonNames(s script.Script) bool {
+	versions := map[int]wire.Version{}
+	for _, st := range s {
+		if st.Op == script.Open {
+			versions[st.Client] = st.Version
+		}
+		_, list, _ := fields.Decode(st.Bytes, versions[st.Client])
+		for _, f := range list {
+			isName := f.Name == "filter" || f.Name == "client-id" || f.Name == "topic" || f.Name == "will-topic"
+			if isName && f.Value != "" && !strings.Contains(f.Value, fields.Run) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // signature describes the packets of a reduced script without names, numbers and the protocol version.
 func signature(cause string, s script.Script) string {
 	const longSession, longPayload = 60, 64
