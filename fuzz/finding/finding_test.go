@@ -129,6 +129,7 @@ func TestASmallerFindingReplacesALargerOne(t *testing.T) {
 // that it reads the same.
 func FuzzRead(f *testing.F) {
 	f.Add(sample().Format())
+	f.Add([]byte(title + " 3\nabout: x\nc > CONNECT\nrepeat 2\nc must PUBLISH payload=m{n}\nend"))
 	f.Add([]byte(title + " 1\nminimised: no\n-- script --\nA > \"x\" 61*9\n-- observed --\nx"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		one, err := Read(bytes.NewReader(b))
@@ -160,6 +161,15 @@ func TestFindingsThatAreSavedAtOnceKeepTheirFiles(t *testing.T) {
 		saves.Wait()
 		if files, _ := filepath.Glob(filepath.Join(dir, "*"+Extension)); len(files) != findings {
 			t.Fatalf("%d findings have %d files", findings, len(files))
+		}
+	}
+}
+
+func TestAScriptNeedsNoHeaderAndKnowsItsLines(t *testing.T) {
+	for _, version := range []string{"1", "2", "3"} {
+		f, err := Read(strings.NewReader("mqttcheck-replay " + version + "\n\nA open 5\n# a comment\nA fence\n"))
+		if err != nil || len(f.Script) != 2 || f.Script[0].Line != 3 || f.Script[1].Line != 5 {
+			t.Errorf("format %s is read as %#v, %v", version, f.Script, err)
 		}
 	}
 }

@@ -9,11 +9,13 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf16"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 )
 
 // The limits of a file that is read, in bytes. Package script has those of the script.
@@ -105,14 +107,23 @@ func checkTitle(text string) (version int, err error) {
 // headerLine matches a line of the header. No step looks like one.
 var headerLine = regexp.MustCompile(`^[A-Za-z-]+\s*:`)
 
-// parse reads a text whose title has been checked. In format 3 the script may follow the header without a mark.
+// isStep tells whether a line that is not blank begins the script. In the earlier formats no client has
+// the name of a header, so a header that lacks its colon is recognised.
+func (f *File) isStep(line string) bool {
+	first := strings.Fields(line)[0]
+	lacksColon := !f.Readable && slices.ContainsFunc(f.headers(), func(h header) bool { return h.name == first })
+	return !headerLine.MatchString(line) && !lacksColon
+}
+
+// parse reads a text whose title has been checked. The script may follow the header without a mark.
 func parse(text string, named bool) (File, error) {
 	f := File{Readable: named}
 	size, number, titled := 0, 0, false
+	unmarked := named || !strings.Contains(strings.ToLower(text), scriptMark)
 	for whole := range strings.Lines(text) {
 		line := strings.TrimSpace(whole)
 		marked := strings.EqualFold(line, scriptMark)
-		if named && titled && !marked && !isBlank(line) && !headerLine.MatchString(line) {
+		if unmarked && titled && !marked && !isBlank(line) && f.isStep(line) {
 			err := f.readBody(text[size:], number)
 			return f, err
 		}
@@ -149,12 +160,17 @@ func (f *File) readHeader(line string) error {
 	if name == "minimised" && value != "yes" {
 		f.Minimised = Minimised(value)
 	}
+	known := []string{"minimised"}
 	for _, h := range f.headers() {
 		if h.name == name {
 			*h.value = value
 		}
+		known = append(known, h.name)
 	}
-	return nil // what later versions add is left alone
+	if f.Readable && !slices.Contains(known, name) { // the earlier formats allow any name
+		return fmt.Errorf("%.40q is not a header: did you mean %s? Write # before a comment", name, fields.Suggest(name, known))
+	}
+	return nil
 }
 
 // readBody reads the script and what was observed, which follow so many lines.
@@ -172,10 +188,35 @@ func (f *File) readBody(body string, before int) (err error) {
 	if f.Readable {
 		f.Script, err = script.ParseText(text)
 	} else {
-		f.Script, err = script.Parse(strings.NewReader(text))
+		f.Script, err = parseEarlier(text)
+	}
+	if !f.Readable && f.Oracle == "" { // the report of a user's script names lines
+		numberSteps(f.Script, text)
 	}
 	if err == nil && len(f.Script) == 0 {
 		return errEmpty
 	}
 	return err
+}
+
+// parseEarlier reads the steps of format 1 or 2, and recognises those of format 3 under the wrong first line.
+func parseEarlier(text string) (script.Script, error) {
+	s, err := script.Parse(strings.NewReader(text))
+	if err == nil {
+		return s, nil
+	}
+	if _, other := script.ParseText(text); other == nil {
+		return nil, fmt.Errorf("%w, or begin the file with \"%s %d\"", err, title, readable)
+	}
+	return nil, err
+}
+
+// numberSteps sets the lines of steps in format 1 or 2, where each line that is not blank is one step.
+func numberSteps(s script.Script, text string) {
+	number := 0
+	for line := range strings.Lines(text) {
+		if number++; len(s) > 0 && !isBlank(strings.TrimSpace(line)) {
+			s[0].Line, s = number, s[1:]
+		}
+	}
 }

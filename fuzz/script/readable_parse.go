@@ -121,6 +121,9 @@ func (p *parser) line(number int, line string) error {
 		return err
 	}
 	verb = strings.ToLower(verb)
+	if err := checkArrow(first, verb); err != nil {
+		return err
+	}
 	if !strings.HasPrefix(verb, ">") && verb != "<" && !slices.Contains(verbs, verb) {
 		return p.unknownStep(first, verb)
 	}
@@ -151,12 +154,33 @@ func (p *parser) line(number int, line string) error {
 	if st.Op != Open && c.version == 0 && (c.name != "" || st.Want != nil) {
 		return p.notConnected(first)
 	}
+	if st.Want != nil {
+		if err := st.Want.Possible(c.version); err != nil {
+			return err
+		}
+	}
 	return p.add(c, st)
+}
+
+// arrow matches > and < and their usual misspellings, and sendArrow the valid forms of >.
+var arrow, sendArrow = regexp.MustCompile(`[<>→←]`), regexp.MustCompile(`^>[0-9]*$`)
+
+// checkArrow finds a misspelt arrow among the first two words of a line.
+func checkArrow(first, verb string) error {
+	switch {
+	case strings.HasSuffix(first, ":"):
+		return fmt.Errorf("%.40q is not a step: move a header above the first step, or remove the colon", first)
+	case arrow.MatchString(first), arrow.MatchString(verb) && verb != "<" && !sendArrow.MatchString(verb):
+		return errors.New("write a client, > or < between spaces, and a packet, such as sub > CONNECT or sub < CONNACK")
+	}
+	return nil
 }
 
 func (p *parser) unknownStep(first, verb string) error {
 	_, isClient := p.clients[first]
 	switch _, isPacket := fields.TypeOf(verb); {
+	case verb == "close" || verb == "closes":
+		return errors.New("close is not a step: write fin to close the connection, or must close to demand that the broker does")
 	case isPacket:
 		return fmt.Errorf("%.40s has no direction: write > before it to send it, or < to wait for it", strings.ToUpper(verb))
 	case !isClient && (verb == "" || verb[0] >= '0' && verb[0] <= '9'):
@@ -207,6 +231,9 @@ func (st *Step) parseWait(verb, rest string) error {
 		return err
 	}
 	t, known := fields.TypeOf(word)
+	if st.Op == Must && strings.EqualFold(word, "not") {
+		return errors.New("must not is not a step: write never")
+	}
 	if !known && !strings.EqualFold(word, "close") {
 		return unknownPacket(word, "close")
 	}
@@ -360,6 +387,9 @@ func eachField(text string, add func(name, value string) error) error {
 		name, value, found := strings.Cut(word, "=")
 		if !found {
 			return fmt.Errorf("%.40q is not a field: write NAME=VALUE without spaces, and quote a value that has spaces", word)
+		}
+		if err := fields.CheckSpelling(name, value); err != nil {
+			return err
 		}
 		if value, err = fields.Unquote(value, maxBytes-size); err != nil {
 			return err

@@ -22,6 +22,7 @@ repeat 4
   pub < PUBACK id={n}
 end
 pub >2 PUBLISH topic="\x00" retain=1 payload="a"+"x"*300+"\x7bn}"
+pub > PUBLISH topic="'a'" payload="\x7bname}"
 sub > PUBREC for=m1 code=0x80
 sub > PUBCOMP
 sub > PUBACK id=7
@@ -124,6 +125,22 @@ func TestAMistakeGetsItsLineAndTheNearestName(t *testing.T) {
 		"sub > SUBACK":                           "only a server sends",
 		"sub > bytes c":                          "not hex",
 		`sub > PUBLISH topic="a`:                 "no closing quote",
+		"sub > PUBLISH topic = a":                "without spaces",
+		"sub > SUBSCRIBE filter= #":              "has no value",
+		"sub > PUBLISH topic=“a”":                "straight double quotes",
+		"sub > PUBLISH topic='a'":                "straight double quotes",
+		"sub > PUBLISH topic={rnu}/a":            "did you mean {run}?",
+		"sub > PUBLISH topic=a/{n}":              "between repeat and end",
+		"sub>PINGREQ":                            "between spaces",
+		"sub >PINGREQ":                           "between spaces",
+		"sub -> PINGREQ":                         "between spaces",
+		"sub <- CONNACK":                         "between spaces",
+		"sub must not PUBLISH":                   "write never",
+		"sub close":                              "write fin",
+		"about: a test":                          "move a header",
+		"sub never PUBLISH content-type=a":       "no packet can match",
+		"sub never PUBLISH qos=1 qos=2":          "no packet can match",
+		"sub never PUBLISH id=1 without=id":      "no packet can have",
 		"repeat 2":                               "has no end",
 		"end":                                    "has no repeat",
 		"repeat x":                               "a number from 1",

@@ -58,7 +58,7 @@ type Step struct {
 	// These are of format 3.
 	Name string          // of a client that is not known by its letter
 	Want *fields.Pattern // what Expect, Must and Never wait for, and the message of Answer if not any
-	Line int             // in the text that ParseText has read
+	Line int             // in the text that ParseText has read, or in the file of a user's script
 }
 
 // ClientName returns the name or letter of the step's client.

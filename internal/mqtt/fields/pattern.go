@@ -76,6 +76,21 @@ func (p *Pattern) Add(name, value string) (err error) {
 	return nil
 }
 
+// Possible returns an error if no packet on a connection of a version can match.
+func (p Pattern) Possible(v wire.Version) error {
+	for _, f := range p.Fields {
+		switch {
+		case f.IsProperty() && v != wire.V5:
+			return fmt.Errorf("%s needs MQTT 5.0, so no packet can match: remove it, or connect with v=5", f.Name)
+		case slices.Contains(p.Without, f.Name):
+			return fmt.Errorf("no packet can have %s and lack it: remove the field or without=%[1]s", f.Name)
+		case p.Type == wire.PUBLISH && !f.IsProperty() && len(p.Fields.Values(f.Name)) > 1:
+			return fmt.Errorf("%s is given twice, so no packet can match: write a line for each value", f.Name)
+		}
+	}
+	return nil
+}
+
 // Count returns how many packets are meant.
 func (p Pattern) Count() int { return max(1, p.Times) }
 

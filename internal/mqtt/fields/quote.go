@@ -3,8 +3,10 @@ package fields
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // shortestRun is the number of equal bytes from which Quote writes them as a count.
@@ -41,14 +43,39 @@ func Quote(text string) string {
 
 func isBare(text string) bool {
 	special := func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\\' }
-	return text != "" && !strings.ContainsFunc(text, special) && EscapeBraces(text) == text
+	return text != "" && text[0] != '\'' && !strings.ContainsFunc(text, special) && EscapeBraces(text) == text
 }
 
 func quoted(text string) string { return EscapeBraces(strconv.QuoteToASCII(text)) }
 
-// EscapeBraces escapes the placeholders in quoted text, apart from Run itself, so that a parser keeps them.
+// braced matches a word that looks like a placeholder.
+var braced = regexp.MustCompile(`\{[A-Za-z]{1,8}\}`)
+
+// CheckSpelling finds the mistakes in a value that would otherwise be taken for text. word is the value as
+// it is written, after {n} has been replaced.
+func CheckSpelling(name, word string) error {
+	if word == "" {
+		return fmt.Errorf(`%.40s has no value: write it right after =, or write "" for an empty one`, name)
+	}
+	if first, _ := utf8.DecodeRuneInString(word); strings.ContainsRune("'‘’‚“”„«»", first) {
+		return fmt.Errorf(`%.40s begins with %c: write straight double quotes, as in "a b"`, name, first)
+	}
+	for _, placeholder := range braced.FindAllString(word, -1) {
+		switch placeholder {
+		case Run:
+		case "{n}":
+			return errors.New("{n} is the number of the round: use it between repeat and end")
+		default:
+			return fmt.Errorf(`%s is not a placeholder: did you mean %s? For this text, write "\x7b%s"`,
+				placeholder, Suggest(placeholder, []string{Run, "{n}"}), placeholder[1:])
+		}
+	}
+	return nil
+}
+
+// EscapeBraces escapes what looks like a placeholder in quoted text, apart from Run itself, so that a parser keeps it.
 func EscapeBraces(text string) string {
-	return Placeholder.ReplaceAllStringFunc(text, func(word string) string {
+	return braced.ReplaceAllStringFunc(text, func(word string) string {
 		if word == Run {
 			return word
 		}
