@@ -78,6 +78,8 @@ type Log struct {
 	Events                []Event
 	// Waits are the results of the steps that waited for packets, in their order.
 	Waits []Wait
+	// Began has, for each step that was begun, the length of the history of Options.Trace at that moment.
+	Began []int
 	// Idle is the time spent in waits that ran out.
 	Idle time.Duration
 	// Short tells that this machine had no port or descriptor left for a while.

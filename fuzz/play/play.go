@@ -61,7 +61,9 @@ func Play(ctx context.Context, s script.Script, o Options) *Log {
 		if ctx.Err() != nil || p.stopped {
 			break
 		}
-		p.step = i
+		if p.step = i; o.Trace != nil {
+			log.Began = append(log.Began, len(o.Trace.History().Steps))
+		}
 		if log.Truncated = st.Op == script.Open && !p.fits(); log.Truncated {
 			break
 		}
@@ -248,6 +250,9 @@ func (p *player) restart(ctx context.Context) {
 	if p.pumpAll(); len(p.log.Conns) > 0 {
 		p.note(Event{Kind: Restarted})
 	}
+	if p.o.Trace != nil {
+		p.o.Trace.RestartedDurably("the broker is stopped and started again")
+	}
 	_ = p.o.Restart(ctx) // a broker that stays away refuses the next connection
 	p.dropAll()
 }
@@ -286,6 +291,7 @@ func (p *player) fence(ctx context.Context, l *link) {
 		case !sleepUntil(ctx, deadline, arrived, l.conn.Done()):
 			p.log.Idle += p.o.Patience
 			p.note(Event{Kind: Stuck, Conn: l.index})
+			p.waited(p.o.Patience, l)
 			p.cut(l, l.conn.Close)
 			p.pump(l)
 			return

@@ -24,7 +24,7 @@ func prefixed(s script.Script, a wire.Address) script.Script {
 	for i, open := range s {
 		if open.Want != nil {
 			want := open.Want.Mapped(func(f fields.Field) string {
-				if f.Name == "topic" {
+				if f.Name == "topic" && f.Value != "" {
 					return a.TopicPrefix + f.Value
 				}
 				return f.Value

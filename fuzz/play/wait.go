@@ -25,6 +25,8 @@ type Wait struct {
 	Event wire.EventID
 	// Closed tells that the broker had ended the connection by then, or had not accepted it.
 	Closed bool
+	// Took is how long the step has waited.
+	Took time.Duration
 }
 
 // Failed returns the wait that has ended the script early, or has failed at its end.
@@ -126,7 +128,7 @@ func (p *player) await(ctx context.Context, l *link, st script.Step) {
 	}
 	began := time.Now()
 	p.serve(ctx, began.Add(limit), func() bool { return met() || l == nil || l.ended })
-	w.Closed = l == nil || l.ended
+	w.Closed, w.Took = l == nil || l.ended, time.Since(began)
 	switch {
 	case w.Met && st.Op == script.Answer && !l.ended:
 		body := wire.Body(st.Bytes)
@@ -137,7 +139,7 @@ func (p *player) await(ctx context.Context, l *link, st script.Step) {
 	case lenient:
 		p.late = append(p.late, lateWait{len(p.log.Waits), met})
 	case !w.Closed && st.Op != script.Never:
-		p.waited(time.Since(began), l)
+		p.waited(w.Took, l)
 	}
 	if w.Event == 0 {
 		w.Event = p.latestEvent()
