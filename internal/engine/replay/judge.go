@@ -48,6 +48,17 @@ func (p *Played) connName(index int) string {
 	return p.Trace.History().Conns[index-refused].Name
 }
 
+// Line returns the line of the script that was running when an event of the trace happened.
+func (p *Played) Line(event wire.EventID) int {
+	steps := p.Trace.History().Steps
+	at := slices.IndexFunc(steps, func(s wire.Step) bool { return s.Event == event })
+	if at < 0 {
+		at = len(steps)
+	}
+	begun, _ := slices.BinarySearch(p.Log.Began, at+1)
+	return p.Script[max(0, begun-1)].Line
+}
+
 // Foreseen returns what the judge would find in a play that is lingering, if no packet arrived for some more time.
 func (p *Played) Foreseen(patience, more time.Duration) []judge.Violation {
 	h := p.Trace.History()
@@ -89,6 +100,10 @@ func (p *Played) OwnTopics(read *transcript.Transcript) (prefixes []string) {
 	}
 	for _, d := range read.Deliveries {
 		add(d.Topic.Name)
+	}
+	if p.plainTopics {
+		own, _ := p.PlainTopics(read)
+		prefixes = append(prefixes, own...)
 	}
 	return prefixes
 }

@@ -39,6 +39,10 @@ type Options struct {
 	Restart func(context.Context) error
 	// Enhanced has the data for Authentication Methods, or is nil.
 	Enhanced play.Authenticator
+	// Secrets are masked in the trace, like those of the target.
+	Secrets []string
+	// PlainTopics has the judge also read topics without fields.Run, where nothing points to another client.
+	PlainTopics bool
 }
 
 // Played is one play of a script.
@@ -56,13 +60,16 @@ type Played struct {
 	target probe.Target
 	settle time.Duration
 	began  time.Time
+
+	plainTopics bool
 }
 
 // Play plays a script. It cleans up even if the context has ended.
 func (b Broker) Play(ctx context.Context, s script.Script, o Options) *Played {
 	p := &Played{Script: s, Run: fields.NewRun(), target: b.Target, settle: o.Settle, began: time.Now()}
+	p.plainTopics = o.PlainTopics
 	privacy := b.Target.Privacy()
-	privacy.Own = []string{p.Run}
+	privacy.Own, privacy.Secrets = []string{p.Run}, append(privacy.Secrets, o.Secrets...)
 	p.Trace = wire.NewPrivateTrace(privacy)
 	limits := newLimits(b, p.Run)
 	options := play.Options{
