@@ -10,7 +10,7 @@ import (
 // Campaign is what a fuzz campaign or a soak test did. Its result has findings, and of
 // the statements only those that were violated.
 type Campaign struct {
-	Kind   string   `json:"kind"`             // the command: "fuzz" or "soak"
+	Kind   string   `json:"kind"`             // the command: "fuzz", "soak" or "replay"
 	Done   string   `json:"done"`             // how much it did, such as "12000 test cases"
 	Facts  []Fact   `json:"facts,omitempty"`  // its figures
 	Notes  []string `json:"notes,omitempty"`  // what was not checked, or not reported
@@ -20,11 +20,12 @@ type Campaign struct {
 	Suspected []string `json:"suspected,omitempty"` // keys of what it saw and could not confirm, for the baseline
 
 	Timeline []Interval `json:"timeline,omitempty"` // of a soak test: its rate and its faults
+	Scripts  []Script   `json:"scripts,omitempty"`  // of replay: what became of each file
 }
 
 // campaignKinds are the commands that have a [Campaign]. In a baseline they stand in
 // the place of the statement.
-var campaignKinds = []string{"fuzz", "soak"}
+var campaignKinds = []string{"fuzz", "soak", replayKind}
 
 // Fact is a figure or remark with its name.
 type Fact struct {
@@ -81,6 +82,9 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 		if c.Kind == "fuzz" { // as in run: a packet rule and a rule of the judge may see one fault
 			g.cause = ""
 		}
+		if c.Kind == replayKind { // a key belongs to one script
+			g.id, g.cause = f.ID, ""
+		}
 		i, grouped := index[g]
 		if !grouped {
 			index[g], r.Findings = len(r.Findings), append(r.Findings, f)
@@ -94,6 +98,7 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 		r.compareCampaign(info.BaselineFile, info.Known)
 	}
 	fillLists(&r)
+	r.completeScripts(faults)
 	r.orderFindings()
 	r.Summary = summarize(r, 0)
 	r.Run.ExitCode = r.ExitCode()
@@ -198,7 +203,7 @@ func (r Result) campaignExitCode(baseline bool) int {
 	case soak && r.Run.Partial:
 		return exitUnsure
 	}
-	return 0
+	return r.Campaign.scriptsExitCode()
 }
 
 func (r Result) campaignHeadline() headline {
@@ -216,6 +221,7 @@ func (r Result) campaignHeadline() headline {
 	case len(known) > 0:
 		h.Head, h.Detail = "Nothing new", "no new failure"+done
 	}
+	h = r.withScripts(h)
 	if len(known) > 0 {
 		h.Detail += "; " + plural(len(known), "known failure", "known failures")
 	}
@@ -252,7 +258,7 @@ func (r Result) campaignFacts() []pair {
 	if n := len(r.Campaign.Unseen); n > 0 {
 		notes = append(notes, Fact{"Baseline", plural(n, "entry was", "entries were") + " not met this time"})
 	}
-	return append(shownFacts(r.Campaign.Facts), shownFacts(notes)...)
+	return slices.Concat(r.Campaign.scriptFacts(), shownFacts(r.Campaign.Facts), shownFacts(notes))
 }
 
 // campaign prints the facts and notes of a campaign.

@@ -142,6 +142,10 @@ func junitRun(r Result) *junitSuite {
 	if r.Campaign != nil { // it has no checks
 		findings, s.Package = r.Findings, "mqttcheck."+anchorText(r.Campaign.Kind)
 	}
+	if r.Campaign != nil && r.Campaign.Kind == replayKind {
+		findings = nil
+		s.addScripts(r)
+	}
 	for _, f := range findings {
 		s.add(junitFinding(r, f), 0)
 	}

@@ -59,7 +59,7 @@ var resultShape = func() shape {
 		"target":       {fields: map[string]shape{"also": other, "nodes": other}},
 		"broker":       {fields: map[string]shape{"announced": other, "offered": other, "features": other}},
 		"summary":      {fields: map[string]shape{"byLevel": other, "bySection": other}},
-		"campaign":     {fields: map[string]shape{"facts": other, "notes": other, "unseen": other, "suspected": other, "timeline": other, "tables": {other.quota, map[string]shape{"rows": {other.quota, map[string]shape{element: other}}}}}},
+		"campaign":     {fields: map[string]shape{"facts": other, "notes": other, "unseen": other, "suspected": other, "timeline": other, "scripts": {other.quota, map[string]shape{"keys": other, "notJudged": other}}, "tables": {other.quota, map[string]shape{"rows": {other.quota, map[string]shape{element: other}}}}}},
 		"baseline":     {fields: map[string]shape{"fixed": other}},
 	}}
 }()

@@ -21,7 +21,7 @@ type Result struct {
 	Statements    []Statement   `json:"statements"`                                      // every statement of the versions that were asked for
 	Observations  []Observation `json:"observations"`                                    // implementation-defined behaviour
 	Baseline      *Baseline     `json:"baseline,omitempty"`                              // present if the run had --baseline
-	Campaign      *Campaign     `json:"campaign,omitempty"`                              // present if it is the result of fuzz or soak
+	Campaign      *Campaign     `json:"campaign,omitempty"`                              // present if it is the result of fuzz, soak or replay
 
 	Leftovers        []Leftover `json:"leftovers,omitempty"`        // what clean-up could not remove from the broker; at most 1,000
 	LeftoversOmitted int        `json:"leftoversOmitted,omitempty"` // how many more leftovers there are
