@@ -52,7 +52,8 @@ func (a *app) measureForReplay(
 	}
 	defer broker.Close()
 	if t.URL == "" {
-		embedded, err := reference.Start(reference.Options{Defects: f.defects})
+		policies, _ := parsePolicies(f.policies) // replay has checked them
+		embedded, err := reference.Start(reference.Options{Defects: f.defects, Policies: policies})
 		if err != nil {
 			return m, exitf(exitUnsure, "the embedded reference broker does not start: %w", err)
 		}

@@ -56,13 +56,18 @@ func (o outputFlags) prepare(cmd *cobra.Command, inputs []string) ([]reports.Kno
 
 // write writes the JSON of a campaign, its reports and its baseline, and shows the result.
 func (o outputFlags) write(cmd *cobra.Command, result reports.Result, json ...files.Output) error {
+	return errors.Join(files.Write(cmd.OutOrStdout(), result, o.outputs(cmd, result, json...)), o.show(cmd, result))
+}
+
+// outputs returns the files to write. It says so if the result is too incomplete for a baseline.
+func (o outputFlags) outputs(cmd *cobra.Command, result reports.Result, json ...files.Output) []files.Output {
 	outputs := append(json, o.renderings()...)
 	if err := reports.WriteBaseline(io.Discard, result); !errors.Is(err, reports.ErrIncomplete) {
 		outputs = append(outputs, files.Baseline(o.writeBaseline))
 	} else if o.writeBaseline != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "mqttcheck: %s is not written: %s\n", message.OneLine(o.writeBaseline), message.Of(err))
 	}
-	return errors.Join(files.Write(cmd.OutOrStdout(), result, outputs), o.show(cmd, result))
+	return outputs
 }
 
 // show prints the result, but no text where a report has taken stdout.

@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
@@ -62,6 +63,19 @@ func exitOfPreflight(ctx context.Context, err error) error {
 		return exitf(exitBroker, "%w", err)
 	}
 	return nil
+}
+
+// describeBroker returns what the reports say of a broker. name is the user's name for it, or "".
+func describeBroker(p preflight.Profile, versions []string, name string, embedded bool) reports.Broker {
+	b := reports.Broker{Name: name, Announced: p.Announced, Offered: p.Offered, Features: p.Report(versions)}
+	switch {
+	case name != "" || embedded:
+	case strings.IndexFunc(p.Name, unicode.IsDigit) == 0: // only the number of its version
+		b.Version = p.Name
+	default:
+		b.Name = p.Name
+	}
+	return b
 }
 
 type renderer = func(io.Writer, reports.Result) error

@@ -26,8 +26,8 @@ func newReport() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report RESULT.json",
 		Short: "Render a result.json as HTML, JUnit, Markdown or text",
-		Long: "Renders the result of an earlier run, from --json of run, soak or fuzz. RESULT.json may\n" +
-			"be - for standard input, FILE may be - for standard output. Without a FILE to write it\n" +
+		Long: "Renders the result of an earlier run, from --json of run, soak, fuzz or replay. RESULT.json\n" +
+			"may be - for standard input, FILE may be - for standard output. Without a FILE to write it\n" +
 			"prints the text report.\n\n" +
 			"It exits with 0 whatever the result. With --baseline it exits as the run would have.",
 		Example: "  mqttcheck report --verbose result.json\n  mqttcheck report --html report.html result.json\n  mqttcheck report --baseline known.txt --markdown - result.json >> \"$GITHUB_STEP_SUMMARY\"",

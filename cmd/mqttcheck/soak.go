@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -208,14 +207,7 @@ func (a *app) soakBroker(ctx context.Context, f soakFlags, info reports.RunInfo)
 		info.ID, info.Versions = c.Target.RunID, c.Versions
 		info.Target = reports.Target{URL: c.Target.URL, Embedded: f.Origin.Embedded, TimeoutMs: float64(f.Timeout.Milliseconds())}
 		info.Target.TopicPrefix, info.Target.IDPrefix = c.Target.TopicPrefix, c.Target.IDPrefix
-		info.Broker = reports.Broker{Name: f.Name, Announced: c.Profile.Announced, Offered: c.Profile.Offered, Features: c.Profile.Report(c.Versions)}
-		switch name := c.Profile.Name; {
-		case f.Name != "" || f.Origin.Embedded:
-		case strings.IndexFunc(name, unicode.IsDigit) == 0: // only the number of its version
-			info.Broker.Version = name
-		default:
-			info.Broker.Name = name
-		}
+		info.Broker = describeBroker(c.Profile, c.Versions, f.Name, f.Origin.Embedded)
 		result, err = soak.Run(ctx, c, info)
 		show.clear()
 	}
