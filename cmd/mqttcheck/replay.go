@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -213,7 +214,8 @@ func (r *replayer) playAll(ctx context.Context) (unplayed error) {
 		}
 		r.results = append(r.results, result)
 		if file.isScript && r.out.display.quiet {
-			fmt.Fprintln(r.lines, message.OneLine(fmt.Sprintf("%s: %s %s", file.path, result.Verdict, result.Reason)))
+			line := fmt.Sprintf("%s: %s: %s", file.path, result.Verdict, result.Reason)
+			fmt.Fprintln(r.lines, message.OneLine(strings.TrimSuffix(line, ": ")))
 		}
 	}
 	return unplayed

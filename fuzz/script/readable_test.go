@@ -131,6 +131,7 @@ func TestAMistakeGetsItsLineAndTheNearestName(t *testing.T) {
 		"sub > PUBLISH topic='a'":                "straight double quotes",
 		"sub > PUBLISH topic={rnu}/a":            "did you mean {run}?",
 		"sub > PUBLISH topic=a/{n}":              "between repeat and end",
+		"sub > PUBLISH topic=caf\xe9":            "save the file as UTF-8",
 		"sub>PINGREQ":                            "between spaces",
 		"sub >PINGREQ":                           "between spaces",
 		"sub -> PINGREQ":                         "between spaces",

@@ -57,6 +57,9 @@ func CheckSpelling(name, word string) error {
 	if word == "" {
 		return fmt.Errorf(`%.40s has no value: write it right after =, or write "" for an empty one`, name)
 	}
+	if !utf8.ValidString(word) {
+		return fmt.Errorf(`%.40s is not UTF-8: save the file as UTF-8, or write other bytes as in "\xe9"`, name)
+	}
 	if first, _ := utf8.DecodeRuneInString(word); strings.ContainsRune("'‘’‚“”„«»", first) {
 		return fmt.Errorf(`%.40s begins with %c: write straight double quotes, as in "a b"`, name, first)
 	}
