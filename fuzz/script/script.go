@@ -56,10 +56,18 @@ type Step struct {
 	Frames  []Frame       // of Send over WebSocket; none stands for one binary frame
 
 	// These are of format 3.
-	Name string          // of a client that is not known by its letter
-	Want *fields.Pattern // what Expect, Must and Never wait for, and the message of Answer if not any
-	Line int             // in the text that ParseText has read, or in the file of a user's script
+	Name string   // of a client that is not known by its letter
+	Want *Pattern // what Expect, Must and Never wait for, and the message of Answer if not any
+	Line int      // in the text that ParseText has read, or in the file of a user's script
 }
+
+// The types of Step.Want. docs/scripts.md describes the fields.
+type (
+	Pattern        = fields.Pattern
+	Field          = fields.Field
+	Fields         = fields.List
+	ReceivedPacket = fields.Packet
+)
 
 // ClientName returns the name or letter of the step's client.
 func (s Step) ClientName() string { return cmp.Or(s.Name, Name(s.Client)) }

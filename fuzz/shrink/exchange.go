@@ -35,10 +35,11 @@ type Change struct {
 
 // The bounds of Exchange. They count rounds and not time, so that a result does not depend on the load.
 const (
-	mostRounds  = 8
-	mostEdits   = 64   // of one round
-	mostSteps   = 8000 // of the edited scripts of one round together
-	frugalPlays = 24
+	mostRounds   = 8
+	mostSetbacks = 3    // rounds whose result did not show the fault again
+	mostEdits    = 64   // of one round
+	mostSteps    = 8000 // of the edited scripts of one round together
+	frugalPlays  = 24
 )
 
 // Exchange reduces a script with waits, which shows a fault. Each round first plays every edit alone, and then
@@ -50,7 +51,7 @@ func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.S
 	}
 	r := rounds{Oracle: o, results: map[string]script.Script{}}
 	stages = []script.Script{s}
-	for round := 0; round < mostRounds && ctx.Err() == nil; round++ {
+	for round, setbacks := 0, 0; round < mostRounds && setbacks < mostSetbacks && ctx.Err() == nil; round++ {
 		best := stages[len(stages)-1]
 		if o.Reached != nil {
 			o.Reached(best)
@@ -67,7 +68,7 @@ func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.S
 		}
 		shown := r.play(alone)
 		if len(stages) > 1 && shown[len(all)] == nil {
-			stages = stages[:len(stages)-1]
+			stages, setbacks = stages[:len(stages)-1], setbacks+1
 			continue
 		}
 		var kept []edit

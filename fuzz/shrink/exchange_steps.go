@@ -57,14 +57,36 @@ func exchangeEdits(s script.Script, o Oracle) []edit {
 			all = append(all, x.acknowledgeAtOnce()...)
 		}
 	}
+	racing := races(s)
 	return slices.DeleteFunc(all, func(e edit) bool {
 		for at := range e.changes {
 			if o.Keeps != nil && o.Keeps(s[at]) {
 				return true
 			}
 		}
-		return len(e.changes) == 0
+		return len(e.changes) == 0 || races(edited(s, e)) > racing
 	})
+}
+
+// races counts the places where a client acts although the broker may not have read another client's last request.
+// A script with more of them would show its fault only by chance.
+func races(s script.Script) (n int) {
+	pending := -1 // the client whose request has had no wait
+	for _, st := range s {
+		switch {
+		case st.Op == script.Open, st.Op == script.Hold:
+		case st.Op == script.Send || st.Op == script.Answer || st.Op == script.Finish || st.Op == script.Reset:
+			if pending >= 0 && pending != st.Client {
+				n++
+			}
+			if pending = -1; st.Op == script.Send {
+				pending = st.Client
+			}
+		default:
+			pending = -1
+		}
+	}
+	return n
 }
 
 // manyActions is the length from which a script is first reduced in large steps.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -52,6 +53,29 @@ func TestARunAvoidsTheInputOfACrash(t *testing.T) {
 		}
 		if len(f.Facts) != 1 || !strings.HasSuffix(f.Facts[0].Value, "send UNSUBSCRIBE of an unknown filter") {
 			t.Errorf("the facts are %+v", f.Facts)
+		}
+	})
+}
+
+func TestACrashIsRepeatedOnlyWithARestartHook(t *testing.T) {
+	inVirtualTime(t, func(t testing.TB) {
+		url, restart := screened(t, brokertest.OnUnknownUnsubscribe)
+		c := runner.Config{URL: url, Select: []string{"v311/3.10"}, Restart: restart}
+		embedded.CheckScripts(&c)
+
+		result, talk := judge(t, c)
+
+		f := result.Findings[0]
+		if len(result.Findings) != 1 || strings.Count(f.Script, " > ") != 3 || !strings.Contains(f.Script, "> UNSUBSCRIBE") ||
+			!strings.HasSuffix(f.Script, "visitor must CONNACK\n") {
+			t.Errorf("%d findings; the first is not reduced (%s), or to\n%s\n%s", len(result.Findings), f.NotReduced, f.Script, talk)
+		}
+
+		c.Restart = nil
+		result, _ = judge(t, c)
+
+		if f = result.Findings[0]; f.Reduced || f.Script != "" || !strings.Contains(f.NotReduced, "--start") {
+			t.Errorf("without a hook: reduced %t (%s)", f.Reduced, f.NotReduced)
 		}
 	})
 }

@@ -165,6 +165,9 @@ func (f fault) unwanted(conn, index int) []fields.Pattern {
 	if p.Type != wire.PUBLISH && p.Fields.Has("code") && len(p.Fields.Values("code")) <= mostCodes {
 		surplus.Fields = slices.Concat(same.Fields, only(p.Fields, "code")) // a refusal may be correct
 	}
+	if p.Fields.Get("retain") == "1" { // a slow broker may forward the message to a later subscription, with RETAIN 0
+		surplus.Fields = slices.Concat(same.Fields, only(p.Fields, "retain"))
+	}
 	patterns := f.wrongFields(conn, p, same)
 	if count := upTo(fields.Pattern{Type: p.Type}, r, index); f.counts && count.Times > 1 {
 		patterns = append(patterns, count)

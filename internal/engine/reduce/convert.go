@@ -55,7 +55,8 @@ func convert(h wire.History, marks []wire.Mark, t probe.Target) (script.Script, 
 	for _, s := range h.Steps {
 		if last := len(marks) - 1; last >= 0 {
 			end := marks[last]
-			proves := end.Role == wire.RoleViolation && s.Event == end.Event && (s.Kind == wire.StepReceived || s.Kind == wire.StepEnded)
+			byBroker := s.Kind == wire.StepReceived || s.Kind == wire.StepEnded
+			proves := byBroker && s.Event == end.Event && slices.Contains(marks, wire.Mark{Event: s.Event, Role: wire.RoleViolation})
 			if proves {
 				c.pause(s)
 			}
@@ -222,7 +223,7 @@ func (c *converter) withoutLogin(raw []byte, v wire.Version) ([]byte, error) {
 		return nil, errCredentials
 	case named && kind == wire.CONNECT && ownLogin:
 		return fields.Build(kind, v, list.Without("username", "password"))
-	case named && kind == wire.CONNECT && (hasLogin || list.Has("password")):
+	case named && kind == wire.CONNECT && (hasLogin || list.Has("password") && c.target.Users != nil): // it may be derived from a real one
 		return nil, errCredentials
 	case !named || kind == wire.CONNECT:
 		for _, secret := range c.target.Privacy().Secrets {

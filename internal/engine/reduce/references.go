@@ -49,7 +49,7 @@ func (r *Reducer) startReferences() (brokers []replay.Broker) {
 	}
 	r.stopReferences = stop
 	for _, url := range urls {
-		b := replay.Broker{Target: probe.Target{URL: url, Timeout: mustWait, Second: t.Second}}
+		b := replay.Broker{Target: probe.Target{URL: url, Timeout: probe.DefaultTimeout, Second: t.Second}}
 		network.Set(&b.Target, network.Of(&t))
 		brokers = append(brokers, b)
 	}
@@ -182,7 +182,7 @@ func (j *job) referencesPass(s script.Script, quick bool) bool {
 	} else if quick {
 		all = all[:1]
 	}
-	plays := j.playOn(all, within(s, script.Never, neverWait), replay.Options{})
+	plays := j.playOn(all, within(within(s, script.Must, mustWait), script.Never, neverWait), replay.Options{})
 	if j.ctx.Err() != nil {
 		return false
 	}

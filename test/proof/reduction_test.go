@@ -1,0 +1,93 @@
+package proof
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+	"github.com/mqttcheck/mqttcheck/specs/runner"
+)
+
+// refusedQoS2 is a scenario of more than 200 packets that a broker with quotaDefect fails.
+const (
+	refusedQoS2 = "v5/sweep/unusual-input/cycle.refused-qos2"
+	quotaDefect = "quota-lost-by-failing-pubrec"
+)
+
+// onlyFailure returns the one failure of a run that reduces.
+func onlyFailure(t *testing.T, b broker, c runner.Config) reports.Finding {
+	t.Helper()
+	b.reduces = true
+	failures := failedFindings(b.judge(t, c))
+	if len(failures) != 1 {
+		t.Fatalf("the failures are %+v", failures)
+	}
+	return failures[0]
+}
+
+func TestALongExchangeIsReducedToItsCause(t *testing.T) {
+	b := broker{defects: []string{quotaDefect}, policies: map[string]string{"window": "20"}, cleans: true}
+	f := onlyFailure(t, b, runner.Config{Select: []string{refusedQoS2}})
+	if sent := scriptOf(t, f).Packets(); sent > 8 || !strings.Contains(f.Script, "sub > PUBREC for=m1 code=0x80\n") {
+		t.Errorf("the script sends %d packets:\n%s", sent, f.Script)
+	}
+	if want := "With PUBREC 0x00, the message arrives."; f.Control != want || !strings.Contains(f.Title, "PUBREC 0x80") {
+		t.Errorf("the title is %q, and the control %q", f.Title, f.Control)
+	}
+}
+
+func TestAnUndetectedViolationMustClose(t *testing.T) {
+	b := broker{defects: []string{"second-connect-accepted"}, cleans: true}
+	f := onlyFailure(t, b, runner.Config{Select: []string{"v5/MQTT-3.1.0-2"}})
+	if s := scriptOf(t, f); s.Packets() != 2 || playOn(t, s, b.defects, nil) != fails {
+		t.Errorf("the script is\n%s", f.Script)
+	}
+}
+
+func TestKnownQuickAndUnwantedReductionsAreSkipped(t *testing.T) {
+	const check = "v5/3.3.1/dup-first-delivery/qos1"
+	b := broker{defects: []string{"dup-forwarded"}, reduces: true}
+	baseline := filepath.Join(t.TempDir(), "known.txt")
+	reduced := b.judge(t, runner.Config{Select: []string{check}, Reports: runner.Reports{Baseline: baseline}})
+	if f := failedFindings(reduced)[0]; !f.Reduced {
+		t.Fatalf("a new failure is not reduced: %s", f.NotReduced)
+	}
+	for name, c := range map[string]runner.Config{"known": {Baseline: baseline}, "quick": {Depth: probe.DepthQuick}, "unwanted": {}} {
+		c.Select, b.reduces = []string{check}, name != "unwanted"
+		result := b.judge(t, c)
+		if f := failedFindings(result)[0]; f.Reduced || f.NotReduced != "" || len(f.Trace) == 0 {
+			t.Errorf("%s: reduced %t (%s), with %d events", name, f.Reduced, f.NotReduced, len(f.Trace))
+		}
+		if result.Summary.ByVerdict.Fail != reduced.Summary.ByVerdict.Fail {
+			t.Errorf("%s: %d statements fail, and %d with reduction", name, result.Summary.ByVerdict.Fail, reduced.Summary.ByVerdict.Fail)
+		}
+	}
+}
+
+func TestAReductionKeepsToPrefixesAndLimits(t *testing.T) {
+	const password = "s3cret-Of-alice"
+	dir := t.TempDir()
+	f := onlyFailure(t, broker{defects: []string{"share-gets-retained"}, setUp: setUp{plain: true}}, runner.Config{
+		Select: []string{"v5/journey/retained/shared"}, Username: "alice9", Password: password,
+		TopicPrefix: "site/", IDPrefix: "dev", Safe: true, MaxConnections: 8, ConnectRate: 20,
+		Reports: runner.Reports{Reproducers: dir, JSON: filepath.Join(dir, "result.json")},
+	})
+	for _, want := range []string{"client-id=dev{run}", "topic=site/{run}/", "filter=$share/g/site/{run}/"} {
+		if !strings.Contains(f.Script, want) {
+			t.Errorf("%q is missing (%s):\n%s", want, f.NotReduced, f.Script)
+		}
+	}
+	files, err := filepath.Glob(filepath.Join(dir, "*"))
+	if err != nil || len(files) != 4 {
+		t.Fatalf("the files are %q: %v", files, err)
+	}
+	for _, path := range files {
+		if text, err := os.ReadFile(path); err != nil || bytes.Contains(text, []byte(password)) || bytes.Contains(text, []byte("alice9")) {
+			t.Errorf("%s has the login: %v", filepath.Base(path), err)
+		}
+	}
+}
