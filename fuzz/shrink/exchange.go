@@ -2,6 +2,8 @@ package shrink
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -39,7 +41,7 @@ const (
 	mostSetbacks = 3    // rounds whose result did not show the fault again
 	mostEdits    = 64   // of one round
 	mostSteps    = 8000 // of the edited scripts of one round together
-	frugalPlays  = 24
+	frugalPlays  = 30
 )
 
 // Exchange reduces a script with waits, which shows a fault. Each round first plays every edit alone, and then
@@ -92,11 +94,11 @@ func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.S
 // frugally tries one edit after the other, each time the one that would leave the least.
 func frugally(ctx context.Context, s script.Script, o Oracle) (stages []script.Script) {
 	stages = []script.Script{s}
-	tried := map[string]bool{}
+	tried := map[string]bool{} // by their difference, which stays the same after other edits
 	for range frugalPlays {
 		var untried []script.Script
 		for _, e := range exchangeEdits(s, o) {
-			if less := edited(s, e); len(less) > 0 && !tried[less.Text()] {
+			if less := edited(s, e); len(less) > 0 && !tried[difference(s, less)] {
 				untried = append(untried, less)
 			}
 		}
@@ -104,12 +106,25 @@ func frugally(ctx context.Context, s script.Script, o Oracle) (stages []script.S
 		if next == nil || weight(next) >= weight(s) || ctx.Err() != nil {
 			break
 		}
-		tried[next.Text()] = true
+		tried[difference(s, next)] = true
 		if tidy, shows := o.Shows(next); shows {
 			s, stages = tidy, append(stages, tidy)
 		}
 	}
 	return stages
+}
+
+// difference returns the lines that only one of two scripts has.
+func difference(a, b script.Script) string {
+	surplus := map[string]int{}
+	for _, line := range a.Lines() {
+		surplus[line]++
+	}
+	for _, line := range b.Lines() {
+		surplus[line]--
+	}
+	maps.DeleteFunc(surplus, func(_ string, n int) bool { return n == 0 })
+	return fmt.Sprint(surplus)
 }
 
 // lightest returns the script with the least weight among those that are not nil.

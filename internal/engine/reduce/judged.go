@@ -141,6 +141,10 @@ func (j *job) firstSighting(source script.Script) (sighting, bool) {
 	unnamed := o.Symptom == "" && !o.General
 	possible := func(v record.Outcome) bool { return sameRule(v) || unnamed && role(v) == role(o) }
 	plays := inParallel(j, variants(source, j.broker.Target), func(s script.Script) sighting { return j.look(s, possible, true) })
+	if shows := func(s sighting) bool { return s.shows }; !unnamed && !slices.ContainsFunc(plays, shows) {
+		readable := variants(source, j.broker.Target)[0]
+		plays = j.inEachPhase(func() sighting { return j.look(readable, possible, true) })
+	}
 	for _, seen := range plays {
 		i := slices.IndexFunc(seen.all, sameRule)
 		if i < 0 && unnamed {
@@ -180,7 +184,9 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 	look := func(s script.Script) sighting {
 		seen := j.look(s, same, true)
 		seen.shows = seen.shows && invalidClients(seen.Played) <= invalid
-		plays.put(s, seen)
+		if earlier, _ := plays.get(s); !earlier.shows {
+			plays.put(s, seen)
+		}
 		return seen
 	}
 	stages, needed := j.shrink(first.tidy(), shrink.Oracle{
@@ -200,7 +206,8 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 		}
 		seen, played := plays.get(s)
 		if !played || !seen.shows {
-			seen = look(s)
+			again := j.inEachPhase(func() sighting { return look(s) })
+			seen = again[max(0, slices.IndexFunc(again, func(s sighting) bool { return s.shows }))]
 		}
 		red, assertion, confirmed := j.confirm(seen, same, look)
 		if !confirmed {
@@ -230,11 +237,7 @@ func (j *job) confirm(seen sighting, same goal, look func(script.Script) sightin
 		}
 	}
 	healthy := j.meanwhile(func() bool { return assertion != nil && j.referencesPass(s, false) })
-	// The plays begin in different parts of a second, since some brokers count whole seconds.
-	finals := inParallel(j, []time.Duration{0, 1, 2}, func(nth time.Duration) sighting {
-		time.Sleep(nth * cmp.Or(j.broker.Target.Second, time.Second) / 3)
-		return j.look(s, same, false)
-	})
+	finals := j.inEachPhase(func() sighting { return j.look(s, same, false) })
 	plays := len(finals)
 	if finals = slices.DeleteFunc(finals, func(s sighting) bool { return !s.shows }); len(finals) == 0 {
 		return record.Reduction{}, nil, false
@@ -253,6 +256,14 @@ func (j *job) confirm(seen sighting, same goal, look func(script.Script) sightin
 	}
 	red.Signature = signature(final.violation.Cause, seen.Script)
 	return red, assertion, true
+}
+
+// inEachPhase makes three plays that begin in different parts of a second, since some brokers count whole seconds.
+func (j *job) inEachPhase(look func() sighting) []sighting {
+	return inParallel(j, []time.Duration{0, 1, 2}, func(nth time.Duration) sighting {
+		time.Sleep(nth * cmp.Or(j.broker.Target.Second, time.Second) / 3)
+		return look()
+	})
 }
 
 // control describes the first change of a script after which the missing packet arrives, or returns "".
