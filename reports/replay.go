@@ -41,7 +41,8 @@ func (s Script) notJudged() (lines []string) {
 	return lines
 }
 
-// completeScripts gives the findings of scripts their commands, and failed assertions their category.
+// completeScripts gives the findings of scripts their commands. A fault with a cause is no crash, also if
+// it violates no statement.
 func (r *Result) completeScripts(faults []Fault) {
 	again := r.Run.Rerun
 	if len(again) < 2 {

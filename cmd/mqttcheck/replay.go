@@ -71,7 +71,8 @@ func (a *app) replayCommand() *cobra.Command {
 		RunE:    func(cmd *cobra.Command, args []string) error { return a.replay(cmd, f, args) },
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&f.times, "times", 3, "play a file up to `N` times; without this flag a script is played once, and a finding as its file needs")
+	flags.IntVar(&f.times, "times", 3,
+		"play a file up to `N` times; without this flag a script is played once, and a finding as its file needs")
 	flags.DurationVar(&f.timeout, "timeout", time.Second, "wait `D` for a response")
 	flags.StringArrayVar(&f.defects, "defect", nil, defectHelp)
 	flags.StringArrayVar(&f.policies, "policy", nil, "set a policy of the embedded reference broker, as `NAME=VALUE` (can be repeated)")

@@ -14,10 +14,13 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/usertest"
 )
 
+// hasExtension tells whether a path has the extension of scripts, in any letter case.
+func hasExtension(path string) bool { return strings.EqualFold(filepath.Ext(path), finding.Extension) }
+
 // isAddress tells whether an argument of replay that follows the first is an address and no path.
 func isAddress(arg string) bool {
 	_, err := os.Stat(arg)
-	return strings.Contains(arg, "://") || err != nil && !strings.HasSuffix(arg, finding.Extension) && !strings.ContainsAny(arg, `/\`)
+	return strings.Contains(arg, "://") || err != nil && !hasExtension(arg) && !strings.ContainsAny(arg, `/\`)
 }
 
 // findingPaths returns the files that the arguments name, and the findings in the folders among them.
@@ -38,7 +41,7 @@ func findingPaths(args []string) (paths []string, err error) {
 				return err
 			case d.IsDir() && d.Name() == "conversations" && filepath.Clean(path) != filepath.Clean(arg): // of a corpus
 				return fs.SkipDir
-			case !d.IsDir() && strings.HasSuffix(path, finding.Extension) && !strings.HasPrefix(d.Name(), "."):
+			case !d.IsDir() && hasExtension(path) && !strings.HasPrefix(d.Name(), "."):
 				paths = append(paths, path)
 			}
 			return nil

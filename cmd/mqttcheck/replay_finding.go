@@ -1,14 +1,15 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
+	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/usertest"
@@ -90,13 +91,19 @@ func resultOfFinding(file usertest.File, again fuzzing.Replayed) usertest.Result
 	}
 	fault := reports.Fault{
 		Keys: []string{file.Name + ":recurs"}, Title: "A finding of the fuzzer still happens: " + file.Oracle + " " + file.Key,
-		Statement: file.Statement, Observed: again.About, Output: again.Observed, Facts: []reports.Fact{{Name: "Script", Value: file.Path}},
+		Statement: file.Statement, Observed: again.About, Output: again.Observed,
+		Facts: []reports.Fact{{Name: "Script", Value: file.Path}},
 	}
+	seenBy := file.Oracle
 	if again.Other {
+		seenBy, _, _ = strings.Cut(again.About, " ")
 		fault.Keys, fault.Statement = []string{file.Name + ":other"}, ""
 		fault.Title = "The broker fails a finding of the fuzzer in another way"
 	}
-	result.Verdict, result.Reason = reports.Fail, cmp.Or(message.OneLine(again.About), fault.Title)
+	if !slices.Contains([]string{oracle.Crash, oracle.Hang, oracle.Leak, oracle.Sanitizer}, seenBy) {
+		fault.Cause = seenBy // without a cause or a statement, it is shown as a crash
+	}
+	result.Verdict, result.Reason = reports.Fail, message.OneLine(again.About)
 	result.Keys, result.Faults = fault.Keys, []reports.Fault{fault}
 	return result
 }

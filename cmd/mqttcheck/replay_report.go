@@ -54,7 +54,8 @@ func (r *replayer) printCounts(scripts []reports.Script) {
 	for _, s := range scripts {
 		n[s.Verdict]++
 	}
-	fmt.Fprintf(r.lines, "%d files: %d failed, %d passed, %d not replayed\n", len(scripts), n[reports.Fail], n[reports.Pass], n[reports.Error])
+	fmt.Fprintf(r.lines, "%d files: %d failed, %d passed, %d not replayed\n",
+		len(scripts), n[reports.Fail], n[reports.Pass], n[reports.Error])
 }
 
 // result returns the result of the files that were played.
@@ -62,7 +63,8 @@ func (r *replayer) result(info reports.RunInfo) reports.Result {
 	info.Duration = time.Since(info.Started)
 	info.Versions, _ = protocol.Parse(nil)
 	info.Target = reports.Target{
-		URL: r.to.URL, Embedded: !r.to.named, TimeoutMs: float64(r.timeout.Milliseconds()), TopicPrefix: r.to.TopicPrefix, IDPrefix: r.to.IDPrefix,
+		URL: r.to.URL, Embedded: !r.to.named, TimeoutMs: float64(r.timeout.Milliseconds()),
+		TopicPrefix: r.to.TopicPrefix, IDPrefix: r.to.IDPrefix,
 	}
 	info.Broker = describeBroker(r.profile, info.Versions, "", !r.to.named)
 	c := reports.Campaign{Kind: "replay", Done: fmt.Sprintf("%d scripts", len(r.results))}

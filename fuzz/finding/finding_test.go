@@ -173,3 +173,17 @@ func TestAScriptNeedsNoHeaderAndKnowsItsLines(t *testing.T) {
 		}
 	}
 }
+
+func TestFormat3IsReadInEachEncodingAndLetterCase(t *testing.T) {
+	const text = "\ufeffMQTTCHECK-REPLAY 3\r\nABOUT: x\r\nSub > connect\r\nSUB Must Publish Payload=é\r\n"
+	wide := []byte{}
+	for _, r := range text {
+		wide = append(wide, byte(r), byte(r>>8))
+	}
+	for name, data := range map[string]string{"UTF-8": text, "UTF-16": string(wide)} {
+		f, err := Read(strings.NewReader(data))
+		if want := "sub > CONNECT v=5\nsub must PUBLISH payload=\"\\u00e9\"\n"; err != nil || f.About != "x" || f.Script.Text() != want {
+			t.Errorf("%s is read as\n%s%v", name, f.Script.Text(), err)
+		}
+	}
+}

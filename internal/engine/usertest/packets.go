@@ -34,7 +34,8 @@ func sentPackets(s script.Script) (list []sentPacket) {
 		}
 		for _, raw := range tails[st.Client].Follow(st.Bytes) {
 			if p, err := wire.Parse(raw[0], wire.Body(raw), versions[st.Client]); err == nil {
-				list = append(list, sentPacket{fields.Packet{Type: wire.Type(raw[0] >> 4), Fields: fields.Of(p)}, st.Line, versions[st.Client]})
+				packet := fields.Packet{Type: wire.Type(raw[0] >> 4), Fields: fields.Of(p)}
+				list = append(list, sentPacket{packet, st.Line, versions[st.Client]})
 			}
 		}
 	}

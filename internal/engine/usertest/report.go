@@ -202,11 +202,10 @@ func (t *test) reportIncident(p *played, fault *control.Fault) {
 		t.result.Verdict, t.result.Reason = reports.Inconclusive, "after the script the broker rejects a new client: "+t.hide(fault.Seen)
 		return
 	}
-	t.result.Verdict, t.result.BrokerGone = reports.Pass, true
-	t.addFault(violation{
-		Outcome: record.Outcome{Verdict: record.Fail, Expected: "the broker serves a new client after the script", Observed: t.hide(fault.Seen)},
-		play:    p, line: p.Script[max(0, len(p.Log.Began)-1)].Line, key: "stops-serving", title: incidentTitles[fault.State],
-	})
+	v := violation{play: p, line: p.Script[max(0, len(p.Log.Began)-1)].Line, key: "stops-serving", title: incidentTitles[fault.State]}
+	v.Verdict, v.Expected, v.Observed = record.Fail, "the broker serves a new client after the script", t.hide(fault.Seen)
+	t.result.BrokerGone = true
+	t.addFault(v)
 }
 
 // trace returns the exchange of a play, with the roles of the marks.
@@ -219,7 +218,8 @@ func (t *test) trace(p *played, marks []wire.Mark) (list []reports.Event) {
 			switch {
 			case m.Event != e.N || e.N == 0:
 			case m.Role == wire.RoleMissing:
-				missing = append(missing, reports.Event{Ms: e.Ms, Client: m.Client, Dir: "note", Text: t.shown(p, m.Text), Role: reports.RoleMissing})
+				note := reports.Event{Ms: e.Ms, Client: m.Client, Dir: "note", Text: t.shown(p, m.Text), Role: reports.RoleMissing}
+				missing = append(missing, note)
 			case event.Role != reports.RoleViolation:
 				event.Role = reports.Role(m.Role)
 			}

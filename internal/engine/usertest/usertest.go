@@ -36,7 +36,8 @@ func IsScript(f finding.File) bool {
 // Check returns the mistake in the header of a script, if there is one.
 func Check(f finding.File) error {
 	if _, known := normative.Lookup(f.Statement); f.Statement != "" && !known {
-		return fmt.Errorf("the header names the unknown statement %.60q: write a key of mqttcheck list, such as v5/MQTT-3.3.1-1", f.Statement)
+		const remedy = "write a key of mqttcheck list, such as v5/MQTT-3.3.1-1"
+		return fmt.Errorf("the header names the unknown statement %.60q: %s", f.Statement, remedy)
 	}
 	return nil
 }
@@ -86,7 +87,8 @@ type test struct {
 // Test plays a script and judges the broker. The error is one of this package, or that of the context.
 func Test(ctx context.Context, f File, o Options) (Result, error) {
 	began := time.Now()
-	t := &test{Options: o, file: f, packets: sentPackets(f.Script), root: o.Target.TopicRoot(), idPrefix: o.Target.IDPrefix}
+	t := &test{Options: o, file: f, packets: sentPackets(f.Script)}
+	t.root, t.idPrefix = o.Target.TopicRoot(), o.Target.IDPrefix
 	t.result.Path, t.secrets, t.lacks = f.Path, t.findSecrets(), t.findLacks()
 	err := t.run(ctx)
 	t.result.DurationMs = float64(time.Since(began).Milliseconds())

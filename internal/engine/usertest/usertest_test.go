@@ -2,6 +2,7 @@ package usertest_test
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -39,7 +40,8 @@ func (s setting) test(t *testing.T, file finding.File) (result usertest.Result) 
 		o.Policies = map[string]string{name: value}
 	}
 	virtual.Test(t, func(t *testing.T, n network.Network) {
-		target := probe.Target{URL: brokertest.Reference(brokertest.On(t, n), o).URL(), Timeout: time.Second, RunID: "abcdef"}
+		broker := brokertest.Reference(brokertest.On(t, n), o)
+		target := probe.Target{URL: broker.URL(), Timeout: time.Second, RunID: "abcdef"}
 		target.TopicPrefix, target.IDPrefix = s.prefix, strings.TrimSuffix(s.prefix, "/")
 		network.Set(&target, n)
 		profile, err := preflight.Run(t.Context(), target, []string{"v311", "v5"})
@@ -50,6 +52,7 @@ func (s setting) test(t *testing.T, file finding.File) (result usertest.Result) 
 			s.before(t, replay.Broker{Target: target})
 		}
 		options := usertest.Options{Target: profile.Apply(target), Strict: s.strict}
+		options.Restart = func(context.Context) error { return broker.Close() } // the broker stays down
 		if result, err = usertest.Test(t.Context(), usertest.File{File: file, Name: "s.mqr"}, options); err != nil {
 			t.Fatal(err)
 		}
@@ -119,33 +122,118 @@ func TestVerdicts(t *testing.T) {
 		faults  int
 		says    string
 	}{
-		"a plain topic passes":           {setting{}, delivered + "sub must PUBLISH topic=a/b", reports.Pass, 0, ""},
-		"a plain topic is judged":        {setting{defect: "dup-always"}, delivered, reports.Fail, 2, "v5/MQTT-3.3.1-3"},
-		"a loss is confirmed":            {setting{defect: "offline-qos2-not-queued"}, queued, reports.Fail, 1, "with a longer wait"},
-		"a loss and its must are one":    {setting{defect: "offline-qos2-not-queued"}, queued + "sub must PUBLISH", reports.Fail, 1, ":12} {Assertion sub must PUBLISH}"},
-		"a loss fails, not its wait":     {setting{defect: "offline-qos2-not-queued"}, queued + "sub < PUBLISH", reports.Fail, 1, "v5/MQTT-4.5.0-1"},
-		"a must fails":                   {setting{}, delivered + "sub must PUBLISH qos=2", reports.Fail, 1, "the last of that type was PUBLISH QoS 1"},
-		"a never fails":                  {setting{}, delivered + "sub never PUBLISH\nsub fin", reports.Fail, 1, "8: the steps from here on were not played"},
-		"a late packet warns":            {setting{}, will + "sub must PUBLISH", reports.Warn, 1, "late, not lost"},
-		"a late packet fails if strict":  {setting{strict: true}, will + "sub must PUBLISH", reports.Fail, 1, "late, not lost"},
-		"a late set-up is repeated":      {setting{}, will + "sub < PUBLISH", reports.Pass, 0, ""},
-		"then an absence is confirmed":   {setting{}, will + "sub < PUBLISH\nsub must PUBACK", reports.Fail, 1, "with a longer wait"},
-		"a SHOULD warns":                 {setting{}, "statement: v5/4.8.2-qos1-redelivery-after-session-end\n" + delivered + "sub must PUBREL", reports.Warn, 1, ""},
-		"a failed set-up":                {setting{}, delivered + "sub < PUBREL\nsub must PUBLISH", reports.Inconclusive, 0, "line 7: the set-up failed"},
-		"a refused client":               {setting{policy: "empty-client-id=refuse"}, "c > CONNECT client-id=\"\"\nc > PINGREQ\nc must PINGRESP", reports.Inconclusive, 0, "refused"},
-		"a missing version":              {setting{policy: "versions=3.1.1"}, delivered, reports.Unsupported, 0, "line 2: the broker does not offer MQTT 5.0"},
-		"a missing feature":              {setting{policy: "maximum-qos=1"}, queued, reports.Unsupported, 0, "line 7: the script needs QoS 2"},
-		"the refusal of a feature":       {setting{policy: "retain=no"}, "c > CONNECT\nc > PUBLISH topic=a retain=1\nc must DISCONNECT code=0x81", reports.Fail, 1, ""},
-		"a denied topic":                 {setting{policy: "topic-access=mqttcheck"}, delivered + "sub must PUBLISH", reports.Inconclusive, 0, "access rules"},
-		"an invalid client":              {setting{}, delivered + "pub > bytes c1 00\npub must close\npub > PINGREQ", reports.Pass, 0, "7: pub violates the specification"},
-		"a packet that is not sent":      {setting{}, delivered + "pub > bytes c1 00\npub must close\npub > PINGREQ", reports.Pass, 0, "9: pub had no connection"},
-		"QoS 0":                          {setting{}, subscribed + "pub > PUBLISH topic=a/b", reports.Pass, 0, "6: a message at QoS 0 may be lost"},
-		"a well-known group":             {setting{}, strings.Replace(delivered, "=a/b", "=$share/g/a/b", 1), reports.Pass, 0, "6: other clients may be members"},
-		"a misspelt payload":             {setting{}, delivered + "sub never PUBLISH payload=helo", reports.Pass, 0, "7: this assertion could hardly fail"},
-		"a wildcard in a pattern":        {setting{}, delivered + "sub never PUBLISH topic=a/#", reports.Pass, 0, "without wildcards"},
-		"a $ topic below a prefix":       {setting{prefix: "bench/"}, "c > CONNECT\nc > PUBLISH topic=$SYS/a", reports.Skip, 0, "--topic-prefix"},
-		"a foreign message":              {setting{before: retainOne}, delivered, reports.Pass, 0, "did not publish"},
-		"a retained copy of the payload": {setting{before: retainOne}, strings.Replace(delivered, "sub < SUBACK", "", 1), reports.Pass, 0, "did not publish"},
+		"a plain topic passes": {
+			setting{}, delivered + "sub must PUBLISH topic=a/b",
+			reports.Pass, 0, "",
+		},
+		"a plain topic is judged": {
+			setting{defect: "dup-always"}, delivered,
+			reports.Fail, 2, "v5/MQTT-3.3.1-3",
+		},
+		"a loss is confirmed": {
+			setting{defect: "offline-qos2-not-queued"}, queued,
+			reports.Fail, 1, "with a longer wait",
+		},
+		"a loss and its must are one": {
+			setting{defect: "offline-qos2-not-queued"}, queued + "sub must PUBLISH",
+			reports.Fail, 1, ":12} {Assertion sub must PUBLISH}",
+		},
+		"a loss fails, not its wait": {
+			setting{defect: "offline-qos2-not-queued"}, queued + "sub < PUBLISH",
+			reports.Fail, 1, "v5/MQTT-4.5.0-1",
+		},
+		"a must fails": {
+			setting{}, delivered + "sub must PUBLISH qos=2",
+			reports.Fail, 1, "the last of that type was PUBLISH QoS 1",
+		},
+		"a never fails": {
+			setting{}, delivered + "sub never PUBLISH\nsub fin",
+			reports.Fail, 1, "8: the steps from here on were not played",
+		},
+		"a late packet warns": {
+			setting{}, will + "sub must PUBLISH",
+			reports.Warn, 1, "late, not lost",
+		},
+		"a late packet fails if strict": {
+			setting{strict: true}, will + "sub must PUBLISH",
+			reports.Fail, 1, "late, not lost",
+		},
+		"a late set-up is repeated": {
+			setting{}, will + "sub < PUBLISH",
+			reports.Pass, 0, "",
+		},
+		"then an absence is confirmed": {
+			setting{}, will + "sub < PUBLISH\nsub must PUBACK",
+			reports.Fail, 1, "with a longer wait",
+		},
+		"a SHOULD warns": {
+			setting{}, "statement: v5/4.8.2-qos1-redelivery-after-session-end\n" + delivered + "sub must PUBREL",
+			reports.Warn, 1, "",
+		},
+		"a failed set-up": {
+			setting{}, delivered + "sub < PUBREL\nsub must PUBLISH",
+			reports.Inconclusive, 0, "line 7: the set-up failed",
+		},
+		"a refused client": {
+			setting{policy: "empty-client-id=refuse"}, "c > CONNECT client-id=\"\"\nc > PINGREQ\nc must PINGRESP",
+			reports.Inconclusive, 0, "refused",
+		},
+		"a missing version": {
+			setting{policy: "versions=3.1.1"}, delivered,
+			reports.Unsupported, 0, "line 2: the broker does not offer MQTT 5.0",
+		},
+		"a missing feature": {
+			setting{policy: "maximum-qos=1"}, queued,
+			reports.Unsupported, 0, "line 7: the script needs QoS 2",
+		},
+		"the refusal of a feature": {
+			setting{policy: "retain=no"}, "c > CONNECT\nc > PUBLISH topic=a retain=1\nc must DISCONNECT code=0x81",
+			reports.Fail, 1, "",
+		},
+		"a denied topic": {
+			setting{policy: "topic-access=mqttcheck"}, delivered + "sub must PUBLISH",
+			reports.Inconclusive, 0, "access rules",
+		},
+		"an invalid client": {
+			setting{}, delivered + "pub > bytes c1 00\npub must close\npub > PINGREQ",
+			reports.Pass, 0, "7: pub violates the specification",
+		},
+		"a packet that is not sent": {
+			setting{}, delivered + "pub > bytes c1 00\npub must close\npub > PINGREQ",
+			reports.Pass, 0, "9: pub had no connection",
+		},
+		"a broker that dies": {
+			setting{}, delivered + "restart",
+			reports.Fail, 1, "The broker dies",
+		},
+		"QoS 0": {
+			setting{}, subscribed + "pub > PUBLISH topic=a/b",
+			reports.Pass, 0, "6: a message at QoS 0 may be lost",
+		},
+		"a well-known group": {
+			setting{}, strings.Replace(delivered, "=a/b", "=$share/g/a/b", 1),
+			reports.Pass, 0, "6: other clients may be members",
+		},
+		"a misspelt payload": {
+			setting{}, delivered + "sub never PUBLISH payload=helo",
+			reports.Pass, 0, "7: this assertion could hardly fail",
+		},
+		"a wildcard in a pattern": {
+			setting{}, delivered + "sub never PUBLISH topic=a/#",
+			reports.Pass, 0, "without wildcards",
+		},
+		"a $ topic below a prefix": {
+			setting{prefix: "bench/"}, "c > CONNECT\nc > PUBLISH topic=$SYS/a",
+			reports.Skip, 0, "--topic-prefix",
+		},
+		"a foreign message": {
+			setting{before: retainOne}, delivered,
+			reports.Pass, 0, "did not publish",
+		},
+		"a retained copy of the payload": {
+			setting{before: retainOne}, strings.Replace(delivered, "sub < SUBACK", "", 1),
+			reports.Pass, 0, "did not publish",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := c.test(t, parsed(t, c.text))
@@ -179,7 +267,8 @@ func TestAScriptGetsEachPrefixOnce(t *testing.T) {
 }
 
 func TestAResultHasNoCredentialsOfTheScript(t *testing.T) {
-	const text = "about: hunter-two\nc > CONNECT username=annabel password=hunter-two\nc must CONNACK reason-string=hunter-two authentication-data=xyz"
+	const text = "about: hunter-two\nc > CONNECT username=annabel password=hunter-two\n" +
+		"c must CONNACK reason-string=hunter-two authentication-data=xyz"
 	got := setting{}.test(t, parsed(t, text))
 	all, err := json.Marshal(got)
 	if err != nil || len(got.Faults) != 1 {
