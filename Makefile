@@ -92,7 +92,7 @@ PORT ?= 18830
 release: package ## run all that a release needs; it takes hours, and needs Debian and root or sudo
 	.ci/run
 	$(MAKE) proof policies pairs sets fuzz matrix
-	$(PROOF) -run 'TestPlainRun|TestNullBrokers'
+	$(PROOF) -run 'TestPlainRun|TestNullBrokers|TestScriptsTell'
 	$(LONG) ./test/proof -run TestRunsAreStable -stable all
 	$(LONG) ./specs/runner -run 'WithinTheLimits|ASafeRun|APreset' -depth default
 	$(LONG) -p 1 ./internal/engine/preflight ./internal/engine/soak ./fuzz ./fuzz/campaign -all
