@@ -62,6 +62,23 @@ func (o *offence) among(patterns []pattern) bool {
 	})
 }
 
+// premises are words of titles, each with the circumstance without which such a title would be untrue.
+var premises = map[string]string{
+	"retained message":          "any-retained",
+	"Will Message":              "any-will",
+	"does not answer {trigger}": "answer-missing",
+}
+
+// fits tells whether the trace of an offence contains what the title speaks of.
+func (c *cause) fits(o *offence) bool {
+	for words, circumstance := range premises {
+		if o.act != unmarked && strings.Contains(c.title, words) && !o.circumstances[circumstance] {
+			return false
+		}
+	}
+	return true
+}
+
 // knownCause returns the row of an offence, or nil. Where no marks tell the act, a row
 // is taken only if there is no other.
 func knownCause(o *offence) *cause {
@@ -69,7 +86,7 @@ func knownCause(o *offence) *cause {
 	for _, c := range causes() {
 		switch {
 		case c.category == missingValidation && o.circumstances["format"]:
-		case o.act != unmarked && !slices.Contains(c.acts, string(o.act)) || !o.among(c.statements):
+		case o.act != unmarked && !slices.Contains(c.acts, string(o.act)) || !o.among(c.statements) || !c.fits(o):
 		case o.act != unmarked:
 			return c
 		case found != nil:

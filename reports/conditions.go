@@ -28,6 +28,7 @@ var (
 		{"after", history.restart, "restart"},
 		{"after", history.repeatedPublish, "freed"},
 		{"after", history.takeOver, "take-over"},
+		{"after", history.unknownRelease, "Packet Identifier"},
 	}
 	deliveryConditions = []condition{
 		{"after", history.expiredMessage, "xpir"},
@@ -109,6 +110,19 @@ func (h history) errorCode() string {
 		if code >= "0x80" || row.Type == "DISCONNECT" && code > "0x00" {
 			return row.Type + " " + code
 		}
+	}
+	return ""
+}
+
+// unknownRelease finds a PUBREL that belongs to no message of the exchange.
+func (h history) unknownRelease() string {
+	published := map[string]bool{}
+	for _, row := range h.sent("PUBLISH", "PUBREL") {
+		id := row.value("Packet Identifier")
+		if row.Type == "PUBREL" && !published[id] {
+			return "a PUBREL whose Packet Identifier no PUBLISH has used"
+		}
+		published[id] = true
 	}
 	return ""
 }

@@ -3,6 +3,7 @@ package reports
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
@@ -64,12 +65,15 @@ func (r *Result) reduceChecks(list []record.Reduction) {
 }
 
 // reductionFor returns the reduction of a check. If that has no text of what was observed, and the text of the
-// check names a client, topic or time of the longer exchange, it takes a text from its marks.
+// check names a client, packet, topic or time of the longer exchange, it takes a text from its marks.
 func (r Result) reductionFor(s Statement, c Check, from record.Reduction) *Reduction {
 	red := reductionOf(from)
 	namesOtherClient := quoteClients(c.Observed, c.Trace) != quoteClients(c.Observed, red.Trace)
 	namesTopic := withoutRun(c.Observed, r.names()) != c.Observed
-	if red.Observed != "" || !namesOtherClient && !namesTopic && waited(c.Observed) == "" {
+	namesOtherPacket := slices.ContainsFunc(strings.Fields(c.Observed), func(word string) bool {
+		return isPacketType(word) && hasPacket(c.Trace, word) && !hasPacket(red.Trace, word)
+	})
+	if red.Observed != "" || !namesOtherClient && !namesOtherPacket && !namesTopic && waited(c.Observed) == "" {
 		return red
 	}
 	switch m := marksOf(newView(red.Trace, s.ID, r.names(), "").Rows); {
@@ -83,6 +87,11 @@ func (r Result) reductionFor(s Statement, c Check, from record.Reduction) *Reduc
 		red.Observed = "the connection of " + m.missing.Client + " stays open"
 	}
 	return red
+}
+
+func hasPacket(trace []Event, packetType string) bool {
+	_, rows := decode(trace, "")
+	return slices.ContainsFunc(rows, func(row traceRow) bool { return row.Type == packetType })
 }
 
 // reduceIncidents applies the reductions of crashes. Deaths with the same signature become one finding.

@@ -56,6 +56,7 @@ func symptomOf(rows []traceRow) symptom {
 	}
 	s.circumstances = circumstances(rows, m)
 	s.circumstances["no-"+s.missing] = true
+	s.circumstances["answer-missing"] = s.missing == "" || m.trigger.Dir == "send" && requestOf[s.missing] == s.trigger
 	switch {
 	case s.circumstances["format"]:
 		s.act = sends
@@ -74,6 +75,12 @@ func symptomOf(rows []traceRow) symptom {
 		s.altered = slices.DeleteFunc(differing(source, m.violation), func(name string) bool { return !slices.Contains(forwarded, name) })
 	}
 	return s
+}
+
+// requestOf names the packet that each acknowledgement answers.
+var requestOf = map[string]string{
+	"CONNACK": "CONNECT", "PUBACK": "PUBLISH", "PUBREC": "PUBLISH", "PUBREL": "PUBREC", "PUBCOMP": "PUBREL",
+	"SUBACK": "SUBSCRIBE", "UNSUBACK": "UNSUBSCRIBE", "PINGRESP": "PINGREQ",
 }
 
 // awaited returns the type of packet that the text of a missing event asks for; "" for a close.
@@ -195,6 +202,7 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 		"will":           source.value("Will Flag") == "1",
 		"delay":          source.value("Will Delay Interval") > "0",
 		"retained":       source.messageField("RETAIN") == "1",
+		"other-qos":      found && source.messageField("QoS") != m.violation.value("QoS"),
 		"malformed":      m.trigger.value("Malformed") != "",
 		"surplus":        m.trigger.value("Surplus bytes") != "",
 		"flag":           m.trigger.has(func(f packetField) bool { return f.illegal && f.Name == "Fixed header flags" }),
@@ -215,6 +223,8 @@ func circumstances(rows []traceRow, m marks) map[string]bool {
 	packetID, clientID := source.value("Packet Identifier"), source.value("Client Identifier")
 	for _, row := range rows {
 		note("shared", strings.HasPrefix(row.value("Topic Filter"), "$share/"))
+		note("any-retained", row.Dir != "note" && row.messageField("RETAIN") == "1")
+		note("any-will", row.value("Will Flag") == "1")
 		note("alias", row.value("Topic Alias") != "")
 		note("client-alias", row.value("Topic Alias") != "" && row.Dir == "send")
 		if row.Conn == h.fault.Conn {

@@ -110,6 +110,22 @@ func TestATitleDescribesItsExchange(t *testing.T) {
 				add("sub", "recv", RoleViolation, retained),
 			"delivers retained messages to a client that has not subscribed",
 		},
+		{
+			"v311/MQTT-3.3.1-5",
+			subscribed(wire.V311).add("pub", "send", RoleTrigger, message).add("sub", "recv", RoleViolation, wire.Publish{Topic: ownTopic, Payload: "m"}),
+			"delivers messages at the wrong QoS",
+		},
+		{
+			"v311/MQTT-4.3.3-1",
+			subscribed(wire.V311).add("sub", "recv", RoleTrigger, message).add("sub", "send", "", wire.Ack{Type: wire.PUBREC, ID: 1}).
+				resumed(false).note("sub #2", RoleMissing, "PUBREL"),
+			"does not retransmit PUBREL when a Session is resumed",
+		},
+		{
+			"v5/MQTT-4.3.3-11",
+			subscribed(wire.V5).add("pub", "send", RoleTrigger, wire.Ack{Type: wire.PUBREL, ID: 9}).note("pub", RoleMissing, "PUBCOMP"),
+			"does not answer PUBREL with PUBCOMP after a PUBREL whose Packet Identifier no PUBLISH has used",
+		},
 	} {
 		r := Result{Statements: []Statement{failed(c.key, "a/check", c.x)}}
 

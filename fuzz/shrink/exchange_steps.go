@@ -233,7 +233,11 @@ func (x exchange) dropRuns() (edits []edit) {
 
 func (x exchange) dropActions() (edits []edit) {
 	for _, at := range x.actions() {
-		edits = append(edits, leavingOut("without "+x.describe(at), x.withDependants(at)...))
+		words := "without " + x.describe(at)
+		if x.Script[at].Op == script.Answer { // the player may send it all the same, on a later connection
+			words = ""
+		}
+		edits = append(edits, leavingOut(words, x.withDependants(at)...))
 	}
 	return edits
 }

@@ -125,7 +125,7 @@ func (e evidence) stillOpen(c *Client) proof {
 	p.marks = e.trigger(c, wire.DISCONNECT, wire.Publish{}, e.now()+1)
 	answer, answered := e.last(e.now()+1, func(s wire.Step) bool { return s.Kind == wire.StepReceived && s.Conn == c.conn.Index() })
 	if answered && len(p.marks) > 0 && answer.Event > p.marks[0].Event {
-		p.observed += ", and the broker continues with " + answer.Packet.GomegaString()
+		p.observed += " after the broker has sent " + answer.Packet.GomegaString()
 		p.marks = append(p.marks, wire.Mark{Event: answer.Event, Role: wire.RoleViolation})
 		p.served = true
 	}
