@@ -51,7 +51,7 @@ Exit codes:
   1    an assertion failed, or the broker violated the specification, crashed or hung
   2    wrong usage, or a file that cannot be read or replayed
   3    the broker did not answer before a script
-  4    none failed, but the set-up of a script did
+  4    none failed, but a script was inconclusive, such as by a failed set-up
   5    nothing was tested: each script needs something that the broker lacks
   130  interrupted`
 

@@ -51,7 +51,12 @@ func BenchmarkRun(b *testing.B) {
 		return url
 	}
 	b.Run("mosquitto", func(b *testing.B) {
-		run(b, runner.Config{URL: mosquitto(b), Exclusive: true})
+		c := runner.Config{URL: mosquitto(b), Exclusive: true}
+		embedded.CheckScripts(&c)
+		run(b, c)
+	})
+	b.Run("mosquitto-no-reduce", func(b *testing.B) {
+		run(b, runner.Config{URL: mosquitto(b), Exclusive: true, NoReduce: true})
 	})
 	for _, depth := range []probe.Depth{probe.DepthQuick, probe.DepthDeep} {
 		b.Run("mosquitto-"+string(depth), func(b *testing.B) {

@@ -25,8 +25,12 @@ type interim struct {
 	next      time.Time       // before which it is not called again
 }
 
-// interimShare keeps the grading of interim results to a fiftieth of the time.
-const interimShare = 50
+// The grading of interim results takes a fiftieth of the time. Once the run fails it may take a tenth,
+// because a failure is reduced only from the interim result that has it.
+const (
+	interimShare        = 50
+	interimShareIfFails = 10
+)
 
 // note takes in the attempt that counts for a check.
 func (in *interim) note(r *result) {
@@ -67,8 +71,11 @@ func (c *coordinator) reportInterim(now time.Time) {
 			found.Record.Attempts = append(found.Record.Attempts, a)
 		}
 	}
+	share := time.Duration(interimShare)
 	if failed := c.Interim(found); failed && c.FailFast {
 		c.end(StopFailFast)
+	} else if failed {
+		share = interimShareIfFails
 	}
-	in.next = now.Add(interimShare * time.Since(now))
+	in.next = now.Add(share * time.Since(now))
 }
