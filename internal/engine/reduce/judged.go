@@ -36,17 +36,17 @@ func (j *job) look(s script.Script, wanted goal, quick bool) sighting {
 		return slices.ContainsFunc(p.Foreseen(patience, more), func(v judge.Violation) bool { return wanted(assess.Outcome(v)) })
 	}
 	o := replay.Options{Settle: j.settle()}
-	o.Linger = j.every(func(p *replay.Played, since time.Duration) bool {
+	o.Linger = func(p *replay.Played, since time.Duration) bool {
 		brief := j.brief(p)
 		if quick {
 			patience = brief
 		}
 		return !foresees(p, 0) && (since < brief || since < j.longestWait && foresees(p, j.longestWait))
-	})
+	}
 	if quick {
 		o.Lenient = j.settle() + 4*j.o.Idle
 	}
-	seen := sighting{Played: j.play(s, o)}
+	seen := sighting{Played: j.play(s, j.throttled(o))}
 	if j.fair(seen.Played) {
 		seen.all = slices.DeleteFunc(seen.Violations(patience), func(v record.Outcome) bool { return v.Verdict != record.Fail })
 		if i := slices.IndexFunc(seen.all, wanted); i >= 0 {
@@ -56,17 +56,21 @@ func (j *job) look(s script.Script, wanted goal, quick bool) sighting {
 	return seen
 }
 
-// every returns a function for replay.Options.Linger that asks another one only now and then. The judge is too
-// slow to read the histories of all plays all the time.
-func (j *job) every(goesOn func(*replay.Played, time.Duration) bool) func(*replay.Played, time.Duration) bool {
-	next := j.settle()
-	return func(p *replay.Played, since time.Duration) bool {
+// throttled returns options for one play, whose Linger is asked only now and then. The judge is too slow to
+// read the histories of all plays all the time.
+func (j *job) throttled(o replay.Options) replay.Options {
+	goesOn, next := o.Linger, j.settle()
+	if goesOn == nil {
+		return o
+	}
+	o.Linger = func(p *replay.Played, since time.Duration) bool {
 		if since < next {
 			return true
 		}
 		next = since + j.settle()/2
 		return goesOn(p, since)
 	}
+	return o
 }
 
 // settle is the time that the broker has to store a message, as in the paced play of a scenario.

@@ -70,7 +70,7 @@ func (j *job) onReferences(s script.Script) []*replay.Played {
 	}
 	return j.healthy.getOr(s, once(func() []*replay.Played {
 		prompt := j.references()[:max(0, len(j.references())-1)]
-		return j.playOn(prompt, s, replay.Options{Lenient: 2 * j.settle(), Linger: j.every(owes)})
+		return j.playOn(prompt, s, replay.Options{Lenient: 2 * j.settle(), Linger: owes})
 	}))()
 }
 
@@ -79,7 +79,7 @@ func (j *job) playOn(references []replay.Broker, s script.Script, o replay.Optio
 		j.referencesTurn.Lock()
 		defer j.referencesTurn.Unlock()
 	}
-	return inParallel(j, references, func(b replay.Broker) *replay.Played { return b.Play(j.ctx, s, o) })
+	return inParallel(j, references, func(b replay.Broker) *replay.Played { return b.Play(j.ctx, s, j.throttled(o)) })
 }
 
 // unmet returns the places of the waits that were not met in some plays.
