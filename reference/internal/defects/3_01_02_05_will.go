@@ -42,7 +42,7 @@ var willDefects = []Defect{
 	{
 		Name: "will-not-on-drop", Shows: Run,
 		About:  "A will is not published when the network connection breaks.",
-		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-at-session-end"},
+		Breaks: []string{"v311/MQTT-3.1.2-8", "v5/MQTT-3.1.2-8", "v5/3.1.3.2.2-will-at-session-end", "v5/3.1.3.2.2-will-on-takeover-clean-start"},
 		apply: func(f *faults) {
 			f.PublishesWill = func(_ *server.Conn, why server.Ending, _ bool) bool {
 				return why != server.Disconnected && why != server.Dropped
