@@ -97,7 +97,8 @@ func newPeer(t *testing.T, name string) peer {
 func (p peer) run(args ...string) reports.Result {
 	p.t.Helper()
 	path := filepath.Join(p.t.TempDir(), "result.json")
-	if err := p.m.suite(p.broker, path, args...); err != nil {
+	// Only verdicts are compared, and reduction changes none.
+	if err := p.m.suite(p.broker, path, append(slices.Clip(args), "--no-reduce")...); err != nil {
 		p.t.Fatal(err)
 	}
 	r, err := readResult(path)
