@@ -232,17 +232,19 @@ var retainDefects = []Defect{
 		About:  "If + is followed by more levels, only the retained messages of one branch are found.",
 		Breaks: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"},
 		apply: func(f *faults) {
-			branch := map[string]string{}
-			f.RetainedMatches = func(filter, name string, _ bool) bool {
-				before, after, found := strings.Cut(filter, "+/")
-				if !topic.Match(filter, name) || !found || len(name) < len(before) || !wild(after) {
-					return topic.Match(filter, name)
+			var filter string // of the lookup that is under way
+			f.RetainedMatches = func(asked, _ string, matches bool) bool { filter = asked; return matches }
+			f.RetainedFound = func(found []*server.Message) []*server.Message {
+				before, after, continues := strings.Cut(filter, "+/")
+				if !continues || !wild(after) || len(found) == 0 {
+					return found
 				}
-				level, _, _ := strings.Cut(name[len(before):], "/")
-				if branch[filter] == "" {
-					branch[filter] = level
+				branch := func(m *server.Message) string {
+					level, _, _ := strings.Cut(strings.TrimPrefix(m.Topic, before), "/")
+					return level
 				}
-				return branch[filter] == level
+				first := branch(found[0])
+				return slices.DeleteFunc(found, func(m *server.Message) bool { return branch(m) != first })
 			}
 		},
 	},
