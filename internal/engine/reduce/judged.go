@@ -252,6 +252,9 @@ func (j *job) confirm(seen sighting, same goal, look func(script.Script) sightin
 	}
 	red := j.reduction(final.Played, final.violation.Marks, assertion != nil)
 	red.Expected, red.Observed = j.shown(final.Played, final.violation.Expected), j.shown(final.Played, final.violation.Observed)
+	if assertion != nil { // a fault may strike another packet than the one that the script asserts
+		finals = slices.DeleteFunc(finals, func(s sighting) bool { return !failsLastStep(s.Played) })
+	}
 	if len(finals) < plays {
 		note := fmt.Sprintf("The fault depends on timing: it showed in %d of %d replays.", len(finals), plays)
 		if red.Observed += "\n" + note; red.Script != "" {
