@@ -22,11 +22,13 @@ type Options struct {
 	Listed     []string          // further statements that are known to have one
 	Selective  bool              // selectors left out some checks
 	EndedEarly bool
+	Client     bool // a client was tested, not a broker
 }
 
 // Result is a graded run.
 type Result struct {
-	// Statements are all of the versions, in the order of the catalogue.
+	// Statements are all of the versions, in the order of the catalogue. For a client, those that bind
+	// only a server are left out.
 	Statements []Statement
 	// Attempts has the attempt that counts for each check, in the order of the suite.
 	Attempts []record.Attempt
@@ -74,7 +76,9 @@ func Run(r record.Run, o Options) Result {
 	}
 	files := fileAll(g.sheets, o)
 	for _, n := range normative.All(o.Versions...) {
-		result.Statements = append(result.Statements, files.statement(n))
+		if s := files.statement(n); !o.Client || n.Actor != "server" || len(s.Decisions) > 0 {
+			result.Statements = append(result.Statements, s)
+		}
 	}
 	return result
 }

@@ -32,8 +32,10 @@ func restated(key, subject string, v record.Verdict) (record.Verdict, bool) {
 
 // undecidable says why a check that ended at a violation of another statement leaves
 // nothing to decide about this one, or returns "".
-func undecidable(s normative.Statement) string {
+func undecidable(s normative.Statement, onClient bool) string {
 	switch {
+	case onClient:
+		return "its check ended at the violation of another statement"
 	case s.Actor == "client":
 		return "it binds the client"
 	case s.Level() == "MAY":

@@ -18,10 +18,12 @@ type files struct {
 	own     map[string][]Decision
 	foreign map[string][]Decision // of checks that cite the statement and ended at a violation of another
 	cited   map[string]bool
+	watched map[string]*Decision // of a check that watches the statement
 }
 
 func fileAll(sheets []*sheet, o Options) files {
 	f := files{Options: o, own: map[string][]Decision{}, foreign: map[string][]Decision{}, cited: map[string]bool{}}
+	f.watched = map[string]*Decision{}
 	for _, key := range slices.Concat(o.Cited, o.Listed) {
 		f.cited[key] = true
 	}
@@ -62,6 +64,9 @@ func (f files) addViolations(s *sheet) {
 // statements, unless they restate it. Every other verdict counts for all of them.
 func (f files) addCited(s *sheet) {
 	decisive := s.decisive()
+	for _, key := range s.Watches {
+		f.watched[key] = decisive
+	}
 	for _, key := range s.Cites {
 		f.cited[key] = true
 		d := *decisive
@@ -119,7 +124,9 @@ func (f files) statement(n normative.Statement) Statement {
 	slices.SortStableFunc(s.Decisions, func(a, b Decision) int {
 		return cmp.Or(compareSource(a.Check.Source, b.Check.Source), cmp.Compare(a.Check.Name, b.Check.Name))
 	})
-	switch why := undecidable(n); {
+	switch why := undecidable(n, f.Client); {
+	case len(s.Decisions) == 0 && f.Client:
+		s.Verdict, s.Why = f.untestedOnClient(n)
 	case len(s.Decisions) == 0:
 		s.Verdict, s.Why = f.untested(n)
 	case len(f.own[n.Key]) == 0 && why != "":
@@ -173,6 +180,26 @@ func (f files) untested(n normative.Statement) (record.Verdict, string) {
 		return record.Untested, "its checks did not run; those that wait long need --slow"
 	}
 	return record.Untested, noCheck(n)
+}
+
+// untestedOnClient says why a statement has no decision in the run of a client.
+func (f files) untestedOnClient(n normative.Statement) (record.Verdict, string) {
+	watcher := f.watched[n.Key]
+	switch seen, missing := f.NotOffered[n.Version]; {
+	case !f.cited[n.Key] && n.Numbered:
+		return record.Untested, "no check: an echo client cannot show it"
+	case !f.cited[n.Key]:
+		return record.Untested, "no check"
+	case missing:
+		return record.Unsupported, "the client does not offer MQTT " + protocol.Of(n.Version).Number + ": " + seen
+	case watcher != nil && watcher.Verdict != record.Pass && !watcher.Verdict.IsViolation():
+		return record.Untested, watcher.Reason
+	case watcher != nil:
+		return record.Untested, "the client never used the feature that it is about"
+	case f.EndedEarly:
+		return record.Untested, "the run ended before its checks"
+	}
+	return record.Untested, "left out by the selectors"
 }
 
 func noCheck(n normative.Statement) string {

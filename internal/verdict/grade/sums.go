@@ -13,9 +13,10 @@ import (
 
 // The names of the checks that are no specs, but sum up all that ran.
 const (
-	FormatCheck      = "standing: every packet the broker sends"
-	ReasonCodesCheck = "seen: every Reason Code the broker sends"
-	HistoryCheck     = "the history of every check, set-up included"
+	FormatCheck       = "standing: every packet the broker sends"
+	ClientFormatCheck = "validation of every packet that the client sends"
+	ReasonCodesCheck  = "seen: every Reason Code the broker sends"
+	HistoryCheck      = "the history of every check, set-up included"
 )
 
 // formatOutcomes makes one outcome of the packets of an attempt that violate the same format rule.
@@ -82,11 +83,15 @@ func (f files) addFormat(sheets []*sheet) {
 			applied[d.Statement], seen[d.Statement] = true, append(seen[d.Statement], d)
 		}
 	}
+	name := FormatCheck
+	if f.Client {
+		name = ClientFormatCheck
+	}
 	for key := range applied {
 		id := checkid.Format(versionOf(key))
-		d := Decision{Check: record.Check{ID: id, Name: FormatCheck}, Outcome: record.Outcome{Verdict: record.Pass, Statement: key}}
+		d := Decision{Check: record.Check{ID: id, Name: name}, Outcome: record.Outcome{Verdict: record.Pass, Statement: key}}
 		if len(seen[key]) > 0 {
-			d = sumUp(id, FormatCheck, seen[key])
+			d = sumUp(id, name, seen[key])
 		}
 		f.own[key] = append(f.own[key], d)
 	}
@@ -109,6 +114,9 @@ func (f files) addHistory(sheets []*sheet) {
 		key := seen[0].Statement
 		sum := sumUp(checkid.History(versionOf(key)), HistoryCheck, seen)
 		shows := func(other Decision) bool {
+			if f.Client { // each of its faults has one cause, whatever the check
+				return sum.shownBy(other) && other.Cause == sum.Cause
+			}
 			return sum.shownBy(other) && (sum.FollowsFrom != "" || other.harm()&sum.harm() != 0)
 		}
 		if !slices.ContainsFunc(f.own[key], shows) {

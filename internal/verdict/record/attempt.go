@@ -15,6 +15,9 @@ type Check struct {
 	Source   string   `json:"source"`             // file:line
 	Cites    []string `json:"cites"`              // keys of statements; the first is the subject
 	Position int      `json:"position,omitempty"` // in the suite
+	// Watches are statements that the check gives a client the occasion to violate. Unlike those that it
+	// cites, they pass only if a rule applied to some packet.
+	Watches []string `json:"watches,omitempty"`
 }
 
 // StatementOf returns the statement that an outcome of the check belongs to.
