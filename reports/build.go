@@ -15,6 +15,7 @@ import (
 type RunInfo struct {
 	ID            string
 	Tool          string // version of the program
+	Role          string // [ClientRole] if a client was tested; "" for a broker
 	Seed          int64
 	Command       []string // os.Args; credentials are masked by Build
 	Rerun         []string // as in [Run], without secrets; the default is derived from Command
@@ -54,7 +55,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	r := newResult(info)
 	graded := grade.Run(run, grade.Options{
 		Versions: info.Versions, Strict: info.Strict, NotOffered: info.NotOffered, Cited: info.Cited, Listed: cited,
-		Selective: len(info.Selectors) > 0, EndedEarly: r.Run.Partial,
+		Selective: len(info.Selectors) > 0, EndedEarly: r.Run.Partial, Client: info.Role == ClientRole,
 	})
 	r.Findings = r.reduceIncidents(incidentFindings(info, graded.Attempts), run.Reductions)
 	r.Statements, r.Observations = statements(graded), observations(graded.Attempts)
@@ -80,7 +81,7 @@ func newResult(info RunInfo) Result {
 		SchemaVersion: SchemaVersion,
 		Tool:          Tool{Name: "mqttcheck", Version: info.Tool},
 		Run: Run{
-			ID: info.ID, Seed: info.Seed, Command: MaskCommand(info.Command), Rerun: info.Rerun,
+			ID: info.ID, Role: info.Role, Seed: info.Seed, Command: MaskCommand(info.Command), Rerun: info.Rerun,
 			Started: info.Started.UTC(), DurationMs: millis(info.Duration),
 			Versions: info.Versions, Selectors: info.Selectors, Depth: info.Depth, Strict: info.Strict, Safe: info.Safe, Limits: info.Limits,
 			Partial:       info.PartialReason != "" || info.Interrupted || info.BrokerGone,

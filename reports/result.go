@@ -67,7 +67,13 @@ type Run struct {
 	Limits Limits `json:"limits,omitzero"`
 	// Scenarios counts the generated scenarios.
 	Scenarios Scenarios `json:"scenarios,omitzero"`
+	// Role is "client" if mqttcheck client tested a client, and absent if a broker was tested. In the result of a
+	// client, the fields that speak of the broker describe that client.
+	Role string `json:"role,omitempty"`
 }
+
+// ClientRole is the [Run.Role] of a run that tested a client against a scripted server.
+const ClientRole = "client"
 
 // Scenarios is the number of generated scenarios, by what became of them.
 type Scenarios struct {
