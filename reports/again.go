@@ -45,17 +45,22 @@ func (c rerun) Of(selector string) string {
 
 func (r Result) rerun() rerun {
 	words := r.Run.Rerun
-	if len(words) == 0 {
+	if len(words) == 0 && !r.subject().IsClient() {
 		words = r.formerRerun()
 	}
 	firstFlag := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, "-") })
 	if firstFlag < 0 {
 		firstFlag = len(words)
 	}
-	if before, after := shellJoin(words[:firstFlag]), shellJoin(words[firstFlag:]); len(before)+len(after) <= maxRerun {
-		return rerun{before, after}
+	before, after := shellJoin(words[:firstFlag]), shellJoin(words[firstFlag:])
+	command := r.subject().either("mqttcheck run URL", "mqttcheck client")
+	switch {
+	case len(words) == 0:
+		return rerun{command, "# and the flags of the run"}
+	case len(before)+len(after) > maxRerun:
+		return rerun{command, "# and the flags of the run, which are too long to repeat"}
 	}
-	return rerun{"mqttcheck run URL", "# and the flags of the run, which are too long to repeat"}
+	return rerun{before, after}
 }
 
 // variableWord matches the only words that a shell may expand.

@@ -25,11 +25,11 @@ func Annotations(w io.Writer, r Result) error {
 	if r.ExitCode() != 0 {
 		level = "error"
 	}
-	message := strings.TrimSpace(h.Head + ": " + h.Detail + "\n" + h.Rest)
+	message := strings.TrimSpace(h.Head + ": " + h.Detail + "\n" + h.Rest + "\n" + r.lastOutput())
 	if more := len(failures) - maxAnnotations; more > 0 {
 		message += fmt.Sprintf("\nThe log has %s.", plural(more, "more failure", "more failures"))
 	}
-	annotate(level, "mqttcheck on "+r.broker(), message)
+	annotate(level, "mqttcheck on "+r.programName(), message)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

@@ -146,8 +146,10 @@ func (r *Result) compareWith(file string, list []Known) {
 		}
 	}
 	whole := r.whole()
-	for _, kind := range acceptable {
-		r.compareFindings(broad[kind], whole)
+	if !r.subject().IsClient() { // only a broker has such findings
+		for _, kind := range acceptable {
+			r.compareFindings(broad[kind], whole)
+		}
 	}
 	for _, s := range r.Statements {
 		r.compareChecks(s, broad[s.ID], whole)
@@ -159,8 +161,10 @@ func (r *Result) compareWith(file string, list []Known) {
 	for _, s := range r.Statements {
 		r.compareExactly(s, exact[s.ID], tested)
 	}
-	r.acceptReattributed(list)
-	r.acceptConsequences()
+	if !r.subject().IsClient() { // each cause of a client is a fault of its own
+		r.acceptReattributed(list)
+		r.acceptConsequences()
+	}
 	r.markRestatements()
 }
 

@@ -51,8 +51,9 @@ func (e evidence) fixed(k Known) bool {
 	}
 	id, s := k.id(), e.statements[k.Statement]
 	_, scenario := checkid.FamilySpec(id)
-	// An entry does not say at which depth its scenario failed.
-	playedAll := e.whole() && e.Run.Depth == "deep" && e.Run.Scenarios.Unplayed+e.Run.Scenarios.Skipped == 0
+	// An entry does not say at which depth its scenario failed. The checks of a client have no depths.
+	deepest := e.Run.Depth == "deep" || e.subject().IsClient()
+	playedAll := e.whole() && deepest && e.Run.Scenarios.Unplayed+e.Run.Scenarios.Skipped == 0
 	covered := k.covered(checksByKey(s))
 	conforms := len(covered) > 0 && !slices.ContainsFunc(covered, func(c *Check) bool { return !c.conforms() })
 	switch {
@@ -77,7 +78,7 @@ func (e evidence) fixed(k Known) bool {
 // incidentFixed is fixed for an entry on a stall or another finding without a statement.
 func (e evidence) incidentFixed(k Known) bool {
 	recurred := slices.ContainsFunc(e.Findings, func(f Finding) bool { return f.Kind == k.Statement })
-	if recurred || !e.whole() {
+	if recurred || !e.whole() || e.subject().IsClient() {
 		return false
 	}
 	if k.Check == "" {

@@ -37,7 +37,8 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 	case !recurs && (r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone):
 		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
 	case !r.tested():
-		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the broker", ErrIncomplete)
+		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the %s",
+			ErrIncomplete, r.subject().Noun())
 	}
 	data, err := readText(old, "baseline", maxBaselineBytes, "remove it, or name another file")
 	if err != nil {
@@ -67,9 +68,10 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 }
 
 func (r Result) baselineHeader() string {
-	header := "# Known failures of " + r.broker() + ": with --baseline, mqttcheck fails only for others.\n"
+	header := "# Known failures of " + r.programName() + ": with --baseline, mqttcheck fails only for others.\n"
 	if r.Campaign == nil {
-		header += "# An entry is a verdict, a statement, \"only\", a check id and, if the judge found the fault, its cause.\n" +
+		hasCause := r.subject().either("if the judge found the fault", "if that id sums up all checks")
+		header += "# An entry is a verdict, a statement, \"only\", a check id and, " + hasCause + ", its cause.\n" +
 			"# A verdict and a statement alone cover the whole statement.\n"
 	}
 	return header + "# A comment at the end of an entry is its reason, and --write-baseline keeps it.\n"
@@ -90,7 +92,7 @@ func (r Result) baselineGroups() (groups []entryGroup) {
 		g := entryGroup{heading: oneLine(s.Summary)}
 		for _, c := range s.Checks {
 			// The entry of its origin accepts a consequence. One for all histories would accept other faults too.
-			consequence := c.Verdict == Fail && c.FollowsFrom != "" && checkid.SumsUp(c.ID)
+			consequence := c.Verdict == Fail && c.FollowsFrom != "" && checkid.SumsUp(c.ID) && !r.subject().IsClient()
 			if !c.Elsewhere && !consequence && (c.Verdict == Fail || c.Verdict == Inconclusive) {
 				g.entries = append(g.entries, r.entryFor(s, c))
 			}
@@ -116,7 +118,8 @@ func (r Result) baselineGroups() (groups []entryGroup) {
 // entryFor returns the entry that accepts a check. It is exact, except for a result from before there
 // were depths and scenarios: today's suite shows the same faults in checks that such a result lacks.
 func (r Result) entryFor(s Statement, c Check) Known {
-	if r.Run.Depth == "" || c.ID == "" {
+	beforeDepths := r.Run.Depth == "" && !r.subject().IsClient()
+	if beforeDepths || c.ID == "" {
 		return Known{Verdict: c.Verdict, Statement: oneLine(s.ID), Check: oneLine(c.inBaseline()), Reason: c.KnownReason}
 	}
 	return exactEntry(s.ID, c)

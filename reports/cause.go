@@ -23,7 +23,7 @@ type cause struct {
 	// statements are those that the fault violates. Violations of consequences join its
 	// finding, but make none.
 	statements, consequences []pattern
-	title                    string // follows "The broker"; see [cause.titleOf] for the words in braces
+	title                    string // follows "The broker" or "The client"; see [cause.titleOf] for the words in braces
 	hint                     string
 	plain                    bool // it is no row of causes.tsv
 }

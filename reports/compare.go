@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,11 +17,12 @@ type Named struct {
 func (n Named) Violated() int { return n.Summary.ByVerdict.Fail }
 
 // Of returns the name of the broker.
-func (n Named) Of() string { return n.broker() }
+func (n Named) Of() string { return n.programName() }
 
 // comparison is several results side by side: every list of cells has one for
 // each result.
 type comparison struct {
+	Subject    subject // of all results
 	Results    []comparedResult
 	Changes    *changes // of exactly two results
 	Sections   []comparedSection
@@ -74,10 +76,12 @@ const (
 )
 
 func compare(results []Named) (comparison, error) {
-	if err := checkRows(results); err != nil {
+	s, err := commonSubject(results)
+	if err := cmp.Or(err, checkRows(results)); err != nil {
 		return comparison{}, err
 	}
 	c := comparison{
+		Subject:  s,
 		Sections: comparedSections(results), Features: comparedFeatures(results),
 		Announced: comparedAnnounced(results), Behaviours: comparedBehaviours(results),
 	}
@@ -88,10 +92,10 @@ func compare(results []Named) (comparison, error) {
 		}
 		caveats := r.caveats()
 		if r.Target.Embedded {
-			caveats = append(caveats, "it tested "+embeddedName)
+			caveats = append(caveats, "it tested "+s.Embedded())
 		}
 		c.Results = append(c.Results, comparedResult{
-			Name: clip(oneLine(r.Name), 60), Broker: r.broker(), Counts: r.Summary.ByVerdict,
+			Name: clip(oneLine(r.Name), 60), Broker: r.programName(), Counts: r.Summary.ByVerdict,
 			Caveats: caveats, Partial: r.Run.Partial || len(r.Run.Selectors) > 0, Only: r.onlyVersion(), Worst: r.worst(),
 			Run: r.Run, Tool: clip(oneLine(r.Tool.Version), 60),
 		})
@@ -102,6 +106,22 @@ func compare(results []Named) (comparison, error) {
 		c.Changes = &changes
 	}
 	return c, nil
+}
+
+// commonSubject returns what all results are about. A client and a broker have no duties in common.
+func commonSubject(results []Named) (subject, error) {
+	if len(results) == 0 {
+		return aBroker, nil
+	}
+	first := results[0]
+	for _, other := range results {
+		if other.subject() != first.subject() {
+			return aBroker, fmt.Errorf("reports: %s is the result of a %s, and %s of a %s: "+
+				"compare only brokers, or only clients",
+				quote(first.Name), first.subject().Noun(), quote(other.Name), other.subject().Noun())
+		}
+	}
+	return first.subject(), nil
 }
 
 var protocolVersions = []string{"v311", "v5"}
@@ -170,8 +190,9 @@ func comparedSections(results []Named) []comparedSection {
 	cells := map[string][]comparedCell{}
 	for i, r := range results {
 		for _, s := range r.Statements {
-			if s.Verdict == Untested && (s.Testability == "client" || s.Testability == "none") {
-				continue // no broker can violate it
+			noBrokerViolates := s.Testability == "client" || s.Testability == "none"
+			if s.Verdict == Untested && noBrokerViolates && !r.subject().IsClient() {
+				continue
 			}
 			if cells[s.ID] == nil {
 				cells[s.ID] = slices.Repeat([]comparedCell{{Verdict: Untested}}, len(results))

@@ -35,7 +35,8 @@ func changesBetween(before, after Result) changes {
 		}
 	}
 	if len(c.New) == 0 && after.Run.BrokerGone && !before.Run.BrokerGone {
-		c.New = append(c.New, change{Rule: "The broker stopped serving during the run", Note: after.whyPartial()})
+		rule := after.subject().either("The broker stopped serving during the run", "The client did not connect")
+		c.New = append(c.New, change{Rule: rule, Note: after.whyPartial()})
 	}
 	earlier, later := statementsByID(before), statementsByID(after)
 	for _, s := range after.Statements {

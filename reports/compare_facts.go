@@ -8,7 +8,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 )
 
-// comparedFact is a feature or a CONNACK property. Its texts are visible.
+// comparedFact is a feature or an announced property. Its texts are visible.
 type comparedFact struct {
 	Name    string
 	Cells   []fact
@@ -22,7 +22,17 @@ type fact struct {
 	Detail  string
 }
 
-func (f Feature) title() string { return clip(oneLine(words.FeatureHeading(f.Name)), 80) }
+// clientFeatures are the headings of the features that only a client has.
+var clientFeatures = map[string]string{
+	"echo": "Echoes a message", "reconnect": "Reconnects", "session": "Resumes its Session",
+}
+
+func (f Feature) title(s subject) string {
+	if heading, known := clientFeatures[f.Name]; known && s.IsClient() {
+		return heading
+	}
+	return clip(oneLine(words.FeatureHeading(f.Name)), 80)
+}
 
 func (f Feature) fact() fact {
 	detail := clip(oneLine(f.Detail), 300)
@@ -72,7 +82,7 @@ func comparedFeatures(results []Named) []comparedFact {
 			}
 			for _, f := range r.Broker.Features {
 				if f.Version == version {
-					t.set(VersionName(version)+" · "+f.title(), i, f.fact())
+					t.set(VersionName(version)+" · "+f.title(r.subject()), i, f.fact())
 				}
 			}
 		}

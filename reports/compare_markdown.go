@@ -27,7 +27,7 @@ func CompareMarkdown(w io.Writer, results []Named) error {
 		m.changes(c)
 	}
 	m.facts("Features that differ", "Feature", c.Features)
-	m.facts("CONNACK properties that differ", "Property", c.Announced)
+	m.facts(c.Subject.Greeting()+" properties that differ", "Property", c.Announced)
 	m.sections(c)
 	m.statements(c)
 	m.behaviours(c)
@@ -76,7 +76,8 @@ func (m *comparisonMarkdown) overview(c comparison) {
 			fmt.Sprint(r.Counts.Pass), fmt.Sprint(r.Counts.Unsupported), fmt.Sprint(other), markdownText(strings.Join(r.Caveats, "; "))))
 	}
 	m.block(fmt.Sprintf("### MQTT conformance: %d results compared\n\n", len(rows))+
-		"| Result | Broker | Violated | Warnings | Passed | Unsupported | Other | Note |\n|---|---|--:|--:|--:|--:|--:|---|\n",
+		"| Result | "+c.Subject.Heading()+" | Violated | Warnings | Passed | Unsupported | Other | Note |\n"+
+		"|---|---|--:|--:|--:|--:|--:|---|\n",
 		rows, "\n"+c.Sentence()+"\n\n")
 }
 

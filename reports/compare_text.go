@@ -18,7 +18,7 @@ func CompareText(w io.Writer, results []Named, o TextOptions) error {
 	t := &comparisonText{comparison: c, textReport: newText(w, Result{}, o)}
 	t.layOut()
 	t.facts("Features that differ", c.Features)
-	t.facts("CONNACK properties that differ", c.Announced)
+	t.facts(c.Subject.Greeting()+" properties that differ", c.Announced)
 	t.behaviours()
 	t.statements()
 	if c.Changes != nil {

@@ -12,7 +12,7 @@ func (c Counts) undecided() int { return c.Inconclusive + c.Error }
 func (c Counts) notTested() int { return c.Unsupported + c.Skip + c.Untested }
 
 // inWords is the sentence in which every format counts each statement once.
-func (c Counts) inWords() string {
+func (c Counts) inWords(s subject) string {
 	var parts []string
 	for _, part := range []struct {
 		n    int
@@ -20,7 +20,8 @@ func (c Counts) inWords() string {
 	}{
 		{c.Fail, "violated"}, {c.Warn, "with warnings"}, {c.Pass, "passed"}, {c.Info, "implementation-defined"},
 		{c.undecided(), "undecided"},
-		{c.Skip, "skipped"}, {c.Unsupported, "not supported by the broker"}, {c.Untested, "without a check that ran"},
+		{c.Skip, "skipped"}, {c.Unsupported, "not supported by the " + s.Noun()},
+		{c.Untested, "without a check that ran"},
 	} {
 		if part.n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", part.n, part.what))

@@ -23,7 +23,7 @@ func Exchange(w io.Writer, r Result, s Statement, c Check, o TextOptions) error 
 	for i := range events {
 		events[i].Role = RoleTrigger // a view shows the fields that the text names only in marked packets
 	}
-	rows := worthShowing(newView(events, s.ID, r.names(), about).Rows, about)
+	rows := worthShowing(newView(events, s.ID, r.names(), about).Rows, about, r.subject())
 	clients := clientColumns(rows)
 	t := newText(w, r, o)
 	left := len(rows) - maxExchangeRows
@@ -43,8 +43,8 @@ func Exchange(w io.Writer, r Result, s Statement, c Check, o TextOptions) error 
 }
 
 // worthShowing leaves out sentinels with their acknowledgements, and routine packets
-// unless the text about names their type.
-func worthShowing(rows []traceRow, about string) []traceRow {
+// unless the text about names their type. No CONNECT of a client under test is routine, nor is its answer.
+func worthShowing(rows []traceRow, about string, s subject) []traceRow {
 	aids := map[flow]bool{}
 	named := func(kind string) bool {
 		return slices.Contains(strings.FieldsFunc(about, func(r rune) bool { return r < 'A' || r > 'Z' }), kind)
@@ -58,7 +58,7 @@ func worthShowing(rows []traceRow, about string) []traceRow {
 		show := true
 		switch row.Type {
 		case "CONNECT":
-			show = !row.plainConnect() || named("CONNECT") || named("CONNACK")
+			show = s.IsClient() || !row.plainConnect() || named("CONNECT") || named("CONNACK")
 			special[row.Conn] = show
 		case "CONNACK":
 			show = special[row.Conn] || row.refusal() != ""

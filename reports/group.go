@@ -10,6 +10,7 @@ import (
 
 // offence is a check that failed or warned for a statement.
 type offence struct {
+	subject   subject
 	statement *Statement
 	check     *Check
 	v5        string // the statement of MQTT 5.0 that the same behaviour violates, if that is known
@@ -35,15 +36,22 @@ func (r Result) violations() (list []Finding) {
 
 // faults returns a cluster for each finding.
 func (r Result) faults() []*cluster {
+	if r.subject().IsClient() { // its checks name each fault, so nothing is left to guess
+		return byCause(r.offences())
+	}
 	return withConsequences(r.offences())
 }
 
 func (r Result) offences() (all []*offence) {
+	offenceOf := newOffence
+	if r.subject().IsClient() {
+		offenceOf = clientOffence
+	}
 	for i := range r.Statements {
 		s := &r.Statements[i]
 		for j := range s.Checks {
 			if c := &s.Checks[j]; c.Verdict.accuses() && !c.Elsewhere {
-				all = append(all, newOffence(s, c))
+				all = append(all, offenceOf(s, c))
 			}
 		}
 	}
@@ -53,13 +61,8 @@ func (r Result) offences() (all []*offence) {
 // newOffence reads the trace of a check, and finds its cause. No other check has a part in that.
 func newOffence(s *Statement, c *Check) *offence {
 	_, rows := decode(c.Trace, s.ID)
-	o := &offence{statement: s, check: c, symptom: symptomOf(rows)}
+	o := &offence{statement: s, check: c, v5: statementInV5(s), symptom: symptomOf(rows)}
 	n, _ := normative.Lookup(s.ID)
-	if s.Version() == normative.V5 {
-		o.v5 = s.ID
-	} else if len(n.Counterparts) == 1 {
-		o.v5 = n.Counterparts[0]
-	}
 	o.circumstances[c.Cause] = c.Cause != ""
 	o.circumstances["nodes"] = strings.HasSuffix(c.ID, "-across-nodes")
 	switch {
@@ -73,6 +76,17 @@ func newOffence(s *Statement, c *Check) *offence {
 		o.cause = plainCause(o)
 	}
 	return o
+}
+
+// statementInV5 returns the statement of MQTT 5.0 that has the same duty, or "".
+func statementInV5(s *Statement) string {
+	if s.Version() == normative.V5 {
+		return s.ID
+	}
+	if n, _ := normative.Lookup(s.ID); len(n.Counterparts) == 1 {
+		return n.Counterparts[0]
+	}
+	return ""
 }
 
 // cluster is the offences that have one cause, and the clusters that go back to the same fault.
@@ -124,13 +138,8 @@ func (o *offence) origin(all []*offence) (found *offence) {
 	return found
 }
 
-// clusters puts each offence with those of its cause, and then merges what is one fault.
-// A cluster absorbs another if that has only
-//   - consequences of its cause, or
-//   - offences that its own checks show too, or
-//   - offences without a known cause against its statements.
-func clusters(all []*offence) []*cluster {
-	var list []*cluster
+// byCause returns a cluster for each cause.
+func byCause(all []*offence) (list []*cluster) {
 	byID := map[string]*cluster{}
 	for _, o := range all {
 		if byID[o.cause.id] == nil {
@@ -138,6 +147,19 @@ func clusters(all []*offence) []*cluster {
 			list = append(list, byID[o.cause.id])
 		}
 		byID[o.cause.id].own = append(byID[o.cause.id].own, o)
+	}
+	return list
+}
+
+// clusters puts each offence with those of its cause, and then merges what is one fault.
+// A cluster absorbs another if that has only
+//   - consequences of its cause, or
+//   - offences that its own checks show too, or
+//   - offences without a known cause against its statements.
+func clusters(all []*offence) []*cluster {
+	list, byID := byCause(all), map[string]*cluster{}
+	for _, g := range list {
+		byID[g.cause.id] = g
 	}
 	for _, c := range causes() {
 		if g := byID[c.id]; g != nil {
@@ -280,7 +302,9 @@ func (r Result) finding(all *cluster) Finding {
 	}
 	f.Statements = r.withRestatements(f.Statements, offences)
 	r.apply(c.Reduction, &f)
-	f.Observed += all.beyond(first)
+	if !r.subject().IsClient() {
+		f.Observed += all.beyond(first)
+	}
 	if f.Known = f.Known && f.Severity == Failure; !f.Known {
 		f.KnownReason = ""
 	}

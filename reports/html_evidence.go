@@ -15,9 +15,10 @@ const (
 	decidingBytes  = 96
 )
 
-// diagram is a trace as a sequence diagram, and its marked packets decoded. The broker
+// diagram is a trace as a sequence diagram, and its marked packets decoded. The server
 // stands in the middle, and the connections take turns on its left and right.
 type diagram struct {
+	Server  string // the heading of its lifeline
 	Lanes   []lane
 	Arrows  []arrow
 	Packets []decodedPacket
@@ -37,6 +38,7 @@ type arrow struct {
 	Way        string  // "send", "recv" or "note"
 	Role       Role
 	Client     string
+	Server     string
 	Shared     bool // its lane does not name the client
 	Close      bool
 	Type, Text string
@@ -61,7 +63,7 @@ type byteSpan struct {
 
 func newDiagram(v traceView) diagram {
 	const lanes = 2 * lanesOnOneSide
-	var d diagram
+	d := diagram{Server: v.Subject.ServerHeading()}
 	place := func(conn int) string {
 		conn = min(conn, lanes-1)
 		return fmt.Sprintf("%c%d", "lr"[conn%2], conn/2)
@@ -76,6 +78,7 @@ func newDiagram(v traceView) diagram {
 	decoded := packetsToDecode(v.Rows)
 	for i, row := range v.Rows {
 		a := arrow{Ms: row.Ms, PauseMs: row.PauseMs, Way: row.Dir, Role: row.Role, Client: row.Client, Type: row.Type}
+		a.Server = v.Subject.Server()
 		a.Text = strings.TrimSpace(strings.TrimPrefix(row.line(), row.Type))
 		if row.malformed() && !slices.Contains(decoded, i) {
 			a.Hex = spacedHex(row.Bytes, maxDumped)
@@ -89,7 +92,7 @@ func newDiagram(v traceView) diagram {
 		case closes:
 			a.Way, a.Close = "send", true
 		case row.Role == RoleMissing && row.Conn >= 0:
-			a.Way = "recv"
+			a.Way = v.Subject.sends()
 		}
 		d.Arrows = append(d.Arrows, a)
 		if slices.Contains(decoded, i) {

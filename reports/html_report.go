@@ -24,6 +24,8 @@ func HTML(w io.Writer, r Result) error {
 // reportPage is what the template sees.
 type reportPage struct {
 	Result
+	Subject                 subject
+	EndHeading, EndOutput   string // see [Result.lastOutput]
 	Head                    headline
 	Name, Versions, Command string
 	Levels                  []string
@@ -80,9 +82,10 @@ type behaviour struct {
 
 func newReportPage(r Result) *reportPage {
 	p := &reportPage{
-		Result: r, Head: r.headline(), Name: r.broker(), Versions: r.versions(" and "), Command: shellJoin(MaskCommand(r.Run.Command)),
-		Levels: levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
-		Facts: r.campaignFacts(),
+		Result: r, Head: r.headline(), Name: r.programName(), Versions: r.versions(" and "),
+		Command: shellJoin(MaskCommand(r.Run.Command)),
+		Levels:  levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
+		Facts: r.campaignFacts(), Subject: r.subject(), EndHeading: lastOutputHeading, EndOutput: r.lastOutput(),
 	}
 	lookUp, again := statementsByID(r), r.rerun()
 	findingsOf, taken := map[string][]*findingCard{}, map[string]int{}
@@ -196,15 +199,21 @@ func (p *reportPage) Count(of string) (n int) {
 	return n
 }
 
+// EndReason returns why the run ended early, without the output of a client.
+func (p *reportPage) EndReason() string {
+	reason, _ := p.splitPartialReason()
+	return reason
+}
+
 func (r Result) featuresByVersion() []comparedFact {
 	t := newFactTable(len(protocolVersions))
 	for i, version := range protocolVersions {
 		if accepted, tried := r.Broker.Offered[version]; tried {
-			t.set("Accepts connections", i, offeredFact(accepted))
+			t.set(r.subject().either("Accepts connections", "Connects"), i, offeredFact(accepted))
 		}
 		for _, f := range r.Broker.Features {
 			if f.Version == version {
-				t.set(f.title(), i, f.fact())
+				t.set(f.title(r.subject()), i, f.fact())
 			}
 		}
 	}

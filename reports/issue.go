@@ -14,7 +14,7 @@ func (r Result) issueText(f Finding, rep reproducer) string {
 	var b strings.Builder
 	block := func(print func(*textReport)) { b.WriteString(fenced(textOf(r, TextOptions{Width: issueWidth}, print))) }
 	fmt.Fprintf(&b, "<!-- %s -->\n## %s\n\n", signature, markdownText(f.title()))
-	fmt.Fprintf(&b, "- Broker: %s\n", markdownText(r.broker()))
+	fmt.Fprintf(&b, "- %s: %s\n", r.subject().Heading(), markdownText(r.programName()))
 	fmt.Fprintf(&b, "- Found by: mqttcheck %s\n", markdownText(clip(r.Tool.Version, 80)))
 	if link := specLink(f.statement()); link != "" { // so the key is one of ours
 		rule := fmt.Sprintf("[%s, %s](%s)", VersionName(versionOf(f.statement())), bareID(f.statement()), link)
@@ -29,7 +29,7 @@ func (r Result) issueText(f Finding, rep reproducer) string {
 			t.field(p.Name, p.Value)
 		}
 	})
-	if len(f.Trace) > 0 {
+	if len(f.Trace) > 0 && !r.subject().IsClient() {
 		b.WriteString("Topics and Client Identifiers are shortened; sizes are those on the wire.\n\n")
 	}
 
@@ -46,7 +46,7 @@ func (r Result) issueText(f Finding, rep reproducer) string {
 		fmt.Fprintf(&b, "%s\n\n", markdownText(rep.obstacle))
 	}
 	if f.Command != "" {
-		fmt.Fprintf(&b, "This command tests the broker for the fault again:\n\n%s", fenced(f.command()))
+		fmt.Fprintf(&b, "This command tests the %s for the fault again:\n\n%s", r.subject().Noun(), fenced(f.command()))
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }

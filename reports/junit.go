@@ -72,8 +72,11 @@ func JUnit(w io.Writer, r Result) error {
 		suites = append(suites, junitGroup(r, g, timed))
 	}
 	properties := []junitProperty{
-		{"mqttcheck.version", Visible(clip(r.Tool.Version, 200))}, {"broker", clip(r.broker(), 200)},
-		{"seed", strconv.FormatInt(r.Run.Seed, 10)},
+		{"mqttcheck.version", Visible(clip(r.Tool.Version, 200))},
+		{r.subject().Noun(), clip(r.programName(), 200)},
+	}
+	if !r.subject().IsClient() {
+		properties = append(properties, junitProperty{"seed", strconv.FormatInt(r.Run.Seed, 10)})
 	}
 	if r.Run.Safe {
 		properties = append(properties, junitProperty{"safe", "true"})
@@ -135,7 +138,8 @@ func junitRun(r Result) *junitSuite {
 	case code == 0:
 		c.Skipped = &junitOutcome{Message: message}
 	default:
-		c.Error = &junitOutcome{Message: message, Type: fmt.Sprintf("exit code %d", code), Body: junitUndecided(r)}
+		body := r.lastOutput() + junitUndecided(r)
+		c.Error = &junitOutcome{Message: message, Type: fmt.Sprintf("exit code %d", code), Body: body}
 	}
 	s := &junitSuite{Name: "mqttcheck", Package: "mqttcheck.run", Time: seconds(0)}
 	findings := r.incidents()

@@ -32,8 +32,12 @@ func Markdown(w io.Writer, r Result) error {
 
 func markdownVerdict(r Result) string {
 	h := r.headline()
-	return fmt.Sprintf("## %s %s\n\n**%s:** %s\n\n%s\n\n", h.verdict().glyph(), markdownText(r.broker()),
+	verdict := fmt.Sprintf("## %s %s\n\n**%s:** %s\n\n%s\n\n", h.verdict().glyph(), markdownText(r.programName()),
 		h.Head, markdownText(h.Detail), markdownText(r.footer()+". "+h.Rest))
+	if output := r.lastOutput(); output != "" {
+		verdict += "### " + lastOutputHeading + "\n\n" + fenced(output)
+	}
+	return verdict
 }
 
 // markdownFailures returns the failures that fit into room bytes whole, and the titles of the others.
@@ -89,7 +93,7 @@ func markdownLists(r Result, room int) string {
 	list("This run", facts)
 	list("Undecided", r.undecided())
 	list("Skipped", r.reasons(Skip))
-	list("Not supported by the broker", r.reasons(Unsupported))
+	list(r.subject().unsupported(), r.reasons(Unsupported))
 	if note := r.leftoverNote(); note != nil {
 		var left []item
 		for _, name := range note.Items {

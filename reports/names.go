@@ -11,6 +11,9 @@ import (
 type runNames struct{ topicPrefix, idPrefix, id string }
 
 func (r Result) names() runNames {
+	if r.subject().IsClient() { // a client chooses its own names, and they are shown as they are
+		return runNames{}
+	}
 	return runNames{cmp.Or(r.Target.TopicPrefix, "mqttcheck/"), cmp.Or(r.Target.IDPrefix, "mc"), r.Run.ID}
 }
 

@@ -20,7 +20,7 @@ func (r Result) pcapng(w io.Writer, f Finding) error {
 	named := map[int]bool{}
 	trace := f.Trace[:min(len(f.Trace), len(untilFault(f.Trace))+capturedAfterFault)]
 	for _, row := range newView(trace, f.statement(), r.names(), "").Rows {
-		comment := row.comment(f)
+		comment := row.comment(f, r.subject())
 		s, ok := row.segment(r.Run.Started)
 		switch {
 		case ok:
@@ -46,12 +46,12 @@ func (r Result) pcapng(w io.Writer, f Finding) error {
 }
 
 // comment returns what a capture says about a marked event or a note.
-func (row traceRow) comment(f Finding) string {
+func (row traceRow) comment(f Finding, s subject) string {
 	switch _, closes := row.closes(); {
 	case row.Role == RoleViolation:
 		return "VIOLATION: " + clip(oneLine(f.Title), maxTitle)
 	case row.Role == RoleTrigger:
-		return "TRIGGER: the broker must react to this"
+		return "TRIGGER: the " + s.Noun() + " must react to this"
 	case row.Role == RoleMissing:
 		return fmt.Sprintf("MISSING after this packet, on %s: %s", row.Client, row.Label)
 	case row.Dir == "note" && !closes:
@@ -81,7 +81,7 @@ func (row traceRow) closes() (byBroker, ok bool) {
 		return false, false
 	}
 	for _, verb := range []string{"close", "reset", "ends its half"} {
-		if strings.HasPrefix(row.Label, "the broker "+verb) {
+		if strings.HasPrefix(row.Label, "the broker "+verb) || strings.HasPrefix(row.Label, "the server "+verb) {
 			return true, true
 		}
 		if strings.HasPrefix(row.Label, "the client "+verb) {

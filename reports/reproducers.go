@@ -63,7 +63,7 @@ func (r Result) reproducerFiles(f Finding, name string) []pair {
 func (r Result) programs(f Finding) (mqr, py, obstacle string) {
 	const none = "There is no script, because "
 	switch {
-	case r.Campaign != nil:
+	case r.Campaign != nil, r.subject().IsClient():
 		return "", "", ""
 	case f.Script != "":
 	case f.NotReduced != "":

@@ -53,7 +53,7 @@ type Run struct {
 	Partial       bool      `json:"partial"`       // the run ended early
 	PartialReason string    `json:"partialReason"` // why it ended early
 	Interrupted   bool      `json:"interrupted"`   // by Ctrl-C or SIGTERM
-	BrokerGone    bool      `json:"brokerGone"`    // the broker stopped serving, and was not restarted
+	BrokerGone    bool      `json:"brokerGone"`    // the broker stopped serving, and was not restarted; or the client did not connect
 	ExitCode      int       `json:"exitCode"`      // of the command
 	// Rerun is the command that shows a finding again, without its selector or file. A word such as
 	// ${MQTTCHECK_PASSWORD:?} stands for the value of that environment variable.
@@ -112,7 +112,7 @@ type Target struct {
 type Broker struct {
 	Name      string            `json:"name"`               // of --name, or from $SYS/broker/version
 	Version   string            `json:"version"`            // if that topic has only a version
-	Announced map[string]string `json:"announced"`          // property of CONNACK → value
+	Announced map[string]string `json:"announced"`          // property of CONNACK, or of a client's CONNECT → value
 	Offered   map[string]bool   `json:"offered"`            // "v311", "v5" → accepted
 	Features  []Feature         `json:"features,omitempty"` // the profile, as mqttcheck probe shows it
 	// ResumeDelayMs is how long a resumed Session held back its queued messages, if
@@ -218,12 +218,12 @@ func (c Check) ownReason() string {
 	return c.Reason
 }
 
-// Event is one thing that happened on a connection: a packet sent to the
-// broker ("send"), one received ("recv"), or a remark ("note").
+// Event is one thing that happened on a connection: a packet from the client to the
+// server ("send"), one from the server ("recv"), or a remark ("note").
 type Event struct {
 	Ms     float64 `json:"ms"`             // since the start of the check
 	Client string  `json:"client"`         // the name of the connection
-	Dir    string  `json:"dir"`            // "send" to the broker, "recv" from it, or "note"
+	Dir    string  `json:"dir"`            // "send" to the server, "recv" from it, or "note"
 	Type   string  `json:"type"`           // of the packet, such as "PUBLISH"
 	Text   string  `json:"text"`           // the packet or the note in one line
 	Hex    string  `json:"hex"`            // the bytes, with credentials masked; of a long packet the beginning

@@ -30,7 +30,7 @@ func (r Result) headline() headline {
 	if all.Fail > 0 && r.has(Critical) {
 		clauses = append(clauses, "it died during the run")
 	}
-	if _, refused := r.offered(); refused != "" {
+	if _, refused := r.offered(); refused != "" && !r.neverConnected() {
 		clauses = append(clauses, "it does not offer "+refused)
 	}
 	if r.Run.Partial {
@@ -65,7 +65,12 @@ func (r Result) outcomeInWords() headline {
 	none := "no violation in " + tested
 	switch {
 	case all.Fail > 0:
-		return headline{Mood: "bad", Head: "Not conformant", Detail: fmt.Sprintf("the broker violates %d of %s%s", all.Fail, tested, r.failuresInWords())}
+		detail := fmt.Sprintf("the %s violates %d of %s%s", r.subject().Noun(), all.Fail, tested, r.failuresInWords())
+		return headline{Mood: "bad", Head: "Not conformant", Detail: detail}
+	case r.neverConnected():
+		return headline{Mood: "bad", Head: "Nothing was tested", Detail: r.subject().gone()}
+	case r.subject().IsClient() && r.Run.BrokerGone:
+		return headline{Mood: "bad", Head: "The client stopped connecting", Detail: "otherwise " + none}
 	case r.Run.PartialReason == notRestarted && !r.has(Critical) && !r.has(Failure): // a hook may be to blame
 		return headline{Mood: "bad", Head: "Partial run", Detail: none}
 	case r.Run.BrokerGone && r.Summary.Checks+len(r.Findings) == 0:
@@ -99,6 +104,11 @@ func (r Result) outcomeInWords() headline {
 	return headline{Mood: "good", Head: "Conformant", Detail: none + " of " + offered}
 }
 
+// neverConnected tells whether a client gave the run nothing to test.
+func (r Result) neverConnected() bool {
+	return r.subject().IsClient() && r.Run.BrokerGone && !r.tested()
+}
+
 // offered names the versions that were asked for: those that the broker offers, and the others.
 func (r Result) offered() (offered, refused string) {
 	names := map[bool][]string{}
@@ -121,7 +131,7 @@ func (r Result) failuresInWords() string {
 
 // coverage counts the statements, and says which scenarios and checks have no verdict.
 func (r Result) coverage() string {
-	sentences := []string{r.Summary.ByVerdict.inWords()}
+	sentences := []string{r.Summary.ByVerdict.inWords(r.subject())}
 	if r.Run.Scenarios.Unplayed > 0 && !r.Run.Partial {
 		sentences = append(sentences, "The broker was too full or too slow for the scenarios that were not played.")
 	}
@@ -141,13 +151,35 @@ func (r Result) coverage() string {
 func (r Result) whyPartial() string {
 	switch {
 	case r.Run.PartialReason != "":
-		return oneLine(clip(r.Run.PartialReason, 500))
+		reason, _ := r.splitPartialReason()
+		return oneLine(clip(reason, 500))
 	case r.Run.Interrupted:
 		return "interrupted"
 	case r.Run.BrokerGone:
-		return "the broker is gone"
+		return r.subject().gone()
 	}
 	return "no reason was recorded"
+}
+
+// splitPartialReason separates the reason of an early end from the last output of a client, which follows
+// its first line.
+func (r Result) splitPartialReason() (reason, output string) {
+	if !r.subject().IsClient() {
+		return r.Run.PartialReason, ""
+	}
+	reason, output, _ = strings.Cut(r.Run.PartialReason, "\n")
+	return strings.TrimSuffix(reason, ":"), output
+}
+
+// lastOutputHeading stands above the text of [Result.lastOutput].
+const lastOutputHeading = "Why the run ended early"
+
+// lastOutput returns the whole reason of an early end as visible lines, if it has the output of a client.
+func (r Result) lastOutput() string {
+	if _, output := r.splitPartialReason(); strings.TrimSpace(output) == "" {
+		return ""
+	}
+	return sentence(r.Run.PartialReason)
 }
 
 // versions returns the names of the versions that were asked for.
@@ -171,21 +203,23 @@ func (r Result) footer() string {
 	return done + " in " + duration(r.Run.DurationMs)
 }
 
-const embeddedName = "the embedded reference broker"
-
-// broker is the name of the broker, or of its address. No name hides that it was the embedded one.
-func (r Result) broker() string {
+// programName is the name of the program under test, or the address of a broker. No name hides that it
+// was the embedded one.
+func (r Result) programName() string {
 	var name string
+	embedded := r.subject().Embedded()
 	if r.Broker.Name != "" {
 		name = clip(strings.TrimSpace(oneLine(r.Broker.Name+" "+r.Broker.Version)), 80)
 	}
 	switch {
-	case name != "" && r.Target.Embedded:
-		return name + " (" + embeddedName + ")"
+	case r.Target.Embedded && (name == "" || r.subject().IsClient() && name == "reference client"):
+		return embedded
 	case r.Target.Embedded:
-		return embeddedName
+		return name + " (" + embedded + ")"
 	case name != "":
 		return name
+	case r.subject().IsClient(): // the address is that of mqttcheck
+		return "the client"
 	case r.Target.URL != "" && r.Broker.Version != "":
 		return Visible(clip(MaskURL(r.Target.URL), maxKeyBytes)) + " " + clip(oneLine(r.Broker.Version), 40)
 	case r.Target.URL != "":

@@ -19,7 +19,8 @@ const (
 	// no check asks for.
 	SentCheck = grade.ReasonCodesCheck
 
-	historyCheck = grade.HistoryCheck
+	historyCheck      = grade.HistoryCheck
+	clientFormatCheck = grade.ClientFormatCheck
 )
 
 // The values of Check.Confirmation that reports explain.
@@ -90,7 +91,7 @@ func checkOf(d grade.Decision) Check {
 }
 
 func (c Check) sumsUp() bool {
-	return c.Name == StandingCheck || c.Name == SentCheck || c.Name == historyCheck
+	return c.Name == StandingCheck || c.Name == clientFormatCheck || c.Name == SentCheck || c.Name == historyCheck
 }
 
 // generated tells whether the check is a scenario of a family.

@@ -34,8 +34,8 @@ func TestStoredResultKeepsItsVerdicts(t *testing.T) {
 			t.Errorf("%s is %s, want %s", id, got, want)
 		}
 	}
-	if r.broker() != "Acme 1.2" || !slices.Equal(r.caveats(), []string{"does not support MQTT 5.0"}) {
-		t.Errorf("the broker is %q, with the caveats %q", r.broker(), r.caveats())
+	if r.programName() != "Acme 1.2" || !slices.Equal(r.caveats(), []string{"does not support MQTT 5.0"}) {
+		t.Errorf("the broker is %q, with the caveats %q", r.programName(), r.caveats())
 	}
 	withheld := mustReadStored(t, strings.Replace(storedSample, `"v311/MQTT-3.8.4-1": "pass",`, "", 1))
 	if !slices.Contains(withheld.caveats(), "of its verdicts, only the failures are stored") {

@@ -61,7 +61,7 @@ func (t *textReport) brief() {
 	t.list("Undecided", t.r.undecided(), maxAsideItems)
 	t.list("Skipped", t.r.reasons(Skip), maxAsideItems)
 	if len(t.r.Run.Selectors) > 0 && len(failures) == 0 {
-		t.list("Not supported by the broker", t.r.reasons(Unsupported), maxAsideItems)
+		t.list(t.r.subject().unsupported(), t.r.reasons(Unsupported), maxAsideItems)
 	}
 	t.fixed(maxItems)
 	t.leftovers()
@@ -100,8 +100,9 @@ func (r Result) triage() (failures, known, warnings []Finding) {
 }
 
 func (t *textReport) header() {
-	parts := []string{t.paint(layout.Bold, "mqttcheck") + " " + Visible(clip(t.r.Tool.Version, 80)), t.r.broker()}
-	if t.r.Broker.Name != "" && !t.r.Target.Embedded && t.r.Target.URL != "" {
+	parts := []string{t.paint(layout.Bold, "mqttcheck") + " " + Visible(clip(t.r.Tool.Version, 80)), t.r.programName()}
+	nameIsAddress := t.r.Broker.Name == "" && !t.r.subject().IsClient()
+	if !nameIsAddress && !t.r.Target.Embedded && t.r.Target.URL != "" {
 		parts = append(parts, Visible(clip(MaskURL(t.r.Target.URL), 200)))
 	}
 	selection := oneLine(clip(strings.Join(t.r.Run.Selectors, " "), maxTitle))
@@ -114,6 +115,13 @@ func (t *textReport) header() {
 
 // conclusion prints what was done, and as the last words the verdict.
 func (t *textReport) conclusion() {
+	if output := t.r.lastOutput(); output != "" {
+		t.hang("", lastOutputHeading, layout.Bold)
+		for line := range strings.SplitSeq(output, "\n") {
+			t.printf("%s\n", strings.TrimRight("  "+line, " "))
+		}
+		t.printf("\n")
+	}
 	t.hang("", strings.TrimSpace(t.r.footer()+". "+t.r.headline().Rest), layout.Dim)
 	t.hang("", t.sentence(), nil)
 }
@@ -121,7 +129,7 @@ func (t *textReport) conclusion() {
 func (t *textReport) sentence() string {
 	h := t.r.headline()
 	if t.r.Target.Embedded {
-		h.Detail += " This is " + embeddedName + "."
+		h.Detail += " This is " + t.r.subject().Embedded() + "."
 	}
 	return t.paint(styleOf(h.verdict()).Bold(), strings.ToUpper(h.Head)) + ": " + h.Detail
 }

@@ -60,7 +60,17 @@ func clientColumns(rows []traceRow) (width int) {
 	return width
 }
 
-var ways = map[string]string{"send": "→ broker", "recv": "← broker", "note": "        "}
+// way returns the direction of an event as an arrow to or from the server, and as many spaces for a note.
+func (t *textReport) way(row traceRow) string {
+	server := t.r.subject().Server()
+	switch row.Dir {
+	case "send":
+		return "→ " + server
+	case "recv":
+		return "← " + server
+	}
+	return strings.Repeat(" ", 2+len(server))
+}
 
 // event prints the client, the direction and the text of an event, wrapped.
 func (t *textReport) event(margin string, row traceRow, clients int, style layout.Style) {
@@ -69,7 +79,7 @@ func (t *textReport) event(margin string, row traceRow, clients int, style layou
 		t.hang(t.paint(style, margin), name, style)
 		margin, name = strings.Repeat(" ", layout.Columns(margin)), ""
 	}
-	head := layout.Pad(name, clients) + " " + ways[row.Dir] + "  "
+	head := layout.Pad(name, clients) + " " + t.way(row) + "  "
 	if layout.Columns(margin+head) > t.width*2/3 { // no room beside it
 		t.hang(t.paint(style, margin), head+row.line(), style)
 	} else {

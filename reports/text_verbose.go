@@ -37,7 +37,7 @@ func (t *textReport) everything() {
 	t.list("Implementation-defined behaviour", t.r.observationItems(), maxEntries)
 	t.list("Undecided", t.r.undecided(), maxEntries)
 	t.list("Skipped", t.r.reasons(Skip), maxEntries)
-	t.list("Not supported by the broker", t.r.reasons(Unsupported), maxEntries)
+	t.list(t.r.subject().unsupported(), t.r.reasons(Unsupported), maxEntries)
 	t.chapters()
 	t.levels()
 	t.fixed(maxEntries)
@@ -52,7 +52,9 @@ func (t *textReport) profile() {
 	for _, name := range slices.Sorted(maps.Keys(t.r.Broker.Announced)) {
 		announced = append(announced, oneLine(clip(name+" "+t.r.Broker.Announced[name], maxTitle)))
 	}
-	t.field("Seed", fmt.Sprint(t.r.Run.Seed))
+	if !t.r.subject().IsClient() { // nothing in the run of a client is random
+		t.field("Seed", fmt.Sprint(t.r.Run.Seed))
+	}
 	t.field("Announced", strings.Join(announced, " · "))
 	for _, p := range t.r.profile() {
 		t.field(p.Name, p.Value)

@@ -9,6 +9,22 @@ import (
 // title says what the trace of an offence shows, and names its conditions. No other check has a part in it,
 // so a run of this check alone has the same title.
 func (o *offence) title() string {
+	title := "The client " + o.cause.title
+	if !o.subject.IsClient() {
+		title = o.brokerTitle()
+	}
+	switch o.check.Confirmation {
+	case late:
+		section := Visible(clip(o.statement.Title, maxKeyBytes))
+		return "The " + o.subject.Noun() + " reacts late, after " + duration(o.check.LateMs) + " (" + section + ")"
+	case intermittent:
+		return "In one of two runs, " + inSentence(title)
+	}
+	return title
+}
+
+// brokerTitle completes the title of a broker's cause from the trace.
+func (o *offence) brokerTitle() string {
 	_, rows := decode(o.check.Trace, o.statement.ID)
 	title, h := o.cause.titleOf([]*offence{o}), historyOf(rows)
 	fault, accepted := strings.CutPrefix(title, "The broker accepts ")
@@ -24,13 +40,6 @@ func (o *offence) title() string {
 	}
 	if o.cause.plain && !strings.Contains(title, o.statement.ID) {
 		title += " (" + Visible(bareID(o.statement.ID)) + ")"
-	}
-	switch {
-	case o.check.Confirmation == late:
-		section := Visible(clip(o.statement.Title, maxKeyBytes))
-		return "The broker reacts late, after " + duration(o.check.LateMs) + " (" + section + ")"
-	case o.check.Confirmation == intermittent:
-		return "In one of two runs, " + inSentence(title)
 	}
 	return title
 }

@@ -12,8 +12,8 @@ type Role string
 
 // The roles of marked events.
 const (
-	RoleTrigger   Role = "trigger"   // it obliged the broker
-	RoleViolation Role = "violation" // the broker should not have done it
+	RoleTrigger   Role = "trigger"   // it obliged the program under test
+	RoleViolation Role = "violation" // that program should not have done it
 	RoleMissing   Role = "missing"   // it stands in the place of what did not come
 )
 

@@ -11,8 +11,9 @@ import (
 
 // traceView is a trace as every format shows it. All its texts are visible.
 type traceView struct {
-	Conns []traceConn // in the order of their first row
-	Rows  []traceRow
+	Conns   []traceConn // in the order of their first row
+	Rows    []traceRow
+	Subject subject
 }
 
 // traceConn is one network connection.
@@ -58,6 +59,7 @@ func (r Result) exchange(trace []Event, key, about, observed string) traceView {
 		wait = duration(trace[n].Ms - trace[n-1].Ms)
 	}
 	v := newView(shown, key, r.names(), about)
+	v.Subject = r.subject()
 	for i, row := range v.Rows {
 		switch pause := row.Ms - v.Rows[max(i-1, 0)].Ms; {
 		case row.Role == RoleMissing && wait != "":
@@ -98,7 +100,7 @@ func newView(events []Event, key string, run runNames, about string) traceView {
 	for i := range rows {
 		rows[i].word(run)
 	}
-	return traceView{conns, rows}
+	return traceView{Conns: conns, Rows: rows}
 }
 
 // decode makes a row of each event, and tells the connections apart. In the trace of

@@ -10,6 +10,9 @@ import (
 // inWords returns what a check has written about its trace as a report shows it: with short topics, with times
 // in the form of the trace, and with the names of clients in quotes.
 func (r Result) inWords(text string, trace []Event) string {
+	if r.subject().IsClient() { // its checks write finished sentences
+		return text
+	}
 	text = withoutRun(text, r.names())
 	text = timeout.ReplaceAllStringFunc(text, func(phrase string) string {
 		verb, wait, _ := strings.Cut(phrase, " within ")
