@@ -3,6 +3,7 @@ package main
 import (
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,7 +24,8 @@ func newCompare() *cobra.Command {
 			"failures that are new in the second and those that are fixed. Without --html or\n" +
 			"--markdown it prints what differs. FILE may be - for standard output.\n\n" +
 			"It also takes the stored results of other brokers, from the folder brokers/ of\n" +
-			"mqttcheck's repository.",
+			"mqttcheck's repository. Results of client --json are compared in the same way, but only\n" +
+			"with each other.",
 		Example: "  mqttcheck compare --html brokers.html mine.json brokers/*/*.json\n" +
 			"  mqttcheck compare --fail-on-regression before.json after.json",
 		GroupID: "reports",
@@ -50,6 +52,9 @@ func newCompare() *cobra.Command {
 				}
 				results = append(results, reports.Named{Name: name, Result: r})
 			}
+			if err := sameRole(args, results); err != nil {
+				return err
+			}
 			err := files.Write(cmd.OutOrStdout(), reports.Result{}, outputs)
 			if html+markdown == "" {
 				err = printText(cmd, func(w io.Writer, o reports.TextOptions) error { return reports.CompareText(w, results, o) })
@@ -64,6 +69,18 @@ func newCompare() *cobra.Command {
 	cmd.Flags().StringVar(&markdown, "markdown", "", "write the comparison to `FILE` as Markdown that fits a pull-request comment")
 	cmd.Flags().BoolVar(&failOnRegression, "fail-on-regression", false, "exit with 1 if the second of two results has a failure that the first has not")
 	return cmd
+}
+
+// sameRole refuses to compare a client with a broker.
+func sameRole(paths []string, results []reports.Named) error {
+	isClient := func(r reports.Named) bool { return r.Run.Role == reports.ClientRole }
+	client := slices.IndexFunc(results, isClient)
+	broker := slices.IndexFunc(results, func(r reports.Named) bool { return !isClient(r) })
+	if client < 0 || broker < 0 {
+		return nil
+	}
+	return exitf(exitUsage, "%s is the result of a client, and %s of a broker: compare only clients, or only brokers",
+		reports.Visible(paths[client]), reports.Visible(paths[broker]))
 }
 
 // isStored tells whether a result is one of brokers/, which has verdicts but no checks.

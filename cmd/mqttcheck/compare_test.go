@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -47,6 +48,29 @@ func TestCompareTakesTheStoredResults(t *testing.T) {
 	} {
 		if code, _, talk := invoke(c.args...); code != c.code || !strings.Contains(talk, c.says) {
 			t.Errorf("%q: exit %d: %s", c.args, code, talk)
+		}
+	}
+}
+
+func TestCompareKeepsClientsAndBrokersApart(t *testing.T) {
+	t.Parallel()
+	write := func(name, role string) string {
+		path := filepath.Join(t.TempDir(), name)
+		result := `{"schemaVersion": "1.0", "run": {"role": "` + role + `"}, "statements": []}`
+		if err := os.WriteFile(path, []byte(result), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	client, broker := write("a.json", "client"), write("b.json", "")
+	if code, _, talk := invoke("compare", client, client); code != exitOK {
+		t.Errorf("two clients: exit %d: %s", code, talk)
+	}
+	for _, format := range [][]string{nil, {"--html", "-"}} {
+		code, out, talk := invoke(slices.Concat([]string{"compare", broker, client}, format)...)
+		says := strings.Contains(talk, "a.json is the result of a client") && strings.Count(talk, "\n") == 1
+		if code != exitUsage || out != "" || !says {
+			t.Errorf("%q: exit %d: %s%s", format, code, out, talk)
 		}
 	}
 }

@@ -26,9 +26,9 @@ func newReport() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report RESULT.json",
 		Short: "Render a result.json as HTML, JUnit, Markdown or text",
-		Long: "Renders the result of an earlier run, from --json of run, soak, fuzz or replay. RESULT.json\n" +
-			"may be - for standard input, FILE may be - for standard output. Without a FILE to write it\n" +
-			"prints the text report.\n\n" +
+		Long: "Renders the result of an earlier run, from --json of run, client, soak, fuzz or replay.\n" +
+			"RESULT.json may be - for standard input, FILE may be - for standard output. Without a FILE\n" +
+			"to write it prints the text report.\n\n" +
 			"It exits with 0 whatever the result. With --baseline it exits as the run would have.",
 		Example: "  mqttcheck report --verbose result.json\n  mqttcheck report --html report.html result.json\n  mqttcheck report --baseline known.txt --markdown - result.json >> \"$GITHUB_STEP_SUMMARY\"",
 		GroupID: "reports",
