@@ -55,8 +55,9 @@ var sessionDefects = []defect{{
 	needs: "session=always-clean",
 	apply: onDiscard(keepFlights),
 }, {
-	name: "retransmits-under-new-client-id", summary: "Reconnects with a new Client Identifier and retransmits old packets.",
-	v5: "MQTT-3.1.3-2 MQTT-3.2.2-5 MQTT-3.2.2-4" + staleRetransmission, v311: "MQTT-3.1.3-2" + firstDup311,
+	name:    "retransmits-under-new-client-id",
+	summary: "Reconnects with a new Client Identifier and retransmits old packets.",
+	v5:      "MQTT-3.1.3-2 MQTT-3.2.2-5 MQTT-3.2.2-4" + staleRetransmission, v311: "MQTT-3.1.3-2" + firstDup311,
 	needs: usualSession,
 	apply: all(onReconnect(func(c *connection) { c.id = newClientID() }), onDiscard(keepFlights)),
 }}

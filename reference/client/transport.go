@@ -47,7 +47,7 @@ func newDialer(c Config) (*dialer, error) {
 	if u.Port() != "" {
 		port = u.Port()
 	}
-	d := &dialer{network: network.Of(&c), address: net.JoinHostPort(u.Hostname(), port)}
+	d := &dialer{network: network.Of(&c.onNetwork), address: net.JoinHostPort(u.Hostname(), port)}
 	if u.Scheme == "mqtts" || u.Scheme == "wss" {
 		d.tls = &tls.Config{ServerName: u.Hostname()}
 		if d.tls.RootCAs, err = readAuthorities(c.CAFile); err != nil {
