@@ -9,6 +9,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/label"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
@@ -24,9 +25,11 @@ func Check(spec types.SpecReport) record.Check {
 	}
 	labels := spec.Labels()
 	c.ID, _ = checkid.FromLabels(labels)
-	for _, label := range labels {
-		if key, ok := normative.FromLabel(label); ok {
+	for _, name := range labels {
+		if key, ok := normative.FromLabel(name); ok {
 			c.Cites = append(c.Cites, key)
+		} else if key, ok := normative.FromLabel(strings.TrimPrefix(name, label.Watches)); ok {
+			c.Watches = append(c.Watches, key)
 		}
 	}
 	return c
@@ -142,4 +145,17 @@ func Source(at types.CodeLocation) string {
 		file = file[i+1:]
 	}
 	return fmt.Sprintf("%s:%d", file, at.LineNumber)
+}
+
+// Attach is the reverse of [Attempt] for a client check: it passes on the report entries that carry a record.
+func Attach(a record.Attempt, add func(name string, value any)) {
+	for _, o := range a.Outcomes {
+		add("verdict", o)
+	}
+	for _, o := range a.Observations {
+		add("observation", o)
+	}
+	add("trace", a.Trace)
+	add("waits", a.Waits)
+	add("standing", a.Validation)
 }
