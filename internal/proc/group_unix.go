@@ -19,6 +19,9 @@ func OwnGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: t
 // KillGroup kills a process that OwnGroup was called for, with its children.
 func KillGroup(cmd *exec.Cmd) { group(cmd.Process.Pid).kill() }
 
+// EndGroup kills the group of an App whose parent has died.
+func EndGroup(id int) { group(id).kill() }
+
 // Interrupt sends this process the signal of Ctrl-C.
 func Interrupt() error { return syscall.Kill(syscall.Getpid(), syscall.SIGINT) }
 

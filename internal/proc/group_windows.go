@@ -143,3 +143,6 @@ func (g group) runs() bool {
 }
 
 func (g group) release() { _ = windows.CloseHandle(g.job) }
+
+// EndGroup does nothing: the job of an App ends with the process that has started it.
+func EndGroup(int) {}

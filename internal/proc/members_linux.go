@@ -17,6 +17,7 @@ type member struct {
 // Indexes into member.stat.
 const (
 	statState   = 0
+	statParent  = 1
 	statGroup   = 2
 	statUser    = 11
 	statSystem  = 12
@@ -24,7 +25,10 @@ const (
 )
 
 // members returns the processes of a group, zombies included.
-func members(group int) ([]member, error) {
+func members(group int) ([]member, error) { return processes(statGroup, group) }
+
+// processes returns those with an id in a field of their file stat.
+func processes(field, id int) ([]member, error) {
 	all, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil, err
@@ -41,7 +45,7 @@ func members(group int) ([]member, error) {
 		}
 		// The name in brackets may hold anything; what follows is numbers.
 		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		if len(fields) > statThreads && fields[statGroup] == strconv.Itoa(group) {
+		if len(fields) > statThreads && fields[field] == strconv.Itoa(id) {
 			list = append(list, member{dir, fields})
 		}
 	}

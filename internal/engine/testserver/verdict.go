@@ -1,0 +1,190 @@
+package testserver
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/onsi/gomega"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+// End ends the check with a verdict that accuses nobody.
+func (s *Server) End(v record.Verdict, format string, args ...any) {
+	s.attempt.Outcomes = append(s.attempt.Outcomes, record.Outcome{Verdict: v, Reason: fmt.Sprintf(format, args...)})
+	panic(ended{})
+}
+
+// GiveUp ends the check as inconclusive, with the program's own output.
+func (s *Server) GiveUp(format string, args ...any) {
+	s.End(record.Inconclusive, "%s%s", fmt.Sprintf(format, args...), s.programSays())
+}
+
+// Violate ends the check with a violation.
+func (s *Server) Violate(x clientjudge.Violation) {
+	s.attempt.Outcomes = append(s.attempt.Outcomes, x.Outcomes(s.Version)...)
+	panic(ended{})
+}
+
+// Otherwise returns assertions whose failure ends the check with a violation. Gomega's own text is not shown.
+func (s *Server) Otherwise(x clientjudge.Violation) gomega.Gomega {
+	return gomega.NewGomega(func(string, ...int) { s.Violate(x) })
+}
+
+// Observe records a choice that the specification leaves to the client.
+func (s *Server) Observe(key, section, choice, value string) {
+	s.attempt.Observations = append(s.attempt.Observations, record.Observation{Key: key, Section: section, Choice: choice, Value: value})
+}
+
+// Missing returns the violation that something has not followed the triggers. The text is that of the trace,
+// such as "no PUBACK".
+func (s *Server) Missing(rule clientjudge.Rule, expected, text string, waited time.Duration, triggers ...Event) clientjudge.Violation {
+	x := clientjudge.Violation{Rule: rule, Absence: true, Expected: expected}
+	for _, e := range triggers {
+		x.Marks = append(x.Marks, clientjudge.Trigger(e.ID)...)
+	}
+	x.Observed = fmt.Sprintf("%s within %s", text, waited.Round(100*time.Millisecond))
+	x.Marks = append(x.Marks, wire.Mark{Event: s.Latest().ID, Role: wire.RoleMissing, Client: clientjudge.Name(s.conns), Text: x.Observed})
+	return x
+}
+
+// Wrong returns the violation that a packet of the client proves.
+func Wrong(rule clientjudge.Rule, expected, observed string, packet Event, triggers ...Event) clientjudge.Violation {
+	x := clientjudge.Violation{Rule: rule, Expected: expected, Observed: observed}
+	for _, e := range triggers {
+		x.Marks = append(x.Marks, clientjudge.Trigger(e.ID)...)
+	}
+	x.Marks = append(x.Marks, wire.Mark{Event: packet.ID, Role: wire.RoleViolation})
+	return x
+}
+
+// MustAccept says that what the server sends from now on is valid, and is a matter for the library alone. A client
+// that closes the connection or stops responding then violates the rule.
+func (s *Server) MustAccept(rule clientjudge.Rule, expected string) {
+	s.mustAccept = &clientjudge.Violation{Rule: rule, Expected: expected}
+}
+
+// MayClose ends what MustAccept has begun.
+func (s *Server) MayClose() { s.mustAccept = nil }
+
+// NeedConnection ends the check if the client has none.
+func (s *Server) NeedConnection() {
+	if s.Connected() {
+		return
+	}
+	closed := s.Latest()
+	if s.Exits() || s.mustAccept == nil || closed.Kind != clientjudge.ClientClosed {
+		s.GiveUp("the client closed the connection before the check was complete")
+	}
+	x := Wrong(s.mustAccept.Rule, s.mustAccept.Expected, "the client closed the connection", closed, s.lastSent)
+	x.Absence = true // it may have had another reason
+	s.Violate(x)
+}
+
+// MustClose ends the check with a violation unless the client closes the connection.
+func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event) {
+	s.Watch(s.Timeout)
+	s.Otherwise(s.Missing(rule, expected, "no close of the connection", s.Timeout, trigger)).Expect(s.Connected()).To(gomega.BeFalse())
+}
+
+// Debt is a packet that the client has to send.
+type Debt struct {
+	Rule     clientjudge.Rule
+	Expected string // the duty, as a sentence
+	Packet   string // such as "PUBACK for id 3"
+	Match    Match
+	// Triggers have obliged the client. The packet is looked for after the last one, or after the CONNECT if that is
+	// a CONNACK: a client need not wait for it.
+	Triggers []Event
+	// Wait replaces the timeout.
+	Wait time.Duration
+}
+
+// Collect returns the packet that the client owes, or ends the check. A missing packet is a violation only if the
+// client still reacts to others: a program that hangs, exits or disconnects may be the application's doing.
+func (s *Server) Collect(d Debt) Event {
+	if d.Wait == 0 {
+		d.Wait = s.Timeout
+	}
+	trigger := d.Triggers[len(d.Triggers)-1]
+	if trigger.Type() == wire.CONNACK {
+		trigger = s.opened
+	}
+	if e, ok := s.Await(trigger, d.Wait, d.Match); ok {
+		if took := e.At - trigger.At; took > s.attempt.Waits.Longest && d.Wait == s.Timeout {
+			s.attempt.Waits.Longest = took
+		}
+		return e
+	}
+	s.NeedConnection()
+	missing := s.Missing(d.Rule, d.Expected, "no "+d.Packet, d.Wait, d.Triggers...)
+	if s.mustAccept == nil && !s.responds() {
+		s.GiveUp("the client has stopped responding, or hangs: it sent no %s, and no answer to further messages", d.Packet)
+	}
+	if len(s.Sent(trigger, d.Match)) > 0 {
+		missing.Observed += "; it came only after further packets of the server"
+	}
+	s.Violate(missing)
+	return Event{}
+}
+
+// responds tells whether the client reacts to any further message.
+func (s *Server) responds() bool {
+	before := s.Latest()
+	for qos := byte(1); qos <= max(1, s.granted()) && s.Connected(); qos++ {
+		s.write(s.sentinel(qos))
+		if _, ok := s.Await(before, s.Timeout, Is()); ok {
+			return true
+		}
+	}
+	return false
+}
+
+// Exits tells whether the program has exited. A connection closes a moment before that is known.
+func (s *Server) Exits() bool {
+	if s.program != nil && !s.exited {
+		select {
+		case <-s.program.Exited():
+			s.recordExit()
+		case <-time.After(s.Timeout / 2):
+		case <-s.ctx.Done():
+			s.interrupted()
+		}
+	}
+	return s.exited
+}
+
+func (s *Server) recordExit() {
+	s.exited = true
+	s.Note("the program exited (%s)", s.program.Status())
+}
+
+func (s *Server) interrupted() {
+	s.attempt.Interrupted = true
+	panic(ended{})
+}
+
+// programSays returns how the program has ended and the end of its output, to follow a reason.
+func (s *Server) programSays() string {
+	const mostLines, mostBytes = 8, 200
+	if s.program == nil {
+		return ""
+	}
+	text := ""
+	if s.exited {
+		text = "; the program exited (" + s.program.Status() + ")"
+	}
+	output := strings.TrimSpace(s.redactor().text(s.program.Output()))
+	if output == "" {
+		return text + "; it printed nothing"
+	}
+	lines := strings.Split(output, "\n")
+	text += "; its output ends with:"
+	for _, line := range lines[max(0, len(lines)-mostLines):] {
+		text += fmt.Sprintf("\n  %.*s", mostBytes, strings.TrimRight(line, "\r"))
+	}
+	return text
+}
