@@ -12,6 +12,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/label"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -21,7 +22,7 @@ import (
 const Suite = "mqttcheck"
 
 // Timing labels a spec that has to wait; such specs are dealt first.
-var Timing = Label("timing")
+var Timing = Label(label.Timing)
 
 // Patient labels specs that wait for several times the timeout where what has to
 // come does not, or once where that is so with many brokers: they are dealt one at a time,

@@ -42,7 +42,7 @@ var arrows = map[string][]string{
 	"internal/verdict/record":     {"specs/wire"},
 	"internal/verdict/evidence":   {"internal/verdict/record", "specs/wire"},
 	"internal/verdict/assess":     {"internal/verdict/record", "specs/judge", "specs/normative", "specs/wire"},
-	"internal/verdict/specreport": {"internal/verdict/record", "specs/checkid", "specs/normative", "github.com/onsi/ginkgo/v2/types"},
+	"internal/verdict/specreport": {"internal/base/label", "internal/verdict/record", "specs/checkid", "specs/normative", "github.com/onsi/ginkgo/v2/types"},
 	"internal/verdict/grade":      {"internal/verdict/record", "internal/mqtt/protocol", "specs/checkid", "specs/normative", "specs/wire"},
 	"internal/base/label":         {},
 
@@ -89,12 +89,12 @@ var arrows = map[string][]string{
 	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":              {"internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/keeper", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":              {"internal/engine/testserver", "internal/mqtt/listener", "internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/keeper", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/replay":    {"fuzz/play", "fuzz/script", "internal/guard", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/reduce":    {"fuzz/play", "fuzz/script", "fuzz/shrink", "internal/base/network", "internal/base/waitlock", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/usertest":  {"fuzz/finding", "fuzz/play", "fuzz/script", "internal/base/words", "internal/engine/control", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/engine/shard":     {"internal/verdict/evidence", "internal/mqtt/hazard", "internal/engine/keeper", "internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/engine/shard":     {"internal/engine/testserver", "specs/client", "internal/verdict/evidence", "internal/mqtt/hazard", "internal/engine/keeper", "internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/engine/preflight": {"internal/verdict/evidence", "specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
@@ -110,6 +110,13 @@ var arrows = map[string][]string{
 	"internal/base/setup":       {},
 	"internal/cli/settings":     {"internal/base/nearest", "internal/base/setup", "internal/base/target", "go.yaml.in/yaml/v3", "github.com/spf13/pflag"},
 
+	// The checks of a client, and the reference client.
+	"internal/mqtt/listener":       {"internal/base/network", "internal/base/waitlock", "specs/wire", "github.com/gobwas/ws/..."},
+	"internal/verdict/clientjudge": {"internal/base/words", "internal/verdict/record", "specs/normative", "specs/wire"},
+	"internal/engine/testserver":   {"internal/base/network", "internal/mqtt/listener", "internal/proc", "internal/verdict/clientjudge", "internal/verdict/record", "specs/wire", "github.com/onsi/gomega"},
+	"specs/client":                 {"internal/base/label", "internal/engine/testserver", "internal/mqtt/protocol", "internal/verdict/clientjudge", "internal/verdict/record", "internal/verdict/specreport", "specs/checkid", "specs/normative", "specs/wire", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega"},
+	"reference/client":             {"internal/base/network", "reference/packet", "github.com/coder/websocket"},
+
 	// A broker that crashes.
 	"internal/base/stack":    {},
 	"internal/mqtt/hazard":   {"specs/wire"},
@@ -123,9 +130,9 @@ var arrows = map[string][]string{
 	"internal/testkit/virtual": {"internal/testkit/memnet", "internal/base/network", "github.com/onsi/ginkgo/v2"},
 
 	// Where the suite and the reference broker meet.
-	"internal/cli/embedded":       {"internal/engine/reduce", "internal/base/network", "internal/engine/shard", "reference", "specs/probe", "specs/runner"},
+	"internal/cli/embedded":       {"internal/engine/testserver", "reference/client", "reference/packet", "internal/engine/reduce", "internal/base/network", "internal/engine/shard", "reference", "specs/probe", "specs/runner"},
 	"internal/testkit/brokertest": {"internal/base/network", "reference", "reference/core", "specs/wire"},
-	"cmd/mqttcheck":               {"specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
+	"cmd/mqttcheck":               {"reference/client", "specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
 }
 
 // once are imports that a package keeps in one of its files.

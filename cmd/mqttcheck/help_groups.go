@@ -22,6 +22,8 @@ var flagGroups = []struct {
 	{"serve", "Listeners and storage", "listen data"},
 	{"serve", "Authentication", "username password cert key key-passphrase-file cafile"},
 	{"serve", "Behaviour", "defect policy list-defects list-policies"},
+	{"client", "The client under test", "start start-timeout listen transport cert key"},
+	{"client", "Reference client", "defect policy list-defects list-policies"},
 	{"list", "Flags", "protocol-version untested json"},
 	{"compare", "Flags", "html markdown fail-on-regression"},
 	{"completion", "Flags", "no-descriptions"},

@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
 // outputFlags say what a result is held against, where it is written and what is printed of it.
@@ -21,6 +22,31 @@ type outputFlags struct {
 	baseline, writeBaseline     string
 	json, junit, html, markdown string
 	display                     displayFlags
+}
+
+// add adds the flags with which a suite reports.
+func (o *outputFlags) add(flags *pflag.FlagSet) {
+	flags.StringVar(&o.baseline, "baseline", "", "fail only on failures that are not listed in `FILE`")
+	flags.StringVar(&o.writeBaseline, "write-baseline", "", "add the failures to the baseline `FILE`, and remove the entries that are shown to be fixed")
+	flags.StringVar(&o.json, "json", "", "write the result to `FILE` as JSON, or - for stdout")
+	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "json")
+	o.addRenderings(flags)
+}
+
+// files returns the reports that the runner is to write.
+func (o outputFlags) files() runner.Reports {
+	return runner.Reports{JSON: o.json, JUnit: o.junit, HTML: o.html, Markdown: o.markdown, Baseline: o.writeBaseline}
+}
+
+// conclude shows what the runner has returned, and gives it its exit code.
+func (o outputFlags) conclude(cmd *cobra.Command, result reports.Result, err error) error {
+	if err != nil && !errors.Is(err, runner.ErrReport) {
+		return exitOf(err)
+	}
+	if err = errors.Join(err, o.show(cmd, result)); err != nil {
+		return exitf(exitUsage, "%w", err)
+	}
+	return exitWith(result.ExitCode())
 }
 
 // addRenderings adds the flags that mean the same to every command.

@@ -65,7 +65,7 @@ func flagWords(f *pflag.Flag, value string) []string {
 }
 
 // rerunBy names the command that shows a finding of another again.
-var rerunBy = map[string]string{"run": "run", "fuzz": "replay", "replay": "replay"}
+var rerunBy = map[string]string{"run": "run", "client": "client", "fuzz": "replay", "replay": "replay"}
 
 // rerun builds the command that shows a finding again, for reports.Run.Rerun. It repeats the
 // command line and the environment. Values of the target file stay in that file.

@@ -39,8 +39,8 @@ func mqttcheck(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "mqttcheck",
-		Short:         "Test an MQTT broker against the specification, statement by statement",
-		Long:          "mqttcheck reports which normative statements of MQTT 3.1.1 and 5.0 a broker violates,\nwith the packets that prove it.\n\n" + exitHelp,
+		Short:         "Test an MQTT broker or client against the specification, statement by statement",
+		Long:          "mqttcheck reports which normative statements of MQTT 3.1.1 and 5.0 a broker or a client\nviolates, with the packets that prove it.\n\n" + exitHelp,
 		Version:       version(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -60,7 +60,7 @@ func (a *app) root() *cobra.Command {
 	root.SetHelpCommand(helpCommand())
 	root.SetHelpFunc(printHelp)
 	root.AddGroup(
-		&cobra.Group{ID: "check", Title: "Check a broker"},
+		&cobra.Group{ID: "check", Title: "Check a broker or a client"},
 		&cobra.Group{ID: "understand", Title: "Understand"},
 		&cobra.Group{ID: "reports", Title: "Reports"},
 		&cobra.Group{ID: "serve", Title: "Serve"},
@@ -73,6 +73,7 @@ func (a *app) root() *cobra.Command {
 func (a *app) commands() []*cobra.Command {
 	return a.withSettings([]*cobra.Command{
 		a.runCommand(),
+		a.clientCommand(),
 		a.probeCommand(),
 		a.initCommand(),
 		a.fuzzCommand(),

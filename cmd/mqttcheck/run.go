@@ -100,12 +100,9 @@ func (f *runFlags) addEmbedded(flags *pflag.FlagSet) {
 
 // addOutputs adds the flags with which run and soak report.
 func (f *runFlags) addOutputs(flags *pflag.FlagSet) {
-	flags.StringVar(&f.out.baseline, "baseline", "", "fail only on failures that are not listed in `FILE`")
-	flags.StringVar(&f.out.writeBaseline, "write-baseline", "", "add the failures to the baseline `FILE`, and remove the entries that are shown to be fixed")
 	flags.StringVar(&f.Name, "name", "", "call the broker `NAME` in the reports (default: its $SYS/broker/version)")
-	flags.StringVar(&f.out.json, "json", "", "write the result to `FILE` as JSON, or - for stdout")
-	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "name", "json")
-	f.out.addRenderings(flags)
+	settings.Declare(flags, settings.Shown, "name")
+	f.out.add(flags)
 }
 
 // run is the command run.
@@ -130,10 +127,9 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 		f.Timeout = 0
 	}
 	f.Baseline = f.out.baseline
-	f.Reports = runner.Reports{
-		JSON: f.out.json, JUnit: f.out.junit, HTML: f.out.html, Markdown: f.out.markdown,
-		Baseline: f.out.writeBaseline, Reproducers: f.Reports.Reproducers,
-	}
+	reproducers := f.Reports.Reproducers
+	f.Reports = f.out.files()
+	f.Reports.Reproducers = reproducers
 	if err := f.setup.into(&f.Config, a.targetFile); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
@@ -153,13 +149,7 @@ func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	f.Origin.Version, f.Origin.Command, f.Origin.Rerun = version(), a.args, a.rerun
 	embedded.CheckScripts(&f.Config)
 	result, err := runner.Run(ctx, f.Config)
-	if err != nil && !errors.Is(err, runner.ErrReport) {
-		return exitOf(err)
-	}
-	if err = errors.Join(err, f.out.show(cmd, result)); err != nil {
-		return exitf(exitUsage, "%w", err)
-	}
-	return exitWith(result.ExitCode())
+	return f.out.conclude(cmd, result, err)
 }
 
 // exitOf gives an error of the runner its exit code.
@@ -169,7 +159,7 @@ func exitOf(err error) error {
 		return exitWith(exitInterrupted)
 	case errors.Is(err, runner.ErrConfig):
 		return exitf(exitUsage, "%w", err)
-	case errors.Is(err, runner.ErrNoBroker):
+	case errors.Is(err, runner.ErrNoBroker), errors.Is(err, runner.ErrNoClient):
 		return exitf(exitBroker, "%w", err)
 	case errors.Is(err, runner.ErrNoChecks):
 		return exitf(exitNothing, "%w", err)

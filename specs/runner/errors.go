@@ -6,13 +6,16 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 )
 
-// The kinds of error that Run returns; test for them with [errors.Is].
+// The kinds of error that Run and RunClient return; test for them with [errors.Is].
 var (
 	// ErrConfig is a wrong configuration, or a file that cannot be used.
 	ErrConfig = errors.New("wrong configuration")
 	// ErrNoBroker is a broker that cannot be started or reached, does not speak
 	// MQTT, or refuses the client.
 	ErrNoBroker = errors.New("no broker to judge")
+	// ErrNoClient is a client that does not connect, or that exits, hangs or floods the server at once.
+	// Further lines of the error have the end of its output.
+	ErrNoClient = errors.New("no client to test")
 	// ErrNoChecks is a selection without checks, or without a version that the
 	// broker offers.
 	ErrNoChecks = errors.New("no check to run")

@@ -24,7 +24,7 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 	info := reports.RunInfo{
 		ID: p.target.RunID, Tool: cmp.Or(p.Origin.Version, version.Module()), Seed: p.Seed, Command: p.Origin.Command,
 		Rerun:    p.Origin.Rerun,
-		Versions: p.selection.Versions, Selectors: slices.Clone(p.Select), Strict: p.Strict, Depth: string(p.Depth),
+		Versions: p.selection.Versions, Selectors: p.selectors(), Cited: p.cited(), Strict: p.Strict, Depth: string(p.Depth),
 		Safe: p.Safe, Limits: p.limits(),
 		NotOffered:   profile.NotOffered,
 		Target:       reports.Target{URL: p.target.URL, Also: p.target.Also, Embedded: p.Origin.Embedded, TimeoutMs: float64(p.Timeout.Milliseconds())},
@@ -36,16 +36,27 @@ func (p plan) info(profile preflight.Profile) reports.RunInfo {
 	}
 	info.Target.SettleMs = float64(profile.Settle.Milliseconds())
 	info.Target.TopicPrefix, info.Target.IDPrefix = p.target.TopicPrefix, p.target.IDPrefix
+	return info
+}
+
+// selectors returns all that limits the run to a part of the suite.
+func (p plan) selectors() []string {
+	list := slices.Clone(p.Select)
 	for _, s := range p.Skip {
-		info.Selectors = append(info.Selectors, "--skip "+s)
+		list = append(list, "--skip "+s)
 	}
 	if p.Depth == probe.DepthQuick { // every reader of a result then takes it for a part of the suite
-		info.Selectors = append(info.Selectors, "--depth quick")
+		list = append(list, "--depth quick")
 	}
+	return list
+}
+
+// cited returns the statements that have a check in the suite.
+func (p plan) cited() (keys []string) {
 	for _, c := range p.all {
-		info.Cited = append(info.Cited, c.Keys...)
+		keys = append(keys, c.Keys...)
 	}
-	return info
+	return keys
 }
 
 // selectedTrials returns the broken features whose statement is the subject of a selected check.

@@ -1,7 +1,8 @@
 // Package runner judges an MQTT broker with the whole suite. It is the engine of
 // `mqttcheck run`, so a Go program or test gets the verdicts of the command.
 //
-// [Test] reports them as subtests, and [Run] returns them as data.
+// [Test] reports them as subtests, and [Run] returns them as data. [TestClient] and
+// [RunClient] do the same for `mqttcheck client`.
 //
 // Checks run in parallel, in child processes. A child is the running executable
 // itself, which this package takes over while it is initialised: main and TestMain

@@ -27,22 +27,37 @@ const cleanupTime = 15 * time.Second
 // to report; Config.Select picks the checks to run.
 func Test(t *testing.T, c Config) reports.Result {
 	t.Helper()
+	if c.Progress == nil {
+		c.Progress = t.Output()
+	}
+	return test(t, c.Start != "", func(ctx context.Context) (reports.Result, error) { return Run(ctx, c) })
+}
+
+// TestClient is [RunClient] as a Go test, with the subtests that [Test] describes.
+func TestClient(t *testing.T, c ClientConfig) reports.Result {
+	t.Helper()
+	if c.Progress == nil {
+		c.Progress = t.Output()
+	}
+	return test(t, true, func(ctx context.Context) (reports.Result, error) { return RunClient(ctx, c) })
+}
+
+// test reports a run as subtests. A run that starts programs catches signals: they have process groups of their
+// own, and would survive a Ctrl-C.
+func test(t *testing.T, startsPrograms bool, run func(context.Context) (reports.Result, error)) reports.Result {
+	t.Helper()
 	ctx := t.Context()
 	if deadline, ok := t.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-min(cleanupTime, time.Until(deadline)/4)))
 		defer cancel()
 	}
-	if c.Start != "" {
-		// The broker has a process group of its own, and would outlive a Ctrl-C.
+	if startsPrograms {
 		var stop context.CancelFunc
 		ctx, stop = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 		defer stop()
 	}
-	if c.Progress == nil {
-		c.Progress = t.Output()
-	}
-	result, err := Run(ctx, c)
+	result, err := run(ctx)
 	if err != nil {
 		t.Errorf("mqttcheck: %v", err)
 	}

@@ -1,4 +1,4 @@
-// Package embedded joins the suite and the reference broker, which do not know
+// Package embedded joins the suite with the reference broker and client, which do not know
 // each other.
 package embedded
 

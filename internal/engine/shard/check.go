@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/label"
+	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -19,7 +20,7 @@ type Check struct {
 	ID         string
 	Name       string          // Ginkgo's full text, which begins with the version
 	Version    string          // "v311" or "v5"
-	Keys       []string        // the statements it cites; a failure belongs to the first
+	Keys       []string        // the statements it cites or watches; a failure belongs to the first
 	Timing     bool            // it waits for time to pass
 	Patient    bool            // where it fails it waits for several times the timeout
 	Slow       bool            // it waits for longer than a default run may
@@ -31,6 +32,8 @@ type Check struct {
 	Needs      []probe.Feature // its declared premises
 	Source     string          // file:line
 
+	// ClientNeeds are the premises of the check of a client.
+	ClientNeeds []testserver.Need
 	// KillsBrokers and SubscribesToAll are described in package label.
 	KillsBrokers, SubscribesToAll bool
 	// Wanted says which violations of a family's scenarios the run reports.
@@ -49,8 +52,19 @@ func Checks() ([]Check, error) {
 	return slices.Clone(all), err
 }
 
-var listed = sync.OnceValues(func() ([]Check, error) {
-	cmd, err := childCommand(listArg)
+// ClientChecks is Checks for those of a client.
+func ClientChecks() ([]Check, error) {
+	all, err := listedForClient()
+	return slices.Clone(all), err
+}
+
+var (
+	listed          = sync.OnceValues(func() ([]Check, error) { return list(listArg) })
+	listedForClient = sync.OnceValues(func() ([]Check, error) { return list(listClientArg) })
+)
+
+func list(arg string) ([]Check, error) {
+	cmd, err := childCommand(arg)
 	if err != nil {
 		return nil, err
 	}
@@ -63,8 +77,8 @@ var listed = sync.OnceValues(func() ([]Check, error) {
 	var previews []listing
 	if err == nil {
 		// The program's own packages may have printed before the child began.
-		_, list, _ := strings.Cut(string(out), ready)
-		err = json.Unmarshal([]byte(list), &previews)
+		_, text, _ := strings.Cut(string(out), ready)
+		err = json.Unmarshal([]byte(text), &previews)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the checks: %w %s", err, log)
@@ -79,7 +93,7 @@ var listed = sync.OnceValues(func() ([]Check, error) {
 		all[i].listed.Position = i
 	}
 	return all, nil
-})
+}
 
 // listing is a check as the child that lists them sends it.
 type listing struct {
@@ -92,11 +106,16 @@ type listing struct {
 func (l listing) check() Check {
 	has := func(labels ...string) bool { return slices.Contains(l.Labels, labels[0]) }
 	c := Check{
-		ID: l.ID, Name: l.FullText, Keys: l.Cites, Source: l.Source, Needs: specs.NeedsOf(l.Labels), listed: l.Check,
+		ID: l.ID, Name: l.FullText, Keys: slices.Concat(l.Cites, l.Watches), Source: l.Source, Needs: specs.NeedsOf(l.Labels), listed: l.Check,
 		Timing: has(specs.Timing...), Patient: has(specs.Patient...), Slow: has(specs.Slow...),
 		Family: has(specs.Family...), Long: has(specs.Long...), Deep: has(specs.Deep...),
 		Serial: l.Serial, Disruptive: has(specs.Disruptive...),
 		KillsBrokers: has(label.KillsBrokers), SubscribesToAll: has(label.SubscribesToAll),
+	}
+	for _, name := range l.Labels {
+		if need, ok := strings.CutPrefix(name, label.ClientNeeds); ok {
+			c.ClientNeeds = append(c.ClientNeeds, testserver.Need(need))
+		}
 	}
 	c.Version, _, _ = strings.Cut(l.ID, "/")
 	c.section, _ = specs.SectionOf(l.Labels)

@@ -13,10 +13,13 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/quota"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs"
 )
 
 // host is where a child runs: in a process of its own, or as a goroutine in virtual time.
@@ -30,6 +33,7 @@ type host interface {
 // child runs the batches that its parent sends, one after the other.
 type child struct {
 	host    host
+	server  testserver.Host // for the checks of a client
 	orders  chan batch
 	answers chan answer
 	signals chan os.Signal
@@ -51,6 +55,8 @@ func newChild(stdin io.Reader, stdout io.Writer, h host) *child {
 		signals: make(chan os.Signal, 1),
 		out:     json.NewEncoder(stdout),
 	}
+	c.server.Awaiting = func(what string) { _ = c.write(line{Awaiting: what}) }
+	c.server.Started = func(group int) { _ = c.write(line{Program: &group}) }
 	go c.read(json.NewDecoder(stdin))
 	return c
 }
@@ -91,6 +97,7 @@ func (c *child) read(in *json.Decoder) {
 
 // run runs batches until there are no more, or until a signal comes.
 func (c *child) run() error {
+	defer c.server.Close()
 	for {
 		// Ginkgo catches signals while specs run and runSpecs gives them back.
 		signal.Notify(c.signals, os.Interrupt, syscall.SIGTERM)
@@ -111,6 +118,9 @@ func (c *child) run() error {
 func (c *child) runBatch(b batch) error {
 	c.running.Store(true)
 	defer c.running.Store(false)
+	if b.Client != nil {
+		return c.runClientBatch(b)
+	}
 	target := b.Target
 	target.Permits = permit.Of(b.Permits)
 	quota.Follow(&target, &c.quota)
@@ -123,7 +133,9 @@ func (c *child) runBatch(b batch) error {
 	if b.KeepEvidence {
 		evidence.Set(&target, &evidence.Store{})
 	}
-	err := runSpecs(target, b, c.enough.Load,
+	b.Target = target
+	register := func() { specs.RegisterSections(target, b.Sections, protocol.Of(b.Version).Wire) }
+	err := runSpecs(b, register, c.enough.Load,
 		func(name string) {
 			c.host.began(name)
 			_ = c.write(line{Start: name})

@@ -17,20 +17,19 @@ import (
 	"github.com/onsi/ginkgo/v2/types"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
-	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/specreport"
 	"github.com/mqttcheck/mqttcheck/specs"
-	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
-// runSpecs runs the named specs in this process, in the order that the seed
-// gives when shuffle is set, and calls start and done around each. From when on
-// enough returns true, the remaining ones are left out. It is the only place
+// runSpecs runs the named specs among those that register adds, in this process, and
+// calls start and done around each. From when on enough returns true, the remaining
+// ones are left out. It is the only place
 // that calls ginkgo.RunSpecs, which ends the process on a bad configuration and
 // is therefore given none that was not vetted. It can be called again, but
 // leaves one goroutine of Ginkgo behind each time.
-func runSpecs(target probe.Target, b batch, enough func() bool, start func(name string), done func(name string, a record.Attempt)) error {
+func runSpecs(b batch, register func(), enough func() bool, start func(name string), done func(name string, a record.Attempt)) error {
+	target := b.Target
 	focus := exactly(b.Names)
 	if _, err := regexp.Compile(focus); err != nil {
 		return fmt.Errorf("focus expression: %w", err)
@@ -41,9 +40,13 @@ func runSpecs(target probe.Target, b batch, enough func() bool, start func(name 
 	suite.RandomizeAllSpecs = b.Shuffle
 	suite.Timeout = suiteBound + target.ScenarioTime
 	suite.GracePeriod = 2 * time.Second
+	if b.Client != nil {
+		// Only --max-time bounds the wait for a device, and a check ends its program in its own body.
+		suite.Timeout, suite.GracePeriod = 0, clientGrace
+	}
 
 	globals.Reset()
-	specs.RegisterSections(target, b.Sections, protocol.Of(b.Version).Wire)
+	register()
 	ginkgo.BeforeEach(func() {
 		start(ginkgo.CurrentSpecReport().FullText())
 		if enough() {
@@ -76,9 +79,9 @@ const leftOut = "left out: the parent has taken it back"
 
 // previewSpecs lists every spec without running any. A process
 // that previews runs none afterwards.
-func previewSpecs() (list []listing) {
+func previewSpecs(register func()) (list []listing) {
 	globals.Reset()
-	specs.Register(probe.Target{})
+	register()
 	defer silence()()
 	suite, reporter := configuration()
 	for _, r := range ginkgo.PreviewSpecs(specs.Suite, suite, reporter).SpecReports {

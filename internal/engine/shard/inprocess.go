@@ -9,6 +9,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 )
 
 // No other process can reach a network that a test has made in memory. On such a network the
@@ -36,7 +37,8 @@ type goroutine struct {
 }
 
 // startGoroutine starts a child whose checks connect over n, and returns it with its stdin and stdout.
-func startGoroutine(n network.Network) (*goroutine, io.WriteCloser, io.Reader) {
+// start replaces the command of a client under test.
+func startGoroutine(n network.Network, start testserver.Starter) (*goroutine, io.WriteCloser, io.Reader) {
 	stdin, orders := io.Pipe()
 	lines, stdout := io.Pipe()
 	g := &goroutine{Network: n, lines: lines, ended: make(chan struct{}), open: map[net.Conn]bool{}}
@@ -46,6 +48,8 @@ func startGoroutine(n network.Network) (*goroutine, io.WriteCloser, io.Reader) {
 		defer g.closeAll()
 		_, _ = io.WriteString(stdout, ready)
 		c := newChild(stdin, stdout, g)
+		c.server.Network, c.server.Start = g, start
+		defer c.server.Close()
 		for b := range c.orders {
 			network.Set(&b.Target, g)
 			ginkgoTurn.Lock()

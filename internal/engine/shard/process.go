@@ -7,17 +7,24 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/specs"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // The only argument of a child says what it does.
 const (
 	runArg  = "__mqttcheck_run"
 	listArg = "__mqttcheck_list"
+	// These are for the checks of a client.
+	runClientArg  = "__mqttcheck_run_client"
+	listClientArg = "__mqttcheck_list_client"
 )
 
 // ready is the line with which a child begins: what stands before it in its
@@ -25,7 +32,7 @@ const (
 const ready = "\nmqttcheck child ready\n"
 
 func init() {
-	if len(os.Args) != 2 || os.Args[1] != runArg && os.Args[1] != listArg {
+	if len(os.Args) != 2 || !slices.Contains([]string{runArg, listArg, runClientArg, listClientArg}, os.Args[1]) {
 		return
 	}
 	// The goroutine of init is locked to its thread, which makes each switch slow.
@@ -53,12 +60,20 @@ func serve(arg string) error {
 	if _, err := out.WriteString(ready); err != nil {
 		return err
 	}
-	if arg == runArg {
+	register := func() { specs.Register(probe.Target{}) }
+	switch arg {
+	case runClientArg:
+		runtime.GOMAXPROCS(1)
+		proc.AdoptOrphans()
+		fallthrough
+	case runArg:
 		debug.SetMemoryLimit(childMemory)
 		return newChild(os.Stdin, out, ownProcess{}).run()
+	case listClientArg:
+		register = registerAllClientChecks
 	}
 	debug.SetGCPercent(-1) // it ends at once, and every run waits for it
-	return json.NewEncoder(out).Encode(previewSpecs())
+	return json.NewEncoder(out).Encode(previewSpecs(register))
 }
 
 // ownProcess is the host of a child that has a process to itself.
@@ -107,7 +122,9 @@ func childCommand(arg string) (*exec.Cmd, error) {
 	// Its goroutines wait for each other: a second processor would only be woken
 	// for nothing, which costs a quarter of the CPU of a run. Under the race
 	// detector a process would sleep for a second when it ends.
-	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GORACE=atexit_sleep_ms=0 halt_on_error=1 "+os.Getenv("GORACE"))
+	if arg != runClientArg { // a client under test would inherit the variables
+		cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GORACE=atexit_sleep_ms=0 halt_on_error=1 "+os.Getenv("GORACE"))
+	}
 	// A group of its own: Ctrl-C reaches the parent alone, which decides.
 	proc.OwnGroup(cmd)
 	// What a child of a child holds open must not hold up the parent.

@@ -3,6 +3,7 @@ package shard
 import (
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
@@ -28,7 +29,9 @@ type order struct {
 // batch is the specs to run next, and all that they know of the outside.
 type batch struct {
 	Target probe.Target `json:"target"`
-	Names  []string     `json:"names"`
+	// Client replaces Target for the checks of a client.
+	Client *testserver.Target `json:"client,omitempty"`
+	Names  []string           `json:"names"`
 	// Version and Sections say what registers the specs: nothing else is registered.
 	Version  string `json:"version"`
 	Sections []int  `json:"sections"`
@@ -60,6 +63,10 @@ type line struct {
 	Ask   string `json:"ask,omitempty"`   // askRestart or askAlive
 	Kill  bool   `json:"kill,omitempty"`  // with askRestart: without warning
 	Fault string `json:"fault,omitempty"` // the batch could not be run
+
+	Awaiting string              `json:"awaiting,omitempty"` // what the check of a client waits for
+	Program  *int                `json:"program,omitempty"`  // the process group of the client under test; 0 when it has ended
+	Profile  *testserver.Profile `json:"profile,omitempty"`  // with End, of a client
 
 	Attempt   *record.Attempt   `json:"attempt,omitempty"`   // with End
 	Exchanges []hazard.Exchange `json:"exchanges,omitempty"` // with End, if the parent can restart the broker

@@ -63,7 +63,7 @@ func (c *coordinator) startWorker() (w *worker, err error) {
 	if c.startChild != nil {
 		w.child, w.stdin, stdout, err = c.startChild(w.log)
 	} else if c.virtual() {
-		w.child, w.stdin, stdout = startGoroutine(network.Of(&c.Target))
+		w.child, w.stdin, stdout = startGoroutine(network.Of(&c.Target), nil)
 	} else {
 		w.child, w.stdin, stdout, err = startProcess(runArg, w.log)
 	}

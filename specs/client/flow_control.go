@@ -1,0 +1,101 @@
+package client
+
+import (
+	"fmt"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+
+	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
+	judge "github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
+
+var (
+	answersWithoutQuota = judge.Must("stalls-without-quota", "", "MQTT-3.3.4-8 MQTT-4.9.0-3")
+	// restoresQuota is indexed by QoS. The application may have stopped publishing after a refusal.
+	restoresQuota = [3]rule{
+		1: judge.Should("quota-not-restored", "", "4.9-quota-puback-error"),
+		2: judge.Should("quota-not-restored", "", "4.9-quota-pubrec-error"),
+	}
+)
+
+func receiveMaximum(n uint32) wire.Property { return number(wire.ReceiveMaximum, n) }
+
+func flowControl(c suite) {
+	if !c.v5() {
+		return
+	}
+	for qos := byte(1); qos <= 2; qos++ {
+		flowControlAt(c, qos)
+	}
+
+	It("retransmits within a Receive Maximum that is lower than before", c.id("4.9/lower-maximum-on-resume"),
+		c.cites(judge.ReceiveMaximumOnResume), needs(testserver.Echoes(1), testserver.NeedsSession), c.play(func(s *server) {
+			inFlight(s, 1)
+			s.Offer(1, 2)
+			s.Cut()
+			connack := s.Resume(withheld, receiveMaximum(1))
+			s.Await(connack, s.Timeout, testserver.Is(wire.PUBLISH))
+			s.Watch(s.Timeout / 4)
+		}))
+
+	It("sends PUBREL while its send quota is used up", c.id("4.9/pubrel-without-quota"), c.cites(answersWithoutQuota),
+		needs(testserver.Publishes(2)), c.play(func(s *server) {
+			publish := inFlight(s, 2, receiveMaximum(1))
+			pubrelFor(s, answersWithoutQuota, publish, 0)
+		}))
+
+	It("acknowledges messages while its send quota is used up", c.id("4.9/puback-without-quota"), c.cites(answersWithoutQuota),
+		needs(testserver.Echoes(1)), c.play(func(s *server) {
+			connack := s.Connect(receiveMaximum(1))
+			s.Hold(wire.PUBLISH)
+			s.Offer(1, 1)
+			debt := testserver.AckDebt(s.Send(s.NewMessage(1)))
+			debt.Expected = "the client acknowledges a message although it cannot publish"
+			debt.Triggers = append([]event{connack}, debt.Triggers...)
+			delayedByQuota(s, debt, s.Timeout)
+		}))
+}
+
+func flowControlAt(c suite, qos byte) {
+	echo := needs(testserver.Echoes(qos))
+	It(fmt.Sprintf("keeps its QoS %d messages in flight within the Receive Maximum", qos),
+		c.id(fmt.Sprintf("4.9/receive-maximum/qos%d", qos)), c.cites(judge.ReceiveMaximum, judge.InitialQuota), echo,
+		c.play(func(s *server) {
+			s.Connect(receiveMaximum(2))
+			s.Hold([]wire.Type{1: wire.PUBLISH, 2: wire.PUBREL}[qos]) // a PUBREC does not restore the quota
+			s.Publication(qos)
+			s.Offer(qos, 2)
+			s.Watch(s.Timeout / 4)
+		}))
+
+	It(fmt.Sprintf("publishes again after the server has refused its only QoS %d message in flight", qos),
+		c.id(fmt.Sprintf("4.9/quota-after-refusal/qos%d", qos)), c.cites(restoresQuota[qos]), echo, c.play(func(s *server) {
+			refusal := s.Answer(inFlight(s, qos, receiveMaximum(1)), notAuthorized)
+			s.Hold()
+			s.Pause()
+			next := s.Deliver(s.NewMessage(qos))
+			s.Collect(testserver.Debt{
+				Rule: restoresQuota[qos], Expected: "an acknowledgement with an error restores the send quota",
+				Packet: "PUBLISH with the echo", Match: testserver.Carries(next), Triggers: []event{refusal, next},
+			})
+		}))
+}
+
+// delayedByQuota warns if a packet comes only once the server has restored the send quota. The application may have
+// blocked its library meanwhile, by waiting to publish.
+func delayedByQuota(s *server, d testserver.Debt, wait time.Duration) {
+	trigger := d.Triggers[len(d.Triggers)-1]
+	if _, inTime := s.Await(trigger, wait, d.Match); inTime {
+		return
+	}
+	missing := s.Missing(answersWithoutQuota.InDoubt(), d.Expected, "no "+d.Packet, wait, d.Triggers...)
+	s.Release()
+	if _, ok := s.Await(trigger, wait, d.Match); !ok {
+		s.NeedConnection()
+		s.GiveUp("the client sent no %s, with or without send quota", d.Packet)
+	}
+	missing.Observed += "; it came after the server had restored the quota"
+	s.Violate(missing)
+}

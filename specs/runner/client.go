@@ -1,0 +1,175 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/version"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/reports"
+)
+
+// RunClient tests an MQTT client, writes the reports and returns the result. It is the engine of
+// `mqttcheck client`, and otherwise behaves as [Run] does, with [ErrNoClient] in place of [ErrNoBroker].
+func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
+	started := time.Now()
+	p, err := newClientPlan(c)
+	if err != nil {
+		return reports.Result{}, runError{ErrConfig, err}
+	}
+	if p.all, err = shard.ClientChecks(); err != nil {
+		return reports.Result{}, err
+	}
+	show := clientProgress{newProgress(c.Progress, c.Quiet)}
+	if err := p.readBaseline(show.progress); err != nil {
+		return reports.Result{}, runError{ErrConfig, err}
+	}
+	checks, err := p.selection.Checks(p.all)
+	if err != nil {
+		return reports.Result{}, runError{ErrNoChecks, err}
+	}
+	remove, err := p.certify()
+	if err != nil {
+		return reports.Result{}, runError{ErrConfig, err}
+	}
+	defer remove()
+	if p.client.Listen != "" {
+		show.Say("listening at %s for up to %s", p.client.Transport.URL(p.client.Listen), p.maxTime())
+	}
+
+	limited, cancel := context.WithDeadlineCause(ctx, started.Add(p.maxTime()), shard.ErrTimeUp)
+	defer cancel()
+	out := shard.RunClient(limited, shard.ClientOptions{
+		Target: p.client, Procs: p.Procs, Network: network.Of(&c), Start: *testserver.StarterIn(&c), Abort: c.Abort, Progress: show,
+	}, p.all, checks)
+	record.Publish(ctx, out.Record)
+	info := p.clientInfo(out)
+	info.Started, info.Duration = started, time.Since(started)
+	return p.conclude(ctx, info, out, show)
+}
+
+// conclude builds and writes the result. A client that no check could run on is an error, unless its first
+// connection has shown a failure.
+func (p clientPlan) conclude(ctx context.Context, info reports.RunInfo, out shard.ClientOutcome, show clientProgress) (reports.Result, error) {
+	contacts := slices.Collect(maps.Values(out.Contacts))
+	if slices.ContainsFunc(contacts, func(c shard.Contact) bool { return c.Usable }) {
+		show.finish()
+		for _, version := range info.Versions {
+			if c := out.Contacts[version]; !c.Usable && c.Problem != "" && c.OtherVersion == "" && p.client.Listen == "" {
+				show.Remark(version, "not tested: "+c.Problem)
+			}
+		}
+		result := reports.Build(info, nil)
+		return result, p.write(result, show.progress)
+	}
+	if ctx.Err() != nil {
+		return reports.Result{}, ctx.Err()
+	}
+	kind, why := p.whyUnusable(out)
+	info.PartialReason, info.NotOffered = why, nil
+	result := reports.Build(info, nil)
+	if result.Summary.ByVerdict.Fail+result.Summary.ByVerdict.Error > 0 {
+		return result, p.write(result, show.progress)
+	}
+	info.BrokerGone, p.Reports.Baseline = kind == ErrNoClient, ""
+	if err := p.write(reports.Build(info, nil), show.progress); err != nil {
+		show.Say("warning: %v", err)
+	}
+	return reports.Result{}, runError{kind, errors.New(why)}
+}
+
+// whyUnusable returns the kind of error and the reason for a client that is usable in no version.
+func (p clientPlan) whyUnusable(out shard.ClientOutcome) (kind error, why string) {
+	kind = ErrNoChecks
+	for _, version := range p.selection.Versions {
+		switch c, tried := out.Contacts[version]; {
+		case !tried:
+		case c.OtherVersion == "" && (kind == ErrNoChecks || c.Connected):
+			kind, why = ErrNoClient, c.Problem
+		case why == "":
+			why = "the client offers none of the versions that the selected checks are about: " + c.Problem
+		}
+	}
+	if out.Stopped != "" && kind == ErrNoClient {
+		why = fmt.Sprintf("no client completed a connection within --max-time %s", p.maxTime()) + detail(why)
+	}
+	return kind, why
+}
+
+// detail returns a problem to follow another, if it says more than that the run has ended.
+func detail(problem string) string {
+	if problem == "" || problem == shard.StopTimeUp {
+		return ""
+	}
+	return ": " + problem
+}
+
+func (p clientPlan) clientInfo(out shard.ClientOutcome) reports.RunInfo {
+	info := reports.RunInfo{
+		Role: reports.ClientRole, ID: strings.ToLower(rand.Text()[:6]), Tool: cmp.Or(p.Origin.Version, version.Module()),
+		Command: p.Origin.Command, Rerun: p.Origin.Rerun,
+		Versions: p.selection.Versions, Selectors: p.selectors(), Strict: p.Strict, Cited: p.cited(),
+		PartialReason: out.Stopped, Interrupted: out.Stopped == shard.StopInterrupted, NotOffered: map[string]string{},
+		Target: reports.Target{
+			URL: p.client.Transport.URL(cmp.Or(p.client.Listen, "127.0.0.1")), Embedded: p.Origin.Embedded,
+			TimeoutMs: float64(p.Timeout.Milliseconds()),
+		},
+		Broker:       reports.Broker{Name: p.Name, Offered: map[string]bool{}},
+		BaselineFile: p.Baseline, Known: p.known,
+	}
+	*record.In(&info) = out.Record
+	for _, version := range info.Versions {
+		c, tried := out.Contacts[version]
+		if !tried {
+			continue
+		}
+		if info.Broker.Offered[version] = c.Connected; !c.Connected {
+			info.NotOffered[version], _, _ = strings.Cut(c.Problem, "\n")
+		}
+		if c.Usable {
+			info.Broker.Announced = c.Announced
+			info.Broker.Features = append(info.Broker.Features, clientFeatures(version, c.Profile)...)
+		}
+	}
+	return info
+}
+
+func clientFeatures(version string, p testserver.Profile) (list []reports.Feature) {
+	add := func(name string, works bool) {
+		state := "absent"
+		if works {
+			state = "works"
+		}
+		list = append(list, reports.Feature{Version: version, Name: name, State: state})
+	}
+	add("echo", p.Echoes)
+	add("qos2", p.Granted == 2 || p.PublishesAt[2])
+	add("reconnect", p.Reconnects)
+	add("session", p.Persistent)
+	return list
+}
+
+// clientProgress is the progress of a client's run.
+type clientProgress struct{ *progress }
+
+func (p clientProgress) Begin(total int) { p.begin(total) }
+
+func (p clientProgress) Awaiting(check, what string) {
+	if !p.quiet {
+		p.Say("%s: waiting for %s", check, what)
+	}
+}
+
+func (p clientProgress) Remark(version, text string) {
+	p.Say("%s: %s", reports.VersionName(version), text)
+}
