@@ -15,10 +15,11 @@ import (
 // storedSchema is the SchemaVersion of a Result that was read from a stored result.
 const storedSchema = "stored"
 
-// storedFile is a stored result: the short form in which test/matrix keeps a run in brokers/.
+// storedFile is a stored result: the short form in which test/matrix keeps a run in brokers/ and clients/.
 // It has verdicts and the broker's profile, but no checks, packets or incidents.
 type storedFile struct {
 	Version  string             `json:"version"` // of the broker
+	Role     string             `json:"role"`    // as in Run
 	Date     string             `json:"date"`
 	Tool     string             `json:"mqttcheck"`
 	Broker   Broker             `json:"broker"`
@@ -57,7 +58,7 @@ func (f storedFile) result() (Result, error) {
 	r := Result{
 		SchemaVersion: storedSchema,
 		Tool:          Tool{Version: f.Tool},
-		Run:           Run{Started: started, Versions: slices.Clone(protocolVersions)},
+		Run:           Run{Role: f.Role, Started: started, Versions: slices.Clone(protocolVersions)},
 		Broker:        f.Broker,
 		Summary:       Summary{ByVerdict: *f.All},
 		Statements:    f.statements(),
@@ -78,6 +79,8 @@ func (f storedFile) statements() (list []Statement) {
 		s.Verdict = Untested
 		if verdict, stored := f.Verdicts[s.ID]; stored {
 			s.Verdict = verdict
+		} else if f.Role == ClientRole && n.Actor == "server" {
+			continue
 		}
 		delete(unknown, s.ID)
 		list = append(list, s)

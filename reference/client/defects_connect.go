@@ -27,6 +27,10 @@ func editWill(change func(*packet.Will)) injection {
 
 // connectDefects concern the format of CONNECT.
 var connectDefects = []defect{{
+	name: "ping-before-connect", summary: "Sends PINGREQ before CONNECT.",
+	v5: "MQTT-3.1.0-1", v311: "MQTT-3.1.0-1",
+	apply: func(f *faults) { f.opened.add(func(c *connection) { c.send(&packet.Pingreq{}) }) },
+}, {
 	name: "reconnect-without-connect", summary: "Sends PINGREQ before CONNECT when it reconnects.",
 	v5: "MQTT-3.1.0-1", v311: "MQTT-3.1.0-1",
 	apply: onReconnect(func(c *connection) { c.send(&packet.Pingreq{}) }),
@@ -73,11 +77,15 @@ var connectDefects = []defect{{
 }, {
 	name:    "password-before-user-name",
 	summary: "Sends the binary Password before the User Name, so that the server reads an ill-formed User Name.",
-	v5:      "MQTT-3.1.3-1 MQTT-3.1.3-12 MQTT-1.5.4-1", v311: "MQTT-3.1.3-1 MQTT-3.1.3-11 MQTT-1.5.3-1",
+	v5:      "MQTT-3.1.3-12 MQTT-1.5.4-1 MQTT-3.1.3-1", v311: "MQTT-3.1.3-11 MQTT-1.5.3-1 MQTT-3.1.3-1",
 	needs: "credentials=user-name-and-password",
 	apply: edit(func(p *packet.Connect) {
 		p.Username, p.Password = ptr(string(p.Password)), []byte(valueOr(p.Username, ""))
 	}),
+}, {
+	name: "connect-with-surplus-bytes", summary: "Goes on after the last field of CONNECT.",
+	v5: "MQTT-3.1.3-1", v311: "MQTT-3.1.3-1",
+	apply: reframe(packet.CONNECT, func(fr *frame) { fr.body = append(fr.body, 0) }),
 }, {
 	name: "client-id-missing", summary: "Ends CONNECT before the Client Identifier.",
 	v5: "MQTT-3.1.3-3 MQTT-3.1.3-1", v311: "MQTT-3.1.3-3 MQTT-3.1.3-1", needs: "will=no credentials=none",

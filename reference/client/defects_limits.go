@@ -39,6 +39,12 @@ var limitDefects = []defect{{
 	v5:    "MQTT-3.3.4-8 MQTT-4.9.0-3" + unanswered5 + " MQTT-4.3.3-11",
 	apply: stallAcknowledgements,
 }, {
+	name: "no-pubrel-without-quota", summary: "Sends no PUBREL while its send quota is 0.",
+	v5: "MQTT-3.3.4-8 MQTT-4.9.0-3 MQTT-4.3.3-4",
+	apply: func(f *faults) {
+		f.outgoing.add(only(func(c *connection, p *packet.Ack) bool { return p.Kind != packet.PUBREL || c.hasQuota() }))
+	},
+}, {
 	name: "ignores-maximum-qos", summary: "Publishes above the server's Maximum QoS.",
 	v5:    "MQTT-3.2.2-11 3.2.2.3.4-publish-above-maximum-qos",
 	apply: misread(func(p *packet.Properties) { p.MaximumQoS = nil }),
@@ -79,7 +85,7 @@ var limitDefects = []defect{{
 		}),
 	}, {
 		name: "outgoing-aliases-kept", summary: "Uses the Topic Aliases that it set on an earlier connection.",
-		v5: "MQTT-3.3.2-7 3.3.2.3.4-alias-unknown", needs: "outgoing-aliases=yes",
+		v5: "3.3.2.3.4-alias-unknown", needs: "outgoing-aliases=yes",
 		apply: func(f *faults) {
 			kept := map[string]uint16{}
 			f.opened.add(func(c *connection) { c.outgoingAliases = kept })

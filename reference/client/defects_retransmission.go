@@ -78,6 +78,10 @@ var retransmissionDefects = []defect{{
 	v5: "MQTT-4.4.0-1 MQTT-4.3.2-2 MQTT-3.3.1-3", needs: "identifiers=counting",
 	apply: retransmitAfterAck(func(p *packet.Ack) bool { return p.Kind == packet.PUBACK && !isError(p.Code) }),
 }, {
+	name: "retransmits-completed", summary: "Retransmits the PUBLISH of a completed QoS 2 message at the next reconnect.",
+	v5: "MQTT-4.3.3-6 MQTT-4.4.0-1", v311: "MQTT-4.3.3-1", needs: "identifiers=counting",
+	apply: retransmitAfterAck(func(p *packet.Ack) bool { return p.Kind == packet.PUBCOMP }),
+}, {
 	name: "retransmits-after-puback-error", summary: "Retransmits at the next reconnect what a PUBACK has refused.",
 	v5: "MQTT-4.4.0-2 MQTT-4.4.0-1 MQTT-4.3.2-2 MQTT-3.3.1-3", needs: "identifiers=counting",
 	apply: retransmitAfterAck(func(p *packet.Ack) bool { return p.Kind == packet.PUBACK && isError(p.Code) }),

@@ -1,12 +1,16 @@
 package client
 
-import "github.com/mqttcheck/mqttcheck/reference/packet"
+import (
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/reference/packet"
+)
 
 // sessionDefects keep Session State that is to be discarded, or discard state that is to be kept.
 var sessionDefects = []defect{{
 	name: "forgets-session", summary: "Forgets all messages in flight, in both directions, at a reconnect.",
-	v5:   forgotten5 + " MQTT-4.4.0-1 MQTT-4.3.2-3 MQTT-4.3.3-3 MQTT-4.3.3-5 MQTT-4.3.3-10",
-	v311: forgotten311 + " MQTT-4.4.0-1 MQTT-4.3.2-1 MQTT-4.3.3-1 MQTT-4.3.3-2",
+	v5:   "MQTT-4.4.0-1" + forgotten5 + " MQTT-4.3.2-3 MQTT-4.3.3-3 MQTT-4.3.3-5 MQTT-4.3.3-10",
+	v311: "MQTT-4.4.0-1" + forgotten311 + " MQTT-4.3.2-1 MQTT-4.3.3-1 MQTT-4.3.3-2",
 	apply: onReconnect(func(c *connection) {
 		c.session.flights = nil
 		clear(c.session.received)
@@ -22,8 +26,19 @@ var sessionDefects = []defect{{
 	v5:      forgotten5 + " MQTT-4.3.3-8", v311: forgotten311 + " MQTT-4.3.3-2", needs: "qos2-delivery=at-pubrel",
 	apply: onReconnect(func(c *connection) { clear(c.session.received) }),
 }, {
+	name: "gives-up-after-three-seconds", summary: "Forgets an outgoing QoS 2 message whose PUBREC takes three seconds.",
+	v5: "MQTT-4.1.0-1 MQTT-4.3.3-3", v311: "MQTT-4.1.0-2 MQTT-4.3.3-1",
+	apply: ignore(func(c *connection, p *packet.Ack) bool {
+		f := c.session.find(p.ID, packet.PUBREC)
+		expired := p.Kind == packet.PUBREC && f != nil && f.active() && time.Since(f.sent) >= 3*time.Second
+		if expired {
+			c.session.remove(f)
+		}
+		return expired
+	}),
+}, {
 	name: "forgets-qos2-while-connected", summary: "Forgets an incoming QoS 2 identifier as soon as it sends PUBREC.",
-	v5: "MQTT-4.1.0-1 MQTT-4.3.3-10" + forgotten5, v311: "MQTT-4.1.0-2 MQTT-4.3.3-2" + forgotten311,
+	v5: "MQTT-4.3.3-10 MQTT-4.1.0-1" + forgotten5, v311: "MQTT-4.3.3-2 MQTT-4.1.0-2" + forgotten311,
 	needs: "qos2-delivery=at-publish",
 	apply: func(f *faults) {
 		f.outgoing.add(each(func(c *connection, p *packet.Ack) {

@@ -11,7 +11,7 @@ const (
 // streamDefects concern the transport, and finding the packets in its bytes.
 var streamDefects = []defect{{
 	name: "no-reassembly", summary: "Closes the connection when a read ends inside a packet.",
-	v5: "2.1.4-split-and-joined-packets" + unanswered5 + " MQTT-6.0.0-2", v311: unanswered311 + " MQTT-6.0.0-2",
+	v5: "2.1.4-split-and-joined-packets" + unanswered5 + " MQTT-6.0.0-2", v311: "MQTT-4.3.2-2" + unanswered311 + " MQTT-6.0.0-2",
 	apply: onRead(closeOnPartialPacket),
 }, {
 	name: "first-packet-of-read-only", summary: "Drops the bytes that follow the first packet of a read.",
@@ -20,7 +20,7 @@ var streamDefects = []defect{{
 	apply: onRead(keepFirstPacket),
 }, {
 	name: "one-byte-length-only", summary: "Closes the connection on a Remaining Length of two or more bytes.",
-	v5: unanswered5, v311: "2.2.3-remaining-length-large" + unanswered311,
+	v5: "MQTT-4.3.2-4" + unanswered5, v311: "2.2.3-remaining-length-large" + unanswered311,
 	apply: onRead(func(c *connection) {
 		for b := c.buffer; len(b) >= 2; b = b[min(len(b), 2+int(b[1])):] {
 			if b[1] >= 0x80 {
@@ -31,7 +31,7 @@ var streamDefects = []defect{{
 	}),
 }, {
 	name: "partial-packet-kept", summary: "Keeps the bytes of an incomplete packet for the next connection.",
-	v5: unanswered5 + " MQTT-4.4.0-1", v311: unanswered311 + " MQTT-4.4.0-1",
+	v5: "MQTT-4.3.2-4" + unanswered5 + " MQTT-4.4.0-1", v311: "MQTT-4.3.2-2" + unanswered311 + " MQTT-4.4.0-1",
 	apply: func(f *faults) {
 		var kept []byte
 		f.closing.add(func(c *connection) {

@@ -42,8 +42,9 @@ var (
 		{"4.8/wildcard-in-topic", "a Topic Name with a wildcard", judge.Must("accepts-wildcard", "MQTT-4.8.0-1", ""), onTopic("in/t/+")},
 		{"4.8/identifier-zero", "a PUBLISH with Packet Identifier 0", judge.Must("accepts-identifier-zero", "MQTT-4.8.0-1", ""), withID0},
 		{
-			"4.8/reserved-type", "a packet of the reserved type 15", judge.Must("accepts-reserved-type", "MQTT-4.8.0-1", ""),
-			func(*server) wire.Packet { return wire.Frame{Type: wire.AUTH} },
+			"4.8/reserved-type", "a packet of the reserved type 0",
+			judge.Must("accepts-reserved-type", "MQTT-4.8.0-1", "2.1.2-packet-type-0"),
+			func(*server) wire.Packet { return wire.Frame{} },
 		},
 	}
 )
@@ -103,7 +104,7 @@ func closingInV5(c suite) {
 			answer, _ := s.Await(trigger, s.Timeout, testserver.Is(wire.DISCONNECT))
 			disconnect, _ := answer.Packet.(wire.Disconnect)
 			s.Otherwise(s.Missing(reportsDisconnectFlags, "the client answers with DISCONNECT 0x81 (Malformed Packet)",
-				"no DISCONNECT with an error", s.Timeout, trigger)).Expect(disconnect.Code).To(BeNumerically(">=", 0x80))
+				"DISCONNECT with an error", s.Timeout, trigger)).Expect(disconnect.Code).To(BeNumerically(">=", 0x80))
 		}))
 
 	It("closes the connection if the server has a Session that the client does not know", c.id("3.2.2/unknown-session"),

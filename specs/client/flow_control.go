@@ -41,9 +41,11 @@ func flowControl(c suite) {
 		}))
 
 	It("sends PUBREL while its send quota is used up", c.id("4.9/pubrel-without-quota"), c.cites(answersWithoutQuota),
-		needs(testserver.Publishes(2)), c.play(func(s *server) {
-			publish := inFlight(s, 2, receiveMaximum(1))
-			pubrelFor(s, answersWithoutQuota, publish, 0)
+		needs(testserver.Echoes(2)), c.play(func(s *server) {
+			pubrelFor(s, sendsPubrel, inFlight(s, 2, receiveMaximum(2)), 0) // the control, with quota left
+			s.Settle()
+			several := furtherInFlight(s, s.Publication(2), 1)
+			pubrelFor(s, answersWithoutQuota, several[0], 0)
 		}))
 
 	It("acknowledges messages while its send quota is used up", c.id("4.9/puback-without-quota"), c.cites(answersWithoutQuota),
@@ -90,7 +92,7 @@ func delayedByQuota(s *server, d testserver.Debt, wait time.Duration) {
 	if _, inTime := s.Await(trigger, wait, d.Match); inTime {
 		return
 	}
-	missing := s.Missing(answersWithoutQuota.InDoubt(), d.Expected, "no "+d.Packet, wait, d.Triggers...)
+	missing := s.Missing(answersWithoutQuota.InDoubt(), d.Expected, d.Packet, wait, d.Triggers...)
 	s.Release()
 	if _, ok := s.Await(trigger, wait, d.Match); !ok {
 		s.NeedConnection()

@@ -23,6 +23,7 @@ var (
 	continuesExpired  = judge.Must("abandons-expired-message", "", "MQTT-4.3.3-13")
 	keepsBOM          = judge.Must("strips-bom", "MQTT-1.5.3-3", "MQTT-1.5.4-3")
 	acceptsAliases    = judge.Must("rejects-topic-alias", "", "MQTT-3.3.2-10")
+	forgetsAliases    = judge.Must("keeps-topic-aliases", "", "MQTT-3.3.2-7")
 
 	// reusable is indexed by QoS.
 	reusable = [3]rule{
@@ -74,6 +75,9 @@ func receiving(c suite) {
 
 		It("accepts each Topic Alias up to its Topic Alias Maximum", c.id("3.3.2/receive-alias"), c.cites(acceptsAliases),
 			needs(testserver.Receives(1), testserver.NeedsAliases), c.play(receiveAliases))
+
+		It("forgets the server's Topic Aliases when the connection ends", c.id("3.3.2/receive-old-alias"), c.cites(forgetsAliases),
+			needs(testserver.NeedsEcho, testserver.NeedsReconnect, testserver.NeedsAliases), c.play(receiveOldAlias))
 	} else {
 		// MQTT 5.0 forbids the server this retransmission.
 		It("delivers a QoS 2 message once that is retransmitted on the same connection", c.id("4.3.3/receive-twice"),
@@ -178,7 +182,7 @@ func takenAsNew(s *server, old, delivery event, replaced, dropped rule) {
 		instead := testserver.Wrong(replaced, expected, "the application got the earlier message in its place", echo, old, delivery)
 		s.Otherwise(instead).Expect(testserver.Message(echo).Dup).To(BeTrue())
 	}
-	s.Violate(s.Missing(dropped, expected, "no PUBLISH with its echo", s.Timeout, old, delivery))
+	s.Violate(s.Missing(dropped, expected, "PUBLISH with the echo", s.Timeout, old, delivery))
 }
 
 func receiveAliases(s *server) {
@@ -189,9 +193,27 @@ func receiveAliases(s *server) {
 		set, use := s.NewMessage(1), s.NewMessage(1)
 		set.Properties = wire.Properties{number(wire.TopicAlias, alias)}
 		use.Properties, use.Topic = set.Properties, ""
-		s.AcknowledgedUnder(acceptsAliases, s.Send(set))
-		s.AcknowledgedUnder(acceptsAliases, s.Send(use))
+		for _, m := range []wire.Publish{set, use} {
+			s.Settle()
+			s.AcknowledgedUnder(acceptsAliases, s.Send(m))
+		}
 	}
+}
+
+func receiveOldAlias(s *server) {
+	s.Connect(number(wire.TopicAliasMaximum, 0xffff))
+	m := s.NewMessage(0)
+	m.Topic, m.Properties = "in/t1", wire.Properties{number(wire.TopicAlias, 1)}
+	set := s.Send(m)
+	s.Echo(set)
+	s.Cut()
+	s.Connect(number(wire.TopicAliasMaximum, 0xffff))
+	m.Topic, m.Payload = "", s.NewMessage(0).Payload
+	use := s.SendInvalid(m)
+	echo, _ := s.Await(use, s.Timeout, testserver.Carries(use))
+	s.Otherwise(testserver.Wrong(forgetsAliases, "a Topic Alias of an earlier connection is unknown",
+		"the application got the message with the old Topic Name", echo, set, use)).
+		Expect(testserver.Message(echo).Topic).NotTo(Equal("out/t1"))
 }
 
 func receiveBOM(s *server) {

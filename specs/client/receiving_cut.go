@@ -18,7 +18,7 @@ var (
 	}
 	repeatsPuback   = judge.Must("no-puback-for-retransmission", "MQTT-4.3.2-2", "MQTT-4.3.2-4")
 	completesAgain  = judge.Must("no-pubcomp-after-reconnect", "MQTT-4.3.3-2", "MQTT-4.3.3-11")
-	storesIncoming  = judge.Should("loses-qos-2-message", "MQTT-3.1.2-4 MQTT-4.1.0-1", "MQTT-3.1.2-23")
+	storesSession   = judge.Should("loses-qos-2-message", "MQTT-3.1.2-4 MQTT-4.1.0-1", "MQTT-3.1.2-23")
 	forgetsIncoming = judge.Must("delivers-message-of-lost-session", "", "MQTT-3.2.2-5")
 	forgetsIDs      = judge.Should("drops-message-after-session-lost", "", "MQTT-3.2.2-5")
 )
@@ -61,7 +61,7 @@ func receivingAcrossCuts(c suite) {
 		}))
 
 	It("delivers a QoS 2 message whose PUBREL comes after a reconnect", c.id("4.4/receive/qos2-after-pubrec"),
-		c.cites(completesAgain, storesIncoming), qos2, echo, c.play(func(s *server) {
+		c.cites(completesAgain), c.watches(storesSession), qos2, echo, c.play(func(s *server) {
 			s.Connect()
 			delivery := stopAfterPubrec(s, s.NewMessage(2))
 			cutAndResume(s, "")
@@ -69,8 +69,8 @@ func receivingAcrossCuts(c suite) {
 			echoedOnce(s, delivery, pubrel)
 			if _, echoed := s.Await(delivery, s.Timeout, testserver.Carries(delivery)); !echoed {
 				s.NeedConnection()
-				s.Violate(s.Missing(storesIncoming, "the application gets a message for which the client has sent PUBREC",
-					"no PUBLISH with its echo", s.Timeout, delivery, pubrel))
+				s.Violate(s.Missing(storesSession, "the application gets a message for which the client has sent PUBREC",
+					"PUBLISH with the echo", s.Timeout, delivery, pubrel))
 			}
 		}))
 

@@ -88,8 +88,12 @@ func inFlight(s *server, qos byte, properties ...wire.Property) event {
 
 // severalInFlight is inFlight for as many echoes as the client sends without an answer, and at least two.
 func severalInFlight(s *server, qos byte) []event {
-	first := inFlight(s, qos)
-	s.Offer(qos, burst-1)
+	return furtherInFlight(s, inFlight(s, qos), burst-1)
+}
+
+// furtherInFlight has the client add echoes to a first one that has no answer, and returns them all.
+func furtherInFlight(s *server, first event, count int) []event {
+	s.Offer(testserver.Message(first).QoS, count)
 	isFurther := func(e event) bool { return s.IsEcho(e) && !testserver.Message(e).Dup }
 	if _, ok := s.Await(first, s.Timeout, isFurther); !ok {
 		s.NeedConnection()

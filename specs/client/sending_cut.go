@@ -17,6 +17,8 @@ var (
 		2: judge.Must("no-retransmission-of-publish", "MQTT-4.4.0-1 MQTT-4.3.3-1", "MQTT-4.4.0-1 MQTT-4.3.3-3"),
 	}
 	resendsPubrel = judge.Must("no-retransmission-of-pubrel", "MQTT-4.4.0-1 MQTT-4.3.3-1", "MQTT-4.4.0-1 MQTT-4.3.3-5")
+	// continuesExchange is for a client that owes either of the two.
+	continuesExchange = judge.Must("no-retransmission-of-pubrel", "MQTT-4.4.0-1", "MQTT-4.4.0-1")
 )
 
 // withheld are the packets that get no answer on a connection that is going to be cut.
@@ -30,11 +32,11 @@ func sendingAcrossCuts(c suite) {
 	session := needs(testserver.Publishes(2), testserver.NeedsSession)
 
 	It("continues a QoS 2 message whose PUBREC it may not have read", c.id("4.4/send/qos2-after-pubrec"),
-		c.cites(resendsPublish[2]), session, c.play(func(s *server) {
+		c.cites(continuesExchange), session, c.play(func(s *server) {
 			publish := inFlight(s, 2)
 			s.Hold(withheld...)
 			s.Answer(publish, 0)
-			resent(s, resendsPublish[2], publish, "PUBLISH or PUBREL")
+			resent(s, continuesExchange, publish, "PUBLISH or PUBREL")
 		}))
 
 	It("retransmits PUBREL, and not the PUBLISH, after each reconnect", c.id("4.4/send/qos2-after-pubrel"),
@@ -76,7 +78,8 @@ func sendingCutAt(c suite, qos byte) {
 	echo := needs(testserver.Echoes(qos))
 
 	It(fmt.Sprintf("retransmits an unacknowledged QoS %d message after each reconnect", qos),
-		c.id(fmt.Sprintf("4.4/send/qos%d-after-publish", qos)), c.cites(resendsPublish[qos], judge.DupOnResend, judge.SameID), session,
+		c.id(fmt.Sprintf("4.4/send/qos%d-after-publish", qos)),
+		c.cites(resendsPublish[qos], judge.DupOnResend, judge.SameID, storesSession), session,
 		c.play(func(s *server) {
 			publish := inFlight(s, qos)
 			resent(s, resendsPublish[qos], publish, "PUBLISH")

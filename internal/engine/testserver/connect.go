@@ -12,7 +12,6 @@ import (
 // connection is the client's current connection.
 type connection struct {
 	*listener.Conn
-	connect  wire.Connect
 	accepted bool
 	deaf     bool // the server has refused or ended the connection, and answers nothing more
 
@@ -30,7 +29,7 @@ type arrival struct {
 
 // level returns the Protocol Level that a CONNECT asks for, or 0.
 func (a arrival) level() wire.Version {
-	if a.first.End != nil || wire.Type(a.first.Raw[0]>>4) != wire.CONNECT {
+	if len(a.first.Raw) == 0 || a.first.End != nil || wire.Type(a.first.Raw[0]>>4) != wire.CONNECT {
 		return 0
 	}
 	body := wire.Body(a.first.Raw)
@@ -147,12 +146,12 @@ func (s *Server) adopt(a arrival) Event {
 	if !ok {
 		s.GiveUp("the client's first packet is not CONNECT")
 	}
-	s.conn.connect = connect
+	s.asked = connect
 	return first
 }
 
-// Asked returns the CONNECT of the current connection.
-func (s *Server) Asked() wire.Connect { return s.conn.connect }
+// Asked returns the client's latest CONNECT.
+func (s *Server) Asked() wire.Connect { return s.asked }
 
 // Resumes tells whether the CONNECT of the current connection finds a Session.
 func (s *Server) Resumes() bool {
@@ -168,12 +167,12 @@ func (s *Server) Admit(present bool, properties ...wire.Property) Event {
 	if !present {
 		s.peer.subscriptions = nil
 	}
-	s.peer.clientID, s.peer.stored = c.connect.ClientID, clientjudge.Persistent(c.connect)
+	s.peer.clientID, s.peer.stored = s.asked.ClientID, clientjudge.Persistent(s.asked)
 	if s.peer.clientID == "" && s.Version == wire.V5 {
 		s.peer.clientID = "mqttcheck-" + s.token
 		properties = append(properties, wire.Property{ID: wire.AssignedClientIdentifier, Str: s.peer.clientID})
 	}
-	if method, ok := c.connect.Properties.First(wire.AuthenticationMethod); ok {
+	if method, ok := s.asked.Properties.First(wire.AuthenticationMethod); ok {
 		properties = append(properties, method) // [v5/MQTT-4.12.0-5]
 	}
 	connack := wire.Connack{Properties: properties}

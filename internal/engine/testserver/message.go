@@ -200,7 +200,6 @@ func (s *Server) IsEcho(e Event) bool { return strings.Contains(Message(e).Paylo
 
 // Window returns how many messages at QoS 1 and 2 the server may have in flight, up to a number.
 func (s *Server) Window(most int) int {
-	s.NeedConnection()
 	return max(1, min(most, int(s.Asked().Properties.Number(wire.ReceiveMaximum, 0xffff))))
 }
 

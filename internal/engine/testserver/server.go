@@ -44,6 +44,7 @@ type Server struct {
 	exited   bool // the history has the program's exit
 
 	opened     Event                  // the beginning of the latest connection
+	asked      wire.Connect           // its CONNECT
 	lastSent   Event                  // of the server
 	mustAccept *clientjudge.Violation // see MustAccept
 	attempt    record.Attempt

@@ -39,15 +39,14 @@ func (s *Server) Observe(key, section, choice, value string) {
 	s.attempt.Observations = append(s.attempt.Observations, record.Observation{Key: key, Section: section, Choice: choice, Value: value})
 }
 
-// Missing returns the violation that something has not followed the triggers. The text is that of the trace,
-// such as "no PUBACK".
-func (s *Server) Missing(rule clientjudge.Rule, expected, text string, waited time.Duration, triggers ...Event) clientjudge.Violation {
+// Missing returns the violation that something, such as "PUBACK for id 3", has not followed the triggers.
+func (s *Server) Missing(rule clientjudge.Rule, expected, what string, waited time.Duration, triggers ...Event) clientjudge.Violation {
 	x := clientjudge.Violation{Rule: rule, Absence: true, Expected: expected}
 	for _, e := range triggers {
 		x.Marks = append(x.Marks, clientjudge.Trigger(e.ID)...)
 	}
-	x.Observed = fmt.Sprintf("%s within %s", text, waited.Round(100*time.Millisecond))
-	x.Marks = append(x.Marks, wire.Mark{Event: s.Latest().ID, Role: wire.RoleMissing, Client: clientjudge.Name(s.conns), Text: x.Observed})
+	x.Observed = fmt.Sprintf("no %s arrived within %s", what, waited.Round(100*time.Millisecond))
+	x.Marks = append(x.Marks, wire.Mark{Event: s.Latest().ID, Role: wire.RoleMissing, Client: clientjudge.Name(s.conns), Text: what})
 	return x
 }
 
@@ -87,7 +86,9 @@ func (s *Server) NeedConnection() {
 // MustClose ends the check with a violation unless the client closes the connection.
 func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event) {
 	s.Watch(s.Timeout)
-	s.Otherwise(s.Missing(rule, expected, "no close of the connection", s.Timeout, trigger)).Expect(s.Connected()).To(gomega.BeFalse())
+	open := s.Missing(rule, expected, "the close of the connection", s.Timeout, trigger)
+	open.Observed = "the connection was still open after " + s.Timeout.String()
+	s.Otherwise(open).Expect(s.Connected()).To(gomega.BeFalse())
 }
 
 // Debt is a packet that the client has to send.
@@ -120,12 +121,12 @@ func (s *Server) Collect(d Debt) Event {
 		return e
 	}
 	s.NeedConnection()
-	missing := s.Missing(d.Rule, d.Expected, "no "+d.Packet, d.Wait, d.Triggers...)
+	missing := s.Missing(d.Rule, d.Expected, d.Packet, d.Wait, d.Triggers...)
 	if s.mustAccept == nil && !s.responds() {
 		s.GiveUp("the client has stopped responding, or hangs: it sent no %s, and no answer to further messages", d.Packet)
 	}
-	if len(s.Sent(trigger, d.Match)) > 0 {
-		missing.Observed += "; it came only after further packets of the server"
+	if s.mustAccept == nil {
+		missing.Observed += ", although the client responded to a further message"
 	}
 	s.Violate(missing)
 	return Event{}

@@ -68,11 +68,11 @@ type connection struct {
 	provoked bool
 	answered bool // the client has acknowledged a delivery, and has therefore read CONNACK
 
-	aliases       map[uint32]wire.EventID
-	qos0          wire.EventID            // the latest delivery at QoS 0
-	lastAnswer    map[wire.Type]answering // by the type of the client's acknowledgement
-	lastResent    [3]*flow                // by QoS
-	quotaRestored bool                    // the server has ended some flow
+	aliases      map[uint32]wire.EventID
+	qos0         wire.EventID            // the latest delivery at QoS 0
+	lastAnswer   map[wire.Type]answering // by the type of the client's acknowledgement
+	lastResent   [3]*flow                // by QoS
+	acknowledged bool                    // the server has answered some PUBLISH
 }
 
 // answering is an acknowledgement of the client with the packet that it answers.
@@ -213,7 +213,7 @@ func (j *judge) ended() {
 		j.apply(rule)
 		return
 	}
-	missing := wire.Mark{Event: j.event.ID, Role: wire.RoleMissing, Client: Name(j.event.Conn), Text: "no close of the connection"}
+	missing := wire.Mark{Event: j.event.ID, Role: wire.RoleMissing, Client: Name(j.event.Conn), Text: "the close of the connection"}
 	j.report(Violation{
 		Rule: rule, Absence: true, Marks: append(Trigger(j.conn.disconnect.ID), missing),
 		Expected: "the client closes the connection after its DISCONNECT", Observed: "the connection stayed open",

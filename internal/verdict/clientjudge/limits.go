@@ -18,7 +18,7 @@ var (
 
 	AliasAllowed       = Must("alias-not-allowed", "", "MQTT-3.2.2-18")
 	AliasWithinMaximum = Must("alias-above-maximum", "", "MQTT-3.2.2-17 MQTT-3.3.2-9")
-	AliasPerConnection = Must("alias-of-earlier-connection", "", "MQTT-3.3.2-7")
+	AliasPerConnection = Must("alias-of-earlier-connection", "", "3.3.2.3.4-alias-unknown")
 	aliasKnown         = Must("alias-never-set", "", "3.3.2.3.4-alias-unknown")
 )
 
@@ -127,9 +127,9 @@ func (j *judge) withinQuota(resent bool) {
 	if resent {
 		rule = ReceiveMaximumOnResume
 	}
-	if !j.conn.quotaRestored {
+	if !j.conn.acknowledged {
 		rule = rule.and(InitialQuota)
 	}
-	j.require(rule, open == int(limit), fmt.Sprintf("the number of messages in flight stays within the server's Receive Maximum of %d", limit),
-		fmt.Sprintf("this PUBLISH makes it %d", open), j.conn.connack.ID)
+	j.require(rule, open == int(limit), fmt.Sprintf("no more messages are in flight than the server's Receive Maximum of %d", limit),
+		fmt.Sprintf("%d messages were in flight", open), j.conn.connack.ID)
 }

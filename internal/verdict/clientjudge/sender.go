@@ -72,7 +72,7 @@ func (j *judge) inFlight(counts func(*flow) bool) (n int) {
 
 func (j *judge) publishing(p wire.Publish) {
 	j.withinFeatures(p)
-	if p.QoS == 0 || p.QoS == 3 || p.ID == 0 {
+	if p.QoS == 0 || p.QoS == 3 {
 		return
 	}
 	f := j.flows[p.ID]
@@ -188,11 +188,11 @@ func (j *judge) serverAcknowledges(p wire.Ack) {
 	if f == nil || p.Type == wire.PUBREL {
 		return
 	}
-	if p.Type == wire.PUBREC {
+	if j.conn.acknowledged = true; p.Type == wire.PUBREC {
 		f.received = j.event.ID
 	}
 	if f.finished == 0 && (p.Type != wire.PUBREC || p.Code >= 0x80) {
-		f.finished, f.refused, j.conn.quotaRestored = j.event.ID, p.Code >= 0x80 && p.Type != wire.PUBCOMP, true
+		f.finished, f.refused = j.event.ID, p.Code >= 0x80 && p.Type != wire.PUBCOMP
 	}
 }
 

@@ -100,7 +100,7 @@ func (j *judge) continuesDiscarded(f *flow) {
 		return
 	}
 	j.require(f.certain(d.rule), false, "the client discards its Session State, since "+d.why,
-		fmt.Sprintf("the client sent %s for message id %d of the old Session", j.event.Type(), f.id), f.first, d.trigger)
+		fmt.Sprintf("the client sent a %s of the old Session again, with id %d", j.event.Type(), f.id), f.first, d.trigger)
 }
 
 // knowsConnack tells whether the client had read CONNACK when it sent the current packet. The server delays a

@@ -1,0 +1,171 @@
+package client_test
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
+	"github.com/mqttcheck/mqttcheck/reference/client"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/runner"
+)
+
+var all = flag.Bool("all", false, "run the whole suite on each defect and policy of the reference client")
+
+// sampled tells whether a quick test has the i-th of many cases.
+func sampled(i int) bool { return *all || i%16 == 0 }
+
+// run runs the suite on the reference client in virtual time.
+func run(t *testing.T, c runner.ClientConfig, defects []string, policies map[string]string) (result reports.Result) {
+	t.Helper()
+	checks(t) // listing needs a process, and so real time
+	virtual.Suite(t, func(t *testing.T, n network.Network) {
+		network.Set(&c, n)
+		err := embedded.UseClient(&c, defects, policies)
+		if err == nil {
+			result, err = runner.RunClient(t.Context(), c)
+		}
+		if err != nil {
+			t.Error(err)
+		}
+	})
+	return result
+}
+
+func checks(t *testing.T) []shard.Check {
+	t.Helper()
+	list, err := shard.ClientChecks()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list
+}
+
+// each visits the checks of a result that count for their statement.
+func each(r reports.Result, visit func(reports.Statement, reports.Check)) {
+	for _, s := range r.Statements {
+		for _, c := range s.Checks {
+			if !c.Elsewhere {
+				visit(s, c)
+			}
+		}
+	}
+}
+
+func exchange(r reports.Result, s reports.Statement, c reports.Check) string {
+	text := fmt.Sprintf("%s: %s in %s %s: %s%s\n", s.ID, c.Verdict, c.ID, c.SeenIn, c.Reason, c.Observed)
+	for _, e := range c.Trace {
+		text += fmt.Sprintf("  %-9s %-9s %s %s\n", e.Role, e.Client, e.Dir, e.Text)
+	}
+	return text
+}
+
+func expectNoAccusation(t *testing.T, transport string, policies map[string]string) {
+	t.Helper()
+	result := run(t, runner.ClientConfig{Transport: transport}, nil, policies)
+	each(result, func(s reports.Statement, c reports.Check) {
+		if slices.Contains([]reports.Verdict{reports.Fail, reports.Warn, reports.Inconclusive, reports.Error}, c.Verdict) {
+			t.Errorf("%v: %s", policies, exchange(result, s, c))
+		}
+	})
+	if result.Summary.ByVerdict.Pass < 80 {
+		t.Errorf("only %d statements passed", result.Summary.ByVerdict.Pass)
+	}
+}
+
+func TestTheReferenceClientPassesOverEachTransport(t *testing.T) {
+	for _, transport := range []string{"tcp", "tls", "ws", "wss"} {
+		t.Run(transport, func(t *testing.T) { expectNoAccusation(t, transport, nil) })
+	}
+}
+
+func TestClientPoliciesAreNoFailure(t *testing.T) {
+	n := 0
+	for _, p := range client.Policies() {
+		for _, value := range p.Values[1:] {
+			if n++; sampled(n) {
+				t.Run(p.Name+"="+value, func(t *testing.T) { expectNoAccusation(t, "tcp", map[string]string{p.Name: value}) })
+			}
+		}
+	}
+	for seed := range 48 {
+		random, policies := rand.New(rand.NewPCG(uint64(seed), 0)), map[string]string{}
+		for _, p := range client.Policies() {
+			if random.IntN(2) == 0 {
+				policies[p.Name] = p.Values[random.IntN(len(p.Values))]
+			}
+		}
+		if sampled(seed) {
+			t.Run(fmt.Sprint("mixed-", seed), func(t *testing.T) { expectNoAccusation(t, "tcp", policies) })
+		}
+	}
+}
+
+// A defect is caught if, in each version, its first statement is violated, and no statement fails that it does not
+// declare. With -all, each check has to see the violation of some defect, in a statement that it is about.
+func TestClientDefectsAreCaught(t *testing.T) {
+	spared, ran := map[string]shard.Check{}, 0
+	for _, c := range checks(t) {
+		spared[c.ID] = c
+	}
+	for i, d := range client.Defects() {
+		if !sampled(i) {
+			continue
+		}
+		t.Run(d.Name, func(t *testing.T) {
+			ran++
+			result := expectCaught(t, d)
+			each(result, func(s reports.Statement, c reports.Check) {
+				if (c.Verdict == reports.Fail || c.Verdict == reports.Warn) && slices.Contains(spared[c.ID].Keys, s.ID) {
+					delete(spared, c.ID)
+				}
+			})
+		})
+	}
+	if ran == len(client.Defects()) && len(spared) > 0 {
+		t.Errorf("no defect makes these checks fail:\n%s", strings.Join(slices.Sorted(maps.Keys(spared)), "\n"))
+	}
+}
+
+func expectCaught(t *testing.T, d client.Defect) reports.Result {
+	t.Helper()
+	c, subjects := runner.ClientConfig{}, map[string]string{}
+	for _, key := range slices.Backward(d.Violates) {
+		version, _, _ := strings.Cut(key, "/")
+		subjects[version] = key
+	}
+	if c.Versions = slices.Sorted(maps.Keys(subjects)); d.WebSocket {
+		c.Transport = "ws"
+	}
+	result := run(t, c, []string{d.Name}, nil)
+	reported := map[string]bool{}
+	each(result, func(s reports.Statement, c reports.Check) {
+		if c.Verdict == reports.Fail || c.Verdict == reports.Warn {
+			if subjects[s.Version()] == s.ID {
+				delete(subjects, s.Version())
+			}
+		}
+		surplus := c.Verdict == reports.Fail && !slices.Contains(d.Violates, s.ID) || c.Verdict == reports.Error
+		if surplus && !reported[s.ID] {
+			reported[s.ID] = true
+			t.Errorf("not declared: %s", exchange(result, s, c))
+		}
+	})
+	for _, key := range subjects {
+		t.Errorf("missed: %s (%s)", key, d.Summary)
+	}
+	for _, f := range result.Findings {
+		if strings.HasPrefix(f.Title, "The client violates") {
+			t.Errorf("the finding %s has no title in client_causes.tsv", f.ID)
+		}
+	}
+	return result
+}
