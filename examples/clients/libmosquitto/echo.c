@@ -39,7 +39,9 @@ int main(int argc, char **argv) {
         mosquitto_int_option(client, MOSQ_OPT_PROTOCOL_VERSION, MQTT_PROTOCOL_V5);
         mosquitto_property_add_int32(&properties, MQTT_PROP_SESSION_EXPIRY_INTERVAL, 3600);
     }
-    if (strcmp(scheme, "mqtts") == 0) mosquitto_int_option(client, MOSQ_OPT_TLS_USE_OS_CERTS, 1);
+    if (strcmp(scheme, "mqtts") == 0) { // with MOSQ_OPT_TLS_USE_OS_CERTS alone, version 2.0.11 cannot reconnect
+        mosquitto_tls_set(client, getenv("SSL_CERT_FILE"), "/etc/ssl/certs", NULL, NULL, NULL);
+    }
     mosquitto_connect_callback_set(client, subscribe);
     mosquitto_message_callback_set(client, echo);
 
