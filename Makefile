@@ -33,6 +33,7 @@ lint: ## gofmt, vet, staticcheck and actionlint
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "run gofmt -w on"; echo "$$files"; exit 1; }
 	$(GO) vet ./...
 	$(PEERS) $(GO) vet ./...
+	for module in examples/clients/*/go.mod; do $(GO) vet -C $$(dirname $$module) ./... || exit 1; done
 	$(STATICCHECK) ./...
 	$(PEERS) $(STATICCHECK) ./...
 	$(ACTIONLINT) -shellcheck= -pyflakes= .github/workflows/*.yml
@@ -58,8 +59,8 @@ sets: ## a baseline for four random defects holds, and fails with a fifth (SETS=
 	$(PROOF) -v -run TestSetsOfDefects -sets $(SETS) -seed $(SEED)
 
 # RERUN=0 takes the results of the last run.
-matrix: build ## test the real brokers of brokers/ and write docs/findings (BROKERS=NAMES)
-	$(GO) run ./test/matrix $(if $(filter 0,$(RERUN)),,-program ./mqttcheck) $(BROKERS)
+matrix: build ## test real brokers and client libraries, and write docs/findings (ONLY=brokers, clients or NAMES)
+	$(GO) run ./test/matrix $(if $(filter 0,$(RERUN)),,-program ./mqttcheck) $(ONLY)
 
 BROWSER_TOOLS = test/browser/node_modules/.package-lock.json
 browser: $(BROWSER_TOOLS) ## test the HTML pages; needs Chromium, tshark and Node.js

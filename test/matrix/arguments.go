@@ -13,21 +13,30 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-// product is a file brokers/*/arguments.yaml: why the verdicts on all versions of a broker are right.
+// kind says what a product is, and names the folder that holds all such products.
+type kind string
+
+const (
+	brokers kind = "brokers"
+	clients kind = "clients"
+)
+
+// product is a file KIND/*/arguments.yaml: why the verdicts on all versions of a broker or client library are right.
 type product struct {
 	Name      string
 	About     string // how it is set up
-	Brokers   []*broker
+	Brokers   []*subject
+	Clients   []*subject // in place of Brokers
 	Incidents []incident
 	Arguments []argument
 	Notes     []note
 
-	Folder string `yaml:"-"` // its name, in brokers/
+	Folder string `yaml:"-"` // such as brokers/aedes
 }
 
-// broker is one column of the matrix.
-type broker struct {
-	Target string // brokers/TARGET.yaml, and the name for brokers/install
+// subject is one version of a product, and one row of a table.
+type subject struct {
+	Target string // the name for KIND/install, and for clients/start or brokers/TARGET.yaml
 	From   string // the registry of its package
 
 	Product *product `yaml:"-"`
@@ -61,7 +70,7 @@ type incident struct {
 	Text       string
 }
 
-// note is something about a broker on which no verdict depends.
+// note is something about a product on which no verdict depends.
 type note struct{ Title, Text string }
 
 // loadProducts reads the arguments and stored results beneath a repository's root.
@@ -70,8 +79,9 @@ func loadProducts(root string) ([]*product, error) {
 	if len(paths) == 0 {
 		return nil, fmt.Errorf("there is no brokers/*/arguments.yaml in %s: run make matrix in the repository's root", root)
 	}
+	libraries, _ := filepath.Glob(filepath.Join(root, "clients", "*", "arguments.yaml"))
 	var products []*product
-	for _, path := range paths {
+	for _, path := range slices.Concat(paths, libraries) {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return nil, err
@@ -80,8 +90,11 @@ func loadProducts(root string) ([]*product, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		p.Folder = filepath.Base(filepath.Dir(path))
-		for _, b := range p.Brokers {
+		p.Folder = string(p.kind()) + "/" + filepath.Base(filepath.Dir(path))
+		if filepath.Dir(path) != filepath.Join(root, p.Folder) {
+			return nil, fmt.Errorf("%s lists %s, and belongs in %s", path, p.kind(), p.Folder)
+		}
+		for _, b := range p.subjects() {
 			if b.Record, err = readRecord(filepath.Join(root, b.path(".json"))); err != nil {
 				return nil, err
 			}
@@ -99,7 +112,7 @@ func parseProduct(text []byte) (*product, error) {
 		return nil, err
 	}
 	targets := []string{""}
-	for _, b := range p.Brokers {
+	for _, b := range p.subjects() {
 		b.Product, targets = p, append(targets, b.Target)
 	}
 	for _, a := range p.Arguments {
@@ -111,7 +124,7 @@ func parseProduct(text []byte) (*product, error) {
 		case !slices.Contains([]occurrence{"", inRace, inScenario}, a.Occurs):
 			return nil, fmt.Errorf("%q: occurs is %s or %s", a.Title, inRace, inScenario)
 		case !slices.Contains(targets, a.Only):
-			return nil, fmt.Errorf("%q: %s is not among the brokers", a.Title, a.Only)
+			return nil, fmt.Errorf("%q: %s is not among the %s", a.Title, a.Only, p.kind())
 		}
 		for _, key := range slices.Concat(a.Fail, a.Warn) {
 			if _, ok := normative.Lookup(key); !ok {
@@ -127,23 +140,46 @@ func parseProduct(text []byte) (*product, error) {
 	return p, nil
 }
 
-func brokersOf(products []*product) (all []*broker) {
+func (p *product) kind() kind {
+	if len(p.Clients) > 0 {
+		return clients
+	}
+	return brokers
+}
+
+func (p *product) subjects() []*subject { return slices.Concat(p.Brokers, p.Clients) }
+
+// Page returns the name of the product's file in docs/findings.
+func (p *product) Page() string { return filepath.Base(p.Folder) + ".md" }
+
+func subjectsOf(products []*product) (all []*subject) {
 	for _, p := range products {
-		all = append(all, p.Brokers...)
+		all = append(all, p.subjects()...)
 	}
 	return all
 }
 
-// path returns that of one of the broker's stored files, from the repository's root.
-func (b *broker) path(ending string) string {
-	return "brokers/" + b.Product.Folder + "/" + b.Target + ending
+// path returns that of one of the subject's stored files, from the repository's root.
+func (b *subject) path(ending string) string {
+	return b.Product.Folder + "/" + b.Target + ending
 }
 
-func (b *broker) concerns(only string) bool { return only == "" || only == b.Target }
+// IsClient tells whether the subject is a client library.
+func (b *subject) IsClient() bool { return b.Product.kind() == clients }
+
+// command returns the arguments with which mqttcheck tests the subject, from the repository's root.
+func (b *subject) command() []string {
+	if b.IsClient() {
+		return []string{"client", "--start", "clients/start " + b.Target + " {url} {version} {keepalive}"}
+	}
+	return []string{"run", "--config", "brokers/" + b.Target + ".yaml"}
+}
+
+func (b *subject) concerns(only string) bool { return only == "" || only == b.Target }
 
 // argued returns the worst verdict that is argued for a statement, or "", and whether
 // every run is expected to have it.
-func (b *broker) argued(key string) (verdict reports.Verdict, steady bool) {
+func (b *subject) argued(key string) (verdict reports.Verdict, steady bool) {
 	steady = true
 	for _, a := range b.Product.Arguments {
 		fails := slices.Contains(a.Fail, key)
@@ -161,7 +197,7 @@ func (b *broker) argued(key string) (verdict reports.Verdict, steady bool) {
 }
 
 // explained tells whether an incident of a run is argued, and whether it is public.
-func (b *broker) explained(f reports.Finding) (argued, public bool) {
+func (b *subject) explained(f reports.Finding) (argued, public bool) {
 	for _, i := range b.Product.Incidents {
 		if string(i.Kind) != f.Kind || !b.concerns(i.Only) {
 			continue
@@ -182,7 +218,7 @@ func incidentsOf(r reports.Result) []reports.Finding {
 }
 
 // objections returns what keeps a result from being published, a line for each.
-func (b *broker) objections(r reports.Result) (lines []string) {
+func (b *subject) objections(r reports.Result) (lines []string) {
 	if r.Run.Partial {
 		lines = append(lines, "the run ended early: "+r.Run.PartialReason)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -14,7 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
-var all = flag.Bool("all", false, "also run the whole suite on mosquitto and mochi-mqtt")
+var all = flag.Bool("all", false, "also run the whole suite on two brokers and two client libraries")
 
 // familiesOfValidInput are left out of these runs: how many of their scenarios are played
 // depends on the machine's speed, and they meet a broker's races by chance.
@@ -63,9 +64,38 @@ func TestMochiIsJudgedAsArgued(t *testing.T) {
 	p.hold(whole, map[string]int{"v311": 98, "v5": 153})
 }
 
-// peer is a broker under test.
+// The libraries are the two that are quickest to install.
+func TestClientIsJudgedAsArgued(t *testing.T) {
+	for _, name := range []string{"libmosquitto", "paho-mqtt-golang"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newPeer(t, name)
+
+			v := p.judge(nil)
+
+			for _, key := range slices.Sorted(maps.Keys(v.statements)) {
+				st := v.statements[key]
+				want := cmp.Or(p.Record.Verdicts[key], reports.Untested)
+				_, steady := p.argued(key)
+				if steady && p.Record.Broker.Offered[st.Version()] && st.Verdict != want {
+					t.Errorf("%s is %s, and %s has %s: %s%s", key, st.Verdict, p.path(".json"), want, st.Reason, evidence(st))
+				}
+			}
+			for key := range p.Record.Verdicts {
+				if _, ok := v.statements[key]; !ok {
+					t.Errorf("%s is in %s, and not in the result", key, p.path(".json"))
+				}
+			}
+			if !maps.Equal(v.choices, p.Record.Choices) {
+				t.Errorf("the choices are %v, and %s has %v", v.choices, p.path(".json"), p.Record.Choices)
+			}
+		})
+	}
+}
+
+// peer is a broker or client library under test.
 type peer struct {
-	*broker
+	*subject
 	t *testing.T
 	m matrix
 }
@@ -73,7 +103,7 @@ type peer struct {
 // newPeer skips the test unless it is asked for: `make test` depends on no race of a real broker.
 func newPeer(t *testing.T, name string) peer {
 	if !*all {
-		t.Skip("a whole run on a real broker needs -all")
+		t.Skip("a whole run on a real broker or library needs -all")
 	}
 	m := matrix{root: repository(t), program: filepath.Join(t.TempDir(), "mqttcheck"), log: t.Output()}
 	if out, err := exec.Command("go", "build", "-C", m.root, "-o", m.program, "./cmd/mqttcheck").CombinedOutput(); err != nil {
@@ -83,7 +113,7 @@ func newPeer(t *testing.T, name string) peer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chosen, err := choose(brokersOf(products), []string{name})
+	chosen, err := choose(subjectsOf(products), []string{name})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,8 +127,10 @@ func newPeer(t *testing.T, name string) peer {
 func (p peer) run(args ...string) reports.Result {
 	p.t.Helper()
 	path := filepath.Join(p.t.TempDir(), "result.json")
-	// Only verdicts are compared, and reduction changes none.
-	if err := p.m.suite(p.broker, path, append(slices.Clip(args), "--no-reduce")...); err != nil {
+	if !p.IsClient() { // only verdicts are compared, and reduction changes none
+		args = append(slices.Clip(args), "--no-reduce")
+	}
+	if err := p.m.suite(p.subject, path, args...); err != nil {
 		p.t.Fatal(err)
 	}
 	r, err := readResult(path)
@@ -116,11 +148,13 @@ type verdicts struct {
 }
 
 // judge runs the suite. A check that is inconclusive gets a second run; what is held
-// against the broker in either run stands.
+// against the peer in either run stands.
 func (p peer) judge(args []string) verdicts {
 	p.t.Helper()
-	for _, id := range familiesOfValidInput {
-		args = append(slices.Clip(args), "--skip", "v311/"+id, "--skip", "v5/"+id)
+	if !p.IsClient() {
+		for _, id := range familiesOfValidInput {
+			args = append(slices.Clip(args), "--skip", "v311/"+id, "--skip", "v5/"+id)
+		}
 	}
 	v := verdicts{statements: map[string]reports.Statement{}, choices: map[string]string{}}
 	if again := v.add(p.t, p.run(args...)); len(again) > 0 {
@@ -185,16 +219,16 @@ func merged(first, second reports.Statement) reports.Statement {
 func (p peer) hold(v verdicts, passes map[string]int) {
 	t := p.t
 	t.Helper()
-	folder := "brokers/" + p.Product.Folder
+	folder := p.Product.Folder
 	passed := map[string]int{}
 	for _, key := range slices.Sorted(maps.Keys(v.statements)) {
 		st := v.statements[key]
 		want, steady := p.argued(key)
-		if numbered(key) && (st.Verdict == reports.Pass || !steady) {
+		if p.counted(key) && (st.Verdict == reports.Pass || !steady) {
 			passed[st.Version()]++
 		}
 		switch {
-		case st.Verdict == reports.Error, st.Verdict == reports.Untested && numbered(key) && len(st.Checks) == 0:
+		case st.Verdict == reports.Error, st.Verdict == reports.Untested && p.counted(key) && len(st.Checks) == 0:
 			t.Errorf("%s is %s: %s%s", key, st.Verdict, st.Reason, evidence(st))
 		case !steady:
 		case want != "" && slices.ContainsFunc(st.Checks, func(c reports.Check) bool { return c.Elsewhere && c.Verdict == want }) &&

@@ -1,5 +1,5 @@
-// Command matrix tests the brokers of brokers/, stores their results, and writes the pages
-// that follow from them. brokers/README.md describes it; run it with make matrix.
+// Command matrix tests the brokers of brokers/ and the libraries of clients/, stores their results, and
+// writes the pages that follow from them. brokers/README.md describes it; run it with make matrix.
 package main
 
 import (
@@ -37,13 +37,13 @@ func main() {
 	}
 }
 
-// run tests the brokers with some names, or all, and writes the files of all.
+// run tests the subjects with some names, or all, and writes the files of all.
 func (m matrix) run(names []string, pagesOnly bool) error {
 	products, err := loadProducts(m.root)
 	if err != nil {
 		return err
 	}
-	chosen, err := choose(brokersOf(products), names)
+	chosen, err := choose(subjectsOf(products), names)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (m matrix) run(names []string, pagesOnly bool) error {
 			fmt.Fprintln(m.log, err)
 			refused = append(refused, b.Target)
 		}
-		if err := m.write(products); err != nil { // an interruption loses one broker at most
+		if err := m.write(products); err != nil { // an interruption loses one result at most
 			return err
 		}
 	}
@@ -76,34 +76,41 @@ func (m matrix) run(names []string, pagesOnly bool) error {
 		return fmt.Errorf("not stored: %s; read the reports in %s, fix the check or add an argument, then run make matrix RERUN=0", strings.Join(refused, ", "), out)
 	}
 	if len(missing) == len(chosen) {
-		return errors.New("no broker was tested")
+		return errors.New("nothing was tested")
 	}
 	return nil
 }
 
-func choose(all []*broker, names []string) ([]*broker, error) {
-	var known []string
+// choose returns the subjects whose target or kind is among the names. Without names it returns all.
+func choose(all []*subject, names []string) ([]*subject, error) {
+	known := []string{string(brokers), string(clients)}
 	for _, b := range all {
 		known = append(known, b.Target)
 	}
 	for _, name := range names {
 		if !slices.Contains(known, name) {
-			return nil, fmt.Errorf("there is no broker %q; there are %s", name, strings.Join(known, " "))
+			return nil, fmt.Errorf("there is no broker or client %q; choose from %s", name, strings.Join(known, " "))
 		}
 	}
-	return slices.DeleteFunc(all, func(b *broker) bool { return len(names) > 0 && !slices.Contains(names, b.Target) }), nil
+	return slices.DeleteFunc(all, func(b *subject) bool {
+		named := slices.Contains(names, b.Target) || slices.Contains(names, string(b.Product.kind()))
+		return len(names) > 0 && !named
+	}), nil
 }
 
-// install returns the version of a broker, which it installs if need be.
-func (m matrix) install(b *broker) (string, error) {
+// install returns the version of a subject, which it installs if need be.
+func (m matrix) install(b *subject) (string, error) {
 	cmd := exec.Command("brokers/install", b.Target)
+	if b.IsClient() {
+		cmd = exec.Command("clients/install", "--version", b.Target)
+	}
 	cmd.Dir, cmd.Stderr = m.root, m.log
 	version, err := cmd.Output()
 	return strings.TrimSpace(string(version)), err
 }
 
-// test gives a broker a new record, unless there are objections to its result.
-func (m matrix) test(b *broker, version string) error {
+// test gives a subject a new record, unless there are objections to its result.
+func (m matrix) test(b *subject, version string) error {
 	stem := filepath.Join(m.root, out, b.Target)
 	if m.program != "" {
 		if err := m.suite(b, stem+".json", "--html", stem+".html"); err != nil {
@@ -121,13 +128,13 @@ func (m matrix) test(b *broker, version string) error {
 	return nil
 }
 
-// suite runs mqttcheck with a broker's target file. The result says how it went, so the
+// suite runs mqttcheck on a subject. The result says how it went, so the
 // exit code matters only where there is none.
-func (m matrix) suite(b *broker, result string, args ...string) error {
+func (m matrix) suite(b *subject, result string, args ...string) error {
 	if err := os.RemoveAll(result); err != nil {
 		return err
 	}
-	cmd := exec.Command(m.program, append([]string{"run", "--config", "brokers/" + b.Target + ".yaml", "--quiet", "--json", result}, args...)...)
+	cmd := exec.Command(m.program, slices.Concat(b.command(), []string{"--quiet", "--json", result}, args)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = m.root, m.log, m.log
 	exit := cmd.Run()
 	if _, err := os.Stat(result); err != nil {
@@ -145,7 +152,7 @@ func readResult(path string) (reports.Result, error) {
 	return reports.Read(file)
 }
 
-// write stores the generated files, and the comparison as a web page.
+// write stores the generated files, and the comparison of the brokers as a web page.
 func (m matrix) write(products []*product) error {
 	files, err := generate(m.root, products)
 	if err != nil {
@@ -157,7 +164,7 @@ func (m matrix) write(products []*product) error {
 		}
 	}
 	var results []reports.Named
-	for _, b := range recorded(brokersOf(products)) {
+	for _, b := range recorded(products, brokers) {
 		r, err := b.result()
 		if err != nil {
 			return err

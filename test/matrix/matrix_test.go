@@ -34,9 +34,9 @@ func TestStoredFilesAreCurrentAndArgued(t *testing.T) {
 			t.Errorf("%s is out of date: run make docs", path)
 		}
 	}
-	for _, b := range brokersOf(products) {
+	for _, b := range subjectsOf(products) {
 		if b.Record == nil {
-			t.Errorf("%s has no stored result: run make matrix BROKERS=%[1]s", b.Target)
+			t.Errorf("%s has no stored result: run make matrix ONLY=%[1]s", b.Target)
 			continue
 		}
 		stored, err := b.result()
@@ -96,17 +96,23 @@ func (w workshop) read(path string) string {
 	return string(text)
 }
 
-// run takes a result with these verdicts for that of the last run, and returns the log.
-func (w workshop) run(verdicts map[string]reports.Verdict, findings ...reports.Finding) (string, error) {
+// leave writes a result with these verdicts as that of a target's last run.
+func (w workshop) leave(target string, verdicts map[string]reports.Verdict, findings ...reports.Finding) {
 	r := reports.Result{SchemaVersion: reports.SchemaVersion, Findings: findings, Broker: reports.Broker{Offered: map[string]bool{"v311": true}}}
 	for key, verdict := range verdicts {
 		r.Statements = append(r.Statements, reports.Statement{ID: key, Verdict: verdict})
 	}
-	var text, log strings.Builder
+	var text strings.Builder
 	if err := reports.JSON(&text, r); err != nil {
 		w.Fatal(err)
 	}
-	w.write(out+"/acme.json", text.String())
+	w.write(out+"/"+target+".json", text.String())
+}
+
+// run takes a result with these verdicts for that of the broker's last run, and returns the log.
+func (w workshop) run(verdicts map[string]reports.Verdict, findings ...reports.Finding) (string, error) {
+	w.leave("acme", verdicts, findings...)
+	var log strings.Builder
 	err := matrix{root: w.root, log: &log}.run(nil, false)
 	return log.String(), err
 }
@@ -134,6 +140,38 @@ func TestOnlyAnArguedResultIsStored(t *testing.T) {
 	log, err = w.run(map[string]reports.Verdict{pingresp: reports.Fail, suback: reports.Fail})
 	if err == nil || !strings.Contains(log, "not argued: "+suback) || w.read("brokers/acme/acme.json") != stored {
 		t.Errorf("a failure without an argument is accepted: %v\n%s", err, log)
+	}
+}
+
+func TestClientsAreTestedApartFromBrokers(t *testing.T) {
+	const connectFirst = "v311/MQTT-3.1.0-1"
+	const onlyForClients = "v311/MQTT-4.6.0-1" // the result of a broker does not count it
+	w := newWorkshop(t, acme)
+	w.write("README.md", w.read("README.md")+readmeMarks[clients]+"| old |\n\nend\n")
+	w.write("brokers/acme/acme.json", `{"version": "0.9", "date": "2020-01-01", "verdicts": {}}`)
+	w.write("clients/install", "#!/bin/sh\ntest \"$*\" = '--version lib' && echo 2.0\n")
+	w.write("clients/lib/arguments.yaml", "name: Lib\nclients: [{target: lib, from: here}]\n"+
+		"arguments: [{title: Shuffled, fail: ["+onlyForClients+"], text: The order counts.}]")
+	w.leave("lib", map[string]reports.Verdict{connectFirst: reports.Pass, onlyForClients: reports.Fail})
+	var log strings.Builder
+
+	err := matrix{root: w.root, log: &log}.run([]string{"clients"}, false)
+
+	if err != nil || log.String() != "== lib\n" {
+		t.Fatalf("%v\n%s", err, &log)
+	}
+	for path, want := range map[string]string{
+		"README.md":                "--|\n| [Lib 2.0](docs/findings/lib.md) | here | 1 | 1 | – | – | 0001-01-01 |\n\nend\n",
+		"docs/findings/clients.md": "[Lib 2.0](lib.md)\n\n- Shuffled\n",
+		"docs/findings/lib.md":     "`mqttcheck client --start 'clients/start lib {url} {version} {keepalive}'`",
+		"clients/lib/lib.baseline": "\nfail " + onlyForClients + "  # Shuffled\n",
+	} {
+		if got := w.read(path); !strings.Contains(got, want) {
+			t.Errorf("%s lacks\n%s\nand is\n%s", path, want, got)
+		}
+	}
+	if index := w.read("docs/findings/README.md"); strings.Contains(index, "Lib 2.0") {
+		t.Errorf("the library is among the brokers:\n%s", index)
 	}
 }
 

@@ -23,8 +23,11 @@ var pagesText string
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{"trim": strings.TrimSpace}).Parse(pagesText))
 
-// readmeTable matches the part of the README that is generated.
-var readmeTable = regexp.MustCompile(`(?s)<!-- make matrix writes this table\. -->\n.*?\n\n`)
+// readmeMarks are the comments after which the README has a generated table, up to the next empty line.
+var readmeMarks = map[kind]string{
+	brokers: "<!-- make matrix writes this table. -->\n",
+	clients: "<!-- make matrix writes this table of clients. -->\n",
+}
 
 // generate returns every file that follows from the arguments and records, by its path
 // from the repository's root.
@@ -36,40 +39,62 @@ func generate(root string, products []*product) (map[string][]byte, error) {
 		errs = append(errs, pages.ExecuteTemplate(&text, name, data))
 		return text.Bytes()
 	}
-	brokers := recorded(brokersOf(products))
-	var results []reports.Named
-	for _, b := range brokers {
+	for _, b := range slices.Concat(recorded(products, brokers), recorded(products, clients)) {
 		stored, err := json.MarshalIndent(b.Record, "", "\t")
 		errs = append(errs, err)
 		files[b.path(".json")] = append(stored, '\n')
 		files[b.path(".baseline")] = b.baseline()
-		files["docs/findings/"+b.Product.Folder+".md"] = render("findings", b.Product)
+		files["docs/findings/"+b.Product.Page()] = render("findings", b.Product)
+	}
+	comparison, err := compare(recorded(products, brokers))
+	errs = append(errs, err)
+
+	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
+	errs = append(errs, err)
+	for k, index := range map[kind]string{brokers: "README.md", clients: "clients.md"} {
+		subjects := recorded(products, k)
+		if len(subjects) == 0 {
+			continue
+		}
+		data := map[string]any{"Table": table(k, subjects, ""), "Subjects": subjects, "Comparison": comparison}
+		files["docs/findings/"+index] = render(string(k), data)
+		old := regexp.MustCompile("(?s)" + regexp.QuoteMeta(readmeMarks[k]) + `.*?\n\n`)
+		if !old.Match(readme) {
+			errs = append(errs, fmt.Errorf("README.md lacks the comment that marks the table of %s", k))
+		}
+		readme = old.ReplaceAllLiteral(readme, []byte(readmeMarks[k]+table(k, subjects, "docs/findings/")+"\n"))
+	}
+	files["README.md"] = readme
+	return files, errors.Join(errs...)
+}
+
+// compare returns the stored verdicts side by side, as Markdown.
+func compare(subjects []*subject) (string, error) {
+	var results []reports.Named
+	for _, b := range subjects {
 		r, err := b.result()
-		errs = append(errs, err)
+		if err != nil {
+			return "", err
+		}
 		r.Observations = nil // too many for Markdown
 		results = append(results, r)
 	}
-	var comparison strings.Builder
-	errs = append(errs, reports.CompareMarkdown(&comparison, results))
-	files["docs/findings/README.md"] = render("index", map[string]any{"Table": table(brokers, ""), "Brokers": brokers, "Comparison": comparison.String()})
-
-	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
-	if err == nil && !readmeTable.Match(readme) {
-		err = errors.New("README.md lacks the comment that marks the table")
-	}
-	files["README.md"] = readmeTable.ReplaceAllLiteral(readme, []byte("<!-- make matrix writes this table. -->\n"+table(brokers, "docs/findings/")+"\n"))
-	return files, errors.Join(append(errs, err)...)
+	var text strings.Builder
+	err := reports.CompareMarkdown(&text, results)
+	return text.String(), err
 }
 
-func recorded(brokers []*broker) []*broker {
-	return slices.DeleteFunc(slices.Clone(brokers), func(b *broker) bool { return b.Record == nil })
+// recorded returns the subjects of a kind that have a stored result.
+func recorded(products []*product, k kind) []*subject {
+	return slices.DeleteFunc(subjectsOf(products), func(b *subject) bool { return b.Record == nil || b.Product.kind() != k })
 }
 
-// table sums up each broker, with a link to its page in a folder.
-func table(brokers []*broker, folder string) string {
-	text := "| broker | package | 3.1.1: pass | fail | 5.0: pass | fail | date |\n|---|---|--:|--:|--:|--:|---|\n"
-	for _, b := range brokers {
-		text += fmt.Sprintf("| [%s](%s%s.md) | %s |", b.Name(), folder, b.Product.Folder, b.From)
+// table sums up each subject, with a link to its page in a folder.
+func table(k kind, subjects []*subject, folder string) string {
+	heading := map[kind]string{brokers: "broker", clients: "library"}[k]
+	text := "| " + heading + " | package | 3.1.1: pass | fail | 5.0: pass | fail | date |\n|---|---|--:|--:|--:|--:|---|\n"
+	for _, b := range subjects {
+		text += fmt.Sprintf("| [%s](%s%s) | %s |", b.Name(), folder, b.Product.Page(), b.From)
 		for _, version := range []string{normative.V311, normative.V5} {
 			if n := b.Record.Numbered[version]; n != nil {
 				text += fmt.Sprintf(" %d | %d |", n.Pass, n.Fail)
@@ -83,7 +108,7 @@ func table(brokers []*broker, folder string) string {
 }
 
 // baseline lists the argued failures, with the titles of their arguments as reasons.
-func (b *broker) baseline() []byte {
+func (b *subject) baseline() []byte {
 	lines := map[string]string{}
 	for key, verdict := range b.Record.Verdicts {
 		if verdict == reports.Inconclusive {
@@ -111,8 +136,20 @@ type shown struct {
 	In []string // the versions whose stored results have it; nil if all have
 }
 
-// Recorded returns the product's brokers that have a stored result.
-func (p *product) Recorded() []*broker { return recorded(p.Brokers) }
+// Recorded returns the product's versions that have a stored result.
+func (p *product) Recorded() []*subject { return recorded([]*product{p}, p.kind()) }
+
+// Command returns the command line that tests the subject.
+func (b *subject) Command() string {
+	line := "mqttcheck"
+	for _, word := range b.command() {
+		if strings.Contains(word, " ") {
+			word = "'" + word + "'"
+		}
+		line += " " + word
+	}
+	return line
+}
 
 // Shown returns the arguments for failures, or those for warnings only, with the statements
 // that a stored result bears out. A race is shown whether or not it was seen.

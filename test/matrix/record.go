@@ -16,10 +16,11 @@ import (
 // record is what is stored of a result. It has no packets, and names no check.
 // reports.Read turns it into a result again.
 type record struct {
-	Version   string             `json:"version"` // of the broker
+	Version   string             `json:"version"` // of the broker or library
 	Date      string             `json:"date"`
 	Tool      string             `json:"mqttcheck"`
-	Scenarios int                `json:"scenarios"` // that were played
+	Role      string             `json:"role,omitempty"`      // as in reports.Run
+	Scenarios int                `json:"scenarios,omitempty"` // that were played
 	Broker    reports.Broker     `json:"broker"`
 	All       reports.Counts     `json:"all"`
 	Numbered  map[string]*counts `json:"numbered"` // by protocol version
@@ -30,15 +31,16 @@ type record struct {
 	Choices  map[string]string          `json:"choices,omitempty"`
 }
 
-// counts are of the numbered statements that a client can observe.
+// counts are of the numbered statements that a run can observe.
 type counts struct {
 	Pass int `json:"pass"`
 	Fail int `json:"fail"`
 }
 
-func (b *broker) recordOf(r reports.Result, version string) *record {
+func (b *subject) recordOf(r reports.Result, version string) *record {
 	rec := &record{
-		Version: version, Date: r.Run.Started.Format(time.DateOnly), Tool: r.Tool.Version, Scenarios: r.Run.Scenarios.Played,
+		Version: version, Date: r.Run.Started.Format(time.DateOnly), Tool: r.Tool.Version,
+		Role: r.Run.Role, Scenarios: r.Run.Scenarios.Played,
 		Broker: reports.Broker{Name: b.Product.Name, Announced: r.Broker.Announced, Offered: r.Broker.Offered},
 		All:    r.Summary.ByVerdict, Numbered: map[string]*counts{}, Verdicts: map[string]reports.Verdict{},
 	}
@@ -60,9 +62,9 @@ func (b *broker) recordOf(r reports.Result, version string) *record {
 		if n == nil || st.Verdict == reports.Untested {
 			continue
 		}
-		if numbered(st.ID) && st.Verdict == reports.Pass {
+		if b.counted(st.ID) && st.Verdict == reports.Pass {
 			n.Pass++
-		} else if numbered(st.ID) && st.Verdict == reports.Fail {
+		} else if b.counted(st.ID) && st.Verdict == reports.Fail {
 			n.Fail++
 		}
 		if !rec.Withheld || st.Verdict == reports.Fail {
@@ -75,12 +77,13 @@ func (b *broker) recordOf(r reports.Result, version string) *record {
 	return rec
 }
 
-func numbered(key string) bool {
+// counted tells whether a statement counts in the tables. The result of a client has only statements that bind it.
+func (b *subject) counted(key string) bool {
 	st, _ := normative.Lookup(key)
-	return st.Numbered && st.Observable()
+	return st.Numbered && (b.IsClient() || st.Observable())
 }
 
-// choicesOf returns the choices of a broker by the keys of the observations.
+// choicesOf returns the choices of a subject by the keys of the observations.
 func choicesOf(r reports.Result) map[string]string {
 	choices := map[string]string{}
 	for _, o := range r.Observations {
@@ -107,11 +110,11 @@ func readRecord(path string) (*record, error) {
 	return rec, nil
 }
 
-// Name is that of a broker that has a record, with its version.
-func (b *broker) Name() string { return b.Product.Name + " " + b.Record.Version }
+// Name is that of a subject that has a record, with its version.
+func (b *subject) Name() string { return b.Product.Name + " " + b.Record.Version }
 
 // result returns the record as mqttcheck compare reads it.
-func (b *broker) result() (reports.Named, error) {
+func (b *subject) result() (reports.Named, error) {
 	text, err := json.Marshal(b.Record)
 	if err != nil {
 		return reports.Named{}, err
