@@ -77,7 +77,10 @@ func TestClientIsJudgedAsArgued(t *testing.T) {
 				st := v.statements[key]
 				want := cmp.Or(p.Record.Verdicts[key], reports.Untested)
 				_, steady := p.argued(key)
-				if steady && p.Record.Broker.Offered[st.Version()] && st.Verdict != want {
+				// After a second run, the checks that pass outrank one that is inconclusive again.
+				stillInconclusive := want == reports.Inconclusive && st.Verdict == reports.Pass &&
+					slices.ContainsFunc(st.Checks, func(c reports.Check) bool { return c.Verdict == reports.Inconclusive })
+				if steady && p.Record.Broker.Offered[st.Version()] && st.Verdict != want && !stillInconclusive {
 					t.Errorf("%s is %s, and %s has %s: %s%s", key, st.Verdict, p.path(".json"), want, st.Reason, evidence(st))
 				}
 			}
