@@ -35,7 +35,11 @@ func (a *app) explainCommand() *cobra.Command {
 			if err != nil {
 				return exitOf(err)
 			}
-			st, err := statementOf(args[0], all)
+			ofClients, err := shard.ClientChecks()
+			if err != nil {
+				return exitOf(err)
+			}
+			st, err := statementOf(args[0], slices.Concat(all, ofClients))
 			if err != nil {
 				return err
 			}
@@ -56,6 +60,7 @@ func (a *app) explainCommand() *cobra.Command {
 				page.example(shown)
 				page.checks(st, checks)
 				page.defects(st)
+				page.clientChecks(catalog.Citing(ofClients, st.Key))
 				_, err := io.WriteString(w, page.String())
 				return err
 			})
@@ -144,6 +149,16 @@ func (e *explanation) checks(st normative.Statement, checks []shard.Check) {
 		e.hang(detailIndent, check+" [applied to the packets of all other checks]")
 	} else if len(checks) == 0 {
 		e.field(name, "none")
+	}
+}
+
+// clientChecks lists the checks of mqttcheck client.
+func (e *explanation) clientChecks(checks []shard.Check) {
+	name := "On a client"
+	for _, c := range checks {
+		e.field(name, c.ID)
+		e.hang(detailIndent, strings.TrimPrefix(c.Name, "A client of MQTT "+protocol.Of(c.Version).Number+" ")+" ("+c.Source+")")
+		name = ""
 	}
 }
 

@@ -24,7 +24,7 @@ var flagGroups = []struct {
 	{"serve", "Behaviour", "defect policy list-defects list-policies"},
 	{"client", "The client under test", "start start-timeout listen transport cert key"},
 	{"client", "Reference client", "defect policy list-defects list-policies"},
-	{"list", "Flags", "protocol-version untested json"},
+	{"list", "Flags", "protocol-version client untested json"},
 	{"compare", "Flags", "html markdown fail-on-regression"},
 	{"completion", "Flags", "no-descriptions"},
 

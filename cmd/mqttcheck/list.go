@@ -45,7 +45,7 @@ const (
 
 func (a *app) listCommand() *cobra.Command {
 	var versionFlag []string
-	var untested bool
+	var untested, forClient bool
 	var path string
 	cmd := &cobra.Command{
 		Use:     "list [SELECTOR...]",
@@ -64,7 +64,7 @@ func (a *app) listCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			rows, err := catalogue(keys, args, untested)
+			rows, err := catalogue(keys, args, untested, forClient)
 			if err != nil {
 				return err
 			}
@@ -74,6 +74,7 @@ func (a *app) listCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringSliceVarP(&versionFlag, "protocol-version", "V", nil, "`VERSIONS` to list: 3.1.1, 5 (default: both)")
+	flags.BoolVar(&forClient, "client", false, "list the statements that bind a client, with the checks of mqttcheck client")
 	flags.BoolVar(&untested, "untested", false, "list only statements that are neither checked nor noted")
 	flags.StringVar(&path, "json", "", "write the list as JSON to `FILE`, or - for stdout")
 	return cmd
@@ -81,12 +82,16 @@ func (a *app) listCommand() *cobra.Command {
 
 // catalogue returns the statements of versions (all, when there are none) that
 // the selectors name.
-func catalogue(versionKeys, args []string, untested bool) ([]listed, error) {
+func catalogue(versionKeys, args []string, untested, forClient bool) ([]listed, error) {
 	selectors, err := target.ParseSelectors(args)
 	if err != nil {
 		return nil, err
 	}
-	checks, err := shard.Checks()
+	suite, rowOf := shard.Checks, listedOf
+	if forClient {
+		suite, rowOf = shard.ClientChecks, listedForClient
+	}
+	checks, err := suite()
 	if err != nil {
 		return nil, exitOf(err)
 	}
@@ -99,7 +104,10 @@ func catalogue(versionKeys, args []string, untested bool) ([]listed, error) {
 	}
 	rows := []listed{}
 	for _, st := range normative.All(versionKeys...) {
-		row := listedOf(st, checks)
+		if forClient && st.Actor == "server" {
+			continue
+		}
+		row := rowOf(st, checks)
 		named := len(selectors) == 0 || wanted.Statements[st.Key] || slices.ContainsFunc(row.CheckIDs, func(id string) bool { return wanted.Checks[id] })
 		if named && (!untested || len(row.Checks) == 0) {
 			rows = append(rows, row)
@@ -123,7 +131,8 @@ func everywhere(st normative.Statement, own int) (id, name string, ok bool) {
 	return "", "", false
 }
 
-func listedOf(st normative.Statement, all []shard.Check) listed {
+// withChecks returns the row of a statement without a state.
+func withChecks(st normative.Statement, all []shard.Check) listed {
 	row := listed{
 		ID: st.Key, Section: st.Section, Title: st.Title, Level: st.Level(), Actor: st.Actor,
 		Testability: st.Testable, Summary: st.Summary, Reason: st.Reason, Checks: []string{}, CheckIDs: []string{},
@@ -131,6 +140,19 @@ func listedOf(st normative.Statement, all []shard.Check) listed {
 	for _, c := range catalog.Citing(all, st.Key) {
 		row.Checks, row.CheckIDs = append(row.Checks, c.Name), append(row.CheckIDs, c.ID)
 	}
+	return row
+}
+
+func listedForClient(st normative.Statement, all []shard.Check) listed {
+	row := withChecks(st, all)
+	if row.State, row.Reason = stateChecked, ""; len(row.Checks) == 0 {
+		row.State = stateUntested
+	}
+	return row
+}
+
+func listedOf(st normative.Statement, all []shard.Check) listed {
+	row := withChecks(st, all)
 	if id, name, ok := everywhere(st, len(row.Checks)); ok {
 		row.Checks, row.CheckIDs = append(row.Checks, name), append(row.CheckIDs, id)
 	}

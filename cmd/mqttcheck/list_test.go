@@ -9,7 +9,7 @@ import (
 // TestUntestedAreListedWithTheirReasons: a statement without a check is listed,
 // whomever it binds, and below it stands why it has none.
 func TestUntestedAreListedWithTheirReasons(t *testing.T) {
-	rows, err := catalogue(nil, nil, true)
+	rows, err := catalogue(nil, nil, true, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestAReasonCodeThatIsOnlyNotedIsNotCalledChecked(t *testing.T) {
 		"v5/3.14.2.1-disconnect-code-98": stateNoted,
 		"v5/3.2.2.2-connack-code-88":     stateNotObservable,
 	} {
-		rows, err := catalogue(nil, []string{key}, false)
+		rows, err := catalogue(nil, []string{key}, false, false)
 		if err != nil || len(rows) != 1 || rows[0].State != want {
 			t.Errorf("%s: %+v, %v; want it %s", key, rows, err, want)
 		}
