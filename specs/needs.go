@@ -5,12 +5,13 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/label"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // Disruptive labels a check that can stall, poison, fill or kill a broker. It runs last
 // and alone, and a control round trip follows it.
-var Disruptive = Label("disruptive")
+var Disruptive = Label(label.Disruptive)
 
 const needsLabel = "needs:"
 

@@ -2,10 +2,10 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/reference/client"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -91,6 +92,9 @@ func (a *app) client(cmd *cobra.Command, f clientFlags, args []string) error {
 		return nil
 	}
 	urls, selectors, err := target.Split(args)
+	if err != nil && f.Start != "" && !strings.Contains(f.Start, " ") {
+		return exitf(exitUsage, "--start takes the whole command as one argument: put it in quotes, as in --start 'python3 echo.py {url}'")
+	}
 	if err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
@@ -100,7 +104,7 @@ func (a *app) client(cmd *cobra.Command, f clientFlags, args []string) error {
 	for _, s := range selectors {
 		f.Select = append(f.Select, s.Text)
 	}
-	if err := cmp.Or(f.vet(cmd), f.out.check(cmd, []string{f.cert, f.key}), f.readCertificate(), a.aimAtClient(&f)); err != nil {
+	if err := cmp.Or(f.vet(cmd), f.out.check(cmd, []string{f.cert, f.key}), f.readCertificate(), f.aim()); err != nil {
 		return err
 	}
 	f.Baseline, f.Reports = f.out.baseline, f.out.files()
@@ -110,14 +114,21 @@ func (a *app) client(cmd *cobra.Command, f clientFlags, args []string) error {
 	f.Abort, f.Progress, f.Quiet = abort, a.stderr, f.out.display.quiet
 	f.Origin.Version, f.Origin.Command, f.Origin.Rerun = version(), a.args, rerun{cmd: cmd}.words("")
 	result, err := runner.RunClient(ctx, f.ClientConfig)
+	if errors.Is(err, runner.ErrNoClient) { // the program's output keeps its lines
+		reason, output, _ := strings.Cut(err.Error(), "\n")
+		fmt.Fprintln(a.stderr, "mqttcheck:", message.OneLine(reason))
+		message.Lines(a.stderr, output)
+		return exitWith(exitBroker)
+	}
 	return f.out.conclude(cmd, result, err)
 }
 
 // vet refuses values that the runner would take for the default. An empty --start would test the reference client.
 func (f *clientFlags) vet(cmd *cobra.Command) error {
+	remedies := map[string]string{"": "give it a value, or leave the flag out", "0s": "write a time above 0"}
 	for _, name := range []string{"start", "listen", "transport", "cert", "key", "timeout", "start-timeout", "max-time"} {
-		if value := cmd.Flag(name).Value.String(); cmd.Flag(name).Changed && slices.Contains([]string{"", "0s"}, value) {
-			return exitf(exitUsage, "--%s %q: give it a value, or leave the flag out", name, value)
+		if value := cmd.Flag(name).Value.String(); cmd.Flag(name).Changed && remedies[value] != "" {
+			return exitf(exitUsage, "--%s %q: %s", name, value, remedies[value])
 		}
 	}
 	return refuseMasks(cmd.Flags(), "")
@@ -136,8 +147,8 @@ func (f *clientFlags) readCertificate() (err error) {
 	return nil
 }
 
-// aimAtClient points the configuration at the reference client if it names no other.
-func (a *app) aimAtClient(f *clientFlags) error {
+// aim points the configuration at the reference client if it names no other.
+func (f *clientFlags) aim() error {
 	if f.Start != "" || f.Listen != "" {
 		if len(f.defects)+len(f.policies) > 0 {
 			return exitf(exitUsage, "--defect and --policy are for the reference client: leave out --start and --listen")
@@ -155,7 +166,6 @@ func (a *app) aimAtClient(f *clientFlags) error {
 	if err := embedded.UseClient(&f.ClientConfig, f.defects, policies); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
-	fmt.Fprintln(a.stderr, "mqttcheck: testing the embedded reference client; to test yours, give --start or --listen")
 	return nil
 }
 

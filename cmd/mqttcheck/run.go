@@ -159,7 +159,7 @@ func exitOf(err error) error {
 		return exitWith(exitInterrupted)
 	case errors.Is(err, runner.ErrConfig):
 		return exitf(exitUsage, "%w", err)
-	case errors.Is(err, runner.ErrNoBroker), errors.Is(err, runner.ErrNoClient):
+	case errors.Is(err, runner.ErrNoBroker):
 		return exitf(exitBroker, "%w", err)
 	case errors.Is(err, runner.ErrNoChecks):
 		return exitf(exitNothing, "%w", err)

@@ -80,6 +80,15 @@ var formatDefects = []defect{{
 	v5:    "MQTT-3.3.4-6",
 	apply: edit(func(p *packet.Publish) { p.Properties.SubscriptionIdentifiers = []uint32{1} }),
 }, {
+	name: "remaining-length-128-wrong", summary: "Writes a Remaining Length of 128 as the single byte 0x80.",
+	v5: "2.1.4-packet-shorter-than-fields", v311: "2.2.3-short-packet",
+	apply: rewrite(packet.PUBLISH, func(b []byte) []byte {
+		if len(frameOf(b).body) == 128 {
+			return slices.Delete(b, 2, 3)
+		}
+		return b
+	}),
+}, {
 	name: "remaining-length-padded", summary: "Writes the Remaining Length of PUBLISH with one byte too many.",
 	v5: "MQTT-1.5.5-1 1.5.5-vbi-not-minimal",
 	apply: rewrite(packet.PUBLISH, func(b []byte) []byte {

@@ -27,6 +27,14 @@ var keepAliveDefects = []defect{{
 	v5: silent5, v311: "MQTT-3.1.2-23",
 	apply: onRead(func(c *connection) { c.lastSent = time.Now() }),
 }, {
+	name: "keeps-first-server-keep-alive", summary: "Ignores the Server Keep Alive of each CONNACK but the first.",
+	v5: "MQTT-3.1.2-21" + silent5,
+	apply: onIncoming(func(c *connection, p *packet.Connack) {
+		if c.connections > 1 {
+			p.Properties.ServerKeepAlive = nil
+		}
+	}),
+}, {
 	name: "ignores-server-keep-alive", summary: "Uses its own Keep Alive in place of the Server Keep Alive.",
 	v5:    "MQTT-3.1.2-21" + silent5,
 	apply: misread(func(p *packet.Properties) { p.ServerKeepAlive = nil }),

@@ -39,6 +39,27 @@ var limitDefects = []defect{{
 	v5:    "MQTT-3.3.4-8 MQTT-4.9.0-3" + unanswered5 + " MQTT-4.3.3-11",
 	apply: stallAcknowledgements,
 }, {
+	name: "pubrel-waits-behind-publish", summary: "Holds PUBREL while a PUBLISH waits for quota.",
+	v5: "MQTT-3.3.4-8 MQTT-4.9.0-3 MQTT-4.3.3-4",
+	apply: func(f *faults) {
+		var held []*packet.Ack
+		f.opened.add(func(*connection) { held = nil })
+		f.outgoing.add(only(func(c *connection, p *packet.Ack) bool {
+			waits := p.Kind == packet.PUBREL && len(c.session.queue) > 0
+			if waits {
+				held = append(held, p)
+			}
+			return !waits
+		}))
+		f.outgoing.add(each(func(c *connection, _ *packet.Publish) {
+			due := held
+			held = nil
+			for _, p := range due {
+				c.send(p)
+			}
+		}))
+	},
+}, {
 	name: "no-pubrel-without-quota", summary: "Sends no PUBREL while its send quota is 0.",
 	v5: "MQTT-3.3.4-8 MQTT-4.9.0-3 MQTT-4.3.3-4",
 	apply: func(f *faults) {

@@ -26,6 +26,41 @@ var retransmissionDefects = []defect{{
 	v5: "MQTT-4.4.0-1 MQTT-4.3.3-5" + forgotten5, v311: "MQTT-4.4.0-1 MQTT-4.3.3-1" + forgotten311,
 	apply: forgetFlights(packet.PUBCOMP),
 }, {
+	name: "forgets-after-failed-reconnect", summary: "Forgets its messages in flight when a connection ends before CONNACK.",
+	v5: "MQTT-4.4.0-1 MQTT-4.3.2-3" + forgotten5, v311: "MQTT-4.4.0-1 MQTT-4.3.2-1" + forgotten311,
+	apply: func(f *faults) {
+		f.closing.add(func(c *connection) {
+			if !c.established {
+				c.session.flights = nil
+			}
+		})
+	},
+}, {
+	name: "retransmits-by-qos", summary: "Retransmits all QoS 1 messages before those at QoS 2.",
+	v5: "MQTT-4.6.0-1", v311: "MQTT-4.6.0-1",
+	apply: onReconnect(func(c *connection) {
+		slices.SortStableFunc(c.session.flights, func(a, b *flight) int { return int(a.message.QoS) - int(b.message.QoS) })
+	}),
+}, {
+	name: "identifiers-restart", summary: "Counts its Packet Identifiers anew on each connection, whatever is in flight.",
+	v5: "MQTT-2.2.1-3 MQTT-4.3.2-1 MQTT-4.3.3-1", v311: "MQTT-2.3.1-2 MQTT-4.3.2-1 MQTT-4.3.3-1",
+	apply: func(f *faults) {
+		var last uint16
+		f.opened.add(func(*connection) { last = 1 }) // which SUBSCRIBE has
+		f.numbered.watch(func(_ *connection, p *packet.Publish) {
+			last++
+			p.ID = last
+		})
+	},
+}, {
+	name: "dup-on-queued", summary: "Sets DUP after a reconnect on the messages that had only waited for quota.",
+	v5: "MQTT-4.3.2-2 MQTT-4.3.3-2",
+	apply: onReconnect(func(c *connection) {
+		for i := range c.session.queue {
+			c.session.queue[i].Dup = true
+		}
+	}),
+}, {
 	name: "retransmits-once", summary: "Retransmits only at the first reconnect.",
 	v5:   "MQTT-4.4.0-1 MQTT-4.3.2-3 MQTT-4.3.3-3 MQTT-4.3.3-5" + forgotten5,
 	v311: "MQTT-4.4.0-1 MQTT-4.3.2-1 MQTT-4.3.3-1" + forgotten311,

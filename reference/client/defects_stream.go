@@ -30,6 +30,14 @@ var streamDefects = []defect{{
 		}
 	}),
 }, {
+	name: "split-length-misread", summary: "Closes the connection when a read ends inside a Remaining Length.",
+	v5: "2.1.4-split-and-joined-packets MQTT-4.3.2-4 MQTT-6.0.0-2", v311: "MQTT-4.3.2-2 MQTT-6.0.0-2",
+	apply: onRead(func(c *connection) {
+		if len(c.buffer) == 2 && c.buffer[1] >= 0x80 {
+			c.giveUp()
+		}
+	}),
+}, {
 	name: "partial-packet-kept", summary: "Keeps the bytes of an incomplete packet for the next connection.",
 	v5: "MQTT-4.3.2-4" + unanswered5 + " MQTT-4.4.0-1", v311: "MQTT-4.3.2-2" + unanswered311 + " MQTT-4.4.0-1",
 	apply: func(f *faults) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -34,7 +35,14 @@ func TestEachStatementThatBindsAClientHasACheck(t *testing.T) {
 }
 
 func TestCheckIDsAreUnique(t *testing.T) {
+	ofBrokers, err := shard.Checks()
+	if err != nil {
+		t.Fatal(err)
+	}
 	seen := map[string]bool{}
+	for _, c := range ofBrokers {
+		seen[c.ID] = true
+	}
 	for _, c := range checks(t) {
 		if seen[c.ID] || seen[c.Name] || len(c.Keys) == 0 {
 			t.Errorf("%s (%s) repeats an id or a name, or has no statement", c.ID, c.Name)

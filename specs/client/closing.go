@@ -50,7 +50,7 @@ var (
 )
 
 func closing(c suite) {
-	stays := needs(testserver.NeedsStay)
+	stays := append(needs(testserver.NeedsStay), provoking...)
 	for _, input := range invalidInputs {
 		if len(input.rule.Keys(c.version.Wire)) == 0 {
 			continue
@@ -90,7 +90,7 @@ func (input invalidInput) play(s *server) {
 }
 
 func closingInV5(c suite) {
-	stays := needs(testserver.NeedsStay)
+	stays := append(needs(testserver.NeedsStay), provoking...)
 	It("closes the connection after AUTH with wrong flag bits", c.id("3.15/flags"), c.cites(closesOnAuthFlags), stays,
 		c.play(invalidInput{
 			text: "an AUTH with the flag bits 0001", rule: closesOnAuthFlags,

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	judge "github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
@@ -13,6 +14,8 @@ import (
 
 var (
 	answersWithoutQuota = judge.Must("stalls-without-quota", "", "MQTT-3.3.4-8 MQTT-4.9.0-3")
+	// The client may have counted handing the message to its queue as an attempt to send it.
+	firstAfterQueueing = judge.FirstQoS1.InDoubt()
 	// restoresQuota is indexed by QoS. The application may have stopped publishing after a refusal.
 	restoresQuota = [3]rule{
 		1: judge.Should("quota-not-restored", "", "4.9-quota-puback-error"),
@@ -46,6 +49,27 @@ func flowControl(c suite) {
 			s.Settle()
 			several := furtherInFlight(s, s.Publication(2), 1)
 			pubrelFor(s, answersWithoutQuota, several[0], 0)
+		}))
+
+	It("sends PUBREL ahead of a PUBLISH that waits for quota", c.id("4.9/pubrel-ahead-of-publish"), c.cites(answersWithoutQuota),
+		needs(testserver.Echoes(1), testserver.Echoes(2)), c.play(func(s *server) {
+			publish := inFlight(s, 2, receiveMaximum(2))
+			s.Offer(1, 2)
+			delayedByQuota(s, pubrelDebt(s, answersWithoutQuota, publish, 0), s.Timeout)
+		}))
+
+	It("sends a message that has waited for quota with DUP 0 after a reconnect", c.id("4.9/queued-across-reconnect"),
+		c.cites(firstAfterQueueing), needs(testserver.Echoes(1), testserver.NeedsSession), c.play(func(s *server) {
+			inFlight(s, 1, receiveMaximum(1))
+			queued := s.Send(s.NewMessage(1))
+			s.Settle()
+			s.Cut()
+			connack := s.Resume(nil)
+			if echo, ok := s.Await(queued, s.Timeout, testserver.Carries(queued)); ok && echo.Conn == connack.Conn {
+				s.Otherwise(testserver.Wrong(firstAfterQueueing, "the first transmission of a message has DUP 0",
+					"it has DUP 1, although the send quota had allowed no earlier one", echo, queued)).
+					Expect(testserver.Message(echo).Dup).To(BeFalse())
+			}
 		}))
 
 	It("acknowledges messages while its send quota is used up", c.id("4.9/puback-without-quota"), c.cites(answersWithoutQuota),

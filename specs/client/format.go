@@ -54,7 +54,7 @@ func formats(c suite) {
 		}))
 
 	It("ends a connection properly if it sends DISCONNECT", c.id("3.14/own-disconnect"),
-		c.watches(judge.SilentAfterEnd, judge.ClosesAfterEnd, judge.CodeRules[wire.DISCONNECT]),
+		c.watches(judge.SilentAfterEnd, judge.ClosesAfterEnd, judge.CodeRules[wire.DISCONNECT]), provoking,
 		c.play(func(s *server) {
 			s.Connect()
 			if s.Watch(s.Timeout / 2); s.Connected() && c.v5() {

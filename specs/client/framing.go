@@ -35,22 +35,62 @@ func framing(c suite) {
 		c.play(func(s *server) {
 			s.Connect()
 			s.Barrier()
-			m := s.NewMessage(1)
-			m.Payload += strings.Repeat(testserver.Padding, 128)
-			if limit, ok := s.Asked().Properties.First(wire.MaximumPacketSize); ok && int(limit.Int) < len(m.Append(nil, s.Version)) {
+			m, fits := longMessage(s, 128)
+			if !fits {
 				s.End(record.Unsupported, "the client's Maximum Packet Size is too small")
 			}
-			s.MustAccept(readsLong, "the client reads a Remaining Length of two bytes")
+			s.MustRead(readsLong, "the client reads a Remaining Length of two bytes")
 			s.AcknowledgedUnder(readsLong, s.Send(m))
 		}))
+
+	It("writes each Remaining Length around the values where it gains a byte", c.id("2.1/own-remaining-length"),
+		c.watches(judge.WholeFields, judge.ShortestForm), needs(testserver.NeedsEcho), c.play(writeLengths))
+}
+
+// longMessage returns a message at QoS 1, if the client takes that, with so many more bytes. It tells whether the
+// client's Maximum Packet Size allows it.
+func longMessage(s *server, more int) (m wire.Publish, fits bool) {
+	m = s.NewMessage(min(1, s.Profile.Granted))
+	m.Payload += strings.Repeat(testserver.Padding, max(more, 0))
+	limit, limited := s.Asked().Properties.First(wire.MaximumPacketSize)
+	return m, !limited || len(m.Append(nil, s.Version)) <= int(limit.Int)
+}
+
+// writeLengths has the client echo messages of chosen sizes, for as long as it does so.
+func writeLengths(s *server) {
+	s.Connect()
+	plain, _ := longMessage(s, 0)
+	length := len(wire.Body(s.Echo(s.Send(plain)).Raw))
+	for _, wanted := range []int{127, 128, 129, 16383, 16384} {
+		m, fits := longMessage(s, wanted-length)
+		if s.Settle(); !fits || !s.Connected() {
+			return
+		}
+		delivery := s.Send(m)
+		if _, echoed := s.Await(delivery, s.Timeout, testserver.Carries(delivery)); !echoed {
+			return
+		}
+	}
 }
 
 func readSplit(r rule) func(*server) {
 	return func(s *server) {
 		s.Connect()
 		s.Barrier()
-		s.MustAccept(r, "the client reads a packet however it is split")
+		s.MustRead(r, "the client reads a packet however it is split")
 		s.AcknowledgedUnder(r, s.SendSplit(s.NewMessage(1)))
+
+		// A Remaining Length of two bytes can be split too, if the client reads one that is not.
+		whole, fits := longMessage(s, 128)
+		if s.Settle(); !fits {
+			return
+		}
+		control := s.Send(whole)
+		if _, ok := s.Await(control, s.Timeout, testserver.Acknowledges(wire.PUBACK, control)); ok {
+			s.Settle()
+			split, _ := longMessage(s, 127) // its number may have a digit more
+			s.AcknowledgedUnder(r, s.SendSplit(split))
+		}
 	}
 }
 
@@ -58,7 +98,7 @@ func readJoined(r rule) func(*server) {
 	return func(s *server) {
 		s.Connect()
 		s.Barrier()
-		s.MustAccept(r, "the client reads each of several packets that arrive together")
+		s.MustRead(r, "the client reads each of several packets that arrive together")
 		s.Note("the next three packets go out together")
 		s.AcknowledgedUnder(r, s.SendJoined(s.NewMessage(0), s.NewMessage(0), s.NewMessage(1))[2])
 	}

@@ -49,14 +49,13 @@ func keepAlive(c suite) {
 		return
 	}
 	It("uses the Server Keep Alive in place of its own", c.id("3.2.2/server-keep-alive"), c.cites(usesServerKeepAlive), stays, timing,
-		c.play(func(s *server) {
-			connect := s.Accept()
-			if own := s.Asked().KeepAlive; own != 0 && own <= 2*shortKeepAlive {
-				s.End(record.Skip, "it needs a client whose own Keep Alive is 0 or above %d seconds", 2*shortKeepAlive)
-			}
-			connack := s.Admit(s.Resumes(), number(wire.ServerKeepAlive, shortKeepAlive))
-			s.Ready()
-			pingsInTime(s, usesServerKeepAlive, shortKeepAlive, connect, connack)
+		c.play(pingsAsTold))
+
+	It("uses the Server Keep Alive of its latest connection", c.id("3.2.2/server-keep-alive-on-reconnect"),
+		c.cites(usesServerKeepAlive), stays, needs(testserver.NeedsReconnect), timing, c.play(func(s *server) {
+			s.Connect(number(wire.ServerKeepAlive, longestKeepAlive))
+			s.Cut()
+			pingsAsTold(s)
 		}))
 
 	It("sends PINGREQ while its send quota is used up", c.id("4.9/ping-without-quota"), c.cites(answersWithoutQuota),
@@ -68,6 +67,17 @@ func keepAlive(c suite) {
 			debt.Match = testserver.Is(wire.PINGREQ)
 			delayedByQuota(s, debt, debt.Wait)
 		}))
+}
+
+// pingsAsTold accepts a connection with a short Server Keep Alive.
+func pingsAsTold(s *server) {
+	connect := s.Accept()
+	if own := s.Asked().KeepAlive; own != 0 && own <= 2*shortKeepAlive {
+		s.End(record.Skip, "it needs a client whose own Keep Alive is 0 or above %d seconds", 2*shortKeepAlive)
+	}
+	connack := s.Admit(s.Resumes(), number(wire.ServerKeepAlive, shortKeepAlive))
+	s.Ready()
+	pingsInTime(s, usesServerKeepAlive, shortKeepAlive, connect, connack)
 }
 
 // connectWithKeepAlive connects a client that is told a short Keep Alive. It returns the one that the client has

@@ -43,11 +43,21 @@ func limits(c suite) {
 
 	It("leaves optional properties out of packets that would be too large", c.id("3.4/optional-properties"),
 		c.watches(judge.LeftOut(wire.PUBACK, wire.PUBREC, wire.PUBREL, wire.PUBCOMP, wire.DISCONNECT)...),
-		needs(testserver.Receives(1), testserver.NeedsReconnect), c.play(optionalProperties))
+		needs(testserver.Receives(1), testserver.NeedsReconnect), provoking, c.play(optionalProperties))
 
 	It("uses Topic Aliases only as far as the connection allows", c.id("3.3.2/send-alias"),
 		c.watches(judge.AliasAllowed, judge.AliasWithinMaximum, judge.AliasPerConnection, judge.NonZeroAlias),
 		needs(testserver.NeedsEcho, testserver.NeedsReconnect), c.play(sendAliases))
+
+	It("retransmits a message with its Topic Name, not with an old Topic Alias", c.id("3.3.2/resend-without-alias"),
+		c.watches(judge.AliasPerConnection), needs(testserver.Echoes(1), testserver.NeedsSession), c.play(func(s *server) {
+			aliases := number(wire.TopicAliasMaximum, 2)
+			s.Answer(inFlight(s, 1, aliases), 0) // which may set an alias
+			if _, aliased := testserver.Message(s.Publication(1)).Properties.First(wire.TopicAlias); aliased {
+				s.Cut()
+				s.Await(s.Resume(nil, aliases), s.Timeout, testserver.Is(wire.PUBLISH))
+			}
+		}))
 }
 
 // tempt sends a message, and waits for an echo that need not come.

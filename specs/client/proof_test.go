@@ -169,3 +169,58 @@ func expectCaught(t *testing.T, d client.Defect) reports.Result {
 	}
 	return result
 }
+
+// The proof accepts a warning as well as a failure. These faults are known from real libraries, with their grades.
+func TestKnownFaultsHaveTheirGrade(t *testing.T) {
+	for _, tc := range []struct {
+		defect, key string
+		verdict     reports.Verdict
+	}{
+		{"qos2-stale-copy-delivered", "v5/MQTT-4.3.3-12", reports.Fail},
+		{"qos2-delivered-twice", "v311/MQTT-4.3.3-2", reports.Fail},
+		{"publish-after-pubrel", "v311/MQTT-4.3.3-1", reports.Fail},
+		{"retransmits-shuffled", "v311/MQTT-4.6.0-1", reports.Fail},
+		{"ignores-receive-maximum", "v5/MQTT-3.3.4-7", reports.Fail},
+		{"retransmits-above-receive-maximum", "v5/MQTT-4.9.0-2", reports.Fail},
+		{"ignores-server-keep-alive", "v5/MQTT-3.1.2-21", reports.Fail},
+		{"publish-after-session-lost", "v5/MQTT-3.2.2-5", reports.Fail},
+		{"qos2-kept-after-session-lost", "v5/MQTT-3.2.2-5", reports.Fail},
+		{"accepts-qos-3", "v311/MQTT-3.3.1-4", reports.Fail},
+		{"accepts-identifier-zero", "v311/MQTT-4.8.0-1", reports.Fail},
+		{"accepts-qos-3", "v5/3.3.1.2-qos-3", reports.Warn},
+		{"accepts-unknown-session", "v5/MQTT-3.2.2-4", reports.Warn},
+		{"ignores-maximum-qos", "v5/MQTT-3.2.2-11", reports.Warn},
+		{"ignores-retain-available", "v5/MQTT-3.2.2-14", reports.Warn},
+		{"ignores-maximum-packet-size", "v5/MQTT-3.2.2-15", reports.Warn},
+		{"pubrel-after-error", "v5/MQTT-4.4.0-2", reports.Warn},
+		{"qos1-identifier-remembered", "v5/MQTT-4.3.2-5", reports.Warn},
+	} {
+		result := run(t, runner.ClientConfig{Select: []string{tc.key}}, []string{tc.defect}, nil)
+		if got := verdictOf(result, tc.key); got != tc.verdict {
+			t.Errorf("%s: %s is %s, want %s", tc.defect, tc.key, got, tc.verdict)
+		}
+	}
+}
+
+func verdictOf(r reports.Result, key string) reports.Verdict {
+	if i := slices.IndexFunc(r.Statements, func(s reports.Statement) bool { return s.ID == key }); i >= 0 {
+		return r.Statements[i].Verdict
+	}
+	return ""
+}
+
+func TestARuleIsUntestedUntilItsFeatureIsUsed(t *testing.T) {
+	for _, tc := range []struct{ key, policy string }{
+		{"v5/MQTT-3.1.2-9", "will"}, {"v311/MQTT-3.1.3-11", "credentials"}, {"v311/MQTT-3.10.3-2", "extras"},
+		{"v5/MQTT-3.2.2-17", "outgoing-aliases"}, {"v5/MQTT-3.4.2-2", "ack-properties"},
+	} {
+		policies := client.Policies()
+		p := policies[slices.IndexFunc(policies, func(p client.Policy) bool { return p.Name == tc.policy })]
+		for value, want := range map[string]reports.Verdict{p.Values[0]: reports.Untested, p.Values[len(p.Values)-1]: reports.Pass} {
+			result := run(t, runner.ClientConfig{Select: []string{tc.key}}, nil, map[string]string{p.Name: value})
+			if got := verdictOf(result, tc.key); got != want {
+				t.Errorf("%s=%s: %s is %s, want %s", p.Name, value, tc.key, got, want)
+			}
+		}
+	}
+}

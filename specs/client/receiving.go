@@ -77,7 +77,7 @@ func receiving(c suite) {
 			needs(testserver.Receives(1), testserver.NeedsAliases), c.play(receiveAliases))
 
 		It("forgets the server's Topic Aliases when the connection ends", c.id("3.3.2/receive-old-alias"), c.cites(forgetsAliases),
-			needs(testserver.NeedsEcho, testserver.NeedsReconnect, testserver.NeedsAliases), c.play(receiveOldAlias))
+			needs(testserver.NeedsEcho, testserver.NeedsReconnect, testserver.NeedsAliases), provoking, c.play(receiveOldAlias))
 	} else {
 		// MQTT 5.0 forbids the server this retransmission.
 		It("delivers a QoS 2 message once that is retransmitted on the same connection", c.id("4.3.3/receive-twice"),
@@ -202,7 +202,7 @@ func receiveAliases(s *server) {
 
 func receiveOldAlias(s *server) {
 	s.Connect(number(wire.TopicAliasMaximum, 0xffff))
-	m := s.NewMessage(0)
+	m := s.NewEchoMessage()
 	m.Topic, m.Properties = "in/t1", wire.Properties{number(wire.TopicAlias, 1)}
 	set := s.Send(m)
 	s.Echo(set)
@@ -219,7 +219,7 @@ func receiveOldAlias(s *server) {
 func receiveBOM(s *server) {
 	const expected = "U+FEFF in a Topic Name reaches the application"
 	on := func(topic string) event {
-		m := s.NewMessage(0)
+		m := s.NewEchoMessage()
 		m.Topic = topic
 		return s.Send(m)
 	}

@@ -18,7 +18,6 @@ var (
 	}
 	repeatsPuback   = judge.Must("no-puback-for-retransmission", "MQTT-4.3.2-2", "MQTT-4.3.2-4")
 	completesAgain  = judge.Must("no-pubcomp-after-reconnect", "MQTT-4.3.3-2", "MQTT-4.3.3-11")
-	storesSession   = judge.Should("loses-qos-2-message", "MQTT-3.1.2-4 MQTT-4.1.0-1", "MQTT-3.1.2-23")
 	forgetsIncoming = judge.Must("delivers-message-of-lost-session", "", "MQTT-3.2.2-5")
 	forgetsIDs      = judge.Should("drops-message-after-session-lost", "", "MQTT-3.2.2-5")
 )
@@ -61,7 +60,7 @@ func receivingAcrossCuts(c suite) {
 		}))
 
 	It("delivers a QoS 2 message whose PUBREL comes after a reconnect", c.id("4.4/receive/qos2-after-pubrec"),
-		c.cites(completesAgain), c.watches(storesSession), qos2, echo, c.play(func(s *server) {
+		c.cites(completesAgain), c.watches(judge.StoresSession), qos2, echo, c.play(func(s *server) {
 			s.Connect()
 			delivery := stopAfterPubrec(s, s.NewMessage(2))
 			cutAndResume(s, "")
@@ -69,7 +68,7 @@ func receivingAcrossCuts(c suite) {
 			echoedOnce(s, delivery, pubrel)
 			if _, echoed := s.Await(delivery, s.Timeout, testserver.Carries(delivery)); !echoed {
 				s.NeedConnection()
-				s.Violate(s.Missing(storesSession, "the application gets a message for which the client has sent PUBREC",
+				s.Violate(s.Missing(judge.StoresSession, "the application gets a message for which the client has sent PUBREC",
 					"PUBLISH with the echo", s.Timeout, delivery, pubrel))
 			}
 		}))
@@ -117,11 +116,14 @@ func receivingCutAt(c suite, qos byte) {
 			s.SendHalf(m)
 			s.Pause()
 			s.Cut()
-			s.MustAccept(dropsPartialPacket[qos], "the client reads a new connection from its first byte")
+			s.MustRead(dropsPartialPacket[qos], "the client reads a new connection from its first byte")
 			s.Resume(nil)
+			s.AcknowledgedUnder(dropsPartialPacket[qos], s.Send(s.NewMessage(qos))) // without DUP, which may be another fault
+			s.MayClose()
+			s.Settle()
 			m.Dup = true
 			again := s.Send(m)
-			if s.AcknowledgedUnder(dropsPartialPacket[qos], again); s.Profile.Echoes {
+			if s.AcknowledgedUnder([]rule{1: repeatsPuback, 2: repeatsPubrec}[qos], again); s.Profile.Echoes {
 				s.Await(again, s.Timeout, testserver.Carries(again))
 			}
 		}))

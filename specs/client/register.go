@@ -29,8 +29,7 @@ type (
 	rule   = clientjudge.Rule
 )
 
-// sections register the checks. A device meets them in this order, so those that wait or send invalid packets
-// come last.
+// sections register the checks.
 var sections = []func(suite){
 	firstConnection, formats, receiving, framing, sending, flowControl, limits,
 	receivingAcrossCuts, sendingAcrossCuts, keepAlive, closing,
@@ -85,6 +84,9 @@ func needs(list ...testserver.Need) (labels Labels) {
 
 // timing marks a check that waits for several seconds, so that it begins early.
 var timing = Label(label.Timing)
+
+// provoking marks a check that sends an invalid packet or an error, after which a device may not come back.
+var provoking = Label(label.Disruptive)
 
 // play returns the body of a check.
 func (c suite) play(steps func(s *server)) func(SpecContext) {

@@ -45,7 +45,7 @@ func sending(c suite) {
 			pubrelFor(s, sendsPubrel, publish, 0)
 		}))
 
-	It("sends PUBREL packets in the order of the PUBREC packets", c.id("4.6/pubrel-order"), c.cites(judge.PubrelOrder),
+	It("sends PUBREL packets in the order of the PUBREC packets", c.id("4.6/send-order"), c.cites(judge.PubrelOrder),
 		needs(testserver.Echoes(2)), c.play(func(s *server) {
 			several := severalInFlight(s, 2)
 			s.Release()
@@ -105,12 +105,17 @@ func furtherInFlight(s *server, first event, count int) []event {
 
 // pubrelFor answers a withheld PUBLISH with PUBREC, and returns the client's PUBREL.
 func pubrelFor(s *server, r rule, publish event, code byte) event {
+	return s.Collect(pubrelDebt(s, r, publish, code))
+}
+
+// pubrelDebt answers a withheld PUBLISH with PUBREC, and returns the duty to send PUBREL.
+func pubrelDebt(s *server, r rule, publish event, code byte) testserver.Debt {
 	if early := s.Sent(publish, testserver.Acknowledges(wire.PUBREL, publish)); len(early) > 0 {
 		s.GiveUp("the client sent PUBREL before PUBREC")
 	}
-	return s.Collect(testserver.Debt{
+	return testserver.Debt{
 		Rule: r, Expected: "the client answers a successful PUBREC with PUBREL",
 		Packet: fmt.Sprintf("PUBREL for id %d", testserver.ID(publish)), Match: testserver.Acknowledges(wire.PUBREL, publish),
 		Triggers: []event{publish, s.Answer(publish, code)},
-	})
+	}
 }

@@ -64,9 +64,37 @@ func sendingAcrossCuts(c suite) {
 			s.Watch(s.Timeout / 2)
 		}))
 
+	echoes1 := needs(testserver.Echoes(1), testserver.NeedsSession)
+	It("gives a new message after a reconnect no Packet Identifier that is still in flight", c.id("4.4/send/new-message-after-resume"),
+		c.cites(judge.UnusedID), echoes1, c.play(func(s *server) {
+			inFlight(s, 1)
+			s.Offer(1, 2)
+			s.Cut()
+			s.Resume(withheld)
+			s.Offer(1, 5)
+		}))
+
+	It("keeps an unacknowledged message through a reconnect that fails", c.id("4.4/send/after-failed-reconnect"),
+		c.cites(resendsPublish[1]), echoes1, c.play(func(s *server) {
+			publish := inFlight(s, 1)
+			s.Cut()
+			s.Accept()
+			resent(s, resendsPublish[1], publish, "PUBLISH")
+		}))
+
+	It("retransmits messages of both QoS levels in their original order", c.id("4.6/resend-order/mixed"),
+		c.cites(judge.ResendOrderAcrossQoS), echoes1, needs(testserver.Echoes(2)), c.play(func(s *server) {
+			inFlight(s, 2)
+			s.Offer(1, 1)
+			s.Offer(2, 1)
+			s.Cut()
+			s.Resume(withheld)
+			s.Watch(s.Timeout / 2)
+		}))
+
 	if c.v5() { // MQTT 3.1.1 does not forbid this retransmission
 		It("does not retransmit an acknowledged QoS 1 message", c.id("4.4/send/qos1-after-puback"), c.cites(judge.NoResendAfterAck),
-			needs(testserver.Echoes(1), testserver.NeedsSession), c.play(func(s *server) {
+			echoes1, c.play(func(s *server) {
 				inFlight(s, 1)
 				resumeAfterAnswers(s)
 			}))
@@ -79,7 +107,7 @@ func sendingCutAt(c suite, qos byte) {
 
 	It(fmt.Sprintf("retransmits an unacknowledged QoS %d message after each reconnect", qos),
 		c.id(fmt.Sprintf("4.4/send/qos%d-after-publish", qos)),
-		c.cites(resendsPublish[qos], judge.DupOnResend, judge.SameID, storesSession), session,
+		c.cites(resendsPublish[qos], judge.DupOnResend, judge.SameID, judge.StoresSession), session,
 		c.play(func(s *server) {
 			publish := inFlight(s, qos)
 			resent(s, resendsPublish[qos], publish, "PUBLISH")
@@ -128,8 +156,8 @@ func resent(s *server, r rule, publish event, packet string) {
 }
 
 func resendDebt(s *server, r rule, publish, connack event, packet string) testserver.Debt {
-	if !s.IsEcho(publish) {
-		r = r.InDoubt() // the device may have been restarted
+	if !s.IsEcho(publish) || s.MayBeBlocked() {
+		r = r.InDoubt() // a device may have been restarted
 	}
 	id := testserver.ID(publish)
 	continues := func(e event) bool {

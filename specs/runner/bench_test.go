@@ -1,7 +1,9 @@
 package runner_test
 
 import (
+	"math"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -20,7 +22,7 @@ import (
 // together and the scenarios that they played.
 func BenchmarkRun(b *testing.B) {
 	run := func(b *testing.B, c runner.Config) {
-		peak := watchMemory()
+		peak := watchMemory(math.MaxInt)
 		var result reports.Result
 		for b.Loop() {
 			var err error
@@ -68,15 +70,31 @@ func BenchmarkRun(b *testing.B) {
 	})
 }
 
-// watchMemory samples the memory of this process and its children, a started broker among
-// them, until the function that it returns is called. That gives the peak in kB.
-func watchMemory() (peak func() int) {
+// BenchmarkClient times a whole run on Paho Python, and reports the most memory that mqttcheck's own
+// processes took together.
+func BenchmarkClient(b *testing.B) {
+	if out, err := exec.Command("../../clients/install", "paho-python").CombinedOutput(); err != nil {
+		b.Skipf("Paho Python is not installed: %v: %s", err, out)
+	}
+	peak := watchMemory(1)
+	for b.Loop() {
+		c := runner.ClientConfig{Start: "../../clients/start paho-python {url} {version} {keepalive}"}
+		if _, err := runner.RunClient(b.Context(), c); err != nil {
+			b.Error(err)
+		}
+	}
+	b.ReportMetric(float64(peak())/1024, "MB-PSS")
+}
+
+// watchMemory samples the memory of this process and some generations of its descendants,
+// until the function that it returns is called. That gives the peak in kB.
+func watchMemory(generations int) (peak func() int) {
 	stop, most := make(chan struct{}), make(chan int)
 	go func() {
 		for kB := 0; ; {
 			select {
 			case <-time.After(time.Second):
-				kB = max(kB, proportionalSetSize("self"))
+				kB = max(kB, proportionalSetSize("self", generations))
 			case <-stop:
 				most <- kB
 				return
@@ -91,16 +109,19 @@ func watchMemory() (peak func() int) {
 
 // proportionalSetSize is that of a process and its descendants in kB; 0 without Linux's
 // /proc, or if it has ended.
-func proportionalSetSize(pid string) (kB int) {
+func proportionalSetSize(pid string, generations int) (kB int) {
 	rollup, _ := os.ReadFile(filepath.Join("/proc", pid, "smaps_rollup"))
 	if _, rest, ok := strings.Cut(string(rollup), "\nPss:"); ok {
 		kB, _ = strconv.Atoi(strings.Fields(rest)[0])
+	}
+	if generations == 0 {
+		return kB
 	}
 	lists, _ := filepath.Glob(filepath.Join("/proc", pid, "task", "*", "children"))
 	for _, list := range lists {
 		children, _ := os.ReadFile(list)
 		for _, child := range strings.Fields(string(children)) {
-			kB += proportionalSetSize(child)
+			kB += proportionalSetSize(child, generations-1)
 		}
 	}
 	return kB

@@ -13,6 +13,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/base/version"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -43,7 +44,9 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 		return reports.Result{}, runError{ErrConfig, err}
 	}
 	defer remove()
-	if p.client.Listen != "" {
+	if p.Origin.Embedded {
+		show.Say("testing the embedded reference client; to test yours, give --start or --listen")
+	} else if p.client.Listen != "" {
 		show.Say("listening at %s for up to %s", p.client.Transport.URL(p.client.Listen), p.maxTime())
 	}
 
@@ -65,7 +68,7 @@ func (p clientPlan) conclude(ctx context.Context, info reports.RunInfo, out shar
 	if slices.ContainsFunc(contacts, func(c shard.Contact) bool { return c.Usable }) {
 		show.finish()
 		for _, version := range info.Versions {
-			if c := out.Contacts[version]; !c.Usable && c.Problem != "" && c.OtherVersion == "" && p.client.Listen == "" {
+			if c := out.Contacts[version]; !c.Usable && c.Problem != "" && c.OtherVersion == "" {
 				show.Remark(version, "not tested: "+c.Problem)
 			}
 		}
@@ -90,28 +93,23 @@ func (p clientPlan) conclude(ctx context.Context, info reports.RunInfo, out shar
 
 // whyUnusable returns the kind of error and the reason for a client that is usable in no version.
 func (p clientPlan) whyUnusable(out shard.ClientOutcome) (kind error, why string) {
-	kind = ErrNoChecks
+	var contacts []shard.Contact
 	for _, version := range p.selection.Versions {
-		switch c, tried := out.Contacts[version]; {
-		case !tried:
-		case c.OtherVersion == "" && (kind == ErrNoChecks || c.Connected):
-			kind, why = ErrNoClient, c.Problem
-		case why == "":
-			why = "the client offers none of the versions that the selected checks are about: " + c.Problem
+		if c, tried := out.Contacts[version]; tried {
+			contacts = append(contacts, c)
 		}
 	}
-	if out.Stopped != "" && kind == ErrNoClient {
-		why = fmt.Sprintf("no client completed a connection within --max-time %s", p.maxTime()) + detail(why)
+	i := slices.IndexFunc(contacts, func(c shard.Contact) bool { return c.Connected })
+	if i < 0 {
+		i = slices.IndexFunc(contacts, func(c shard.Contact) bool { return c.OtherVersion == "" })
 	}
-	return kind, why
-}
-
-// detail returns a problem to follow another, if it says more than that the run has ended.
-func detail(problem string) string {
-	if problem == "" || problem == shard.StopTimeUp {
-		return ""
+	switch {
+	case i < 0:
+		return ErrNoChecks, "the client offers none of the versions that the selected checks are about: " + contacts[0].Problem
+	case out.Stopped != "":
+		return ErrNoClient, fmt.Sprintf("no client completed a connection within --max-time %s%s", p.maxTime(), contacts[i].Obstacle)
 	}
-	return ": " + problem
+	return ErrNoClient, contacts[i].Problem
 }
 
 func (p clientPlan) clientInfo(out shard.ClientOutcome) reports.RunInfo {
@@ -128,6 +126,11 @@ func (p clientPlan) clientInfo(out shard.ClientOutcome) reports.RunInfo {
 		BaselineFile: p.Baseline, Known: p.known,
 	}
 	*record.In(&info) = out.Record
+	for version, c := range out.Contacts {
+		if c.Usable && p.client.Listen != "" { // the device was not asked for another version
+			info.Versions = []string{version}
+		}
+	}
 	for _, version := range info.Versions {
 		c, tried := out.Contacts[version]
 		if !tried {
@@ -153,7 +156,7 @@ func clientFeatures(version string, p testserver.Profile) (list []reports.Featur
 		list = append(list, reports.Feature{Version: version, Name: name, State: state})
 	}
 	add("echo", p.Echoes)
-	add("qos2", p.Granted == 2 || p.PublishesAt[2])
+	add("qos2", p.CompletesQoS2)
 	add("reconnect", p.Reconnects)
 	add("session", p.Persistent)
 	return list
@@ -171,5 +174,7 @@ func (p clientProgress) Awaiting(check, what string) {
 }
 
 func (p clientProgress) Remark(version, text string) {
-	p.Say("%s: %s", reports.VersionName(version), text)
+	first, output, _ := strings.Cut(text, "\n")
+	p.Say("%s: %s", reports.VersionName(version), first)
+	message.Lines(p.out, output)
 }

@@ -104,6 +104,8 @@ func (c ClientConfig) check(transport listener.Transport) error {
 		return errors.New("--start does not tell the program where to connect: put {url}, or {host} and {port}, into the command")
 	case !slices.Contains(listener.Transports, transport):
 		return fmt.Errorf("--transport %q: write tcp, tls, ws or wss", c.Transport)
+	case strings.Contains(c.Start, "{cafile}") && !transport.Secure():
+		return errors.New("--start has {cafile}, which is for TLS: add --transport tls or wss")
 	case c.StartTimeout < 0:
 		return fmt.Errorf("--start-timeout %s: write a time above 0, such as 1m", c.StartTimeout)
 	case c.Reports.Reproducers != "":

@@ -4,6 +4,9 @@ package label
 // Timing is for a check that waits for time to pass.
 const Timing = "timing"
 
+// Disruptive is for a check that can stall or end the broker or the client under test.
+const Disruptive = "disruptive"
+
 // These say why a check is Serial.
 const (
 	// KillsBrokers is for a check that is known to kill some brokers. It runs last of all, and strictly alone.

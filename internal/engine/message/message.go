@@ -2,6 +2,8 @@
 package message
 
 import (
+	"fmt"
+	"io"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -20,4 +22,11 @@ func Of(err error) string {
 // OneLine puts a text on one line, without characters that a terminal obeys.
 func OneLine(s string) string {
 	return reports.Visible(strings.Join(strings.Fields(s), " "))
+}
+
+// Lines writes a text indented, without characters that a terminal obeys.
+func Lines(w io.Writer, text string) {
+	for line := range strings.Lines(text) {
+		fmt.Fprintln(w, " ", reports.Visible(strings.TrimSuffix(line, "\n")))
+	}
 }

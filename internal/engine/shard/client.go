@@ -47,7 +47,7 @@ type Contact struct {
 // ClientOutcome is what came of the run of a client.
 type ClientOutcome struct {
 	Record   record.Run
-	Contacts map[string]Contact // by version
+	Contacts map[string]Contact // by version; a device may have none for a version
 	Stopped  string             // why the run ended early; empty if it did not
 }
 
@@ -83,12 +83,17 @@ func RunClient(ctx context.Context, o ClientOptions, all, checks []Check) Client
 	r.each(first, func(w *clientWorker, c Check) { r.meet(ctx, w, c, slices.ContainsFunc(checks, isFirst)) })
 
 	checks = slices.DeleteFunc(slices.Clone(checks), func(c Check) bool { return isFirst(c) || !r.contacts[c.Version].Connected })
-	// The long waits begin first, except on a device, whose user would wait for the first verdicts.
-	slices.SortStableFunc(checks, func(a, b Check) int { return rank(a.Timing == r.device()) - rank(b.Timing == r.device()) })
+	slices.SortStableFunc(checks, func(a, b Check) int { return r.rank(a) - r.rank(b) })
 	if slices.ContainsFunc(checks, func(c Check) bool { return r.contacts[c.Version].Usable }) {
 		r.Progress.Begin(len(checks))
-		r.each(checks, func(w *clientWorker, c Check) { r.firstAttempt(ctx, w, c) })
-		r.secondAttempts(ctx, checks)
+		together := len(checks)
+		if r.device() { // its time may be up long before the last check, and what is not confirmed by then is lost
+			together = 1
+		}
+		for part := range slices.Chunk(checks, together) {
+			r.each(part, func(w *clientWorker, c Check) { r.firstAttempt(ctx, w, c) })
+			r.secondAttempts(ctx, part)
+		}
 	}
 
 	out := ClientOutcome{Record: record.Run{Timeout: o.Target.Timeout, Attempts: r.attempts}, Contacts: r.contacts}
@@ -98,8 +103,13 @@ func RunClient(ctx context.Context, o ClientOptions, all, checks []Check) Client
 	return out
 }
 
-func rank(later bool) int {
-	if later {
+// rank orders the checks. The long waits begin first. A device meets them late, since its user is waiting, and meets
+// last the checks after which it may not come back.
+func (r *clientRun) rank(c Check) int {
+	switch {
+	case r.device() && c.Disruptive:
+		return 2
+	case r.device() == c.Timing:
 		return 1
 	}
 	return 0
@@ -138,12 +148,18 @@ func (r *clientRun) add(a record.Attempt) {
 	r.log.Add(a)
 }
 
-func (r *clientRun) play(ctx context.Context, w *clientWorker, c Check, t testserver.Target) (record.Attempt, testserver.Profile) {
-	return w.play(ctx, c, t, func(what string) {
-		if r.device() {
-			r.locked(func() { r.Progress.Awaiting(c.ID, what) })
+// play runs a check, which the progress of a device calls by a name.
+func (r *clientRun) play(ctx context.Context, w *clientWorker, c Check, t testserver.Target, name string) (record.Attempt, testserver.Profile) {
+	awaited := ""
+	a, profile := w.play(ctx, c, t, func(what string) {
+		if awaited = what; r.device() {
+			r.locked(func() { r.Progress.Awaiting(name, what) })
 		}
 	})
+	if r.device() && a.Interrupted && awaited != "" && len(a.Violations()) == 0 {
+		a.Obstacle, a.Why = record.RunEnded, stopReason(ctx)+" while waiting for "+awaited
+	}
+	return a, profile
 }
 
 // meet runs the first check of a version. A device is tested in the first version that it speaks.
@@ -151,12 +167,11 @@ func (r *clientRun) meet(ctx context.Context, w *clientWorker, c Check, selected
 	if r.device() {
 		for _, other := range r.contacts {
 			if other.Connected {
-				r.contacts[c.Version] = Contact{Problem: "it connects with the other version; give -V to wait for this one"}
 				return
 			}
 		}
 	}
-	a, profile := r.play(ctx, w, c, r.Target)
+	a, profile := r.play(ctx, w, c, r.Target, "first connection")
 	contact := Contact{Profile: profile, Problem: a.Why}
 	if len(a.Faults) > 0 {
 		contact.Problem = a.Faults[0]
@@ -199,11 +214,12 @@ func (r *clientRun) firstAttempt(ctx context.Context, w *clientWorker, c Check) 
 	outcome, excused := r.excused(c)
 	a := record.Attempt{Check: c.listed, Outcomes: []record.Outcome{outcome}}
 	if !excused {
-		a, _ = r.play(ctx, w, c, r.targetOf(c))
+		a, _ = r.play(ctx, w, c, r.targetOf(c), c.ID)
 	}
 	r.locked(func() {
-		r.add(a)
-		r.Progress.Done()
+		if r.add(a); ctx.Err() == nil {
+			r.Progress.Done()
+		}
 	})
 }
 
@@ -234,7 +250,7 @@ func (r *clientRun) secondAttempts(ctx context.Context, checks []Check) {
 		r.each(round, func(w *clientWorker, c Check) {
 			t := r.targetOf(c)
 			t.Timeout *= 2
-			a, _ := r.play(ctx, w, c, t)
+			a, _ := r.play(ctx, w, c, t, c.ID+", second attempt")
 			if a.Repeat = true; a.Interrupted {
 				a.Obstacle, a.Why = record.RunEnded, stopReason(ctx)
 			}

@@ -1,6 +1,8 @@
 package testserver
 
 import (
+	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/listener"
@@ -13,7 +15,8 @@ import (
 type connection struct {
 	*listener.Conn
 	accepted bool
-	deaf     bool // the server has refused or ended the connection, and answers nothing more
+	deaf     bool // the server answers nothing more
+	provoked bool // the server has sent an invalid packet
 
 	holding []wire.Type // the client's packets of these types get no answer yet
 	held    []Event
@@ -48,14 +51,16 @@ func (s *Server) arrive(wait time.Duration) (a arrival, ok bool) {
 		s.peer.waiting = nil
 		return *waiting, true
 	}
-	var timeUp <-chan time.Time
+	var timeUp, remind <-chan time.Time
 	var exited <-chan struct{}
 	if s.Device() {
-		s.host.Awaiting("the client to connect")
+		s.host.Awaiting("the client to connect" + s.obstacle())
+		remind = time.Tick(time.Second)
 	} else {
 		s.launch()
 		timeUp, exited = time.After(wait), s.program.Exited()
 	}
+	told, since := s.obstacle(), time.Now()
 	var input <-chan listener.Input
 	defer func() {
 		if !ok && a.conn != nil {
@@ -73,7 +78,18 @@ func (s *Server) arrive(wait time.Duration) (a arrival, ok bool) {
 			if a.first.End == nil || a.first.End == listener.ErrTextFrame || a.first.End == listener.ErrLength {
 				return a, true
 			}
-			input = nil
+			if input = nil; a.first.End == listener.ErrTooLarge {
+				s.peer.obstacle = "its first packet announces more than 4 MiB"
+			}
+		case <-remind:
+			const patience = 15 * time.Second
+			if now := s.obstacle(); now != told {
+				told = now
+				s.host.Awaiting("the client to connect" + now)
+			} else if time.Since(since) >= patience {
+				remind = nil
+				s.host.Awaiting("the client to connect; if it does not do so by itself, start it again")
+			}
 		case <-exited:
 			if exited, timeUp = nil, time.After(s.pause()); !s.exited { // its last packets may still be on their way
 				s.recordExit()
@@ -99,13 +115,14 @@ func (s *Server) launch() {
 }
 
 // refuse turns away a connection in another version, so that a client which has several may try the next.
-func (a arrival) refuse() {
+func (s *Server) refuse(a arrival) {
 	refusal := wire.Connack{Code: 0x01}.Append(nil, wire.V311)
 	if a.level() == wire.V5 {
 		refusal = wire.Connack{Code: 0x84}.Append(nil, wire.V5)
 	}
 	_ = a.conn.Write(refusal) // the connection ends either way
 	a.conn.Close()
+	s.peer.obstacle = fmt.Sprintf("a connection with %s was refused, since the check is for %s", versionName(a.level()), versionName(s.Version))
 }
 
 // Accept waits for the client's next connection, and returns its CONNECT, which has no answer yet.
@@ -118,27 +135,35 @@ func (s *Server) Accept() Event {
 		a, ok := s.arrive(time.Until(deadline))
 		switch {
 		case !ok && s.exited:
-			s.GiveUp("the client did not %s%s", what, s.listenerSays())
+			s.GiveUp("the client did not %s%s", what, s.obstacle())
 		case !ok:
-			s.GiveUp("the client did not %s within %s%s", what, wait.Round(time.Second), s.listenerSays())
+			s.GiveUp("the client did not %s within %s%s", what, wait.Round(time.Second), s.obstacle())
 		case a.level() != 0 && a.level() != s.Version:
-			a.refuse()
+			s.refuse(a)
 		default:
 			return s.adopt(a)
 		}
 	}
 }
 
-func (s *Server) listenerSays() string {
-	if problem := s.listener.Problem(); problem != "" {
-		return ": " + problem
+// obstacle says, to follow a sentence, why the connections since the last CONNECT have come to nothing.
+func (s *Server) obstacle() string {
+	failed := s.listener.Accepted() - s.peer.accepted
+	switch why := cmp.Or(s.peer.obstacle, s.listener.Problem()); {
+	case failed == 0:
+		return ""
+	case why != "":
+		return ": " + why
+	case s.Device(): // its connection may be on its way
+		return ""
 	}
-	return ""
+	return ": it opened a connection, but sent no whole packet"
 }
 
 // adopt makes a connection the current one, and returns its CONNECT.
 func (s *Server) adopt(a arrival) Event {
 	s.conns++
+	s.peer.accepted, s.peer.obstacle = s.listener.Accepted(), ""
 	s.conn = &connection{Conn: a.conn, incoming: map[uint16]bool{}, outgoing: map[uint16]bool{}}
 	s.opened = s.record(Event{Kind: clientjudge.Opened, WebSocket: a.conn.WebSocket, Subprotocols: a.conn.Subprotocols})
 	first := s.take(a.first)
@@ -153,9 +178,11 @@ func (s *Server) adopt(a arrival) Event {
 // Asked returns the client's latest CONNECT.
 func (s *Server) Asked() wire.Connect { return s.asked }
 
-// Resumes tells whether the CONNECT of the current connection finds a Session.
+// Resumes tells whether the latest CONNECT finds a Session. The client may let one expire a little earlier than the
+// server would.
 func (s *Server) Resumes() bool {
-	return s.peer.stored && !s.Asked().CleanStart && s.Asked().ClientID == s.peer.clientID
+	stored := time.Since(s.peer.left) < s.peer.expiry-time.Second
+	return stored && !s.Asked().CleanStart && s.Asked().ClientID == s.peer.clientID
 }
 
 // Admit answers the CONNECT with success, and returns the CONNACK.
@@ -165,9 +192,12 @@ func (s *Server) Admit(present bool, properties ...wire.Property) Event {
 		s.Pause() // a client that does not wait for CONNACK shows that now, and is not bound by it at once
 	}
 	if !present {
+		if s.subscribed() {
+			s.peer.former = s.peer.subscriptions
+		}
 		s.peer.subscriptions = nil
 	}
-	s.peer.clientID, s.peer.stored = s.asked.ClientID, clientjudge.Persistent(s.asked)
+	s.peer.clientID, s.peer.expiry = s.asked.ClientID, clientjudge.Expiry(s.asked)
 	if s.peer.clientID == "" && s.Version == wire.V5 {
 		s.peer.clientID = "mqttcheck-" + s.token
 		properties = append(properties, wire.Property{ID: wire.AssignedClientIdentifier, Str: s.peer.clientID})
@@ -185,11 +215,18 @@ func (s *Server) Admit(present bool, properties ...wire.Property) Event {
 	return e
 }
 
-// Ready waits until the client has subscribed, if it is going to, and has finished resuming its Session.
+// Ready waits until the client has subscribed, if it is going to, and has finished resuming its Session. An
+// application that subscribes only once gets its former subscriptions back, as a server may assign them.
 func (s *Server) Ready() {
-	if s.Profile.Subscribes && !s.await(3*s.Timeout, s.subscribed) {
+	wait := 3 * s.Timeout
+	if s.peer.former != nil {
+		wait = s.Timeout
+	}
+	if s.Profile.Subscribes && !s.await(wait, s.subscribed) {
 		s.NeedConnection()
-		s.GiveUp("the client did not subscribe")
+		if s.peer.subscriptions = s.peer.former; !s.subscribed() {
+			s.GiveUp("the client did not subscribe")
+		}
 	}
 	s.Pause()
 }
@@ -220,8 +257,9 @@ func (s *Server) Forget() Event {
 	s.acceptSession()
 	s.Note("the server has lost the Session")
 	connack := s.Admit(false)
-	s.await(s.Timeout, s.subscribed)
-	s.Pause()
+	if s.Pause(); s.Profile.Subscribes {
+		s.await(s.Timeout, s.subscribed)
+	}
 	return connack
 }
 
@@ -242,6 +280,6 @@ func (s *Server) Cut() {
 
 func (s *Server) drop(kind clientjudge.Kind, text string) {
 	s.conn.Close()
-	s.conn = nil
+	s.conn, s.peer.left = nil, time.Now()
 	s.record(Event{Kind: kind, Text: text})
 }

@@ -100,11 +100,15 @@ type Host struct {
 // peerState is what the server knows of its client between connections.
 type peerState struct {
 	clientID      string
-	stored        bool // the server has a Session for it
+	expiry        time.Duration // how long its Session outlasts a connection
+	left          time.Time     // when its latest connection ended
 	subscriptions []wire.Subscription
-	lastID        uint16   // the highest Packet Identifier of the server
-	secrets       []string // its credentials
-	waiting       *arrival // a connection that is left to the next check
+	former        []wire.Subscription // those of its previous Session
+	lastID        uint16              // the highest Packet Identifier of the server
+	secrets       []string            // its credentials
+	accepted      int64               // the listener's count at the latest CONNECT
+	obstacle      string              // why a connection since then was not taken
+	waiting       *arrival            // a connection that is left to the next check
 }
 
 // Close ends the listening.

@@ -115,6 +115,11 @@ func (s *Server) Deliver(m wire.Publish) Event {
 	return delivery
 }
 
+// NewEchoMessage is NewMessage at the lowest QoS that the client is known to echo.
+func (s *Server) NewEchoMessage() wire.Publish {
+	return s.NewMessage(byte(max(0, slices.Index(s.Profile.EchoesAt[:], true))))
+}
+
 // Echo returns the client's echo of a delivery. A missing echo may be the application's doing.
 func (s *Server) Echo(delivery Event) Event {
 	echo, ok := s.Await(delivery, 2*s.Timeout, Carries(delivery))
@@ -174,10 +179,8 @@ func (s *Server) Offer(qos byte, count int) {
 func (s *Server) Publication(qos byte) Event {
 	if s.Profile.EchoesAt[qos] {
 		echo := s.Echo(s.Send(s.NewMessage(qos)))
-		if !s.await(s.Timeout, func() bool { return s.Connected() && len(s.conn.incoming) == 0 }) {
-			s.NeedConnection()
-			s.GiveUp("the client echoed a message, but did not acknowledge it; the application may be waiting for the server")
-		}
+		s.blocked = !s.await(s.Timeout, func() bool { return s.Connected() && len(s.conn.incoming) == 0 })
+		s.NeedConnection()
 		return echo
 	}
 	s.host.Awaiting(fmt.Sprintf("the client to publish at QoS %d", qos))
@@ -194,6 +197,10 @@ func (s *Server) Publication(qos byte) Event {
 	}
 	return e
 }
+
+// MayBeBlocked tells that the client has echoed its latest Publication without acknowledging the message. The
+// application may then be waiting for the server, and give up when the connection ends.
+func (s *Server) MayBeBlocked() bool { return s.blocked }
 
 // IsEcho tells whether a PUBLISH of the client has a payload of this check.
 func (s *Server) IsEcho(e Event) bool { return strings.Contains(Message(e).Payload, "-"+s.token) }

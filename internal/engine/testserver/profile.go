@@ -17,16 +17,19 @@ type Profile struct {
 	Connected, Usable bool
 	// OtherVersion says which version the client has asked for instead, or is "".
 	OtherVersion string
+	// Obstacle follows a sentence, and says why its connections came to nothing. It may be "".
+	Obstacle string
 
-	Stays        bool // it has kept its connection, and has shown that it reads or writes
-	Subscribes   bool
-	Granted      byte // the QoS of its subscription
-	Echoes       bool
-	EchoesAt     [3]bool // by QoS: it republishes a message at the same QoS
-	PublishesAt  [3]bool // by QoS: it publishes messages of its own
-	Persistent   bool    // it asks for a Session that outlasts the connection
-	Reconnects   bool
-	AliasMaximum uint32
+	Stays         bool // it has kept its connection, and has shown that it reads or writes
+	Subscribes    bool
+	Granted       byte // the QoS of its subscription
+	CompletesQoS2 bool // in one direction at least
+	Echoes        bool
+	EchoesAt      [3]bool // by QoS: it republishes a message at the same QoS
+	PublishesAt   [3]bool // by QoS: it publishes messages of its own
+	Persistent    bool    // it asks for a Session that outlasts the connection
+	Reconnects    bool
+	AliasMaximum  uint32
 
 	ReconnectDelay time.Duration
 	Announced      map[string]string // the numbers in its CONNECT
@@ -50,6 +53,7 @@ func (s *Server) Measure() {
 		}
 	}
 	s.await(s.Timeout, s.idle)
+	p.CompletesQoS2 = len(s.Sent(connack, Is(wire.PUBCOMP, wire.PUBREL))) > 0
 	alive := len(s.Sent(connack, Is(wire.PUBLISH, wire.PUBACK, wire.PUBREC))) > 0 || s.responds()
 	p.Stays, p.Reconnects = s.Connected() && alive, s.Device() // the user of a device can reconnect it
 	if p.Usable = s.Device() || alive; !p.Usable {
@@ -77,25 +81,25 @@ func (s *Server) Measure() {
 
 // firstConnection accepts the client, unless it speaks another version.
 func (s *Server) firstConnection(p *Profile) {
+	defer func() { p.Obstacle = s.obstacle() }()
 	a, ok := s.arrive(s.StartTimeout)
 	switch level := a.level(); {
 	case !ok && s.exited:
-		s.GiveUp("the client did not connect%s", s.listenerSays())
+		s.GiveUp("the client did not connect%s", s.obstacle())
 	case !ok:
-		s.GiveUp("the client did not connect within %s%s", s.StartTimeout, s.listenerSays())
+		s.GiveUp("the client did not connect within %s%s", s.StartTimeout, s.obstacle())
 	case level == 0 || level == s.Version:
 		p.Connected = true
 		s.adopt(a)
 	case s.Device() && !slices.Contains(s.Versions, level): // it may fall back to a version of the run
-		a.refuse()
-		s.host.Awaiting("a connection in another version than " + versionName(level))
+		s.refuse(a)
 		s.Accept()
 		p.Connected = true
 	default:
 		if s.Device() {
 			s.peer.waiting = &a
 		} else {
-			a.refuse()
+			s.refuse(a)
 		}
 		p.OtherVersion = versionName(level)
 		s.End(record.Unsupported, "it connects with %s", p.OtherVersion)
@@ -110,7 +114,7 @@ func versionName(level wire.Version) string {
 }
 
 func (p *Profile) announce(connect wire.Connect) {
-	p.Persistent, p.AliasMaximum = clientjudge.Persistent(connect), connect.Properties.Number(wire.TopicAliasMaximum, 0)
+	p.Persistent, p.AliasMaximum = clientjudge.Expiry(connect) > 0, connect.Properties.Number(wire.TopicAliasMaximum, 0)
 	p.Announced = map[string]string{"Keep Alive": strconv.Itoa(int(connect.KeepAlive))}
 	for _, id := range []wire.PropertyID{wire.SessionExpiryInterval, wire.ReceiveMaximum, wire.MaximumPacketSize, wire.TopicAliasMaximum} {
 		if property, ok := connect.Properties.First(id); ok {

@@ -16,6 +16,8 @@ import (
 const (
 	maxEvents = 10_000
 	maxBytes  = 8 << 20
+	// fieldWeight is how much more a byte counts outside a payload: a decoded property or filter is far larger.
+	fieldWeight = 16
 )
 
 // await records and answers the client's packets until a condition holds, and tells whether it does. It stops when
@@ -66,10 +68,9 @@ func (s *Server) pause() time.Duration { return s.Timeout / 10 }
 
 // take records one input. It ends the check if the input cannot be answered.
 func (s *Server) take(in listener.Input) Event {
-	switch s.bytes += len(in.Raw); {
-	case s.bytes > maxBytes || len(s.history.Events) > maxEvents || in.End == listener.ErrTooLarge:
-		s.drop(clientjudge.ServerClosed, "the server closes the connection, since the client floods it")
-		s.GiveUp("the client floods the server: a check accepts %d packets, %d MiB in all and 4 MiB in one", maxEvents, maxBytes>>20)
+	switch {
+	case in.End == listener.ErrTooLarge:
+		s.flooded("it announced a packet of more than 4 MiB")
 	case in.End == listener.ErrTextFrame:
 		s.record(Event{Kind: clientjudge.TextFrame, Text: "the client sends a WebSocket text frame"})
 		s.reject("a WebSocket text frame")
@@ -81,12 +82,24 @@ func (s *Server) take(in listener.Input) Event {
 		return s.Latest()
 	}
 	p, err := wire.Parse(in.Raw[0], wire.Body(in.Raw), s.Version)
-	e := s.record(Event{Kind: clientjudge.FromClient, Raw: in.Raw, Packet: p, Err: err})
+	e := Event{Kind: clientjudge.FromClient, Raw: in.Raw, Packet: p, Err: err}
+	payload := len(Message(e).Payload)
+	if s.bytes += payload + fieldWeight*(len(in.Raw)-payload); s.bytes > maxBytes || len(s.history.Events) > maxEvents {
+		s.flooded(fmt.Sprintf("one check accepts up to %d packets and %d MiB", maxEvents, maxBytes>>20))
+	}
+	e = s.record(e)
 	s.peer.learnSecrets(p)
-	if err != nil || Message(e).QoS == 3 {
+	if malformed := err != nil || Message(e).QoS == 3; malformed && s.conn.provoked {
+		s.conn.deaf = true // it may be the echo of the server's own, and the check waits for a close
+	} else if malformed {
 		s.reject("a malformed " + e.Type().String())
 	}
 	return e
+}
+
+func (s *Server) flooded(how string) {
+	s.drop(clientjudge.ServerClosed, "the server closes the connection, since the client floods it")
+	s.giveUp(true, "the client floods the server: %s", how)
 }
 
 func closeNote(in listener.Input) string {
@@ -111,6 +124,9 @@ func (s *Server) react(e Event) {
 	case c == nil:
 	case e.Type() == wire.DISCONNECT:
 		c.deaf = true
+		if expiry, ok := wire.PropertiesOf(e.Packet).First(wire.SessionExpiryInterval); ok {
+			s.peer.expiry = time.Duration(expiry.Int) * time.Second
+		}
 		if s.Watch(s.Timeout); s.Connected() {
 			s.drop(clientjudge.LeftOpen, "the server closes the connection")
 		}

@@ -2,7 +2,6 @@ package testserver
 
 import (
 	"bytes"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,10 +50,23 @@ func (s *Server) redactor() redactor {
 	return r
 }
 
+// word matches what a very short credential has to fill. It is part of other words by chance.
+var word = regexp.MustCompile(`[[:alnum:]]+`)
+
 // text returns a text without the credentials.
 func (r redactor) text(text string) string {
+	const short = 4
 	for _, secret := range r.secrets {
-		text = strings.ReplaceAll(text, secret, mask)
+		if len(secret) >= short || word.FindString(secret) != secret {
+			text = strings.ReplaceAll(text, secret, mask)
+			continue
+		}
+		text = word.ReplaceAllStringFunc(text, func(w string) string {
+			if w == secret {
+				return mask
+			}
+			return w
+		})
 	}
 	return text
 }
@@ -87,7 +99,8 @@ var ownTopic = regexp.MustCompile(`^((x|\x{feff})?in|out)/(#|\x{feff}?t[0-9\x00\
 const OtherTopic = "mqttcheck/other"
 
 func (r redactor) topic(s string) string {
-	if ownTopic.MatchString(s) {
+	garbledEcho := !r.device && strings.HasPrefix(s, "out/") && r.text(s) == s
+	if garbledEcho || ownTopic.MatchString(s) {
 		return s
 	}
 	first, rest, nested := strings.Cut(s, "/")
@@ -191,16 +204,17 @@ func (r redactor) connect(p wire.Connect, flags byte) wire.Connect {
 	return p
 }
 
-// unreadable returns the bytes and the text that are shown of a packet that does not parse. Its fields are not
-// known, so only the headers and very short bodies are shown.
-func (r redactor) unreadable(e Event) (shown []byte, text string) {
+// unreadable returns the beginning that is shown of a packet that does not parse. Its fields are not known, so that
+// is only its headers, or a very short packet.
+func (r redactor) unreadable(e Event) []byte {
 	const harmless, connectHeader = 4, 10
-	text = fmt.Sprintf("%s that does not parse (%v)", e.Type(), e.Err)
-	switch body := wire.Body(e.Raw); {
+	body := wire.Body(e.Raw)
+	header := len(e.Raw) - len(body)
+	switch {
 	case len(body) <= harmless && e.Type() != wire.PUBLISH:
-		return e.Raw, text
+		return e.Raw
 	case e.Type() == wire.CONNECT && bytes.HasPrefix(body, wire.AppendString(nil, "MQTT")):
-		return wire.WithBody(e.Raw, append(body[:min(len(body), connectHeader)], mask...)), text + "; its payload is masked"
+		return e.Raw[:header+min(len(body), connectHeader)]
 	}
-	return wire.WithBody(e.Raw, []byte(mask)), text + "; its body is masked"
+	return e.Raw[:header]
 }

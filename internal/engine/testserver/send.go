@@ -39,6 +39,7 @@ func (s *Server) recordSent(p wire.Packet, invalid bool) Event {
 	if message, ok := p.(wire.Publish); ok && message.QoS > 0 && !invalid {
 		s.conn.incoming[message.ID] = true
 	}
+	s.conn.provoked = s.conn.provoked || invalid
 	s.lastSent = s.record(Event{Kind: clientjudge.FromServer, Raw: p.Append(nil, s.Version), Packet: p, Invalid: invalid})
 	return s.lastSent
 }
@@ -65,7 +66,7 @@ func (s *Server) SendHalf(p wire.Packet) Event {
 	return s.Note("the server sends the first %d of the %d bytes of a %s", len(raw)/2, len(raw), wire.Type(raw[0]>>4))
 }
 
-// SendInvalid sends a packet that violates the specification. What the client then sends is not judged.
+// SendInvalid sends a packet that violates the specification.
 func (s *Server) SendInvalid(p wire.Packet) Event {
 	s.beforeSending()
 	e := s.recordSent(p, true)

@@ -41,12 +41,14 @@ type Server struct {
 	conns    int
 	conn     *connection // nil between connections
 	messages int
+	blocked  bool // see MayBeBlocked
 	exited   bool // the history has the program's exit
 
 	opened     Event                  // the beginning of the latest connection
 	asked      wire.Connect           // its CONNECT
 	lastSent   Event                  // of the server
 	mustAccept *clientjudge.Violation // see MustAccept
+	mustRead   bool
 	attempt    record.Attempt
 }
 
@@ -95,7 +97,7 @@ func (s *Server) cleanUp() {
 		s.host.Started(0)
 	}
 	if s.conn != nil {
-		s.conn.Close()
+		s.drop(clientjudge.ServerClosed, "the check has ended")
 	}
 	if !s.Device() {
 		s.listener.Close()

@@ -126,8 +126,8 @@ func (r redactor) event(show *wire.Trace, e Event) record.Event {
 	case e.Kind == clientjudge.Opened:
 		shown.Text = `WebSocket handshake without the subprotocol "mqtt"`
 	case e.Err != nil:
-		raw, text := r.unreadable(e)
-		shown.Dir, shown.Type, shown.Text, shown.Hex, shown.Size = "send", e.Type().String(), text, hex.EncodeToString(raw), len(raw)
+		shown.Dir, shown.Type, shown.Text = "send", e.Type().String(), fmt.Sprintf("%s that does not parse (%v)", e.Type(), e.Err)
+		shown.Hex, shown.Size = hex.EncodeToString(r.unreadable(e)), len(e.Raw)
 	case e.Raw != nil:
 		// Described as the client's, a packet of either side has its unusual flags named.
 		described := show.Show(shown.Client, r.version, false, r.packet(e))

@@ -19,8 +19,16 @@ func (s *Server) End(v record.Verdict, format string, args ...any) {
 }
 
 // GiveUp ends the check as inconclusive, with the program's own output.
-func (s *Server) GiveUp(format string, args ...any) {
-	s.End(record.Inconclusive, "%s%s", fmt.Sprintf(format, args...), s.programSays())
+func (s *Server) GiveUp(format string, args ...any) { s.giveUp(s.exited, format, args...) }
+
+// giveUp is GiveUp that is told whether the client has exited, hangs or floods.
+func (s *Server) giveUp(gone bool, format string, args ...any) {
+	o := record.Outcome{Verdict: record.Inconclusive, Reason: fmt.Sprintf(format, args...) + s.programSays()}
+	if gone {
+		o.Cause = record.ClientGone
+	}
+	s.attempt.Outcomes = append(s.attempt.Outcomes, o)
+	panic(ended{})
 }
 
 // Violate ends the check with a violation.
@@ -61,13 +69,19 @@ func Wrong(rule clientjudge.Rule, expected, observed string, packet Event, trigg
 }
 
 // MustAccept says that what the server sends from now on is valid, and is a matter for the library alone. A client
-// that closes the connection or stops responding then violates the rule.
+// that closes the connection then violates the rule.
 func (s *Server) MustAccept(rule clientjudge.Rule, expected string) {
-	s.mustAccept = &clientjudge.Violation{Rule: rule, Expected: expected}
+	s.mustAccept, s.mustRead = &clientjudge.Violation{Rule: rule, Expected: expected}, false
 }
 
-// MayClose ends what MustAccept has begun.
-func (s *Server) MayClose() { s.mustAccept = nil }
+// MustRead is MustAccept for a test of the client's parser, where to stop responding is the violation too.
+func (s *Server) MustRead(rule clientjudge.Rule, expected string) {
+	s.MustAccept(rule, expected)
+	s.mustRead = true
+}
+
+// MayClose ends what MustAccept or MustRead has begun.
+func (s *Server) MayClose() { s.mustAccept, s.mustRead = nil, false }
 
 // NeedConnection ends the check if the client has none.
 func (s *Server) NeedConnection() {
@@ -89,7 +103,13 @@ func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event
 	open := s.Missing(rule, expected, "the close of the connection", s.Timeout, trigger)
 	open.Observed = "the connection was still open after " + s.Timeout.String()
 	s.Otherwise(open).Expect(s.Connected()).To(gomega.BeFalse())
+	if trigger.Invalid && s.Exits() {
+		s.Violate(Wrong(survives.And(rule), expected+", and goes on", "the connection ended"+s.programSays(), s.Latest(), trigger))
+	}
 }
+
+// survives is for a program whose exit has closed the connection. The application may have chosen to exit.
+var survives = clientjudge.Should("exits-after-invalid-packet", "", "")
 
 // Debt is a packet that the client has to send.
 type Debt struct {
@@ -122,10 +142,10 @@ func (s *Server) Collect(d Debt) Event {
 	}
 	s.NeedConnection()
 	missing := s.Missing(d.Rule, d.Expected, d.Packet, d.Wait, d.Triggers...)
-	if s.mustAccept == nil && !s.responds() {
-		s.GiveUp("the client has stopped responding, or hangs: it sent no %s, and no answer to further messages", d.Packet)
+	if !s.mustRead && !s.responds() {
+		s.giveUp(s.Connected(), "the client has stopped responding, or hangs: it sent no %s, and no answer to further messages", d.Packet)
 	}
-	if s.mustAccept == nil {
+	if !s.mustRead {
 		missing.Observed += ", although the client responded to a further message"
 	}
 	s.Violate(missing)
@@ -136,7 +156,11 @@ func (s *Server) Collect(d Debt) Event {
 func (s *Server) responds() bool {
 	before := s.Latest()
 	for qos := byte(1); qos <= max(1, s.granted()) && s.Connected(); qos++ {
-		s.write(s.sentinel(qos))
+		m := s.sentinel(qos)
+		if qos > s.granted() {
+			m.Topic = OtherTopic
+		}
+		s.write(m)
 		if _, ok := s.Await(before, s.Timeout, Is()); ok {
 			return true
 		}
@@ -170,7 +194,7 @@ func (s *Server) interrupted() {
 
 // programSays returns how the program has ended and the end of its output, to follow a reason.
 func (s *Server) programSays() string {
-	const mostLines, mostBytes = 8, 200
+	const mostLines, mostBytes = 6, 160
 	if s.program == nil {
 		return ""
 	}
@@ -183,7 +207,7 @@ func (s *Server) programSays() string {
 		return text + "; it printed nothing"
 	}
 	lines := strings.Split(output, "\n")
-	text += "; its output ends with:"
+	text += "\nIts output ends with:"
 	for _, line := range lines[max(0, len(lines)-mostLines):] {
 		text += fmt.Sprintf("\n  %.*s", mostBytes, strings.TrimRight(line, "\r"))
 	}

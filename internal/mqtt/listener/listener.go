@@ -62,6 +62,7 @@ type Listener struct {
 	tls       *tls.Config
 	conns     chan *Conn
 	problem   atomic.Pointer[string]
+	accepted  atomic.Int64
 	close     context.CancelFunc
 }
 
@@ -99,6 +100,9 @@ func (l *Listener) Problem() string {
 	return ""
 }
 
+// Accepted returns the number of TCP connections so far.
+func (l *Listener) Accepted() int64 { return l.accepted.Load() }
+
 // Close closes the listener and the connections that nobody has taken.
 func (l *Listener) Close() {
 	l.close()
@@ -117,6 +121,7 @@ func (l *Listener) accept(ctx context.Context) {
 		if err != nil {
 			return
 		}
+		l.accepted.Add(1)
 		go func() {
 			defer func() { <-slots }()
 			l.offer(ctx, nc)
@@ -134,6 +139,7 @@ func (l *Listener) offer(ctx context.Context, nc net.Conn) {
 		_ = nc.Close()
 		return
 	}
+	l.problem.Store(nil)
 	select {
 	case l.conns <- c:
 	case <-ctx.Done():

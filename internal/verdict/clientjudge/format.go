@@ -13,7 +13,7 @@ import (
 var (
 	reservedType    = Must("wrong-packet-type", "2.2.1-reserved-types", "2.1.2-packet-type-0")
 	lengthBytes     = Must("malformed-packet", "2.2.3-remaining-length-max", "1.5.5-vbi-max-four-bytes")
-	wholeFields     = Must("malformed-packet", "2.2.3-short-packet", "2.1.4-packet-shorter-than-fields")
+	WholeFields     = Must("malformed-packet", "2.2.3-short-packet", "2.1.4-packet-shorter-than-fields")
 	noSurplus       = Must("malformed-packet", "3.4-fixed-lengths", "2.1.4-surplus-bytes")
 	emptyPingreq    = Must("malformed-packet", "3.12-pingreq-length", "3.12.1-pingreq-with-body")
 	emptyDisconnect = Must("malformed-packet", "3.14-disconnect-length", "2.1.4-surplus-bytes")
@@ -103,7 +103,7 @@ func (j *judge) fixedHeader() bool {
 	case t != wire.PUBLISH:
 		rule, due := ReservedFlags, byte(0)
 		if own, ok := FlagRules[t]; ok {
-			rule, due = rule.and(own), 2
+			rule, due = rule.And(own), 2
 		}
 		j.require(rule, e.Raw[0]&0x0f == due, fmt.Sprintf("the flag bits of %s are %04b", t, due), fmt.Sprintf("they are %04b", e.Raw[0]&0x0f))
 	}
@@ -124,7 +124,7 @@ func (j *judge) unreadable() {
 		j.connectPayload()
 		return
 	case short:
-		rule = wholeFields
+		rule = WholeFields
 	case e.Type() == wire.PINGREQ:
 		rule = emptyPingreq
 	case e.Type() == wire.DISCONNECT:

@@ -92,7 +92,7 @@ func (j *judge) connectPayload() {
 	const expected = "the payload of CONNECT has the fields that its flags announce, and no others"
 	body := wire.Body(j.event.Raw)
 	if len(body) < headerAt {
-		j.require(wholeFields, false, "CONNECT has a whole variable header", j.event.Err.Error())
+		j.require(WholeFields, false, "CONNECT has a whole variable header", j.event.Err.Error())
 		return
 	}
 	flags, rest := body[flagsAt], cursor(body[headerAt:])
@@ -101,7 +101,7 @@ func (j *judge) connectPayload() {
 	var observed string
 	switch {
 	case !skipProperties():
-		rule, observed = wholeFields, "the properties reach beyond the packet"
+		rule, observed = WholeFields, "the properties reach beyond the packet"
 	case !rest.skipField():
 		rule, observed = HasClientID, "the Client Identifier is missing"
 	case flags&flagWill != 0 && !(skipProperties() && rest.skipField() && rest.skipField()):
@@ -111,7 +111,7 @@ func (j *judge) connectPayload() {
 	case flags&flagPassword != 0 && !rest.skipField():
 		rule, observed = HasPassword, "the Password Flag is 1, but the payload ends before a Password"
 	case len(rest) == 0:
-		rule, observed = wholeFields, j.event.Err.Error()
+		rule, observed = WholeFields, j.event.Err.Error()
 	case !rest.skipField() || len(rest) > 0 || flags&flagUserName != 0 && flags&flagPassword != 0:
 		rule, observed = PayloadFields, "the payload goes on after the last announced field"
 	case flags&flagUserName == 0:

@@ -72,17 +72,17 @@ func (j *judge) properties(t wire.Type, list wire.Properties) {
 		_, has := list.First(wire.SubscriptionIdentifier)
 		j.require(NoSubscriptionIDInSent, !has, "a client's PUBLISH has no Subscription Identifier", "it has one")
 	}
-	forbidden, seen := wire.Misplaced(t), map[wire.PropertyID]bool{}
+	forbidden, seen := wire.Misplaced(t), map[wire.PropertyID]int{}
 	for _, p := range list {
 		switch {
 		case slices.Contains(forbidden, p.ID):
 			j.require(misplaced[t], false, fmt.Sprintf("a %s has no %s", place, p.ID), "it has one")
 		case !slices.Contains(definedProperties, p.ID):
 			j.require(unknownProperty, false, "each property is one that the specification defines", fmt.Sprintf("the %s has %s", place, p.ID))
-		case seen[p.ID] && p.ID != wire.UserProperty:
+		case seen[p.ID] == 1 && p.ID != wire.UserProperty:
 			j.require(onlyOnce(place, p.ID), false, fmt.Sprintf("a %s has %s at most once", place, p.ID), "it has it twice")
 		}
-		seen[p.ID] = true
+		seen[p.ID]++
 		j.propertyValue(t, p)
 	}
 }

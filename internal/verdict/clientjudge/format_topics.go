@@ -40,8 +40,17 @@ var (
 
 // text judges a string. The rule of the field says that the field is a valid string.
 func (j *judge) text(field, s string, ofField Rule) {
-	j.require(WellFormedUTF8.and(ofField), utf8.ValidString(s), field+" is well-formed UTF-8 without surrogates", "it is not")
-	j.require(NoNUL.and(ofField), !strings.Contains(s, "\x00"), field+" does not contain U+0000", "it does")
+	valid := 0
+	for valid < len(s) {
+		c, size := utf8.DecodeRuneInString(s[valid:])
+		if c == utf8.RuneError && size == 1 {
+			break
+		}
+		valid += size
+	}
+	j.require(WellFormedUTF8.And(ofField), valid == len(s), field+" is well-formed UTF-8 without surrogates",
+		fmt.Sprintf("its byte %d of %d begins no valid character", valid+1, len(s)))
+	j.require(NoNUL.And(ofField), !strings.Contains(s, "\x00"), field+" does not contain U+0000", "it does")
 }
 
 // topic judges what Topic Names and Topic Filters have in common.
@@ -64,7 +73,7 @@ func (j *judge) publishFields(p wire.Publish) {
 		j.nonZeroID(p.ID)
 	}
 	if _, aliased := p.Properties.First(wire.TopicAlias); p.Topic != "" || !aliased {
-		j.topicName("the Topic Name", p.Topic, TopicNameString, NoWildcardInPublish.and(NoWildcardInName))
+		j.topicName("the Topic Name", p.Topic, TopicNameString, NoWildcardInPublish.And(NoWildcardInName))
 	}
 	j.properties(wire.PUBLISH, p.Properties)
 }

@@ -64,7 +64,7 @@ type connection struct {
 	connect, disconnect Event // of the client
 	connack             Event
 	limits              wire.Properties // of CONNACK
-	// provoked tells that the server has violated the specification. What the client does then is undefined.
+	// provoked tells that the server has violated the specification. Only the format of an echo is judged then.
 	provoked bool
 	answered bool // the client has acknowledged a delivery, and has therefore read CONNACK
 
@@ -101,6 +101,9 @@ func (j *judge) require(r Rule, holds bool, expected, observed string, triggers 
 		j.apply(r)
 		return true
 	}
+	if j.conn.provoked && j.event.Type() == wire.PUBLISH {
+		r = echoesInvalid.And(r)
+	}
 	marks := append(Trigger(triggers...), wire.Mark{Event: j.event.ID, Role: wire.RoleViolation})
 	j.report(Violation{Rule: r, Expected: expected, Observed: observed, Marks: marks})
 	return false
@@ -131,6 +134,8 @@ var (
 	BinaryFrames    = Must("sends-text-frame", "MQTT-6.0.0-1", "MQTT-6.0.0-1")
 	OffersMQTT      = Must("no-mqtt-subprotocol", "MQTT-6.0.0-3", "MQTT-6.0.0-3")
 	closesWithError = Must("open-after-own-disconnect", "", "MQTT-4.13.2-1")
+	// echoesInvalid is for any rule on a PUBLISH that the application has asked for after an invalid one.
+	echoesInvalid = Should("echoes-invalid-packet", "", "")
 )
 
 func (j *judge) opened() {
@@ -168,6 +173,9 @@ func (j *judge) fromClient() {
 		j.apply(BinaryFrames)
 	}
 	if c.provoked && e.Type() != wire.DISCONNECT {
+		if p, ok := e.Packet.(wire.Publish); ok && e.Err == nil {
+			j.publishFields(p)
+		}
 		return
 	}
 	if c.connect.ID == 0 && !j.require(ConnectFirst, e.Type() == wire.CONNECT,
@@ -206,7 +214,7 @@ func (j *judge) ended() {
 	}
 	rule := ClosesAfterEnd
 	if p.Code >= 0x80 {
-		rule = rule.and(closesWithError)
+		rule = rule.And(closesWithError)
 	}
 	j.apply(SilentAfterEnd)
 	if j.event.Kind == ClientClosed {

@@ -124,11 +124,10 @@ func (j *judge) withinQuota(resent bool) {
 		return
 	}
 	rule := ReceiveMaximum
-	if resent {
+	if resent { // its initial quota may be right, and retransmissions bypass it
 		rule = ReceiveMaximumOnResume
-	}
-	if !j.conn.acknowledged {
-		rule = rule.and(InitialQuota)
+	} else if !j.conn.acknowledged {
+		rule = rule.And(InitialQuota)
 	}
 	j.require(rule, open == int(limit), fmt.Sprintf("no more messages are in flight than the server's Receive Maximum of %d", limit),
 		fmt.Sprintf("%d messages were in flight", open), j.conn.connack.ID)

@@ -16,6 +16,7 @@ type Rule struct {
 	Cause    string
 	v311, v5 string // ids of statements, separated by spaces
 	warning  bool
+	doubt    string // follows what was observed
 }
 
 // declared are the rules that Must and Should have returned.
@@ -41,8 +42,8 @@ func (r Rule) InDoubt() Rule {
 	return r
 }
 
-// and returns the rule with the statements of another one too.
-func (r Rule) and(other Rule) Rule {
+// And returns the rule with the statements of another one too.
+func (r Rule) And(other Rule) Rule {
 	r.v311, r.v5 = r.v311+" "+other.v311, r.v5+" "+other.v5
 	return r
 }
@@ -77,7 +78,7 @@ func (x Violation) Outcomes(v wire.Version) (list []record.Outcome) {
 	for _, key := range x.Rule.Keys(v) {
 		list = append(list, record.Outcome{
 			Verdict: verdict, Statement: key, Cause: x.Rule.Cause, Marks: x.Marks, Absence: x.Absence,
-			Expected: x.Expected, Observed: x.Observed,
+			Expected: x.Expected, Observed: x.Observed + x.Rule.doubt,
 		})
 	}
 	return list

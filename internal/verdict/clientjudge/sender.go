@@ -22,6 +22,8 @@ var (
 	NoResendAfterAck  = Must("resends-acknowledged-message", "", "MQTT-4.4.0-1")
 	NoResendAfterNack = Must("resends-refused-message", "", "MQTT-4.4.0-2")
 	NoPublishAfterRel = Must("publish-after-pubrel", "MQTT-4.3.3-1", "MQTT-4.3.3-6")
+	// The statement can be read as being about each QoS on its own, as the server's ordering is.
+	ResendOrderAcrossQoS = Should("resends-out-of-order", "MQTT-4.6.0-1", "MQTT-4.6.0-1")
 
 	AwaitsPubrec = Must("pubrel-before-pubrec", "MQTT-4.3.3-1", "MQTT-4.3.3-3")
 	PubrelOrder  = Must("pubrel-out-of-order", "MQTT-4.6.0-4", "MQTT-4.6.0-4")
@@ -40,7 +42,7 @@ type flow struct {
 
 	first, last wire.EventID // its PUBLISH packets
 	conn        int          // of the last
-	received    wire.EventID // the server's latest PUBREC
+	received    wire.EventID // the server's first PUBREC on the latest connection that had one
 	released    wire.EventID // the client's first PUBREL
 	finished    wire.EventID // the server's last acknowledgement
 	refused     bool         // by that acknowledgement
@@ -53,6 +55,7 @@ func (f *flow) certain(r Rule) Rule {
 	if f.echo {
 		return r
 	}
+	r.doubt = ", unless the device has restarted and this is a new message"
 	return r.InDoubt()
 }
 
@@ -94,9 +97,9 @@ func (j *judge) publishing(p wire.Publish) {
 
 // beginning judges a PUBLISH that continues no flow of the Session, and returns its new flow.
 func (j *judge) beginning(p wire.Publish) *flow {
-	unused, first := UnusedID.and(UnusedIDQoS1), FirstQoS1
+	unused, first := UnusedID.And(UnusedIDQoS1), FirstQoS1
 	if p.QoS == 2 {
-		unused, first = UnusedID.and(UnusedIDQoS2), FirstQoS2
+		unused, first = UnusedID.And(UnusedIDQoS2), FirstQoS2
 	}
 	j.identifierUnused(unused, p.ID)
 	source, isEcho := j.delivered[p.Payload]
@@ -105,7 +108,7 @@ func (j *judge) beginning(p wire.Publish) *flow {
 		j.continuesDiscarded(old)
 	case isEcho && source.Conn == j.event.Conn: // so no earlier transmission can have been lost
 		if source.Packet.(wire.Publish).Dup {
-			first = first.and(OwnDup)
+			first = first.And(OwnDup)
 		}
 		j.require(first, !p.Dup, "the first transmission of a message has DUP 0", "it has DUP 1", source.ID)
 	case isEcho && p.Dup:
@@ -165,7 +168,7 @@ func (j *judge) retransmitting(f *flow, p wire.Publish) {
 		j.require(NoResendAfterAck, false, "a message that the server has acknowledged is not retransmitted",
 			fmt.Sprintf("the client sent the PUBLISH with id %d again", f.id), f.finished)
 	case resumed:
-		j.apply(SameID)
+		j.apply(SameID, StoresSession)
 		j.inOrder(f)
 	case f.last > j.conn.connack.ID: // the client could not know of the Session when it sent a copy before CONNACK
 		j.require(NoLiveResend, false, "the client retransmits a message only after it has reconnected",
@@ -173,14 +176,19 @@ func (j *judge) retransmitting(f *flow, p wire.Publish) {
 	}
 }
 
-// inOrder judges the first retransmission of a flow on a connection. It compares only messages of one QoS:
-// the statement does not clearly order the two levels against each other.
+// inOrder judges the first retransmission of a flow on a connection.
 func (j *judge) inOrder(f *flow) {
-	before := j.conn.lastResent[f.qos]
-	if j.conn.lastResent[f.qos] = f; before != nil {
-		j.require(f.certain(ResendOrder), before.first < f.first, "messages are retransmitted in their original order",
-			fmt.Sprintf("id %d was first sent before id %d, but was retransmitted after it", f.id, before.id), f.first, before.last)
+	for qos, before := range j.conn.lastResent {
+		rule := f.certain(ResendOrder)
+		if qos != int(f.qos) {
+			rule = ResendOrderAcrossQoS
+		}
+		if before != nil && !j.require(rule, before.first < f.first, "messages are retransmitted in their original order",
+			fmt.Sprintf("id %d was first sent before id %d, but was retransmitted after it", f.id, before.id), f.first, before.last) {
+			break
+		}
 	}
+	j.conn.lastResent[f.qos] = f
 }
 
 func (j *judge) serverAcknowledges(p wire.Ack) {
@@ -188,7 +196,7 @@ func (j *judge) serverAcknowledges(p wire.Ack) {
 	if f == nil || p.Type == wire.PUBREL {
 		return
 	}
-	if j.conn.acknowledged = true; p.Type == wire.PUBREC {
+	if j.conn.acknowledged = true; p.Type == wire.PUBREC && f.received < j.conn.connack.ID {
 		f.received = j.event.ID
 	}
 	if f.finished == 0 && (p.Type != wire.PUBREC || p.Code >= 0x80) {

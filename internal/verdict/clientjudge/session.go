@@ -2,6 +2,8 @@ package clientjudge
 
 import (
 	"fmt"
+	"math"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -13,6 +15,10 @@ var (
 	DiscardsWhenClean = Must("resends-after-clean-start", "MQTT-3.1.2-6", "MQTT-3.1.2-4")
 	StateByClientID   = Must("resends-under-other-client-id", "MQTT-3.1.3-2", "MQTT-3.1.3-2")
 )
+
+// StoresSession is shown by any retransmission. Only a message that the application never gets speaks against it
+// alone, and that may be the application's doing.
+var StoresSession = Should("loses-qos-2-message", "MQTT-3.1.2-4 MQTT-4.1.0-1", "MQTT-3.1.2-23")
 
 // identity is the Session that the client had on its latest connection.
 type identity struct {
@@ -30,12 +36,13 @@ type discarded struct {
 	why     string
 }
 
-// Persistent tells whether a CONNECT asks for a Session that outlasts the connection.
-func Persistent(p wire.Connect) bool {
-	if wire.Version(p.Level) == wire.V5 {
-		return p.Properties.Number(wire.SessionExpiryInterval, 0) > 0
+// Expiry returns how long a CONNECT asks for its Session to outlast the connection.
+func Expiry(p wire.Connect) time.Duration {
+	seconds := p.Properties.Number(wire.SessionExpiryInterval, 0)
+	if wire.Version(p.Level) != wire.V5 && !p.CleanStart {
+		seconds = math.MaxUint32
 	}
-	return !p.CleanStart
+	return time.Duration(seconds) * time.Second
 }
 
 func (j *judge) connecting(p wire.Connect) {
@@ -56,7 +63,7 @@ func (j *judge) connecting(p wire.Connect) {
 	case former.endsWithConnection:
 		j.discard(Rule{}, "")
 	}
-	j.identity = identity{p.ClientID, j.event.ID, !Persistent(p)}
+	j.identity = identity{p.ClientID, j.event.ID, Expiry(p) == 0}
 }
 
 func (j *judge) accepted(p wire.Connack) {

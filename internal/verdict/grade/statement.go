@@ -139,12 +139,14 @@ func (f files) statement(n normative.Statement) Statement {
 }
 
 // decisive returns the index of the decision that outweighs the others. Well-formed packets alone do
-// not outweigh an inconclusive check: a broker that does next to nothing sends those too.
+// not outweigh an inconclusive check: a broker that does next to nothing sends those too. Nor does any
+// pass outweigh a check in which a client exited or hung: no finding would report that.
 func decisive(list []Decision) int {
 	blocked := slices.ContainsFunc(list, func(d Decision) bool { return d.Verdict == record.Inconclusive })
+	gone := slices.ContainsFunc(list, func(d Decision) bool { return d.Cause == record.ClientGone })
 	best := -1
 	for i, d := range list {
-		if blocked && d.Verdict == record.Pass && checkid.SumsUp(d.Check.ID) {
+		if d.Verdict == record.Pass && (gone || blocked && checkid.SumsUp(d.Check.ID)) {
 			continue
 		}
 		if best < 0 || withinStatement.before(d.Verdict, list[best].Verdict) {

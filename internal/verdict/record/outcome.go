@@ -27,6 +27,9 @@ type Rule string
 // PacketFormat is the cause of the violations that package wire finds.
 const PacketFormat = "packet-format"
 
+// ClientGone is the cause of an inconclusive check in which the client under test exited, hung or flooded the server.
+const ClientGone = "client-gone"
+
 // Outcome is a violation, or another result that a check reports.
 type Outcome struct {
 	Verdict Verdict `json:"verdict"`
