@@ -10,7 +10,11 @@ import (
 type item struct {
 	verdict            Verdict
 	number, text, note string
+	output             string // of a client under test, on lines of its own
 }
+
+// maxOutputBytes bounds the output that an item shows.
+const maxOutputBytes = 1200
 
 // findingItems returns a line for each finding.
 func findingItems(findings []Finding) []item {
@@ -43,10 +47,14 @@ func (r Result) undecided() []item {
 // frequent first.
 func (r Result) reasons(v Verdict) []item {
 	var order []string
-	keys := map[string][]string{}
+	keys, outputs := map[string][]string{}, map[string]string{}
 	for _, s := range r.Statements {
 		if s.Verdict != v || r.since(s) == "known" {
 			continue
+		}
+		output := ""
+		if r.subject().IsClient() {
+			s.Reason, output, _ = strings.Cut(s.Reason, "\n")
 		}
 		reason := clip(withoutRun(firstLine(s), r.names()), maxTitle)
 		by := s.decisive().BlockedBy
@@ -57,14 +65,14 @@ func (r Result) reasons(v Verdict) []item {
 			reason = "blocked by the violation of " + oneLine(clip(by, maxKeyBytes))
 		}
 		if keys[reason] == nil {
-			order = append(order, reason)
+			order, outputs[reason] = append(order, reason), visibleLines(clip(output, maxOutputBytes))
 		}
 		keys[reason] = append(keys[reason], s.ID)
 	}
 	slices.SortStableFunc(order, func(a, b string) int { return cmp.Compare(len(keys[b]), len(keys[a])) })
 	items := make([]item, len(order))
 	for i, reason := range order {
-		items[i] = item{verdict: v, text: reason, note: some(keys[reason], 1)}
+		items[i] = item{verdict: v, text: reason, note: some(keys[reason], 1), output: outputs[reason]}
 	}
 	return items
 }

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
@@ -18,6 +19,9 @@ func (t *textReport) list(heading string, items []item, most int) {
 			text += " " + t.paint(layout.Dim, "("+it.note+")")
 		}
 		t.hang(head, text, nil)
+		for line := range strings.Lines(it.output) {
+			t.hang("      ", strings.TrimSpace(line), layout.Dim)
+		}
 	}
 	if len(items) > most {
 		t.printf("    %s\n", t.paint(layout.Dim, fmt.Sprintf("and %d more; --verbose shows all", len(items)-most)))

@@ -2,7 +2,6 @@ package testserver
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/onsi/gomega"
@@ -190,26 +189,4 @@ func (s *Server) recordExit() {
 func (s *Server) interrupted() {
 	s.attempt.Interrupted = true
 	panic(ended{})
-}
-
-// programSays returns how the program has ended and the end of its output, to follow a reason.
-func (s *Server) programSays() string {
-	const mostLines, mostBytes = 6, 160
-	if s.program == nil {
-		return ""
-	}
-	text := ""
-	if s.exited {
-		text = "; the program exited (" + s.program.Status() + ")"
-	}
-	output := strings.TrimSpace(s.redactor().text(s.program.Output()))
-	if output == "" {
-		return text + "; it printed nothing"
-	}
-	lines := strings.Split(output, "\n")
-	text += "\nIts output ends with:"
-	for _, line := range lines[max(0, len(lines)-mostLines):] {
-		text += fmt.Sprintf("\n  %.*s", mostBytes, strings.TrimRight(line, "\r"))
-	}
-	return text
 }
