@@ -34,7 +34,7 @@ func flowControl(c suite) {
 	}
 
 	It("retransmits within a Receive Maximum that is lower than before", c.id("4.9/lower-maximum-on-resume"),
-		c.cites(judge.ReceiveMaximumOnResume), needs(testserver.Echoes(1), testserver.NeedsSession), c.play(func(s *server) {
+		c.cites(judge.ReceiveMaximumOnResume), needs(testserver.Echoes(1), testserver.NeedsSession), provoking, c.play(func(s *server) {
 			inFlight(s, 1)
 			s.Offer(1, 2)
 			s.Cut()
@@ -44,7 +44,7 @@ func flowControl(c suite) {
 		}))
 
 	It("sends PUBREL while its send quota is used up", c.id("4.9/pubrel-without-quota"), c.cites(answersWithoutQuota),
-		needs(testserver.Echoes(2)), c.play(func(s *server) {
+		needs(testserver.Echoes(2)), provoking, c.play(func(s *server) {
 			pubrelFor(s, sendsPubrel, inFlight(s, 2, receiveMaximum(2)), 0) // the control, with quota left
 			s.Settle()
 			several := furtherInFlight(s, s.Publication(2), 1)
@@ -52,14 +52,14 @@ func flowControl(c suite) {
 		}))
 
 	It("sends PUBREL ahead of a PUBLISH that waits for quota", c.id("4.9/pubrel-ahead-of-publish"), c.cites(answersWithoutQuota),
-		needs(testserver.Echoes(1), testserver.Echoes(2)), c.play(func(s *server) {
+		needs(testserver.Echoes(1), testserver.Echoes(2)), provoking, c.play(func(s *server) {
 			publish := inFlight(s, 2, receiveMaximum(2))
 			s.Offer(1, 2)
 			delayedByQuota(s, pubrelDebt(s, answersWithoutQuota, publish, 0), s.Timeout)
 		}))
 
 	It("sends a message that has waited for quota with DUP 0 after a reconnect", c.id("4.9/queued-across-reconnect"),
-		c.cites(firstAfterQueueing), needs(testserver.Echoes(1), testserver.NeedsSession), c.play(func(s *server) {
+		c.cites(firstAfterQueueing), needs(testserver.Echoes(1), testserver.NeedsSession), provoking, c.play(func(s *server) {
 			inFlight(s, 1, receiveMaximum(1))
 			queued := s.Send(s.NewMessage(1))
 			s.Settle()
@@ -73,7 +73,7 @@ func flowControl(c suite) {
 		}))
 
 	It("acknowledges messages while its send quota is used up", c.id("4.9/puback-without-quota"), c.cites(answersWithoutQuota),
-		needs(testserver.Echoes(1)), c.play(func(s *server) {
+		needs(testserver.Echoes(1)), provoking, c.play(func(s *server) {
 			connack := s.Connect(receiveMaximum(1))
 			s.Hold(wire.PUBLISH)
 			s.Offer(1, 1)
@@ -88,7 +88,7 @@ func flowControlAt(c suite, qos byte) {
 	echo := needs(testserver.Echoes(qos))
 	It(fmt.Sprintf("keeps its QoS %d messages in flight within the Receive Maximum", qos),
 		c.id(fmt.Sprintf("4.9/receive-maximum/qos%d", qos)), c.cites(judge.ReceiveMaximum, judge.InitialQuota), echo,
-		c.play(func(s *server) {
+		provoking, c.play(func(s *server) {
 			s.Connect(receiveMaximum(2))
 			s.Hold([]wire.Type{1: wire.PUBLISH, 2: wire.PUBREL}[qos]) // a PUBREC does not restore the quota
 			s.Publication(qos)
@@ -97,7 +97,7 @@ func flowControlAt(c suite, qos byte) {
 		}))
 
 	It(fmt.Sprintf("publishes again after the server has refused its only QoS %d message in flight", qos),
-		c.id(fmt.Sprintf("4.9/quota-after-refusal/qos%d", qos)), c.cites(restoresQuota[qos]), echo, c.play(func(s *server) {
+		c.id(fmt.Sprintf("4.9/quota-after-refusal/qos%d", qos)), c.cites(restoresQuota[qos]), echo, provoking, c.play(func(s *server) {
 			refusal := s.Answer(inFlight(s, qos, receiveMaximum(1)), notAuthorized)
 			s.Hold()
 			s.Pause()

@@ -19,13 +19,13 @@ func limits(c suite) {
 		return
 	}
 	It("does not publish above the Maximum QoS", c.id("3.2.2/maximum-qos"), c.cites(judge.MaximumQoS), needs(testserver.Echoes(1)),
-		c.play(func(s *server) {
+		provoking, c.play(func(s *server) {
 			s.Connect(number(wire.MaximumQoS, 0))
 			tempt(s, s.NewMessage(1))
 		}))
 
 	It("does not publish with RETAIN if that is not available", c.id("3.2.2/retain-available"), c.cites(judge.RetainAvailable),
-		needs(testserver.NeedsEcho), c.play(func(s *server) {
+		needs(testserver.NeedsEcho), provoking, c.play(func(s *server) {
 			s.Connect(number(wire.RetainAvailable, 0))
 			m := s.NewMessage(min(1, s.Profile.Granted))
 			m.Retain = true
@@ -33,7 +33,7 @@ func limits(c suite) {
 		}))
 
 	It("does not publish above the Maximum Packet Size", c.id("3.2.2/maximum-packet-size"), c.cites(judge.MaximumPacketSize),
-		needs(testserver.NeedsEcho), c.play(func(s *server) {
+		needs(testserver.NeedsEcho), provoking, c.play(func(s *server) {
 			const limit = 64
 			s.Connect(number(wire.MaximumPacketSize, limit))
 			m := s.NewMessage(min(1, s.Profile.Granted))
@@ -47,10 +47,10 @@ func limits(c suite) {
 
 	It("uses Topic Aliases only as far as the connection allows", c.id("3.3.2/send-alias"),
 		c.watches(judge.AliasAllowed, judge.AliasWithinMaximum, judge.AliasPerConnection, judge.NonZeroAlias),
-		needs(testserver.NeedsEcho, testserver.NeedsReconnect), c.play(sendAliases))
+		needs(testserver.NeedsEcho, testserver.NeedsReconnect), provoking, c.play(sendAliases))
 
 	It("retransmits a message with its Topic Name, not with an old Topic Alias", c.id("3.3.2/resend-without-alias"),
-		c.watches(judge.AliasPerConnection), needs(testserver.Echoes(1), testserver.NeedsSession), c.play(func(s *server) {
+		c.watches(judge.AliasPerConnection), needs(testserver.Echoes(1), testserver.NeedsSession), provoking, c.play(func(s *server) {
 			aliases := number(wire.TopicAliasMaximum, 2)
 			s.Answer(inFlight(s, 1, aliases), 0) // which may set an alias
 			if _, aliased := testserver.Message(s.Publication(1)).Properties.First(wire.TopicAlias); aliased {

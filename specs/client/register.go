@@ -85,7 +85,8 @@ func needs(list ...testserver.Need) (labels Labels) {
 // timing marks a check that waits for several seconds, so that it begins early.
 var timing = Label(label.Timing)
 
-// provoking marks a check that sends an invalid packet or an error, after which a device may not come back.
+// provoking marks a check that a device meets last. After an invalid packet or an error it may not come back, and
+// some libraries keep a limit of CONNACK for all later connections.
 var provoking = Label(label.Disruptive)
 
 // play returns the body of a check.
