@@ -9,6 +9,7 @@ TEST = $(GO) test -vet=off -parallel 8 -timeout 30m
 # A long test is never cached.
 LONG = $(TEST) -count=1 -timeout 6h
 PROOF = $(LONG) ./test/proof -all
+CLIENT_PROOF = $(LONG) ./specs/client -all
 
 .PHONY: help build test lint docs proof policies pairs sets matrix browser fuzz bench package release
 
@@ -45,9 +46,11 @@ docs: ## write the generated pages: docs/cli.md, docs/json.md, the schemas and d
 
 proof: ## each defect fails the statements that it declares and no other (DEFECT=REGEXP, UPDATE=1)
 	$(PROOF) -run 'TestDefectsAreCaught/$(DEFECT)' $(if $(UPDATE),-update)
+	$(CLIENT_PROOF) -run 'TestClientDefectsAreCaught/$(DEFECT)'
 
 policies: ## nothing fails under any value of any policy
 	$(PROOF) -run 'TestPoliciesAreNoFailure|TestConnectTimeout'
+	$(CLIENT_PROOF) -run TestClientPoliciesAreNoFailure
 
 PAIRS ?= 60
 SEED ?= 1
