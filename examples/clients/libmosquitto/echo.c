@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static void subscribe(struct mosquitto *client, void *context, int reason) {
     if (reason == 0) mosquitto_subscribe(client, NULL, "in/#", 2);
@@ -45,9 +46,13 @@ int main(int argc, char **argv) {
     mosquitto_connect_callback_set(client, subscribe);
     mosquitto_message_callback_set(client, echo);
 
-    // The loop reconnects after one second, which is the shortest delay. It returns after a protocol error.
     int error = mosquitto_connect_bind_v5(client, host, port, atoi(argv[3]), NULL, properties);
-    if (!error) error = mosquitto_loop_forever(client, -1, 1);
+    while (!error) {
+        // The loop reconnects after one second, the shortest delay. A protocol error closes the connection and ends it.
+        fprintf(stderr, "disconnected: %s\n", mosquitto_strerror(mosquitto_loop_forever(client, -1, 1)));
+        sleep(1);
+        error = mosquitto_reconnect(client);
+    }
     fprintf(stderr, "stopped: %s\n", mosquitto_strerror(error));
     return 1;
 }
