@@ -11,7 +11,8 @@ const (
 // streamDefects concern the transport, and finding the packets in its bytes.
 var streamDefects = []defect{{
 	name: "no-reassembly", summary: "Closes the connection when a read ends inside a packet.",
-	v5: "2.1.4-split-and-joined-packets" + unanswered5 + " MQTT-6.0.0-2", v311: "MQTT-4.3.2-2" + unanswered311 + " MQTT-6.0.0-2",
+	v5:    "2.1.4-split-and-joined-packets" + unanswered5 + " MQTT-6.0.0-2",
+	v311:  "MQTT-4.3.2-2" + unanswered311 + " MQTT-6.0.0-2",
 	apply: onRead(closeOnPartialPacket),
 }, {
 	name: "first-packet-of-read-only", summary: "Drops the bytes that follow the first packet of a read.",

@@ -36,11 +36,15 @@ var (
 		{"2.1/flags/suback", "a SUBACK with the flag bits 0010", closesOnFlags, nil},
 		{
 			"1.5/surrogate", "a Topic Name with a surrogate code point",
-			judge.Must("accepts-ill-formed-utf-8", "MQTT-1.5.3-1", "1.5.4-ill-formed-utf8-malformed"), onTopic("in/t\xed\xa0\x80"),
+			judge.Must("accepts-ill-formed-utf-8", "MQTT-1.5.3-1", "1.5.4-ill-formed-utf8-malformed"),
+			onTopic("in/t\xed\xa0\x80"),
 		},
-		{"1.5/nul", "a Topic Name with U+0000", judge.Must("accepts-nul", "MQTT-1.5.3-2", "1.5.4-nul-malformed"), onTopic("in/t\x00")},
-		{"4.8/wildcard-in-topic", "a Topic Name with a wildcard", judge.Must("accepts-wildcard", "MQTT-4.8.0-1", ""), onTopic("in/t/+")},
-		{"4.8/identifier-zero", "a PUBLISH with Packet Identifier 0", judge.Must("accepts-identifier-zero", "MQTT-4.8.0-1", ""), withID0},
+		{"1.5/nul", "a Topic Name with U+0000", judge.Must("accepts-nul", "MQTT-1.5.3-2", "1.5.4-nul-malformed"),
+			onTopic("in/t\x00")},
+		{"4.8/wildcard-in-topic", "a Topic Name with a wildcard", judge.Must("accepts-wildcard", "MQTT-4.8.0-1", ""),
+			onTopic("in/t/+")},
+		{"4.8/identifier-zero", "a PUBLISH with Packet Identifier 0",
+			judge.Must("accepts-identifier-zero", "MQTT-4.8.0-1", ""), withID0},
 		{
 			"4.8/reserved-type", "a packet of the reserved type 0",
 			judge.Must("accepts-reserved-type", "MQTT-4.8.0-1", "2.1.2-packet-type-0"),
@@ -69,7 +73,8 @@ func closing(c suite) {
 		stays, needs(testserver.NeedsWebSocket), c.play(func(s *server) {
 			s.Connect()
 			s.Barrier()
-			s.MustClose(closesOnTextFrame, "the client closes the connection after a text frame", s.SendAsText(s.NewMessage(0)))
+			s.MustClose(closesOnTextFrame, "the client closes the connection after a text frame",
+				s.SendAsText(s.NewMessage(0)))
 		}))
 
 	if c.v5() {
@@ -110,7 +115,8 @@ func closingInV5(c suite) {
 	It("closes the connection if the server has a Session that the client does not know", c.id("3.2.2/unknown-session"),
 		c.cites(closesOnUnknownSession), stays, needs(testserver.NeedsStart), c.play(func(s *server) {
 			s.Accept()
-			s.MustClose(closesOnUnknownSession, "a client without Session State closes the connection after Session Present 1", s.Admit(true))
+			s.MustClose(closesOnUnknownSession,
+				"a client without Session State closes the connection after Session Present 1", s.Admit(true))
 		}))
 
 	const expected = "the connection is closed after a Reason Code of 0x80 or above"
@@ -125,7 +131,8 @@ func closingInV5(c suite) {
 		c.play(func(s *server) {
 			const serverShuttingDown = 0x8b
 			s.Connect()
-			s.MustClose(closesAfterError, expected, s.SendLast(wire.Disconnect{Code: serverShuttingDown, Properties: wire.Properties{}}))
+			s.MustClose(closesAfterError, expected,
+				s.SendLast(wire.Disconnect{Code: serverShuttingDown, Properties: wire.Properties{}}))
 		}))
 }
 

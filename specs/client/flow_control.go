@@ -34,7 +34,8 @@ func flowControl(c suite) {
 	}
 
 	It("retransmits within a Receive Maximum that is lower than before", c.id("4.9/lower-maximum-on-resume"),
-		c.cites(judge.ReceiveMaximumOnResume), needs(testserver.Echoes(1), testserver.NeedsSession), provoking, c.play(func(s *server) {
+		c.cites(judge.ReceiveMaximumOnResume), needs(testserver.Echoes(1), testserver.NeedsSession), provoking,
+		c.play(func(s *server) {
 			inFlight(s, 1)
 			s.Offer(1, 2)
 			s.Cut()
@@ -51,7 +52,8 @@ func flowControl(c suite) {
 			pubrelFor(s, answersWithoutQuota, several[0], 0)
 		}))
 
-	It("sends PUBREL ahead of a PUBLISH that waits for quota", c.id("4.9/pubrel-ahead-of-publish"), c.cites(answersWithoutQuota),
+	It("sends PUBREL ahead of a PUBLISH that waits for quota", c.id("4.9/pubrel-ahead-of-publish"),
+		c.cites(answersWithoutQuota),
 		needs(testserver.Echoes(1), testserver.Echoes(2)), provoking, c.play(func(s *server) {
 			publish := inFlight(s, 2, receiveMaximum(2))
 			s.Offer(1, 2)
@@ -59,7 +61,8 @@ func flowControl(c suite) {
 		}))
 
 	It("sends a message that has waited for quota with DUP 0 after a reconnect", c.id("4.9/queued-across-reconnect"),
-		c.cites(firstAfterQueueing), needs(testserver.Echoes(1), testserver.NeedsSession), provoking, c.play(func(s *server) {
+		c.cites(firstAfterQueueing), needs(testserver.Echoes(1), testserver.NeedsSession), provoking,
+		c.play(func(s *server) {
 			inFlight(s, 1, receiveMaximum(1))
 			queued := s.Send(s.NewMessage(1))
 			s.Settle()
@@ -72,7 +75,8 @@ func flowControl(c suite) {
 			}
 		}))
 
-	It("acknowledges messages while its send quota is used up", c.id("4.9/puback-without-quota"), c.cites(answersWithoutQuota),
+	It("acknowledges messages while its send quota is used up", c.id("4.9/puback-without-quota"),
+		c.cites(answersWithoutQuota),
 		needs(testserver.Echoes(1)), provoking, c.play(func(s *server) {
 			connack := s.Connect(receiveMaximum(1))
 			s.Hold(wire.PUBLISH)
@@ -97,7 +101,8 @@ func flowControlAt(c suite, qos byte) {
 		}))
 
 	It(fmt.Sprintf("publishes again after the server has refused its only QoS %d message in flight", qos),
-		c.id(fmt.Sprintf("4.9/quota-after-refusal/qos%d", qos)), c.cites(restoresQuota[qos]), echo, provoking, c.play(func(s *server) {
+		c.id(fmt.Sprintf("4.9/quota-after-refusal/qos%d", qos)), c.cites(restoresQuota[qos]), echo, provoking,
+		c.play(func(s *server) {
 			refusal := s.Answer(inFlight(s, qos, receiveMaximum(1)), notAuthorized)
 			s.Hold()
 			s.Pause()

@@ -41,7 +41,8 @@ func formats(c suite) {
 			judge.NoSubscriptionIDInSent, judge.MatchingID, judge.NoAuth,
 		),
 		c.watches(
-			judge.CodeRules[wire.PUBACK], judge.CodeRules[wire.PUBREC], judge.CodeRules[wire.PUBREL], judge.CodeRules[wire.PUBCOMP],
+			judge.CodeRules[wire.PUBACK], judge.CodeRules[wire.PUBREC], judge.CodeRules[wire.PUBREL],
+			judge.CodeRules[wire.PUBCOMP],
 		),
 		c.play(func(s *server) {
 			s.Connect()

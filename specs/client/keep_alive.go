@@ -48,7 +48,8 @@ func keepAlive(c suite) {
 	if !c.v5() {
 		return
 	}
-	It("uses the Server Keep Alive in place of its own", c.id("3.2.2/server-keep-alive"), c.cites(usesServerKeepAlive), stays, timing,
+	It("uses the Server Keep Alive in place of its own", c.id("3.2.2/server-keep-alive"), c.cites(usesServerKeepAlive),
+		stays, timing,
 		c.play(pingsAsTold))
 
 	It("uses the Server Keep Alive of its latest connection", c.id("3.2.2/server-keep-alive-on-reconnect"),
@@ -115,7 +116,8 @@ func pingsInTime(s *server, r rule, seconds int, triggers ...event) {
 	debt := pingDebt(s, r, seconds, triggers...)
 	packet := s.Collect(debt)
 	silence := packet.At - debt.Triggers[len(triggers)].At
-	late := testserver.Wrong(pingsPromptly, debt.Expected, fmt.Sprintf("it was silent for %.1f s", silence.Seconds()), packet, debt.Triggers...)
+	late := testserver.Wrong(pingsPromptly, debt.Expected, fmt.Sprintf("it was silent for %.1f s", silence.Seconds()),
+		packet, debt.Triggers...)
 	late.Absence = true
 	s.Otherwise(late).Expect(silence).To(BeNumerically("<=", time.Duration(seconds)*time.Second+timerSlack))
 }

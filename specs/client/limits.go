@@ -18,13 +18,15 @@ func limits(c suite) {
 	if !c.v5() {
 		return
 	}
-	It("does not publish above the Maximum QoS", c.id("3.2.2/maximum-qos"), c.cites(judge.MaximumQoS), needs(testserver.Echoes(1)),
+	It("does not publish above the Maximum QoS", c.id("3.2.2/maximum-qos"), c.cites(judge.MaximumQoS),
+		needs(testserver.Echoes(1)),
 		provoking, c.play(func(s *server) {
 			s.Connect(number(wire.MaximumQoS, 0))
 			tempt(s, s.NewMessage(1))
 		}))
 
-	It("does not publish with RETAIN if that is not available", c.id("3.2.2/retain-available"), c.cites(judge.RetainAvailable),
+	It("does not publish with RETAIN if that is not available", c.id("3.2.2/retain-available"),
+		c.cites(judge.RetainAvailable),
 		needs(testserver.NeedsEcho), provoking, c.play(func(s *server) {
 			s.Connect(number(wire.RetainAvailable, 0))
 			m := s.NewMessage(min(1, s.Profile.Granted))
@@ -50,7 +52,8 @@ func limits(c suite) {
 		needs(testserver.NeedsEcho, testserver.NeedsReconnect), provoking, c.play(sendAliases))
 
 	It("retransmits a message with its Topic Name, not with an old Topic Alias", c.id("3.3.2/resend-without-alias"),
-		c.watches(judge.AliasPerConnection), needs(testserver.Echoes(1), testserver.NeedsSession), provoking, c.play(func(s *server) {
+		c.watches(judge.AliasPerConnection), needs(testserver.Echoes(1), testserver.NeedsSession), provoking,
+		c.play(func(s *server) {
 			aliases := number(wire.TopicAliasMaximum, 2)
 			s.Answer(inFlight(s, 1, aliases), 0) // which may set an alias
 			if _, aliased := testserver.Message(s.Publication(1)).Properties.First(wire.TopicAlias); aliased {
@@ -87,7 +90,8 @@ func optionalProperties(s *server) {
 	}
 	provoke()
 	mayBeTooLarge := testserver.Is(wire.PUBACK, wire.PUBREC, wire.PUBREL, wire.PUBCOMP, wire.DISCONNECT)
-	if slices.ContainsFunc(s.Sent(event{}, mayBeTooLarge), func(e event) bool { return len(wire.PropertiesOf(e.Packet)) > 0 }) {
+	if slices.ContainsFunc(s.Sent(event{}, mayBeTooLarge),
+		func(e event) bool { return len(wire.PropertiesOf(e.Packet)) > 0 }) {
 		provoke(number(wire.MaximumPacketSize, limit))
 	}
 }

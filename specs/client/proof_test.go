@@ -92,7 +92,10 @@ func TestClientPoliciesAreNoFailure(t *testing.T) {
 	for _, p := range client.Policies() {
 		for _, value := range p.Values[1:] {
 			if n++; sampled(n) {
-				t.Run(p.Name+"="+value, func(t *testing.T) { expectNoAccusation(t, "tcp", map[string]string{p.Name: value}) })
+				t.Run(p.Name+"="+value, func(t *testing.T) {
+					expectNoAccusation(t, "tcp",
+						map[string]string{p.Name: value})
+				})
 			}
 		}
 	}
@@ -216,7 +219,8 @@ func TestARuleIsUntestedUntilItsFeatureIsUsed(t *testing.T) {
 	} {
 		policies := client.Policies()
 		p := policies[slices.IndexFunc(policies, func(p client.Policy) bool { return p.Name == tc.policy })]
-		for value, want := range map[string]reports.Verdict{p.Values[0]: reports.Untested, p.Values[len(p.Values)-1]: reports.Pass} {
+		for value, want := range map[string]reports.Verdict{p.Values[0]: reports.Untested,
+			p.Values[len(p.Values)-1]: reports.Pass} {
 			result := run(t, runner.ClientConfig{Select: []string{tc.key}}, nil, map[string]string{p.Name: value})
 			if got := verdictOf(result, tc.key); got != want {
 				t.Errorf("%s=%s: %s is %s, want %s", p.Name, value, tc.key, got, want)

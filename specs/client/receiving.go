@@ -76,8 +76,10 @@ func receiving(c suite) {
 		It("accepts each Topic Alias up to its Topic Alias Maximum", c.id("3.3.2/receive-alias"), c.cites(acceptsAliases),
 			needs(testserver.Receives(1), testserver.NeedsAliases), c.play(receiveAliases))
 
-		It("forgets the server's Topic Aliases when the connection ends", c.id("3.3.2/receive-old-alias"), c.cites(forgetsAliases),
-			needs(testserver.NeedsEcho, testserver.NeedsReconnect, testserver.NeedsAliases), provoking, c.play(receiveOldAlias))
+		It("forgets the server's Topic Aliases when the connection ends", c.id("3.3.2/receive-old-alias"),
+			c.cites(forgetsAliases),
+			needs(testserver.NeedsEcho, testserver.NeedsReconnect, testserver.NeedsAliases), provoking,
+			c.play(receiveOldAlias))
 	} else {
 		// MQTT 5.0 forbids the server this retransmission.
 		It("delivers a QoS 2 message once that is retransmitted on the same connection", c.id("4.3.3/receive-twice"),
@@ -94,7 +96,8 @@ func receiving(c suite) {
 func receivingAt(c suite, qos byte) {
 	ack := testserver.AckOf(qos)
 	It(fmt.Sprintf("sends %s packets in the order of the messages", ack), c.id(fmt.Sprintf("4.6/receive-order/qos%d", qos)),
-		c.cites([]rule{1: judge.PubackOrder, 2: judge.PubrecOrder}[qos]), needs(testserver.Receives(qos)), c.play(func(s *server) {
+		c.cites([]rule{1: judge.PubackOrder, 2: judge.PubrecOrder}[qos]), needs(testserver.Receives(qos)),
+		c.play(func(s *server) {
 			s.Connect()
 			if s.Window(burst) == 1 {
 				s.End(record.Unsupported, "the client's Receive Maximum is 1")
@@ -179,7 +182,8 @@ func takenAsNew(s *server, old, delivery event, replaced, dropped rule) {
 	}
 	s.NeedConnection()
 	for _, echo := range s.Sent(delivery, testserver.Carries(old)) {
-		instead := testserver.Wrong(replaced, expected, "the application got the earlier message in its place", echo, old, delivery)
+		instead := testserver.Wrong(replaced, expected, "the application got the earlier message in its place", echo,
+			old, delivery)
 		s.Otherwise(instead).Expect(testserver.Message(echo).Dup).To(BeTrue())
 	}
 	s.Violate(s.Missing(dropped, expected, "PUBLISH with the echo", s.Timeout, old, delivery))
@@ -234,7 +238,8 @@ func receiveBOM(s *server) {
 	control, leading := on("xin/t"), on("\ufeffin/t")
 	s.Sync()
 	for _, echo := range s.Echoes(leading) {
-		s.Otherwise(testserver.Wrong(keepsBOM.InDoubt(), expected, "the application took the topic for in/t", echo, leading)).
+		s.Otherwise(testserver.Wrong(keepsBOM.InDoubt(), expected, "the application took the topic for in/t", echo,
+			leading)).
 			Expect(testserver.Message(echo).Topic == "out/t" && len(s.Echoes(control)) == 0).To(BeFalse())
 	}
 }

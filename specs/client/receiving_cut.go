@@ -68,7 +68,8 @@ func receivingAcrossCuts(c suite) {
 			echoedOnce(s, delivery, pubrel)
 			if _, echoed := s.Await(delivery, s.Timeout, testserver.Carries(delivery)); !echoed {
 				s.NeedConnection()
-				s.Violate(s.Missing(judge.StoresSession, "the application gets a message for which the client has sent PUBREC",
+				s.Violate(s.Missing(judge.StoresSession,
+					"the application gets a message for which the client has sent PUBREC",
 					"PUBLISH with the echo", s.Timeout, delivery, pubrel))
 			}
 		}))
@@ -107,7 +108,8 @@ func receivingAcrossCuts(c suite) {
 func receivingCutAt(c suite, qos byte) {
 	session := needs(testserver.Receives(qos), testserver.NeedsSession)
 	It(fmt.Sprintf("receives a QoS %d message whose first transmission was cut off", qos),
-		c.id(fmt.Sprintf("4.4/receive/qos%d-during-publish", qos)), c.cites(dropsPartialPacket[qos]), c.watches(judge.OwnDup),
+		c.id(fmt.Sprintf("4.4/receive/qos%d-during-publish", qos)), c.cites(dropsPartialPacket[qos]),
+		c.watches(judge.OwnDup),
 		session, c.play(func(s *server) {
 			s.Connect()
 			s.Deliver(s.NewMessage(qos))
@@ -118,7 +120,8 @@ func receivingCutAt(c suite, qos byte) {
 			s.Cut()
 			s.MustRead(dropsPartialPacket[qos], "the client reads a new connection from its first byte")
 			s.Resume(nil)
-			s.AcknowledgedUnder(dropsPartialPacket[qos], s.Send(s.NewMessage(qos))) // without DUP, which may be another fault
+			s.AcknowledgedUnder(dropsPartialPacket[qos],
+				s.Send(s.NewMessage(qos))) // without DUP, which may be another fault
 			s.MayClose()
 			s.Settle()
 			m.Dup = true
@@ -129,7 +132,8 @@ func receivingCutAt(c suite, qos byte) {
 		}))
 
 	It(fmt.Sprintf("takes a QoS %d message as new after a reconnect, though it has DUP 1 and a used Packet Identifier", qos),
-		c.id(fmt.Sprintf("4.4/receive/qos%d-after-completion", qos)), c.cites(reusable[qos]), session, needs(testserver.NeedsEcho),
+		c.id(fmt.Sprintf("4.4/receive/qos%d-after-completion", qos)), c.cites(reusable[qos]), session,
+		needs(testserver.NeedsEcho),
 		c.play(func(s *server) {
 			s.Connect()
 			old := s.Deliver(s.NewMessage(qos))
@@ -176,6 +180,6 @@ func receiveAfterLoss(s *server, old event) {
 	}
 	if s.Sync(); s.Profile.Echoes && len(s.Echoes(delivery)) == 0 {
 		s.Observe("client-incoming-state-after-session-lost", "3.2.2.2", "kept",
-			"After Session Present 0 the client keeps its QoS 2 state, and the application misses a new message with an old Packet Identifier.")
+			"After Session Present 0 the client keeps its QoS 2 state, and drops a new message with an old identifier.")
 	}
 }

@@ -107,7 +107,8 @@ func (c suite) play(steps func(s *server)) func(SpecContext) {
 func claimOwn(a *record.Attempt, check record.Check) {
 	own := map[string]bool{}
 	for _, o := range a.Validation.Judged {
-		own[o.Cause] = own[o.Cause] || slices.Contains(check.Cites, o.Statement) || slices.Contains(check.Watches, o.Statement)
+		own[o.Cause] = own[o.Cause] || slices.Contains(check.Cites, o.Statement) || slices.Contains(check.Watches,
+			o.Statement)
 	}
 	var claimed, others []record.Outcome
 	for _, o := range a.Validation.Judged {

@@ -46,7 +46,8 @@ func sendingAcrossCuts(c suite) {
 			resent(s, resendsPubrel, publish, "PUBREL")
 		}))
 
-	It("does not retransmit a completed QoS 2 message", c.id("4.4/send/qos2-after-pubcomp"), c.cites(judge.NoPublishAfterRel),
+	It("does not retransmit a completed QoS 2 message", c.id("4.4/send/qos2-after-pubcomp"),
+		c.cites(judge.NoPublishAfterRel),
 		session, c.play(func(s *server) {
 			released(s)
 			resumeAfterAnswers(s)
@@ -65,7 +66,8 @@ func sendingAcrossCuts(c suite) {
 		}))
 
 	echoes1 := needs(testserver.Echoes(1), testserver.NeedsSession)
-	It("gives a new message after a reconnect no Packet Identifier that is still in flight", c.id("4.4/send/new-message-after-resume"),
+	It("gives a new message after a reconnect no Packet Identifier that is still in flight",
+		c.id("4.4/send/new-message-after-resume"),
 		c.cites(judge.UnusedID), echoes1, c.play(func(s *server) {
 			inFlight(s, 1)
 			s.Offer(1, 2)
@@ -93,7 +95,8 @@ func sendingAcrossCuts(c suite) {
 		}))
 
 	if c.v5() { // MQTT 3.1.1 does not forbid this retransmission
-		It("does not retransmit an acknowledged QoS 1 message", c.id("4.4/send/qos1-after-puback"), c.cites(judge.NoResendAfterAck),
+		It("does not retransmit an acknowledged QoS 1 message", c.id("4.4/send/qos1-after-puback"),
+			c.cites(judge.NoResendAfterAck),
 			echoes1, c.play(func(s *server) {
 				inFlight(s, 1)
 				resumeAfterAnswers(s)
@@ -114,7 +117,8 @@ func sendingCutAt(c suite, qos byte) {
 			resent(s, resendsPublish[qos], publish, "PUBLISH")
 		}))
 
-	It(fmt.Sprintf("retransmits QoS %d messages in their original order", qos), c.id(fmt.Sprintf("4.6/resend-order/qos%d", qos)),
+	It(fmt.Sprintf("retransmits QoS %d messages in their original order", qos),
+		c.id(fmt.Sprintf("4.6/resend-order/qos%d", qos)),
 		c.cites(judge.ResendOrder), session, echo, c.play(func(s *server) {
 			several := severalInFlight(s, qos)
 			s.Cut()

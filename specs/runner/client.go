@@ -53,7 +53,8 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 	limited, cancel := context.WithDeadlineCause(ctx, started.Add(p.maxTime()), shard.ErrTimeUp)
 	defer cancel()
 	out := shard.RunClient(limited, shard.ClientOptions{
-		Target: p.client, Procs: p.Procs, Network: network.Of(&c), Start: *testserver.StarterIn(&c), Abort: c.Abort, Progress: show,
+		Target: p.client, Procs: p.Procs, Network: network.Of(&c), Start: *testserver.StarterIn(&c), Abort: c.Abort,
+		Progress: show,
 	}, p.all, checks)
 	record.Publish(ctx, out.Record)
 	info := p.clientInfo(out)
@@ -63,7 +64,9 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 
 // conclude builds and writes the result. A client that no check could run on is an error, unless its first
 // connection has shown a failure.
-func (p clientPlan) conclude(ctx context.Context, info reports.RunInfo, out shard.ClientOutcome, show clientProgress) (reports.Result, error) {
+func (p clientPlan) conclude(
+	ctx context.Context, info reports.RunInfo, out shard.ClientOutcome, show clientProgress,
+) (reports.Result, error) {
 	contacts := slices.Collect(maps.Values(out.Contacts))
 	if slices.ContainsFunc(contacts, func(c shard.Contact) bool { return c.Usable }) {
 		show.finish()
@@ -78,7 +81,7 @@ func (p clientPlan) conclude(ctx context.Context, info reports.RunInfo, out shar
 	if ctx.Err() != nil {
 		return reports.Result{}, ctx.Err()
 	}
-	kind, why := p.whyUnusable(out)
+	why, kind := p.whyUnusable(out)
 	info.PartialReason, info.NotOffered = why, nil
 	result := reports.Build(info, nil)
 	if result.Summary.ByVerdict.Fail+result.Summary.ByVerdict.Error > 0 {
@@ -91,8 +94,8 @@ func (p clientPlan) conclude(ctx context.Context, info reports.RunInfo, out shar
 	return reports.Result{}, runError{kind, errors.New(why)}
 }
 
-// whyUnusable returns the kind of error and the reason for a client that is usable in no version.
-func (p clientPlan) whyUnusable(out shard.ClientOutcome) (kind error, why string) {
+// whyUnusable returns the reason and the kind of error for a client that is usable in no version.
+func (p clientPlan) whyUnusable(out shard.ClientOutcome) (why string, kind error) {
 	var contacts []shard.Contact
 	for _, version := range p.selection.Versions {
 		if c, tried := out.Contacts[version]; tried {
@@ -105,11 +108,13 @@ func (p clientPlan) whyUnusable(out shard.ClientOutcome) (kind error, why string
 	}
 	switch {
 	case i < 0:
-		return ErrNoChecks, "the client offers none of the versions that the selected checks are about: " + contacts[0].Problem
+		return "the client offers none of the versions that the selected checks are about: " + contacts[0].Problem,
+			ErrNoChecks
 	case out.Stopped != "":
-		return ErrNoClient, fmt.Sprintf("no client completed a connection within --max-time %s%s", p.maxTime(), contacts[i].Obstacle)
+		why = fmt.Sprintf("no client completed a connection within --max-time %s", p.maxTime())
+		return why + contacts[i].Obstacle, ErrNoClient
 	}
-	return ErrNoClient, contacts[i].Problem
+	return contacts[i].Problem, ErrNoClient
 }
 
 func (p clientPlan) clientInfo(out shard.ClientOutcome) reports.RunInfo {

@@ -62,12 +62,13 @@ func TestAProgramThatCannotBeTestedIsNamedWithItsOutput(t *testing.T) {
 	t.Parallel()
 	bad := func(how string) string { return fmt.Sprintf("'%s' %s %s {port}", os.Args[0], badClientArg, how) }
 	for name, tc := range map[string]struct{ command, want string }{
-		"is not found":   {"no-such-program {url}", "did not connect; the program exited (exit 127)"},
-		"never connects": {"echo waiting at {host}:{port}; sleep 60", "did not connect within 3s\nIts output ends with:\n  waiting at 127.0.0.1:"},
-		"exits":          {bad("exits"), "the program exited (exit 7)\nIts output ends with:\n  bad client with password ***"},
-		"hangs":          {bad("hangs"), "it seems to hang\nIts output ends with:\n  bad client"},
-		"floods":         {bad("floods"), "floods the server"},
-		"lies":           {bad("lies"), "floods the server"},
+		"is not found": {"no-such-program {url}", "did not connect; the program exited (exit 127)"},
+		"never connects": {"echo waiting at {host}:{port}; sleep 60",
+			"did not connect within 3s\nIts output ends with:\n  waiting at 127.0.0.1:"},
+		"exits":  {bad("exits"), "the program exited (exit 7)\nIts output ends with:\n  bad client with password ***"},
+		"hangs":  {bad("hangs"), "it seems to hang\nIts output ends with:\n  bad client"},
+		"floods": {bad("floods"), "floods the server"},
+		"lies":   {bad("lies"), "floods the server"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -80,7 +81,8 @@ func TestAProgramThatCannotBeTestedIsNamedWithItsOutput(t *testing.T) {
 			if !errors.Is(err, runner.ErrNoClient) || !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("got %v, want ErrNoClient with %q", err, tc.want)
 			}
-			if stored, _ := os.ReadFile(c.Reports.JSON); !bytes.Contains(stored, []byte(`"exitCode": 3`)) || bytes.Contains(stored, []byte("hunter2")) {
+			if stored, _ := os.ReadFile(c.Reports.JSON); !bytes.Contains(stored,
+				[]byte(`"exitCode": 3`)) || bytes.Contains(stored, []byte("hunter2")) {
 				t.Error("the result lacks exit code 3, or has the password")
 			}
 		})
@@ -113,7 +115,8 @@ func TestNoProcessOfAProgramIsLeftBehind(t *testing.T) {
 			}
 		}
 	}()
-	if _, err := runner.RunClient(ctx, runner.ClientConfig{Start: command + "wait", Versions: []string{"5"}}); !errors.Is(err, context.Canceled) {
+	if _, err := runner.RunClient(ctx, runner.ClientConfig{Start: command + "wait",
+		Versions: []string{"5"}}); !errors.Is(err, context.Canceled) {
 		t.Fatalf("got %v, want an interruption", err)
 	}
 	for range names {
@@ -193,7 +196,8 @@ func TestADeviceIsTestedWithoutShowingItsSecrets(t *testing.T) {
 			t.Errorf("%s is %s: %s", s.ID, s.Verdict, s.Reason)
 		}
 	}
-	for _, line := range []string{"listening at mqtt://127.0.0.1:" + port, "v5/3.3/publish-format: waiting for the client to connect"} {
+	for _, line := range []string{"listening at mqtt://127.0.0.1:" + port,
+		"v5/3.3/publish-format: waiting for the client to connect"} {
 		if !strings.Contains(progress.String(), line) {
 			t.Errorf("the progress lacks %q:\n%s", line, &progress)
 		}

@@ -62,7 +62,8 @@ func UseClient(c *runner.ClientConfig, defects []string, policies map[string]str
 	if err != nil {
 		return err
 	}
-	c.Start = strings.Join([]string{quoted(self), echoArg, base64.RawURLEncoding.EncodeToString(settings), "{url} {version} {keepalive}"}, " ")
+	c.Start = strings.Join([]string{quoted(self), echoArg, base64.RawURLEncoding.EncodeToString(settings),
+		"{url} {version} {keepalive}"}, " ")
 	c.Origin.Embedded = true
 	if n := network.Of(c); n != network.System {
 		network.Set(&config, n)

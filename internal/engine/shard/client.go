@@ -82,7 +82,8 @@ func RunClient(ctx context.Context, o ClientOptions, all, checks []Check) Client
 	})
 	r.each(first, func(w *clientWorker, c Check) { r.meet(ctx, w, c, slices.ContainsFunc(checks, isFirst)) })
 
-	checks = slices.DeleteFunc(slices.Clone(checks), func(c Check) bool { return isFirst(c) || !r.contacts[c.Version].Connected })
+	checks = slices.DeleteFunc(slices.Clone(checks),
+		func(c Check) bool { return isFirst(c) || !r.contacts[c.Version].Connected })
 	slices.SortStableFunc(checks, func(a, b Check) int { return r.rank(a) - r.rank(b) })
 	if slices.ContainsFunc(checks, func(c Check) bool { return r.contacts[c.Version].Usable }) {
 		r.Progress.Begin(len(checks))
@@ -149,7 +150,9 @@ func (r *clientRun) add(a record.Attempt) {
 }
 
 // play runs a check, which the progress of a device calls by a name.
-func (r *clientRun) play(ctx context.Context, w *clientWorker, c Check, t testserver.Target, name string) (record.Attempt, testserver.Profile) {
+func (r *clientRun) play(
+	ctx context.Context, w *clientWorker, c Check, t testserver.Target, name string,
+) (record.Attempt, testserver.Profile) {
 	awaited := ""
 	a, profile := w.play(ctx, c, t, func(what string) {
 		if awaited = what; r.device() {
@@ -183,9 +186,11 @@ func (r *clientRun) meet(ctx context.Context, w *clientWorker, c Check, selected
 	}
 	// A missing close is not confirmed here: the check about it does that.
 	a.Validation.Judged = slices.DeleteFunc(a.Validation.Judged, func(o record.Outcome) bool { return o.Absence })
+	ourFault := grade.Alone(a, false) == record.Error || a.Obstacle == record.ChildFailed
+	endsVersion := profile.Connected && !profile.Usable
 	r.locked(func() {
 		r.contacts[c.Version] = contact
-		if profile.Connected && (selected || !profile.Usable) || grade.Alone(a, false) == record.Error || a.Obstacle == record.ChildFailed {
+		if selected && profile.Connected || endsVersion || ourFault {
 			r.add(a)
 		}
 		if contact.Problem != "" && profile.Usable {

@@ -36,7 +36,9 @@ func (w *clientWorker) start() (err error) {
 }
 
 // play runs a check. The profile is that of the child's latest first check.
-func (w *clientWorker) play(ctx context.Context, c Check, t testserver.Target, awaiting func(string)) (record.Attempt, testserver.Profile) {
+func (w *clientWorker) play(
+	ctx context.Context, c Check, t testserver.Target, awaiting func(string),
+) (record.Attempt, testserver.Profile) {
 	a, profile := record.Attempt{Check: c.listed}, testserver.Profile{}
 	failed := func(why string) (record.Attempt, testserver.Profile) {
 		a.Obstacle, a.Why = record.ChildFailed, why
@@ -67,7 +69,7 @@ func (w *clientWorker) play(ctx context.Context, c Check, t testserver.Target, a
 		case (e.exited || l.Done) && reported:
 			return a, profile
 		case e.exited || l.Done:
-			return failed(fmt.Sprintf("the process that ran the check ended without a report: %s", cmp.Or(l.Fault, fmt.Sprint(e.err))))
+			return failed("the process of the check ended without a report: " + cmp.Or(l.Fault, fmt.Sprint(e.err)))
 		}
 	}
 }

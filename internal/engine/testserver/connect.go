@@ -122,7 +122,8 @@ func (s *Server) refuse(a arrival) {
 	}
 	_ = a.conn.Write(refusal) // the connection ends either way
 	a.conn.Close()
-	s.peer.obstacle = fmt.Sprintf("a connection with %s was refused, since the check is for %s", versionName(a.level()), versionName(s.Version))
+	s.peer.obstacle = fmt.Sprintf("a connection with %s was refused, since the check is for %s", versionName(a.level()),
+		versionName(s.Version))
 }
 
 // Accept waits for the client's next connection, and returns its CONNECT, which has no answer yet.

@@ -124,7 +124,8 @@ func (h *Host) Close() {
 // listen returns the listener and the state of the client for a check.
 func (h *Host) listen(t Target) (l *listener.Listener, peer *peerState, err error) {
 	open := func() (*listener.Listener, error) {
-		return listener.Listen(cmp.Or(h.Network, network.System), cmp.Or(t.Listen, "127.0.0.1:0"), t.Transport, t.Certificate)
+		return listener.Listen(cmp.Or(h.Network, network.System), cmp.Or(t.Listen, "127.0.0.1:0"), t.Transport,
+			t.Certificate)
 	}
 	if t.Listen == "" {
 		l, err = open()

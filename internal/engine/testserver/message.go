@@ -65,14 +65,17 @@ func (s *Server) sentinel(qos byte) wire.Publish {
 
 // The client's duties as the receiver of a message.
 var (
-	SendsPuback  = clientjudge.Must("no-puback", "MQTT-4.3.2-2 MQTT-3.3.4-1 MQTT-4.5.0-2", "MQTT-4.3.2-4 MQTT-3.3.4-1 MQTT-4.5.0-2")
-	SendsPubrec  = clientjudge.Must("no-pubrec", "MQTT-4.3.3-2 MQTT-3.3.4-1 MQTT-4.5.0-2", "MQTT-4.3.3-8 MQTT-3.3.4-1 MQTT-4.5.0-2")
+	SendsPuback = clientjudge.Must("no-puback", "MQTT-4.3.2-2 MQTT-3.3.4-1 MQTT-4.5.0-2",
+		"MQTT-4.3.2-4 MQTT-3.3.4-1 MQTT-4.5.0-2")
+	SendsPubrec = clientjudge.Must("no-pubrec", "MQTT-4.3.3-2 MQTT-3.3.4-1 MQTT-4.5.0-2",
+		"MQTT-4.3.3-8 MQTT-3.3.4-1 MQTT-4.5.0-2")
 	SendsPubcomp = clientjudge.Must("no-pubcomp", "MQTT-4.3.3-2", "MQTT-4.3.3-11")
 )
 
 // AckDebt returns the duty to answer a PUBLISH at QoS 1 or 2, or a PUBREL.
 func AckDebt(e Event) Debt {
-	d, due := Debt{Rule: SendsPubcomp, Expected: "the client answers PUBREL with PUBCOMP", Triggers: []Event{e}}, wire.PUBCOMP
+	d, due := Debt{Rule: SendsPubcomp, Expected: "the client answers PUBREL with PUBCOMP", Triggers: []Event{e}},
+		wire.PUBCOMP
 	if qos := Message(e).QoS; qos > 0 {
 		d.Rule, due = []clientjudge.Rule{SendsPuback, SendsPubrec}[qos-1], AckOf(qos)
 		d.Expected = fmt.Sprintf("the client answers a PUBLISH at QoS %d with %s", qos, due)

@@ -116,7 +116,8 @@ func versionName(level wire.Version) string {
 func (p *Profile) announce(connect wire.Connect) {
 	p.Persistent, p.AliasMaximum = clientjudge.Expiry(connect) > 0, connect.Properties.Number(wire.TopicAliasMaximum, 0)
 	p.Announced = map[string]string{"Keep Alive": strconv.Itoa(int(connect.KeepAlive))}
-	for _, id := range []wire.PropertyID{wire.SessionExpiryInterval, wire.ReceiveMaximum, wire.MaximumPacketSize, wire.TopicAliasMaximum} {
+	for _, id := range []wire.PropertyID{wire.SessionExpiryInterval, wire.ReceiveMaximum, wire.MaximumPacketSize,
+		wire.TopicAliasMaximum} {
 		if property, ok := connect.Properties.First(id); ok {
 			p.Announced[id.String()] = strconv.Itoa(int(property.Int))
 		}

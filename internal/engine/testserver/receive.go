@@ -160,7 +160,8 @@ func (s *Server) answer(e Event, code byte) {
 		for _, subscription := range p.Subscriptions {
 			subscription.QoS = min(subscription.QoS, 2)
 			s.peer.unsubscribe(subscription.Filter)
-			s.peer.subscriptions, suback.Codes = append(s.peer.subscriptions, subscription), append(suback.Codes, subscription.QoS)
+			s.peer.subscriptions = append(s.peer.subscriptions, subscription)
+			suback.Codes = append(suback.Codes, subscription.QoS)
 		}
 		s.write(suback)
 	case wire.Unsubscribe:

@@ -186,6 +186,7 @@ func (r redactor) fields(e Event) wire.Packet {
 
 func (r redactor) connect(p wire.Connect, flags byte) wire.Connect {
 	p.FlagsOverride, p.NoName, p.Properties = &flags, p.ProtocolName == "", r.properties(p.Properties)
+	p.ProtocolName = r.text(p.ProtocolName)
 	if r.device || r.text(p.ClientID) != p.ClientID {
 		p.ClientID = r.outline(p.ClientID)
 	}

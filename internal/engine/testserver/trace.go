@@ -114,7 +114,8 @@ func (g *gap) flush(trace []record.Event) []record.Event {
 }
 
 func noteAt(e Event, text string) record.Event {
-	return record.Event{N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: clientjudge.Name(e.Conn), Dir: "note", Text: text}
+	return record.Event{N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: clientjudge.Name(e.Conn), Dir: "note",
+		Text: text}
 }
 
 // event returns what is shown of one event. Its direction is that of MQTT: "send" is from client to server.
@@ -126,7 +127,8 @@ func (r redactor) event(show *wire.Trace, e Event) record.Event {
 	case e.Kind == clientjudge.Opened:
 		shown.Text = `WebSocket handshake without the subprotocol "mqtt"`
 	case e.Err != nil:
-		shown.Dir, shown.Type, shown.Text = "send", e.Type().String(), fmt.Sprintf("%s that does not parse (%v)", e.Type(), e.Err)
+		shown.Dir, shown.Type, shown.Text = "send", e.Type().String(),
+			fmt.Sprintf("%s that does not parse (%v)", e.Type(), e.Err)
 		shown.Hex, shown.Size = hex.EncodeToString(r.unreadable(e)), len(e.Raw)
 	case e.Raw != nil:
 		// Described as the client's, a packet of either side has its unusual flags named.

@@ -43,17 +43,21 @@ func (s *Server) Otherwise(x clientjudge.Violation) gomega.Gomega {
 
 // Observe records a choice that the specification leaves to the client.
 func (s *Server) Observe(key, section, choice, value string) {
-	s.attempt.Observations = append(s.attempt.Observations, record.Observation{Key: key, Section: section, Choice: choice, Value: value})
+	s.attempt.Observations = append(s.attempt.Observations,
+		record.Observation{Key: key, Section: section, Choice: choice, Value: value})
 }
 
 // Missing returns the violation that something, such as "PUBACK for id 3", has not followed the triggers.
-func (s *Server) Missing(rule clientjudge.Rule, expected, what string, waited time.Duration, triggers ...Event) clientjudge.Violation {
+func (s *Server) Missing(
+	rule clientjudge.Rule, expected, what string, waited time.Duration, triggers ...Event,
+) clientjudge.Violation {
 	x := clientjudge.Violation{Rule: rule, Absence: true, Expected: expected}
 	for _, e := range triggers {
 		x.Marks = append(x.Marks, clientjudge.Trigger(e.ID)...)
 	}
 	x.Observed = fmt.Sprintf("no %s arrived within %s", what, waited.Round(100*time.Millisecond))
-	x.Marks = append(x.Marks, wire.Mark{Event: s.Latest().ID, Role: wire.RoleMissing, Client: clientjudge.Name(s.conns), Text: what})
+	x.Marks = append(x.Marks, wire.Mark{Event: s.Latest().ID, Role: wire.RoleMissing, Client: clientjudge.Name(s.conns),
+		Text: what})
 	return x
 }
 
@@ -103,7 +107,8 @@ func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event
 	open.Observed = "the connection was still open after " + s.Timeout.String()
 	s.Otherwise(open).Expect(s.Connected()).To(gomega.BeFalse())
 	if trigger.Invalid && s.Exits() {
-		s.Violate(Wrong(survives.And(rule), expected+", and goes on", "the connection ended"+s.programSays(), s.Latest(), trigger))
+		s.Violate(Wrong(survives.And(rule), expected+", and goes on", "the connection ended"+s.programSays(),
+			s.Latest(), trigger))
 	}
 }
 

@@ -97,7 +97,8 @@ func (j *judge) fixedHeader() bool {
 	case e.Packet == nil:
 		return j.require(lengthBytes, false, "a Remaining Length has at most four bytes", "it has more")
 	case t == 0, t == wire.AUTH && j.Version == wire.V311:
-		return j.require(reservedType, false, "no packet has a reserved type", fmt.Sprintf("the packet has type %d", byte(t)))
+		return j.require(reservedType, false, "no packet has a reserved type",
+			fmt.Sprintf("the packet has type %d", byte(t)))
 	case fromServer:
 		return j.require(rule, false, "only a server sends "+t.String(), "the client sent it")
 	case t != wire.PUBLISH:
@@ -105,7 +106,8 @@ func (j *judge) fixedHeader() bool {
 		if own, ok := FlagRules[t]; ok {
 			rule, due = rule.And(own), 2
 		}
-		j.require(rule, e.Raw[0]&0x0f == due, fmt.Sprintf("the flag bits of %s are %04b", t, due), fmt.Sprintf("they are %04b", e.Raw[0]&0x0f))
+		j.require(rule, e.Raw[0]&0x0f == due, fmt.Sprintf("the flag bits of %s are %04b", t, due),
+			fmt.Sprintf("they are %04b", e.Raw[0]&0x0f))
 	}
 	return true
 }
@@ -158,8 +160,10 @@ func (j *judge) lacksPropertyLength() bool {
 func (j *judge) shortestForm() {
 	e := j.event
 	body := wire.Body(e.Raw)
-	padded := !bytes.Equal(wire.WithBody(e.Raw, body), e.Raw) || len(body) > 3 && len(e.Packet.Append(nil, j.Version)) < len(e.Raw)
-	j.require(ShortestForm, !padded, "each Variable Byte Integer has its shortest form", "one in "+e.Type().String()+" has more bytes than it needs")
+	inHeader := !bytes.Equal(wire.WithBody(e.Raw, body), e.Raw)
+	inBody := len(body) > 3 && len(e.Packet.Append(nil, j.Version)) < len(e.Raw)
+	j.require(ShortestForm, !inHeader && !inBody, "each Variable Byte Integer has its shortest form",
+		"one in "+e.Type().String()+" has more bytes than it needs")
 	if slices.Contains([]wire.Type{wire.CONNECT, wire.PUBLISH, wire.SUBSCRIBE, wire.UNSUBSCRIBE}, e.Type()) {
 		j.apply(PropertyLength)
 	}
@@ -168,7 +172,8 @@ func (j *judge) shortestForm() {
 func (j *judge) reasonCode() {
 	t := j.event.Type()
 	for _, code := range wire.Codes(j.event.Packet) {
-		j.require(CodeRules[t], slices.Contains([]byte(definedCodes[t]), code), t.String()+" has a Reason Code that is defined for it",
+		j.require(CodeRules[t], slices.Contains([]byte(definedCodes[t]), code),
+			t.String()+" has a Reason Code that is defined for it",
 			"it has "+words.Code(t.String(), code, true))
 	}
 }

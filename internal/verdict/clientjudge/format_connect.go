@@ -59,7 +59,8 @@ func (j *judge) connectFields(p wire.Connect) {
 	j.apply(PayloadFields, HasClientID)
 	j.text("the Client Identifier", p.ClientID, ClientIDString)
 	if p.ClientID == "" {
-		j.require(CleanWithoutID, p.CleanStart, "a CONNECT with an empty Client Identifier has CleanSession 1", "it has CleanSession 0")
+		j.require(CleanWithoutID, p.CleanStart, "a CONNECT with an empty Client Identifier has CleanSession 1",
+			"it has CleanSession 0")
 	}
 	j.properties(wire.CONNECT, p.Properties)
 

@@ -53,8 +53,10 @@ var valueRanges = []valueRange{
 	{propertyRule("3.1.2.11.3-receive-maximum-zero"), false, placed{wire.CONNECT, wire.ReceiveMaximum}},
 	{propertyRule("3.1.2.11.4-maximum-packet-size-zero"), false, placed{wire.CONNECT, wire.MaximumPacketSize}},
 	{propertyRule("3.8.2.1.2-subscription-id-zero"), false, placed{wire.SUBSCRIBE, wire.SubscriptionIdentifier}},
-	{propertyRule("3.1.2.11.6-request-response-information-value"), true, placed{wire.CONNECT, wire.RequestResponseInformation}},
-	{propertyRule("3.1.2.11.7-request-problem-information-value"), true, placed{wire.CONNECT, wire.RequestProblemInformation}},
+	{propertyRule("3.1.2.11.6-request-response-information-value"), true,
+		placed{wire.CONNECT, wire.RequestResponseInformation}},
+	{propertyRule("3.1.2.11.7-request-problem-information-value"), true,
+		placed{wire.CONNECT, wire.RequestProblemInformation}},
 	{propertyRule("3.1.3.2.3-will-payload-format-value"), true, placed{willProperties, wire.PayloadFormatIndicator}},
 	{propertyRule("3.3.2.3.2-payload-format-value"), true, placed{wire.PUBLISH, wire.PayloadFormatIndicator}},
 }
@@ -78,7 +80,8 @@ func (j *judge) properties(t wire.Type, list wire.Properties) {
 		case slices.Contains(forbidden, p.ID):
 			j.require(misplaced[t], false, fmt.Sprintf("a %s has no %s", place, p.ID), "it has one")
 		case !slices.Contains(definedProperties, p.ID):
-			j.require(unknownProperty, false, "each property is one that the specification defines", fmt.Sprintf("the %s has %s", place, p.ID))
+			j.require(unknownProperty, false, "each property is one that the specification defines",
+				fmt.Sprintf("the %s has %s", place, p.ID))
 		case seen[p.ID] == 1 && p.ID != wire.UserProperty:
 			j.require(onlyOnce(place, p.ID), false, fmt.Sprintf("a %s has %s at most once", place, p.ID), "it has it twice")
 		}

@@ -94,7 +94,8 @@ func (j *judge) publishWithoutID() bool {
 	if !isEcho(j.event.Packet) && !isEcho(withID) {
 		return true
 	}
-	return j.require(NoIDAtQoS0, isEcho(j.event.Packet), "a PUBLISH at QoS 0 has no Packet Identifier", "two more bytes follow its Topic Name")
+	return j.require(NoIDAtQoS0, isEcho(j.event.Packet), "a PUBLISH at QoS 0 has no Packet Identifier",
+		"two more bytes follow its Topic Name")
 }
 
 func (j *judge) subscribeFields(p wire.Subscribe) {

@@ -166,7 +166,8 @@ func (j *judge) fromServer() {
 func (j *judge) fromClient() {
 	e, c := j.event, &j.conn
 	if c.disconnect.ID != 0 {
-		j.require(SilentAfterEnd, false, "no packet follows DISCONNECT", "the client sent "+e.Type().String()+" after it", c.disconnect.ID)
+		j.require(SilentAfterEnd, false, "no packet follows DISCONNECT",
+			"the client sent "+e.Type().String()+" after it", c.disconnect.ID)
 		return
 	}
 	if c.webSocket {
@@ -202,7 +203,8 @@ func (j *judge) fromClient() {
 	case wire.Auth:
 		connect, _ := c.connect.Packet.(wire.Connect)
 		_, hasMethod := connect.Properties.First(wire.AuthenticationMethod)
-		j.require(NoAuth, hasMethod, "no AUTH follows a CONNECT without an Authentication Method", "the client sent AUTH", c.connect.ID)
+		j.require(NoAuth, hasMethod, "no AUTH follows a CONNECT without an Authentication Method",
+			"the client sent AUTH", c.connect.ID)
 	}
 }
 
@@ -221,7 +223,8 @@ func (j *judge) ended() {
 		j.apply(rule)
 		return
 	}
-	missing := wire.Mark{Event: j.event.ID, Role: wire.RoleMissing, Client: Name(j.event.Conn), Text: "the close of the connection"}
+	missing := wire.Mark{Event: j.event.ID, Role: wire.RoleMissing, Client: Name(j.event.Conn),
+		Text: "the close of the connection"}
 	j.report(Violation{
 		Rule: rule, Absence: true, Marks: append(Trigger(j.conn.disconnect.ID), missing),
 		Expected: "the client closes the connection after its DISCONNECT", Observed: "the connection stayed open",

@@ -67,7 +67,8 @@ func TestTheJudgeClaimsOnlyWhatTheHistoryProves(t *testing.T) {
 			connected().server(in).client(out).server(puback).connect().server(present).client(again), nil,
 		},
 		"a PUBACK before an answered packet is read": {
-			connected().server(in).client(out).server(puback, later).client(laterAck).connect().server(present).client(again),
+			connected().server(in).client(out).server(puback,
+				later).client(laterAck).connect().server(present).client(again),
 			[]string{"fail resends-acknowledged-message"},
 		},
 		"the first transmission may be lost with a connection": {connected().server(in).connect().server(present).client(again), nil},
@@ -88,7 +89,8 @@ func TestTheJudgeClaimsOnlyWhatTheHistoryProves(t *testing.T) {
 			connected().client(first, second).server(rec(1), rec(2), rec(1)).client(rel(1), rel(2)), nil,
 		},
 		"a repeated property is named": {
-			connected().client(wire.Publish{Topic: "t", Properties: wire.Properties{{ID: wire.ContentType}, {ID: wire.ContentType}}}),
+			connected().client(wire.Publish{Topic: "t",
+				Properties: wire.Properties{{ID: wire.ContentType}, {ID: wire.ContentType}}}),
 			[]string{"fail invalid-property"},
 		},
 		"an acknowledgement may have its long form": {

@@ -36,7 +36,8 @@ var leftOutRules = map[placed]Rule{
 	{wire.PUBREC, wire.ReasonString}: leftOut("MQTT-3.5.2-2"), {wire.PUBREC, wire.UserProperty}: leftOut("MQTT-3.5.2-3"),
 	{wire.PUBREL, wire.ReasonString}: leftOut("MQTT-3.6.2-2"), {wire.PUBREL, wire.UserProperty}: leftOut("MQTT-3.6.2-3"),
 	{wire.PUBCOMP, wire.ReasonString}: leftOut("MQTT-3.7.2-2"), {wire.PUBCOMP, wire.UserProperty}: leftOut("MQTT-3.7.2-3"),
-	{wire.DISCONNECT, wire.ReasonString}: leftOut("MQTT-3.14.2-3"), {wire.DISCONNECT, wire.UserProperty}: leftOut("MQTT-3.14.2-4"),
+	{wire.DISCONNECT, wire.ReasonString}: leftOut("MQTT-3.14.2-3"),
+	{wire.DISCONNECT, wire.UserProperty}: leftOut("MQTT-3.14.2-4"),
 }
 
 // LeftOut returns the rules on the Reason String and the User Properties of some types of packets.
@@ -66,7 +67,8 @@ func (j *judge) withinSize() {
 		_, has := wire.PropertiesOf(e.Packet).First(property)
 		j.diagnosed[d] = j.diagnosed[d] || has
 		if optional && limited && j.diagnosed[d] {
-			blamed = !j.require(rule, fits || !has, expected, observed+", with a "+property.String(), j.conn.connack.ID) || blamed
+			blamed = !j.require(rule, fits || !has, expected, observed+", with a "+property.String(),
+				j.conn.connack.ID) || blamed
 		}
 	}
 	if limited && !blamed && (!fits || e.Type() == wire.PUBLISH) {
@@ -78,11 +80,13 @@ func (j *judge) withinSize() {
 func (j *judge) withinFeatures(p wire.Publish) {
 	connack := j.conn.connack.ID
 	if highest, ok := j.limit(wire.MaximumQoS); ok {
-		j.require(MaximumQoS, uint32(p.QoS) <= highest, fmt.Sprintf("no PUBLISH exceeds the server's Maximum QoS of %d", highest),
+		j.require(MaximumQoS, uint32(p.QoS) <= highest,
+			fmt.Sprintf("no PUBLISH exceeds the server's Maximum QoS of %d", highest),
 			fmt.Sprintf("the client published at QoS %d", p.QoS), connack)
 	}
 	if available, ok := j.limit(wire.RetainAvailable); ok && available == 0 {
-		j.require(RetainAvailable, !p.Retain, "no PUBLISH has RETAIN 1 after Retain Available 0", "the client published with RETAIN 1", connack)
+		j.require(RetainAvailable, !p.Retain, "no PUBLISH has RETAIN 1 after Retain Available 0",
+			"the client published with RETAIN 1", connack)
 	}
 	if j.Version == wire.V5 {
 		j.withinAliases(p)

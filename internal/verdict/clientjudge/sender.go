@@ -144,7 +144,8 @@ func (j *judge) identifierUnused(rule Rule, id uint16) {
 		rule = f.certain(rule)
 	}
 	j.require(rule, false, "a new packet has a Packet Identifier that is not in use",
-		fmt.Sprintf("%s has Packet Identifier %d, which belongs to a message that is still in flight", j.event.Type(), id), f.first)
+		fmt.Sprintf("%s has Packet Identifier %d, which belongs to a message that is still in flight", j.event.Type(),
+			id), f.first)
 }
 
 // retransmitting judges a further PUBLISH of a flow.
@@ -184,7 +185,8 @@ func (j *judge) inOrder(f *flow) {
 			rule = ResendOrderAcrossQoS
 		}
 		if before != nil && !j.require(rule, before.first < f.first, "messages are retransmitted in their original order",
-			fmt.Sprintf("id %d was first sent before id %d, but was retransmitted after it", f.id, before.id), f.first, before.last) {
+			fmt.Sprintf("id %d was first sent before id %d, but was retransmitted after it", f.id, before.id), f.first,
+			before.last) {
 			break
 		}
 	}
@@ -231,6 +233,7 @@ func (j *judge) releasing(p wire.Ack) {
 		j.require(NoPubrelAfterNack, false, "a PUBREC with a Reason Code of 0x80 or above ends the exchange",
 			"the client answered it with PUBREL", f.received)
 	} else if f.received > j.conn.connack.ID {
-		j.answersInOrder(PubrelOrder, f.received, j.inFlight(func(f *flow) bool { return f.received != 0 && f.released == 0 }) > 0)
+		j.answersInOrder(PubrelOrder, f.received,
+			j.inFlight(func(f *flow) bool { return f.received != 0 && f.released == 0 }) > 0)
 	}
 }
