@@ -3,8 +3,8 @@ clients:
   - {target: libmosquitto, from: Debian}
 about: |
   [The echo client](../../examples/clients/libmosquitto/echo.c) runs `mosquitto_loop_forever` with the
-  default options. The loop returns after a protocol error, and the program then exits. This version has no
-  WebSocket transport.
+  default options. The loop returns after a protocol error, and the program then reconnects. This version
+  has no WebSocket transport.
 
 arguments:
   - title: After a retransmitted QoS 2 message, a later message is lost and the old one is delivered twice

@@ -31,6 +31,12 @@ arguments:
       MQTT-2.3.1-1. The duty to close comes from the general rule for protocol violations, which binds both
       sides. No statement expressly tells a client to look for these two faults.
 
+  - title: A Topic Name with a wildcard or U+0000 is published
+    warn: [v311/MQTT-3.3.2-2, v311/MQTT-4.7.1-1, v311/MQTT-3.3.2-1, v311/MQTT-4.7.3-2, v5/MQTT-1.5.4-2, v5/MQTT-3.3.2-1, v5/MQTT-4.7.3-2]
+    text: |
+      The echo client republishes an invalid message that the library has delivered, and the library sends
+      it. This is a warning, because the application chose the Topic Name.
+
   - title: Session Present 1 is accepted without a Session
     warn: [v5/MQTT-3.2.2-4]
     text: |

@@ -14,7 +14,7 @@ arguments:
       7.5 s. The library sends the PINGREQ packets, and the echo client leaves them to it.
 
   - title: Retransmissions exceed a lower Receive Maximum
-    fail: [v5/MQTT-3.3.4-7, v5/MQTT-4.9.0-1, v5/MQTT-4.9.0-2]
+    fail: [v5/MQTT-3.3.4-7, v5/MQTT-4.9.0-2]
     text: |
       Three QoS 1 messages are unacknowledged when the connection breaks. The next CONNACK has Receive
       Maximum 1, and the client retransmits all three at once. New messages do stay within the limit.
@@ -46,14 +46,21 @@ arguments:
       whose first byte is 0x92. MQTT 3.1.1 requires any receiver of wrong flag bits to close the connection,
       so the rule binds a client too.
 
-  - title: A wildcard in a Topic Name, Packet Identifier 0 and packet type 15 are accepted
+  - title: A wildcard in a Topic Name, Packet Identifier 0 and packet type 0 are accepted
     fail: [v311/MQTT-4.8.0-1]
+    warn: [v5/2.1.2-packet-type-0]
     text: |
-      The client stays connected after a PUBLISH on `in/t/+`, and after the bytes `f0 00`. It answers a QoS
+      The client stays connected after a PUBLISH on `in/t/+`, and after the bytes `00 00`. It answers a QoS
       1 PUBLISH with Packet Identifier 0 with a PUBACK for identifier 0. The packets violate MQTT-3.3.2-2,
       the table of packet types in section 2.2.1, and MQTT-2.3.1-1. The duty to close comes from the general
       rule for protocol violations, which binds both sides. No statement expressly tells a client to look
       for these three faults.
+
+  - title: A Topic Name with a wildcard is published
+    warn: [v311/MQTT-3.3.2-2, v311/MQTT-4.7.1-1]
+    text: |
+      The echo client republishes an invalid message that the library has delivered, and the library sends
+      it. This is a warning, because the application chose the Topic Name.
 
   - title: Maximum QoS, Retain Available and Maximum Packet Size are not enforced
     warn: [v5/MQTT-3.2.2-11, v5/MQTT-3.2.2-14, v5/MQTT-3.2.2-15]

@@ -7,7 +7,7 @@ about: |
 
 arguments:
   - title: Retransmissions exceed a lower Receive Maximum
-    fail: [v5/MQTT-3.3.4-7, v5/MQTT-4.9.0-1, v5/MQTT-4.9.0-2]
+    fail: [v5/MQTT-3.3.4-7, v5/MQTT-4.9.0-2]
     text: |
       Three QoS 1 messages are unacknowledged when the connection breaks. The next CONNACK has Receive
       Maximum 1, and the client retransmits all three at once. New messages do stay within the limit.
@@ -27,6 +27,12 @@ arguments:
 
   - title: Ill-formed Topic Names, and wrong flag bits in PUBREL and SUBACK, are accepted
     warn: [v5/1.5.4-ill-formed-utf8-malformed, v5/1.5.4-nul-malformed, v5/2.1.3-invalid-flags]
+
+  - title: A Topic Name with ill-formed UTF-8 or U+0000 is published
+    warn: [v5/MQTT-1.5.4-1, v5/MQTT-1.5.4-2, v5/MQTT-3.3.2-1, v5/MQTT-4.7.3-2]
+    text: |
+      The echo client republishes an invalid message that the library has delivered, and the library sends
+      it. This is a warning, because the application chose the Topic Name.
 
   - title: Maximum Packet Size is not enforced
     warn: [v5/MQTT-3.2.2-15]

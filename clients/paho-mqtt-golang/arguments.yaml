@@ -55,3 +55,9 @@ arguments:
       Identifier 0, and answers with a PUBACK for identifier 0. The packets violate MQTT-3.3.2-2 and
       MQTT-2.3.1-1. The duty to close comes from the general rule for protocol violations, which binds both
       sides. No statement expressly tells a client to look for these two faults.
+
+  - title: A Topic Name with a wildcard is published
+    warn: [v311/MQTT-3.3.2-2, v311/MQTT-4.7.1-1]
+    text: |
+      The echo client republishes an invalid message that the library has delivered, and the library sends
+      it. This is a warning, because the application chose the Topic Name.

@@ -57,6 +57,12 @@ arguments:
       MQTT-2.3.1-1. The duty to close comes from the general rule for protocol violations, which binds both
       sides. No statement expressly tells a client to look for these two faults.
 
+  - title: A Topic Name with U+0000 is published
+    warn: [v311/MQTT-3.3.2-1, v311/MQTT-4.7.3-2, v5/MQTT-1.5.4-2, v5/MQTT-3.3.2-1, v5/MQTT-4.7.3-2]
+    text: |
+      The echo client republishes an invalid message that the library has delivered, and the library sends
+      it. This is a warning, because the application chose the Topic Name.
+
   - title: Maximum QoS, Retain Available and Maximum Packet Size are not enforced
     warn: [v5/MQTT-3.2.2-11, v5/MQTT-3.2.2-14, v5/MQTT-3.2.2-15]
     text: |
