@@ -50,13 +50,13 @@ func (j *judge) text(field, s string, ofField Rule) {
 	}
 	j.require(WellFormedUTF8.And(ofField), valid == len(s), field+" is well-formed UTF-8 without surrogates",
 		fmt.Sprintf("its byte %d of %d begins no valid character", valid+1, len(s)))
-	j.require(NoNUL.And(ofField), !strings.Contains(s, "\x00"), field+" does not contain U+0000", "it does")
+	j.require(NoNUL.And(ofField), !strings.Contains(s, "\x00"), field+" does not contain U+0000", "it contains U+0000")
 }
 
 // topic judges what Topic Names and Topic Filters have in common.
 func (j *judge) topic(field, s string, ofField Rule) {
 	j.text(field, s, ofField)
-	j.require(NoNULInTopic, !strings.Contains(s, "\x00"), field+" does not contain U+0000", "it does")
+	j.require(NoNULInTopic, !strings.Contains(s, "\x00"), field+" does not contain U+0000", "it contains U+0000")
 	j.require(TopicNotEmpty, s != "", field+" has at least one character", "it is empty")
 }
 
