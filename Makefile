@@ -61,9 +61,9 @@ SETS ?= 100
 sets: ## a baseline for four random defects holds, and fails with a fifth (SETS=N, SEED=N)
 	$(PROOF) -v -run TestSetsOfDefects -sets $(SETS) -seed $(SEED)
 
-# RERUN=0 takes the results of the last run.
+# RERUN=0 takes the results of the last run. BROKERS is another name for ONLY.
 matrix: build ## test real brokers and client libraries, and write docs/findings (ONLY=brokers, clients or NAMES)
-	$(GO) run ./test/matrix $(if $(filter 0,$(RERUN)),,-program ./mqttcheck) $(ONLY)
+	$(GO) run ./test/matrix $(if $(filter 0,$(RERUN)),,-program ./mqttcheck) $(ONLY) $(BROKERS)
 
 BROWSER_TOOLS = test/browser/node_modules/.package-lock.json
 browser: $(BROWSER_TOOLS) ## test the HTML pages; needs Chromium, tshark and Node.js

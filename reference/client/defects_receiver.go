@@ -56,6 +56,22 @@ var receiverDefects = []defect{{
 	v5: "MQTT-4.5.0-2" + unanswered5, v311: "MQTT-4.5.0-2" + unanswered311,
 	apply: ignore(func(_ *connection, p *packet.Publish) bool { return !strings.HasPrefix(p.Topic, inputPrefix) }),
 }, {
+	name: "puback-at-next-message", summary: "Acknowledges a retransmitted QoS 1 message only when another message arrives.",
+	v5: "MQTT-4.3.2-4", v311: "MQTT-4.3.2-2",
+	apply: func(f *faults) {
+		var owed uint16
+		f.incoming.add(each(func(c *connection, p *packet.Publish) {
+			if id := owed; id != 0 {
+				owed = 0
+				c.acknowledge(packet.PUBACK, id, packet.Success)
+			}
+			if p.Dup && p.QoS == 1 {
+				owed = p.ID
+			}
+		}))
+		f.outgoing.add(only(func(_ *connection, p *packet.Ack) bool { return p.Kind != packet.PUBACK || p.ID != owed }))
+	},
+}, {
 	name: "no-puback-for-dup", summary: "Delivers a QoS 1 PUBLISH with DUP 1 and sends no PUBACK.",
 	v5: noPuback5 + " MQTT-4.3.2-5", v311: noPuback311,
 	apply: ignore(func(c *connection, p *packet.Publish) bool {

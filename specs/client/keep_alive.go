@@ -106,7 +106,7 @@ func pingDebt(s *server, r rule, seconds int, triggers ...event) testserver.Debt
 	sent := s.Sent(event{}, testserver.Is())
 	return testserver.Debt{
 		Rule: r, Expected: fmt.Sprintf("the client sends a packet within the Keep Alive of %d s", seconds),
-		Packet: "PINGREQ", Match: testserver.Is(), Triggers: append(triggers, sent[len(sent)-1]), Wait: wait,
+		Packet: "PINGREQ", Match: testserver.Is(), Triggers: append(triggers, sent[len(sent)-1]), Wait: wait, Timed: true,
 	}
 }
 

@@ -196,6 +196,7 @@ func TestKnownFaultsHaveTheirGrade(t *testing.T) {
 		{"ignores-retain-available", "v5/MQTT-3.2.2-14", reports.Warn},
 		{"ignores-maximum-packet-size", "v5/MQTT-3.2.2-15", reports.Warn},
 		{"pubrel-after-error", "v5/MQTT-4.4.0-2", reports.Warn},
+		{"puback-at-next-message", "v5/MQTT-4.3.2-4", reports.Warn},
 		{"qos1-identifier-remembered", "v5/MQTT-4.3.2-5", reports.Warn},
 	} {
 		result := run(t, runner.ClientConfig{Select: []string{tc.key}}, []string{tc.defect}, nil)

@@ -115,63 +115,6 @@ func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event
 // survives is for a program whose exit has closed the connection. The application may have chosen to exit.
 var survives = clientjudge.Should("exits-after-invalid-packet", "", "")
 
-// Debt is a packet that the client has to send.
-type Debt struct {
-	Rule     clientjudge.Rule
-	Expected string // the duty, as a sentence
-	Packet   string // such as "PUBACK for id 3"
-	Match    Match
-	// Triggers have obliged the client. The packet is looked for after the last one, or after the CONNECT if that is
-	// a CONNACK: a client need not wait for it.
-	Triggers []Event
-	// Wait replaces the timeout.
-	Wait time.Duration
-}
-
-// Collect returns the packet that the client owes, or ends the check. A missing packet is a violation only if the
-// client still reacts to others: a program that hangs, exits or disconnects may be the application's doing.
-func (s *Server) Collect(d Debt) Event {
-	if d.Wait == 0 {
-		d.Wait = s.Timeout
-	}
-	trigger := d.Triggers[len(d.Triggers)-1]
-	if trigger.Type() == wire.CONNACK {
-		trigger = s.opened
-	}
-	if e, ok := s.Await(trigger, d.Wait, d.Match); ok {
-		if took := e.At - trigger.At; took > s.attempt.Waits.Longest && d.Wait == s.Timeout {
-			s.attempt.Waits.Longest = took
-		}
-		return e
-	}
-	s.NeedConnection()
-	missing := s.Missing(d.Rule, d.Expected, d.Packet, d.Wait, d.Triggers...)
-	if !s.mustRead && !s.responds() {
-		s.giveUp(s.Connected(), "the client has stopped responding, or hangs: it sent no %s, and no answer to further messages", d.Packet)
-	}
-	if !s.mustRead {
-		missing.Observed += ", although the client responded to a further message"
-	}
-	s.Violate(missing)
-	return Event{}
-}
-
-// responds tells whether the client reacts to any further message.
-func (s *Server) responds() bool {
-	before := s.Latest()
-	for qos := byte(1); qos <= max(1, s.granted()) && s.Connected(); qos++ {
-		m := s.sentinel(qos)
-		if qos > s.granted() {
-			m.Topic = OtherTopic
-		}
-		s.write(m)
-		if _, ok := s.Await(before, s.Timeout, Is()); ok {
-			return true
-		}
-	}
-	return false
-}
-
 // Exits tells whether the program has exited. A connection closes a moment before that is known.
 func (s *Server) Exits() bool {
 	if s.program != nil && !s.exited {
