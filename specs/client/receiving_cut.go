@@ -179,7 +179,7 @@ func receiveAfterLoss(s *server, old event) {
 		return
 	}
 	if s.Sync(); s.Profile.Echoes && len(s.Echoes(delivery)) == 0 {
-		s.Observe("client-incoming-state-after-session-lost", "3.2.2.2", "kept",
+		s.Observe("3.2.2", "incoming-after-session-lost", "kept",
 			"After Session Present 0 the client keeps its QoS 2 state, and drops a new message with an old identifier.")
 	}
 }

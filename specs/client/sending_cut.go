@@ -207,6 +207,6 @@ func sendAfterLoss(s *server, publish event) {
 		}
 	}
 	if testserver.Message(publish).QoS == 1 {
-		s.Observe("client-after-session-lost", "3.2.2.2", choice, "After Session Present 0 the client "+value+".")
+		s.Observe("3.2.2", "outgoing-after-session-lost", choice, "After Session Present 0 the client "+value+".")
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -41,10 +42,14 @@ func (s *Server) Otherwise(x clientjudge.Violation) gomega.Gomega {
 	return gomega.NewGomega(func(string, ...int) { s.Violate(x) })
 }
 
-// Observe records a choice that the specification leaves to the client.
-func (s *Server) Observe(key, section, choice, value string) {
-	s.attempt.Observations = append(s.attempt.Observations,
-		record.Observation{Key: key, Section: section, Choice: choice, Value: value})
+// Observe records a choice that a section of the specification leaves to the client.
+func (s *Server) Observe(section, name, choice, value string) {
+	version := normative.V311
+	if s.Version == wire.V5 {
+		version = normative.V5
+	}
+	o := record.Observation{Key: version + "/" + section + "-" + name, Section: section, Choice: choice, Value: value}
+	s.attempt.Observations = append(s.attempt.Observations, o)
 }
 
 // Missing returns the violation that something, such as "PUBACK for id 3", has not followed the triggers.
