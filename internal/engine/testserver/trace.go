@@ -72,7 +72,8 @@ func (s *Server) trace() (trace []record.Event) {
 	var left gap
 	for i, e := range events {
 		near := slices.ContainsFunc(anchors, func(at int) bool { return at-nearMark <= i && i <= at })
-		needed := markedExchanges[of[i]] || !of[i].aid && (!long || near || of[i].began == 0)
+		explainsEnd := near && len(marked) == 0 // even a sentinel may be why a check got no further
+		needed := explainsEnd || markedExchanges[of[i]] || !of[i].aid && (!long || near || of[i].began == 0)
 		switch {
 		case e.Kind == clientjudge.Opened && !e.WebSocket:
 		case needed && len(trace) < maxTrace, slices.Contains(marked, i) && !of[i].aid:
