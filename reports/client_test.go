@@ -277,9 +277,9 @@ func TestBaselineOfAClient(t *testing.T) {
 		t.Errorf("another cause of a known statement exits with %d", r.ExitCode())
 	}
 
-	mended := resendAttempt("v5")
-	mended.Outcomes = nil
-	r := buildClient(t, clientInfo(), resendAttempt("v311"), mended, ackAttempt())
+	fixed := resendAttempt("v5")
+	fixed.Outcomes = nil
+	r := buildClient(t, clientInfo(), resendAttempt("v311"), fixed, ackAttempt())
 	if fixed := r.WithBaseline("known.txt", known).Baseline.Fixed; len(fixed) != 2 {
 		t.Errorf("fixed are %q", fixed)
 	}

@@ -20,11 +20,11 @@ func AdoptOrphans() {
 
 // killOrphans kills and reaps the children of this process. The children of each become its children in turn.
 func killOrphans() {
+	if !adopting.Load() {
+		return
+	}
 	const generations = 100
 	for range generations {
-		if !adopting.Load() {
-			return
-		}
 		children, _ := processes(statParent, os.Getpid())
 		if len(children) == 0 {
 			return

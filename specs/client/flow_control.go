@@ -1,8 +1,8 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
-	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -57,7 +57,7 @@ func flowControl(c suite) {
 		needs(testserver.Echoes(1), testserver.Echoes(2)), provoking, c.play(func(s *server) {
 			publish := inFlight(s, 2, receiveMaximum(2))
 			s.Offer(1, 2)
-			delayedByQuota(s, pubrelDebt(s, answersWithoutQuota, publish, 0), s.Timeout)
+			delayedByQuota(s, pubrelDebt(s, answersWithoutQuota, publish, 0))
 		}))
 
 	It("sends a message that has waited for quota with DUP 0 after a reconnect", c.id("4.9/queued-across-reconnect"),
@@ -84,7 +84,7 @@ func flowControl(c suite) {
 			debt := testserver.AckDebt(s.Send(s.NewMessage(1)))
 			debt.Expected = "the client acknowledges a message although it cannot publish"
 			debt.Triggers = append([]event{connack}, debt.Triggers...)
-			delayedByQuota(s, debt, s.Timeout)
+			delayedByQuota(s, debt)
 		}))
 }
 
@@ -116,8 +116,8 @@ func flowControlAt(c suite, qos byte) {
 
 // delayedByQuota warns if a packet comes only once the server has restored the send quota. The application may have
 // blocked its library meanwhile, by waiting to publish.
-func delayedByQuota(s *server, d testserver.Debt, wait time.Duration) {
-	trigger := d.Triggers[len(d.Triggers)-1]
+func delayedByQuota(s *server, d testserver.Debt) {
+	trigger, wait := d.Triggers[len(d.Triggers)-1], cmp.Or(d.Wait, s.Timeout)
 	if _, inTime := s.Await(trigger, wait, d.Match); inTime {
 		return
 	}

@@ -66,7 +66,7 @@ func keepAlive(c suite) {
 			s.Offer(1, 1)
 			debt := pingDebt(s, answersWithoutQuota, seconds, connect)
 			debt.Match = testserver.Is(wire.PINGREQ)
-			delayedByQuota(s, debt, debt.Wait)
+			delayedByQuota(s, debt)
 		}))
 }
 

@@ -54,7 +54,7 @@ func init() {
 	case "lies":
 		send(wire.Raw("\x30\xff\xff\xff\x7f"))
 	}
-	time.Sleep(time.Minute)
+	time.Sleep(time.Minute) // the program hangs until mqttcheck ends it
 	os.Exit(0)
 }
 
@@ -111,7 +111,7 @@ func TestNoProcessOfAProgramIsLeftBehind(t *testing.T) {
 					pids <- pid
 					break
 				}
-				time.Sleep(10 * time.Millisecond)
+				time.Sleep(10 * time.Millisecond) // polls for the file of another process
 			}
 		}
 	}()
@@ -166,7 +166,7 @@ func sensor(ctx context.Context, port string) {
 			_, _ = io.Copy(io.Discard, nc)
 			_ = nc.Close()
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(20 * time.Millisecond) // the device's delay before it reconnects
 	}
 }
 

@@ -46,20 +46,17 @@ type Launch struct {
 	KeepAlive            uint16
 }
 
-// Placeholders are the words that Fill replaces in a command.
-var Placeholders = []string{"{url}", "{host}", "{port}", "{version}", "{keepalive}", "{cafile}"}
-
-// Fill returns a command with the values in place of the Placeholders.
+// Fill returns a command with the values in place of the words in braces.
 func (l Launch) Fill(command string) string {
 	host, port, _ := net.SplitHostPort(l.Address)
 	version := "3.1.1"
 	if l.Version == wire.V5 {
 		version = "5"
 	}
-	for i, value := range []string{l.URL, host, port, version, strconv.Itoa(int(l.KeepAlive)), l.CAFile} {
-		command = strings.ReplaceAll(command, Placeholders[i], value)
-	}
-	return command
+	return strings.NewReplacer(
+		"{url}", l.URL, "{host}", host, "{port}", port, "{version}", version,
+		"{keepalive}", strconv.Itoa(int(l.KeepAlive)), "{cafile}", l.CAFile,
+	).Replace(command)
 }
 
 // Program is a running program under test. proc.App describes the methods.

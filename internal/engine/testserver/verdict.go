@@ -56,10 +56,7 @@ func (s *Server) Observe(section, name, choice, value string) {
 func (s *Server) Missing(
 	rule clientjudge.Rule, expected, what string, waited time.Duration, triggers ...Event,
 ) clientjudge.Violation {
-	x := clientjudge.Violation{Rule: rule, Absence: true, Expected: expected}
-	for _, e := range triggers {
-		x.Marks = append(x.Marks, clientjudge.Trigger(e.ID)...)
-	}
+	x := clientjudge.Violation{Rule: rule, Absence: true, Expected: expected, Marks: triggerMarks(triggers)}
 	x.Observed = fmt.Sprintf("no %s arrived within %s", what, waited.Round(100*time.Millisecond))
 	x.Marks = append(x.Marks, wire.Mark{Event: s.Latest().ID, Role: wire.RoleMissing, Client: clientjudge.Name(s.conns),
 		Text: what})
@@ -68,12 +65,15 @@ func (s *Server) Missing(
 
 // Wrong returns the violation that a packet of the client proves.
 func Wrong(rule clientjudge.Rule, expected, observed string, packet Event, triggers ...Event) clientjudge.Violation {
-	x := clientjudge.Violation{Rule: rule, Expected: expected, Observed: observed}
+	marks := append(triggerMarks(triggers), wire.Mark{Event: packet.ID, Role: wire.RoleViolation})
+	return clientjudge.Violation{Rule: rule, Expected: expected, Observed: observed, Marks: marks}
+}
+
+func triggerMarks(triggers []Event) (marks []wire.Mark) {
 	for _, e := range triggers {
-		x.Marks = append(x.Marks, clientjudge.Trigger(e.ID)...)
+		marks = append(marks, clientjudge.Trigger(e.ID)...)
 	}
-	x.Marks = append(x.Marks, wire.Mark{Event: packet.ID, Role: wire.RoleViolation})
-	return x
+	return marks
 }
 
 // MustAccept says that what the server sends from now on is valid, and is a matter for the library alone. A client
