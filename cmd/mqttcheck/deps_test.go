@@ -22,7 +22,7 @@ const module = "github.com/mqttcheck/mqttcheck/"
 // are written without the module. Every package of the product has a row.
 var arrows = map[string][]string{
 	// Data, and the tester's own codec: fuzz uses both without a suite.
-	"specs/normative":     {},
+	"specs/normative":     {"internal/base/words"},
 	"internal/base/words": {},
 	"specs/checkid":       {},
 	"specs/wire":          {"internal/base/network", "internal/base/waitlock", "internal/base/sockerr", "internal/permit", "internal/base/words", "github.com/gobwas/ws/..."},
@@ -115,7 +115,7 @@ var arrows = map[string][]string{
 	"internal/verdict/clientjudge": {"internal/base/words", "internal/verdict/record", "specs/normative", "specs/wire"},
 	"internal/engine/testserver":   {"internal/base/network", "internal/mqtt/listener", "internal/proc", "internal/verdict/clientjudge", "internal/verdict/record", "specs/normative", "specs/wire", "github.com/onsi/gomega"},
 	"specs/client":                 {"internal/base/label", "internal/engine/testserver", "internal/mqtt/protocol", "internal/verdict/clientjudge", "internal/verdict/record", "internal/verdict/specreport", "specs/checkid", "specs/normative", "specs/wire", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega"},
-	"reference/client":             {"internal/base/network", "reference/packet", "github.com/coder/websocket"},
+	"reference/client":             {"internal/base/words", "internal/base/network", "reference/packet", "github.com/coder/websocket"},
 
 	// A broker that crashes.
 	"internal/base/stack":    {},

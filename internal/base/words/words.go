@@ -1,4 +1,4 @@
-// Package words is how a sentence shows a value of a packet.
+// Package words is how a sentence shows a value of a packet, and how near two words are.
 package words
 
 import "fmt"
