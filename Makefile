@@ -6,15 +6,15 @@ PEERS = cd test/peers &&
 # Most tests wait more than they compute, so more run at a time than there are CPUs.
 # make lint does the vetting. On a busy machine a package can take longer than Go's ten minutes.
 TEST = $(GO) test -vet=off -parallel 8 -timeout 30m
-# A long test is never cached.
-LONG = $(TEST) -count=1 -timeout 6h
+# A long test is never cached. -run . selects both tiers, and a later -run replaces it.
+LONG = $(TEST) -count=1 -timeout 6h -run .
 PROOF = $(LONG) ./test/proof -all
 CLIENT_PROOF = $(LONG) ./specs/client -all
 
-.PHONY: help build test lint docs proof policies pairs sets matrix browser fuzz bench package release
+.PHONY: help build test integration lint docs proof policies pairs sets matrix browser fuzz bench package release
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-9s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' Makefile
 
 build: ## build ./mqttcheck
 	$(GO) build -o mqttcheck ./cmd/mqttcheck
@@ -25,6 +25,12 @@ test: ## run the quick tests; needs only Go and make
 	@status=0; \
 	$(TEST) -p 3 ./test/proof ./specs ./cmd/... ./test/compat ./... || status=1; \
 	($(PEERS) $(TEST) ./...) || status=1; \
+	exit $$status
+
+integration: ## run the tests that race real processes or real seconds, need other programs, or take long
+	@status=0; \
+	$(TEST) -count=1 -run '_Integration$$' -p 3 ./test/proof ./cmd/... ./test/compat ./... || status=1; \
+	($(PEERS) $(TEST) -count=1 -run '_Integration$$' ./...) || status=1; \
 	exit $$status
 
 # The tools come from the module proxy. The settings of staticcheck are in staticcheck.conf.

@@ -127,6 +127,7 @@ var arrows = map[string][]string{
 	"internal/base/network":    {},
 	"internal/base/waitlock":   {},
 	"internal/testkit/memnet":  {},
+	"internal/testkit/tier":    {},
 	"internal/testkit/virtual": {"internal/testkit/memnet", "internal/base/network", "github.com/onsi/ginkgo/v2"},
 
 	// Where the suite and the reference broker meet.
