@@ -19,18 +19,15 @@ help: ## list the targets
 build: ## build ./mqttcheck
 	$(GO) build -o mqttcheck ./cmd/mqttcheck
 
-# The slowest packages begin first, and the second module is tested even if the first fails.
+# The slowest packages begin first.
 test: ## run the quick tests; needs only Go and make
-	@command -v mosquitto_pub >/dev/null || echo "skipped: the tests with mosquitto_pub and mosquitto_sub (package mosquitto-clients)"
-	@status=0; \
-	$(TEST) -p 3 ./test/proof ./specs ./cmd/... ./test/compat ./... || status=1; \
-	($(PEERS) $(TEST) ./...) || status=1; \
-	exit $$status
+	$(TEST) -p 3 ./specs ./test/proof ./cmd/... ./...
 
+# All tests of the nested module belong to this tier. They run even if the main module fails.
 integration: ## run the tests that race real processes or real seconds, need other programs, or take long
 	@status=0; \
 	$(TEST) -count=1 -run '_Integration$$' -p 3 ./test/proof ./cmd/... ./test/compat ./... || status=1; \
-	($(PEERS) $(TEST) -count=1 -run '_Integration$$' ./...) || status=1; \
+	($(PEERS) $(TEST) -count=1 -run . ./...) || status=1; \
 	exit $$status
 
 # The tools come from the module proxy. The settings of staticcheck are in staticcheck.conf.

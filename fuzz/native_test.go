@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // target is a native fuzz target.
@@ -51,9 +52,10 @@ func TestTargetsAreDocumented(t *testing.T) {
 	}
 }
 
-// TestTargetsAreBuiltForOSSFuzz runs oss-fuzz/build.sh on a copy of the module, with stand-ins for
+// This test runs oss-fuzz/build.sh on a copy of the module, with stand-ins for
 // the tools of OSS-Fuzz. With -all they also compile each target and run its seeds.
-func TestTargetsAreBuiltForOSSFuzz(t *testing.T) {
+func TestTargetsAreBuiltForOSSFuzz_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for _, program := range []string{"bash", "zip", "unzip"} {
 		proc.Need(t, program)

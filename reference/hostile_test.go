@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // begin starts a broker for a test.
@@ -44,7 +46,8 @@ func inUse() uint64 {
 // huge is the beginning of a packet that announces 256 MB.
 func huge(first byte) []byte { return []byte{first, 0xFF, 0xFF, 0xFF, 0x7F} }
 
-func TestConnectMustCome(t *testing.T) {
+func TestConnectMustCome_Integration(t *testing.T) {
+	tier.Integration(t)
 	b := begin(t, Options{Second: 20 * time.Millisecond})
 	began := time.Now()
 	peers := map[string]*peer{}
@@ -107,7 +110,8 @@ func TestBytesBeforeConnectAreBounded(t *testing.T) {
 // A client that subscribes and never reads costs bounded memory, and nobody
 // else anything. QoS 0 is dropped for it from a mebibyte on; QoS 1 waits in its
 // Session.
-func TestClientThatNeverReads(t *testing.T) {
+func TestClientThatNeverReads_Integration(t *testing.T) {
+	tier.Integration(t)
 	const size, messages = 64 << 10, 640 // 40 MiB
 	for _, c := range []struct {
 		qos   byte
@@ -212,7 +216,8 @@ func TestUnwrittenBytesAreReported(t *testing.T) {
 }
 
 // What one packet of a client sets off may be more than may wait to be written.
-func TestABacklogComesWhole(t *testing.T) {
+func TestABacklogComesWhole_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, overtaking := range []string{"never", "by-topic"} {
 		t.Run(overtaking, func(t *testing.T) {
 			readBacklog(t, begin(t, Options{Policies: map[string]string{"reordering": overtaking}}))

@@ -15,6 +15,8 @@ import (
 
 	"github.com/coder/websocket"
 	"go.uber.org/goleak"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // everyTransport is an address of each.
@@ -136,7 +138,8 @@ func TestATextMessageEndsAWebSocket(t *testing.T) {
 }
 
 // A handshake has its time, and costs nothing once the broker is gone.
-func TestUnfinishedHandshakes(t *testing.T) {
+func TestUnfinishedHandshakes_Integration(t *testing.T) {
+	tier.Integration(t)
 	// The HTTP server lingers behind a refusal.
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent(), goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 	for i, beginning := range []string{"", "\x16\x03\x01", "GET /mqtt HTTP/1.1\r\n", "GET /mqtt HTTP/1.1\r\nA: " + strings.Repeat("a", 64<<10)} {

@@ -10,9 +10,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
-func TestWiresharkDissectsACapture(t *testing.T) {
+func TestWiresharkDissectsACapture_Integration(t *testing.T) {
+	tier.Integration(t)
 	tshark := proc.Need(t, "tshark")
 	packet := func(client, dir, kind, hex string, role Role) Event {
 		return Event{Client: client, Dir: dir, Type: kind, Hex: hex, Size: len(hex) / 2, Role: role}

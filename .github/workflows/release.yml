@@ -13,7 +13,7 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-go@v6
         with: {go-version: stable}
-      - run: make test
+      - run: make test integration
       - uses: goreleaser/goreleaser-action@v7
         with: {version: "~> v2", args: release --clean}
         env:

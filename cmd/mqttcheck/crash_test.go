@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -36,7 +37,8 @@ func triggerOf(f reports.Finding) string {
 	return ""
 }
 
-func TestABrokerThatIgnoresAnOldConnectIsStarted(t *testing.T) {
+func TestABrokerThatIgnoresAnOldConnectIsStarted_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	config := filepath.Join(t.TempDir(), "target.yaml")
 	if err := os.WriteFile(config, []byte("url: "+anyPort+"\nstart: frail {port} only-5\n"), 0o600); err != nil {
@@ -47,7 +49,8 @@ func TestABrokerThatIgnoresAnOldConnectIsStarted(t *testing.T) {
 	}
 }
 
-func TestAPanicIsOneFindingWithItsStack(t *testing.T) {
+func TestAPanicIsOneFindingWithItsStack_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	found := worstOf(t, "frail {port} identifier", "v5/MQTT-3.3.4-3")
 	f := found[0]
@@ -59,7 +62,8 @@ func TestAPanicIsOneFindingWithItsStack(t *testing.T) {
 	}
 }
 
-func TestADeathInTheProfileNamesTheTrial(t *testing.T) {
+func TestADeathInTheProfileNamesTheTrial_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	const secondStartCrashes = `cd $MQTTCHECK_DIR; echo >>starts; [ $(wc -l <starts) -eq 2 ] && kill -SEGV $$; `
 	found := worstOf(t, secondStartCrashes+"frail {port} no-local")
@@ -77,7 +81,8 @@ func TestADeathInTheProfileNamesTheTrial(t *testing.T) {
 	}
 }
 
-func TestABrokerThatCannotReadItsFilesGetsAnEmptyFolder(t *testing.T) {
+func TestABrokerThatCannotReadItsFilesGetsAnEmptyFolder_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	const check = "v5/4.1/state-after-restart/killed"
 	found := worstOf(t, `cd $MQTTCHECK_DIR; [ -e db ] && echo bad record && exit 1; touch db; frail {port} none`, check)
@@ -107,7 +112,8 @@ func TestReportsFollowAFailedPreflight(t *testing.T) {
 	}
 }
 
-func TestAnyPortNeedsAStartCommandAndStaysInATargetFile(t *testing.T) {
+func TestAnyPortNeedsAStartCommandAndStaysInATargetFile_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	if code, _, talk := judge(t, anyPort, "--start", "frail ${port} none"); code != exitUsage || !strings.Contains(talk, "needs a --start") {
 		t.Errorf("exit %d\n%s", code, talk)

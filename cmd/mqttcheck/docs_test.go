@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 const repository = "../.."
@@ -92,7 +94,8 @@ func TestLinksInTheDocsLeadSomewhere(t *testing.T) {
 
 // The console blocks of a page are one session in a shell. Each line of output that the page
 // shows has to be printed; "…" stands for any text.
-func TestSessionsInTheDocsRun(t *testing.T) {
+func TestSessionsInTheDocsRun_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for path, text := range pages(t) {
 		var lines string

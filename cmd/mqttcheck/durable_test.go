@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -168,9 +169,10 @@ func (s *taker) receiving(c *wire.Conn, wait time.Duration) {
 	}
 }
 
-// TestKilledBrokerLosesNothing kills the broker again and again in the middle of
+// This test kills the broker again and again in the middle of
 // traffic: every message arrives, and none of QoS 2 twice.
-func TestKilledBrokerLosesNothing(t *testing.T) {
+func TestKilledBrokerLosesNothing_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	b := &durable{t: t, folder: t.TempDir()}
 	b.start()
@@ -226,9 +228,10 @@ func TestKilledBrokerLosesNothing(t *testing.T) {
 	b.kill()
 }
 
-// TestRetainedMessagesOutliveTheBroker: with what is left of their expiry, and
+// TestRetainedMessagesOutliveTheBroker_Integration: with what is left of their expiry, and
 // only until it is over; and a Session no longer than its expiry.
-func TestRetainedMessagesOutliveTheBroker(t *testing.T) {
+func TestRetainedMessagesOutliveTheBroker_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	b := &durable{t: t, folder: t.TempDir()}
 	b.start()

@@ -13,11 +13,13 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // The start command returns at once, like that of a container. The first start is for the profile.
 // Test case 128 restarts the broker.
-func TestFuzzDrivesABrokerWithHooks(t *testing.T) {
+func TestFuzzDrivesABrokerWithHooks_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	port, err := proc.FreePort()
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
@@ -45,7 +46,8 @@ func awaitChecks(t *testing.T, broker *reference.Broker) {
 	}
 }
 
-func TestCtrlCLeavesAPartialReport(t *testing.T) {
+func TestCtrlCLeavesAPartialReport_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(sig.String(), func(t *testing.T) {
@@ -85,8 +87,9 @@ func TestCtrlCLeavesAPartialReport(t *testing.T) {
 	}
 }
 
-// TestChildrenEndWithTheirParent kills the parent without warning.
-func TestChildrenEndWithTheirParent(t *testing.T) {
+// This test kills the parent without warning.
+func TestChildrenEndWithTheirParent_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{})
 	cmd := program(t, "run", broker.URL(), "v311/3.3.1", "--settle", "100ms", "--procs", "2")
@@ -162,7 +165,8 @@ func TestOnlyALaterSignalAborts(t *testing.T) {
 	}
 }
 
-func TestAHangUpIsIgnoredUnderNohup(t *testing.T) {
+func TestAHangUpIsIgnoredUnderNohup_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), "nohup", "mqttcheck", "soak", "--duration", "2s", "--clients", "2", "--rate", "20")
 	progress, err := cmd.StderrPipe()

@@ -9,13 +9,15 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
-// TestInterruptedRunLeavesNothing ends a run by each of the ways in which that happens
+// This test ends a run by each of the ways in which that happens
 // from outside, while checks have Sessions and retained messages on the broker. A parent
 // that is killed leaves the clean-up to its children.
-func TestInterruptedRunLeavesNothing(t *testing.T) {
+func TestInterruptedRunLeavesNothing_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGKILL} {
 		t.Run(sig.String(), func(t *testing.T) {
 			broker := brokertest.Reference(t, reference.Options{})

@@ -8,10 +8,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
-func TestFuzzKeepsToTheLimitsOnConnections(t *testing.T) {
+func TestFuzzKeepsToTheLimitsOnConnections_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{})
 	meter := brokertest.Metered(t, broker.URL())

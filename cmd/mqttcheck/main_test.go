@@ -11,6 +11,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -49,9 +50,18 @@ func resultIn(t *testing.T, file string) reports.Result {
 }
 
 func TestScripts(t *testing.T) {
+	runScripts(t, "testdata")
+}
+
+func TestScripts_Integration(t *testing.T) {
+	tier.Integration(t)
+	runScripts(t, filepath.Join("testdata", "integration"))
+}
+
+func runScripts(t *testing.T, dir string) {
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata",
+		Dir: dir,
 		Setup: func(env *testscript.Env) error {
 			for _, variables := range []map[string]string{strangers(t), transports(t)} {
 				for name, value := range variables {

@@ -14,10 +14,12 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
-func TestGuardedListeners(t *testing.T) {
+func TestGuardedListeners_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{Listen: []string{"mqtt://127.0.0.1:0", "ws://127.0.0.1:0"}})
 	a := brokertest.NewAuthority(t)
@@ -60,7 +62,8 @@ func TestGuardedListeners(t *testing.T) {
 }
 
 // The broker forwards only below bench/, and the fuzzer says so if its messages do not arrive.
-func TestUnixSocketAndTopicPrefix(t *testing.T) {
+func TestUnixSocketAndTopicPrefix_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{Listen: []string{"mqtt://127.0.0.1:0"}, Policies: map[string]string{"topic-access": "bench"}})
 	dir, err := os.MkdirTemp("", "mc") // that of the test may be too long for a socket

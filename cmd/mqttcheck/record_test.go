@@ -16,6 +16,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -98,7 +99,8 @@ func TestWhatACommandRecords(t *testing.T) {
 }
 
 // The reports of a run and of a campaign hold no secret, and a shell can run their command.
-func TestRunItCanBePastedAfterALogin(t *testing.T) {
+func TestRunItCanBePastedAfterALogin_Integration(t *testing.T) {
+	tier.Integration(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("the command is for a POSIX shell")
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -18,10 +19,11 @@ import (
 
 var secretsDepth = flag.String("secrets-depth", "quick", "the --depth of the run whose reports are searched for secrets")
 
-// TestNoArtifactHoldsThePassword searches all that a run without selectors writes.
+// This test searches all that a run without selectors writes.
 // The broker validates as little as it may, so that the traces of malformed packets are reported too.
 // The same run shows that no packet leaves the prefixes.
-func TestNoArtifactHoldsThePassword(t *testing.T) {
+func TestNoArtifactHoldsThePassword_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	const password = "Tr0ub4dor-and-3-horses"
 	broker := brokertest.Reference(t, reference.Options{

@@ -16,11 +16,13 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/nearest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-func TestServeUntilInterrupted(t *testing.T) {
+func TestServeUntilInterrupted_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(sig.String(), func(t *testing.T) {
 			cmd := program(t, "serve", "--listen", "127.0.0.1:0", "--listen", "mqtt://127.0.0.1:0", "--policy", "sys=none")
@@ -41,7 +43,8 @@ func TestServeUntilInterrupted(t *testing.T) {
 	}
 }
 
-func TestServeOverTLSAndWebSocket(t *testing.T) {
+func TestServeOverTLSAndWebSocket_Integration(t *testing.T) {
+	tier.Integration(t)
 	cmd := program(t, "serve", "--listen", "wss://127.0.0.1:0/deep", "--listen", "ws://127.0.0.1:0", "-u", "ann", "-P", "open sesame")
 	lines, talk := started(t, cmd)
 	for _, flags := range [][]string{{"--insecure"}, nil} {

@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -52,7 +53,8 @@ func expectChecks(t *testing.T, want map[string]string, args ...string) (talk st
 	return talk
 }
 
-func TestASetUpThatIsNotAsDeclaredIsSkipped(t *testing.T) {
+func TestASetUpThatIsNotAsDeclaredIsSkipped_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	plain := brokertest.Reference(t, reference.Options{}).URL()
 	limited := brokertest.Reference(t, reference.Options{Policies: map[string]string{"maximum-qos": "0"}}).URL()
@@ -121,7 +123,8 @@ func TestAWrongPasswordIsGradedByWhatIsKnown(t *testing.T) {
 	}
 }
 
-func TestTheRunStartsAndStopsVariants(t *testing.T) {
+func TestTheRunStartsAndStopsVariants_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	port, err := proc.FreePort()
 	if err != nil {

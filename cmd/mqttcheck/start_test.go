@@ -7,10 +7,12 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // What outlives the reference broker is what it has on the disk.
-func TestRunStartsAndRestartsItsBroker(t *testing.T) {
+func TestRunStartsAndRestartsItsBroker_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for _, c := range []struct{ data, left string }{
 		{"", "none of its state"},

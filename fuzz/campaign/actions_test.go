@@ -16,6 +16,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/auth"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -93,7 +94,8 @@ func brokerFor(t *testing.T, action, defect string) (address wire.Address, comma
 }
 
 // The only test case of the campaign restarts the broker, which is no incident.
-func TestARestartInAScriptIsNoCrash(t *testing.T) {
+func TestARestartInAScriptIsNoCrash_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	o := Options{Seed: 1, First: 128, Most: 1, Patience: generous, timing: quick()}
 	o.timing.onlyQuick = false

@@ -3,11 +3,14 @@ package campaign
 import (
 	"context"
 	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
-// TestARestartHarmsNoBystander has the broker started again for a reason of the
+// This test has the broker started again for a reason of the
 // campaign's own, as the search for leaks does, while a bystander is connected.
-func TestARestartHarmsNoBystander(t *testing.T) {
+func TestARestartHarmsNoBystander_Integration(t *testing.T) {
+	tier.Integration(t)
 	address, start := child(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

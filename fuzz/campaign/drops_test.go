@@ -9,13 +9,15 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// TestWhatABrokerDoesNotPassOnIsNotLost has brokers that acknowledge a message of MQTT
+// This test has brokers that acknowledge a message of MQTT
 // 3.1.1 and drop it, for its size or for want of a permission.
-func TestWhatABrokerDoesNotPassOnIsNotLost(t *testing.T) {
+func TestWhatABrokerDoesNotPassOnIsNotLost_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	proc.Need(t, "mosquitto")
 	acl := filepath.Join(t.TempDir(), "acl")

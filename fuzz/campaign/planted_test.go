@@ -17,6 +17,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -135,7 +136,8 @@ var planted = []struct {
 	{"takeover-ignored", oracle.Model, "takeover-ignored", 3, 6000, false},
 }
 
-func TestPlantedFaultsAreFound(t *testing.T) {
+func TestPlantedFaultsAreFound_Integration(t *testing.T) {
+	tier.Integration(t)
 	if testing.Short() {
 		t.Skip("it takes seconds")
 	}

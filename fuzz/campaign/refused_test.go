@@ -17,6 +17,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -134,9 +135,10 @@ func TestWhatIsLeftIsClearedAwayInTheEnd(t *testing.T) {
 	})
 }
 
-// TestABrokerThatDoesNotComeBackIsNotJudged replays a leak on a broker that can be
+// This test replays a leak on a broker that can be
 // started once.
-func TestABrokerThatDoesNotComeBackIsNotJudged(t *testing.T) {
+func TestABrokerThatDoesNotComeBackIsNotJudged_Integration(t *testing.T) {
+	tier.Integration(t)
 	address, start := child(t)
 	start.Args = append(proc.Shell(`test ! -e once && touch once && exec "$0"`), start.Args...)
 	start.Dir = t.TempDir()
@@ -150,9 +152,10 @@ func TestABrokerThatDoesNotComeBackIsNotJudged(t *testing.T) {
 	}
 }
 
-// TestALimitOnQoSIsNotAnnouncedInMQTT311 begins with a broker that closes the
+// This test begins with a broker that closes the
 // connection of a client that publishes at QoS 2.
-func TestALimitOnQoSIsNotAnnouncedInMQTT311(t *testing.T) {
+func TestALimitOnQoSIsNotAnnouncedInMQTT311_Integration(t *testing.T) {
+	tier.Integration(t)
 	proc.Need(t, "mosquitto")
 	p, url, err := proc.StartMosquitto(t.Context(), t.TempDir(), "max_qos 1")
 	if err != nil {
@@ -196,9 +199,10 @@ func TestASlowAnswerIsAwaited(t *testing.T) {
 	})
 }
 
-// TestWhatRisesAnywayIsNoLeakOfAConversation has a broker that keeps something of each
+// This test has a broker that keeps something of each
 // connection, whatever is said on it, as a pool does.
-func TestWhatRisesAnywayIsNoLeakOfAConversation(t *testing.T) {
+func TestWhatRisesAnywayIsNoLeakOfAConversation_Integration(t *testing.T) {
+	tier.Integration(t)
 	s, err := script.Parse(strings.NewReader("A open 3.1.1\n" + connect311 + subscribe1 + "A fin"))
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
@@ -87,9 +88,10 @@ func TestEachPlantedFaultHasAKnownScript(t *testing.T) {
 	}
 }
 
-// TestOraclesSeeWhatTheyAreFor plays smallest scripts on brokers of ours, with
+// This test plays smallest scripts on brokers of ours, with
 // the fault and without it.
-func TestOraclesSeeWhatTheyAreFor(t *testing.T) {
+func TestOraclesSeeWhatTheyAreFor_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, k := range known {
 		t.Run(k.defect, func(t *testing.T) {
 			if k.key == "memory" {

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // runContainer imitates the client of a container runtime: the broker runs in a session of its
@@ -62,7 +64,8 @@ func read(c Command, name string) string {
 }
 
 // A stop command such as docker stop -t 1 kills before the grace period is over.
-func TestAStopCommandThatKillsIsForced(t *testing.T) {
+func TestAStopCommandThatKillsIsForced_Integration(t *testing.T) {
+	tier.Integration(t)
 	for name, k := range map[string]struct {
 		stop   string
 		forced bool
@@ -75,7 +78,8 @@ func TestAStopCommandThatKillsIsForced(t *testing.T) {
 	}
 }
 
-func TestAStopThatIsIgnoredIsForced(t *testing.T) {
+func TestAStopThatIsIgnoredIsForced_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	c := play(t, "listen")
 	c.Grace = time.Hour
@@ -94,7 +98,8 @@ func wantForced(t *testing.T, p *Process, want bool) {
 	}
 }
 
-func TestHooksDriveAContainer(t *testing.T) {
+func TestHooksDriveAContainer_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, part := range []string{"attached", "detached"} {
 		t.Run(part, func(t *testing.T) {
 			c := container(t, part, stopContainer, killContainer)
@@ -120,7 +125,8 @@ func TestHooksDriveAContainer(t *testing.T) {
 	}
 }
 
-func TestTheDeathOfADetachedBrokerIsNoticed(t *testing.T) {
+func TestTheDeathOfADetachedBrokerIsNoticed_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := container(t, "detached", "exit 1", "exit 1")
 	p := start(t, c)
 	if err := c.hook("kill", Shell(killContainer), nil); err != nil {
@@ -134,7 +140,8 @@ func TestTheDeathOfADetachedBrokerIsNoticed(t *testing.T) {
 	}
 }
 
-func TestAHookThatFailsIsNamedAndTheOtherEndsTheBroker(t *testing.T) {
+func TestAHookThatFailsIsNamedAndTheOtherEndsTheBroker_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, tc := range []struct {
 		name, stop, kill string
 		killing          bool
@@ -170,7 +177,8 @@ func TestAHookThatFailsIsNamedAndTheOtherEndsTheBroker(t *testing.T) {
 }
 
 // A forwarder accepts connections long before the broker behind it answers.
-func TestAnInterruptedStartRemovesTheContainer(t *testing.T) {
+func TestAnInterruptedStartRemovesTheContainer_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := container(t, "detached", stopContainer, "")
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
@@ -189,7 +197,8 @@ func TestAnInterruptedStartRemovesTheContainer(t *testing.T) {
 	}
 }
 
-func TestAStartCommandThatReturnsNeedsAStopCommand(t *testing.T) {
+func TestAStartCommandThatReturnsNeedsAStopCommand_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := play(t, "listen")
 	c.Args = Shell("true")
 	if _, err := Start(t.Context(), c); err == nil || !strings.Contains(err.Error(), "add --stop") {
@@ -197,7 +206,8 @@ func TestAStartCommandThatReturnsNeedsAStopCommand(t *testing.T) {
 	}
 }
 
-func TestTheScratchFolderLastsUntilClose(t *testing.T) {
+func TestTheScratchFolderLastsUntilClose_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := play(t, "listen")
 	c.Scratch, c.Args = true, append(Shell(`echo life >>"$MQTTCHECK_DIR/lives"; exec "$0"`), c.Args...)
 	p := start(t, c)
@@ -211,7 +221,8 @@ func TestTheScratchFolderLastsUntilClose(t *testing.T) {
 	}
 }
 
-func TestAnotherUserCanWriteToTheScratchFolder(t *testing.T) {
+func TestAnotherUserCanWriteToTheScratchFolder_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := play(t, "listen")
 	c.Scratch = true
 	p := start(t, c)
@@ -223,7 +234,8 @@ func TestAnotherUserCanWriteToTheScratchFolder(t *testing.T) {
 	}
 }
 
-func TestTheStartCommandMayCleanUpAfterTheKillCommand(t *testing.T) {
+func TestTheStartCommandMayCleanUpAfterTheKillCommand_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := play(t, "listen")
 	c.Dir, c.Grace = t.TempDir(), time.Minute
 	c.Args = append(Shell(`mkdir name || exit 1; "$0" & echo $! >pid; wait; sleep 0.3; rmdir name`), c.Args...)

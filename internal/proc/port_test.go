@@ -10,9 +10,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
-func TestAFreePortIsFreeWhileChildrenAreForked(t *testing.T) {
+func TestAFreePortIsFreeWhileChildrenAreForked_Integration(t *testing.T) {
+	tier.Integration(t)
 	var forks sync.WaitGroup
 	t.Cleanup(forks.Wait)
 	for range 3 {

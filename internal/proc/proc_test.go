@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // actor is the environment variable that makes the test binary a program for
@@ -116,7 +118,8 @@ func answers(ctx context.Context, address string) bool {
 	return state == Answers
 }
 
-func TestStartWaitsForThePort(t *testing.T) {
+func TestStartWaitsForThePort_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := play(t, "listen")
 	p := start(t, c)
 	if !answers(context.Background(), c.Address) {
@@ -136,7 +139,8 @@ func TestStartWaitsForThePort(t *testing.T) {
 	}
 }
 
-func TestDeathIsNoticedWithItsStatus(t *testing.T) {
+func TestDeathIsNoticedWithItsStatus_Integration(t *testing.T) {
+	tier.Integration(t)
 	p := start(t, play(t, "listen"))
 	if err := syscall.Kill(p.PID(), syscall.SIGSEGV); err != nil {
 		t.Fatal(err)
@@ -154,7 +158,8 @@ func TestDeathIsNoticedWithItsStatus(t *testing.T) {
 	}
 }
 
-func TestRestartMakesANewProcess(t *testing.T) {
+func TestRestartMakesANewProcess_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, kill := range []bool{false, true} {
 		p := start(t, play(t, "listen"))
 		before := p.PID()
@@ -170,7 +175,8 @@ func TestRestartMakesANewProcess(t *testing.T) {
 	}
 }
 
-func TestUsageCountsWhatTheProcessTakes(t *testing.T) {
+func TestUsageCountsWhatTheProcessTakes_Integration(t *testing.T) {
+	tier.Integration(t)
 	p := start(t, play(t, "child"))
 	u, err := p.Usage()
 	if err != nil {
@@ -196,7 +202,8 @@ func TestUsageCountsWhatTheProcessTakes(t *testing.T) {
 	}
 }
 
-func TestStopKillsWhoIgnoresIt(t *testing.T) {
+func TestStopKillsWhoIgnoresIt_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := play(t, "stubborn")
 	c.Grace = 100 * time.Millisecond
 	p := start(t, c)
@@ -214,7 +221,8 @@ func underShell(c Command) Command {
 	return c
 }
 
-func TestStopWaitsForTheChildOfAShell(t *testing.T) {
+func TestStopWaitsForTheChildOfAShell_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := underShell(play(t, "saving"))
 	c.Dir, c.Grace = t.TempDir(), time.Minute
 	if err := start(t, c).Stop(); err != nil {
@@ -225,7 +233,8 @@ func TestStopWaitsForTheChildOfAShell(t *testing.T) {
 	}
 }
 
-func TestStopKillsTheChildOfAShellAfterTheGrace(t *testing.T) {
+func TestStopKillsTheChildOfAShellAfterTheGrace_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := underShell(play(t, "stubborn"))
 	c.Grace = 100 * time.Millisecond
 	if err := start(t, c).Restart(context.Background(), false); err != nil {
@@ -233,7 +242,8 @@ func TestStopKillsTheChildOfAShellAfterTheGrace(t *testing.T) {
 	}
 }
 
-func TestKillTakesTheChildrenAlong(t *testing.T) {
+func TestKillTakesTheChildrenAlong_Integration(t *testing.T) {
+	tier.Integration(t)
 	p := start(t, play(t, "child"))
 	_, rest, ok := strings.Cut(p.Output(), "child=")
 	if !ok {
@@ -266,7 +276,8 @@ func running(pid int) bool {
 	return !strings.HasPrefix(after, "Z")
 }
 
-func TestStartFailsWithTheReason(t *testing.T) {
+func TestStartFailsWithTheReason_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := play(t, "fail")
 	_, err := Start(context.Background(), c)
 	if err == nil || !strings.Contains(err.Error(), "exit 7") || !strings.Contains(err.Error(), "the moon is in the way") {
@@ -295,7 +306,8 @@ func TestStartRefusesAnAddressInUse(t *testing.T) {
 	}
 }
 
-func TestOutputIsBounded(t *testing.T) {
+func TestOutputIsBounded_Integration(t *testing.T) {
+	tier.Integration(t)
 	_, err := Start(context.Background(), play(t, "noisy"))
 	if err == nil || !strings.Contains(err.Error(), "last words") {
 		t.Fatalf("got %v", err)
@@ -317,7 +329,8 @@ func TestShellRunsALine(t *testing.T) {
 	start(t, c)
 }
 
-func TestMosquitto(t *testing.T) {
+func TestMosquitto_Integration(t *testing.T) {
+	tier.Integration(t)
 	Need(t, "mosquitto")
 	p, url, err := StartMosquitto(context.Background(), t.TempDir(), "max_keepalive 600")
 	if err != nil {

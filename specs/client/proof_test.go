@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference/client"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -87,7 +88,8 @@ func TestTheReferenceClientPassesOverEachTransport(t *testing.T) {
 	}
 }
 
-func TestClientPoliciesAreNoFailure(t *testing.T) {
+func TestClientPoliciesAreNoFailure_Integration(t *testing.T) {
+	tier.Integration(t)
 	n := 0
 	for _, p := range client.Policies() {
 		for _, value := range p.Values[1:] {
@@ -114,7 +116,8 @@ func TestClientPoliciesAreNoFailure(t *testing.T) {
 
 // A defect is caught if, in each version, its first statement is violated, and no statement fails that it does not
 // declare. With -all, each check has to see the violation of some defect, in a statement that it is about.
-func TestClientDefectsAreCaught(t *testing.T) {
+func TestClientDefectsAreCaught_Integration(t *testing.T) {
+	tier.Integration(t)
 	spared, ran := map[string]shard.Check{}, 0
 	for _, c := range checks(t) {
 		spared[c.ID] = c

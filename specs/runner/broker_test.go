@@ -11,6 +11,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -163,7 +164,8 @@ func TestABrokerThatDiesEndsTheRun(t *testing.T) {
 
 // A broker that takes only so many clients is judged with fewer checks at a time: it
 // has not died, and what it rejected is not held against it.
-func TestABrokerWithLittleCapacityIsJudged(t *testing.T) {
+func TestABrokerWithLittleCapacityIsJudged_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"connections": "6", "full-code": "5"}})
 
@@ -182,7 +184,8 @@ func TestABrokerWithLittleCapacityIsJudged(t *testing.T) {
 	}
 }
 
-func TestABaselineAcceptsAStopOfRoutingThatEndsTheRun(t *testing.T) {
+func TestABaselineAcceptsAStopOfRoutingThatEndsTheRun_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	poisonable := func() string {
 		return brokertest.Reference(t, reference.Options{Defects: []string{"share-without-filter-poisons"}}).URL()

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -58,7 +59,8 @@ func init() {
 	os.Exit(0)
 }
 
-func TestAProgramThatCannotBeTestedIsNamedWithItsOutput(t *testing.T) {
+func TestAProgramThatCannotBeTestedIsNamedWithItsOutput_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	bad := func(how string) string { return fmt.Sprintf("'%s' %s %s {port}", os.Args[0], badClientArg, how) }
 	for name, tc := range map[string]struct{ command, want string }{
@@ -89,7 +91,8 @@ func TestAProgramThatCannotBeTestedIsNamedWithItsOutput(t *testing.T) {
 	}
 }
 
-func TestNoProcessOfAProgramIsLeftBehind(t *testing.T) {
+func TestNoProcessOfAProgramIsLeftBehind_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	dir := t.TempDir()
 	stubborn := func(name string) string {
@@ -126,7 +129,8 @@ func TestNoProcessOfAProgramIsLeftBehind(t *testing.T) {
 	}
 }
 
-func TestTheReferenceClientPassesAsAProgram(t *testing.T) {
+func TestTheReferenceClientPassesAsAProgram_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	c := runner.ClientConfig{Transport: "wss", Select: []string{"v311/4.4/send/qos2-after-pubrel", "v5/6"}}
 	if err := embedded.UseClient(&c, nil, nil); err != nil {
@@ -170,7 +174,8 @@ func sensor(ctx context.Context, port string) {
 	}
 }
 
-func TestADeviceIsTestedWithoutShowingItsSecrets(t *testing.T) {
+func TestADeviceIsTestedWithoutShowingItsSecrets_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	port, dir := freePort(t), t.TempDir()
 	go sensor(t.Context(), port)
@@ -213,7 +218,8 @@ func TestADeviceIsTestedWithoutShowingItsSecrets(t *testing.T) {
 	}
 }
 
-func TestListeningEndsAtTheTimeLimit(t *testing.T) {
+func TestListeningEndsAtTheTimeLimit_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	_, err := runner.RunClient(t.Context(), runner.ClientConfig{Listen: freePort(t), MaxTime: time.Second})
 	if !errors.Is(err, runner.ErrNoClient) || !strings.Contains(err.Error(), "within --max-time 1s") {

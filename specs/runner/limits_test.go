@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -62,7 +63,8 @@ func wantCheck(t *testing.T, r reports.Result, id string, verdict reports.Verdic
 // fiveClients is a check that has five connections at a time.
 const fiveClients = "v311/3.3.1/retained-for-every-connection"
 
-func TestACheckGetsTheConnectionsThatItNeedsWithinTheLimits(t *testing.T) {
+func TestACheckGetsTheConnectionsThatItNeedsWithinTheLimits_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	const connections, rate, gap = 12, 100, 300 * time.Millisecond
 	r, meter := limited(t, runner.Config{
@@ -78,7 +80,8 @@ func TestACheckGetsTheConnectionsThatItNeedsWithinTheLimits(t *testing.T) {
 	}
 }
 
-func TestACheckThatNeedsMoreConnectionsIsSkipped(t *testing.T) {
+func TestACheckThatNeedsMoreConnectionsIsSkipped_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	r, meter := limited(t, runner.Config{MaxConnections: 4, Select: []string{fiveClients, ping}}, nil)
 	wantCheck(t, r, fiveClients, reports.Skip, "--max-connections")
@@ -87,7 +90,8 @@ func TestACheckThatNeedsMoreConnectionsIsSkipped(t *testing.T) {
 	}
 }
 
-func TestASafeRunSendsOnlyValidPacketsBelowItsPrefixes(t *testing.T) {
+func TestASafeRunSendsOnlyValidPacketsBelowItsPrefixes_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	r, meter := limited(t, runner.Config{
 		Safe: true, TopicPrefix: "bench/", IDPrefix: "b",
@@ -185,7 +189,8 @@ func (s service) tripped(sent []wire.Packet) wire.Packet {
 	return nil
 }
 
-func TestAPresetKeepsToTheLimitsOfItsService(t *testing.T) {
+func TestAPresetKeepsToTheLimitsOfItsService_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for name, s := range services {
 		t.Run(name, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/onsi/ginkgo/v2"
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -41,7 +42,8 @@ func TestSubjectRegister(t *testing.T) {
 	ginkgo.RunSpecs(t, specs.Suite, suite, reporter)
 }
 
-func TestGoTestHasTheVerdictsOfTheCommand(t *testing.T) {
+func TestGoTestHasTheVerdictsOfTheCommand_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	const flags = "v5/MQTT-2.1.3-1" // the reserved flags of the fixed header
 	for _, tc := range []struct {

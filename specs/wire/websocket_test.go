@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/gobwas/ws"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // fakeWS is fake over WebSocket: serve is called behind the handshake.
@@ -220,7 +222,8 @@ func TestHandshakesThatFail(t *testing.T) {
 	}
 }
 
-func TestAHandshakeWithoutAnAnswerEndsInTime(t *testing.T) {
+func TestAHandshakeWithoutAnAnswerEndsInTime_Integration(t *testing.T) {
+	tier.Integration(t)
 	l := listenOnce(t, func(nc *net.TCPConn) { hold(nc) })
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 	defer cancel()

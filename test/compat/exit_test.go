@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // serve runs the reference broker until the test ends and returns its URL.
@@ -67,8 +68,9 @@ func freeURL(t *testing.T) string {
 // word matches an argument of a line in exits.txt, which may stand in single quotes.
 var word = regexp.MustCompile(`'[^']*'|\S+`)
 
-// TestExitCodesAreKept runs the lines of exits.txt: an exit code and the arguments of mqttcheck.
-func TestExitCodesAreKept(t *testing.T) {
+// This test runs the lines of exits.txt: an exit code and the arguments of mqttcheck.
+func TestExitCodesAreKept_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	forEach(t, "exits.txt", func(t *testing.T, path string) {
 		for _, line := range entries(t, path) {
@@ -126,8 +128,9 @@ func placeholder(t *testing.T, folder, name string) string {
 	return ""
 }
 
-// TestAnInterruptExits130 interrupts a command once it has connected to a broker.
-func TestAnInterruptExits130(t *testing.T) {
+// This test interrupts a command once it has connected to a broker.
+func TestAnInterruptExits130_Integration(t *testing.T) {
+	tier.Integration(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("a process cannot be sent an interrupt on Windows")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -76,7 +77,8 @@ func validate(t *testing.T, results ...[]byte) {
 	}
 }
 
-func TestFuzzFieldsAreKept(t *testing.T) {
+func TestFuzzFieldsAreKept_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	data := []byte(exits(t, 1, "fuzz", serve(t, "--defect", "pingresp-flags"),
 		"--max-conversations", "20", "--out", t.TempDir(), "--json", "-").stdout)
@@ -86,7 +88,8 @@ func TestFuzzFieldsAreKept(t *testing.T) {
 	keeps(t, "fields-fuzz.txt", fields(t, data))
 }
 
-func TestSoakFieldsAreKept(t *testing.T) {
+func TestSoakFieldsAreKept_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	data := []byte(exits(t, 0, "soak", "--clients", "6", "--messages", "100", "--faults", "none", "--json", "-").stdout)
 	validate(t, data)

@@ -42,6 +42,9 @@ func TestMain(m *testing.M) {
 	// Most tests wait for a child process, so more of them can run at a time than there are cores.
 	_ = flag.Set("test.parallel", "8")
 	flag.Parse()
+	if *freeze && flag.Lookup("test.run").Value.String() == "" {
+		_ = flag.Set("test.run", ".") // the tests of both tiers write the surface
+	}
 	debug.SetGCPercent(400) // for the whole run, which is in this process
 	code, err := buildAndRun(m)
 	if err != nil {

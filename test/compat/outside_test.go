@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
-// TestAnotherModule runs the tests in testdata/outside and in the folder "outside" of each release
+// This test runs the tests in testdata/outside and in the folder "outside" of each release
 // as one package of another module. They use the released Go API and read the stored files.
-func TestAnotherModule(t *testing.T) {
+func TestAnotherModule_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	dependOnTree()
 	dir := t.TempDir()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
@@ -54,8 +55,9 @@ func wholeRun(t *testing.T, baseline string) []byte {
 	return read(t, path)
 }
 
-// TestAWholeRun runs the suite once, with a baseline that lists every check of every release.
-func TestAWholeRun(t *testing.T) {
+// This test runs the suite once, with a baseline that lists every check of every release.
+func TestAWholeRun_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	var everyCheck []string
 	for _, path := range released(t, "stored/baseline-every-check.txt.gz") {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -47,8 +48,9 @@ func TestATargetFileOfInitIsRead(t *testing.T) {
 	})
 }
 
-// TestAHandWrittenTargetFileIsRead gives one file to each command. Its broker demands the login in the file.
-func TestAHandWrittenTargetFileIsRead(t *testing.T) {
+// This test gives one file to each command. Its broker demands the login in the file.
+func TestAHandWrittenTargetFileIsRead_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	forEach(t, "user-files/target.yaml", func(t *testing.T, path string) {
 		variables := []string{

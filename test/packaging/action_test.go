@@ -10,9 +10,11 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
-func TestActionScripts(t *testing.T) {
+func TestActionScripts_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, program := range []string{"bash", "curl", "tar", "gzip", "sha256sum", "xargs"} {
 		proc.Need(t, program)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
@@ -53,18 +54,20 @@ func TestDefectsAreCaught(t *testing.T) {
 	}
 }
 
-// TestDefectsFailTheirOwnChecks is the quick part of TestDefectsAreCaught: each defect meets the
+// This test is the quick part of TestDefectsAreCaught: each defect meets the
 // checks that the kill matrix records for it, and the hand-written ones of its statements.
-func TestDefectsFailTheirOwnChecks(t *testing.T) {
+func TestDefectsFailTheirOwnChecks_Integration(t *testing.T) {
+	tier.Integration(t)
 	p := newProver(t)
 	spread(t, sample(defectNames(provable()), 20), func(t *testing.T, name string) string {
 		return p.report(t, p.prove(t, lookup(t, name), noCheck))
 	})
 }
 
-// TestPlainRunCatchesDefects judges the reference broker with one defect as a user would: by its
+// This test judges the reference broker with one defect as a user would: by its
 // addresses alone, without variants.
-func TestPlainRunCatchesDefects(t *testing.T) {
+func TestPlainRunCatchesDefects_Integration(t *testing.T) {
+	tier.Integration(t)
 	p := newProver(t)
 	defects := slices.DeleteFunc(provable(), func(d core.Defect) bool { return d.Shows != core.Run })
 	spread(t, sample(defectNames(defects), 50), func(t *testing.T, name string) string {
@@ -101,10 +104,11 @@ func (p prover) report(t *testing.T, tr trial) (rows string) {
 	return p.rows(tr)
 }
 
-// TestReferenceConforms is one whole run on the healthy reference broker. Every
+// This test is one whole run on the healthy reference broker. Every
 // numbered statement that a client can observe passes, some defect kills each check
 // that passes, and nothing is left on the broker.
-func TestReferenceConforms(t *testing.T) {
+func TestReferenceConforms_Integration(t *testing.T) {
+	tier.Integration(t)
 	result := soundRun(t, broker{cleans: true}, runner.Config{}, allowance{})
 
 	killed := readMatrix(t).targets()

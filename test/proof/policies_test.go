@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
@@ -18,7 +19,7 @@ import (
 // everydayPolicies is the run that `go test` has without -all. It sets 28 policies at once.
 const everydayPolicies = "covering-02"
 
-// TestPoliciesAreNoFailure holds that the suite fails no broker for what the
+// This test holds that the suite fails no broker for what the
 // specification permits. Each value of each policy is tried on a broker of which the suite
 // knows only the address (but see ofUsers), and an observation that belongs to the policy
 // has to report it. Some further runs have a value of each policy about deliveries, so that
@@ -29,7 +30,8 @@ const everydayPolicies = "covering-02"
 // that fails under one value and passes when another is added.
 //
 // A case is named NAME=VALUE, by the list of a group, default, data or covering-NUMBER.
-func TestPoliciesAreNoFailure(t *testing.T) {
+func TestPoliciesAreNoFailure_Integration(t *testing.T) {
+	tier.Integration(t)
 	alone, grouped := slices.Concat(sortedKeys(allowances), []string{defaults, withData, together}), map[string][]string{}
 	var plain []string
 	for _, name := range policyValues() {
@@ -65,9 +67,10 @@ func TestPoliciesAreNoFailure(t *testing.T) {
 	})
 }
 
-// TestPoliciesAreNoFailureInSetUps holds the checks that need a store or nodes against each
+// This test holds the checks that need a store or nodes against each
 // value of each policy, in groups.
-func TestPoliciesAreNoFailureInSetUps(t *testing.T) {
+func TestPoliciesAreNoFailureInSetUps_Integration(t *testing.T) {
+	tier.Integration(t)
 	c := runner.Config{Select: newProver(t).ids(func(c shard.Check) bool {
 		return strings.HasSuffix(c.ID, "-across-nodes") || strings.HasSuffix(c.ID, "/journey/restart")
 	})}

@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/engine/reduce"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -84,9 +85,10 @@ func failedFindings(result reports.Result) []reports.Finding {
 	return slices.DeleteFunc(slices.Clone(result.Findings), func(f reports.Finding) bool { return f.Severity == reports.Warning })
 }
 
-// TestScriptsTellTheDefectFromHealth holds that each script of a finding fails with the defect, passes without
+// This test holds that each script of a finding fails with the defect, passes without
 // it, and fails no conforming broker. It logs how many findings have a script.
-func TestScriptsTellTheDefectFromHealth(t *testing.T) {
+func TestScriptsTellTheDefectFromHealth_Integration(t *testing.T) {
+	tier.Integration(t)
 	p := newProver(t)
 	defects := slices.DeleteFunc(provable(), func(d core.Defect) bool { return d.Shows != core.Run })
 	rows := spread(t, sample(defectNames(defects), 25), func(t *testing.T, name string) (row string) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -289,7 +290,8 @@ func TestGrantsAreAboutTheQoS(t *testing.T) {
 }
 
 // The broker holds a resumed Session's message back for longer than the test runs.
-func TestAnInterruptedMeasurementLeavesNothing(t *testing.T) {
+func TestAnInterruptedMeasurementLeavesNothing_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	broker := brokertest.Reference(t, reference.Options{Policies: map[string]string{"resumption": "paced"}, Second: time.Hour})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -304,7 +306,8 @@ func TestAnInterruptedMeasurementLeavesNothing(t *testing.T) {
 }
 
 // The interruption comes while a packet that stores something is on its way.
-func TestAnInterruptionDoesNotOvertakeWhatIsStored(t *testing.T) {
+func TestAnInterruptionDoesNotOvertakeWhatIsStored_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for name, stores := range map[string]func(wire.Packet) bool{
 		"Session":          func(p wire.Packet) bool { c, ok := p.(wire.Connect); return ok && !c.CleanStart },

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 )
 
@@ -78,7 +79,8 @@ func TestEveryCheckReports(t *testing.T) {
 	}
 }
 
-func TestDeathOfAChildCostsOnlyTheCulprit(t *testing.T) {
+func TestDeathOfAChildCostsOnlyTheCulprit_Integration(t *testing.T) {
+	tier.Integration(t)
 	once := filepath.Join(t.TempDir(), "been-here")
 	checks := actors("passes", "dies", "passes", "fails", "dies-once:"+once, "passes", "garbles", "passes")
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())

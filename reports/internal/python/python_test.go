@@ -13,6 +13,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports/internal/python"
@@ -66,7 +67,8 @@ func exits(t *testing.T, want int, path, broker string, env ...string) string {
 	return string(out)
 }
 
-func TestTheExitCodeTellsWhetherTheFaultShows(t *testing.T) {
+func TestTheExitCodeTellsWhetherTheFaultShows_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	path := write(t, "hello", "DUP stays 0")
 	healthy := brokertest.Reference(t, reference.Options{})
@@ -81,7 +83,8 @@ func TestTheExitCodeTellsWhetherTheFaultShows(t *testing.T) {
 	brokertest.HoldsNothing(t, faulty)
 }
 
-func TestTheLoginComesFromTheEnvironment(t *testing.T) {
+func TestTheLoginComesFromTheEnvironment_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	path := write(t, "hello", "DUP stays 0")
 	broker := brokertest.Reference(t, reference.Options{Users: []core.User{{Name: "ann", Password: "hunter-two"}}})
@@ -94,7 +97,8 @@ func TestTheLoginComesFromTheEnvironment(t *testing.T) {
 	exits(t, 2, path, broker.URL(), "MQTTCHECK_USERNAME=ann", "MQTTCHECK_PASSWORD=wrong")
 }
 
-func TestHostileTextStaysData(t *testing.T) {
+func TestHostileTextStaysData_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	const code = `open("marker", "w")`
 	hostile := `"); ` + code + " #\n" + code + "\r" + code + `"""` + "\n'''\\\x00\x1b[2J\u2028\xff%s{0}" + strings.Repeat(`"`, 40) + `\`
