@@ -106,3 +106,21 @@ func TestProbeFieldsAndFeatureNamesAreKept(t *testing.T) {
 	keeps(t, "features.txt", names)
 	keeps(t, "fields-probe.txt", fields(t, data))
 }
+
+func TestClientFieldsAreKept_Integration(t *testing.T) {
+	tier.Integration(t)
+	t.Parallel()
+	data := []byte(exits(t, 1, "client", "--defect", "qos2-delivered-twice", "v5/MQTT-4.3.3-10",
+		"--timeout", "20s", "--json", "-").stdout)
+	validate(t, data)
+	keeps(t, "fields-client.txt", fields(t, data))
+}
+
+func TestReplayFieldsAreKept(t *testing.T) {
+	t.Parallel()
+	script := filepath.Join(t.TempDir(), "ping.mqr")
+	write(t, script, []byte("mqttcheck-replay 3\nc > CONNECT\nc < CONNACK\nc > PINGREQ\nc must PINGRESP\n"))
+	data := []byte(exits(t, 1, "replay", script, "--defect", "pingresp-flags", "--json", "-").stdout)
+	validate(t, data)
+	keeps(t, "fields-replay.txt", fields(t, data))
+}

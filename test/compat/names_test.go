@@ -74,3 +74,29 @@ func TestPolicyValuesAreKept(t *testing.T) {
 	}
 	keeps(t, "policies.txt", values)
 }
+
+func TestNamesOfTheClientSuiteAreKept(t *testing.T) {
+	t.Parallel()
+	var ids, defects, policies []string
+	list := exits(t, 0, "list", "--client", "--json", "-").stdout
+	for _, statement := range decode[[]struct{ CheckIDs []string }](t, []byte(list)) {
+		ids = append(ids, statement.CheckIDs...)
+	}
+	for _, line := range lines(exits(t, 0, "client", "--list-defects").stdout) {
+		name, _, _ := strings.Cut(line, "\t")
+		defects = append(defects, name)
+	}
+	for _, line := range lines(exits(t, 0, "client", "--list-policies").stdout) {
+		setting, _, _ := strings.Cut(line, "\t")
+		name, values, _ := strings.Cut(setting, "=")
+		for i, value := range strings.Split(values, "|") {
+			policies = append(policies, name+"="+value)
+			if i == 0 {
+				policies = append(policies, name+"="+value+" is the default")
+			}
+		}
+	}
+	keeps(t, "client-check-ids.txt", ids)
+	keeps(t, "client-defects.txt", defects)
+	keeps(t, "client-policies.txt", policies)
+}

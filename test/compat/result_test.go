@@ -122,6 +122,9 @@ func resolvesAll(t *testing.T, whole reports.Result, baseline []string) {
 	for _, line := range baseline {
 		words := strings.SplitN(line, " ", 3)
 		key, name := words[1], words[2]
+		if exact := strings.Fields(name); exact[0] == "only" && strings.Contains(exact[1], "/") {
+			name = exact[1]
+		}
 		if slices.ContainsFunc(longFamilies, func(family string) bool { return strings.HasPrefix(name+"/", family+"/") }) {
 			continue
 		}
@@ -149,7 +152,7 @@ func standingFor(key, name string, checks []reports.Check) []reports.Check {
 	})
 }
 
-// TestStoredResultsAreRendered covers the results of run and soak.
+// TestStoredResultsAreRendered covers the results of run, soak, client and replay.
 func TestStoredResultsAreRendered(t *testing.T) {
 	t.Parallel()
 	forEach(t, "stored/result*.json.gz", func(t *testing.T, path string) {
@@ -200,13 +203,16 @@ func TestAStoredResultGivesABaseline(t *testing.T) {
 	})
 }
 
-func TestAStoredSoakResultMatchesItsBaseline(t *testing.T) {
+func TestStoredResultsMatchTheirBaselines(t *testing.T) {
 	t.Parallel()
-	forEach(t, "stored/result-soak.json.gz", func(t *testing.T, path string) {
-		result, folder := unpacked(t, path), filepath.Dir(path)
-		exits(t, 0, "report", result, "--baseline", filepath.Join(folder, "baseline-soak.txt"))
-		exits(t, 1, "report", result, "--baseline", filepath.Join(folder, "baseline-fuzz.txt"))
-	})
+	for _, name := range []string{"soak", "client", "replay"} {
+		forEach(t, "stored/result-"+name+".json.gz", func(t *testing.T, path string) {
+			result := unpacked(t, path)
+			folder := filepath.Dir(path)
+			exits(t, 0, "report", result, "--baseline", filepath.Join(folder, "baseline-"+name+".txt"))
+			exits(t, 1, "report", result, "--baseline", filepath.Join(folder, "baseline-fuzz.txt"))
+		})
+	}
 }
 
 func TestStoredResultsAreCompared(t *testing.T) {
@@ -252,4 +258,20 @@ func TestAStoredCampaignIsMerged(t *testing.T) {
 			t.Errorf("%d findings are merged into %q", len(findings), copied)
 		}
 	})
+}
+
+// TestStoredReportsAreReplaced writes over the reports of a release. A file's extension is the flag of its format.
+func TestStoredReportsAreReplaced(t *testing.T) {
+	t.Parallel()
+	script := filepath.Join(t.TempDir(), "connect.mqr")
+	write(t, script, []byte("mqttcheck-replay 3\nc > CONNECT\nc must CONNACK\n"))
+	for _, pattern := range []string{"stored/reports/report.*.gz", "stored/result.json.gz", "stored/fuzz.json.gz"} {
+		forEach(t, pattern, func(t *testing.T, path string) {
+			report := unpacked(t, path)
+			exits(t, 0, "replay", script, "--timeout", "20s", "--"+filepath.Ext(report)[1:], report)
+			if slices.Equal(read(t, report), read(t, path)) {
+				t.Error("the report is unchanged")
+			}
+		})
+	}
 }
