@@ -228,13 +228,13 @@ func TestKilledBrokerLosesNothing_Integration(t *testing.T) {
 	b.kill()
 }
 
-// TestRetainedMessagesOutliveTheBroker_Integration: with what is left of their expiry, and
-// only until it is over; and a Session no longer than its expiry.
+// The expiry of retained messages and Sessions keeps running while the broker is down.
 func TestRetainedMessagesOutliveTheBroker_Integration(t *testing.T) {
 	tier.Integration(t)
 	t.Parallel()
 	b := &durable{t: t, folder: t.TempDir()}
 	b.start()
+	published := time.Now()
 	c := b.dial(lasting("publisher"))
 	for _, p := range []struct {
 		topic  string
@@ -249,28 +249,35 @@ func TestRetainedMessagesOutliveTheBroker_Integration(t *testing.T) {
 	brief := lasting("brief")
 	brief.Properties[0].Int = 1
 	d := b.dial(brief)
-	if r, ok := takes(d, 5*time.Second); !ok || r.Type != wire.CONNACK {
+	if r, ok := takes(d, time.Minute); !ok || r.Type != wire.CONNACK {
 		t.Fatal("no CONNACK")
 	}
 	b.kill()
 	time.Sleep(2200 * time.Millisecond)
 	b.start()
-	if r, ok := takes(b.dial(brief), 5*time.Second); !ok || r.Packet.(wire.Connack).SessionPresent() {
+	if r, ok := takes(b.dial(brief), time.Minute); !ok || r.Packet.(wire.Connack).SessionPresent() {
 		t.Error("a Session outlives its expiry")
 	}
 	c = b.dial(lasting("new"))
 	_ = c.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: "r/#", QoS: 1}}})
+	_ = c.Send(wire.Publish{Topic: "r/sentinel", QoS: 1, ID: 2})
 	var got []string
 	for {
-		r, ok := takes(c, 500*time.Millisecond)
+		r, ok := takes(c, time.Minute)
 		if !ok {
+			t.Fatal("the sentinel did not arrive")
+		}
+		p, ok := r.Packet.(wire.Publish)
+		if !ok {
+			continue
+		}
+		if p.Topic == "r/sentinel" {
 			break
 		}
-		if p, ok := r.Packet.(wire.Publish); ok {
-			got = append(got, p.Topic)
-			if left := p.Properties[0].Int; left < 90 || left > 98 {
-				t.Errorf("%d seconds are left", left)
-			}
+		got = append(got, p.Topic)
+		least := 99 - int(time.Since(published).Seconds())
+		if left := int(p.Properties[0].Int); left < least || left > 98 {
+			t.Errorf("%d seconds are left, want %d to 98", left, least)
 		}
 	}
 	if strings.Join(got, " ") != "r/long" {

@@ -239,7 +239,7 @@ func TestTheStartCommandMayCleanUpAfterTheKillCommand_Integration(t *testing.T) 
 	c := play(t, "listen")
 	c.Dir, c.Grace = t.TempDir(), time.Minute
 	c.Args = append(Shell(`mkdir name || exit 1; "$0" & echo $! >pid; wait; sleep 0.3; rmdir name`), c.Args...)
-	c.Kill = Shell(`kill -9 $(cat pid)`)
+	c.Kill = Shell(`until test -s pid; do sleep 0.01; done; kill -9 $(cat pid)`)
 	if err := start(t, c).Restart(t.Context(), true); err != nil {
 		t.Error(err)
 	}

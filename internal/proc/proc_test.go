@@ -38,7 +38,8 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, "cannot bind: the moon is in the way")
 		os.Exit(7)
 	case "silent":
-		select {}
+		time.Sleep(time.Hour) // without cgo, the runtime would end an empty select as a deadlock
+		os.Exit(0)
 	case "noisy":
 		line := strings.Repeat("x", 99)
 		for range 5000 {
@@ -113,6 +114,16 @@ func start(t *testing.T, c Command) *Process {
 	return p
 }
 
+// startWithChild starts an actor that has a child. Its port may answer before its output has been read.
+func startWithChild(t *testing.T) *Process {
+	t.Helper()
+	p := start(t, play(t, "child"))
+	if !await(time.Minute, nil, func() bool { return strings.HasSuffix(p.Output(), "\n") }) {
+		t.Fatalf("the actor has printed no line: %q", p.Output())
+	}
+	return p
+}
+
 func answers(ctx context.Context, address string) bool {
 	state, _ := port(address).State(ctx)
 	return state == Answers
@@ -177,7 +188,7 @@ func TestRestartMakesANewProcess_Integration(t *testing.T) {
 
 func TestUsageCountsWhatTheProcessTakes_Integration(t *testing.T) {
 	tier.Integration(t)
-	p := start(t, play(t, "child"))
+	p := startWithChild(t)
 	u, err := p.Usage()
 	if err != nil {
 		t.Skip(err)
@@ -244,7 +255,7 @@ func TestStopKillsTheChildOfAShellAfterTheGrace_Integration(t *testing.T) {
 
 func TestKillTakesTheChildrenAlong_Integration(t *testing.T) {
 	tier.Integration(t)
-	p := start(t, play(t, "child"))
+	p := startWithChild(t)
 	_, rest, ok := strings.Cut(p.Output(), "child=")
 	if !ok {
 		t.Fatalf("no child in %q", p.Output())
