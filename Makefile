@@ -24,9 +24,11 @@ test: ## run the quick tests; needs only Go and make
 	$(TEST) -p 3 ./specs ./test/proof ./cmd/... ./...
 
 # All tests of the nested module belong to this tier. They run even if the main module fails.
-integration: ## run the tests that race real processes or real seconds, need other programs, or take long
+SKIP =
+integration: ## run the tests that race real processes or seconds, need other programs, or take long (SKIP=REGEXP)
 	@status=0; \
-	$(TEST) -count=1 -run '_Integration$$' -p 3 ./test/proof ./cmd/... ./test/compat ./... || status=1; \
+	$(TEST) -count=1 -run '_Integration$$' -skip '$(SKIP)' -p 3 \
+	  ./test/proof ./cmd/... ./test/compat ./specs/runner ./fuzz/campaign ./... || status=1; \
 	($(PEERS) $(TEST) -count=1 -run . ./...) || status=1; \
 	exit $$status
 
