@@ -102,7 +102,8 @@ func onlyFor(t *testing.T, user, url string) func(net.Conn) {
 	}
 }
 
-func TestAWrongPasswordIsGradedByWhatIsKnown(t *testing.T) {
+func TestAWrongPasswordIsGradedByWhatIsKnown_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	users := []core.User{{Name: "ann", Password: "wrong"}}
 	strict := brokertest.Reference(t, reference.Options{Users: users}).URL()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/generate"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -77,9 +78,10 @@ func missing(reachable map[string]bool, seen []Situation) (list []string) {
 	return list
 }
 
-// TestConversationsReachTheirCells: the conversations come to cells that are
+// TestConversationsReachTheirCells_Integration: the conversations come to cells that are
 // possible only, and to most of them soon.
-func TestConversationsReachTheirCells(t *testing.T) {
+func TestConversationsReachTheirCells_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	cells := map[generate.Cell]int{}
 	g := generate.New(generate.Options{Seed: 1})

@@ -9,13 +9,15 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 var cases = flag.Uint64("cases", 3000, "how many test cases TestConversationsAreReadBack generates")
 
-// TestConversationsAreReadBack: the text of each conversation is read as the same
+// TestConversationsAreReadBack_Integration: the text of each conversation is read as the same
 // steps. FuzzParse of fuzz/script holds it of what people may write.
-func TestConversationsAreReadBack(t *testing.T) {
+func TestConversationsAreReadBack_Integration(t *testing.T) {
+	tier.Integration(t)
 	g := New(everything(11))
 	var next, steps, size atomic.Uint64
 	var workers sync.WaitGroup

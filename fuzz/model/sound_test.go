@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -25,10 +26,11 @@ var (
 	brokerURL = flag.String("url", "", "a broker for TestTheModelAccusesNobodyWrongly in place of the reference broker")
 )
 
-// TestTheModelAccusesNobodyWrongly holds the model against the healthy
+// This test holds the model against the healthy
 // reference broker, and against it under policies: a finding is a fault of the
 // model.
-func TestTheModelAccusesNobodyWrongly(t *testing.T) {
+func TestTheModelAccusesNobodyWrongly_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for name, policies := range map[string]map[string]string{
 		"defaults":  nil,

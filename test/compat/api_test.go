@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // loadPackages returns the packages of the tree that another module can import.
@@ -173,7 +175,8 @@ func isType(o types.Object) bool {
 	return ok
 }
 
-func TestEveryTypeInTheAPICanBeNamed(t *testing.T) {
+func TestEveryTypeInTheAPICanBeNamed_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for _, line := range unnameable(publicPackages(t)) {
 		t.Errorf("%s, which another module cannot name: export an alias of it", line)
@@ -208,9 +211,10 @@ var V hidden`
 	}
 }
 
-// TestTypesKeepTheirMembers covers what apidiff does not look into: a type that is an
+// This test covers what apidiff does not look into: a type that is an
 // alias of one in another package.
-func TestTypesKeepTheirMembers(t *testing.T) {
+func TestTypesKeepTheirMembers_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	var list []string
 	for _, o := range exported(publicPackages(t)) {
@@ -227,8 +231,9 @@ func TestTypesKeepTheirMembers(t *testing.T) {
 	keeps(t, "members.txt", list)
 }
 
-// TestFieldsKeepTheirJSONNames covers also the optional fields that no sample of a result has.
-func TestFieldsKeepTheirJSONNames(t *testing.T) {
+// This test covers also the optional fields that no sample of a result has.
+func TestFieldsKeepTheirJSONNames_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	var list []string
 	for _, o := range exported(publicPackages(t)) {

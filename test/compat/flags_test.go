@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // hidden are the flags that no help shows, by command.
@@ -81,7 +83,8 @@ func describe(t *testing.T, name string) []string {
 	return rows
 }
 
-func TestFlagsAreKept(t *testing.T) {
+func TestFlagsAreKept_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	if *freeze {
 		freezeList(t, "flags.tsv", describe(t, "mqttcheck"))
@@ -120,8 +123,9 @@ func keepsFlags(t *testing.T, path string) {
 	}
 }
 
-// TestListsOfValuesAreKept covers what the type of a flag does not show: commas and repetition.
-func TestListsOfValuesAreKept(t *testing.T) {
+// This test covers what the type of a flag does not show: commas and repetition.
+func TestListsOfValuesAreKept_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	both := exits(t, 0, "list", "v311/3.12", "v5/3.12").stdout
 	for _, flags := range [][]string{{"-V", "3.1.1,5"}, {"-V", "3.1.1", "-V", "5"}} {

@@ -9,10 +9,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
-func TestEachSwitchMakesItsChangeAlone(t *testing.T) {
+func TestEachSwitchMakesItsChangeAlone_Integration(t *testing.T) {
+	tier.Integration(t)
 	const toy = "./testdata/toy"
 	sources, err := load(toy)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
@@ -24,7 +25,8 @@ func failures(r reports.Result) (list []string) {
 	return list
 }
 
-func TestALongLinkChangesNoScenarioAndNoFailure(t *testing.T) {
+func TestALongLinkChangesNoScenarioAndNoFailure_Integration(t *testing.T) {
+	tier.Integration(t)
 	over := func(roundTrip time.Duration) reports.Result {
 		b := broker{defects: []string{"unsubscribe-first-only", "no-local-ignored"}, setUp: setUp{roundTrip: roundTrip}}
 		return b.judge(t, runner.Config{Select: []string{"v5/journey/live"}})

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
@@ -34,7 +35,8 @@ var observedUnderDefects = []struct {
 	}},
 }
 
-func TestObservationsChangeUnderDefects(t *testing.T) {
+func TestObservationsChangeUnderDefects_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, tc := range observedUnderDefects {
 		t.Run(tc.defects[0], func(t *testing.T) {
 			result := broker{defects: tc.defects}.judge(t, runner.Config{Select: []string{"v311/4.7.2-dollar-other-use"}})

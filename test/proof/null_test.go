@@ -8,6 +8,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -112,10 +113,11 @@ func TestNullBrokersThatDeliverNothingAreDeclined(t *testing.T) {
 	}
 }
 
-// TestNullBrokers runs the suite on a broker that copies every message to everybody: no run
+// This test runs the suite on a broker that copies every message to everybody: no run
 // succeeds, and a numbered statement passes only for a known reason. Without -all the checks
 // are those of one section.
-func TestNullBrokers(t *testing.T) {
+func TestNullBrokers_Integration(t *testing.T) {
+	tier.Integration(t)
 	const ceiling = 25 // of numbered statements that pass
 	for version, passes := range map[string][]map[string]string{"v311": {nullPasses, floodPasses}, "v5": {nullPasses5, floodPasses5}} {
 		t.Run(version, func(t *testing.T) {

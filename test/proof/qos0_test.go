@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -44,7 +45,8 @@ func demandFailures(t *testing.T, result reports.Result, keys []string) {
 	}
 }
 
-func TestDefectsAreFoundAtQoS0(t *testing.T) {
+func TestDefectsAreFoundAtQoS0_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, name := range []string{
 		"will-after-disconnect", "will-never-retained", "will-delay-ignored", "will-despite-return", "session-never-expires",
 		"no-local-lost-on-resume", "no-local-not-replaced", "retain-handling-1-always", "identifiers-missing",
@@ -58,7 +60,8 @@ func TestDefectsAreFoundAtQoS0(t *testing.T) {
 	}
 }
 
-func TestAnUnfinishedBrokerIsJudgedAtQoS0(t *testing.T) {
+func TestAnUnfinishedBrokerIsJudgedAtQoS0_Integration(t *testing.T) {
+	tier.Integration(t)
 	b := atQoS0("identifiers-missing", "no-local-ignored", "retain-as-published-ignored", "retain-handling-ignored",
 		"session-never-expires", "will-delay-ignored")
 
@@ -73,7 +76,8 @@ func TestAnUnfinishedBrokerIsJudgedAtQoS0(t *testing.T) {
 	})
 }
 
-func TestPoliciesAreNoFailureAtQoS0(t *testing.T) {
+func TestPoliciesAreNoFailureAtQoS0_Integration(t *testing.T) {
+	tier.Integration(t)
 	allowed := map[string]allowance{
 		onlyQoS0: {},
 		onlyQoS0 + ",retain-qos0=drop,qos0-offline=keep,share-qos0-sent=repeated": {},

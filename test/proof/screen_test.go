@@ -12,6 +12,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -202,7 +203,8 @@ func TestWhichDefectsAreScreened(t *testing.T) {
 	}
 }
 
-func TestTheScreenFindsWhatADefectDisturbs(t *testing.T) {
+func TestTheScreenFindsWhatADefectDisturbs_Integration(t *testing.T) {
+	tier.Integration(t)
 	const ping, dup = "v5/3.12.4/pingresp", "v5/3.3.1.1"
 	p, r := newProver(t), new(recorder)
 	broker{recorder: r}.judge(t, runner.Config{Select: []string{ping, dup}})
