@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -91,7 +92,8 @@ func TestLegalConversationsAreLegal(t *testing.T) {
 	}
 }
 
-func TestConversationsReachTheCells(t *testing.T) {
+func TestConversationsReachTheCells_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	g := New(Options{Seed: 3})
 	seen := map[Cell]int{}

@@ -12,6 +12,7 @@ import (
 	"github.com/leanovate/gopter/gen"
 	"github.com/leanovate/gopter/prop"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -46,7 +47,8 @@ func randomPolicy(seed uint64) (p core.Policy, chosen []string, err error) {
 	return p, chosen, nil
 }
 
-func TestTheJudgeAccusesNoPolicy(t *testing.T) {
+func TestTheJudgeAccusesNoPolicy_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	ps := properties()
 	ps.Property("nothing is found on the reference", nothingIsFound(false))
@@ -75,9 +77,10 @@ func nothingIsFound(lagging bool) gopter.Prop {
 	}, someSeed, someMoves)
 }
 
-// TestTheJudgeFindsDefects shows that the histories of the property above are rich enough
+// This test shows that the histories of the property above are rich enough
 // to fail it, and that the judge then names a statement which the defect declares.
-func TestTheJudgeFindsDefects(t *testing.T) {
+func TestTheJudgeFindsDefects_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for _, name := range []string{
 		"delivered-at-granted-qos", "unsubscribe-ignored", "suback-missing", "qos1-unacknowledged", "session-present-always",

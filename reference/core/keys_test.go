@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -95,9 +96,10 @@ func TestDefectsAreWellFormed(t *testing.T) {
 	}
 }
 
-// TestDefectsDoNotCrash runs every script on a server with each defect: it may
+// This test runs every script on a server with each defect: it may
 // do anything but panic. (Those that are meant to crash show as Fuzz.)
-func TestDefectsDoNotCrash(t *testing.T) {
+func TestDefectsDoNotCrash_Integration(t *testing.T) {
+	tier.Integration(t)
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil {
 		t.Fatal(err)

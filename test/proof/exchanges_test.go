@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -253,7 +254,8 @@ var wrongTitles = []exchange{
 	},
 }
 
-func TestExchangesGetTheRightVerdict(t *testing.T) {
+func TestExchangesGetTheRightVerdict_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, x := range slices.Concat(hiddenFaults, wrongStatements, missedFaults, wrongTitles) {
 		t.Run(x.name, func(t *testing.T) {
 			b := broker{defects: strings.Fields(x.defects), policies: x.policies}

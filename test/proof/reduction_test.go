@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -29,7 +30,8 @@ func onlyFailure(t *testing.T, b broker, c runner.Config) reports.Finding {
 	return failures[0]
 }
 
-func TestALongExchangeIsReducedToItsCause(t *testing.T) {
+func TestALongExchangeIsReducedToItsCause_Integration(t *testing.T) {
+	tier.Integration(t)
 	b := broker{defects: []string{quotaDefect}, policies: map[string]string{"window": "20"}, cleans: true}
 	f := onlyFailure(t, b, runner.Config{Select: []string{refusedQoS2}})
 	if sent := scriptOf(t, f).Packets(); sent > 8 || !strings.Contains(f.Script, "sub > PUBREC for=m1 code=0x80\n") {

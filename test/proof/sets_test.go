@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -25,10 +26,11 @@ const (
 	caughtPercent = 95
 )
 
-// TestSetsOfDefects runs the suite on brokers with five random narrow defects. Nothing fails that they
+// This test runs the suite on brokers with five random narrow defects. Nothing fails that they
 // do not violate. A baseline for four of them holds for those four, and nearly always fails with the
 // fifth: one defect can hide another. Without -all one set meets the checks of its own statements.
-func TestSetsOfDefects(t *testing.T) {
+func TestSetsOfDefects_Integration(t *testing.T) {
+	tier.Integration(t)
 	p := newProver(t)
 	if !*all {
 		var set []core.Defect
@@ -150,7 +152,8 @@ func (n *narrowDefects) selectors(set []core.Defect) (ids []string) {
 }
 
 // A baseline for one fault does not accept a second that only scenarios show, under the same statement.
-func TestASecondFaultOfAStatementFailsTheBaseline(t *testing.T) {
+func TestASecondFaultOfAStatementFailsTheBaseline_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, tc := range []struct{ known, added, statement, family string }{
 		{"quota-by-pubrec", "receive-maximum-carried-over", "v5/MQTT-3.3.4-9", "v5/journey/in-flight"},
 		{"unsubscribe-undone-by-resume", "replaced-survives-removal", "v5/MQTT-3.10.4-2", "v5/sequence/subscriptions"},

@@ -9,6 +9,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -110,7 +111,8 @@ func TestAForcedStopCountsAsAKill(t *testing.T) {
 	}
 }
 
-func TestTheLoadAndTheRestartsGoOnAfterALoss(t *testing.T) {
+func TestTheLoadAndTheRestartsGoOnAfterALoss_Integration(t *testing.T) {
+	tier.Integration(t)
 	inMemory(t, func(t *testing.T, n network.Network) {
 		s := serve(t, n, reference.Options{Defects: []string{"restart-drops-subscriptions"}, Data: t.TempDir()})
 		c := config(s, 0)

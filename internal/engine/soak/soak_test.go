@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
@@ -166,7 +167,8 @@ var proofs = map[string]struct {
 	"restart-loses-in-flight":        {6000, "lost-message", ledger.Kill},
 }
 
-func TestDefectsAreFoundOnTheirStatementsAlone(t *testing.T) {
+func TestDefectsAreFoundOnTheirStatementsAlone_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	for _, d := range core.CurrentDefects() {
 		proof, ok := proofs[d.Name]
