@@ -36,13 +36,17 @@ func newCompare() *cobra.Command {
 			}
 			var results []reports.Named
 			outputs := []files.Output{
-				{Path: html, Render: func(w io.Writer, _ reports.Result) error { return reports.CompareHTML(w, results) }},
-				{Path: markdown, Render: func(w io.Writer, _ reports.Result) error { return reports.CompareMarkdown(w, results) }},
+				{Path: html, Format: files.HTML, Render: func(w io.Writer, _ reports.Result) error {
+					return reports.CompareHTML(w, results)
+				}},
+				{Path: markdown, Format: files.Markdown, Render: func(w io.Writer, _ reports.Result) error {
+					return reports.CompareMarkdown(w, results)
+				}},
 			}
 			if err := needPaths(cmd); err != nil {
 				return err
 			}
-			if err := files.Check(args, files.Paths(outputs)); err != nil {
+			if err := files.Check(args, outputs...); err != nil {
 				return err
 			}
 			for i, name := range columnNames(args) {

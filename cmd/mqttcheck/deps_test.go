@@ -82,8 +82,8 @@ var arrows = map[string][]string{
 	"fuzz/oracle":         {"internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
 	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
 	"fuzz/shrink":         {"internal/mqtt/fields", "fuzz/internal/trait", "fuzz/script", "specs/wire"},
-	"fuzz/finding":        {"fuzz/script", "internal/mqtt/fields"},
-	"fuzz/campaign":       {"internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
+	"fuzz/finding":        {"internal/engine/files/stamp", "fuzz/script", "internal/mqtt/fields"},
+	"fuzz/campaign":       {"internal/engine/files/stamp", "internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
 
 	"internal/engine/soak":        {"internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
 	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},
@@ -98,7 +98,7 @@ var arrows = map[string][]string{
 	"internal/engine/preflight": {"internal/verdict/evidence", "specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
-	"internal/engine/files":     {"internal/engine/message", "reports"},
+	"internal/engine/files":     {"internal/engine/files/stamp", "golang.org/x/text/...", "internal/engine/message", "reports"},
 	"internal/base/layout":      {"github.com/charmbracelet/x/ansi", "golang.org/x/term"},
 	"internal/engine/message":   {"reports"},
 	"internal/base/nearest":     {"specs/normative"},
@@ -116,6 +116,9 @@ var arrows = map[string][]string{
 	"internal/engine/testserver":   {"internal/base/network", "internal/mqtt/listener", "internal/proc", "internal/verdict/clientjudge", "internal/verdict/record", "specs/normative", "specs/wire", "github.com/onsi/gomega"},
 	"specs/client":                 {"internal/base/label", "internal/engine/testserver", "internal/mqtt/protocol", "internal/verdict/clientjudge", "internal/verdict/record", "internal/verdict/specreport", "specs/checkid", "specs/normative", "specs/wire", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega"},
 	"reference/client":             {"internal/base/words", "internal/base/network", "reference/packet", "github.com/coder/websocket"},
+
+	// What protects a user's files and secrets.
+	"internal/engine/files/stamp": {},
 
 	// A broker that crashes.
 	"internal/base/stack":    {},

@@ -11,6 +11,7 @@ import (
 
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -116,6 +117,9 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 	}
 	address := to.address
 	if err := cmp.Or(makeFolder("--out", f.dir, fuzzing.FindingsDir(f.dir)), makeFolder("--corpus", f.corpus, f.corpus)); err != nil {
+		return err
+	}
+	if err := files.Check(f.conn.inputs(), files.JSON(summaryPath(f.dir))); err != nil {
 		return err
 	}
 	known, err := f.reports.prepare(cmd, f.conn.inputs())

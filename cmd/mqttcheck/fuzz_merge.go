@@ -39,7 +39,14 @@ func (a *app) fuzzMerge(cmd *cobra.Command, r fuzzReports, out string, dirs []st
 	if err := makeFolder("OUT", out, fuzzing.FindingsDir(out)); err != nil {
 		return err
 	}
-	known, err := r.prepare(cmd, nil)
+	var inputs []string
+	for _, dir := range dirs {
+		inputs = append(inputs, summaryPath(dir))
+	}
+	if err := checkMergedSummary(summaryPath(out), inputs); err != nil {
+		return err
+	}
+	known, err := r.prepare(cmd, inputs)
 	if err != nil {
 		return err
 	}
@@ -83,6 +90,16 @@ func (a *app) fuzzMerge(cmd *cobra.Command, r fuzzReports, out string, dirs []st
 		return err
 	}
 	return exitWith(result.ExitCode())
+}
+
+// checkMergedSummary protects the summary of the first job in "fuzz merge job-*". If the output folder is also
+// an input, its summary becomes part of the merged summary, so nothing is lost.
+func checkMergedSummary(path string, inputs []string) error {
+	isInput := files.CheckDistinct(inputs, []string{path}) != nil
+	if isInput {
+		return files.Check(nil, files.JSON(path))
+	}
+	return files.Check(nil, files.Output{Path: path, Format: files.Merged})
 }
 
 // maxFuzzFile bounds the summary of a campaign, which has at most 50 traces.

@@ -98,7 +98,7 @@ func (a *app) initialize(cmd *cobra.Command, f runFlags, urls []string, out stri
 		return exists
 	} else if out == "" {
 		return exitf(exitUsage, "--out needs the path of a file")
-	} else if err := files.Check(nil, []string{out}); err != nil {
+	} else if err := files.Check(nil, files.Output{Path: out}); err != nil {
 		return exitf(exitUsage, "%w", err)
 	}
 	d := draft{Given: map[string]bool{}, V5: true, Variants: missingVariants(preflight.Profile{Offered: map[string]bool{normative.V5: true}})}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/engine/catalog"
-	"github.com/mqttcheck/mqttcheck/internal/engine/message"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -172,23 +172,18 @@ func listedOf(st normative.Statement, all []shard.Check) listed {
 }
 
 // writeJSON writes a value to a file, or to stdout for "-".
-func (a *app) writeJSON(path string, v any) error {
-	encode := func(w io.Writer) error {
+func (a *app) writeJSON(path string, format files.Format, v any) error {
+	encode := func(w io.Writer, _ reports.Result) error {
 		enc := json.NewEncoder(w)
 		enc.SetEscapeHTML(false)
 		enc.SetIndent("", " ")
 		return enc.Encode(v)
 	}
-	if path == "-" {
-		return encode(a.stdout)
+	output := files.Output{Path: path, Format: format, Render: encode}
+	if err := files.Check(nil, output); err != nil {
+		return err
 	}
-	if err := reports.CheckOutput(path); err != nil {
-		return exitf(exitUsage, "%s", message.Of(err))
-	}
-	if err := reports.WriteFile(path, encode); err != nil {
-		return exitf(exitUsage, "%s", message.Of(err))
-	}
-	return nil
+	return files.Write(a.stdout, reports.Result{}, []files.Output{output})
 }
 
 func (a *app) printList(cmd *cobra.Command, rows []listed, path string) error {
@@ -196,7 +191,7 @@ func (a *app) printList(cmd *cobra.Command, rows []listed, path string) error {
 		return err
 	}
 	if path != "" {
-		return a.writeJSON(path, rows)
+		return a.writeJSON(path, files.List, rows)
 	}
 	if err := written(a.stdout, func(w io.Writer) { printRows(w, rows) }); err != nil {
 		return err

@@ -59,7 +59,7 @@ func (o *outputFlags) addRenderings(flags *pflag.FlagSet) {
 }
 
 func (o outputFlags) renderings() []files.Output {
-	return []files.Output{{Path: o.junit, Render: reports.JUnit}, {Path: o.html, Render: reports.HTML}, {Path: o.markdown, Render: reports.Markdown}}
+	return files.Renderings(o.junit, o.html, o.markdown)
 }
 
 func (o outputFlags) reportPaths() []string { return []string{o.json, o.junit, o.html, o.markdown} }
@@ -69,7 +69,9 @@ func (o outputFlags) paths() []string { return append(o.reportPaths(), o.writeBa
 // check vets the flags before any work is done. The baseline may be read and then written
 // anew; no report may replace it, nor one of the inputs.
 func (o outputFlags) check(cmd *cobra.Command, inputs []string) error {
-	return cmp.Or(needPaths(cmd), o.display.check(), files.Check(inputs, o.paths()), files.Check([]string{o.baseline}, o.reportPaths()))
+	outputs := slices.Concat([]files.Output{files.JSON(o.json)}, o.renderings(), []files.Output{files.Baseline(o.writeBaseline)})
+	return cmp.Or(needPaths(cmd), o.display.check(),
+		files.CheckDistinct([]string{o.baseline}, o.reportPaths()), files.Check(inputs, outputs...))
 }
 
 // prepare is check, and reads the baseline.

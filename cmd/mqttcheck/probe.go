@@ -92,7 +92,9 @@ type measurement struct {
 // measure points f at its broker, and returns the profile and the keys of the versions asked for.
 func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured measurement, versions []string, err error) {
 	versions, err = protocol.Parse(f.Versions)
-	if err = errors.Join(err, needPaths(cmd), files.Check(f.conn.inputs(), []string{f.Reports.JSON})); err != nil {
+	output := files.Output{Path: f.Reports.JSON, Format: files.Profile}
+	err = errors.Join(err, needPaths(cmd), files.Check(f.conn.inputs(), output))
+	if err != nil {
 		return measured, nil, exitf(exitUsage, "%w", err)
 	}
 	if err := checkWaits(f.Timeout, f.Settle); err != nil {
@@ -137,7 +139,7 @@ func (a *app) probe(cmd *cobra.Command, f runFlags, urls []string) error {
 	}
 	p.Embedded, p.Cluster = f.Origin.Embedded, clusterOf(f.Nodes, measured.Cluster)
 	if f.Reports.JSON != "" {
-		err = a.writeJSON(f.Reports.JSON, p)
+		err = a.writeJSON(f.Reports.JSON, files.Profile, p)
 	}
 	if err == nil && f.Reports.JSON != "-" {
 		err = written(a.stdout, func(w io.Writer) { p.print(w, versions, measured.NotOffered) })

@@ -4,12 +4,14 @@ import (
 	"bufio"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -56,8 +58,11 @@ func (f reportFlags) report(cmd *cobra.Command, path string) error {
 	}
 	outputs, paths := append(f.renderings(), files.Baseline(f.writeBaseline)), f.paths()
 	text := f.text || f.display.verbose || f.display.quiet || cmp.Or(paths...)+f.reproducers == ""
+	say := func(format string, args ...any) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "mqttcheck:", message.OneLine(fmt.Sprintf(format, args...)))
+	}
 	err = errors.Join(
-		files.Write(cmd.OutOrStdout(), result, outputs), files.WriteReproducers(f.reproducers, result),
+		files.Write(cmd.OutOrStdout(), result, outputs), files.WriteReproducers(f.reproducers, result, say),
 		f.display.show(cmd, result, text, slices.Contains(paths, "-")))
 	if err != nil || f.baseline == "" {
 		return err

@@ -94,7 +94,7 @@ func (a *app) applySettings(cmd *cobra.Command, args []string, keys settings.Key
 	}
 	for _, name := range []string{"json", "junit", "html", "markdown", "write-baseline"} {
 		if f := cmd.Flags().Lookup(name); f != nil && err == nil {
-			err = files.Check(a.targetFile.Inputs, []string{f.Value.String()})
+			err = files.CheckDistinct(a.targetFile.Inputs, []string{f.Value.String()})
 		}
 	}
 	return applied, err

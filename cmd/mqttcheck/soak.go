@@ -114,7 +114,7 @@ func (a *app) soak(cmd *cobra.Command, f soakFlags, args []string) error {
 	if err != nil {
 		return a.reportUntested(f.out, f.URL, info.Started, err, reports.JSON)
 	}
-	return cmp.Or(f.out.write(cmd, result, files.Output{Path: f.out.json, Render: reports.JSON}), exitWith(result.ExitCode()))
+	return cmp.Or(f.out.write(cmd, result, files.JSON(f.out.json)), exitWith(result.ExitCode()))
 }
 
 // check vets the flags of the load, and completes its configuration.

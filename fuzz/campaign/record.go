@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files/stamp"
 )
 
 // sighting is a finding in one play.
@@ -173,7 +174,9 @@ func (c *campaign) report(s sighting, file finding.File, more ...key) {
 	}), r)
 	c.mu.Unlock()
 	for _, path := range stale {
-		_ = os.Remove(path) // without --out there is none
+		if stamp.Unedited(path) {
+			_ = os.Remove(path) // a file that remains is only redundant
+		}
 	}
 	c.save(r, s, file)
 	if c.o.Found != nil {

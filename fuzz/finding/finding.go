@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files/stamp"
 )
 
 // Extension is that of the files.
@@ -210,8 +211,11 @@ func (f File) path(dir string) string {
 	if _, err := os.Stat(own); err == nil {
 		return own
 	}
-	if old, err := Load(plain); err == nil && old.ID != f.ID && old.ID != "" && f.ID != "" {
-		return own
+	for _, path := range []string{plain, stamp.Place(plain)} {
+		old, err := Load(path)
+		if err == nil && old.ID != f.ID && old.ID != "" && f.ID != "" {
+			return own
+		}
 	}
 	return plain
 }
@@ -220,12 +224,19 @@ func (f File) path(dir string) string {
 var saving sync.Mutex
 
 // Save writes the file into a folder, beside what is there already: a finding that is
-// known is replaced only by one that is reproducible where that is not, or smaller. It
-// returns the path.
+// known is replaced only by one that is reproducible where that is not, or smaller. A file that
+// may have been edited is never replaced: a different script gets another name. It returns the path.
 func (f File) Save(dir string) (string, error) {
 	saving.Lock()
 	defer saving.Unlock()
-	path := f.path(dir)
+	usual := f.path(dir)
+	path := stamp.Place(usual)
+	if path != usual {
+		kept, err := Load(usual)
+		if err == nil && kept.Key == f.Key && slices.EqualFunc(f.Script, kept.Script, script.Step.Equal) {
+			return usual, nil
+		}
+	}
 	if old, err := Load(path); err == nil && !f.better(old) {
 		return path, nil
 	}
@@ -234,7 +245,7 @@ func (f File) Save(dir string) (string, error) {
 		return "", err
 	}
 	defer os.Remove(temporary.Name())
-	_, err = temporary.Write(f.Format())
+	_, err = temporary.WriteString(stamp.Add(path, string(f.Format())))
 	if err = errors.Join(err, temporary.Chmod(0o644), temporary.Close()); err != nil {
 		return "", err
 	}

@@ -187,3 +187,33 @@ func TestFormat3IsReadInEachEncodingAndLetterCase(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEditedFindingIsKept(t *testing.T) {
+	dir := t.TempDir()
+	large := sample()
+	large.Script = append(large.Script, script.Step{Op: script.Send, Bytes: make([]byte, 100)})
+	path, err := large.Save(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved, _ := os.ReadFile(path)
+	edited := append(saved, "# my note\n"...)
+	if err := os.WriteFile(path, edited, 0o644); err != nil {
+		t.Fatal(err)
+	}
+
+	same, err := large.Save(dir)
+	if err != nil || same != path {
+		t.Errorf("the same script is saved as %s, %v", same, err)
+	}
+	beside, err := sample().Save(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Load(beside); err != nil || len(got.Script) != len(sample().Script) {
+		t.Errorf("the smaller script has %d steps, %v", len(got.Script), err)
+	}
+	if got, _ := os.ReadFile(path); !bytes.Equal(got, edited) {
+		t.Errorf("the edited file has become\n%s", got)
+	}
+}

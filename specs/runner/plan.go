@@ -150,10 +150,10 @@ func (p *plan) checkOutputs() error {
 		return err
 	}
 	// The baseline may be read and then written anew; no report may replace it.
-	if err := files.Check([]string{p.Baseline}, files.Paths(p.reports())); err != nil {
+	if err := files.Check([]string{p.Baseline}, p.reports()...); err != nil {
 		return err
 	}
-	return files.Check(nil, append(files.Paths(p.reports()), p.Reports.Baseline))
+	return files.Check(nil, append(p.reports(), files.Baseline(p.Reports.Baseline))...)
 }
 
 // readBaseline reads the known failures, and warns of lines that can match no check.
@@ -178,8 +178,5 @@ func (p *plan) readBaseline(show *progress) (err error) {
 // reports returns the files to write, apart from the baseline.
 func (p *plan) reports() []files.Output {
 	r := p.Reports
-	return []files.Output{
-		{Path: r.JSON, Render: reports.JSON}, {Path: r.JUnit, Render: reports.JUnit},
-		{Path: r.HTML, Render: reports.HTML}, {Path: r.Markdown, Render: reports.Markdown},
-	}
+	return append([]files.Output{files.JSON(r.JSON)}, files.Renderings(r.JUnit, r.HTML, r.Markdown)...)
 }

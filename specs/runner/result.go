@@ -98,7 +98,7 @@ func (p plan) write(result reports.Result, show *progress) error {
 			outputs = append(outputs, files.Baseline(path))
 		}
 	}
-	err := errors.Join(files.Write(os.Stdout, result, outputs), files.WriteReproducers(p.Reports.Reproducers, result))
+	err := errors.Join(files.Write(os.Stdout, result, outputs), files.WriteReproducers(p.Reports.Reproducers, result, show.Say))
 	if err != nil {
 		return runError{ErrReport, err}
 	}

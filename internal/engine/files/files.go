@@ -1,9 +1,13 @@
 // Package files reads and writes the files that a command line or a
 // configuration names. The path "-" is standard input or output. Each error is
 // one line for a user.
+//
+// The package also decides which files may be replaced: [Check] for an output that
+// the user names, and package stamp for a file that mqttcheck names.
 package files
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -18,13 +22,15 @@ import (
 // Output is one report to write, and how.
 type Output struct {
 	Path   string // "" for none
+	Format Format // of a file that the output may replace
 	Render func(io.Writer, reports.Result) error
 }
 
 // Baseline is the output of --write-baseline, which updates a file that exists.
 func Baseline(path string) Output {
-	return Output{path, func(w io.Writer, r reports.Result) error {
-		if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() {
+	return Output{path, baseline, func(w io.Writer, r reports.Result) error {
+		info, err := os.Stat(path)
+		if streamPath.MatchString(path) || err != nil || !info.Mode().IsRegular() {
 			return reports.WriteBaseline(w, r)
 		}
 		old, err := os.Open(path)
@@ -36,25 +42,38 @@ func Baseline(path string) Output {
 	}}
 }
 
-// Paths returns the paths of outputs.
-func Paths(outputs []Output) []string {
-	paths := make([]string, len(outputs))
-	for i, o := range outputs {
-		paths[i] = o.Path
-	}
-	return paths
+// JSON is the output of --json for a result.
+func JSON(path string) Output { return Output{path, Result, reports.JSON} }
+
+// Renderings are the outputs of --junit, --html and --markdown.
+func Renderings(junit, html, markdown string) []Output {
+	return []Output{{junit, JUnit, reports.JUnit}, {html, HTML, reports.HTML}, {markdown, Markdown, reports.Markdown}}
 }
 
-// Check finds, before any work is done, an output that cannot be written or that
-// would overwrite an input or another output.
-func Check(inputs, outputs []string) error {
-	err := reports.CheckPaths(inputs, outputs)
-	for _, path := range outputs {
-		if err == nil && path != "" && path != "-" {
-			err = reports.CheckOutput(path)
+// Check finds, before any work is done, an output that cannot be written or that would
+// overwrite an input, another output or a file of another format.
+func Check(inputs []string, outputs ...Output) error {
+	var paths []string
+	for _, o := range outputs {
+		paths = append(paths, o.Path)
+	}
+	if err := CheckDistinct(inputs, paths); err != nil {
+		return err
+	}
+	for _, o := range outputs {
+		if o.Path == "" || streamPath.MatchString(o.Path) {
+			continue
+		}
+		if err := cmp.Or(reports.CheckOutput(o.Path), o.checkReplace()); err != nil {
+			return errors.New(message.Of(err))
 		}
 	}
-	if err != nil {
+	return nil
+}
+
+// CheckDistinct is the part of [Check] that finds an output that is also an input or another output.
+func CheckDistinct(inputs, outputs []string) error {
+	if err := reports.CheckPaths(inputs, outputs); err != nil {
 		return errors.New(message.Of(err))
 	}
 	return nil
@@ -80,18 +99,19 @@ func Read[T any](stdin io.Reader, path string, read func(io.Reader) (T, error)) 
 	return content, nil
 }
 
-// Write writes the outputs. One that cannot be written keeps none of the others
-// back: what was measured is not lost to a full disk.
+// Write writes outputs that have passed [Check]. One that cannot be written keeps none of
+// the others back: what was measured is not lost to a full disk.
 func Write(stdout io.Writer, result reports.Result, outputs []Output) error {
 	var failed []string
 	for _, o := range outputs {
 		var err error
-		switch o.Path {
-		case "":
-		case "-":
-			err = o.Render(stdout, result)
+		render := func(w io.Writer) error { return o.Render(w, result) }
+		switch {
+		case o.Path == "":
+		case streamPath.MatchString(o.Path):
+			err = writeStream(stdout, o.Path, render)
 		default:
-			err = reports.WriteFile(o.Path, func(w io.Writer) error { return o.Render(w, result) })
+			err = reports.WriteFile(o.Path, render)
 		}
 		if err != nil {
 			failed = append(failed, message.Of(err))

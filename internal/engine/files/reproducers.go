@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/files/stamp"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -24,16 +24,16 @@ func CheckReproducers(dir string) error {
 	case dir == "-":
 		return errors.New("the reproducers need a folder, not standard output")
 	case err != nil:
-		return Check(nil, []string{filepath.Clean(dir)})
+		return Check(nil, Output{Path: filepath.Clean(dir)})
 	case !info.IsDir():
 		return fmt.Errorf("cannot write the reproducers to %s: it is not a folder", dir)
 	}
-	return Check(nil, []string{filepath.Join(dir, "FINDING.md")})
+	return Check(nil, Output{Path: filepath.Join(dir, "FINDING.md")})
 }
 
 // WriteReproducers writes the files of [reports.Reproducers] to a folder, which it creates. It replaces
-// only reproducers of an earlier run, and deletes nothing.
-func WriteReproducers(dir string, result reports.Result) error {
+// only unedited reproducers. Where it keeps a file, it writes the new file under another name and says so.
+func WriteReproducers(dir string, result reports.Result, say func(format string, args ...any)) error {
 	if dir == "" {
 		return nil
 	}
@@ -41,32 +41,17 @@ func WriteReproducers(dir string, result reports.Result) error {
 		return fmt.Errorf("cannot write the reproducers: %w", err)
 	}
 	var outputs []Output
-	var foreign []string
 	contents := reports.Reproducers(result)
 	for _, name := range slices.Sorted(maps.Keys(contents)) {
-		path := filepath.Join(dir, name)
-		if !replaceable(path) {
-			foreign = append(foreign, name)
-			continue
+		usual := filepath.Join(dir, name)
+		path := stamp.Place(usual)
+		if path != usual {
+			say("%s is kept, because it may contain your edits; the new file is %s", usual, filepath.Base(path))
 		}
-		outputs = append(outputs, Output{path, func(w io.Writer, _ reports.Result) error {
-			_, err := io.WriteString(w, contents[name])
+		outputs = append(outputs, Output{Path: path, Render: func(w io.Writer, _ reports.Result) error {
+			_, err := io.WriteString(w, stamp.Add(path, contents[name]))
 			return err
 		}})
 	}
-	if err := Write(io.Discard, result, outputs); err != nil || foreign == nil {
-		return err
-	}
-	return fmt.Errorf("cannot write %s in %s: mqttcheck replaces only its own files", strings.Join(foreign, ", "), dir)
-}
-
-// replaceable tells whether a path is free, or a regular file that begins as a reproducer does.
-func replaceable(path string) bool {
-	info, err := os.Lstat(path)
-	if err != nil || !info.Mode().IsRegular() {
-		return errors.Is(err, fs.ErrNotExist)
-	}
-	start, err := Read(nil, path, func(in io.Reader) ([]byte, error) { return io.ReadAll(io.LimitReader(in, 200)) })
-	isScript := strings.HasPrefix(string(start), "mqttcheck-replay 3\nabout: ")
-	return err == nil && (isScript || strings.Contains(string(start), "Written by mqttcheck"))
+	return Write(io.Discard, result, outputs)
 }

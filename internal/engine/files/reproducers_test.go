@@ -1,6 +1,7 @@
 package files
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,27 +29,40 @@ func TestCheckReproducers(t *testing.T) {
 	}
 }
 
-func TestWriteReproducersReplacesOnlyItsOwnFiles(t *testing.T) {
+func TestWriteReproducersKeepsTheWorkOfAUser(t *testing.T) {
 	const script = "mqttcheck-replay 3\nabout: The broker fails\n\nc > CONNECT\nc must CONNACK\n"
-	dir := filepath.Join(t.TempDir(), "new")
-	r := reports.Result{Findings: []reports.Finding{{ID: "a", Severity: reports.Failure, Script: script}}}
-	if err := WriteReproducers(dir, r); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "README.md"), []byte("mine"), 0o666); err != nil {
-		t.Fatal(err)
-	}
-	r.Findings[0].Title, r.Findings[0].Script = "Again", script+"# Again\n"
-	r.Findings = append(r.Findings, reports.Finding{ID: "README", Severity: reports.Failure})
-
-	err := WriteReproducers(dir, r)
-
-	if err == nil || !strings.HasPrefix(err.Error(), "cannot write README.md in ") {
-		t.Errorf("got %v", err)
-	}
-	for name, want := range map[string]string{"a.md": "Again", "a.mqr": "Again", "a.py": "Again", "README.md": "mine"} {
-		if got, _ := os.ReadFile(filepath.Join(dir, name)); !strings.Contains(string(got), want) {
-			t.Errorf("%s lacks %q", name, want)
+	t.Chdir(t.TempDir())
+	var notes []string
+	run := func(title string) {
+		t.Helper()
+		notes = nil
+		finding := reports.Finding{ID: "a", Title: title, Severity: reports.Failure, Script: script + "# " + title + "\n"}
+		say := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
+		err := WriteReproducers("out", reports.Result{Findings: []reports.Finding{finding}}, say)
+		if err != nil {
+			t.Fatal(err)
 		}
+	}
+	run("First")
+	writeFile(t, "out/a.mqr", script+"# By hand\n")
+	writeFile(t, "out/a.py", readFile(t, "out/a.py")+"# Edited\n")
+	writeFile(t, "out/a.md", strings.ReplaceAll(readFile(t, "out/a.md"), "\n", "\r\n"))
+	run("Second")
+	writeFile(t, "out/a.new.py", readFile(t, "out/a.new.py")+"# Edited\n")
+	run("Third")
+
+	want := map[string]string{
+		"a.md": "Third", "a.mqr": "By hand", "a.new.mqr": "Third", "a.py": "Edited", "a.new.py": "Edited", "a.new2.py": "Third",
+	}
+	for name, text := range want {
+		if !strings.Contains(readFile(t, "out/"+name), text) {
+			t.Errorf("%s lacks %q", name, text)
+		}
+	}
+	if entries, _ := os.ReadDir("out"); len(entries) != len(want) {
+		t.Errorf("the folder has %v", entries)
+	}
+	if len(notes) != 2 || !strings.HasSuffix(notes[0], "a.new.mqr") {
+		t.Errorf("the notes are %q", notes)
 	}
 }
