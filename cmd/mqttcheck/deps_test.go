@@ -103,7 +103,7 @@ var arrows = map[string][]string{
 	"internal/engine/message":   {"reports"},
 	"internal/base/nearest":     {"specs/normative"},
 	"internal/mqtt/protocol":    {"specs/wire"},
-	"internal/proc":             {"internal/base/sockerr", "golang.org/x/sys/windows"},
+	"internal/proc":             {"internal/base/secrets", "internal/base/sockerr", "golang.org/x/sys/windows"},
 	"internal/base/sockerr":     {},
 	"internal/base/target":      {"github.com/youmark/pkcs8", "golang.org/x/text/..."},
 	"internal/base/version":     {},
@@ -119,6 +119,7 @@ var arrows = map[string][]string{
 
 	// What protects a user's files and secrets.
 	"internal/engine/files/stamp": {},
+	"internal/base/secrets":       {},
 
 	// A broker that crashes.
 	"internal/base/stack":    {},

@@ -16,7 +16,8 @@ type App struct {
 
 // StartApp runs a command line by the shell, with further environment variables.
 func StartApp(line string, env []string) (*App, error) {
-	j, err := Command{Env: env}.launch(Shell(line), io.Discard)
+	c := Command{Args: Shell(line), Env: env}
+	j, err := c.launch(c.Args, io.Discard, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +40,7 @@ func (a *App) Exited() <-chan struct{} { return a.exited }
 // Status says how it has ended, once Exited is closed.
 func (a *App) Status() string { return describe(a.job.err) }
 
-// Output returns the beginning and the end of what it has written.
+// Output returns the beginning and the end of what it has written, with secrets masked.
 func (a *App) Output() string { return a.job.output.String() }
 
 // Stop ends all its processes.

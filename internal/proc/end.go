@@ -164,7 +164,7 @@ func (c Command) hookTime() time.Duration { return max(c.Ready, c.Grace*3/2) }
 
 // hook runs the stop or kill command to its end, or until abort is closed.
 func (c Command) hook(name string, args []string, abort <-chan struct{}) error {
-	j, err := c.launch(args, io.Discard)
+	j, err := c.launch(args, io.Discard, nil)
 	if err != nil {
 		return failf(nil, "the %s command cannot be run: %v", name, err)
 	}

@@ -25,10 +25,11 @@ type job struct {
 	empty bool // no process is left, so the id of the group may be another's by now
 }
 
-// launch starts a command in a group of its own, and copies its output to all. The output
-// is read for as long as any process writes it: exec.Cmd would close the pipe after the
-// leader has ended, and a broker that logs while it shuts down would die of SIGPIPE.
-func (c Command) launch(args []string, all io.Writer) (*job, error) {
+// launch starts a command in a group of its own, and copies its output to all. If masked is not nil, it
+// receives the output without secrets. The output is read for as long as any process writes it:
+// exec.Cmd would close the pipe after the leader has ended, and a broker that logs while it
+// shuts down would die of SIGPIPE.
+func (c Command) launch(args []string, all, masked io.Writer) (*job, error) {
 	in, out, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -36,7 +37,7 @@ func (c Command) launch(args []string, all io.Writer) (*job, error) {
 	defer out.Close()
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = c.Dir, append(os.Environ(), c.Env...), out, out
-	j := &job{output: &tail{}, done: make(chan struct{})}
+	j := &job{output: &tail{secrets: c.secrets()}, done: make(chan struct{})}
 	if j.group, err = startGroup(cmd); err != nil {
 		_ = in.Close()
 		return nil, err
@@ -46,7 +47,12 @@ func (c Command) launch(args []string, all io.Writer) (*job, error) {
 	go func() {
 		defer close(copied)
 		defer in.Close()
-		_, _ = io.Copy(io.MultiWriter(all, j.output), in)
+		kept := io.MultiWriter(all, j.output)
+		if masked == nil {
+			_, _ = io.Copy(kept, in)
+			return
+		}
+		copyMasked(masked, io.TeeReader(in, kept), j.output.secrets)
 	}()
 	go func() {
 		defer close(j.done)
@@ -115,10 +121,14 @@ func await(limit time.Duration, abort <-chan struct{}, holds func() bool) bool {
 func (j *job) said() string {
 	const most = 300
 	lines := strings.Split(strings.TrimSpace(j.output.String()), "\n")
-	if last := strings.TrimSpace(lines[len(lines)-1]); last != "" {
-		return fmt.Sprintf("; it said: %.*s", most, last)
+	last := strings.TrimSpace(lines[len(lines)-1])
+	if len(last) > most {
+		last = strings.ToValidUTF8(withoutLastWord(last[:most]), "")
 	}
-	return ""
+	if last == "" {
+		return ""
+	}
+	return "; it said: " + last
 }
 
 // describe says how a process ended.

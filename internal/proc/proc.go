@@ -50,7 +50,7 @@ type Command struct {
 	Grace time.Duration
 	// Abort, once closed, turns an orderly stop into a kill.
 	Abort <-chan struct{}
-	// Output receives all that the start command writes, over all its lives.
+	// Output receives the lines that the start command writes, over all its lives, with secrets masked.
 	Output io.Writer
 	// Say receives a line about a slow start, and the error of Close.
 	Say func(line string)
@@ -130,7 +130,7 @@ func Start(ctx context.Context, c Command) (*Process, error) {
 	if c.Say == nil {
 		c.Say = func(string) {}
 	}
-	p := &Process{command: c, output: &tail{}}
+	p := &Process{command: c, output: &tail{secrets: c.secrets()}}
 	for _, l := range c.Listeners {
 		state, _ := l.State(ctx)
 		if state == Answers || state == Accepts && c.Stop == nil {
@@ -156,7 +156,7 @@ func (p *Process) start(ctx context.Context) error {
 		return err
 	}
 	c := p.command
-	j, err := c.launch(c.Args, io.MultiWriter(p.output, cmp.Or(c.Output, io.Discard)))
+	j, err := c.launch(c.Args, p.output, c.Output)
 	if err != nil {
 		return fmt.Errorf("proc: %w", err)
 	}

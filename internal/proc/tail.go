@@ -3,6 +3,8 @@ package proc
 import (
 	"fmt"
 	"sync"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/secrets"
 )
 
 // What is kept of the output of a process: the beginning, which has the first
@@ -14,6 +16,8 @@ const (
 
 // tail is an io.Writer that keeps a bounded part of what is written to it.
 type tail struct {
+	secrets *secrets.Set
+
 	mu      sync.Mutex
 	head    []byte
 	end     []byte
@@ -40,12 +44,19 @@ func (t *tail) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// String returns what is kept, with a note where something is missing.
+// String returns what is kept, with secrets masked and a note where something is missing.
 func (t *tail) String() string {
+	return t.secrets.Mask(t.unmasked())
+}
+
+func (t *tail) unmasked() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.dropped == 0 {
 		return string(t.head) + string(t.end)
 	}
-	return fmt.Sprintf("%s\n[%d bytes left out]\n%s", t.head, t.dropped, t.end)
+	head := withoutLastWord(string(t.head))
+	end := withoutFirstWord(string(t.end))
+	dropped := t.dropped + len(t.head) - len(head) + len(t.end) - len(end)
+	return fmt.Sprintf("%s\n[%d bytes left out]\n%s", head, dropped, end)
 }
