@@ -22,7 +22,8 @@ type Format struct {
 var (
 	// Result is the JSON of run, client, replay, soak and fuzz.
 	Result = beginning("a JSON result",
-		`\{\s*"schemaVersion":\s*("[\d.]+",\s*"tool":\s*\{\s*"name":\s*"mqttcheck"|1,\s*"broker":)`)
+		`\{\s*"schemaVersion":\s*("[\d.]+",\s*"tool":\s*\{\s*"name":\s*"mqttcheck"|1,\s*"broker":)`+
+			`|\{\s*"broker":\s*".*",\s*"schemaVersion":\s*1,`) // fuzz in the first release
 	// Merged is the summary of fuzz merge. It names no broker if no input had a summary.
 	Merged = beginning("a merged summary",
 		`\{\s*"schemaVersion":\s*1,\s*"broker":\s*(""|".*",\s*"seed":\s*\d+,\s*"seeds":)`)
