@@ -77,7 +77,7 @@ func (c Campaign) scriptsExitCode() int {
 	switch {
 	case c.count(Inconclusive, Error) > 0:
 		return exitUnsure
-	case len(c.Scripts) > 0 && c.count(Unsupported, Skip) == len(c.Scripts):
+	case c.Kind == replayKind && c.count(Unsupported, Skip) == len(c.Scripts):
 		return exitNothing
 	}
 	return 0
@@ -87,7 +87,7 @@ func (c Campaign) scriptsExitCode() int {
 func (r Result) withScripts(h headline) headline {
 	c := r.Campaign
 	switch code := c.scriptsExitCode(); {
-	case len(c.Scripts) == 0 || h.Mood != "good":
+	case c.Kind != replayKind || h.Mood != "good":
 	case code == exitUnsure:
 		h.Mood, h.Head = "open", "Inconclusive"
 	case code == exitNothing:

@@ -33,9 +33,8 @@ func (a *app) vetEmbedded(cmd *cobra.Command, url string) error {
 
 // signOfAnotherBroker describes a setting that is of no use to the embedded broker, or returns "".
 func (a *app) signOfAnotherBroker(cmd *cobra.Command) string {
-	mayBeEmpty := []string{settings.Variable(cmd.Name(), settings.URL), settings.Variable(settings.ConfigFlag)}
-	if cmd.Name() != "replay" { // which does not read MQTTCHECK_URL
-		mayBeEmpty = append(mayBeEmpty, settings.Variable(settings.URL))
+	mayBeEmpty := []string{
+		settings.Variable(cmd.Name(), settings.URL), settings.Variable(settings.ConfigFlag), settings.Variable(settings.URL),
 	}
 	for _, name := range mayBeEmpty {
 		if value, set := os.LookupEnv(name); set && value == "" {

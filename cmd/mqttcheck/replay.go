@@ -33,8 +33,9 @@ type replayFlags struct {
 	strict            bool
 }
 
-const replayHelp = `Plays scripts against the broker at URL, or the embedded reference broker. A PATH is a .mqr
-file or a folder of them: your own scripts, reproducers of run, or findings of fuzz --out.
+const replayHelp = `Plays scripts against the broker at URL. Without a URL, -h or MQTTCHECK_URL it uses the
+embedded reference broker. A PATH is a .mqr file or a folder of them: your own scripts,
+reproducers of run, or findings of fuzz --out.
 
 A script is judged by its assertions (must, never) and by the specification. The report says
 what could not be judged. docs/scripts.md describes how to write a script.
@@ -52,7 +53,7 @@ Exit codes:
   2    wrong usage, or a file that cannot be read or replayed
   3    the broker did not answer before a script
   4    none failed, but a script was inconclusive, such as by a failed set-up
-  5    nothing was tested: each script needs something that the broker lacks
+  5    nothing was tested: no script was found, or the broker supports none
   130  interrupted`
 
 const replayExample = `  mqttcheck replay examples mqtt://localhost:1883 --junit scripts.xml

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/mqttcheck/mqttcheck/fuzz/finding"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
@@ -38,8 +39,11 @@ func (r *replayer) report(cmd *cobra.Command, info reports.RunInfo, unplayed err
 	} else {
 		unplayed = exitWith(code)
 	}
+	if len(r.files) == 0 && !info.Interrupted {
+		unplayed = exitf(code, "nothing was tested: no %s file was found; name a script, or a folder with scripts", finding.Extension)
+	}
 	outputs := r.out.outputs(cmd, result, files.Output{Path: r.out.json, Render: reports.JSON})
-	if len(r.files) != 1 && !r.hasScripts() && !info.Interrupted {
+	if len(r.files) > 1 && !r.hasScripts() && !info.Interrupted {
 		r.printCounts(result.Campaign.Scripts)
 	}
 	// The lines of the findings are all the text about them, and one file that was not played has only its error.

@@ -55,8 +55,7 @@ func (k Keys) Environment(command string) []Layer {
 			continue
 		}
 		add(&own, key, Variable(command, key.Name))
-		// Without an address, replay uses the embedded broker: its scripts may crash another.
-		if k.Shares(command, key.Name) && (command != "replay" || key.Name != URL) {
+		if k.Shares(command, key.Name) {
 			add(&shared, key, Variable(key.Name))
 		}
 	}
