@@ -14,8 +14,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// To package grade a script is several checks: one for the specification, and one for each assertion
-// that has failed. Each play is an attempt of them, and has its index as its Position.
+// To package grade a script is several checks: one for the specification, one for its premises, and one for
+// each assertion that has failed. Each play is an attempt of them, and has its index as its Position.
 
 // ruleAttempts returns the attempts of the check of the specification.
 func (t *test) ruleAttempts(plays []*played) (list []record.Attempt) {
@@ -62,10 +62,13 @@ func (t *test) failedSetUp(p *played, w play.Wait) record.Outcome {
 	return record.Outcome{Verdict: record.Inconclusive, Reason: t.shown(p, reason)}
 }
 
-// failedAssertions returns the steps of the assertions that have failed in some play.
+// failedAssertions returns the steps of the assertions that have failed in some play. All rounds of
+// a repeated line are one assertion.
 func (t *test) failedAssertions(plays []*played) (steps []int) {
 	for _, p := range plays {
-		if w, failed := p.Log.Failed(); failed && t.isFailedAssertion(p, w) && !slices.Contains(steps, w.Step) {
+		w, failed := p.Log.Failed()
+		sameLine := func(step int) bool { return p.Script[step].Line == p.Script[w.Step].Line }
+		if failed && t.isFailedAssertion(p, w) && !slices.ContainsFunc(steps, sameLine) {
 			steps = append(steps, w.Step)
 		}
 	}
@@ -76,8 +79,11 @@ func (t *test) failedAssertions(plays []*played) (steps []int) {
 func (t *test) assertionAttempts(plays []*played, step int) (list []record.Attempt) {
 	for i, p := range plays {
 		a := newAttempt(i, len(list), p)
+		if hasDeadline(t.file.Script[step]) {
+			a.Waits = record.Waits{} // a packet that meets its deadline is not late
+		}
 		switch w, failed := p.Log.Failed(); {
-		case failed && w.Step == step && t.isFailedAssertion(p, w):
+		case failed && p.Script[w.Step].Line == p.Script[step].Line && t.isFailedAssertion(p, w):
 			a.Outcomes = []record.Outcome{t.assertionOutcome(p, w)}
 		case len(list) == 0:
 			continue
@@ -89,6 +95,8 @@ func (t *test) assertionAttempts(plays []*played, step int) (list []record.Attem
 	}
 	return list
 }
+
+func hasDeadline(st script.Step) bool { return st.Op == script.Must && st.Want.Within > 0 }
 
 // assertionCause is the cause of a failed assertion.
 const assertionCause = "assertion"
@@ -104,7 +112,9 @@ func (t *test) assertionOutcome(p *played, w play.Wait) record.Outcome {
 		o.Marks = []wire.Mark{{Event: w.Event, Role: wire.RoleViolation}}
 		return o
 	}
-	o.Expected, o.Observed, o.Absence = st.ClientName()+" must "+t.describe(st), p.instead(w), true
+	o.Expected = st.ClientName() + " must " + t.describe(st)
+	o.Observed = p.instead(w)
+	o.Absence = !p.arrivedWrong(w)
 	o.Marks = []wire.Mark{{Event: w.Event, Role: wire.RoleMissing, Client: p.connAt(w.Step).Name, Text: t.describe(st)}}
 	return o
 }

@@ -62,3 +62,39 @@ func (p *played) nearMiss(w play.Wait) (wire.Received, bool) {
 	}
 	return wire.Received{}, false
 }
+
+// arrivedWrong tells whether the packet of a failed wait has arrived with other fields, and no further one
+// is to be expected. A longer wait would not help then.
+func (p *played) arrivedWrong(w play.Wait) bool {
+	nearest, found := p.nearMiss(w)
+	if !found {
+		return false
+	}
+	c := p.connAt(w.Step)
+	want := p.Script[w.Step].Want
+	switch want.Type {
+	case wire.CONNACK, wire.DISCONNECT:
+		return true
+	case wire.PUBREL, wire.AUTH:
+		return false
+	case wire.PUBLISH:
+		awaitsRetransmission := want.Fields.Get("dup") == "1"
+		return want.Fields.Has("payload") && !awaitsRetransmission && p.copies(c, fields.Received(nearest).Payload()) == 1
+	}
+	return !slices.ContainsFunc(c.Requests, func(r *transcript.Request) bool {
+		return r.Awaits == want.Type && (r.Answered == transcript.Never || p.read.Steps[r.Answered].Event > w.Event)
+	})
+}
+
+// copies returns how many messages with a payload the subscriptions of a client may deliver.
+func (p *played) copies(c *transcript.Conn, payload string) (n int) {
+	for _, m := range p.read.Messages {
+		if m.Payload != payload {
+			continue
+		}
+		for _, f := range m.Topic.Filters(c.Session) {
+			n += len(f.History())
+		}
+	}
+	return n
+}

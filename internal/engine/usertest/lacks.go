@@ -78,7 +78,7 @@ func (t *test) lackBy(line int) (lack, bool) {
 // holdsAnyway tells whether an assertion can also be made of a broker that lacks a feature: it demands a
 // refusal, or forbids a packet that is no refusal.
 func holdsAnyway(st script.Step) bool {
-	if st.Op != script.Must && st.Op != script.Never {
+	if !isAssertion(st) {
 		return false
 	}
 	code, _ := strconv.Atoi(st.Want.Fields.Get("code"))

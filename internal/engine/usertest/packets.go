@@ -18,6 +18,7 @@ import (
 // sentPacket is a packet that a script sends.
 type sentPacket struct {
 	fields.Packet
+	step    int // index in the script
 	line    int
 	version wire.Version
 }
@@ -25,7 +26,7 @@ type sentPacket struct {
 // sentPackets returns the packets of a script that can be decoded.
 func sentPackets(s script.Script) (list []sentPacket) {
 	versions, tails := map[int]wire.Version{}, map[int]*peer.Tail{}
-	for _, st := range s {
+	for i, st := range s {
 		if st.Op == script.Open {
 			versions[st.Client], tails[st.Client] = st.Version, new(peer.Tail)
 		}
@@ -35,7 +36,7 @@ func sentPackets(s script.Script) (list []sentPacket) {
 		for _, raw := range tails[st.Client].Follow(st.Bytes) {
 			if p, err := wire.Parse(raw[0], wire.Body(raw), versions[st.Client]); err == nil {
 				packet := fields.Packet{Type: wire.Type(raw[0] >> 4), Fields: fields.Of(p)}
-				list = append(list, sentPacket{packet, st.Line, versions[st.Client]})
+				list = append(list, sentPacket{packet, i, st.Line, versions[st.Client]})
 			}
 		}
 	}

@@ -26,6 +26,8 @@ type played struct {
 	violations []record.Outcome
 	// slowest is the longest wait for a packet that did arrive.
 	slowest time.Duration
+	// end is the place from which the player drops the connections that are left.
+	end transcript.Place
 }
 
 func (t *test) options() replay.Options {
@@ -42,11 +44,14 @@ func (t *test) play(ctx context.Context, patient bool) *played {
 		s = t.withLongerWaits(target.Timeout - t.Target.Timeout)
 	}
 	least := t.Target.Timeout / 8 // a surplus packet has this long to arrive
-	most := target.Timeout + target.ResumeDelay + least
 	var owedUntil time.Duration
 	o := t.options()
 	o.Linger = func(so *replay.Played, since time.Duration) bool {
+		read := so.Transcript()
+		p.end = transcript.Place(len(read.Steps))
+		most := target.Timeout + target.ResumeDelay + timeForWills(read, target.Timeout) + least
 		owed := slices.ContainsFunc(so.Foreseen(target.Timeout, most-since), func(v judge.Violation) bool { return v.Absence })
+		owed = owed || slices.ContainsFunc(pendingWills(read, p.end), t.dependsOn)
 		if owed {
 			owedUntil = since
 		}
@@ -63,7 +68,7 @@ func (t *test) play(ctx context.Context, patient bool) *played {
 }
 
 // withLongerWaits returns the script with more time for the packets that must arrive. The time in
-// which a packet must not arrive stays the same.
+// which a packet must not arrive stays the same, and so does the deadline that within= gives to a must.
 func (t *test) withLongerWaits(more time.Duration) script.Script {
 	s := slices.Clone(t.file.Script)
 	for i, st := range s {
@@ -74,7 +79,7 @@ func (t *test) withLongerWaits(more time.Duration) script.Script {
 		switch {
 		case st.Op == script.Never && want.Within == 0:
 			want.Within = t.Target.Timeout + t.Target.ResumeDelay + t.Target.QoS0Delay
-		case st.Op != script.Never && want.Within > 0:
+		case !isAssertion(st) && want.Within > 0:
 			want.Within += more
 		}
 		s[i].Want = &want

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
-	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -27,32 +24,27 @@ func (r *remarks) add(line int, format string, args ...any) {
 	}
 }
 
-// remarks returns what a play could not judge, in the order of the lines.
-func (t *test) remarks(p *played) []reports.Remark {
-	var r remarks
+// addRemarks adds to the result what a round could not judge, in the order of the lines. p is the play that counts.
+func (t *test) addRemarks(p *played, plays []*played) {
+	r := remarks(t.result.NotJudged)
 	for _, l := range t.lacks {
 		r.add(l.line, "%s", l.why)
+	}
+	for _, each := range plays {
+		for _, g := range t.gaps(each) {
+			r.add(g.line, "%s", g.why)
+		}
 	}
 	r.ofSteps(p)
 	r.ofClients(p)
 	r.ofMessages(p)
-	for _, w := range p.Log.Waits {
-		if st := p.Script[w.Step]; st.Op == script.Never && !w.Met {
-			if why := t.cannotFail(st, w); why != "" {
-				r.add(st.Line, "this assertion could hardly fail: %s", why)
-			}
-		}
-	}
 	slices.SortStableFunc(r, func(a, b reports.Remark) int { return cmp.Compare(a.Line, b.Line) })
-	return r
+	t.result.NotJudged = r
 }
 
 // ofSteps notes the steps that were not played.
 func (r *remarks) ofSteps(p *played) {
-	sent := map[int]bool{}
-	for _, e := range p.Log.Events {
-		sent[e.Step] = sent[e.Step] || e.Kind == play.Sent && !e.Auto
-	}
+	sent := p.sentSteps()
 	begun := len(p.Log.Began)
 	for i, st := range p.Script[:begun] {
 		if st.Op == script.Send && !sent[i] {
@@ -113,30 +105,4 @@ func (r *remarks) ofMessages(p *played) {
 				"put {run} into the topic or the ShareName")
 		}
 	}
-}
-
-// onlyFromClients are the packets that no server sends.
-var onlyFromClients = []wire.Type{wire.CONNECT, wire.SUBSCRIBE, wire.UNSUBSCRIBE, wire.PINGREQ}
-
-// cannotFail says why a never that has passed is probably a mistake, or returns "".
-func (t *test) cannotFail(st script.Step, w play.Wait) string {
-	unpublished := func(name string, sentAs ...string) bool {
-		value := st.Want.Fields.Get(name)
-		return value != "" && !slices.Contains(t.values(sentAs...), value)
-	}
-	switch topic := st.Want.Fields.Get("topic"); {
-	case w.Closed && st.Want.Type == fields.Close:
-		return "the script had ended the connection"
-	case w.Closed && st.Want.Type == wire.PUBLISH:
-		return "the connection of " + st.ClientName() + " had ended"
-	case slices.Contains(onlyFromClients, st.Want.Type):
-		return "only clients send " + st.Want.Type.String()
-	case unpublished("topic", "topic", "will-topic") && strings.ContainsAny(topic, "+#"):
-		return "topic= is compared as it is, without wildcards"
-	case unpublished("topic", "topic", "will-topic") && !strings.HasPrefix(topic, "$"):
-		return "the script publishes nothing on that topic"
-	case unpublished("payload", "payload", "will-payload"):
-		return "the script publishes no message with that payload"
-	}
-	return ""
 }

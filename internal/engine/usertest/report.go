@@ -23,29 +23,66 @@ type violation struct {
 	line         int
 	key, title   string
 	confirmation record.Confirmation
+	deadline     bool   // of an assertion, which no play extends
 	assertion    string // that has failed for the same behaviour
 }
 
-// report sets the result from the plays of a round.
+// report adds the plays of a round to the result.
 func (t *test) report(plays []*played) {
-	rules := t.grade(t.ruleAttempts(plays))
-	counting := rules.Attempts[0]
-	found := t.ruleViolations(plays, rules)
-	t.result.Verdict, t.result.Reason = reports.Pass, ""
-	t.result.NotJudged = t.remarks(plays[counting.Position])
-	for _, step := range t.failedAssertions(plays) {
-		a := t.grade(t.assertionAttempts(plays, step)).Attempts[0]
-		if verdict := grade.Alone(a, t.Strict); verdict.IsViolation() {
-			found = withAssertion(found, t.assertionViolation(plays[a.Position], step, a, verdict))
-		} else {
-			t.worsen(verdict, fmt.Sprintf("line %d: %s", t.file.Script[step].Line, undecided(a, verdict)))
-		}
-	}
+	found, checks := t.gradePlays(plays)
+	t.addRemarks(plays[checks[0].Position], plays)
 	for _, v := range found {
 		t.addFault(v)
+		t.confirmAcrossRounds(v)
 	}
-	if verdict := grade.Alone(counting, t.Strict); !verdict.IsViolation() {
-		t.worsen(verdict, undecided(counting, verdict))
+	for _, a := range append(checks, t.premiseAttempt(plays)) {
+		if verdict := grade.Alone(a, t.Strict); !verdict.IsViolation() {
+			t.worsen(verdict, undecided(a, verdict))
+		}
+	}
+}
+
+// gradePlays returns the violations in some plays, and the attempt that counts for each check. The check of
+// the specification is the first.
+func (t *test) gradePlays(plays []*played) (found []violation, checks []record.Attempt) {
+	rules := t.grade(t.ruleAttempts(plays))
+	found = t.ruleViolations(plays, rules)
+	checks = append(checks, rules.Attempts[0])
+	for _, step := range t.failedAssertions(plays) {
+		a := t.grade(t.assertionAttempts(plays, step)).Attempts[0]
+		a.Name = fmt.Sprintf("the packet of line %d", t.file.Script[step].Line)
+		checks = append(checks, a)
+		if verdict := grade.Alone(a, t.Strict); verdict.IsViolation() {
+			found = withAssertion(found, t.assertionViolation(plays[a.Position], step, a, verdict))
+		}
+	}
+	return found, checks
+}
+
+// A miss identifies a missing packet across the rounds of Options.Times.
+type miss struct {
+	statement, cause string
+	line             int // of an assertion
+}
+
+// confirmAcrossRounds remembers an absence that its own round has not confirmed. If the absence recurs in a
+// later round, that play is graded as its second attempt.
+func (t *test) confirmAcrossRounds(v violation) {
+	if v.confirmation.Result != record.Intermittent && v.confirmation.Result != record.Late {
+		return
+	}
+	m := miss{statement: v.Statement, cause: v.Cause}
+	if v.Cause == assertionCause {
+		m.line = v.line
+	}
+	first := t.missed[m]
+	if first == nil || first == v.play {
+		t.missed[m] = v.play
+		return
+	}
+	found, _ := t.gradePlays([]*played{first, v.play})
+	for _, again := range found {
+		t.addFault(again)
 	}
 }
 
@@ -67,7 +104,7 @@ func undecided(a record.Attempt, verdict record.Verdict) string {
 	}
 	for _, c := range a.Confirmations {
 		if c.Result == record.Unconfirmed {
-			return "a missing packet could not be confirmed: " + c.Reason
+			return cmp.Or(a.Name, "a packet") + " is missing, but that could not be confirmed: " + c.Reason
 		}
 	}
 	return ""
@@ -96,7 +133,7 @@ func (t *test) ruleViolations(plays []*played, graded grade.Result) (list []viol
 
 func (t *test) assertionViolation(p *played, step int, a record.Attempt, verdict record.Verdict) violation {
 	st := t.file.Script[step]
-	v := violation{Outcome: a.Outcomes[0], play: p, line: st.Line}
+	v := violation{Outcome: a.Outcomes[0], play: p, line: st.Line, deadline: hasDeadline(st)}
 	if v.Verdict = verdict; len(a.Confirmations) > 0 {
 		v.confirmation = a.Confirmations[0]
 	}
@@ -157,8 +194,18 @@ func (v violation) covers(assertion violation) bool {
 	return found && nearest.Event == last.Event
 }
 
+// addFault adds a violation to the result, unless an earlier round has. A failure replaces its own warning.
 func (t *test) addFault(v violation) {
 	key := t.file.Name + ":" + v.key
+	same := func(f reports.Fault) bool {
+		return f.Keys[0] == key && f.Statement == v.Statement && f.Cause == v.Cause
+	}
+	if v.Verdict == record.Fail {
+		t.result.Faults = slices.DeleteFunc(t.result.Faults, func(f reports.Fault) bool { return same(f) && f.Warning })
+	}
+	if slices.ContainsFunc(t.result.Faults, same) {
+		return
+	}
 	fault := reports.Fault{
 		Keys: []string{key}, Statement: v.Statement, Cause: v.Cause, Title: v.title, Warning: v.Verdict == record.Warn,
 		Expected: t.shown(v.play, v.Expected), Observed: t.shown(v.play, v.Observed), Trace: t.trace(v.play, v.Marks),
@@ -171,16 +218,21 @@ func (t *test) addFault(v violation) {
 	fact("Script", fmt.Sprintf("%s:%d", t.file.Path, v.line))
 	fact("Assertion", v.assertion)
 	fact("About", t.hide(t.file.About))
-	fact("Second play", secondPlay(v.confirmation))
-	if t.result.Faults = append(t.result.Faults, fault); !slices.Contains(t.result.Keys, key) {
+	fact("Second play", v.secondPlay())
+	t.result.Faults = append(t.result.Faults, fault)
+	if !slices.Contains(t.result.Keys, key) {
 		t.result.Keys = append(t.result.Keys, key)
 	}
 	t.worsen(v.Verdict, fmt.Sprintf("line %d", v.line))
 }
 
-func secondPlay(c record.Confirmation) string {
+func (v violation) secondPlay() string {
+	c := v.confirmation
 	switch c.Result {
 	case record.Confirmed:
+		if v.deadline {
+			return "the same result"
+		}
 		return "the same result, with a longer wait"
 	case record.Intermittent:
 		return "intermittent: it did not recur"

@@ -50,7 +50,7 @@ type Options struct {
 	Enhanced play.Authenticator
 	// Restart restarts the broker. A script with that step needs it.
 	Restart func(context.Context) error
-	// Times is how often a script is played while it passes; 0 means once.
+	// Times is how often a script is played while it passes or only warns; 0 means once.
 	Times int
 	// Strict counts warnings as failures.
 	Strict bool
@@ -81,13 +81,15 @@ type test struct {
 	root     string // the topics below it are known to be allowed
 	idPrefix string // of the target, also if the script needs none
 	control  *control.Control
-	result   Result
+	// missed has the first play of each absence that did not recur at once. All later plays wait longer.
+	missed map[miss]*played
+	result Result
 }
 
 // Test plays a script and judges the broker. The error is one of this package, or that of the context.
 func Test(ctx context.Context, f File, o Options) (Result, error) {
 	began := time.Now()
-	t := &test{Options: o, file: f, packets: sentPackets(f.Script)}
+	t := &test{Options: o, file: f, packets: sentPackets(f.Script), missed: map[miss]*played{}}
 	t.root, t.idPrefix = o.Target.TopicRoot(), o.Target.IDPrefix
 	t.result.Path, t.secrets, t.lacks = f.Path, t.findSecrets(), t.findLacks()
 	err := t.run(ctx)
@@ -104,8 +106,11 @@ func (t *test) run(ctx context.Context) error {
 	if fault := t.control.RoundTrip(ctx, t.controlWait()); fault != nil {
 		return cmp.Or(ctx.Err(), fmt.Errorf("%w: %s", ErrNoBroker, t.hide(fault.Seen)))
 	}
+	t.result.Verdict = reports.Pass
 	for range max(1, t.Times) {
-		if err := t.round(ctx); err != nil || t.result.Verdict != reports.Pass {
+		err := t.round(ctx)
+		goesOn := t.result.Verdict == reports.Pass || t.result.Verdict == reports.Warn
+		if err != nil || !goesOn {
 			return err
 		}
 	}
@@ -126,11 +131,11 @@ func (t *test) controlWait() time.Duration {
 // mostPlays allows for a second play that gets further than the first, and for its confirmation.
 const mostPlays = 3
 
-// round plays the script until nothing is left to confirm, and sets the result.
+// round plays the script until nothing is left to confirm, and adds that to the result.
 func (t *test) round(ctx context.Context) error {
 	var plays []*played
 	for len(plays) == 0 || len(plays) < mostPlays && t.needsAnotherPlay(plays) {
-		p := t.play(ctx, len(plays) > 0)
+		p := t.play(ctx, len(plays) > 0 || len(t.missed) > 0)
 		plays, t.result.Leftovers = append(plays, p), append(t.result.Leftovers, p.Leftovers...)
 		fault := t.control.RoundTrip(ctx, t.controlWait())
 		switch {

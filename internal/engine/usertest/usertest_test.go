@@ -29,6 +29,7 @@ type setting struct {
 	defect, policy string
 	prefix         string
 	strict         bool
+	times          int
 	// before prepares the broker.
 	before func(*testing.T, replay.Broker)
 }
@@ -51,7 +52,7 @@ func (s setting) test(t *testing.T, file finding.File) (result usertest.Result) 
 		if s.before != nil {
 			s.before(t, replay.Broker{Target: target})
 		}
-		options := usertest.Options{Target: profile.Apply(target), Strict: s.strict}
+		options := usertest.Options{Target: profile.Apply(target), Strict: s.strict, Times: s.times}
 		options.Restart = func(context.Context) error { return broker.Close() } // the broker stays down
 		if result, err = usertest.Test(t.Context(), usertest.File{File: file, Name: "s.mqr"}, options); err != nil {
 			t.Fatal(err)
@@ -114,14 +115,17 @@ c < CONNACK
 c rst
 `
 
+// verdictCase is a script with the result that it has in a setting.
+type verdictCase struct {
+	setting
+	text    string
+	verdict reports.Verdict
+	faults  int
+	says    string
+}
+
 func TestVerdicts(t *testing.T) {
-	for name, c := range map[string]struct {
-		setting
-		text    string
-		verdict reports.Verdict
-		faults  int
-		says    string
-	}{
+	testVerdicts(t, map[string]verdictCase{
 		"a plain topic passes": {
 			setting{}, delivered + "sub must PUBLISH topic=a/b",
 			reports.Pass, 0, "",
@@ -234,7 +238,11 @@ func TestVerdicts(t *testing.T) {
 			setting{before: retainOne}, strings.Replace(delivered, "sub < SUBACK", "", 1),
 			reports.Pass, 0, "did not publish",
 		},
-	} {
+	})
+}
+
+func testVerdicts(t *testing.T, cases map[string]verdictCase) {
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			got := c.test(t, parsed(t, c.text))
 			if got.Verdict != c.verdict || len(got.Faults) != c.faults || !strings.Contains(told(got), c.says) {
