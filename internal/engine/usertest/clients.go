@@ -51,19 +51,26 @@ func (p *played) clients() (list []*client) {
 	return list
 }
 
+// afterRefusal are the statements about what a server may do after it has refused a CONNECT. A script
+// whose header names such a statement expects a refusal.
+var afterRefusal = []string{
+	"v311/MQTT-3.1.4-5", "v311/MQTT-3.2.2-5", "v5/MQTT-3.1.4-6", "v5/MQTT-3.2.0-1", "v5/MQTT-3.2.2-7", "v5/MQTT-3.14.0-1",
+	"v5/MQTT-4.12.0-1",
+}
+
 // lostClients returns the clients that the broker has refused or disconnected, although the script did
 // not expect that. The assertions of other clients may depend on them too.
-func (p *played) lostClients() (list []gap) {
+func (t *test) lostClients(p *played) (list []gap) {
 	for _, c := range p.clients() {
 		open := c.steps[0]
 		switch {
 		case c.Conn == nil:
 			list = append(list, gap{open.Line, open.ClientName() + " could not connect", true})
 		case slices.ContainsFunc(c.steps, script.Step.Misframed):
-		case c.Accepted == transcript.Never:
-			list = append(list, p.unexpectedRefusal(c)...)
-		default:
+		case c.Accepted < transcript.Never:
 			list = append(list, p.unexpectedClose(c)...)
+		case !slices.Contains(afterRefusal, t.file.Statement):
+			list = append(list, p.unexpectedRefusal(c)...)
 		}
 	}
 	return list
@@ -96,7 +103,7 @@ func (c *client) expectsRefusal() bool {
 		if st.Want == nil {
 			continue
 		}
-		if st.Want.Type == wire.CONNACK && (st.Op == script.Never || st.Want.Fields.Has("code")) {
+		if st.Want.Type == wire.CONNACK && st.Want.Fields.Has("code") {
 			return true
 		}
 		if awaitsEnd(st) && onlyConnect && !c.timesOutWithin(st.Want.Within) {
@@ -104,7 +111,7 @@ func (c *client) expectsRefusal() bool {
 		}
 	}
 	last := c.steps[len(c.steps)-1]
-	return last.Op == script.Must && last.Want.Type == wire.CONNACK
+	return isAssertion(last) && last.Want.Type == wire.CONNACK
 }
 
 // timesOutWithin tells whether the Keep Alive runs out in a silence of this length.
@@ -147,7 +154,9 @@ func (p *played) unexpectedClose(c *client) []gap {
 	why += fmt.Sprintf(`: write "%s never close" to forbid that, or "%[1]s < close" to expect it`, c.steps[0].ClientName())
 	// A script may offer a message that a broker is free to refuse, and assert that the message has no effect.
 	refusable := slices.ContainsFunc(c.Messages, func(m *transcript.Message) bool { return m.Droppable })
-	stillTests := refusable && c.Accepted < end && slices.ContainsFunc(p.Script, isAssertion)
+	// A broker may also close rather than exceed the client's Maximum Packet Size.
+	_, limited := c.Connect.Properties.First(wire.MaximumPacketSize)
+	stillTests := (limited || refusable && c.Accepted < end) && slices.ContainsFunc(p.Script, isAssertion)
 	return []gap{{p.lineAt(last), why, !stillTests}}
 }
 

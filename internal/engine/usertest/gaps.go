@@ -18,7 +18,7 @@ type gap struct {
 }
 
 func (t *test) gaps(p *played) []gap {
-	return slices.Concat(p.lostClients(), t.missingWills(p), t.idleAssertions(p), p.ignoredOrder())
+	return slices.Concat(t.lostClients(p), t.missingWills(p), t.idleAssertions(p), p.ignoredOrder())
 }
 
 // premiseAttempt returns the attempt of the check that the script has tested what it says. One complete

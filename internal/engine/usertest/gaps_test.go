@@ -43,6 +43,10 @@ func TestARefusedClientProvesNothing(t *testing.T) {
 			refuses, refused + "c > PINGREQ\nc < CONNACK code=0x85\nc never PINGRESP",
 			reports.Pass, 0, "",
 		},
+		"a statement about refusals": {
+			refuses, "statement: v5/MQTT-3.1.4-6\n" + refused + "c > PINGREQ\nc never PINGRESP",
+			reports.Pass, 0, "",
+		},
 		"a forbidden acceptance": {
 			refuses, refused + "c never CONNACK code=0",
 			reports.Pass, 0, "",
