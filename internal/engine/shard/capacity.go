@@ -17,6 +17,7 @@ type capacity struct {
 	slow       bool
 	rejections map[string]int         // how often a check was turned away
 	needs      map[string]permit.Size // of the checks that were short of permits
+	refused    time.Time              // when a refusal last lowered the room
 	throttled  time.Time              // when there were last more children than it has room for
 	resized    time.Time              // when the room was last changed
 
@@ -93,6 +94,7 @@ func (c *coordinator) throttle(came time.Time) {
 		return
 	}
 	d.room = max(1, min(d.room, len(c.workers))/2)
+	c.capacity.refused = time.Now()
 	c.capacity.crowded, c.doubts.changed = true, true
 	c.capacity.throttled, c.capacity.resized = time.Now(), time.Now()
 }
@@ -128,13 +130,28 @@ func (c *coordinator) crowdedOut(a attempt) bool {
 	return wrong && (refused || a.shared && a.facts.Waits.SentAway)
 }
 
+// confirmCapacity takes in a good control round trip. A dying broker turns clients away too, so only a round trip
+// that began after the last refusal shows that the broker was full.
+func (c *coordinator) confirmCapacity(began time.Time) {
+	if began.Before(c.capacity.refused) {
+		return
+	}
+	if c.capacity.crowded && !c.capacity.lastCrowded {
+		c.Progress.Say("the broker rejects clients: fewer checks run at a time")
+	}
+	c.capacity.lastRoom = c.scheduler.room
+	c.capacity.lastCrowded = c.capacity.crowded
+}
+
+// forgetRefusals undoes the throttling since the last good control round trip, for a broker that was not full but gone.
+func (c *coordinator) forgetRefusals() {
+	c.scheduler.room = c.capacity.lastRoom
+	c.capacity.crowded = c.capacity.lastCrowded
+}
+
 // adapt follows the lag of the control round trips with the number of checks. The lag
 // also grows when this machine's CPUs are busy, and then fewer checks are right as well.
 func (c *coordinator) adapt(lag time.Duration) {
-	if c.capacity.crowded && !c.capacity.lastCrowded { // only now is it clear that the broker was not dying
-		c.Progress.Say("the broker rejects clients: fewer checks run at a time")
-	}
-	c.capacity.lastRoom, c.capacity.lastCrowded = c.scheduler.room, c.capacity.crowded
 	switch d := c.scheduler; {
 	case lag > c.Target.Timeout/2:
 		c.slowDown(d.busy())

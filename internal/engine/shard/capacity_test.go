@@ -78,3 +78,16 @@ func TestARunGoesOnWithTheProcessesThatItCanStart(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyARoundTripAfterARefusalShowsThatTheBrokerIsFull(t *testing.T) {
+	for began, full := range map[time.Duration]bool{-time.Hour: false, time.Hour: true} {
+		c := &coordinator{Options: Options{Progress: &recorder{}}}
+		c.scheduler = newScheduler(nil, c.room(), false, 1)
+		c.throttle(time.Now())
+		c.confirmCapacity(time.Now().Add(began))
+		c.forgetRefusals()
+		if c.capacity.crowded != full {
+			t.Errorf("a round trip %s after the refusal: the broker counts as full: %v", began, !full)
+		}
+	}
+}

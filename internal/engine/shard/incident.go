@@ -125,6 +125,9 @@ func (c *coordinator) grace(fault *control.Fault) time.Duration {
 // recovered deals with a broker that serves again now that the run's connections are
 // closed. That is an incident only when it recurs with one check alone.
 func (c *coordinator) recovered(fault *control.Fault, at time.Time, void []attempt) {
+	if fault.State == control.Dead {
+		c.forgetRefusals()
+	}
 	if len(void) != 1 || c.incidents.isolation[void[0].Name] < solitary || !c.incidents.voided[void[0].Name] {
 		if len(void) > 1 {
 			c.slowDown(min(len(void), c.scheduler.slots()))
@@ -175,7 +178,7 @@ func (c *coordinator) abandon(void []attempt) {
 
 // failed deals with a broker that does not serve although it is left alone.
 func (c *coordinator) failed(ctx context.Context, fault *control.Fault, at time.Time, void []attempt) {
-	c.scheduler.room, c.capacity.crowded = c.capacity.lastRoom, c.capacity.lastCrowded
+	c.forgetRefusals()
 	in := &incident{Incident: keeper.Incident(fault), at: at}
 	in.suspects = c.incidents.suspects(in, void)
 	ranAlone := len(void) == 1 && void[0].kind == last && !void[0].shared

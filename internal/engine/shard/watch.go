@@ -95,6 +95,7 @@ func (c *coordinator) looked(l look) {
 	}
 	switch {
 	case l.fault == nil:
+		c.confirmCapacity(w.began)
 		c.adapt(lag)
 		passed := w.held[:w.covers]
 		w.held = w.held[w.covers:]
