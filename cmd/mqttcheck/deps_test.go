@@ -113,7 +113,7 @@ var arrows = map[string][]string{
 	// The checks of a client, and the reference client.
 	"internal/mqtt/listener":       {"internal/base/network", "internal/base/waitlock", "specs/wire", "github.com/gobwas/ws/..."},
 	"internal/verdict/clientjudge": {"internal/base/words", "internal/verdict/record", "specs/normative", "specs/wire"},
-	"internal/engine/testserver":   {"internal/base/network", "internal/mqtt/listener", "internal/proc", "internal/verdict/clientjudge", "internal/verdict/record", "specs/normative", "specs/wire", "github.com/onsi/gomega"},
+	"internal/engine/testserver":   {"internal/base/stack", "internal/base/network", "internal/mqtt/listener", "internal/proc", "internal/verdict/clientjudge", "internal/verdict/record", "specs/normative", "specs/wire", "github.com/onsi/gomega"},
 	"specs/client":                 {"internal/base/label", "internal/engine/testserver", "internal/mqtt/protocol", "internal/verdict/clientjudge", "internal/verdict/record", "internal/verdict/specreport", "specs/checkid", "specs/normative", "specs/wire", "github.com/onsi/ginkgo/v2", "github.com/onsi/gomega"},
 	"reference/client":             {"internal/base/words", "internal/base/network", "reference/packet", "github.com/coder/websocket"},
 

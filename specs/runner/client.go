@@ -73,6 +73,10 @@ func (p clientPlan) conclude(
 		for _, version := range info.Versions {
 			if c := out.Contacts[version]; !c.Usable && c.Problem != "" && c.OtherVersion == "" {
 				show.Remark(version, "not tested: "+c.Problem)
+				if out.Stopped == "" && !c.LacksVersion() {
+					info.BrokerGone = true
+					info.PartialReason = reports.VersionName(version) + " was not tested (-V selects one version): " + c.Problem
+				}
 			}
 		}
 		result := reports.Build(info, nil)
@@ -138,10 +142,11 @@ func (p clientPlan) clientInfo(out shard.ClientOutcome) reports.RunInfo {
 	}
 	for _, version := range info.Versions {
 		c, tried := out.Contacts[version]
-		if !tried {
+		if !tried || !c.Connected && !c.LacksVersion() {
 			continue
 		}
-		if info.Broker.Offered[version] = c.Connected; !c.Connected {
+		info.Broker.Offered[version] = c.Connected
+		if !c.Connected {
 			info.NotOffered[version], _, _ = strings.Cut(c.Problem, "\n")
 		}
 		if c.Usable {

@@ -141,6 +141,23 @@ func TestTheReferenceClientPassesAsAProgram_Integration(t *testing.T) {
 	}
 }
 
+func TestACrashAtTheStartIsNotTakenForAMissingVersion_Integration(t *testing.T) {
+	tier.Integration(t)
+	t.Parallel()
+	for ending, want := range map[string]int{"kill -SEGV $$": 3, "echo panic: nil map; exit 2": 3, "echo no 5.0; exit 2": 0} {
+		c := runner.ClientConfig{Select: []string{"v311/1.5/bom", "v5/1.5/bom"}}
+		if err := embedded.UseClient(&c, nil, nil); err != nil {
+			t.Fatal(err)
+		}
+		c.Start = "if test {version} = 5; then " + ending + "; fi; " + c.Start
+		result, err := runner.RunClient(t.Context(), c)
+		counts := result.Summary.ByVerdict
+		if err != nil || result.ExitCode() != want || (counts.Unsupported > 0) != (want == 0) || counts.Pass == 0 {
+			t.Errorf("%s: exit code %d with %+v: %v", ending, result.ExitCode(), counts, err)
+		}
+	}
+}
+
 func freePort(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

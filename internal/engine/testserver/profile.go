@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/stack"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -17,6 +18,8 @@ type Profile struct {
 	Connected, Usable bool
 	// OtherVersion says which version the client has asked for instead, or is "".
 	OtherVersion string
+	// Declined tells that the program has exited with the code for a version that its library lacks.
+	Declined bool
 	// Obstacle follows a sentence, and says why its connections came to nothing. It may be "".
 	Obstacle string
 
@@ -34,6 +37,9 @@ type Profile struct {
 	ReconnectDelay time.Duration
 	Announced      map[string]string // the numbers in its CONNECT
 }
+
+// LacksVersion tells whether the client has shown that it does not offer the version. A crash does not show that.
+func (p Profile) LacksVersion() bool { return p.OtherVersion != "" || p.Declined }
 
 // Measure plays a plain connection, and leaves the profile in Host.Measured.
 func (s *Server) Measure() {
@@ -85,6 +91,8 @@ func (s *Server) firstConnection(p *Profile) {
 	a, ok := s.arrive(s.StartTimeout)
 	switch level := a.level(); {
 	case !ok && s.exited:
+		crashed := len(stack.LastWords(s.program.Output(), false)) > 0 // a Go program that panics has the same code
+		p.Declined = s.program.Status() == "exit 2" && !crashed
 		s.GiveUp("the client did not connect%s", s.obstacle())
 	case !ok:
 		s.GiveUp("the client did not connect within %s%s", s.StartTimeout, s.obstacle())
