@@ -13,6 +13,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // search plays the corpus and then new test cases, and watches the broker meanwhile.
@@ -152,8 +153,21 @@ func (c *campaign) tidy(ctx context.Context, log *play.Log, prefix string, o ora
 	c.gate.whole(context.WithoutCancel(ctx), func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, permit.BudgetOf(ctx).Allow(tidyTime))
 		defer cancel()
-		play.Play(ctx, s, playing(o))
+		if !allAccepted(play.Play(ctx, s, playing(o))) {
+			c.note("the broker did not confirm every clean-up, so Sessions or retained messages of the campaign may remain")
+		}
 	})
+}
+
+// allAccepted tells whether the broker has given each connection a new Session.
+func allAccepted(log *play.Log) bool {
+	accepted := map[int]bool{}
+	for _, e := range log.Events {
+		if connack, ok := e.Packet.Packet.(wire.Connack); ok && connack.Code == 0 && !connack.SessionPresent() {
+			accepted[e.Conn] = true
+		}
+	}
+	return len(accepted) > 0 && len(accepted) == len(log.Conns)
 }
 
 // looking is how the oracles look on at a test case. Only a finding of the given name is

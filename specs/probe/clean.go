@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -55,6 +56,16 @@ func (s *spec) clean(b *Broker, deadline time.Time) []leftover {
 	return slices.Compact(left)
 }
 
+// distrust has the clean-up also end the Sessions that should have ended with their connections. It is called after
+// a violation, which may be that the broker keeps them.
+func (s *spec) distrust() {
+	for _, c := range s.clients {
+		if strings.HasPrefix(c.connect.ClientID, c.b.clientIDs()) && c.served() {
+			c.noteSession(c.connect.ClientID)
+		}
+	}
+}
+
 // neverSends tells whether the broker has so far sent no packet of a type that it owed.
 func (k cleaner) neverSends(t wire.Type) bool {
 	name := t.String()
@@ -82,9 +93,11 @@ func (k cleaner) endSessions() (left []leftover) {
 		wg.Go(func() {
 			defer func() { <-slots }()
 			owner := lastServed(clients)
-			if c := k.connect(at, owner); c != nil {
+			c := k.connect(at, owner)
+			if c != nil {
 				k.leave(c)
-			} else if owner != nil {
+			}
+			if owner != nil && (c == nil || c.welcome().SessionPresent()) {
 				mu.Lock()
 				defer mu.Unlock()
 				left = append(left, leftover{"session", at.id})

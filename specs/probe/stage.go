@@ -224,6 +224,7 @@ func (s *Stage) Report(outcomes []Outcome) ScenarioReport {
 		recorded = append(recorded, o.recorded())
 	}
 	s.b.keepEvidence(recorded)
+	own.distrust()
 	hidden, err := json.Marshal(redacted(own.trace, outcomes))
 	if err == nil {
 		err = json.Unmarshal(hidden, &r.Outcomes)

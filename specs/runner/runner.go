@@ -124,6 +124,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	info.PartialReason, info.Incidents = out.Stopped, slices.Concat(b.Incidents, out.Incidents)
 	info.Interrupted, info.BrokerGone = out.Stopped == shard.StopInterrupted, out.Stopped == shard.StopGone || out.Stopped == shard.StopNoRestart
 	out.Record.Trials = selectedTrials(b.Trials, checks)
+	out.Record.Leftovers = append(out.Record.Leftovers, b.Leftovers...)
 	record.Publish(ctx, out.Record)
 	*record.In(&info) = out.Record
 	if reducer != nil {

@@ -238,8 +238,8 @@ func (s *survey) cleanUp() {
 	defer cancel()
 	s.ctx = ctx
 	var wg sync.WaitGroup
-	rejected := make(chan func() bool, len(s.stored)+len(s.retained))
-	visit := func(v wire.Version, name string, do func(*trial)) {
+	retries := make(chan func(), len(s.stored)+len(s.retained))
+	visit := func(v wire.Version, name string, items []record.Leftover, do func(*trial)) {
 		try := func() (accepted bool) {
 			t := &trial{survey: s, version: v, alone: true}
 			t.observed(name, func(t *trial) probe.Support {
@@ -248,25 +248,34 @@ func (s *survey) cleanUp() {
 			})
 			return !t.turnedAway
 		}
+		retry := func() {
+			if !try() {
+				s.profile.Leftovers = append(s.profile.Leftovers, items...)
+			}
+		}
 		wg.Go(func() {
 			if !try() {
-				rejected <- try
+				retries <- retry
 			}
 		})
 	}
 	for id, v := range s.stored {
-		visit(v, "discard-session", func(t *trial) {
+		visit(v, "discard-session", []record.Leftover{{Kind: "session", Name: id}}, func(t *trial) {
 			t.pause(pause)
 			t.connect("client", func(p *wire.Connect) { p.ClientID = id })
 		})
 	}
 	for v, topics := range s.retained {
-		visit(v, "delete-retained", func(t *trial) { t.clearRetained(topics) })
+		var items []record.Leftover
+		for _, topic := range topics {
+			items = append(items, record.Leftover{Kind: "retained", Name: topic})
+		}
+		visit(v, "delete-retained", items, func(t *trial) { t.clearRetained(topics) })
 	}
 	wg.Wait()
-	close(rejected)
-	for try := range rejected { // one at a time, for a broker that takes few connections
-		try()
+	close(retries)
+	for retry := range retries { // one at a time, for a broker that takes few connections
+		retry()
 	}
 }
 

@@ -26,6 +26,7 @@ type Profile struct {
 	Name       string            // its name and version, where it publishes them
 
 	Features       map[string]probe.Support // as in probe.Target
+	Leftovers      []record.Leftover        // what the trials have stored and could not remove
 	Trials         []record.Trial           // the evidence for each broken feature, by version and name
 	RoundTrip      time.Duration            // the shortest wait for a SUBACK
 	QoS0Delay      time.Duration            // how long a message at QoS 0 took, if longer than the timeout

@@ -18,32 +18,63 @@ import (
 const cleanUpTime = 10 * time.Second
 
 // cleanUp removes the Sessions and retained messages of a play, and returns those that it could not remove.
+// It also ends the Sessions that should have ended by themselves, because that may be the fault under test.
 func cleanUp(ctx context.Context, log *play.Log, o play.Options) (left []record.Leftover) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), permit.BudgetOf(ctx).Allow(cleanUpTime))
 	defer cancel()
 	made, version := leavings(log)
-	sessions := slices.Concat(made.Stored, made.Assigned)
-	if len(made.Retained) > 0 { // a take-over makes the broker publish a retained will before it is deleted
-		sessions = slices.Concat(made.IDs, made.Assigned)
-	}
 	o.Linger = func(time.Duration) bool { return false }
-	succeeds := func(id string, topics ...string) bool {
-		s := visit(version, id, topics)
-		log := play.Play(ctx, s, o)
+	completed := func(log *play.Log) bool {
 		_, failed := log.Failed()
 		return !failed && len(log.Waits) > 0 && ctx.Err() == nil
 	}
+
+	// The Sessions come first, because ending one may publish a retained will.
+	sessions := slices.Concat(made.IDs, made.Assigned)
 	for _, id := range sessions {
-		if !succeeds(id) && slices.Contains(made.Stored, id) {
+		log := play.Play(ctx, visit(version, id, nil), o)
+		if slices.Contains(made.Stored, id) && (!completed(log) || sessionPresent(log)) {
 			left = append(left, record.Leftover{Kind: "session", Name: id})
 		}
 	}
-	if len(made.Retained) > 0 && !succeeds(append(sessions, "mc"+o.Run)[0], made.Retained...) {
-		for _, topic := range made.Retained {
-			left = append(left, record.Leftover{Kind: "retained", Name: topic})
-		}
+	if len(made.Retained) == 0 {
+		return left
+	}
+
+	var deletions, subscriptions []wire.Packet
+	for i, topic := range made.Retained {
+		deletions = append(deletions, wire.Publish{Topic: topic, Retain: true})
+		subscribe := wire.Subscribe{ID: uint16(i%0xffff + 1), Subscriptions: []wire.Subscription{{Filter: topic}}}
+		subscriptions = append(subscriptions, subscribe)
+	}
+	id := append(sessions, "mc"+o.Run)[0]
+	remaining := made.Retained
+	if completed(play.Play(ctx, visit(version, id, deletions), o)) {
+		delivered := retainedTopics(play.Play(ctx, visit(version, id, subscriptions), o))
+		remaining = slices.DeleteFunc(remaining, func(topic string) bool { return !delivered[topic] })
+	}
+	for _, topic := range remaining {
+		left = append(left, record.Leftover{Kind: "retained", Name: topic})
 	}
 	return left
+}
+
+func sessionPresent(log *play.Log) bool {
+	return slices.ContainsFunc(log.Events, func(e play.Event) bool {
+		connack, _ := e.Packet.Packet.(wire.Connack)
+		return connack.SessionPresent()
+	})
+}
+
+// retainedTopics returns the topics on which the broker has delivered a retained message.
+func retainedTopics(log *play.Log) map[string]bool {
+	topics := map[string]bool{}
+	for _, e := range log.Events {
+		if p, _ := e.Packet.Packet.(wire.Publish); p.Retain {
+			topics[p.Topic] = true
+		}
+	}
+	return topics
 }
 
 // leavings returns what the connections that the broker did not refuse may have left, and a version that it accepts.
@@ -65,8 +96,8 @@ func leavings(log *play.Log) (made peer.Leavings, version wire.Version) {
 	return made, version
 }
 
-// visit returns a script in which a client begins a clean Session, deletes retained messages and disconnects.
-func visit(v wire.Version, id string, topics []string) script.Script {
+// visit returns a script in which a client begins a clean Session, sends some packets and disconnects.
+func visit(v wire.Version, id string, packets []wire.Packet) script.Script {
 	send := func(p wire.Packet) script.Step { return script.Step{Op: script.Send, Bytes: wire.Bytes(v, p)} }
 	expect := func(t wire.Type, list ...fields.Field) script.Step {
 		return script.Step{Op: script.Expect, Want: &fields.Pattern{Type: t, Fields: list}}
@@ -76,10 +107,10 @@ func visit(v wire.Version, id string, topics []string) script.Script {
 		send(wire.Connect{CleanStart: true, KeepAlive: fields.DefaultKeepAlive, ClientID: id}),
 		expect(wire.CONNACK, fields.Field{Name: "code", Value: "0"}),
 	}
-	for _, topic := range topics {
-		s = append(s, send(wire.Publish{Topic: topic, Retain: true}))
+	for _, p := range packets {
+		s = append(s, send(p))
 	}
-	if len(topics) > 0 {
+	if len(packets) > 0 {
 		s = append(s, send(wire.Pingreq{}), expect(wire.PINGRESP))
 	}
 	return append(s, send(wire.Disconnect{}), script.Step{Op: script.Finish})

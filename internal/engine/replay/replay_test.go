@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -51,6 +52,33 @@ func TestTheCleanUpLeavesNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			playOn(t, reference.Options{}, probe.Target{}, text, replay.Options{})
 			playOn(t, reference.Options{}, probe.Target{TopicPrefix: "bench/", IDPrefix: "id"}, text, replay.Options{Prefix: true})
+		})
+	}
+}
+
+func TestTheCleanUpEndsASessionThatShouldHaveEndedByItself(t *testing.T) {
+	broker := reference.Options{Defects: []string{"clean-session-kept-on-drop"}}
+	playOn(t, broker, probe.Target{}, "c > CONNECT v=3.1.1\nc > SUBSCRIBE filter=a\nc < SUBACK\nc fin", replay.Options{})
+}
+
+func TestTheCleanUpReportsWhatTheBrokerKeeps(t *testing.T) {
+	s, err := script.ParseText("c > CONNECT client-id=c session-expiry-interval=99\n" +
+		"c > PUBLISH topic=a qos=1 retain=1 payload=m\nc < PUBACK")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for defect, want := range map[string]record.Leftover{
+		"clean-start-ignored": {Kind: "session", Name: "c"},
+		"retain-empty-stored": {Kind: "retained", Name: "a"},
+	} {
+		virtual.Test(t, func(t *testing.T, n network.Network) {
+			b := brokertest.Reference(brokertest.On(t, n), reference.Options{Defects: []string{defect}})
+			target := probe.Target{URL: b.URL(), Timeout: time.Second}
+			network.Set(&target, n)
+			left := replay.Broker{Target: target}.Play(t.Context(), s, replay.Options{}).Leftovers
+			if len(left) != 1 || left[0] != want {
+				t.Errorf("%s: the leftovers are %v, want %v", defect, left, want)
+			}
 		})
 	}
 }

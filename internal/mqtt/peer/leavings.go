@@ -12,7 +12,7 @@ import (
 type Leavings struct {
 	// IDs are the Client Identifiers that were sent, and Assigned those that the broker chose.
 	IDs, Assigned []string
-	// Stored are those of IDs whose Session was to outlive its connection.
+	// Stored are those of IDs whose Session or Will Message was to outlive its connection.
 	Stored []string
 	// Retained are the topics that may have a retained message.
 	Retained []string
@@ -53,7 +53,9 @@ func (l *Leavings) Sent(conn int, v wire.Version, sent []byte) {
 		p, _ := wire.Parse(raw[0], wire.Body(raw), v)
 		switch p := p.(type) {
 		case wire.Connect:
-			if add(&l.IDs, p.ClientID); !p.CleanStart || p.Properties.Number(wire.SessionExpiryInterval, 0) > 0 {
+			add(&l.IDs, p.ClientID)
+			delaysWill := p.Will != nil && p.Will.Properties.Number(wire.WillDelayInterval, 0) > 0
+			if !p.CleanStart || p.Properties.Number(wire.SessionExpiryInterval, 0) > 0 || delaysWill {
 				add(&l.Stored, p.ClientID)
 			}
 			if p.Will != nil && p.Will.Retain {

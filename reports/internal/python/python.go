@@ -59,7 +59,7 @@ func File(s script.Script, about string) (string, error) {
 	}
 	b.WriteString("\n\n# The clean-up removes these Sessions and retained messages.\n")
 	cleaner := append(left.IDs, fields.Run)[0] // an identifier that the broker's access rules allow
-	fmt.Fprintf(&b, "SESSIONS = %s\nRETAINED = %s\n", literals(left.Stored), literals(left.Retained))
+	fmt.Fprintf(&b, "SESSIONS = %s\nRETAINED = %s\n", literals(left.IDs), literals(left.Retained))
 	fmt.Fprintf(&b, "CLEANER = %s\n\nPROPERTIES = {\n", literal(cleaner))
 	for _, p := range fields.Properties {
 		fmt.Fprintf(&b, "    0x%02x: (%q, %q),\n", byte(p.ID), p.Name, p.Encoding)

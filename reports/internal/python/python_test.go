@@ -83,6 +83,27 @@ func TestTheExitCodeTellsWhetherTheFaultShows_Integration(t *testing.T) {
 	brokertest.HoldsNothing(t, faulty)
 }
 
+func TestTheCleanUpDoesNotRelyOnTheBroker_Integration(t *testing.T) {
+	tier.Integration(t)
+	t.Parallel()
+	path := write(t, "hello", "DUP stays 0")
+	broker := brokertest.Reference(t, reference.Options{Defects: []string{"clean-session-kept-on-drop"}})
+	if out := exits(t, 0, path, broker.URL()); strings.Contains(out, "may still have") {
+		t.Errorf("the output names a leftover:\n%s", out)
+	}
+	brokertest.HoldsNothing(t, broker)
+
+	for defect, want := range map[string]string{
+		"clean-start-ignored": "may still have the Session",
+		"retain-empty-stored": "may still have a retained message",
+	} {
+		broker := brokertest.Reference(t, reference.Options{Defects: []string{defect}})
+		if out := exits(t, 0, path, broker.URL()); !strings.Contains(out, want) {
+			t.Errorf("%s: the output lacks %q:\n%s", defect, want, out)
+		}
+	}
+}
+
 func TestTheLoginComesFromTheEnvironment_Integration(t *testing.T) {
 	tier.Integration(t)
 	t.Parallel()

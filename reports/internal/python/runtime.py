@@ -134,7 +134,13 @@ class Connection:
             self.log(" ", "cannot connect: %s" % error)
 
     def log(self, arrow, what):
-        print("%-8s %s %s" % (self.name, arrow, what[:300]))
+        if self.name is not None:  # the clean-up is silent
+            print("%-8s %s %s" % (self.name, arrow, what[:300]))
+
+    def close(self):
+        if not self.closed:
+            self.socket.close()
+            self.closed = True
 
     def write(self, data):
         if self.closed or self.cut:
@@ -311,27 +317,44 @@ def never(name, *pattern, within=QUIET, **options):
         raise Fault("%s got the %s that it must not get" % (name, pattern[0]))
 
 
-def clean_up():
+def visit(client_id, packets):
+    """Begins a clean Session, sends packets and disconnects. Returns the connection, or None if that failed."""
     level = connections[0].level
+    c = Connection(None, level)
+    connections.append(c)
+    header = text(b"MQTT") + bytes([level, 2, 0, 60]) + (b"\0" if level == 5 else b"")
+    c.write(with_login(frame(0x10, header + text(client_id))))
+    try:
+        served = serve(WAIT, lambda: c.take("CONNACK", [("code", 0)]), c)
+        if served and packets:
+            c.write(b"".join(packets) + b"\xc0\0")
+            served = serve(WAIT, lambda: c.take("PINGRESP"), c)
+    except SetUp:
+        served = False
+    c.write(b"\xe0\0")
+    c.close()
+    return c if served else None
+
+
+def clean_up():
+    """Also ends the Sessions that should have ended by themselves, because that may be the fault."""
     for c in connections:
-        if not c.closed:
-            c.socket.close()
-    no_properties = b"\0" if level == 5 else b""
-    deletions = [frame(0x31, text(fresh(topic)) + no_properties) for topic in RETAINED]
-    visits = [(fresh(client_id), []) for client_id in SESSIONS]
-    if deletions:
-        visits.append((fresh(CLEANER), deletions))
-    for client_id, packets in visits:
-        hello = frame(0x10, text(b"MQTT") + bytes([level, 2, 0, 60]) + no_properties + text(client_id))
-        try:
-            with socket.create_connection(ADDRESS, WAIT) as s:
-                s.sendall(with_login(hello))
-                s.recv(4096)
-                s.sendall(b"".join(packets) + b"\xc0\0")
-                s.recv(4096)
-                s.sendall(b"\xe0\0")
-        except OSError as error:
-            print("the clean-up failed: %s" % error)
+        c.close()
+    assigned = [name for c in connections for _, fields in c.packets[:1]
+                for name in values(fields, "assigned-client-identifier")[:1]]
+    for client_id in [fresh(name) for name in SESSIONS] + assigned:
+        c = visit(client_id, [])
+        if not c or ("session-present", 1) in c.packets[0][1]:
+            print("The broker may still have the Session of %r." % client_id[:200])
+
+    no_properties = b"\0" if connections[0].level == 5 else b""
+    topics = [fresh(topic) for topic in RETAINED]
+    if topics and visit(fresh(CLEANER), [frame(0x31, text(topic) + no_properties) for topic in topics]):
+        filters = b"".join(text(topic) + b"\0" for topic in topics)
+        c = visit(fresh(CLEANER), [frame(0x82, b"\0\1" + no_properties + filters)])
+        topics = [topic for topic in topics if c and c.take("PUBLISH", [("topic", topic), ("retain", 1)])]
+    for topic in topics:
+        print("The broker may still have a retained message on %r." % topic[:200])
 
 
 def main():
