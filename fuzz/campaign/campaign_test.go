@@ -11,6 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -70,8 +71,9 @@ func TestAHealthyBrokerIsNotAccused(t *testing.T) {
 	})
 }
 
-// TestAgainstFindsADifference compares two reference brokers: one is healthy.
-func TestAgainstFindsADifference(t *testing.T) {
+// This test compares two reference brokers: one is healthy.
+func TestAgainstFindsADifference_Integration(t *testing.T) {
+	tier.Integration(t)
 	inMemory(t, func(t *testing.T, nw network.Network) {
 		for _, k := range []struct {
 			defect string
@@ -98,8 +100,9 @@ func TestAgainstFindsADifference(t *testing.T) {
 	})
 }
 
-// TestShardsAreTheWhole has a campaign in two ranges and merges what they found.
-func TestShardsAreTheWhole(t *testing.T) {
+// This test has a campaign in two ranges and merges what they found.
+func TestShardsAreTheWhole_Integration(t *testing.T) {
+	tier.Integration(t)
 	inMemory(t, func(t *testing.T, nw network.Network) {
 		o := Options{Address: start(t, nw, reference.Options{Defects: []string{"delivered-at-granted-qos"}}), Seed: 1, Most: 20, Shrink: generous}
 		var dirs []string

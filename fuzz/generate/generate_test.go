@@ -53,7 +53,8 @@ func digest(seed uint64, workers int) string {
 // of docs/contributing/fuzzer.md are to be measured again.
 const sumOfSeed1 = "417f87db07b4a60a1396bbe14aae9d1d712b5ad21400b8c93cd58cac92feb016"
 
-func TestSameSeedSameConversations(t *testing.T) {
+func TestSameSeedSameConversations_Integration(t *testing.T) {
+	tier.Integration(t)
 	before := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(before)
 	for processors, workers := range map[int]int{1: 1, 2: 8} {

@@ -82,7 +82,8 @@ func expectNoAccusation(t *testing.T, transport string, policies map[string]stri
 	}
 }
 
-func TestTheReferenceClientPassesOverEachTransport(t *testing.T) {
+func TestTheReferenceClientPassesOverEachTransport_Integration(t *testing.T) {
+	tier.Integration(t)
 	for _, transport := range []string{"tcp", "tls", "ws", "wss"} {
 		t.Run(transport, func(t *testing.T) { expectNoAccusation(t, transport, nil) })
 	}

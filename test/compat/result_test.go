@@ -188,8 +188,9 @@ func names(t *testing.T, wanted []string, text, source string) {
 	}
 }
 
-// TestAStoredResultGivesABaseline also shows that a released result matches today's checks.
-func TestAStoredResultGivesABaseline(t *testing.T) {
+// This test also shows that a released result matches today's checks.
+func TestAStoredResultGivesABaseline_Integration(t *testing.T) {
+	tier.Integration(t)
 	t.Parallel()
 	exits(t, 1, faultyRun...)
 	forEach(t, "stored/result.json.gz", func(t *testing.T, path string) {

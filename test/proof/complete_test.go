@@ -42,7 +42,8 @@ func TestALongLinkChangesNoScenarioAndNoFailure_Integration(t *testing.T) {
 	}
 }
 
-func TestARunThatLeavesScenariosIsPartial(t *testing.T) {
+func TestARunThatLeavesScenariosIsPartial_Integration(t *testing.T) {
+	tier.Integration(t)
 	far := broker{setUp: setUp{roundTrip: 300 * time.Millisecond}}
 
 	r := far.judge(t, runner.Config{Select: []string{"v5/journey/live"}, MaxTime: time.Minute})

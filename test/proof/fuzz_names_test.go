@@ -9,6 +9,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -17,7 +18,8 @@ import (
 
 // A packet that violates a rule of its connection has the same statement and title in fuzz as in run,
 // and keeps its released key.
-func TestFuzzNamesAWrongPacketAsRunDoes(t *testing.T) {
+func TestFuzzNamesAWrongPacketAsRunDoes_Integration(t *testing.T) {
+	tier.Integration(t)
 	for name, statement := range map[string]string{
 		"receive-maximum-ignored": "v5/MQTT-3.3.4-9",
 		"pingresp-flags":          "v311/MQTT-2.2.2-1",

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -188,7 +189,8 @@ var observedEmbedded = map[string]struct {
 	"dollar-topics=refused reason-codes=general": {seen{"v5/4.7.2-dollar-exchange", "a client's message on a topic that begins with $ is refused with PUBACK 0x80, and not forwarded"}, "v5/3.4.2.1-puback-pubrec-code-80"},
 }
 
-func TestEmbeddedBrokerIsObserved(t *testing.T) {
+func TestEmbeddedBrokerIsObserved_Integration(t *testing.T) {
+	tier.Integration(t)
 	for setting, want := range observedEmbedded {
 		t.Run(setting, func(t *testing.T) {
 			var defects []string
