@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-func allChecks(t *testing.T) []shard.Check {
+func allChecks(t *testing.T) []scheduler.Check {
 	t.Helper()
-	all, err := shard.Checks()
+	all, err := scheduler.Checks()
 	if err != nil || len(all) == 0 {
 		t.Fatalf("%d checks: %v", len(all), err)
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -100,7 +100,7 @@ func completeSelectors(sections bool) cobra.CompletionFunc {
 			}
 		}
 		if strings.Contains(typed, "/") && !strings.Contains(typed, "/M") { // listing the checks takes a child process
-			checks, err := shard.Checks()
+			checks, err := scheduler.Checks()
 			if err != nil {
 				return nil, cobra.ShellCompDirectiveError
 			}

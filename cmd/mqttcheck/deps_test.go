@@ -89,12 +89,12 @@ var arrows = map[string][]string{
 	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":              {"internal/engine/testserver", "internal/mqtt/listener", "internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/keeper", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":              {"internal/engine/testserver", "internal/mqtt/listener", "internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/supervisor", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/replay":    {"fuzz/play", "fuzz/script", "internal/guard", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/reduce":    {"fuzz/play", "fuzz/script", "fuzz/shrink", "internal/base/network", "internal/base/waitlock", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/probe", "specs/wire"},
-	"internal/engine/usertest":  {"fuzz/finding", "fuzz/play", "fuzz/script", "internal/base/words", "internal/engine/control", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/normative", "specs/probe", "specs/wire"},
-	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/shard", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/engine/shard":     {"internal/engine/testserver", "specs/client", "internal/verdict/evidence", "internal/mqtt/hazard", "internal/engine/keeper", "internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/engine/scriptrun": {"fuzz/finding", "fuzz/play", "fuzz/script", "internal/base/words", "internal/engine/control", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/normative", "specs/probe", "specs/wire"},
+	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
+	"internal/engine/scheduler": {"internal/engine/testserver", "specs/client", "internal/verdict/evidence", "internal/mqtt/hazard", "internal/engine/supervisor", "internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
 	"internal/engine/preflight": {"internal/verdict/evidence", "specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
@@ -122,9 +122,9 @@ var arrows = map[string][]string{
 	"internal/base/secrets":       {},
 
 	// A broker that crashes.
-	"internal/base/stack":    {},
-	"internal/mqtt/hazard":   {"specs/wire"},
-	"internal/engine/keeper": {"internal/verdict/evidence", "internal/base/stack", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/hazard", "internal/proc", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
+	"internal/base/stack":        {},
+	"internal/mqtt/hazard":       {"specs/wire"},
+	"internal/engine/supervisor": {"internal/verdict/evidence", "internal/base/stack", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/hazard", "internal/proc", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
 
 	// Virtual time for tests.
 	"internal/base/quota":      {},
@@ -135,17 +135,17 @@ var arrows = map[string][]string{
 	"internal/testkit/virtual": {"internal/testkit/memnet", "internal/base/network", "github.com/onsi/ginkgo/v2"},
 
 	// Where the suite and the reference broker meet.
-	"internal/cli/embedded":       {"internal/engine/testserver", "reference/client", "reference/packet", "internal/engine/reduce", "internal/base/network", "internal/engine/shard", "reference", "specs/probe", "specs/runner"},
+	"internal/cli/embedded":       {"internal/engine/testserver", "reference/client", "reference/packet", "internal/engine/reduce", "internal/base/network", "internal/engine/scheduler", "reference", "specs/probe", "specs/runner"},
 	"internal/testkit/brokertest": {"internal/base/network", "reference", "reference/core", "specs/wire"},
 	"cmd/mqttcheck":               {"reference/client", "specs/...", "reference", "reference/core", "reports", "fuzz/...", "internal/...", "github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/text/..."},
 }
 
 // once are imports that a package keeps in one of its files.
 var once = map[string][]string{
-	"internal/engine/shard": {"github.com/onsi/ginkgo/v2/..."},
-	"specs/wire":            {"github.com/gobwas/ws/..."},
-	"reports":               {"github.com/onsi/ginkgo/v2/types"},
-	"reference/store":       {"go.etcd.io/bbolt/..."},
+	"internal/engine/scheduler": {"github.com/onsi/ginkgo/v2/..."},
+	"specs/wire":                {"github.com/gobwas/ws/..."},
+	"reports":                   {"github.com/onsi/ginkgo/v2/types"},
+	"reference/store":           {"go.etcd.io/bbolt/..."},
 }
 
 // banned are packages of the standard library that some packages may not

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
@@ -25,9 +25,9 @@ const mostTried = 3
 
 // simplest orders the checks of a statement by how well they show it, and leaves out
 // those that are generated or take long.
-func simplest(key string, checks []shard.Check) []shard.Check {
-	checks = slices.DeleteFunc(slices.Clone(checks), func(c shard.Check) bool { return c.Family || c.Slow || c.Deep })
-	cost := func(c shard.Check) []int {
+func simplest(key string, checks []scheduler.Check) []scheduler.Check {
+	checks = slices.DeleteFunc(slices.Clone(checks), func(c scheduler.Check) bool { return c.Family || c.Slow || c.Deep })
+	cost := func(c scheduler.Check) []int {
 		ranks := make([]int, 3)
 		for i, worse := range []bool{c.Keys[0] != key, c.Timing, c.Serial} {
 			if worse {
@@ -36,13 +36,13 @@ func simplest(key string, checks []shard.Check) []shard.Check {
 		}
 		return append(ranks, len(c.Needs), strings.Count(c.ID, "/")) // a slash for each parameter
 	}
-	slices.SortStableFunc(checks, func(a, b shard.Check) int { return slices.Compare(cost(a), cost(b)) })
+	slices.SortStableFunc(checks, func(a, b scheduler.Check) int { return slices.Compare(cost(a), cost(b)) })
 	return checks[:min(len(checks), mostTried)]
 }
 
 // record runs checks of a statement against the embedded reference broker, until one
 // shows conforming behaviour. It returns nil if none does.
-func record(ctx context.Context, key string, checks []shard.Check) (*example, error) {
+func record(ctx context.Context, key string, checks []scheduler.Check) (*example, error) {
 	if len(checks) == 0 {
 		return nil, nil
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/engine/catalog"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -31,11 +31,11 @@ func (a *app) explainCommand() *cobra.Command {
 		Example: "  mqttcheck explain v5/MQTT-3.3.1-3",
 		Args:    arguments(1, 1, "explain takes one statement, such as v5/MQTT-3.3.1-3"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			all, err := shard.Checks()
+			all, err := scheduler.Checks()
 			if err != nil {
 				return exitOf(err)
 			}
-			ofClients, err := shard.ClientChecks()
+			ofClients, err := scheduler.ClientChecks()
 			if err != nil {
 				return exitOf(err)
 			}
@@ -45,7 +45,7 @@ func (a *app) explainCommand() *cobra.Command {
 			}
 			checks := catalog.Citing(all, st.Key)
 			candidates := checks
-			if i := slices.IndexFunc(checks, func(c shard.Check) bool { return c.ID == args[0] }); i >= 0 {
+			if i := slices.IndexFunc(checks, func(c scheduler.Check) bool { return c.ID == args[0] }); i >= 0 {
 				candidates = checks[i : i+1]
 			}
 			ctx, _, release := interruptible(cmd.Context())
@@ -69,8 +69,8 @@ func (a *app) explainCommand() *cobra.Command {
 }
 
 // statementOf returns the statement with a key, or the one that a check is about.
-func statementOf(name string, all []shard.Check) (normative.Statement, error) {
-	if i := slices.IndexFunc(all, func(c shard.Check) bool { return c.ID == name }); i >= 0 {
+func statementOf(name string, all []scheduler.Check) (normative.Statement, error) {
+	if i := slices.IndexFunc(all, func(c scheduler.Check) bool { return c.ID == name }); i >= 0 {
 		name = all[i].Keys[0]
 	}
 	st, ok := normative.Lookup(name)
@@ -133,7 +133,7 @@ func (e *explanation) example(x *example) {
 	_ = reports.Exchange(e, x.result, x.statement, x.check, e.options) // a Builder does not fail
 }
 
-func (e *explanation) checks(st normative.Statement, checks []shard.Check) {
+func (e *explanation) checks(st normative.Statement, checks []scheduler.Check) {
 	fmt.Fprintln(e)
 	name := "Checks"
 	for _, c := range checks {
@@ -153,7 +153,7 @@ func (e *explanation) checks(st normative.Statement, checks []shard.Check) {
 }
 
 // clientChecks lists the checks of mqttcheck client.
-func (e *explanation) clientChecks(checks []shard.Check) {
+func (e *explanation) clientChecks(checks []scheduler.Check) {
 	name := "On a client"
 	for _, c := range checks {
 		e.field(name, c.ID)
@@ -198,7 +198,7 @@ func observable(st normative.Statement) string {
 }
 
 // marks says what is special about when a check runs.
-func marks(c shard.Check) string {
+func marks(c scheduler.Check) string {
 	var out []string
 	if c.Timing {
 		out = append(out, "waits for a timer")

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
@@ -63,7 +63,7 @@ func TestGlossaryFindsWholeWords(t *testing.T) {
 
 func TestTextsFollowTheGlossary(t *testing.T) {
 	texts := map[string]string{} // by what they belong to
-	checks, err := shard.Checks()
+	checks, err := scheduler.Checks()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/engine/catalog"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
@@ -87,9 +87,9 @@ func catalogue(versionKeys, args []string, untested, forClient bool) ([]listed, 
 	if err != nil {
 		return nil, err
 	}
-	suite, rowOf := shard.Checks, listedOf
+	suite, rowOf := scheduler.Checks, listedOf
 	if forClient {
-		suite, rowOf = shard.ClientChecks, listedForClient
+		suite, rowOf = scheduler.ClientChecks, listedForClient
 	}
 	checks, err := suite()
 	if err != nil {
@@ -132,7 +132,7 @@ func everywhere(st normative.Statement, own int) (id, name string, ok bool) {
 }
 
 // withChecks returns the row of a statement without a state.
-func withChecks(st normative.Statement, all []shard.Check) listed {
+func withChecks(st normative.Statement, all []scheduler.Check) listed {
 	row := listed{
 		ID: st.Key, Section: st.Section, Title: st.Title, Level: st.Level(), Actor: st.Actor,
 		Testability: st.Testable, Summary: st.Summary, Reason: st.Reason, Checks: []string{}, CheckIDs: []string{},
@@ -143,7 +143,7 @@ func withChecks(st normative.Statement, all []shard.Check) listed {
 	return row
 }
 
-func listedForClient(st normative.Statement, all []shard.Check) listed {
+func listedForClient(st normative.Statement, all []scheduler.Check) listed {
 	row := withChecks(st, all)
 	if row.State, row.Reason = stateChecked, ""; len(row.Checks) == 0 {
 		row.State = stateUntested
@@ -151,7 +151,7 @@ func listedForClient(st normative.Statement, all []shard.Check) listed {
 	return row
 }
 
-func listedOf(st normative.Statement, all []shard.Check) listed {
+func listedOf(st normative.Statement, all []scheduler.Check) listed {
 	row := withChecks(st, all)
 	if id, name, ok := everywhere(st, len(row.Checks)); ok {
 		row.Checks, row.CheckIDs = append(row.Checks, name), append(row.CheckIDs, id)

@@ -14,9 +14,9 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
-	"github.com/mqttcheck/mqttcheck/internal/engine/keeper"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -119,7 +119,7 @@ func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured 
 	}
 	defer broker.Close()
 
-	kept := keeper.Broker{Target: t, Process: broker, Say: func(format string, args ...any) {
+	kept := supervisor.Broker{Target: t, Process: broker, Say: func(format string, args ...any) {
 		fmt.Fprintln(a.stderr, "mqttcheck:", message.OneLine(fmt.Sprintf(format, args...)))
 	}}
 	measured.Profile, err = kept.Measure(ctx, versions)

@@ -16,7 +16,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/engine/usertest"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scriptrun"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -103,7 +103,7 @@ type replayer struct {
 
 	measured model.Measured    // for findings
 	profile  preflight.Profile // for scripts
-	results  []usertest.Result
+	results  []scriptrun.Result
 	gone     bool // a script has ended the broker, and there is no --start
 }
 
@@ -223,7 +223,7 @@ func (r *replayer) playAll(ctx context.Context) (unplayed error) {
 	return unplayed
 }
 
-func (r *replayer) playFile(ctx context.Context, f replayedFile) (result usertest.Result, err error) {
+func (r *replayer) playFile(ctx context.Context, f replayedFile) (result scriptrun.Result, err error) {
 	file, err := f.load()
 	if err == nil && f.isScript {
 		result, err = r.playScript(ctx, file)

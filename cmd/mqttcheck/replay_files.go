@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/finding"
-	"github.com/mqttcheck/mqttcheck/internal/engine/usertest"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scriptrun"
 )
 
 // hasExtension tells whether a path has the extension of scripts, in any letter case.
@@ -72,8 +72,8 @@ func checkFiles(paths []string) (list []replayedFile, err error) {
 	}
 	for _, path := range paths {
 		file, err := finding.Load(path)
-		if err == nil && usertest.IsScript(file) {
-			err = usertest.Check(file)
+		if err == nil && scriptrun.IsScript(file) {
+			err = scriptrun.Check(file)
 		}
 		if err != nil {
 			return nil, exitf(exitUsage, "%s: %w", path, err)
@@ -82,16 +82,16 @@ func checkFiles(paths []string) (list []replayedFile, err error) {
 		if uses[name] > 1 {
 			name = filepath.ToSlash(filepath.Clean(path))
 		}
-		list = append(list, replayedFile{path, notInKeys.ReplaceAllString(name, "-"), file.Oracle != "", usertest.IsScript(file)})
+		list = append(list, replayedFile{path, notInKeys.ReplaceAllString(name, "-"), file.Oracle != "", scriptrun.IsScript(file)})
 	}
 	return list, nil
 }
 
-func (f replayedFile) load() (usertest.File, error) {
+func (f replayedFile) load() (scriptrun.File, error) {
 	file, err := finding.Load(f.path)
 	if err != nil {
-		return usertest.File{}, exitf(exitUsage, "%s: %w", f.path, err)
+		return scriptrun.File{}, exitf(exitUsage, "%s: %w", f.path, err)
 	}
 	file.Path = f.path
-	return usertest.File{File: file, Name: f.name}, nil
+	return scriptrun.File{File: file, Name: f.name}, nil
 }

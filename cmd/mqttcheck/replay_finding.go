@@ -12,13 +12,13 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
-	"github.com/mqttcheck/mqttcheck/internal/engine/usertest"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scriptrun"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
 // playFinding replays a finding of the fuzzer, and prints what came of it. Among other files, its packets
 // are shown only if it fails.
-func (r *replayer) playFinding(ctx context.Context, file usertest.File) (usertest.Result, error) {
+func (r *replayer) playFinding(ctx context.Context, file scriptrun.File) (scriptrun.Result, error) {
 	among, began := len(r.files) > 1, time.Now()
 	if among {
 		fmt.Fprintf(r.lines, "%s: ", message.OneLine(file.Path))
@@ -28,7 +28,7 @@ func (r *replayer) playFinding(ctx context.Context, file usertest.File) (usertes
 		if among && ctx.Err() == nil {
 			fmt.Fprintln(r.lines, "not replayed:", message.OneLine(text))
 		}
-		return usertest.Result{}, err
+		return scriptrun.Result{}, err
 	}
 	name := message.OneLine(file.Oracle + " " + file.Key)
 	verdict := fmt.Sprintf("it does not happen: %s, replayed %d times", name, again.Times)
@@ -54,7 +54,7 @@ func (r *replayer) playFinding(ctx context.Context, file usertest.File) (usertes
 }
 
 // replayFinding plays a finding. Without an address it meets a reference broker of its own.
-func (r *replayer) replayFinding(ctx context.Context, file usertest.File) (fuzzing.Replayed, error) {
+func (r *replayer) replayFinding(ctx context.Context, file scriptrun.File) (fuzzing.Replayed, error) {
 	o := fuzzing.ReplayOptions{
 		Address: r.to.Address(), Login: r.login, Patience: r.timeout, Times: r.times, Measured: r.measured,
 		Start: r.supervised(r.hooks, r.to.Target, r.abort),
@@ -84,8 +84,8 @@ func (r *replayer) replayFinding(ctx context.Context, file usertest.File) (fuzzi
 }
 
 // resultOfFinding restates a replayed finding for the reports.
-func resultOfFinding(file usertest.File, again fuzzing.Replayed) usertest.Result {
-	result := usertest.Result{Script: reports.Script{Path: file.Path, Verdict: reports.Pass}}
+func resultOfFinding(file scriptrun.File, again fuzzing.Replayed) scriptrun.Result {
+	result := scriptrun.Result{Script: reports.Script{Path: file.Path, Verdict: reports.Pass}}
 	if !again.Happened {
 		return result
 	}

@@ -7,7 +7,7 @@ import (
 
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/engine/usertest"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scriptrun"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -45,7 +45,7 @@ func (r *replayer) measureForScripts(ctx context.Context) error {
 }
 
 // playScript tests a script that a user has written, or a reproducer.
-func (r *replayer) playScript(ctx context.Context, file usertest.File) (result usertest.Result, err error) {
+func (r *replayer) playScript(ctx context.Context, file scriptrun.File) (result scriptrun.Result, err error) {
 	switch {
 	case file.Script.Restarts() && r.hooks.Start == "":
 		return result, exitf(exitUsage, "%s: %w", file.Path, fuzzing.ErrNeedsRestart)
@@ -55,21 +55,21 @@ func (r *replayer) playScript(ctx context.Context, file usertest.File) (result u
 		return result, exitf(exitBroker, "an earlier script has stopped the broker: add --start to go on after that")
 	}
 	err = r.withBroker(ctx, file.Script.Framed(), func(t probe.Target, process *proc.Process) (err error) {
-		o := usertest.Options{Target: r.profile.Apply(t), Times: r.times, Strict: r.strict}
+		o := scriptrun.Options{Target: r.profile.Apply(t), Times: r.times, Strict: r.strict}
 		if r.login != nil {
 			o.Enhanced = r.login.Enhanced
 		}
 		if process != nil {
 			o.Restart = func(ctx context.Context) error { return process.Restart(ctx, false) }
 		}
-		result, err = usertest.Test(ctx, file, o)
+		result, err = scriptrun.Test(ctx, file, o)
 		r.gone = result.BrokerGone && process == nil && r.to.named
 		return err
 	})
 	switch {
-	case errors.Is(err, usertest.ErrNoBroker):
+	case errors.Is(err, scriptrun.ErrNoBroker):
 		return result, exitf(exitBroker, "%s: %w", reports.MaskURL(r.to.URL), err)
-	case errors.Is(err, usertest.ErrConnections):
+	case errors.Is(err, scriptrun.ErrConnections):
 		return result, exitf(exitUsage, "%s: %w", file.Path, err)
 	}
 	return result, err

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -35,7 +35,7 @@ func TestEachStatementThatBindsAClientHasACheck(t *testing.T) {
 }
 
 func TestCheckIDsAreUnique(t *testing.T) {
-	ofBrokers, err := shard.Checks()
+	ofBrokers, err := scheduler.Checks()
 	if err != nil {
 		t.Fatal(err)
 	}

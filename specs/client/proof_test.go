@@ -11,7 +11,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference/client"
@@ -41,9 +41,9 @@ func run(t *testing.T, c runner.ClientConfig, defects []string, policies map[str
 	return result
 }
 
-func checks(t *testing.T) []shard.Check {
+func checks(t *testing.T) []scheduler.Check {
 	t.Helper()
-	list, err := shard.ClientChecks()
+	list, err := scheduler.ClientChecks()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestClientPoliciesAreNoFailure_Integration(t *testing.T) {
 // declare. With -all, each check has to see the violation of some defect, in a statement that it is about.
 func TestClientDefectsAreCaught_Integration(t *testing.T) {
 	tier.Integration(t)
-	spared, ran := map[string]shard.Check{}, 0
+	spared, ran := map[string]scheduler.Check{}, 0
 	for _, c := range checks(t) {
 		spared[c.ID] = c
 	}

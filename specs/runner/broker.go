@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
-	"github.com/mqttcheck/mqttcheck/internal/engine/keeper"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -16,7 +16,7 @@ import (
 
 // broker is the broker under test.
 type broker struct {
-	keeper.Broker
+	supervisor.Broker
 	preflight.Profile
 }
 
@@ -24,7 +24,7 @@ type broker struct {
 // broker, also after an error.
 func (p plan) connect(ctx context.Context, show *progress) (b *broker, err error) {
 	say := func(format string, args ...any) { show.Say("%s", message.OneLine(fmt.Sprintf(format, args...))) }
-	b = &broker{Broker: keeper.Broker{Target: p.target, Hook: p.Restart, Say: say}}
+	b = &broker{Broker: supervisor.Broker{Target: p.target, Hook: p.Restart, Say: say}}
 	if p.Origin.Embedded {
 		b.Target.Also = nil // its listeners are known to be right
 	}

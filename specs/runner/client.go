@@ -14,7 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/base/version"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -28,7 +28,7 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 	if err != nil {
 		return reports.Result{}, runError{ErrConfig, err}
 	}
-	if p.all, err = shard.ClientChecks(); err != nil {
+	if p.all, err = scheduler.ClientChecks(); err != nil {
 		return reports.Result{}, err
 	}
 	show := clientProgress{newProgress(c.Progress, c.Quiet)}
@@ -50,9 +50,9 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 		show.Say("listening at %s for up to %s", p.client.Transport.URL(p.client.Listen), p.maxTime())
 	}
 
-	limited, cancel := context.WithDeadlineCause(ctx, started.Add(p.maxTime()), shard.ErrTimeUp)
+	limited, cancel := context.WithDeadlineCause(ctx, started.Add(p.maxTime()), scheduler.ErrTimeUp)
 	defer cancel()
-	out := shard.RunClient(limited, shard.ClientOptions{
+	out := scheduler.RunClient(limited, scheduler.ClientOptions{
 		Target: p.client, Procs: p.Procs, Network: network.Of(&c), Start: *testserver.StarterIn(&c), Abort: c.Abort,
 		Progress: show,
 	}, p.all, checks)
@@ -65,10 +65,10 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 // conclude builds and writes the result. A client that no check could run on is an error, unless its first
 // connection has shown a failure.
 func (p clientPlan) conclude(
-	ctx context.Context, info reports.RunInfo, out shard.ClientOutcome, show clientProgress,
+	ctx context.Context, info reports.RunInfo, out scheduler.ClientOutcome, show clientProgress,
 ) (reports.Result, error) {
 	contacts := slices.Collect(maps.Values(out.Contacts))
-	if slices.ContainsFunc(contacts, func(c shard.Contact) bool { return c.Usable }) {
+	if slices.ContainsFunc(contacts, func(c scheduler.Contact) bool { return c.Usable }) {
 		show.finish()
 		for _, version := range info.Versions {
 			if c := out.Contacts[version]; !c.Usable && c.Problem != "" && c.OtherVersion == "" {
@@ -99,16 +99,16 @@ func (p clientPlan) conclude(
 }
 
 // whyUnusable returns the reason and the kind of error for a client that is usable in no version.
-func (p clientPlan) whyUnusable(out shard.ClientOutcome) (why string, kind error) {
-	var contacts []shard.Contact
+func (p clientPlan) whyUnusable(out scheduler.ClientOutcome) (why string, kind error) {
+	var contacts []scheduler.Contact
 	for _, version := range p.selection.Versions {
 		if c, tried := out.Contacts[version]; tried {
 			contacts = append(contacts, c)
 		}
 	}
-	i := slices.IndexFunc(contacts, func(c shard.Contact) bool { return c.Connected })
+	i := slices.IndexFunc(contacts, func(c scheduler.Contact) bool { return c.Connected })
 	if i < 0 {
-		i = slices.IndexFunc(contacts, func(c shard.Contact) bool { return c.OtherVersion == "" })
+		i = slices.IndexFunc(contacts, func(c scheduler.Contact) bool { return c.OtherVersion == "" })
 	}
 	switch {
 	case i < 0:
@@ -121,12 +121,12 @@ func (p clientPlan) whyUnusable(out shard.ClientOutcome) (why string, kind error
 	return contacts[i].Problem, ErrNoClient
 }
 
-func (p clientPlan) clientInfo(out shard.ClientOutcome) reports.RunInfo {
+func (p clientPlan) clientInfo(out scheduler.ClientOutcome) reports.RunInfo {
 	info := reports.RunInfo{
 		Role: reports.ClientRole, ID: strings.ToLower(rand.Text()[:6]), Tool: cmp.Or(p.Origin.Version, version.Module()),
 		Command: p.Origin.Command, Rerun: p.Origin.Rerun,
 		Versions: p.selection.Versions, Selectors: p.selectors(), Strict: p.Strict, Cited: p.cited(),
-		PartialReason: out.Stopped, Interrupted: out.Stopped == shard.StopInterrupted, NotOffered: map[string]string{},
+		PartialReason: out.Stopped, Interrupted: out.Stopped == scheduler.StopInterrupted, NotOffered: map[string]string{},
 		Target: reports.Target{
 			URL: p.client.Transport.URL(cmp.Or(p.client.Listen, "127.0.0.1")), Embedded: p.Origin.Embedded,
 			TimeoutMs: float64(p.Timeout.Milliseconds()),

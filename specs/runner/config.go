@@ -6,7 +6,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/engine/reduce"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -141,7 +141,7 @@ type Config struct {
 // These settings are for the embedded broker and for tests. Embedded in Config, they export nothing.
 type (
 	onNetwork  = network.Setting
-	lateDeaths = shard.LateDeaths
+	lateDeaths = scheduler.LateDeaths
 	references = reduce.Setting
 )
 

@@ -6,20 +6,20 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/reduce"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
 // follower returns a function that prints the title of each new failure while the run goes on, begins to
 // reduce it, and tells whether there is one. It is nil if nobody needs to know.
-func (p plan) follower(profile preflight.Profile, reducer *reduce.Reducer, show *progress) func(shard.Interim) bool {
+func (p plan) follower(profile preflight.Profile, reducer *reduce.Reducer, show *progress) func(scheduler.Interim) bool {
 	silent := p.Progress == nil || p.Quiet
 	if silent && !p.FailFast && reducer == nil {
 		return nil
 	}
 	info, announced := p.info(profile), map[string]bool{}
-	return func(found shard.Interim) bool {
+	return func(found scheduler.Interim) bool {
 		*record.In(&info), info.Incidents = found.Record, found.Incidents
 		result := reports.Build(info, nil)
 		if reducer != nil {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -34,7 +34,7 @@ func (p *plan) readLimits() (err error) {
 
 // limit puts the options under the limits of the run, and returns the target of the control
 // round trips. The error is that of ctx.
-func limit(ctx context.Context, o *shard.Options) (control probe.Target, err error) {
+func limit(ctx context.Context, o *scheduler.Options) (control probe.Target, err error) {
 	control = o.Target
 	control.Permits, o.Target.Permits, err = manners.Divide(ctx, o.Target.Permits)
 	o.ControlPermits = control.Permits

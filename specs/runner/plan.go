@@ -16,7 +16,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/catalog"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
@@ -31,8 +31,8 @@ type plan struct {
 	address   target.Address
 	target    probe.Target
 	selection catalog.Selection
-	all       []shard.Check   // of the suite
-	known     []reports.Known // of the baseline
+	all       []scheduler.Check // of the suite
+	known     []reports.Known   // of the baseline
 }
 
 // newPlan reads a configuration. It touches no broker and writes no file.
@@ -52,8 +52,8 @@ func newPlan(c Config) (plan, error) {
 
 func (p *plan) checkNumbers() error {
 	switch {
-	case p.Procs < 0 || p.Procs > shard.MaxProcs:
-		return fmt.Errorf("--procs %d: between 1 and %d", p.Procs, shard.MaxProcs)
+	case p.Procs < 0 || p.Procs > scheduler.MaxProcs:
+		return fmt.Errorf("--procs %d: between 1 and %d", p.Procs, scheduler.MaxProcs)
 	case p.Timeout < 50*time.Millisecond || p.Timeout > time.Minute:
 		return fmt.Errorf("--timeout %s: between 50ms and 1m", p.Timeout)
 	case p.Settle < 0 || p.Settle > time.Minute:

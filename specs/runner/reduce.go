@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
-	"github.com/mqttcheck/mqttcheck/internal/engine/keeper"
 	"github.com/mqttcheck/mqttcheck/internal/engine/reduce"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -22,7 +22,7 @@ func (p plan) reduces() bool {
 }
 
 // newReducer returns nil if the run reduces nothing. Otherwise the checks get the means to make it yield.
-func (p plan) newReducer(ctx context.Context, b *broker, o *shard.Options, show *progress) *reduce.Reducer {
+func (p plan) newReducer(ctx context.Context, b *broker, o *scheduler.Options, show *progress) *reduce.Reducer {
 	if !p.reduces() {
 		return nil
 	}
@@ -49,15 +49,15 @@ func (p plan) disturbs(id string) bool {
 	if family, generated := checkid.FamilySpec(id); generated {
 		id = family
 	}
-	return slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.ID == id && (c.Serial || c.Disruptive) })
+	return slices.ContainsFunc(p.all, func(c scheduler.Check) bool { return c.ID == id && (c.Serial || c.Disruptive) })
 }
 
 // finishReducing adds the reductions to the record of a run. If the broker does not survive them, that is an incident.
 func finishReducing(
-	ctx context.Context, reducer *reduce.Reducer, b *broker, o shard.Options, out shard.Outcome, info *reports.RunInfo, show *progress,
+	ctx context.Context, reducer *reduce.Reducer, b *broker, o scheduler.Options, out scheduler.Outcome, info *reports.RunInfo, show *progress,
 ) {
 	end := reduce.End{Disturbed: len(out.Incidents) > 0, Crowded: out.Crowded, Avoid: out.Avoid, Permits: o.Target.Permits}
-	if out.Stopped != "" && out.Stopped != shard.StopFailFast {
+	if out.Stopped != "" && out.Stopped != scheduler.StopFailFast {
 		end.Obstacle = errors.New("the run ended early")
 	}
 	run := record.In(info)
@@ -67,10 +67,10 @@ func finishReducing(
 		return
 	}
 	if fault := b.lastingFault(ctx); fault != nil {
-		incident := keeper.Incident(fault)
+		incident := supervisor.Incident(fault)
 		incident.Observed += ", while failures were being reduced"
 		info.Incidents = append(info.Incidents, incident)
-		show.Say("%s while failures were being reduced; --no-reduce leaves that out", keeper.Deed(incident.Kind))
+		show.Say("%s while failures were being reduced; --no-reduce leaves that out", supervisor.Deed(incident.Kind))
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -60,9 +60,9 @@ func (p plan) cited() (keys []string) {
 }
 
 // selectedTrials returns the broken features whose statement is the subject of a selected check.
-func selectedTrials(trials []record.Trial, checks []shard.Check) (selected []record.Trial) {
+func selectedTrials(trials []record.Trial, checks []scheduler.Check) (selected []record.Trial) {
 	for _, t := range trials {
-		if slices.ContainsFunc(checks, func(c shard.Check) bool { return c.Keys[0] == t.Statement }) {
+		if slices.ContainsFunc(checks, func(c scheduler.Check) bool { return c.Keys[0] == t.Statement }) {
 			selected = append(selected, t)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -40,7 +40,7 @@ func Run(ctx context.Context, c Config) (reports.Result, error) {
 	if err != nil {
 		return reports.Result{}, runError{ErrConfig, err}
 	}
-	if p.all, err = shard.Checks(); err != nil {
+	if p.all, err = scheduler.Checks(); err != nil {
 		return reports.Result{}, err
 	}
 	show := newProgress(c.Progress, c.Quiet)
@@ -50,7 +50,7 @@ func Run(ctx context.Context, c Config) (reports.Result, error) {
 	if notice := manners.Notice(ctx, net.DefaultResolver, p.target); notice != "" {
 		show.Say("%s", notice)
 	}
-	limited, cancel := context.WithDeadlineCause(ctx, started.Add(p.maxTime()), shard.ErrTimeUp)
+	limited, cancel := context.WithDeadlineCause(ctx, started.Add(p.maxTime()), scheduler.ErrTimeUp)
 	defer cancel()
 	result, err := p.run(limited, started, show)
 	switch {
@@ -82,16 +82,16 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	case err != nil:
 		return p.untested(b, started, err, true), runError{ErrNoBroker, err}
 	case b.Gone():
-		return p.untested(b, started, errors.New(shard.StopGone), true), ctx.Err()
+		return p.untested(b, started, errors.New(scheduler.StopGone), true), ctx.Err()
 	case p.FailFast && len(b.Incidents) > 0 && b.Incidents[0].Kind == reports.Died:
-		return p.untested(b, started, errors.New(shard.StopFailFast), false), ctx.Err()
+		return p.untested(b, started, errors.New(scheduler.StopFailFast), false), ctx.Err()
 	}
 
 	checks, err := p.selection.Checks(p.all)
 	if err != nil {
 		return reports.Result{}, runError{ErrNoChecks, err}
 	}
-	checks = slices.DeleteFunc(checks, func(c shard.Check) bool { return !b.Offered[c.Version] })
+	checks = slices.DeleteFunc(checks, func(c scheduler.Check) bool { return !b.Offered[c.Version] })
 	if len(checks) == 0 {
 		return reports.Result{}, runError{ErrNoChecks, errors.New("the broker offers none of the versions that the selected checks are about")}
 	}
@@ -99,7 +99,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	prepared, stopVariants := p.prepare(ctx, b.Offered, show)
 	defer stopVariants()
 
-	o := shard.Options{
+	o := scheduler.Options{
 		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle,
 		Deadline: started.Add(p.maxTime()), FailFast: p.FailFast,
 		Control: b.Broker.RoundTrip, Hazards: b.Hazards, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
@@ -116,13 +116,13 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	reducer := p.newReducer(ctx, b, &o, show)
 	o.Interim = p.follower(b.Profile, reducer, show)
 	show.begin(len(checks))
-	out := shard.Run(ctx, o, checks)
+	out := scheduler.Run(ctx, o, checks)
 	show.finish()
 
 	info := p.info(b.Profile)
 	info.Started, info.Duration = started, time.Since(started)
 	info.PartialReason, info.Incidents = out.Stopped, slices.Concat(b.Incidents, out.Incidents)
-	info.Interrupted, info.BrokerGone = out.Stopped == shard.StopInterrupted, out.Stopped == shard.StopGone || out.Stopped == shard.StopNoRestart
+	info.Interrupted, info.BrokerGone = out.Stopped == scheduler.StopInterrupted, out.Stopped == scheduler.StopGone || out.Stopped == scheduler.StopNoRestart
 	out.Record.Trials = selectedTrials(b.Trials, checks)
 	out.Record.Leftovers = append(out.Record.Leftovers, b.Leftovers...)
 	record.Publish(ctx, out.Record)

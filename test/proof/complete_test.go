@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -48,7 +48,7 @@ func TestARunThatLeavesScenariosIsPartial_Integration(t *testing.T) {
 
 	r := far.judge(t, runner.Config{Select: []string{"v5/journey/live"}, MaxTime: time.Minute})
 
-	if n := r.Run.Scenarios; n.Played == 0 || n.Unplayed == 0 || r.Run.PartialReason != shard.StopTimeUp || r.Run.ExitCode != 4 {
+	if n := r.Run.Scenarios; n.Played == 0 || n.Unplayed == 0 || r.Run.PartialReason != scheduler.StopTimeUp || r.Run.ExitCode != 4 {
 		t.Errorf("scenarios %+v, ended by %q, exit code %d", n, r.Run.PartialReason, r.Run.ExitCode)
 	}
 }
@@ -77,7 +77,7 @@ func TestFailFastEndsAtTheFirstNewFailure(t *testing.T) {
 
 		r := b.judge(t, fast)
 
-		if r.Run.PartialReason != shard.StopFailFast || r.Run.ExitCode != 1 || r.Run.Scenarios.Played > 0 {
+		if r.Run.PartialReason != scheduler.StopFailFast || r.Run.ExitCode != 1 || r.Run.Scenarios.Played > 0 {
 			t.Fatalf("%s: ended by %q with exit code %d after %d scenarios", defect, r.Run.PartialReason, r.Run.ExitCode, r.Run.Scenarios.Played)
 		}
 		if strings.Count(progress.String(), "found: "+r.Findings[0].Title) != 1 {

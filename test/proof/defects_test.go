@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -38,7 +38,7 @@ func TestDefectsAreCaught(t *testing.T) {
 		disturbed := screen.disturbed(t, name)
 		if hash("unscreened", name)%*unscreened != 0 {
 			company := screen.company(p.all, disturbed)
-			return p.report(t, p.prove(t, d, func(c shard.Check) bool { return disturbed[c.Name] || company[c.Name] }))
+			return p.report(t, p.prove(t, d, func(c scheduler.Check) bool { return disturbed[c.Name] || company[c.Name] }))
 		}
 		tr := p.prove(t, d, everyCheck)
 		seen := p.named(disturbed)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -71,7 +71,7 @@ func TestPoliciesAreNoFailure_Integration(t *testing.T) {
 // value of each policy, in groups.
 func TestPoliciesAreNoFailureInSetUps_Integration(t *testing.T) {
 	tier.Integration(t)
-	c := runner.Config{Select: newProver(t).ids(func(c shard.Check) bool {
+	c := runner.Config{Select: newProver(t).ids(func(c scheduler.Check) bool {
 		return strings.HasSuffix(c.ID, "-across-nodes") || strings.HasSuffix(c.ID, "/journey/restart")
 	})}
 	var names, plain []string

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs"
@@ -16,7 +16,7 @@ import (
 
 // prover decides which checks a defect meets.
 type prover struct {
-	all      []shard.Check
+	all      []scheduler.Check
 	recorded map[string]kills // by defect
 	// run runs the suite on a broker.
 	run func(broker, *testing.T, runner.Config) (reports.Result, error)
@@ -26,15 +26,15 @@ func newProver(t *testing.T) prover {
 	return prover{allChecks(t), readMatrix(t).byDefect(), broker.attempt}
 }
 
-func isExample(c shard.Check) bool { return !c.Family && !c.Slow }
+func isExample(c scheduler.Check) bool { return !c.Family && !c.Slow }
 
 // isQuickFamily tells the family specs that a quick run plays beside other checks.
-func isQuickFamily(c shard.Check) bool {
+func isQuickFamily(c scheduler.Check) bool {
 	return c.Family && !c.Timing && !c.Disruptive && !c.Serial && !c.Deep
 }
 
 // ids selects the checks of some kind.
-func (p prover) ids(wanted func(shard.Check) bool) (ids []string) {
+func (p prover) ids(wanted func(scheduler.Check) bool) (ids []string) {
 	for _, c := range p.all {
 		if wanted(c) {
 			ids = append(ids, c.ID)
@@ -45,19 +45,19 @@ func (p prover) ids(wanted func(shard.Check) bool) (ids []string) {
 
 // named returns the ids of the checks with these names.
 func (p prover) named(names map[string]bool) []string {
-	return p.ids(func(c shard.Check) bool { return names[c.Name] })
+	return p.ids(func(c scheduler.Check) bool { return names[c.Name] })
 }
 
 // citing selects the checks of some kind that cite one of the statements.
-func (p prover) citing(keys []string, wanted func(shard.Check) bool) []string {
-	return p.ids(func(c shard.Check) bool {
+func (p prover) citing(keys []string, wanted func(scheduler.Check) bool) []string {
+	return p.ids(func(c scheduler.Check) bool {
 		return wanted(c) && !c.Slow && slices.ContainsFunc(c.Keys, func(key string) bool { return slices.Contains(keys, key) })
 	})
 }
 
 // existing selects those of the ids that name a check or a scenario of today's suite.
 func (p prover) existing(wanted map[string]bool) []string {
-	ids := p.ids(func(c shard.Check) bool { return wanted[c.ID] })
+	ids := p.ids(func(c scheduler.Check) bool { return wanted[c.ID] })
 	for _, id := range sortedKeys(wanted) {
 		if _, generated := checkid.FamilySpec(id); !generated {
 			continue
@@ -86,7 +86,7 @@ func (p prover) try(t *testing.T, tr *trial, c runner.Config) {
 	if len(c.Select) == 0 || tr.declined {
 		return
 	}
-	if slices.ContainsFunc(p.all, func(check shard.Check) bool { return check.Deep && slices.Contains(c.Select, check.ID) }) {
+	if slices.ContainsFunc(p.all, func(check scheduler.Check) bool { return check.Deep && slices.Contains(c.Select, check.ID) }) {
 		c.Depth = probe.DepthDeep
 	}
 	tr.add(p.run(withDefects(tr.defect), t, c))
@@ -95,11 +95,11 @@ func (p prover) try(t *testing.T, tr *trial, c runner.Config) {
 // prove tries a defect on its own checks, and on the hand-written checks and quick families that
 // meets accepts. The families run together with the defect's own checks, as they do for a user: a
 // violation that several statements could explain is left to the check that is exact about it.
-func (p prover) prove(t *testing.T, d core.Defect, meets func(shard.Check) bool) trial {
+func (p prover) prove(t *testing.T, d core.Defect, meets func(scheduler.Check) bool) trial {
 	tr, own := trial{defect: d}, p.own(d)
-	examples := p.ids(func(c shard.Check) bool { return isExample(c) && meets(c) })
+	examples := p.ids(func(c scheduler.Check) bool { return isExample(c) && meets(c) })
 	p.try(t, &tr, runner.Config{Select: append(examples, own...)})
-	if families := p.ids(func(c shard.Check) bool { return isQuickFamily(c) && meets(c) }); len(families) > 0 {
+	if families := p.ids(func(c scheduler.Check) bool { return isQuickFamily(c) && meets(c) }); len(families) > 0 {
 		shallow := slices.DeleteFunc(own, p.isDeep)
 		p.try(t, &tr, quick(append(families, shallow...)))
 	}
@@ -112,16 +112,16 @@ func (p prover) isDeep(id string) bool {
 	if spec, generated := checkid.FamilySpec(id); generated {
 		id = spec
 	}
-	return slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.Deep && c.ID == id })
+	return slices.ContainsFunc(p.all, func(c scheduler.Check) bool { return c.Deep && c.ID == id })
 }
 
 // complete looks for the kills that a trial lacks where they cost more: in the families of a
 // statement that is not caught, and in the family of a recorded scenario that has changed.
 func (p prover) complete(t *testing.T, tr *trial) {
 	deep := tr.defect.Shows == core.Deep
-	selectors := p.citing(tr.missing(), func(c shard.Check) bool { return c.Deep == deep && (c.Family || deep) })
+	selectors := p.citing(tr.missing(), func(c scheduler.Check) bool { return c.Deep == deep && (c.Family || deep) })
 	for _, k := range p.lost(*tr) {
-		if k.generated() && slices.ContainsFunc(p.all, func(c shard.Check) bool { return c.ID == k.check }) {
+		if k.generated() && slices.ContainsFunc(p.all, func(c scheduler.Check) bool { return c.ID == k.check }) {
 			selectors = append(selectors, k.check)
 		}
 	}
@@ -161,8 +161,8 @@ func screens(t *testing.T, d core.Defect) bool {
 func TestAFamilyCatchesADefect(t *testing.T) {
 	const key, plain, deep = "v5/MQTT-2.2.1-4", "v5/journey/plain", "v5/endurance/long"
 	all := append(checksOf(key),
-		shard.Check{ID: plain, Keys: []string{key}, Family: true},
-		shard.Check{ID: deep, Keys: []string{key}, Family: true, Deep: true})
+		scheduler.Check{ID: plain, Keys: []string{key}, Family: true},
+		scheduler.Check{ID: deep, Keys: []string{key}, Family: true, Deep: true})
 	run := func(_ broker, _ *testing.T, c runner.Config) (reports.Result, error) {
 		st := reports.Statement{ID: key}
 		for _, spec := range []string{plain, deep} {
@@ -192,7 +192,7 @@ func TestASurplusFailureStands(t *testing.T) {
 		next, results = results[0], results[1:]
 		return next, nil
 	}
-	p := prover{all: append(checksOf(own, other), shard.Check{ID: "v5/journey/plain", Family: true}), run: run}
+	p := prover{all: append(checksOf(own, other), scheduler.Check{ID: "v5/journey/plain", Family: true}), run: run}
 
 	got := p.prove(t, core.Defect{Name: "d", Breaks: []string{own}}, everyCheck).problems()
 
@@ -201,5 +201,5 @@ func TestASurplusFailureStands(t *testing.T) {
 	}
 }
 
-func everyCheck(shard.Check) bool { return true }
-func noCheck(shard.Check) bool    { return false }
+func everyCheck(scheduler.Check) bool { return true }
+func noCheck(scheduler.Check) bool    { return false }

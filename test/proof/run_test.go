@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -35,9 +35,9 @@ func uncertain(c reports.Check) bool {
 	return slices.Contains(c.Rules, string(grade.UncertainStatement))
 }
 
-func allChecks(t *testing.T) []shard.Check {
+func allChecks(t *testing.T) []scheduler.Check {
 	t.Helper()
-	all, err := shard.Checks()
+	all, err := scheduler.Checks()
 	if err != nil {
 		t.Error(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -128,10 +128,10 @@ func (r *recorder) finish(t *testing.T) {
 
 // company returns an undisturbed hand-written check for each packet type. A run stops waiting for
 // a type that it has never seen, so the disturbed checks alone could come out as inconclusive.
-func (r *recorder) company(all []shard.Check, disturbed map[string]bool) map[string]bool {
+func (r *recorder) company(all []scheduler.Check, disturbed map[string]bool) map[string]bool {
 	names := map[string]bool{}
 	for _, senders := range r.senders {
-		if i := slices.IndexFunc(all, func(c shard.Check) bool { return isExample(c) && senders[c.Name] && !disturbed[c.Name] }); i >= 0 {
+		if i := slices.IndexFunc(all, func(c scheduler.Check) bool { return isExample(c) && senders[c.Name] && !disturbed[c.Name] }); i >= 0 {
 			names[all[i].Name] = true
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -242,9 +242,9 @@ func TestWhatATrialCounts(t *testing.T) {
 // idOf, checksOf and resultOf make up a suite with one check for each statement.
 func idOf(key string) string { return key + "/check" }
 
-func checksOf(keys ...string) (all []shard.Check) {
+func checksOf(keys ...string) (all []scheduler.Check) {
 	for _, key := range keys {
-		all = append(all, shard.Check{ID: idOf(key), Keys: []string{key}})
+		all = append(all, scheduler.Check{ID: idOf(key), Keys: []string{key}})
 	}
 	return all
 }

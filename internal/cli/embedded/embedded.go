@@ -4,7 +4,7 @@ package embedded
 
 import (
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -23,7 +23,7 @@ func Start(c *runner.Config, defects []string, policies map[string]string) (*ref
 	c.URL, c.Also, c.Variants, c.TLS.CA = fleet.URL(), fleet.Also(), fleet.Variants(), fleet.CA()
 	c.Exclusive, c.ChecksPasswords, c.Origin.Embedded = true, true, true
 	if len(defects) == 0 {
-		shard.RuleOutLateDeaths(c)
+		scheduler.RuleOutLateDeaths(c)
 	}
 	c.Users = &probe.Users{
 		Username: reference.Username, Password: reference.Password,

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/nearest"
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/specs"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
@@ -25,7 +25,7 @@ type Set struct {
 
 // Resolve returns what the selectors name. One that names nothing is an error
 // that offers the nearest names.
-func Resolve(selectors []target.Selector, all []shard.Check) (Set, error) {
+func Resolve(selectors []target.Selector, all []scheduler.Check) (Set, error) {
 	set := Set{map[string]bool{}, map[string]bool{}, map[string]string{}}
 	for _, s := range selectors {
 		found := false
@@ -69,8 +69,8 @@ func matches(s target.Selector, st normative.Statement) bool {
 }
 
 // unknown is the error for a selector that names nothing.
-func unknown(s target.Selector, all []shard.Check) error {
-	family := slices.IndexFunc(all, func(c shard.Check) bool { return c.Family && strings.HasPrefix(s.Text, c.ID+"/") })
+func unknown(s target.Selector, all []scheduler.Check) error {
+	family := slices.IndexFunc(all, func(c scheduler.Check) bool { return c.Family && strings.HasPrefix(s.Text, c.ID+"/") })
 	switch {
 	case family >= 0:
 		return fmt.Errorf("no scenario is called %q: copy the whole id from a report, or write %s for all of its kind", s.Text, all[family].ID)
@@ -103,7 +103,7 @@ func UnknownStatement(text string) error {
 }
 
 // Citing returns the checks that cite a statement.
-func Citing(all []shard.Check, key string) (checks []shard.Check) {
+func Citing(all []scheduler.Check, key string) (checks []scheduler.Check) {
 	for i := range all {
 		if slices.Contains(all[i].Keys, key) {
 			checks = append(checks, all[i])

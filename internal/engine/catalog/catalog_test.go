@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -50,9 +50,9 @@ func TestASelectorThatNamesNothingShowsTheNearest(t *testing.T) {
 }
 
 func TestChecksAreSelectedByID(t *testing.T) {
-	var all []shard.Check
+	var all []scheduler.Check
 	for _, id := range []string{"v5/3.3.1/dup/qos1", "v5/3.3.1/dup/qos2", "v5/3.3.1/dup-forwarded"} {
-		all = append(all, shard.Check{ID: id, Version: "v5", Keys: []string{"v5/MQTT-3.3.1-1"}})
+		all = append(all, scheduler.Check{ID: id, Version: "v5", Keys: []string{"v5/MQTT-3.3.1-1"}})
 	}
 	for _, tc := range []struct{ pick, skip, want string }{
 		{"v5/3.3.1/dup/qos2", "", "v5/3.3.1/dup/qos2"},

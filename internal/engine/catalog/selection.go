@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -23,7 +23,7 @@ type Selection struct {
 // Checks returns the selected checks, or the reason why there are none. A statement
 // selects every check that cites it, and skips those that are about it. A family is about
 // many, so there a statement decides only which violations are reported.
-func (s Selection) Checks(all []shard.Check) ([]shard.Check, error) {
+func (s Selection) Checks(all []scheduler.Check) ([]scheduler.Check, error) {
 	want, err := Resolve(s.Select, all)
 	if err != nil {
 		return nil, err
@@ -34,14 +34,14 @@ func (s Selection) Checks(all []shard.Check) ([]shard.Check, error) {
 	}
 	checks := slices.Concat(all, want.scenarios(all))
 	for _, step := range []struct {
-		drops func(shard.Check) bool
+		drops func(scheduler.Check) bool
 		why   string
 	}{
-		{func(c shard.Check) bool { return len(s.Select) > 0 && !want.selects(c) }, ": what is selected has none of its own; mqttcheck explain says why"},
-		{func(c shard.Check) bool { return !slices.Contains(s.Versions, c.Version) }, ": -V leaves out the version of what is selected"},
+		{func(c scheduler.Check) bool { return len(s.Select) > 0 && !want.selects(c) }, ": what is selected has none of its own; mqttcheck explain says why"},
+		{func(c scheduler.Check) bool { return !slices.Contains(s.Versions, c.Version) }, ": -V leaves out the version of what is selected"},
 		{skip.skips, ": --skip leaves none"},
-		{func(c shard.Check) bool { return c.Deep && s.Depth != probe.DepthDeep }, " without --depth deep"},
-		{func(c shard.Check) bool { return c.Slow && !s.Slow }, " without --slow"},
+		{func(c scheduler.Check) bool { return c.Deep && s.Depth != probe.DepthDeep }, " without --depth deep"},
+		{func(c scheduler.Check) bool { return c.Slow && !s.Slow }, " without --slow"},
 		{s.notQuick(want), " with --depth quick"},
 	} {
 		if checks = slices.DeleteFunc(checks, step.drops); len(checks) == 0 {
@@ -63,9 +63,9 @@ func (s Selection) Checks(all []shard.Check) ([]shard.Check, error) {
 // notQuick returns a test for what a quick run leaves out, unless it is selected by id:
 // checks that wait, for time or for their turn, and all but the first variant of a check
 // for each statement.
-func (s Selection) notQuick(want Set) func(shard.Check) bool {
+func (s Selection) notQuick(want Set) func(scheduler.Check) bool {
 	taken := map[[2]string]bool{}
-	return func(c shard.Check) bool {
+	return func(c scheduler.Check) bool {
 		switch {
 		case s.Depth != probe.DepthQuick || want.names(c):
 			return false
@@ -81,22 +81,22 @@ func (s Selection) notQuick(want Set) func(shard.Check) bool {
 }
 
 // scenarios returns a check for each scenario of the set.
-func (s Set) scenarios(all []shard.Check) (checks []shard.Check) {
+func (s Set) scenarios(all []scheduler.Check) (checks []scheduler.Check) {
 	for _, id := range slices.Sorted(maps.Keys(s.Scenarios)) {
-		if i := slices.IndexFunc(all, func(c shard.Check) bool { return c.ID == s.Scenarios[id] }); i >= 0 {
+		if i := slices.IndexFunc(all, func(c scheduler.Check) bool { return c.ID == s.Scenarios[id] }); i >= 0 {
 			checks = append(checks, all[i].Scenario(id))
 		}
 	}
 	return checks
 }
 
-func (s Set) names(c shard.Check) bool { return s.Checks[c.ID] || s.Scenarios[c.ID] != "" }
+func (s Set) names(c scheduler.Check) bool { return s.Checks[c.ID] || s.Scenarios[c.ID] != "" }
 
-func (s Set) selects(c shard.Check) bool {
+func (s Set) selects(c scheduler.Check) bool {
 	return s.names(c) || slices.ContainsFunc(c.Keys, func(key string) bool { return s.Statements[key] })
 }
 
-func (s Set) skips(c shard.Check) bool {
+func (s Set) skips(c scheduler.Check) bool {
 	spec, isScenario := scenarioOf(c.ID)
 	if c.Family || isScenario {
 		return s.names(c) || isScenario && s.Checks[spec] || !slices.ContainsFunc(c.Keys, func(key string) bool { return !s.Statements[key] })

@@ -5,19 +5,19 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
-	"github.com/mqttcheck/mqttcheck/internal/engine/shard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 const dup, lost = "v5/MQTT-3.3.1-1", "v5/MQTT-4.5.0-1"
 
 // selected returns what the selectors leave of a small suite.
-func selected(t *testing.T, pick, skip string, depth probe.Depth) ([]shard.Check, error) {
+func selected(t *testing.T, pick, skip string, depth probe.Depth) ([]scheduler.Check, error) {
 	t.Helper()
 	before := scenarioOf
 	defer func() { scenarioOf = before }()
 	scenarioOf = func(id string) (string, bool) { return "v5/journey/live", id == "v5/journey/live/qos1" }
-	all := []shard.Check{
+	all := []scheduler.Check{
 		{ID: "v5/3.3.1/dup/qos1", Keys: []string{dup}},
 		{ID: "v5/3.3.1/dup/qos2", Keys: []string{dup}},
 		{ID: "v5/4.5/expires", Keys: []string{lost}, Timing: true},

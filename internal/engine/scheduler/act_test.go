@@ -1,0 +1,241 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// actArg makes the test binary a child that acts, in place of one that runs specs.
+const actArg = "__act"
+
+func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && os.Args[1] == actArg {
+		act(os.Stdin, os.Stdout, nil)
+		return
+	}
+	m.Run()
+}
+
+// act plays a child: what each check does is in its name.
+//
+//	passes, fails    the verdict
+//	dies             ends the process with a word on stderr; it needs asProcess, as do dies-once and garbles
+//	dies-once FILE   ends the process unless FILE exists, which it makes
+//	dawdles          takes half a second
+//	hangs FILE       makes FILE, and goes on until it is interrupted
+//	deaf FILE        makes FILE, and ignores the interruption
+//	garbles          prints what is no line of the protocol
+//	misses KIND      waited in vain for a kind of packet, briefly where told to
+//	sees KIND        got one
+//	lacks CAUSE      fails for absence
+//	flaky CAUSE      the same, but passes with the longer timeout of a second run
+//	late CAUSE       the same, and then has waited for longer than the first timeout
+//	blocked CAUSE    the same, but is inconclusive in a second run
+//	wrong CAUSE      the same, but a packet fails another statement in a second run
+//	unserved CAUSE   is inconclusive, and the judge misses something; passes in a second run
+//	litters          like flaky, and each run leaves a Session named after its batch
+//	harms FILE       makes FILE, which a test's broker takes as the cause of a fault
+//	dooms FILE       the same, and says that the fault may come later
+//	plays WHAT       is a family, whose scenario "a" does WHAT and whose scenario "b" fails by a packet
+//	holds FILE       makes FILE until it is interrupted
+func act(stdin io.Reader, stdout io.Writer, killed <-chan struct{}) {
+	ended := make(chan struct{})
+	fmt.Fprint(stdout, "what another package prints", ready)
+	out := json.NewEncoder(stdout)
+	orders := make(chan order, 1)
+	var enough atomic.Bool
+	go func() {
+		defer close(orders)
+		defer close(ended)
+		for in := json.NewDecoder(stdin); ; {
+			var o order
+			if in.Decode(&o) != nil {
+				return
+			}
+			enough.Store(o.GiveBack != 0)
+			if o.Batch != nil {
+				orders <- o
+			}
+		}
+	}()
+	for o := range orders {
+		for _, name := range o.Batch.Names {
+			if enough.Load() {
+				break
+			}
+			_ = out.Encode(line{Start: name})
+			what, argument, _ := strings.Cut(strings.Fields(name)[3], ":")
+			r := record.Attempt{Check: listedActor(name)}
+			time.Sleep(time.Millisecond) // so that checks begin at different times
+			switch what {
+			case "fails":
+				r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: "fail", Reason: "it fails"})
+			case "dies":
+				fmt.Fprintln(os.Stderr, "panic: last words")
+				os.Exit(7)
+			case "dies-once":
+				if _, err := os.Stat(argument); err != nil {
+					touch(argument)
+					os.Exit(7)
+				}
+			case "garbles":
+				fmt.Fprintln(os.Stdout, "no JSON at all")
+			case "hangs":
+				touch(argument)
+				<-ended
+				r.Interrupted = true
+			case "dawdles":
+				time.Sleep(500 * time.Millisecond)
+			case "deaf":
+				touch(argument)
+				<-killed
+			case "misses":
+				r.Waits = record.Waits{Expired: map[string]int{argument: 1}}
+				verdict := record.Fail
+				if o.Batch.Target.Unseen[argument] {
+					verdict = record.Inconclusive
+				}
+				r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: verdict})
+			case "lacks", "flaky", "late", "blocked", "wrong", "unserved":
+				r = absent(r, what, argument, o.Batch.Target.Timeout > actTimeout)
+			case "litters":
+				r = absent(r, "flaky", "a", o.Batch.Target.Timeout > actTimeout)
+				r.Leftovers = []record.Leftover{{Kind: "session", Name: fmt.Sprint(o.Batch.Target.Shard)}}
+			case "plays":
+				r = played(r, argument, o.Batch.Target)
+			case "harms":
+				touch(argument)
+			case "dooms":
+				touch(argument)
+				r.Waits = record.Waits{Aftermath: time.Minute}
+			case "holds":
+				touch(argument)
+				<-ended
+				_ = os.Remove(argument)
+				r.Interrupted = true
+			case "sees":
+				r.Waits = record.Waits{Seen: map[string]bool{argument: true}}
+			}
+			_ = out.Encode(line{End: name, Attempt: &r})
+			if r.Interrupted {
+				return
+			}
+		}
+		_ = out.Encode(line{Done: true})
+	}
+}
+
+// actTimeout is the timeout of a first run.
+const actTimeout = 2 * time.Second
+
+// absent plays a check in which something does not come.
+func absent(r record.Attempt, what, cause string, second bool) record.Attempt {
+	missing := record.Outcome{Verdict: "fail", Absence: true, Cause: cause}
+	setUp := record.Outcome{Verdict: "inconclusive", Reason: "no SUBACK"}
+	switch {
+	case what == "unserved" && !second:
+		missing.Statement = "v311/MQTT-3.8.4-1"
+		r.Outcomes, r.Validation.Judged = []record.Outcome{setUp}, []record.Outcome{missing}
+	case what == "lacks" || !second:
+		r.Outcomes = append(r.Outcomes, missing)
+	case what == "late":
+		r.Waits = record.Waits{Longest: actTimeout + time.Second}
+	case what == "wrong":
+		r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: "fail", Statement: "v311/MQTT-3.8.4-2"})
+	case what == "blocked":
+		r.Outcomes = append(r.Outcomes, setUp)
+	}
+	return r
+}
+
+// played plays a family spec. Alone, "a" passes unless it lacks something.
+func played(r record.Attempt, what string, t probe.Target) record.Attempt {
+	a := record.Attempt{
+		Check:    record.Check{ID: "v311/journey/x/a", Name: "a"},
+		Outcomes: []record.Outcome{{Verdict: "fail", Statement: "v311/MQTT-4.5.0-1", Absence: true, Cause: "lost"}},
+	}
+	b := record.Attempt{
+		Check:    record.Check{ID: "v311/journey/x/b", Name: "b"},
+		Outcomes: []record.Outcome{{Verdict: "fail", Statement: "v5/MQTT-3.3.1-1"}},
+	}
+	if len(t.Scenarios) == 0 {
+		r.Played.Played, r.Scenarios = 100, []record.Attempt{a, b}
+		return r
+	}
+	if what != "lacks" {
+		a.Outcomes = nil
+	}
+	r.Played.Played, r.Scenarios = 1, []record.Attempt{a}
+	return r
+}
+
+// touch makes a file with the time of the test's clock, if there is a name for it.
+func touch(name string) {
+	if name != "" {
+		_ = os.WriteFile(name+".new", nil, 0o600)
+		_ = os.Chtimes(name+".new", time.Now(), time.Now())
+		_ = os.Rename(name+".new", name)
+	}
+}
+
+// actors returns checks that a child plays, by what they do.
+func actors(parts ...string) []Check {
+	out := make([]Check, len(parts))
+	for i, part := range parts {
+		name := fmt.Sprintf("MQTT 3.1.1 acts %s #%d", part, i)
+		listed := listedActor(name)
+		listed.Position = i
+		out[i] = Check{ID: listed.ID, Name: name, Version: "v311", Keys: listed.Cites, listed: listed}
+	}
+	return out
+}
+
+func listedActor(name string) record.Check {
+	words := strings.Fields(name)
+	return record.Check{ID: words[4], Name: words[3] + " " + words[4], Cites: []string{"v311/MQTT-3.12.4-1"}}
+}
+
+// asProcess starts an actor in a process of its own, for the tests that are about processes.
+func asProcess(stderr io.Writer) (handle, io.WriteCloser, io.Reader, error) {
+	return startProcess(actArg, stderr)
+}
+
+// asGoroutine starts an actor for a test in virtual time.
+func asGoroutine(io.Writer) (handle, io.WriteCloser, io.Reader, error) {
+	stdin, orders := io.Pipe()
+	lines, stdout := io.Pipe()
+	killed, ended := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(ended)
+		defer stdout.Close()
+		defer stdin.Close()
+		act(stdin, stdout, killed)
+	}()
+	stop := sync.OnceFunc(func() {
+		_ = lines.Close()
+		close(killed)
+	})
+	return actor{stop, ended}, orders, lines, nil
+}
+
+type actor struct {
+	stop  func()
+	ended <-chan struct{}
+}
+
+func (a actor) kill() { a.stop() }
+
+func (a actor) wait() error {
+	<-a.ended
+	return nil
+}

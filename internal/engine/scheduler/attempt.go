@@ -1,0 +1,35 @@
+package scheduler
+
+import (
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+)
+
+// attempt is one execution of a check.
+type attempt struct {
+	Check
+	facts record.Attempt
+	// exchanges are kept until the broker is known to have survived them.
+	exchanges []hazard.Exchange
+
+	kind     kind
+	began    time.Time
+	unseen   map[string]bool // what its batch was told
+	shared   bool            // other checks ran meanwhile
+	strained bool            // the broker was slow or full meanwhile
+}
+
+// attemptOf returns the attempt that a child has reported.
+func attemptOf(ch Check, facts record.Attempt) attempt {
+	facts.Position = ch.listed.Position
+	return attempt{Check: ch, facts: facts}
+}
+
+// unreported is the attempt of a check that has made no report.
+func unreported(ch Check) attempt { return attemptOf(ch, record.Attempt{Check: ch.listed}) }
+
+// verdict asks the grader what the attempt amounts to by itself, without --strict.
+func (a attempt) verdict() record.Verdict { return grade.Alone(a.facts, false) }

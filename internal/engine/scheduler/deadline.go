@@ -1,0 +1,58 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// ErrTimeUp is the cause of a context that Options.Deadline has ended.
+var ErrTimeUp = errors.New(StopTimeUp)
+
+// stopOf says why a context has ended the run.
+func stopOf(ctx context.Context) string {
+	if errors.Is(context.Cause(ctx), ErrTimeUp) {
+		return StopTimeUp
+	}
+	return StopInterrupted
+}
+
+// timetable divides the time of a run, so that one which does not fit has done the most informative work.
+type timetable struct {
+	// From spread on, the families that have not begun do so. Each plays its simplest scenarios first.
+	spread time.Time
+	// From windDown on, no ordinary check or scenario begins. The rest of the time is for confirming
+	// what they have found, and for the last checks.
+	windDown time.Time
+	// omitted tells that some work was left out for that.
+	omitted bool
+}
+
+func newTimetable(now, deadline time.Time) timetable {
+	all := deadline.Sub(now)
+	return timetable{spread: now.Add(all / 3), windDown: now.Add(all / 5 * 4)}
+}
+
+// keepTime applies the timetable to the queues.
+func (c *coordinator) keepTime(now time.Time) {
+	d := c.queues
+	d.allFamilies = now.After(c.timetable.spread)
+	if now.Before(c.timetable.windDown) {
+		return
+	}
+	queued := d.left(plain, timing, family, postponed, lone, second, last)
+	for _, k := range []kind{plain, timing, family, postponed, lone} {
+		delete(d.waiting, k)
+	}
+	c.dropOptional()
+	c.timetable.omitted = c.timetable.omitted || d.left(second, last) < queued
+}
+
+// scenarioTime is for how long a family spec that begins now may begin scenarios.
+func (c *coordinator) scenarioTime(k kind, now time.Time) time.Duration {
+	left := c.timetable.windDown.Sub(now)
+	if !k.ordinary() {
+		left = max(left, c.Deadline.Sub(now)/2)
+	}
+	return max(left, time.Millisecond) // zero would be the default
+}

@@ -1,0 +1,108 @@
+package scheduler
+
+import (
+	"context"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
+)
+
+// No other process can reach a network that a test has made in memory. On such a network the
+// child is a goroutine, and the run is taken to be in virtual time (see internal/testkit/virtual). Ginkgo's
+// state is global, so there is one child at a time.
+
+// virtualTick thins out the control round trips during a wait: they do cost CPU time.
+const virtualTick = 500 * time.Millisecond
+
+func (c *coordinator) virtual() bool { return network.Of(&c.Target) != network.System }
+
+// ginkgoTurn is held during a batch in this process: a child may still be ending when the next begins.
+var ginkgoTurn waitlock.Mutex
+
+// goroutine is a child in this process. It is also the network of its checks, so that their
+// connections end with it, as those of a process do.
+type goroutine struct {
+	network.Network
+	lines *io.PipeReader
+	ended chan struct{}
+
+	mu    sync.Mutex
+	check string            // the name of the running spec
+	open  map[net.Conn]bool // nil when the child has ended
+}
+
+// startGoroutine starts a child whose checks connect over n, and returns it with its stdin and stdout.
+// start replaces the command of a client under test.
+func startGoroutine(n network.Network, start testserver.Starter) (*goroutine, io.WriteCloser, io.Reader) {
+	stdin, orders := io.Pipe()
+	lines, stdout := io.Pipe()
+	g := &goroutine{Network: n, lines: lines, ended: make(chan struct{}), open: map[net.Conn]bool{}}
+	go func() {
+		defer close(g.ended)
+		defer stdout.Close()
+		defer g.closeAll()
+		_, _ = io.WriteString(stdout, ready)
+		c := newChild(stdin, stdout, g)
+		c.server.Network, c.server.Start = g, start
+		defer c.server.Close()
+		for b := range c.orders {
+			network.Set(&b.Target, g)
+			ginkgoTurn.Lock()
+			_ = c.runBatch(b) // it fails only when the child is killed, and then the orders end too
+			ginkgoTurn.Unlock()
+		}
+	}()
+	return g, orders, lines
+}
+
+// kill cuts the child off from the parent and the broker. Its spec then ends by itself.
+func (g *goroutine) kill() {
+	_ = g.lines.Close()
+	g.closeAll()
+}
+
+func (g *goroutine) wait() error {
+	<-g.ended
+	return nil
+}
+
+// interrupt lets the running spec go on to its end: Ginkgo takes an interruption only as a signal.
+func (g *goroutine) interrupt() {}
+
+func (g *goroutine) began(check string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.check = check
+}
+
+func (g *goroutine) Dial(ctx context.Context, address string) (net.Conn, error) {
+	g.mu.Lock()
+	ctx = network.ForCheck(ctx, g.check)
+	g.mu.Unlock()
+	nc, err := g.Network.Dial(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.open == nil {
+		_ = nc.Close()
+		return nil, net.ErrClosed
+	}
+	g.open[nc] = true
+	return nc, nil
+}
+
+func (g *goroutine) closeAll() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for nc := range g.open {
+		_ = nc.Close() // most are closed already
+	}
+	g.open = nil
+}

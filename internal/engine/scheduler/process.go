@@ -1,0 +1,133 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/specs"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// The only argument of a child says what it does.
+const (
+	runArg  = "__mqttcheck_run"
+	listArg = "__mqttcheck_list"
+	// These are for the checks of a client.
+	runClientArg  = "__mqttcheck_run_client"
+	listClientArg = "__mqttcheck_list_client"
+)
+
+// ready is the line with which a child begins: what stands before it in its
+// output was printed by the initialisation of other packages.
+const ready = "\nmqttcheck child ready\n"
+
+func init() {
+	if len(os.Args) != 2 || !slices.Contains([]string{runArg, listArg, runClientArg, listClientArg}, os.Args[1]) {
+		return
+	}
+	// The goroutine of init is locked to its thread, which makes each switch slow.
+	failed := make(chan error)
+	go func() { failed <- serve(os.Args[1]) }()
+	if err := <-failed; err != nil {
+		fmt.Fprintln(os.Stderr, "scheduler:", err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// childMemory is a soft limit in bytes, from which a child collects garbage more often. Only
+// the endurance scenarios come near it.
+const childMemory = 200 << 20
+
+// serve is the whole life of a child.
+func serve(arg string) error {
+	out := os.Stdout
+	// What a library prints must not fall among the lines of the protocol.
+	os.Stdout = os.Stderr
+	// When the parent is gone, writing to it must not end the child before it has
+	// cleaned up.
+	signal.Ignore(syscall.SIGPIPE)
+	if _, err := out.WriteString(ready); err != nil {
+		return err
+	}
+	register := func() { specs.Register(probe.Target{}) }
+	switch arg {
+	case runClientArg:
+		runtime.GOMAXPROCS(1)
+		proc.AdoptOrphans()
+		fallthrough
+	case runArg:
+		debug.SetMemoryLimit(childMemory)
+		return newChild(os.Stdin, out, ownProcess{}).run()
+	case listClientArg:
+		register = registerAllClientChecks
+	}
+	debug.SetGCPercent(-1) // it ends at once, and every run waits for it
+	return json.NewEncoder(out).Encode(previewSpecs(register))
+}
+
+// ownProcess is the host of a child that has a process to itself.
+type ownProcess struct{}
+
+func (ownProcess) began(string) {}
+
+func (ownProcess) interrupt() {
+	if proc.Interrupt() != nil {
+		os.Exit(1)
+	}
+}
+
+// process is a child process as the parent holds it.
+type process struct{ cmd *exec.Cmd }
+
+func (p process) kill()       { proc.KillGroup(p.cmd) }
+func (p process) wait() error { return p.cmd.Wait() }
+
+// startProcess starts a child process, and returns it with its stdin and stdout.
+func startProcess(arg string, stderr io.Writer) (_ handle, stdin io.WriteCloser, stdout io.Reader, err error) {
+	cmd, err := childCommand(arg)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	cmd.Stderr = stderr
+	if stdin, err = cmd.StdinPipe(); err != nil {
+		return nil, nil, nil, fmt.Errorf("scheduler: %w", err)
+	}
+	if stdout, err = cmd.StdoutPipe(); err != nil {
+		return nil, nil, nil, fmt.Errorf("scheduler: %w", err)
+	}
+	if err := proc.StartDrowsy(cmd); err != nil {
+		return nil, nil, nil, fmt.Errorf("scheduler: start: %w", err)
+	}
+	return process{cmd}, stdin, stdout, nil
+}
+
+// childCommand returns the command that starts a child.
+func childCommand(arg string) (*exec.Cmd, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("cannot find this program to start it again: %w", err)
+	}
+	cmd := exec.Command(self, arg)
+	// Its goroutines wait for each other: a second processor would only be woken
+	// for nothing, which costs a quarter of the CPU of a run. Under the race
+	// detector a process would sleep for a second when it ends.
+	if arg != runClientArg { // a client under test would inherit the variables
+		cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GORACE=atexit_sleep_ms=0 halt_on_error=1 "+os.Getenv("GORACE"))
+	}
+	// A group of its own: Ctrl-C reaches the parent alone, which decides.
+	proc.OwnGroup(cmd)
+	// What a child of a child holds open must not hold up the parent.
+	cmd.WaitDelay = time.Second
+	return cmd, nil
+}

@@ -1,0 +1,86 @@
+// Package scheduler runs checks in parallel. Ginkgo runs one spec at a time in a
+// process, so the checks go in batches to child processes.
+//
+// A child is the running executable, started again with an argument that this
+// package answers while it is initialised. Any program or test binary that
+// imports it can therefore be its own children, without a line in main.
+package scheduler
+
+import (
+	"context"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
+)
+
+// Options say how checks are run.
+type Options struct {
+	Target  probe.Target
+	Procs   int // the most children at a time; 0 suits the number to the machine
+	Seed    int64
+	Shuffle bool
+	// Deadline is when the context of the run ends, with the cause ErrTimeUp.
+	Deadline time.Time
+	// Interim, if set, is called as violations are found and confirmed, and tells whether they fail the run.
+	// FailFast then ends it.
+	Interim  func(Interim) (failed bool)
+	FailFast bool
+	// Claim, if set, is called whenever the checks need the broker to themselves for the rest of the run:
+	// before one that can hurt others, and once the broker is full or has stopped serving.
+	Claim func()
+	// Control makes a control round trip, of at most wait for one client. Idle is how
+	// long that takes on the idle broker.
+	Control func(ctx context.Context, wait time.Duration) *control.Fault
+	Idle    time.Duration
+	// ControlPermits are those of Control. The checks share Target.Permits.
+	ControlPermits *permit.Pool
+	// Restart stops or kills the broker and starts it again; nil if it cannot.
+	// After a *supervisor.Setback the broker serves all the same.
+	Restart func(kill bool) error
+	// Hazards is what the profile has shown about input that crashes the broker.
+	Hazards hazard.Learner
+	// Abort, once closed, kills children that are still cleaning up.
+	Abort      <-chan struct{}
+	Progress   Progress
+	LateDeaths LateDeaths
+}
+
+// LateDeaths says whether a broker can die some seconds after the check that causes it. By default
+// it can, and a run with such a check watches the broker for that long before it ends.
+type LateDeaths struct{ ruledOut bool }
+
+func (l *LateDeaths) ruleOut() { l.ruledOut = true }
+
+// RuleOutLateDeaths is for the settings of a run on the reference broker without defects. They
+// embed a LateDeaths.
+func RuleOutLateDeaths(settings interface{ ruleOut() }) { settings.ruleOut() }
+
+// Progress is told how a run goes, always from the goroutine that called Run.
+type Progress interface {
+	// Done counts a check that has had its first attempt.
+	Done()
+	// Found adds one to the number of checks: a family has reported a scenario.
+	Found()
+	// Say passes on a remark for the user.
+	Say(format string, args ...any)
+}
+
+// Outcome is what came of a run.
+type Outcome struct {
+	Record    record.Run
+	Incidents []reports.Incident
+	Stopped   string // why the run ended early; empty if it did not
+	// Avoid is the input that crashes the broker, and Crowded tells that the broker has run out of connections.
+	Avoid   hazard.Avoid
+	Crowded bool
+}
+
+// Run runs the checks. When ctx ends, the children clean up and stop.
+func Run(ctx context.Context, o Options, checks []Check) Outcome {
+	return (&coordinator{Options: o}).run(ctx, checks)
+}

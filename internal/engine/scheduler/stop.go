@@ -1,0 +1,109 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+)
+
+// Why a run ends before its checks do.
+const (
+	StopNoRestart   = "the broker could not be restarted" // package reports knows these words
+	StopGone        = "the broker is gone"
+	StopNotRouting  = "the broker has stopped routing messages"
+	StopRefusing    = "the broker refuses every client"
+	StopTimeUp      = "the time of --max-time was up"
+	StopFailFast    = "--fail-fast stopped it at the first failure"
+	StopInterrupted = "interrupted"
+)
+
+// specLimit is how long one check may go without a sign of life before its
+// child is ended: more than any check takes that only waits for the broker.
+const specLimit = 90 * time.Second
+
+// slowLimit is specLimit for checks that are labelled slow.
+const slowLimit = 15 * time.Minute
+
+// supervise takes batches back that take too long, and ends children that give
+// no sign of life.
+func (c *coordinator) supervise(now time.Time) {
+	for w := range c.workers {
+		limit := cmp.Or(c.limit, specLimit) + w.plays
+		if c.Target.Permits != nil || c.Target.ReconnectGap > 0 { // it also waits to connect, and so does its clean-up
+			limit *= 3
+		}
+		if ch, ok := c.checks[w.current]; ok && ch.Slow {
+			limit = slowLimit
+		}
+		switch {
+		case !w.stopped.IsZero() && now.Sub(w.stopped) > 10*time.Second:
+			w.kill()
+		case w.busy && !w.asked && w.kind == plain && len(w.pending) > 1 && c.tooLong(w, now):
+			w.asked = true
+			w.send(order{GiveBack: w.shard})
+		case w.stopped.IsZero() && w.busy && now.Sub(w.heard) > limit:
+			w.cause = fmt.Sprintf("the check gave no sign of life for %s", limit)
+			w.interrupt(now)
+		}
+	}
+}
+
+// tooLong tells whether others should have what a worker has not begun of its batch:
+// it takes longer than planned, and the run may know more by now of what it has not
+// seen, or it waits while others have nothing to do.
+func (c *coordinator) tooLong(w *worker, now time.Time) bool {
+	if c.virtual() { // there are no others
+		return false
+	}
+	return now.Sub(w.began) > 3*batchAim+10*c.Idle || w.current != "" && c.queues.idle() && now.Sub(w.heard) > silentAfter
+}
+
+// end makes the run end early: nothing more is dispatched, and the children
+// clean up.
+func (c *coordinator) end(why string) {
+	if c.stop != "" {
+		return
+	}
+	c.stop = why
+	c.interruptAll()
+}
+
+func (c *coordinator) interruptAll() {
+	for w := range c.workers {
+		w.interrupt(time.Now())
+	}
+}
+
+// closeAll returns when every child has ended, and with it every connection of the run.
+func (c *coordinator) closeAll() {
+	c.interruptAll()
+	for len(c.workers) > 0 || c.watch.looking {
+		c.wait()
+	}
+}
+
+func (c *coordinator) killAll() {
+	for w := range c.workers {
+		w.kill()
+	}
+}
+
+// account records why checks have not had the attempts that they needed. A run that was
+// stopped on request leaves out the checks that have not run.
+func (c *coordinator) account() {
+	if c.stop == "" && c.timetable.omitted {
+		c.stop = StopTimeUp
+	}
+	for name, ch := range c.checks {
+		_, ran := c.results[name]
+		if ran && len(c.log.Open(ch.ID)) > 0 || !ran && c.stop != "" && !c.stoppedOnRequest() {
+			c.giveUp(unreported(ch), record.RunEnded, cmp.Or(c.stop, "it has had its second run"))
+		}
+	}
+}
+
+func (c *coordinator) stoppedOnRequest() bool {
+	return c.stop == StopInterrupted || c.stop == StopFailFast
+}
