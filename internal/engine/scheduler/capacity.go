@@ -110,6 +110,7 @@ func (c *coordinator) turnedAway(a attempt) {
 	case n >= maxRejections:
 		a.kind, c.incidents.isolation[a.Name] = last, solitary
 	}
+	c.setAside(a, record.BrokerFull, noRoom)
 	c.queues.again(a.kind, a.Check)
 }
 

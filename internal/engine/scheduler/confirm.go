@@ -36,7 +36,7 @@ func (c *coordinator) unfair(r *result) bool {
 	if r.repeated || r.verdict != record.Inconclusive {
 		return false
 	}
-	blocked := slices.ContainsFunc(r.facts.Outcomes, func(o record.Outcome) bool { return o.BlockedBy != "" })
+	blocked := slices.ContainsFunc(r.facts.Outcomes, func(o record.Outcome) bool { return o.BlockedBy != "" || o.Excuse.BlockedBy != "" })
 	unexplained := len(r.facts.Violations()) == 0 && len(r.unseen) == 0
 	disturbed := r.shared && (r.strained || r.facts.Waits.Retained || r.kind == last && unexplained)
 	return r.shortened || disturbed && !blocked
@@ -101,6 +101,7 @@ func (c *coordinator) dropOptional() {
 func (c *coordinator) secondRun(first *result, a attempt) {
 	if c.capacity.crowded && c.crowdedOut(a) && c.incidents.isolation[a.Name] < solitary {
 		c.incidents.isolation[a.Name] = solitary
+		c.setAside(a, record.BrokerFull, noRoom)
 		c.queues.again(last, a.Check)
 		return
 	}
@@ -109,6 +110,7 @@ func (c *coordinator) secondRun(first *result, a attempt) {
 	provesMore := grade.ProvesFailure(a.facts) && !grade.ProvesFailure(first.facts)
 	if underLoad && !first.repeated && !a.facts.AfterLimit && !provesMore {
 		first.repeated = true // once more, with fewer checks beside it
+		c.setAside(a, record.BrokerSlow, "the broker was slow under the load of other checks")
 		c.queues.again(a.kind, a.Check)
 		return
 	}

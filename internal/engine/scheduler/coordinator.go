@@ -376,6 +376,7 @@ func (c *coordinator) reported(w *worker, name string, r record.Attempt, exchang
 	a.shared = c.shared.After(a.began)
 	switch cut := r.Interrupted; {
 	case c.stoppedOnRequest() && cut:
+		c.setAside(a, record.RunEnded, c.stop)
 	case c.stop != "" && cut:
 		c.giveUp(a, record.RunEnded, c.stop)
 	case w.cause != "" && cut:

@@ -94,10 +94,11 @@ func (c *coordinator) adopt(a attempt) attempt {
 	a.facts, own = a.facts.Split(a.Wanted)
 	for _, r := range own {
 		id := r.ID
+		s := attemptOf(a.Scenario(id), r)
 		if _, known := c.checks[id]; known {
+			c.setAside(s, record.Experiment, "the scenario was played again with its family")
 			continue
 		}
-		s := attemptOf(a.Scenario(id), r)
 		s.kind, s.began, s.shared, s.strained = a.kind, a.began, true, a.strained
 		c.checks[id] = s.Check
 		c.Progress.Found()
@@ -117,5 +118,6 @@ func (c *coordinator) scenarioReport(ch Check, r record.Attempt) record.Attempt 
 		return rest
 	}
 	own[0].Played = r.Played
+	own[0].Cases = rest.Cases
 	return own[0]
 }

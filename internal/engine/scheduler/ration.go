@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // Under a limit on connections, a batch begins only when it has been given its permits, and
@@ -93,6 +94,7 @@ func (c *coordinator) outgrew(a attempt) bool {
 		return false
 	}
 	c.capacity.needs[a.Name] = had.Times(growth).Within(all)
+	c.setAside(a, record.TooFewPermits, "the check had to wait for the limit on connections")
 	c.queues.again(a.kind, a.Check)
 	return true
 }

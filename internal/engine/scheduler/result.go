@@ -23,6 +23,7 @@ func (c *coordinator) accept(a attempt) {
 	}
 	switch first := c.results[a.Name]; {
 	case c.incidents.hunting:
+		c.setAside(a, record.Experiment, "the check ran again to find the cause of a crash")
 	case a.facts.Waits.TurnedAway:
 		c.turnedAway(a)
 	case c.outgrew(a):
@@ -40,6 +41,8 @@ func (c *coordinator) accept(a attempt) {
 func (c *coordinator) enter(a attempt) {
 	if a.Family && a.facts.Obstacle == "" {
 		a = c.adopt(a)
+	} else if a.Family {
+		a.facts = c.setScenariosAside(a)
 	}
 	old := c.results[a.Name]
 	a.facts.Repeat = old != nil
@@ -60,9 +63,29 @@ func (c *coordinator) enter(a attempt) {
 
 // giveUp ends the tries to run a check fairly, and records why.
 func (c *coordinator) giveUp(a attempt, obstacle record.Obstacle, why string) {
-	if !c.incidents.hunting {
-		first := c.results[a.Name]
-		a.facts.Conditions = record.Conditions{Obstacle: obstacle, Why: why, AfterLimit: first != nil && c.limited(first)}
-		c.enter(a)
+	if c.incidents.hunting {
+		c.setAside(a, obstacle, why)
+		return
 	}
+	first := c.results[a.Name]
+	a.facts.Conditions = record.Conditions{Obstacle: obstacle, Why: why, AfterLimit: first != nil && c.limited(first)}
+	c.enter(a)
+}
+
+// setAside records an attempt that does not give its check a verdict.
+func (c *coordinator) setAside(a attempt, obstacle record.Obstacle, why string) {
+	a.facts.Conditions = record.Conditions{Void: true, Obstacle: obstacle, Why: why}
+	a.facts = c.setScenariosAside(a)
+	c.recorded.Attempts = append(c.recorded.Attempts, a.facts)
+}
+
+// setScenariosAside records the scenarios of an attempt that has an obstacle, and returns the rest of the attempt.
+func (c *coordinator) setScenariosAside(a attempt) record.Attempt {
+	rest, scenarios := a.facts.Split(a.Wanted)
+	rest.Cites = a.facts.Cites
+	for _, s := range scenarios {
+		s.Conditions = record.Conditions{Void: true, Obstacle: rest.Obstacle, Why: rest.Why}
+		c.recorded.Attempts = append(c.recorded.Attempts, s)
+	}
+	return rest
 }

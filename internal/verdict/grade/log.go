@@ -39,6 +39,9 @@ func NewLog(timeout time.Duration) *Log {
 
 // Add enters an attempt, and tells whether it is now the one that counts for its check.
 func (l *Log) Add(a record.Attempt) bool {
+	if a.Void {
+		return false
+	}
 	e := l.byID[a.ID]
 	switch {
 	case e == nil || !a.Repeat:

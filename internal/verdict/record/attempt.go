@@ -35,6 +35,8 @@ type Attempt struct {
 	Duration time.Duration `json:"duration"`
 	// Interrupted tells that the check was stopped before its end.
 	Interrupted bool `json:"interrupted,omitempty"`
+	// Exit is set if the client under test has exited.
+	Exit *Exit `json:"exit,omitempty"`
 	// Faults are those of mqttcheck, such as a panic.
 	Faults []string `json:"faults,omitempty"`
 
@@ -48,8 +50,9 @@ type Attempt struct {
 	Trace    []Event  `json:"trace,omitempty"`
 	Exchange []Event  `json:"exchange,omitempty"` // the trace without the clean-up, if the run asks for it
 
-	// Played and Scenarios are those of a family. See [Attempt.Split].
+	// Played, Cases and Scenarios are those of a family. See [Attempt.Split].
 	Played    Played    `json:"played,omitzero"`
+	Cases     []Case    `json:"cases,omitempty"`
 	Scenarios []Attempt `json:"scenarios,omitempty"`
 
 	// Confirmations come only from callers of reports.Build, who make their own second attempts.
@@ -73,8 +76,11 @@ type Conditions struct {
 	Repeat bool `json:"repeat,omitempty"`
 	// AfterLimit tells that the earlier attempt may have met a limit of the broker.
 	AfterLimit bool `json:"afterLimit,omitempty"`
-	// Obstacle, if set, kept the attempt from being a fair one. The check does not run again.
+	// Obstacle, if set, kept the attempt from being a fair one.
 	Obstacle Obstacle `json:"obstacle,omitempty"`
+	// Void tells that the attempt does not give its check a verdict, usually because the check runs again.
+	// A void attempt has an obstacle.
+	Void bool `json:"void,omitempty"`
 	// Why describes the obstacle.
 	Why string `json:"why,omitempty"`
 }
@@ -90,6 +96,11 @@ const (
 	BrokerStalled Obstacle = "broker-stalled" // or stopped routing, because of this check
 	LaterIncident Obstacle = "later-incident" // the broker stopped serving because of the earlier attempt
 	ChildFailed   Obstacle = "child-failed"   // our own process hung or died
+
+	BrokerRestarted Obstacle = "broker-restarted" // it died, and something other than mqttcheck started it again
+	BrokerSlow      Obstacle = "broker-slow"      // or served nobody for a time, for which the check is not known to be the cause
+	TooFewPermits   Obstacle = "too-few-permits"  // the check waited for the run's own limit on connections
+	Experiment      Obstacle = "experiment"       // the check has its verdict, and ran again for another purpose
 )
 
 // Validation is the result of the rules that apply to every check.

@@ -11,6 +11,16 @@ type Played struct {
 	Skipped     int `json:"skipped,omitempty"`
 }
 
+// Case is how one scenario of a family came out. Only the smallest scenario of each fault is also recorded as
+// an attempt, with its texts and its trace.
+type Case struct {
+	ID string `json:"id"`
+	// Verdict is Untested if the scenario was not played.
+	Verdict Verdict `json:"verdict"`
+	// Violations are those of all its plays, without texts and marks.
+	Violations []Outcome `json:"violations,omitempty"`
+}
+
 // Selection tells whether the user has selected a statement for the scenario with an id.
 // Nil selects everything.
 type Selection func(id, key string) bool

@@ -21,7 +21,7 @@ const (
 // IsViolation tells whether the verdict is a failure or a warning.
 func (v Verdict) IsViolation() bool { return v == Fail || v == Warn }
 
-// Rule is the stable name of a rule of package assess or grade.
+// Rule is the stable name of a rule that changes a verdict.
 type Rule string
 
 // PacketFormat is the cause of the violations that package wire finds.
@@ -51,6 +51,8 @@ type Outcome struct {
 	FollowsFrom string `json:"followsFrom,omitempty"`
 	// BlockedBy is the statement whose violation broke a premise of the check.
 	BlockedBy string `json:"blockedBy,omitempty"`
+	// Excuse is the reason why a violation may be no fault, if there is one.
+	Excuse Excuse `json:"excuse,omitzero"`
 	// Rules have changed the verdict or the statement, in this order.
 	Rules []Rule `json:"rules,omitempty"`
 

@@ -11,13 +11,13 @@ import (
 type Run struct {
 	// Timeout is how long a first attempt waited for a packet.
 	Timeout time.Duration `json:"timeout"`
-	// Attempts are in the order in which they ended. An attempt is missing if the broker was full
-	// or failed the control round trip after it, and the check therefore ran again.
+	// Attempts are in the order in which they ended. None is left out.
 	Attempts []Attempt `json:"attempts"`
+	Outages  []Outage  `json:"outages,omitempty"`
 	Trials   []Trial   `json:"trials,omitempty"`
 	// Reductions are those of the checks that lead the new failures.
 	Reductions []Reduction `json:"reductions,omitempty"`
-	// Leftovers are those of all attempts, the missing ones included.
+	// Leftovers are those of all attempts and trials.
 	Leftovers []Leftover `json:"leftovers,omitempty"`
 }
 
