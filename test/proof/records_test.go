@@ -70,7 +70,5 @@ func regrade(t *testing.T, name string) (defects []core.Defect, _ reports.Result
 	for _, defect := range saved.Defects {
 		defects = append(defects, lookup(t, defect))
 	}
-	var info reports.RunInfo
-	*record.In(&info) = saved.Run
-	return defects, reports.Build(info, nil)
+	return defects, resultOfRecord(saved.Run)
 }
